@@ -32,6 +32,7 @@ func Zone(name string) (*time.Location, error) {
 	if !zoneName(name) {
 		return nil, unknownZone()
 	}
+	name = strings.Clone(name) // the zone keeps its name, which may share the bytes of a database row
 	zone, err := time.LoadLocation(name)
 	if err != nil {
 		return nil, unknownZone()
@@ -39,7 +40,7 @@ func Zone(name string) (*time.Location, error) {
 	zones.Lock()
 	defer zones.Unlock()
 	if len(zones.byName) < maxZones {
-		zones.byName[strings.Clone(name)] = zone
+		zones.byName[name] = zone
 	}
 	return zone, nil
 }
