@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -122,4 +123,23 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 	if <-p.Ended; p.Code != 0 {
 		t.Errorf("the node ended with %d", p.Code)
 	}
+}
+
+// A node stops at a SIGTERM that comes while it still reads its settings. A named pipe holds it there.
+func TestE2EStoppedWhileItStarts(t *testing.T) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := syscall.Mkfifo(secret, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n := newNode(t, "n1", "--secret-file", secret)
+	n.start()
+	pipe, err := os.OpenFile(secret, os.O_WRONLY, 0) // waits for the node to open it
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.Signal(syscall.SIGTERM)
+	if _, err := pipe.WriteString(wantCommand(t, 0, "secret")); errors.Join(err, pipe.Close()) != nil {
+		t.Fatal("the node does not read its secret:", err)
+	}
+	n.wantExit(0)
 }

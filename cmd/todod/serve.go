@@ -76,7 +76,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 			out.flush()
 			os.Exit(why.Code)
 		}
-		err = serve(&f, log, cli.Terminal(cmd.ErrOrStderr()))
+		err = serve(cmd.Context(), &f, log, cli.Terminal(cmd.ErrOrStderr()))
 		if err == errRestart {
 			out.flush()
 			return restart()
@@ -94,9 +94,9 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 var errRestart = errors.New("start again")
 
 // serve runs a node until it is stopped or fails.
-func serve(f *serveFlags, log *slog.Logger, terminal bool) error {
+func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) error {
 	boundHeap()
-	stopping := stopSignals(log, terminal)
+	stopping := stopSignals(ctx, log, terminal)
 
 	// Listen first, to find a taken port before the data folder is touched. Early requests wait.
 	ports, err := openPorts(f, log)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"log/slog"
 	"os"
 	"os/signal"
@@ -14,8 +15,9 @@ const oneStop = time.Second
 
 // stopSignals returns the signals that should stop the node: the first, and any that comes oneStop or more after it. Log rotation
 // and other tools send signals that would end the process by default; they are logged and ignored. SIGHUP stops the node
-// only if its log goes to a terminal, which was closed then.
-func stopSignals(log *slog.Logger, terminal bool) <-chan os.Signal {
+// only if its log goes to a terminal, which was closed then. ctx is the context of the command, which ends
+// at a signal that came before this call.
+func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os.Signal {
 	stop := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if terminal && !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
 		stop = append(stop, syscall.SIGHUP)
@@ -25,12 +27,20 @@ func stopSignals(log *slog.Logger, terminal bool) <-chan os.Signal {
 	signal.Notify(in, append(stop, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2)...)
 	go func() {
 		var first time.Time
-		for sig := range in {
+		for early := ctx.Done(); ; {
+			var sig os.Signal = syscall.SIGTERM
+			select {
+			case sig = <-in:
+			case <-early:
+				if len(in) > 0 { // the signal itself has the right name
+					continue
+				}
+			}
 			switch {
 			case !slices.Contains(stop, sig):
 				log.Info("ignored a signal: there is nothing to reload", "signal", sig.String())
 			case first.IsZero():
-				first = time.Now()
+				first, early = time.Now(), nil
 				out <- sig
 			case time.Since(first) >= oneStop:
 				out <- sig
