@@ -121,7 +121,7 @@ func (g *group) findMembers() {
 // askForMembers asks the nodes of --join for the addresses at which other nodes reach them.
 func (n *Node) askForMembers(targets []string) {
 	var all sync.WaitGroup
-	for _, addr := range withoutSecrets(targets) {
+	for _, addr := range joining.Addrs(targets...) {
 		all.Go(func() {
 			ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
 			defer cancel()

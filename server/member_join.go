@@ -23,7 +23,7 @@ func (n *Node) joinCluster(targets []string) {
 		return
 	}
 	n.step("join: started")
-	n.log.Info("asking to join a cluster", "peers", withoutSecrets(targets))
+	n.log.Info("asking to join a cluster", "peers", joining.Addrs(targets...))
 	for told := false; ; {
 		joined, err := n.askToJoin(targets)
 		var refused *nodeerr.Error
@@ -37,7 +37,7 @@ func (n *Node) joinCluster(targets []string) {
 			return
 		}
 		if !told && n.ctx.Err() == nil {
-			n.log.Warn("not admitted to a cluster yet, asking again", "peers", withoutSecrets(targets), "err", err)
+			n.log.Warn("not admitted to a cluster yet, asking again", "peers", joining.Addrs(targets...), "err", err)
 			told = true
 		}
 		if !wait(n.ctx, joinEvery) {
@@ -69,7 +69,7 @@ func (n *Node) waysToJoin(targets []string, req joining.Request) (ways []func(co
 		if t, err := jointoken.Parse(target); err == nil {
 			secret = joining.Secret{Token: t.ID, Hash: jointoken.Hash(t.Secret)}
 		}
-		for _, addr := range withoutSecrets([]string{target}) {
+		for _, addr := range joining.Addrs(target) {
 			if addr == dial.HostPort(n.cfg.AdvertiseHTTP) {
 				continue
 			}
@@ -80,18 +80,6 @@ func (n *Node) waysToJoin(targets []string, req joining.Request) (ways []func(co
 		}
 	}
 	return ways
-}
-
-// withoutSecrets returns the addresses in targets, which may be logged.
-func withoutSecrets(targets []string) (addrs []string) {
-	for _, target := range targets {
-		if t, err := jointoken.Parse(target); err == nil {
-			addrs = append(addrs, t.Addrs...)
-		} else {
-			addrs = append(addrs, dial.HostPort(target))
-		}
-	}
-	return addrs
 }
 
 // joinAgain repeats the request of a member that the log has not reached. It knows no other node yet, so nobody could
@@ -221,7 +209,7 @@ func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
 		return err
 	}
 	cluster, err := n.clusterOf(ctx, target)
-	addrs := strings.Join(withoutSecrets([]string{target}), ", ")
+	addrs := strings.Join(joining.Addrs(target), ", ")
 	switch {
 	case err != nil:
 		return nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: give the HTTP address of a member of the cluster, or a new token", addrs)
@@ -235,7 +223,7 @@ func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
 
 // clusterOf returns the ID of the cluster that a target of JoinGroup leads to, "" if the node there belongs to none.
 func (n *Node) clusterOf(ctx context.Context, target string) (cluster string, err error) {
-	for _, addr := range withoutSecrets([]string{target}) {
+	for _, addr := range joining.Addrs(target) {
 		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 		who, _, _, e := n.port.Ask(ctx, addr, func([]byte) string { return "" })
 		cancel()

@@ -56,8 +56,8 @@ func (m *machine) replaced(id string) {
 	m.start(id)
 }
 
-// A cluster is installed and survives a dead machine, a lost password, a stolen machine and the loss of everything, by the commands that
-// deploy/README.md prints.
+// A cluster is installed and survives a dead machine, a lost password, a stolen machine, the loss of the majority and the loss of
+// everything, by the commands that deploy/README.md prints.
 func TestE2ERunbook(t *testing.T) {
 	m := newMachines(t, 4, "10.77.0")
 	person := m[3]
@@ -75,7 +75,7 @@ func TestE2ERunbook(t *testing.T) {
 			_, err := m[0].try("todod status --check")
 			return err
 		})
-		m[0].run("todod status", "healthy: "+nodes+" of "+nodes+" nodes")
+		m[0].run("todod status", "healthy: "+nodes+" of "+nodes+" node")
 	}
 	signIn := func(out string) {
 		t.Helper()
@@ -126,6 +126,20 @@ func TestE2ERunbook(t *testing.T) {
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	healthy("3")
+
+	for _, at := range m[:3] { // the majority is given up, and one of its machines returns later
+		at.node.Kill()
+	}
+	m[0].run("sudo todod recover --yes", "n1 is a new cluster of one")
+	m[0].start("n1")
+	healthy("1")
+	token := printed(t, m[0].run("sudo todod token", ""), "todod1-")
+	if out := m[1].run("sudo todod recover --join "+token, "n2 joins the cluster"); strings.Contains(out, token) {
+		t.Errorf("recover prints the token: %s", out)
+	}
+	m[1].start("n2")
+	healthy("2")
+	person.run("todo ls home", "Milk")
 
 	m[0].run("sudo todod backup lists.backup", "")
 	m[1].node.Kill()

@@ -111,26 +111,17 @@ func (f *serveFlags) check() error {
 	if err := f.readSecret(); err != nil {
 		return err
 	}
-	if len(c.Join) == 1 && jointoken.Is(c.Join[0]) {
-		if _, err := jointoken.Parse(c.Join[0]); err != nil {
-			return cli.UsageError("--join: %w", err)
-		}
-		if c.BootstrapExpect > 0 {
-			return cli.UsageError("--bootstrap-expect needs --join with addresses: a token is of a cluster that exists")
-		}
-	} else if len(c.Join) > 0 {
-		// The client knows what an address of a node looks like, and all its spellings.
-		known, err := api.NewClient(c.Join, api.Options{})
-		if err != nil {
-			return cli.UsageError("--join: %w", err)
-		}
-		c.Join = known.Addrs()
+	var err error
+	if c.Join, err = joinTargets(c.Join); err != nil {
+		return err
 	}
 	switch {
 	case c.Data == "":
 		return cli.UsageError("--data must not be empty")
 	case c.BootstrapExpect < 0:
 		return cli.UsageError("--bootstrap-expect must not be negative")
+	case c.BootstrapExpect != 0 && len(c.Join) == 1 && jointoken.Is(c.Join[0]):
+		return cli.UsageError("--bootstrap-expect needs --join with addresses: a token is of a cluster that exists")
 	case c.BootstrapExpect > 1 && len(c.Join) == 0:
 		return cli.UsageError("--bootstrap-expect %d needs --join with the HTTP addresses of those nodes", c.BootstrapExpect)
 	case c.BackupDir == "" && (c.BackupEvery != 0 || c.BackupKeep != 0):
@@ -167,6 +158,24 @@ func (f *serveFlags) readSecret() error {
 		return cli.UsageError("--secret-file %s: %w", f.secretFile, err)
 	}
 	return nil
+}
+
+// joinTargets checks the value of --join: one join token, or addresses of members as --server takes them.
+func joinTargets(given []string) ([]string, error) {
+	if len(given) == 0 {
+		return nil, nil
+	}
+	if len(given) == 1 && jointoken.Is(given[0]) {
+		if _, err := jointoken.Parse(given[0]); err != nil {
+			return nil, cli.UsageError("--join: %w", err)
+		}
+		return given, nil
+	}
+	known, err := api.NewClient(given, api.Options{})
+	if err != nil {
+		return nil, cli.UsageError("--join: %w", err)
+	}
+	return known.Addrs(), nil
 }
 
 func (f *serveFlags) checkAddrs() error {

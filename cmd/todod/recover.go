@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
-	"todod/httpapi/api"
 	"todod/server/joining"
 	"todod/server/offline"
 	"todod/server/peer"
@@ -37,20 +36,21 @@ instead: only a majority is sure to have every acknowledged write.
 1. Stop all nodes that are left, and run recover --show on each.
 2. Choose the node with the highest last term, and among equal terms the highest last index. Run
    recover there. It turns the node into a new cluster of one, with the data that it has. Start it.
-3. Run recover --join ADDR on each of the others, and start them. They join the new cluster.
+3. Run 'todod token' there. Run recover --join TOKEN on each of the others, and start them within
+   an hour. They join the new cluster.
 
 Nodes of the old cluster that come back later are refused. The old files are kept in before-recover-1
 in the node's folder. If recover is interrupted, run the same command again.`,
 		Example: `  todod recover --show --data /var/lib/todod
   todod recover --data /var/lib/todod --id n1
-  todod recover --join 10.0.0.1:5454 --data /var/lib/todod --id n2`,
+  todod recover --join todod1-mfrggzdf... --data /var/lib/todod --id n2`,
 		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	fs := cmd.Flags()
 	fs.StringVar(&f.data, "data", "./data", "the node's files are in `DIR`/ID")
 	fs.StringVar(&f.id, "id", "", "the node's `NAME` (default the only node in --data)")
 	fs.BoolVar(&f.show, "show", false, "print what the folder holds, and change nothing")
-	fs.StringSliceVar(&f.join, "join", nil, "`ADDR[,ADDR...]`: keep the old files aside and join the new cluster at these HTTP addresses")
+	fs.StringSliceVar(&f.join, "join", nil, "move the old files aside and join the new cluster with this `TOKEN`; without accounts, HTTP addresses of members work too")
 	fs.BoolVar(&f.yes, "yes", false, "do not ask")
 	cmd.MarkFlagsMutuallyExclusive("show", "join")
 	f.conn.AddOutput(cmd)
@@ -158,7 +158,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	if err != nil {
 		return ended(err)
 	}
-	return f.say(cmd, done, "%s is a new cluster of one, %s: start it, then run 'todod recover --join ADDR' with its HTTP address on each other node; the old files are in %s",
+	return f.say(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
 		done.ID, done.Group, done.Aside)
 }
 
@@ -182,17 +182,17 @@ Type the name of this node to continue: `, cli.Safe(s.ID))
 
 // rejoin keeps the old files aside, so that the node joins the new cluster when it starts.
 func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
-	known, err := api.NewClient(f.join, api.Options{})
+	targets, err := joinTargets(f.join)
 	if err != nil {
-		return cli.UsageError("--join: %w", err)
+		return err
 	}
-	targets := known.Addrs()
+	addrs := joining.Addrs(targets...)
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
 		return ended(err)
 	}
 	if !s.Interrupted() {
-		if err := anotherGroup(cmd.Context(), s, targets); err != nil {
+		if err := anotherGroup(cmd.Context(), s, addrs); err != nil {
 			return err
 		}
 	}
@@ -201,9 +201,9 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 		return ended(err)
 	}
 	if done.Aside == "" {
-		return f.say(cmd, done, "%s joins the cluster of %s when you start it", done.ID, f.join[0])
+		return f.say(cmd, done, "%s joins the cluster of %s when you start it", done.ID, addrs[0])
 	}
-	return f.say(cmd, done, "%s joins the cluster of %s when you start it; the old files are in %s", done.ID, f.join[0], done.Aside)
+	return f.say(cmd, done, "%s joins the cluster of %s when you start it; the old files are in %s", done.ID, addrs[0], done.Aside)
 }
 
 func (f *recoverFlags) say(cmd *cobra.Command, done *offline.Recovered, format string, args ...any) error {
@@ -261,5 +261,5 @@ func anotherGroup(ctx context.Context, s *offline.Info, targets []string) (err e
 	if errors.As(err, &said) {
 		return err
 	}
-	return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("no node answers at %s: start the recovered node first, and give its HTTP address", strings.Join(targets, ", "))}
+	return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("no node answers at %s: start the recovered node first", strings.Join(targets, ", "))}
 }

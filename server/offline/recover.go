@@ -40,8 +40,8 @@ func Recover(data, id string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, nil)
 }
 
-// RecoverJoin puts the files of a node that does not run aside. At its next start the node asks targets, HTTP
-// addresses, to let it join their cluster. Errors are those of Recover.
+// RecoverJoin puts the files of a node that does not run aside. At its next start the node joins the cluster of
+// targets, which are HTTP addresses or a join token. Errors are those of Recover.
 func RecoverJoin(data, id string, targets []string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, targets)
 }
