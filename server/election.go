@@ -93,14 +93,14 @@ func (h *peerHealth) pollVoters(leader, boot string) (rank int, agreed bool) {
 		asked++
 		client := g.node.port.Client(id)
 		g.tasks.Go(func() {
-			for ctx.Err() == nil {
+			for pause := pollFirst; ctx.Err() == nil; pause = min(2*pause, pollEvery) {
 				body, err := client.Call(ctx, callExited, mustJSON(exitQuery{leader, boot}))
 				var say exitReply
 				if err == nil && json.Unmarshal(body, &say) == nil && say.Exited {
 					says <- hasBetterLog(say, id, exitReply{true, term, index}, g.node.id)
 					return
 				}
-				wait(ctx, pollEvery)
+				wait(ctx, pause)
 			}
 		})
 	}

@@ -123,6 +123,8 @@ const (
 	pollTimeout = 300 * time.Millisecond
 	pollGrace   = 5 * time.Millisecond
 	rankPause   = 200 * time.Millisecond
+	// pollFirst is the first pause, which doubles up to pollEvery. Survivors mostly notice an exit within a millisecond of each other.
+	pollFirst = 500 * time.Microsecond
 	// freshWithin is shorter than the time to a stall of a disk, by more than the intervals of the probe and the ping: a
 	// write that finished within it began after the stall did.
 	freshWithin = 2 * time.Second
