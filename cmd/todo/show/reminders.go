@@ -1,0 +1,37 @@
+package show
+
+import (
+	"regexp"
+	"strings"
+)
+
+var (
+	durationPart = regexp.MustCompile(`(\d+)([WDHMS])`)
+	units        = map[string]string{"W": "week", "D": "day", "H": "hour", "M": "minute", "S": "second"}
+)
+
+// reminders returns reminders in words: -PT15M is "15 minutes before". An instant stays as it is.
+func reminders(all []string) string {
+	out := make([]string, len(all))
+	for i, remind := range all {
+		var words string
+		for _, part := range durationPart.FindAllStringSubmatch(remind, -1) {
+			if n, unit := part[1], units[part[2]]; n == "1" {
+				words += n + " " + unit + " "
+			} else if n != "0" {
+				words += n + " " + unit + "s "
+			}
+		}
+		switch {
+		case !strings.Contains(remind, "P"):
+			out[i] = remind
+		case words == "":
+			out[i] = "when due"
+		case remind[0] == '-':
+			out[i] = words + "before"
+		default:
+			out[i] = words + "after"
+		}
+	}
+	return strings.Join(out, ", ")
+}
