@@ -22,7 +22,7 @@ func (r *run) mayhem(f fault) {
 		} else if p := n.Process(); n.Running() && !asked[p] {
 			r.tell("term %s,", n.ID)
 			asked[p] = true
-			n.mayEnd(exitClean)
+			n.mayEnd(exitClean, exitKilled) // a process that has just started does not handle signals yet
 			n.Signal(syscall.SIGTERM)
 		}
 		r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
