@@ -31,7 +31,7 @@ const patience = 20 * time.Second
 //	ready ADDR                      wait until the node at ADDR is ready
 //	terminate ARG                   send SIGTERM to background programs with this argument
 //
-// $HTTP1 to $HTTP3 and $RAFT1 to $RAFT3 are free addresses.
+// $HTTP1 to $HTTP3 and $RAFT1 to $RAFT3 are free addresses. Sessions run in UTC. One that depends on today's date sets TZ=$NOON.
 func Run(t *testing.T, dir string) {
 	t.Helper()
 	if raceDetector() {
@@ -45,6 +45,8 @@ func Run(t *testing.T, dir string) {
 		Dir: dir,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home")) // each session has its own settings
+			env.Setenv("TZ", "UTC")
+			env.Setenv("NOON", localnode.Noon().String())
 			env.Setenv("PATH", bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
 			return addresses(env)
 		},

@@ -38,6 +38,12 @@ var (
 	browser context.Context // the browser that all tests share
 )
 
+// zone is the time zone of the browser. It is noon there, so the day does not change while the tests run.
+var zone = localnode.Noon()
+
+// day returns the date that is some days from today in the browser.
+func day(days int) string { return time.Now().In(zone).AddDate(0, 0, days).Format(time.DateOnly) }
+
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
 		if _, err := exec.LookPath("chromium"); err != nil {
@@ -72,7 +78,7 @@ func TestMain(m *testing.M) {
 func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser context.Context, end func(), err error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.UserDataDir(dir),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
-		chromedp.Env("TZ=Europe/Berlin", "LANGUAGE=en_GB"))
+		chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
 	browser, endBrowser := chromedp.NewContext(allocator)
 	return browser, func() { endBrowser(); cancel() }, chromedp.Do(browser)
@@ -140,7 +146,7 @@ func try(t testing.TB, node *localnode.Node, method, path string, body any) (out
 // add adds a typed line to a list.
 func add(t testing.TB, node *localnode.Node, list, line string) {
 	t.Helper()
-	call(t, node, "POST", "/v1/lists/"+list+"/entries", map[string]string{"quick": line, "tz": "Europe/Berlin"})
+	call(t, node, "POST", "/v1/lists/"+list+"/entries", map[string]string{"quick": line, "tz": zone.String()})
 }
 
 // stored returns what a node has of a list, or why it does not answer: a field of each to-do, in their order.
@@ -232,7 +238,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 		}
 	})
 	b.do(chromedp.EmulateViewport(1280, 800))
-	ask(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Europe/Berlin"})
+	ask(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
 	return b
 }
 
@@ -324,10 +330,10 @@ func (b *tab) middle(selector string) (x, y float64) {
 	return x, y
 }
 
-func (b *tab) click(selector string) {
+func (b *tab) click(selector string, opt ...chromedp.MouseOption) {
 	b.t.Helper()
 	x, y := b.middle(selector)
-	b.do(chromedp.MouseClickXY(x, y))
+	b.do(chromedp.MouseClickXY(x, y, opt...))
 }
 
 // keys presses one key after the other. Those that are no letters are in package kb.

@@ -7,16 +7,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
 )
-
-// day returns a date some days from now.
-func day(days int) string { return time.Now().AddDate(0, 0, days).Format("2006-01-02") }
 
 // fill adds the lists of somebody who uses the page every day.
 func fill(t testing.TB, node *localnode.Node) {
