@@ -83,7 +83,7 @@ var refusals = [...]struct {
 	todo.UIDFixed:      {api.CodeConflict, "a to-do keeps its uid for life: copy it to get another one"},
 	todo.AddressTaken:  {api.CodeConflict, "another list has that address in CalDAV"},
 	todo.OrderFull:     {api.CodeConflict, "there is no room at that place: move some of the neighbouring to-dos first"},
-	todo.Unfit:         {api.CodeConflict, "the fields do not fit together: a time needs a date, a time zone a time, and a repeat a date"},
+	todo.Unfit:         {api.CodeConflict, "the fields do not fit together: a time needs a date, a time zone a time, and a repeat or a relative reminder a date"},
 	todo.UIDTaken:      {api.CodeConflict, "another to-do of the list has that uid"},
 	todo.Final:         {api.CodeConflict, "a change that shared a list, or deleted one and did more, is not undone"},
 	todo.Renames:       {api.CodeConflict, "a rename is not undone: rename the list with PATCH"},

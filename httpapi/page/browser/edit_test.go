@@ -239,6 +239,10 @@ func TestManyRows(t *testing.T) {
 			t.Errorf("too many rows are in the document: %s", b.eval(`document.querySelectorAll("li.row").length`))
 		}
 	}
+	b.keys(kb.End)
+	b.wait(`document.activeElement.ariaLabel === "To-do 09999"`)
+	b.keys(kb.Home)
+	b.wait(`document.activeElement.ariaLabel === "To-do 00000"`)
 	if mib := heap(b); mib > 20 {
 		t.Errorf("the heap has %.1f MB, want at most 20", mib)
 	}

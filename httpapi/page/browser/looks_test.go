@@ -85,10 +85,16 @@ func TestScreens(t *testing.T) {
 		colours       string
 	}{{1280, 800, "light"}, {390, 844, "dark"}, {1280, 800, "dark"}, {390, 844, "light"}} {
 		b.size(look.width, look.height, look.colours)
-		for i, path := range append(screens, "the dialog of a list") {
-			if strings.HasPrefix(path, "/") {
+		for i, path := range append(screens, "a selection", "the dialog of a list") {
+			switch {
+			case strings.HasPrefix(path, "/"):
 				b.go_(path)
-			} else {
+			case path == "a selection":
+				b.go_("/list/Work")
+				b.click(selectButton)
+				b.click("li.row .what")
+				b.says(".selection", "1 selected")
+			default:
 				b.go_("/list/Home")
 				b.click(`header button[aria-label="Edit list"]`)
 				b.says(".shares", "eve")
@@ -146,13 +152,19 @@ func (b *tab) violations(axe string) string {
 		.then(r => r.violations.map(v => v.id + ": " + v.help + "\n  " + v.nodes.slice(0, 4).map(n => n.html.slice(0, 160) + " " + (n.any[0]?.message ?? n.all[0]?.message ?? "")).join("\n  ")).join("\n"))`)
 }
 
+// speak sets the language of the browser for the next visit.
+func (b *tab) speak(language string) {
+	b.t.Helper()
+	ask(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: language})
+}
+
 // The page speaks the language of the browser.
 func TestGerman(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milch today")
 	b := open(t, node, "/")
-	ask(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: "de-DE"})
+	b.speak("de-DE")
 	b.visit("/")
 	b.says("header p", "1 offen")
 	if got := b.eval(`document.documentElement.lang + document.querySelector("main .add input").placeholder`); got != "deAufgabe hinzufügen" {

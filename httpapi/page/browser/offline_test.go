@@ -239,3 +239,63 @@ func TestNoRoom(t *testing.T) {
 	b.offline(false)
 	waitFor(t, "Milk|Bread", func() string { return stored(t, node, "home", "title") })
 }
+
+// A new to-do that the node refuses is kept and offered. Here its parent was deleted while it waited.
+func TestRefusedAddIsKept(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Trip")
+	b := open(t, node, "/list/home/1")
+	b.click("aside .small input")
+	b.offline(true)
+	b.write("Passport")
+	b.keys(kb.Enter)
+	b.click("li.row:nth-child(2) .what") // it has no address yet
+	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
+	b.offline(false)
+	b.says(".clash", "Passport")
+	b.click(".clash button:last-of-type")
+	waitFor(t, "Passport", func() string { return stored(t, node, "home", "title") })
+}
+
+// A damaged copy of the lists is ignored, and what waits is sent. A to-do that was stored long ago is recognised by its uid.
+func TestDamagedStorage(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Milk", "uid": strings.Repeat("Milk", 4)})
+	b := open(t, node, "/list/home")
+	waitFor(t, "kept", func() string { return b.eval(isKept) })
+	b.visit("/docs")
+	b.eval(`new Promise(done => indexedDB.open("todod").onsuccess = e => {
+		const tx = e.target.result.transaction(["picture", "changes"], "readwrite");
+		tx.objectStore("picture").put({last: 7}, "all");
+		["Milk", "Bread"].forEach((text, n) => {
+			const key = text.repeat(4);
+			tx.objectStore("changes").put({key, n, at: new Date().toISOString(), says: text, typed: {list: "home", text, literal: [], shown: {}}}, key);
+		});
+		tx.oncomplete = done;
+	})`)
+	b.visit("/list/home")
+	waitFor(t, "Milk|Bread", func() string { return stored(t, node, "home", "title") })
+	b.hasRows("Milk", "Bread")
+	b.wait(`!document.querySelector(".clash")`)
+}
+
+// The page reads, follows and keeps the lists without the features that Safari lacks, and with a localStorage that is full.
+func TestWithoutOptionalFeatures(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/docs")
+	ask(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
+		delete ReadableStream.prototype[Symbol.asyncIterator];
+		delete window.requestIdleCallback;
+		Storage.prototype.setItem = () => { throw new DOMException("", "QuotaExceededError") };`})
+	b.visit("/")
+	b.keys("a")
+	b.write("Milk")
+	b.keys(kb.Enter)
+	waitFor(t, "Milk", func() string { return stored(t, node, "home", "title") })
+	add(t, node, "home", "Bread today")
+	b.hasRows("Milk", "Bread")
+	waitFor(t, "kept", func() string { return b.eval(isKept) })
+}

@@ -25,7 +25,15 @@ func notified(t *testing.T, url string, b *tab) {
 // shown are the notifications on the screen, with the addresses that they open.
 const shown = `navigator.serviceWorker.ready.then((r) => r.getNotifications()).then((all) => all.map((n) => n.title + " " + n.data).sort().join("|"))`
 
-// A reminder rings in the open page as a notification, and one of a muted list does not.
+// recordShown collects the notifications that the browser has accepted from the page. Polling for them instead is not reliable:
+// Chromium forgets a notification if somebody asks for all of them while it appears.
+const recordShown = `(() => {
+	const all = ServiceWorkerRegistration.prototype, show = all.showNotification;
+	window.shown = [];
+	all.showNotification = function (title, options) { return show.call(this, title, options).then(() => shown.push(title + " " + options.data)) };
+})()`
+
+// A reminder rings as a notification while the page is open, also in a hidden tab. One of a muted list does not.
 func TestRemindersInThePage(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -33,15 +41,18 @@ func TestRemindersInThePage(t *testing.T) {
 	add(t, node, "work", "Report")
 	b := open(t, node, "/list/work")
 	notified(t, b.url, b)
+	b.eval(recordShown)
 	b.wait(`[...document.querySelectorAll("button")].find((e) => e.ariaLabel === "Edit list" || e.title === "Edit list")?.click() ?? document.querySelector("dialog")`)
 	b.click(`dialog label.check input`)
 	b.click(`dialog button.main`)
 	waitFor(t, `[work]`, func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["muted"]) })
-	at := time.Now().Add(3 * time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
+	b.another("/docs")
+	b.wait(`document.hidden`)
+	at := time.Now().Add(6 * time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
 	for _, list := range []string{"work", "home"} {
 		call(t, node, "PATCH", "/v1/lists/"+list+"/entries/1", map[string]any{"remind": []string{at}})
 	}
-	waitFor(t, "Milk /list/home/1", func() string { return b.eval(shown) })
+	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 }
 
 // The service worker shows what comes by Web Push while the page is closed. The message is one that a node sends.
@@ -90,8 +101,10 @@ func TestClickedReminders(t *testing.T) {
 	add(t, node, "home", "Milk")
 	b := open(t, node, "/")
 	notified(t, b.url, b)
-	b.eval(`navigator.serviceWorker.ready.then((r) => r.showNotification("Milk", { data: "/list/home/1" }))`)
-	waitFor(t, "Milk /list/home/1", func() string { return b.eval(shown) })
+	waitFor(t, "Milk /list/home/1", func() string { // again if Chromium forgot it: see recordShown
+		b.eval(`navigator.serviceWorker.ready.then((r) => r.showNotification("Milk", { tag: "milk", data: "/list/home/1" }))`)
+		return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + shown + `)`)
+	})
 	var worker target.ID
 	for _, info := range ask(b, target.GetTargets, target.GetTargetsParams{}).TargetInfos {
 		if info.Type == "service_worker" && strings.HasPrefix(info.URL, b.url) {

@@ -4,6 +4,7 @@ import { computed, once, signal } from "./view.ts";
 import { type Step, entries, place, rowOf, steps } from "./changes.ts";
 import { today } from "./dates.ts";
 import { say } from "./say.ts";
+import { keyOf, storedEntry } from "./store.ts";
 import { t } from "./words.ts";
 import { route } from "./route.ts";
 import type { Entry, Fields } from "./types.ts";
@@ -11,11 +12,27 @@ import type { Entry, Fields } from "./types.ts";
 /** The row that has or had the focus, and further rows that were chosen with it. */
 export const chosen = signal("");
 export const several = signal<ReadonlySet<string>>(new Set());
+/** Whether the person pressed Select. A click on a row then selects it instead of opening it. */
+export const selecting = signal(false);
 /** To-dos that were just done here. They stay in their place for a moment, so that a slip can be seen and undone. */
 export const lingering = signal<ReadonlySet<string>>(new Set());
 
 /** The to-dos of the screen in the order in which they stand there. */
 export const onScreen = signal<() => Entry[]>(() => []);
+
+export const isSelecting = () => selecting() || several().size > 0;
+
+export function endSelection(): void {
+  selecting.set(false);
+  several.set(new Set());
+}
+
+/** outermost leaves out subtasks of the others, which are deleted and moved with their parent. */
+function outermost(some: Entry[]): Entry[] {
+  const keys = new Set(some.map((e) => keyOf(e.list, e.id)));
+  const inside = (e?: Entry): boolean => Boolean(e?.parent && (keys.has(keyOf(e.list, e.parent)) || inside(storedEntry(e.list, e.parent))));
+  return some.filter((e) => !inside(e));
+}
 
 /** picked returns the to-dos that an action is for. */
 export function picked(): Entry[] {
@@ -41,16 +58,18 @@ export function toggleDone(some: Entry[]): void {
 }
 
 export function remove(some: Entry[]): void {
-  const inside = some.filter((e) => !some.some((p) => p.list === e.list && p.id === e.parent)); // those go with their parent
-  steps(inside.map((e) => [e, { op: "delete" }]), some.length === 1 ? t.deleted(some[0].title) : t.deletedMany(some.length));
+  steps(outermost(some).map((e) => [e, { op: "delete" }]), some.length === 1 ? t.deleted(some[0].title) : t.deletedMany(some.length));
 }
 
+/** withoutDate returns the fields that remove a date with all that depends on it. Reminders at a fixed instant stay. */
+const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat: "", repeat_from: "", remind: (e.remind ?? []).filter((r) => !r.includes("P")) });
+
 export function set(some: Entry[], fields: Fields): void {
-  steps(some.map((e) => [e, { set: fields }]), some.length === 1 ? t.changed(some[0].title) : t.changedMany(some.length));
+  steps(some.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), some.length === 1 ? t.changed(some[0].title) : t.changedMany(some.length));
 }
 
 export function moveToList(some: Entry[], to: string): void {
-  const there = some.filter((e) => e.list !== to);
+  const there = outermost(some).filter((e) => e.list !== to);
   steps(there.map((e) => [e, { op: "move", to }]), t.movedTo(there.length === 1 ? there[0].title : t.toDo(there.length), to));
 }
 

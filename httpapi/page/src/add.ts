@@ -1,6 +1,7 @@
 // The field that adds to-dos. While one types, the node says what it understands; Enter sends the line as it was typed.
 
-import { effect, flush, h, icon, put, signal } from "./view.ts";
+import { effect, flush, h, icon, put } from "./view.ts";
+import { setting } from "./kept.ts";
 import { add, addAll } from "./changes.ts";
 import { clock, fullDay } from "./dates.ts";
 import { ordered } from "./preferences.ts";
@@ -14,12 +15,12 @@ import type { Fields, Part, Quick } from "./types.ts";
 
 interface Options {
   list?: string; // of the screen; without it the person chooses one
-  day?: string; // for a line without a date
+  day?: () => string; // for a line without a date; it changes at midnight
   text?: string;
 }
 
 /** The list that a to-do goes to when its screen is not one of a list. */
-const usual = signal(localStorage.getItem("list") ?? "");
+const usual = setting("list");
 export const usualList = () => (lists().has(usual()) || lists().size === 0 ? usual() : "") || ordered().find((l) => !l.archived && mayWrite(l.name))?.name || "home";
 
 /** spans joins a day and its time into one part, as one says them. */
@@ -49,9 +50,9 @@ export function addField(opt: Options = {}): HTMLElement {
     if (!text) return;
     const list = opt.list ?? usualList();
     const known = understood?.text === input.value ? understood.quick.entry : {};
-    const shown: Fields = { title: text, ...known, date: known.date ?? opt.day };
-    add({ list, text, literal, shown, day: opt.day });
-    if (!opt.list) keepList(list);
+    const shown: Fields = { title: text, ...known, date: known.date ?? opt.day?.() };
+    add({ list, text, literal, shown, day: opt.day?.() });
+    if (!opt.list) usual.set(list);
     input.value = "";
     typed();
   };
@@ -83,8 +84,8 @@ export function addField(opt: Options = {}): HTMLElement {
     will.hidden = !quick;
     marks.replaceChildren(...spans(quick?.parts ?? []).map((p) => (p.as ? h("mark", { title: t.refuse, onpointerdown: (event) => (event.preventDefault(), refuse(p.text)) }, p.text) : h("span", {}, p.text))));
     if (!quick) return;
-    const { title, date = opt.day, time, repeat, tags = [], priority } = quick.entry;
-    const says = [date && fullDay(date) + (time ? ", " + clock(time) : ""), repeatText(repeat), ...tags.map((tag) => "#" + tag), priority ? `p${priority}` : ""];
+    const { title, date = opt.day?.(), time, tags = [], priority } = quick.entry;
+    const says = [date && fullDay(date) + (time ? ", " + clock(time) : ""), repeatText(quick.entry), ...tags.map((tag) => "#" + tag), priority ? `p${priority}` : ""];
     will.replaceChildren(h("strong", { dir: "auto" }, title), ...says.filter(Boolean).map((text) => h("span", {}, text as string)), ...(quick.remarks ?? []).map((text) => h("span", { class: "remark" }, text)), ...(opt.list ? [] : [chooser]), h("kbd", {}, "Enter"));
   };
 
@@ -132,14 +133,9 @@ export function keepDraft(does: () => void): void {
   if (focused) now.focus();
 }
 
-function keepList(list: string): void {
-  usual.set(list);
-  localStorage.setItem("list", list);
-}
-
 /** listChooser says where the to-do goes, and changes it. */
 function listChooser(): HTMLElement {
-  const select = h("select", { "aria-label": t.list, onchange: () => keepList(select.value) });
+  const select = h("select", { "aria-label": t.list, onchange: () => usual.set(select.value) });
   effect(() => {
     const names = [...new Set([...ordered().map((l) => l.name).filter(mayWrite), usualList()])];
     select.replaceChildren(...names.map((name) => h("option", { value: name }, titleOf(name))));
@@ -148,12 +144,15 @@ function listChooser(): HTMLElement {
   return h("label", { class: "to" }, t.to + " ", select);
 }
 
-/** addLines adds a to-do for each pasted line, all in one step. */
+/** addLines adds a to-do for each pasted line, in one step. If the node cannot read a line now, the rest wait like typed ones. */
 async function addLines(lines: string[], opt: Options): Promise<void> {
+  const [list, day] = [opt.list ?? usualList(), opt.day?.()];
   const all: Fields[] = [];
-  for (const line of lines.slice(0, 500)) {
-    const fields = await read(line).then((quick) => quick.entry, () => ({ title: line }) as Fields);
-    all.push({ ...fields, date: fields.date ?? opt.day });
+  for (const line of lines) {
+    const quick = await read(line).catch(() => undefined);
+    if (!quick) break;
+    all.push({ ...quick.entry, date: quick.entry.date ?? day });
   }
-  addAll(opt.list ?? usualList(), all, t.addedMany(all.length));
+  addAll(list, all, t.addedMany(all.length));
+  for (const text of lines.slice(all.length)) add({ list, text, literal: [], shown: { date: day }, day });
 }

@@ -57,7 +57,7 @@ export interface Change {
 }
 
 const queue = signal<Change[]>([]);
-const done: { key: string; rev: number; says: string }[] = []; // what can be undone, the newest last
+let done: { key: string; rev: number; says: string }[] = []; // what can be undone, the newest last
 let counter = Date.now();
 
 /** What waits to be stored. */
@@ -108,7 +108,7 @@ function overlay(all: Map<string, Entry>, edit: Edit, made?: Entry): void {
   const key = made && made.id === 0 ? made.uid! : keyOf(edit.list, made?.id ?? edit.id);
   const e = all.get(key);
   if (!e) return;
-  if (edit.op === "patch") all.set(key, { ...e, ...edit.set });
+  if (edit.op === "patch") all.set(key, { ...e, ...edit.set, ...(edit.set?.date && { due: undefined }) });
   if (edit.op === "delete") all.delete(key);
   if (edit.op === "move") all.set(key, { ...e, list: edit.to! });
 }
@@ -118,7 +118,7 @@ export const find = (list: string, id: number) => entries().find((e) => e.list =
 /** waits reports whether a to-do has a change that is not stored yet. */
 export const waits = computed(() => new Set(pending().flatMap((c) => [c.key, ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
 
-function enqueue(change: Omit<Change, "key" | "n" | "at">): Change {
+function enqueue(change: Partial<Change> & { says: string }): Change {
   const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), ...change };
   made.add(c.key);
   queue.set([...queue(), c]);
@@ -132,17 +132,23 @@ export const add = (typed: Typed) => enqueue({ says: typed.text, typed });
 /** A step is what one command does to a to-do. */
 export type Step = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
 
-/** steps does several things at once: all or none of them, and one undo takes all back. */
+/** steps does up to 1,000 things at once: all or none of them, and one undo takes all back. */
 export function steps(all: Step[], says: string): void {
   const edits = all.map(([e, does]): Edit => {
     const name = { list: e.list, id: e.id, ...(mine(e.uid) && { uid: e.uid }) };
     return "set" in does ? { op: "patch", ...name, set: does.set, old: before(e, does.set) } : { ...name, ...does };
   });
-  if (edits.length) enqueue({ says, edits });
+  inBatches(edits, says);
+}
+
+const maxBatch = 1000; // commands that the API takes at once
+
+function inBatches(edits: Edit[], says: string): void {
+  for (let i = 0; i < edits.length; i += maxBatch) enqueue({ says, edits: edits.slice(i, i + maxBatch) });
 }
 
 /** addAll adds to-dos whose fields are known. */
-export const addAll = (list: string, all: Fields[], says: string) => void enqueue({ says, edits: all.map((set) => ({ op: "add", list, id: 0, set })) });
+export const addAll = (list: string, all: Fields[], says: string) => inBatches(all.map((set) => ({ op: "add", list, id: 0, set })), says);
 
 /** editList changes a list itself. */
 export const editList = (whole: ListEdit, says: string) => void enqueue({ says, whole });
@@ -165,12 +171,11 @@ export function undo(key?: string): boolean {
     settle(waiting);
     return true;
   }
-  const flying = queue().findLast((c) => c.body && !c.undo && (!key || c.key === key));
-  const at = key ? done.findIndex((d) => d.key === key) : done.length - 1;
-  const target = flying ?? done[at];
+  const sent = [...done, ...pending().filter((c) => !c.undo)];
+  const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
   if (!target) return false;
-  if (!flying) done.splice(at, 1);
-  enqueue({ says: target.says, undo: target.key, rev: flying ? undefined : (target as { rev: number }).rev });
+  done = done.filter((d) => d !== target);
+  enqueue({ says: target.says, undo: target.key, rev: target.rev });
   return true;
 }
 
@@ -191,7 +196,8 @@ function update(c: Change, more: Partial<Change>): void {
 export function retry(c: Change): void {
   const edits = c.edits?.map((e) => ({ ...e, old: undefined }));
   const back = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
-  enqueue({ says: c.says, typed: c.typed, edits: edits && [...back, ...edits] });
+  const typed = c.typed && { ...c.typed, parent: undefined }; // its parent may be why it was refused
+  enqueue({ says: c.says, at: c.at, typed, whole: c.whole, edits: edits && [...back, ...edits] });
   settle(c); // last, so that closing the page in between loses nothing
 }
 
@@ -225,7 +231,7 @@ const isForeign = (c: Change, now = epoch()) => Boolean(c.epoch && now && c.epoc
 const hold = (c: Change) => update(c, { body: undefined, stuck: "backup", kind: "backup" });
 
 async function sendOne(c: Change): Promise<void> {
-  if (isForeign(c)) return hold(c);
+  if (isForeign(c)) return c.undo ? settle(c) : hold(c);
   if (c.typed) return sendTyped(c, c.typed);
   if (c.whole) return sendWhole(c, c.whole);
   if (c.undo) {
@@ -249,7 +255,7 @@ async function sendTyped(c: Change, typed: Typed): Promise<void> {
     if (!c.body) return;
   }
   const answer = await ask("POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, { patience, key: c.key, body: c.body });
-  if (answer.status === 409) return settle(c); // it has the uid: an earlier try was stored
+  if (answer.status === 409 && (answer.body as Problem).detail.endsWith("that uid")) return settle(c); // an earlier try was stored
   finish(c, answer);
 }
 
@@ -261,6 +267,7 @@ async function sendWhole(c: Change, { op, list, set, as }: ListEdit): Promise<vo
     delete: ["DELETE", path] as const,
     restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
   }[op];
+  update(c, { body: body ?? {} }); // from here on it may be stored, and undo must ask the node
   const answer = await ask(method, to, { patience, key: c.key, body });
   const { name, ...rest } = set ?? {};
   if (answer.status < 300) {
@@ -356,7 +363,7 @@ function succeed(c: Change, answer: Answer): void {
   for (const edit of c.edits ?? []) if (edit.op === "place") settlePlace(edit);
   apply({ rev: rev || Number(answer.header("Todod-Index")), items: items.filter((i) => i.op !== "place") }, mine);
   for (const item of items) if (item.op === "place" && item.entry) take(item.entry);
-  if (c.undo) done.splice(0, done.length, ...done.filter((d) => d.key !== c.undo));
+  if (c.undo) done = done.filter((d) => d.key !== c.undo);
   else if (rev && !c.whole?.set?.name) done.push({ key: c.key, rev, says: c.says });
   settle(c);
   onStored.tell(c, items[0]?.entry);

@@ -18,7 +18,9 @@ const dateOf = (day: string) => new Date(`${day}T12:00:00`);
 
 /** Today. Screens that read it change at midnight. */
 export const today = signal(dayOf(new Date()));
-setInterval(() => today.set(dayOf(new Date())), 10_000);
+const updateToday = () => today.set(dayOf(new Date()));
+setInterval(updateToday, 10_000);
+document.addEventListener("visibilitychange", updateToday); // timers do not run while a phone sleeps
 
 export function plus(day: string, days: number): string {
   const d = dateOf(day);
@@ -93,3 +95,12 @@ export function ago(instant: string): string {
 }
 
 export const timeOf = (d: Date) => `${d.getHours()}:${pad(d.getMinutes())}`;
+
+const units = { W: "week", D: "day", H: "hour", M: "minute", S: "second" } as Record<string, string>;
+
+/** reminderText is "15 minutes before" for -PT15M, and a day and a time for an instant. */
+export function reminderText(remind: string): string {
+  if (!remind.includes("P")) return `${fullDay(dayAt(remind))}, ${timeOf(new Date(remind))}`;
+  const parts = [...remind.matchAll(/([1-9]\d*)(\D)/g)].map(([, n, unit]) => Number(n).toLocaleString(language, { style: "unit", unit: units[unit], unitDisplay: "long" }));
+  return parts.length ? `${parts.join(" ")} ${remind[0] === "-" ? t.before : t.after}` : t.whenDue;
+}

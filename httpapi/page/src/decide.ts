@@ -2,7 +2,7 @@
 
 import { effect, h } from "./view.ts";
 import { type Change, entries, retry, settle, stuck } from "./changes.ts";
-import { when } from "./dates.ts";
+import { reminderText, when } from "./dates.ts";
 import { repeatText } from "./repeat.ts";
 import { t } from "./words.ts";
 import type { Entry, Fields } from "./types.ts";
@@ -12,7 +12,8 @@ const long = (name: string) => name === "notes" || name === "title";
 /** text says a value as the panel of a to-do does. */
 function text(name: string, e: Fields): string {
   if (name === "date" || name === "time") return when(e);
-  if (name === "repeat") return repeatText(e.repeat);
+  if (name === "repeat") return repeatText(e);
+  if (name === "remind") return (e.remind ?? []).map(reminderText).join(", ");
   const value = e[name as keyof Fields];
   return Array.isArray(value) ? value.join(" ") : String(value ?? "");
 }

@@ -57,7 +57,7 @@ function here(text: string): Found {
 }
 
 function field(label: string, hint: string, text: string, symbol: string, more: HTMLElement[] = []): [HTMLElement, HTMLInputElement] {
-  const input = h("input", { type: "search", "aria-label": label, placeholder: hint, value: text, autocomplete: "off", autocapitalize: "off", spellcheck: false, enterkeyhint: "search" });
+  const input = h("input", { type: "search", "aria-label": label, placeholder: hint, value: text, autocomplete: "off", autocapitalize: "off", spellcheck: "false", enterkeyhint: "search" });
   const form = h("form", { class: "add", role: "search", onsubmit: (event) => event.preventDefault() }, h("div", { class: "line" }, icon(symbol), input, ...more));
   queueMicrotask(() => input.focus());
   return [form, input];
@@ -94,7 +94,7 @@ function keepFilter(text: string): void {
   const others = preferences().filters.filter((f) => f.filter !== text);
   const save = async (filters: Preferences["filters"]) => say((await prefer({ filters })) || t.changed(t.Filters));
   if (isKept(text)) void save(others);
-  else askFor(t.name, "", text, (name) => void save([...others, { name: name.trim() || text, filter: text }]));
+  else askFor(t.name, text, (name) => void save([...others, { name: name.trim() || text, filter: text }]));
 }
 
 export function filterScreen(text: string): Sheet {

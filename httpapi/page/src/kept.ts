@@ -1,7 +1,7 @@
 // What this browser keeps in IndexedDB: changes that wait to be sent, and the lists as they were seen last.
 // A browser that refuses to store anything has all of it in memory only, and "full" says so.
 
-import { signal } from "./view.ts";
+import { type Signal, signal } from "./view.ts";
 
 type Store = "changes" | "picture";
 
@@ -52,3 +52,18 @@ export const keep = (store: Store, key: string, value: unknown) => use(store, "r
 export const forget = (store: Store, key: string) => use(store, "readwrite", (s) => s.delete(key));
 export const kept = <T>(store: Store, key: string) => use<T>(store, "readonly", (s) => s.get(key));
 export const allKept = async <T>(store: Store) => (await use<T[]>(store, "readonly", (s) => s.getAll())) ?? [];
+
+/** setting returns a value that this browser remembers. If its storage is full or blocked, the value lasts until the page closes. */
+export function setting(key: string): Signal<string> {
+  const value = signal("");
+  try {
+    value.set(localStorage.getItem(key) ?? "");
+  } catch { /* blocked */ }
+  const set = (text: string) => {
+    value.set(text);
+    try {
+      localStorage.setItem(key, text);
+    } catch { /* full or blocked */ }
+  };
+  return Object.assign(() => value(), { set });
+}

@@ -1,20 +1,20 @@
 // The keys, the same as those of todo ui. None of them works while one types.
 
-import { flush, signal } from "./view.ts";
-import { chosen, indent, onScreen, outdent, picked, remove, set, several, step, toggleDone } from "./actions.ts";
+import { flush } from "./view.ts";
+import { setting } from "./kept.ts";
+import { chosen, endSelection, indent, isSelecting, onScreen, outdent, picked, remove, set, several, step, toggleDone } from "./actions.ts";
 import { askTitle, askWhen, chooseList, help, palette } from "./palette.ts";
 import { closeEntry, go, openEntry, route } from "./route.ts";
 import { focusRow, moveFocus } from "./row.ts";
 import { undoLast } from "./say.ts";
+import { selectByClicks, toggleSelected } from "./selection.ts";
 import type { Entry } from "./types.ts";
 
-/** Whether keys without Ctrl do something. People who dictate switch them off. */
-export const singleKeys = signal(localStorage.getItem("keys") !== "off");
+const keysSetting = setting("keys");
 
-export function setSingleKeys(on: boolean): void {
-  singleKeys.set(on);
-  localStorage.setItem("keys", on ? "on" : "off");
-}
+/** Whether keys without Ctrl do something. People who dictate switch them off. */
+export const singleKeys = () => keysSetting() !== "off";
+export const setSingleKeys = (on: boolean) => keysSetting.set(on ? "on" : "off");
 
 const focusField = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
 
@@ -25,15 +25,8 @@ function thenNext(act: (some: Entry[]) => void): void {
   const rest = all.slice(all.findLastIndex((e) => some.includes(e)) + 1);
   const next = rest[0] ?? all.findLast((e) => !some.includes(e));
   act(some);
-  several.set(new Set());
+  endSelection();
   if (next) focusRow(next, all);
-}
-
-function select(): void {
-  const key = chosen();
-  const now = new Set(several());
-  if (!now.delete(key) && key) now.add(key);
-  several.set(now);
 }
 
 const one = (act: (e: Entry) => void) => () => {
@@ -58,7 +51,7 @@ const keys: Record<string, () => void> = {
   f: () => go("/filter"),
   "?": help,
   t: () => picked().length && askWhen(picked()),
-  v: select,
+  v: () => toggleSelected(chosen()),
   n: () => focusField("aside .notes"),
   s: () => focusField("aside .small input"),
   "#": () => focusField('aside [data-field="tags"] input'),
@@ -72,16 +65,21 @@ let before = "";
 
 function pressed(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
-  if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog") ? undefined : palette();
+  if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : palette();
   const box = target.matches("input[type=checkbox]");
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog") || (target.matches("input, textarea, select") && !box)) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]") || (target.matches("input, textarea, select") && !box)) return;
   const row = target.closest("li.row");
   if (event.key === "ArrowDown" || event.key === "ArrowUp") {
     event.preventDefault();
     return moveFocus(event.key === "ArrowDown" ? 1 : -1, event.shiftKey);
   }
+  if (event.key === "Home" || event.key === "End") {
+    const e = onScreen()().at(event.key === "Home" ? 0 : -1);
+    if (e) event.preventDefault(), focusRow(e);
+    return;
+  }
   if (event.key === "Escape") {
-    if (several().size) return several.set(new Set());
+    if (isSelecting()) return endSelection();
     if (route().open) closeEntry();
     return;
   }
@@ -105,14 +103,5 @@ function pressed(event: KeyboardEvent): void {
 
 export function listen(): void {
   document.addEventListener("keydown", pressed);
-  document.addEventListener("focusin", (event) => {
-    const row = (event.target as Element).closest("li.row");
-    if (!row && !(event.target as Element).closest("dialog, aside")) several.set(new Set());
-  });
-  document.addEventListener("click", (event) => {
-    const row = (event.target as Element).closest<HTMLElement>("li.row");
-    if (!row || !(event.shiftKey || event.ctrlKey || event.metaKey)) return;
-    event.preventDefault(); // chooses several
-    several.set(new Set([...several(), ...(chosen() ? [chosen()] : []), row.dataset.key!]));
-  }, true);
+  selectByClicks();
 }

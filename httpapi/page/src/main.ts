@@ -1,6 +1,6 @@
 // The page: it draws what the document brought along, then reads the rest and follows the changes.
 
-import { computed, effect, flush, h, screen, until } from "./view.ts";
+import { computed, effect, flush, h, until } from "./view.ts";
 import { keep, keepFor, kept } from "./kept.ts";
 import { enter, rest } from "./nodes.ts";
 import { listRenamed, mine, resume } from "./changes.ts";
@@ -14,13 +14,14 @@ import { listScreen, listsScreen } from "./list.ts";
 import { useTheme } from "./palette.ts";
 import { preferences, readPreferences } from "./preferences.ts";
 import { type Route, followLinks, listMoved, route } from "./route.ts";
-import { beginReminders, rang } from "./remind.ts";
+import { beginReminders, rang, ringsHere } from "./remind.ts";
 import { markRows } from "./row.ts";
 import { sayBar } from "./say.ts";
+import { selectionBar } from "./selection.ts";
 import { signedInAs } from "./account.ts";
-import { type Sheet, makeSheet, scroller } from "./sheet.ts";
+import { type Sheet, makeSheet, scroller, swap } from "./sheet.ts";
 import { bar, side } from "./side.ts";
-import { type Picture, anew, apply, begin, continueWith, continues, last, picture, reached, readAll, readDone, restore } from "./store.ts";
+import { type Picture, anew, apply, begin, continueWith, continues, isIntact, last, picture, reached, readAll, readDone, restore } from "./store.ts";
 import { follow, live } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
 import { accountScreen } from "./my_account.ts";
@@ -50,36 +51,21 @@ function sheetOf({ view, list, query }: Route): Sheet {
   }
 }
 
-/** part keeps an element filled with what make returns, and makes it anew only when the key changes. */
-function part(node: HTMLElement, key: () => string, make: () => Node[]): void {
-  let shown: string | undefined;
-  let end = () => {};
-  effect(() => {
-    const now = key();
-    if (now === shown) return;
-    shown = now;
-    end();
-    let nodes: Node[];
-    [nodes, end] = screen(make);
-    node.replaceChildren(...nodes);
-  });
-}
-
 function draw(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
   const beside = h("div", { class: "beside" });
   const whole = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${view === "filter" && !document.activeElement?.matches("[type=search]") ? query.get("f") : ""}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
-  part(sheet, computed(() => whole(route())), () => makeSheet(sheetOf(route())));
-  part(beside, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));
+  swap(sheet, computed(() => whole(route())), () => makeSheet(sheetOf(route())));
+  swap(beside, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));
   effect(() => void document.body.classList.toggle("wide", route().open !== undefined));
-  main.append(sheet, decisions((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), sayBar());
+  main.append(sheet, decisions((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), sayBar(), selectionBar());
   document.body.append(side(), main, beside, bar());
   markRows(main);
 }
 
-/** keepPicture stores the lists for a start without a connection, when the page has nothing else to do. */
+/** keepPicture stores the lists for a start without a connection. */
 function keepPicture(): void {
   let at = "";
   const save = () => {
@@ -88,8 +74,9 @@ function keepPicture(): void {
     void keep("picture", "all", { ...picture(at), preferences: preferences() });
   };
   document.addEventListener("visibilitychange", () => document.hidden && save());
-  setInterval(() => requestIdleCallback(save), 15_000);
-  requestIdleCallback(save);
+  const whenIdle = () => (window.requestIdleCallback ?? setTimeout)(save); // Safari has no idle callbacks
+  setInterval(whenIdle, 15_000);
+  whenIdle();
 }
 
 async function run(start: Start): Promise<void> {
@@ -105,6 +92,7 @@ async function run(start: Start): Promise<void> {
   draw();
   flush();
   let before = await kept<Picture>("picture", "all");
+  if (!isIntact(before)) before = undefined;
   if (before && start.last) {
     if (continues(before)) reached(before.last);
     else before = undefined;
@@ -121,6 +109,7 @@ async function run(start: Start): Promise<void> {
   };
   follow({
     last: () => last,
+    inBackground: ringsHere,
     take(change, id) {
       if (change) apply(change, mine);
       for (const item of change?.items ?? []) {
@@ -154,6 +143,6 @@ const policy = (window as { trustedTypes?: { createPolicy(name: string, rules: o
     throw new TypeError(url);
   },
 });
-void navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js");
+navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it
 
 void run(JSON.parse(document.getElementById("start")!.textContent || "{}") as Start);

@@ -10,5 +10,6 @@ export function menu(e: () => Entry): HTMLElement {
   const items = h("div", { role: "menu" }, does(t.moveUp, (e) => step(e, -1)), does(t.moveDown, (e) => step(e, 1)), does(t.below, indent), does(t.out, outdent));
   const box = h("details", { class: "menu" }, h("summary", { "aria-label": t.more }, icon("dots")), items);
   box.addEventListener("focusout", (event) => !box.contains(event.relatedTarget as Node | null) && (box.open = false));
+  items.addEventListener("mousedown", (event) => event.preventDefault()); // Safari would move the focus out, which closes the menu
   return box;
 }

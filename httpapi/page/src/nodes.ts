@@ -42,6 +42,8 @@ export const moved = signal<{ from: string; to: string; at: Date; took: number }
 
 export const nameOf = (origin: string) => names.get(origin) ?? origin.replace(/^https?:\/\//, "");
 export const seen = (rev: number) => void (newest = Math.max(newest, rev));
+/** forgetSeen accepts any rev again. A cluster that was rebuilt may have a lower one than this page has seen. */
+export const forgetSeen = () => void (newest = 0);
 
 /** know sets the members of the cluster. The page's own node stays first. */
 export function know(members: { id: string; http: string }[]): void {
@@ -131,7 +133,8 @@ export function rest(ms: number): Promise<void> {
   });
 }
 
-const busy = (status: number) => status === 429 || status >= 502 && status <= 504;
+/** busy reports whether a request may succeed later. After 401 it waits for a new token, or until the person has signed in again. */
+const busy = (status: number) => status === 401 || status === 429 || status >= 502 && status <= 504;
 
 /** round asks one node after the other, at once after a failure and otherwise after a while. The first good answer counts. */
 function round(method: string, path: string, opt: Ask, begun: number): Promise<Answer | undefined> {

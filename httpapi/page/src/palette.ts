@@ -1,6 +1,8 @@
 // Small dialogs: one to go anywhere or do anything, one to ask for a day or a list, and the help.
 
-import { h, put } from "./view.ts";
+import { effect, h, put } from "./view.ts";
+import { fullDay, monday, plus, today } from "./dates.ts";
+import { setting } from "./kept.ts";
 import { listDialog } from "./list_dialog.ts";
 import { moveToList, picked, remove, set, toggleDone } from "./actions.ts";
 import { steps } from "./changes.ts";
@@ -9,21 +11,17 @@ import { readWhen } from "./quick.ts";
 import { go, listPath, route } from "./route.ts";
 import { titleOf } from "./row.ts";
 import { allowReminders, mute, muted, pushes } from "./remind.ts";
-import { say, undoLast } from "./say.ts";
+import { undoLast } from "./say.ts";
 import { lists } from "./store.ts";
 import { setSingleKeys, singleKeys } from "./keys.ts";
 import { signOut, signedInAs } from "./account.ts";
 import { t } from "./words.ts";
 import type { Entry } from "./types.ts";
 
-/** dialog opens a box over the page, and gives the focus back when it closes. */
+/** dialog opens a box over the page. The browser gives the focus back when it closes. */
 export function dialog(label: string, ...children: HTMLElement[]): HTMLDialogElement {
-  const before = document.activeElement as HTMLElement | null;
   const box = h("dialog", { "aria-label": label }, ...children);
-  box.addEventListener("close", () => {
-    box.remove();
-    if (before?.isConnected) before.focus();
-  });
+  box.addEventListener("close", () => box.remove());
   box.addEventListener("click", (event) => event.target === box && box.close());
   document.body.append(box);
   box.showModal();
@@ -73,31 +71,27 @@ const listCommands = (run: (name: string) => void): Command[] => ordered().map((
 export const chooseList = (some: Entry[]) => choose(t.setList, listCommands((name) => moveToList(some, name)), (text) => (lists().has(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(some, text) }));
 
 /** askFor asks for a line of text. */
-export function askFor(label: string, hint: string, value: string, done: (text: string) => unknown): void {
-  const input = h("input", { "aria-label": label, placeholder: hint, value, autocomplete: "off" });
+export function askFor(label: string, value: string, done: (text: string) => unknown): void {
+  const input = h("input", { "aria-label": label, value, autocomplete: "off" });
   const form = h("form", { onsubmit: (event) => (event.preventDefault(), box.close(), void done(input.value)) }, h("label", {}, label, input));
   const box = dialog(label, form);
   input.select();
 }
 
-/** askWhen asks for a day in plain words, for all to-dos that are chosen. */
+/** askWhen offers the usual days for some to-dos, and reads any other in plain words. */
 export function askWhen(some: Entry[]): void {
-  askFor(t.when, t.whenHint, "", async (text) => {
-    const fields = await readWhen(text).catch(() => undefined);
-    if (fields) set(some, fields);
-    else say(t.notADate(text));
-  });
+  const days = [[t.today, today()], [t.tomorrow, plus(today(), 1)], [t.nextWeek, monday(plus(today(), 7))], [t.noDate, ""]];
+  const usual = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => set(some, { date }) }));
+  choose(t.whenHint, usual, (text) => ({ text, run: () => readWhen(text).then((fields) => fields && set(some, fields)) }));
 }
 
-export const askTitle = (e: Entry) => askFor(t.title, "", e.title, (text) => text.trim() && steps([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));
+export const askTitle = (e: Entry) => askFor(t.title, e.title, (text) => text.trim() && steps([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));
 
 const themes = ["", "light", "dark"];
+const theme = setting("theme");
 
-/** useTheme sets the colours: those of the system, light or dark. */
-export function useTheme(theme = localStorage.getItem("theme") ?? ""): void {
-  localStorage.setItem("theme", theme);
-  document.documentElement.dataset.theme = theme;
-}
+/** useTheme applies the chosen colours: those of the system, light or dark. */
+export const useTheme = () => effect(() => void (document.documentElement.dataset.theme = theme()));
 
 export function palette(): void {
   const some = picked();
@@ -128,7 +122,7 @@ export function palette(): void {
     { text: t.print, run: () => print() },
     { text: t.help, hint: "?", run: help },
     ...(signedInAs() ? [{ text: t.signOut(signedInAs()), run: signOut }] : []),
-    ...themes.map((name) => ({ text: `${t.theme}: ${t.themes[name]}`, run: () => useTheme(name) })),
+    ...themes.map((name) => ({ text: `${t.theme}: ${t.themes[name]}`, run: () => theme.set(name) })),
   ], (text) => (route().view === "search" ? undefined : { text: `${t.Search}: ${text}`, run: () => go("/search?q=" + encodeURIComponent(text)) }));
 }
 

@@ -2,6 +2,7 @@
 
 import { ask } from "./nodes.ts";
 import { dateOrder, zone } from "./dates.ts";
+import { say } from "./say.ts";
 import { t } from "./words.ts";
 import type { Fields, Quick } from "./types.ts";
 
@@ -14,12 +15,12 @@ export async function read(text: string, literal: string[] = [], signal?: AbortS
   return { ...quick, remarks: quick.remarks?.map(t.remark) };
 }
 
-/** readWhen reads "friday 9am" or "every 2 weeks". It returns undefined for what is no date. */
+/** readWhen reads "friday 9am" or "every 2 weeks". If it cannot, it tells the person why and returns undefined. */
 export async function readWhen(text: string): Promise<Fields | undefined> {
-  if (!text.trim()) return { date: "", time: "", tz: "", repeat: "" };
-  if (/^\d{4}-\d\d-\d\d$/.test(text)) return { date: text };
-  const { entry } = await read("x " + text);
-  const { title, date, time, repeat, repeat_from } = entry;
-  if (title !== "x" || !date) return undefined;
-  return { date, time: time ?? "", tz: "", ...(repeat && { repeat, repeat_from }) };
+  if (/^(\d{4}-\d\d-\d\d)?$/.test(text.trim())) return { date: text.trim() };
+  const quick = await read("x " + text).catch(() => undefined);
+  if (!quick) return void say(t.offlineWhen);
+  const { title, date, time, tz, repeat, repeat_from } = quick.entry;
+  if (title !== "x" || !date) return void say(t.notADate(text));
+  return { date, time: time ?? "", tz: tz ?? "", ...(repeat && { repeat, repeat_from: repeat_from ?? "" }) };
 }

@@ -20,8 +20,15 @@ export const muted = signal<ReadonlySet<string>>(new Set());
 /** Whether reminders reach this browser while the page is closed. */
 export const pushes = signal(false);
 
+const holdsLock = signal(false);
+let lock: Promise<unknown> | undefined;
+
+/** ringsHere reports whether this tab must follow changes while it is hidden. Without Web Push, one tab of the browser does. */
+export const ringsHere = () => holdsLock() && !pushes();
+
 const worker = () => navigator.serviceWorker?.ready;
-const subscription = async () => (await worker())?.pushManager?.getSubscription();
+// Unlike ready, getRegistration also answers when the browser has refused the service worker.
+const subscription = async () => (await navigator.serviceWorker?.getRegistration())?.pushManager?.getSubscription();
 
 let reads = 0;
 
@@ -29,6 +36,7 @@ async function read(): Promise<Reminders> {
   const mine = ++reads;
   const now: Reminders = await get("/v1/reminders", {});
   if (mine === reads) muted.set(new Set(now.muted)); // else a newer answer comes, or was here before this one
+  if (globalThis.Notification?.permission === "granted") lock ??= navigator.locks.request("reminders", () => new Promise(() => holdsLock.set(true)));
   const own = await subscription();
   pushes.set(now.targets.some((target) => target.address === own?.endpoint && !target.off));
   return now;
@@ -37,8 +45,11 @@ async function read(): Promise<Reminders> {
 /** beginReminders reads what is muted. */
 export const beginReminders = read;
 
+let rereading: Promise<unknown> | undefined;
+
 /** rang shows a reminder, unless Web Push does or nobody wants it. */
 export async function rang({ list, id, entry, reminder }: Item): Promise<void> {
+  await (rereading ??= read().catch(() => {}).finally(() => (rereading = undefined))); // another device may have muted the list
   if (!entry || !reminder || muted().has(list) || pushes() || (storedEntry(list, entry.id) ?? entry).done) return;
   if (globalThis.Notification?.permission !== "granted") return say(t.reminderOf(entry.title));
   const body = [entry.time, titleOf(list)].filter(Boolean).join(", ");

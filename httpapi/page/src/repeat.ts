@@ -1,11 +1,12 @@
 // Repeat rules (RRULE of RFC 5545) in words. A rule that is too unusual for that stays as it is.
 
 import { t } from "./words.ts";
+import type { Fields } from "./types.ts";
 
 const units = { DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" } as const;
 const codes = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
-export function repeatText(rule: string | undefined): string {
+export function repeatText({ repeat: rule, repeat_from }: Fields): string {
   if (!rule) return "";
   const parts = new Map(rule.split(";").map((part) => part.split("=") as [string, string]));
   const unit = units[parts.get("FREQ") as keyof typeof units];
@@ -13,5 +14,12 @@ export function repeatText(rule: string | undefined): string {
   const days = parts.get("BYDAY")?.split(",") ?? [];
   if (!unit || [...parts.keys()].some((name) => !known.includes(name)) || days.some((d) => !codes.includes(d))) return rule;
   const on = [...days.map((d) => t.repeats.days[codes.indexOf(d)]), ...(parts.get("BYMONTHDAY")?.split(",") ?? []).map((d) => (d === "-1" ? t.repeats.last : d + "."))];
-  return t.repeats.every(Number(parts.get("INTERVAL") ?? 1), unit) + (on.length ? t.repeats.on(on.join(", ")) : "");
+  return t.repeats.every(Number(parts.get("INTERVAL") ?? 1), unit) + (on.length ? t.repeats.on(on.join(", ")) : "") + (repeat_from === "done" ? t.repeats.afterDone : "");
 }
+
+/** simpleRepeats returns the repeats of every n days, weeks, months and years. */
+export const simpleRepeats = (n: number): Fields[] =>
+  ["", "done"].flatMap((repeat_from) => Object.keys(units).map((unit) => ({ repeat: `FREQ=${unit}` + (n > 1 ? `;INTERVAL=${n}` : ""), repeat_from })));
+
+/** simpleRepeat returns the simple repeat that the page writes as text. The node reads all others, in English only. */
+export const simpleRepeat = (text: string) => simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());

@@ -63,7 +63,7 @@ export function followLinks(): void {
     event.preventDefault();
     if (link.dataset.entry) {
       const { open } = read(link.pathname);
-      openEntry(open!.list, open!.id);
+      if (open?.id) openEntry(open.list, open.id); // a to-do has no id until it is stored
     } else go(link.pathname + link.search);
   });
 }

@@ -1,7 +1,7 @@
 // A to-do as a row of the ledger: left of the red line is when, right of it is what.
 
 import { type Row, each, effect, h, icon, part, put, signal } from "./view.ts";
-import { chosen, lingering, onScreen, several, toggleDone } from "./actions.ts";
+import { chosen, isSelecting, lingering, onScreen, several, toggleDone } from "./actions.ts";
 import { clashes, rowOf, waits } from "./changes.ts";
 import { clock, due, shortDay, today } from "./dates.ts";
 import { dragHandle } from "./drag.ts";
@@ -13,7 +13,7 @@ import type { Entry } from "./types.ts";
 
 export interface Shown {
   e: Entry;
-  depth?: number;
+  depth?: number; // only where a list is shown in its own order
   byTime?: boolean; // the day is clear from the heading, so the time stands on the left
   withList?: boolean;
 }
@@ -83,7 +83,7 @@ function makeRow(): Row<Shown> {
       const late = !e.done && day !== "" && day < today();
       time.textContent = shown.byTime ? clock(at) : day && shortDay(day);
       time.className = late ? "late" : "";
-      node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "");
+      node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "") + (shown.depth === undefined ? "" : " ordered");
       node.dataset.key = rowOf(e);
       title.textContent = e.title;
       title.href = e.id ? entryPath(e.list, e.id) : "/";
@@ -95,6 +95,9 @@ function makeRow(): Row<Shown> {
   };
 }
 
+/** The rows of a long list that were drawn last. Scrolling brings new ones, which need their marks. */
+const scrolledTo = signal<Shown[]>([]);
+
 const rowHeight = () => (innerWidth <= 700 ? 48 : 36);
 
 /** rowList shows to-dos. Of a long list only the rows that can be seen are in the document. */
@@ -105,7 +108,9 @@ export function rowList(items: () => Shown[], scroller: HTMLElement, label?: str
   effect(() => {
     const { rows, first, all } = seen();
     list.classList.toggle("long", all > rows.length);
-    if (all > rows.length) [...list.children].forEach((row, i) => (put(row, "aria-posinset", first + i + 1), put(row, "aria-setsize", all)));
+    if (all === rows.length) return;
+    scrolledTo.set(rows);
+    [...list.children].forEach((row, i) => (put(row, "aria-posinset", first + i + 1), put(row, "aria-setsize", all)));
   });
   return list;
 }
@@ -115,15 +120,21 @@ export function markRows(parent: HTMLElement): void {
   effect(() => {
     const { open } = route();
     onScreen()();
+    scrolledTo();
+    const selects = isSelecting();
+    parent.classList.toggle("selecting", selects);
     const marked = { several: several(), waits: lateBy(1000) ? waits() : new Set<string>(), fresh: fresh(), clash: new Set(clashes().flatMap((c) => c.edits!.map((e) => keyOf(e.list, e.id)))), lingering: lingering() };
     const at = chosen();
     queueMicrotask(() => {
       for (const row of parent.querySelectorAll<HTMLElement>("li.row")) {
         const key = row.dataset.key;
-        const link = row.querySelector("a")?.pathname;
-        if (!key || !link) continue; // in the trash
+        const title = row.querySelector("a");
+        if (!key || !title) continue; // in the trash
+        const link = title.pathname;
+        put(title, "role", selects && "button");
+        put(title, "aria-pressed", selects && String(marked.several.has(key)));
         const stored = decodeURIComponent(link.slice("/list/".length));
-        row.classList.toggle("on", key === at || marked.several.has(key));
+        row.classList.toggle("on", selects ? marked.several.has(key) : key === at);
         row.classList.toggle("open", open !== undefined && link === entryPath(open.list, open.id));
         const waiting = marked.clash.has(stored) ? t.clashed : marked.waits.has(key) || marked.waits.has(stored) ? t.waits : undefined;
         row.classList.toggle("waits", waiting !== undefined);

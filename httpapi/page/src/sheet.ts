@@ -1,10 +1,11 @@
 // The parts that all screens share: heading, field, rows.
 
-import { type Child, atEnd, computed, effect, h } from "./view.ts";
-import { lingering, onScreen } from "./actions.ts";
+import { type Child, atEnd, computed, effect, h, icon, screen } from "./view.ts";
+import { endSelection, isSelecting, lingering, onScreen, selecting } from "./actions.ts";
 import { entries, place, rowOf } from "./changes.ts";
 import { due } from "./dates.ts";
 import { type Shown, rowList } from "./row.ts";
+import { t } from "./words.ts";
 import type { Entry } from "./types.ts";
 
 export interface Sheet {
@@ -24,10 +25,12 @@ export function makeSheet(sheet: Sheet): HTMLElement[] {
   const tabs = sheet.tabs?.map((tab) => h("a", { href: tab.href, "aria-current": tab.on ? "true" : undefined }, tab.text)) ?? [];
   const order = computed(sheet.order);
   onScreen.set(order);
-  atEnd(() => onScreen.set(() => []));
+  atEnd(() => (onScreen.set(() => []), endSelection()));
+  const toggle = () => (isSelecting() ? endSelection() : selecting.set(true));
+  const select = h("button", { class: "icon", "aria-label": t.select, title: t.select, "aria-pressed": () => String(isSelecting()), hidden: () => order().length < 2, onclick: toggle }, icon("select"));
   effect(() => void (document.title = `${sheet.title()} - todod`));
   return [
-    h("header", {}, h("h1", { dir: "auto" }, sheet.title), h("p", {}, sheet.note ?? (() => "")), tabs.length ? h("nav", { class: sheet.always ? "always" : "" }, ...tabs) : undefined, sheet.more),
+    h("header", {}, h("h1", { dir: "auto" }, sheet.title), h("p", {}, sheet.note ?? (() => "")), tabs.length ? h("nav", { class: sheet.always ? "always" : "" }, ...tabs) : undefined, h("div", { class: "tools" }, select, sheet.more)),
     ...(sheet.field ? [sheet.field] : []),
     sheet.rows,
   ];
@@ -56,3 +59,19 @@ export function fold(at: HTMLElement, label: (n: number) => string, count: () =>
 export const empty = (hidden: () => boolean, says: () => string) => h("p", { class: "empty", hidden }, says);
 
 export const openEntries = computed(() => entries().filter((e) => !e.done));
+
+/** swap keeps an element filled with what make returns, and makes it again only when the key changes. */
+export function swap(node: HTMLElement, key: () => string, make: () => Node[]): void {
+  let shown: string | undefined;
+  let end = () => {};
+  atEnd(() => end());
+  effect(() => {
+    const now = key();
+    if (now === shown) return;
+    shown = now;
+    end();
+    let nodes: Node[];
+    [nodes, end] = screen(make);
+    node.replaceChildren(...nodes);
+  });
+}

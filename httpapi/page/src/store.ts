@@ -1,7 +1,7 @@
 // The to-dos as the cluster has stored them, as far as this page has read them.
 
 import { computed, signal } from "./view.ts";
-import { ask, get } from "./nodes.ts";
+import { ask, forgetSeen, get } from "./nodes.ts";
 import type { Change } from "./stream.ts";
 import type { Entry, Item, List, Preferences, Start } from "./types.ts";
 
@@ -140,10 +140,12 @@ export const epoch = () => last.split(".")[0];
 
 /** anew forgets everything and reads it again: after a restore, or when the page was away for too long. */
 export async function anew(): Promise<void> {
+  forgetSeen();
   const beginning = await ask("GET", "/v1/entries?limit=1&consistency=stale");
   entries.clear();
   gone.clear();
   places.clear();
+  touch();
   last = /\d+\.\d+/.exec(beginning.header("ETag"))?.[0] ?? "";
   await readAll();
 }
@@ -221,6 +223,12 @@ export interface Picture {
 
 export function picture(at: string): Picture {
   return { complete: complete(), last: at, lists: [...lists().values()], entries: [...entries.values()].filter((e) => !e.done).slice(0, most), places: [...places] };
+}
+
+/** isIntact reports whether a stored picture has the shape that this page writes. */
+export function isIntact(p: Picture | undefined): boolean {
+  const all = <T>(list: T[], fits: (item: T) => boolean) => Array.isArray(list) && list.every((item) => item && fits(item));
+  return typeof p?.last === "string" && all(p.lists, (l) => typeof l.name === "string") && all(p.entries, (e) => typeof e.list === "string") && all(p.places, Array.isArray);
 }
 
 const mostMissed = 1000; // changes since the last visit; with more of them it is cheaper to read everything

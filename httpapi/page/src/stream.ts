@@ -1,6 +1,6 @@
 // The stream of changes. A reader of its own instead of EventSource, which shows no status and cannot continue at another node.
 
-import { effect, signal } from "./view.ts";
+import { effect, signal, until } from "./view.ts";
 import { answered, candidates, credentials, node, renew, rest, seen, trouble } from "./nodes.ts";
 import type { Item } from "./types.ts";
 
@@ -18,26 +18,28 @@ export const live = signal(false);
 interface Follower {
   last(): string; // the id of the last event that it has
   take(change: Change | undefined, id: string): void; // an id alone says that nothing else has changed until then
+  inBackground(): boolean; // whether it needs changes while the page is hidden
   restart(): Promise<void>; // its last event is too old, or from before a restore
 }
 
 /**
- * follow hands over every change after the last event, without a gap, for as long as the page can be seen. It continues at
+ * follow hands over every change after the last event, without a gap, for as long as the page needs them. It continues at
  * another node when its own is silent.
  */
 export function follow(to: Follower): void {
   let stop = new AbortController();
   let hidden = 0;
-  let wake = () => {};
   let at = node();
   effect(() => {
     if (node() !== at) stop.abort(); // writes have moved on
     at = node();
   });
-  document.addEventListener("visibilitychange", () => {
+  const visible = signal(!document.hidden);
+  const wanted = () => visible() || to.inBackground();
+  document.addEventListener("visibilitychange", () => visible.set(!document.hidden));
+  effect(() => {
     clearTimeout(hidden);
-    if (document.hidden) hidden = window.setTimeout(() => stop.abort(), linger);
-    else wake();
+    if (!wanted()) hidden = window.setTimeout(() => stop.abort(), linger);
   });
   const read = async (origin: string, begun: number) => {
     stop = new AbortController();
@@ -88,7 +90,7 @@ export function follow(to: Follower): void {
     for (let pause = 50; ; pause = Math.min(2 * pause, 5000)) {
       const begun = performance.now();
       for (const origin of candidates()) {
-        if (document.hidden) await new Promise<void>((resolve) => (wake = resolve));
+        await until(wanted);
         if (!(await read(origin, begun))) continue;
         pause = 25;
         break;
@@ -101,8 +103,10 @@ export function follow(to: Follower): void {
 /** lines returns the lines that arrive together, so that the page draws what they change in one step. */
 async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string[]> {
   let rest = "";
-  for await (const text of body.pipeThrough(new TextDecoderStream() as unknown as TransformStream<Uint8Array, string>)) {
-    const parts = (rest + text).split("\n");
+  const decoder = new TextDecoder();
+  const reader = body.getReader(); // Safari cannot iterate over a stream
+  for (let chunk; !(chunk = await reader.read()).done; ) {
+    const parts = (rest + decoder.decode(chunk.value, { stream: true })).split("\n");
     rest = parts.pop()!;
     yield parts;
   }

@@ -9,7 +9,7 @@ interface Work extends Event {
 const shell = "/shell";
 const patience = 3000; // ms for the node to answer
 
-const keep = async () => (await caches.open("page")).put(shell, await fetch(shell, { cache: "no-store" }));
+const keep = async () => (await caches.open("page")).add(new Request(shell, { cache: "no-store" })); // never an error page
 
 addEventListener("install", (event) => (event as Work).waitUntil(keep()));
 
@@ -19,6 +19,7 @@ addEventListener("fetch", (event) => {
   const open = async () => {
     try {
       const answer = await fetch(request, { signal: AbortSignal.timeout(patience) });
+      if (answer.status >= 502) return (await caches.match(shell)) ?? answer; // from a proxy whose node is down
       (event as Work).waitUntil(keep().catch(() => {})); // the next start without a connection has the newest page
       return answer;
     } catch {

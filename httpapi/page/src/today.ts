@@ -54,7 +54,7 @@ export function todayScreen(): Sheet {
     title: () => longDay(today()),
     note: () => (dueToday().length ? t.toDo(dueToday().filter((e) => !e.done).length) : ""),
     tabs: spans(t.Day, "/", ""),
-    field: addField({ day: today(), text: shared() }),
+    field: addField({ day: today, text: shared() }),
     rows,
     order: () => [...late(), ...now()],
   };
@@ -63,21 +63,18 @@ export function todayScreen(): Sheet {
 /** upcoming returns what is due after today. */
 export const upcoming = computed(() => entries().filter((e) => e.date && shows(e) && due(e).day > today()).sort(byTime));
 
-const weeks = 14; // days that have a heading each; later ones share that of their week
+/** The next 14 days have a heading each, and so has the rest of their last week. From this Monday on, each week has one. */
+const firstWeek = computed(() => monday(plus(today(), 21)));
 
 export function upcomingScreen(by: string): Sheet {
   const rows = scroller();
-  const heading = (e: Entry) => {
-    const { day } = due(e);
-    return day <= plus(today(), weeks) ? day : monday(day);
-  };
-  const far = plus(today(), weeks);
-  const groups = computed(() => Map.groupBy(upcoming(), heading));
-  const label = (day: string) => (day > far ? `${fullDay(day)} – ${fullDay(plus(day, 6))}` : longDay(day));
+  const byDay = (day: string) => day < firstWeek();
+  const groups = computed(() => Map.groupBy(upcoming(), (e) => (byDay(due(e).day) ? due(e).day : monday(due(e).day))));
+  const label = (day: string) => (byDay(day) ? longDay(day) : `${fullDay(day)} – ${fullDay(plus(day, 6))}`);
   if (by) rows.append(grid(by, () => [...dueToday(), ...upcoming()]));
   else {
     const list = h("div");
-    each(list, () => [...groups().keys()], (day) => day, (day) => ({ node: section(rows, label(day), computed(() => (groups().get(day) ?? []).map(withList(day <= far)))), update() {} }));
+    each(list, () => [...groups().keys()], label, (day) => ({ node: section(rows, label(day), computed(() => (groups().get(day) ?? []).map(withList(byDay(day))))), update() {} }));
     rows.append(list, empty(() => groups().size > 0 || !complete(), () => t.nothingDated));
   }
   return {
@@ -85,7 +82,7 @@ export function upcomingScreen(by: string): Sheet {
     note: () => t.toDo(upcoming().length),
     tabs: spans(t.List, "/upcoming", by),
     always: true,
-    field: by ? undefined : addField({ day: plus(today(), 1) }),
+    field: by ? undefined : addField({ day: () => plus(today(), 1) }),
     rows,
     order: () => (by ? [] : upcoming()),
   };

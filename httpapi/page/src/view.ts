@@ -62,6 +62,7 @@ export function computed<T>(f: () => T): () => T {
     stale() {
       if (!fresh) return;
       fresh = false;
+      forget(self); // or its sources would keep it in memory after its screen has ended
       tell(readers);
     },
   };
@@ -141,7 +142,7 @@ type Live = Value | (() => Value);
 type Handlers = { [K in keyof HTMLElementEventMap as `on${K}`]?: (event: HTMLElementEventMap[K]) => void };
 type Attribute =
   | "class" | "id" | "href" | "type" | "role" | "title" | "name" | "for" | "placeholder" | "tabindex" | "rows" | "maxlength" | "autocomplete" | "enterkeyhint" | "lang" | "dir"
-  | "value" | "checked" | "hidden" | "disabled" | "selected" | "open" | "draggable" | "spellcheck" | "datetime" | "target" | "rel" | "autocapitalize" | "inputmode" | "src" | "alt";
+  | "value" | "checked" | "hidden" | "disabled" | "selected" | "open" | "draggable" | "spellcheck" | "datetime" | "target" | "rel" | "autocapitalize" | "inputmode" | "src" | "alt" | "list";
 type Props = Handlers & { [K in Attribute | `aria-${string}` | `data-${string}`]?: Live };
 export type Child = Node | string | number | false | undefined | (() => string | number);
 
@@ -232,7 +233,7 @@ function arrange<T>(parent: HTMLElement, rows: Map<string, Known<T>>, list: T[],
   }
   if (place < 0 || document.activeElement === focused) return;
   const next = focused?.isConnected ? focused : parent.children[Math.min(place, parent.children.length - 1)]?.querySelector("input, button, a");
-  (next as HTMLElement | undefined)?.focus();
+  (next as HTMLElement | undefined)?.focus({ preventScroll: next !== focused });
 }
 
 const real = 500; // up to so many rows are all in the document: for the browser's own search, for printing and for screen readers

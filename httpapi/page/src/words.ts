@@ -48,9 +48,11 @@ export const en = {
   nothingToUndo: "There is nothing to undo",
   when: "When", remind: "Remind", repeat: "Repeat", priority: "Priority", tags: "Tags", notes: "Notes", list: "List", title: "Title",
   never: "never", none: "none", noDate: "no date",
-  reminders: { "": "never", PT0S: "at that time", "-PT15M": "15 minutes before", "-PT1H": "1 hour before", "-P1D": "1 day before" } as Record<string, string>,
+  whenDue: "when it is due", before: "before", after: "after", anotherReminder: "add another", removeReminder: "remove", remindNeedsDate: "A reminder needs a date. Set one first.",
+  select: "Select or reorder", selected: (n: number) => `${n} selected`, andMore: (n: number) => `${n} more`, nextWeek: "next week",
+  notARepeat: (text: string) => `“${text}” is not a repeat. Try “every 2 weeks”.`, offlineWhen: "Typed dates need a connection. Pick the day in the calendar.",
   priorities: (n: number) => (n === 0 ? "none" : n === 1 ? "1, the highest" : String(n)),
-  whenHint: "friday 9am", addNotes: "Add notes",
+  whenHint: "When? For example: friday 9am", addNotes: "Add notes",
   notADate: (text: string) => `“${text}” is not a date. Try “friday 9am” or “18 Dec”.`,
   subtasks: "Subtasks", addSubtask: "Add a subtask", someDone: (done: number, all: number) => `${done} of ${all} done`,
   history: "What changed", wasAdded: "added", wasDeleted: "deleted", wasRestored: "put back",
@@ -90,7 +92,7 @@ export const en = {
   mute: (list: string) => `No reminders of ${list}`, unmute: (list: string) => `Reminders of ${list}`, isMuted: (list: string) => `You get no reminders of ${list}`, isUnmuted: (list: string) => `You get the reminders of ${list}`,
   repeats: {
     every: (n: number, unit: "day" | "week" | "month" | "year") => (n === 1 ? `every ${unit}` : `every ${n} ${unit}s`),
-    on: (what: string) => ` on ${what}`, days, last: "last day",
+    on: (what: string) => ` on ${what}`, days, last: "last day", afterDone: " after it is done",
   },
   keyHelp: [
     ["j k ↑ ↓", "choose"], ["a", "add"], ["e", "edit the title"], ["space", "done, or not"], ["Enter Esc", "open, close"], ["t", "when"], ["1-9 0", "priority, none"],

@@ -47,9 +47,11 @@ export const de: Words = {
   nothingToUndo: "Es gibt nichts rückgängig zu machen",
   when: "Wann", remind: "Erinnern", repeat: "Wiederholen", priority: "Priorität", tags: "Tags", notes: "Notizen", list: "Liste", title: "Titel",
   never: "nie", none: "keine", noDate: "kein Datum",
-  reminders: { "": "nie", PT0S: "zu dieser Zeit", "-PT15M": "15 Minuten vorher", "-PT1H": "1 Stunde vorher", "-P1D": "1 Tag vorher" },
+  whenDue: "bei Fälligkeit", before: "vorher", after: "danach", anotherReminder: "weitere hinzufügen", removeReminder: "entfernen", remindNeedsDate: "Eine Erinnerung braucht ein Datum. Setz zuerst eines.",
+  select: "Auswählen oder ordnen", selected: (n) => `${n} ausgewählt`, andMore: (n) => `${n} weitere`, nextWeek: "nächste Woche",
+  notARepeat: (text) => `„${text}“ ist keine Wiederholung. Versuch „alle 2 Wochen“.`, offlineWhen: "Ein getipptes Datum braucht eine Verbindung. Wähl den Tag im Kalender.",
   priorities: (n) => (n === 0 ? "keine" : n === 1 ? "1, die höchste" : String(n)),
-  whenHint: "friday 9am", addNotes: "Notizen hinzufügen",
+  whenHint: "Wann? Zum Beispiel: 18.12. 9:00", addNotes: "Notizen hinzufügen",
   notADate: (text) => `„${text}“ ist kein Datum. Versuch „friday 9am“ oder „18.12.“.`,
   subtasks: "Teilaufgaben", addSubtask: "Teilaufgabe hinzufügen", someDone: (done, all) => `${done} von ${all} erledigt`,
   history: "Was sich änderte", wasAdded: "hinzugefügt", wasDeleted: "gelöscht", wasRestored: "wiederhergestellt",
@@ -93,7 +95,7 @@ export const de: Words = {
       const many = { day: "Tage", week: "Wochen", month: "Monate", year: "Jahre" };
       return n === 1 ? one[unit] : `alle ${n} ${many[unit]}`;
     },
-    on: (what) => ` am ${what}`, days: ["Mo", "Di", "Mi", "Do", "Fr", "Sa", "So"], last: "letzten Tag",
+    on: (what) => ` am ${what}`, days: ["Mo", "Di", "Mi", "Do", "Fr", "Sa", "So"], last: "letzten Tag", afterDone: " ab Erledigung",
   },
   keyHelp: [
     ["j k ↑ ↓", "wählen"], ["a", "hinzufügen"], ["e", "Titel ändern"], ["Leertaste", "erledigt oder nicht"], ["Enter Esc", "öffnen, schließen"], ["t", "wann"], ["1-9 0", "Priorität, keine"],

@@ -1,0 +1,104 @@
+package browser_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+)
+
+// replace types another text into a field of the open to-do.
+func (b *tab) replace(field, text string) {
+	b.t.Helper()
+	b.eval(fmt.Sprintf(`(e => (e.focus(), e.select()))(document.querySelector('[data-field=%q] input'))`, field))
+	b.keys(kb.Backspace)
+	b.write(text)
+	b.keys(kb.Enter)
+}
+
+// Changing one reminder keeps the others. Removing the date removes what depends on it, and nothing else.
+func TestRemindersOfAToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Dentist", "date": "2040-03-04", "time": "09:00",
+		"repeat": "FREQ=YEARLY", "repeat_from": "done", "remind": []string{"-P2DT3H", "2040-01-01T08:00:00Z"}})
+	b := open(t, node, "/list/home/1")
+	b.wait(`document.querySelector('[data-field="remind"] :checked')?.text === "2 days 3 hours before"`)
+	b.eval(`(e => (e.value = "-PT1H", e.dispatchEvent(new Event("change"))))(document.querySelector('[data-field="remind"] select'))`)
+	reminders := func() string { return stored(t, node, "home", "remind") }
+	waitFor(t, "[-PT1H 2040-01-01T08:00:00Z]", reminders)
+	b.replace("date", "")
+	waitFor(t, "[2040-01-01T08:00:00Z]", reminders)
+}
+
+// A person can edit a date or a repeat in the words in which the page shows it.
+func TestShownTextsCanBeEdited(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Plants", "date": day(-3), "time": "09:00", "repeat": "FREQ=WEEKLY;INTERVAL=2", "repeat_from": "done"})
+	b := open(t, node, "/list/home/1")
+	edit := func(field, old, now string) {
+		t.Helper()
+		value := fmt.Sprintf(`document.querySelector('[data-field=%q] input')?.value`, field)
+		b.wait(fmt.Sprintf("%s.includes(%q)", value, old))
+		b.replace(field, strings.Replace(b.eval(value), old, now, 1))
+	}
+	fields := func() string {
+		e := call(t, node, "GET", "/v1/lists/home/entries/1", nil)
+		return fmt.Sprintf("%s %s %s %s", e["date"], e["time"], e["repeat"], e["repeat_from"])
+	}
+	edit("date", "9:00", "14:30")
+	edit("repeat", "2 weeks after", "3 weeks after")
+	waitFor(t, day(-3)+" 14:30 FREQ=WEEKLY;INTERVAL=3 done", fields)
+	b.speak("de-DE")
+	b.visit("/list/home/1")
+	edit("date", "14:30", "15:45")
+	edit("repeat", "3 Wochen", "4 Tage")
+	waitFor(t, day(-3)+" 15:45 FREQ=DAILY;INTERVAL=4 done", fields)
+}
+
+// Long notes are shown in full, and Back stores what was typed.
+func TestNotes(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home")
+	b.click("li.row a")
+	b.click("aside .notes")
+	notes := strings.Repeat("A line\n", 60) + "The end"
+	b.write(notes)
+	b.wait(`(e => e.scrollHeight === e.clientHeight)(document.querySelector("aside .notes"))`)
+	b.eval(`history.back()`)
+	waitFor(t, notes, func() string { return stored(t, node, "home", "notes") })
+}
+
+// A finger or a mouse selects several to-dos, and the bar changes them.
+func TestSelectByClicks(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	for _, title := range []string{"A", "B", "C", "D"} {
+		add(t, node, "home", title)
+	}
+	b := open(t, node, "/list/home")
+	row := func(n int) string { return fmt.Sprintf("li.row:nth-child(%d) .what", n) }
+	b.size(390, 844, "light")
+	b.click(selectButton)
+	for _, n := range []int{1, 2, 3, 2} {
+		b.click(row(n))
+	}
+	b.says(".selection", "2 selected")
+	b.click(".selection button:nth-of-type(2)")
+	b.click("dialog li:nth-child(2)")
+	waitFor(t, day(1)+"|<nil>|"+day(1)+"|<nil>", func() string { return stored(t, node, "home", "date") })
+
+	b.size(1280, 800, "light")
+	b.click(row(2), chromedp.ButtonModifiers(chromedp.ModifierCtrl))
+	b.click(row(4), chromedp.ButtonModifiers(chromedp.ModifierShift))
+	b.says(".selection", "3 selected")
+	b.click(".selection button:nth-of-type(4)")
+	waitFor(t, "A", func() string { return stored(t, node, "home", "title") })
+}
+
+const selectButton = `header button[aria-label="Select or reorder"]`
