@@ -4,6 +4,10 @@
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 BENCHSTAT   = golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
 
+# All targets compile the same way, so they share Go's build cache, also between checkouts.
+export CGO_ENABLED = 0
+export GOFLAGS := $(shell go env GOFLAGS) -trimpath
+
 HTTP     ?= $(or $(TODOD_HTTP),127.0.0.1:5454)
 FUZZTIME ?= 1s
 SHORT    ?= -short
@@ -12,9 +16,10 @@ DURATION ?= 2h
 SOAK     ?= bin/soak.html
 VERSION  ?= 0.1
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
-GOTEST   = go test -timeout 14m
-# The two that take longest start first: one computes in virtual time, the other mostly waits for processes.
-PACKAGES = ./server ./cmd/todod ./...
+# Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
+GOTEST   = go test -timeout 14m -count=1 -vet=off -p 3
+# The packages that take longest start first. Two of them often wait for processes, so three share two cores.
+PACKAGES = ./cmd/todod ./server ./httpapi/page/browser ./...
 # These only run programs that are not built with the race detector.
 NORACE   = todod/deploy$$\|todod/deploy/lint\|todod/deploy/planted\|todod/httpapi/page/
 
@@ -119,7 +124,7 @@ pictures: ## take the pictures of the web page in the README again
 	for colours in light dark; do cp "$$dir/TestReadmePictures-$$colours.png" deploy/pictures/page-$$colours.png; done
 
 build: ## build bin/todod and bin/todo, static
-	CGO_ENABLED=0 go build -trimpath -o bin/ ./cmd/...
+	go build -o bin/ ./cmd/...
 
 deb: ## make Debian packages for amd64 and arm64 in bin
 	deploy/deb/build $(VERSION) amd64 bin

@@ -25,6 +25,7 @@ func TestDebianPackage(t *testing.T) {
 		}
 		return string(text)
 	}
+	t.Setenv("DPKG_DEB_COMPRESSOR_TYPE", "none") // xz would take most of the time
 	run("..", "deploy/deb/build", "1.2", runtime.GOARCH, out)
 	file := filepath.Join(out, "todod_1.2_"+runtime.GOARCH+".deb")
 	for _, dir := range []string{"updates", "info"} {

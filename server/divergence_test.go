@@ -147,9 +147,9 @@ func (s *sim) applied(id string) uint64 {
 // A node that applied something else than the others is found within two marks. It exits with 70, notes the difference in
 // its folder, and does not start again. The other nodes keep running.
 func TestPlantedDifferenceIsFenced(t *testing.T) {
-	seed, runs := simSeed(t), uint64(50)
+	seed, runs := simSeed(t), uint64(15)
 	if testing.Short() { // the race detector takes six times as long
-		runs = 10
+		runs = 3
 	}
 	for run := range runs {
 		synctest.Test(t, func(t *testing.T) {

@@ -44,7 +44,9 @@ func TestJoinByToken(t *testing.T) {
 			}
 			s.await(n.id+" to be a cluster of one again", func() bool { return n.group() != nil && n.group().leadership.Load() != nil })
 		}
-		token := s.token("n1", 0, "") // the cluster lacks two
+		late := s.token("n1", 1, "")
+		time.Sleep(tokenLasts + time.Minute) // an hour is cheaper to simulate while n1 is alone
+		token := s.token("n1", 0, "")        // the cluster lacks two
 		for _, id := range []string{"n2", "n3"} {
 			if err := s.alone(id).JoinGroup(t.Context(), token); err != nil {
 				t.Fatal(err)
@@ -62,9 +64,6 @@ func TestJoinByToken(t *testing.T) {
 		}
 		guess.Secret = strings.Repeat("x", len(guess.Secret))
 		refused(n4, guess.String(), "does not know this join token")
-
-		late := s.token("n2", 1, "")
-		time.Sleep(tokenLasts + time.Minute)
 		refused(n4, late, "has ended")
 
 		if err := n4.JoinGroup(t.Context(), s.token("n3", 1, "")); err != nil {

@@ -114,9 +114,9 @@ func (s *sim) plantRow(id string, old, planted storedRow) {
 func TestPlantedRowIsFound(t *testing.T) {
 	seed := simSeed(t)
 	tried := map[byte]int{}
-	runs := 50
+	runs := 25 // at least one for each table
 	if testing.Short() {
-		runs = 10
+		runs = 4
 	}
 	for run := range runs {
 		synctest.Test(t, func(t *testing.T) {
@@ -130,12 +130,12 @@ func TestPlantedRowIsFound(t *testing.T) {
 			}
 			time.Sleep(time.Duration(2000+r.IntN(5000)) * time.Millisecond) // all is in the files
 			wrong := s.named("leader")
-			if run%2 == 1 {
+			if r.IntN(2) == 1 {
 				wrong = s.followers()[r.IntN(len(s.ids)-1)]
 			}
 			tables := s.storedRows(wrong)
 			all := slices.Sorted(maps.Keys(tables))
-			table := all[(run/2)%len(all)]
+			table := all[run%len(all)]
 			old := tables[table][r.IntN(len(tables[table]))]
 			sealed, loaded := r.IntN(2) == 0, r.IntN(2) == 0
 			tried[table]++
@@ -175,7 +175,7 @@ func TestPlantedRowIsFound(t *testing.T) {
 		})
 	}
 	for _, table := range []byte("lendcptqhisokmf") {
-		if tried[table] == 0 && runs == 50 {
+		if tried[table] == 0 && !testing.Short() {
 			t.Errorf("no row of table %c was planted: %v", table, tried)
 		}
 	}

@@ -33,9 +33,9 @@ type Node struct {
 	process atomic.Pointer[Process]
 }
 
-// Build builds todod and todo into dir, with further flags of go build.
+// Build builds todod and todo into dir, with further flags of go build. They have no debug symbols, which makes linking faster.
 func Build(dir string, flags ...string) error {
-	args := append(append([]string{"build", "-o", dir + "/"}, flags...), "todod/cmd/todod", "todod/cmd/todo")
+	args := append(append([]string{"build", "-ldflags=-s", "-o", dir + "/"}, flags...), "todod/cmd/todod", "todod/cmd/todo")
 	if text, err := exec.Command("go", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, text)
 	}

@@ -121,7 +121,7 @@ func rows(all []api.Entry) string {
 func TestE2ELinearizable(t *testing.T) {
 	g := newGroup(t, 3)
 	var regs, adds history.History
-	for round := range rounds(10, 3) {
+	for round := range 2 { // a kill and a pause; deploy/chaos checks the same for longer
 		linearRound(t, g, round, &regs, &adds)
 		g.wantSameHashes(g.nodes...)
 	}
