@@ -116,7 +116,11 @@ func appendString(b []byte, s string) []byte {
 	special := func(r rune) bool {
 		return r < ' ' || r == '"' || r == '\\' || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
 	}
-	if !strings.ContainsFunc(s, special) {
+	plain := 0 // most texts are ASCII, which needs no decoding
+	for plain < len(s) && s[plain] < utf8.RuneSelf && !special(rune(s[plain])) {
+		plain++
+	}
+	if !strings.ContainsFunc(s[plain:], special) {
 		return append(append(append(b, '"'), s...), '"')
 	}
 	buf := bytes.NewBuffer(b)
