@@ -115,7 +115,7 @@ client: build ## generate a client from /openapi.json and use it
 
 check: lint test race client fuzz chaos ## what CI runs: lint, test, race, client, fuzz, chaos
 
-# Only who changes the page needs this: it checks the types and makes httpapi/page/dist, which is committed.
+# Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.
 page: ## make the web page from httpapi/page/src
 	go run ./httpapi/page/build
 

@@ -21,7 +21,7 @@ import (
 // Commands and views belong to a principal: the HashSecret of a session or token, or Root. Rights are looked up in these rows each
 // time, in the state that the command changes or the view shows, and are cached nowhere. See rights.go.
 
-// Root is the principal of whoever administers the machine. It may do everything.
+// Root is the principal of the machine's administrator. It may do everything.
 const Root = "root"
 
 // hashSize is how many bytes of the SHA-256 of a secret are stored: enough that nobody finds another secret for them.
@@ -47,7 +47,7 @@ type Role uint8
 const (
 	Plain     Role = 1
 	Admin     Role = 2 // changes people, settings and the cluster
-	Dismissed Role = 3 // may do nothing, for good. Admins own the lists
+	Dismissed Role = 3 // has lost all rights permanently. Admins own the lists
 )
 
 func (r Role) String() string {

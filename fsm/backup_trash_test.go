@@ -31,7 +31,7 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 		t.Errorf("it begins with %q", b[:20])
 	}
 	if bytes.Contains(b, []byte("secret")) {
-		t.Error("it has what was deleted for good")
+		t.Error("it has what was deleted permanently")
 	}
 	about, err := CheckBackup(bytes.NewReader(b))
 	if err != nil || about.Needs != 0 || about.Trash != 4 || about.Traces != 7 {

@@ -94,10 +94,10 @@ func (v *View) scanChanges(since uint64, visit func(rev uint64, payload []byte) 
 
 // Delta is what changed in a list between two revs.
 type Delta struct {
-	Upto    uint64       // the last rev that it covers; below the view's if there was too much for one delta
-	Entries []todo.Entry // that changed, as they are in the view
-	Gone    []uint64     // IDs of entries that are no longer in the list
-	Anew    bool         // another list has the name now: read all of it
+	Upto     uint64       // the last rev that it covers; below the view's if there was too much for one delta
+	Entries  []todo.Entry // that changed, as they are in the view
+	Gone     []uint64     // IDs of entries that are no longer in the list
+	Replaced bool         // another list has the name now: read all of it
 }
 
 // Delta returns what changed in a list after a rev, under whatever name it had. It ends with the change that brings it to limit
@@ -129,14 +129,14 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 				switch {
 				case !names.Has(rev, at.List):
 				case at.ID == 0:
-					d.Anew = d.Anew || it.Kind == todo.DeleteList || it.Kind == todo.UntrashList || it.Left().List != "" && !names.Has(rev, it.List)
+					d.Replaced = d.Replaced || it.Kind == todo.DeleteList || it.Kind == todo.UntrashList || it.Left().List != "" && !names.Has(rev, it.List)
 				case !seen[at.ID]:
 					seen[at.ID] = true
 					ids = append(ids, at.ID)
 				}
 			}
 		}
-		if d.Anew || len(ids) >= limit || size <= 0 {
+		if d.Replaced || len(ids) >= limit || size <= 0 {
 			d.Upto = rev
 			return false
 		}

@@ -170,7 +170,7 @@ func TestDeltas(t *testing.T) {
 			v := n.view()
 			defer v.Close()
 			d, ok := v.Delta("bob", since, rapid.IntRange(1, 4).Draw(rt, "limit"), rapid.SampledFrom([]int{1, 100, 1 << 20}).Draw(rt, "size"))
-			if !ok || d.Anew || d.Upto < since || d.Upto == since && len(d.Entries)+len(d.Gone) > 0 {
+			if !ok || d.Replaced || d.Upto < since || d.Upto == since && len(d.Entries)+len(d.Gone) > 0 {
 				rt.Fatalf("%+v, %v", d, ok)
 			}
 			for _, e := range d.Entries {
@@ -221,7 +221,7 @@ func TestDeltaOfAnotherList(t *testing.T) {
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
 	n.do(addCommand("bob", "b"))
 	v := n.view()
-	if d, ok := v.Delta("bob", 1, 10, 1<<20); !ok || !d.Anew || d.Upto != 2 {
+	if d, ok := v.Delta("bob", 1, 10, 1<<20); !ok || !d.Replaced || d.Upto != 2 {
 		t.Errorf("%+v, %v", d, ok)
 	}
 	v.Close()
@@ -245,13 +245,13 @@ func TestDeltaOfARenamedList(t *testing.T) {
 	n.do(addCommand("bob", "of another list"), addCommand("rob", "c"))
 	v := n.view()
 	defer v.Close()
-	if d, ok := v.Delta("bob", 1, 10, 1); !ok || d.Anew || d.Upto != 2 {
+	if d, ok := v.Delta("bob", 1, 10, 1); !ok || d.Replaced || d.Upto != 2 {
 		t.Errorf("coloured: %+v, %v", d, ok)
 	}
-	if d, ok := v.Delta("bob", 3, 10, 1<<20); !ok || !d.Anew {
+	if d, ok := v.Delta("bob", 3, 10, 1<<20); !ok || !d.Replaced {
 		t.Errorf("renamed, of the old name: %+v, %v", d, ok)
 	}
-	if d, ok := v.Delta("rob", 1, 10, 1<<20); !ok || d.Anew || d.Upto != 6 || len(d.Entries) != 2 {
+	if d, ok := v.Delta("rob", 1, 10, 1<<20); !ok || d.Replaced || d.Upto != 6 || len(d.Entries) != 2 {
 		t.Errorf("renamed: %+v, %v", d, ok)
 	}
 	for list, revs := range map[string]string{"bob": "3 4 5", "rob": "3 4 6"} {

@@ -11,7 +11,7 @@ import (
 // renamings.
 const maxNames = 32
 
-// Names are the names that a list had, so that a client who followed it under one goes on under another.
+// Names are the names that a list had, so that a client who followed it under one continues under another.
 type Names struct {
 	since uint64     // complete for revs above this one
 	was   []formerly // oldest first

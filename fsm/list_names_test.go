@@ -110,7 +110,7 @@ func TestNames(t *testing.T) {
 			v := n.view()
 			defer v.Close()
 			d, ok := v.Delta(m.home, since, rapid.IntRange(1, 4).Draw(rt, "limit"), 1<<20)
-			if !ok || d.Anew {
+			if !ok || d.Replaced {
 				rt.Fatalf("%+v, %v", d, ok)
 			}
 			for _, e := range d.Entries {

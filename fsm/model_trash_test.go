@@ -59,7 +59,7 @@ type modelRev struct {
 	before, after map[todo.Ref]modelEntry
 	touched       []todo.Ref
 	prior         map[todo.Ref]uint64 // the rev that had left an entry as it was before, in the list or in the trash
-	lasting       bool                // it deleted a list, or something for good
+	lasting       bool                // it deleted a list, or something permanently
 	deleted       string              // the list that it deleted, if it did nothing else
 	restored      bool                // it restored a list
 }

@@ -207,7 +207,7 @@ const (
 	Delivered DeliveryResult = 1
 	Postponed DeliveryResult = 2 // try again later
 	GivenUp   DeliveryResult = 3
-	TargetOff DeliveryResult = 4 // the target is gone for good: give the message up and send nothing more there
+	TargetOff DeliveryResult = 4 // the target is gone permanently: give the message up and send nothing more there
 	SendAgain DeliveryResult = 5 // a message that was given up
 )
 
@@ -311,7 +311,7 @@ func (v *View) Outbox(visit func(m *Message) bool) {
 	v.rows.messages(tabOutbox, visit)
 }
 
-// Undelivered returns the messages to whoever reads the view that were given up, the oldest first. Next is when that was.
+// Undelivered returns the messages to the view's principal that were given up, the oldest first. Next is when that was.
 func (v *View) Undelivered() (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabFailed, func(m *Message) bool {

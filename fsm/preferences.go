@@ -41,7 +41,7 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// Preference returns a preference of whoever reads the view, "" if it was never set. The first person keeps those from the time
+// Preference returns a preference of the view's principal, "" if it was never set. The first person keeps those from the time
 // before there were accounts.
 func (v *View) Preference(name string) string {
 	defer v.guard(debug.SetPanicOnFault(true))

@@ -7,7 +7,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// actor is whoever sends a command or reads a view, in one state. It knows what they may do, and by which names they call lists.
+// actor is the principal that sends a command or reads a view, in one state. It knows what they may do, and by which names they call lists.
 //
 // The replica stores a list of the first person, and of a cluster without accounts, under its name. That of anybody else has
 // the owner's ID before it: see storedName. A person calls their own lists NAME, and those of others OWNER/NAME.

@@ -125,7 +125,7 @@ func TestRestoredListIsReadAgain(t *testing.T) {
 	n.do(todoCommand(untrashListOp("bob", "new")))
 	v := n.view()
 	defer v.Close()
-	if d, ok := v.Delta("new", 4, 10, 1<<20); !ok || !d.Anew {
+	if d, ok := v.Delta("new", 4, 10, 1<<20); !ok || !d.Replaced {
 		t.Errorf("from the rev before: %+v, %t", d, ok)
 	}
 	if d, ok := v.Delta("new", 2, 10, 1<<20); ok {

@@ -101,7 +101,7 @@ func isProxied(h http.Header) bool {
 }
 
 // fromAdminSocket reports whether the request came through the node's admin socket. Only root and the user that the node runs as can
-// open it, so whoever sent the request may do everything.
+// open it, so the caller may do everything.
 func fromAdminSocket(r *http.Request) bool {
 	_, ok := r.Context().Value(http.LocalAddrContextKey).(*net.UnixAddr)
 	return ok

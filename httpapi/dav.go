@@ -22,7 +22,7 @@ import (
 // Every node is a CalDAV server for to-do lists (RFC 4791). The paths:
 //
 //	/dav/            who am I
-//	/dav/NAME/       the lists of a person. "me" is whoever asks. Without accounts any name will do
+//	/dav/NAME/       the lists of a person. "me" is the caller. Without accounts any name will do
 //	/dav/me/LIST/    a list, by its address
 //	/dav/me/LIST/FILE    a to-do, by its file name
 //
@@ -48,7 +48,7 @@ type dav struct {
 	view    *server.Reading
 	home    string // the path of the home, as the client writes it
 	person  string // the name in it
-	me      string // the path of the home of whoever asks; known with the view
+	me      string // the path of the home of the caller; known with the view
 	address string // of the list, "" for none
 	file    string // the file name of the to-do, "" for none
 }

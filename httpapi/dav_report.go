@@ -140,7 +140,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 	gone, changed := map[uint64]bool{}, map[uint64]bool{}
 	for since < l.Rev {
 		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, syncRead)
-		if !ok || delta.Anew {
+		if !ok || delta.Replaced {
 			return errToken
 		}
 		for i := range delta.Entries {

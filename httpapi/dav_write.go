@@ -235,7 +235,7 @@ func (p *davPut) fields(e *format.Entry, old *todo.Entry, there bool) todo.Field
 	return f
 }
 
-// deleteDAV moves a to-do or a list to the trash. A list of somebody else only ends to be shared with whoever asks.
+// deleteDAV moves a to-do or a list to the trash. For somebody else's list, it only ends the caller's share.
 func deleteDAV(d *dav) error {
 	if d.address == "" {
 		return fail(api.CodeForbidden, "only lists and to-dos can be deleted")

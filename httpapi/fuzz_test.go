@@ -298,7 +298,7 @@ func FuzzPatch(f *testing.F) {
 	})
 }
 
-// FuzzSince reads where a stream or a sync is to go on: what is taken has one spelling, and our own ids and cursors
+// FuzzSince reads where a stream or a sync is to continue: what is taken has one spelling, and our own ids and cursors
 // are taken for what they are.
 func FuzzSince(f *testing.F) {
 	for _, text := range []string{"", "0", "7.42", "42", "07.1", "7.042", ".1", "1.", "7.18446744073709551616", "-1", "7.1.1", syncPoint{1, 2, 3}.cursor(testEpoch)} {

@@ -50,7 +50,7 @@ var accountWords = openapi.Words{
 	"records":             {Description: "Who did what, newest first."},
 	"AuditRecord.id":      {Description: "Counts up from 1."},
 	"AuditRecord.time":    {Description: "When it happened, in UTC.", Format: "date-time"},
-	"AuditRecord.who":     {Description: "A person, root for whoever administers a machine, or empty for a node."},
+	"AuditRecord.who":     {Description: "A person, root for a machine's administrator, or empty for a node."},
 	"action":              {Description: "What was done."},
 	"of":                  {Description: "The list, node, token or role that it was about."},
 }

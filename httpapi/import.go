@@ -156,7 +156,7 @@ func (im *importer) broke(err error) error {
 	}
 	report := im.report.api()
 	if report.Rev > 0 {
-		f.detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to go on", report.Added, report.Changed)
+		f.detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
 		if f.outcome != nodeerr.Unknown {
 			im.req.applied = true
 		}

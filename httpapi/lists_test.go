@@ -60,7 +60,7 @@ func TestAListGetsAnotherName(t *testing.T) {
 	w.do("PATCH", "/v1/lists/robert", `{"name":"bob"}`).problem(api.CodeConflict, "not_applied", "")
 	w.do("POST", "/v1/lists/robert/entries", `{"title":"d"}`).want(201, "").decode(&e)
 	if e.ID != 2 {
-		t.Errorf("the list goes on with id %d", e.ID)
+		t.Errorf("the list continues with id %d", e.ID)
 	}
 }
 

@@ -51,11 +51,11 @@ func TestDoingWhatRepeats(t *testing.T) {
 	}
 	w.do("PATCH", path, did).want(200, "").has("ETag", `"7.4"`) // it is done
 
-	// To take the repeat away with it is to do it for good.
+	// To take the repeat away with it is to do it permanently.
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Water","date":"2026-11-28","repeat":"FREQ=DAILY"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob/entries/2", `{"done":true,"repeat":null}`).want(200, "").decode(&e)
 	if !e.Done || e.Date != "2026-11-28" {
-		t.Errorf("done for good: %+v", e)
+		t.Errorf("done permanently: %+v", e)
 	}
 }
 
@@ -255,7 +255,7 @@ func TestUndoingWhatRepeats(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 	w.do("PATCH", path, `{"done":true}`).want(200, "")
-	w.do("PATCH", path, `{"done":true}`).want(200, "") // for good
+	w.do("PATCH", path, `{"done":true}`).want(200, "") // permanently
 	w.do("POST", "/v1/undo", `{"rev":5}`).want(200, "")
 	if e := w.entry(path); e.Done || e.Date != "2026-12-05" || e.Repeat != "FREQ=WEEKLY;COUNT=1" || e.Completed == nil {
 		t.Errorf("%+v", e)

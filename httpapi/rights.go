@@ -19,9 +19,9 @@ type right uint8
 const (
 	anyone  right = iota + 1 // also without signing in: the answer has no data of the cluster
 	lists                    // every person. It shows and changes only lists to which they have the right
-	reader                   // whoever may read the list that the request names
-	writer                   // whoever may write to it
-	owner                    // whoever owns it
+	reader                   // anybody who may read the list that the request names
+	writer                   // anybody who may write to it
+	owner                    // its owner
 	person                   // every person, also by a token
 	session                  // a person in a session, also by its page token
 	self                     // a person in a session: no token, and no page token. They must own the list, if there is one

@@ -242,7 +242,7 @@ func deleteSession(req *request, _ *nothing) (none nothing, err error) {
 	return none, nil
 }
 
-// postPageToken makes a token with which the web page can go on at another node.
+// postPageToken makes a token with which the web page can continue at another node.
 func postPageToken(req *request, _ *nothing) (out api.PageToken, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()

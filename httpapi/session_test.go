@@ -278,7 +278,7 @@ func TestGuessingBehindAProxy(t *testing.T) {
 	w.do("POST", "/v1/session", signInBody("ann", horse), "X-Forwarded-For: 198.51.100.2").want(200, "")
 }
 
-// Whoever is not signed in gets the page for that at every address of the web page, and learns nothing of the cluster.
+// Anybody who is not signed in gets the page for that at every address of the web page, and learns nothing of the cluster.
 func TestPagesForStrangers(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("plan")

@@ -99,7 +99,7 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 		switch {
 		case !ok:
 			return errSync
-		case d.Anew:
+		case d.Replaced:
 			next = out.all(r.View, syncPoint{num: l.Num, rev: r.Rev()}, limit)
 			out.reset = true
 		default:

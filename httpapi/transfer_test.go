@@ -237,7 +237,7 @@ func TestImportInParts(t *testing.T) {
 	}
 }
 
-// Others change the list between the look at it and the write: the part is worked out anew, nothing is doubled, and what the
+// Others change the list between the look at it and the write: the part is worked out again, nothing is doubled, and what the
 // file does not speak of is not lost.
 func TestImportAmongOthers(t *testing.T) {
 	w := newWorld(t)

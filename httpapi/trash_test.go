@@ -27,7 +27,7 @@ func trash(w *world) string {
 	}
 }
 
-// What is deleted is in the trash, until it is restored or deleted for good.
+// What is deleted is in the trash, until it is restored or deleted permanently.
 func TestTrash(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"add","list":"bob","title":"a","uid":"u"},{"op":"add","list":"bob","title":"b","parent_of":0},

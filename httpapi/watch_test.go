@@ -30,7 +30,7 @@ func (w *world) nodes(n int) (*api.Client, []*httptest.Server) {
 	return c, servers
 }
 
-// A watch goes on at another node when one breaks off, and gives each change once.
+// A watch continues at another node when one breaks off, and gives each change once.
 func TestWatchGoesOnAnywhere(t *testing.T) {
 	w := newWorld(t)
 	c, servers := w.nodes(3)

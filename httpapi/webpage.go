@@ -36,7 +36,7 @@ func getHome(req *request) error {
 }
 
 // getPage sends the web page with its first rows, from this node's own replica. A node without one sends the page alone,
-// which then asks the other members. Whoever is not signed in gets the page for that, at the same address.
+// which then asks the other members. Anybody who is not signed in gets the page for that, at the same address.
 func getPage(req *request) error {
 	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if isSignedOut(err) {

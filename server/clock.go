@@ -32,7 +32,7 @@ func (h *peerHealth) measureClock() {
 func (g *group) clockOffset() time.Duration { return g.peers.clock.Load().Offset }
 
 // clockError returns why this node may not put its time into commands. A clock that is years ahead would expire all
-// idempotency keys for good.
+// idempotency keys permanently.
 func (g *group) clockError() error {
 	c := g.peers.clock.Load()
 	switch step := c.Step(g.node.cfg.Now()); {

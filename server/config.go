@@ -22,7 +22,7 @@ type Config struct {
 	Data string // the node's files are in Data/ID
 	Raft string // address to listen on for other nodes
 
-	AdvertiseHTTP string // the addresses that others are told; AdvertiseHTTP is required,
+	AdvertiseHTTP string // the addresses that are advertised to others; AdvertiseHTTP is required,
 	AdvertiseRaft string // AdvertiseRaft is that of Raft by default
 
 	Join            []string      // addresses of members of the cluster to join, of their ports for clients or for peers

@@ -20,7 +20,7 @@ type leadership struct {
 	term     uint64
 	registry *pipeline.Registry
 	proposer *pipeline.Proposer
-	signIns  attempts.Table // of all nodes; a new leader counts anew
+	signIns  attempts.Table // of all nodes; a new leader counts from zero
 
 	changing chan struct{} // a token during a change of the cluster
 	ctx      context.Context

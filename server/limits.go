@@ -49,7 +49,7 @@ const (
 	// without it are done by then. The others wait for the restart.
 	renewPatience = electionTimeout / 2
 	// maxClockOffset is how far a leader's clock may be off the median of the voters. A clock that is years ahead would
-	// expire all idempotency keys for good.
+	// expire all idempotency keys permanently.
 	maxClockOffset = 10 * time.Second
 	// duplicateFor is how long other nodes must report a second process of this node before it believes them. It is
 	// longer than a hanging process counts as alive.

@@ -77,7 +77,7 @@ func (n *Node) checkProof(ctx context.Context, q joining.Question, from peer.Que
 			return joining.Secret{}, nodeerr.Refuse(nodeerr.Conflict, "this cluster admits nodes with its --secret-file: start node %s with the same one", from.From.Node)
 		}
 		return own, nil
-	case n.cfg.Insecure || from.Local: // whoever connects could write anyway, unless there are accounts: see addMember
+	case n.cfg.Insecure || from.Local: // anybody who connects could write anyway, unless there are accounts: see addMember
 		return own, nil
 	}
 	return joining.Secret{}, needsToken(from.From.Node)

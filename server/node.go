@@ -30,7 +30,7 @@ type Node struct {
 	cfg           Config
 	id            string
 	boot          string // ID of this run of the process
-	advertise     string // the Raft address that others are told
+	advertise     string // the Raft address that is advertised to others
 	log           *slog.Logger
 	metrics       *metrics
 	events        *events.Log
@@ -225,7 +225,7 @@ func (n *Node) AcceptPeer(conn *tls.Conn) { n.port.Accept(conn) }
 // ID returns the node's ID.
 func (n *Node) ID() string { return n.id }
 
-// Address returns the address that other nodes are told.
+// Address returns the address that is advertised to other nodes.
 func (n *Node) Address() string { return n.advertise }
 
 // Close stops the node, fails pending requests and closes the files.

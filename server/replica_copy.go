@@ -30,39 +30,39 @@ func (l *replicaCopies) handle(from string, kind uint8, body []byte) []byte {
 	if kind == callReplicaPart {
 		return l.readPart(from, body)
 	}
-	lent, err := l.makeCopy(from)
+	copied, err := l.makeCopy(from)
 	if err != nil {
 		l.g.node.log.Warn("could not copy the replica for a node", "peer", from, "err", err)
 	}
-	return mustJSON(lent)
+	return mustJSON(copied)
 }
 
 // makeCopy copies the replica to a file without a name, and checks it. Sending the replica itself would keep its file
 // from reusing pages until the other node has it.
-func (l *replicaCopies) makeCopy(to string) (lent replicaCopy, err error) {
+func (l *replicaCopies) makeCopy(to string) (copied replicaCopy, err error) {
 	g := l.g
 	if err := g.disk.checkRoomForCopy(g.replica.Path()); err != nil {
-		return lent, err
+		return copied, err
 	}
 	if err := g.replica.Flush(); err != nil {
-		return lent, err
+		return copied, err
 	}
 	list, err := g.replica.Snapshots().List()
 	if err != nil || len(list) == 0 {
-		return lent, errors.Join(err, errors.New("it is empty"))
+		return copied, errors.Join(err, errors.New("it is empty"))
 	}
 	meta, rc, err := g.replica.Snapshots().Open(list[0].ID)
 	if err != nil {
-		return lent, err
+		return copied, err
 	}
 	defer func() { err = errors.Join(err, rc.Close()) }()
 	file, err := unnamedFile(g.node.folder.Dir)
 	if err != nil {
-		return lent, err
+		return copied, err
 	}
 	size, err := io.Copy(file, rc)
 	if err != nil {
-		return lent, errors.Join(err, file.Close())
+		return copied, errors.Join(err, file.Close())
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -179,23 +179,23 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 	if err != nil {
 		return nil, err
 	}
-	var lent replicaCopy
-	if json.Unmarshal(body, &lent) != nil || lent.Meta == nil {
+	var copied replicaCopy
+	if json.Unmarshal(body, &copied) != nil || copied.Meta == nil {
 		return nil, errors.New("it does not send its replica now")
 	}
-	if lent.Meta.Index+1 < first {
-		return nil, fmt.Errorf("it ends at log entry %d, before this node's log", lent.Meta.Index)
+	if copied.Meta.Index+1 < first {
+		return nil, fmt.Errorf("it ends at log entry %d, before this node's log", copied.Meta.Index)
 	}
 	replica, err := fsm.Open(fsm.Config{Dir: tmp, Group: n.clusterName(), NoSync: n.cfg.NoSync, MaxVersion: n.cfg.reads})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, replica.Close()) }()
-	sink, err := replica.Snapshots().Create(raft.SnapshotVersionMax, lent.Meta.Index, lent.Meta.Term, lent.Meta.Configuration, lent.Meta.ConfigurationIndex, nil)
+	sink, err := replica.Snapshots().Create(raft.SnapshotVersionMax, copied.Meta.Index, copied.Meta.Term, copied.Meta.Configuration, copied.Meta.ConfigurationIndex, nil)
 	if err != nil {
 		return nil, err
 	}
-	for at := int64(0); at < lent.Size; {
+	for at := int64(0); at < copied.Size; {
 		ctx, cancel := context.WithTimeout(n.ctx, transportTimeout)
 		part, err := client.Call(ctx, callReplicaPart, mustJSON(at))
 		cancel()
@@ -217,7 +217,7 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 	if err != nil {
 		return nil, err
 	}
-	return lent.Meta, replica.Restore(rc)
+	return copied.Meta, replica.Restore(rc)
 }
 
 // savePeers stores the addresses of the other members in the data folder, for a node that loses its replica. It is

@@ -284,7 +284,7 @@ func (w *world) fail(id string) {
 		case why != nil && why.Code != nodeerr.ExitStorage && why.Code != 0 && why.Code != nodeerr.ExitFolderRefused: // it may be removed meanwhile
 			w.errorf("%s ended with %d and not %d when its disk failed: %s", id, why.Code, nodeerr.ExitStorage, why)
 		case why == nil && err == nil && durable < before && n.ctx.Err() == nil:
-			w.errorf("%s goes on with a disk that fails: it holds entry %d of %d", id, durable, before)
+			w.errorf("%s continues with a disk that fails: it holds entry %d of %d", id, durable, before)
 		}
 		w.end(id, "")
 	})

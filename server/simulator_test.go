@@ -203,7 +203,7 @@ type world struct {
 	deeds  sync.WaitGroup    // what goes on beside the story
 	hands  chan struct{}     // a token for whoever starts or ends nodes
 	dead   map[string]bool   // to be started again
-	gone   map[string]bool   // removed for good
+	gone   map[string]bool   // removed permanently
 	wiped  map[string]bool   // came back with an empty folder
 	broken map[string]bool   // its disk fails
 	traps  map[string]*trap  // nodes that will be killed at a step

@@ -170,7 +170,7 @@ func TestSnapshotLoopIsTold(t *testing.T) {
 		}
 		g := s.leader().group()
 		s.await("the loop to be told", func() bool { return s.told(events.SnapshotLoop, old) > 0 })
-		s.await("the loop to go on", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
+		s.await("the loop to continue", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
 		if n := g.snapshotsSent.loops(); n != 1 {
 			t.Errorf("%d loops", n)
 		}
@@ -304,7 +304,7 @@ func TestLateReplica(t *testing.T) {
 		n := s.node(s.followers()[0])
 		before := n.group().replica.Hash()
 		if !r.to(n, s.leader()) {
-			t.Error("a replica whose end the log still holds was refused: the leader could not go on")
+			t.Error("a replica whose end the log still holds was refused: the leader could not continue")
 		}
 		if after := n.group().replica.Hash(); after != before {
 			t.Errorf("it was at %+v and is at %+v", before, after)

@@ -28,7 +28,7 @@ type WriteOptions struct {
 type ReadOptions struct {
 	Level  Level
 	MinRev uint64 // wait until this node has applied this rev; 0: do not wait
-	// Principal is who reads. The view belongs to them: see fsm.View.As. Without one, a cluster with accounts refuses the read.
+	// Principal is the reader. The view belongs to them: see fsm.View.As. Without one, a cluster with accounts refuses the read.
 	Principal string
 }
 

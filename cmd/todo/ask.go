@@ -34,8 +34,8 @@ func ask(cmd *cobra.Command, yes bool, question string) error {
 	return errDeclined
 }
 
-// askForGood is ask for what cannot be undone: a script has to say --yes.
-func askForGood(cmd *cobra.Command, yes bool, question string) error {
+// confirmPurge is ask for what cannot be undone: a script has to say --yes.
+func confirmPurge(cmd *cobra.Command, yes bool, question string) error {
 	if !yes && !interactive(cmd) {
 		return cli.UsageError("this cannot be undone, and there is nobody to ask: confirm it with --yes")
 	}

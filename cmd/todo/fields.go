@@ -66,7 +66,7 @@ var settable = append([]field{
 		}
 		return v
 	}),
-	{"tz", "Zone", "tz", "`ZONE` that the time is of, like Europe/Berlin; without, it is that of whoever reads it", func(e api.Entry) string { return e.TZ },
+	{"tz", "Zone", "tz", "`ZONE` that the time is of, like Europe/Berlin; without, it is that of the reader", func(e api.Entry) string { return e.TZ },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			p.TZ = &v
 			return checkZone(v, os.DirFS(zoneFolder))

@@ -21,12 +21,12 @@ func (a *app) rmCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "rm [LIST] ID... | rm LIST --all", Short: "move to-dos to the trash",
 		Long: `Moves to-dos to the trash, with their subtasks: all of them or, if one cannot be, none. 'todo undo' and
-'todo restore' bring them back, 'todo lists restore' a whole list. --purge deletes for good and asks first; a script has to say --yes.`,
-		Example: "  todo rm bob 1\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # for good, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
+'todo restore' bring them back, 'todo lists restore' a whole list. --purge deletes permanently and asks first; a script has to say --yes.`,
+		Example: "  todo rm bob 1\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # permanently, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "delete the whole list")
-	cmd.Flags().BoolVar(&purge, "purge", false, "delete for good, from the trash too")
+	cmd.Flags().BoolVar(&purge, "purge", false, "delete permanently, from the trash too")
 	ifMatchFlag(cmd, &opt)
 	many.flags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("all", "filter")
@@ -76,7 +76,7 @@ func (a *app) remove(ctx context.Context, c *api.Client, cmd *cobra.Command, lis
 
 // purge permanently deletes to-dos from the list or from its trash.
 func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, yes bool, opt api.WriteOptions) error {
-	if err := askForGood(cmd, yes, fmt.Sprintf("Delete %s of %s for good?", cli.Count(len(ids), "to-do", "to-dos"), cli.Safe(list))); err != nil {
+	if err := confirmPurge(cmd, yes, fmt.Sprintf("Delete %s of %s permanently?", cli.Count(len(ids), "to-do", "to-dos"), cli.Safe(list))); err != nil {
 		return err
 	}
 	for _, id := range ids {
@@ -87,7 +87,7 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 		if err != nil {
 			return err
 		}
-		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d for good", cli.Safe(list), id), gone{list, id}); err != nil {
+		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d permanently", cli.Safe(list), id), gone{list, id}); err != nil {
 			return err
 		}
 		opt.Key = "" // a key stands for one request
@@ -96,7 +96,7 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	return nil
 }
 
-// removeList moves a list to the trash, or with purge deletes it for good. It asks first at a terminal.
+// removeList moves a list to the trash, or with purge deletes it permanently. It asks first at a terminal.
 func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, purge, yes bool, opt api.WriteOptions) error {
 	if cli.Given(cmd.Flag("list")) {
 		args = slices.Insert(args, 0, a.list)
@@ -106,14 +106,14 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 	list := args[0]
 	if purge {
-		if err := askForGood(cmd, yes, fmt.Sprintf("Delete the list %s for good?", cli.Safe(list))); err != nil {
+		if err := confirmPurge(cmd, yes, fmt.Sprintf("Delete the list %s permanently?", cli.Safe(list))); err != nil {
 			return err
 		}
 		if _, err := c.PurgeList(ctx, list, opt); err != nil {
 			return err
 		}
 		a.forget(cmd, list, "rm --all --purge")
-		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" for good", gone{List: list})
+		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" permanently", gone{List: list})
 	}
 	if !yes && interactive(cmd) {
 		known, _, err := c.List(ctx, list, api.ReadOptions{})

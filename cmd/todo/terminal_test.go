@@ -229,7 +229,7 @@ func TestPager(t *testing.T) {
 	}
 }
 
-// A person is asked before a list begins, and before one goes for good.
+// A person is asked before a list begins, and before one goes permanently.
 func TestQuestions(t *testing.T) {
 	for _, try := range []struct {
 		typed string
@@ -245,9 +245,9 @@ func TestQuestions(t *testing.T) {
 		{"", "add bob Milk", "", 0, []string{`POST /v1/lists/bob/entries {"title":"","quick":"Milk"}`}},
 		{"yes\n", "rm bob --all", "with its 3 to-dos, 2 of them open? [y/N]", 0, []string{"DELETE /v1/lists/bob "}},
 		{"no\n", "rm bob --all", "2 of them open?", 1, nil},
-		{"no\n", "rm bob --all --purge", "Delete the list bob for good? This cannot be undone. [y/N]", 1, nil},
+		{"no\n", "rm bob --all --purge", "Delete the list bob permanently? This cannot be undone. [y/N]", 1, nil},
 		{"", "rm bob --all -y", "", 0, []string{"DELETE /v1/lists/bob "}},
-		{"n\n", "rm bob 1 --purge", "Delete 1 to-do of bob for good? This cannot be undone. [y/N]", 1, nil},
+		{"n\n", "rm bob 1 --purge", "Delete 1 to-do of bob permanently? This cannot be undone. [y/N]", 1, nil},
 		{"", "rm bob 1", "", 0, []string{"DELETE /v1/lists/bob/entries/1 "}}, // it goes to the trash
 		{"y\n", "rm bob -f x", "4 to-dos of bob would be removed: 1-3 7. Continue? [y/N]", 0,
 			[]string{`POST /v1/lists/bob/bulk {"filter":"x","op":"delete","dry_run":true}`, `POST /v1/lists/bob/bulk {"filter":"x","op":"delete"}`}},

@@ -15,7 +15,7 @@ func (a *app) trashCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
 		Use: "trash [LIST]", Short: "show the to-dos that were removed from a list",
-		Long:    "Shows the to-dos that were removed from a list. They are kept for 30 days unless the cluster is set otherwise. 'todo restore' brings them back, 'todo rm --purge' deletes them for good.",
+		Long:    "Shows the to-dos that were removed from a list. They are kept for 30 days unless the cluster is set otherwise. 'todo restore' brings them back, 'todo rm --purge' deletes them permanently.",
 		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}

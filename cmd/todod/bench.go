@@ -116,7 +116,7 @@ func (b *bench) addFlags(cmd *cobra.Command) {
 	}
 }
 
-// warmUp is how long the load goes on before it is measured.
+// warmUp is how long the load continues before it is measured.
 const warmUp = 500 * time.Millisecond
 
 // check refuses wrong flags.

@@ -21,7 +21,7 @@ import (
 const (
 	stepTimeout = 30 * time.Second // how long one step of the demo may take
 	demoConns   = 12
-	demoRate    = 1000 // writes due a second: few enough to go on while somebody reads
+	demoRate    = 1000 // writes due a second: few enough to continue while somebody reads
 )
 
 func demoCommand(env func(string) string) *cobra.Command {
@@ -138,7 +138,7 @@ func (d *demo) write(ctx context.Context) error {
 // show starts the load and prints where the list processes live.
 func (d *demo) show(ctx context.Context) error {
 	d.title(fmt.Sprintf("A load: %d writes a second, through all three nodes", demoRate))
-	d.load.start(context.WithoutCancel(ctx), demoConns) // it goes on in the next steps
+	d.load.start(context.WithoutCancel(ctx), demoConns) // it continues in the next steps
 	sleepFor(ctx, time.Second)
 	d.draw(ctx)
 	return d.processes(ctx)
@@ -263,7 +263,7 @@ func (d *demo) pause(ctx context.Context) {
 	if d.enter == nil {
 		return
 	}
-	fmt.Fprint(d.out, d.paint("2", "\nEnter to go on, Ctrl-C to end "))
+	fmt.Fprint(d.out, d.paint("2", "\nEnter to continue, Ctrl-C to end "))
 	pressed := make(chan struct{})
 	go func() {
 		// One byte at a time: what is typed ahead belongs to the next step.

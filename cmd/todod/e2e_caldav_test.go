@@ -75,7 +75,7 @@ password = "y"
 	d.run("vdirsyncer", "-c", "vdirsyncer", "discover") // its cache is of one URL
 }
 
-// Real programs at different nodes share a list, and go on at another node when the leader is killed.
+// Real programs at different nodes share a list, and continue at another node when the leader is killed.
 func TestE2ECalDAVPrograms(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)

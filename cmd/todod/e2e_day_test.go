@@ -271,7 +271,7 @@ func (d *day) batches() {
 	d.has(d.list("other"))
 }
 
-// regrets: what was deleted comes back, what was done is undone, and some is gone for good.
+// regrets: what was deleted comes back, what was done is undone, and some is gone permanently.
 func (d *day) regrets() {
 	ctx, plan := d.t.Context(), d.list("plan")
 	for id := uint64(1); id <= 3; id += 2 {

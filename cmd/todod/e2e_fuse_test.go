@@ -153,7 +153,7 @@ func (d *forgetful) newFile() *keptFile {
 	return &keptFile{ino: d.inode, dirty: map[int]bool{}}
 }
 
-// do changes the names of a folder: now for all to see, for good at its next sync.
+// do changes the names of a folder: now for all to see, permanently at its next sync.
 func (p *keptDir) do(f func(names map[string]any)) {
 	f(p.live)
 	p.pending = append(p.pending, f)

@@ -61,7 +61,7 @@ func (d *day) nodesComeAndGo() {
 	}
 }
 
-// votes says whether a node votes, as those see it that the day goes on at.
+// votes says whether a node votes, as those see it that the day continues at.
 func (d *day) votes(n *node, want bool) error {
 	return (&group{t: d.t, nodes: d.nodes}).votes(n, want)
 }

@@ -169,7 +169,7 @@ func (d *smallDisk) empty() {
 }
 
 // The disks fill one by one, and empty again: leadership goes where there is room, writes are refused
-// when there is too little of it, all else goes on, and nobody is restarted.
+// when there is too little of it, all else continues, and nobody is restarted.
 func TestE2EFullDisks(t *testing.T) {
 	leftOutOfShortRace(t)
 	disks := map[*node]*smallDisk{}

@@ -125,7 +125,7 @@ func tokenCommand(env func(string) string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "token", Short: "print a token with which new nodes join the cluster",
 		Long: `token prints a token with which new nodes join the cluster. Run 'todod join TOKEN' on the new machine within an hour.
-Whoever has the token can join, and then read and change everything.`,
+Anybody who has the token can join, and then read and change everything.`,
 		Example: `  todod token
   todod token --nodes 2
   todod token --replace n3      # for a new machine in place of n3, which is removed then`,

@@ -83,7 +83,7 @@ func (p *ports) serve(web *http.Server) <-chan error {
 	return failed
 }
 
-// advertised returns the address that clients are told by default.
+// advertised returns the address that is advertised to clients by default.
 func (p *ports) advertised(f *serveFlags) string {
 	if p.https != nil {
 		return dial.HTTPS + strings.TrimSuffix(dial.Advertised(f.https, p.https.Addr()), ":443")

@@ -162,7 +162,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		done.ID, done.Group, done.Aside)
 }
 
-// ask shows what there is and asks whether to go on.
+// ask shows what there is and asks whether to continue.
 func (f *recoverFlags) ask(cmd *cobra.Command, s *offline.Info) error {
 	t, out := textOf(s), cmd.ErrOrStderr()
 	if err := cli.Table(out, t.table()); err != nil {

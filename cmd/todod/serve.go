@@ -115,7 +115,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	cfg := f.cfg
 	cfg.AdvertiseHTTP = cmp.Or(cfg.AdvertiseHTTP, ports.advertised(f))
 	cfg.Version, cfg.Logger, cfg.Metrics, cfg.Insecure = cli.Version(), log, reg, f.insecure
-	if err := handles(&cfg); err != nil {
+	if err := chaosHooks(&cfg); err != nil {
 		return err
 	}
 	node, err := server.Open(cfg)

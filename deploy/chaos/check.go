@@ -121,7 +121,7 @@ func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 	}
 }
 
-// deleteLists deletes the lists of a part, so that a long run does not fill the disk. It creates some of them again: IDs must go on.
+// deleteLists deletes the lists of a part, so that a long run does not fill the disk. It creates some of them again: IDs must continue.
 func (r *run) deleteLists() {
 	for _, list := range r.load.keeper.lists {
 		r.delete(list)

@@ -82,7 +82,7 @@ func (r *run) ring(f fault) {
 	r.hold(f.between(minCut, maxCut))
 }
 
-// alone is a fault that can also go on in the background of another one.
+// alone is a fault that can also continue in the background of another one.
 func (r *run) alone(f fault) {
 	defer r.background(f.Kind, f)()
 	r.hold(f.between(300*time.Millisecond, 2*time.Second))

@@ -30,7 +30,7 @@ var guestNames = [...]string{"bob", "eve"}
 const (
 	// shareRest is how long the owner waits before each change of a share, at most.
 	shareRest = 700 * time.Millisecond
-	// tokenLasts is how long a guest uses a token, at most, and tokenRest how long they go on with it after its end.
+	// tokenLasts is how long a guest uses a token, at most, and tokenRest how long they continue with it after its end.
 	tokenLasts, tokenRest = 3 * time.Second, 200 * time.Millisecond
 	// devices is how many clients each guest has.
 	devices = 3

@@ -124,7 +124,7 @@ func (p *phone) sync() bool {
 		}
 		delete(p.copy, file)
 		if may := p.may[file]; may != nil && !slices.Contains(may, gone) {
-			p.l.r.find("%s%s is told to be gone, though it was acknowledged as %q", p.list, file, may)
+			p.l.r.find("%s%s is reported as deleted, though it was acknowledged as %q", p.list, file, may)
 		}
 	}
 	p.token = all.Token

@@ -167,7 +167,7 @@ func patchOf(name string) string { return filepath.Join("deploy/planted/testdata
 // apply plants a bug, or takes it out again with "-R".
 func (t tree) apply(name string, flags ...string) error {
 	if said, err := t.command("git", append(append([]string{"apply"}, flags...), patchOf(name))...).CombinedOutput(); err != nil {
-		return fmt.Errorf("the patch %s no longer fits the tree: make it anew, with the same bug in what the code is now (%v: %s)", patchOf(name), err, bytes.TrimSpace(said))
+		return fmt.Errorf("the patch %s no longer fits the tree: make it again, with the same bug in what the code is now (%v: %s)", patchOf(name), err, bytes.TrimSpace(said))
 	}
 	return nil
 }

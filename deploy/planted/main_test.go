@@ -54,7 +54,7 @@ func TestPatchThatDoesNotFit(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir.dir, "fsm/apply.go"), []byte("package fsm\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if err := dir.apply("clock_in_apply"); err == nil || !strings.Contains(err.Error(), "no longer fits the tree: make it anew") {
+	if err := dir.apply("clock_in_apply"); err == nil || !strings.Contains(err.Error(), "no longer fits the tree: make it again") {
 		t.Error(err)
 	}
 }

@@ -66,7 +66,7 @@ func (w *walker) readLeaves() error {
 			}
 			errs[i] = one.near(near[at])
 		}
-		next.Store(int64(len(near))) // the others need not go on
+		next.Store(int64(len(near))) // the others need not continue
 	}
 	var all sync.WaitGroup
 	for i := range w.visits[1:] {

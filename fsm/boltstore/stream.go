@@ -41,7 +41,7 @@ func (f *stream) Close() error {
 	return err
 }
 
-// streams ends when the file is about to be replaced. A stream to a node that was cut off stands still for minutes, and the file
+// streams ends when the file is about to be replaced. A stream to a node that was cut off stalls for minutes, and the file
 // cannot be replaced while it is read: otherwise nobody could read here for as long.
 type streams struct {
 	context.Context

@@ -127,7 +127,7 @@ type Command struct {
 	// Choice identifies a request whose operations the server chose, for example by a filter. They may differ when
 	// the request is sent again, so such requests are compared by Choice. "": the client sent the operations.
 	Choice string
-	Zone   string // the time zone of whoever sent it: lists that it changes take it; "" for none
+	Zone   string // the time zone of the sender: lists that it changes take it; "" for none
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }

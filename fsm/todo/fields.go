@@ -45,7 +45,7 @@ const (
 type More struct {
 	Notes      string
 	Time       string   // 15:04; needs a date
-	TZ         string   // an IANA name; needs a time. "" is the local time of whoever reads it
+	TZ         string   // an IANA name; needs a time. "" is the local time of the reader
 	Priority   uint8    // as in iCalendar: 1 is highest, 9 lowest, 0 none
 	Tags       []string // without the #, in NFC, sorted by bytes, no duplicates
 	Parent     uint64   // the ID of the to-do in the same list that this one is below; 0 for none

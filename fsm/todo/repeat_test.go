@@ -39,7 +39,7 @@ func TestCompleteRepeating(t *testing.T) {
 	want.Done, want.Rev, want.Updated = true, 3, 1002
 	want.More = &More{Time: "07:00", Repeat: "FREQ=WEEKLY;COUNT=1", Completed: 1002}
 	if out.Code != OK || !reflect.DeepEqual(out.Items[0].Entry, want) {
-		t.Fatalf("done for good: %d, %+v, %+v", out.Code, out.Items, out.Items[0].Entry.More)
+		t.Fatalf("done permanently: %d, %+v, %+v", out.Code, out.Items, out.Items[0].Entry.More)
 	}
 	if l := m.List("bob"); l.Open != 0 {
 		t.Errorf("it is open: %+v", l)

@@ -120,10 +120,10 @@ func TestUndoIsRefused(t *testing.T) {
 		"restored since":              {[]Op{remove("bob", 4)}, []Op{restore(4)}, Overtaken, 4},
 		"a child was put below it":    {[]Op{addUnder(0)}, []Op{addUnder(6)}, Overtaken, 6},
 		"its uid was taken":           {[]Op{remove("bob", 4)}, []Op{withUID("a")}, UIDTaken, 6},
-		"gone for good":               {[]Op{remove("bob", 4)}, []Op{purge(4)}, Forgotten, 0},
-		"deleted for good":            {[]Op{remove("bob", 4), purge(4)}, []Op{add("bob", "x", "")}, Forgotten, 0},
+		"gone permanently":            {[]Op{remove("bob", 4)}, []Op{purge(4)}, Forgotten, 0},
+		"deleted permanently":         {[]Op{remove("bob", 4), purge(4)}, []Op{add("bob", "x", "")}, Forgotten, 0},
 		"a list deleted with more":    {[]Op{{Kind: DeleteList, List: "bob"}, add("ann", "x", "")}, []Op{add("ann", "x", "")}, Final, 0},
-		"a list deleted for good":     {[]Op{{Kind: PurgeList, List: "bob"}}, []Op{add("ann", "x", "")}, Forgotten, 0},
+		"a list deleted permanently":  {[]Op{{Kind: PurgeList, List: "bob"}}, []Op{add("ann", "x", "")}, Forgotten, 0},
 		"a deleted list's name taken": {[]Op{{Kind: DeleteList, List: "bob"}}, []Op{add("bob", "x", "")}, NameTaken, 0},
 		"its list deleted since":      {[]Op{done}, []Op{{Kind: DeleteList, List: "bob"}}, Overtaken, 0},
 	} {
@@ -173,9 +173,9 @@ func TestUndoTheRest(t *testing.T) {
 			"ann: 1=z bob: 1 2<1 3<2 5", []Ref{{"bob", 4}, {"ann", 1}}},
 		"a tree moved, a leaf changed": {[]Op{move("bob", 1, "ann"), move("bob", 5, "ann")}, []Op{{Kind: Patch, List: "ann", ID: 2, Fields: Fields{Set: FieldTitle, Title: "z"}}},
 			"ann: 1 2=z<1 3<2 bob: 4 5", []Ref{{"bob", 1}, {"ann", 1}, {"bob", 2}, {"ann", 2}, {"bob", 3}, {"ann", 3}}},
-		"deleted, one deleted for good": {[]Op{remove("bob", 4), remove("bob", 5)}, []Op{purge(4)}, "bob: 1 2<1 3<2 5", []Ref{{"bob", 4}}},
-		"deleted, one uid taken":        {[]Op{remove("bob", 4), remove("bob", 5)}, []Op{withUID("a")}, "bob: 1 2<1 3<2 5 6", []Ref{{"bob", 4}}},
-		"a list and its entry":          {[]Op{patchList("bob", ListColour|ListSort, ListMore{Colour: "#000000", Sort: "due"}), done(4)}, []Op{patchList("bob", ListSort, ListMore{Sort: "title"})}, "bob(title): 1 2<1 3<2 4 5", []Ref{{"bob", 0}}},
+		"deleted, one deleted permanently": {[]Op{remove("bob", 4), remove("bob", 5)}, []Op{purge(4)}, "bob: 1 2<1 3<2 5", []Ref{{"bob", 4}}},
+		"deleted, one uid taken":           {[]Op{remove("bob", 4), remove("bob", 5)}, []Op{withUID("a")}, "bob: 1 2<1 3<2 5 6", []Ref{{"bob", 4}}},
+		"a list and its entry":             {[]Op{patchList("bob", ListColour|ListSort, ListMore{Colour: "#000000", Sort: "due"}), done(4)}, []Op{patchList("bob", ListSort, ListMore{Sort: "title"})}, "bob(title): 1 2<1 3<2 4 5", []Ref{{"bob", 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := undoGround()

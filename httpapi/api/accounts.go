@@ -122,7 +122,7 @@ type May struct {
 type AuditRecord struct {
 	ID     uint64    `json:"id"`
 	Time   time.Time `json:"time"`
-	Who    string    `json:"who"` // root is whoever administers a machine; empty for a node
+	Who    string    `json:"who"` // root is a machine's administrator; empty for a node
 	Action string    `json:"action"`
 	Person string    `json:"person,omitempty"`
 	Of     string    `json:"of,omitempty"`

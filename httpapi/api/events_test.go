@@ -87,7 +87,7 @@ func TestWatchGoesOnAtTheNextNode(t *testing.T) {
 	}
 }
 
-// A stream that had nothing to tell for longer than the client's patience goes on at the next node as any other, and
+// A stream that had nothing to tell for longer than the client's patience continues at the next node as any other, and
 // whoever wants to know is told which node did not answer.
 func TestAQuietStreamGoesOn(t *testing.T) {
 	const patience = 100 * time.Millisecond

@@ -30,7 +30,7 @@ func fromDAV(p uint8) uint8 { return [...]uint8{0, 1, 1, 1, 1, 2, 3, 3, 3, 3}[mi
 // Object is a to-do as a CalDAV client wrote it: a calendar object resource of RFC 4791.
 type Object struct {
 	UID  string
-	Done bool      // the next occurrence was done, while the series goes on
+	Done bool      // the next occurrence was done, while the series continues
 	At   time.Time // when; zero if the client does not say
 
 	entry  Entry
@@ -149,7 +149,7 @@ func (o *Object) Entry(old *Entry) *Entry {
 		e.Repeat = ""
 	}
 	e.repair()
-	e.X = nil // it is made anew from keep
+	e.X = nil // it is made again from keep
 	o.same(&e, old)
 	as := map[string][]string{}
 	for group, lines := range plainLines(&e) {

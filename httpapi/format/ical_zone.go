@@ -7,7 +7,7 @@ import (
 )
 
 // A VTIMEZONE says what the clocks of a zone show, for programs that do not know its name. It holds each change from
-// 1970 to 2037, those of a zone that goes on with the same rule as that rule, so beyond 2037 too.
+// 1970 to 2037, those of a zone that continues with the same rule as that rule, so beyond 2037 too.
 
 const zoneFrom, zoneTo = 1970, 2037
 

@@ -40,7 +40,7 @@ func (s *source) text(b []byte) []byte {
 	return out
 }
 
-// lineReader reads lines that end with LF or CRLF. Unlike bufio.Scanner it goes on after a line that is too long.
+// lineReader reads lines that end with LF or CRLF. Unlike bufio.Scanner it continues after a line that is too long.
 type lineReader struct {
 	*source
 	line int // number of the last line read

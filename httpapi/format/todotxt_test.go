@@ -91,7 +91,7 @@ func TestTodoTxtOdd(t *testing.T) {
 	})
 }
 
-// A file that todo.sh made, and one of ours that it goes on with.
+// A file that todo.sh made, and one of ours that it continues with.
 func TestTodoTxtAndTheProgram(t *testing.T) {
 	program, err := exec.LookPath("todo-txt")
 	if err != nil {

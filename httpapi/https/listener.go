@@ -76,7 +76,7 @@ func (s *listener) accept() {
 			continue
 		}
 		select {
-		case s.failed <- err: // the server decides whether to go on
+		case s.failed <- err: // the server decides whether to continue
 		case <-s.closed:
 			return
 		}

@@ -11,7 +11,7 @@ const (
 	free       = 10               // wrong passwords for a name before the first pause
 	firstPause = time.Minute      // doubles with each further one
 	maxPause   = 15 * time.Minute //
-	forgotten  = 24 * time.Hour   // after so long without an attempt a name starts anew
+	forgotten  = 24 * time.Hour   // after so long without an attempt a name starts from zero
 	hourly     = 30               // wrong passwords from a network in an hour
 	maxRows    = 10_000           // the names, browsers and networks that are remembered
 )

@@ -80,7 +80,7 @@ func isWildcard(host string) bool {
 	return host == "" || err == nil && ip.Unmap().IsUnspecified()
 }
 
-// Advertised returns the address that others are told for a listener, by default: the host that the operator gave, with
+// Advertised returns the address that is advertised to others for a listener, by default: the host that the operator gave, with
 // the port that is bound. A name stays a name, because it may get another address. A wildcard becomes the host name.
 func Advertised(given string, bound net.Addr) string {
 	host, _, err1 := net.SplitHostPort(given)

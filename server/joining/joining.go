@@ -51,7 +51,7 @@ type Question struct {
 	Members []string `json:",omitempty"`
 }
 
-// Answer is what it is told.
+// Answer is the reply to a Question.
 type Answer struct {
 	Failure *nodeerr.Error `json:",omitempty"`
 	Proof   []byte         `json:",omitempty"`

@@ -7,7 +7,7 @@ import (
 
 // Alarm tells a refusal that lasts from a single one, which may rest on outdated knowledge.
 type Alarm struct {
-	Gap   time.Duration // after a longer pause the refusals count anew
+	Gap   time.Duration // after a longer pause the refusals count from zero
 	Lasts time.Duration // how long they must last
 
 	mu          sync.Mutex

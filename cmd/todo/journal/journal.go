@@ -31,7 +31,7 @@ type Step struct {
 	Revs    []uint64  `json:"revs,omitempty"`   // in order; none if it cannot be undone
 	Undone  []uint64  `json:"undone,omitempty"` // the revs that undid it, in order; none while it is in effect
 	Made    []uint64  `json:"made,omitempty"`   // the revs of an undo or redo that broke off
-	Passed  bool      `json:"passed,omitempty"` // it could not be undone, so the next undo goes on before it
+	Passed  bool      `json:"passed,omitempty"` // it could not be undone, so the next undo continues before it
 	At      time.Time `json:"at"`
 }
 
@@ -77,7 +77,7 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		res, made, left, err := back(ctx, c, s.Revs, opt)
 		made = append(slices.Clone(s.Made), made...)
 		switch {
-		case len(left) > 0: // it broke off: the next undo goes on
+		case len(left) > 0: // it broke off: the next undo continues
 			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = left, made }), err)
 		case len(made) == 0:
 			return s, res, cmp.Or(j.pass(s), err)
@@ -115,7 +115,7 @@ func (j Journal) steps(list string) []Step {
 }
 
 // back undoes revs, the last one first, and returns the revs that did it. If it breaks off, left are those that are still to be
-// undone. err is also why a rev stays, after which it goes on with the others.
+// undone. err is also why a rev stays, after which it continues with the others.
 func back(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions) (all api.BatchResult, made, left []uint64, err error) {
 	for i, rev := range slices.Backward(revs) {
 		res, meta, why := c.Undo(ctx, rev, opt)
@@ -138,7 +138,7 @@ func back(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOption
 	return all, made, nil, err
 }
 
-// pass has the next undo go on before a step.
+// pass has the next undo continue before a step.
 func (j Journal) pass(step Step) error {
 	return j.replace(step, func(s *Step) { s.Passed = true })
 }

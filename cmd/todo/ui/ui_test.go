@@ -60,7 +60,7 @@ type node struct {
 	before  map[uint64][]api.Entry // by rev: what to go back to
 	changed chan struct{}
 	queries []string
-	stopped bool // it hangs up on whoever asks
+	stopped bool // it hangs up on the caller
 }
 
 func newNode() *node {

@@ -27,7 +27,7 @@ import (
 
 // Options say when, where and how a line was typed.
 type Options struct {
-	At      time.Time // the time of typing, in the zone of whoever typed it
+	At      time.Time // the time of typing, in the zone of the user
 	Order   string    // how they write 5/6: "dmy", "mdy", "ymd", or "" if nobody knows
 	Date    string    // of the to-do, if it is known already: a repeat begins there
 	Literal []string  // pieces of the line that are title, whatever they look like

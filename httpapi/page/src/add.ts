@@ -119,7 +119,7 @@ export function addField(opt: Options = {}): HTMLElement {
   return form;
 }
 
-/** keepDraft does something that draws the screen anew, and leaves in the field what the person was typing. */
+/** keepDraft does something that draws the screen again, and leaves in the field what the person was typing. */
 export function keepDraft(does: () => void): void {
   const field = () => document.querySelector<HTMLInputElement>("main .add .draft");
   const before = field();

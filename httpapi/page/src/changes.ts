@@ -66,7 +66,7 @@ export const pending = () => queue().filter((c) => !c.stuck);
 export const stuck = () => queue().filter((c) => c.stuck);
 /** What was changed in two places. */
 export const clashes = () => stuck().filter((c) => c.kind === "clash");
-/** What a person is told about a change once it is stored: see say.ts. */
+/** Reports the outcome of a change to the person: see say.ts. */
 export const onStored: { tell(change: Change, entry?: Entry): void; wrong(text: string): void } = { tell() {}, wrong() {} };
 
 export const mine = (uid?: string) => uid !== undefined && made.has(uid);
@@ -77,7 +77,7 @@ export const rowOf = (e: Entry) => (mine(e.uid) ? e.uid! : keyOf(e.list, e.id));
 
 const drafts = new WeakMap<Typed, Entry>();
 
-/** draftOf returns the to-do that a typed line will be: the same one each time, so that its row is not drawn anew. */
+/** draftOf returns the to-do that a typed line will be: the same one each time, so that its row is not drawn again. */
 function draftOf(key: string, typed: Typed): Entry {
   const known = drafts.get(typed);
   if (known) return known;
@@ -311,14 +311,14 @@ function finish(c: Change, answer: Answer): void {
     case 412: // somebody else was faster: compare again, with a new key for the new request
       if (isForeign(c, problem?.current?.etag?.split(".")[0])) return hold(c);
       if (problem?.current) take(problem.current);
-      return anew(c);
+      return resend(c);
     case 410:
       if (problem?.code === "moved" && problem.current && c.edits) {
         const { current } = problem;
         const at = commandOf(problem);
         take(current);
         c.edits[at] = { ...c.edits[at], list: current.list, id: current.id };
-        return anew(c);
+        return resend(c);
       }
       break;
     case 403: // an earlier try was stored, and the list is no longer shared with the person
@@ -328,7 +328,7 @@ function finish(c: Change, answer: Answer): void {
       if (c.edits) return without(c, commandOf(problem));
       break;
     case 422: // another tab has sent it, with an older state of the to-do
-      if (c.edits) return anew(c);
+      if (c.edits) return resend(c);
   }
   if (c.undo) {
     settle(c);
@@ -343,12 +343,12 @@ const commandOf = (problem?: Problem) => Number(/commands\[(\d+)\]/.exec(problem
 function without(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
   if (lost.op === "patch") enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
-  if (c.edits!.length) anew(c);
+  if (c.edits!.length) resend(c);
   else settle(c);
 }
 
-/** anew sends a change with another key, because its request is another one now. */
-function anew(c: Change): void {
+/** resend sends a change with another key, because its request is another one now. */
+function resend(c: Change): void {
   const key = newKey();
   const next = { ...c, key, body: undefined };
   queue.set([next, ...queue().map((other) => (other.undo === c.key ? { ...other, undo: key } : other))]);

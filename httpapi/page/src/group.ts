@@ -1,4 +1,4 @@
-// The nodes of the cluster, for whoever wants to know: who is up, who answers, and what this page did about a failure.
+// The nodes of the cluster: who is up, who answers, and what this page did about a failure.
 
 import { computed, effect, h, signal } from "./view.ts";
 import { ask, know, moved, nameOf, node, trouble } from "./nodes.ts";

@@ -21,7 +21,7 @@ import { selectionBar } from "./selection.ts";
 import { signedInAs } from "./account.ts";
 import { type Sheet, makeSheet, scroller, swap } from "./sheet.ts";
 import { bar, side } from "./side.ts";
-import { type Picture, anew, apply, begin, continueWith, continues, isIntact, last, picture, reached, readAll, readDone, restore } from "./store.ts";
+import { type Picture, reload, apply, begin, continueWith, continues, isIntact, last, picture, reached, readAll, readDone, restore } from "./store.ts";
 import { follow, live } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
 import { accountScreen } from "./my_account.ts";
@@ -123,7 +123,7 @@ async function run(start: Start): Promise<void> {
     },
     restart() {
       before = undefined;
-      return anew();
+      return reload();
     },
   });
   watch();

@@ -4,7 +4,7 @@ import type { Entry, Fields } from "./types.ts";
 
 type Name = keyof Fields;
 
-/** These belong together: who sets a day means its time, too. */
+/** These belong together: setting a day also sets its time. */
 const when: Name[] = ["date", "time", "tz", "repeat", "repeat_from"];
 
 const plain = (value: unknown): string => (value === undefined || value === "" || value === 0 || value === false || (Array.isArray(value) && value.length === 0) ? "" : JSON.stringify(value));

@@ -28,7 +28,7 @@ export let last = "";
 
 const touch = () => changed.set(++changes);
 
-/** stored returns all to-dos that are known. Whoever reads it runs again after each change. */
+/** stored returns all to-dos that are known. An effect that reads it runs again after each change. */
 export const stored = computed(() => {
   changed();
   return [...entries.values()];
@@ -138,8 +138,8 @@ export async function readDone(since: string, tz: string): Promise<void> {
 /** epoch changes when the lists are replaced by a backup. */
 export const epoch = () => last.split(".")[0];
 
-/** anew forgets everything and reads it again: after a restore, or when the page was away for too long. */
-export async function anew(): Promise<void> {
+/** reload forgets everything and reads it again: after a restore, or when the page was away for too long. */
+export async function reload(): Promise<void> {
   forgetSeen();
   const beginning = await ask("GET", "/v1/entries?limit=1&consistency=stale");
   entries.clear();

@@ -158,7 +158,7 @@ export function put(node: Element, name: string, value: Value): void {
   else if (node.getAttribute(name) !== String(value)) node.setAttribute(name, value === true ? "" : String(value));
 }
 
-/** h makes an element. Functions among its attributes and children are worked out anew when a signal changes. */
+/** h makes an element. Functions among its attributes and children are worked out again when a signal changes. */
 export function h<K extends keyof HTMLElementTagNameMap>(tag: K, props?: Props, ...children: Child[]): HTMLElementTagNameMap[K] {
   const node = document.createElement(tag);
   for (const [name, value] of Object.entries(props ?? {})) {

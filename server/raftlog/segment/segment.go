@@ -19,7 +19,7 @@ import (
 //
 //	magic 16 | first index 8 | sum of the entry before it 4 | salt 4 | length of owner 2 | owner | ... | CRC32C 4
 //
-// and goes on with records, one for each log entry, without gaps:
+// and continues with records, one for each log entry, without gaps:
 //
 //	check 4 | size of data 4 | index 8 | term 8 | kind 1 | sum 4 | data
 //

@@ -42,7 +42,7 @@ func Check(t *fsm.Target) error {
 	}
 	if t.Kind == Webhook {
 		if _, err := sign(t.Secret, "", "", nil); err != nil || !strings.HasPrefix(t.Secret, secretPrefix) {
-			return invalid("secret", "must begin with whsec_ and go on in base64")
+			return invalid("secret", "must begin with whsec_ and continue in base64")
 		}
 	}
 	if t.Kind == Push {

@@ -79,7 +79,7 @@ func (r *Replica) storeTarget(t *Target) {
 	r.store.Put(targetKey(t.Owner, t.ID), t.append(boltstore.NewRow(128)))
 }
 
-// applyTarget stores a new target of whoever sent the command, and sends it a first message without reminders. Or it deletes
+// applyTarget stores a new target of the command's sender, and sends it a first message without reminders. Or it deletes
 // one.
 func (r *Replica) applyTarget(t Target, by *actor) Result {
 	if code := by.setsOwn(); code != todo.OK {
@@ -160,13 +160,13 @@ func (v *View) Target(m *Message) (Target, bool) {
 	return v.rows.target(m.Owner, m.Target)
 }
 
-// Targets returns the targets of whoever reads the view, with their secrets.
+// Targets returns the targets of the view's principal, with their secrets.
 func (v *View) Targets() []Target {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.targets(v.as.settings())
 }
 
-// Muted reports whether whoever reads the view gets no reminders of a list.
+// Muted reports whether the view's principal gets no reminders of a list.
 func (v *View) Muted(list string) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num

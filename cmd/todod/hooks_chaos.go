@@ -16,9 +16,9 @@ import (
 	"todod/server"
 )
 
-// handles lets deploy/chaos control a node. The environment sets how often the log is truncated and names a file that holds how
+// chaosHooks lets deploy/chaos control a node. The environment sets how often the log is truncated and names a file that holds how
 // far the clock is off. SIGUSR1 returns free memory to the system.
-func handles(cfg *server.Config) error {
+func chaosHooks(cfg *server.Config) error {
 	free := make(chan os.Signal, 1)
 	signal.Notify(free, syscall.SIGUSR1)
 	go func() { // as long as the process
