@@ -23,16 +23,19 @@ const (
 // never is the end of an operation whose outcome is not known.
 const never = 1 << 60
 
+// Input is a RegisterOp or a ListOp. Operations with different keys do not affect each other.
+type Input interface{ key() string }
+
 // History holds the operations of several clients. It may be used concurrently until it is checked.
 type History struct {
 	clock atomic.Int64
 	mu    sync.Mutex
-	ops   []porcupine.Operation
+	ops   map[string][]porcupine.Operation // by the key of their input
 	open  int
 }
 
 // Record runs an operation; do returns its output and its outcome.
-func (h *History) Record(client int, input any, do func() (output any, outcome string)) {
+func (h *History) Record(client int, input Input, do func() (output any, outcome string)) {
 	call := h.clock.Add(1)
 	output, outcome := do()
 	end := h.clock.Add(1)
@@ -45,20 +48,28 @@ func (h *History) Record(client int, input any, do func() (output any, outcome s
 		end = never
 		h.open++
 	}
-	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: input, Call: call, Output: output, Return: end})
+	if h.ops == nil {
+		h.ops = map[string][]porcupine.Operation{}
+	}
+	h.ops[input.key()] = append(h.ops[input.key()], porcupine.Operation{ClientId: client, Input: input, Call: call, Output: output, Return: end})
 }
 
 // Len returns how many operations there are, and how many of them are of unknown outcome.
 func (h *History) Len() (all, unknown int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.ops), h.open
+	for _, ops := range h.ops {
+		all += len(ops)
+	}
+	return all, h.open
 }
 
 // Check returns an error unless the history is linearizable, and known to be within the time given.
 // If page is not "" and it is not, a picture of it goes there.
 func (h *History) Check(model porcupine.Model, most time.Duration, page string) error {
-	result, info := porcupine.CheckOperationsVerbose(model, h.ops, most)
+	parts := slices.Collect(maps.Values(h.ops))
+	model.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return parts }
+	result, info := porcupine.CheckOperationsVerbose(model, slices.Concat(parts...), most)
 	if result == porcupine.Ok {
 		return nil
 	}
@@ -68,17 +79,6 @@ func (h *History) Check(model porcupine.Model, most time.Duration, page string) 
 		}
 	}
 	return fmt.Errorf("linearizable: %v", result)
-}
-
-// partition splits a history by key, because parts are checked faster.
-func partition(key func(any) string) func([]porcupine.Operation) [][]porcupine.Operation {
-	return func(history []porcupine.Operation) [][]porcupine.Operation {
-		parts := map[string][]porcupine.Operation{}
-		for _, op := range history {
-			parts[key(op.Input)] = append(parts[key(op.Input)], op)
-		}
-		return slices.Collect(maps.Values(parts))
-	}
 }
 
 func describe(input, output any) string { return fmt.Sprintf("%+v -> %+v", input, output) }

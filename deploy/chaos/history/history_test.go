@@ -98,14 +98,14 @@ func TestSettle(t *testing.T) {
 	rows := [2]string{Row(1, "a", true), ""}
 	h.Settle("l", rows)
 	var left []Kind
-	for _, op := range h.ops {
+	for _, op := range h.ops["l"] {
 		left = append(left, op.Input.(ListOp).Kind)
 	}
 	want := []Kind{Add, Tick, Read, Read}
 	if len(left) != len(want) || left[0] != want[0] || left[1] != want[1] {
 		t.Errorf("left are %v, want %v", left, want)
 	}
-	if got := h.ops[0].Output.(ListResult).IDs[0]; got != 1 {
+	if got := h.ops["l"][0].Output.(ListResult).IDs[0]; got != 1 {
 		t.Errorf("the add that was seen has id %d, want 1", got)
 	}
 	if err := h.Check(Lists, time.Minute, ""); err != nil {

@@ -29,6 +29,8 @@ type ListOp struct {
 	ID    uint64 // of Tick and Delete
 }
 
+func (op ListOp) key() string { return op.Book }
+
 // ListResult is the answer.
 type ListResult struct {
 	Unknown bool
@@ -55,8 +57,7 @@ type book struct {
 // Lists is the model of to-do lists: ids count up from 1 without a gap, also after deletions, and a read returns all entries in
 // order.
 var Lists = porcupine.Model{
-	Partition: partition(func(in any) string { return in.(ListOp).Book }),
-	Init:      func() any { return book{} },
+	Init: func() any { return book{} },
 	Step: func(state, input, output any) (bool, any) {
 		return state.(book).step(input.(ListOp), output.(ListResult))
 	},
@@ -112,16 +113,15 @@ func find(rows string, id uint64) (from, to int, there bool) {
 // saw, and learns the ids of the others. Without this the checker would have to try each of them at every point of the history.
 // Clients must only delete entries that they have seen.
 func (h *History) Settle(name string, rows [2]string) {
+	for list := range rows {
+		h.Record(0, ListOp{Kind: Read, Book: name, List: list}, func() (any, string) { return ListResult{Rows: rows[list]}, Done })
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for list := range rows {
-		h.ops = append(h.ops, porcupine.Operation{Input: ListOp{Kind: Read, Book: name, List: list}, Call: h.clock.Add(1),
-			Output: ListResult{Rows: rows[list]}, Return: h.clock.Add(1)})
-	}
 	seen := h.seen(name)
-	h.ops = slices.DeleteFunc(h.ops, func(op porcupine.Operation) bool {
+	h.ops[name] = slices.DeleteFunc(h.ops[name], func(op porcupine.Operation) bool {
 		in, out := op.Input.(ListOp), op.Output.(ListResult)
-		if in.Book != name || !out.Unknown {
+		if !out.Unknown {
 			return false
 		}
 		switch in.Kind {
@@ -133,9 +133,9 @@ func (h *History) Settle(name string, rows [2]string) {
 		from, to, there := find(rows[in.List], in.ID)
 		return there && (in.Kind == Delete || !strings.HasSuffix(rows[in.List][from:to], "+\n"))
 	})
-	for i := range h.ops {
-		in, out := h.ops[i].Input.(ListOp), h.ops[i].Output.(ListResult)
-		if in.Book != name || !out.Unknown {
+	for i := range h.ops[name] {
+		in, out := h.ops[name][i].Input.(ListOp), h.ops[name][i].Output.(ListResult)
+		if !out.Unknown {
 			continue
 		}
 		switch in.Kind {
@@ -144,7 +144,7 @@ func (h *History) Settle(name string, rows [2]string) {
 		case Both:
 			out.IDs = [2]uint64{seen[0][in.Title], seen[1][in.Title]}
 		}
-		h.ops[i].Output = out
+		h.ops[name][i].Output = out
 	}
 }
 
@@ -152,9 +152,9 @@ func (h *History) Settle(name string, rows [2]string) {
 func (h *History) seen(name string) (ids [2]map[string]uint64) {
 	ids = [2]map[string]uint64{{}, {}}
 	var last [2]string // most reads are equal to the one before
-	for _, op := range h.ops {
+	for _, op := range h.ops[name] {
 		in, out := op.Input.(ListOp), op.Output.(ListResult)
-		if in.Book != name || in.Kind != Read || last[in.List] == out.Rows {
+		if in.Kind != Read || last[in.List] == out.Rows {
 			continue
 		}
 		last[in.List] = out.Rows

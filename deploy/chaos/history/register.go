@@ -9,6 +9,8 @@ type RegisterOp struct {
 	Match string // If-Match of the put; "" for none
 }
 
+func (op RegisterOp) key() string { return op.Entry }
+
 // RegisterResult is the answer.
 type RegisterResult struct {
 	Unknown bool
@@ -22,8 +24,7 @@ type register struct{ title, etag string }
 // Registers is the model of entries as registers with compare-and-swap, each of which begins with the title Start. Each title is put
 // only once, so a read shows exactly which write it saw.
 var Registers = porcupine.Model{
-	Partition: partition(func(in any) string { return in.(RegisterOp).Entry }),
-	Init:      func() any { return register{title: Start} },
+	Init: func() any { return register{title: Start} },
 	Step: func(state, input, output any) (bool, any) {
 		s, in, out := state.(register), input.(RegisterOp), output.(RegisterResult)
 		// The ETag of a put whose answer was lost is learned by the first read of it.
