@@ -93,6 +93,12 @@ func TestOrder(t *testing.T) {
 	b.keys("kKK")
 	waitFor(t, "Three|One|Two", order)
 	b.hasRows("Three", "One", "Two")
+
+	// The page follows when somebody else changes the order, and when they undo that.
+	placed := call(t, node, "POST", "/v1/lists/home/entries/2/place", map[string]any{"first": true})
+	b.hasRows("Two", "Three", "One")
+	call(t, node, "POST", "/v1/undo", map[string]any{"rev": placed["rev"]})
+	b.hasRows("Three", "One", "Two")
 }
 
 // 13: ] makes a subtask of the to-do above, five levels deep at most, and [ takes it out again.

@@ -100,7 +100,6 @@ export function addField(opt: Options = {}): HTMLElement {
   input.addEventListener("input", typed);
   input.addEventListener("scroll", () => (marks.style.translate = `${-input.scrollLeft}px`));
   input.addEventListener("keydown", (event) => {
-    if (event.key === "Escape") input.blur();
     const at = input.selectionStart;
     if (event.key !== "Backspace" || at !== input.selectionEnd || understood?.text !== input.value) return;
     let end = 0;

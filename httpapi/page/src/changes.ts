@@ -330,10 +330,11 @@ function finish(c: Change, answer: Answer): void {
     case 422: // another tab has sent it, with an older state of the to-do
       if (c.edits) return resend(c);
   }
-  if (c.undo) {
+  const why = problem?.detail?.replace(/^commands\[\d+\]: /, "") ?? String(answer.status);
+  if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // nothing was typed that must be kept
     settle(c);
-    onStored.wrong(problem?.detail ?? String(answer.status));
-  } else update(c, { body: undefined, stuck: problem?.detail ?? String(answer.status) });
+    onStored.wrong(why);
+  } else update(c, { body: undefined, stuck: why });
 }
 
 /** commandOf returns which command of a batch was refused. */
@@ -361,8 +362,7 @@ function succeed(c: Change, answer: Answer): void {
   const result = answer.body as (Entry & { results?: Item[] }) | undefined;
   const items: Item[] = c.whole ? [{ op: `${c.whole.op}_list`, list: c.whole.as ?? c.whole.list }] : result?.results ?? (result?.id ? [{ op: "add", list: result.list, id: result.id, entry: result }] : []);
   for (const edit of c.edits ?? []) if (edit.op === "place") settlePlace(edit);
-  apply({ rev: rev || Number(answer.header("Todod-Index")), items: items.filter((i) => i.op !== "place") }, mine);
-  for (const item of items) if (item.op === "place" && item.entry) take(item.entry);
+  apply({ rev: rev || Number(answer.header("Todod-Index")), items }, mine);
   if (c.undo) done = done.filter((d) => d.key !== c.undo);
   else if (rev && !c.whole?.set?.name) done.push({ key: c.key, rev, says: c.says });
   settle(c);

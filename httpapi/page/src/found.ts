@@ -7,7 +7,7 @@ import { add, entries, find } from "./changes.ts";
 import { zone } from "./dates.ts";
 import { askFor } from "./palette.ts";
 import { prefer, preferences } from "./preferences.ts";
-import { go } from "./route.ts";
+import { go, route } from "./route.ts";
 import { focusRow, rowList } from "./row.ts";
 import { say } from "./say.ts";
 import { type Sheet, scroller } from "./sheet.ts";
@@ -56,10 +56,10 @@ function here(text: string): Found {
   return { entries: entries().filter((e) => words.every((w) => folded(`${e.title} ${e.tags?.join(" ") ?? ""} ${e.notes ?? ""}`).includes(w))).slice(0, 50) };
 }
 
-function field(label: string, hint: string, text: string, symbol: string, more: HTMLElement[] = []): [HTMLElement, HTMLInputElement] {
+function field(label: string, hint: string, text: string | (() => string), symbol: string, more: HTMLElement[] = []): [HTMLElement, HTMLInputElement] {
   const input = h("input", { type: "search", "aria-label": label, placeholder: hint, value: text, autocomplete: "off", autocapitalize: "off", spellcheck: "false", enterkeyhint: "search" });
   const form = h("form", { class: "add", role: "search", onsubmit: (event) => event.preventDefault() }, h("div", { class: "line" }, icon(symbol), input, ...more));
-  queueMicrotask(() => input.focus());
+  if (!input.value) queueMicrotask(() => input.focus()); // else a phone's keyboard would cover the results
   return [form, input];
 }
 
@@ -97,20 +97,17 @@ function keepFilter(text: string): void {
   else askFor(t.name, text, (name) => void save([...others, { name: name.trim() || text, filter: text }]));
 }
 
-export function filterScreen(text: string): Sheet {
+export function filterScreen(): Sheet {
   const rows = scroller();
-  const now = signal(text.trim());
+  const text = () => route().query.get("f") ?? "";
+  const now = () => text().trim();
   const { found, wrong, look } = asker(150, (filter, signal) => get<Found>("/v1/entries", { filter, tz: zone, sort: "due,order", limit: "500" }, { signal, patience: 3000 }));
   const keep = h("button", { type: "button", class: "link", hidden: () => !now() || wrong() !== "", onclick: () => keepFilter(now()) }, () => (isKept(now()) ? t.dropFilter : t.saveFilter));
   const [form, input] = field(t.filter, t.filterHint, text, "filter", [keep]);
   form.append(h("div", { class: "will", role: "status" }, h("span", { class: () => (wrong() ? "late" : "") }, () => wrong() || t.filterHelp)));
   const order = computed(() => (found()?.entries ?? []).map((e) => find(e.list, e.id)).filter((e) => e !== undefined));
   rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noneFits));
-  input.addEventListener("input", () => {
-    now.set(input.value.trim());
-    go("/filter?f=" + encodeURIComponent(input.value), { replace: true });
-    look(input.value);
-  });
+  input.addEventListener("input", () => go("/filter?f=" + encodeURIComponent(input.value), { replace: true }));
   effect(() => {
     stored(); // a change that fits appears by itself
     look(now());

@@ -67,7 +67,8 @@ function pressed(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
   if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : palette();
   const box = target.matches("input[type=checkbox]");
-  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]") || (target.matches("input, textarea, select") && !box)) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing || document.querySelector("dialog[open]")) return;
+  if (target.matches("input, textarea, select") && !box) return void (event.key === "Escape" && target.blur());
   const row = target.closest("li.row");
   if (event.key === "ArrowDown" || event.key === "ArrowUp") {
     event.preventDefault();

@@ -43,7 +43,7 @@ function sheetOf({ view, list, query }: Route): Sheet {
     case "lists": return listsScreen();
     case "list": return listScreen(list, by);
     case "search": return searchScreen(query.get("q") ?? "");
-    case "filter": return filterScreen(query.get("f") ?? "");
+    case "filter": return filterScreen();
     case "trash": return trashScreen();
     case "group": return groupScreen();
     case "account": return accountScreen();
@@ -55,7 +55,7 @@ function draw(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
   const beside = h("div", { class: "beside" });
-  const whole = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${view === "filter" && !document.activeElement?.matches("[type=search]") ? query.get("f") : ""}`;
+  const whole = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
   swap(sheet, computed(() => whole(route())), () => makeSheet(sheetOf(route())));
   swap(beside, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));

@@ -27,7 +27,7 @@ export function makeSheet(sheet: Sheet): HTMLElement[] {
   onScreen.set(order);
   atEnd(() => (onScreen.set(() => []), endSelection()));
   const toggle = () => (isSelecting() ? endSelection() : selecting.set(true));
-  const select = h("button", { class: "icon", "aria-label": t.select, title: t.select, "aria-pressed": () => String(isSelecting()), hidden: () => order().length < 2, onclick: toggle }, icon("select"));
+  const select = h("button", { class: "icon", "aria-label": t.select, title: t.select, "aria-pressed": () => String(isSelecting()), disabled: () => order().length < 2, onclick: toggle }, icon("select"));
   effect(() => void (document.title = `${sheet.title()} - todod`));
   return [
     h("header", {}, h("h1", { dir: "auto" }, sheet.title), h("p", {}, sheet.note ?? (() => "")), tabs.length ? h("nav", { class: sheet.always ? "always" : "" }, ...tabs) : undefined, h("div", { class: "tools" }, select, sheet.more)),

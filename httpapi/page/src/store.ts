@@ -1,7 +1,7 @@
 // The to-dos as the cluster has stored them, as far as this page has read them.
 
 import { computed, signal } from "./view.ts";
-import { ask, forgetSeen, get } from "./nodes.ts";
+import { Unreachable, ask, forgetSeen, get } from "./nodes.ts";
 import type { Change } from "./stream.ts";
 import type { Entry, Item, List, Preferences, Start } from "./types.ts";
 
@@ -111,23 +111,18 @@ async function readLists(): Promise<void> {
   lists.set(new Map(all.map((l) => [l.name, l])));
 }
 
-const reading = new Map<string, Promise<void>>();
+const newestRead = new Map<string, symbol>(); // by list; only this read knows the current order
 
 /** readList reads a list in its order, with its done to-dos if asked. */
-export function readList(list: string, done = false): Promise<void> {
-  const key = `${done} ${list}`;
-  const before = reading.get(key);
-  if (before) return before;
-  const now = (async () => {
-    let from = 0;
-    for await (const some of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
-      some.forEach(take);
-      arrange(list, some.map((e) => e.id), from);
-      from += some.length;
-    }
-  })().finally(() => reading.delete(key));
-  reading.set(key, now);
-  return now;
+export async function readList(list: string, done = false): Promise<void> {
+  const read = Symbol();
+  newestRead.set(list, read);
+  let from = 0;
+  for await (const some of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
+    some.forEach(take);
+    if (newestRead.get(list) === read) arrange(list, some.map((e) => e.id), from);
+    from += some.length;
+  }
 }
 
 /** readDone reads what was done since a day. */
@@ -180,12 +175,29 @@ function applyToList({ op, list, from }: Item, rev: number): void {
   trashedLists.set(was);
 }
 
-const arranged = new Map<string, number>();
+const orderTimers = new Map<string, number>();
+
+/** readOrderSoon reads the order of a list again. Events do not contain it. */
+function readOrderSoon(list: string): void {
+  newestRead.delete(list);
+  clearTimeout(orderTimers.get(list));
+  orderTimers.set(list, window.setTimeout(() => void readList(list).catch((error) => error instanceof Unreachable && readOrderSoon(list)), 300));
+}
+
+/** mayReorder reports whether a change may put a to-do at a place that the page does not know. */
+function mayReorder({ op, entry }: Item): boolean {
+  if (!entry || entry.done || op === "add") return false;
+  const known = storedEntry(entry.list, entry.id);
+  if (op === "place" || !known || known.done) return true;
+  const content = (e: Entry) => JSON.stringify({ ...e, rev: 0, etag: "", updated: "", parent: undefined });
+  return known.rev < entry.rev && content(known) === content(entry); // undoing a change of the order looks like this
+}
 
 /** apply takes a change of the stream. mine says whether this page added a to-do itself. */
 export function apply(change: Change, mine: (uid?: string) => boolean): void {
   let listsChanged = false;
   for (const item of change.items) {
+    if (mayReorder(item)) readOrderSoon(item.list);
     if (!item.id) {
       listsChanged = true;
       applyToList(item, change.rev);
@@ -193,10 +205,6 @@ export function apply(change: Change, mine: (uid?: string) => boolean): void {
     else remove(item.list, item.id, change.rev);
     if (item.from?.id && item.op === "move") remove(item.from.list, item.from.id, change.rev);
     if (item.id && !lists().has(item.list)) listsChanged = true;
-    if (item.op === "place" || item.op === "undo") {
-      clearTimeout(arranged.get(item.list));
-      arranged.set(item.list, window.setTimeout(() => void readList(item.list).catch(() => {}), 300));
-    }
   }
   if (listsChanged) void readLists().catch(() => {});
 }
@@ -247,6 +255,6 @@ export function continueWith(p: Picture): void {
 
 export function restore(p: Picture): void {
   begin(p);
-  for (const [key, place] of p.places) places.set(key, place);
+  for (const [key, place] of p.places) if (!places.has(key)) places.set(key, place); // an order that was just read is newer
   touch();
 }

@@ -82,6 +82,7 @@ export function follow(to: Follower): void {
     } catch {
       return false;
     } finally {
+      stop.abort();
       clearTimeout(watch.timer);
       live.set(false);
     }
