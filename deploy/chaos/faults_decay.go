@@ -101,7 +101,16 @@ func (r *run) flippedLog(f fault) {
 	n := r.anyNode(f)
 	n.kill()
 	if f.Pick/8%2 == 0 {
-		r.must(raftlogtest.FlipEntry(filepath.Dir(n.file(logFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true }))
+		r.await("an entry in the log of "+n.ID, func() error {
+			err := raftlogtest.FlipEntry(filepath.Dir(n.file(logFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
+			if errors.Is(err, raftlogtest.ErrNoEntry) { // the log is empty right after the node has received a replica
+				n.start()
+				r.ready(n)
+				r.progress(50)
+				n.kill()
+			}
+			return err
+		})
 		r.refused(n, r.verify(n))
 	} else {
 		r.refused(n, r.flipWhereItMatters(n, logFile, f))

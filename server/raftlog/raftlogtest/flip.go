@@ -16,6 +16,9 @@ import (
 	"todod/server/raftlog/segment"
 )
 
+// ErrNoEntry means that FlipEntry found no entry to damage.
+var ErrNoEntry = errors.New("the log has no such entry")
+
 // FlipEntry flips a random bit in the data of one of the newest eight entries of the log in dir that want accepts.
 func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 	log, err := segment.Open(filepath.Join(dir, datadir.LogFolder), segment.Options{ReadOnly: true})
@@ -35,7 +38,7 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 		}
 	}
 	if len(found) == 0 {
-		return errors.New("the log has no such entry")
+		return ErrNoEntry
 	}
 	l := found[r.IntN(len(found))]
 	// A record holds index, term, type and checksum before the data.
