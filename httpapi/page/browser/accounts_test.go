@@ -52,3 +52,27 @@ func TestSignIn(t *testing.T) {
 	b.keys(horse + kb.Enter)
 	b.hasRows("Milk", "Bread")
 }
+
+// A page that opens while its own node is down has no token for the others. It shows what it has kept, offers another node, and sends
+// its changes when its node is back.
+func TestOpenedWhileItsNodeIsDown(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 3)
+	b := withAccounts(t, nodes)["eve"]
+	add(t, nodes[0], "home", "Milk today")
+	b.visit("/")
+	b.hasRows("Milk")
+	waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
+	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
+	nodes[0].Kill()
+	b.visit("/")
+	b.says(".say.off.on", "Sign in at node n")
+	b.keys("a")
+	b.write("Bread")
+	b.keys(kb.Enter)
+	b.hasRows("Milk", "Bread")
+	if err := nodes[0].Start(); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "Milk|Bread", func() string { return stored(t, nodes[1], "home", "title") })
+}

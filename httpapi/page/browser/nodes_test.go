@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 
 	"todod/cmd/localnode"
@@ -162,4 +163,24 @@ func TestFailuresOverHTTPS(t *testing.T) {
 	changeOffline(t, first, b)
 	failOver(t, first, others[0], b, (*localnode.Node).Kill)
 	loseMajority(t, b, others[0], others[1])
+}
+
+// A late answer of the node that the page has left does not bring it back there. Two such answers made it switch between their nodes
+// forever, and each switch broke the stream.
+func TestLateAnswerOfAFormerNode(t *testing.T) {
+	t.Parallel()
+	node := start(t, 3)[0]
+	b := open(t, node, "/docs")
+	ask(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
+		const send = fetch;
+		window.fetch = async (url, options) => {
+			if (url === origin + "/v1/events") throw new TypeError("refused");
+			if (url.endsWith("/v1/cluster")) await new Promise(done => setTimeout(done, 300));
+			window.lastRequest = performance.now();
+			return send(url, options);
+		}`})
+	b.visit("/")
+	b.wait(`document.querySelector(".held .group p")?.textContent.includes("moved on") && performance.now() - lastRequest > 1000`)
+	add(t, node, "home", "Milk today")
+	b.hasRows("Milk")
 }

@@ -69,11 +69,11 @@ func changeOffline(t *testing.T, node *localnode.Node, first *tab) {
 	first.wait(`!document.querySelector(".what[data-note]")`)
 }
 
-// isKept asks whether the browser has the lists for a start without a connection.
-const isKept = `new Promise(done => {
-	const open = indexedDB.open("todod");
-	open.onsuccess = () => open.result.transaction("picture").objectStore("picture").get("all").onsuccess = e => done(e.target.result ? "kept" : "not yet");
-})`
+// keptTitles returns the to-dos that the browser has for a start without a connection.
+const keptTitles = `indexedDB.databases().then(([db]) => db && new Promise(done => {
+	const open = indexedDB.open(db.name);
+	open.onsuccess = () => open.result.transaction("picture").objectStore("picture").get("all").onsuccess = e => done(e.target.result?.entries.map(e => e.title));
+}))`
 
 // 25: The page opens when its node does not answer, shows what it had, and takes a to-do. At the next start it reads only what changed.
 func TestOpenedOffline(t *testing.T) {
@@ -83,7 +83,7 @@ func TestOpenedOffline(t *testing.T) {
 	b := open(t, node, "/")
 	b.hasRows("Milk")
 	b.eval(`navigator.serviceWorker.ready`)
-	waitFor(t, "kept", func() string { return b.eval(isKept) })
+	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
 	node.Kill()
 	b.visit("/")
 	b.hasRows("Milk")
@@ -264,7 +264,7 @@ func TestDamagedStorage(t *testing.T) {
 	node := start(t, 1)[0]
 	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Milk", "uid": strings.Repeat("Milk", 4)})
 	b := open(t, node, "/list/home")
-	waitFor(t, "kept", func() string { return b.eval(isKept) })
+	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
 	b.visit("/docs")
 	b.eval(`new Promise(done => indexedDB.open("todod").onsuccess = e => {
 		const tx = e.target.result.transaction(["picture", "changes"], "readwrite");
@@ -290,12 +290,13 @@ func TestWithoutOptionalFeatures(t *testing.T) {
 		delete ReadableStream.prototype[Symbol.asyncIterator];
 		delete window.requestIdleCallback;
 		Storage.prototype.setItem = () => { throw new DOMException("", "QuotaExceededError") };`})
+	add(t, node, "home", "Milk today")
 	b.visit("/")
-	b.keys("a")
-	b.write("Milk")
-	b.keys(kb.Enter)
-	waitFor(t, "Milk", func() string { return stored(t, node, "home", "title") })
+	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
 	add(t, node, "home", "Bread today")
 	b.hasRows("Milk", "Bread")
-	waitFor(t, "kept", func() string { return b.eval(isKept) })
+	b.keys("a")
+	b.write("Butter")
+	b.keys(kb.Enter)
+	waitFor(t, "Milk|Bread|Butter", func() string { return stored(t, node, "home", "title") })
 }

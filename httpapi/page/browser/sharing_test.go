@@ -75,6 +75,9 @@ func TestShareAList(t *testing.T) {
 	ann.says(".shares", "eve")
 	ann.shoot("sharing")
 	eve.hasRows("Milk") // on the page of today
+	eve.keys("a")
+	eve.write("Present for Ann")
+	eve.wait(`document.querySelector(".will select")?.value === "home"`) // not Ann's list, though it is the only one
 	eve.click(`.side a[href="/list/ann%2FGroceries"]`)
 	eve.says("h1", "Groceries (ann)")
 	eve.keys("a")

@@ -19,9 +19,9 @@ interface Options {
   text?: string;
 }
 
-/** The list that a to-do goes to when its screen is not one of a list. */
+/** The list that a to-do goes to when its screen is not one of a list. It is somebody else's only if the person chose that. */
 const usual = setting("list");
-export const usualList = () => (lists().has(usual()) || lists().size === 0 ? usual() : "") || ordered().find((l) => !l.archived && mayWrite(l.name))?.name || "home";
+export const usualList = () => (lists().has(usual()) || lists().size === 0 ? usual() : "") || ordered().find((l) => !l.archived && !l.owner)?.name || "home";
 
 /** spans joins a day and its time into one part, as one says them. */
 function spans(parts: Part[]): Part[] {

@@ -37,6 +37,8 @@ let newest = 0; // the highest rev seen: a node that lags waits until it has tha
 export const node = signal(location.origin);
 /** Why changes wait: no node answers, or the nodes that do have no majority. */
 export const trouble = signal<"" | "offline" | "minority">("");
+/** Another node at which the person can sign in, while the page's own node is down and the page has no valid token. */
+export const signInAt = signal("");
 /** When this page moved on to another node, and how long that took in ms. */
 export const moved = signal<{ from: string; to: string; at: Date; took: number } | undefined>(undefined);
 
@@ -66,7 +68,7 @@ export function candidates(): string[] {
 /** enter sets the token that the document brought along, and renews it for as long as the page is open. */
 export function enter(first: string): void {
   token = first;
-  if (first) setInterval(renew, renewEvery);
+  setInterval(() => token && renew(), renewEvery);
 }
 
 /** credentials returns the header that says who asks. */
@@ -79,18 +81,20 @@ export const credentials = (): Record<string, string> => (token ? { Authorizatio
 export const renew = (): Promise<boolean> => (renewing ??= next().finally(() => (renewing = undefined)));
 
 async function next(): Promise<boolean> {
-  let refused = false;
+  const refused: string[] = [];
   for (const origin of nodes) {
     const own = origin === location.origin;
     try {
       const res = await fetch(origin + "/v1/session/token", { method: "POST", headers: own ? {} : credentials(), credentials: own ? "same-origin" : "omit", cache: "no-store", signal: AbortSignal.timeout(most) });
-      refused ||= res.status === 401;
+      if (res.status === 401) refused.push(origin);
       if (res.status !== 200) continue;
       token = ((await res.json()) as { token: string }).token;
+      signInAt.set("");
       return true;
     } catch { /* the next node */ }
   }
-  if (refused) location.assign("/signin?next=" + encodeURIComponent(location.pathname + location.search));
+  if (refused[0] === location.origin) location.assign("/signin?next=" + encodeURIComponent(location.pathname + location.search));
+  else signInAt.set(refused[0] ?? "");
   return false;
 }
 
@@ -138,6 +142,7 @@ const busy = (status: number) => status === 401 || status === 429 || status >= 5
 
 /** round asks one node after the other, at once after a failure and otherwise after a while. The first good answer counts. */
 function round(method: string, path: string, opt: Ask, begun: number): Promise<Answer | undefined> {
+  const from = node();
   const all = candidates();
   const safe = method === "GET" || opt.reads || opt.key !== undefined;
   const stop = new AbortController();
@@ -164,7 +169,7 @@ function round(method: string, path: string, opt: Ask, begun: number): Promise<A
             last = answer;
             return start();
           }
-          answered(origin, begun);
+          if (node() === from) answered(origin, begun); // else the page has moved on, and a late answer must not move it back
           end(answer);
         },
         () => {

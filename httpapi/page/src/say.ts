@@ -1,7 +1,7 @@
 // The line at the bottom that says what happened, with a button to undo it. Screen readers read it out.
 
 import { effect, h, icon, signal } from "./view.ts";
-import { trouble } from "./nodes.ts";
+import { nameOf, signInAt, trouble } from "./nodes.ts";
 import { full } from "./kept.ts";
 import { type Change, onStored, pending, undo } from "./changes.ts";
 import { fullDay, due, when } from "./dates.ts";
@@ -56,6 +56,7 @@ export function sayBar(): HTMLElement {
     if (trouble() === "minority") return t.minority(members().length);
     return trouble() === "offline" ? t.offline(n) : "";
   };
-  const off = h("div", { class: () => "say off" + (why() ? " on" : ""), role: "status" }, icon("off"), h("span", {}, why));
+  const elsewhere = h("a", { href: signInAt, target: "_blank", hidden: () => !signInAt() }, () => t.signInAt(nameOf(signInAt())));
+  const off = h("div", { class: () => "say off" + (why() ? " on" : ""), role: "status" }, icon("off"), h("span", {}, why, " ", elsewhere));
   return h("div", { class: "says" }, off, line);
 }

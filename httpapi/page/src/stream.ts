@@ -90,9 +90,10 @@ export function follow(to: Follower): void {
   void (async () => {
     for (let pause = 50; ; pause = Math.min(2 * pause, 5000)) {
       const begun = performance.now();
+      const from = node();
       for (const origin of candidates()) {
         await until(wanted);
-        if (!(await read(origin, begun))) continue;
+        if (node() === from && !(await read(origin, begun))) continue;
         pause = 25;
         break;
       }

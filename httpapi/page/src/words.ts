@@ -76,6 +76,7 @@ export const en = {
   leads: "coordinates changes", answers: "answers this page", isUp: "up", noSign: (text: string) => `no sign for ${text}`, noSignAtAll: "no sign",
   seconds: (n: number) => (n < 120 ? `${n} second${s(n)}` : `${Math.round(n / 60)} minutes`),
   offline: (n: number) => "No connection." + (n === 0 ? "" : n === 1 ? " 1 change waits here and goes out by itself." : ` ${n} changes wait here and go out by themselves.`),
+  signInAt: (id: string) => `Sign in at node ${id}`,
   minority: (all: number) => `Your lists can be read. Changes wait until ${Math.floor(all / 2) + 1} of ${all} nodes are up.`,
   full: "This browser has no room left: changes that wait are lost if you close this page.",
   clash: "Changed in two places",

@@ -75,6 +75,7 @@ export const de: Words = {
   leads: "ordnet die Änderungen", answers: "antwortet dieser Seite", isUp: "läuft", noSign: (text) => `seit ${text} kein Zeichen`, noSignAtAll: "kein Zeichen",
   seconds: (n) => (n < 120 ? `${n} Sekunde${e(n)}` : `${Math.round(n / 60)} Minuten`),
   offline: (n) => "Keine Verbindung." + (n === 0 ? "" : n === 1 ? " 1 Änderung wartet hier und wird von selbst gesendet." : ` ${n} Änderungen warten hier und werden von selbst gesendet.`),
+  signInAt: (id) => `Bei Knoten ${id} anmelden`,
   minority: (all) => `Deine Listen können gelesen werden. Änderungen warten, bis ${Math.floor(all / 2) + 1} von ${all} Knoten laufen.`,
   full: "Dieser Browser hat keinen Platz mehr: Wartende Änderungen gehen verloren, wenn du die Seite schließt.",
   clash: "An zwei Stellen geändert",
