@@ -20,8 +20,8 @@ BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|
 GOTEST   = go test -timeout 14m -count=1 -vet=off -p 3
 # The packages that take longest start first. Two of them often wait for processes, so three share two cores.
 PACKAGES = ./cmd/todod ./server ./httpapi/page/browser ./...
-# These only run programs that are not built with the race detector.
-NORACE   = todod/deploy$$\|todod/deploy/lint\|todod/deploy/planted\|todod/httpapi/page/
+# The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
+NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 
 .PHONY: help run demo test race fuzz golden lint bench chaos soak versus planted client check page pictures build deb man clean
 .DEFAULT_GOAL := help
@@ -52,7 +52,7 @@ test: ## all tests
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
 	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; CGO_ENABLED=1 $(GOTEST) -race $(SHORT) ./server ./cmd/todod $$(go list ./... | grep -v '$(NORACE)'); \
+		set -x; CGO_ENABLED=1 $(GOTEST) -race $(SHORT) ./server ./cmd/todod $$(go list ./... | grep -Evx '$(NORACE)'); \
 	else \
 		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
 	fi

@@ -120,13 +120,10 @@ func list(t *testing.T, format string, args ...string) []string {
 }
 
 func TestImportsRunOneWay(t *testing.T) {
-	for _, pkg := range list(t, "{{if .GoFiles}}{{.ImportPath}}{{end}}", "./...") {
-		allowed, known := layers[pkg]
-		if !known {
-			allowed = nil
-		}
-		for _, imp := range list(t, `{{join .Imports "\n"}}`, pkg) {
-			if strings.HasPrefix(imp, "todod/") && !slices.Contains(allowed, imp) && !within(pkg, imp) {
+	for _, line := range list(t, `{{.ImportPath}}:{{join .Imports ","}}`, "./...") {
+		pkg, imports, _ := strings.Cut(line, ":")
+		for imp := range strings.SplitSeq(imports, ",") {
+			if strings.HasPrefix(imp, "todod/") && !slices.Contains(layers[pkg], imp) && !within(pkg, imp) {
 				t.Errorf("%s imports %s: imports run one way, see layers", pkg, imp)
 			}
 			if slices.Contains(direct[pkg], imp) {

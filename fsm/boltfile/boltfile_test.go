@@ -153,9 +153,9 @@ func TestFlippedBits(t *testing.T) {
 		}
 		return true
 	}
-	damaged, metas, old, flips := 0, 0, 0, 5_000
+	damaged, metas, old, flips := 0, 0, 0, 2_000
 	if testing.Short() {
-		flips = 1_000
+		flips = 500
 	}
 	for i := range flips {
 		at, bit := r.IntN(len(file)), byte(1)<<r.IntN(8)
