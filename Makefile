@@ -47,7 +47,7 @@ demo: build ## kill the leader of three nodes under load, and count what is left
 
 test: ## all tests
 	$(GOTEST) $(PACKAGES)
-	$(GOTEST) -tags next ./fsm
+	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' ./fsm
 
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)

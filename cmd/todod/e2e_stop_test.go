@@ -133,10 +133,11 @@ func TestE2EStoppedWhileItStarts(t *testing.T) {
 	}
 	n := newNode(t, "n1", "--secret-file", secret)
 	n.start()
-	pipe, err := os.OpenFile(secret, os.O_WRONLY, 0) // waits for the node to open it
-	if err != nil {
-		t.Fatal(err)
-	}
+	var pipe *os.File
+	waitFor(t, "the node to open its secret", func() (err error) {
+		pipe, err = os.OpenFile(secret, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+		return err
+	})
 	n.Signal(syscall.SIGTERM)
 	if _, err := pipe.WriteString(wantCommand(t, 0, "secret")); errors.Join(err, pipe.Close()) != nil {
 		t.Fatal("the node does not read its secret:", err)

@@ -92,6 +92,7 @@ func TestSelectByClicks(t *testing.T) {
 	b.click(".selection button:nth-of-type(2)")
 	b.click("dialog li:nth-child(2)")
 	waitFor(t, day(1)+"|<nil>|"+day(1)+"|<nil>", func() string { return stored(t, node, "home", "date") })
+	b.keys(kb.Escape)
 
 	b.size(1280, 800, "light")
 	b.click(row(2), chromedp.ButtonModifiers(chromedp.ModifierCtrl))

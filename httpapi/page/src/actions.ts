@@ -38,7 +38,7 @@ function outermost(some: Entry[]): Entry[] {
 export function picked(): Entry[] {
   return once(() => {
     const rows = onScreen()();
-    if (several().size) return rows.filter((e) => several().has(rowOf(e)));
+    if (isSelecting()) return rows.filter((e) => several().has(rowOf(e)));
     const { open } = route();
     const one = rows.find((e) => rowOf(e) === chosen()) ?? (open && entries().find((e) => e.list === open.list && e.id === open.id));
     return one ? [one] : [];
@@ -71,6 +71,7 @@ export function set(some: Entry[], fields: Fields): void {
 export function moveToList(some: Entry[], to: string): void {
   const there = outermost(some).filter((e) => e.list !== to);
   steps(there.map((e) => [e, { op: "move", to }]), t.movedTo(there.length === 1 ? there[0].title : t.toDo(there.length), to));
+  endSelection();
 }
 
 export function allToday(late: Entry[]): void {

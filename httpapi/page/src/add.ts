@@ -37,7 +37,7 @@ function spans(parts: Part[]): Part[] {
 
 /** addField makes the field. */
 export function addField(opt: Options = {}): HTMLElement {
-  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: opt.list ? t.addTo(titleOf(opt.list)) : t.add, value: opt.text });
+  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: () => (opt.list ? t.addTo(titleOf(opt.list)) : t.add), value: opt.text });
   const marks = h("div", { class: "marks", "aria-hidden": "true" });
   const will = h("div", { class: "will", hidden: true });
   const form = h("form", { class: "add", onsubmit: (event) => (event.preventDefault(), submit()) }, h("div", { class: "line" }, icon("plus"), h("div", { class: "typed" }, input, marks)), will);
@@ -147,7 +147,7 @@ function listChooser(): HTMLElement {
 async function addLines(lines: string[], opt: Options): Promise<void> {
   const [list, day] = [opt.list ?? usualList(), opt.day?.()];
   const all: Fields[] = [];
-  for (const line of lines) {
+  for (const line of lines.length <= 500 ? lines : []) { // reading more would take long, and nothing is kept meanwhile
     const quick = await read(line).catch(() => undefined);
     if (!quick) break;
     all.push({ ...quick.entry, date: quick.entry.date ?? day });

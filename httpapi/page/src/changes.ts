@@ -9,6 +9,7 @@ import { live } from "./stream.ts";
 import { apply, epoch, keyOf, moveTo, placeOf, stored, storedEntry, take } from "./store.ts";
 import type { Entry, Fields, Item, ListFields, Place, Problem, Quick } from "./types.ts";
 import { dateOrder, zone } from "./dates.ts";
+import { t } from "./words.ts";
 
 /** One command of a batch. */
 interface Edit {
@@ -144,7 +145,8 @@ export function steps(all: Step[], says: string): void {
 const maxBatch = 1000; // commands that the API takes at once
 
 function inBatches(edits: Edit[], says: string): void {
-  for (let i = 0; i < edits.length; i += maxBatch) enqueue({ says, edits: edits.slice(i, i + maxBatch) });
+  const count = Math.ceil(edits.length / maxBatch);
+  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, edits: edits.splice(0, maxBatch) });
 }
 
 /** addAll adds to-dos whose fields are known. */
@@ -196,7 +198,7 @@ function update(c: Change, more: Partial<Change>): void {
 export function retry(c: Change): void {
   const edits = c.edits?.map((e) => ({ ...e, old: undefined }));
   const back = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
-  const typed = c.typed && { ...c.typed, parent: undefined }; // its parent may be why it was refused
+  const typed = c.typed && /parent|subtasks/.test(c.stuck!) ? { ...c.typed, parent: undefined } : c.typed; // it cannot be a subtask there
   enqueue({ says: c.says, at: c.at, typed, whole: c.whole, edits: edits && [...back, ...edits] });
   settle(c); // last, so that closing the page in between loses nothing
 }
@@ -236,7 +238,7 @@ async function sendOne(c: Change): Promise<void> {
   if (c.whole) return sendWhole(c, c.whole);
   if (c.undo) {
     const rev = c.rev ?? done.find((d) => d.key === c.undo)?.rev;
-    if (rev === undefined) return settle(c);
+    if (rev === undefined) return settle(c), onStored.wrong(t.cannotUndo(c.says));
     return finish(c, await ask("POST", "/v1/undo", { patience, key: c.key, body: { rev } }));
   }
   if (!c.body && !prepare(c)) return settle(c);

@@ -59,7 +59,6 @@ function here(text: string): Found {
 function field(label: string, hint: string, text: string | (() => string), symbol: string, more: HTMLElement[] = []): [HTMLElement, HTMLInputElement] {
   const input = h("input", { type: "search", "aria-label": label, placeholder: hint, value: text, autocomplete: "off", autocapitalize: "off", spellcheck: "false", enterkeyhint: "search" });
   const form = h("form", { class: "add", role: "search", onsubmit: (event) => event.preventDefault() }, h("div", { class: "line" }, icon(symbol), input, ...more));
-  if (!input.value) queueMicrotask(() => input.focus()); // else a phone's keyboard would cover the results
   return [form, input];
 }
 
@@ -84,6 +83,7 @@ export function searchScreen(text: string): Sheet {
     if (order()[0]) focusRow(order()[0], order());
   });
   look(text, true);
+  queueMicrotask(() => input.focus());
   return { title: () => t.Search, note: () => (found() ? String(order().length) : ""), tabs: ways("words"), always: true, field: form, rows, order };
 }
 
@@ -112,5 +112,6 @@ export function filterScreen(): Sheet {
     stored(); // a change that fits appears by itself
     look(now());
   });
+  if (!now()) queueMicrotask(() => input.focus()); // a phone's keyboard would cover the results of a saved filter
   return { title: () => t.Filters, note: () => (found() ? String(order().length) : ""), tabs: ways("filter"), always: true, field: form, rows, order };
 }

@@ -37,11 +37,12 @@ export function selectByClicks(): void {
 export function selectionBar(): HTMLElement {
   const count = () => (several().size ? onScreen()().filter((e) => several().has(rowOf(e))).length : 0);
   const button = (symbol: string, text: string, act: (some: Entry[]) => void) =>
-    h("button", { disabled: () => count() === 0, onclick: () => (act(picked()), endSelection()) }, icon(symbol), text);
+    h("button", { disabled: () => count() === 0, onclick: () => act(picked()) }, icon(symbol), text);
+  const andEnd = (act: (some: Entry[]) => void) => (some: Entry[]) => (act(some), endSelection());
   return h(
     "div", { class: "selection", role: "group", "aria-label": t.select, hidden: () => !isSelecting() },
     h("span", { role: "status" }, () => t.selected(count())),
-    button("tick", t.Done, toggleDone), button("today", t.when, askWhen), button("lists", t.list, chooseList), button("trash", t.Delete, remove),
+    button("tick", t.Done, andEnd(toggleDone)), button("today", t.when, askWhen), button("lists", t.list, chooseList), button("trash", t.Delete, andEnd(remove)),
     h("button", { onclick: endSelection }, icon("close"), t.Close),
   );
 }

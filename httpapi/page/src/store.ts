@@ -140,9 +140,9 @@ export async function reload(): Promise<void> {
   entries.clear();
   gone.clear();
   places.clear();
-  touch();
   last = /\d+\.\d+/.exec(beginning.header("ETag"))?.[0] ?? "";
   await readAll();
+  touch(); // also if there is no to-do now
 }
 
 /** reached says up to which event the to-dos are known. */

@@ -45,6 +45,7 @@ export const en = {
   changed: (title: string) => `Changed: ${title}`,
   changedMany: (n: number) => `Changed ${n} to-dos`,
   movedTo: (what: string, list: string) => `${what}: now in ${list}`,
+  cannotUndo: (what: string) => `This cannot be undone. ${what}`,
   nothingToUndo: "There is nothing to undo",
   when: "When", remind: "Remind", repeat: "Repeat", priority: "Priority", tags: "Tags", notes: "Notes", list: "List", title: "Title",
   never: "never", none: "none", noDate: "no date",

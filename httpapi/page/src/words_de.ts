@@ -44,6 +44,7 @@ export const de: Words = {
   changed: (title) => `Geändert: ${title}`,
   changedMany: (n) => `${n} Aufgaben geändert`,
   movedTo: (what, list) => `${what}: jetzt in ${list}`,
+  cannotUndo: (what) => `Das lässt sich nicht rückgängig machen. ${what}`,
   nothingToUndo: "Es gibt nichts rückgängig zu machen",
   when: "Wann", remind: "Erinnern", repeat: "Wiederholen", priority: "Priorität", tags: "Tags", notes: "Notizen", list: "Liste", title: "Titel",
   never: "nie", none: "keine", noDate: "kein Datum",
