@@ -17,8 +17,8 @@ SOAK     ?= bin/soak.html
 VERSION  ?= 0.1
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = go test -timeout 14m -count=1 -vet=off -p 3
-# The packages that take longest start first. Two of them often wait for processes, so three share two cores.
+GOTEST   = go test -timeout 14m -count=1 -vet=off
+# The packages that take longest start first.
 PACKAGES = ./cmd/todod ./server ./httpapi/page/browser ./...
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)

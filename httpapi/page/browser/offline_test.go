@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -61,6 +62,7 @@ func changeOffline(t *testing.T, node *localnode.Node, first *tab) {
 	b.keys(kb.Enter)
 	b.hasRows("Milk", "Bread", "Butter")
 	b.says(".say.off.on", "3 changes wait here")
+	waitFor(t, "3", func() string { return b.eval(kept("changes") + `.then(all => all.length)`) })
 	b.end()
 	ask(first, page.BringToFront, cdp.Empty{})
 	first.visit("/list/home")
@@ -69,11 +71,16 @@ func changeOffline(t *testing.T, node *localnode.Node, first *tab) {
 	first.wait(`!document.querySelector(".what[data-note]")`)
 }
 
+// kept returns JavaScript that reads all values of a store in the page's IndexedDB.
+func kept(store string) string {
+	return fmt.Sprintf(`indexedDB.databases().then(([db]) => !db ? [] : new Promise(done => {
+		const open = indexedDB.open(db.name);
+		open.onsuccess = () => open.result.transaction(%[1]q).objectStore(%[1]q).getAll().onsuccess = e => done(e.target.result);
+	}))`, store)
+}
+
 // keptTitles returns the to-dos that the browser has for a start without a connection.
-const keptTitles = `indexedDB.databases().then(([db]) => db && new Promise(done => {
-	const open = indexedDB.open(db.name);
-	open.onsuccess = () => open.result.transaction("picture").objectStore("picture").get("all").onsuccess = e => done(e.target.result?.entries.map(e => e.title));
-}))`
+var keptTitles = kept("picture") + `.then(([all]) => all?.entries.map(e => e.title))`
 
 // 25: The page opens when its node does not answer, shows what it had, and takes a to-do. At the next start it reads only what changed.
 func TestOpenedOffline(t *testing.T) {
