@@ -22,9 +22,17 @@ import (
 const maxRemarks = 8
 
 func (e *Entry) remark(format string, args ...any) {
-	if text := fmt.Sprintf(format, args...); len(e.Remarks) < maxRemarks && !slices.Contains(e.Remarks, text) {
+	if text := strings.Map(visible, fmt.Sprintf(format, args...)); len(e.Remarks) < maxRemarks && !slices.Contains(e.Remarks, text) {
 		e.Remarks = append(e.Remarks, text)
 	}
+}
+
+// visible replaces a control character. Remarks contain names from the file, and are printed at terminals.
+func visible(r rune) rune {
+	if unicode.IsControl(r) {
+		return unicode.ReplacementChar
+	}
+	return r
 }
 
 // lost remarks that a value was left out because of err, which may be nil.
