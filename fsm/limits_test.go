@@ -92,7 +92,7 @@ func TestDeleteOfALargeList(t *testing.T) {
 	n.do(addCommand("large", "anew"))
 	v = n.view()
 	if _, ok := v.Entry("large", 200_001); !ok {
-		t.Error("the list begun anew does not continue with the ids")
+		t.Error("the recreated list does not continue its ids")
 	}
 	v.Close()
 	n.doAt(30*dayMS, purgeCommand(2))

@@ -29,7 +29,7 @@ func (w *world) batch(ops ...todo.Op) {
 	}
 }
 
-// A loop over pages continues under the new name of its list, whatever it is a page of; under the old one it is told.
+// Every kind of paging continues under the new name of a list. A request with the old name reports the rename.
 func TestPagesGoOnAfterARename(t *testing.T) {
 	const n = 9
 	for what, of := range map[string]struct{ path, member string }{

@@ -210,7 +210,7 @@ func TestTrickling(t *testing.T) {
 	}
 }
 
-// A body may come slowly as long as it comes in time, and the connection continues afterwards.
+// A slow body is accepted if it arrives before the deadline, and the connection stays usable.
 func TestABodyInPieces(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.BodyTimeout = 5 * time.Second })
 	c := w.dial()
