@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"errors"
-	"maps"
 	"net"
 	"slices"
 
@@ -36,10 +35,7 @@ func (n *Node) AddMember(ctx context.Context, req joining.Request) (joining.Join
 	if err != nil {
 		return joining.Joined{}, err
 	}
-	members := maps.Clone(n.folder.KnownPeers())
-	if members == nil {
-		members = map[string]datadir.Peer{}
-	}
+	members := n.otherMembers()
 	if err := g.replica.Read(func(v *fsm.View) {
 		for _, m := range v.Members() {
 			if delete(members, m.ID); m.Status != fsm.Removed {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/datadir"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 )
@@ -59,7 +60,7 @@ func (n *Node) removed(folder string) bool {
 func (n *Node) askRemovals(addrs ...string) {
 	ctx, cancel := context.WithTimeout(n.ctx, confirmTimeout)
 	defer cancel()
-	members := n.folder.KnownPeers()
+	members := n.otherMembers()
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, addrs)
 	for id, m := range members {
 		if n.removals.Removed(ctx, m.Folder, n.removed) {
@@ -88,7 +89,7 @@ func (n *Node) lookUpMember(id string) (m fsm.Member, known bool, err error) {
 func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
-	peers := n.folder.KnownPeers()
+	peers := n.otherMembers()
 	answers := make(chan bool, len(peers))
 	for id := range peers {
 		go func() {
@@ -106,13 +107,14 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 }
 
 // hearRemoved ends this node once a majority of the other voters say that it was removed. One of them could be wrong, and the
-// end is permanent. If this node asked for its removal, one is enough.
+// end is permanent. One is enough if this node asked for its removal or has it in its own log.
 func (n *Node) hearRemoved(by string) {
 	if n.leaving.Load() {
 		n.onRemoved(0)
 		return
 	}
-	if !n.removals.OfThisNode(by, n.otherVoters()) {
+	if !n.removals.OfThisNode(by, n.otherVoters()) && !n.removed(n.identity().Folder) {
+		n.tasks.Go(func() { n.askRemovals(n.port.Address(by)) }) // the silent voters may have been removed, too
 		return
 	}
 	if g := n.group(); g != nil && g.lastContact() >= 0 { // it was removed while it ran, which is no failure
@@ -122,18 +124,36 @@ func (n *Node) hearRemoved(by string) {
 	n.onRemoved(nodeerr.ExitFolderRefused)
 }
 
+// otherVoters returns the voters that no member reports as removed. Without any, it returns the other known members: this
+// node's configuration is missing or too old.
 func (n *Node) otherVoters() (ids []string) {
+	members := n.otherMembers()
+	maps.DeleteFunc(members, func(_ string, m datadir.Peer) bool { return n.removals.Removed(n.ctx, m.Folder, n.removed) })
 	if g := n.group(); g != nil {
 		for _, s := range voters(g.configuration()) {
-			if id := string(s.ID); id != n.id {
-				ids = append(ids, id)
+			if _, ok := members[string(s.ID)]; ok {
+				ids = append(ids, string(s.ID))
 			}
 		}
 	}
-	if len(ids) == 0 { // it has not received its log yet
-		return slices.Collect(maps.Keys(n.folder.KnownPeers()))
+	if len(ids) == 0 {
+		return slices.Collect(maps.Keys(members))
 	}
 	return ids
+}
+
+// otherMembers returns the members that node.json names, and those that have joined since it was written.
+func (n *Node) otherMembers() map[string]datadir.Peer {
+	members := map[string]datadir.Peer{}
+	maps.Copy(members, n.folder.KnownPeers())
+	if g := n.group(); g != nil {
+		for _, s := range g.configuration().Servers {
+			if m, known, _ := n.lookUpMember(string(s.ID)); known && m.ID != n.id { // an error has already ended the node
+				members[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
+			}
+		}
+	}
+	return members
 }
 
 // onRefusedBy is called when a peer has refused this node. A node that was removed ends here, perhaps before the

@@ -225,3 +225,47 @@ func TestRemovalInTheLogCounts(t *testing.T) {
 		}
 	})
 }
+
+// A removed node ends although most voters that it knows were removed after it, and cannot confirm its removal.
+func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
+	for _, restart := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t)
+			s.group(3)
+			s.settle()
+			leader, away, other := s.named("leader"), s.followers()[0], s.followers()[1]
+			s.isolate(away)
+			for _, id := range []string{away, other} {
+				if err := s.node(leader).RemoveMember(t.Context(), id); err != nil {
+					t.Fatal(err)
+				}
+			}
+			s.crash(other)
+			if restart {
+				s.crash(away)
+				if _, err := s.start(away, nil); err != nil {
+					t.Fatal(err)
+				}
+			}
+			s.net.heal()
+			s.await(away+" to end", func() bool { return s.node(away).Err() != nil })
+		})
+	}
+}
+
+// One member cannot end another by saying that it was removed.
+func TestOneVoterCannotEndANode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.group(3)
+		s.settle()
+		s.crash("n3")
+		if _, err := s.node("n1").port.Client("n2").Call(t.Context(), callRemoved, nil); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		if why := s.node("n2").Err(); why != nil {
+			t.Error(why)
+		}
+	})
+}

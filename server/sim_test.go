@@ -196,7 +196,23 @@ func (s *sim) await(what string, holds func() bool) {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	s.t.Fatalf("waited a minute for: %s", what)
+	s.t.Fatalf("waited a minute for: %s\n%s", what, s.describe())
+}
+
+// describe returns one line for each running node with its view of the cluster.
+func (s *sim) describe() (text string) {
+	for _, id := range s.running() {
+		n := s.node(id)
+		text += fmt.Sprintf("%s: knows %v", id, slices.Sorted(maps.Keys(n.folder.KnownPeers())))
+		if g := n.group(); g != nil {
+			text += fmt.Sprintf(", %s in term %d, log ends at %d, members %v", g.raft.State(), g.raft.CurrentTerm(), g.raft.LastIndex(), g.configuration().Servers)
+		}
+		if why := n.Err(); why != nil {
+			text += fmt.Sprintf(", ended: %v", why)
+		}
+		text += "\n"
+	}
+	return text
 }
 
 // unchanging reports whether the leader's newest configuration is committed.
