@@ -28,12 +28,12 @@ func (n *Node) hasAccounts() bool {
 	return g != nil && g.replica.HasAccounts()
 }
 
-// now returns the time by which sessions and tokens end, in Unix ms: the median of the voters' clocks. Nobody is signed out when
-// this node's clock is set.
+// now returns the median of the voters' clocks in Unix ms. Sessions and tokens expire by this time, so a jump of the local clock
+// signs nobody out.
 func (g *group) now() int64 { return g.peers.clock.Load().Now().UnixMilli() }
 
-// process returns the name of the list process for a list: different people call different lists by the same name. It
-// returns "" if this replica does not know the principal yet. Then the command needs no list process.
+// process returns the name of a list's process. The name includes the owner, because list names are only unique per person. It
+// returns "" if this replica does not know the principal yet. The command then bypasses the list processes.
 func (g *group) process(list, principal string) (name string) {
 	if list == "" || principal == "" {
 		return list
@@ -42,7 +42,7 @@ func (g *group) process(list, principal string) (name string) {
 	if prefix, known := g.owners.of(principal); known && own {
 		return prefix + list
 	}
-	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal has the error
+	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
 		if v.As(principal, g.now()) && v.May(list) != todo.NoRight {
 			name = v.Stored(list)
 		}
@@ -53,8 +53,8 @@ func (g *group) process(list, principal string) (name string) {
 	return name
 }
 
-// owners has what the stored names of a principal's own lists begin with. It saves each write a look at the replica. It says
-// nothing about rights: only the names of list processes come from it.
+// owners caches the prefix of each principal's stored list names, which saves a replica read per write. It only serves to name
+// list processes and grants no rights.
 type owners struct {
 	mu       sync.Mutex
 	prefixes map[string]string
@@ -76,9 +76,9 @@ func (o *owners) add(principal, prefix string) {
 	o.prefixes[principal] = prefix
 }
 
-// callLists replaces the stored names of lists by those that an admin uses.
-func (g *group) callLists(processes []pipeline.Process) {
-	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal has the error
+// useAdminNames replaces the stored list names with the names that an admin sees.
+func (g *group) useAdminNames(processes []pipeline.Process) {
+	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
 		v.As(fsm.Root, g.now())
 		for i := range processes {
 			processes[i].List = v.Called(processes[i].List)
@@ -86,7 +86,7 @@ func (g *group) callLists(processes []pipeline.Process) {
 	})
 }
 
-// adminError refuses an answered command that only an admin may send.
+// adminError converts the refusal of an admin-only command into an error.
 func adminError(res fsm.Result, err error) error {
 	switch {
 	case err != nil || res.Code == todo.OK:

@@ -71,7 +71,7 @@ func (a *answers) ofAccounts() {
 	a.is(err, nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
 }
 
-// A write belongs to a person on every node, and so does what it answers.
+// A write and its result are scoped to the writer on every node.
 func TestWritesOfPeople(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -112,7 +112,7 @@ func TestWritesOfPeople(t *testing.T) {
 	})
 }
 
-// A node that does not know the accounts yet refuses no list of another person as invalid: the client would not try again.
+// A node that does not know the accounts yet must not reject another person's list as invalid. The client would not retry.
 func TestNewNodeTakesListsOfOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

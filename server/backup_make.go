@@ -17,11 +17,11 @@ import (
 // Backup is a backup that was written and checked before its first byte is read. Close it after use.
 type Backup struct {
 	fsm.BackupInfo
-	Level Level // the level of the read behind it
+	Level Level // the consistency level at which it was read
 	io.ReadCloser
 }
 
-// spooledFile is a file without a name. Closing it frees its place among the backups that are made at a time.
+// spooledFile is an unlinked temporary file. Closing it releases its backup slot.
 type spooledFile struct {
 	*os.File
 	done func()
@@ -32,10 +32,9 @@ func (s *spooledFile) Close() error {
 	return s.File.Close()
 }
 
-// Backup makes a backup of all lists. A Linearizable one holds all writes that were acknowledged before the call; a
-// Stale one holds what this node has applied. The backup is written to the disk first, at the disk's pace: an open view
-// of the replica keeps its file from reusing pages. The error is an *nodeerr.Error. It may be called concurrently,
-// maxBackups at a time.
+// Backup makes a backup of all lists. A Linearizable backup holds all writes acknowledged before the call. A Stale backup holds
+// the writes that this node has applied. The backup is spooled to disk first, because an open view keeps the replica from reusing
+// pages. Errors are *nodeerr.Error. Up to maxBackups calls may run concurrently.
 func (n *Node) Backup(ctx context.Context, opt ReadOptions) (*Backup, error) {
 	return n.backup(ctx, opt, false)
 }
@@ -90,8 +89,7 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	return &Backup{about, view.Level, &spooledFile{file, done}}, nil
 }
 
-// unnamedFile returns a file that vanishes with the process. If a crash leaves its name, the next start of the replica
-// removes it.
+// unnamedFile returns an unlinked temporary file. After a crash before the unlink, the replica removes it at the next start.
 func unnamedFile(dir string) (*os.File, error) {
 	f, err := os.CreateTemp(dir, "replica-backup-*.tmp")
 	if err != nil {
@@ -103,7 +101,7 @@ func unnamedFile(dir string) (*os.File, error) {
 	return f, nil
 }
 
-// spoolError returns why no backup could be made. An error of the replica has already ended the node.
+// spoolError converts a failure to write a backup into a request error. A replica error has already stopped the node.
 func spoolError(err error) error {
 	switch {
 	case fsm.Exhausted(err):

@@ -74,7 +74,7 @@ func TestBackupsAreBounded(t *testing.T) {
 		}
 		for _, b := range held {
 			b.Close()
-			_ = b.Close() // twice gives up one place
+			_ = b.Close() // closing twice releases only one slot
 		}
 		gone, cancel := context.WithCancel(context.Background())
 		cancel()

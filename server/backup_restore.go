@@ -25,19 +25,19 @@ import (
 type RestoreOptions struct {
 	Size      int64  // of the backup in bytes; 0 or less if unknown
 	Foreign   bool   // accept a backup of another cluster although this one has data
-	Principal string // who restores it
+	Principal string // the person who requests the restore
 }
 
 // Restored is the result of a restore.
 type Restored struct {
 	Backup     fsm.BackupInfo
 	Epoch, Rev uint64            // the new state of the cluster: a new epoch, and a rev above all earlier ones
-	NewNames   map[string]string // of people whose names belong to others here, by their names in the backup
+	NewNames   map[string]string // old name -> new name, for people whose name was already taken
 }
 
-// Restore reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and
-// checked completely. Errors are *nodeerr.Error with a true Outcome; the kind is Invalid if the file is damaged, too
-// new or no backup. It may be called concurrently, and runs once at a time on each node.
+// Restore reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
+// completely. Errors are *nodeerr.Error with an accurate Outcome. The kind is Invalid if the file is damaged, too new or not a
+// backup. It may be called concurrently, but each node runs one restore at a time.
 func (n *Node) Restore(ctx context.Context, from io.Reader, opt RestoreOptions) (Restored, error) {
 	g, err := n.requireGroup()
 	if err != nil {
@@ -70,7 +70,7 @@ func (n *Node) Restore(ctx context.Context, from io.Reader, opt RestoreOptions) 
 	}
 	res := Restored{Backup: about, Epoch: to.Epoch, Rev: to.Rev}
 	if about.People > 0 {
-		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: to.Rev, Principal: fsm.Root}); err == nil { // else only the audit has them
+		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: to.Rev, Principal: fsm.Root}); err == nil { // best effort
 			res.NewNames = v.NewNames()
 			v.Close()
 		}
@@ -118,7 +118,7 @@ func (r *roomChecker) Read(b []byte) (int, error) {
 		}
 	}
 	n, err := r.from.Read(b)
-	if r.read += int64(n); r.read > lookForRoom {
+	if r.read += int64(n); r.read > roomCheckBytes {
 		r.left -= restoreRoom * r.read
 		r.read = 0
 	}
@@ -143,10 +143,9 @@ func (g *group) checkRestore(ctx context.Context, about *fsm.BackupInfo, opt Res
 	return g.checkBackupVersion(ctx, about)
 }
 
-// checkBackupVersion refuses a backup if some member could not read the restored data. A new cluster raises its version
-// within moments.
+// checkBackupVersion refuses a backup that some member could not read. It waits briefly for a new cluster to raise its version.
 func (g *group) checkBackupVersion(ctx context.Context, about *fsm.BackupInfo) error {
-	ctx, cancel := context.WithTimeout(ctx, raisePatience)
+	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
 	defer cancel()
 	for g.replica.GroupVersion() < about.Needs {
 		if !wait(ctx, 50*time.Millisecond) {
@@ -157,8 +156,7 @@ func (g *group) checkBackupVersion(ctx context.Context, about *fsm.BackupInfo) e
 	return nil
 }
 
-// restore stages a backup at a majority and lets the leader propose it. It tries again while it is certain that nothing
-// was proposed.
+// restore stages a backup on a majority and asks the leader to propose it. It retries only if nothing was proposed.
 func (g *group) restore(ctx context.Context, what restoreRequest) (res restoredAt, err error) {
 	for try := 0; ; try++ {
 		var to route
@@ -200,8 +198,8 @@ func (g *group) requestRestore(ctx context.Context, what restoreRequest, to rout
 	return res, g.call(ctx, to, callRestore, what, &res)
 }
 
-// restore is the leader's part. Membership cannot change meanwhile, and a majority of the voters has confirmed in this
-// term that it has the backup.
+// restore proposes a restore once a majority of the voters has confirmed in this term that it has the backup. It blocks
+// membership changes meanwhile.
 func (l *leadership) restore(ctx context.Context, what restoreRequest) (restoredAt, error) {
 	select {
 	case l.changing <- struct{}{}:
@@ -224,7 +222,7 @@ func (l *leadership) restore(ctx context.Context, what restoreRequest) (restored
 	return restoredAt{res.Epoch, res.Rev}, adminError(res, err)
 }
 
-// confirmStaged asks the voters whether they have a backup. A voter that says yes keeps it; see backupStaging.
+// confirmStaged asks the voters whether they have a backup. A voter that confirms must keep it; see backupStaging.
 func (l *leadership) confirmStaged(ctx context.Context, hash string) error {
 	g := l.g
 	ctx, cancel := context.WithTimeout(ctx, pingTimeout)

@@ -70,7 +70,7 @@ func TestRestore(t *testing.T) {
 			epoch, rev = res.Epoch, res.Rev
 			s.acked = slices.Clone(had)
 			s.check()
-			s.adds(3) // each node's session was closed and is opened anew
+			s.adds(3) // each node's session was closed and is reopened
 			s.check()
 		}
 		// After all nodes have restarted, the log is replayed, restores included.
@@ -116,7 +116,7 @@ func TestRestoreWithoutANode(t *testing.T) {
 				s.adds(3)
 				if cut {
 					s.cutLogs()
-					s.mayDrop(false) // a member that is away may need it yet
+					s.mayDrop(false) // a member that is down may still need it
 				}
 				if _, err := s.start(away, nil); err != nil {
 					t.Fatal(err)
@@ -156,7 +156,7 @@ func (s *sim) cutLogs() {
 	}
 }
 
-// mayDrop reports whether the running nodes delete their staged backups within some seconds.
+// mayDrop checks whether the running nodes delete their staged backups within some seconds.
 func (s *sim) mayDrop(want bool) {
 	s.t.Helper()
 	time.Sleep(5 * time.Second)
@@ -214,7 +214,7 @@ func TestRestoreRefuses(t *testing.T) {
 			}
 		}
 		s.check()
-		// An empty cluster accepts any backup, and so does one that is told to.
+		// An empty cluster accepts any backup. Other clusters need the Foreign option.
 		empty := newSim(t)
 		empty.group(1)
 		if _, err := empty.restore("n1", foreign, false); err != nil {
@@ -253,7 +253,7 @@ func restoreAndDie(t *testing.T, step, victim string) {
 			close(came)
 			select {
 			case <-goOn:
-			case <-ctx.Done(): // it is this node that dies
+			case <-ctx.Done(): // this node is the one that crashes
 			}
 		}
 	}
@@ -272,7 +272,7 @@ func restoreAndDie(t *testing.T, step, victim string) {
 				case <-stop:
 					return
 				case <-time.After(10 * time.Millisecond):
-					_, _ = s.add(id, fmt.Sprintf("load%d", i), WriteOptions{}) // lost or not, as it comes
+					_, _ = s.add(id, fmt.Sprintf("load%d", i), WriteOptions{}) // any outcome is fine
 				}
 			}
 		})
@@ -327,8 +327,7 @@ func (s *sim) epoch() uint64 {
 	return v.Epoch()
 }
 
-// A staged backup that nobody asks for again is deleted. One whose restore was never proposed is deleted as soon as it can
-// no longer be.
+// An unused staged backup is deleted. A confirmed backup is deleted as soon as its restore can no longer be proposed.
 func TestStagedIsDropped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

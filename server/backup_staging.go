@@ -17,10 +17,9 @@ import (
 
 // backupStaging downloads backups that are to be restored, and keeps them until no log entry can need them.
 //
-// A restore that was not applied here can only come in the last term in which this node said that it has the backup.
-// Log entries come in the order of their terms, so once an entry of a later term is applied, the restore will not come.
-// The backup of a restore that was applied is needed while its entry is in this node's log, from which it may go to
-// others, or some member has not applied it.
+// A pending restore can only be logged in the last term in which this node confirmed the backup. Terms in the log never decrease,
+// so applying an entry of a later term rules the restore out. After a restore is applied, the backup stays until the entry has
+// left this node's log and every member has applied it.
 type backupStaging struct {
 	g         *group
 	mu        sync.Mutex
@@ -34,15 +33,15 @@ type download struct {
 	err  error
 }
 
-// retention says how long a backup is kept: while the log begins at index or before, or some member has not applied
-// index. If its restore was not applied here, it is also kept until an entry of a later term is.
+// retention determines how long a backup is kept. It stays until the log is truncated past index and all members have applied
+// index. If this node has not applied the restore, it also stays until an entry of a later term is applied.
 type retention struct {
 	term, index uint64
-	asked       bool      // a leader was told that the backup is here, perhaps by an earlier process
+	asked       bool      // this process or an earlier one confirmed the backup to a leader
 	since       time.Time // when it arrived
 }
 
-// stagedQuery is a leader's question whether a node has a backup.
+// stagedQuery asks a node, on behalf of the leader, whether it has a backup.
 type stagedQuery struct {
 	Term uint64 `json:"term"`
 	Hash string `json:"hash"`
@@ -60,8 +59,7 @@ type chunkRequest struct {
 	At   int64  `json:"at"`
 }
 
-// loadExisting treats the backups of an earlier process as if a leader had asked for them, in any term and log entry so
-// far.
+// loadExisting retains the backups of an earlier process as if they had been confirmed at the current term and index.
 func (s *backupStaging) loadExisting() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,8 +68,8 @@ func (s *backupStaging) loadExisting() {
 	}
 }
 
-// hasBackup reports whether a backup is here, and keeps it for an entry of the leader's term. The answer is no if this
-// node is in another term: it could not tell later whether the entry may still come.
+// hasBackup reports whether a backup is staged, and retains it for the leader's term. It returns false if this node is in another
+// term, because it could not tell later whether the entry may still arrive.
 func (s *backupStaging) hasBackup(v stagedQuery) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -119,7 +117,7 @@ func (s *backupStaging) unneeded(f fsm.StagedBackup) bool {
 	return err1 == nil && err2 == nil && first > index && s.g.peers.allApplied(index) && (f.Applied != 0 || term > k.term)
 }
 
-// allApplied reports whether every other member has said that it applied index.
+// allApplied reports whether every other member has reported that it applied index.
 func (h *peerHealth) allApplied(index uint64) bool {
 	return !slices.ContainsFunc(h.g.configuration().Servers, func(s raft.Server) bool {
 		p, _ := h.state(string(s.ID))
@@ -155,7 +153,7 @@ func (s *backupStaging) fetch(ctx context.Context, what fsm.RestoreBackup) error
 				return nil
 			}
 		}
-		if time.Since(told) > fetchTell && ctx.Err() == nil {
+		if time.Since(told) > fetchLogEvery && ctx.Err() == nil {
 			told = time.Now()
 			s.g.node.log.Warn("cannot download the backup of a restore from any node, trying again", "sha256", what.Hash, "err", last)
 		}
@@ -198,7 +196,7 @@ func (s *backupStaging) get(ctx context.Context, from raft.Server, what fsm.Rest
 	c := &backupReader{ctx: ctx, g: s.g, from: from, what: what}
 	about, err := s.g.replica.StageBackup(c, false)
 	if err == nil && about.Hash != what.Hash {
-		s.g.replica.DropStaged(about.Hash) // complete, but another backup
+		s.g.replica.DropStaged(about.Hash) // intact, but the wrong backup
 		err = nodeerr.Refuse(nodeerr.Internal, "node %s sent another backup", from.ID)
 	}
 	return err

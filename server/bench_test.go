@@ -52,7 +52,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// BenchmarkWriteAs is BenchmarkWrite of a person who owns the lists, but not the first one.
+// BenchmarkWriteAs is BenchmarkWrite with accounts. The writer owns the lists and is not the first person.
 func BenchmarkWriteAs(b *testing.B) {
 	nodes := benchGroup(b, 3)
 	if _, err := signIn(nodes[0], "ann"); err != nil {
@@ -109,7 +109,7 @@ func BenchmarkIdle(b *testing.B) {
 					b.Fatal(err)
 				}
 			}
-			time.Sleep(3 * time.Second) // what the first writes began is over
+			time.Sleep(3 * time.Second) // let the work from the first writes finish
 			took, began := cpu(), time.Now()
 			for b.Loop() {
 				time.Sleep(10 * time.Second)

@@ -11,8 +11,8 @@ import (
 	"todod/server/nodeerr"
 )
 
-// A node looks for the others of --bootstrap-expect after expectEvery, and more and more rarely until expectRarely. What still
-// keeps them from creating a cluster after explainAfter is logged.
+// With --bootstrap-expect, a node polls the others at an interval that grows from expectEvery to expectRarely. It logs any
+// obstacle that lasts for explainAfter.
 const (
 	expectEvery  = 100 * time.Millisecond
 	expectRarely = time.Second
@@ -22,7 +22,7 @@ const (
 // bootstrap creates a cluster together with the nodes of --join, once all of them are up and see the same nodes. The
 // lowest ID creates it and the others join. If one of them has a cluster already, this node joins that.
 func (n *Node) bootstrap() {
-	since := map[string]time.Time{} // each obstacle; zero once it was logged
+	since := map[string]time.Time{} // when each obstacle was first seen; zero once logged
 	for pause := expectEvery; ; pause = min(pause*5/4, expectRarely) {
 		others := n.askFounders()
 		if slices.ContainsFunc(others, func(f joining.Founder) bool { return f.State == string(StateMember) }) {

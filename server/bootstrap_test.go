@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Nodes that cannot create a cluster say why, and each reason once.
+// Nodes that cannot create a cluster log each reason once.
 func TestBootstrapExplains(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -33,7 +33,7 @@ func TestBootstrapExplains(t *testing.T) {
 	})
 }
 
-// A member that nobody reaches is down, and the log says where it was looked for and what came of it.
+// An unreachable member is reported as down. The log shows the address that was tried and the error.
 func TestUnreachableMemberIsExplained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

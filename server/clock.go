@@ -31,12 +31,12 @@ func (h *peerHealth) measureClock() {
 // clockOffset returns how far this node's clock is ahead of the median, 0 while that is unknown.
 func (g *group) clockOffset() time.Duration { return g.peers.clock.Load().Offset }
 
-// clockError returns why this node may not put its time into commands. A clock that is years ahead would expire all
-// idempotency keys permanently.
+// clockError returns why this node may not timestamp commands. A clock that is years ahead would expire all idempotency keys
+// permanently.
 func (g *group) clockError() error {
 	c := g.peers.clock.Load()
 	switch step := c.Step(g.node.cfg.Now()); {
-	case step.Abs() > maxClockOffset: // it was set since the last comparison
+	case step.Abs() > maxClockOffset: // the clock jumped since the last comparison
 		return nodeerr.Refuse(nodeerr.Clock, "the clock of the leader %s jumped by %s: try again when it has been compared with the other nodes", g.node.id, step.Abs().Round(time.Second))
 	case !c.Known:
 		return nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.node.id)
@@ -59,8 +59,7 @@ func (l *leadership) watchClock() {
 	}
 }
 
-// timestamp returns the leader's time for a log entry in Unix ms. If the clock is off it returns the last applied time
-// and an error.
+// timestamp returns the time for a log entry in Unix ms. If the clock is off, it returns the last applied time and an error.
 func (g *group) timestamp() (int64, error) {
 	if err := g.clockError(); err != nil {
 		return g.replica.Time(), err

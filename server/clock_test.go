@@ -102,10 +102,10 @@ func TestAClockAheadLosesNothing(t *testing.T) {
 		if code, replayed, err := keyed(ahead); err != nil || code != todo.OK || replayed {
 			t.Fatal(code, replayed, err)
 		}
-		s.acked = append(s.acked, "kept") // nobody else is at work
+		s.acked = append(s.acked, "kept") // no other goroutine is running
 		s.skew[ahead].Store(int64(2 * 365 * 24 * time.Hour))
 		s.await("another leads", func() bool { return s.named("leader") != ahead })
-		for range 5 { // at the wrong node and at the others
+		for range 5 { // at the skewed node and at the others
 			for _, id := range s.running() {
 				if code, replayed, err := keyed(id); err != nil || code != todo.OK || !replayed {
 					t.Errorf("sent again at %s: %v, replayed %v, %v", id, code, replayed, err)
@@ -123,7 +123,7 @@ func TestAClockAheadLosesNothing(t *testing.T) {
 		if code, replayed, err := keyed(ahead); err != nil || code != todo.OK || !replayed {
 			t.Errorf("sent again at the old leader: %v, replayed %v, %v", code, replayed, err)
 		}
-		time.Sleep(10 * time.Second) // less than a process may be idle
+		time.Sleep(10 * time.Second) // less than the idle timeout of a list process
 		if !lives(ahead) {
 			t.Error("the list has no process any more")
 		}

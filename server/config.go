@@ -22,21 +22,20 @@ type Config struct {
 	Data string // the node's files are in Data/ID
 	Raft string // address to listen on for other nodes
 
-	AdvertiseHTTP string // the addresses that are advertised to others; AdvertiseHTTP is required,
-	AdvertiseRaft string // AdvertiseRaft is that of Raft by default
+	AdvertiseHTTP string // the advertised client address; required
+	AdvertiseRaft string // the advertised peer address; Raft by default
 
-	Join            []string      // addresses of members of the cluster to join, of their ports for clients or for peers
+	Join            []string      // client or peer addresses of members of the cluster to join
 	BootstrapExpect int           // number of nodes that create a cluster together; 0 for none
 	Expiry          time.Duration // how long an idle list process lives; 60 s by default
 	RequestTimeout  time.Duration // the longest time that a client's request may take; 5 s by default
 	Insecure        bool          // let nodes of other machines join without a secret
-	Secret          string        // hash of the secret by which nodes join (jointoken.ParseSecret), "" for none
-	Version         string        // of the program, shown to others
+	Secret          string        // hash of the join secret (jointoken.ParseSecret), "" for none
+	Version         string        // the program version, reported to peers
 	// DiskReserve is the free space in bytes below which the disk counts as full. A node with a full disk gives up
 	// leadership. 0 means 2 % of the disk, at most 64 MiB. A negative value means none.
 	DiskReserve int64
-	// MarkInterval is how often the nodes compare the hashes of their data; 60 s by default. A difference is found
-	// within two intervals.
+	// MarkInterval is how often the nodes compare data hashes; 60 s by default. Divergence is detected within two intervals.
 	MarkInterval time.Duration
 	// ScrubInterval is how often a node reads its whole replica to find damage; 10 minutes by default.
 	ScrubInterval time.Duration
@@ -46,14 +45,12 @@ type Config struct {
 	BackupDir   string
 	BackupEvery time.Duration
 	BackupKeep  int
-	// RemoveDeadAfter is how long a member may be down before the leader removes it; 0 means forever. See deadMember
-	// for the conditions.
+	// RemoveDeadAfter is how long a member may be down before the leader removes it; 0 means forever. See deadMember.
 	RemoveDeadAfter time.Duration
 
 	PrivateTargets bool // send reminders to private networks and to this machine too
 
-	// Fatal is called when the node cannot continue, by the goroutine that noticed. A program exits there, before
-	// anything else happens on a failed disk.
+	// Fatal is called synchronously when the node cannot continue. It should exit before anything else touches a failed disk.
 	Fatal func(*nodeerr.Exit)
 
 	Logger  *slog.Logger          // none by default
@@ -104,7 +101,7 @@ func dialTCP(ctx context.Context, addr string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "tcp", addr)
 }
 
-// CheckRemoveDeadAfter refuses a time within which a healthy node may restart.
+// CheckRemoveDeadAfter rejects a duration that is too short for a healthy node to restart.
 func CheckRemoveDeadAfter(d time.Duration) error {
 	if d != 0 && d < minRemoveDeadAfter {
 		return fmt.Errorf("--remove-dead-after must be %s or more, or 0 for never: a removed node cannot join again", minRemoveDeadAfter)

@@ -71,8 +71,7 @@ func TestExitChild(t *testing.T) {
 
 func waitTick() { time.Sleep(20 * time.Millisecond) }
 
-// trio is a cluster of three nodes with real ports and files. The third runs in a process of its own when it is about to
-// crash.
+// trio is a cluster of three nodes with real ports and files. The third runs in a separate process when it is about to crash.
 type trio struct {
 	t    *testing.T
 	dir  string
@@ -189,11 +188,11 @@ func (tr *trio) leaveBehind() {
 		if g.raft.LastIndex() < at+2*fewTrailing {
 			return false
 		}
-		_ = g.raft.Snapshot().Error() // tried again
+		_ = g.raft.Snapshot().Error() // the loop retries
 		first, err := g.logs.FirstIndex()
 		return err == nil && first > at
 	})
-	for _, n := range tr.live { // so many replicas in a short time would be taken for a loop
+	for _, n := range tr.live { // frequent snapshots would be mistaken for a loop
 		s := &n.group().snapshotsSent
 		s.mu.Lock()
 		s.sent = nil
@@ -274,7 +273,7 @@ func TestExitAtEveryStep(t *testing.T) {
 	t.Logf("%d deaths, %d entries acknowledged", len(snapshotSteps)+len(installSteps), tr.acks())
 }
 
-// The error for a full disk says so and names no path.
+// The error for a full disk names the cause but no path.
 func TestFullDiskSentence(t *testing.T) {
 	n := &Node{log: newSim(t).log, ended: make(chan struct{})}
 	n.storageFailed(fmt.Errorf("write the log: %w", &os.PathError{Op: "write", Path: "/data/n1/raft.db", Err: syscall.ENOSPC}))

@@ -15,12 +15,11 @@ import (
 	"todod/server/nodeerr"
 )
 
-// diskWatch acts on what is measured of a node's disk. The log and the replica report disk errors themselves
-// (Node.storageFailed).
+// diskWatch reacts to a stalled or full disk. The log and the replica report I/O errors themselves (Node.storageFailed).
 //
-// Raft does not notice a leader whose disk hangs. Its heartbeats need no disk, so it would lead forever and commit
-// nothing. Such a leader ends its process, since it can no longer transfer leadership. It does so only while the disks
-// of a majority of the voters answer: if all nodes share one slow disk, ending them helps nobody.
+// Raft does not notice a leader whose disk hangs. Its heartbeats need no disk, so it would lead forever and commit nothing. Such
+// a leader exits, since it can no longer transfer leadership. It does so only while the disks of a majority of the voters
+// respond. If all nodes share one slow disk, exiting would not help.
 type diskWatch struct {
 	*diskmeter.Meter
 	g            *group
@@ -65,20 +64,20 @@ func (d *diskWatch) watch() {
 	}
 }
 
-// logged notes how long a write of the log took.
-func (d *diskWatch) logged(took time.Duration) {
+// recordSync records the duration of a log write.
+func (d *diskWatch) recordSync(took time.Duration) {
 	d.g.node.metrics.syncs.Observe(took.Seconds())
 	d.Wrote(took)
 }
 
-// stopLeading ends a leader whose disk does not answer, if the other disks do.
+// stopLeading stops a leader whose disk has stalled, provided that the other disks respond.
 func (d *diskWatch) stopLeading() {
 	if !d.othersHealthy() {
 		return
 	}
 	n := d.g.node
-	// A thread that waits for a dead disk keeps the sockets of its process open. Without this the others would wait for
-	// a heartbeat to time out instead of seeing a connection end.
+	// Close the port first, because a thread blocked on a dead disk keeps the process's sockets open. The peers would otherwise
+	// have to wait for a heartbeat timeout.
 	cut := make(chan struct{})
 	go func() {
 		defer close(cut)
@@ -117,7 +116,7 @@ func (d *diskWatch) majorityFull() bool {
 	for _, v := range all {
 		low, down := d.Low(), false
 		if id := string(v.ID); id != d.g.node.id {
-			p, _ := d.g.peers.state(id) // one that never answered does not count as down
+			p, _ := d.g.peers.state(id) // a voter that never answered does not count as down
 			low, down = p.last.Disk.State == diskmeter.Low, p.down
 		}
 		if !down {
@@ -163,8 +162,7 @@ func (d *diskWatch) stalled() error {
 	return nodeerr.Refuse(nodeerr.DiskStalled, "the disk of node %s does not respond: try again, or ask another node", d.g.node.id)
 }
 
-// checkWrite returns why the leader accepts no command of a client now. Commands of sessions and of the cluster itself
-// are small and always accepted.
+// checkWrite returns an error if the disks cannot take a command now. Full disks only block to-do commands. Others are small.
 func (d *diskWatch) checkWrite(typ fsm.Type) error {
 	if err := d.stalled(); err != nil {
 		return err

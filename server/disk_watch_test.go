@@ -19,7 +19,7 @@ type fakeDisk struct {
 	free atomic.Int64
 	mu   sync.Mutex
 	hung chan struct{} // closed when the disk answers again; nil while it does
-	slow time.Duration // each write takes so long
+	slow time.Duration // duration of each write
 	err  error
 }
 
@@ -91,7 +91,7 @@ func onDisks(t *testing.T, size int, tell func(*disks)) {
 			l := d.leader()
 			return l != nil && len(voters(l.group().configuration())) == size
 		})
-		time.Sleep(time.Second) // all have heard of each other's disks
+		time.Sleep(time.Second) // until all nodes know each other's disk state
 		tell(d)
 		for _, disk := range d.of {
 			disk.answer()
@@ -155,7 +155,7 @@ func (d *disks) mustRead(id string, level Level) {
 	v.Close()
 }
 
-// other returns a node that is not among some others.
+// other returns a node that is not in but.
 func (d *disks) other(but ...string) string {
 next:
 	for _, id := range d.running() {
@@ -297,7 +297,7 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 		d.awaitState(leader.id, diskmeter.Stalled)
 		time.Sleep(time.Minute)
 		d.noneEnded()
-		d.of[slow].answer() // now there are two
+		d.of[slow].answer() // now two disks are healthy
 		d.await("the leader to end", func() bool { return leader.Err() != nil })
 		d.of[leader.id].answer()
 		d.crash(leader.id)
@@ -344,7 +344,7 @@ func TestSlowDisk(t *testing.T) {
 	})
 }
 
-// A probe also fails without file descriptors or memory. That says nothing about the disk.
+// A probe also fails without file descriptors or memory. That is not a disk failure.
 func TestExhaustedProcessIsNoBrokenDisk(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
@@ -364,7 +364,7 @@ func TestExhaustedProcessIsNoBrokenDisk(t *testing.T) {
 func TestFullLeaderHandsOver(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		old := d.leader().id
-		full := d.other(old) // another one that has no room either
+		full := d.other(old) // a second node with a full disk
 		roomy := d.other(old, full)
 		d.of[full].free.Store(1 << 20)
 		d.seen(old, full, diskmeter.Low)

@@ -25,9 +25,9 @@ type Divergence struct {
 	Hashes map[string]fsm.Hash `json:"hashes"` // the reported hashes by node ID
 }
 
-// divergence compares this node's hashes with those of the others at each mark in the log. If a majority of the voters
-// has other hashes, this node fences itself. If no hashes have a majority, nobody knows which data are right: all nodes
-// report it, and none sends its replica to another. A missing answer counts for nothing.
+// divergence compares this node's hashes with those of the others at each mark in the log. If a majority of the voters has other
+// hashes, this node fences itself. If no hashes have a majority, nobody knows which data are right: all nodes report it, and none
+// sends its replica to another. A missing answer is ignored.
 type divergence struct {
 	g         *group
 	undecided atomic.Pointer[Divergence] // nil unless the nodes differ and no majority decides
@@ -38,7 +38,6 @@ type divergence struct {
 	last     time.Time              // when this node reached the last mark, or started
 }
 
-// reportKey names a node and a mark.
 type reportKey struct {
 	node  string
 	index uint64
@@ -67,9 +66,9 @@ func (d *divergence) lastMark() time.Time {
 	return d.last
 }
 
-// compare asks the others for their hashes until all have answered, this node is in a minority, or the time is over.
+// compare asks the others for their hashes until all have answered, this node is in a minority, or time runs out.
 func (d *divergence) compare(own fsm.Hash) {
-	for end := time.Now().Add(min(markPatience, d.g.node.cfg.MarkInterval)); ; {
+	for end := time.Now().Add(min(markTimeout, d.g.node.cfg.MarkInterval)); ; {
 		conf := d.g.configuration()
 		d.ask(conf, own)
 		said := d.reports(conf, own)
@@ -111,7 +110,7 @@ func (d *divergence) ask(conf raft.Configuration, own fsm.Hash) {
 	asked.Wait()
 }
 
-// handle notes the hashes of another node at a mark and returns this node's, or nothing if it has not reached the mark.
+// handle records the hashes of another node at a mark and returns this node's, or nothing if it has not reached the mark.
 func (d *divergence) handle(from string, body []byte) []byte {
 	var theirs fsm.Hash
 	if json.Unmarshal(body, &theirs) != nil {
@@ -133,7 +132,7 @@ func (d *divergence) noteReport(from string, h fsm.Hash) {
 	}
 }
 
-// reports returns the known hashes at a mark, this node's own among them.
+// reports returns the known hashes at a mark, including this node's.
 func (d *divergence) reports(conf raft.Configuration, own fsm.Hash) map[string]fsm.Hash {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -199,7 +198,7 @@ func differing(own fsm.Hash, said map[string]fsm.Hash) (ids []string) {
 	return ids
 }
 
-// fence ends this node permanently, because a majority has other data. It first writes a report.
+// fence stops this node permanently, because a majority has different data. It first writes a report.
 func (d *divergence) fence(own fsm.Hash, said map[string]fsm.Hash) {
 	n := d.g.node
 	d.g.replica.Quarantine(errFenced)

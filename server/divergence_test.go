@@ -25,8 +25,8 @@ import (
 type planted struct {
 	raft.BatchingFSM
 	mu    sync.Mutex
-	wrong func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil: all is well
-	at    uint64                                    // where it did
+	wrong func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
+	at    uint64                                    // index of the changed entry
 }
 
 func (p *planted) ApplyBatch(logs []*raft.Log) []any {
@@ -72,7 +72,7 @@ func (p *planted) where() uint64 {
 	return p.at
 }
 
-// wrongs are the mistakes that a state machine can be made to make.
+// wrongs are the faults that can be injected into a state machine.
 var wrongs = []func(*fsm.EntryHeader, *fsm.Command) bool{
 	func(_ *fsm.EntryHeader, c *fsm.Command) bool { // another title
 		spoiled := bytes.Replace(c.Payload, []byte("t"), []byte("T"), 1)
@@ -127,13 +127,13 @@ func (s *spoilable) spoil(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids .
 	for _, id := range ids {
 		s.machines[id].plant(wrong)
 	}
-	_, _ = s.add(s.named("leader"), "bob", WriteOptions{}) // a leader that goes wrong may not answer well
+	_, _ = s.add(s.named("leader"), "bob", WriteOptions{}) // a faulty leader may return an error
 	for _, id := range ids {
 		s.await(id+" to go wrong", func() bool { return s.machines[id].where() > 0 })
 	}
 }
 
-// agreedAt waits until a node has agreed with a majority at a mark after a log entry.
+// agreedAfter waits until a node has agreed with a majority at a mark after a log entry.
 func (s *sim) agreedAfter(id string, index uint64) {
 	s.t.Helper()
 	s.await(id+" to be like a majority", func() bool { return s.node(id).group().divergence.agreed.Load() > index })
@@ -144,8 +144,8 @@ func (s *sim) applied(id string) uint64 {
 	return index
 }
 
-// A node that applied something else than the others is found within two marks. It exits with 70, notes the difference in
-// its folder, and does not start again. The other nodes keep running.
+// A node whose data diverged is found within two marks. It exits with 70, records the difference in its folder, and does not
+// start again. The other nodes keep running.
 func TestPlantedDifferenceIsFenced(t *testing.T) {
 	seed, runs := simSeed(t), uint64(15)
 	if testing.Short() { // the race detector takes six times as long
@@ -171,7 +171,7 @@ func TestPlantedDifferenceIsFenced(t *testing.T) {
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
 				t.Fatalf("seed %d: %s ended with %d: %s", seed+run, wrong, why.Code, why)
 			}
-			if took > 2*every+markPatience {
+			if took > 2*every+markTimeout {
 				t.Errorf("seed %d: found after %v, with a mark every %v", seed+run, took, every)
 			}
 			if _, err := s.node(wrong).Read(t.Context(), ReadOptions{Level: Stale}); err == nil {
@@ -298,8 +298,8 @@ func TestNoAnswerIsNoPass(t *testing.T) {
 	a, b, c := fsm.Hash{Index: 9, Chain: "a"}, fsm.Hash{Index: 9, Chain: "b"}, fsm.Hash{Index: 9, Chain: "c"}
 	cases := []struct {
 		voters int
-		said   []fsm.Hash // of n1, n2...; none given: no answer
-		right  fsm.Hash   // none: not decided
+		said   []fsm.Hash // hashes of n1, n2...; zero for no answer
+		right  fsm.Hash   // zero if undecided
 	}{
 		{1, []fsm.Hash{a}, a},
 		{2, []fsm.Hash{a}, fsm.Hash{}},
@@ -312,7 +312,7 @@ func TestNoAnswerIsNoPass(t *testing.T) {
 		{4, []fsm.Hash{a, a, b, b}, fsm.Hash{}},
 		{5, []fsm.Hash{a, a, b, b, c}, fsm.Hash{}},
 		{5, []fsm.Hash{a, a}, fsm.Hash{}},
-		{3, []fsm.Hash{a, b, c, c, c}, fsm.Hash{}}, // those without a vote say what they like
+		{3, []fsm.Hash{a, b, c, c, c}, fsm.Hash{}}, // non-voters do not count
 	}
 	for _, c := range cases {
 		var conf raft.Configuration

@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A dead leader is replaced as fast as its connections close, without waiting for a heartbeat to time out. Its streams
-// end and dialing it is refused. Once a majority of the voters sees the same, the one with the best log starts an
-// election. Raft is safe with any timing of elections; a false alarm costs one short election.
+// Fast failover replaces a dead leader as soon as its connections close and new ones are refused. Once a majority of the voters
+// observes this, the voter with the most up-to-date log starts an election without waiting for a heartbeat timeout. Raft is safe
+// with any election timing, so a false alarm only costs one short election.
 
 // exitQuery asks a node whether it also sees that a process of another node has exited.
 type exitQuery struct {
@@ -18,7 +18,7 @@ type exitQuery struct {
 	Boot string `json:"boot"`
 }
 
-// exitReply is the answer, with the end of the node's log.
+// exitReply answers an exitQuery and identifies the node's last log entry.
 type exitReply struct {
 	Exited    bool   `json:"gone"`
 	LastTerm  uint64 `json:"last_term"`

@@ -67,7 +67,7 @@ func (s *sim) load(writers int) (stop func()) {
 	for i := range writers {
 		all.Go(func() {
 			for n := 0; wait(ctx, 5*time.Millisecond); n++ {
-				_, _ = s.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // add keeps account
+				_, _ = s.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // add records the outcome
 			}
 		})
 	}
@@ -105,7 +105,7 @@ func inBubble(t *testing.T, size int, f func(t *testing.T, s *sim)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(size)
-		time.Sleep(2 * pingEvery) // until each knows of all
+		time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 		f(t, s)
 		s.net.heal()
 		s.check()
@@ -226,8 +226,8 @@ func TestFailoverListenerGone(t *testing.T) {
 		s.quiet(func(leader string) { s.net.deafen(leader + ":70") })
 		// One follower loses its stream and is refused. The other still has its own, so there is no majority.
 		s.quiet(func(leader string) { s.net.sever(s.followers()[0]+":70", leader+":70") })
-		// All followers are refused. A majority takes the leader for dead, and the leader steps down. That is one election,
-		// and nothing is lost.
+		// All followers are refused. A majority considers the leader dead, and the leader steps down. That is one election, and
+		// nothing is lost.
 		old := s.named("leader")
 		stop := s.load(4)
 		defer stop()
@@ -264,7 +264,7 @@ func TestFailoverSurvivorsApart(t *testing.T) {
 		s.net.cutOff(ids[0]+":70", []string{ids[1] + ":70"})
 		s.crash(old)
 		time.Sleep(3 * time.Second)
-		if n := s.campaigns(); n > 1 { // of the first node, when it founded the group
+		if n := s.campaigns(); n > 1 { // the first node started one when it created the cluster
 			t.Errorf("%v campaigns", n)
 		}
 		if s.leader() != nil {
@@ -341,7 +341,7 @@ func TestFailoverNonvoter(t *testing.T) {
 			server, _ := find(plain.configuration(), "n4")
 			return server.Suffrage == raft.Nonvoter
 		}
-		s.await("n4 has no vote", func() bool { // its leader gives it one again before long
+		s.await("n4 has no vote", func() bool { // the leader soon promotes it again
 			return leader.raft.DemoteVoter("n4", 0, 0).Error() == nil && isPlain()
 		})
 		term := plain.raft.CurrentTerm()

@@ -14,8 +14,8 @@ import (
 	"todod/server/pipeline"
 )
 
-// forwarder takes the writes of a follower's clients to the leader: all waiting ones in one call, a few calls at a
-// time. Writes go from node to node nowhere else, and the leader never forwards them, so they make one hop at most.
+// forwarder sends a follower's writes to the leader. It batches waiting writes and makes a few calls at a time. The leader never
+// forwards, so a write takes one hop at most.
 type forwarder struct {
 	g     *group
 	mu    sync.Mutex
@@ -41,7 +41,7 @@ func (f *forwarder) submit(c *pipeline.Request) {
 			<-f.slots
 			f.abandon()
 		}
-	default: // a call in progress takes it along when it returns
+	default: // a running drain sends it with its next batch
 	}
 }
 
@@ -149,7 +149,7 @@ func callError(err error) *nodeerr.Error {
 	return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the connection to the leader broke before the outcome was known")
 }
 
-// A forwarded batch is the list of each command, then the commands as package fsm encodes them.
+// encodeForward encodes a batch as the list name of each command, followed by the commands in the encoding of package fsm.
 func encodeForward(batch []*pipeline.Request) []byte {
 	cmds := make([]*fsm.Command, len(batch))
 	b := binary.AppendUvarint(nil, uint64(len(batch)))
@@ -197,7 +197,7 @@ func decodeForward(b []byte) ([]*pipeline.Request, error) {
 	return batch, nil
 }
 
-// An answer is 0 and a result, or 1, kind, outcome and detail.
+// encodeAnswers encodes each answer as 0 and a result, or as 1, kind, outcome and detail.
 func encodeAnswers(answers []answer) []byte {
 	var b []byte
 	for i := range answers {
@@ -260,8 +260,7 @@ func (g *group) handleForward(body []byte, reply func([]byte)) {
 	}
 }
 
-// acceptBatch passes a batch to the list processes, and replies once every outcome is known. It does not wait for that.
-// err says why this node does not lead.
+// acceptBatch passes a batch to the list processes and replies asynchronously. If err is not nil, every command fails with it.
 func (g *group) acceptBatch(l *leadership, err error, batch []*pipeline.Request, reply func([]byte)) {
 	expires := time.Now().Add(g.node.cfg.RequestTimeout)
 	answers := make([]answer, len(batch))

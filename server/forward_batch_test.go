@@ -23,7 +23,7 @@ func TestALargeAnswerDoesNotBreakTheStream(t *testing.T) {
 				t.Errorf("code %d, %d results of %d, %v", res.Code, len(res.Items), len(ops), err)
 			}
 		}
-		title := strings.Repeat("\U0001F600", todo.MaxTitle) // 4 bytes each, the longest there is
+		title := strings.Repeat("\U0001F600", todo.MaxTitle) // 4 bytes per character, the maximum
 		for range entries / 200 {
 			var ops []todo.Op
 			for range 200 {

@@ -40,7 +40,7 @@ type group struct {
 	snapshotsSent snapshotCounter
 	logHold       raftguard.LogHold
 	session       clientsession.Numbers
-	opening       chan struct{} // a token while the client session is being opened
+	opening       chan struct{} // held while the client session is being opened
 	forwarder     *forwarder
 	peers         *peerHealth
 	owners        owners
@@ -49,8 +49,8 @@ type group struct {
 	divergence    *divergence
 	copies        *replicaCopies
 	staging       *backupStaging
-	restoring     chan struct{} // a token while a client's backup is being restored
-	backups       chan struct{} // a token for each backup that is being made or read
+	restoring     chan struct{} // held while a client's backup is being restored
+	backups       chan struct{} // semaphore for the backups being made or read
 
 	leaderChange struct {
 		sync.Mutex
@@ -61,11 +61,10 @@ type group struct {
 	leadershipDone chan struct{} // closed when manageLeadership has returned
 	tasks          tasks.Group   // all other goroutines
 
-	transferring chan struct{} // a token while leadership is being transferred
+	transferring chan struct{} // held while leadership is being transferred
 }
 
-// openGroup opens the files and starts Raft on them. If found is set and the files are empty, it first creates a
-// cluster of one.
+// openGroup opens the files and starts Raft. If found is set and the files are empty, it first creates a cluster of one.
 //
 // A node that joins becomes a member once its files exist and before Raft runs. So it never votes with files that it
 // might still wipe, and a member without a log has lost it.
@@ -91,7 +90,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	})
 	if n.folder.CurrentPhase() == datadir.Joining {
 		err = n.folder.Change(func(s *datadir.State) {
-			if s.Phase == datadir.Joining { // it may have been removed by now
+			if s.Phase == datadir.Joining { // the node may have been removed by now
 				s.Phase, s.Group, s.Former = datadir.Member, n.clusterName(), ""
 			}
 		})
@@ -130,11 +129,11 @@ func (g *group) openFiles() (err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = g.disk.Close() // the first error counts
+			_ = g.disk.Close() // keep the first error
 		}
 	}()
 	member := n.folder.CurrentPhase() == datadir.Member
-	if g.logs, err = raftlog.Open(n.folder.Dir, raftlog.Options{NoSync: n.cfg.NoSync, Writes: g.disk.Writes(), Fatal: n.storageFailed, Stored: g.disk.logged, Step: n.step}); err != nil {
+	if g.logs, err = raftlog.Open(n.folder.Dir, raftlog.Options{NoSync: n.cfg.NoSync, Writes: g.disk.Writes(), Fatal: n.storageFailed, Stored: g.disk.recordSync, Step: n.step}); err != nil {
 		return raftlog.Exit(err)
 	}
 	defer func() {
@@ -177,7 +176,7 @@ func (g *group) openReplica(lost bool) (err error) {
 	}
 	if err != nil {
 		err = errors.Join(err, g.replica.Abandon())
-		if lost { // an empty one would look like that of a new member at the next start
+		if lost { // an empty replica would look like a new member's at the next start
 			err = errors.Join(err, os.Remove(g.replica.Path()))
 		}
 		return err
@@ -197,7 +196,7 @@ func (g *group) startRaft(found bool) (err error) {
 	conf.SnapshotThreshold, conf.SnapshotInterval = 1<<40, 24*time.Hour
 	conf.NoSnapshotRestoreOnStart = true // the replica on disk is the snapshot
 	conf.NoLegacyTelemetry = true
-	conf.ShutdownOnRemove = false // the node stops by itself, in order
+	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
 	conf.Logger = raftguard.NewLogger(n.log)
 
 	g.cache = raftguard.NewLogCache(g.trans.LogStore())
@@ -244,7 +243,7 @@ func (g *group) close() error {
 	return errors.Join(err, g.replica.Close(), g.logs.Close(), g.disk.Close())
 }
 
-// notifyLeaderChange wakes those who wait for a change of the leader or the members.
+// notifyLeaderChange wakes the goroutines that wait for a change of the leader or the members.
 func (g *group) notifyLeaderChange() {
 	g.leaderChange.Lock()
 	defer g.leaderChange.Unlock()
@@ -276,18 +275,17 @@ func (g *group) observe(observed <-chan raft.Observation) {
 	}
 }
 
-// restartGroup replaces a group whose Raft is stuck, as a restart of the process would. See
-// raftguard/stuck_snapshot.go.
+// restartGroup replaces a group whose Raft is stuck, as a process restart would. See raftguard/stuck_snapshot.go.
 func (n *Node) restartGroup(old *group) {
 	n.tasks.Go(func() {
 		n.membership <- struct{}{}
 		defer func() { <-n.membership }()
-		for n.group() == nil && wait(n.ctx, 10*time.Millisecond) { // it was opened a moment ago
+		for n.group() == nil && wait(n.ctx, 10*time.Millisecond) { // startGroup has not stored the group yet
 		}
 		if n.ctx.Err() != nil || n.group() != old {
 			return
 		}
-		ctx, cancel := context.WithTimeout(n.ctx, renewPatience)
+		ctx, cancel := context.WithTimeout(n.ctx, restartGrace)
 		defer cancel()
 		n.writeGate.Close(ctx) // writes are refused for a moment
 		defer n.writeGate.Open()

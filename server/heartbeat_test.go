@@ -39,7 +39,7 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 			}})
 			<-answer
 		})
-		synctest.Wait() // the heartbeat is dealt with, or waits for its turn
+		synctest.Wait() // the heartbeat is handled or queued
 		close(goOn)
 		others.Wait()
 		if g.raft.CurrentTerm() <= term {

@@ -20,9 +20,9 @@ type leadership struct {
 	term     uint64
 	registry *pipeline.Registry
 	proposer *pipeline.Proposer
-	signIns  attempts.Table // of all nodes; a new leader counts from zero
+	signIns  attempts.Table // sign-in attempts on all nodes; a new leader starts from zero
 
-	changing chan struct{} // a token during a change of the cluster
+	changing chan struct{} // held during a cluster change
 	ctx      context.Context
 	cancel   context.CancelFunc
 	done     sync.WaitGroup
@@ -35,7 +35,7 @@ func (g *group) manageLeadership() {
 	for {
 		select {
 		case leads := <-g.raft.LeaderCh():
-			// After two wins in a row, a loss between them was missed.
+			// Two wins in a row mean that a loss between them was missed.
 			g.endLeadership(l)
 			if l = nil; leads {
 				l = g.startLeadership()
@@ -72,13 +72,12 @@ func (g *group) endLeadership(l *leadership) {
 	g.notifyLeaderChange()
 }
 
-// run makes the leadership usable and starts what only a leader does. The first command of the term reaches every state
-// machine, which a no-op of Raft does not: a read that waits for the commit index waits for an entry that will be
-// applied.
+// run commits the term's first command, publishes the leadership and starts the leader's background tasks. Unlike Raft's no-op,
+// that command reaches every state machine, so reads can wait for the commit index to be applied.
 func (l *leadership) run() {
 	g := l.g
 	for tries := 0; tries < 100 && !g.peers.clock.Load().Known; tries++ {
-		if !wait(l.ctx, 10*time.Millisecond) { // the others' first answers are on their way
+		if !wait(l.ctx, 10*time.Millisecond) { // wait for the first pongs
 			return
 		}
 	}
@@ -156,7 +155,7 @@ func (l *leadership) sweep() {
 		pause := time.Second
 		if l.g.replica.Garbage() > 0 {
 			pause = 20 * time.Millisecond
-			_, _ = l.propose(l.ctx, fsm.TypeSweep, fsm.Sweep{Rows: sweepRows}.Encode()) // tried again
+			_, _ = l.propose(l.ctx, fsm.TypeSweep, fsm.Sweep{Rows: sweepRows}.Encode()) // the loop retries
 		}
 		if !wait(l.ctx, pause) {
 			return
@@ -171,7 +170,7 @@ func (l *leadership) purge() {
 		pause := purgeEvery
 		if now, err := l.g.timestamp(); err == nil && l.g.replica.HasExpired(now) {
 			pause = 20 * time.Millisecond
-			_, _ = l.propose(l.ctx, fsm.TypePurge, fsm.Purge{Rows: sweepRows}.Encode()) // tried again
+			_, _ = l.propose(l.ctx, fsm.TypePurge, fsm.Purge{Rows: sweepRows}.Encode()) // the loop retries
 		}
 		if !wait(l.ctx, pause) {
 			return
@@ -187,7 +186,7 @@ func (l *leadership) proposeMarks() {
 			return
 		}
 		if due <= 0 {
-			_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // tried again
+			_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // the loop retries
 		}
 	}
 }

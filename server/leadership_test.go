@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// A term that is lost at the moment it becomes usable must not stay the node's term. The node would refuse all writes until
-// it leads again.
+// A leadership that ends just as it becomes usable must not stay published. The node would refuse all writes until it leads
+// again.
 func TestAClosedTermIsNobodys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -18,7 +18,7 @@ func TestAClosedTermIsNobodys(t *testing.T) {
 		lost := g.startLeadership()
 		s.await("usable", func() bool { return g.leadership.Load() == lost })
 		g.leadership.Store(nil)
-		lost.done.Go(func() { // as run does that looked before it was cancelled
+		lost.done.Go(func() { // imitates a run that checked its context just before the cancellation
 			<-lost.ctx.Done()
 			time.Sleep(time.Millisecond)
 			g.leadership.Store(lost)

@@ -52,8 +52,8 @@ func (g *group) transferLeadership(ctx context.Context, to string) error {
 	return l.transferTo(ctx, best)
 }
 
-// transferTo makes a voter start an election that it wins: nothing is proposed meanwhile, so its log is as good as any.
-// Raft's own transfer is not used; see raftguard/transfer.go.
+// transferTo pauses proposals, waits for a voter to catch up, and makes it start an election. See raftguard/transfer.go for why
+// Raft's own transfer is not used.
 func (l *leadership) transferTo(ctx context.Context, v raft.Server) error {
 	g := l.g
 	select {

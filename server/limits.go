@@ -4,8 +4,7 @@ import "time"
 
 // The limits of a node, each with its reason.
 const (
-	// maxForwardQueue is the number of commands that may wait at a follower before it answers 503. See
-	// pipeline.MaxWaiting for the leader's.
+	// maxForwardQueue is how many commands may wait at a follower before it answers 503. The leader uses pipeline.MaxWaiting.
 	maxForwardQueue = 2048
 	// maxForwards is the number of batches that a follower sends to the leader at a time.
 	maxForwards = 4
@@ -14,11 +13,10 @@ const (
 	maxForwardBytes = 1 << 20
 	maxForwardOps   = 2000
 
-	// maxOwners is how many sessions and tokens a node knows the owners of. It forgets them all when there are more.
+	// maxOwners bounds the owners cache, which is cleared when it is full.
 	maxOwners = 10_000
 
-	// electionTimeout is also the heartbeat and lease timeout. Shorter ones cause needless elections on small machines
-	// under full load.
+	// electionTimeout is also the heartbeat and lease timeout. Shorter values cause needless elections on small, busy machines.
 	electionTimeout = 500 * time.Millisecond
 	// commitTimeout is how often an idle leader sends its commit index. An idle cluster uses 0.08 cores at 5 ms, 0.042
 	// at 50 ms and 0.037 at 75 ms. Reads do not wait for it; see catchUpTo.
@@ -35,8 +33,7 @@ const (
 	// maxHeldLog is how far the log may grow while a node gets a snapshot and the entries after it.
 	maxHeldLog = 8 * snapshotBytes
 	heldFor    = time.Minute
-	// compactEvery is how often the size of the log is checked, so that even a node that lives for a second truncates
-	// its log.
+	// compactEvery is how often the log size is checked. It is short, so that even a short-lived node truncates its log.
 	compactEvery = 250 * time.Millisecond
 
 	// readTimeout is how long a linearizable read tries to confirm a leader. The API promises an answer within 1.5 s.
@@ -45,9 +42,9 @@ const (
 	// dead node is noticed by its streams anyway. A node that is silent for downAfter counts as down.
 	pingEvery = 500 * time.Millisecond
 	downAfter = 2 * time.Second
-	// renewPatience is how long a restart of Raft waits for pending writes of this node. Writes that a majority commits
-	// without it are done by then. The others wait for the restart.
-	renewPatience = electionTimeout / 2
+	// restartGrace is how long a restart of Raft waits for this node's pending writes. That is enough for writes that can commit
+	// without this node. The others need the restart first.
+	restartGrace = electionTimeout / 2
 	// maxClockOffset is how far a leader's clock may be off the median of the voters. A clock that is years ahead would
 	// expire all idempotency keys permanently.
 	maxClockOffset = 10 * time.Second
@@ -59,22 +56,20 @@ const (
 	// maxBackups is the number of backups that a node makes and keeps for their readers at a time. Each takes as much
 	// disk space as there is data, and a reader may be slow.
 	maxBackups = 2
-	// markPatience is how long a node asks the others for their hashes at a mark. One that is behind reaches the mark
-	// later; one that is down cannot answer.
-	markPatience = 10 * time.Second
-	markPause    = 250 * time.Millisecond
+	// markTimeout is how long a node polls the others for their hashes at a mark. Lagging nodes reach the mark late.
+	markTimeout = 10 * time.Second
+	markPause   = 250 * time.Millisecond
 	// copyTimeout is how long copying the replica for another node may take, and how long the copy is kept unused.
 	copyTimeout = time.Minute
 	// maxReported bounds the stored hashes of others for marks that this node has not reached.
 	maxReported = 1024
 	// upgradeEvery is how often the leader checks whether every member supports a higher version of the cluster.
 	upgradeEvery = time.Second
-	// restoreRoom is the disk space that a restore takes, in sizes of the backup: the file, and the replica made from
-	// it with its pages and index. The free space is checked every lookForRoom bytes.
-	restoreRoom = 4
-	lookForRoom = 8 << 20
-	// chunkBytes is the size of the parts in which nodes send each other a backup. A part must be written within 2 s,
-	// also on a slow line.
+	// restoreRoom is the disk space that a restore takes, as a multiple of the backup size: the file, and the replica made from
+	// it with its pages and index. The free space is checked every roomCheckBytes bytes.
+	restoreRoom    = 4
+	roomCheckBytes = 8 << 20
+	// chunkBytes is the chunk size for sending a backup to a peer. A chunk must be written within 2 s, even on a slow link.
 	chunkBytes = 256 << 10
 	// restoreTimeout is how long committing and applying a restore may take; the replica is prepared before. A restore
 	// survives restoreTries leader changes before that.
@@ -82,20 +77,19 @@ const (
 	restoreTries   = 5
 	// spreadGrace is how long a restore waits for nodes that are slower than a majority.
 	spreadGrace = 5 * time.Second
-	// unusedBackupFor is how long a backup is kept that no leader asked for.
+	// unusedBackupFor is how long a staged backup is kept if no leader asks for it.
 	unusedBackupFor = time.Hour
-	// fetchPause is the pause between attempts to download the backup of a restore that is being applied. Failures are
-	// logged every fetchTell.
-	fetchPause = 200 * time.Millisecond
-	fetchTell  = 10 * time.Second
-	// cleanEvery is how often a leader with --remove-dead-after looks for dead members. minRemoveDeadAfter is the least
-	// value of that flag: a removed node may not return, and a restarted process or a fast machine is back within it.
+	// fetchPause is the pause between attempts to download a backup during apply. Failures are logged every fetchLogEvery.
+	fetchPause    = 200 * time.Millisecond
+	fetchLogEvery = 10 * time.Second
+	// cleanEvery is how often a leader with --remove-dead-after checks for dead members. minRemoveDeadAfter is the flag's
+	// minimum. It leaves time for a restart or a quick reboot, because a removed node cannot return.
 	cleanEvery         = time.Second
 	minRemoveDeadAfter = 30 * time.Second
 	// sweepRows is the number of rows of deleted lists that one command deletes.
 	sweepRows = 1000
-	// raisePatience is how long a restore waits for a new cluster to raise its version.
-	raisePatience = 3 * time.Second
+	// raiseTimeout is how long a restore waits for a new cluster to raise its version.
+	raiseTimeout = 3 * time.Second
 	// purgeEvery is how often a leader looks for expired trash and history, which are kept for days.
 	purgeEvery = 10 * time.Minute
 )
@@ -106,7 +100,7 @@ const (
 	// snapshotSilence is how long a snapshot stream may be silent: long enough for TCP to send a lost segment three
 	// times, and as long as a node may be silent before it counts as down.
 	snapshotSilence = downAfter
-	// transportTimeout bounds one message between two Rafts.
+	// transportTimeout bounds one Raft RPC.
 	transportTimeout = 10 * time.Second
 	// pingTimeout bounds a call that should be answered at once.
 	pingTimeout = time.Second
@@ -123,10 +117,10 @@ const (
 	pollTimeout = 300 * time.Millisecond
 	pollGrace   = 5 * time.Millisecond
 	rankPause   = 200 * time.Millisecond
-	// pollFirst is the first pause, which doubles up to pollEvery. Survivors mostly notice an exit within a millisecond of each other.
+	// pollFirst is the first pause, which doubles up to pollEvery. Survivors usually notice an exit under 1 ms apart.
 	pollFirst = 500 * time.Microsecond
-	// freshWithin is shorter than the time to a stall of a disk, by more than the intervals of the probe and the ping: a
-	// write that finished within it began after the stall did.
+	// freshWithin is shorter than the stall threshold by more than the probe and ping intervals. A peer's write that is this
+	// recent therefore began after the local stall.
 	freshWithin = 2 * time.Second
 	// cutTimeout is how long a node whose disk is stalled may take to close its connections.
 	cutTimeout = 100 * time.Millisecond

@@ -84,7 +84,7 @@ func TestTheLogDoesNotWaitForEver(t *testing.T) {
 		keeps(false, "the disk is full")
 		s.fillDisks(plenty)
 		keeps(true, "there is room again")
-		g.logHold.Installed("n9") // which never says how far it is
+		g.logHold.Installed("n9") // a node that never reports progress
 		if err := rc.Close(); err != nil {
 			t.Error(err)
 		}

@@ -2,9 +2,8 @@ package server
 
 import "github.com/hashicorp/raft"
 
-// truncateLog makes Raft take a snapshot, which costs a flush of the replica, and truncate its log once that is long.
-// It measures the log itself: after a restart Raft takes the replica for its last snapshot, and would never truncate a
-// log that grows by a few entries between restarts.
+// truncateLog makes Raft take a snapshot and truncate the log when the log gets long. A snapshot costs a replica flush. Raft's
+// own threshold is not used. It counts from zero after each restart, so a node that restarts often would never reach it.
 func (g *group) truncateLog() {
 	for tried := uint64(0); wait(g.ctx, compactEvery); {
 		first, err1 := g.logs.FirstIndex()

@@ -10,8 +10,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// A node that restarts every few entries truncates its log too. Raft takes the replica for the last snapshot at each start,
-// so by its own count none would ever be due.
+// A node that restarts every few entries truncates its log too. Raft treats the replica as the last snapshot at each start, so by
+// its own count none would ever be due.
 func TestRestartsDoNotKeepTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

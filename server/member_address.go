@@ -13,16 +13,15 @@ import (
 	"todod/server/peer"
 )
 
-// A node is known by its ID and its data folder, and may return at any address. The log has the addresses that the
-// members had last. Until the log is right again, nodes find each other by what they learn in handshakes, from each
-// other (see pong) and from the nodes of --join.
+// A node is identified by its ID and data folder, and may return at any address. Until the log has the new addresses, nodes learn
+// them from handshakes, from pongs and from the nodes of --join.
 
 // joinRequest describes this node to the cluster.
 func (n *Node) joinRequest() joining.Request {
 	return joining.Request{ID: n.id, HTTP: n.cfg.AdvertiseHTTP, Raft: n.advertise, Folder: n.identity().Folder, Group: n.clusterName(), Reads: n.maxVersion()}
 }
 
-// announceAddresses has the leader log this node's addresses whenever they differ from those in the log.
+// announceAddresses asks the leader to log this node's addresses whenever they differ from those in the log.
 func (g *group) announceAddresses() {
 	n := g.node
 	req := n.joinRequest()
@@ -55,8 +54,8 @@ func (g *group) announceAddresses() {
 	}
 }
 
-// learnAddresses notes the addresses of the members in the log, and stores the members in the data folder. It returns false
-// if this node has not applied the rows of all members yet.
+// learnAddresses passes the members' logged addresses to the port, and stores the members in the data folder. It returns false if
+// this node has not applied the rows of all members yet.
 func (g *group) learnAddresses(conf raft.Configuration) (complete bool) {
 	peers := map[string]datadir.Peer{}
 	complete = len(conf.Servers) > 0
@@ -80,15 +79,15 @@ func (g *group) learnAddresses(conf raft.Configuration) (complete bool) {
 	return complete
 }
 
-// learnPeers notes the addresses of the members in node.json.
+// learnPeers passes the members' addresses from node.json to the port.
 func (n *Node) learnPeers() {
 	for id, m := range n.folder.KnownPeers() {
 		n.port.Learn(id, peer.Logged, m.Raft)
 	}
 }
 
-// learnFromLog notes the members in entries that the replica lacks. This node may need the vote of one of them before it
-// can apply the entries. They may be uncommitted: a leader wrote them, so the keys are right. Removals count as Node.removed says.
+// learnFromLog records the members in unapplied log entries, because this node may need their votes before it can apply the
+// entries. The keys are valid even in uncommitted entries, since a leader wrote them. For removals see Node.removed.
 func (g *group) learnFromLog() {
 	index, term := g.replica.LastEntry()
 	_ = g.logs.Tail(index, term, func(l *raft.Log) error { // Raft reports damage
@@ -118,7 +117,7 @@ func (g *group) findMembers() {
 	}
 }
 
-// askForMembers asks the nodes of --join for the addresses at which other nodes reach them.
+// askForMembers asks the nodes of --join for their peer addresses.
 func (n *Node) askForMembers(targets []string) {
 	var all sync.WaitGroup
 	for _, addr := range joining.Addrs(targets...) {

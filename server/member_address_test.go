@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Members restart at other addresses. Those that reach one other find the rest, have a leader within 10 seconds, and the log
-// has their new addresses.
+// Members restart at new addresses. A member that reaches one peer finds the rest. They elect a leader within 10 seconds, and the
+// log gets their new addresses.
 func TestMembersMove(t *testing.T) {
 	for name, c := range map[string]struct {
 		to    map[string]string // the new hosts
 		join  []string
-		names bool // advertise the same names, which lead to a dead host and to the new one
+		names bool // advertise the same names, which resolve to a dead host and to the new one
 	}{
 		"one":                                 {to: map[string]string{"n2": "x2"}},
 		"two exchange their addresses":        {to: map[string]string{"n2": "n3", "n3": "n2"}},
@@ -65,7 +65,7 @@ func TestMembersMove(t *testing.T) {
 	}
 }
 
-// All nodes but one have new addresses, and all of them know that one alone: they learn of each other from it.
+// All nodes but one have new addresses. They find each other through the node that did not move.
 func TestMembersLearnOfEachOther(t *testing.T) {
 	inBubble(t, 5, func(t *testing.T, s *sim) {
 		for _, id := range s.ids {

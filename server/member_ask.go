@@ -13,7 +13,7 @@ import (
 	"todod/server/peer"
 )
 
-// fileSecret returns the secret of --secret-file. The cluster records it as a token without an end, so that it can be ended.
+// fileSecret returns the secret of --secret-file. The cluster records it as a non-expiring token, so that it can be revoked.
 func (n *Node) fileSecret() joining.Secret {
 	if n.cfg.Secret == "" {
 		return joining.Secret{}
@@ -21,7 +21,7 @@ func (n *Node) fileSecret() joining.Secret {
 	return joining.Secret{Token: "secret-" + n.cfg.Secret[:16], Hash: n.cfg.Secret}
 }
 
-// SeenFrom returns the IP address from which the members that a join token names see this node.
+// SeenFrom returns this node's IP address as seen by the members named in a join token.
 func (n *Node) SeenFrom(ctx context.Context, token string) (ip string, err error) {
 	return joining.Asker(n.port.Ask).SeenFrom(ctx, token, pingTimeout)
 }
@@ -65,8 +65,8 @@ func (n *Node) addStranger(ctx context.Context, req joining.Request, s joining.S
 	return n.AddMember(ctx, req)
 }
 
-// checkProof decides whether a stranger may ask, and returns the secret that it proved to know. Whether a token still admits
-// a node is decided when its member is recorded.
+// checkProof authenticates a non-member and returns the secret that it has proved to know. A token's expiry and remaining uses
+// are checked later, when the member is recorded.
 func (n *Node) checkProof(ctx context.Context, q joining.Question, from peer.Question) (joining.Secret, error) {
 	own := n.fileSecret()
 	switch {

@@ -25,8 +25,7 @@ type clusterChange struct {
 	Token    *fsm.JoinToken   `json:"token,omitempty"`
 }
 
-// AddMember adds a node without a vote. The leader makes it a voter once it has caught up. The request is forwarded to the
-// leader.
+// AddMember asks the leader to add a node as a non-voter. The leader promotes it once it has caught up.
 func (n *Node) AddMember(ctx context.Context, req joining.Request) (joining.Joined, error) {
 	g, err := n.requireGroup()
 	if err == nil {
@@ -72,8 +71,8 @@ func (n *Node) RemoveMember(ctx context.Context, id string) error {
 	return err
 }
 
-// RemoveStolen removes a node whose disk somebody else may have, and ends everything secret on it by which one gets into the
-// cluster: sessions, tokens, links and the secret of --secret-file.
+// RemoveStolen removes a node whose disk may have been stolen. It revokes the credentials on that disk: sessions, tokens, links
+// and the secret of --secret-file.
 func (n *Node) RemoveStolen(ctx context.Context, id, principal string) error {
 	if err := n.RemoveMember(ctx, id); err != nil {
 		return err
@@ -92,8 +91,7 @@ func (n *Node) Transfer(ctx context.Context, to string) error {
 	return n.changeCluster(ctx, clusterChange{Transfer: &to})
 }
 
-// changeCluster sends a change to the leader, and repeats it until a leader answers. Every change may be requested
-// twice.
+// changeCluster sends a change to the leader, and retries until a leader answers. Every change is safe to repeat.
 func (n *Node) changeCluster(ctx context.Context, a clusterChange) error {
 	g, err := n.requireGroup()
 	if err != nil {
@@ -151,8 +149,8 @@ func (l *leadership) changeCluster(ctx context.Context, a clusterChange) error {
 	return nodeerr.Refuse(nodeerr.Invalid, "this node does not know that kind of membership change: run the same todod on all nodes")
 }
 
-// addMember adds a node, or changes the addresses of a member. In Raft's configuration the address of a node is its ID:
-// the table of members alone says where nodes are.
+// addMember adds a node, or changes the addresses of a member. In Raft's configuration the address of a node is its ID. Only the
+// members table holds network addresses.
 func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 	if err := l.checkJoin(req); err != nil {
 		return err
@@ -210,8 +208,8 @@ func (l *leadership) checkJoin(req joining.Request) error {
 	return l.checkAddresses(req)
 }
 
-// checkAddresses refuses a new node with an address at which another member is now. A member may take any address: its
-// former owner may have moved, too, and not have said so yet.
+// checkAddresses refuses a new node whose address is in use by a member. An existing member may take any address, because the
+// previous owner may also have moved without announcing it yet.
 func (l *leadership) checkAddresses(req joining.Request) error {
 	conf := l.g.configuration()
 	if _, member := find(conf, req.ID); member {
@@ -233,8 +231,7 @@ func (l *leadership) checkAddresses(req joining.Request) error {
 	return nil
 }
 
-// checkMove refuses to move a member to another address while another process of it answers: one of the two runs on a
-// copy of the data folder.
+// checkMove refuses a member's new address while another process with its ID answers. One of them runs on a copied folder.
 func (l *leadership) checkMove(ctx context.Context, req joining.Request) error {
 	old, known, err := l.knownMember(req.ID)
 	if err != nil || req.Boot == "" || !known || old.Raft == req.Raft || req.ID == l.g.node.id {

@@ -21,7 +21,7 @@ import (
 var steps = []struct {
 	at     string
 	change string
-	joiner bool // it is the node on its way in that is killed
+	joiner bool // kill the joining node
 }{
 	{"add: recorded", "join", false},
 	{"add: configured", "join", false},
@@ -108,8 +108,8 @@ func (c *killing) reached(id, at string) {
 		}
 		c.crash(id)
 		c.hit.Store(true)
-		time.Sleep(700 * time.Millisecond) // another leads by now
-		_, _ = c.start(id, nil)            // of three two must be alive; settled sees that it runs
+		time.Sleep(700 * time.Millisecond) // another node leads by now
+		_, _ = c.start(id, nil)            // two of three must be alive; settled checks that it runs
 	})
 	runtime.Goexit()
 }
@@ -153,7 +153,7 @@ func (c *killing) run(change string) {
 	for i := range 6 {
 		c.load.Go(func() {
 			for n := 0; wait(ctx, 10*time.Millisecond); n++ {
-				_, _ = c.add(ids[(i+n)%3], fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add keeps account
+				_, _ = c.add(ids[(i+n)%3], fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
 		})
 	}
@@ -217,7 +217,7 @@ func (c *killing) byCommand(refused bool) {
 			err = n.JoinGroup(context.Background(), "n1:80")
 		}(c.node("n9"))
 		<-asked
-		if err == nil || !nodeerr.As(err).Elsewhere() { // asked again while its group of one is not ready
+		if err == nil || !nodeerr.As(err).Elsewhere() { // retry while its cluster of one is not ready
 			break
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -248,7 +248,7 @@ func (c *killing) settled(size int, gone map[string]bool) {
 		if _, in := find(conf, id); in {
 			c.t.Errorf("%s was removed and is in the group", id)
 		}
-		if n := c.node(id); n != nil { // it is told, now or when it is back
+		if n := c.node(id); n != nil { // it learns of the removal now or after its restart
 			<-n.Done()
 			if code := n.Err().Code; code != 0 && code != nodeerr.ExitFolderRefused {
 				c.t.Errorf("%s ended with %+v", id, n.Err())

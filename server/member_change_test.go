@@ -64,13 +64,13 @@ func TestRemoveMember(t *testing.T) {
 		if err := remove(ids[1]); kindOf(err) != nodeerr.Conflict {
 			t.Errorf("one of two voters left would be dead: %v", err)
 		}
-		if err := remove(ids[0]); err != nil { // the dead one may go
+		if err := remove(ids[0]); err != nil { // the dead node may be removed
 			t.Errorf("the dead one: %v", err)
 		}
 		if err := remove(ids[0]); err != nil {
 			t.Errorf("again: %v", err)
 		}
-		n, err := s.start(ids[0], nil) // it did not hear of it
+		n, err := s.start(ids[0], nil) // it missed its removal
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -95,8 +95,8 @@ func TestRemoveMember(t *testing.T) {
 	})
 }
 
-// A node that is removed exits cleanly, even if the others refuse its connections before the leader notifies it. One word is enough
-// for a node that asked to leave.
+// A node that is removed exits cleanly, even if the others refuse its connections before the leader notifies it. One report is
+// enough for a node that asked to leave.
 func TestLeaverIsTurnedAway(t *testing.T) {
 	inBubble(t, 5, func(t *testing.T, s *sim) {
 		followers := s.followers()
@@ -164,8 +164,8 @@ func TestStopAsLeadershipIsHandedOver(t *testing.T) {
 			}
 		}
 		s.group(3)
-		for range 10 { // Raft takes what comes at its end, or refuses it, as it happens
-			time.Sleep(2 * pingEvery) // until each knows of all
+		for range 10 { // during shutdown Raft may accept or refuse a request
+			time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 			begun = make(chan struct{})
 			id := s.named("leader")
 			answered := make(chan error, 1)
@@ -296,12 +296,12 @@ func refused(t *testing.T, s *sim) {
 	if err := n.JoinGroup(context.Background(), "n1:80"); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "holds to-dos") {
 		t.Errorf("a node that holds entries: %v", err)
 	}
-	s.crash("n3") // a group of its own
+	s.crash("n3") // still a cluster of one
 }
 
 // resumed makes n4 ask a cluster that cannot answer, and crash meanwhile.
 func resumed(t *testing.T, s *sim) {
-	s.net.cutOff("n1:70", []string{"n2:70"}) // of two: no majority
+	s.net.cutOff("n1:70", []string{"n2:70"}) // one of two is not a majority
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
 	err := s.node("n4").JoinGroup(ctx, "n1:80")

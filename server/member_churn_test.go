@@ -57,7 +57,7 @@ type churn struct {
 	*locked
 	record sync.Mutex
 	told   []string
-	gone   map[string]bool // may have been taken out, or turned away
+	gone   map[string]bool // nodes that may have been removed or refused
 	fresh  int
 }
 
@@ -82,7 +82,7 @@ func (c *churn) live() {
 	for i := range 3 {
 		all.Go(func() {
 			for wait(ctx, time.Duration(5+c.n(20))*time.Millisecond) {
-				_, _ = c.add(c.any(), fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add keeps account
+				_, _ = c.add(c.any(), fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
 		})
 	}
@@ -130,7 +130,7 @@ func (c *churn) change() {
 		}
 		c.tell("%s joins", id)
 		if _, err := c.start(id, func(cfg *Config) {
-			for i := 1; i <= 9; i++ { // whoever is left of the group
+			for i := 1; i <= 9; i++ { // any remaining member
 				cfg.Join = append(cfg.Join, fmt.Sprintf("n%d:80", i))
 			}
 		}); err != nil {

@@ -16,9 +16,9 @@ type memberSilence struct {
 	silent time.Duration // how long it has been silent; 0 if it is alive
 }
 
-// deadMember is the rule of --remove-dead-after. It returns the member to remove, the longest silent one, or "". The
-// leader must have led for that long, and a majority of the voters must be alive. Of two voters none is removed: the
-// other one could not tell a dead node from a broken cable.
+// deadMember implements --remove-dead-after. It returns the longest-silent member that may be removed, or "". The leader must
+// have led for at least after, and a majority of the voters must be alive. It never picks one of two voters, because the other
+// cannot tell a dead node from a partition.
 func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
 	voters, alive, longest := 0, 0, time.Duration(0)
 	for _, m := range all {
@@ -40,8 +40,8 @@ func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
 	return id
 }
 
-// removeDeadMembers removes members that were down for RemoveDeadAfter, one at a time. It counts ticks, because a
-// leader that was paused has not seen anybody silent.
+// removeDeadMembers removes members that were down for RemoveDeadAfter, one at a time. It counts ticks, so that a pause of the
+// leader does not count as silence of the members.
 func (l *leadership) removeDeadMembers() {
 	n := l.g.node
 	after := n.cfg.RemoveDeadAfter

@@ -56,7 +56,7 @@ func TestDeadMember(t *testing.T) {
 	}
 }
 
-// It is off by default, and refuses a time in which a node may just be restarting.
+// --remove-dead-after is off by default, and rejects a duration that is too short for a restart.
 func TestRemoveDeadAfterIsOffByDefault(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		id := s.followers()[0]

@@ -13,10 +13,9 @@ import (
 	"todod/server/nodeerr"
 )
 
-// joinCluster asks to join a cluster until the answer is yes or no. It first stores that it asked, since the answer may
-// be lost.
+// joinCluster asks to join until it is accepted or refused. It persists the request first, since the answer may be lost.
 func (n *Node) joinCluster(targets []string) {
-	// The data of a cluster of one is given up here, also after a crash.
+	// Discard the data of a former cluster of one, also when resuming after a crash.
 	err := n.folder.Change(func(s *datadir.State) { s.Phase, s.Targets, s.Group = datadir.Joining, targets, "" })
 	if err = errors.Join(err, n.folder.Wipe()); err != nil {
 		n.end(nodeerr.AsExit(err))
@@ -82,8 +81,7 @@ func (n *Node) waysToJoin(targets []string, req joining.Request) (ways []func(co
 	return ways
 }
 
-// joinAgain repeats the request of a member that the log has not reached. It knows no other node yet, so nobody could
-// tell it that it was removed.
+// joinAgain repeats the join request of a member that has not received the log yet, to find out whether it was removed.
 func (n *Node) joinAgain() {
 	_, err := n.askToJoin(n.folder.JoinTargets())
 	var refused *nodeerr.Error
@@ -115,7 +113,7 @@ func (n *Node) onJoined(to joining.Joined) {
 	n.log.Info("joined cluster", "cluster", to.Group)
 }
 
-// onRefused turns this node back into a cluster of one if it was one, and otherwise ends it.
+// onRefused turns this node back into a cluster of one if it was one, and otherwise stops it.
 func (n *Node) onRefused(why *nodeerr.Error) {
 	former := n.folder.State.Former
 	if former == "" {
@@ -199,7 +197,7 @@ func (n *Node) JoinGroup(ctx context.Context, target string) error {
 	return nil
 }
 
-// mayLeave checks that there is a cluster to join before anything is given up.
+// mayLeave checks that there is a cluster to join before this node discards its own.
 func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
 	conf := g.configuration()
 	if len(conf.Servers) > 1 {
@@ -221,7 +219,7 @@ func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
 	return nil
 }
 
-// clusterOf returns the ID of the cluster that a target of JoinGroup leads to, "" if the node there belongs to none.
+// clusterOf returns the ID of the cluster at a target of JoinGroup, "" if the node there belongs to none.
 func (n *Node) clusterOf(ctx context.Context, target string) (cluster string, err error) {
 	for _, addr := range joining.Addrs(target) {
 		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
@@ -258,7 +256,7 @@ func (g *group) alone(ctx context.Context) (done func(), err error) {
 	return done, nil
 }
 
-// neverWritten refuses to give up a log with content.
+// neverWritten returns an error if the replica holds data.
 func (g *group) neverWritten() error {
 	empty := false
 	if err := g.replica.Read(func(v *fsm.View) { empty = v.Empty() }); err != nil {

@@ -32,7 +32,7 @@ func TestAFolderHalfFounded(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := logs.SetUint64([]byte("CurrentTerm"), 1); err != nil { // the first that BootstrapCluster does
+		if err := logs.SetUint64([]byte("CurrentTerm"), 1); err != nil { // the first step of BootstrapCluster
 			t.Fatal(err)
 		}
 		if has, err := raft.HasExistingState(logs, logs, raft.NewInmemSnapshotStore()); err != nil || !has {

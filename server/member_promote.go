@@ -8,7 +8,7 @@ import (
 	"todod/fsm"
 )
 
-// promoteMembers gives votes to members that have caught up, and finishes removals that an earlier leader began.
+// promoteMembers promotes non-voters that have caught up, and finishes removals that an earlier leader began.
 func (l *leadership) promoteMembers() {
 	for {
 		change, pause := l.g.leaderChanged(), pingEvery
@@ -42,7 +42,7 @@ func (l *leadership) tryChange(do func()) {
 // removedMembers returns the nodes that are recorded as removed.
 func (l *leadership) removedMembers() map[string]bool {
 	ids := map[string]bool{}
-	_ = l.g.replica.Read(func(v *fsm.View) { // an error has already ended the node
+	_ = l.g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
 		for _, m := range v.Members() {
 			if m.Status == fsm.Removed {
 				ids[m.ID] = true
@@ -64,8 +64,7 @@ func (l *leadership) finishRemoval(id string) {
 	}
 }
 
-// promote gives a member its vote if it has caught up and answers. A cluster of one that gave a vote to a node which
-// has just vanished would have no majority.
+// promote makes a member a voter if it has caught up and answers. Promoting a dead node could cost the cluster its majority.
 func (l *leadership) promote(id raft.ServerID) {
 	g := l.g
 	p, alive := g.peers.state(string(id))

@@ -21,7 +21,7 @@ func TestARemovedNodeIsNotPromoted(t *testing.T) {
 			server, in := find(g.configuration(), out)
 			return in && server.Suffrage == raft.Voter
 		}
-		term.changing <- struct{}{} // as remove holds it
+		term.changing <- struct{}{} // as during a removal
 		if err := g.raft.DemoteVoter(raft.ServerID(out), 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestARemovedNodeIsNotPromoted(t *testing.T) {
 		if err := term.recordMember(context.Background(), m); err != nil {
 			t.Fatal(err)
 		}
-		<-term.changing // the leader died before it changed the configuration, say
+		<-term.changing // as if the leader had died before changing the configuration
 		for range 100 {
 			if time.Sleep(promoteEvery); votes() {
 				t.Fatal("recorded as removed, and given a vote")

@@ -10,18 +10,18 @@ import (
 	"todod/server/nodeerr"
 )
 
-// tokenLasts is how long a token admits nodes.
-const tokenLasts = time.Hour
+// tokenLifetime is how long a join token is valid.
+const tokenLifetime = time.Hour
 
-// NewToken is a token that was made.
+// NewToken is a newly created join token.
 type NewToken struct {
 	Token string // contains a secret
 	Nodes int    // how many nodes it admits
 	Ends  time.Time
 }
 
-// CreateToken makes a token with which new nodes join the cluster: nodes of them, or for 0 as many as it lacks to three. One
-// of them may take the place and the ID of the member replace, which is removed then.
+// CreateToken creates a join token for the given number of nodes. 0 means enough to reach three members, and at least one. If
+// replace is set, 0 means one, and the join removes that member. The new node may reuse its ID.
 func (n *Node) CreateToken(ctx context.Context, nodes int, replace string) (t NewToken, err error) {
 	g, err := n.requireGroup()
 	if err != nil {
@@ -46,15 +46,14 @@ func (n *Node) CreateToken(ctx context.Context, nodes int, replace string) (t Ne
 		}
 	}
 	token := jointoken.New(addrs)
-	row := fsm.JoinToken{ID: token.ID, Hash: jointoken.Hash(token.Secret), End: tokenLasts.Milliseconds(), Nodes: uint64(nodes), Replace: replace}
+	row := fsm.JoinToken{ID: token.ID, Hash: jointoken.Hash(token.Secret), End: tokenLifetime.Milliseconds(), Nodes: uint64(nodes), Replace: replace}
 	if err := g.changeCluster(ctx, clusterChange{Token: &row}); err != nil {
 		return t, err
 	}
-	return NewToken{Token: token.String(), Nodes: nodes, Ends: n.cfg.Now().Add(tokenLasts)}, nil
+	return NewToken{Token: token.String(), Nodes: nodes, Ends: n.cfg.Now().Add(tokenLifetime)}, nil
 }
 
-// admitByToken prepares the cluster for a new node with a token: the node must be reachable, and the member that it replaces
-// is removed.
+// admitByToken checks that a node's token is valid and that the node is reachable. It removes the member being replaced, if any.
 func (l *leadership) admitByToken(ctx context.Context, req joining.Request) error {
 	var t fsm.JoinToken
 	var old fsm.Member
@@ -64,7 +63,7 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 	}); err != nil {
 		return nodeerr.NodeStopping()
 	}
-	if old.Folder == req.Folder { // it did not hear the answer
+	if old.Folder == req.Folder { // a retry after a lost answer
 		return nil
 	}
 	if t.Nodes == 0 || t.End < l.g.node.cfg.Now().UnixMilli() {
@@ -79,7 +78,7 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 	return l.removeMember(ctx, t.Replace)
 }
 
-// callBack checks that other nodes reach a new one at the address that it names.
+// callBack checks that a new node is reachable at its advertised address.
 func (l *leadership) callBack(ctx context.Context, req joining.Request) error {
 	ctx, cancel := context.WithTimeout(ctx, downAfter)
 	defer cancel()

@@ -31,7 +31,7 @@ func (s *sim) token(at string, nodes int, replace string) string {
 	return t.Token
 }
 
-// A token lets in as many nodes as it says, on the word of any member, and nobody else.
+// A token admits exactly its number of nodes, through any member.
 func TestJoinByToken(t *testing.T) {
 	skipInShort(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -45,8 +45,8 @@ func TestJoinByToken(t *testing.T) {
 			s.await(n.id+" to be a cluster of one again", func() bool { return n.group() != nil && n.group().leadership.Load() != nil })
 		}
 		late := s.token("n1", 1, "")
-		time.Sleep(tokenLasts + time.Minute) // an hour is cheaper to simulate while n1 is alone
-		token := s.token("n1", 0, "")        // the cluster lacks two
+		time.Sleep(tokenLifetime + time.Minute) // an hour is cheaper to simulate while n1 is alone
+		token := s.token("n1", 0, "")           // two nodes short of three
 		for _, id := range []string{"n2", "n3"} {
 			if err := s.alone(id).JoinGroup(t.Context(), token); err != nil {
 				t.Fatal(err)
@@ -73,7 +73,7 @@ func TestJoinByToken(t *testing.T) {
 	})
 }
 
-// A node whose port is closed to the others does not become a member that nobody reaches.
+// A node whose peer port is unreachable cannot join.
 func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -90,7 +90,7 @@ func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 	})
 }
 
-// A new machine takes the place and the name of one that died. The old one does not return.
+// A new machine replaces a dead node and takes its ID. The old node cannot return.
 func TestReplaceByToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

@@ -10,7 +10,6 @@ import (
 	"todod/server/reminders"
 )
 
-// metrics counts what a node does.
 type metrics struct {
 	pipeline  pipeline.Metrics
 	reminders *reminders.Metrics

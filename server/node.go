@@ -43,10 +43,10 @@ type Node struct {
 	logEnd        atomic.Pointer[uint64] // the last index of the log when it was opened
 	duplicate     peer.Alarm             // other nodes report a second process of this one
 	removals      *joining.Removals
-	membership    chan struct{} // a token: one change of this node's own membership at a time
+	membership    chan struct{} // serializes changes of this node's own membership
 	clusterID     atomic.Pointer[string]
-	leaving       atomic.Bool            // it asked to be removed
-	refusal       atomic.Pointer[string] // why another cluster refused this node last
+	leaving       atomic.Bool            // this node asked to be removed
+	refusal       atomic.Pointer[string] // the reason for the last refused join
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -56,8 +56,8 @@ type Node struct {
 	closed sync.Once
 }
 
-// Open opens a node's data folder and starts the node. It creates or joins a cluster, or continues in its own. The
-// error is an *nodeerr.Exit if the folder does not allow a start.
+// Open opens a node's data folder and starts the node. It creates or joins a cluster, or resumes its membership. The error is an
+// *nodeerr.Exit if the folder does not allow a start.
 func Open(cfg Config) (*Node, error) {
 	cfg.fill()
 	if err := cfg.check(); err != nil {
@@ -131,7 +131,7 @@ func (n *Node) openPort(listener net.Listener) {
 	n.tasks.Go(func() { n.askRemovals() })
 }
 
-// start continues in the phase that the data folder names.
+// start resumes from the phase stored in the data folder.
 func (n *Node) start() error {
 	s := n.folder.State
 	if s.Phase != datadir.Empty && len(n.cfg.Join) > 0 {
@@ -159,7 +159,7 @@ func (n *Node) startGroup(found bool) error {
 	if err != nil {
 		return err
 	}
-	if n.folder.CurrentPhase() == datadir.Founding { // it may have been removed by now
+	if n.folder.CurrentPhase() == datadir.Founding { // the node may have been removed by now
 		if err := n.folder.Change(func(s *datadir.State) { s.Phase = datadir.Member }); err != nil {
 			return errors.Join(err, g.close())
 		}
@@ -216,7 +216,7 @@ func (n *Node) identity() peer.Identity {
 	return self
 }
 
-// PeerTLS returns the settings with which the port for clients accepts a connection for peer.Protocol.
+// PeerTLS returns the TLS configuration for peer.Protocol connections on the client port.
 func (n *Node) PeerTLS() *tls.Config { return n.port.TLS() }
 
 // AcceptPeer takes over a connection for peer.Protocol.
@@ -243,7 +243,7 @@ func (n *Node) Close() (err error) {
 	return err
 }
 
-// event reports what happened to a node of the cluster. The log also gets the details.
+// event records and logs a cluster event. Only the log line includes the details.
 func (n *Node) event(typ, node string, term uint64, details ...any) {
 	n.log.Info(strings.ReplaceAll(typ, "_", " "), append([]any{"peer", node, "term", term}, details...)...)
 	n.events.Add(typ, node, term, n.cfg.Now())

@@ -10,7 +10,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// onRemoved ends this node after it was removed from its cluster.
+// onRemoved stops this node after it was removed from its cluster.
 func (n *Node) onRemoved(code int) {
 	n.tasks.Go(func() {
 		n.membership <- struct{}{}
@@ -26,7 +26,7 @@ func (n *Node) onRemoved(code int) {
 	})
 }
 
-// storageFailed ends the node after the first disk error, or damage.
+// storageFailed stops the node at the first disk error or corruption.
 func (n *Node) storageFailed(err error) {
 	if newer := datadir.TooNew(err); newer != nil {
 		n.end(newer)
@@ -59,14 +59,13 @@ func (n *Node) end(why *nodeerr.Exit) {
 	close(n.ended)
 }
 
-// Done returns a channel that is closed when the node cannot continue. Err says why.
+// Done returns a channel that is closed when the node cannot continue. Err returns the reason.
 func (n *Node) Done() <-chan struct{} { return n.ended }
 
-// Err returns why the node ended, nil before Done. Code 0 means that it was removed while it ran, as requested.
+// Err returns why the node stopped, nil before Done. Code 0 means that it was removed while it ran, as requested.
 func (n *Node) Err() *nodeerr.Exit { return n.exit.Load() }
 
-// replicaDamaged ends a node with a damaged replica. A leader first transfers leadership, for which it only needs its
-// log.
+// replicaDamaged stops a node whose replica is damaged. A leader first transfers leadership, which only needs the log.
 func (n *Node) replicaDamaged(err error) {
 	if n.hasNoPeers() {
 		n.end(noOtherReplica(err))

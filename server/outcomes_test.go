@@ -23,11 +23,11 @@ import (
 	"todod/server/pipeline"
 )
 
-// answers has every error of this package: where the source creates it, and which tests have produced it and checked the
+// answers tracks every error of this package: where the source creates it, and which tests have produced it and checked the
 // store.
 type answers struct {
 	*sim
-	made map[string]string // kind and outcome -> a sentence of it
+	made map[string]string // kind and outcome -> an example message
 	seen map[string]bool
 }
 
@@ -59,7 +59,7 @@ func (a *answers) note(n ast.Node) bool {
 	if !ok || len(call.Args) < 2 {
 		return true
 	}
-	name := func(e ast.Expr) string { // of what nodeerr exports
+	name := func(e ast.Expr) string { // the name of a nodeerr export
 		if sel, ok := e.(*ast.SelectorExpr); ok {
 			if pkg, ok := sel.X.(*ast.Ident); ok && pkg.Name == "nodeerr" {
 				return sel.Sel.Name
@@ -122,8 +122,8 @@ func within[T any](mu sync.Locker, field *T, to T, do func()) {
 	swap(was)
 }
 
-// This test produces every kind of error that this package creates, with every outcome, and compares what it says of a write
-// with what the nodes have stored. It fails for a new error without a case.
+// This test produces every kind of error that this package creates, with every outcome, and compares each reported outcome with
+// the stored data. It fails for a new error without a case.
 func TestOutcomesAreTrue(t *testing.T) {
 	a := &answers{made: map[string]string{}, seen: map[string]bool{}}
 	inBubble(t, 3, func(t *testing.T, s *sim) {
@@ -157,7 +157,7 @@ func (a *answers) atTheLeader() {
 	leader.writeGate.Close(context.Background())
 	a.write(id, nodeerr.Joining, nodeerr.NotApplied, "is joining a cluster")
 	leader.writeGate.Open()
-	for _, disk := range a.disks { // of all nodes: otherwise the leader ends
+	for _, disk := range a.disks { // on all nodes, or the leader would exit
 		disk.hang()
 	}
 	a.await("a stall", func() bool { return g.disk.stalled() != nil })
@@ -251,7 +251,7 @@ func (a *answers) atAFollower() {
 	for range maxForwards {
 		<-g.forwarder.slots
 	}
-	a.mustAdd(id, 1) // takes along what its caller gave up: nothing
+	a.mustAdd(id, 1) // also drains the abandoned writes, which are not sent
 
 	to, _ := g.leader()
 	other := route{id: a.followers()[1]}
@@ -268,7 +268,7 @@ func (a *answers) atAFollower() {
 	g.session.End(session)
 	g.session.Start(session)
 	a.write(id, nodeerr.Timeout, nodeerr.Unknown, "session was closed")
-	a.restart(id) // its numbers begin anew
+	a.restart(id) // its sequence numbers restart
 }
 
 func (a *answers) restart(id string) {
@@ -280,7 +280,7 @@ func (a *answers) restart(id string) {
 	a.await(id+" is ready", func() bool { return a.node(id).Ready() == nil })
 }
 
-// onTheWay has the errors of commands that were proposed or sent.
+// onTheWay produces the errors of commands that were proposed or sent.
 func (a *answers) onTheWay() {
 	a.is(callError(&peer.Refused{Detail: "why"}), nodeerr.NoLeader, nodeerr.NotApplied, "refused this node: why")
 	a.is(callError(fmt.Errorf("call: %w", peer.ErrBroken)), nodeerr.Timeout, nodeerr.Unknown, "broke")
@@ -288,7 +288,7 @@ func (a *answers) onTheWay() {
 	_, err := decodeAnswers([]byte{9}, 1)
 	a.is(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
 	once := write{sent: true}
-	a.is(once.known(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
+	a.is(once.withOutcome(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
 	a.is(nodeerr.HalfDone(nodeerr.Refuse(nodeerr.Conflict, "the second try")), nodeerr.Conflict, nodeerr.Unknown, "the second try")
 	for err, outcome := range map[error]nodeerr.Outcome{raft.ErrNotLeader: nodeerr.Unknown, raft.ErrLeadershipLost: nodeerr.Unknown} {
 		a.is(configError(err), nodeerr.NoLeader, outcome, "during the change")
@@ -297,7 +297,7 @@ func (a *answers) onTheWay() {
 	a.is(configError(errors.New("another")), nodeerr.Timeout, nodeerr.Unknown, "could not be changed")
 }
 
-// ofTheGroup has the errors of membership changes. TestAddMemberRefusals has those of joins.
+// ofTheGroup produces the errors of membership changes. TestAddMemberRefusals covers joins.
 func (a *answers) ofTheGroup() {
 	ctx := context.Background()
 	leader := a.leader()
@@ -334,7 +334,7 @@ func (a *answers) ofTheGroup() {
 	}
 	a.write("n9", nodeerr.Joining, nodeerr.NotApplied, "belongs to no cluster yet")
 	a.await("three voters", func() bool { return len(voters(a.leader().group().configuration())) == 3 })
-	n8, err := a.start("n8", nil) // a group of one
+	n8, err := a.start("n8", nil) // a cluster of one
 	if err != nil {
 		a.t.Fatal(err)
 	}

@@ -14,12 +14,11 @@ import (
 	"todod/server/peer"
 )
 
-// confirmTimeout is how long the members may take to say that they know a node.
+// confirmTimeout bounds a query that asks the members about another node.
 const confirmTimeout = 500 * time.Millisecond
 
-// admit decides whether a peer may connect: the cluster must know its ID with its key. came is set if the peer opened the
-// connection.
-func (n *Node) admit(ctx context.Context, p peer.Identity, came bool) *peer.Refused {
+// admit accepts a peer only if the cluster knows its ID and key. inbound is set if the peer opened the connection.
+func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.Refused {
 	reported := n.removals.Removed(ctx, p.Folder, n.removed)
 	m, known, err := n.lookUpMember(p.Node)
 	switch {
@@ -32,17 +31,17 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, came bool) *peer.Refu
 			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: start with an empty folder and a new --id", p.Node)}
 	case known && n.removed(p.Folder):
 		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
-	case reported: // which ends nobody: see hearRemoved
+	case reported: // not peer.Removed, which could stop the peer; see onRemovalReport
 		return &peer.Refused{Reason: peer.Stranger, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
 	}
 	if g := n.group(); g != nil {
-		return g.peers.admit(p, came)
+		return g.peers.admit(p, inbound)
 	}
 	return nil
 }
 
-// removed reports whether the node with a data folder was removed. One that is still in the configuration may be needed to finish
-// its removal. The configuration changes after the removal was committed, so a removal in the log counts too.
+// removed reports whether the node with a data folder was removed. A node still in the configuration does not count, as its
+// removal may need its vote. An unapplied removal counts, because it commits before the configuration changes.
 func (n *Node) removed(folder string) bool {
 	g := n.group()
 	if g == nil {
@@ -50,13 +49,13 @@ func (n *Node) removed(folder string) bool {
 	}
 	id, removed := g.removals[folder]
 	if !removed {
-		_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already ended the node
+		_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already stopped the node
 	}
 	_, in := find(g.configuration(), id)
 	return removed && !in
 }
 
-// askRemovals asks the members at some addresses, or all, which others were removed, and closes the connections of those.
+// askRemovals asks the members at addrs, or all members, which nodes were removed, and disconnects those nodes.
 func (n *Node) askRemovals(addrs ...string) {
 	ctx, cancel := context.WithTimeout(n.ctx, confirmTimeout)
 	defer cancel()
@@ -64,13 +63,13 @@ func (n *Node) askRemovals(addrs ...string) {
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, addrs)
 	for id, m := range members {
 		if n.removals.Removed(ctx, m.Folder, n.removed) {
-			n.port.Only(id) // another node may have that ID now, which Forget would forget
+			n.port.Only(id) // not Forget, because a new node may have reused the ID
 		}
 	}
 }
 
-// lookUpMember returns what this node knows about a node of its cluster. The replica knows best. A node that has just
-// joined, or lost its replica, knows the members that node.json names.
+// lookUpMember looks up a member in the replica, then in unapplied log entries, then in node.json. A node that has just joined or
+// lost its replica only has node.json.
 func (n *Node) lookUpMember(id string) (m fsm.Member, known bool, err error) {
 	if g := n.group(); g != nil {
 		if m, known, err = g.replica.Member(id); known || err != nil {
@@ -84,8 +83,8 @@ func (n *Node) lookUpMember(id string) (m fsm.Member, known bool, err error) {
 	return fsm.Member{ID: id, Folder: p.Folder, Raft: p.Raft, Status: fsm.Known}, known, nil
 }
 
-// confirmMember asks the members that this node knows whether they know another one. It may have joined while this node
-// was away, and lead by now. One answer is enough, because any of them could have let it join.
+// confirmMember asks the known members to vouch for an unknown peer. The peer may have joined while this node was down, and may
+// be the leader by now. One confirmation is enough, because any member could have let the peer join.
 func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()
@@ -106,9 +105,9 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 	return false
 }
 
-// hearRemoved ends this node once a majority of the other voters say that it was removed. One of them could be wrong, and the
-// end is permanent. One is enough if this node asked for its removal or has it in its own log.
-func (n *Node) hearRemoved(by string) {
+// onRemovalReport stops this node once a majority of the other voters report its removal. A single voter could be wrong, and
+// removal is permanent. One report is enough if this node asked to be removed or has the removal in its log.
+func (n *Node) onRemovalReport(by string) {
 	if n.leaving.Load() {
 		n.onRemoved(0)
 		return
@@ -117,7 +116,7 @@ func (n *Node) hearRemoved(by string) {
 		n.tasks.Go(func() { n.askRemovals(n.port.Address(by)) }) // the silent voters may have been removed, too
 		return
 	}
-	if g := n.group(); g != nil && g.lastContact() >= 0 { // it was removed while it ran, which is no failure
+	if g := n.group(); g != nil && g.lastContact() >= 0 { // removal of a running node is not a failure
 		n.onRemoved(0)
 		return
 	}
@@ -148,7 +147,7 @@ func (n *Node) otherMembers() map[string]datadir.Peer {
 	maps.Copy(members, n.folder.KnownPeers())
 	if g := n.group(); g != nil {
 		for _, s := range g.configuration().Servers {
-			if m, known, _ := n.lookUpMember(string(s.ID)); known && m.ID != n.id { // an error has already ended the node
+			if m, known, _ := n.lookUpMember(string(s.ID)); known && m.ID != n.id { // an error has already stopped the node
 				members[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
 			}
 		}
@@ -156,14 +155,13 @@ func (n *Node) otherMembers() map[string]datadir.Peer {
 	return members
 }
 
-// onRefusedBy is called when a peer has refused this node. A node that was removed ends here, perhaps before the
-// leader's call comes. A node on a copy of a folder that is in use, or
-// on an old copy, ends before it can vote a second time.
+// onRefusedBy handles a peer's refusal. A removed node stops here, possibly before the leader notifies it. A node that runs on a
+// duplicate or outdated copy of a data folder stops before it can vote twice.
 func (n *Node) onRefusedBy(r *peer.Refused) {
 	switch {
 	case r.By.Group != n.clusterName():
 	case r.Reason == peer.Removed:
-		n.hearRemoved(r.By.Node)
+		n.onRemovalReport(r.By.Node)
 	case r.Reason == peer.Older:
 		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder of node %s is an old copy: remove the node, then start it again with an empty folder and a new --id", n.id))
 	case r.Reason == peer.Twice && n.duplicate.Persists():
@@ -171,21 +169,20 @@ func (n *Node) onRefusedBy(r *peer.Refused) {
 	}
 }
 
-// A copied data folder is one voter twice. A folder that was restored from a copy has forgotten votes and acknowledged
-// entries. Neither shows in the folder itself, but the other nodes see it: two processes of one node, or a log that
-// ends before what the node had applied. Applied entries are committed, so an intact log is never truncated there.
+// A copied data folder duplicates a voter. A folder restored from a copy has lost votes and acknowledged entries. Only peers can
+// detect this. They see two processes of one node, or a log that ends below the node's earlier applied index. Applied entries are
+// committed, so an intact log never ends there.
 
-// admit compares a process of a member with those seen before. A process that connects by itself may not replace one
-// that still answers at the node's known address.
-func (h *peerHealth) admit(p peer.Identity, came bool) *peer.Refused {
+// admit compares a member's process with those seen before. An inbound process may not replace a process that still answers.
+func (h *peerHealth) admit(p peer.Identity, inbound bool) *peer.Refused {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if r := h.progress[p.Node]; r.boot != "" && r.boot != p.Boot && p.Last != 0 && p.Last < r.applied {
 		return &peer.Refused{Reason: peer.Older,
 			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy", p.Node, r.applied, p.Last)}
 	}
-	if w := h.nodes[p.Node]; came && w != nil && w.alive() && w.boot != p.Boot {
-		select { // check whether it still is
+	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.boot != p.Boot {
+		select { // check that the old process is still alive
 		case w.wake <- struct{}{}:
 		default:
 		}

@@ -196,7 +196,7 @@ func TestCopyRightAfterARestart(t *testing.T) {
 			id := s.followers()[0]
 			s.crash(id)
 			data := s.copyOf(id)
-			time.Sleep(pingEvery + 10*time.Millisecond) // the next ping is far
+			time.Sleep(pingEvery + 10*time.Millisecond) // the next ping is not due soon
 			if _, err := s.start(id, nil); err != nil {
 				t.Fatal(err)
 			}

@@ -45,15 +45,15 @@ func newCallReply(value any, err error) []byte {
 	return mustJSON(callReply{Value: mustJSON(value)})
 }
 
-// replyLater replies from a goroutine, with nothing if the group is stopping.
+// replyLater replies from a goroutine, or sends an empty reply if the group is stopping.
 func (g *group) replyLater(reply func([]byte), answer func() []byte) {
 	if !g.tasks.Go(func() { reply(answer()) }) {
 		reply(nil)
 	}
 }
 
-// majorityAgrees asks all other voters at once. It reports whether a majority, this node included, gives an answer that
-// fits, as soon as that many do.
+// majorityAgrees calls all other voters concurrently. It returns true as soon as a majority, counting this node, has sent a reply
+// for which fits returns true.
 func (g *group) majorityAgrees(ctx context.Context, kind uint8, body []byte, fits func([]byte) bool) bool {
 	all := voters(g.configuration())
 	says := make(chan bool, len(all))
@@ -80,7 +80,7 @@ func (g *group) majorityAgrees(ctx context.Context, kind uint8, body []byte, fit
 	return false
 }
 
-// call makes a call that is answered with a callReply.
+// call makes a call and decodes its callReply.
 func (g *group) call(ctx context.Context, to route, kind uint8, req, into any) error {
 	body, err := g.node.port.Client(to.id).Call(ctx, kind, mustJSON(req))
 	if err != nil {
@@ -124,10 +124,9 @@ func (n *Node) askLeader(ctx context.Context, kind uint8, req, into any) error {
 	return json.Unmarshal(mustJSON(value), into)
 }
 
-// handleCall handles a call of a peer.
 func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
 	g := n.group()
-	if g == nil || n.exit.Load() != nil { // not in a cluster, or about to end
+	if g == nil || n.exit.Load() != nil { // not in a cluster, or about to stop
 		reply(nil)
 		return
 	}
@@ -150,8 +149,8 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		m, _, _ := n.lookUpMember(string(body))
 		reply(mustJSON(m))
 	case callRemoved:
-		n.hearRemoved(from.Node)
-		for _, id := range n.otherVoters() { // they say so, too
+		n.onRemovalReport(from.Node)
+		for _, id := range n.otherVoters() { // their refusals confirm the removal
 			g.peers.pingNow(id)
 		}
 		reply(nil)

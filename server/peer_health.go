@@ -18,8 +18,7 @@ import (
 	"todod/server/peer"
 )
 
-// peerHealth watches the other nodes of the cluster: which are alive, how much they have applied, and how far their
-// clocks differ from this node's.
+// peerHealth tracks the liveness, applied index and clock offset of the other members.
 type peerHealth struct {
 	g     *group
 	clock atomic.Pointer[clocks.Comparison]
@@ -32,7 +31,7 @@ type peerHealth struct {
 	lastElection time.Time // when this node last started an election because there was no leader
 }
 
-// progress is the highest index that a member reported as applied, and the run of its process that did.
+// progress is the highest index that a member reported as applied, with the boot ID of its last report.
 type progress struct {
 	boot    string
 	applied uint64
@@ -50,9 +49,9 @@ type peerState struct {
 	roundTrip    time.Duration // of that ping
 	clock        time.Time     // the node's clock at that time
 	down         bool
-	boot         string // the run of its process that answered last
-	exitedBoot   string // the run that is known to have exited
-	replacedBoot string // the run whose exit onPeerExit has handled
+	boot         string // boot ID of the process that answered last
+	exitedBoot   string // boot ID of the process known to have exited
+	replacedBoot string // boot ID of the last exit that onPeerExit handled
 }
 
 // pong is a node's answer to a ping.
@@ -140,7 +139,7 @@ func (h *peerHealth) updateMembers() {
 		}
 	}
 	h.mu.Unlock()
-	for _, id := range g.node.port.Connected() { // perhaps of a node that came and went since the last look
+	for _, id := range g.node.port.Connected() { // a node may have joined and left since the last update
 		if m, known, err := g.replica.Member(id); !members[id] && known && m.Status == fsm.Removed && err == nil {
 			g.node.port.Forget(id)
 		}
@@ -229,7 +228,7 @@ func (h *peerHealth) ping(ctx context.Context, p *peerState) error {
 	return nil
 }
 
-// lost returns the members that do not answer, as a ping sends them: nothing if all do.
+// lost encodes the IDs of the unreachable members for a ping. It returns nil if there are none.
 func (h *peerHealth) lost() []byte {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -260,8 +259,8 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 	p.down = false
 	h.mu.Unlock()
 	if before != boot {
-		// Another process with this ID runs on a copy of the folder, or was not told of a new address. What an exited
-		// process sent is still read to its end.
+		// Disconnect other processes with this ID, such as a copy of the folder. Keep the previous process's streams to drain
+		// them.
 		h.g.node.port.Only(p.id, boot, before)
 	}
 	if up || h.g.node.removals.Unasked(p.id) {
@@ -302,7 +301,7 @@ func (h *peerHealth) onSilence(p *peerState, err error) {
 	}
 }
 
-// describe adds what is known about a member.
+// describe fills in a member's health.
 func (h *peerHealth) describe(to *Member) {
 	alive := true
 	to.Alive = &alive

@@ -27,7 +27,7 @@ func newKey(t *testing.T) (key tls.Certificate, folder string) {
 	return key, folder
 }
 
-// call pings a node as somebody who claims an identity and has a key, and returns why that was refused.
+// call pings a node with the given key and claimed identity, and returns the reason for the refusal.
 func (s *sim) call(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
 	s.t.Helper()
 	const at = "stranger:70"
@@ -151,7 +151,7 @@ func TestOffForYears(t *testing.T) {
 	})
 }
 
-// A node that was away does not know that another one was removed, and refuses it all the same. It asks the other members when it
+// A node that was away does not know that another one was removed, and refuses it anyway. It asks the other members when it
 // starts. If none answers, it must admit the removed node, as it might be the only one left. That ends as soon as one answers.
 func TestRemovedWhileANodeWasAway(t *testing.T) {
 	for _, alone := range []bool{false, true} {
@@ -159,7 +159,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 			s := newSim(t)
 			s.group(4)
 			s.settle()
-			time.Sleep(pingEvery) // the nodes store who is a member
+			time.Sleep(pingEvery) // until the nodes have stored the members
 			away, gone := s.followers()[0], s.followers()[1]
 			n := s.node(gone)
 			key, self := n.folder.Key, n.identity()
@@ -226,7 +226,7 @@ func TestRemovalInTheLogCounts(t *testing.T) {
 	})
 }
 
-// A removed node ends although most voters that it knows were removed after it, and cannot confirm its removal.
+// A removed node exits although most voters that it knows were removed after it, and cannot confirm its removal.
 func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
@@ -253,7 +253,7 @@ func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
 	}
 }
 
-// One member cannot end another by saying that it was removed.
+// A single member cannot stop another by reporting its removal.
 func TestOneVoterCannotEndANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

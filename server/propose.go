@@ -7,27 +7,25 @@ import (
 	"todod/fsm/todo"
 )
 
-// MaxTries is how often Propose works a command out. A writer that overtakes another has made progress itself, so
-// many writers of one entry all finish.
+// MaxTries is how many times Propose builds a command. Each conflict means that another writer has made progress.
 const MaxTries = 10
 
-// ReadWriter is what Propose needs of a node.
+// ReadWriter is the part of *Node that Propose needs.
 type ReadWriter interface {
 	Read(ctx context.Context, opt ReadOptions) (*Reading, error)
 	Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error)
 }
 
-// Proposal is a command that depends on what is stored.
+// Proposal is a command that depends on the stored state.
 type Proposal struct {
 	Level     Level                                              // of the view that Work gets
-	Principal string                                             // who the view belongs to
-	Work      func(*Reading) (todo.Command, WriteOptions, error) // works the command out; one without operations is not written
-	Again     func(*fsm.Result) bool                             // whether a refusal is due to a change by others since that view
+	Principal string                                             // the reader of that view
+	Work      func(*Reading) (todo.Command, WriteOptions, error) // builds the command; an empty command is not written
+	Again     func(*fsm.Result) bool                             // reports whether a concurrent change caused a refusal
 }
 
-// Propose works a command out from a view of the replica and writes it. Apply refuses a command that was worked out from
-// an older state. Propose then starts over with a view that includes the other change, at most MaxTries times in all.
-// The context should have a deadline: waiting for that view has none.
+// Propose builds a command from a view of the replica and writes it. If a concurrent change causes a refusal, it retries with a
+// view that includes that change, up to MaxTries attempts. The context should have a deadline that bounds all attempts.
 func Propose(ctx context.Context, n ReadWriter, p Proposal) (fsm.Result, error) {
 	seen := uint64(0)
 	for try := 1; ; try++ {

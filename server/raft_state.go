@@ -7,13 +7,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// configuration returns the newest configuration in the log, committed or not. Raft does not return its index, so a
-// change cannot name the configuration it is based on. leadership.changing keeps changes apart.
+// configuration returns the newest configuration in the log, committed or not. Raft does not return its index, so a change cannot
+// name the configuration it is based on. leadership.changing serializes changes instead.
 func (g *group) configuration() raft.Configuration {
 	return g.raft.GetConfiguration().Configuration()
 }
 
-// voters returns the voters of a configuration.
 func voters(c raft.Configuration) (v []raft.Server) {
 	for _, s := range c.Servers {
 		if s.Suffrage == raft.Voter {
@@ -32,8 +31,7 @@ func find(c raft.Configuration, id string) (raft.Server, bool) {
 	return raft.Server{}, false
 }
 
-// lastLog returns the index and term of the last entry of this node's log, or of the replica if a snapshot was just
-// installed.
+// lastLog returns the index and term of the last log entry. Right after a snapshot install they come from the replica.
 func (g *group) lastLog() (index, term uint64) {
 	index = g.raft.LastIndex()
 	if term, err := g.termOf(index); err == nil {

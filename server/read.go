@@ -67,9 +67,8 @@ func (g *group) lastContact() time.Duration {
 	return g.trans.LastContact()
 }
 
-// Window returns the window of changes that this node has applied. It waits until that differs from from, but not for a
-// zero Window. The error is the context's, or an *nodeerr.Error if the node stops or joins another cluster. It may be
-// called concurrently.
+// Window returns the window of changes that this node has applied. It blocks while the window equals from. The error is the
+// context's, or an *nodeerr.Error if the node stops or joins another cluster. It may be called concurrently.
 func (n *Node) Window(ctx context.Context, from fsm.Window) (fsm.Window, error) {
 	g, err := n.requireGroup()
 	if err != nil {

@@ -149,7 +149,7 @@ func (g *group) localCommit(l *leadership) (commitPoint, error) {
 	return at, nil
 }
 
-// confirmLeadership lets a majority of the voters confirm that they know no newer term than l's.
+// confirmLeadership asks a majority of the voters to confirm that they know no newer term than l's.
 func (g *group) confirmLeadership(ctx context.Context, l *leadership) (commitPoint, error) {
 	at, err := g.localCommit(l)
 	if err != nil {
@@ -161,8 +161,8 @@ func (g *group) confirmLeadership(ctx context.Context, l *leadership) (commitPoi
 	return at, nil
 }
 
-// askLeader gets the commit index from the leader. In a cluster of two or three voters, the leader and this voter are a
-// majority: this node's own term, read after the answer came, replaces the leader's round.
+// askLeader gets the commit index from the leader. In a cluster of two or three voters, the leader and this voter are a majority.
+// Checking this node's term after the reply then replaces the leader's round.
 func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error) {
 	g := r.g
 	b, err := g.node.port.Client(to.id).Call(ctx, callReadIndex, nil)
@@ -180,8 +180,7 @@ func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error
 	return at, nil
 }
 
-// A commitPoint on the wire: 1 if the leader confirmed itself, else 0; term, index, term of the entry. It is empty if
-// the node does not lead.
+// encodeCommitPoint encodes a confirmed flag, the term, the index and the entry's term. A non-leader sends an empty reply.
 func encodeCommitPoint(at commitPoint, confirmed bool) []byte {
 	b := []byte{0}
 	if confirmed {
@@ -235,8 +234,7 @@ func (g *group) readIndexReply(at commitPoint, confirmed bool, err error) []byte
 	return encodeCommitPoint(at, confirmed)
 }
 
-// catchUpTo brings this follower's commit index up to the leader's. The next heartbeat would do that, up to
-// commitTimeout later.
+// catchUpTo advances this follower's commit index to the leader's, without waiting up to commitTimeout for the next message.
 func (r *readIndex) catchUpTo(at commitPoint) {
 	r.catchUp.Lock()
 	defer r.catchUp.Unlock()
@@ -263,8 +261,7 @@ func (r *readIndex) catchUpLoop() {
 	for pause := minCatchUpPause; ; pause = min(2*pause, maxCatchUpPause) {
 		r.catchUp.Lock()
 		at := r.catchUp.to
-		// The loop ends when the entry is committed here, not when it is applied: each message also renews the leader's
-		// lease on this node.
+		// Stop once the entry is committed here, even if unapplied, because each message also renews the leader's lease.
 		if r.g.raft.CommitIndex() >= at.index || r.g.raft.CurrentTerm() != at.term {
 			r.catchUp.running = false
 			r.catchUp.Unlock()
@@ -272,7 +269,7 @@ func (r *readIndex) catchUpLoop() {
 		}
 		r.catchUp.Unlock()
 		r.g.advanceCommit(at)
-		if at != last { // under load there is always a newer one, and each gets its quick attempts
+		if at != last { // reset the backoff for each new target
 			last, pause = at, minCatchUpPause
 		}
 		if !r.awaitCatchUp(pause) {
@@ -312,8 +309,7 @@ func (g *group) advanceCommit(at commitPoint) {
 	})
 }
 
-// awaitReadIndex waits until this node has applied all writes that were acknowledged before the call, for readTimeout at
-// most.
+// awaitReadIndex waits up to readTimeout until this node has applied all writes acknowledged before the call.
 func (g *group) awaitReadIndex(ctx context.Context) error {
 	end := time.Now().Add(readTimeout)
 	timeout := time.NewTimer(readTimeout)
@@ -333,7 +329,7 @@ func (g *group) awaitReadIndex(ctx context.Context) error {
 		if g.ctx.Err() != nil {
 			return n.err
 		}
-		n = g.readIndex.join() // the round ended with the time of the read that joined it first
+		n = g.readIndex.join() // the round used the earlier deadline of its first read
 	}
 	if applied, _ := g.replica.Applied(); applied >= n.at.index {
 		return nil

@@ -58,7 +58,7 @@ func (w *watch) answered(id string) int64 {
 	return 0
 }
 
-// start makes every node read and write until stop is called.
+// startReads makes every node read and write until stop is called.
 func (w *watch) startReads(pause func() time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -101,7 +101,7 @@ func TestReadsAcrossElections(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := &watch{sim: newSim(t)}
 				w.group(c.size)
-				time.Sleep(2 * pingEvery) // until each knows of all
+				time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 				dice := &locked{r: rand.New(rand.NewPCG(seed, uint64(c.size)))}
 				stop := w.startReads(func() time.Duration { return time.Duration(1+dice.n(20)) * time.Millisecond })
 				defer func() { stop() }()
@@ -115,7 +115,7 @@ func TestReadsAcrossElections(t *testing.T) {
 						w.net.heal()
 						continue
 					}
-					if dice.n(3) > 0 { // while the old one still holds its lease, as after a false alarm or a pause
+					if dice.n(3) > 0 { // while the old leader still holds its lease, as after a false alarm or a pause
 						w.node(w.followers()[0]).group().startElection("a test says so")
 					}
 					w.await("another leader", func() bool { l := w.leader(); return l != nil && l.id != old })
@@ -192,7 +192,7 @@ func TestHandCommitDivergentTail(t *testing.T) {
 			if err != nil || indexTerm == first(g.termOf(index)) {
 				t.Fatal("the logs do not differ at", index, err)
 			}
-			// This is what handCommit sends if its checks passed before the node heard of the new leader.
+			// This is what advanceCommit sends if its checks passed before the node heard of the new leader.
 			reply, err := g.trans.Deliver(&raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(fresh.id), Addr: []byte(fresh.advertise)},
 				Term:      term, PrevLogEntry: index, PrevLogTerm: indexTerm, LeaderCommitIndex: index,
@@ -203,7 +203,7 @@ func TestHandCommitDivergentTail(t *testing.T) {
 			if reply.(*raft.AppendEntriesResponse).Success || g.raft.CommitIndex() != committed {
 				t.Fatalf("entry %d of a divergent tail counts as committed", index)
 			}
-			// Now it follows the new leader in its term, so handCommit passes all checks.
+			// Now it follows the new leader in its term, so advanceCommit passes all checks.
 			g.advanceCommit(commitPoint{leader: fresh.id, term: term, index: index, indexTerm: indexTerm})
 			if g.raft.CommitIndex() != committed {
 				t.Fatalf("entry %d of a divergent tail was committed", index)
@@ -276,7 +276,7 @@ func TestPursuitStaysQuick(t *testing.T) {
 			next := leader.group().raft.LastIndex() + 1
 			at := commitPoint{leader: leader.id, term: term, index: next, indexTerm: term}
 			g.readIndex.catchUpTo(at)
-			time.Sleep(30 * time.Millisecond) // the entry is long in coming
+			time.Sleep(30 * time.Millisecond) // the entry is delayed
 			at.index++
 			g.readIndex.catchUpTo(at)
 			write()
@@ -297,7 +297,7 @@ func TestReadOfANewRev(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
-		time.Sleep(2 * pingEvery) // until each knows of all
+		time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 		for range 20 {
 			for _, id := range s.ids {
 				res, err := s.add(id, "bob", WriteOptions{})

@@ -387,7 +387,7 @@ func TestRecoverAtEveryStep(t *testing.T) {
 	}
 }
 
-// checkStart reports whether a folder can be started after an interrupted recovery.
+// checkStart checks whether a folder can be started after an interrupted recovery.
 func checkStart(t *testing.T, data, id string, untouched, done bool) {
 	t.Helper()
 	f, err := datadir.Open(data, id)
@@ -416,7 +416,7 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		s.acked, s.unknown = slices.Clone(from.acked), slices.Clone(from.unknown)
 		s.next.Store(1000)
 		copyTree(t, s.data(id), data)
-		if target != "" { // it asks a group that does not have its data
+		if target != "" { // it joins a cluster that does not have its data
 			s.acked = nil
 			if _, err := s.start("n9", nil); err != nil {
 				t.Fatal(err)

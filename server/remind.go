@@ -9,7 +9,7 @@ import (
 	"todod/server/reminders/deliver"
 )
 
-// remind makes reminders ring, and delivers them, while this node leads.
+// remind fires and delivers reminders while this node leads.
 func (l *leadership) remind() {
 	n := l.g.node
 	courier := deliver.New(n.cfg.PrivateTargets, n.cfg.Now, l.g.replica)

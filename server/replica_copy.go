@@ -37,8 +37,7 @@ func (l *replicaCopies) handle(from string, kind uint8, body []byte) []byte {
 	return mustJSON(copied)
 }
 
-// makeCopy copies the replica to a file without a name, and checks it. Sending the replica itself would keep its file
-// from reusing pages until the other node has it.
+// makeCopy copies the replica to an unlinked file and checks it. Streaming the replica itself would block page reuse.
 func (l *replicaCopies) makeCopy(to string) (copied replicaCopy, err error) {
 	g := l.g
 	if err := g.disk.checkRoomForCopy(g.replica.Path()); err != nil {

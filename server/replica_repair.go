@@ -22,8 +22,7 @@ import (
 // down. It keeps its log, term and vote, and with them everything that it acknowledged. With an empty log its vote
 // could elect a node that lacks an acknowledged entry.
 
-// scrub reads the replica's file at regular intervals to find damage before the data are needed. The replica reports
-// damage to storageFailed.
+// scrub periodically reads the replica's file to detect damage early. The replica reports damage to storageFailed.
 func (g *group) scrub() {
 	for wait(g.ctx, g.node.cfg.ScrubInterval) {
 		if g.replica.Rescan(g.ctx) == nil {
@@ -42,7 +41,7 @@ func (n *Node) hasNoPeers() bool {
 	return len(n.folder.KnownPeers()) == 0
 }
 
-// noOtherReplica returns the Exit of a node that has the only replica, and it is damaged.
+// noOtherReplica returns the Exit for damage to a cluster's only replica.
 func noOtherReplica(err error) *nodeerr.Exit {
 	return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged and no other node has one: start with an empty folder, then restore the last backup with 'todod restore FILE' (%v)", nodeerr.Cause(err))
 }
@@ -129,7 +128,7 @@ func asStorageExit(err error) error {
 	return nodeerr.StorageExit(err, "the replica cannot be put in place")
 }
 
-// receiveReplica downloads a replica that this node's log, which begins at first, can continue.
+// receiveReplica downloads a replica that leaves no gap before first, the first index of this node's log.
 func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta, err error) {
 	for _, id := range n.peersByProgress() {
 		if err = os.RemoveAll(tmp); err != nil {
@@ -220,8 +219,7 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 	return copied.Meta, replica.Restore(rc)
 }
 
-// savePeers stores the addresses of the other members in the data folder, for a node that loses its replica. It is
-// called often and usually does nothing.
+// savePeers stores the other members in node.json, in case this node loses its replica. It only writes after a change.
 func (n *Node) savePeers(peers map[string]datadir.Peer) {
 	if maps.Equal(peers, n.folder.KnownPeers()) && len(n.folder.JoinTargets()) == 0 {
 		return

@@ -74,7 +74,7 @@ func (s *sim) spoilFile(id string) {
 		s.t.Fatal(err)
 	}
 	defer f.Close()
-	title := []byte("\x02t1") // a short text, with its length before it
+	title := []byte("\x02t1") // a short string with its length prefix
 	if !bytes.Contains(b, title) {
 		s.t.Fatal("the file holds no title")
 	}
@@ -137,7 +137,7 @@ func damage(t *testing.T, r *rand.Rand, what int, path string) {
 		t.Fatal(err)
 	}
 	switch what {
-	case 0: // all pages but the first, which tell that the file is one of bolt's
+	case 0: // all pages except the first ones, which identify a bolt file
 		for i := 2 * 4096; i < len(b); i += 1 + r.IntN(100) {
 			b[i] ^= 1 << r.IntN(8)
 		}
@@ -163,7 +163,7 @@ func TestDecayIsFound(t *testing.T) {
 		t.Run(part, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := decaying(t, 3)
-				time.Sleep(2 * time.Second) // all is in the file
+				time.Sleep(2 * time.Second) // until everything is flushed
 				id := s.named(part)
 				s.spoilFile(id)
 				s.await(id+" to end", func() bool { return s.node(id).Err() != nil })

@@ -58,7 +58,7 @@ func (s *sim) storedRows(id string) map[byte][]storedRow {
 	}
 	tables := map[byte][]storedRow{}
 	if _, err := boltfile.Walk(bytes.NewReader(b), int64(len(b)), 0, func(bucket string, row []byte, keySize int) error {
-		if bucket == "rows" && row[0] != 0 { // but for the one that each flush writes anew
+		if bucket == "rows" && row[0] != 0 { // except the row that each flush rewrites
 			row = bytes.Clone(row)
 			tables[row[0]] = append(tables[row[0]], storedRow{row[:keySize], row[keySize:]})
 		}
@@ -128,7 +128,7 @@ func TestPlantedRowIsFound(t *testing.T) {
 			for _, id := range s.ids {
 				s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == len(s.ids)-1 })
 			}
-			time.Sleep(time.Duration(2000+r.IntN(5000)) * time.Millisecond) // all is in the files
+			time.Sleep(time.Duration(2000+r.IntN(5000)) * time.Millisecond) // until everything is flushed
 			wrong := s.named("leader")
 			if r.IntN(2) == 1 {
 				wrong = s.followers()[r.IntN(len(s.ids)-1)]
@@ -144,7 +144,7 @@ func TestPlantedRowIsFound(t *testing.T) {
 			s.plantRow(wrong, old, old.another(r, sealed))
 			began := time.Now()
 			stop := func() {}
-			if loaded && !slices.Contains([]byte("sbr"), table) { // but where the row would soon be written anew, unread
+			if loaded && !slices.Contains([]byte("sbr"), table) { // except tables whose row would soon be overwritten unread
 				stop = s.writeElsewhere()
 			}
 			s.await(what+" to be found", func() bool { return s.node(wrong).Err() != nil })
@@ -168,7 +168,7 @@ func TestPlantedRowIsFound(t *testing.T) {
 					t.Errorf("%s: %s ended: %s", what, id, why)
 				}
 			}
-			if took := time.Since(back); took > 2*s.mark+markPatience {
+			if took := time.Since(back); took > 2*s.mark+markTimeout {
 				t.Errorf("%s: all agree after %v, with a mark every %v", what, took, s.mark)
 			}
 			s.check()
@@ -181,7 +181,7 @@ func TestPlantedRowIsFound(t *testing.T) {
 	}
 }
 
-// writeElsewhere adds entries to a list of its own, through the current leader, until stop is called.
+// writeElsewhere adds entries to a separate list, through the current leader, until stop is called.
 func (s *sim) writeElsewhere() (stop func()) {
 	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan struct{})
@@ -189,7 +189,7 @@ func (s *sim) writeElsewhere() (stop func()) {
 		defer close(done)
 		for wait(ctx, 100*time.Millisecond) {
 			if l := s.leader(); l != nil {
-				_, _ = s.add(l.id, "carol", WriteOptions{}) // add keeps account
+				_, _ = s.add(l.id, "carol", WriteOptions{}) // add records the outcome
 			}
 		}
 	}()

@@ -13,7 +13,7 @@ import (
 )
 
 // The simulator's cluster has accounts. The clients of a story are the first person, who owns its lists. A guest writes to one
-// more list. Meanwhile the right to do so comes and goes, and the guest's tokens end.
+// more list. Meanwhile that right is granted and revoked, and the guest's tokens expire.
 
 const (
 	owner     = "ann"
@@ -21,13 +21,13 @@ const (
 	guestList = "guests"
 )
 
-// guests is what the guest of a story may do, and when.
+// guests records the guest's rights and tokens over time.
 type guests struct {
 	person string // ID
 	token  atomic.Int64
 
 	mu      sync.Mutex
-	ends    map[int64]int64  // by token: when it ends, Unix ms
+	ends    map[int64]int64  // expiry by token, Unix ms
 	revoked map[int64]uint64 // by token: the newest rev when it was revoked
 	shut    [][2]uint64      // the list was not shared after the first rev of each pair and up to the second
 	acked   map[string]bool  // titles
@@ -51,7 +51,7 @@ func (w *world) hostGuest() {
 	}
 	for w.newToken() && w.share(todo.Write) && w.pause() {
 		switch w.n(3) {
-		case 0: // the token may end by itself
+		case 0: // the token may expire
 			w.pause()
 		case 1:
 			token := w.guests.token.Load()
@@ -101,7 +101,7 @@ func (w *world) sure(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok boo
 	return res, false
 }
 
-// newToken makes a token for the guest that ends soon.
+// newToken makes a token for the guest that expires soon.
 func (w *world) newToken() bool {
 	token, lasts := w.guests.token.Load()+1, int64(200+w.n(1500))
 	cmd := fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lasts}, Password: passwordHash}
@@ -110,13 +110,13 @@ func (w *world) newToken() bool {
 		return false
 	}
 	w.guests.mu.Lock()
-	w.guests.ends[token] = res.Time + lasts // an earlier attempt may have made it end sooner
+	w.guests.ends[token] = res.Time + lasts // an earlier attempt may have set an earlier expiry
 	w.guests.mu.Unlock()
 	w.guests.token.Store(token)
 	return true
 }
 
-// share lets the guest write to the list, or ends that.
+// share grants or revokes the guest's right to write to the list.
 func (w *world) share(may todo.Right) bool {
 	before := w.rev.Load()
 	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: may}
@@ -164,7 +164,7 @@ func (w *world) writeAsGuest(title string) {
 	}
 }
 
-// checkGuest checks that nothing of the guest was applied without a right to it, with a token that had ended, or for nothing.
+// checkGuest checks the guest's applied writes against the rights, the token lifetimes and the answers.
 func (w *world) checkGuest(v *fsm.View) {
 	page, _ := v.Entries(guestList, fsm.Query{Limit: 1 << 20})
 	w.guests.mu.Lock()

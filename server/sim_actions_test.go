@@ -23,7 +23,7 @@ func (w *world) doBeside(word, id string) {
 		w.join()
 	case "remove":
 		at := w.node(w.any(append(w.running(), id)))
-		if at != nil && len(w.gone)+len(w.wiped) == 0 { // one in a story
+		if at != nil && len(w.gone)+len(w.wiped) == 0 { // at most once per story
 			w.gone[id] = true
 			w.deeds.Go(func() { w.tellOf("remove: %s", problem(at.RemoveMember(context.Background(), id))) })
 		}

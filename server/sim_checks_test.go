@@ -18,7 +18,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// What must hold after each story of the simulator.
+// The invariants checked after each story of the simulator.
 
 // look records the leader of each term: there is one registry in each.
 func (w *world) look() {
@@ -73,7 +73,7 @@ func (w *world) check() {
 	w.checkLogs()
 }
 
-// describe says where each node is, if they do not converge.
+// describe logs the state of each node if the nodes do not converge.
 func (w *world) describe() {
 	for _, id := range w.running() {
 		if g := w.node(id).group(); g != nil {
@@ -103,7 +103,7 @@ func (w *world) checkList(v *fsm.View, list string) {
 	w.of[list] = slices.DeleteFunc(w.of[list], func(o porcupine.Operation) bool {
 		in := o.Input.(act)
 		if in.kind == todo.Delete && o.Return == open && stored[in.title] != 0 {
-			return true // it never came
+			return true // never applied
 		}
 		removed[in.title] = removed[in.title] || in.kind == todo.Delete
 		return false
@@ -116,7 +116,7 @@ func (w *world) checkList(v *fsm.View, list string) {
 			id := stored[in.title]
 			switch {
 			case o.Return == open && id == 0:
-				continue // it never came
+				continue // never applied
 			case o.Return == open:
 				o.Output = seen{id: id}
 			case id == 0 && !removed[in.title]:
@@ -220,7 +220,7 @@ func (w *world) checkFolders() {
 	}
 }
 
-// newer appends a log entry of a newer program. Every node must exit and say so.
+// newer appends a log entry of a newer program. Every node must exit with that reason.
 func (w *world) newer() {
 	l := w.sim.leader()
 	cmd := &fsm.Command{Type: 250, Version: 1}

@@ -29,15 +29,15 @@ const losing = "cat"
 // history has the operations of the clients and their answers.
 type history struct {
 	errorf   func(string, ...any)
-	clock    atomic.Int64 // stamps it: virtual time stands still too often
+	clock    atomic.Int64 // logical time, because virtual time often stands still
 	answered atomic.Int64
-	rev      atomic.Uint64 // the newest that anybody was told
+	rev      atomic.Uint64 // the newest rev that any client saw
 	titles   atomic.Int64
 
 	mu    sync.Mutex
 	of    map[string][]porcupine.Operation // by list
-	revs  map[uint64]string                // who took a rev
-	mine  []todo.Op                        // entries of the losing list that may be removed
+	revs  map[uint64]string                // the write that got each rev
+	mine  []todo.Op                        // entries that may be deleted, in the list with deletes
 	found []string
 }
 
@@ -71,7 +71,7 @@ func entryHash(id uint64, title string) uint64 {
 	return maphash.String(listSeed, fmt.Sprint(id, " ", title))
 }
 
-// listModel says how a list must behave.
+// listModel specifies how a list must behave.
 var listModel = porcupine.Model{
 	Init: func() any { return listState{} },
 	Step: func(state, input, output any) (bool, any) {
@@ -151,7 +151,7 @@ func (w *world) request(client int) {
 		w.read(client, id)
 		return
 	}
-	_ = w.write(client, id, key, ops) // the history has it
+	_ = w.write(client, id, key, ops) // the history records the outcome
 }
 
 // write sends a command, with a key up to four times to different nodes, and records the answer.
@@ -218,7 +218,7 @@ func (h *history) settleWrite(client int, call int64, floor uint64, id string, o
 // open is the end of an operation whose outcome is not known.
 const open = 1 << 60
 
-// told records the newest rev that a client was told, and which write has which rev.
+// told records the newest rev that a client saw, and which write has which rev.
 func (h *history) told(floor, rev uint64, who string, again bool) {
 	h.mu.Lock()
 	if old, taken := h.revs[rev]; taken && old != who {

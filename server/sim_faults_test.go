@@ -44,7 +44,7 @@ func (w *world) do(words []string) {
 	switch words[0] {
 	case "crash":
 		w.end(id, "")
-	case "kill": // kill leader at flush 3: as it comes to the third step of a flush
+	case "kill": // kill leader at flush 3: crash at the third step of a flush
 		n, _ := strconv.Atoi(arg)
 		if words[3] != "send" {
 			n = 1 + n%3
@@ -59,7 +59,7 @@ func (w *world) do(words []string) {
 			w.end(id, "")
 		}
 		w.revive()
-	case "rotate": // all end, and come back at each other's addresses
+	case "rotate": // all nodes restart at each other's addresses
 		for _, id := range w.running() {
 			w.end(id, "")
 		}
@@ -144,10 +144,10 @@ func (w *world) revive() {
 	defer func() { <-w.hands }()
 	for id := range w.dead {
 		delete(w.dead, id)
-		if w.wiped[id] { // turned away once, and killed since
+		if w.wiped[id] { // refused earlier, and killed since
 			continue
 		}
-		_, err := w.start(id, w.joins) // which goes for one that is no member yet
+		_, err := w.start(id, w.joins) // joins only affects a node that is not a member yet
 		if err != nil && (!w.gone[id] || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused) {
 			w.errorf("%s does not start: %v", id, err)
 		}
@@ -157,7 +157,7 @@ func (w *world) revive() {
 
 // trap is a step at which a node crashes.
 type trap struct {
-	step string // what the step begins with
+	step string // prefix of the step's name
 	left int
 }
 
@@ -175,11 +175,11 @@ func (w *world) step(id, step string) {
 		return
 	}
 	delete(w.traps, id)
-	w.deeds.Add(1) // while nobody can disarm the traps, and wait for less than this
+	w.deeds.Add(1) // under the lock, so that calm cannot miss this crash
 	w.watch.Unlock()
-	w.net.kill(id + ":70") // from here on nobody hears of it
+	w.net.kill(id + ":70") // the node is silent from here on
 	image, err := w.image(id, step)
-	if err != nil { // then it keeps what it does until it is ended
+	if err != nil { // without an image, the folder keeps all writes until the kill
 		w.tellOf("%s: %v", id, err)
 	}
 	w.tellOf("%s is killed at %q", id, step)
@@ -348,7 +348,7 @@ func (w *world) reap() {
 		w.tellOf("%s ended: %s", id, why)
 		refused := why.Code == 0 || why.Code == nodeerr.ExitFolderRefused
 		switch {
-		case w.broken[id]: // fail judges
+		case w.broken[id]: // fail checks this case
 			continue
 		case refused && (w.gone[id] || w.wiped[id]):
 		default:

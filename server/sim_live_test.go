@@ -11,17 +11,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// What must happen within a limited time in a story: a majority of healthy nodes that reach each other has a leader and
-// acknowledges writes.
+// Liveness checks. A connected majority of healthy nodes must elect a leader and acknowledge writes within a time limit.
 
 // simAlive is the virtual time limit for that: twice the longest time of 3,000 stories.
 const simAlive = 5 * time.Second
 
-// alive waits until some nodes acknowledge a write each. It returns what is wrong if that takes too long.
+// alive waits until some nodes acknowledge a write each. It returns a diagnosis if that takes too long.
 func (w *world) alive(many int, among []string) (wrong string) {
 	began := time.Now()
 	var mu sync.Mutex
-	did := 0 // in time
+	did := 0 // nodes that acknowledged in time
 	enough := func(more int) bool {
 		mu.Lock()
 		defer mu.Unlock()
@@ -60,8 +59,8 @@ func (w *world) healthy() (ids []string) {
 	return ids
 }
 
-// quorate reports whether nodes are a majority of the voters in the configuration of every running node, also if all that
-// could soon vote did so. A leader without answers may still have sent the entry that makes a node a voter.
+// quorate reports whether nodes are a majority of the voters in the configuration of every running node, even if all pending
+// promotions took effect. A leader without answers may still have sent the entry that makes a node a voter.
 func (w *world) quorate(ids []string) bool {
 	for _, at := range w.running() {
 		g := w.node(at).group()
@@ -135,7 +134,7 @@ func (w *world) minority(who, way string) {
 	w.mend()
 	id := w.who(who)
 	rest := slices.DeleteFunc(w.healthy(), func(o string) bool {
-		return o == id || w.engine(o) == nil // the latter may ask one that is cut off to let it in
+		return o == id || w.engine(o) == nil // a joining node may ask an isolated member
 	})
 	if w.node(id) == nil || w.gone[id] || w.wiped[id] || !w.quorate(rest) {
 		return
@@ -180,8 +179,7 @@ func addrs(ids []string) (addrs []string) {
 	return addrs
 }
 
-// This test checks the checks: they must find requests without an end, and followers that do not notice the loss of their
-// leader.
+// The liveness checks must detect requests that hang, and followers that do not notice the loss of their leader.
 func TestNobodyMissesTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		never := make(chan struct{})
@@ -210,7 +208,7 @@ func TestNobodyMissesTheLeader(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
-				time.Sleep(electionTimeout) // a timer that runs ends first
+				time.Sleep(electionTimeout) // let a running timer expire first
 				w.isolate(w.named("leader"))
 				if wrong := w.alive(2, rest); (wrong != "") != planted {
 					t.Errorf("found %q", wrong)

@@ -18,17 +18,17 @@ import (
 // is notified until the kernel gives the connection up.
 type simNet struct {
 	mu        sync.Mutex
-	changed   *sync.Cond          // who listens and who may reach whom; each end of a connection has its own
-	names     map[string][]string // what lookup returns
-	moved     map[string]string   // who answers at an address of somebody else, "" for nobody
+	changed   *sync.Cond          // signals changes of listeners and links; each connection end has its own Cond
+	names     map[string][]string // the results of lookup
+	moved     map[string]string   // address -> the node that now answers there, "" for none
 	listeners map[string]*simListener
-	dead      map[string]bool    // addresses that dial nobody until they listen again
+	dead      map[string]bool    // addresses that cannot dial until they listen again
 	cut       map[[2]string]bool // from, to: one direction
-	refuse    map[[2]string]bool // from, to: a dial that finds nobody
+	refuse    map[[2]string]bool // from, to: dials are refused
 	conns     map[*simConn]bool
-	healed    int                  // how often
-	late      func() time.Duration // how long what is sent now is under way; nil for no time
-	leaving   func(addr string)    // told before an address sends; nil for nobody
+	healed    int                  // number of heals
+	late      func() time.Duration // the current latency; nil for none
+	leaving   func(addr string)    // called before an address sends; optional
 }
 
 func newSimNet() *simNet {
@@ -85,7 +85,7 @@ type simAddr string
 func (simAddr) Network() string  { return "sim" }
 func (a simAddr) String() string { return string(a) }
 
-// lookup resolves an address: to itself, unless a test gave it others. The port for clients passes nodes on to that for peers.
+// lookup resolves an address to itself, unless a test has set other results. A client port resolves to the peer port.
 func (n *simNet) lookup(ctx context.Context, addr string) ([]string, error) {
 	if host, ok := strings.CutSuffix(addr, ":80"); ok {
 		addr = host + ":70"
@@ -98,7 +98,7 @@ func (n *simNet) lookup(ctx context.Context, addr string) ([]string, error) {
 	return []string{addr}, nil
 }
 
-// lead has another node answer at an address, "" for none: then dialling it is silent.
+// lead routes an address to another node. With "", dials to it get no response.
 func (n *simNet) lead(addr, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -218,7 +218,7 @@ func (n *simNet) refused(from, to string) {
 	n.refuse[[2]string{from, to}] = true
 }
 
-// slow delays all data that is sent from now on by what late returns.
+// slow sets the latency of all data sent from now on.
 func (n *simNet) slow(late func() time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -271,11 +271,11 @@ type simConn struct {
 
 	// guarded by net.mu
 	buf           []byte
-	coming        []parcel // sent to this end and under way
+	coming        []parcel // in flight to this end
 	closed        bool
 	broken        bool          // reset by the network
-	stalled       bool          // nothing comes any more, and nobody is told
-	patience      time.Duration // after which the kernels give up a path that is dead; 0: never
+	stalled       bool          // silently delivers nothing
+	patience      time.Duration // the kernel's timeout for a dead path; 0 for none
 	readBy, wrBy  time.Time
 	readT, writeT *time.Timer
 	changed       *sync.Cond

@@ -30,8 +30,8 @@ type sim struct {
 	mu    sync.Mutex
 	ids   []string
 	live  map[string]*Node
-	host  map[string]string        // the host whose addresses a node has, if not that of its name
-	set   func(*Config)            // for all nodes, beside what start is told
+	host  map[string]string        // node -> host, if it differs from the node's name
+	set   func(*Config)            // applied to all nodes, in addition to the argument of start
 	skew  map[string]*atomic.Int64 // of each node's clock, ns
 	disks map[string]*fakeDisk
 	mark  time.Duration // Config.MarkInterval
@@ -94,7 +94,7 @@ func (s *sim) at(id string) string {
 	return cmp.Or(s.host[id], id)
 }
 
-// move gives nodes that do not run the addresses of other hosts. Nobody answers at those that they had.
+// move gives stopped nodes the addresses of other hosts. Their old addresses stop answering.
 func (s *sim) move(hosts map[string]string) {
 	for id := range hosts {
 		s.net.lead(s.at(id)+":70", "")
@@ -107,7 +107,7 @@ func (s *sim) move(hosts map[string]string) {
 	}
 }
 
-// fillDisks leaves so many bytes free on all disks, and waits until the nodes have noticed.
+// fillDisks sets the free space of all disks, and waits until the nodes have noticed.
 func (s *sim) fillDisks(free int64) {
 	for _, disk := range s.disks {
 		disk.free.Store(free)

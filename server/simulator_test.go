@@ -150,7 +150,7 @@ func (s *plot) tell(t *testing.T) int64 {
 			t.Error(err)
 		}
 	}()
-	watchdog := time.AfterFunc(storyTimeout, func() { // in real time: a loop without a pause stops the virtual one
+	watchdog := time.AfterFunc(storyTimeout, func() { // in real time, because a busy loop stops virtual time
 		const finding = "the story does not end"
 		_ = s.keep([]string{finding})
 		panic(fmt.Sprintf("%s (seed %d)", finding, s.seed))
@@ -200,14 +200,14 @@ type world struct {
 	*plot
 	*history
 	told   []string
-	deeds  sync.WaitGroup    // what goes on beside the story
-	hands  chan struct{}     // a token for whoever starts or ends nodes
+	deeds  sync.WaitGroup    // actions that run concurrently with the story
+	hands  chan struct{}     // held while starting or killing nodes
 	dead   map[string]bool   // to be started again
 	gone   map[string]bool   // removed permanently
 	wiped  map[string]bool   // came back with an empty folder
 	broken map[string]bool   // its disk fails
 	traps  map[string]*trap  // nodes that will be killed at a step
-	terms  map[uint64]string // who led which term
+	terms  map[uint64]string // the leader of each term
 	watch  sync.Mutex        // guards traps and terms, and told
 	ctx    context.Context   // ends with the clients
 	guests guests
@@ -224,7 +224,7 @@ func memory(t *testing.T) string {
 }
 
 func newWorld(t *testing.T, s *plot) *world {
-	dir := memory(t) // goes after the nodes in it
+	dir := memory(t) // removed after its nodes have stopped
 	w := &world{sim: newSim(t), locked: &locked{r: rand.New(rand.NewPCG(s.seed, 2))}, plot: s,
 		hands: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
 		broken: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}

@@ -100,7 +100,7 @@ func TestReplicaOverADivergentLog(t *testing.T) {
 		if s.told(events.SnapshotLoop, old) > 0 {
 			t.Error("that is no loop")
 		}
-		s.crash(old) // and its files are sound
+		s.crash(old) // its files must be intact too
 		if _, err := s.start(old, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -150,7 +150,7 @@ func TestReplicaThatCannotBeSentIsNoLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, down := cutOffLeader(t)
 		g := s.leader().group()
-		time.Sleep(time.Minute) // Raft tries again and again
+		time.Sleep(time.Minute) // Raft keeps retrying
 		if count := g.snapshotsSent.count(down); count != 0 || s.told(events.SnapshotLoop, down) != 0 {
 			t.Errorf("%d replicas count as sent", count)
 		}
@@ -177,7 +177,7 @@ func TestSnapshotLoopIsTold(t *testing.T) {
 		if told := s.told(events.SnapshotLoop, old); told != 1 {
 			t.Errorf("told %d times within %s", told, loopWithin)
 		}
-		s.crash(old) // a restart is a cure
+		s.crash(old) // a restart ends the loop
 		if _, err := s.start(old, nil); err != nil {
 			t.Fatal(err)
 		}
@@ -203,7 +203,7 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				conn, err := dial(ctx, addr)
 				return &halting{Conn: conn, large: func() {
-					if pieces.Add(1) == 30 { // a loop without a pause takes no time, and would have no end here
+					if pieces.Add(1) == 30 { // without a pause, the loop would spin forever in virtual time
 						s.isolate(old)
 					}
 				}}, err
@@ -279,7 +279,7 @@ func (s *sim) replica(t *testing.T) sentReplica {
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
 }
 
-// to sends it to a node as another node does.
+// to sends the snapshot to n as from would.
 func (r *sentReplica) to(n, from *Node) (success bool) {
 	var resp raft.InstallSnapshotResponse
 	err := from.group().trans.InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))

@@ -7,7 +7,7 @@ import (
 	"todod/server/events"
 )
 
-// A node that was sent loopCount snapshots within loopWithin is in a loop: something is wrong.
+// Sending loopCount snapshots to one node within loopWithin counts as a snapshot loop.
 const (
 	loopCount  = 3
 	loopWithin = 5 * time.Minute
@@ -21,7 +21,7 @@ type snapshotCounter struct {
 	told map[string]time.Time // when the loop was last reported
 }
 
-// add adds a snapshot. It returns the recent number for that node, and whether to report a loop.
+// add records a snapshot. It returns the node's number of recent snapshots, and whether to report a loop.
 func (s *snapshotCounter) add(to string) (count int, tell bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

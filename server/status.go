@@ -68,13 +68,13 @@ func (g *group) members() (all []Member) {
 func (n *Node) Registry(ctx context.Context) (reg Registry, err error) {
 	err = n.askLeader(ctx, callRegistry, nil, &reg)
 	if g := n.group(); g != nil {
-		g.callLists(reg.Processes)
+		g.useAdminNames(reg.Processes)
 	}
 	return reg, err
 }
 
-// CountSignIn counts a sign-in with a password, once before the password is checked and once more if it was right. A pause
-// means that the sign-in is refused, and how long to wait. The leader counts for all nodes.
+// CountSignIn counts a password sign-in at the leader. Call it before checking the password, and again if the password was right.
+// A non-zero pause refuses the sign-in for that long.
 func (n *Node) CountSignIn(ctx context.Context, a attempts.Attempt) (pause time.Duration, err error) {
 	err = n.askLeader(ctx, callSignIn, a, &pause)
 	return pause, err

@@ -29,7 +29,7 @@ func TestStories(t *testing.T) {
 	}
 	for _, path := range paths {
 		t.Run(strings.TrimSuffix(filepath.Base(path), ".txt"), func(t *testing.T) {
-			if strings.HasPrefix(filepath.Base(path), "seed_") { // of the simulator, which makes a time of its own
+			if strings.HasPrefix(filepath.Base(path), "seed_") { // a simulator story, which starts its own virtual time
 				datadriven.RunTest(t, path, simulate)
 				return
 			}
@@ -92,7 +92,7 @@ func (st *story) do(w []string) string {
 	}
 	num := func(i int) int { n, _ := strconv.Atoi(arg(i)); return n }
 	switch w[0] {
-	case "policy": // policy remove-dead-after 1m: of all nodes started from now on
+	case "policy": // policy remove-dead-after 1m: for all nodes started from now on
 		d, err := time.ParseDuration(arg(2))
 		if err != nil || arg(1) != "remove-dead-after" {
 			st.t.Fatal(w)
@@ -246,7 +246,7 @@ func (st *story) tryMany(id, list string, times int) string {
 		})
 	}
 	all.Wait()
-	if count["acknowledged"] == 0 { // how many were on their way when the leader was lost differs
+	if count["acknowledged"] == 0 { // the number in flight when the leader was lost varies
 		return "none acknowledged"
 	}
 	return fmt.Sprintf("acknowledged %d of %d", count["acknowledged"], times)
@@ -277,7 +277,7 @@ func (st *story) startLoad(writers int) {
 					return
 				case <-time.After(time.Millisecond):
 				}
-				_, _ = st.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // sim.add keeps account
+				_, _ = st.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // sim.add records the outcome
 			}
 		})
 	}
@@ -379,7 +379,7 @@ func (st *story) duplicate(id, list string) string {
 	st.acked = append(st.acked, title)
 	st.mu.Unlock()
 	g.session.Done(session, number)
-	if out := st.addSome(id, list, 1); out != "" { // carries that the number is closed
+	if out := st.addSome(id, list, 1); out != "" { // tells the state machine that the number is closed
 		return out
 	}
 	return strings.Join(append(said, send()), "; ")

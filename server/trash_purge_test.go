@@ -19,7 +19,7 @@ func TestTrashIsPurged(t *testing.T) {
 		if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		s.acked = nil // it goes
+		s.acked = nil // the entry gets deleted
 		remove := todo.Command{Ops: []todo.Op{{Kind: todo.Delete, List: "bob", ID: 1}}}
 		if res, err := s.node("n1").Write(context.Background(), remove, WriteOptions{}); err != nil || res.Code != todo.OK {
 			t.Fatal(res, err)
@@ -34,7 +34,7 @@ func TestTrashIsPurged(t *testing.T) {
 			return len(page)
 		}
 		for _, c := range []struct{ day, kept int }{{29, 1}, {31, 0}} {
-			s.crash("n1") // a clock that is set under a running node is not believed
+			s.crash("n1") // a running node distrusts a clock jump
 			s.skew["n1"].Store(int64(c.day) * int64(24*time.Hour))
 			if _, err := s.start("n1", nil); err != nil {
 				t.Fatal(err)

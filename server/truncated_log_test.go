@@ -14,7 +14,7 @@ import (
 	"todod/server/offline"
 )
 
-// A leader whose streams were blocked does not know how far a follower is, and may send a snapshot that is older than the
+// A leader whose streams were blocked does not know a follower's progress, and may send a snapshot that is older than the
 // follower's log. The entries after it were acknowledged.
 func TestOlderReplicaTakesNothingAway(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -92,8 +92,8 @@ func TestLogCutUpToADivergentEntry(t *testing.T) {
 	})
 }
 
-// A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of
-// a lost leader. New entries would leave a gap, which counts as damage.
+// A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of a
+// deposed leader. New entries would leave a gap, which counts as damage.
 func TestReplicaBeforeItsLogIsCleared(t *testing.T) {
 	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": behindTheLog, "another term": cutOffLeader} {
 		t.Run(name, func(t *testing.T) {

@@ -21,14 +21,14 @@ const (
 // WriteOptions configure a write.
 type WriteOptions struct {
 	Key       string // Idempotency-Key, "" for none
-	Principal string // who writes, see fsm.Command; names of lists are as they use them. It means nothing without accounts
+	Principal string // the writer (see fsm.Command), to whom list names are relative; ignored without accounts
 }
 
 // ReadOptions configure a read.
 type ReadOptions struct {
 	Level  Level
 	MinRev uint64 // wait until this node has applied this rev; 0: do not wait
-	// Principal is the reader. The view belongs to them: see fsm.View.As. Without one, a cluster with accounts refuses the read.
+	// Principal is the reader; see fsm.View.As. A cluster with accounts refuses a read without a principal.
 	Principal string
 }
 

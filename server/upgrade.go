@@ -33,8 +33,7 @@ func (l *leadership) upgrade() {
 	}
 }
 
-// raiseVersion counts as a change of the cluster, so that no node joins meanwhile that does not support the new
-// version.
+// raiseVersion raises the cluster version if possible. It blocks other cluster changes, so no older node can join meanwhile.
 func (l *leadership) raiseVersion() {
 	if l.g.sharedVersion() <= l.g.replica.GroupVersion() {
 		return

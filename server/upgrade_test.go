@@ -107,12 +107,12 @@ func TestUpgradeInTurn(t *testing.T) {
 		v.replace("n2", 2)
 		v.adds("n1", "n2", "n3")
 		v.remains(1, "n3 is old")
-		v.replace("n1", 1) // back
+		v.replace("n1", 1) // downgrade
 		v.adds("n1", "n2", "n3")
 		v.replace("n3", 3)
 		v.remains(1, "n1 is old again")
 		v.replace("n1", 2)
-		v.becomes(2) // n3 could do with 3
+		v.becomes(2) // n3 supports 3
 		v.adds("n1", "n2", "n3")
 		for _, m := range v.leader().Cluster().Members {
 			if m.Reads != v.program[m.ID] {
@@ -201,7 +201,7 @@ func TestUpgradeCrossesADowngrade(t *testing.T) {
 		v.settle() // the last transfer is over
 		g := v.leader().group()
 		term := g.leadership.Load()
-		term.changing <- struct{}{} // another change of the group keeps the version from being raised
+		term.changing <- struct{}{} // another change of the cluster keeps the version from being raised
 		v.replace("n3", 2)
 		v.await("n3 to say what it reads", func() bool { return g.sharedVersion() == 2 })
 		v.isolate("n3") // silent, not refusing: the leader does not know
@@ -219,7 +219,7 @@ func TestUpgradeCrossesADowngrade(t *testing.T) {
 		wantExit(v.t, v.node("n3").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1")
 		v.adds("n1", "n2")
 		v.crash("n3")
-		err := v.run("n3", 1) // again: it has it in its log alone
+		err := v.run("n3", 1) // again, now with the new version only in its log
 		if err == nil {
 			v.await("n3 to end again", func() bool { return v.node("n3").Err() != nil })
 			err = v.node("n3").Err()

@@ -8,7 +8,7 @@ import (
 // wait pauses for d. It returns false if ctx ends first.
 func wait(ctx context.Context, d time.Duration) bool { return waitOr(ctx, d, nil) }
 
-// waitOr is wait that also ends early.
+// waitOr is like wait, but also returns true when early is signaled.
 func waitOr(ctx context.Context, d time.Duration, early <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

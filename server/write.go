@@ -15,9 +15,9 @@ import (
 // number, so that it is never applied twice. Attempts that were certainly not applied do not count.
 const maxTries = 2
 
-// Write makes the cluster apply a command, and returns the result once a majority has it on disk. A refusal is in
-// Result.Code. The error is a *todo.Invalid if the command itself is wrong, else an *nodeerr.Error with a true Outcome.
-// It may be called concurrently.
+// Write makes the cluster apply a command, and returns the result once a majority has it on disk. A refusal is in Result.Code.
+// The error is a *todo.Invalid if the command itself is wrong, else an *nodeerr.Error with an accurate Outcome. It may be called
+// concurrently.
 func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error) {
 	cmd.Accounts = n.hasAccounts()
 	if !cmd.Accounts && opt.Principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
@@ -95,14 +95,14 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 	for {
 		session, number, err := w.g.session.Await(ctx, w.g.openSession)
 		if err != nil {
-			return fsm.Result{}, w.known(err)
+			return fsm.Result{}, w.withOutcome(err)
 		}
 		w.cmd.Session, w.cmd.Number = session, number
 		res, err := asResult(w.try(ctx))
 		w.g.session.Done(session, number)
 		var closed *sessionError
 		if !errors.As(err, &closed) {
-			return res, w.known(err)
+			return res, w.withOutcome(err)
 		}
 		if closed.code == fsm.SessionClosed {
 			w.g.session.End(session)
@@ -113,9 +113,8 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 	}
 }
 
-// known corrects the outcome of an error: once an attempt may have arrived, the outcome is unknown until there is an
-// answer.
-func (w *write) known(err error) error {
+// withOutcome changes an error's outcome to Unknown if an earlier attempt may have reached the leader.
+func (w *write) withOutcome(err error) error {
 	if err == nil {
 		return nil
 	}

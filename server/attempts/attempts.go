@@ -1,4 +1,4 @@
-// Package attempts limits how often somebody may guess passwords.
+// Package attempts rate-limits password sign-ins.
 package attempts
 
 import (
@@ -9,9 +9,9 @@ import (
 
 const (
 	free       = 10               // wrong passwords for a name before the first pause
-	firstPause = time.Minute      // doubles with each further one
+	firstPause = time.Minute      // doubles with each further failure
 	maxPause   = 15 * time.Minute //
-	forgotten  = 24 * time.Hour   // after so long without an attempt a name starts from zero
+	forgotten  = 24 * time.Hour   // idle time after which a name's count resets
 	hourly     = 30               // wrong passwords from a network in an hour
 	maxRows    = 10_000           // the names, browsers and networks that are remembered
 )
@@ -26,8 +26,8 @@ type Attempt struct {
 
 // Table counts sign-ins that failed. Its methods may be called concurrently.
 //
-// A browser that the person used before has a count of its own and no limit by network. So nobody can lock people out of their own
-// browser by guessing their password elsewhere.
+// A browser that the person has used before has a separate count and no network limit. An attacker therefore cannot lock people
+// out of their own browser by guessing their password elsewhere.
 type Table struct {
 	mu     sync.Mutex
 	rows   map[string]*list.Element
@@ -39,11 +39,11 @@ type row struct {
 	failed int       // wrong passwords in a row
 	last   time.Time // the last attempt
 	until  time.Time // refuse attempts until then
-	spent  time.Time // of a network: an attempt uses up a 30th of an hour, beginning here
+	spent  time.Time // for a network: the budget is used up to this time; each attempt adds 2 minutes
 }
 
-// Count counts an attempt as failed before its password is checked, so that many at once do not get around the limit. If it
-// returns a pause, the attempt is refused and not counted. Afterwards it is called again if the password was right.
+// Count counts an attempt as failed before its password is checked, so that concurrent attempts cannot bypass the limit. If it
+// returns a pause, the attempt is refused and not counted. Call Count again if the password was right.
 func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -76,7 +76,7 @@ func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 	return 0
 }
 
-// takeBack takes back what Count counted, and forgets the earlier failures of this person.
+// takeBack uncounts a successful attempt and resets the person's failures.
 func (t *Table) takeBack(who *row, a Attempt) {
 	who.failed, who.until = 0, time.Time{}
 	if a.Browser == "" {
@@ -92,7 +92,7 @@ func (a *Attempt) person() string {
 	return "name " + a.Name
 }
 
-// row returns a row and marks it as used. A new row takes the place of the one that was not used for the longest time.
+// row returns a row and marks it as used. A new row evicts the least recently used row if the table is full.
 func (t *Table) row(key string) *row {
 	if at, ok := t.rows[key]; ok {
 		t.recent.MoveToFront(at)

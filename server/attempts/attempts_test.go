@@ -8,7 +8,7 @@ import (
 
 var start = time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
 
-// A name is guessed ten times freely, then with pauses that double up to a quarter of an hour.
+// A name allows ten guesses, followed by pauses that double up to 15 minutes.
 func TestPausesGrow(t *testing.T) {
 	var table Table
 	now := start
@@ -42,7 +42,7 @@ func TestPausesGrow(t *testing.T) {
 
 func TestSuccessStartsAnew(t *testing.T) {
 	var table Table
-	for i := range 100 { // far more than a network may fail
+	for i := range 100 { // far above a network's failure limit
 		ann := Attempt{Name: "ann", Network: "10.0.0.1"}
 		if pause := table.Count(start, ann); pause != 0 {
 			t.Fatalf("sign-in %d waits for %s", i, pause)

@@ -37,18 +37,18 @@ type Config struct {
 }
 
 const (
-	// look is how often the schedule is checked. The first backup waits readyFor for a leader, and a failed one is tried
-	// again after retryAfter at the latest.
-	look       = time.Second
+	// checkEvery is how often the schedule is checked. The first backup waits readyFor for a leader, and a failed backup is
+	// retried within retryAfter.
+	checkEvery = time.Second
 	readyFor   = time.Minute
 	retryAfter = time.Minute
 )
 
 // Schedule makes the backups.
 //
-// It only deletes backups that it wrote: their header names this node and this cluster, says that they were scheduled,
-// and matches the file name. A power failure may leave an unfinished file without a header. Such a file is deleted by its
-// name, once nobody has written to it for a whole interval.
+// It only deletes backups that it wrote. Their header names this node and this cluster, marks them as scheduled, and matches the
+// file name. A power failure may leave an unfinished file without a header. Such a file is recognized by its name and deleted
+// after a full interval without writes.
 type Schedule struct {
 	Config
 	last     atomic.Int64
@@ -62,7 +62,7 @@ func (s *Schedule) Last() int64 { return s.last.Load() }
 // Failures returns how many backups failed.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
 
-// MakeDir creates the folder when the node starts, while somebody is there to read an error.
+// MakeDir creates the backup folder. Call it at startup, when an operator will see the error.
 func MakeDir(dir string) error {
 	if dir == "" {
 		return nil
@@ -73,11 +73,11 @@ func MakeDir(dir string) error {
 	return nil
 }
 
-// Run makes backups until ctx ends. After a restart it continues the schedule by the newest file. A failed backup is tried
-// again within a minute.
+// Run makes backups until ctx ends. After a restart it resumes the schedule from the newest file. A failed backup is retried
+// within a minute.
 func (s *Schedule) Run(ctx context.Context) {
 	for began := time.Now(); !s.Ready() && time.Since(began) < readyFor; {
-		if !wait(ctx, look) {
+		if !wait(ctx, checkEvery) {
 			return
 		}
 	}
@@ -85,9 +85,9 @@ func (s *Schedule) Run(ctx context.Context) {
 		s.last.Store(own[len(own)-1].made)
 	}
 	for {
-		// Short steps, since the clock may be set and the machine may sleep.
+		// Sleep in short steps, since the clock may jump and the machine may be suspended.
 		for left := s.left(); left > 0; left = s.left() {
-			if !wait(ctx, min(left, look)) {
+			if !wait(ctx, min(left, checkEvery)) {
 				return
 			}
 		}
@@ -106,7 +106,7 @@ func (s *Schedule) Run(ctx context.Context) {
 func (s *Schedule) left() time.Duration {
 	now, last := s.Now().UnixMilli(), s.last.Load()
 	left := time.Duration(last-now)*time.Millisecond + s.Every
-	if last > now { // the clock was ahead then
+	if last > now { // the clock was ahead at the last backup
 		return min(left, s.Every)
 	}
 	return left
@@ -148,7 +148,7 @@ func (s *Schedule) makeBackup(ctx context.Context) error {
 	return s.rotate()
 }
 
-// save writes a backup and reads it again before the file gets its name.
+// save writes a backup to a temporary file, verifies it and renames it.
 func (s *Schedule) save(ctx context.Context, about fsm.BackupInfo, b io.Reader) (err error) {
 	name := filepath.Join(s.Dir, fileName(&about))
 	tmp, err := os.OpenFile(filepath.Join(s.Dir, "."+filepath.Base(name)+".tmp"), os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
@@ -178,7 +178,6 @@ func (s *Schedule) save(ctx context.Context, about fsm.BackupInfo, b io.Reader) 
 	return datadir.SyncDir(s.Dir)
 }
 
-// fileName returns the file name of a scheduled backup.
 func fileName(b *fsm.BackupInfo) string {
 	return fmt.Sprintf("todod-%s-%s-%d.backup", b.Node, time.UnixMilli(b.Made).UTC().Format("20060102T150405Z"), b.Rev)
 }
@@ -234,7 +233,7 @@ func headOf(path string) (fsm.BackupInfo, error) {
 	return fsm.BackupHead(bufio.NewReader(f))
 }
 
-// rotate deletes the oldest backups until keep are left, and what a crash left unfinished.
+// rotate deletes unfinished files and all but the newest Keep backups.
 func (s *Schedule) rotate() error {
 	own, gone, err := s.ownBackups()
 	if err != nil {

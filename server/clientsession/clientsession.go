@@ -12,9 +12,9 @@ import (
 // pause is the time between two attempts to open a session.
 const pause = 5 * time.Millisecond
 
-// Numbers are the numbers of the commands that this process sends to leaders, in a session of the cluster (the thesis,
-// section 6.3). It knows the lowest number whose caller still waits. The state machine keeps the results from that
-// number on, so a command that is sent twice is applied once.
+// Numbers assigns sequence numbers to the commands that this process sends to leaders, within a client session (the thesis,
+// section 6.3). It tracks the lowest number whose caller still waits. The state machine keeps the results from that number on, so
+// a command that is sent twice is applied once.
 type Numbers struct {
 	mu         sync.Mutex
 	session    uint64 // 0: not open

@@ -13,16 +13,16 @@ func TestNumbers(t *testing.T) {
 			t.Fatalf("took %d of session %d, want %d", got, s, want)
 		}
 	}
-	n.Done(5, 2) // 1 is open still
+	n.Done(5, 2) // 1 is still open
 	if n.Lowest() != 1 {
 		t.Errorf("lowest %d", n.Lowest())
 	}
-	n.Start(5) // opened twice: numbers go on
+	n.Start(5) // opened twice: the numbering continues
 	n.Done(5, 1)
 	if n.Lowest() != 3 {
 		t.Errorf("lowest %d after 1 and 2 closed", n.Lowest())
 	}
-	n.End(4) // another one
+	n.End(4) // another session
 	if _, got, ok := n.Next(); !ok || got != 5 {
 		t.Errorf("took %d", got)
 	}
@@ -31,7 +31,7 @@ func TestNumbers(t *testing.T) {
 		t.Error("a number of a closed session")
 	}
 	n.Start(6)
-	n.Done(5, 3) // late: says nothing of the new session
+	n.Done(5, 3) // late: does not affect the new session
 	if s, got, _ := n.Next(); s != 6 || got != 1 || n.Lowest() != 1 {
 		t.Errorf("took %d of session %d, lowest %d", got, s, n.Lowest())
 	}

@@ -11,11 +11,11 @@ type Comparison struct {
 	Offset time.Duration // how far the node's clock is ahead of the median, 0 while that is unknown
 	Known  bool          // a majority's clocks are known
 	Wall   time.Time     // the node's clock at the comparison
-	At     time.Time     // the same in monotonic time, which nobody can set
+	At     time.Time     // the monotonic time of the comparison
 }
 
-// Compare compares the node's clock. ahead is how far each known clock is ahead of it, its own among them, and all is how many clocks
-// there are.
+// Compare compares the node's clock with the median. ahead holds the offset of each known clock from the node's clock, including
+// its own. all is the total number of clocks.
 func Compare(wall time.Time, ahead []time.Duration, all int) *Comparison {
 	c := &Comparison{Known: len(ahead) > all/2, Wall: wall.Round(0), At: time.Now()}
 	if c.Known {
@@ -24,10 +24,10 @@ func Compare(wall time.Time, ahead []time.Duration, all int) *Comparison {
 	return c
 }
 
-// Now returns the time by the median of all clocks. It does not change when the node's clock is set.
+// Now returns the median time of all clocks. Jumps of the node's clock do not affect it.
 func (c *Comparison) Now() time.Time { return c.Wall.Add(time.Since(c.At) - c.Offset) }
 
-// Step returns by how much the node's clock, which shows wall, was set since the comparison.
+// Step returns how far the node's clock has jumped since the comparison. wall is its current reading.
 func (c *Comparison) Step(wall time.Time) time.Duration {
 	return wall.Round(0).Sub(c.Wall) - time.Since(c.At)
 }

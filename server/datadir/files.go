@@ -29,7 +29,7 @@ func makeDir(dir string) error {
 	return SyncDir(parent)
 }
 
-// SyncDir makes the names in a directory durable.
+// SyncDir fsyncs a directory.
 func SyncDir(dir string) error {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -38,13 +38,13 @@ func SyncDir(dir string) error {
 	return errors.Join(d.Sync(), d.Close())
 }
 
-// Sync makes the names in the folder durable.
+// Sync fsyncs the folder.
 func (f *Folder) Sync() error { return SyncDir(f.Dir) }
 
 // WriteFile replaces a file of the folder atomically and durably. Without a free file descriptor it waits for one.
 func (f *Folder) WriteFile(name string, b []byte) error {
 	err := f.writeFile(name, b)
-	for began := time.Now(); fsm.Exhausted(err) && time.Since(began) < descriptorPatience; err = f.writeFile(name, b) {
+	for began := time.Now(); fsm.Exhausted(err) && time.Since(began) < descriptorTimeout; err = f.writeFile(name, b) {
 		time.Sleep(descriptorPause)
 	}
 	if err != nil {
@@ -55,11 +55,11 @@ func (f *Folder) WriteFile(name string, b []byte) error {
 
 // How long WriteFile waits for a file descriptor, and how often it tries.
 const (
-	descriptorPatience = 10 * time.Second
-	descriptorPause    = 50 * time.Millisecond
+	descriptorTimeout = 10 * time.Second
+	descriptorPause   = 50 * time.Millisecond
 )
 
-// WriteFile writes a file into a node's folder, all of it or nothing.
+// WriteFile atomically writes a file in a node's folder.
 func WriteFile(dir, name string, b []byte) error { return (&Folder{Dir: dir}).writeFile(name, b) }
 
 func (f *Folder) writeFile(name string, b []byte) error {
@@ -88,7 +88,7 @@ func (f *Folder) ChownFiles() error {
 	})
 }
 
-// chownLike gives path to the owner of model, if this process may do that.
+// chownLike sets the owner of path to the owner of model, if this process runs as root.
 func chownLike(model, path string) error {
 	info, err := os.Stat(model)
 	if err != nil || os.Geteuid() != 0 {

@@ -1,4 +1,4 @@
-// Package datadir looks after a node's data folder: its identity, its lock, and the disk below it.
+// Package datadir manages a node's data folder: its identity, its lock, and its disk.
 package datadir
 
 import (
@@ -59,7 +59,7 @@ func Open(data, id string) (*Folder, error) {
 	return f.orClose(f.load(id))
 }
 
-// OpenStopped locks the folder of a node that has run before and does not run now.
+// OpenStopped locks the existing folder of a stopped node.
 func OpenStopped(data, id string) (*Folder, error) {
 	dir, id, err := findNode(data, id)
 	if err != nil {
@@ -139,8 +139,8 @@ func findNode(data, id string) (dir, name string, err error) {
 	return dir, id, nil
 }
 
-// defaultID returns the only node folder in data, or the host name if there is none. It fails if a folder cannot be read that may
-// be a node's: as another user, a node would else start without its data.
+// defaultID returns the only node folder in data, or the host name if there is none. It fails if a possible node folder is
+// unreadable. Otherwise a node run by the wrong user would start without its data.
 func defaultID(data string) (string, error) {
 	dirs, err := os.ReadDir(data)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -234,7 +234,7 @@ func (f *Folder) load(id string) error {
 	return nil
 }
 
-// NewKey gives the node another key, and returns the folder ID that belongs to it.
+// NewKey generates a new node key and returns the matching folder ID.
 func (f *Folder) NewKey() (folder string, err error) {
 	b, err := nodekey.New()
 	if err != nil {
@@ -246,7 +246,7 @@ func (f *Folder) NewKey() (folder string, err error) {
 	return folder, f.WriteFile(KeyFile, b)
 }
 
-// readKey reads the node's key. The members know the node by it, so another one is of no use.
+// readKey reads the node's key and checks that it matches the folder ID, by which the members identify the node.
 func (f *Folder) readKey() error {
 	b, err := os.ReadFile(filepath.Join(f.Dir, KeyFile))
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -259,8 +259,8 @@ func (f *Folder) readKey() error {
 	return nil
 }
 
-// Check compares the state with the files in the folder. The error is why a node must not start on it. A member that
-// lost its log has forgotten its votes and the entries it acknowledged: with a new log it could help to undo both.
+// Check compares the state with the files in the folder. It returns an error if the node must not start. A member that lost its
+// log has forgotten its votes and the entries it acknowledged. With a new log it could help to undo both.
 func (f *Folder) Check() error {
 	switch s := &f.State; {
 	case s.Phase == Removed:

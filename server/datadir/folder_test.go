@@ -128,7 +128,7 @@ func TestFolderName(t *testing.T) {
 	}
 }
 
-// A node without --id does not pass over a folder that its user may not read, and create a new cluster beside it.
+// A node without --id must not skip an unreadable folder and create a new cluster beside it.
 func TestFolderOfAnotherUser(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can act as another user")
@@ -159,7 +159,7 @@ func TestFolderOfAnotherUser(t *testing.T) {
 		t.Fatal(err)
 	}
 	go open()
-	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") { // lost+found is no node's
+	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") { // lost+found is not a node folder
 		t.Errorf("without it: %v", err)
 	}
 }

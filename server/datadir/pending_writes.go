@@ -2,8 +2,8 @@ package datadir
 
 import "sync"
 
-// PendingWrites tracks the writes to the disk that have not returned. It measures their age in ticks of its user, not
-// by a clock: a process that was stopped, or a machine that slept, makes no ticks and so sees no stall when it wakes.
+// PendingWrites tracks unfinished disk writes. It measures their age in calls of Tick instead of clock time. A suspended process
+// or machine does not tick, so it sees no false stall when it resumes.
 type PendingWrites struct {
 	mu    sync.Mutex
 	now   uint64            // ticks so far
@@ -32,7 +32,7 @@ func (p *PendingWrites) End(write uint64) {
 	delete(p.begun, write)
 }
 
-// Drop removes a write that says nothing about the disk.
+// Drop removes a write without counting it as evidence that the disk responds.
 func (p *PendingWrites) Drop(write uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,8 +50,8 @@ func (p *PendingWrites) WhileIdle(f func()) bool {
 	return true
 }
 
-// Tick advances the time by one tick. It returns the age of the oldest pending write, and how long ago the newest
-// finished write began: nothing is known about the disk since then.
+// Tick advances the time by one tick. It returns the age of the oldest pending write, and how long ago the newest finished write
+// began.
 func (p *PendingWrites) Tick() (oldest, fresh uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

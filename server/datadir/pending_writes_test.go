@@ -2,7 +2,7 @@ package datadir
 
 import "testing"
 
-// A stopped process makes no ticks: what was under way is no older when it wakes.
+// A suspended process does not tick, so its pending writes do not age.
 func TestAgeOfWrites(t *testing.T) {
 	u := NewPendingWrites()
 	tick := func(wantOldest, wantFresh uint64) {
@@ -21,6 +21,6 @@ func TestAgeOfWrites(t *testing.T) {
 	u.End(a)
 	tick(0, 3)
 	c := u.Begin()
-	u.Drop(c) // says nothing
+	u.Drop(c) // does not count as finished
 	tick(0, 4)
 }

@@ -9,7 +9,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// format is the format of the data folder. A program reads no other.
+// format is the version of the data folder's layout. Any other version is refused.
 const format = 1
 
 // The phases of a node's membership.
@@ -29,11 +29,11 @@ type State struct {
 	Folder  string   `json:"folder"` // the hash of the public key in KeyFile
 	Group   string   `json:"group"`  // cluster ID, "" before the node belongs to one
 	Phase   string   `json:"phase"`
-	Targets []string `json:"targets,omitempty"` // HTTP addresses of the nodes asked to let this one join; none once it knows the members
+	Targets []string `json:"targets,omitempty"` // HTTP addresses or tokens to join with; cleared once the members are known
 	Former  string   `json:"former,omitempty"`  // while joining: the cluster of one that the node leaves
 	Next    string   `json:"next,omitempty"`    // while recovering: the new cluster, "" to join an existing one
 	Aside   string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
-	// Peers are the other members by node ID, as this node knew them last.
+	// Peers are the last known other members, by node ID.
 	Peers map[string]Peer `json:"peers,omitempty"`
 }
 

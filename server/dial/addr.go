@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// CheckListen refuses what is no address to listen on. flag names the address in the error.
+// CheckListen validates a listen address. The error mentions flag.
 func CheckListen(flag, addr string) error {
 	if _, _, err := splitAddr(addr); err != nil {
 		return fmt.Errorf("%s %q is not an address: give it as host:port", flag, addr)
@@ -18,7 +18,7 @@ func CheckListen(flag, addr string) error {
 	return nil
 }
 
-// CheckLoopback also refuses an address that other machines reach.
+// CheckLoopback is like CheckListen, but also requires a loopback address.
 func CheckLoopback(flag, addr string) error {
 	host, _, err := splitAddr(addr)
 	if err == nil && !IsLoopback(host) {
@@ -27,10 +27,10 @@ func CheckLoopback(flag, addr string) error {
 	return CheckListen(flag, addr)
 }
 
-// HTTPS begins the address of a node that speaks HTTPS with its clients: https://HOST, or https://HOST:PORT.
+// HTTPS is the prefix of a client address that uses TLS: https://HOST or https://HOST:PORT.
 const HTTPS = "https://"
 
-// HostPort returns the HOST:PORT of a node's address for clients, which is that itself or begins with https://.
+// HostPort converts a client address, with or without https://, to HOST:PORT.
 func HostPort(addr string) string {
 	host, secure := strings.CutPrefix(addr, HTTPS)
 	if _, _, err := net.SplitHostPort(host); secure && err != nil {
@@ -39,7 +39,7 @@ func HostPort(addr string) string {
 	return host
 }
 
-// URL returns the address of a node for clients as a URL without a path. It is the origin of the node's web page.
+// URL returns a node's client address as a URL without a path. It is the origin of the node's web page.
 func URL(addr string) string {
 	if strings.HasPrefix(addr, HTTPS) {
 		return strings.ToLower(strings.TrimSuffix(addr, ":443"))
@@ -47,7 +47,7 @@ func URL(addr string) string {
 	return "http://" + strings.ToLower(strings.TrimSuffix(addr, ":80"))
 }
 
-// CheckAdvertised refuses an address that nobody can dial.
+// CheckAdvertised rejects an address that cannot be dialed.
 func CheckAdvertised(flag, addr string) error {
 	host, port, err := splitAddr(HostPort(addr))
 	if err != nil || port == 0 || isWildcard(host) {
@@ -80,8 +80,8 @@ func isWildcard(host string) bool {
 	return host == "" || err == nil && ip.Unmap().IsUnspecified()
 }
 
-// Advertised returns the address that is advertised to others for a listener, by default: the host that the operator gave, with
-// the port that is bound. A name stays a name, because it may get another address. A wildcard becomes the host name.
+// Advertised returns a listener's default advertised address, which is the given host with the bound port. Names are not
+// resolved, because their addresses may change. A wildcard becomes the machine's host name.
 func Advertised(given string, bound net.Addr) string {
 	host, _, err1 := net.SplitHostPort(given)
 	_, port, err2 := net.SplitHostPort(bound.String())

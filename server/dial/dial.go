@@ -1,6 +1,5 @@
-// Package dial opens connections to addresses of which some may be dead. It waits a fraction of a second for the first
-// one, and then tries the next one as well (RFC 8305). Go's own dialer does this only between IPv6 and IPv4: it gives
-// the first of several addresses of one family all its time.
+// Package dial connects to the first of several addresses that responds. It starts staggered, concurrent attempts (RFC 8305).
+// Go's dialer only races IPv6 against IPv4, and tries the addresses of one family in sequence.
 package dial
 
 import (
@@ -72,7 +71,7 @@ func First[C io.Closer](ctx context.Context, addrs []string, try func(context.Co
 	return first, err
 }
 
-// Lookup resolves the name in an address, and returns a list of IP:PORT. The error is a *net.OpError, as that of a dial.
+// Lookup resolves the name in an address, and returns a list of IP:PORT. The error is a *net.OpError, as for a failed dial.
 func Lookup(ctx context.Context, addr string) ([]string, error) {
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -89,7 +88,7 @@ func Lookup(ctx context.Context, addr string) ([]string, error) {
 	return addrs, nil
 }
 
-// Dial connects to an address. It has the signature that http.Transport wants.
+// Dial connects to an address. It has the signature that http.Transport expects.
 func Dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	addrs, err := Lookup(ctx, addr)
 	if err != nil {

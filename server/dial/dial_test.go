@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// attempt is what becomes of a connection to an address.
+// attempt is the outcome of dialing an address.
 type attempt struct {
 	after  time.Duration
 	err    error

@@ -16,8 +16,8 @@ import (
 // maxSocketPath is the longest path that fits the address of a Unix socket, sockaddr_un.
 const maxSocketPath = 107
 
-// ListenSocket listens on a Unix socket that only the owner of the process (and root) can open. It replaces a socket that a killed
-// process left behind. Close removes the file.
+// ListenSocket listens on a Unix socket that only the owner of the process (and root) can open. It replaces a socket that a
+// killed process left behind. Close removes the file.
 func ListenSocket(path string) (net.Listener, error) {
 	info, err := os.Lstat(path)
 	switch {
@@ -59,7 +59,7 @@ type socketListener struct {
 	once sync.Once
 }
 
-// Close removes the file, once: later there may be that of the next process.
+// Close removes the socket file. It does so only once, because the path may later belong to another process.
 func (l *socketListener) Close() (err error) {
 	l.once.Do(func() {
 		_ = os.Remove(l.path) // the next process would replace it
@@ -78,7 +78,7 @@ func Socket(ctx context.Context, path string) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "unix", short)
 }
 
-// Answers reports whether a process that this one may talk to listens on a Unix socket.
+// Answers reports whether this process can connect to a Unix socket.
 func Answers(path string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
@@ -90,7 +90,7 @@ func Answers(path string) bool {
 	return true
 }
 
-// shorten returns a path to the same file that fits the address of a socket. It is valid until done is called.
+// shorten returns a path to the same file that is short enough for sockaddr_un. It is valid until done is called.
 func shorten(path string) (short string, done func(), err error) {
 	if len(path) <= maxSocketPath {
 		return path, func() {}, nil

@@ -34,7 +34,7 @@ func TestSocket(t *testing.T) {
 	}
 }
 
-// A killed process leaves its socket behind. The next one takes its place, but never that of another file.
+// A killed process leaves its socket behind. The next process replaces the socket, but never any other file.
 func TestSocketLeftBehind(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "admin.sock")
 	l, err := ListenSocket(path)

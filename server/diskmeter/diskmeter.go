@@ -36,7 +36,7 @@ const (
 	maxReserve = 64 << 20
 )
 
-// Health is what a node reports about its disk.
+// Health is a node's report on its disk.
 type Health struct {
 	State  State `json:"state"`
 	Free   int64 `json:"free"`   // bytes
@@ -89,7 +89,7 @@ func New(cfg Config) (*Meter, error) {
 // Close closes the disk. It does not wait for a probe.
 func (m *Meter) Close() error { return m.cfg.Disk.Close() }
 
-// Writes returns where the log notes its pending writes.
+// Writes returns the tracker for the log's pending writes.
 func (m *Meter) Writes() *datadir.PendingWrites { return m.writes }
 
 // Health returns the state of the disk at the last tick.
@@ -104,18 +104,18 @@ func (m *Meter) Slow() bool { return m.slow.Load() }
 // Reserve returns the reserve in bytes, negative for none.
 func (m *Meter) Reserve() int64 { return m.cfg.Reserve }
 
-// HasRoom measures whether size bytes fit on the disk beside the reserve.
+// HasRoom reports whether size bytes can be written without using the reserve.
 func (m *Meter) HasRoom(size int64) (bool, error) {
 	free, _, err := m.cfg.Disk.Room()
 	return free-size >= max(m.cfg.Reserve, 0), err
 }
 
-// Tick updates the state of the disk, and returns the one before. It is called each TickEvery, and never waits for the disk.
+// Tick updates the disk's health and returns the old and new values. Call it every TickEvery. It never waits for the disk.
 func (m *Meter) Tick() (was, now Health) {
 	oldest, fresh := m.writes.Tick()
 	if m.waited++; m.waited >= probeTicks && m.probing.CompareAndSwap(false, true) {
 		m.waited = 0
-		go m.probe(fresh < probeTicks) // nobody waits for it, since it may never return
+		go m.probe(fresh < probeTicks) // asynchronous, since it may never return
 	}
 	if m.judged++; m.judged >= SlowTicks {
 		m.judged = 0
@@ -125,7 +125,7 @@ func (m *Meter) Tick() (was, now Health) {
 	return was, m.assess(oldest, fresh)
 }
 
-// Wrote notes how long a write took.
+// Wrote records how long a write took.
 func (m *Meter) Wrote(took time.Duration) {
 	m.written.Add(1)
 	if took > SlowWrite {
@@ -133,7 +133,7 @@ func (m *Meter) Wrote(took time.Duration) {
 	}
 }
 
-// setFree updates low. It needs some margin before it clears it, so that the state does not flap.
+// setFree records the free space and updates low, with hysteresis so that the state does not flap.
 func (m *Meter) setFree(free int64) {
 	m.free.Store(free)
 	need := m.cfg.Reserve
@@ -146,7 +146,7 @@ func (m *Meter) setFree(free int64) {
 // judgeSpeed updates slow. A few late writes do not count: the process may have been stopped.
 func (m *Meter) judgeSpeed() {
 	late, all := m.late.Swap(0), m.written.Swap(0)
-	if all == 0 { // the oldest write tells
+	if all == 0 { // stall detection covers this case
 		return
 	}
 	slow := late > all/2
@@ -173,7 +173,7 @@ func (m *Meter) probe(busy bool) {
 	case err != nil:
 		m.cfg.Failed(err)
 		return
-	case busy: // the free space alone says nothing about the disk
+	case busy: // statfs alone does not show that the disk responds
 		m.writes.Drop(write)
 	default:
 		m.writes.End(write)

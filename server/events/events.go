@@ -1,4 +1,4 @@
-// Package events keeps what a node saw happen to its cluster.
+// Package events keeps the recent cluster events that a node observed.
 package events
 
 import (

@@ -8,7 +8,7 @@ import (
 	"todod/server/peer"
 )
 
-// Founder is a node of --join with which another one wants to create a cluster, and what it answered.
+// Founder is a node of --join that takes part in bootstrapping a cluster, with its answer.
 type Founder struct {
 	Addr string
 	peer.Identity
@@ -16,8 +16,8 @@ type Founder struct {
 	Err error
 }
 
-// Obstacle returns why a node cannot create a cluster with this one, "" if it can. The node has an ID, its --bootstrap-expect and the
-// IDs that it sees. before are the nodes at earlier addresses.
+// Obstacle returns why the caller cannot create a cluster with f, or "" if it can. id, expect and ids are the caller's ID, its
+// --bootstrap-expect and the IDs that it sees. before holds the nodes at earlier addresses.
 func (f Founder) Obstacle(id string, expect int, ids []string, before []Founder) string {
 	twin := slices.IndexFunc(before, func(b Founder) bool { return b.Node == f.Node && b.Folder != f.Folder && b.Err == nil })
 	switch {

@@ -1,6 +1,5 @@
-// Package joining is how a node that belongs to no cluster asks the members of one. Each question goes over a connection of
-// its own (peer.Port.Ask). Both sides prove that they know a secret, if there is one: that of a join token, or that of
-// --secret-file.
+// Package joining implements the requests that a non-member sends to the members of a cluster. Each request uses a separate
+// connection (peer.Port.Ask). If there is a join token or a --secret-file, both sides prove that they know the secret.
 package joining
 
 import (
@@ -26,25 +25,25 @@ type Request struct {
 	Folder         string // data folder ID, the hash of its key
 	Group          string // the cluster that its folder belongs to, "" for none
 	Reads          uint64 // the highest cluster version that it supports; 0 means 1
-	Boot           string // the run of its process, if a member announces new addresses
+	Boot           string // boot ID, set if a member announces new addresses
 	Token          string // the ID of the token by which it joins, "" for none
 }
 
 // Joined is the answer to a Request that was granted.
 type Joined struct {
 	Group   string                  // cluster ID
-	Members map[string]datadir.Peer // the other members by ID; a new node lets in nobody else
+	Members map[string]datadir.Peer // the other members by ID; a new node admits only these
 }
 
-// Secret is a secret that admits new nodes. The zero value is none, which is enough on one machine.
+// Secret is a secret that admits new nodes. The zero value means no secret, which is enough on one machine.
 type Secret struct {
 	Token string // the ID of its token
 	Hash  string
 }
 
-// Question is what a node asks.
+// Question is a request that needs no admission.
 type Question struct {
-	Token string   // of which the proof is, "" without a proof
+	Token string   // ID of the token that Proof refers to, "" without a proof
 	Proof []byte   `json:",omitempty"`
 	Join  *Request `json:",omitempty"` // nil: only asks for the state
 	// Members asks which of these nodes were removed. They are named by their data folders.
@@ -57,20 +56,20 @@ type Answer struct {
 	Proof   []byte         `json:",omitempty"`
 	Joined  Joined
 	State   string   // a server.State
-	Leader  string   // that the node knows
+	Leader  string   // the leader that the node knows
 	Expect  int      // its --bootstrap-expect, while it belongs to no cluster
-	Sees    []string // the sorted IDs that it sees for that, its own included
+	Sees    []string // the sorted IDs that it sees while bootstrapping, its own included
 	Removed []string // those of Question.Members that were removed; nil if the node does not know yet
 }
 
-// ErrOtherSecret is the error of a node that does not know the secret of this one.
+// ErrOtherSecret means that the other node does not know this node's secret.
 var ErrOtherSecret = errors.New("it does not know the secret of this node")
 
 // Asker is peer.Port.Ask.
 type Asker func(ctx context.Context, addr string, question func(binding []byte) string) (who peer.Identity, answer string, binding []byte, err error)
 
-// Ask asks the node at an address of its port for peers or for clients. join is nil to ask for the state only. An
-// *nodeerr.Error may be final (nodeerr.Error.Final). Without a secret, nothing proves who answers.
+// Ask sends a request to the node at a peer or client address. A nil join only asks for the state. An *nodeerr.Error may be final
+// (nodeerr.Error.Final). Without a secret, the answer is not authenticated.
 func (ask Asker) Ask(ctx context.Context, addr string, s Secret, join *Request) (who peer.Identity, a Answer, err error) {
 	return ask.ask(ctx, addr, s, Question{Token: s.Token, Join: join})
 }
@@ -99,7 +98,7 @@ func (ask Asker) ask(ctx context.Context, addr string, s Secret, q Question) (wh
 	return who, a, nil
 }
 
-// SeenFrom returns the IP address from which the members that a join token names see this node.
+// SeenFrom returns this node's IP address as seen by the members named in a join token.
 func (ask Asker) SeenFrom(ctx context.Context, token string, timeout time.Duration) (ip string, err error) {
 	t, err := jointoken.Parse(token)
 	if err != nil {
@@ -116,8 +115,8 @@ func (ask Asker) SeenFrom(ctx context.Context, token string, timeout time.Durati
 	return "", nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: open that port there, or make a new token", strings.Join(t.Addrs, ", "))
 }
 
-// Look asks the node at an address, of its port for peers or for clients, who it is and which leader it knows, "" for none. The answer
-// proves nothing but the node's key, whose hash is its data folder.
+// Look returns the identity of the node at a peer or client address, and its leader or "". Only the node's key is authenticated.
+// Its hash is the folder ID.
 func Look(ctx context.Context, addr string) (who peer.Identity, leader string, err error) {
 	b, err := nodekey.New()
 	if err != nil {

@@ -9,9 +9,9 @@ import (
 	"todod/server/peer"
 )
 
-// Removals are the members that were removed while this node was away, as the others report them. Without them this node would
-// admit a removed node until it has caught up. It asks the others when it starts, and each one when it answers again after a
-// silence. These questions need no admission, or nodes that start together would wait for each other.
+// Removals collects the members' reports of nodes that were removed while this node was down. Without them this node would admit
+// a removed node until it has caught up. It asks all members at startup, and each member that becomes reachable again. These
+// requests need no admission. Otherwise nodes that start together would wait for each other.
 type Removals struct {
 	mu      sync.Mutex
 	by      map[string][]string // data folder of a removed node -> data folders of the members that report it
@@ -20,8 +20,7 @@ type Removals struct {
 	own     map[string]bool     // the members, by ID, that report the removal of this node
 }
 
-// NewRemovals expects the answers of the members that a node knows when it starts. Removed waits for the first call of Ask, unless
-// there are none.
+// NewRemovals returns a Removals for the members known at startup. If there are any, Removed waits for the first Ask.
 func NewRemovals(members map[string]datadir.Peer) *Removals {
 	r := &Removals{by: map[string][]string{}, unasked: map[string]bool{}, asked: make(chan struct{}), own: map[string]bool{}}
 	for id := range members {
@@ -40,7 +39,7 @@ func (r *Removals) Unasked(id string) bool {
 	return r.unasked[id]
 }
 
-// Ask asks the members at the given addresses, or else all of them, which members were removed. It returns when all have answered or ctx ends.
+// Ask asks the members at addrs, or all members, which nodes were removed. It returns when all have answered or ctx ends.
 func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members map[string]datadir.Peer, addrs []string) {
 	var folders []string
 	one := len(addrs) > 0
@@ -79,9 +78,9 @@ func (r *Removals) note(who peer.Identity, removed []string) {
 	}
 }
 
-// Removed reports whether a member says that the node with a data folder was removed. known reports what this node knows itself.
-// One member is enough, because a removal is never taken back. A removed node may lie about the others, so the word of one that
-// more members call removed does not count.
+// Removed reports whether a member has reported the removal of the node with a data folder. One report is enough, because removal
+// is permanent. A removed node may lie, so a reporter is ignored if it has more reports against it than the node it accuses, or
+// if known, the caller's own record of removals, returns true for it.
 func (r *Removals) Removed(ctx context.Context, folder string, known func(folder string) bool) bool {
 	select {
 	case <-r.asked:
@@ -92,7 +91,7 @@ func (r *Removals) Removed(ctx context.Context, folder string, known func(folder
 	return slices.ContainsFunc(r.by[folder], func(by string) bool { return len(r.by[by]) <= len(r.by[folder]) && !known(by) })
 }
 
-// OfThisNode notes that a member says that this node was removed. It reports whether a majority of the other voters say so.
+// OfThisNode records a member's report that this node was removed. It reports whether a majority of the other voters agree.
 func (r *Removals) OfThisNode(by string, voters []string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

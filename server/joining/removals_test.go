@@ -8,7 +8,7 @@ import (
 	"todod/server/peer"
 )
 
-// A removed node may lie. It keeps nobody out whom fewer members call removed than call it.
+// A removed node may lie. Its report is ignored if it has more reports against it than the node it accuses.
 func TestWordsOfRemovedNodes(t *testing.T) {
 	r := NewRemovals(map[string]datadir.Peer{"n1": {}, "n2": {}, "n4": {}})
 	for id, removed := range map[string][]string{"n1": {"n4"}, "n2": {"n4"}, "n4": {"n1", "n2"}} {

@@ -5,8 +5,8 @@ import (
 	"todod/server/jointoken"
 )
 
-// Addrs returns the addresses, as HOST:PORT, that targets name. A target is the HTTP address of a member, or a join token. The result
-// has no secret in it and may be logged.
+// Addrs returns the HOST:PORT addresses in targets. A target is the HTTP address of a member, or a join token. The result has no
+// secret in it and may be logged.
 func Addrs(targets ...string) (addrs []string) {
 	for _, target := range targets {
 		if t, err := jointoken.Parse(target); err == nil {

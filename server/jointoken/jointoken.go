@@ -1,5 +1,5 @@
-// Package jointoken encodes the tokens with which new nodes join a cluster. The secret in a token never travels: both sides
-// of a connection prove that they know it, and the proofs are worth nothing on any other connection.
+// Package jointoken encodes the tokens with which new nodes join a cluster. A token's secret is never sent. Both sides of a
+// connection prove that they know it, and the proofs are bound to that connection.
 package jointoken
 
 import (
@@ -12,14 +12,14 @@ import (
 	"strings"
 )
 
-// Prefix begins every token.
+// Prefix is the prefix of every token.
 const Prefix = "todod1-"
 
 // Token is a token with its secret.
 type Token struct {
-	ID     string   // as the cluster calls it
+	ID     string   // identifies the token in the cluster
 	Secret string   // 16 random bytes
-	Addrs  []string // the addresses of up to maxAddrs members, for other nodes
+	Addrs  []string // the peer addresses of up to maxAddrs members
 }
 
 const (
@@ -40,7 +40,7 @@ func New(addrs []string) Token {
 	return Token{ID: encoding.EncodeToString(b[:idBytes]), Secret: string(b[idBytes:]), Addrs: addrs[:min(len(addrs), maxAddrs)]}
 }
 
-// Is reports whether a text is meant to be a token.
+// Is reports whether text has the token prefix.
 func Is(text string) bool { return strings.HasPrefix(text, Prefix) }
 
 // String returns the token as text, which contains the secret.
@@ -63,19 +63,19 @@ func Parse(text string) (t Token, err error) {
 	}
 	addrs := strings.Split(string(b[idBytes+secretBytes:]), ",")
 	t = Token{ID: encoding.EncodeToString(b[:idBytes]), Secret: string(b[idBytes : idBytes+secretBytes]), Addrs: addrs}
-	if !strings.EqualFold(t.String(), text) { // base32 has several forms of some texts
+	if !strings.EqualFold(t.String(), text) { // reject non-canonical base32
 		return Token{}, errBad
 	}
 	return t, nil
 }
 
-// secretPrefix begins the secret of a file.
+// secretPrefix is the prefix of the secret in --secret-file.
 const secretPrefix = "todod-secret-"
 
-// errBadSecret does not contain the text.
+// errBadSecret omits the input, which may be a secret.
 var errBadSecret = errors.New("this is not what 'todod secret' prints: make a new one")
 
-// NewSecret returns a secret for --secret-file, which has no end.
+// NewSecret returns a non-expiring secret for --secret-file.
 func NewSecret() string {
 	b := make([]byte, 32)
 	rand.Read(b)
@@ -97,19 +97,19 @@ func ParseSecret(text string) (hash string, err error) {
 	return Hash(string(b[:32])), nil
 }
 
-// Hash returns what the cluster stores instead of the secret.
+// Hash returns the SHA-256 of a secret. The cluster stores only this hash.
 func Hash(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:])
 }
 
-// The roles of the two sides. A proof of one is no proof of the other.
+// The roles of the two sides. A proof is valid for one role only.
 const (
 	Newcomer = "newcomer"
 	Member   = "member"
 )
 
-// Proof shows that its maker knows the hash of a secret. binding is a value that only the two ends of the connection have.
+// Proof returns an HMAC that proves knowledge of a secret's hash. binding is the connection's TLS channel binding.
 func Proof(hash, role string, binding []byte) []byte {
 	h := hmac.New(sha256.New, []byte(hash))
 	h.Write([]byte(role + "\x00"))

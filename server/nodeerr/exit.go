@@ -23,7 +23,7 @@ const (
 // Exit is why a node stopped or did not start.
 type Exit struct {
 	Code   int    // exit code of the process
-	Reason string // one sentence for a person
+	Reason string // one human-readable sentence
 }
 
 func (e *Exit) Error() string { return e.Reason }
@@ -33,8 +33,8 @@ func Exitf(code int, format string, args ...any) *Exit {
 	return &Exit{Code: code, Reason: fmt.Sprintf(format, args...)}
 }
 
-// StorageExit returns the Exit for an error of a file. what is the sentence for a disk that failed. A full disk, a process
-// without file descriptors and a file of another user have their own.
+// StorageExit returns the Exit for a file error, with what as the message. A full disk, exhausted resources and a permission
+// error get specific messages instead.
 func StorageExit(err error, what string) *Exit {
 	if file, ok := errors.AsType[*fs.PathError](err); ok && errors.Is(file, fs.ErrPermission) {
 		return Exitf(StorageCode(err), "start the node as the owner of its data folder (%v)", file)
@@ -48,7 +48,7 @@ func StorageExit(err error, what string) *Exit {
 	return Exitf(StorageCode(err), "%s (%v)", what, Cause(err))
 }
 
-// StorageCode returns the exit code for an error of a file: ExitStorage, unless it says nothing about the disk.
+// StorageCode returns the exit code for a file error. It is ExitStorage unless permissions or process limits are the cause.
 func StorageCode(err error) int {
 	if fsm.Exhausted(err) || errors.Is(err, fs.ErrPermission) {
 		return ExitFailed

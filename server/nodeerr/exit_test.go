@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A person sees what to do, and exit code 74 only if the disk is to blame.
+// The message tells the operator what to do. The exit code is 74 only for a disk failure.
 func TestStorageExit(t *testing.T) {
 	for errno, want := range map[syscall.Errno]string{
 		syscall.EIO:    "74 the log cannot be opened (input/output error)",

@@ -8,7 +8,7 @@ import (
 	"fmt"
 )
 
-// Kind says why a request failed. Nodes send it to each other as a number: add new kinds at the end.
+// Kind classifies why a request failed. Nodes send it to each other as a number: add new kinds at the end.
 type Kind uint8
 
 // The kinds of failure.
@@ -19,7 +19,7 @@ const (
 	Behind                      // the replica did not reach the requested rev in time
 	Timeout                     // the deadline passed
 	Clock                       // the leader's clock is too far off to stamp commands
-	Conflict                    // the cluster's state does not allow this change of it
+	Conflict                    // the cluster's state does not allow this change
 	NotFound                    // no such member
 	Joining                     // the node belongs to no cluster yet
 	DiskFull                    // the disk has no room beyond its reserve
@@ -28,11 +28,11 @@ const (
 	Internal                    // a bug
 	DiskStalled                 // the disk does not answer
 	Version                     // the change needs a higher version of the cluster
-	SignedOut                   // the request names nobody, or a session or token that has ended
+	SignedOut                   // the request has no credentials, or its session or token is no longer valid
 	Forbidden                   // only an admin may do this
 )
 
-// Outcome says whether a write that failed was applied. It is always true.
+// Outcome states whether a failed write was applied. Callers can rely on it.
 type Outcome uint8
 
 // The outcomes.
@@ -46,17 +46,17 @@ func (o Outcome) String() string {
 	return [...]string{"not_applied", "applied", "unknown"}[o]
 }
 
-// Error is why a node could not do what a request asked for.
+// Error describes a failed request.
 type Error struct {
 	Kind    Kind
 	Outcome Outcome
 	Leader  string // the node ID of the leader as this node sees it, "" if it knows none
-	Detail  string // one sentence for a person
+	Detail  string // one human-readable sentence
 }
 
 func (e *Error) Error() string { return e.Detail }
 
-// Elsewhere reports whether another leader may be able to do what this one refused.
+// Elsewhere reports whether the request may succeed at another leader.
 func (e *Error) Elsewhere() bool {
 	return e.Kind == NoLeader || e.Kind == Timeout || e.Kind == Clock || e.Kind == DiskStalled
 }
@@ -79,12 +79,12 @@ func (e *Error) WithLeader(id string) *Error {
 	return &named
 }
 
-// New returns an error of a request.
+// New returns a request error.
 func New(kind Kind, outcome Outcome, format string, args ...any) *Error {
 	return &Error{Kind: kind, Outcome: outcome, Detail: fmt.Sprintf(format, args...)}
 }
 
-// Refuse returns an error of a request that was not applied and never will be.
+// Refuse returns the error for a request that was not applied and never will be.
 func Refuse(kind Kind, format string, args ...any) *Error {
 	return New(kind, NotApplied, format, args...)
 }

@@ -1,6 +1,6 @@
-// Package nodekey makes the keys by which the nodes of a cluster know each other. A node's folder ID is the hash of its
-// public key, so the members' rows in the replicated state say which keys belong to the cluster. There is no authority
-// that signs keys, and they never expire.
+// Package nodekey generates the keys with which nodes authenticate each other. A node's folder ID is the hash of its public key,
+// so the members' rows in the replicated state determine which keys belong to the cluster. There is no certificate authority, and
+// keys never expire.
 package nodekey
 
 import (
@@ -18,8 +18,8 @@ import (
 	"time"
 )
 
-// New returns a new private key with a self-signed certificate, as PEM. TLS requires a certificate, but nobody reads
-// its names and dates.
+// New returns a new private key with a self-signed certificate, as PEM. TLS requires a certificate, but its names and dates are
+// ignored.
 func New() ([]byte, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -35,7 +35,7 @@ func New() ([]byte, error) {
 	return append(b, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: cert})...), nil
 }
 
-// Parse reads what New returned.
+// Parse decodes the output of New.
 func Parse(b []byte) (cert tls.Certificate, id string, err error) {
 	if cert, err = tls.X509KeyPair(b, b); err != nil {
 		return cert, "", fmt.Errorf("read the node's key: %w", err)

@@ -1,4 +1,4 @@
-// Package offline inspects, verifies and recovers the data folder of a node that does not run.
+// Package offline inspects, verifies and recovers the data folder of a stopped node.
 package offline
 
 import (
@@ -13,7 +13,7 @@ import (
 	"todod/server/raftlog"
 )
 
-// Info is what the data folder of a stopped node holds.
+// Info describes the data folder of a stopped node.
 type Info struct {
 	ID, Group, Folder string
 	Phase             string
@@ -40,8 +40,8 @@ func (s *Info) Voter(id string) bool {
 	return ok && server.Suffrage == raft.Voter
 }
 
-// Interrupted reports whether a recovery began and did not finish. The folder is then of no use until Recover or
-// RecoverJoin is called again.
+// Interrupted reports whether a recovery began and did not finish. The folder is then unusable until Recover or RecoverJoin is
+// called again.
 func (s *Info) Interrupted() bool { return s.Phase == datadir.Recovering }
 
 // Inspect reads the folder of node id in data, or of the only node there if id is empty. It changes nothing. The error

@@ -17,12 +17,12 @@ import (
 	"todod/server/raftlog"
 )
 
-// A cluster that lost its majority permanently continues from one survivor, as a new cluster. Its new ID keeps out the
-// nodes of the old one. Its new epoch is needed because revs that only the lost nodes had acknowledged are used again.
-// The survivor's whole log counts, committed or not: nobody can say any more which entries were acknowledged.
+// A cluster that lost its majority permanently continues from one survivor, as a new cluster. Its new ID keeps out the nodes of
+// the old one. Its new epoch is needed because revs that only the lost nodes had acknowledged are used again. The survivor's
+// entire log is applied, committed or not, because it is unknown which entries were acknowledged.
 //
-// The new files are written beside the old ones. Once they are complete, node.json says that files are being exchanged.
-// After a crash at any step, calling Recover again finishes the exchange.
+// The new files are written beside the old ones. Once they are complete, node.json records that files are being exchanged. After
+// a crash at any step, calling Recover again finishes the exchange.
 
 const asideFormat = "before-recover-%d" // the folder that keeps the old files
 
@@ -33,15 +33,15 @@ type Recovered struct {
 	Aside string // the folder with the old files, in the node's folder
 }
 
-// Recover turns a node that does not run into a new cluster of one with all its data. An empty id means the only node
-// in data. The error is an *nodeerr.Exit. The folder is unchanged then, unless the error says that the recovery was
-// interrupted: calling Recover again continues it.
+// Recover turns a stopped node into a new cluster of one with all its data. An empty id means the only node in data. The error is
+// an *nodeerr.Exit. The folder is unchanged then, unless the error says that the recovery was interrupted: calling Recover again
+// continues it.
 func Recover(data, id string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, nil)
 }
 
-// RecoverJoin puts the files of a node that does not run aside. At its next start the node joins the cluster of
-// targets, which are HTTP addresses or a join token. Errors are those of Recover.
+// RecoverJoin moves a stopped node's files aside. At its next start the node joins the cluster of targets, which are HTTP
+// addresses or a join token. Errors are those of Recover.
 func RecoverJoin(data, id string, targets []string) (*Recovered, error) {
 	return (&Recovery{}).Do(data, id, targets)
 }
@@ -178,7 +178,7 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 	return replica.ForceNewCluster(*found)
 }
 
-// prepareJoin writes to node.json that the node gives up its files to join the cluster of targets.
+// prepareJoin writes to node.json that the node abandons its files to join the cluster of targets.
 func (r *Recovery) prepareJoin(targets []string) error {
 	switch r.f.Phase {
 	case datadir.Member:
@@ -205,7 +205,7 @@ func (r *Recovery) commit(set func(*datadir.State)) error {
 	return err
 }
 
-// makeAside creates the folder for the old files, with copies of node.json and node.key. Together they are a complete data folder.
+// makeAside creates the folder for the old files, with copies of node.json and node.key. It becomes a full data folder.
 func (r *Recovery) makeAside() (name string, err error) {
 	f := r.f
 	for i := 1; ; i++ {
@@ -242,7 +242,7 @@ func (r *Recovery) exchange() (*Recovered, error) {
 		return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the owner of the new files could not be set: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 	}
 	folder := f.Folder
-	if f.Next == "" { // a new key, because a cluster that knew this folder must not take it for what it was
+	if f.Next == "" { // a new key, so that no cluster mistakes this folder for its former member
 		var err error
 		if folder, err = f.NewKey(); err != nil {
 			return nil, err

@@ -8,16 +8,15 @@ import (
 	"todod/server/raftlog"
 )
 
-// Verified is what Verify found in a sound data folder.
+// Verified describes a data folder that passed Verify.
 type Verified struct {
 	*Info
 	FirstIndex uint64 // of the log, 0 if it has no entry
 }
 
-// Verify reads the whole folder of a node that does not run: its identity, each entry of its log, its term and vote,
-// and each page and row of its replica. It checks that they fit together, and changes nothing. An empty id means the
-// only node in data. The error is an *nodeerr.Exit with the code that the node would end with, or with ExitFailed if
-// there is no such folder or the node runs.
+// Verify reads the entire folder of a stopped node: its identity, each entry of its log, its term and vote, and each page and row
+// of its replica. It checks that they are consistent, and changes nothing. An empty id means the only node in data. The error is
+// an *nodeerr.Exit with the code that the node would exit with, or with ExitFailed if there is no such folder or the node runs.
 func Verify(data, id string) (*Verified, error) {
 	f, err := datadir.OpenReadOnly(data, id)
 	if err != nil {

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// Alarm tells a refusal that lasts from a single one, which may rest on outdated knowledge.
+// Alarm distinguishes persistent refusals from a single refusal, which may be based on stale information.
 type Alarm struct {
-	Gap   time.Duration // after a longer pause the refusals count from zero
+	Gap   time.Duration // a longer gap between refusals resets the alarm
 	Lasts time.Duration // how long they must last
 
 	mu          sync.Mutex
 	since, last time.Time
 }
 
-// Persists notes another refusal and returns whether they have lasted long enough.
+// Persists records a refusal and reports whether the refusals have lasted long enough.
 func (a *Alarm) Persists() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()

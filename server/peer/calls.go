@@ -16,7 +16,7 @@ const (
 	frameHead = 4 + 8 + 1
 	// maxFrame bounds a message. A batch of 1,000 results with long titles takes 5 MB.
 	maxFrame = 16 << 20
-	// writeTimeout is how long a peer may not read before its connection is closed.
+	// writeTimeout is how long a write may block before the connection is closed.
 	writeTimeout = 2 * time.Second
 )
 
@@ -76,17 +76,17 @@ type callConn struct {
 
 func newCallConn(conn net.Conn, peer Identity) *callConn {
 	c := &callConn{peer: peer, begun: time.Now(), waiting: map[uint64]chan []byte{}, ended: make(chan struct{})}
-	c.wire = newWire(&noting{conn, c})
+	c.wire = newWire(&activityConn{conn, c})
 	return c
 }
 
-// noting notes when bytes come. A long reply on a slow line is a sign of life.
-type noting struct {
+// activityConn records when bytes arrive, so that a long reply on a slow link does not count as a stall.
+type activityConn struct {
 	net.Conn
 	c *callConn
 }
 
-func (n *noting) Read(b []byte) (int, error) {
+func (n *activityConn) Read(b []byte) (int, error) {
 	got, err := n.Conn.Read(b)
 	if got > 0 {
 		n.c.heard.Store(int64(time.Since(n.c.begun)))
@@ -94,7 +94,7 @@ func (n *noting) Read(b []byte) (int, error) {
 	return got, err
 }
 
-// quiet reports whether nothing has come for as long as a call that began at since may take.
+// quiet reports whether since is at least stallTimeout ago and nothing has arrived after it.
 func (c *callConn) quiet(since time.Time) bool {
 	return time.Since(since) >= stallTimeout && c.begun.Add(time.Duration(c.heard.Load())).Before(since)
 }

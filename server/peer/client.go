@@ -66,7 +66,7 @@ func (c *Client) Call(ctx context.Context, kind uint8, body []byte) ([]byte, err
 		}
 	case <-ctx.Done():
 		conn.forget(call)
-		// TCP takes minutes to give up a peer or a path that is gone. Later calls must not wait for that.
+		// TCP takes minutes to detect a dead peer or path. Later calls must not wait for that.
 		if conn.quiet(began) {
 			conn.Close()
 		}
@@ -74,7 +74,7 @@ func (c *Client) Call(ctx context.Context, kind uint8, body []byte) ([]byte, err
 	}
 }
 
-// Peer returns the identity of the newest connection's peer, and whether the connection still stands.
+// Peer returns the identity of the newest connection's peer, and whether the connection is still open.
 func (c *Client) Peer() (peer Identity, connected bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -159,6 +159,6 @@ func (c *Client) close() {
 const (
 	// dialTimeout bounds an attempt to connect, with its handshake.
 	dialTimeout = 2 * time.Second
-	// stallTimeout: when a call times out and no frame came for this long, the connection is closed.
+	// stallTimeout is the silence after which a timed-out call closes its connection.
 	stallTimeout = 900 * time.Millisecond
 )

@@ -1,7 +1,6 @@
-// Package peer connects the nodes of a cluster. Each node has one port. Raft's streams and the nodes' own calls are
-// told apart by their first bytes. Every connection is encrypted with TLS, and begins with a handshake in which both
-// sides name themselves. The key that a side showed in TLS proves its name. A stranger is refused with a reason that both
-// sides log.
+// Package peer connects the nodes of a cluster. Each node has one port. Raft's streams and the nodes' own calls are told apart by
+// their first bytes. Every connection is encrypted with TLS, and begins with a handshake in which both sides identify themselves.
+// Each side's TLS key proves its identity. A stranger is refused with a reason that both sides log.
 package peer
 
 import (
@@ -18,11 +17,11 @@ import (
 // node's key (see package nodekey).
 type Identity struct {
 	Group, Node, Folder, Boot string
-	Addr                      string // where it says that other nodes reach it
+	Addr                      string // its advertised peer address
 	Last                      uint64 // last index of its log when this run began; 0 if the log was empty or is not open yet
 }
 
-// Reason says why a connection was refused. Nodes send these numbers to each other: never change one.
+// Reason is why a connection was refused. Nodes send these numbers to each other: never change one.
 type Reason uint8
 
 // The reasons.
@@ -37,14 +36,14 @@ const (
 	Stopping Reason = 7  // the called node is stopping
 	Twice    Reason = 8  // another process with this data folder is alive at the known address
 	Older    Reason = 9  // the folder holds less than the node once reported: it is an old copy
-	Stranger Reason = 10 // the node has not the key that it claims, or the cluster does not know it
+	Stranger Reason = 10 // the node lacks the key that it claims, or the cluster does not know it
 )
 
 // Refused is the error of a connection that was refused in the handshake.
 type Refused struct {
 	Reason Reason
 	Detail string   // one sentence
-	By     Identity // who refused; empty if this node did
+	By     Identity // the refusing peer; empty if this node refused
 }
 
 func (r *Refused) Error() string { return r.Detail }
@@ -66,7 +65,7 @@ const (
 	streamJoin  = 'j' // see join.go
 )
 
-// maxHello bounds what is read from an unknown caller. Names have at most 64 bytes.
+// maxHello bounds the hello of an unknown caller. Names have at most 64 bytes.
 const maxHello = 2048
 
 // A hello is: magic, protocol version, one byte (the kind of stream from the caller, the reason from the called node),
@@ -92,7 +91,7 @@ func (h *hello) encode() []byte {
 
 var errNotTodod = errors.New("the other side does not speak the protocol of todod")
 
-// readHello reads a hello of at most so many bytes. The error is errNotTodod, *Refused for another version, or the reader's.
+// readHello reads a hello of up to most bytes. The error is errNotTodod, *Refused for another version, or a read error.
 func readHello(r io.Reader, most int) (*hello, error) {
 	var head [len(magic) + 4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -173,7 +172,7 @@ func (p *Port) greet(conn secureConn) (*hello, error) {
 }
 
 // judge decides whether a node may talk to this one.
-func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, came bool) *Refused {
+func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, inbound bool) *Refused {
 	switch {
 	case peer.Folder != conn.key():
 		return refuse(Stranger, "the node that calls itself %s has another key than it claims", peer.Node)
@@ -184,11 +183,11 @@ func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, 
 	case peer.Group != self.Group:
 		return refuse(Group, "node %s is in cluster %s, node %s in cluster %s", self.Node, self.Group, peer.Node, peer.Group)
 	}
-	return p.cfg.Admit(ctx, peer, came)
+	return p.cfg.Admit(ctx, peer, inbound)
 }
 
-// introduce performs the handshake with a called node. It returns who answered, if that is a member. What a stranger says
-// counts for nothing, not even a refusal.
+// introduce performs the caller's side of the handshake. It returns the peer's identity if the peer is a member. It ignores
+// replies from non-members, including refusals.
 func (p *Port) introduce(ctx context.Context, conn secureConn, kind byte, id string) (Identity, error) {
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()

@@ -6,11 +6,11 @@ import (
 	"sync"
 )
 
-// Source says where an address of a node comes from.
+// Source is the origin of a node's address.
 type Source int
 
-// The sources, in the order in which their addresses are tried. The log comes before what a node says itself, so that
-// a process on a copy of its data folder does not take its place while it answers.
+// The sources, in the order in which their addresses are tried. The log comes before the node's advertised address, so that a
+// process on a copied data folder cannot displace a live original.
 const (
 	Answered Source = iota // the node answered there last
 	Logged                 // the log has it
@@ -19,8 +19,7 @@ const (
 	sources
 )
 
-// hints holds the addresses at which nodes may be found, one from each source. A node is known by its ID and its data
-// folder. An address only says where to dial: the handshake decides who answers.
+// hints holds each node's candidate addresses, one per source. The handshake verifies which node answers at an address.
 type hints struct {
 	mu    sync.Mutex
 	nodes map[string]*[sources]string
@@ -39,7 +38,7 @@ func (h *hints) learn(id string, from Source, addr string) (news bool) {
 	return news
 }
 
-// of returns the addresses of a node without repeats, the most trusted one first.
+// of returns the addresses of a node without duplicates, the most trusted one first.
 func (h *hints) of(id string) (addrs []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -53,9 +52,9 @@ func (h *hints) of(id string) (addrs []string) {
 	return addrs
 }
 
-// misled notes that another node answered at an address of a node. What the node itself and the log say stays: it may
-// come back there, and a name may soon lead to it.
-func (h *hints) misled(id, addr, other string) {
+// reassign records that node other answered at an address of node id. It keeps id's advertised and logged addresses, because the
+// node may return there or DNS may soon point to it.
+func (h *hints) reassign(id, addr, other string) {
 	h.mu.Lock()
 	if node := h.nodes[id]; node != nil {
 		for _, from := range []Source{Answered, Heard} {
@@ -68,8 +67,8 @@ func (h *hints) misled(id, addr, other string) {
 	h.learn(other, Heard, addr)
 }
 
-// said returns the address that a node names itself, else the one in the log.
-func (h *hints) said(id string) string {
+// advertised returns the address from a node's handshakes, or else the address in the log.
+func (h *hints) advertised(id string) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if node := h.nodes[id]; node != nil {

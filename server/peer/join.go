@@ -11,8 +11,7 @@ import (
 	"todod/server/dial"
 )
 
-// A node that belongs to no cluster may only ask questions, in a stream of its own: one question and one answer, in the text of
-// the hellos.
+// A non-member may only open a join stream. It carries one question and one answer in the text fields of the hellos.
 
 // joinTimeout bounds a request to join. The leader calls the new node back meanwhile, and commits two log entries.
 const joinTimeout = 10 * time.Second
@@ -20,10 +19,9 @@ const joinTimeout = 10 * time.Second
 // maxAnswer bounds the answer, which names the members.
 const maxAnswer = 1<<16 - 1
 
-// Ask asks the node at an address of its port for peers or for clients. question gets the binding of the connection: a value
-// that only its two ends have. An empty question shows who answers at the address, and the answer is the IP address from
-// which that node sees this one. The identity proves nothing but the key of the other
-// side, and neither does the answer.
+// Ask sends a question to the node at a peer or client address. question receives the connection's TLS channel binding. An empty
+// question returns the node's identity, with the caller's IP address as the answer. Only the node's key is authenticated. The
+// rest of the identity and the answer are not.
 func (p *Port) Ask(ctx context.Context, addr string, question func(binding []byte) string) (who Identity, answer string, binding []byte, err error) {
 	return Ask(ctx, &p.cfg, addr, question)
 }
@@ -90,11 +88,11 @@ func (p *Port) answerJoin(conn secureConn, h *hello) error {
 	return err
 }
 
-// Question is what a node that is not admitted asks.
+// Question is a request from a node that is not admitted.
 type Question struct {
-	From    Identity // proves nothing but its key, whose hash is the folder
+	From    Identity // only Folder, the hash of its key, is authenticated
 	Local   bool     // it came from this machine, over loopback
-	Binding []byte   // a value that only the two ends of the connection have
+	Binding []byte   // the connection's TLS channel binding
 	Text    string
 }
 

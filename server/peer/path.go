@@ -16,8 +16,7 @@ const (
 	pathTimeout = 2 * time.Second
 )
 
-// watchPath makes a connection end about 3 s after its path failed. A connection without a kernel socket stays as it
-// is.
+// watchPath makes the kernel close a connection about 3 s after its path fails. It ignores connections without a socket.
 func watchPath(conn net.Conn) error {
 	if secure, ok := conn.(secureConn); ok {
 		conn = secure.NetConn()

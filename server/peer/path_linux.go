@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// boundUnacked bounds how long sent data may stay unacknowledged. Keepalive probes are only sent while there are none.
+// boundUnacked bounds how long sent data may stay unacknowledged. Keepalive probes are only sent when no data is in flight.
 func boundUnacked(conn syscall.Conn, d time.Duration) error {
 	raw, err := conn.SyscallConn()
 	if err != nil {

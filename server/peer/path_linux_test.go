@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// forget has the kernel drop all that comes for a connection, as a firewall does that forgot it: a filter that takes no byte.
+// forget attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.
 func forget(t *testing.T, conn net.Conn) {
 	t.Helper()
 	raw, err := conn.(*net.TCPConn).SyscallConn()
@@ -28,7 +28,7 @@ func forget(t *testing.T, conn net.Conn) {
 	}
 }
 
-// A connection whose path died ends soon, whether something was sent on it or not; one whose peer does not read stays.
+// A connection with a dead path closes soon, whether idle or not. A connection whose peer merely does not read stays open.
 func TestDeadPath(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

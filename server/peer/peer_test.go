@@ -21,7 +21,7 @@ import (
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
-// port opens a port on loopback; set changes what it is made with.
+// port opens a port on loopback. set adjusts its configuration.
 func port(t *testing.T, self Identity, set func(*Config)) *Port {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -71,7 +71,7 @@ func named(node string) Identity {
 	return Identity{Group: "g", Node: node, Boot: "b-" + node}
 }
 
-// Each reason to turn a peer away, as the node that called sees it.
+// Each reason to refuse a peer, as the caller sees it.
 func TestHandshake(t *testing.T) {
 	cases := []struct {
 		name   string
@@ -106,7 +106,7 @@ func TestHandshake(t *testing.T) {
 			if !errors.As(err, &refused) || refused.Reason != c.reason || refused.Detail == "" || Sent(err) {
 				t.Fatalf("%+v, sent %v", err, Sent(err))
 			}
-			if c.caller.Group != c.called.Group { // it is no member, so its word counts for nothing
+			if c.caller.Group != c.called.Group { // a non-member's refusal is ignored
 				if len(told) > 0 {
 					t.Errorf("told of %+v", <-told)
 				}
@@ -119,7 +119,7 @@ func TestHandshake(t *testing.T) {
 	}
 }
 
-// The one that dials judges the answer too: it may have come from whoever took the address over.
+// The dialer also verifies the answer, because another node may have taken over the address.
 func TestHandshakeAnswers(t *testing.T) {
 	key, folder := newKey(t)
 	welcome := hello{kind: byte(Welcome), from: named("b")}
@@ -173,7 +173,7 @@ func TestHandshakeAnswers(t *testing.T) {
 	}
 }
 
-// Whoever connects and does not speak as a node is closed, and nobody else notices.
+// A connection that does not speak the protocol is closed without affecting others.
 func TestStrangers(t *testing.T) {
 	b := port(t, named("b"), nil)
 	key, folder := newKey(t)
@@ -211,7 +211,7 @@ func TestStrangers(t *testing.T) {
 				t.Fatal(err)
 			}
 			conn.CloseWrite()
-			got, _ := io.ReadAll(conn) // a reset is as good as an end
+			got, _ := io.ReadAll(conn) // a reset counts as closed
 			if (len(got) > 0) != c.answered {
 				t.Fatalf("answered %q", got)
 			}
@@ -242,7 +242,7 @@ func TestCallOutcomes(t *testing.T) {
 	a := port(t, named("a"), func(cfg *Config) { cfg.Lost = func(id Identity) { lost <- id } })
 	client := client(a, "b", b)
 
-	// The context ends first; the reply that comes later goes to nobody.
+	// The context ends first, and the late reply is dropped.
 	ctx, cancel := context.WithCancel(t.Context())
 	late := make(chan func([]byte), 1)
 	go func() { late <- <-held; cancel() }()
@@ -306,7 +306,7 @@ func TestCloseUnderLoad(t *testing.T) {
 		}
 	}
 	deadline := time.After(5 * time.Second)
-	for runtime.NumGoroutine() > before { // those of the runtime's timers end by themselves
+	for runtime.NumGoroutine() > before { // the runtime's timer goroutines exit by themselves
 		select {
 		case <-deadline:
 			t.Fatalf("%d goroutines, %d before", runtime.NumGoroutine(), before)
@@ -332,7 +332,7 @@ func FuzzHello(f *testing.F) {
 	})
 }
 
-// readOnly is a connection that gives bytes and takes none.
+// readOnly is a connection that can only be read.
 type readOnly struct {
 	net.Conn
 	io.Reader

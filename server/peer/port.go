@@ -19,13 +19,13 @@ import (
 type Config struct {
 	Listener net.Listener
 	Lookup   func(ctx context.Context, addr string) ([]string, error) // resolves the name in an address
-	Dial     func(ctx context.Context, addr string) (net.Conn, error) // connects to what Lookup returns
+	Dial     func(ctx context.Context, addr string) (net.Conn, error) // connects to an address from Lookup
 	// Self returns this node's identity. Its cluster is "" before it belongs to one.
 	Self func() Identity
 	Key  tls.Certificate // this node's key
-	// Admit decides about a peer of this node's cluster; nil accepts it. The peer has proved that it has the key of its
-	// folder, but anybody can make a key and claim an ID. came is set if the peer opened the connection.
-	Admit func(ctx context.Context, peer Identity, came bool) *Refused
+	// Admit authorizes a peer of this node's cluster; nil accepts it. The peer has proved that it has the key of its folder, but
+	// anybody can make a key and claim an ID. inbound is set if the peer opened the connection.
+	Admit func(ctx context.Context, peer Identity, inbound bool) *Refused
 	// Answer answers the question of a node that is not admitted.
 	Answer func(ctx context.Context, q Question) string
 	// Handle handles a call of a peer. It must not block, because the peer's next call waits for it. It calls reply
@@ -61,8 +61,8 @@ type Port struct {
 const (
 	// handshakeTimeout bounds the handshake of an unknown caller.
 	handshakeTimeout = 2 * time.Second
-	// tellEvery is how often the same refusal is logged.
-	tellEvery = 10 * time.Minute
+	// logEvery is how often the same refusal is logged.
+	logEvery = 10 * time.Minute
 )
 
 // NewPort starts listening.
@@ -109,13 +109,13 @@ func (p *Port) spawn(f func()) bool {
 	return true
 }
 
-// Learn notes an address at which a node may be found. It reports whether the source had another one or none.
+// Learn records a candidate address of a node. It reports whether the address from this source changed.
 func (p *Port) Learn(id string, from Source, addr string) (news bool) {
 	return p.hints.learn(id, from, addr)
 }
 
-// Address returns the address that a node names itself, else the one in the log, "" if there is none.
-func (p *Port) Address(id string) string { return p.hints.said(id) }
+// Address returns a node's advertised address, or else its address in the log, or "".
+func (p *Port) Address(id string) string { return p.hints.advertised(id) }
 
 // Client returns the client for a node.
 func (p *Port) Client(id string) *Client {
@@ -160,7 +160,7 @@ func (p *Port) Forget(id string) {
 	}
 }
 
-// Only closes all connections with other processes of a node than those with the given boot IDs.
+// Only closes all connections with a node, except those of the processes with the given boot IDs.
 func (p *Port) Only(id string, boots ...string) {
 	p.mu.Lock()
 	for conn, peer := range p.conns {
@@ -195,7 +195,7 @@ func (p *Port) listen() {
 	}
 }
 
-// admit keeps a new connection until its stream ends.
+// admit performs the handshake on a new connection and serves it in a goroutine.
 func (p *Port) admit(conn secureConn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -218,8 +218,8 @@ func (p *Port) admit(conn secureConn) {
 		}
 		p.greeted(conn, member)
 		if err != nil {
-			host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // the port is another one each time
-			p.tell("refused a connection", host, err)
+			host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // the source port varies
+			p.logRefusal("refused a connection", host, err)
 			p.drop(conn)
 			return
 		}
@@ -234,9 +234,8 @@ func (p *Port) admit(conn secureConn) {
 	})
 }
 
-// enter notes who a connection leads to, and returns false if the port is closed. It comes before the last decision
-// whether that node may talk to this one. In the other order, Forget could miss the connection of a node that is removed in
-// between.
+// enter registers a connection's peer, and returns false if the port is closed. Call it before the final admission check.
+// Otherwise Forget could miss the connection of a node that is removed in between.
 func (p *Port) enter(conn net.Conn, peer Identity) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -261,7 +260,7 @@ type stream struct {
 	peer Identity
 }
 
-// dial connects to a node, wherever it is found.
+// dial connects to a node at any of its candidate addresses.
 func (p *Port) dial(ctx context.Context, kind byte, id string) (*stream, error) {
 	s, err := dial.First(ctx, p.hints.of(id), func(ctx context.Context, addr string) (*stream, error) {
 		resolved, err := p.cfg.Lookup(ctx, addr)
@@ -294,13 +293,13 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 	}
 	conn.Close()
 	if peer.Node != "" && peer.Node != id {
-		p.hints.misled(id, addr, peer.Node)
+		p.hints.reassign(id, addr, peer.Node)
 	}
 	var refused *Refused
 	if !errors.As(err, &refused) {
 		return nil, fmt.Errorf("handshake with %s: %w", addr, err)
 	}
-	p.tell("a peer refused this node", addr, err)
+	p.logRefusal("a peer refused this node", addr, err)
 	if p.cfg.Refused != nil && refused.By.Node != "" {
 		p.cfg.Refused(refused)
 	}
@@ -316,21 +315,21 @@ func (p *Port) answer(conn net.Conn, from Identity) {
 			return
 		}
 		p.cfg.Handle(from, kind, body, func(b []byte) {
-			_ = w.send(call, 0, b) // a caller that has gone asks again
+			_ = w.send(call, 0, b) // a disconnected caller retries
 		})
 	}
 }
 
-// tell logs a refusal, but not the same one again within tellEvery.
-func (p *Port) tell(msg, addr string, err error) {
+// logRefusal logs a refusal, and suppresses repeats for logEvery.
+func (p *Port) logRefusal(msg, addr string, err error) {
 	p.mu.Lock()
 	key := msg + addr
 	var refused *Refused
-	if errors.As(err, &refused) { // without its text, which contains what the caller calls itself
+	if errors.As(err, &refused) { // omit the text, which contains a name that the caller chose
 		key += string('0' + rune(refused.Reason))
 	}
 	now := time.Now()
-	quiet := now.Sub(p.told[key]) < tellEvery
+	quiet := now.Sub(p.told[key]) < logEvery
 	if !quiet {
 		if len(p.told) > maxGreets {
 			clear(p.told)

@@ -72,7 +72,7 @@ func (p *Port) HangUp(id string) {
 	}
 }
 
-// tracked is an accepted connection of Raft's. The port forgets it when it is closed.
+// tracked is an inbound Raft connection. Closing it unregisters it from the port.
 type tracked struct {
 	net.Conn
 	p    *Port
@@ -114,22 +114,22 @@ func (l *raftLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn
 	if !l.p.enter(s.Conn, s.peer) {
 		return nil, net.ErrClosed
 	}
-	if refused := l.p.cfg.Admit(ctx, s.peer, false); refused != nil { // removed since the handshake, perhaps
+	if refused := l.p.cfg.Admit(ctx, s.peer, false); refused != nil { // the peer may have been removed since the handshake
 		l.p.drop(s.Conn)
 		return nil, refused
 	}
 	return &dialled{s.Conn, l.p}, nil
 }
 
-// dialled is a connection that Raft opened. It ends with the port, since the other nodes wait for the end of a dead
-// leader's streams. It also ends when the port forgets the node: Raft would keep three for each node that it ever knew.
+// dialled is an outbound Raft connection. It closes with the port, since peers wait for a dead leader's streams to end. It also
+// closes when the port forgets the node. Raft would otherwise pool three connections for every former member.
 type dialled struct {
 	net.Conn
 	p *Port
 }
 
-// streamTimeout is how long a peer may not read what Raft sends. Raft has no deadline for a pipeline. Its deadline for
-// a snapshot grows by 10 s for each 256 KiB, which may be hours after a machine lost power.
+// streamTimeout is how long a write to a Raft stream may block. Raft has no deadline for a pipeline. Its deadline for a snapshot
+// grows by 10 s for each 256 KiB, which may be hours after a machine lost power.
 const streamTimeout = 10 * time.Second
 
 func (d *dialled) Write(b []byte) (int, error) {

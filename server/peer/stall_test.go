@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// connected is a client whose connection ends in the test's hands.
+// connected returns a client and the far end of its connection.
 func connected(t *testing.T) (c *Client, far net.Conn) {
 	near, far := net.Pipe()
 	t.Cleanup(func() { far.Close() })
 	conn := newCallConn(near, named("b"))
 	go conn.read()
-	return &Client{conn: conn, closed: true}, far // closed: no other is dialled
+	return &Client{conn: conn, closed: true}, far // closed prevents a redial
 }
 
 // asked reads calls until the connection ends and puts their numbers into a channel.
@@ -35,7 +35,7 @@ func asked(far net.Conn) <-chan uint64 {
 	return calls
 }
 
-// ping makes calls of a second that nobody answers, until the test ends.
+// ping makes unanswered calls with a one-second timeout until the test ends.
 func ping(t *testing.T, c *Client) {
 	done := make(chan struct{})
 	t.Cleanup(func() { <-done })
@@ -50,8 +50,7 @@ func ping(t *testing.T, c *Client) {
 	}()
 }
 
-// A long reply that comes in pieces on a slow line is a sign of life: the calls that time out
-// behind it do not end the stream.
+// A long reply that trickles in over a slow link counts as activity. Calls that time out behind it do not close the stream.
 func TestASlowReplyIsNoStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
@@ -82,13 +81,12 @@ func TestASlowReplyIsNoStall(t *testing.T) {
 	})
 }
 
-// Where nothing comes at all, the first call that times out takes the connection along, and those
-// that wait on it are told.
+// On a silent connection, the first call that times out closes the connection. The other pending calls then fail.
 func TestAStalledStreamIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
 		asked(far)
-		time.Sleep(time.Millisecond) // to have connected is a sign of life too
+		time.Sleep(time.Millisecond) // connecting also counts as activity
 		ping(t, c)
 		began := time.Now()
 		if _, err := c.Call(context.Background(), 1, nil); !errors.Is(err, ErrBroken) || !Sent(err) {
@@ -100,7 +98,7 @@ func TestAStalledStreamIsGivenUp(t *testing.T) {
 	})
 }
 
-// A call that ends before its peer had a fair time to answer does not end the stream.
+// A call with a very short deadline does not close the stream.
 func TestAShortCallEndsNoStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
@@ -118,7 +116,7 @@ func TestAShortCallEndsNoStream(t *testing.T) {
 	})
 }
 
-// What Raft sends to a machine that vanished waits for as long as one exchange may take, however much there is of it.
+// A Raft write to a vanished machine fails after streamTimeout, whatever its size.
 func TestAStreamThatNobodyReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// These bound the handshakes at a time, and those from one host unless a member called from there.
+// Limits on concurrent handshakes, in total and per host. Members' hosts are exempt from maxPerHost.
 const (
 	maxGreets  = 256
 	maxPerHost = 16
@@ -17,8 +17,8 @@ type greet struct {
 	host string
 }
 
-// makeRoom closes an older handshake if there are too many, so that silent strangers keep no member out. It returns false if
-// there is no room for another one from host: a stranger never replaces a caller from the host of a member.
+// makeRoom closes an older handshake if there are too many, so that idle strangers cannot lock members out. It returns false if
+// there is no room for host. A stranger never evicts a caller from a member's host.
 func (p *Port) makeRoom(host string) bool {
 	same, stranger, from := -1, -1, 0
 	for i, g := range p.greets {

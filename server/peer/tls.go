@@ -6,14 +6,12 @@ import (
 	"todod/server/nodekey"
 )
 
-// Protocol names the connections of this package in TLS (ALPN). The port for clients recognises them by it, and passes them
-// on: --join names that port.
+// Protocol is the ALPN name of peer connections. The client port, which --join names, uses it to hand them to this package.
 const Protocol = "todod"
 
-// tlsConfig returns the settings of TLS on both sides of a connection. The certificates only carry the nodes' keys, so
-// nobody checks their names, dates or signers. Each side proves that it has its key, and the handshake of this package
-// compares it with the one that the cluster knows. There are no session tickets: with them a node would not show its key
-// again.
+// tlsConfig returns the TLS configuration for both sides. Certificates only carry the nodes' keys, so their names, dates and
+// signers are not checked. TLS proves possession of the key, and this package's handshake compares it with the member's known
+// key. Session tickets are disabled, because a resumed session does not prove the key again.
 func tlsConfig(key tls.Certificate) *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{Protocol}, Certificates: []tls.Certificate{key}, ClientAuth: tls.RequireAnyClientCert,
@@ -21,18 +19,17 @@ func tlsConfig(key tls.Certificate) *tls.Config {
 	}
 }
 
-// TLS returns the settings with which the port for clients accepts a connection for Protocol.
+// TLS returns the TLS configuration for Protocol connections on the client port.
 func (p *Port) TLS() *tls.Config { return p.tls }
 
-// Accept takes over a connection for Protocol that the port for clients has accepted.
+// Accept takes over a Protocol connection from the client port.
 func (p *Port) Accept(conn *tls.Conn) { p.admit(secureConn{conn}) }
 
-// secureConn is a connection in TLS.
 type secureConn struct{ *tls.Conn }
 
-// Close ends the connection at once. That of tls.Conn may wait 5 s until the peer has taken a last message. Nobody needs
-// that message, because frames and Raft's messages have lengths.
+// Close closes the connection without sending close_notify, which can block tls.Conn.Close for 5 s. The alert is not needed,
+// because frames and Raft messages carry their lengths.
 func (c secureConn) Close() error { return c.NetConn().Close() }
 
-// key returns the hash of the key that the peer has proved to have. It is called after the handshake of TLS.
+// key returns the hash of the peer's public key. Call it after the TLS handshake.
 func (c secureConn) key() string { return nodekey.ID(c.ConnectionState().PeerCertificates[0]) }

@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// A node that was removed is refused, also if it tries to resume an earlier session of TLS: the key of a resumed session
-// would not be checked again.
+// A node that was removed is refused, even if it tries to resume an earlier TLS session. The key of a resumed session would not
+// be checked again.
 func TestRemovedNodeResumesNoSession(t *testing.T) {
 	var removed atomic.Bool
 	b := port(t, named("b"), func(cfg *Config) {

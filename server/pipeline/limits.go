@@ -12,8 +12,8 @@ const (
 	MaxWaiting = 4096
 	// MaxWaitingBytes bounds the same in bytes. A command may have 1 MiB.
 	MaxWaitingBytes = 64 << 20
-	// maxEntryBytes bounds the commands in one log entry. Raft counts entries, not bytes, and sends many of them together.
-	// A larger command gets an entry of its own.
+	// maxEntryBytes bounds the commands in one log entry. Raft counts entries, not bytes, and sends many of them together. A
+	// larger command gets its own entry.
 	maxEntryBytes = 128 << 10
 	// maxProposals is the number of log entries that wait for their commit at a time. With more of them batches are smaller
 	// and throughput is lower, because a commit costs the same whatever it carries.

@@ -17,8 +17,8 @@ type Applier interface {
 	Apply(cmd []byte, timeout time.Duration) raft.ApplyFuture
 }
 
-// Proposer puts all waiting commands into one log entry and proposes it, a few entries at a time: a commit costs the
-// same whatever it carries.
+// Proposer puts all waiting commands into one log entry and proposes it, a few entries at a time. Batching pays off because a
+// commit has a fixed cost.
 type Proposer struct {
 	raft  Applier
 	term  uint64                // the state machine refuses these commands if they are logged in another term
@@ -125,14 +125,14 @@ func (p *Proposer) run() {
 	}
 }
 
-// take removes as many commands from the queue as fit one log entry.
+// take removes as many commands from the queue as fit in one log entry.
 func (p *Proposer) take() (batch []*Request, closed bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	size, n := 0, 0
 	for n < len(p.queue) {
 		size += p.queue[n].Cmd.Size()
-		alone := p.queue[n].Cmd.Type == fsm.TypeRestore // needs an entry of its own
+		alone := p.queue[n].Cmd.Type == fsm.TypeRestore // needs its own entry
 		if n > 0 && (size > maxEntryBytes || alone) {
 			break
 		}
@@ -209,8 +209,7 @@ func answer(batch []*Request, future raft.ApplyFuture) {
 	}
 }
 
-// proposalError returns the outcome of a proposal that failed with an error of Raft. After two of these errors it is
-// certain that nothing was appended to the log.
+// proposalError maps a Raft error to an outcome. Only two errors guarantee that nothing was appended to the log.
 func proposalError(err error) *nodeerr.Error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader):

@@ -14,7 +14,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// fakeLog takes the place of Raft below a proposer: entries wait until let go.
+// fakeLog replaces Raft below a proposer. Entries block until the test releases them.
 type fakeLog struct {
 	mu      sync.Mutex
 	entries [][]fsm.Command
@@ -87,7 +87,7 @@ func (b *bench) put(id string, size int, set func(*Request)) *Request {
 	return c
 }
 
-// While proposals are under way all that comes is gathered, in order, and goes as one entry.
+// Commands that arrive while proposals are in flight are batched, in order, into one entry.
 func TestProposerGathers(t *testing.T) {
 	inBench(t, func(b *bench) {
 		for i := range maxProposals {
@@ -131,7 +131,7 @@ func TestProposerByteCap(t *testing.T) {
 		for i := range 6 { // two fit
 			b.put(fmt.Sprint(i), maxEntryBytes*2/5, nil)
 		}
-		b.put("large", 3*maxEntryBytes, nil) // goes alone
+		b.put("large", 3*maxEntryBytes, nil) // gets its own entry
 		for range 20 {
 			b.log.goes <- nil
 		}
@@ -149,7 +149,7 @@ func TestProposerByteCap(t *testing.T) {
 	})
 }
 
-// What Raft's errors say of a command: only three of them mean that it was not logged.
+// Raft's errors map to outcomes. Only a few guarantee that the command was not logged.
 func TestProposerOutcomes(t *testing.T) {
 	cases := []struct {
 		err     error
@@ -177,7 +177,7 @@ func TestProposerOutcomes(t *testing.T) {
 	}
 }
 
-// What is not proposed: commands whose time is over, whose caller has gone, or that nobody may stamp.
+// The proposer skips commands that have expired, were abandoned, or cannot be timestamped.
 func TestProposerLeavesOut(t *testing.T) {
 	inBench(t, func(b *bench) {
 		for i := range maxProposals {
@@ -215,7 +215,7 @@ func TestProposerLeavesOut(t *testing.T) {
 	})
 }
 
-// At the end of a term what waits is refused, what is under way is told its own outcome.
+// At the end of a term, queued commands are refused. Commands in flight get their real outcome.
 func TestProposerClose(t *testing.T) {
 	inBench(t, func(b *bench) {
 		for i := range maxProposals {

@@ -21,7 +21,7 @@ type Registry struct {
 
 	mu     sync.Mutex
 	procs  map[string]*process
-	idlest *list.List // of *process, the longest unused first
+	idlest *list.List // of *process, least recently used first
 	closed bool
 	done   sync.WaitGroup
 }
@@ -248,7 +248,7 @@ func (r *Registry) Processes() []Process {
 	return all
 }
 
-// Intercept is for tests: it replaces the function that processes pass commands to with one made from it.
+// Intercept wraps the function to which processes pass commands. It is for tests.
 func (r *Registry) Intercept(wrap func(next func(*Request)) func(*Request)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -22,8 +22,8 @@ type desk struct {
 	*Registry
 	mu     sync.Mutex
 	handed []string      // ids, in order
-	failed []error       // what commands were refused with
-	hold   chan struct{} // when not nil: a process waits for a token before it hands on
+	failed []error       // the errors of refused commands
+	hold   chan struct{} // if not nil, a process waits for a token before it passes a command on
 	deadly map[string]int
 }
 
@@ -97,7 +97,7 @@ func TestProcessLifetime(t *testing.T) {
 			t.Fatalf("%+v, handed %v", p, d.handed)
 		}
 		time.Sleep(50 * time.Second)
-		_ = d.put("bob", "4") // lives on for a minute from here
+		_ = d.put("bob", "4") // resets the idle timeout of one minute
 		time.Sleep(59 * time.Second)
 		synctest.Wait()
 		if !d.Alive("bob") {
@@ -114,7 +114,7 @@ func TestProcessLifetime(t *testing.T) {
 	})
 }
 
-// At the cap the longest idle leaves early; when none is idle the command is refused.
+// At the limit, the longest-idle process is evicted. If none is idle, the command is refused.
 func TestProcessCap(t *testing.T) {
 	inDesk(t, time.Hour, func(d *desk) {
 		d.max = 3
@@ -142,7 +142,7 @@ func TestProcessCap(t *testing.T) {
 func TestMailboxFull(t *testing.T) {
 	inDesk(t, time.Hour, func(d *desk) {
 		d.hold = make(chan struct{})
-		_ = d.put("bob", "first") // is being handed on
+		_ = d.put("bob", "first") // is being passed on
 		synctest.Wait()
 		for i := range MaxMailbox {
 			if err := d.put("bob", fmt.Sprint(i)); err != nil {
@@ -163,7 +163,7 @@ func TestMailboxFull(t *testing.T) {
 	})
 }
 
-// A panic takes its process alone: another one goes on in order. What kills two is refused.
+// A panic kills only its process, and a new process continues in order. A command that kills two processes is refused.
 func TestProcessPanics(t *testing.T) {
 	for times, want := range map[int][]string{1: {"0", "1", "2", "3", "4"}, 2: {"0", "1", "3", "4"}} {
 		t.Run(fmt.Sprint(times), func(t *testing.T) {
@@ -189,7 +189,7 @@ func TestProcessPanics(t *testing.T) {
 	}
 }
 
-// What waits when the term ends is refused, and what comes after; nothing is both handed on and refused.
+// Close refuses queued and later commands. No command is both passed on and refused.
 func TestRegistryClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := newDesk(time.Hour)

@@ -24,14 +24,14 @@ type Request struct {
 	settled atomic.Bool // see Claim
 }
 
-// Claim decides between sending the request and giving it up: it returns true to the first caller only. Whoever sends
-// the request claims it first. So does a caller that stops waiting, who then knows that the command was never sent.
+// Claim settles the race between sending and abandoning the request. Only the first call returns true. A sender must claim the
+// request first. A caller that gives up claims it too, and on success knows that the command was never sent.
 func (r *Request) Claim() bool { return r.settled.CompareAndSwap(false, true) }
 
 // Fail answers the request with an error.
 func (r *Request) Fail(err error) { r.Done(fsm.Result{}, err) }
 
-// Metrics counts what a pipeline does.
+// Metrics holds a pipeline's metrics.
 type Metrics struct {
 	Processes         prometheus.Gauge // live list processes
 	Commands, Entries prometheus.Counter

@@ -2,13 +2,13 @@ package raftguard
 
 import "github.com/hashicorp/raft"
 
-// Raft handles heartbeats beside its main goroutine, so that they do not wait for the disk. But its handler is
-// appendEntries, which may change the state and the term while the main goroutine still acts as leader of the old term
-// (processHeartbeat). What the main goroutine appends next then carries the new leader's term. Two entries with the same
-// index and term count as equal, so this node would never get the new leader's entry.
+// Raft handles heartbeats outside its main goroutine, so that they do not wait for the disk. But its handler is appendEntries,
+// which may change the state and the term while the main goroutine still acts as leader of the old term (processHeartbeat). The
+// next entry that the main goroutine appends then carries the new leader's term. Two entries with the same index and term count
+// as equal, so this node would never get the new leader's entry.
 //
-// Only a heartbeat that cannot change anything takes this short way: one of the current term, at a follower. All others
-// go through the main goroutine.
+// Only a heartbeat of the current term at a follower takes this fast path, because it cannot change anything. All others go
+// through the main goroutine.
 //
 // Test: TestHeartbeatOfANewerTerm.
 

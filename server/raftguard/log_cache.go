@@ -9,13 +9,13 @@ import (
 )
 
 // raft.LogCache keeps pointers to log entries and has no limit in bytes. The entries of a leader are part of Raft's futures, so
-// it also keeps the results of the last writes: 100 MB after an import, for as long as nobody writes. LogCache keeps copies of the
-// entries, up to cachedBytes.
+// it also keeps the results of the last writes: 100 MB after an import, for as long as nobody writes. LogCache keeps copies of
+// the entries, up to cachedBytes.
 //
 // Test: TestLogCache.
 
 const (
-	// cachedLogs and cachedBytes limit what is kept in memory for followers. Those that are further behind read the disk.
+	// cachedLogs and cachedBytes bound the cache. Followers that lag further are served from disk.
 	cachedLogs  = 512
 	cachedBytes = 8 << 20
 )

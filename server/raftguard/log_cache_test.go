@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// The cache returns what the log holds. It keeps no more than its limit, and no
-// pointers to the entries: each is a part of what Raft answers to its caller.
+// The cache returns the same entries as the log. It keeps no more than its limit, and no pointers to the entries, which are part
+// of Raft's futures.
 func TestLogCache(t *testing.T) {
 	store := raft.NewInmemStore()
 	c := NewLogCache(store)

@@ -18,10 +18,10 @@ import (
 type LogHold struct {
 	mu     sync.Mutex
 	open   int                  // snapshots that are being sent
-	behind map[string]time.Time // nodes that have installed one and need the entries after it, since when
+	behind map[string]time.Time // when each node that is still catching up installed its snapshot
 }
 
-// HoldFor is how long a node may take for the entries after its snapshot.
+// HoldFor is how long a node may take to catch up after its snapshot.
 const HoldFor = time.Minute
 
 // Snapshots returns a store that holds the log from the moment a snapshot is opened until it is closed.
@@ -58,7 +58,7 @@ func (h *LogHold) add(n int) {
 	h.open += n
 }
 
-// Installed notes that a node has installed a snapshot.
+// Installed records that a node has installed a snapshot.
 func (h *LogHold) Installed(node string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -68,7 +68,7 @@ func (h *LogHold) Installed(node string) {
 	h.behind[node] = time.Now()
 }
 
-// CaughtUp notes that a node has all entries that the log held.
+// CaughtUp records that a node has all entries that the log held.
 func (h *LogHold) CaughtUp(node string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// Raft repeats its complaints about peers that are down or behind, in a cluster without a majority once a second for
-// each. It also reports each connection that ends as an error. These are debug lines here, as are its info lines: the
-// server logs once what matters.
+// Raft logs repeated warnings about peers that are down or lagging, once a second per peer if there is no majority. It also logs
+// every closed connection as an error. logger demotes these and Raft's info lines to debug level. The server logs the important
+// events itself, once.
 //
 // Tests: TestWhatRaftRepeatsIsNotLogged, TestHealthyNodesLogNoWarnings.
 
@@ -40,7 +40,7 @@ func (l *logger) Log(level hclog.Level, msg string, args ...any) {
 	l.to.Log(context.Background(), to, msg, args...)
 }
 
-// lostMajority is the reason for which a leader steps down.
+// lostMajority is Raft's message when a leader steps down.
 const lostMajority = "failed to contact quorum of nodes, stepping down"
 
 func repeated(msg string) bool {

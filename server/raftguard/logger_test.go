@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// What Raft says again and again while a majority is away does not fill the log; what it says once does come through.
+// Raft's repeated messages during the loss of a majority are suppressed. One-time messages are logged.
 func TestWhatRaftRepeatsIsNotLogged(t *testing.T) {
 	var out bytes.Buffer
 	log := NewLogger(slog.New(slog.NewTextHandler(&out, nil)))

@@ -6,9 +6,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft installs any snapshot that a leader sends, also one that is older than what this node has applied. That would
-// drop acknowledged entries. A leader whose streams were blocked does not know how far a follower is, and may send one.
-// Such a snapshot is answered without installing it.
+// Raft installs any snapshot that a leader sends, even one below this node's applied index. That would drop acknowledged entries.
+// A leader whose streams were blocked does not know a follower's progress, and may send one. Such a snapshot is answered without
+// installing it.
 //
 // Test: TestOlderReplicaTakesNothingAway.
 
@@ -23,7 +23,7 @@ func (t *Transport) skipSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest)
 	return true
 }
 
-// answerOld returns the answer to a snapshot that this node, following the sender, has applied already, else nil.
+// answerOld returns the response to a snapshot from the current leader that this follower does not need, or else nil.
 //
 // Success means that the leader can continue after the snapshot: the log still holds its last entry. If the log begins
 // above it, the leader would have found an entry in common, so the message is an old one. But if nothing in the log was
@@ -35,8 +35,8 @@ func (t *Transport) answerOld(req *raft.InstallSnapshotRequest) *raft.InstallSna
 	}
 	var entry raft.Log
 	if err := t.store.GetLog(req.LastLogIndex, &entry); err == nil && entry.Term == req.LastLogTerm {
-		// The thesis, 5.1: a log that has the snapshot's last entry is kept. What follows it may be acknowledged, even if
-		// this node does not know yet that it is committed.
+		// The thesis, 5.1: a log that has the snapshot's last entry is kept. Later entries may be acknowledged, even if this node
+		// does not know yet that it is committed.
 		return &raft.InstallSnapshotResponse{Term: req.Term, Success: true}
 	}
 	applied, _ := t.cfg.Replica.Applied()

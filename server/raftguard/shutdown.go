@@ -6,13 +6,12 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft does not answer some of the proposals that it is shut down with, nor callers that wait for entries which the state
-// machine has not reached. Their goroutines would wait forever.
+// Raft never answers some proposals that are pending at shutdown, nor callers that wait for unapplied entries. Their goroutines
+// would block forever.
 //
 // Test: TestSimulator.
 
-// Shutdown stops Raft. Before and after that it waits for proposals, which are finished when idle is closed, for patience
-// at most.
+// Shutdown stops Raft. Before and after, it waits up to patience for idle to close, which signals that no proposal is pending.
 func Shutdown(r *raft.Raft, idle <-chan struct{}, patience time.Duration) error {
 	await := func() {
 		select {

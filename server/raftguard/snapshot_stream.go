@@ -7,10 +7,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft reads a snapshot in its main goroutine without a deadline. Until all of it has come, the node neither misses its
-// leader nor votes nor stops. If the leader's machine loses power in the middle, that lasts as long as TCP waits, and in a
-// cluster of three the one node left could not be elected. So the leader's streams are closed when nothing comes for
-// Config.SnapshotSilence, or when Config.Context ends.
+// Raft reads a snapshot in its main goroutine without a deadline. Until the read finishes, the node cannot time out, vote or
+// stop. If the leader's machine loses power in the middle, that lasts as long as TCP waits, and in a cluster of three the one
+// node left could not be elected. So the leader's streams are closed when nothing arrives for Config.SnapshotSilence, or when
+// Config.Context ends.
 //
 // Tests: TestLeaderVanishesAsItSendsAReplica, TestStopInTheMiddleOfAReplica.
 

@@ -6,9 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Raft stops reading from a pipeline when an answer names a newer term. What it was about to send then waits for room
-// that nobody makes. Its heartbeats continue in the old term, and Shutdown waits for them. A pipeline that blocks for an
-// election timeout is closed.
+// Raft stops reading from a pipeline when an answer names a newer term. Its next send then blocks forever. Its heartbeats
+// continue in the old term, and Shutdown waits for them. A pipeline that blocks for an election timeout is closed.
 //
 // Test: TestReadsAcrossElections.
 

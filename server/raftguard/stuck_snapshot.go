@@ -7,9 +7,9 @@ import (
 )
 
 // Installing a snapshot makes the log obsolete, but Raft keeps the index and term of its last entry in memory
-// (hashicorp/raft#697). That entry may be above the snapshot, or at its end in another term, if this node was a leader
-// that went on alone. Then nothing that the leader sends next fits, and the leader sends the snapshot again, without end.
-// The files are right, so a Raft that is started again on them knows no more than they say.
+// (hashicorp/raft#697). That entry may be above the snapshot, or at its end in another term, if this node was an isolated leader.
+// Every later AppendEntries then fails the consistency check, and the leader resends the snapshot forever. The files are correct,
+// so restarting Raft clears the stale state.
 //
 // Tests: TestReplicaOverADivergentLog, TestSnapshotLoopIsTold.
 
@@ -30,7 +30,7 @@ func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 	case <-t.closed:
 		return false
 	}
-	answer <- got // has room for it
+	answer <- got // the channel is buffered
 	resp, ok := got.Response.(*raft.InstallSnapshotResponse)
 	if !stuck || !ok || got.Error != nil || !resp.Success || t.cfg.Unguarded {
 		return true
@@ -40,7 +40,7 @@ func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 	return false
 }
 
-// lastInMemory returns the index of the entry that Raft takes for the last of its log.
+// lastInMemory returns Raft's cached last log index.
 func (t *Transport) lastInMemory() uint64 {
 	last, err := strconv.ParseUint(t.raft.Load().Stats()["last_log_index"], 10, 64)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 // node. If leadership ends meanwhile and comes back, the leader refuses all proposals from then on. The server stops
 // proposals itself, waits until the next leader has the whole log, and sends it TimeoutNow.
 //
-// Nothing is proposed until TimeoutNow is answered, so a node that was paused a moment ago must not hold the cluster for
-// the transport's own timeout.
+// Nothing is proposed until TimeoutNow is answered, so a node that was paused a moment ago must not block the cluster for the
+// transport's own timeout.
 //
 // Test: TestStories, with seed_18333146556466230292.txt.
 

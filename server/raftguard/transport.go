@@ -46,7 +46,7 @@ type Config struct {
 	CaughtUp     func(node string) // called once a node has all entries that the log held
 	Restart      func()            // called when Raft must be started again on the same files; see stuck_snapshot.go
 
-	Unguarded bool // for tests: leaves a Raft stuck that installed a snapshot over a diverged log
+	Unguarded bool // for tests: disables the workarounds for truncated and diverged logs
 }
 
 // Replica is the part of *fsm.Replica that the workarounds need.
@@ -125,7 +125,7 @@ func (t *Transport) pass(rpc raft.RPC) bool {
 // Consumer implements raft.Transport.
 func (t *Transport) Consumer() <-chan raft.RPC { return t.in }
 
-// noteLeader notes when a leader was heard. Raft's own LastContact also counts the messages of Deliver.
+// noteLeader records the last contact with a leader. Raft's own LastContact also counts the messages of Deliver.
 func (t *Transport) noteLeader(rpc raft.RPC) {
 	req, ok := rpc.Command.(*raft.AppendEntriesRequest)
 	if r := t.raft.Load(); ok && r != nil && req.Term >= r.CurrentTerm() {

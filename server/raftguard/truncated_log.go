@@ -8,14 +8,14 @@ import (
 	"todod/server/raftlog"
 )
 
-// Raft compares the entry before a message with its own log. There are two cases in which that entry was truncated, or
-// came in a snapshot, and Raft refuses every message of the leader from then on.
+// Raft compares the previous entry of an AppendEntries request with its own log. There are two cases in which that entry was
+// truncated, or came in a snapshot, and Raft refuses every message of the leader from then on.
 //
-// The entry is the last one that the replica holds. Raft knows its term while the log is empty. If the log holds entries
-// of a lost leader instead, it does not. logStore returns the term then.
+// In the first case, the entry is the last one that the replica holds. Raft knows its term while the log is empty. If the log
+// holds entries of a deposed leader instead, it does not. logStore returns the term then.
 //
-// The entry is older, because the leader does not know how much this node has. fitEntries moves the comparison to the
-// last entry that the replica holds: what is applied was committed, so the leader has the same entries.
+// In the second case, the entry is older, because the leader does not know this node's progress. fitEntries moves the comparison
+// to the replica's last entry. Applied entries are committed, so the leader has the same ones.
 //
 // Tests: TestFit, TestLogCutUpToADivergentEntry, TestReplicaBeforeItsLogIsCleared.
 
@@ -37,7 +37,7 @@ func (s *logStore) GetLog(index uint64, log *raft.Log) error {
 	return err
 }
 
-// fitEntries changes a message of the leader so that Raft can process it.
+// fitEntries rewrites an AppendEntries request so that Raft can process it.
 func (t *Transport) fitEntries(req *raft.AppendEntriesRequest) *raft.AppendEntriesRequest {
 	fitted := *req
 	defer boundCommit(&fitted)

@@ -8,7 +8,7 @@ import (
 	"todod/server/raftlog"
 )
 
-// fakeReplica holds all entries up to one.
+// fakeReplica holds all entries up to index.
 type fakeReplica struct{ index, term uint64 }
 
 func (r fakeReplica) LastEntry() (index, term uint64) { return r.index, r.term }

@@ -8,16 +8,16 @@ import (
 
 // Raft refuses its vote in two cases where it should judge a candidate by its log alone.
 //
-// The candidate has no vote in this node's configuration. But the log of this node may lack the entry that gave it one.
-// If the leader dies at that moment, the two nodes left of three could never elect. A majority of votes is safe whatever
+// First, the candidate is not a voter in this node's configuration. But the log of this node may lack the entry that promoted it.
+// If the leader dies at that moment, the two nodes left of three could never elect a leader. A majority of votes is safe whatever
 // configuration the voters know, and a candidate that was itself left behind has the shorter log.
 //
-// This node knows a leader. But a heartbeat is handled beside the main goroutine. One that comes as this node becomes a
-// candidate leaves it with a leader that it stands against, and it would refuse all others until it wins.
+// Second, this node still knows a leader. Heartbeats are handled outside the main goroutine, so a heartbeat can set the leader
+// just as this node becomes a candidate. The node would then refuse all other candidates until it wins.
 //
 // Tests: TestVouch, TestLeaderDiesAsItGivesAVote.
 
-// fitVote changes a request for a vote so that Raft judges it by the candidate's log.
+// fitVote rewrites a vote request so that Raft judges it by the candidate's log.
 func (t *Transport) fitVote(command any) any {
 	r := t.raft.Load()
 	if r == nil {

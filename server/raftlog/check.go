@@ -21,10 +21,9 @@ const lockTimeout = time.Second
 // check reads all pages of a hard state that is not in use. It fails with fsm.ErrDamaged. A missing or an empty file is a new
 // log.
 //
-// bolt does not check the pages: when it opens a file for writing it walks them in a goroutine of its own, where a
-// damaged one ends the process with a panic. Both of its meta pages must be valid: without one of them the newest
-// transaction, perhaps a vote, would silently be undone. A power failure does not leave half a meta page, since it fits a
-// sector.
+// bolt does not validate pages. When it opens a file for writing, it walks them in a separate goroutine, where a damaged page
+// causes a fatal panic. Both meta pages must be valid, or bolt would silently roll back the newest transaction, perhaps a vote. A
+// power failure cannot tear a meta page, since its data fits in one sector.
 func check(path string) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {

@@ -15,7 +15,7 @@ import (
 	"todod/server/raftlog/segment"
 )
 
-// The keys of the values that the file holds beside the entries.
+// The keys in raft.db.
 var (
 	termKey     = []byte("CurrentTerm")
 	voteTermKey = []byte("LastVoteTerm") // the term of the last vote
@@ -23,13 +23,13 @@ var (
 	ownerKey    = []byte("Owner")        // see Claim
 	endKey      = []byte("End")          // where the entries ended at a clean stop; empty while the node runs
 
-	// allKeys are all of them. Any other key is one of them with a flipped bit.
+	// allKeys lists the valid keys. Any other key indicates corruption.
 	allKeys = []string{string(termKey), string(voteTermKey), string(voteKey), string(ownerKey), string(endKey)}
 )
 
-// hardState is Raft's term and vote. With a flipped bit in one of them a node could vote twice in a term, or return to
-// an old one, so each value is stored with a checksum. The values are read when the file is opened and kept in memory:
-// damage on the disk is found at the next start, and misleads nobody before.
+// hardState is Raft's term and vote. With a flipped bit in one of them a node could vote twice in a term, or return to an old
+// one, so each value is stored with a checksum. The values are read when the file is opened and kept in memory. Later damage on
+// disk has no effect until the next start detects it.
 type hardState struct {
 	mu     sync.Mutex
 	values map[string][]byte
@@ -44,13 +44,13 @@ type TermLock struct {
 // Load returns the term.
 func (t *TermLock) Load() uint64 { return t.now.Load() }
 
-// seal appends a checksum to a value. It covers the key too, so that no value is taken for another.
+// seal appends a checksum to a value. It covers the key too, so that no value is mistaken for another.
 func seal(key, value []byte) []byte {
 	sealed := append(make([]byte, 0, len(value)+crc32.Size), value...)
 	return binary.BigEndian.AppendUint32(sealed, crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, value))
 }
 
-// unseal returns the value of a sealed one, or fsm.ErrDamaged.
+// unseal verifies and strips the checksum. It fails with fsm.ErrDamaged.
 func unseal(key, sealed []byte) ([]byte, error) {
 	end := len(sealed) - crc32.Size
 	if end < 0 || !bytes.Equal(sealed, seal(key, sealed[:end])) || end != 8 && (bytes.Equal(key, termKey) || bytes.Equal(key, voteTermKey)) {
@@ -115,7 +115,7 @@ func (l *Log) SetUint64(key []byte, value uint64) error {
 // SetTerm stores the term of a log that Raft has not used yet.
 func (l *Log) SetTerm(term uint64) error { return l.SetUint64(termKey, term) }
 
-// Get returns the term or the vote, or raftboltdb.ErrKeyNotFound: Raft knows a new log by the text of this error.
+// Get returns the term or the vote, or raftboltdb.ErrKeyNotFound. Raft recognizes a new log by the text of this error.
 func (l *Log) Get(key []byte) ([]byte, error) {
 	l.hard.mu.Lock()
 	defer l.hard.mu.Unlock()
@@ -151,7 +151,7 @@ func (l *Log) readEnd() (*segment.End, error) {
 	return &segment.End{Index: binary.BigEndian.Uint64(value), Sum: binary.BigEndian.Uint32(value[8:])}, nil
 }
 
-// writeEnd stores where the entries end, or that the node runs.
+// writeEnd stores the end of the log. nil marks the node as running.
 func (l *Log) writeEnd(end *segment.End) error {
 	var value []byte
 	if end != nil {

@@ -72,7 +72,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 		}
 	}
 	r := rand.New(rand.NewPCG(1, 2))
-	for range 500 { // anywhere; every third in the head of a page
+	for range 500 { // anywhere; every third flip is in a page header
 		at := r.IntN(len(whole))
 		if r.IntN(3) == 0 {
 			at = at/4096*4096 + r.IntN(256)
@@ -82,7 +82,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 	t.Logf("%d refused", refused)
 	for _, meta := range []int{0, 4096} {
 		before := refused
-		if flip(meta+16+48, 1); refused == before { // the count of transactions
+		if flip(meta+16+48, 1); refused == before { // the transaction ID
 			t.Error("a damaged meta page was taken for a transaction that never was")
 		}
 	}

@@ -28,8 +28,8 @@ import (
 
 // Log is a node's log. It implements raft.LogStore and raft.StableStore.
 //
-// The first disk error is passed to Options.Fatal, which ends the node: after a failed fsync the kernel may have
-// dropped the pages, so a second attempt proves nothing.
+// The first disk error is passed to Options.Fatal, which stops the node. After a failed fsync the kernel may have dropped the
+// pages, so a second attempt proves nothing.
 type Log struct {
 	// Term is Raft's current term as stored on disk.
 	Term TermLock
@@ -80,7 +80,7 @@ func Open(dir string, opt Options) (*Log, error) {
 	return l, nil
 }
 
-// OpenReadOnly opens the log of a node that does not run, and checks all of it. It returns nil if there is none.
+// OpenReadOnly opens the log of a stopped node, and checks all of it. It returns nil if there is none.
 func OpenReadOnly(dir string) (*Log, error) {
 	if info, err := os.Stat(filepath.Join(dir, datadir.LogFile)); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil, nil
@@ -110,8 +110,8 @@ func open(dir string, opt Options, readOnly bool) (l *Log, err error) {
 	return l, nil
 }
 
-// openEntries opens the segments of a log that has an owner. After a clean stop they must end where they ended then; the
-// note of that end is removed before anything is written.
+// openEntries opens the segments of a log that has an owner. After a clean stop they must match the recorded end. That record is
+// cleared before anything is written.
 func (l *Log) openEntries(readOnly bool) error {
 	o, err := l.owner()
 	if errors.Is(err, raftboltdb.ErrKeyNotFound) {
@@ -150,7 +150,7 @@ func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
 // folder returns the path of the segments.
 func (l *Log) folder() string { return filepath.Join(l.dir, datadir.LogFolder) }
 
-// Close closes the files. Unless the disk has failed, it notes where the log ends.
+// Close closes the files. Unless the disk has failed, it records where the log ends.
 func (l *Log) Close() error {
 	if l.entries == nil {
 		return l.bolt.Close()
@@ -176,7 +176,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	began := time.Now()
 	err := l.write("write the log", func() error {
 		err := l.entries.StoreLogs(logs)
-		// Raft replaces entries by deleting them first, and does not try again if that is all that worked.
+		// Raft replaces entries by deleting them first, and does not retry if the write after the deletion fails.
 		if fsm.Exhausted(err) && !l.entries.Broken() && !l.replacing.Load() {
 			return noSegment{err}
 		}
@@ -233,9 +233,9 @@ func (l *Log) DeleteRange(first, last uint64) error {
 	return err
 }
 
-// ClearStale deletes the entries that an installed snapshot made obsolete, if the process ended before Raft did that.
-// The snapshot ends at entry index of a term. Unless the log holds this same entry, none of its entries up to index
-// fits the snapshot, and none after another entry at that index does.
+// ClearStale deletes entries that an installed snapshot made obsolete, in case the process exited before Raft deleted them. index
+// and term identify the snapshot's last entry. A log that holds this entry is kept. A log that ends before it, or has another
+// term at that index, is cleared.
 func (l *Log) ClearStale(index, term uint64) error {
 	first, err1 := l.FirstIndex()
 	last, err2 := l.LastIndex()
@@ -272,7 +272,7 @@ func (l *Log) Size() (s Size) {
 	return s
 }
 
-// write runs f, which must reach the disk, so that a stalled disk is noticed.
+// write runs the disk write f and tracks it, so that a stall is detected.
 func (l *Log) write(doing string, f func() error) error {
 	write := l.opt.Writes.Begin()
 	defer l.opt.Writes.End(write)
@@ -309,15 +309,15 @@ func guard(f func() error) (err error) {
 	return f()
 }
 
-// harmless reports whether an error says nothing about the disk: the entry or value does not exist, the log is closed, or
-// there is no file descriptor for the next segment.
+// harmless reports whether an error is unrelated to the disk: the entry or value does not exist, the log is closed, or there is
+// no file descriptor for the next segment.
 func harmless(err error) bool {
 	return err == nil || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, raftboltdb.ErrKeyNotFound) ||
 		errors.As(err, new(noSegment)) || errors.Is(err, berrors.ErrDatabaseNotOpen) || errors.Is(err, fs.ErrClosed)
 }
 
-// Tail calls visit with the entries after the one at index, which is of a term and is the last that the replica holds.
-// It stops at an entry of an older term: a crash left it there when an installed snapshot had made it obsolete.
+// Tail calls visit for each entry after the replica's last entry, which index and term identify. It stops at an entry of an older
+// term. Such an entry is obsolete, left by a crash during a snapshot install.
 func (l *Log) Tail(index, term uint64, visit func(*raft.Log) error) error {
 	first, err1 := l.FirstIndex()
 	last, err2 := l.LastIndex()

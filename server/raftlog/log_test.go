@@ -28,7 +28,7 @@ func truncateFiles(t *testing.T, dir string, n int64) {
 	}
 }
 
-// An error of the disk ends the node once, before Raft sees it.
+// A disk error is reported as fatal once, before Raft sees it.
 func TestLogReportsFaults(t *testing.T) {
 	for what, use := range map[string]func(*Log) error{
 		"read an entry":  func(l *Log) error { return l.GetLog(1, new(raft.Log)) },
@@ -122,7 +122,7 @@ func TestDamagedPages(t *testing.T) {
 func TestEndOfLog(t *testing.T) {
 	for _, clean := range []bool{true, false} {
 		dir, _ := newLog(t, 3)
-		if !clean { // a crash: the note of the last stop is gone
+		if !clean { // a crash: the record of the last stop is gone
 			l := openLog(t, dir)
 			l.failed.Store(true)
 			if err := l.Close(); err != nil {
@@ -148,7 +148,7 @@ func TestEndOfLog(t *testing.T) {
 	}
 }
 
-// Whatever a log goes through, Open finds it undamaged.
+// Open finds no damage after any sequence of operations.
 func TestUndamagedLogOpens(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
@@ -200,8 +200,8 @@ func TestUndamagedLogOpens(t *testing.T) {
 	}
 }
 
-// Without a file descriptor for the next segment a write fails, and Raft tries again. It does not when it has just deleted the
-// entries that the write replaces: then the node must start again.
+// Without a file descriptor for the next segment a write fails, and Raft retries. Raft does not retry a write that replaces
+// deleted entries, so the node must restart in that case.
 func TestNoDescriptorIsNoFault(t *testing.T) {
 	var reported []error
 	dir, _ := newLog(t, 1)

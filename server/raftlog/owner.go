@@ -16,18 +16,17 @@ import (
 // version is the format of the log. A program refuses logs with a higher one.
 const version = 1
 
-// owner names the data folder that a log belongs to. The votes in a log bind its own node, and would be another node's
-// votes in any other folder.
+// owner identifies the data folder that a log belongs to. In any other folder its votes would count for the wrong node.
 type owner struct {
 	Version int    `json:"version"`
 	Folder  string `json:"folder"`
 	Group   string `json:"group"`
 }
 
-// String returns what each segment names as its owner.
+// String returns the owner as stored in segment headers.
 func (o owner) String() string { return o.Folder + " " + o.Group }
 
-// StartOver is what to do when a node has lost its log.
+// StartOver is the advice for a node that has lost its log.
 const StartOver = "remove this node, then start it again with an empty folder and a new --id"
 
 // owner returns the owner of the log, or raftboltdb.ErrKeyNotFound for a new log.
@@ -62,7 +61,7 @@ func foreign() *nodeerr.Exit {
 	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the log (raft.db) belongs to another data folder: put the right file back, or %s", StartOver)
 }
 
-// create begins the entries of a new log. Segments without an owner in raft.db were left by a crash and hold nothing.
+// create creates the segments of a new log. Segments without an owner in raft.db were left by a crash and hold nothing.
 func (l *Log) create(o owner) error {
 	if err := os.RemoveAll(l.folder()); err != nil {
 		return Exit(err)

@@ -21,13 +21,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// cluster is a replica with its log, and one leader at a time that lets reminders ring, in virtual time.
+// cluster is a replica with its log, and one leader at a time that fires reminders, in virtual time.
 type cluster struct {
 	t       *testing.T
 	replica *fsm.Replica
 	mu      sync.Mutex
 	index   uint64
-	refuse  atomic.Bool              // commands of the leader
+	refuse  atomic.Bool              // refuse the leader's commands
 	skew    atomic.Int64             // of the clock
 	answer  func(*fsm.Message) error // of the target
 	sent    []string
@@ -80,7 +80,7 @@ func (c *cluster) answers(f func(*fsm.Message) error) {
 	c.answer = f
 }
 
-// lead starts a leader. The one before must have ended.
+// lead starts a leader. The previous leader must have stopped.
 func (c *cluster) lead() {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})

@@ -13,12 +13,12 @@ import (
 // Sender delivers a message to a target. The context ends after maxDelivery.
 type Sender func(context.Context, *fsm.Target, *fsm.Message) error
 
-// Failed is an error of a Sender that says more than that the delivery may be tried again.
+// Failed is a Sender error that controls whether and when the delivery is retried.
 type Failed struct {
 	Reason string
 	Final  bool          // trying again cannot help
-	Gone   bool          // the target does not exist any more: send nothing there
-	After  time.Duration // the target asks to wait so long
+	Gone   bool          // the target no longer exists and is disabled
+	After  time.Duration // the retry delay that the target requested
 }
 
 func (f *Failed) Error() string { return f.Reason }
@@ -35,11 +35,11 @@ const (
 	maxReason = 200
 )
 
-// pauses are the waits after each failed attempt. After the last one the message is given up.
+// pauses is the retry schedule. A message is abandoned if the last retry fails.
 var pauses = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour}
 
-// postman delivers the messages in the outbox. Each attempt ends with a command that removes the message or says when to try
-// again. Until that is applied, the message is not touched.
+// postman delivers the messages in the outbox. Each attempt ends with a command that removes the message or schedules a retry.
+// Until that is applied, the message is not touched.
 type postman struct {
 	Leader
 	mu    sync.Mutex
@@ -72,11 +72,11 @@ type delivery struct {
 	host    string
 }
 
-// deliver starts to deliver messages that are due, as many as may be sent at a time. It returns how long to wait for others.
+// deliver starts sending due messages, up to the concurrency limits. It returns how long to wait for the next message.
 func (p *postman) deliver(ctx context.Context) time.Duration {
 	now, err := p.Now()
 	if err != nil {
-		return again
+		return retryPause
 	}
 	pause, starts := clockCheck, []delivery(nil)
 	err = p.Replica.Read(func(v *fsm.View) {
@@ -101,7 +101,7 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 		})
 	})
 	if err != nil {
-		return again
+		return retryPause
 	}
 	for i := range starts {
 		p.done.Go(func() { p.attempt(ctx, &starts[i]) })
@@ -109,7 +109,7 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 	return pause
 }
 
-// hostOf returns the host that a target is at, or its address if that is no URL.
+// hostOf returns a target's host, or its address if that is not a URL.
 func hostOf(t *fsm.Target) string {
 	if u, err := url.Parse(t.Address); err == nil && u.Host != "" {
 		return u.Host
@@ -117,7 +117,7 @@ func hostOf(t *fsm.Target) string {
 	return t.Address
 }
 
-// attempt delivers a message and has the outcome recorded.
+// attempt delivers a message and records the outcome.
 func (p *postman) attempt(ctx context.Context, d *delivery) {
 	defer func() {
 		p.mu.Lock()
@@ -153,7 +153,7 @@ func (p *postman) attempt(ctx context.Context, d *delivery) {
 
 var resultNames = [...]string{fsm.Delivered: "delivered", fsm.Postponed: "postponed", fsm.GivenUp: "given_up", fsm.TargetOff: "target_off"}
 
-// outcome returns what follows from an attempt to deliver a message.
+// outcome converts the result of a delivery attempt into the command that records it.
 func outcome(m *fsm.Message, err error, now time.Time) fsm.Delivery {
 	out := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.Delivered, Named: uint64(len(m.Reminders))}
 	if err == nil {
@@ -184,6 +184,6 @@ func (p *postman) record(ctx context.Context, d fsm.Delivery) {
 		if <-applied == nil {
 			return
 		}
-		wait(ctx, again, nil, nil)
+		wait(ctx, retryPause, nil, nil)
 	}
 }

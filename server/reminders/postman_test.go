@@ -15,7 +15,7 @@ func (c *cluster) target(id, address string) {
 	c.apply(fsm.Target{ID: id, Kind: "webhook", Address: address}.Command(""))
 }
 
-// attempts returns what was sent, without the first message of each target.
+// attempts returns the sent messages, without the first message of each target.
 func (c *cluster) attempts() (all []string) {
 	synctest.Wait()
 	c.mu.Lock()
@@ -28,7 +28,7 @@ func (c *cluster) attempts() (all []string) {
 	return all
 }
 
-// A message that cannot be delivered is tried again for a day, always with the same ID, and then given up.
+// A message that cannot be delivered is retried for a day, always with the same ID, and then abandoned.
 func TestTriesAgain(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.target("t1", "https://example.org/a")
@@ -112,7 +112,7 @@ func TestTargetThatHangs(t *testing.T) {
 	})
 }
 
-// A leader that ends while it sends, or before the outcome is recorded, leaves the message to the next one: with the same ID.
+// If a leader stops while sending or before the outcome is recorded, the next leader resends the message with the same ID.
 func TestNextLeaderSendsAgain(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.target("t1", "https://example.org/a")

@@ -1,4 +1,4 @@
-// Package reminders makes the reminders of to-dos ring, and delivers them. It runs on the leader only.
+// Package reminders fires and delivers the reminders of to-dos. It runs on the leader only.
 //
 // An alarm rings when the command that fires it is applied, which happens once. Only then is anything sent. The outbox is part
 // of the replicated state, so the next leader continues where this one stopped. A message that both of them send has the same
@@ -16,10 +16,10 @@ import (
 	"todod/fsm"
 )
 
-// Leader is what this package needs of the node that leads.
+// Leader holds this package's dependencies on the leader.
 type Leader struct {
 	Replica *fsm.Replica
-	Now     func() (time.Time, error) // the clock, or why nobody may rely on it
+	Now     func() (time.Time, error) // the current time; fails if the clock is unreliable
 	// Propose sends a command through the process of a list, or straight to the log for "". It calls done once, from any
 	// goroutine.
 	Propose func(typ fsm.Type, list string, payload []byte, done func(fsm.Result, error))
@@ -28,7 +28,7 @@ type Leader struct {
 	Metrics *Metrics
 }
 
-// Metrics counts what became of reminders.
+// Metrics counts fired reminders and deliveries.
 type Metrics struct {
 	Rang       prometheus.Counter
 	Late       prometheus.Observer    // seconds from the time of an alarm until it rang
@@ -47,7 +47,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// Run lets alarms ring and delivers messages until the context ends.
+// Run fires alarms and delivers messages until the context ends.
 func Run(ctx context.Context, l Leader) {
 	var done sync.WaitGroup
 	done.Go(func() { newRinger(l).run(ctx) })
@@ -55,12 +55,12 @@ func Run(ctx context.Context, l Leader) {
 	done.Wait()
 }
 
-// lookPause is the shortest time between two looks at the replica, which may change thousands of times a second.
-const lookPause = 50 * time.Millisecond
+// pollPause is the minimum interval between reads of the replica, which may change thousands of times a second.
+const pollPause = 50 * time.Millisecond
 
-// wait waits until a time passed, the replica changed or the context ended. It lasts at least lookPause, unless wake comes.
+// wait blocks until d has passed, ctx ends, or wake or newer is signaled. It ignores newer during the first pollPause.
 func wait(ctx context.Context, d time.Duration, newer, wake <-chan struct{}) {
-	pause := time.NewTimer(min(d, lookPause))
+	pause := time.NewTimer(min(d, pollPause))
 	defer pause.Stop()
 	select {
 	case <-pause.C:
@@ -69,10 +69,10 @@ func wait(ctx context.Context, d time.Duration, newer, wake <-chan struct{}) {
 	case <-ctx.Done():
 		return
 	}
-	if d <= lookPause {
+	if d <= pollPause {
 		return
 	}
-	rest := time.NewTimer(d - lookPause)
+	rest := time.NewTimer(d - pollPause)
 	defer rest.Stop()
 	select {
 	case <-rest.C:

@@ -16,12 +16,11 @@ import (
 const (
 	// maxFire is how many alarms one command fires.
 	maxFire = 1000
-	// firesAtOnce is how many such commands may be on their way, so that clients' writes are not kept waiting by thousands of lists
-	// that ring at nine.
+	// firesAtOnce bounds such commands in flight, so that thousands of lists that ring at 9:00 do not delay client writes.
 	firesAtOnce = 32
-	// again is the pause before a firing that failed is repeated.
-	again = time.Second
-	// clockCheck is how often the clock is read while no alarm is due: it may be set, and the machine may have slept.
+	// retryPause is the pause before a failed operation is retried.
+	retryPause = time.Second
+	// clockCheck is how often the clock is read while no alarm is due. The clock may jump, or the machine may sleep.
 	clockCheck = 30 * time.Second
 	// maxStep is how far the clock may jump ahead. After a larger step, nothing rings for settle: a time server may set the
 	// clock back.
@@ -33,15 +32,15 @@ const (
 	never         = int64(1) << 62
 )
 
-// ringer fires alarms when they are due. It knows of each list when its next one is due at the earliest. When that time comes,
-// it looks at the list, and fires what is due through the list's process. So a to-do that was done before does not ring.
+// ringer fires alarms when they are due. It tracks the earliest possible alarm of each list. At that time it reads the list and
+// fires the due alarms through the list's process, so a to-do that was completed earlier does not ring.
 type ringer struct {
 	Leader
 	epoch, rev uint64 // the state up to which the changes were read
 	clocks     uint64 // see fsm.ReminderState
 	lists      map[string]*list
 	queue      queue
-	fires      int // commands on their way
+	fires      int // commands in flight
 
 	step    step
 	mu      sync.Mutex
@@ -51,10 +50,10 @@ type ringer struct {
 
 // list is a list with to-dos that may ring.
 type list struct {
-	name   string // as it is stored
+	name   string // the stored name
 	zone   string
 	next   int64 // no alarm is due before; Unix ms
-	firing bool  // a command is on its way
+	firing bool  // a command is in flight
 	place  int   // in the queue
 }
 
@@ -82,7 +81,7 @@ func (r *ringer) run(ctx context.Context) {
 	}
 }
 
-// update reads what changed since the last time.
+// update reads the changes since its last call.
 func (r *ringer) update(state *fsm.ReminderState) error {
 	sameClocks := state.Clocks == r.clocks
 	r.clocks = state.Clocks
@@ -109,7 +108,7 @@ func (r *ringer) update(state *fsm.ReminderState) error {
 	})
 }
 
-// readAll looks at all lists, at the beginning of a term and after a restore.
+// readAll schedules all lists, at the beginning of a term and after a restore.
 func (r *ringer) readAll(v *fsm.View) {
 	for _, l := range r.lists {
 		r.plan(l, never)
@@ -125,7 +124,7 @@ func (r *ringer) readAll(v *fsm.View) {
 	r.epoch, r.rev = v.Epoch(), v.Rev()
 }
 
-// changed looks at an entry that changed, or at the whole list if that did.
+// changed updates the schedule after a change of an entry or a list.
 func (r *ringer) changed(v *fsm.View, it *todo.Item) {
 	if it.Kind == todo.Ring || it.Entry.ID != 0 && !it.Entry.Rings() && r.sameZone(v, it.List) {
 		return
@@ -142,12 +141,12 @@ func (r *ringer) sameZone(v *fsm.View, name string) bool {
 	return now.More.Get().TZ == l.zone
 }
 
-// readList plans the next alarm of a list, from one of its entries or with ID 0 from all.
+// readList schedules a list's next alarm. It reads the entry id, or all entries if id is 0.
 func (r *ringer) readList(v *fsm.View, name string, id uint64) {
 	stored, ok := v.List(name)
 	l := r.lists[name]
 	if !ok {
-		return // what is planned finds nothing
+		return // a scheduled check finds nothing to fire
 	}
 	clock := due.ClockOf(&stored, v.RemindAt(name))
 	if l != nil && l.zone != stored.More.Get().TZ {
@@ -174,7 +173,7 @@ func (r *ringer) readList(v *fsm.View, name string, id uint64) {
 	r.plan(l, min(next, l.next))
 }
 
-// plan changes when a list is looked at.
+// plan schedules the next check of a list.
 func (r *ringer) plan(l *list, next int64) {
 	l.next = next
 	switch {
@@ -190,11 +189,11 @@ func (r *ringer) plan(l *list, next int64) {
 	}
 }
 
-// ring fires what is due, and returns how long to wait for the next alarm.
+// ring fires the due alarms, and returns how long to wait for the next alarm.
 func (r *ringer) ring() time.Duration {
 	now, err := r.Now()
 	if err != nil {
-		return again
+		return retryPause
 	}
 	if left := r.step.settles(now); left > 0 {
 		return left
@@ -205,7 +204,7 @@ func (r *ringer) ring() time.Duration {
 			return min(left, clockCheck)
 		}
 		if err := r.fire(l, now); err != nil {
-			return again
+			return retryPause
 		}
 	}
 	return clockCheck
@@ -224,7 +223,7 @@ func (r *ringer) fire(l *list, now time.Time) error {
 		v.Ringing(l.name, 0, func(e *todo.Entry, m todo.Mark) bool {
 			rings, next, ok := alarm.Due(e, m, now, clock)
 			for _, a := range rings {
-				a.Date = strings.Clone(a.Date) // it is valid as long as the view
+				a.Date = strings.Clone(a.Date) // the original is only valid during the view
 				f.Alarms = append(f.Alarms, fsm.EntryAlarm{ID: e.ID, Rev: e.Rev, Alarm: a})
 			}
 			if ok {
@@ -260,8 +259,8 @@ func (r *ringer) fire(l *list, now time.Time) error {
 	return nil
 }
 
-// settleResults plans what comes after alarms that were fired. Those that did not ring are tried again: their entries changed
-// meanwhile, or the cluster was not ready.
+// settleResults reschedules the lists whose fire commands have finished. It retries alarms that did not ring because their
+// entries had changed or the cluster was not ready.
 func (r *ringer) settleResults() {
 	r.mu.Lock()
 	results := r.results
@@ -276,9 +275,9 @@ func (r *ringer) settleResults() {
 		switch {
 		case out.err != nil:
 			r.Log.Warn("reminders did not ring yet, trying again", "err", out.err)
-			next = now.Add(again).UnixMilli()
+			next = now.Add(retryPause).UnixMilli()
 		case out.res.Value < uint64(len(out.sent)):
-			next = min(next, now.Add(lookPause).UnixMilli())
+			next = min(next, now.Add(pollPause).UnixMilli())
 		}
 		if r.Metrics != nil && out.err == nil {
 			r.Metrics.Rang.Add(float64(out.res.Value))
@@ -290,7 +289,7 @@ func (r *ringer) settleResults() {
 	}
 }
 
-// step notices when the clock jumps ahead, or when the machine slept.
+// step detects a forward clock jump or a suspended machine.
 type step struct {
 	wall, at time.Time // the clock, and the monotonic time when it was read
 	until    time.Time // nothing rings before; monotonic

@@ -29,7 +29,7 @@ func TestRingsInTime(t *testing.T) {
 	})
 }
 
-// What is done, moved or deleted before its alarm does not ring. What is moved after it rang rings again, once.
+// A to-do that is completed, moved or deleted before its alarm does not ring. If it is moved afterwards, it rings once more.
 func TestRingsAsItIsThen(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.lead()
@@ -48,7 +48,7 @@ func TestRingsAsItIsThen(t *testing.T) {
 	})
 }
 
-// A daily pill that nobody ticks rings each day. After the list moved to Tokyo, where it is past eight already, it rings for
+// A daily to-do that nobody completes rings each day. After the list moved to Tokyo, where it is past eight already, it rings for
 // that day at once, and then at eight there.
 func TestRepeatsRingEachDay(t *testing.T) {
 	inCluster(t, func(c *cluster) {
@@ -63,7 +63,7 @@ func TestRepeatsRingEachDay(t *testing.T) {
 	})
 }
 
-// To-dos without a time ring at nine, or when the owner of the list wants it. A new time counts at once.
+// To-dos without a time ring at nine, or at the time that the list's owner chose. A new time takes effect at once.
 func TestRingsInTheMorning(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.lead()
@@ -90,7 +90,7 @@ func TestLateAlarms(t *testing.T) {
 	})
 }
 
-// A clock that jumps far ahead is not believed at once. One that is set back repeats nothing.
+// A large forward clock jump is not trusted at once. A backward jump repeats no alarm.
 func TestClockJumps(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.do(add("bob", "a", "2000-01-01", "02:00"), add("bob", "b", "2000-01-01", "05:00"))

@@ -5,11 +5,11 @@ import (
 	"sync"
 )
 
-// Gate lets callers in until it is closed, for example while what they use is replaced.
+// Gate admits callers until it is closed, for example to replace a resource that they use.
 type Gate struct {
 	mu    sync.Mutex
 	in    int
-	empty chan struct{} // created by close, closed by the last caller that leaves; nil while the gate is open
+	empty chan struct{} // created by Close, closed by the last caller that leaves; nil while the gate is open
 }
 
 // Enter lets a caller in. It returns false if the gate is closed.
@@ -23,7 +23,7 @@ func (g *Gate) Enter() bool {
 	return true
 }
 
-// Leave ends what Enter began.
+// Leave releases a successful Enter.
 func (g *Gate) Leave() {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package tasks has a group of goroutines and a gate, both of which can be closed while others still want to enter.
+// Package tasks provides a goroutine group and a gate. Both can be closed safely while callers still try to enter.
 package tasks
 
 import "sync"

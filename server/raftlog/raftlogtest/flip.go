@@ -1,4 +1,4 @@
-// Package raftlogtest damages files of a node for tests. They may be in use.
+// Package raftlogtest damages files of a node for tests. The files may be in use.
 package raftlogtest
 
 import (

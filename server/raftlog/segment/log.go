@@ -27,10 +27,10 @@ import (
 // ErrForeign is returned by Open for the log of another owner.
 var ErrForeign = errors.New("the log belongs to another node")
 
-// Options say how a log is opened.
+// Options configure Open.
 type Options struct {
-	Owner    string // who writes the log, at most 400 bytes; "" accepts any
-	Create   bool   // create a log where the folder holds none; else that is fsm.ErrDamaged
+	Owner    string // identifies the writer, at most 400 bytes; "" accepts any
+	Create   bool   // create a missing log instead of failing with fsm.ErrDamaged
 	ReadOnly bool   // change nothing; writing fails
 	NoSync   bool   // do not wait for the disk
 	End      *End   // the end of the log at a clean stop; nil after a crash
@@ -52,16 +52,16 @@ const (
 // Log is a raft.LogStore. Its methods may be called concurrently.
 type Log struct {
 	dir   string
-	names *os.File // the folder, open to make the names in it durable; nil if nothing is written
+	names *os.File // the folder, kept open for fsync; nil if read-only
 	opt   Options
 	spare chan spare // the next segment's file, created ahead of its use
 
 	writing sync.Mutex // held by StoreLogs, DeleteRange and Close
-	broken  error      // the first write that failed; what the files hold since then is unknown
+	broken  error      // the first write error; the content of the files is unknown after it
 	number  uint64     // of the newest segment
 	buf     []byte
 
-	mu       sync.RWMutex // guards what follows; readers hold it while they read a file
+	mu       sync.RWMutex // guards the fields below; readers hold it while they read a file
 	segments []*segment   // oldest first; the last is written to
 	first    uint64       // index of the first entry, 0 while the log is empty
 	closed   bool
@@ -74,8 +74,8 @@ type spare struct {
 
 // Open opens the log in a folder and checks every entry.
 //
-// A power failure may leave a part of the last write: Open drops it if nothing follows it in the file and Options.End is
-// nil. It fails with fsm.ErrDamaged for everything else that does not read, and with ErrForeign for another owner's log.
+// A power failure may tear the last write. Open drops a torn write if nothing follows it and Options.End is nil. It fails with
+// fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
 func Open(dir string, opt Options) (*Log, error) {
 	if opt.Size == 0 {
 		opt.Size = defaultSize
@@ -185,8 +185,8 @@ func (l *Log) load(i int) error {
 	return l.cut(s, len(s.records))
 }
 
-// makeSpare creates the file of the next segment with all the room that it needs, so that a full disk or a lack of
-// descriptors shows before a write depends on it.
+// makeSpare preallocates the next segment's file, so that a full disk or a lack of descriptors is detected before a write depends
+// on it.
 func (l *Log) makeSpare() {
 	file, err := os.OpenFile(filepath.Join(l.dir, spareName), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err == nil {
@@ -234,8 +234,8 @@ func (l *Log) addSegment(first uint64, before uint32) error {
 // StoreLog appends one entry.
 func (l *Log) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
 
-// StoreLogs appends entries and returns when all of them are on the disk. Where it fails, none of them is in the log;
-// after an error of the disk no further write is tried.
+// StoreLogs appends entries and returns when all are durable. If it fails, none of them is in the log. After a disk error all
+// further writes fail.
 func (l *Log) StoreLogs(entries []*raft.Log) error {
 	if len(entries) == 0 {
 		return nil
@@ -293,8 +293,8 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 	return nil
 }
 
-// GetLog reads one entry. It fails with raft.ErrLogNotFound if the log does not hold it, and with fsm.ErrDamaged if it is not
-// as it was stored.
+// GetLog reads one entry. It fails with raft.ErrLogNotFound if the log does not hold it, and with fsm.ErrDamaged if it is
+// corrupt.
 func (l *Log) GetLog(index uint64, entry *raft.Log) error {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -344,7 +344,7 @@ func (l *Log) Size() (files, entries int64) {
 	return files, entries
 }
 
-// fail ends all writing: what the files hold is not known any more.
+// fail disables all further writes, because the content of the files is unknown.
 func (l *Log) fail(err error) error {
 	l.broken = err
 	return err
@@ -364,14 +364,14 @@ func (l *Log) syncDir() error {
 	return l.names.Sync()
 }
 
-// Broken reports whether a write has failed, so that no other is tried.
+// Broken reports whether a failed write has disabled further writes.
 func (l *Log) Broken() bool {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	return l.broken != nil
 }
 
-// Close waits for a write under way and closes the files.
+// Close waits for a write in progress and closes the files.
 func (l *Log) Close() error {
 	l.writing.Lock()
 	defer l.writing.Unlock()

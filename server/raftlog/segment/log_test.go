@@ -166,7 +166,7 @@ func write(t testing.TB, path string, b []byte) {
 	}
 }
 
-// A power cut during a write leaves any of its sectors on the disk. All earlier writes survive, and the log goes on.
+// A power cut during a write leaves any of its sectors on the disk. All earlier writes survive, and the log stays writable.
 func TestPowerCutDuringWrite(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
@@ -201,8 +201,8 @@ func TestPowerCutDuringWrite(t *testing.T) {
 	}
 }
 
-// One flipped bit in an entry is found, wherever it is. After a crash some in the last write are taken for a torn write: those in a
-// record of which a whole sector holds nothing but zeros.
+// A flipped bit is detected anywhere in an entry. After a crash, a flip in the last write is mistaken for a torn write if its
+// record has an all-zero sector.
 func TestFlippedBit(t *testing.T) {
 	dir := t.TempDir()
 	l := open(t, dir, Options{Size: 1 << 16})
@@ -402,7 +402,7 @@ func TestReadWhileTruncating(t *testing.T) {
 	readers.Wait()
 }
 
-// FuzzOpen gives Open a file of any content behind a good header.
+// FuzzOpen gives Open arbitrary content after a valid header.
 func FuzzOpen(f *testing.F) {
 	b, sum := appendRecord(nil, entries(1, 1, 1)[0], 7, 0, true)
 	b, _ = appendRecord(b, entries(2, 1, 1)[0], 7, sum, true)

@@ -23,9 +23,9 @@ import (
 //
 //	check 4 | size of data 4 | index 8 | term 8 | kind 1 | sum 4 | data
 //
-// The check covers the 21 bytes behind it and is salted with the segment's salt, so that no data can pass for a record.
-// The sum covers index, term, type, data and the sum of the entry before. Behind the last record the file holds zeros.
-// All numbers are big-endian.
+// The check covers the 21 bytes after it and is salted with the segment's salt, so that no data can pass for a record. The sum
+// covers index, term, type, data and the sum of the entry before. After the last record the file holds zeros. All numbers are
+// big-endian.
 const (
 	magic      = "todod raft log 1"
 	sector     = 512
@@ -40,7 +40,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // record locates one entry of a segment.
 type record struct {
-	end uint32 // offset of the byte behind it
+	end uint32 // offset of the byte after it
 	sum uint32
 }
 
@@ -168,7 +168,7 @@ func isRecord(b []byte, salt uint32) bool {
 	return len(b) >= recordSize && crc32.Update(salt, castagnoli, b[4:25]) == binary.BigEndian.Uint32(b)
 }
 
-// load reads and checks all entries of the file. It returns the part of the file behind them.
+// load reads and checks all entries of the file. It returns the part of the file after them.
 func (s *segment) load() (rest []byte, err error) {
 	info, err := s.file.Stat()
 	if err != nil {
@@ -197,9 +197,8 @@ func (s *segment) load() (rest []byte, err error) {
 	}
 }
 
-// torn reports whether the record at the beginning of b, which does not read, is a part of what a power failure left. Disks
-// write whole sectors, and the file held zeros before: so one of the record's sectors must still be zero. A record
-// without such a sector was whole once and is damaged. At is the offset of b in the file.
+// torn reports whether the invalid record at the start of b is a torn write. Disks write whole sectors and the file was zeroed,
+// so a torn record has a sector that is still zero. Any other invalid record is corrupt. at is the offset of b in the file.
 func torn(b []byte, at int64, salt uint32) bool {
 	size := recordSize
 	if isRecord(b, salt) {
@@ -215,8 +214,8 @@ func torn(b []byte, at int64, salt uint32) bool {
 	return false
 }
 
-// writeFollows reports whether a write that began after the entry next is found behind the last good entry. Then more than the
-// last write was lost, which no crash does.
+// writeFollows reports whether rest contains the start of a write with an index above next. If so, more than the last write was
+// lost, which a crash cannot explain.
 func writeFollows(rest []byte, salt uint32, next uint64) bool {
 	for i := 1; i+recordSize <= len(rest); i++ {
 		if b := rest[i:]; b[24]&startsWrite != 0 && isRecord(b, salt) && binary.BigEndian.Uint64(b[8:]) > next {

@@ -15,7 +15,7 @@ func fdatasync(file *os.File) error {
 	}
 }
 
-// allocate gives the file all the room up to size. What was not written reads as zeros.
+// allocate preallocates size bytes for the file. Unwritten parts read as zeros.
 func allocate(file *os.File, size int64) error {
 	for {
 		err := syscall.Fallocate(int(file.Fd()), 0, 0, size)

@@ -36,7 +36,7 @@ func (l *Log) clear() error {
 	return l.remove(len(l.segments)-1, 0)
 }
 
-// truncateFront deletes the segments that hold nothing from the entry first on.
+// truncateFront deletes the segments that only hold entries before first.
 func (l *Log) truncateFront(first uint64) error {
 	n := 0
 	for n < len(l.segments)-1 && l.segments[n].next() <= first {
@@ -45,7 +45,7 @@ func (l *Log) truncateFront(first uint64) error {
 	return l.remove(n, first)
 }
 
-// truncateBack deletes the entries from the given one on. Later segments go first, the newest before the others.
+// truncateBack deletes the entries starting at from. It removes later segments first, from newest to oldest.
 func (l *Log) truncateBack(from uint64) error {
 	for last := len(l.segments) - 1; l.segments[last].first >= from; last-- {
 		s := l.segments[last]
@@ -69,7 +69,7 @@ func (l *Log) truncateBack(from uint64) error {
 	return nil
 }
 
-// remove deletes the oldest n segments, the oldest first. The log begins at the entry first then.
+// remove deletes the oldest n segments in order, and sets the log's first index.
 func (l *Log) remove(n int, first uint64) error {
 	l.mu.Lock()
 	old := l.segments[:n]

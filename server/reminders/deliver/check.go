@@ -10,10 +10,10 @@ import (
 	"todod/fsm/todo"
 )
 
-// maxAddress is how many bytes an address or a secret may have.
+// maxAddress is the maximum length of an address or a secret in bytes.
 const maxAddress = 2048
 
-// Check returns a *todo.Invalid for a target to which nothing can be sent.
+// Check validates a target. The error is a *todo.Invalid.
 func Check(t *fsm.Target) error {
 	invalid := func(field, reason string) error { return &todo.Invalid{Field: field, Reason: reason} }
 	switch {

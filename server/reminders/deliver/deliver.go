@@ -28,13 +28,13 @@ const (
 	Push    = "push"
 )
 
-// Kinds has all kinds of target.
+// Kinds lists all kinds of target.
 var Kinds = []string{Webhook, Ntfy, Mail, Push}
 
 // Courier sends messages. It follows no redirects and uses no proxy, so a target cannot lead it elsewhere.
 type Courier struct {
-	// Private allows targets in private networks and on this machine. Otherwise anybody who may add a target could reach what
-	// only this machine should reach.
+	// Private allows targets in private networks and on this machine. Otherwise anybody who may add a target could reach internal
+	// services.
 	Private bool
 	Now     func() time.Time
 	replica *fsm.Replica // has the key for Web Push
@@ -72,11 +72,9 @@ func final(format string, args ...any) error {
 	return &reminders.Failed{Reason: fmt.Sprintf(format, args...), Final: true}
 }
 
-// errPrivate refuses an address.
 var errPrivate = errors.New("the address is in a private network or on the node itself: start the nodes with --private-targets to allow that")
 
-// dial connects to a public address. It looks at the address that is dialed, not at the name: a name may have another address
-// the next time.
+// dial connects to a public address. It checks the resolved IP address instead of the name, to prevent DNS rebinding.
 func (c *Courier) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 5 * time.Second, Control: func(_, addr string, _ syscall.RawConn) error {
 		at, err := netip.ParseAddrPort(addr)
@@ -92,7 +90,7 @@ func (c *Courier) dial(ctx context.Context, network, addr string) (net.Conn, err
 	return conn, nil
 }
 
-// special are networks that are not public, beside those that package netip knows (RFC 6890).
+// special lists the non-public networks that package netip does not recognize (RFC 6890).
 var special = []netip.Prefix{
 	netip.MustParsePrefix("0.0.0.0/8"), netip.MustParsePrefix("100.64.0.0/10"), netip.MustParsePrefix("192.0.0.0/24"), netip.MustParsePrefix("192.0.2.0/24"),
 	netip.MustParsePrefix("192.88.99.0/24"), netip.MustParsePrefix("198.18.0.0/15"), netip.MustParsePrefix("198.51.100.0/24"), netip.MustParsePrefix("203.0.113.0/24"),
@@ -128,7 +126,7 @@ func (c *Courier) post(ctx context.Context, to string, header http.Header, body 
 	}
 	defer res.Body.Close()
 	_, _ = io.CopyN(io.Discard, res.Body, 4<<10) // so that the connection can be used again
-	return c.answered(res)
+	return c.statusError(res)
 }
 
 // unreachable returns the error without the URL, which may be a secret.
@@ -146,8 +144,8 @@ func unreachable(err error) error {
 	return err
 }
 
-// answered returns what an answer means.
-func (c *Courier) answered(res *http.Response) error {
+// statusError maps an HTTP response to a delivery error, or nil for success.
+func (c *Courier) statusError(res *http.Response) error {
 	failed := &reminders.Failed{Reason: fmt.Sprint("it answered ", res.StatusCode)}
 	switch code := res.StatusCode; {
 	case code >= 200 && code < 300:
@@ -165,7 +163,7 @@ func (c *Courier) answered(res *http.Response) error {
 	return failed
 }
 
-// retryAfter reads the header of RFC 9110, section 10.2.3.
+// retryAfter parses the Retry-After header of RFC 9110, section 10.2.3.
 func (c *Courier) retryAfter(text string) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second

@@ -124,7 +124,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// An error never has the address, which may be a secret.
+// An error never contains the address, which may be a secret.
 func TestErrorsKeepSecrets(t *testing.T) {
 	s, _ := target(t, 200)
 	s.Close()

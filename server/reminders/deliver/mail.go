@@ -21,7 +21,7 @@ import (
 type mailServer struct {
 	host, user, password, from string
 	port                       int
-	tls                        bool // from the first byte on
+	tls                        bool // implicit TLS instead of STARTTLS
 }
 
 func parseMailServer(secret string) (s mailServer, ok bool) {

@@ -15,7 +15,7 @@ import (
 	"todod/server/reminders"
 )
 
-// smtpServer accepts one mail, with TLS from the first byte on or after STARTTLS. It answers with a code to RCPT.
+// smtpServer accepts one mail, with implicit TLS or STARTTLS. It answers RCPT with the given code.
 func smtpServer(t *testing.T, config *tls.Config, first bool, rcpt int) (addr string, mails <-chan string) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")

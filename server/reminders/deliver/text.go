@@ -11,7 +11,7 @@ import (
 	"todod/fsm"
 )
 
-// texts returns a message for people: a line for its top, and the rest.
+// texts formats a message as a human-readable title and body.
 func texts(m *fsm.Message) (title, body string) {
 	switch n := uint64(len(m.Reminders)) + m.More; n {
 	case 0:
@@ -31,7 +31,7 @@ func texts(m *fsm.Message) (title, body string) {
 	}
 }
 
-// about says when a to-do is due, and in which list it is.
+// about formats a to-do's due time and list.
 func about(r *fsm.Reminder) string {
 	parts := make([]string, 0, 4)
 	if day, err := time.Parse(time.DateOnly, r.Date); err == nil {

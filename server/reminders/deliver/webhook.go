@@ -15,7 +15,7 @@ import (
 	"todod/fsm"
 )
 
-// secretPrefix begins the secrets of Standard Webhooks.
+// secretPrefix is the prefix of Standard Webhooks secrets.
 const secretPrefix = "whsec_"
 
 // NewSecret returns a secret with which webhooks are signed.
@@ -27,7 +27,7 @@ func NewSecret() string {
 
 // payload is the body of a webhook, in the form that Standard Webhooks recommends.
 type payload struct {
-	Type string    `json:"type"` // reminder, or test for the first one
+	Type string    `json:"type"` // "reminder", or "test" for a target's first message
 	Time time.Time `json:"timestamp"`
 	Data struct {
 		Reminders []reminder `json:"reminders"`
@@ -55,7 +55,7 @@ func bodyOf(m *fsm.Message, now time.Time) []byte {
 		r := &m.Reminders[i]
 		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, time.UnixMilli(r.At).UTC()}
 	}
-	b, _ := json.Marshal(p) // it has only texts and numbers
+	b, _ := json.Marshal(p) // strings and numbers always encode
 	return b
 }
 

@@ -42,7 +42,7 @@ func pushKeys(secret string) (browser *ecdh.PublicKey, auth []byte, err error) {
 	return browser, auth, err
 }
 
-// maxPush is how many bytes of text fit a message: push services take 4096 bytes with the 103 of the encryption.
+// maxPush bounds the plaintext of a message. Push services accept 4096 bytes, including 103 bytes of encryption overhead.
 const maxPush = 3900
 
 // push sends a message to a browser by Web Push. The service worker of the page shows it.
@@ -78,7 +78,7 @@ func (c *Courier) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error
 		"Authorization":    {signed},
 		"Ttl":              {"86400"},
 		"Urgency":          {"high"},
-		"Topic":            {m.ID}, // a second attempt replaces the first while that waits for the browser
+		"Topic":            {m.ID}, // a retry replaces a message that is still queued for the browser
 	}, body)
 	if failed, ok := err.(*reminders.Failed); ok && failed.Reason == "it answered 404" { // the subscription has ended
 		failed.Gone = true
@@ -136,7 +136,7 @@ func (c *Courier) vapid(endpoint string) (string, error) {
 	return "vapid t=" + text + "." + base64.RawURLEncoding.EncodeToString(signature) + ", k=" + publicText(key), nil
 }
 
-// pushSecret is the key of the secret with the private key by which push services recognise a cluster.
+// pushSecret names the stored secret that holds the cluster's VAPID private key.
 const pushSecret = "push/key"
 
 // NewPushKey returns the command that gives a cluster its key for Web Push, or nil if it has one.
