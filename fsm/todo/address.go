@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// CalDAV clients know a list by its address. It never changes, and no other list gets it: a client would take the other list
-// for the one that it has. Only a client that asks for the address of a deleted list gets it again.
+// CalDAV clients identify a list by its address. An address never changes and is not reused, because a client would
+// confuse the two lists. The exception is a client that explicitly requests the address of a deleted list.
 
 // Address returns the last part of the address of a list in CalDAV.
 func (l *List) Address() string {
@@ -25,7 +25,7 @@ func (tx *Txn) freeAddress(name string, num uint64) string {
 	return address
 }
 
-// hasAddress reports whether a list has an address, not counting those in the trash.
+// hasAddress reports whether any list outside the trash has the given address.
 func (tx *Txn) hasAddress(address string) bool {
 	if l := tx.list(address); l.Num != 0 && l.Address() == address {
 		return true
@@ -54,7 +54,7 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	} else if address != "" {
 		more.Address = address
 	}
-	list.Rev, list.More = rev, more.kept()
+	list.Rev, list.More = rev, more.orNil()
 	tx.setList(list)
 	return Item{Kind: AddList, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK
 }

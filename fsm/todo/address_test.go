@@ -6,7 +6,7 @@ func addList(name, address string) Op {
 	return Op{Kind: AddList, List: name, ListFields: &ListFields{Set: ListColour, ListMore: ListMore{Colour: "#3366cc", Address: address}}}
 }
 
-// addresses returns the lists by their addresses. No two may have the same.
+// addresses returns the lists by their addresses. Addresses must be unique.
 func (m *memory) addresses(t *testing.T) map[string]string {
 	t.Helper()
 	at := map[string]string{}
@@ -84,7 +84,7 @@ func withFile(uid, file string) Op {
 	return Op{Kind: Add, List: "bob", Fields: Fields{Title: "f", More: &More{UID: uid, File: file}}}
 }
 
-// No two entries of a list have the same file name, whether it is their own or made of the UID.
+// No two entries of a list have the same file name, whether it is custom or derived from the UID.
 func TestFilesAreUnique(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []Op
@@ -122,7 +122,7 @@ func waiting(uid, above string) Op {
 	return Op{Kind: Add, List: "bob", Fields: Fields{Title: uid, More: &More{UID: uid, Above: above}}}
 }
 
-// A child that comes before its parent is put below it once the parent is there.
+// A subtask that arrives before its parent is attached once the parent is added.
 func TestChildrenBeforeTheirParent(t *testing.T) {
 	parent := func(m *memory, id uint64) (uint64, string) {
 		e, _ := m.Entry(m.List("bob").Num, id)
@@ -150,7 +150,7 @@ func TestChildrenBeforeTheirParent(t *testing.T) {
 	}
 }
 
-// A client says when it was done. Without that, it was done when the command came.
+// A client may supply the completion time. It defaults to the time of the command.
 func TestCompletedAt(t *testing.T) {
 	completed := func(m *memory, id uint64) int64 {
 		e, _ := m.Entry(m.List("bob").Num, id)

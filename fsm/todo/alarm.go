@@ -4,13 +4,13 @@ package todo
 type Alarm struct {
 	At   int64  // Unix ms
 	Wall int64  // of a floating time: the local time in ms, as if it were UTC; otherwise 0
-	Date string // the date of the to-do that it reminds of: a repeating one also rings at its later dates. "" for none
+	Date string // date of the occurrence, which may be a later one for a repeating to-do; "" for none
 }
 
-// Mark says which alarms of a to-do are over: they have rung, or were past already when the to-do got them.
+// Mark is the watermark of a to-do's alarms. Alarms up to it are over: they have rung, or were already past when set.
 type Mark struct {
-	At   int64 // all up to this instant, Unix ms
-	Wall int64 // those of floating times up to this local time: a list that moves to another time zone does not ring again
+	At   int64 // covers all alarms up to this instant, Unix ms
+	Wall int64 // covers floating alarms up to this local time, so they do not ring again in another time zone
 }
 
 // Over reports whether an alarm is over.

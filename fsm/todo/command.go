@@ -14,24 +14,24 @@ const (
 	ListFull     Code = 4 // the list has MaxEntries entries
 
 	NoParent   Code = 5  // the parent is not in the list
-	Cycle      Code = 6  // the entry would be below itself
+	Cycle      Code = 6  // the entry would be its own ancestor
 	TooDeep    Code = 7  // there would be more than MaxDepth levels
-	Moved      Code = 8  // the entry was moved to another list: Items says where
-	Overtaken  Code = 9  // what the rev changed was changed again later
+	Moved      Code = 8  // the entry was moved to another list; Items has its new location
+	Overtaken  Code = 9  // a later change conflicts with the undo
 	NameTaken  Code = 10 // another list has or had the name
 	TooMany    Code = 11 // more than MaxBatch entries would change
-	Forgotten  Code = 12 // what an undo needs is no longer kept
-	Outdated   Code = 13 // the entry changed after the proposer computed the command, which must compute it again
-	NoNeighbor Code = 14 // the neighbor that a place names is not in the list
+	Forgotten  Code = 12 // the data for the undo is no longer kept
+	Outdated   Code = 13 // the entry changed after the command was computed; the proposer must recompute it
+	NoNeighbor Code = 14 // the neighbor given in Where is not in the list
 	NotInTrash Code = 15 // the trash of the list has no such entry
 	OrderFull  Code = 16 // no place is free there, even after spreading the entries around it
 	Unfit      Code = 17 // a field lacks another one that it needs: see Consistent
 	UIDTaken   Code = 18 // another entry of the list has the UID
-	Crowded    Code = 19 // more than MaxBelow entries would be below one
+	Crowded    Code = 19 // an entry would have more than MaxBelow descendants
 
 	NoTrashedList Code = 20 // the trash has no list of that name
 	FileTaken     Code = 21 // another entry of the list has the file name
-	UIDFixed      Code = 22 // an entry keeps its UID for life
+	UIDFixed      Code = 22 // the UID of an entry cannot change
 	AddressTaken  Code = 23 // another list has the address
 
 	Final   Code = 24 // changes of this kind cannot be undone
@@ -53,14 +53,14 @@ const (
 	Untrash   Kind = 6  // takes an entry out of the trash, back into its list
 	Purge     Kind = 7  // deletes an entry in the trash permanently
 	Undo      Kind = 8  // undoes a rev
-	Move      Kind = 9  // moves an entry and all below it to the list To
+	Move      Kind = 9  // moves an entry and its subtasks to the list To
 	Copy      Kind = 10 // copies them
 	PatchList Kind = 11 // sets fields of a list, and renames it to To unless that is ""
 	Arrange   Kind = 12 // moves an entry to the place Where in the order of its list
 
 	UntrashList Kind = 13 // restores a deleted list; To is its new name, "" for the name that it had
-	PurgeList   Kind = 14 // deletes a list permanently; if there is none, the one of that name that was deleted last
-	Share       Kind = 15 // lets the person To do with the list what May says; creates the list if it does not exist
+	PurgeList   Kind = 14 // deletes a list permanently; if there is none, the last deleted list of that name
+	Share       Kind = 15 // grants the right May to the person To; creates the list if it does not exist
 	AddList     Kind = 16 // creates an empty list with ListFields
 
 	Ring Kind = 30 // only in changes, never an operation: a reminder of the entry rang
@@ -100,8 +100,8 @@ type Op struct {
 	May        Right       // of Share
 	Where      Where       // of Arrange
 	ListFields *ListFields // of PatchList and AddList
-	// In a batch, IDOf and ParentOf refer to earlier operations, counted from 1. These make the entry and its parent.
-	// If they are 0, ID and Fields name them.
+	// In a batch, IDOf and ParentOf are the 1-based indexes of the earlier operations that create the entry and its
+	// parent. If they are 0, ID and Fields apply.
 	IDOf, ParentOf uint64
 	At             uint64 // the rev of the entry that the operation was computed from; 0: none
 	Next           *Next  // of a Put or Patch that completes a repeating to-do
@@ -119,21 +119,20 @@ func (op *Op) Does() bool {
 	return op.Fields.Done && (op.Kind == Put || op.Kind == Patch && op.Fields.Set&FieldDone != 0)
 }
 
-// Command is a request of a client: one operation, or a batch. A batch takes effect as a whole or not at all, and has
-// one rev.
+// Command is a request of a client: one operation, or a batch. A batch is atomic and has one rev.
 type Command struct {
 	Ops   []Op
-	Batch bool // the client sent a batch and expects the answer to one
+	Batch bool // the client sent a batch and expects a batch response
 	// Choice identifies a request whose operations the server chose, for example by a filter. They may differ when
 	// the request is sent again, so such requests are compared by Choice. "": the client sent the operations.
 	Choice string
-	Zone   string // the time zone of the sender: lists that it changes take it; "" for none
+	Zone   string // the sender's time zone, stored in the lists that the command changes; "" for none
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// Asked returns the command as the client sent it, without what may differ when the same request is sent again: its time
-// zone and what was computed for it. It reports whether anything was left out.
+// Asked returns the command without the parts that may differ on a retry: the time zone and computed values. It reports
+// whether it removed anything.
 func (c Command) Asked() (Command, bool) {
 	less := c.Choice != "" || c.Zone != ""
 	if c.Zone = ""; c.Choice != "" {
@@ -182,8 +181,8 @@ type Outcome struct {
 	Code  Code
 	At    int    // the index of the operation that was refused
 	Items []Item // if Code is OK, one for each operation; otherwise the entry in conflict, if there is one
-	// Changes has all changes in order if there are more than in Items: those of entries below the named ones, or
-	// several changes of an undo. Otherwise it is nil.
+	// Changes lists all changes in order if Items does not cover them, such as changes to subtasks or the changes of an
+	// undo. Otherwise it is nil.
 	Changes []Item
 }
 
@@ -197,7 +196,7 @@ func (o Outcome) Changed() bool {
 	return false
 }
 
-// resolve replaces references to earlier operations of a batch by the IDs of the entries that these made.
+// resolve replaces references to earlier operations of a batch by the IDs of the entries that they created.
 func resolve(op Op, items []Item) Op {
 	if i := op.IDOf; i > 0 && i <= uint64(len(items)) {
 		op.ID = items[i-1].Entry.ID
@@ -227,7 +226,7 @@ func (c *Command) checkRefs(i int) error {
 	return nil
 }
 
-// makes reports whether ref names an operation before i that makes an entry of the list.
+// makes reports whether ref names an operation before i that creates an entry of the list.
 func (c *Command) makes(ref uint64, i int, list string) bool {
 	if ref > uint64(i) {
 		return false

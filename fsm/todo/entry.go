@@ -49,7 +49,7 @@ func (e *Entry) Same(o *Entry) bool {
 	return a == b && (e.More == o.More || e.More.Get().same(o.More.Get()))
 }
 
-// With returns the entry with the fields set that a Patch names. Fields that follow from them, such as Completed, stay.
+// With returns the entry with a patch applied. Derived fields, such as Completed, are not updated.
 func (e *Entry) With(f *Fields) Entry {
 	with := *e
 	if f.Set&FieldTitle != 0 {
@@ -67,8 +67,8 @@ func (e *Entry) With(f *Fields) Entry {
 	return with
 }
 
-// at returns m with another Completed, 0 for an entry that is not done.
-func (m *More) at(completed int64) *More {
+// withCompleted returns m with Completed replaced. Pass 0 for an entry that is not done.
+func (m *More) withCompleted(completed int64) *More {
 	if m.Get().Completed == completed {
 		return m
 	}
@@ -77,7 +77,7 @@ func (m *More) at(completed int64) *More {
 	return c.Tidy()
 }
 
-// By returns m with another Adder.
+// By returns m with Adder replaced.
 func (m *More) By(person string) *More {
 	if m.Get().Adder == person {
 		return m
@@ -88,8 +88,8 @@ func (m *More) By(person string) *More {
 }
 
 // Consistent checks that each field has the other fields that it needs, and returns the name of the first that does
-// not. A patch may set only some fields, so this checks the whole entry that results. It uses no tables of time zones
-// or characters, so Apply may call it.
+// not. A patch may set only some fields, so this checks the resulting entry. It uses no time zone or Unicode tables, so
+// Apply may call it.
 func Consistent(e *Entry) (field string, ok bool) {
 	m := e.More
 	if m == nil {
@@ -110,7 +110,7 @@ func Consistent(e *Entry) (field string, ok bool) {
 	return "", true
 }
 
-// Lacks returns what a field that Consistent named needs, as the end of a sentence.
+// Lacks returns the error text for a field that Consistent rejected, such as "needs a date".
 func Lacks(field string) string {
 	switch field {
 	case "tz":

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// A plain field of a to-do is three lines here: its bit, its place in More and its row in Table. The log, the history,
+// Adding a plain field takes three lines here: its bit, its place in More and its row in Table. The log, the history,
 // patches, JSON, CSV, filters and the flags of todo use these. Its type in the API is in httpapi/api/types.go.
 
 // FieldSet is a set of settable fields of a to-do.
@@ -37,18 +37,18 @@ const (
 	ownFields = FieldTitle | FieldDate | FieldDone // in Entry itself, not in More
 	davFields = FieldFile | FieldAbove | FieldCompleted
 
-	// AllFields has the fields that a Put replaces. Those that only CalDAV clients set are not among them.
+	// AllFields has the fields that a Put replaces. It excludes the CalDAV-only fields.
 	AllFields = fieldsEnd - 1 - davFields
 )
 
-// More has the fields that few to-dos have. Strings are "" and numbers 0 if they are not set.
+// More holds the optional fields of a to-do. Strings are "" and numbers 0 if they are not set.
 type More struct {
 	Notes      string
 	Time       string   // 15:04; needs a date
 	TZ         string   // an IANA name; needs a time. "" is the local time of the reader
 	Priority   uint8    // as in iCalendar: 1 is highest, 9 lowest, 0 none
 	Tags       []string // without the #, in NFC, sorted by bytes, no duplicates
-	Parent     uint64   // the ID of the to-do in the same list that this one is below; 0 for none
+	Parent     uint64   // the ID of the parent to-do in the same list; 0 for none
 	Repeat     string   // an RRULE of RFC 5545 without the name, in the canonical form of package recur
 	RepeatFrom From
 	Remind     []string // RFC 5545 durations relative to the due time (-PT15M), or RFC 3339 times in UTC
@@ -58,7 +58,7 @@ type More struct {
 	File       string   // its file name in CalDAV; "" is the UID with .ics
 	Above      string   // the UID of its parent, as long as the list has no such to-do
 
-	Completed int64  // Unix ms, when it was last done; 0: not done, or not known. To set it to 0 leaves it as it is
+	Completed int64  // last completion, Unix ms; 0: not done, or unknown. Setting it to 0 has no effect
 	Place     Place  // zero: the to-do was never moved, and is sorted by its ID. It is not settable
 	Adder     string // ID of the person who added it; "" is the owner of the list. It is not settable
 }
@@ -69,7 +69,7 @@ type Field struct {
 	Name string          // in JSON, CSV, filters and flags
 	Of   func(*More) any // returns a pointer to the value: *string, *uint8, *uint64, *[]string or *From
 
-	// Only plain fields have these. They are strings. Other fields have their own rules and flags.
+	// Day and About apply only to plain fields, which are strings. Other fields have dedicated rules and flags.
 	Day   bool   // a date as 2006-01-02: filters compare it, and lists can be sorted by it
 	About string // the description in the API documentation and in the help of the flag
 
@@ -214,7 +214,7 @@ func (m *More) clone() *More {
 }
 
 // set returns old with the named fields copied from f. Removing the time also removes the zone, and removing the repeat
-// resets RepeatFrom. Setting the parent ends the wait for another one.
+// resets RepeatFrom. Setting the parent clears Above.
 func (old *More) set(names FieldSet, f *More) *More {
 	m, f := *old.Get(), f.Get()
 	for i := range Table {
@@ -252,7 +252,6 @@ func (m *More) same(o *More) bool {
 	return m.Completed == o.Completed && m.Place == o.Place && m.Adder == o.Adder && m.differs(o) == 0
 }
 
-// checkPlain checks the plain fields.
 func (m *More) checkPlain() error {
 	for i := range Table {
 		if f := &Table[i]; f.Day && f.Text(m) != "" {

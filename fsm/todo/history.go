@@ -8,13 +8,13 @@ type Trace struct {
 	At       int64  // when, Unix ms
 	Who      string // the user; "" until there are accounts
 	Kind     Kind   // Patch (also for a Put), Delete or Untrash
-	Was      uint64 // the rev that had left the entry in its state before
-	As       uint64 // of an undo: the rev that had left the entry in its state now; otherwise 0
+	Was      uint64 // the rev that produced the entry's previous state
+	As       uint64 // of an undo: the rev that originally produced the restored state; otherwise 0
 	From, To Fields // the values that changed; all others are zero in both. Set is not used
 }
 
-// Trace returns how the command with a rev changed the entry. ok is false if it added the entry, or only spread it to
-// make room for another one.
+// Trace returns how the command with a rev changed the entry. ok is false if it added the entry, or only shifted its
+// place to make room for another one.
 func (e *TxnEntry) Trace(rev uint64) (t Trace, ok bool) {
 	switch {
 	case e.Existed && e.Gone:
@@ -70,8 +70,8 @@ func (t *Trace) Changed() (set FieldSet) {
 	return set | t.From.More.Get().differs(t.To.More.Get())
 }
 
-// shows reports whether e still has the new values of all fields that changed.
-func (t *Trace) shows(e *Entry) bool {
+// stillIn reports whether e still has the new values of all fields that changed.
+func (t *Trace) stillIn(e *Entry) bool {
 	set, to, now := t.Changed(), t.To.More.Get(), e.More.Get()
 	return (set&FieldTitle == 0 || e.Title == t.To.Title) && (set&FieldDate == 0 || e.Date == t.To.Date) && (set&FieldDone == 0 || e.Done == t.To.Done) &&
 		to.differs(now)&set == 0 && (t.From.More.Get().Place == to.Place || now.Place == to.Place)

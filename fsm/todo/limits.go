@@ -2,41 +2,41 @@ package todo
 
 // The limits of to-do lists. They are part of the API. A lower limit would refuse data that is already stored.
 const (
-	// MaxListName is the most bytes of the name of a list in NFC. The name is in every change and in many log
-	// entries, so it must be short.
+	// MaxListName limits a list name, in bytes of NFC. The name is in every change and in many log entries, so it must
+	// be short.
 	MaxListName = 128
-	// MaxTitle is the most code points of a title: a long sentence, not a document.
+	// MaxTitle limits a title, in code points. It allows a long sentence, not a document.
 	MaxTitle = 1000
-	// MaxEntries is the most entries of one list. It limits what a client can store under one name. The cost of an
-	// Add does not depend on it.
+	// MaxEntries limits the entries of one list, and thus what a client can store under one name. The cost of an Add
+	// does not depend on it.
 	MaxEntries = 1_000_000
-	// MaxBatch is the most operations of a batch, which are applied in one transaction.
+	// MaxBatch limits the operations of a batch, which are applied in one transaction.
 	MaxBatch = 1000
-	// MaxPage is the most entries or lists on one page.
+	// MaxPage limits the entries or lists on one page.
 	MaxPage = 1000
-	// DefaultPage is the size of a page if the request does not say.
+	// DefaultPage is the size of a page if the request specifies none.
 	DefaultPage = 100
-	// MaxETags is the most ETags one If-Match or If-None-Match may name.
+	// MaxETags limits the ETags in one If-Match or If-None-Match.
 	MaxETags = 32
-	// MaxNotes is the most bytes of notes: some pages of text.
+	// MaxNotes limits notes, in bytes. It allows several pages of text.
 	MaxNotes = 16 << 10
-	// MaxEntryTags is the most tags of an entry, and MaxTag the most code points of each.
+	// MaxEntryTags limits the tags of an entry, and MaxTag the code points of each tag.
 	MaxEntryTags = 32
 	MaxTag       = 64
-	// MaxDepth is the most levels of entries.
+	// MaxDepth limits the nesting depth of entries.
 	MaxDepth = 5
-	// MaxBelow is the most entries below another one, on all levels, so that one command can change all of them.
+	// MaxBelow limits the descendants of an entry, so that one command can change all of them.
 	MaxBelow = MaxBatch - 1
-	// MaxSort is the most bytes of the sort order of a list: four fields.
+	// MaxSort limits the sort order of a list, in bytes. It allows four fields.
 	MaxSort = 128
-	// MaxRepeat is the most bytes of a repeat rule.
+	// MaxRepeat limits a repeat rule, in bytes.
 	MaxRepeat = 512
-	// MaxReminds is the most reminders of an entry.
+	// MaxReminds limits the reminders of an entry.
 	MaxReminds = 8
-	// MaxUID is the most bytes of a UID. Those of calendar programs have 36 to 80.
+	// MaxUID limits a UID, in bytes. Calendar programs use 36 to 80.
 	MaxUID = 255
-	// MaxTrash is the most rows in the trash of one list. Beyond it, the oldest are deleted permanently, so that a
-	// list with many changes does not fill the disks before TrashDays have passed.
+	// MaxTrash limits the rows in the trash of one list. Beyond it, the oldest are deleted permanently, so that a list
+	// with many changes does not fill the disks before TrashDays have passed.
 	MaxTrash = 100_000
 	// TrashDays is how long an entry stays in the trash. The settings of the cluster may change it, up to MaxTrashDays.
 	TrashDays    = 30
@@ -45,14 +45,14 @@ const (
 	// change it, up to MaxEventsMiB. Every node stores them, and snapshots contain them.
 	EventsMiB    = 128
 	MaxEventsMiB = 1024
-	// HistoryDays is how long the changes of an entry are kept, and MaxTraces how many: enough to see what happened to
-	// it, not an archive.
+	// HistoryDays and MaxTraces limit the age and the number of changes in an entry's history. The history is not meant
+	// as an archive.
 	HistoryDays = 90
 	MaxTraces   = 1000
-	// MaxX is the most bytes of the properties for clients. Calendar programs keep formatted notes and small pictures there.
+	// MaxX limits client properties, in bytes. Calendar programs keep formatted notes and small pictures there.
 	MaxX = 96 << 10
-	// MaxFile is the most bytes of the file name of an entry or of the address of a list: what file systems allow.
+	// MaxFile limits the file name of an entry and the address of a list, in bytes. File systems have the same limit.
 	MaxFile = 255
-	// MaxProps is the most bytes of the properties of a list for CalDAV clients.
+	// MaxProps limits the CalDAV properties of a list, in bytes.
 	MaxProps = 8 << 10
 )

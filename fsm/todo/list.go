@@ -9,11 +9,11 @@ type List struct {
 	Entries uint64
 	Open    uint64 // entries that are not done
 	Rev     uint64 // of the last command that changed it; 0: there is no such list
-	Mark    uint64 // given when the list begins and kept for life, in backups too: see UID
+	Mark    uint64 // permanent identity, assigned at creation and kept in backups; see UID
 	More    *ListMore
 }
 
-// ListMore has the fields that few lists have. Copies share it: replace it, never change it.
+// ListMore holds the optional fields of a list. Copies share it: replace it, never change it.
 type ListMore struct {
 	Title    string // for display instead of the name; "" for none
 	Colour   string // #rrggbb; "" for none
@@ -21,7 +21,7 @@ type ListMore struct {
 	Sort     string // the default order in clients, in the syntax of package filter; "" for none
 	TZ       string // the time zone of floating times and of days, an IANA name; "" is UTC
 	Props    string // a compact JSON object with properties that only CalDAV clients use; "" for none
-	Address  string // the last part of its address in CalDAV, fixed for life; "" is the name
+	Address  string // the last part of its address in CalDAV, which never changes; "" is the name
 	Deleted  int64  // of a list in the trash: when it was deleted, Unix ms; otherwise 0
 	Was      uint64 // of the old name of a renamed list: the number of that list; otherwise 0
 }
@@ -34,8 +34,8 @@ func (m *ListMore) Get() ListMore {
 	return *m
 }
 
-// kept returns the form that is stored: nil if no field is set.
-func (m ListMore) kept() *ListMore {
+// orNil returns the form that is stored: nil if no field is set.
+func (m ListMore) orNil() *ListMore {
 	if m == (ListMore{}) {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 		}
 		list.Name, list.LastID = op.To, max(list.LastID, to.LastID)
 	}
-	list.More, list.Rev = more.kept(), rev
+	list.More, list.Rev = more.orNil(), rev
 	tx.Rezoned = tx.Rezoned || more.TZ != was.TZ
 	tx.setList(list)
 	is.List, is.Entry.Rev, is.Changed = list.Name, rev, true
@@ -127,7 +127,7 @@ func (tx *Txn) called(num uint64) string {
 	return tx.view.Called(num)
 }
 
-// set returns m with the fields changed that f.Set names.
+// set returns m with the fields in f.Set replaced.
 func (f *ListFields) set(m ListMore) ListMore {
 	if f == nil {
 		return m
@@ -161,9 +161,9 @@ func (tx *Txn) begin(list *List) {
 	was := list.LastID != 0
 	list.Num, list.More = tx.nextNum, nil
 	if was || tx.view.Addressed(list.Name) != "" {
-		list.More = ListMore{Address: tx.freeAddress(list.Name, list.Num)}.kept()
+		list.More = ListMore{Address: tx.freeAddress(list.Name, list.Num)}.orNil()
 	}
-	list.Mark = tx.view.Epoch()<<32 | list.Num // no other list of this cluster or another one has it
+	list.Mark = tx.view.Epoch()<<32 | list.Num // unique, even across clusters
 	tx.nextNum++
 }
 

@@ -1,6 +1,6 @@
 package todo
 
-// move moves or copies an entry and everything below it to another list, where they get new IDs.
+// move moves or copies an entry and its subtasks to another list, where they get new IDs.
 func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old, Origin: Ref{op.List, old.ID}}
 	if op.Kind == Move && op.To == op.List {
@@ -23,7 +23,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 		moved.ID, moved.Rev, moved.Updated, moved.More = to.LastID, rev, now, e.More.moved(from.UID(&e), ids)
 		if op.Kind == Copy {
 			moved.Created, moved.More = now, e.More.moved("", ids)
-		} else if code := tx.named(&to, &moved, nil); code != OK {
+		} else if code := tx.checkUnique(&to, &moved, nil); code != OK {
 			return is, code
 		}
 		to.Entries++
@@ -52,7 +52,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 	return is, OK
 }
 
-// moved returns the fields of an entry in the other list. It keeps its UID as its own, and loses its place and its file name.
+// moved returns an entry's fields for the destination list. It sets the UID, remaps the parent, and clears Place and File.
 func (m *More) moved(uid string, ids map[uint64]uint64) *More {
 	c := *m.Get()
 	c.Place, c.Parent, c.UID, c.File = Place{}, ids[c.Parent], uid, ""
@@ -76,11 +76,11 @@ type Places interface {
 	Called(num uint64) string
 }
 
-// maxFollow limits how many moves of an entry Follow follows. A client can ask again at the list that it gets.
+// maxFollow limits the chain of moves that Follow traverses. A client can continue from the returned list.
 const maxFollow = 16
 
-// Follow returns where an entry that was moved to another list is now, as an Item of a kind. If it was deleted there,
-// the Item has its last known state.
+// Follow returns the current location of a moved entry, as an Item of the given kind. If it was deleted there, the Item
+// has its last known state.
 func (t *Trashed) Follow(kind Kind, in Places) Item {
 	at := *t
 	for range maxFollow {

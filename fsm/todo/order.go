@@ -17,14 +17,14 @@ const (
 	After  Rel = 4 // directly after a neighbor
 )
 
-// Where is the new place of an entry; zero: it stays. Clients name neighbors and not positions, so two clients that
-// move entries at the same time both get what they asked for.
+// Where is the new place of an entry. The zero value means no move. Clients name neighbors and not positions, so two
+// clients that move entries at the same time both get what they asked for.
 type Where struct {
 	Rel      Rel
 	Neighbor uint64 // of Before and After: the ID of an entry in the list
 }
 
-// Position is the place of an entry. The ID decides between entries with the same place.
+// Position is the place of an entry. The ID breaks ties between entries with the same place.
 type Position struct {
 	Place
 	ID uint64
@@ -43,11 +43,11 @@ func (p Position) Compare(o Position) int {
 	return cmp.Or(cmp.Compare(p.Hi, o.Hi), cmp.Compare(p.Lo, o.Lo), cmp.Compare(p.ID, o.ID))
 }
 
-// maxSpread is about the most entries that one command spreads. roomy is the least distance that it tries to leave
-// between them: enough to halve it 16 times before that place is full again.
+// maxSpread is the approximate limit on the entries that one command respaces. minGap is the minimum gap that it tries
+// to leave between them, enough for 16 insertions at the same spot.
 const (
 	maxSpread = 1000
-	roomy     = 1 << 16
+	minGap    = 1 << 16
 )
 
 // arrange moves an entry to another place in its list.
@@ -123,8 +123,8 @@ func (o *order) previous(at Position) Position {
 	return edge
 }
 
-// around returns the positions after at, or before it if back is true, with the changes of this command. The nearest
-// come first, and most limits their number. The result is complete up to edge.
+// around returns the positions after at, or before it if back is true, including the changes of this command. The
+// nearest come first, and most limits their number. The result is complete up to edge.
 func (o *order) around(at Position, back bool, most int) (found []Position, edge Position) {
 	if edge = o.end; back {
 		edge = Position{}
@@ -186,7 +186,7 @@ func (o *order) spread(left, right Position) (Place, bool) {
 		behind = slices.DeleteFunc(behind, func(p Position) bool { return p.Compare(right) < 0 })
 		step := divide(minus(high.Place, low.Place), uint64(len(before)+len(behind)+2))
 		last := size == maxSpread/2
-		if step.Hi == 0 && (step.Lo == 0 || step.Lo < roomy && !last) {
+		if step.Hi == 0 && (step.Lo == 0 || step.Lo < minGap && !last) {
 			if last {
 				return Place{}, false
 			}

@@ -94,7 +94,7 @@ func countAdds(ops []Op) (n int) {
 	return n
 }
 
-// Putting many entries at one place spreads few others, about five on average, and changes the rev of none.
+// Putting many entries at one place shifts few others, about five on average, and changes the rev of none.
 func TestSpread(t *testing.T) {
 	m := newMemory()
 	for range 400 {

@@ -13,11 +13,11 @@ type Right uint8
 const (
 	NoRight Right = 0
 	Read    Right = 1
-	Write   Right = 2 // change to-dos, and everything of the list but its name
+	Write   Right = 2 // change to-dos, and all fields of the list except its name
 	Own     Right = 3 // rename, share, delete and restore the list
 )
 
-// MaxPersonName is the most bytes of the name of a person in NFC.
+// MaxPersonName limits a person's name, in bytes of NFC.
 const MaxPersonName = 64
 
 // PersonName checks the name of a person and returns it in the form that is stored and compared: in NFC and lower case,
@@ -43,7 +43,7 @@ func PersonName(name string) (string, error) {
 	return name, nil
 }
 
-// WithOwner returns the name by which a person calls a list of somebody else: OWNER/NAME. Without an owner it is NAME.
+// WithOwner returns the qualified list name OWNER/NAME, or just NAME if owner is "".
 func WithOwner(owner, name string) string {
 	if owner == "" {
 		return name
@@ -51,7 +51,7 @@ func WithOwner(owner, name string) string {
 	return owner + "/" + name
 }
 
-// CutOwner is the reverse of WithOwner. The owner of an own list is "".
+// CutOwner is the reverse of WithOwner. The owner is "" for an unqualified name.
 func CutOwner(list string) (owner, name string) {
 	if owner, name, ok := strings.Cut(list, "/"); ok {
 		return owner, name
@@ -82,7 +82,7 @@ func (c *Command) listName(list string) (string, error) {
 	return WithOwner(owner, name), err
 }
 
-// Needs returns what the operation needs: a right to List, and one to To if that is another list.
+// Needs returns the rights that the operation requires for List and, if it names another list, for To.
 func (op *Op) Needs() (list, to Right) {
 	switch op.Kind {
 	case Copy:
@@ -99,15 +99,15 @@ func (op *Op) Needs() (list, to Right) {
 	return Write, NoRight
 }
 
-// Sharing is what a Share changed: what a person may do with a list.
+// Sharing is a person's new right to a list after a Share.
 type Sharing struct {
 	Num    uint64 // of the list
 	Person string
 	May    Right // NoRight: the list is no longer shared with them
 }
 
-// share lets the person To read or write a list, or takes that back. It creates the list if it does not exist. It must be the
-// only operation of its command.
+// share grants or revokes the right of the person To to read or write a list. It creates the list if it does not exist.
+// It must be the only operation of its command.
 func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	list := tx.list(op.List)
 	if !tx.holds(op.If, list.Num != 0, list.Rev) {

@@ -20,7 +20,7 @@ func TestPersonName(t *testing.T) {
 	}
 }
 
-// OWNER/NAME is the name of a list where there are accounts, and never a new name.
+// OWNER/NAME is valid only with accounts, and never as a new name.
 func TestListsOfOthers(t *testing.T) {
 	for _, c := range []struct {
 		op       Op

@@ -12,8 +12,8 @@ type Next struct {
 	Shift  int64  // seconds from the old due time to the new one
 }
 
-// again returns a completed repeating to-do as its next occurrence: open, with the next date. Completed stays.
-func (e Entry) again(next *Next) Entry {
+// nextOccurrence returns a completed repeating to-do as its next occurrence: open, with the next date. Completed stays.
+func (e Entry) nextOccurrence(next *Next) Entry {
 	if next.Date == "" {
 		return e
 	}
@@ -49,8 +49,8 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 	return e
 }
 
-// later returns a date some days later. It returns an invalid date, or one that would be after the year 9999,
-// unchanged.
+// later adds days to a date. It returns the date unchanged if it is invalid or if the result would be after the year
+// 9999.
 func later(date string, days int) string {
 	t, err := time.Parse(time.DateOnly, date)
 	if t = t.AddDate(0, 0, days); err != nil || t.Year() > 9999 {
@@ -66,8 +66,8 @@ func days(from, to string) int {
 	return int(b.Sub(a).Hours() / 24)
 }
 
-// reopen opens the to-dos below a repeating one for its next occurrence, and moves their dates with it. An open to-do
-// with its own repeat keeps its dates.
+// reopen reopens the subtasks of a repeating to-do for its next occurrence, and moves their dates with it. An open
+// to-do with its own repeat keeps its dates.
 func (tx *Txn) reopen(list *List, above *Entry, next *Next, now int64, rev uint64) Code {
 	found, _, code := tx.below(list.Num, above.ID)
 	if code != OK || tx.tooMany(len(found)) {
@@ -80,7 +80,7 @@ func (tx *Txn) reopen(list *List, above *Entry, next *Next, now int64, rev uint6
 		}
 		e := old.shifted(days(above.Date, next.Date), next.Shift)
 		if old.Done {
-			e.Done, e.More = false, e.More.at(0)
+			e.Done, e.More = false, e.More.withCompleted(0)
 		}
 		if e.Same(&old) {
 			continue

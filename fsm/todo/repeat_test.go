@@ -157,7 +157,7 @@ func TestAsked(t *testing.T) {
 	}
 }
 
-// The to-dos below a repeating one open again with it, and move by a week like it.
+// The subtasks of a repeating to-do reopen with it, and their dates also move by a week.
 func TestSubtasksOfRepeating(t *testing.T) {
 	m := newMemory()
 	below := func(parent uint64, title, date string, done bool, more More) Op {
@@ -204,7 +204,7 @@ func TestSubtasksOfRepeating(t *testing.T) {
 	}
 }
 
-// Completing a repeating to-do with MaxBelow others below it changes all of them in one command.
+// Completing a repeating to-do with MaxBelow subtasks changes all of them in one command.
 func TestMaxBelow(t *testing.T) {
 	m := newMemory()
 	m.do(Command{Ops: []Op{add("bob", "Project", ""), add("bob", "Other", "")}, Batch: true})

@@ -2,9 +2,9 @@ package todo
 
 import "slices"
 
-// under checks whether an entry may be below parent. If it existed before, the entries below it count too.
-func (tx *Txn) under(num uint64, e *Entry, parent uint64, existed bool) Code {
-	depth, top := 1, parent // the level of e, and the entry at the top level above it
+// checkParent checks whether an entry may become a subtask of parent. If the entry existed before, its descendants count too.
+func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Code {
+	depth, top := 1, parent // the level of e, and its top-level ancestor
 	for id := parent; id != 0; depth++ {
 		top = id
 		if id == e.ID {
@@ -47,8 +47,7 @@ func (tx *Txn) under(num uint64, e *Entry, parent uint64, existed bool) Code {
 	return OK
 }
 
-// countBelow returns how many entries are below id, except without and those below that. It stops counting above
-// MaxBelow.
+// countBelow counts the descendants of id, excluding the subtree rooted at without. It stops above MaxBelow.
 func (tx *Txn) countBelow(num, id, without uint64) int {
 	count := 0
 	for level := []uint64{id}; len(level) > 0 && count <= MaxBelow; {
@@ -66,7 +65,7 @@ func (tx *Txn) countBelow(num, id, without uint64) int {
 	return count
 }
 
-// below returns all entries below id, level by level, and the number of levels. The code is TooMany if they and the
+// below returns all descendants of id, level by level, and the number of levels. The code is TooMany if they and the
 // entry itself are more than MaxBatch.
 func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 	for level := []uint64{id}; height < MaxDepth; height++ {
@@ -89,7 +88,7 @@ func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 	return found, height, OK
 }
 
-// children returns the IDs of the entries directly below parent, with the changes of this command. most limits their
+// children returns the IDs of the direct subtasks of parent, including the changes of this command. most limits their
 // number.
 func (tx *Txn) children(num, parent uint64, most int) (ids []uint64) {
 	touched := 0 // the view may still have these below parent
@@ -114,8 +113,8 @@ func (tx *Txn) children(num, parent uint64, most int) (ids []uint64) {
 	return ids[:min(len(ids), most)]
 }
 
-// link replaces the UID of the parent that an entry waits for by the parent, if the list has it. It returns that UID, and "" if
-// there was nothing to replace.
+// link resolves an entry's pending parent UID (More.Above) to an ID, if the parent is in the list. It returns the
+// resolved UID, or "" if it changed nothing.
 func (tx *Txn) link(list *List, e *Entry) string {
 	above := e.More.Get().Above
 	if above == "" {
@@ -131,20 +130,20 @@ func (tx *Txn) link(list *List, e *Entry) string {
 	return above
 }
 
-// fitsAbove is fits for an entry after link. If it cannot be below its parent, it goes to the top level and keeps the UID of
-// the parent: clients send what they have, and would send it again for ever if it were refused.
-func (tx *Txn) fitsAbove(list *List, e, old *Entry, above string) Code {
-	code := tx.fits(list, e, old)
+// checkLinked is checkEntry for an entry after link. If the parent is not allowed, the entry goes to the top level and
+// keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
+func (tx *Txn) checkLinked(list *List, e, old *Entry, above string) Code {
+	code := tx.checkEntry(list, e, old)
 	if above == "" || code != Cycle && code != TooDeep && code != Crowded && code != TooMany {
 		return code
 	}
 	m := *e.More
 	m.Parent, m.Above = 0, above
 	e.More = &m
-	return tx.fits(list, e, old)
+	return tx.checkEntry(list, e, old)
 }
 
-// adopt puts the entries below a new one that waited for it.
+// adopt attaches the entries that were waiting for a new parent's UID.
 func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
 	uid := list.UID(parent)
 	for _, id := range tx.view.Waiting(list.Num, uid) {
@@ -153,7 +152,7 @@ func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
 			continue
 		}
 		e := old
-		if above := tx.link(list, &e); above == "" || tx.fits(list, &e, &old) != OK {
+		if above := tx.link(list, &e); above == "" || tx.checkEntry(list, &e, &old) != OK {
 			continue
 		}
 		e.Rev, e.Updated = rev, now

@@ -1,12 +1,12 @@
 package todo
 
-// TrashKind says how an entry left its list. Kinds are stored: never renumber them.
+// TrashKind records how an entry left its list. Kinds are stored: never renumber them.
 type TrashKind uint8
 
 // The kinds of rows in the trash.
 const (
 	Deleted   TrashKind = 1
-	MovedAway TrashKind = 2 // to another list. The row says where, for requests that use the old ID
+	MovedAway TrashKind = 2 // to another list. The row holds the new location, for requests that use the old ID
 )
 
 // Trashed is a row in the trash of a list.
@@ -16,8 +16,8 @@ type Trashed struct {
 	At     int64    // when, Unix ms
 	Entry  Entry    // its last state
 	Undone bool     // the command that added it was undone. Such entries are the first to leave a full trash
-	Root   uint64   // the entry above it that was deleted with it; 0: it was deleted by itself
-	With   []uint64 // the entries below it that were deleted with it, parents first
+	Root   uint64   // the ancestor whose deletion included it; 0: it was deleted directly
+	With   []uint64 // the descendants that were deleted with it, parents first
 	List   string   // of MovedAway: the other list, by its name at that time
 	ID     uint64   // of the entry there
 	Num    uint64   // of that list
@@ -30,10 +30,10 @@ type TxnTrash struct {
 	Old     Trashed // the state before the command
 	Existed bool    // it was in the trash before the command
 	Gone    bool    // it is no longer in the trash
-	Purged  bool    // it was deleted permanently, not taken back
+	Purged  bool    // it was deleted permanently, not restored
 }
 
-// discard moves an entry and everything below it into the trash.
+// discard moves an entry and its subtasks into the trash.
 func (tx *Txn) discard(list List, e Entry, now int64, rev uint64) Code {
 	found, _, code := tx.below(list.Num, e.ID)
 	if code != OK || tx.tooMany(len(found)) {
@@ -52,7 +52,7 @@ func (tx *Txn) discard(list List, e Entry, now int64, rev uint64) Code {
 	return OK
 }
 
-// tooMany reports whether changing so many more entries would exceed MaxBatch.
+// tooMany reports whether changing one entry plus the given number of others would exceed MaxBatch.
 func (tx *Txn) tooMany(along int) bool { return along > 0 && len(tx.Entries)+1+along > MaxBatch }
 
 func (tx *Txn) toTrash(list *List, t Trashed) {
@@ -105,7 +105,7 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	return is, OK
 }
 
-// back returns the entry of a row of the trash with a new rev.
+// back returns a trashed entry with a new rev and update time.
 func back(t *Trashed, now int64, rev uint64) Entry {
 	e := t.Entry
 	e.Rev, e.Updated = rev, now
@@ -133,16 +133,16 @@ func (tx *Txn) fromTrash(list *List, t Trashed, e Entry) {
 	tx.staged(list.Num, e.ID).Back = t.Rev
 }
 
-// settle checks an entry out of the trash against its list. If it cannot be below its parent any more, it goes to the
-// top level. If its UID is taken, settle returns the entry that has the UID.
+// settle checks a restored entry against its list. If its parent is no longer valid, it goes to the top level. If its
+// UID is taken, settle returns the entry that has the UID.
 func (tx *Txn) settle(list *List, item Item) (Item, Code) {
 	e := &item.Entry
-	code := tx.fits(list, e, nil)
+	code := tx.checkEntry(list, e, nil)
 	if code == NoParent || code == Cycle || code == TooDeep || code == Crowded {
 		m := *e.More
 		m.Parent = 0
 		e.More = m.Tidy()
-		code = tx.fits(list, e, nil)
+		code = tx.checkEntry(list, e, nil)
 	}
 	if other := tx.uid(list, list.UID(e), e.ID); other != 0 {
 		item.Entry, _ = tx.entry(list.Num, other)
@@ -191,7 +191,7 @@ func (tx *Txn) setTrash(num, id uint64, t Trashed) *TxnTrash {
 }
 
 // dropTrash records that a row of the trash was deleted.
-func (tx *Txn) dropTrash(num uint64, t Trashed, forGood bool) {
+func (tx *Txn) dropTrash(num uint64, t Trashed, purged bool) {
 	row := tx.setTrash(num, t.Entry.ID, t)
-	row.Gone, row.Purged = true, forGood
+	row.Gone, row.Purged = true, purged
 }

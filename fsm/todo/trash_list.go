@@ -10,11 +10,11 @@ import (
 // entries, its own trash and its history stay where they are.
 const TrashPrefix = "\x00"
 
-// TrashedNames returns what the names in the trash begin with of all lists that had a name. The list that was deleted last
-// sorts first: it had a higher last ID than those before it.
+// TrashedNames returns the name prefix of all trashed lists that had the given name. The most recently deleted list
+// sorts first, because its last ID is the highest.
 func TrashedNames(name string) string { return TrashPrefix + name + TrashPrefix }
 
-// trashedName adds the rev that deletes the list, since a list that never had an entry does not raise the last ID.
+// trashedName returns a list's name in the trash. The rev breaks ties, since an unused list does not raise the last ID.
 func trashedName(l *List, rev uint64) string {
 	return fmt.Sprintf("%s%016x%016x", TrashedNames(l.Name), ^l.LastID, ^rev)
 }
@@ -45,8 +45,8 @@ func (tx *Txn) deleteList(op *Op, now int64, rev uint64) (Item, Code) {
 	return Item{Kind: DeleteList, List: op.List, Entry: Entry{Rev: rev}, Changed: true}, OK
 }
 
-// untrashList gives a deleted list its name back, or another one that no list had. It reads the trash as it was before the
-// command, so it must be the only operation: Check sees to that.
+// untrashList restores a deleted list under its old name or an unused one. It reads the trash as it was before the
+// command, so it must be the only operation. Check enforces that.
 func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	list := tx.view.TrashedList(op.List)
 	if list.Num == 0 {
@@ -70,7 +70,7 @@ func (tx *Txn) untrashList(op *Op, rev uint64) (Item, Code) {
 	} else if address != to.Name {
 		more.Address = address
 	}
-	list.Name, list.LastID, list.Rev, list.More = to.Name, max(list.LastID, to.LastID), rev, more.kept()
+	list.Name, list.LastID, list.Rev, list.More = to.Name, max(list.LastID, to.LastID), rev, more.orNil()
 	tx.setList(list)
 	return Item{Kind: UntrashList, List: list.Name, Entry: Entry{Rev: rev}, Changed: true}, OK
 }

@@ -141,7 +141,7 @@ func TestUntrashTakenUID(t *testing.T) {
 	}
 }
 
-// A command never changes more than MaxBatch entries, with those below the named ones.
+// A command never changes more than MaxBatch entries, including subtasks.
 func TestTrashAtMostABatch(t *testing.T) {
 	m := newMemory()
 	m.do(command(addUnder(0), addUnder(0)))
@@ -187,7 +187,7 @@ func move(list string, id uint64, to string) Op { return Op{Kind: Move, List: li
 
 func rename(list, to string) Op { return Op{Kind: PatchList, List: list, To: to} }
 
-// That works after several moves and renamings, even if another list has the old name.
+// A moved entry is found after several moves and renamings, even if another list has the old name.
 func TestFollowMoves(t *testing.T) {
 	m := newMemory()
 	where := func(op Op) string {

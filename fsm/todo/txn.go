@@ -4,18 +4,18 @@ package todo
 type View interface {
 	// List returns the list with a name. If the name was never used, only Name is set.
 	List(name string) List
-	// TrashedList returns the list in the trash that was the last to be deleted with a name. Its Num is 0 if there is none.
+	// TrashedList returns the most recently deleted list with the given name. Its Num is 0 if there is none.
 	TrashedList(name string) List
 	// Entry returns an entry of a list.
 	Entry(num, id uint64) (Entry, bool)
 	// UID returns the ID of the entry with a UID, 0 if there is none.
 	UID(num uint64, uid string) uint64
-	// File returns the ID of the entry with a file name of its own, 0 if there is none.
+	// File returns the ID of the entry with the given custom file name, 0 if there is none.
 	File(num uint64, file string) uint64
 	// Waiting returns the IDs of the entries that wait for a parent with a UID, at most MaxBelow.
 	Waiting(num uint64, uid string) []uint64
-	// Addressed returns the name of the list that has an address of its own. If none exists, it returns a name in the trash if
-	// the address was used before, otherwise "".
+	// Addressed returns the name of the list with the given custom address. If none exists, it returns a name in the
+	// trash if the address was used before, otherwise "".
 	Addressed(address string) string
 	// Trashed returns an entry in the trash of a list.
 	Trashed(num, id uint64) (Trashed, bool)
@@ -28,7 +28,7 @@ type View interface {
 	// Around returns the positions after at, or before it if back is true: the nearest first, and at most about limit.
 	// It is complete up to edge; if more is true, there may be others beyond.
 	Around(num uint64, at Position, back bool, limit int) (found []Position, edge Position, more bool)
-	// Shared returns what a person may do with a list of somebody else.
+	// Shared returns the right that a person has to a list through a share.
 	Shared(num uint64, person string) Right
 	// Called returns the current name of a list that was renamed, and "" for other lists.
 	Called(num uint64) string
@@ -51,7 +51,7 @@ type Txn struct {
 	Unlinked []uint64   // numbers of permanently deleted lists
 	Renamed  []Renaming // renamed lists
 	Sharing  *Sharing   // nil unless the command shared a list
-	Rezoned  bool       // a list has another time zone
+	Rezoned  bool       // the time zone of a list changed
 
 	also     []Item // further changes of the current operation, for Outcome.Changes
 	listAt   map[string]int
@@ -59,8 +59,8 @@ type Txn struct {
 	trashAt  map[entryKey]int
 	uidAt    map[uidKey]uint64 // the last entry that took a UID
 	fileAt   map[uidKey]uint64 // the last entry that took a file name
-	belowTop map[entryKey]int  // how many entries are below an entry at the top level, where the command counted them
-	reopened map[entryKey]bool // entries below a repeating to-do that the command completed
+	belowTop map[entryKey]int  // cached descendant counts of top-level entries
+	reopened map[entryKey]bool // subtasks of a repeating to-do that the command completed
 }
 
 // TxnEntry is an entry that a command changed.
@@ -71,7 +71,7 @@ type TxnEntry struct {
 	Existed bool   // it was in the list before the command
 	Gone    bool   // it is no longer in the list
 	Back    uint64 // if it came out of the trash: the rev that put it there. Old is then the entry in the trash
-	As      uint64 // after an undo: the rev that had left the entry in this state; otherwise 0
+	As      uint64 // after an undo: the rev that originally produced this state; otherwise 0
 }
 
 // Renaming is a new name of a list.
@@ -219,7 +219,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	list.Rev = rev
 	e := Added(Entry{ID: list.LastID, Done: op.Fields.Done, Rev: rev, Created: now, Updated: now}, &op.Fields)
 	above := tx.link(&list, &e)
-	if code := tx.fitsAbove(&list, &e, nil, above); code != OK {
+	if code := tx.checkLinked(&list, &e, nil, above); code != OK {
 		return Item{}, code
 	}
 	tx.setList(list)
@@ -234,9 +234,9 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 func Added(e Entry, f *Fields) Entry {
 	e.Title, e.Date, e.More = f.Title, f.Date, f.More
 	if completed := e.More.Get().Completed; !e.Done {
-		e.More = e.More.at(0)
+		e.More = e.More.withCompleted(0)
 	} else if completed == 0 {
-		e.More = e.More.at(e.Created)
+		e.More = e.More.withCompleted(e.Created)
 	}
 	return e
 }
@@ -245,7 +245,7 @@ func Added(e Entry, f *Fields) Entry {
 func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	e, is := Changed(op, &old, now), Item{Kind: op.Kind, List: op.List, Entry: old}
 	if op.Does() && tx.reopened[entryKey{list.Num, e.ID}] {
-		return is, OK // the command completed the one above it, which opens this one again
+		return is, OK // the command completed a repeating ancestor, which reopens this entry
 	}
 	due := e
 	repeats := e.Done && !old.Done && e.More.Get().Repeat != ""
@@ -253,13 +253,13 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 		if op.Next == nil { // it did not repeat yet when the command was computed
 			return is, Outdated
 		}
-		e = e.again(op.Next)
+		e = e.nextOccurrence(op.Next)
 	}
 	above := tx.link(&list, &e)
 	if e.Same(&old) {
 		return is, OK
 	}
-	if code := tx.fitsAbove(&list, &e, &old, above); code != OK {
+	if code := tx.checkLinked(&list, &e, &old, above); code != OK {
 		return is, code
 	}
 	if list.UID(&e) != list.UID(&old) {
@@ -299,24 +299,24 @@ func Changed(op *Op, old *Entry, now int64) Entry {
 				completed = given
 			}
 		}
-		e.More = e.More.at(completed)
+		e.More = e.More.withCompleted(completed)
 	}
 	if !e.Done && e.More.Get().Repeat == "" { // an open entry has no completion time unless it repeats
-		e.More = e.More.at(0)
+		e.More = e.More.withCompleted(0)
 	}
 	return e
 }
 
-// fits checks an entry against the other entries of its list. old is nil for a new entry.
-func (tx *Txn) fits(list *List, e, old *Entry) Code {
+// checkEntry checks an entry against the other entries of its list. old is nil for a new entry.
+func (tx *Txn) checkEntry(list *List, e, old *Entry) Code {
 	if _, ok := Consistent(e); !ok {
 		return Unfit
 	}
-	if code := tx.named(list, e, old); code != OK {
+	if code := tx.checkUnique(list, e, old); code != OK {
 		return code
 	}
 	if parent := e.More.Get().Parent; parent != 0 && (old == nil || old.More.Get().Parent != parent) {
-		return tx.under(list.Num, e, parent, old != nil)
+		return tx.checkParent(list.Num, e, parent, old != nil)
 	}
 	return OK
 }
@@ -331,7 +331,7 @@ func (tx *Txn) remove(list *List, old Entry) {
 	tx.Entries[tx.entryAt[entryKey{list.Num, old.ID}]].Gone = true
 }
 
-// holds evaluates a condition for something that may exist and has a rev.
+// holds evaluates a precondition against the existence and rev of a list or entry.
 func (tx *Txn) holds(c Condition, exists bool, rev uint64) bool {
 	at := ETag{tx.view.Epoch(), rev}
 	if len(c.Match) > 0 && !(exists && Matches(c.Match, at)) {
@@ -369,7 +369,7 @@ func (tx *Txn) entry(num, id uint64) (Entry, bool) {
 	return tx.view.Entry(num, id)
 }
 
-// setEntry records the new state of an entry. old is its state so far.
+// setEntry records the new state of an entry. old is its previous state.
 func (tx *Txn) setEntry(num uint64, e, old Entry, existed bool) {
 	key := entryKey{num, e.ID}
 	if uid := e.More.Get().UID; uid != "" {

@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// madeUID ends the UIDs that todod makes.
+// madeUID is the suffix of generated UIDs.
 const madeUID = "@todod"
 
-// UID returns the UID of an entry of the list. An entry without its own has one made of its ID, the time of its
-// creation and the mark of the list. None of these changes when the list is renamed, or restored on other machines.
+// UID returns the UID of an entry of the list. The default UID is derived from the entry's ID, its creation time and
+// the mark of the list. None of these changes when the list is renamed, or restored on other machines.
 func (l *List) UID(e *Entry) string {
 	if uid := e.More.Get().UID; uid != "" {
 		return uid
@@ -20,8 +20,8 @@ func (l *List) UID(e *Entry) string {
 	return MakeUID(l.Mark, e.ID, e.Created)
 }
 
-// MakeUID returns the UID of an entry that has none of its own. Created is in Unix ms. Apply depends on the result, so it
-// must stay the same in every release.
+// MakeUID returns the default UID of an entry. Created is in Unix ms. Apply depends on the result, so it must stay the
+// same in every release.
 func MakeUID(mark, id uint64, created int64) string {
 	var b [24]byte
 	binary.BigEndian.PutUint64(b[:], mark)
@@ -31,7 +31,7 @@ func MakeUID(mark, id uint64, created int64) string {
 	return strconv.FormatUint(id, 10) + "-" + hex.EncodeToString(sum[:12]) + madeUID
 }
 
-// MadeFor returns the ID in a UID that MakeUID may have made, and 0 for others.
+// MadeFor returns the entry ID in a UID of the form that MakeUID generates, and 0 for other UIDs.
 func MadeFor(uid string) uint64 {
 	text, ok := strings.CutSuffix(uid, madeUID)
 	text, _, dash := strings.Cut(text, "-")
@@ -50,10 +50,10 @@ func (l *List) File(e *Entry) string {
 	return l.UID(e) + icsSuffix
 }
 
-// icsSuffix ends the file name of an entry that has none of its own.
+// icsSuffix is the suffix of default file names.
 const icsSuffix = ".ics"
 
-// UIDOf returns the UID of the entry that has a file name without having one of its own; "" if there is none.
+// UIDOf returns the UID in a default file name, or "" if the name does not have that form.
 func UIDOf(file string) string {
 	uid, ok := strings.CutSuffix(file, icsSuffix)
 	if !ok {
@@ -62,9 +62,9 @@ func UIDOf(file string) string {
 	return uid
 }
 
-// named checks that no other entry has the UID or the file name of an entry. old is nil if it is new in the list. A UID that
-// was made needs no check: it contains the ID.
-func (tx *Txn) named(list *List, e, old *Entry) Code {
+// checkUnique checks that no other entry has the UID or the file name of an entry. old is nil if it is new in the list. A
+// generated UID needs no check, because it contains the ID.
+func (tx *Txn) checkUnique(list *List, e, old *Entry) Code {
 	now, was := e.More.Get(), old.more()
 	if now.UID == was.UID && now.File == was.File {
 		return OK
@@ -92,7 +92,7 @@ func (tx *Txn) named(list *List, e, old *Entry) Code {
 	return OK
 }
 
-// file returns the ID of the entry with a file name of its own, 0 if there is none.
+// file returns the ID of the entry with the given custom file name, 0 if there is none.
 func (tx *Txn) file(list *List, file string) uint64 {
 	for _, id := range []uint64{tx.fileAt[uidKey{list.Num, file}], tx.view.File(list.Num, file)} {
 		if e, ok := tx.entry(list.Num, id); id != 0 && ok && e.More.Get().File == file {
@@ -110,7 +110,7 @@ func (e *Entry) more() *More {
 	return e.More.Get()
 }
 
-// uid returns the ID of an entry with a UID other than except, 0 if there is none.
+// uid returns the ID of the entry with the given UID, or 0 if there is none. It ignores the entry with ID except.
 func (tx *Txn) uid(list *List, uid string, except uint64) uint64 {
 	for _, id := range []uint64{tx.uidAt[uidKey{list.Num, uid}], tx.view.UID(list.Num, uid), MadeFor(uid)} {
 		if id == 0 || id == except {
@@ -123,8 +123,8 @@ func (tx *Txn) uid(list *List, uid string, except uint64) uint64 {
 	return 0
 }
 
-// renameUID is for an entry that gets a UID of its own instead of the one that was made. It keeps its file name, and the entries
-// below it get a new rev: calendar programs see its UID in them.
+// renameUID handles an entry whose generated UID is replaced by a custom one. The entry keeps its file name. Its
+// subtasks get a new rev, because their calendar data contains the parent's UID.
 func (tx *Txn) renameUID(list *List, e, old *Entry, now int64, rev uint64) Code {
 	if m := *e.More; m.File == "" {
 		m.File = list.File(old)

@@ -10,14 +10,14 @@ type net struct {
 	origin  Ref     // where the rev moved it from
 	trace   Trace   // if it was in the list before
 	trashed Trashed // if it was in the list before, but not after
-	exact   bool    // the entry is as the rev left it, not only the fields that the rev changed
+	exact   bool    // all fields are as the rev left them, not only those that it changed
 	change  int     // the index of its change in Txn.also; -1 for none
 
-	stays Code // why the undo leaves it alone; OK: it does not
+	stays Code // why the undo skips the entry; OK if it is not skipped
 	other Item // with stays: the entry in conflict, if there is one
 }
 
-// nets returns the net effect of a rev on each entry, in the order of their first changes, and where each entry is in them.
+// nets returns the net effect of a rev on each entry, in the order of their first changes, and the index of each entry.
 func nets(items []Item) (all []net, at map[Ref]int, code Code) {
 	at = map[Ref]int{}
 	met := func(entry Ref, was, is bool) *net {
@@ -52,12 +52,12 @@ func nets(items []Item) (all []net, at map[Ref]int, code Code) {
 	return all, at, OK
 }
 
-// undoRounds limits how often an undo begins again because it met another entry that must stay. Each round goes up one
-// level of subtasks at least.
+// undoRounds limits how often an undo restarts after finding another entry to skip. Each round moves up at least one
+// level of subtasks.
 const undoRounds = 2 * MaxDepth
 
-// undo reverses what a rev did. Entries that were changed again since stay as they are: they are among the changes, with
-// Changed false. If nothing else is left to undo, it is refused. The result is a normal change with a rev of its own.
+// undo reverses a rev, as a normal change with a new rev. It skips entries that were changed again since, and reports
+// them with Changed false. If it skips everything, the undo is refused.
 func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	if op.Rev >= rev {
 		return Item{}, NoRev
@@ -124,7 +124,7 @@ func (tx *Txn) undone(all []net, kept []Item) (Item, Code) {
 	return first, OK
 }
 
-// keepTogether has moved entries stay where they are if their original cannot come back, or if the entry above them stays.
+// keepTogether skips a moved entry if its original cannot be restored, or if its moved parent is skipped.
 func (tx *Txn) keepTogether(all []net, at map[Ref]int) {
 	stay := func(n, with *net) {
 		if n.stays == OK && with.stays != OK {
@@ -149,7 +149,7 @@ func (tx *Txn) keepTogether(all []net, at map[Ref]int) {
 	}
 }
 
-// currentName returns the current name of a list from a name that it had.
+// currentName returns the current name of a list given a former name.
 func (tx *Txn) currentName(name string) string {
 	l := tx.list(name)
 	if was := l.More.Get().Was; l.Num == 0 && was != 0 {
@@ -158,8 +158,8 @@ func (tx *Txn) currentName(name string) string {
 	return name
 }
 
-// undoLists reverses the changes of a rev to the fields of lists, the last one first. It returns the lists of which some
-// fields stay because they were changed again.
+// undoLists reverses the changes of a rev to the fields of lists, the last one first. It returns the lists in which it
+// skipped fields because they were changed again.
 func (tx *Txn) undoLists(items []Item, rev uint64) (kept []Item) {
 	for i := len(items) - 1; i >= 0; i-- {
 		if c := items[i].ListChange; c != nil && !tx.undoList(c, items[i].List, rev) {
@@ -179,7 +179,7 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	since := was.differs(c.To) & set
 	more := (&ListFields{Set: set &^ since, ListMore: c.From}).set(was)
 	if more != was {
-		list.More, list.Rev = more.kept(), rev
+		list.More, list.Rev = more.orNil(), rev
 		tx.Rezoned = tx.Rezoned || more.TZ != was.TZ
 		tx.setList(list)
 		tx.also = append(tx.also, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
@@ -188,8 +188,8 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	return since == 0
 }
 
-// checkUndo checks that an entry is still as the rev left it, and that what the undo needs is kept. Changes of other fields
-// do not matter.
+// checkUndo checks that an entry is still as the rev left it, and that the data for the undo still exists. Changes of
+// other fields do not matter.
 func (tx *Txn) checkUndo(n *net, rev uint64) (Item, Code) {
 	num := tx.list(n.list).Num
 	e, live := tx.entry(num, n.id)
@@ -199,7 +199,7 @@ func (tx *Txn) checkUndo(n *net, rev uint64) (Item, Code) {
 	}
 	trace, traced := tx.view.Trace(num, n.id, rev)
 	n.trace, n.exact = trace, !n.is || live && tx.isAsLeft(num, n.id, e.Rev, rev)
-	if n.is != live || !n.exact && !(n.was && traced && trace.shows(&e)) {
+	if n.is != live || !n.exact && !(n.was && traced && trace.stillIn(&e)) {
 		return is, Overtaken
 	}
 	if n.was && !traced {
@@ -229,7 +229,7 @@ func (tx *Txn) isAsLeft(num, id, last, rev uint64) bool {
 	return last == rev
 }
 
-// undoEntries reverses the changes to all entries that do not stay. It returns false if it found others that must stay.
+// undoEntries reverses the changes to all entries that are not skipped. It returns false if it finds more to skip.
 func (tx *Txn) undoEntries(all []net, now int64, rev uint64) (done bool) {
 	for i := range all {
 		all[i].change = -1
@@ -251,7 +251,7 @@ func (tx *Txn) undoEntries(all []net, now int64, rev uint64) (done bool) {
 	return done
 }
 
-// report adds the change of an entry.
+// report records an undone entry among the command's changes.
 func (tx *Txn) report(n *net, kind Kind, e Entry) {
 	if n.exact {
 		tx.staged(tx.list(n.list).Num, n.id).As = n.trace.Was
@@ -296,7 +296,7 @@ func (tx *Txn) undoFields(n *net, now int64, rev uint64) {
 	tx.report(n, Patch, e)
 }
 
-// undoAdd moves an entry into the trash if the rev added it or took it out of there.
+// undoAdd moves an entry into the trash if the rev added it or restored it.
 func (tx *Txn) undoAdd(n *net, now int64, rev uint64) {
 	if n.stays != OK || n.was || !n.is {
 		return
@@ -313,8 +313,8 @@ func (tx *Txn) undoAdd(n *net, now int64, rev uint64) {
 	tx.report(n, Delete, e)
 }
 
-// checkUndone checks an entry against its list after the undo. One that has others below it cannot go, because these would go
-// too. One that comes back may move to the top level.
+// checkUndone checks an entry against its list after the undo. An entry with subtasks cannot be removed, because they
+// would be deleted too. A restored entry may move to the top level.
 func (tx *Txn) checkUndone(n *net) (Item, Code) {
 	list := tx.list(n.list)
 	if !n.was {
@@ -332,13 +332,13 @@ func (tx *Txn) checkUndone(n *net) (Item, Code) {
 	if item.Kind == Untrash {
 		fits, code = tx.settle(&list, fits)
 	} else {
-		code = tx.fits(&list, &fits.Entry, &Entry{}) // checks the UID and the parent as if they were new
+		code = tx.checkEntry(&list, &fits.Entry, &Entry{}) // checks the UID and the parent as if they were new
 	}
 	if code != OK {
 		return fits, code
 	}
 	if !fits.Entry.Same(&item.Entry) {
-		tx.staged(list.Num, n.id).As = 0 // its parent is not the one it had
+		tx.staged(list.Num, n.id).As = 0 // its parent changed
 	}
 	*item = fits
 	tx.setEntry(list.Num, item.Entry, Entry{}, true) // Old is recorded already

@@ -154,7 +154,7 @@ func TestUndoIsRefused(t *testing.T) {
 	}
 }
 
-// What somebody else changed since stays and is named. The rest is undone.
+// An undo skips and reports entries that were changed since. It undoes the rest.
 func TestUndoTheRest(t *testing.T) {
 	title := func(id uint64, text string) Op { return patch("bob", id, Fields{Set: FieldTitle, Title: text}) }
 	done := func(id uint64) Op { return patch("bob", id, Fields{Set: FieldDone, Done: true}) }

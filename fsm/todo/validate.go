@@ -80,8 +80,8 @@ func Date(date string) error {
 }
 
 // Check validates a command and normalises its names and tags in place. Then it calls more for each operation, which
-// may change it too: packages above this one check time zones and repeats. In a batch, the error names the index of the
-// operation.
+// may change it too. Higher-level packages use that to check time zones and repeats. In a batch, the error names the
+// index of the operation.
 func (c *Command) Check(more ...func(*Op) error) error {
 	if len(c.Ops) == 0 && c.Choice == "" {
 		return invalid("commands", "must not be empty")
@@ -219,7 +219,7 @@ func IsColour(text string) bool {
 	return true
 }
 
-// renamed returns err with another name of the field.
+// renamed returns err with its field name replaced.
 func renamed(err error, field string) error {
 	if inv, ok := err.(*Invalid); ok {
 		return &Invalid{Field: field, Reason: inv.Reason}
@@ -343,7 +343,7 @@ func visible(r rune) bool {
 		!unicode.Is(unicode.Other_Default_Ignorable_Code_Point, r)
 }
 
-// fileName checks the last part of an address in CalDAV. It is stored as sent: some programs make it of a UID with line ends.
+// fileName checks the last segment of a CalDAV address. It allows line ends, which some programs copy from a UID.
 func fileName(field, name string) error {
 	switch {
 	case len(name) > MaxFile:

@@ -1,5 +1,5 @@
-// Package alarm computes when the reminders of to-dos ring. That takes time zones and rules of repeats, which differ between
-// machines, so the leader computes alarms and puts them into its commands.
+// Package alarm computes when the reminders of to-dos ring. That needs time zones and repeat rules, which differ
+// between machines, so the leader computes alarms and puts them into its commands.
 package alarm
 
 import (
@@ -10,12 +10,12 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// TooLate is how late an alarm may ring, for example after all nodes were off. Of those that are later, only the newest one
-// of a to-do counts.
+// TooLate is how late an alarm may ring, for example after all nodes were down. Of a to-do's older alarms, only the
+// newest counts.
 const TooLate = 24 * time.Hour
 
-// Due returns the alarms of a to-do that are not over and due by now, in order, and the one after them. ok is false if there
-// is no later one.
+// Due returns a to-do's pending alarms that are due by now, in order, and the next future alarm. ok is false if there
+// is no future alarm.
 func Due(e *todo.Entry, m todo.Mark, now time.Time, by due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
 	late := now.Add(-TooLate).UnixMilli()
 	for {
@@ -45,8 +45,8 @@ func Next(e *todo.Entry, m todo.Mark, by due.Clock) (first todo.Alarm, ok bool) 
 	return first, ok
 }
 
-// next returns the first alarm of one reminder that is not over. A repeating to-do also rings at its later dates while it is
-// open, unless these count from the day on which it is done.
+// next returns the first alarm of one reminder that is not over. A repeating to-do also rings at its later dates while
+// it is open, unless it repeats from its completion date.
 func next(e *todo.Entry, remind string, m todo.Mark, by due.Clock) (a todo.Alarm, ok bool) {
 	a, ok = due.Reminder(e, remind, by)
 	if !ok || !m.Over(a) {
@@ -55,8 +55,8 @@ func next(e *todo.Entry, remind string, m todo.Mark, by due.Clock) (a todo.Alarm
 	if remind[0] >= '0' && remind[0] <= '9' || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue {
 		return a, false
 	}
-	// The date that rings next is about as far from the mark as this one is from its alarm. Two days allow for clocks that
-	// change and for other time zones.
+	// Skip ahead to the occurrence near the mark, using the offset between this due date and its alarm. A margin of two
+	// days covers clock changes and time zones.
 	own, _ := due.At(e, by.Zone)
 	passed := time.UnixMilli(m.At).Add(own.Sub(time.UnixMilli(a.At))).AddDate(0, 0, -2).In(by.Zone)
 	later, more := *e, *e.More

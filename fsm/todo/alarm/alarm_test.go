@@ -19,7 +19,7 @@ func zone(t testing.TB, name string) *time.Location {
 	return z
 }
 
-// clockIn has the default morning.
+// clockIn returns a clock for a zone, with the default morning time.
 func clockIn(t testing.TB, name string) due.Clock {
 	return due.Clock{Zone: zone(t, name), Morning: 9 * time.Hour}
 }
@@ -57,8 +57,7 @@ func entry(text string) *todo.Entry {
 	return e
 }
 
-// TestNext has the rules: each row is a to-do, the instant up to which its alarms are over, and the next ones. The list is in
-// Berlin.
+// TestNext checks the alarm rules. Each row has a to-do, its mark, and the expected alarms. The list is in Berlin.
 func TestNext(t *testing.T) {
 	for _, c := range []struct{ entry, after, want string }{
 		// A time of day: before, at and after it.
@@ -73,13 +72,13 @@ func TestNext(t *testing.T) {
 		{"2026-12-24 remind=-PT15M", "2026-12-20T00:00:00Z", "2026-12-23T22:45:00Z"},
 		{"2026-12-24 remind=PT7H30M", "2026-12-20T00:00:00Z", "2026-12-24T06:30:00Z"},
 		{"2026-12-24 remind=-P1DT6H", "2026-12-20T00:00:00Z", "2026-12-22T17:00:00Z"},
-		// A day is one of the calendar when the clocks change, an hour is an hour.
+		// Across a clock change, days are calendar days and hours are exact.
 		{"2026-03-29 08:00 remind=-P1D", "2026-03-01T00:00:00Z", "2026-03-28T07:00:00Z"},
 		{"2026-03-29 08:00 remind=-PT24H", "2026-03-01T00:00:00Z", "2026-03-28T06:00:00Z"},
-		// An instant, without any date too.
+		// An absolute reminder needs no date.
 		{"remind=2026-12-24T07:00:00Z", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z"},
-		{"remind=1976-04-01T00:55:45Z", "2026-12-20T00:00:00Z", ""}, // Apple's reminders at a place
-		// What is over stays silent.
+		{"remind=1976-04-01T00:55:45Z", "2026-12-20T00:00:00Z", ""}, // Apple's location-based reminders
+		// Alarms that are over stay silent.
 		{"2026-12-24 08:00 remind=PT0S", "2026-12-24T07:00:00Z", ""},
 		{"2026-12-24 08:00 remind=-PT15M,PT0S", "2026-12-24T06:45:00Z", "2026-12-24T07:00:00Z"},
 		{"2026-12-24 08:00 remind=PT0S done", "2026-12-20T00:00:00Z", ""},
@@ -91,7 +90,7 @@ func TestNext(t *testing.T) {
 		{"2026-10-24 02:30 remind=PT0S repeat=FREQ=DAILY;COUNT=3", "2026-10-01T00:00:00Z", "2026-10-24T00:30:00Z 2026-10-25T00:30:00Z 2026-10-26T01:30:00Z"},
 		{"2026-12-24 remind=-P30D repeat=FREQ=DAILY;COUNT=2", "2026-11-24T09:00:00Z", "2026-11-25T08:00:00Z"},
 		{"2026-12-24 08:00 remind=PT0S,2026-12-24T12:00:00Z repeat=FREQ=DAILY;COUNT=2", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z 2026-12-24T12:00:00Z 2026-12-25T07:00:00Z"},
-		// When the next date counts from the day on which it is done, there is none yet.
+		// A to-do that repeats from its completion has no later dates yet.
 		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY from-done", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z"},
 	} {
 		var got []string
@@ -118,7 +117,7 @@ func TestNextInAnotherZone(t *testing.T) {
 	}
 }
 
-// After a time without any node, each alarm of the last day rings, and of the older ones only the newest.
+// After an outage of all nodes, each alarm of the last day rings, and of the older ones only the newest.
 func TestDue(t *testing.T) {
 	pill := entry("2026-12-01 08:00 remind=-PT1H,PT0S repeat=FREQ=DAILY")
 	made := todo.Mark{At: instant(t, "2026-12-01T00:00:00Z").UnixMilli()}
@@ -139,7 +138,7 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// Alarms come in order, none is repeated, and the search for the next one ends: whatever the rule, the reminder and the mark.
+// For any rule, reminder and mark, alarms are ordered and unique, and the search terminates.
 func FuzzNext(f *testing.F) {
 	f.Add("2016-02-29", "08:00", "-P1D", "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=29", int64(1_700_000_000_000))
 	f.Add("9999-12-30", "", "P1W", "FREQ=DAILY", int64(253_402_300_000_000))

@@ -1,4 +1,4 @@
-// Package due tells when to-dos are due, as a local date and time and as an instant. Time zone data differ between
+// Package due computes when to-dos are due, as a local date and time and as an instant. Time zone data differ between
 // machines, so it is for reading and for commands before they are proposed, and never runs in Apply.
 package due
 
@@ -8,7 +8,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// The forms of Text beside a date: a floating time, and one with an offset (RFC 3339).
+// The formats that Text uses for a time: floating, or with an offset (RFC 3339).
 const (
 	floating = "2006-01-02T15:04:05"
 	offset   = time.RFC3339
@@ -45,9 +45,9 @@ func Append(b []byte, e *todo.Entry) []byte {
 	return append(b, ":00"...)
 }
 
-// At returns the instant at which a to-do is due; ok is false if it has no date. Without a time of day that is the
-// last nanosecond of the day in the reader's zone, so that it sorts behind those that have one. A floating time is
-// one of the reader's zone.
+// At returns the instant at which a to-do is due; ok is false if it has no date. Without a time of day that is the last
+// nanosecond of the day in the reader's zone, so that it sorts after to-dos with a time. A floating time is interpreted
+// in the reader's zone.
 func At(e *todo.Entry, reader *time.Location) (time.Time, bool) {
 	day, err := time.Parse(time.DateOnly, e.Date)
 	if err != nil {
@@ -75,8 +75,8 @@ func sinceMidnight(text string) (time.Duration, bool) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, err == nil
 }
 
-// Day returns the date on which a to-do is due for a reader, "" for none. It differs from the to-do's own date if its
-// time zone has another day then.
+// Day returns the date on which a to-do is due for a reader, "" for none. It differs from the to-do's own date if that
+// instant falls on another day in the reader's zone.
 func Day(e *todo.Entry, reader *time.Location) string {
 	if e.Date == "" || e.More == nil || e.More.TZ == "" {
 		return e.Date
@@ -89,8 +89,8 @@ func Day(e *todo.Entry, reader *time.Location) string {
 }
 
 // Instant returns the instant of a local time in a zone; the location of wall itself is ignored. It follows RFC 5545,
-// section 3.3.5: a local time that occurs twice is the first one, and one that is skipped when clocks go forward
-// counts with the offset before the gap. time.Date promises neither.
+// section 3.3.5: a local time that occurs twice means its first occurrence, and one that is skipped when clocks go
+// forward uses the offset before the gap. time.Date promises neither.
 func Instant(wall time.Time, zone *time.Location) time.Time {
 	year, month, day := wall.Date()
 	hour, minute, second := wall.Clock()
@@ -121,7 +121,7 @@ func Instant(wall time.Time, zone *time.Location) time.Time {
 	return near
 }
 
-// period is a time in which a zone has one offset. from and to are zero where it has no limit.
+// period is an interval in which a zone has one offset. from and to are zero where it has no limit.
 type period struct {
 	from, to time.Time
 	offset   time.Duration

@@ -41,10 +41,10 @@ func TestText(t *testing.T) {
 		{"2026-11-28", "09:30", "Asia/Kathmandu", "2026-11-28T09:30:00+05:45"},
 		{"2026-03-29", "02:30", "Europe/Berlin", "2026-03-29T03:30:00+02:00"}, // in the gap
 		{"2026-10-25", "02:30", "Europe/Berlin", "2026-10-25T02:30:00+02:00"}, // the first of two
-		{"2011-12-30", "12:00", "Pacific/Apia", "2011-12-31T12:00:00+14:00"},  // a day that was left out
+		{"2011-12-30", "12:00", "Pacific/Apia", "2011-12-31T12:00:00+14:00"},  // a day that the zone skipped
 		{"1850-01-01", "12:00", "Europe/Berlin", "1850-01-01T11:06:32Z"},      // +00:53:28
 		{"9999-12-31", "23:59", "America/New_York", "9999-12-31T23:59:00-05:00"},
-		{"2026-11-28", "09:30", "Mars/Olympus", "2026-11-28T09:30:00"}, // of a newer program
+		{"2026-11-28", "09:30", "Mars/Olympus", "2026-11-28T09:30:00"}, // a zone known only to a newer program
 	} {
 		e := entry(c.date, c.clock, c.tz)
 		if got := Text(e); got != c.want {
@@ -64,7 +64,7 @@ func TestAtAndDay(t *testing.T) {
 		{"2026-11-28", "09:30", "Europe/Berlin", "America/New_York", "2026-11-28T08:30:00Z", "2026-11-28"},
 		{"2026-11-28", "09:30", "Asia/Tokyo", "America/New_York", "2026-11-28T00:30:00Z", "2026-11-27"},
 		{"2026-11-28", "09:30", "Mars/Olympus", "UTC", "2026-11-28T09:30:00Z", "2026-11-28"},
-		// The day ends where the next would begin at midnight, had the clocks not been put forward then, or back.
+		// The end of a day when the clocks go forward or back at midnight.
 		{"2018-11-03", "", "", "America/Sao_Paulo", "2018-11-04T02:59:59.999999999Z", "2018-11-03"},
 		{"2018-02-17", "", "", "America/Sao_Paulo", "2018-02-18T02:59:59.999999999Z", "2018-02-17"},
 		{"9999-12-31", "", "", "UTC", "9999-12-31T23:59:59.999999999Z", "9999-12-31"},
@@ -131,7 +131,7 @@ func TestZoneNames(t *testing.T) {
 	}
 }
 
-// An error is the caller's: a batch puts the place of its command into it.
+// Each call returns a new error, because a batch writes the index of its command into it.
 func TestErrorsAreNotShared(t *testing.T) {
 	_, first := Zone("Mars")
 	first.(*todo.Invalid).Field = "commands[3].tz"
@@ -167,7 +167,7 @@ func BenchmarkAppend(b *testing.B) {
 	}
 }
 
-// FuzzZone takes any text for the name of a zone: what is taken is a zone of that name, wherever the data come from.
+// FuzzZone checks that any accepted name yields a zone of that name, whatever the source of the zone data.
 func FuzzZone(f *testing.F) {
 	for _, name := range []string{"UTC", "Europe/Berlin", "Etc/GMT+5", "", "Local", "../UTC", "right/UTC", "Europe", "a//b", "zone.tab", "leapseconds", "posix/UTC"} {
 		f.Add(name)

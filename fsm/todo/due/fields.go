@@ -75,7 +75,7 @@ func remind(text string) (string, error) {
 	return d.String(), nil
 }
 
-// duration is a duration of RFC 5545. Days are those of the calendar: one is not 24 hours long when clocks change.
+// duration is a duration of RFC 5545. Days are calendar days, which are not 24 hours long when clocks change.
 type duration struct {
 	before        bool
 	days, seconds int

@@ -36,7 +36,7 @@ func TestReminds(t *testing.T) {
 		{"-PT0090M", "-PT1H30M"},
 		{"-PT3605S", "-PT1H0M5S"},
 		{"PT1H5S", "PT1H0M5S"},
-		{"-PT24H", "-PT24H"}, // no day where clocks change
+		{"-PT24H", "-PT24H"}, // differs from one day when the clocks change
 		{"P0D", "PT0S"},
 		{"P3660D", "P3660D"},
 		{"2018-12-19T08:00:00Z", "2018-12-19T08:00:00Z"},
@@ -99,7 +99,7 @@ func TestBadReminds(t *testing.T) {
 	}
 }
 
-// FuzzReminds: what is taken has one spelling, and means what it says.
+// FuzzReminds checks that an accepted reminder has one canonical form with the same meaning.
 func FuzzReminds(f *testing.F) {
 	for _, in := range []string{"-PT15M", "P1W", "-P1DT2H3M4S", "PT0S", "+P0W", "2018-12-19T08:00:00+02:00", "PT99999H", "P1DT", "PTS"} {
 		f.Add(in)

@@ -6,13 +6,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// Clock is what the reminders of a list go by.
+// Clock holds the settings that determine when a list's reminders ring.
 type Clock struct {
 	Zone    *time.Location // of floating times
 	Morning time.Duration  // after midnight: when a to-do without a time of day rings
 }
 
-// ClockOf returns the clock of a list. remindAt is the time of day, as 15:04, that its owner chose for to-dos without one. "" is 9:00.
+// ClockOf returns the clock of a list. remindAt is the owner's time of day (15:04) for to-dos without a time; "" is 9:00.
 func ClockOf(l *todo.List, remindAt string) Clock {
 	morning, ok := sinceMidnight(remindAt)
 	if !ok {
@@ -21,9 +21,9 @@ func ClockOf(l *todo.List, remindAt string) Clock {
 	return Clock{ZoneOf(l), morning}
 }
 
-// Reminder returns when a reminder of a to-do rings, which is in the form that Reminds returns. Days are those of the calendar,
-// hours and minutes are exact. Without a time of day, whole days count from the morning of the clock and the others from
-// midnight. ok is false if the reminder cannot be read, or if it needs a date and there is none.
+// Reminder returns the alarm for a reminder in the canonical form of Reminds. Days are calendar days, and hours and
+// minutes are exact. For a to-do without a time, whole days count from Clock.Morning and other durations from midnight.
+// ok is false if the reminder is invalid or needs a date that the to-do lacks.
 func Reminder(e *todo.Entry, remind string, by Clock) (a todo.Alarm, ok bool) {
 	if at, err := time.Parse(time.RFC3339, remind); err == nil {
 		return todo.Alarm{At: at.UnixMilli(), Date: e.Date}, true

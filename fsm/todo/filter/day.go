@@ -9,18 +9,18 @@ import (
 // maxPlus bounds the days that can be added: a hundred years.
 const maxPlus = 36_525
 
-// day is a day in a filter, which is known only when the filter is used. Equal days have one spelling.
+// day is a date in a filter, possibly relative, that is resolved by Bind. Equal days have the same canonical form.
 type day struct {
 	base dayBase
 	date string // of aDate
 	plus int    // days
 }
 
-// dayBase is what a day counts from: today or the next of a weekday, or a date.
+// dayBase is the origin of a day's offset: today, the next given weekday, or a date.
 type dayBase uint8
 
 const (
-	sunday   dayBase = iota // and so on, as package time counts
+	sunday   dayBase = iota // weekdays are numbered as in package time
 	saturday         = sunday + 6
 	today            = saturday + 1
 	aDate            = today + 1
@@ -28,7 +28,7 @@ const (
 
 var dayNames = [...]string{"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "today"}
 
-// dayNamed knows weekdays by three letters too. The names of tomorrow and yesterday are days from today.
+// dayNamed parses today, tomorrow, yesterday, or a weekday, which may be abbreviated to three letters.
 func dayNamed(name string) (day, bool) {
 	name = strings.ToLower(name)
 	switch name {
@@ -62,8 +62,8 @@ func (d day) append(b []byte) []byte {
 	return b
 }
 
-// day reads a day. A + or - after it always belongs to it, spaces or not: today +7 is no day and a text. Nor is
-// today 7, which a + in a URL is read as.
+// day parses a day with an optional offset. A following + or - always starts the offset, even after a space. "today 7"
+// also means today+7, because a + in a URL decodes to a space.
 func (p *parser) day() day {
 	at := p.pos
 	d, ok := day{}, false
@@ -79,15 +79,15 @@ func (p *parser) day() day {
 	p.space()
 	sign := 0
 	switch {
-	case p.takes("+"), p.pos > after && !p.end() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9':
+	case p.accept("+"), p.pos > after && !p.end() && p.text[p.pos] >= '0' && p.text[p.pos] <= '9':
 		sign = 1
-	case p.takes("-"):
+	case p.accept("-"):
 		sign = -1
 	default:
 		p.pos = after
 	}
 	if !ok || sign == 0 && p.run(isWord) != "" {
-		p.fail(at, "a day like 2026-11-28, today, friday or today+7 must come here, not %s", p.found(at))
+		p.fail(at, "a day like 2026-11-28, today, friday or today+7 must come here, not %s", p.tokenAt(at))
 	}
 	if sign == 0 {
 		return d
@@ -95,7 +95,7 @@ func (p *parser) day() day {
 	return p.days(d, sign)
 }
 
-// days reads how many days or weeks are added to a day.
+// days parses an offset in days or weeks and applies it to d.
 func (p *parser) days(d day, sign int) day {
 	p.space()
 	at := p.pos
@@ -110,7 +110,7 @@ func (p *parser) days(d day, sign int) day {
 	}
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if d.plus += sign * int(n) * unit; err != nil || d.plus > maxPlus || d.plus < -maxPlus {
-		p.fail(at, "a number of days like 7, or of weeks like 1w, must come here, not %s", p.found(at))
+		p.fail(at, "a number of days like 7, or of weeks like 1w, must come here, not %s", p.tokenAt(at))
 	}
 	if d.base == aDate {
 		from, _ := parseDate(d.date)
@@ -124,7 +124,7 @@ func parseDate(s string) (time.Time, bool) {
 	return t, err == nil && t.Year() >= 1
 }
 
-// dateOf is the date of a time, within those that an entry can have.
+// dateOf formats t as a date, clamped to the years 1 to 9999.
 func dateOf(t time.Time) string {
 	switch {
 	case t.Year() < 1:
@@ -135,7 +135,7 @@ func dateOf(t time.Time) string {
 	return t.Format(time.DateOnly)
 }
 
-// on is the date that the day is when it is now in the zone of now.
+// on resolves the day to a date, relative to now and in its time zone.
 func (d day) on(now time.Time) string {
 	if d.base == aDate {
 		return d.date
@@ -148,9 +148,9 @@ func (d day) on(now time.Time) string {
 	return dateOf(time.Date(y, m, dd+plus, 0, 0, 0, 0, time.UTC))
 }
 
-// begin is the first moment of a date in a zone, in Unix ms. It is looked for: midnight may not be there on the day a
-// clock is put forward, and on some days whole dates are not.
-func begin(date string, zone *time.Location) int64 {
+// startOfDay returns the first instant of a date in a zone, in Unix ms. It uses binary search, because a clock change can
+// skip midnight or even an entire date.
+func startOfDay(date string, zone *time.Location) int64 {
 	t, _ := parseDate(date)
 	before, from := t.Unix()-26*60*60, t.Unix()+26*60*60
 	for from-before > 1 {

@@ -1,8 +1,8 @@
-// Package filter is the language of one line that chooses entries, and the orders they can be asked for in.
+// Package filter implements the one-line query language that selects entries, and their sort orders.
 //
 //	due<today+7 & #home & !done | p1
 //
-// What joins terms, the strongest first: ! (not), & or nothing (and), | (or), with parentheses. The terms:
+// The operators, highest precedence first: ! (not), & or nothing (and), | (or). Parentheses group. The terms:
 //
 //	done  open  overdue                    overdue: open, and due before now
 //	due<today+7  date>=2026-11-28          also <= = != >; a day is a date, today, tomorrow, yesterday or the next
@@ -11,15 +11,15 @@
 //	p1 ... p9  p0  p<=3  priority>5        1 is the highest; p0 has none
 //	#home  #"next week"  tag:home          a tag
 //	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid
-//	parent:7  parent:0  id<=20             below entry 7; below none
+//	parent:7  parent:0  id<=20             subtasks of entry 7; top-level entries
 //	milk  "oat milk"  title:milk  notes:x  a text anywhere in title, notes and tags, or in one of them
 //	done:true  done:false                  as done and open
 //
-// A : says the same as =. What is not set is neither below, above nor equal to anything. Case and accents make no
-// difference in texts and tags; names and days may be in any case. Days are those of the caller's zone: date is
-// the date as the entry has it, due is the day on which that moment falls there.
+// A colon is equivalent to =. An unset field is never less than, greater than or equal to a value. Texts and tags
+// ignore case and accents, and field names and days ignore case. Days are in the caller's time zone. date is the
+// entry's stored date, and due is the day on which it is due in the caller's zone.
 //
-// Nothing here is used when applying: it needs the zone data and Unicode tables of the program.
+// Apply must not use this package, because it depends on time zone data and Unicode tables.
 package filter
 
 import (
@@ -30,17 +30,17 @@ import (
 	"todod/fsm/todo"
 )
 
-// The limits of a filter: nobody writes such a one by hand, and each costs the same for every entry looked at.
+// The limits of a filter. They bound the cost per scanned entry and are far above any handwritten filter.
 const (
 	MaxBytes = 4 << 10 // of a filter, and of its canonical spelling
 	MaxTerms = 100
-	MaxDepth = 32 // of operators within each other
+	MaxDepth = 32 // of nested operators
 )
 
-// Expr is a filter. It is never changed and may be used by many goroutines.
+// Expr is a parsed filter. It is immutable and safe for concurrent use.
 type Expr struct{ root *node }
 
-// Error says where a filter is wrong, and why. It is a *todo.Invalid to errors.As.
+// Error is a syntax error in a filter, with its position. It unwraps to a *todo.Invalid.
 type Error struct {
 	Field  string // the parameter or flag that has the text: filter, due, ...
 	Column int    // in characters, from 1
@@ -53,7 +53,6 @@ func (e *Error) Unwrap() error {
 	return &todo.Invalid{Field: fmt.Sprintf("%s, column %d:", e.Field, e.Column), Reason: e.Reason}
 }
 
-// kind is what a node is.
 type kind uint8
 
 const (
@@ -63,7 +62,7 @@ const (
 	isDone
 	isOverdue
 	isTag     // text
-	isText    // text, in the field or, with none, anywhere
+	isText    // text, and an optional field to search
 	isHas     // field
 	isParent  // num
 	isDay     // field op day
@@ -71,8 +70,8 @@ const (
 	operators = isNot
 )
 
-// node is an operator with what it joins, or a term. And and or have at least two kids, none of their
-// own kind, so that a meaning has few spellings.
+// node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
+// children and none of the same kind.
 type node struct {
 	kind  kind
 	field field
@@ -85,7 +84,7 @@ type node struct {
 	day   day
 }
 
-// field names what a term looks at.
+// field identifies the entry field that a term tests.
 type field uint8
 
 const (
@@ -112,18 +111,17 @@ const (
 	fieldNo
 )
 
-// A plain field of todo.Table has the number plainField and its place among them.
+// The plain fields of todo.Table are numbered consecutively from plainField.
 const plainField field = 64
 
 var plain = todo.Plain()
 
-// fieldName is a name in a filter.
 type fieldName struct {
 	name  string
 	field field
 }
 
-// fieldNames has the names in a filter. The first of each is the canonical one.
+// fieldNames lists the field names of the language. The first name of each field is canonical.
 var fieldNames = append(plainNames(), []fieldName{
 	{"id", fieldID}, {"title", fieldTitle}, {"notes", fieldNotes}, {"date", fieldDate}, {"due", fieldDue}, {"time", fieldTime},
 	{"done", fieldDone}, {"p", fieldPriority}, {"tag", fieldTag}, {"parent", fieldParent}, {"sub", fieldSub}, {"repeat", fieldRepeat},
@@ -156,7 +154,7 @@ func (f field) isDay() bool {
 	return f >= plainField && f.row().Day
 }
 
-// listNames joins names as a sentence does, with those of the plain fields that are wanted before the last.
+// listNames builds a list of names for an error message: first, the plain fields that want selects, then last.
 func listNames(first, last string, want func(*todo.Field) bool) string {
 	for _, f := range plain {
 		if want(f) {
@@ -185,7 +183,7 @@ func (f field) String() string {
 	return ""
 }
 
-// has reports whether has: and no: take the field.
+// has reports whether has: and no: accept the field.
 func (f field) has() bool {
 	switch f {
 	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID:
@@ -206,7 +204,7 @@ const (
 	greaterEqual
 )
 
-// ops has the longer spellings first, so that the first that fits is the one meant.
+// ops lists longer spellings first, so that the first match is the longest.
 var ops = []struct {
 	text string
 	op   op
@@ -221,7 +219,7 @@ func (o op) String() string {
 	return ""
 }
 
-// holds reports whether the comparison does, given how the two sides compare.
+// holds reports whether the comparison is true, given a three-way comparison of its operands.
 func (o op) holds(cmp int) bool {
 	switch o {
 	case equal:
@@ -248,7 +246,7 @@ func not(n *node) *node {
 	return &node{kind: isNot, kids: []*node{n}, depth: n.depth + 1, terms: n.terms}
 }
 
-// join is and or or of some nodes. Kids of the same kind are taken in.
+// join combines nodes with AND or OR. It flattens children of the same kind.
 func join(k kind, parts []*node) *node {
 	if len(parts) == 1 {
 		return parts[0]
@@ -268,8 +266,8 @@ func join(k kind, parts []*node) *node {
 	return out
 }
 
-// All is the filter that holds where all of the given ones do; those that are nil hold everywhere. It is nil if all are.
-// It fails with *todo.Invalid when they are too many together.
+// All returns the conjunction of the non-nil filters, or nil if there are none. It fails with *todo.Invalid if the
+// result exceeds the limits.
 func All(exprs ...*Expr) (*Expr, error) {
 	var parts []*node
 	for _, e := range exprs {
@@ -287,7 +285,7 @@ func All(exprs ...*Expr) (*Expr, error) {
 	return e, nil
 }
 
-// String is the canonical spelling, which means the same and is parsed to an equal filter. That of nil is "".
+// String returns the canonical form, which parses to an equal filter. It returns "" for nil.
 func (e *Expr) String() string {
 	if e == nil {
 		return ""
@@ -332,7 +330,7 @@ func (n *node) append(b []byte) []byte {
 	return b
 }
 
-// appendWithin puts parentheses around what binds less than the operator that it is within.
+// appendWithin appends n, in parentheses if its precedence is lower than that of outer.
 func (n *node) appendWithin(b []byte, outer kind) []byte {
 	if n.kind == isOr || n.kind == isAnd && outer == isNot {
 		return append(n.append(append(b, '(')), ')')
@@ -340,7 +338,7 @@ func (n *node) appendWithin(b []byte, outer kind) []byte {
 	return n.append(b)
 }
 
-// appendText puts quotes around a text that would be read as something else without them.
+// appendText appends s, quoted if it would otherwise parse differently.
 func appendText(b []byte, s string, value bool) []byte {
 	plain := strings.IndexFunc(s, func(r rune) bool { return !isPlain(r) }) < 0
 	if plain && (value || !reserved(s)) {
@@ -356,7 +354,7 @@ func appendText(b []byte, s string, value bool) []byte {
 	return append(b, '"')
 }
 
-// isPlain is true of the characters that have no meaning in any place of a filter.
+// isPlain reports whether r never needs quoting in a filter.
 func isPlain(r rune) bool {
 	return r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r == '_' || r >= 0xa1 && !isSpace(r) && r != utf8.RuneError
 }

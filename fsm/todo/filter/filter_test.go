@@ -86,7 +86,7 @@ func TestFilters(t *testing.T) {
 		{"due>today & due<today+7", "due>today & due<today+7", "8"},
 		{"due>today due<=today+1w", "due>today & due<=today+7", "89"},
 		{"due<=today + 7d !done", "due<=today+7 & !done", "2456789"},
-		{"due<=today 7", "due<=today+7", "23456789"}, // a + that a URL made a space
+		{"due<=today 7", "due<=today+7", "23456789"}, // a + decoded from a URL as a space
 		{"due=friday", "due=friday", "8"},
 		{"due:sat", "due=saturday", "4567"},
 		{"due=saturday+7", "due=saturday+7", "9"},
@@ -159,7 +159,7 @@ func TestFilters(t *testing.T) {
 		{"#home & (!done & p9)", "#home & !done & p9", "5"},
 		{"due<today+7 & #home & !done | p1", "due<today+7 & #home & !done | p1", "256"},
 		{"  done  ", "done", "3"},
-		{"due", "due", ""}, // a word as any other
+		{"due", "due", ""}, // an ordinary word
 	} {
 		e, err := Parse(try.filter)
 		if err != nil {

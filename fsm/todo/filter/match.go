@@ -12,15 +12,15 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// Context is what a filter or an order needs beside the entries.
+// Context is the environment in which filters and orders are evaluated.
 type Context struct {
-	Now  time.Time      // what is overdue, and which day is today
-	Zone *time.Location // whose days they are; nil for UTC
-	// HasSub reports whether an entry of the list has others below it; nil where that is not known, and then none has.
+	Now  time.Time      // determines today and which entries are overdue
+	Zone *time.Location // the caller's time zone; nil for UTC
+	// HasSub reports whether an entry has subtasks. If it is nil, no entry has any.
 	HasSub func(id uint64) bool
 }
 
-// clock is a Context in use.
+// clock is a Context with the local time and date precomputed.
 type clock struct {
 	Context
 	now   time.Time // in Zone
@@ -35,13 +35,13 @@ func newClock(c Context) clock {
 	return clock{Context: c, now: now, today: dateOf(now)}
 }
 
-// due returns the date and the time of day at which an entry is due in the caller's zone; no time if it has the
-// whole day, no date if it has none.
+// due returns the date and the time of day at which an entry is due in the caller's zone. The time is "" for an all-day
+// entry, and both are "" for an entry without a date.
 func (c *clock) due(e *todo.Entry) (date, clockTime string) {
 	if e.Date == "" || e.More == nil || e.More.Time == "" {
 		return e.Date, ""
 	}
-	if !c.elsewhere(e) {
+	if !c.inOtherZone(e) {
 		return e.Date, e.More.Time
 	}
 	at, ok := due.At(e, c.Zone)
@@ -52,44 +52,44 @@ func (c *clock) due(e *todo.Entry) (date, clockTime string) {
 	return dateOf(at), at.Format("15:04")
 }
 
-// elsewhere reports whether an entry has its time in a zone that is not the caller's.
-func (c *clock) elsewhere(e *todo.Entry) bool {
+// inOtherZone reports whether an entry's time zone differs from the caller's.
+func (c *clock) inOtherZone(e *todo.Entry) bool {
 	if e.More == nil || e.More.TZ == "" {
 		return false
 	}
 	zone, err := due.Zone(e.More.TZ)
-	return err == nil && zone != c.Zone // a zone is read once
+	return err == nil && zone != c.Zone // zones are cached, so pointers can be compared
 }
 
-// overdue reports whether the moment up to which an entry can be done in time is over.
+// overdue reports whether an entry is open and past its due time.
 func (c *clock) overdue(e *todo.Entry) bool {
 	if e.Done || e.Date == "" {
 		return false
 	}
-	if e.Date != c.today && !c.elsewhere(e) { // nearly all: no instant has to be worked out
+	if e.Date != c.today && !c.inOtherZone(e) { // fast path: comparing dates is enough
 		return e.Date < c.today
 	}
 	at, ok := due.At(e, c.Zone)
 	return ok && at.Before(c.now)
 }
 
-// Matcher is a filter at one moment in one zone. It is used by one goroutine at a time.
+// Matcher is a filter bound to a time and a zone. It is not safe for concurrent use.
 type Matcher struct {
 	clock
 	root   *test
-	folded []byte // room for the text that is looked at
+	folded []byte // scratch buffer for fold
 }
 
-// test is a node with all worked out that is the same for every entry.
+// test is a node with its entry-independent values precomputed.
 type test struct {
 	*node
 	kids     []*test
-	date     string // the day it names
-	from, to int64  // the ms it lasts
+	date     string // the resolved day
+	from, to int64  // start and end of that day, Unix ms
 	needle   []byte // the text, folded
 }
 
-// Bind makes the filter ready to be used with many entries.
+// Bind prepares the filter for matching entries in a context.
 func (e *Expr) Bind(c Context) *Matcher {
 	m := &Matcher{clock: newClock(c)}
 	m.root = m.bind(e.root)
@@ -106,24 +106,24 @@ func (m *Matcher) bind(n *node) *test {
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
 		t.date = n.day.on(m.now)
-		t.from = begin(t.date, m.Zone)
+		t.from = startOfDay(t.date, m.Zone)
 		t.to = 1<<63 - 1
 		if next, _ := parseDate(t.date); next.AddDate(0, 0, 1).Year() <= 9999 {
-			t.to = begin(dateOf(next.AddDate(0, 0, 1)), m.Zone)
+			t.to = startOfDay(dateOf(next.AddDate(0, 0, 1)), m.Zone)
 		}
 	}
 	return t
 }
 
-// none is the More of an entry that has none.
+// none stands in for a nil More.
 var none = &todo.More{}
 
-// Match reports whether an entry is one that the filter is for.
+// Match reports whether an entry matches the filter.
 func (m *Matcher) Match(e *todo.Entry) bool { return m.match(m.root, e) }
 
 func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	switch t.kind {
-	case isAnd, isOr: // the first kid that decides does
+	case isAnd, isOr: // short-circuit evaluation
 		or := t.kind == isOr
 		return slices.ContainsFunc(t.kids, func(kid *test) bool { return m.match(kid, e) == or }) == or
 	case isNot:
@@ -153,7 +153,7 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	}
 }
 
-// fold returns a text without case and accents, until the next call.
+// fold returns s without case and accents. The result is valid until the next call.
 func (m *Matcher) fold(s string) []byte {
 	m.folded = fold.Append(m.folded[:0], s)
 	return m.folded
@@ -204,7 +204,7 @@ func (t *test) number(e *todo.Entry, more *todo.More) bool {
 		return t.op.holds(cmp.Compare(e.ID, t.num))
 	}
 	if more.Priority == 0 && t.op != equal && t.op != unequal {
-		return false // it is not the most urgent
+		return false // 0 means no priority, not the highest
 	}
 	return t.op.holds(cmp.Compare(uint64(more.Priority), t.num))
 }
@@ -238,15 +238,15 @@ func (m *Matcher) day(t *test, e *todo.Entry, more *todo.More) bool {
 	return t.op.holds(0)
 }
 
-// Timed reports whether what the filter chooses changes while no entry does.
+// Timed reports whether the filter's result depends on the current time.
 func (e *Expr) Timed() bool { return e != nil && e.root.timed() }
 
 func (n *node) timed() bool {
 	return n.kind == isOverdue || n.kind == isDay && n.day.relative() || slices.ContainsFunc(n.kids, (*node).timed)
 }
 
-// Dates bounds the dates (2006-01-02) of the entries that can match: "" where there is no bound. Entries without a date
-// match only if there is none at either side.
+// Dates returns the range of dates (2006-01-02) that matching entries can have, with "" for an open end. Entries
+// without a date can match only if both ends are open.
 func (m *Matcher) Dates() (from, to string) {
 	tests := []*test{m.root}
 	if m.root.kind == isAnd {
@@ -263,7 +263,7 @@ func (m *Matcher) Dates() (from, to string) {
 }
 
 func (m *Matcher) dates(t *test) (from, to string) {
-	wide := 0 // what is due on a day here may have the date of the one before or after in its own zone
+	wide := 0 // margin in days, because an entry's date in its own zone may differ from the caller's
 	op, date := t.op, t.date
 	switch {
 	case t.kind == isOverdue:

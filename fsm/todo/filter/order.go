@@ -10,18 +10,18 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// maxKeys is how many fields an order may name; maxTitleKey is how much of a folded title counts in it: keys go into
-// cursors, which go into URLs.
+// maxKeys limits the fields of an order, and maxTitleKey the bytes of a folded title in a sort key. Keys must be short
+// because they appear in cursors in URLs.
 const (
 	maxKeys     = 4
 	maxTitleKey = 128
 )
 
-// MaxKey is the most bytes of a key: no field takes more than a title, and none is named twice.
+// MaxKey is the maximum size of a sort key in bytes. The title is the longest field, and no field appears twice.
 const MaxKey = 2 + maxTitleKey + (maxKeys-1)*(2+16) + todo.MaxListName + 1 + 8
 
-// Order is what entries can be sorted by: some fields, the first counts most. What an entry has not set comes last,
-// whichever way a field is sorted. What is equal in all of them comes by list and id.
+// Order is a list of sort fields, most significant first. Unset values sort last in either direction. Ties are broken
+// by list and ID.
 type Order []orderKey
 
 type orderKey struct {
@@ -43,8 +43,7 @@ var sortable = func() map[string]field {
 	return all
 }()
 
-// ParseOrder reads an order: names of fields with commas between them, a - before those that go downwards. An error is
-// a *todo.Invalid.
+// ParseOrder parses comma-separated field names. A leading - means descending. It fails with a *todo.Invalid.
 func ParseOrder(text string) (Order, error) {
 	names := strings.SplitN(text, ",", maxKeys+1)
 	if len(names) > maxKeys {
@@ -66,7 +65,7 @@ func ParseOrder(text string) (Order, error) {
 	return o, nil
 }
 
-// String is the order as it is parsed.
+// String returns the order in the syntax of ParseOrder.
 func (o Order) String() string {
 	var parts []string
 	for _, k := range o {
@@ -87,8 +86,8 @@ func (o Order) ByDate() bool {
 	return len(o) > 0 && !o[0].down && (o[0].field == fieldDate || o[0].field == fieldDue)
 }
 
-// KeyDate is the date that a key of an order ByDate begins with, and whether it has one. Of an order by due it is that of
-// the caller's zone: at most a day from the entry's own.
+// KeyDate returns the date, if any, at the start of a sort key of a ByDate order. For an order by due, the date is in
+// the caller's zone and may differ from the entry's by a day.
 func KeyDate(key string) (string, bool) {
 	if key == "" || key[0] != 0 || len(key) < 1+len(time.DateOnly) {
 		return "", false
@@ -96,10 +95,10 @@ func KeyDate(key string) (string, bool) {
 	return key[1 : 1+len(time.DateOnly)], true
 }
 
-// ByPlace reports whether the order is the one that people gave a list.
+// ByPlace reports whether o is the manual order of a list.
 func (o Order) ByPlace() bool { return len(o) == 1 && o[0] == orderKey{field: fieldOrder} }
 
-// KeyPosition returns the position that a key of an order ByPlace names; zero for "".
+// KeyPosition returns the position in a sort key of a ByPlace order; zero for "".
 func KeyPosition(key string) (p todo.Position) {
 	const size = 1 + 8 + 8
 	if len(key) < size+8 {
@@ -110,20 +109,19 @@ func KeyPosition(key string) (p todo.Position) {
 	return p
 }
 
-// Sorter makes keys of entries for one caller. It is used by one goroutine at a time.
+// Sorter builds sort keys for entries. It is not safe for concurrent use.
 type Sorter struct {
 	clock
 	order Order
 }
 
-// Bind makes the order ready to be used.
+// Bind returns a Sorter for the order in a context.
 func (o Order) Bind(c Context) *Sorter { return &Sorter{clock: newClock(c), order: o} }
 
-// Append appends the key of an entry of a list: the order of keys as bytes is the order of entries, and no two have the
-// same.
+// Append appends the sort key of an entry. Keys are unique, and their byte order is the order of the entries.
 func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 	for _, k := range s.order {
-		b = append(b, 0) // it is set
+		b = append(b, 0) // 0: the field is set; 1: unset
 		at := len(b)
 		if b = s.append(b, k.field, e); len(b) == at {
 			b[at-1] = 1
@@ -134,11 +132,11 @@ func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 			}
 		}
 	}
-	b = append(append(b, list...), 0) // which no name has
+	b = append(append(b, list...), 0) // terminator; names cannot contain NUL
 	return binary.BigEndian.AppendUint64(b, e.ID)
 }
 
-// append appends a field so that no value is the beginning of another one; nothing if it is not set.
+// append appends a prefix-free encoding of a field, or nothing if the field is unset.
 func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
 	more := e.More
 	if more == nil {
@@ -156,7 +154,7 @@ func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
 		date, clockTime := s.due(e)
 		b = append(b, date...)
 		if date != "" && clockTime == "" {
-			return append(b, "~~:~~"...) // the whole day ends after all times
+			return append(b, "~~:~~"...) // all-day entries sort after timed ones
 		}
 		return append(b, clockTime...)
 	case fieldPriority:
@@ -184,7 +182,7 @@ func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
 	}
 }
 
-// appendTitle appends the beginning of a folded title, ended by what is in none.
+// appendTitle appends the folded title, truncated and NUL-terminated.
 func appendTitle(b []byte, title string) []byte {
 	at := len(b)
 	b = fold.Append(b, title)

@@ -5,9 +5,9 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// Param reads the value of a parameter that has the name of a field, as one term: due and priority take a
-// comparison before the value; has takes several names; q is a text anywhere. An error is an *Error, or, where no place
-// in the value is to blame, a *todo.Invalid.
+// Param parses a query parameter that is named after a field. due and priority accept a comparison operator before the
+// value, has accepts several names, and q searches all text fields. It fails with an *Error, or with a *todo.Invalid if
+// the error has no position.
 func Param(name, value string) (_ *Expr, err error) {
 	p := &parser{text: value, name: name}
 	defer p.failed(&err)
@@ -31,7 +31,7 @@ func Param(name, value string) (_ *Expr, err error) {
 	o, _ := p.operator() // equal by default
 	n := p.value(f, o)
 	if p.space(); !p.end() {
-		p.fail(p.pos, "%s comes after the value", p.found(p.pos))
+		p.fail(p.pos, "%s comes after the value", p.tokenAt(p.pos))
 	}
 	return &Expr{n}, nil
 }
@@ -56,7 +56,7 @@ func (p *parser) flag(k kind) (*Expr, error) {
 func (p *parser) names() *Expr {
 	parts := []*node{p.hasName()}
 	for !p.end() {
-		if !p.takes(",") {
+		if !p.accept(",") {
 			p.fail(p.pos, "a comma must come between two names")
 		}
 		if parts = append(parts, p.hasName()); len(parts) > len(fieldNames) {

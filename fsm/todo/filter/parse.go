@@ -12,11 +12,11 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// maxNested bounds the recursion of the parser. Parentheses that say nothing are no part of the depth of a
-// filter, and still nested.
+// maxNested bounds the recursion of the parser. MaxDepth is not enough, because redundant parentheses do not count
+// towards it.
 const maxNested = 4 * MaxDepth
 
-// Parse reads a filter. An error is an *Error.
+// Parse parses a filter. It fails with an *Error.
 func Parse(text string) (_ *Expr, err error) {
 	p := &parser{text: text, name: "filter"}
 	defer p.failed(&err)
@@ -25,7 +25,7 @@ func Parse(text string) (_ *Expr, err error) {
 		p.fail(0, "there is nothing to look for: give something like due<today+7 & #home")
 	}
 	root := p.or()
-	if !p.end() { // or ends at nothing else
+	if !p.end() { // p.or stops early only at a )
 		p.fail(p.pos, "this ) closes nothing")
 	}
 	e := &Expr{root}
@@ -38,13 +38,13 @@ func Parse(text string) (_ *Expr, err error) {
 // parser reads a filter from left to right. Its methods panic with the *Error that Parse and Param return.
 type parser struct {
 	text   string
-	name   string // of the parameter that the text came in
+	name   string // of the parameter, for errors
 	pos    int    // in bytes
 	nested int
 	terms  int
 }
 
-// fail ends the parsing with an error at a place in the text, in bytes.
+// fail aborts parsing with an error at a byte offset.
 func (p *parser) fail(at int, format string, args ...any) {
 	panic(&Error{Field: p.name, Column: utf8.RuneCountInString(p.text[:at]) + 1, Reason: fmt.Sprintf(format, args...)})
 }
@@ -59,7 +59,7 @@ func (p *parser) failed(err *error) {
 	}
 }
 
-// check refuses what is too long to be looked at, and what is no text.
+// check rejects input that is too long, is not valid UTF-8, or contains control characters.
 func (p *parser) check() {
 	if len(p.text) > MaxBytes {
 		panic(&Error{Field: p.name, Column: MaxBytes + 1, Reason: fmt.Sprintf("it must be at most %d bytes long", MaxBytes)})
@@ -76,14 +76,14 @@ func (p *parser) check() {
 
 func isSpace(r rune) bool { return unicode.IsSpace(r) }
 
-// isWord is true of what a word may be made of: all that has no meaning of its own.
+// isWord reports whether r can be part of an unquoted word.
 func isWord(r rune) bool { return !isSpace(r) && !strings.ContainsRune(`()&|!<>="`, r) }
 
 func (p *parser) end() bool { return p.pos == len(p.text) }
 
 func (p *parser) space() { p.run(isSpace) }
 
-// run takes the characters that are of a kind.
+// run consumes and returns the longest run of characters that match the predicate.
 func (p *parser) run(of func(rune) bool) string {
 	n := strings.IndexFunc(p.text[p.pos:], func(r rune) bool { return !of(r) })
 	if n < 0 {
@@ -93,8 +93,8 @@ func (p *parser) run(of func(rune) bool) string {
 	return p.text[p.pos-n : p.pos]
 }
 
-// takes takes a text, if it is what comes next.
-func (p *parser) takes(s string) bool {
+// accept consumes s if it comes next, and reports whether it did.
+func (p *parser) accept(s string) bool {
 	if !strings.HasPrefix(p.text[p.pos:], s) {
 		return false
 	}
@@ -102,8 +102,8 @@ func (p *parser) takes(s string) bool {
 	return true
 }
 
-// found says what is at a place, in quotes and without what a terminal could obey.
-func (p *parser) found(at int) string {
+// tokenAt returns the token at an offset for an error message, quoted and with non-graphic characters escaped.
+func (p *parser) tokenAt(at int) string {
 	if at == len(p.text) {
 		return "the end"
 	}
@@ -123,19 +123,19 @@ func (p *parser) found(at int) string {
 // or reads parts joined by |, up to a ) or the end.
 func (p *parser) or() *node {
 	parts := []*node{p.and()}
-	for p.takes("|") {
-		p.takes("|")
+	for p.accept("|") {
+		p.accept("|")
 		parts = append(parts, p.and())
 	}
 	return p.bounded(join(isOr, parts))
 }
 
-// and reads parts joined by & or standing beside each other.
+// and reads parts joined by & or by juxtaposition.
 func (p *parser) and() *node {
 	parts := []*node{p.part()}
 	for p.space(); !p.end() && p.text[p.pos] != '|' && p.text[p.pos] != ')'; p.space() {
-		if p.takes("&") {
-			p.takes("&")
+		if p.accept("&") {
+			p.accept("&")
 		}
 		parts = append(parts, p.part())
 	}
@@ -149,7 +149,7 @@ func (p *parser) bounded(n *node) *node {
 	return n
 }
 
-// part reads a term, a ! with its part, or what is in parentheses.
+// part reads a term, a negation, or a parenthesised expression.
 func (p *parser) part() *node {
 	p.space()
 	at := p.pos
@@ -160,11 +160,11 @@ func (p *parser) part() *node {
 	switch {
 	case strings.HasPrefix(p.text[at:], "!="):
 		p.fail(at, "a field like due must come before !=")
-	case p.takes("!"):
+	case p.accept("!"):
 		return p.bounded(not(p.part()))
-	case p.takes("("):
+	case p.accept("("):
 		n := p.or()
-		if !p.takes(")") {
+		if !p.accept(")") {
 			p.fail(at, "this ( is never closed")
 		}
 		return n
@@ -178,14 +178,14 @@ func (p *parser) part() *node {
 func (p *parser) term() *node {
 	at := p.pos
 	switch {
-	case p.takes("#"):
+	case p.accept("#"):
 		return p.textOf(node{kind: isTag})
 	case strings.HasPrefix(p.text[at:], `"`):
 		return p.textOf(node{kind: isText})
 	}
 	word := p.run(isWord)
 	if word == "" {
-		p.fail(at, "a term like done, #home or due<today must come here, not %s", p.found(at))
+		p.fail(at, "a term like done, #home or due<today must come here, not %s", p.tokenAt(at))
 	}
 	if name, _, ok := strings.Cut(word, ":"); ok && isName(name) {
 		p.pos = at + len(name) + 1
@@ -206,7 +206,7 @@ func isName(s string) bool {
 
 func (p *parser) operator() (op, bool) {
 	for _, o := range ops {
-		if p.takes(o.text) {
+		if p.accept(o.text) {
 			return o.op, true
 		}
 	}
@@ -216,12 +216,12 @@ func (p *parser) operator() (op, bool) {
 func (p *parser) fieldTerm(at int, name string, o op) *node {
 	f, ok := fieldNamed(name)
 	if !ok {
-		p.fail(at, "%s is no field; put quotes around what is a text", p.found(at))
+		p.fail(at, "%s is no field; put quotes around what is a text", p.tokenAt(at))
 	}
 	return p.value(f, o)
 }
 
-// value reads what a field is compared with.
+// value reads the right-hand side of a comparison.
 func (p *parser) value(f field, o op) *node {
 	p.space()
 	at := p.pos
@@ -247,7 +247,7 @@ func (p *parser) value(f field, o op) *node {
 	return n
 }
 
-// exactly reads the value of a field that knows nothing but equal.
+// exactly reads the value of a field that supports only equality.
 func (p *parser) exactly(f field) *node {
 	switch f {
 	case fieldHas:
@@ -255,7 +255,7 @@ func (p *parser) exactly(f field) *node {
 	case fieldNo:
 		return not(p.hasName())
 	case fieldTag:
-		p.takes("#")
+		p.accept("#")
 		return p.textOf(node{kind: isTag})
 	case fieldParent:
 		return leaf(node{kind: isParent, num: p.number(anyNumber)})
@@ -267,7 +267,7 @@ func (p *parser) exactly(f field) *node {
 		case "false":
 			return not(leaf(node{kind: isDone}))
 		}
-		p.fail(at, "true or false must come here, not %s", p.found(at))
+		p.fail(at, "true or false must come here, not %s", p.tokenAt(at))
 	}
 	return p.textOf(node{kind: isText, field: f})
 }
@@ -275,7 +275,7 @@ func (p *parser) exactly(f field) *node {
 // textOf reads a word or a text in quotes into a node.
 func (p *parser) textOf(n node) *node {
 	at := p.pos
-	if p.takes(`"`) {
+	if p.accept(`"`) {
 		n.text = p.quoted(at)
 	} else {
 		n.text = p.run(isWord)
@@ -286,14 +286,14 @@ func (p *parser) textOf(n node) *node {
 	return leaf(n)
 }
 
-// quoted reads up to the quote that closes. A \ takes the meaning from the character after it.
+// quoted reads up to the closing quote. A backslash escapes the next character.
 func (p *parser) quoted(open int) string {
 	var b strings.Builder
 	for !p.end() {
-		if p.takes(`"`) {
+		if p.accept(`"`) {
 			return b.String()
 		}
-		p.takes(`\`)
+		p.accept(`\`)
 		if p.end() {
 			break
 		}
@@ -305,7 +305,7 @@ func (p *parser) quoted(open int) string {
 	return ""
 }
 
-// anyNumber is more than any id.
+// anyNumber is an upper bound for IDs.
 const anyNumber = 1 << 63
 
 func (p *parser) number(most uint64) uint64 {
@@ -314,9 +314,9 @@ func (p *parser) number(most uint64) uint64 {
 	switch {
 	case err == nil && n <= most:
 	case most == anyNumber:
-		p.fail(at, "a whole number must come here, not %s", p.found(at))
+		p.fail(at, "a whole number must come here, not %s", p.tokenAt(at))
 	default:
-		p.fail(at, "a whole number from 0 to %d must come here, not %s", most, p.found(at))
+		p.fail(at, "a whole number from 0 to %d must come here, not %s", most, p.tokenAt(at))
 	}
 	return n
 }
@@ -326,12 +326,12 @@ func (p *parser) hasName() *node {
 	f, ok := fieldNamed(p.run(func(r rune) bool { return isWord(r) && r != ',' }))
 	if !ok || !f.has() {
 		names := listNames("date, due, time, tag, priority, notes, repeat, remind, parent, sub, completed", " or uid", func(*todo.Field) bool { return true })
-		p.fail(at, "%s must come here, not %s", names, p.found(at))
+		p.fail(at, "%s must come here, not %s", names, p.tokenAt(at))
 	}
 	return leaf(node{kind: isHas, field: f})
 }
 
-// word makes a term of a word that stands alone.
+// word turns a bare word into a keyword term or a text search.
 func (p *parser) word(at int, word string) *node {
 	switch name := strings.ToLower(word); {
 	case name == "done":
@@ -356,7 +356,7 @@ func isPriority(word string) bool {
 	return len(word) == 2 && word[0] == 'p' && word[1] >= '0' && word[1] <= '9'
 }
 
-// startsWithDay reports whether a word is today, tomorrow or yesterday, with days to add or without.
+// startsWithDay reports whether a word is today, tomorrow or yesterday, with an optional offset.
 func startsWithDay(word string) bool {
 	return slices.ContainsFunc([]string{"today", "tomorrow", "yesterday"}, func(name string) bool {
 		rest, ok := strings.CutPrefix(word, name)
@@ -364,7 +364,7 @@ func startsWithDay(word string) bool {
 	})
 }
 
-// reserved reports whether a word that stands alone has a meaning.
+// reserved reports whether a bare word is a keyword.
 func reserved(word string) bool {
 	word = strings.ToLower(word)
 	return word == "done" || word == "open" || word == "overdue" || isPriority(word) || startsWithDay(word)

@@ -28,7 +28,7 @@ func aFilter() *rapid.Generator[string] {
 	return rapid.Custom(func(t *rapid.T) string { return text(t, 4) })
 }
 
-// text is a filter with spaces and parentheses wherever they may be.
+// text generates a filter with random spaces and parentheses.
 func text(t *rapid.T, depth int) string {
 	if depth == 0 || rapid.IntRange(0, 3).Draw(t, "leaf") == 0 {
 		return rapid.SampledFrom(someTerms).Draw(t, "term")
@@ -78,7 +78,7 @@ func aContext(t *rapid.T) Context {
 		HasSub: func(id uint64) bool { return id == 1 }}
 }
 
-// A filter and its canonical spelling are equal, and operators do what they are called.
+// A filter and its canonical spelling are equal, and operators obey Boolean logic.
 func TestFiltersHaveOneSpellingAndObeyLogic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		parse := func(text string) *Expr {
@@ -111,7 +111,7 @@ func TestFiltersHaveOneSpellingAndObeyLogic(t *testing.T) {
 	})
 }
 
-// compare is how entries are sorted, said in another way.
+// compare is an independent implementation of the sort order.
 func compare(s *Sorter, a, b *todo.Entry) int {
 	for _, k := range s.order {
 		va, vb := value(s, k.field, a), value(s, k.field, b)
@@ -209,25 +209,25 @@ func TestOrdersThatAreNone(t *testing.T) {
 	}
 }
 
-// Days begin at the first moment that has their date, also where no clock ever showed midnight or the date.
+// Days begin at the first moment that has their date, even if the zone skipped midnight or the date.
 func TestDaysBegin(t *testing.T) {
 	for _, try := range []struct{ date, zone, want string }{
 		{"2026-11-28", "UTC", "2026-11-28T00:00:00Z"},
 		{"2026-11-28", "Europe/Berlin", "2026-11-27T23:00:00Z"},
 		{"2018-11-04", "America/Sao_Paulo", "2018-11-04T03:00:00Z"}, // 00:00 became 01:00
-		{"2011-12-30", "Pacific/Apia", "2011-12-30T10:00:00Z"},      // left out: the 31st begins
+		{"2011-12-30", "Pacific/Apia", "2011-12-30T10:00:00Z"},      // skipped: the 31st begins
 		{"2011-12-31", "Pacific/Apia", "2011-12-30T10:00:00Z"},
 		{"2026-11-28", "Pacific/Kiritimati", "2026-11-27T10:00:00Z"},
 		{"0001-01-01", "UTC", "0001-01-01T00:00:00Z"},
 	} {
-		if got := begin(try.date, zone(t, try.zone)); got != ms(t, try.want) {
+		if got := startOfDay(try.date, zone(t, try.zone)); got != ms(t, try.want) {
 			t.Errorf("%s in %s begins at %s, want %s", try.date, try.zone, time.UnixMilli(got).UTC(), try.want)
 		}
 	}
 }
 
-// FuzzParse reads any text. An error points into the text and is one line; what is taken has a spelling that is the
-// same filter, and can be asked about any entry.
+// FuzzParse checks that an error is one line and points into the text. An accepted filter must round-trip through its
+// canonical form and be able to evaluate any entry.
 func FuzzParse(f *testing.F) {
 	for _, s := range someTerms {
 		f.Add(s)
@@ -267,7 +267,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// BenchmarkMatch asks a filter about 100,000 entries.
+// BenchmarkMatch evaluates a filter on 100,000 entries.
 func BenchmarkMatch(b *testing.B) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	list := make([]todo.Entry, 100_000)

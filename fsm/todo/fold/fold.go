@@ -1,6 +1,5 @@
-// Package fold makes texts comparable as people read them: without case and without accents. It uses
-// Unicode tables, which differ between Go releases, so what it makes is never stored in the replica
-// and never decides what Apply does.
+// Package fold normalises text for comparison by removing case and accents. It uses Unicode tables, which differ
+// between Go releases, so its output must never be stored in the replica or affect Apply.
 package fold
 
 import (
@@ -10,13 +9,13 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// String returns s folded. What is folded stays as it is when it is folded again.
+// String returns s folded. Folding is idempotent.
 func String(s string) string { return string(Append(nil, s)) }
 
-// Append appends s, folded. An ASCII character costs about 1 ns, another of a European script 15.
+// Append appends s, folded. An ASCII character costs about 1 ns, other European characters about 15 ns.
 //
-// Characters are taken apart first: that makes one form of the many in which the same text can be written, full-width
-// and ligatures too, and leaves accents as characters of their own, which go.
+// Characters are first decomposed (NFKD). That unifies equivalent spellings, including full-width forms and ligatures,
+// and separates the accents, which are then dropped.
 func Append(dst []byte, s string) []byte {
 	begin := len(dst)
 	s = known(s)
@@ -30,7 +29,7 @@ func Append(dst []byte, s string) []byte {
 			continue
 		}
 		p := norm.NFKD.PropertiesString(s[i:])
-		size := max(p.Size(), 1) // 0 where it is not UTF-8
+		size := max(p.Size(), 1) // Size is 0 for invalid UTF-8
 		apart := p.Decomposition()
 		if apart == nil {
 			r, _ := utf8.DecodeRuneInString(s[i:])
@@ -52,8 +51,8 @@ func Append(dst []byte, s string) []byte {
 	return dst
 }
 
-// appendOrdered is Append for texts with marks whose order has to be made one and the same, and for Hangul, which
-// is taken apart by a rule and not by a table. It costs three times as much.
+// appendOrdered is the slow path of Append. It handles combining marks that need canonical reordering, and Hangul,
+// which is decomposed algorithmically. It costs three times as much.
 func appendOrdered(dst []byte, s string) []byte {
 	var in norm.Iter
 	in.InitString(norm.NFKD, s)
@@ -80,13 +79,13 @@ func appendRune(dst []byte, r rune) []byte {
 
 func isHangul(r rune) bool { return r >= 0xac00 && r <= 0xd7a3 }
 
-// isAccent is true of the marks on letters of European scripts, and false of the vowels and voice marks
-// of others, without which a word is another word.
+// isAccent reports whether r is a diacritic of a European script. It excludes the vowel and voicing marks of other
+// scripts, because removing them changes the word.
 func isAccent(r rune) bool {
 	return r >= 0x0300 && r <= 0x036f || r >= 0x1ab0 && r <= 0x1aff || r >= 0x1dc0 && r <= 0x1dff || r >= 0x20d0 && r <= 0x20ff
 }
 
-// letters are those that Unicode does not take apart though people do.
+// letters maps characters that have no Unicode decomposition to their usual plain spelling.
 var letters = map[rune]string{
 	'’': "'", '‘': "'", '“': `"`, '”': `"`, '„': `"`, // phones write these where a keyboard has ' and "
 	'ß': "ss", 'æ': "ae", 'œ': "oe", 'ø': "o", 'ł': "l", 'đ': "d", 'ð': "d", 'þ': "th", 'ħ': "h", 'ı': "i", 'ŋ': "n", 'ŧ': "t", 'ς': "σ",

@@ -38,7 +38,7 @@ func TestFold(t *testing.T) {
 	}
 }
 
-// Whatever form a text comes in, it is folded to the same, and stays so.
+// All Unicode forms of a text fold to the same result, and folding is idempotent.
 func TestFoldedOnceAndForAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "text")

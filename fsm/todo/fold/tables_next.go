@@ -4,5 +4,5 @@ package fold
 
 import "strings"
 
-// known stands for a later Unicode, in builds with -tags next: todo.NFC says what it has more.
+// known simulates a later Unicode version in builds with -tags next. See todo.NFC.
 func known(s string) string { return strings.ReplaceAll(s, "\u2fe0", "一") }

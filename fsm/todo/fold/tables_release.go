@@ -2,5 +2,5 @@
 
 package fold
 
-// known is a text as far as the Unicode tables know it.
+// known returns s unchanged in release builds. See tables_next.go.
 func known(s string) string { return s }

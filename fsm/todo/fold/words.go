@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// MaxWords is the most words of a query that count: more make no entry fit better.
+	// MaxWords limits the words of a query that are used. More would not improve the results.
 	MaxWords = 16
-	// MaxWord is the most bytes of a word that count, in a query and in an entry.
+	// MaxWord is the number of significant bytes of a word, in a query and in an entry.
 	MaxWord = 64
 )
 
-// EachWord calls visit for the words of a folded text, its letters and digits that stand together, each with where
-// it begins.
+// EachWord calls visit with each word of a folded text and its byte offset. A word is a run of letters, digits and
+// marks.
 func EachWord(folded []byte, visit func(word []byte, at int)) {
 	begin := -1
 	for i := 0; i < len(folded); {
@@ -42,7 +42,7 @@ func EachWord(folded []byte, visit func(word []byte, at int)) {
 // InWord reports whether a character belongs to a word.
 func InWord(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c) }
 
-// cut shortens a word to what counts of it.
+// cut truncates a word to at most MaxWord bytes, at a character boundary.
 func cut(word []byte) []byte {
 	if len(word) <= MaxWord {
 		return word
@@ -64,11 +64,11 @@ func Words(query string) (words []string) {
 	return words
 }
 
-// Marks returns where words of a text begin as one of words does, which are folded: from and to in bytes, in order, of
-// whole characters.
+// Marks returns the byte ranges of text where a word starts with one of the given folded words. The ranges are sorted
+// and aligned to characters.
 func Marks(text string, words []string) (marks [][2]int) {
 	var folded []byte
-	var of [][2]int // for each byte of folded, what of the text became it
+	var of [][2]int // for each byte of folded, its source range in text
 	for i := 0; i < len(text); {
 		end := i + max(1, norm.NFKD.NextBoundaryInString(text[i:], true))
 		for r, size := utf8.DecodeRuneInString(text[end:]); unicode.IsMark(r); r, size = utf8.DecodeRuneInString(text[end:]) {
@@ -91,7 +91,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 			return
 		}
 		mark := [2]int{of[at][0], of[at+n-1][1]}
-		if last := len(marks) - 1; last >= 0 && mark[0] < marks[last][1] { // one character that is two words
+		if last := len(marks) - 1; last >= 0 && mark[0] < marks[last][1] { // one character that folds to two words
 			marks[last][1] = max(marks[last][1], mark[1])
 			return
 		}
@@ -100,7 +100,7 @@ func Marks(text string, words []string) (marks [][2]int) {
 	return marks
 }
 
-// Distance returns how many letters must be inserted, deleted, changed or swapped with their neighbour to make b of a.
+// Distance returns the edit distance of a and b in bytes. It counts insertions, deletions, substitutions and transpositions.
 func Distance(a, b string) int {
 	var rows [3][]int
 	for i := range rows {

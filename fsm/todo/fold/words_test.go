@@ -21,11 +21,11 @@ func TestMarks(t *testing.T) {
 	for _, try := range []struct{ text, query, want string }{
 		{"Oat milk", "mi", "Oat [mi]lk"},
 		{"Oat milk, MILKY", "oat milk", "[Oat] [milk], [MILK]Y"},
-		{"Oat milk", "at ilk", "Oat milk"}, // only beginnings are found
+		{"Oat milk", "at ilk", "Oat milk"}, // only prefixes match
 		{"milk", "m milk mi", "[milk]"},
 		{"Cafe\u0301 Café", "cafe", "[Cafe\u0301] [Café]"},
 		{"Straße", "stras", "[Straß]e"},
-		{"ﬁne", "f", "[ﬁ]ne"}, // of a ligature there is no half
+		{"ﬁne", "f", "[ﬁ]ne"}, // a ligature is never split
 		{"ｆｕｌｌ", "full", "[ｆｕｌｌ]"},
 		{"हिन्दी", "ह", "[हि]न्दी"},
 		{"각도", "각", "[각]도"},
@@ -52,8 +52,8 @@ func marked(text string, marks [][2]int) string {
 	return b.String() + text[at:]
 }
 
-// FuzzWords: whatever is asked for, words are few, short, whole characters and folded; and what is marked is there, in
-// order, and begins as a word does.
+// FuzzWords checks that query words are limited in number and length, valid UTF-8 and folded. Marks must be within the
+// text, sorted, and at the start of a word.
 func FuzzWords(f *testing.F) {
 	f.Add("Oat-Milk é漢字 \xff", "MILK e 漢")
 	f.Add("½ ﬁ 각 हि", "2 i")

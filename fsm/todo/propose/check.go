@@ -1,6 +1,6 @@
 // Package propose prepares commands before they are proposed. It validates them and computes the next dates of
-// repeating to-dos. That takes time zone data, which may differ between nodes, so the results are stored in the
-// command and Apply needs none.
+// repeating to-dos. That needs time zone data, which may differ between nodes, so the results are stored in the command
+// and Apply needs none.
 package propose
 
 import (
@@ -9,8 +9,8 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// Check validates a command and brings it, in place, into the form in which it is stored: names in NFC, repeats and
-// reminders in their canonical form. It fails with a *todo.Invalid.
+// Check validates a command and normalises it in place: names in NFC, repeats and reminders in their canonical form. It
+// fails with a *todo.Invalid.
 func Check(c *todo.Command) error {
 	if c.Zone != "" {
 		if _, err := due.Zone(c.Zone); err != nil {
@@ -20,7 +20,7 @@ func Check(c *todo.Command) error {
 	return c.Check(checkTimes)
 }
 
-// checkTimes validates the fields that have to do with time. Fields that a patch does not name are "", which is valid.
+// checkTimes validates the time-related fields. Fields that a patch does not name are "", which is valid.
 func checkTimes(op *todo.Op) error {
 	if f := op.ListFields; f != nil && f.TZ != "" {
 		if _, err := due.Zone(f.TZ); err != nil {

@@ -9,10 +9,10 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// excludedDays begins the line of x that names days on which a to-do does not repeat: calendar programs write it.
+// excludedDays is the prefix of the iCalendar line in More.X that lists the days on which a to-do does not repeat.
 const excludedDays = "EXDATE;VALUE=DATE:"
 
-// maxExcluded is how many excluded days in a row are passed.
+// maxExcluded limits how many consecutive excluded days are skipped.
 const maxExcluded = 366
 
 // next is recur.Next without the excluded days.
@@ -36,7 +36,7 @@ func next(e *todo.Entry, now time.Time) (date, repeat string, more bool, err err
 // excluded returns the excluded days as 20060102.
 func excluded(x string) map[string]bool {
 	var kept struct{ ICal []string }
-	_ = json.Unmarshal([]byte(x), &kept) // what is no such object excludes nothing
+	_ = json.Unmarshal([]byte(x), &kept) // malformed data excludes nothing
 	days := map[string]bool{}
 	for _, line := range kept.ICal {
 		if list, ok := strings.CutPrefix(line, excludedDays); ok {

@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// Does reports whether a command may set a to-do done, and so needs Repeats.
+// Does reports whether a command may complete a to-do, and so needs Repeats.
 func Does(c *todo.Command) bool {
 	return slices.ContainsFunc(c.Ops, func(op todo.Op) bool { return op.Does() })
 }
@@ -20,10 +20,10 @@ type View interface {
 	List(name string) (todo.List, bool)
 }
 
-// Repeats computes, in place, where the repeating to-dos go on that a command sets done, and notes the rev that this
-// follows from: Apply refuses the command if the to-do has another one by then. The day on which a to-do is done is
-// that of its own zone, else of the reader's, else of its list's if reader is nil. If an operation names another rev already, it is left as it is. Repeats
-// fails with a *todo.Invalid for a rule that this program cannot parse.
+// Repeats computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
+// to-do's rev, and Apply refuses the command if that rev has changed. The completion day is taken in the to-do's zone,
+// else the reader's, else (if reader is nil) the list's. An operation that already names a different rev is left
+// unchanged. Repeats fails with a *todo.Invalid for a rule that this program cannot parse.
 func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) error {
 	w := work{c: c, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
 	for i := range c.Ops {

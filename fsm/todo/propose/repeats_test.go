@@ -14,7 +14,7 @@ func patch(id uint64, f todo.Fields) todo.Op {
 
 func doing(id uint64) todo.Op { return patch(id, todo.Fields{Set: todo.FieldDone, Done: true}) }
 
-// worked works out a command on entries that are of rev 10 and their id.
+// worked runs Repeats on a command. Each entry has the rev 10 plus its ID.
 func worked(t *testing.T, entries []todo.Entry, now string, zone *time.Location, ops ...todo.Op) []todo.Op {
 	t.Helper()
 	at, err := time.Parse(time.RFC3339, now)
@@ -25,7 +25,7 @@ func worked(t *testing.T, entries []todo.Entry, now string, zone *time.Location,
 	if err := Repeats(&c, replica(entries), at, zone); err != nil {
 		t.Fatal(err)
 	}
-	for i := range c.Ops { // TestShift has what Shift is
+	for i := range c.Ops { // TestShift covers Shift
 		if c.Ops[i].Next != nil {
 			c.Ops[i].Next.Shift = 0
 		}
@@ -131,7 +131,7 @@ func TestRepeatsInABatch(t *testing.T) {
 	}
 }
 
-// What a batch makes has no rev before it: what it was made of has.
+// An entry that a batch creates has no earlier rev. For a moved entry, the rev of the original is recorded.
 func TestRepeatsOfWhatABatchMakes(t *testing.T) {
 	add := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "Bins", Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=WEEKLY"}}}
 	move := todo.Op{Kind: todo.Move, List: "bob", ID: 1, To: "eve"}
@@ -163,7 +163,7 @@ func TestRepeatsThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// Shift is how far instants move: by days as they are in the zone, where the clocks may change.
+// Shift follows the calendar days of the zone, including clock changes.
 func TestShift(t *testing.T) {
 	now := time.Date(2026, 3, 28, 20, 0, 0, 0, time.UTC)
 	for zone, want := range map[string]int64{"UTC": 86400, "Europe/Berlin": 86400 - 3600} {

@@ -11,13 +11,13 @@ var months = map[string]time.Month{
 	"january": 1, "jan": 1, "february": 2, "feb": 2, "march": 3, "mar": 3, "april": 4, "apr": 4, "may": 5, "june": 6, "jun": 6, "july": 7, "jul": 7,
 	"august": 8, "aug": 8, "september": 9, "sep": 9, "sept": 9, "october": 10, "oct": 10, "november": 11, "nov": 11, "december": 12, "dec": 12,
 
-	// German and French, but for mars, which is also a planet and a bar.
+	// German and French, except mars, which is also a planet and a chocolate bar.
 	"januar": 1, "jänner": 1, "februar": 2, "märz": 3, "mär": 3, "mai": 5, "juni": 6, "juli": 7, "oktober": 10, "okt": 10, "dezember": 12, "dez": 12,
 	"janvier": 1, "janv": 1, "février": 2, "févr": 2, "avril": 4, "avr": 4, "juin": 6, "juillet": 7, "juil": 7, "août": 8, "septembre": 9, "octobre": 10, "novembre": 11,
 	"décembre": 12, "déc": 12,
 }
 
-// readDigits reads the dates of digits alone: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12.
+// readDigits reads numeric dates: 2018-12-19, 2018-12-19T09:00, 19.12.2018, 19/12, 21.12.
 func (r *reading) readDigits(w []string, said bool) int {
 	if t, err := time.Parse("2006-01-02t15:04", w[0]); err == nil && !r.hasClock && r.setDay(t.Truncate(24*time.Hour), false) {
 		r.clock, r.hasClock, r.sure = t.Hour()*60+t.Minute(), true, r.sure+2
@@ -39,7 +39,7 @@ func (r *reading) readDigits(w []string, said bool) int {
 	}
 	r.sure += 2
 	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
-		r.sure-- // a version, unless a time stands beside it
+		r.sure-- // probably a version number, unless next to a time
 	}
 	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy") {
 		r.sure-- // it may be a price or a version too
@@ -50,8 +50,8 @@ func (r *reading) readDigits(w []string, said bool) int {
 	return 1
 }
 
-// waysToRead are the dates that numbers between two slashes, dots or dashes can be, in the order of whoever typed
-// them if that is known.
+// waysToRead returns the possible dates for numbers separated by slashes, dots or dashes. It prefers the user's date
+// order if that is known.
 func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	i := strings.IndexAny(s, "/.-")
 	if i < 0 {
@@ -80,7 +80,7 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 		return nil, ""
 	}
 	if sep == "." && orders[0] == "dmy" {
-		orders = orders[:1] // with dots it is always the day that comes first
+		orders = orders[:1] // with dots, the day always comes first
 	}
 	for _, order := range orders {
 		day, ok := r.inOrder(n, order)
@@ -95,7 +95,7 @@ func (r *reading) waysToRead(s string) (ways []time.Time, sep string) {
 	return ways[:min(len(ways), 2)], sep
 }
 
-// inOrder is the date of two or three numbers in an order, if there is one.
+// inOrder interprets two or three numbers as a date in the given order, and reports whether the date is valid.
 func (r *reading) inOrder(n []int, order string) (time.Time, bool) {
 	day, month, year := n[0], n[1], 0
 	switch order {
@@ -116,7 +116,7 @@ func (r *reading) inOrder(n []int, order string) (time.Time, bool) {
 	return date(r.fullYear(year), time.Month(month), day)
 }
 
-// fullYear is a year of two digits in full: one at most 50 years ahead.
+// fullYear expands a two-digit year to a year at most 50 years ahead.
 func (r *reading) fullYear(year int) int {
 	if year >= 100 {
 		return year
@@ -127,13 +127,13 @@ func (r *reading) fullYear(year int) int {
 	return year
 }
 
-// date is a day of the calendar, if there is one.
+// date builds a date and reports whether it exists.
 func date(year int, month time.Month, day int) (time.Time, bool) {
 	t := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 	return t, t.Day() == day && t.Month() == month && year >= 1
 }
 
-// nextOn is the next such day of a year, today included.
+// nextOn returns the next date with the given month and day, today included.
 func nextOn(today time.Time, month time.Month, day int) (time.Time, bool) {
 	for year := today.Year(); year <= today.Year()+8; year++ { // 29 February may be 8 years off
 		if t, ok := date(year, month, day); ok && !t.Before(today) {
@@ -145,7 +145,7 @@ func nextOn(today time.Time, month time.Month, day int) (time.Time, bool) {
 
 // readMonthDay reads 19 Dec, Dec 19th, the 19th of December 2018, 19-Dec-2018 and 21-23 Dec.
 func (r *reading) readMonthDay(w []string, _ bool) int {
-	if pieces := apart(w[0]); len(pieces) == 2 || len(pieces) == 3 {
+	if pieces := splitDigits(w[0]); len(pieces) == 2 || len(pieces) == 3 {
 		if next := *r; next.readMonthDay(pieces, false) == len(pieces) {
 			*r = next
 			return 1
@@ -170,7 +170,7 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 	return n
 }
 
-// year reads a year behind a month: 2018, '18, or 18 if it cannot be an hour. It is 0 for none.
+// year reads a year after a month: 2018, '18, or 18 if it cannot be an hour. It returns 0 for none.
 func (r *reading) year(s string) int {
 	short := strings.TrimPrefix(s, "'")
 	n, ok := number(short)
@@ -185,8 +185,8 @@ func (r *reading) year(s string) int {
 	return 0
 }
 
-// apart takes 21dec2018 and 21-dec-2018 apart.
-func apart(s string) []string {
+// splitDigits splits words like 21dec2018 and 21-dec-2018 into numbers and letters.
+func splitDigits(s string) []string {
 	if !strings.ContainsFunc(s, unicode.IsDigit) || !strings.ContainsFunc(s, unicode.IsLetter) || len(s) > 20 {
 		return nil
 	}
@@ -207,7 +207,7 @@ func apart(s string) []string {
 	return pieces
 }
 
-// monthDay reads a month and a day of it, in either order, or a range of days, of which it returns the first.
+// monthDay reads a month and a day, in either order. For a range of days it returns the first.
 func monthDay(w []string) (day int, month time.Month, n int, isRange bool) {
 	i := begins(w, "the")
 	if d, more, isRange := dayNumbers(w[i:]); more > 0 {
@@ -243,7 +243,7 @@ func dayNumbers(w []string) (day, n int, isRange bool) {
 	return 0, 0, false
 }
 
-// dayNumber is 19 or 19th.
+// dayNumber parses 19 or 19th.
 func dayNumber(s string) (int, bool) {
 	if d, ok := ordinal(s); ok {
 		return d, true
@@ -252,7 +252,7 @@ func dayNumber(s string) (int, bool) {
 	return d, ok && len(s) <= 2 && 1 <= d && d <= 31
 }
 
-// ordinal is 1st to 31st.
+// ordinal parses 1st to 31st.
 func ordinal(s string) (int, bool) {
 	if len(s) < 3 {
 		return 0, false
@@ -264,7 +264,7 @@ func ordinal(s string) (int, bool) {
 	return d, s == nth(d)
 }
 
-// nth is a number as an ordinal: 1st, 2nd, 11th.
+// nth formats a number as an ordinal: 1st, 2nd, 11th.
 func nth(n int) string {
 	end := "th"
 	if n/10%10 != 1 {

@@ -7,49 +7,49 @@ import (
 	"unicode"
 )
 
-// run is a part of the line that is nothing but phrases: words from to to.
+// run is a sequence of adjacent phrases, covering the words [from, to).
 type run struct {
 	from, to int
 	reading
 }
 
-// standing says what the words around a run make of it.
+// standing classifies a run by its surrounding words.
 type standing int
 
 const (
-	free  standing = iota // it says when
+	free  standing = iota // it applies to the to-do
 	held                  // it looks like a date, but belongs to the title: "for monday"
-	plain                 // it is no date: "sun cream"
+	plain                 // it is not a date: "sun cream"
 )
 
-// The words that tell dates from title.
+// Word lists that distinguish dates from title text.
 var (
-	// keeps are the words that make what follows them a part of the title.
+	// keeps are the words after which a phrase stays in the title.
 	keeps = set(`the a an my your our his her its their this that these those of for with without to from in
 		until till before after since about than and or & between through during per all no not vs like via is are was last next first second third every each
 		week weeks fortnight days except but excluding`)
-	// follows are the words after which a new part of the title begins.
+	// follows are the words that start a new part of the title after a phrase.
 	follows = set("about at because by for from if in into near of on over please pls regarding re thanks to via when where while with without w/")
-	// joins are the words that tie a date to something else, and zones those that make a time another one.
+	// joins are the words that tie a date to more text. zones are words that qualify a time, mostly time zones.
 	joins = set("and or & till until except but not unless maybe through vs be is was")
 	zones = set("est edt et cst cdt ct mst mdt mt pst pdt pt gmt utc bst cet cest eet ist jst aest sharp-ish")
-	// counts are the words whose numbers are no dates: "Chapter 5/12", "Room 14:30", "Pay 12.10".
+	// counts are the words after which a number is not a date: "Chapter 5/12", "Room 14:30", "Pay 12.10".
 	counts = set(`chapter ch part page pages p pp step lesson room rm apartment apt flat unit suite no nr number num nos version ver v release episode ep season psalm psalms
 		genesis exodus isaiah proverbs romans corinthians hebrews acts revelation level size ratio score grade figure fig section sec article art item model order invoice ticket
 		issue bug pr gate locker box lot house pay paid owe owes price cost costs refund transfer $ € £ python node ubuntu ios macos android postgres java php ruby django`)
 	seasons = set("spring summer autumn fall winter")
-	// feasts are the words that make a weekday a name.
+	// feasts are the words that turn a weekday into a proper name: "Good Friday".
 	feasts = set("good black cyber ash easter palm super fat shrove whit maundy giving holy taco casual freaky manic bloody")
-	// solid are the words for days and months that are no names or verbs. Alone they are no dates here, but a time beside
-	// them is not one of today.
+	// solid are the words for days and months that cannot be names or verbs. They are not parsed as dates by
+	// themselves, but a time in the same line must not default to today.
 	solid = set(`january february feb july jul september sep sept october oct november nov december yesterday
 		heute morgen übermorgen montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag jeden jede täglich wöchentlich monatlich
 		aujourd'hui demain lundi mardi mercredi jeudi vendredi samedi dimanche chaque hoy mañana`)
-	// germanDays are such words before a time that ends in "Uhr".
+	// germanDays are abbreviated German weekdays. They count as such only before a time that ends in "Uhr".
 	germanDays = set("mo di mi do fr sa so")
 )
 
-// find returns the parts of the line that are nothing but phrases, in order; nil if there are too many of them.
+// find returns the runs of the line in order, or nil if there are more than maxDates.
 func (l *line) find(o Options) []run {
 	var runs []run
 	w := l.cores()
@@ -70,7 +70,7 @@ func (l *line) find(o Options) []run {
 	return runs
 }
 
-// opens reports whether a phrase can begin with w. It passes over most words of a title quickly.
+// opens reports whether a phrase can begin with w. It is a fast check that rejects most title words.
 func opens(w []string) bool {
 	for i := 0; i < len(w) && i < 5; i++ {
 		word := w[i]
@@ -89,9 +89,9 @@ func opens(w []string) bool {
 }
 
 var (
-	// links are the words that begin a phrase only with another word of it.
+	// links are the words that begin a phrase only if a number or a vocabulary word follows.
 	links = set("a about alternate am an around at bis by cob due for from in later le of on the this um à")
-	// vocabulary are the other words that a phrase can begin with, alone or behind links.
+	// vocabulary holds the other words that a phrase can begin with, alone or after links.
 	vocabulary = func() map[string]bool {
 		words := set(`afternoon beginning bi bimonthly biweekly coming each end ending eod eow eom eoy ev ev! evening every every! first half hourly last midday
 			midnight morning next night noon once p quarter several start starting thrice tonight tonite twice until weekday weekend workday`)
@@ -121,20 +121,19 @@ var (
 	}()
 )
 
-// choose puts together what the runs say of the to-do. If they leave a doubt, dates stay in the title, and the remark
-// says why.
+// choose merges the runs into one reading. If they are ambiguous, dates stay in the title and the remark explains why.
 func (l *line) choose(runs []run) (all reading, remark string) {
 	w := l.cores()
 	var first *run
 	doubt := false
 	for i := range runs {
 		r := &runs[i]
-		if l.stands(w, r) != free {
+		if l.classify(w, r) != free {
 			continue
 		}
 		if !all.merge(&r.reading) {
 			doubt = true
-			remark = l.both(first, r)
+			remark = l.conflictRemark(first, r)
 		}
 		if first == nil && r.dated() {
 			first = r
@@ -144,14 +143,14 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 		return all, ""
 	}
 	if all.sure < 2 && !all.hasDay {
-		return all.priorityOnly(), "" // 3:16 is many things
+		return all.priorityOnly(), "" // 3:16 need not be a time
 	}
 	for i := range runs {
 		r := &runs[i]
 		beside := i+1 < len(runs) && runs[i+1].from == r.to // 5/6 tomorrow
-		if stand := l.stands(w, r); (stand == held && r.sure >= 2 || stand == plain && beside && r.hasDay && (r.sure >= 2 || r.weekday && (digit(w[r.to]) || months[w[r.to]] != 0))) && !r.says(&all) {
+		if stand := l.classify(w, r); (stand == held && r.sure >= 2 || stand == plain && beside && r.hasDay && (r.sure >= 2 || r.weekday && (digit(w[r.to]) || months[w[r.to]] != 0))) && !r.sameDate(&all) {
 			doubt = true
-			remark = l.both(first, r)
+			remark = l.conflictRemark(first, r)
 		}
 	}
 	if all.unclear != "" {
@@ -169,8 +168,8 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 	return all, ""
 }
 
-// both is the remark about two dates of one line.
-func (l *line) both(a, b *run) string {
+// conflictRemark returns the remark for two conflicting dates in one line.
+func (l *line) conflictRemark(a, b *run) string {
 	if a == nil || a == b {
 		return ""
 	}
@@ -181,8 +180,8 @@ func (l *line) both(a, b *run) string {
 	return fmt.Sprintf("%q and %q can both say when, so the text was kept as typed", text(a), text(b))
 }
 
-// says reports whether a run that stays in the title says the same date as the others.
-func (r *run) says(all *reading) bool {
+// sameDate reports whether the run is only a date, and the same date as in all.
+func (r *run) sameDate(all *reading) bool {
 	return r.hasDay && all.hasDay && r.day.Equal(all.day) && !r.hasClock && r.freq == ""
 }
 
@@ -207,8 +206,8 @@ func (l *line) leftover(w []string, runs []run) string {
 	return ""
 }
 
-// stands judges a run by the words around it.
-func (l *line) stands(w []string, r *run) standing {
+// classify classifies a run by its surrounding words.
+func (l *line) classify(w []string, r *run) standing {
 	before, behind := "", ""
 	start := r.from
 	for ; start > 0 && before == ""; start-- {
@@ -227,7 +226,7 @@ func (l *line) stands(w []string, r *run) standing {
 	case feasts[before] && r.weekday:
 		return plain
 	case keeps[before] || digit(before) && (digit(w[r.from]) && !both || w[r.from] == "next" || strings.HasSuffix(w[r.from], "days")):
-		return r.unless(held)
+		return r.orPlain(held)
 	case behind == "":
 		return free
 	case !r.dated() && before == "":
@@ -235,7 +234,7 @@ func (l *line) stands(w []string, r *run) standing {
 	case joins[behind] && r.sure >= 2:
 		return held // daily except sunday
 	case joins[behind], zones[behind], !r.dated(), follows[behind] && (months[at(w, end+1)] != 0 || seasons[at(w, end+1)]):
-		return r.unless(held)
+		return r.orPlain(held)
 	case both, comma, behind == "-", before == "" && !r.loose:
 		return free
 	case follows[behind] && before != "" && !(digit(w[r.from]) && behind == "of"):
@@ -244,24 +243,24 @@ func (l *line) stands(w []string, r *run) standing {
 	if r.to == r.from+1 && strings.Contains(w[r.from], "/") {
 		return plain // 3/4 inch
 	}
-	return r.unless(held)
+	return r.orPlain(held)
 }
 
-// comma reports whether a comma or a colon stands behind a word.
+// comma reports whether a comma or a colon follows word i.
 func (l *line) comma(i int) bool {
 	w := l.words[l.rest[i]]
 	return strings.ContainsAny(l.text[w.last:w.to], ",:")
 }
 
-// unless is held, or plain if the run is more likely to be title: "weekly report", "at 12 Main Street", "1/2 lb".
-func (r *run) unless(s standing) standing {
+// orPlain returns s, or plain if the run is more likely to be title text: "weekly report", "at 12 Main Street", "1/2 lb".
+func (r *run) orPlain(s standing) standing {
 	if r.sure < 2 || r.loose && !r.hasDay && r.by == "" || r.unclear != "" {
 		return plain
 	}
 	return s
 }
 
-// unreadDate reports whether a word is of digits as in a date, such as 21/12-23/12.
+// unreadDate reports whether a word consists of digits and date separators, such as 21/12-23/12.
 func unreadDate(word string) bool {
 	seps := 0
 	for _, c := range word {

@@ -10,10 +10,10 @@ var weekdays = map[string]time.Weekday{
 	"friday": 5, "fri": 5, "saturday": 6, "sat": 6, "sunday": 0, "sun": 0,
 }
 
-// alsoWords are the short weekdays that are words of their own.
+// alsoWords are the weekday abbreviations that are also ordinary words.
 var alsoWords = set("sat sun wed")
 
-// names are the days that have a name of their own.
+// names lists the fixed phrases for relative days.
 var names = []struct {
 	texts []string
 	day   func(today time.Time) time.Time
@@ -37,24 +37,24 @@ func days(n int) func(time.Time) time.Time {
 	return func(today time.Time) time.Time { return today.AddDate(0, 0, n) }
 }
 
-// inWeek is a day, counted from Monday, of this week or a later one.
+// inWeek returns a function that finds a weekday (0 is Monday) in the week that is the given number of weeks ahead.
 func inWeek(weeks, day int) func(time.Time) time.Time {
 	return func(today time.Time) time.Time { return today.AddDate(0, 0, 7*weeks+day-sinceMonday(today.Weekday())) }
 }
 
 func sinceMonday(d time.Weekday) int { return int(d+6) % 7 }
 
-// firstOf is the first day of the month that is so many months after that of day.
+// firstOf returns the first of the month that is the given number of months after day.
 func firstOf(day time.Time, months int) time.Time {
 	return time.Date(day.Year(), day.Month()+time.Month(months), 1, 0, 0, 0, 0, time.UTC)
 }
 
-// dateForms are the ways to write a date; said tells that a word before it says that it is one.
+// dateForms are the parsers for dates. said is true if a word such as "on" or "due" introduced the date.
 var dateForms = []func(r *reading, w []string, said bool) int{
 	(*reading).readName, (*reading).readWeekday, (*reading).readDigits, (*reading).readMonthDay, (*reading).readDayOfMonth, (*reading).readSpan,
 }
 
-// readDate reads a date, with a word before it that says so or without.
+// readDate reads a date with an optional introductory word such as "on" or "due".
 func (r *reading) readDate(w []string) int {
 	if n := begins(w, "by eod", "eod", "by end of day", "end of day", "by cob", "cob", "by close of business"); n > 0 && n < len(w) {
 		if next := *r; next.readDate(w[n:]) > 0 { // end of day friday
@@ -130,7 +130,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	today := r.today()
 	ahead := (int(wd) - int(today.Weekday()) + 7) % 7
 	if n == 0 && ahead == 0 {
-		ahead = 7 // today is called today
+		ahead = 7 // today's weekday means next week
 	}
 	if n == 0 {
 		r.loose = r.loose || !said
@@ -142,7 +142,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	}
 	later := 0
 	if weeks < 0 {
-		if later = begins(w[n+1:], "week", "fortnight"); later > 0 { // as the British say it
+		if later = begins(w[n+1:], "week", "fortnight"); later > 0 { // British usage
 			ahead += map[string]int{"week": 7, "fortnight": 14}[w[n+1]]
 			r.loose = false
 		}
@@ -204,7 +204,7 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 	return i + 1
 }
 
-// nextDay is the next day with that number in its month.
+// nextDay returns the next date with the given day of the month, today included.
 func (r *reading) nextDay(number int) (time.Time, bool) {
 	today := r.today()
 	for i := range 12 {
@@ -215,7 +215,7 @@ func (r *reading) nextDay(number int) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// nthOf is the nth such weekday of the month that begins at first, the last one for -1.
+// nthOf returns the nth occurrence of a weekday in the month that begins at first, or the last for n = -1.
 func nthOf(first time.Time, n int, wd time.Weekday) time.Time {
 	if n < 0 {
 		last := first.AddDate(0, 1, -1)
@@ -224,7 +224,7 @@ func nthOf(first time.Time, n int, wd time.Weekday) time.Time {
 	return first.AddDate(0, 0, (int(wd-first.Weekday())+7)%7+7*(n-1))
 }
 
-// spans are the units of "in 3 days"; 0 days and months are minutes.
+// spans are the units of "in 3 days", each given in months, days or minutes.
 var spans = map[string]struct{ months, days, minutes int }{
 	"day": {days: 1}, "week": {days: 7}, "wk": {days: 7}, "fortnight": {days: 14}, "month": {months: 1}, "year": {months: 12}, "yr": {months: 12},
 	"hour": {minutes: 60}, "hr": {minutes: 60}, "h": {minutes: 60}, "minute": {minutes: 1}, "min": {minutes: 1},
@@ -245,7 +245,7 @@ func (r *reading) readSpan(w []string, said bool) int {
 		n, ok = 1, true
 	}
 	unit, next := at(w, i+1), i+2
-	if pieces := apart(at(w, i)); len(pieces) == 2 { // 2h
+	if pieces := splitDigits(at(w, i)); len(pieces) == 2 { // 2h
 		n, ok = number(pieces[0])
 		unit, next = pieces[1], i+1
 	}
@@ -278,10 +278,10 @@ func (r *reading) readSpan(w []string, said bool) int {
 	return next
 }
 
-// minutes reads what may follow the hours: 30m, "and 30 minutes".
+// minutes reads optional minutes after the hours: 30m, "and 30 minutes".
 func minutes(w []string) (n, words int) {
 	i := begins(w, "and")
-	pieces := apart(at(w, i))
+	pieces := splitDigits(at(w, i))
 	if len(pieces) != 2 {
 		pieces = w[min(i, len(w)):min(i+2, len(w))]
 		i++
@@ -295,7 +295,7 @@ func minutes(w []string) (n, words int) {
 	return 0, 0
 }
 
-// later is a moment, so the clock of the zone counts and not the day.
+// later sets the date and time to d after the time of typing. It returns n, or 0 on a conflict.
 func (r *reading) later(d time.Duration, n int) int {
 	t := r.in.At.Add(d)
 	y, m, day := t.Date()

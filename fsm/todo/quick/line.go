@@ -10,15 +10,15 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// line is a typed line, its words, and what they were taken for.
+// line is an input line, split into classified words.
 type line struct {
 	text  string
 	words []word
-	rest  []int // the words that are no tags
+	rest  []int // indexes of the words that are not tags
 	tags  []string
 }
 
-// word is text[from:to]; text[first:last] is without the punctuation around it, and core that in lower case.
+// word is text[from:to]. text[first:last] excludes the surrounding punctuation, and core is its normalised lower-case form.
 type word struct {
 	from, first, last, to int
 	core                  string
@@ -34,7 +34,7 @@ const (
 	closing = `"'“”‘’)]}>,;:.!?…`
 )
 
-// split takes a line apart at its spaces and marks what is literal.
+// split splits a line at spaces and marks the literal words.
 func split(text string, literal []string) *line {
 	l := &line{text: text}
 	for from := 0; from < len(text); {
@@ -56,7 +56,7 @@ func split(text string, literal []string) *line {
 	for i := range l.words {
 		l.rest[i] = i
 		if l.words[i].literal {
-			l.words[i].core = "\x00" // no phrase has it
+			l.words[i].core = "\x00" // matches no phrase
 		}
 	}
 	return l
@@ -100,20 +100,20 @@ func (l *line) add(from, to int) {
 // misspelt are the words that are understood with up to two wrong letters.
 var misspelt = []string{"tomorrow", "tuesday", "wednesday", "thursday", "saturday", "january", "february", "september", "october", "november", "december"}
 
-// short are the weekdays that are understood if two letters changed places, or if one is missing or doubled. Other mistakes
-// make words: sundae, sundry.
+// short are the weekdays that tolerate only a transposed, missing or doubled letter. Other changes produce real words:
+// sundae, sundry.
 var short = []string{"monday", "friday", "sunday"}
 
-// unsure stands for a word that may be one of two of them: tursday.
+// unsure replaces a misspelling that is equally close to two words, such as tursday.
 const unsure = "\x01"
 
-// spelled is a word as it should be written, if it is one of misspelt.
+// spelled expands abbreviations and corrects misspelt day and month names. It returns other words unchanged.
 func spelled(word string) string {
 	if full := shortened[word]; full != "" {
 		return full
 	}
 	for _, right := range short {
-		if len(word) >= 5 && len(word) <= 7 && word[0] == right[0] && word[len(word)-1] == 'y' && slipped(word, right) {
+		if len(word) >= 5 && len(word) <= 7 && word[0] == right[0] && word[len(word)-1] == 'y' && isTypo(word, right) {
 			return right
 		}
 	}
@@ -135,13 +135,12 @@ func spelled(word string) string {
 	return best
 }
 
-// shortened are words that people write with fewer letters.
+// shortened maps abbreviations to their full forms.
 var shortened = map[string]string{"nxt": "next", "tmrow": "tomorrow", "tmro": "tomorrow", "2mrw": "tomorrow",
 	"m-f": "mon-fri", "m–f": "mon-fri", "m/w/f": "mon/wed/fri", "mwf": "mon/wed/fri", "t/th": "tue/thu", "tu/th": "tue/thu"}
 
-// slipped reports whether a word differs from the right one by two letters that changed places, by a missing letter or by a
-// doubled one.
-func slipped(word, right string) bool {
+// isTypo reports whether word differs from right by one transposition, one missing letter or one doubled letter.
+func isTypo(word, right string) bool {
 	i := 0
 	for i < min(len(word), len(right)) && word[i] == right[i] {
 		i++
@@ -158,10 +157,10 @@ func slipped(word, right string) bool {
 	return false
 }
 
-// symbols are the words without letters and digits that mean something; others are as if they were not there.
+// symbols maps the meaningful words without letters or digits to their cores. Other such words are ignored.
 var symbols = map[string]string{"&": "&", "+": "&", "@": "at", "-": "-", "–": "-", "—": "-", "|": "-", "/": "-"}
 
-// dottedDay reports whether a text is like 21.12
+// dottedDay reports whether s has the form "21.12".
 func dottedDay(s string) bool {
 	day, month, ok := strings.Cut(s, ".")
 	return ok && len(day) <= 2 && len(month) <= 2 && digit(day) && digit(month)
@@ -169,7 +168,7 @@ func dottedDay(s string) bool {
 
 func digit(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }
 
-// quoted marks the words from a double quote to the next one.
+// quoted marks the words between double quotes as literal.
 func (l *line) quoted() {
 	open := -1
 	for i, w := range l.words {
@@ -187,7 +186,7 @@ func (l *line) quoted() {
 	}
 }
 
-// literally marks the words that a piece of the line lies in.
+// literally marks the words that overlap an occurrence of piece as literal.
 func (l *line) literally(piece string) {
 	piece = strings.TrimSpace(piece)
 	for from := 0; piece != ""; {
@@ -205,7 +204,7 @@ func (l *line) literally(piece string) {
 	}
 }
 
-// cores are the words that phrases are looked for in.
+// cores returns the normalised words, excluding tags, in which to search for phrases.
 func (l *line) cores() []string {
 	out := make([]string, len(l.rest))
 	for i, at := range l.rest {
@@ -214,7 +213,7 @@ func (l *line) cores() []string {
 	return out
 }
 
-// takeTags takes #tags anywhere, and @tags and +tags behind which only phrases follow.
+// takeTags extracts #tags anywhere, and @tags and +tags if only phrases follow them.
 func (l *line) takeTags(o Options) {
 	for i := range l.words {
 		if l.text[l.words[i].from] == '#' && (i == 0 || !counts[l.words[i-1].core]) {
@@ -238,7 +237,7 @@ func (l *line) takeTags(o Options) {
 	}
 }
 
-// maxTail is how many of the last words are looked at for @tags.
+// maxTail is how many of the last words are searched for @tags.
 const maxTail = 24
 
 func (l *line) takeTag(i int) bool {
@@ -259,8 +258,8 @@ func (l *line) takeTag(i int) bool {
 	return true
 }
 
-// isTag reports whether a word behind a sign is a tag: it has a letter, and is neither a number like 4B nor a colour
-// like ff8800.
+// isTag reports whether the word after #, @ or + is a tag. A tag has a letter, and is neither a number like 4B nor a
+// colour like ff8800.
 func isTag(s string) bool {
 	odd := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsMark(r) && !unicode.IsDigit(r) && !strings.ContainsRune("-_/.:", r)
@@ -276,7 +275,7 @@ func isTag(s string) bool {
 	return !hex || !strings.ContainsAny(s, "0123456789") && strings.Trim(s, s[:1]) != ""
 }
 
-// take notes what phrases were taken for.
+// take labels the words of each recognised phrase with its kind.
 func (l *line) take(marks []mark) {
 	for n, m := range marks {
 		for i := range m.words {
@@ -286,7 +285,7 @@ func (l *line) take(marks []mark) {
 	}
 }
 
-// title is what was not taken, and the line as it was typed if nothing was.
+// title returns the line without its recognised phrases and tags. If there are none, it returns the line as typed.
 func (l *line) title() string {
 	if !slices.ContainsFunc(l.words, func(w word) bool { return w.as != Plain }) {
 		return clean(l.text)
@@ -336,7 +335,7 @@ func (l *line) title() string {
 // gone reports whether a word is not in the title.
 func (w *word) gone() bool { return w.as != Plain && !w.stays }
 
-// parts takes the line apart by what its pieces were taken for.
+// parts splits the line into recognised phrases and the plain text between them.
 func (l *line) parts() []Part {
 	var parts []Part
 	done := 0

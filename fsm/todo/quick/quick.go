@@ -1,18 +1,18 @@
-// Package quick reads a to-do that a person typed as one line: "Dentist tomorrow 9am #health p1 every 6 months". It
-// has no clock and no zone of its own, and it is the only reader of typed dates: nodes, the command line and imports
-// all call it.
+// Package quick parses a to-do that a person typed as one line: "Dentist tomorrow 9am #health p1 every 6 months". The
+// caller supplies the time and zone. It is the only parser of typed dates. Nodes, the command line and imports all call
+// it.
 //
 // No line is refused and no date is guessed. The rules, in the order in which they apply:
 //
-//   - What is between double quotes, or in Options.Literal, is title.
+//   - Text in double quotes, or in Options.Literal, stays in the title.
 //   - "#word" is a tag anywhere; "@word" and "+word" only among the last words.
 //   - Phrases for a date, a time, a repeat and a priority are found by the tables in date.go, time.go and repeat.go.
 //   - A phrase counts at the end of the line, and elsewhere only if the words around it leave no doubt (context.go).
-//   - If a date is found but something else that looks like one would stay in the title, all of it stays as typed. The same goes
-//     for a phrase with two meanings, such as 5/6. Result.Remarks says why.
-//   - If nothing would be left as a title, all of it is the title.
+//   - If a date is found but other date-like text would stay in the title, all dates stay as typed. The same goes
+//     for a phrase with two meanings, such as 5/6. Result.Remarks explains why.
+//   - If the title would be empty, the entire line is the title.
 //
-// Dates without a year and weekdays are the next ones. "next friday" is the one of next week, which begins on Monday.
+// Dates without a year and weekdays mean their next occurrence. "next friday" is the Friday of next week, which begins on Monday.
 package quick
 
 import (
@@ -25,35 +25,35 @@ import (
 	"todod/fsm/todo"
 )
 
-// Options say when, where and how a line was typed.
+// Options describe when, where and how a line was typed.
 type Options struct {
 	At      time.Time // the time of typing, in the zone of the user
-	Order   string    // how they write 5/6: "dmy", "mdy", "ymd", or "" if nobody knows
+	Order   string    // how the user writes 5/6: "dmy", "mdy", "ymd", or "" if unknown
 	Date    string    // of the to-do, if it is known already: a repeat begins there
-	Literal []string  // pieces of the line that are title, whatever they look like
+	Literal []string  // pieces of the line that always stay in the title
 }
 
-// Result is what was understood of a line. Fields that it does not name are "" or 0.
+// Result is a parsed line. Fields that the line does not specify are zero.
 type Result struct {
 	Title      string
-	Notes      string // the lines behind the first, and all of a text that is too long for a title
+	Notes      string // the lines after the first, and the full text of an overlong title
 	Date       string // 2006-01-02
 	Time       string // 15:04
 	Priority   uint8
-	Tags       []string // in byte order, each once
+	Tags       []string // sorted by bytes, without duplicates
 	Repeat     string   // an RRULE of RFC 5545
 	RepeatFrom string   // "done" for "every!": the next date counts from when it was done
-	Parts      []Part   // joined, their texts are the line
-	Remarks    []string // sentences for the person who typed, about what was not understood
+	Parts      []Part   // their texts concatenate to the input
+	Remarks    []string // messages for the user about text that was not understood
 }
 
-// Part is a piece of the line and what it was understood as.
+// Part is a piece of the line with its classification.
 type Part struct {
 	Text string `json:"text"`
 	As   Kind   `json:"as,omitempty"`
 }
 
-// Kind is what a part was understood as; "" is title.
+// Kind classifies a part. "" is title text.
 type Kind string
 
 // The kinds of parts. A range such as 9-10am is a Time or a Date that stays in the title too.
@@ -67,14 +67,14 @@ const (
 )
 
 const (
-	// maxLine is the most bytes of a line that are read: the longest title with all that can stand beside it.
+	// maxLine is the longest line that is parsed, in bytes. It allows the longest title plus phrases and tags.
 	maxLine = 8 << 10
-	// maxDates is the most phrases for dates of a line that are looked at. What has more is a text about dates.
+	// maxDates limits the runs of phrases in a line. A line with more is treated as prose.
 	maxDates = 16
 )
 
-// Parse reads a text, of which the first line is the to-do and others are notes. It never fails: what is not
-// understood stays in the title, and what does not fit there is in the notes too.
+// Parse parses the first line of text as a to-do and treats the other lines as notes. It never fails. Unrecognised text
+// stays in the title. An overlong title is truncated and copied in full to the notes.
 func Parse(text string, o Options) Result {
 	blank := len(text) - len(strings.TrimLeftFunc(text, func(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }))
 	start := strings.LastIndexByte(text[:blank], '\n') + 1
@@ -96,10 +96,10 @@ func Parse(text string, o Options) Result {
 	return res
 }
 
-// asTyped is a line that is title and nothing else.
+// asTyped returns a Result with the entire line as its title.
 func asTyped(line string) Result { return Result{Title: clean(line), Parts: []Part{{Text: line}}} }
 
-// clean is a text with a space in the place of control characters, which no title may have.
+// clean replaces control characters, which titles must not contain, with spaces.
 func clean(text string) string {
 	if !strings.ContainsFunc(text, unicode.IsControl) {
 		return text
@@ -126,9 +126,9 @@ func parseLine(line string, o Options) Result {
 	return res
 }
 
-// ParseDate reads a text that is a date, perhaps with a time, and nothing else: "tomorrow", "19 Dec 9am".
+// ParseDate parses a standalone date with an optional time: "tomorrow", "19 Dec 9am".
 func ParseDate(text string, o Options) (date, clock string, ok bool) {
-	r, ok := whole(text, o)
+	r, ok := parsePhrases(text, o)
 	if !ok || !r.hasDay || r.freq != "" {
 		return "", "", false
 	}
@@ -136,11 +136,11 @@ func ParseDate(text string, o Options) (date, clock string, ok bool) {
 	return res.Date, res.Time, ok
 }
 
-// ParseTime reads a text that is a time of day and nothing else: "9am", "9".
+// ParseTime parses a standalone time of day: "9am", "9".
 func ParseTime(text string, o Options) (clock string, ok bool) {
-	r, ok := whole(text, o)
+	r, ok := parsePhrases(text, o)
 	if !ok {
-		r, ok = whole("at "+text, o)
+		r, ok = parsePhrases("at "+text, o)
 	}
 	if !ok || r.hasDay || r.freq != "" {
 		return "", false
@@ -149,10 +149,10 @@ func ParseTime(text string, o Options) (clock string, ok bool) {
 	return res.Time, ok
 }
 
-// ParseRepeat reads a text that is a repeat and nothing else: "every 2 weeks". From is "done" for "every! 2 weeks",
-// which counts from when it was done, else "".
+// ParseRepeat parses a standalone repeat: "every 2 weeks". from is "done" for "every! 2 weeks", which counts from
+// completion, and otherwise "".
 func ParseRepeat(text string, o Options) (rule, from string, ok bool) {
-	r, ok := whole(text, o)
+	r, ok := parsePhrases(text, o)
 	if !ok || r.hasDay || r.hasClock || r.freq == "" {
 		return "", "", false
 	}
@@ -163,8 +163,8 @@ func ParseRepeat(text string, o Options) (rule, from string, ok bool) {
 	return rule, from, ok
 }
 
-// whole reads a text all of whose words are phrases.
-func whole(text string, o Options) (reading, bool) {
+// parsePhrases parses a text that consists only of phrases.
+func parsePhrases(text string, o Options) (reading, bool) {
 	if len(text) > 256 {
 		return reading{}, false
 	}
@@ -173,7 +173,7 @@ func whole(text string, o Options) (reading, bool) {
 	return r, n > 0 && n == len(w) && r.unclear == "" && r.priority == 0
 }
 
-// set is a set of words.
+// set builds a set from space-separated words.
 func set(words string) map[string]bool {
 	m := map[string]bool{}
 	for _, w := range strings.Fields(words) {
@@ -182,7 +182,7 @@ func set(words string) map[string]bool {
 	return m
 }
 
-// at is a word of w, "" behind its end.
+// at returns w[i], or "" if i is past the end.
 func at(w []string, i int) string {
 	if i < len(w) {
 		return w[i]
@@ -190,7 +190,7 @@ func at(w []string, i int) string {
 	return ""
 }
 
-// begins returns how many words w begins with that are one of texts, 0 for none.
+// begins returns the word count of the first of texts that is a prefix of w, or 0 if none is.
 func begins(w []string, texts ...string) int {
 next:
 	for _, text := range texts {

@@ -16,7 +16,7 @@ import (
 // A Wednesday morning.
 var now = time.Date(2018, 12, 12, 10, 0, 0, 0, time.FixedZone("CET", 3600))
 
-// brief is an entry as testdata/phrases.txt has it.
+// brief formats a result as in testdata/phrases.txt.
 func brief(e Result) string {
 	parts := []string{e.Title}
 	add := func(s string) {
@@ -40,7 +40,7 @@ func brief(e Result) string {
 	return strings.Join(parts, " | ")
 }
 
-// Each line of the file is followed by what is read of it. QUICK=update writes it anew, to be read before it is kept.
+// Each input in the file is followed by its expected result. QUICK=update rewrites the file; review the diff.
 func TestPhrases(t *testing.T) {
 	const file = "testdata/phrases.txt"
 	content, err := os.ReadFile(file)
@@ -81,7 +81,7 @@ func TestPhrases(t *testing.T) {
 	}
 }
 
-// What is the same day for a person is the same day here, whatever the clock of the zone does.
+// Days are calendar days in the user's zone, regardless of clock changes.
 func TestDaysOfAZone(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
@@ -91,14 +91,14 @@ func TestDaysOfAZone(t *testing.T) {
 		now        time.Time
 		line, want string
 	}{
-		{time.Date(2018, 3, 24, 23, 30, 0, 0, berlin), "Sleep tomorrow 2:30am", "Sleep | 2018-03-25 02:30"}, // a time that does not exist is kept as meant
+		{time.Date(2018, 3, 24, 23, 30, 0, 0, berlin), "Sleep tomorrow 2:30am", "Sleep | 2018-03-25 02:30"}, // a nonexistent time is kept as typed
 		{time.Date(2018, 3, 25, 1, 30, 0, 0, berlin), "Sleep in 1 hour", "Sleep | 2018-03-25 03:30"},
 		{time.Date(2018, 10, 28, 0, 30, 0, 0, berlin), "Sleep in 1 day", "Sleep | 2018-10-29"},
 		{time.Date(2018, 12, 31, 23, 59, 0, 0, berlin), "Toast tomorrow", "Toast | 2019-01-01"},
 		{time.Date(2018, 12, 31, 23, 59, 0, 0, berlin), "Toast at noon", "Toast | 2019-01-01 12:00"},
 		{time.Date(2018, 1, 31, 9, 0, 0, 0, berlin), "Pay in 1 month", "Pay | 2018-02-28"},
 		{time.Date(2018, 3, 1, 9, 0, 0, 0, berlin), "Leap 29 Feb", "Leap | 2020-02-29"},
-		{time.Date(2018, 12, 16, 9, 0, 0, 0, berlin), "Walk next sunday", "Walk | 2018-12-23"}, // the week of a Sunday is the one it ends
+		{time.Date(2018, 12, 16, 9, 0, 0, 0, berlin), "Walk next sunday", "Walk | 2018-12-23"}, // Sunday is the last day of its week
 		{time.Date(2018, 12, 16, 9, 0, 0, 0, berlin), "Walk on sunday", "Walk | 2018-12-23"},
 		{time.Date(2018, 12, 16, 9, 0, 0, 0, berlin), "Walk this sunday", "Walk | 2018-12-16"},
 		{time.Date(2018, 12, 16, 9, 0, 0, 0, berlin), "Walk next week", "Walk | 2018-12-17"},
@@ -146,7 +146,7 @@ func FuzzParse(f *testing.F) {
 		if e.Repeat != "" && e.Date == "" || e.RepeatFrom != "" && e.Repeat == "" || !slices.IsSorted(e.Tags) || len(e.Tags) > todo.MaxEntryTags {
 			t.Errorf("%q: %+v", line, e)
 		}
-		// Nothing is in the title that was not typed, in its order.
+		// The title contains only typed words, in their original order.
 		rest := strings.FieldsFunc(line, blank)
 		for w := range strings.FieldsSeq(e.Title) {
 			i := slices.IndexFunc(rest, func(r string) bool {
@@ -173,7 +173,7 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// What a flag may be given.
+// Dates, times and repeats can be parsed alone, as values of flags.
 func TestParts(t *testing.T) {
 	for _, try := range []struct{ text, day, clock, repeat string }{
 		{"tomorrow", "2018-12-13 ", "", ""},
@@ -205,7 +205,7 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// What stands beside the line counts too.
+// Options affect the result.
 func TestOptions(t *testing.T) {
 	for _, try := range []struct {
 		line string

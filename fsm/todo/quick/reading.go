@@ -7,16 +7,16 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// reading is what some phrases say together. It is copied to try another way of reading on.
+// reading is the combined meaning of a sequence of phrases. The parser copies it to backtrack.
 type reading struct {
 	in *Options
 
 	marks   [8]mark
 	phrases int
-	alone   bool   // there is nothing but phrases, so "yesterday" is a date and no part of a title
-	sure    int    // how much speaks for it: sat has 1, for it may be a verb, and 2 are needed
-	loose   bool   // at the beginning of a line it is title: "Monday meeting"
-	unclear string // it can be read in two ways, and what to do about it
+	alone   bool   // the text has no title, so "yesterday" is a date
+	sure    int    // confidence; 2 is required. "sat" scores 1 because it may be a verb
+	loose   bool   // at the beginning of a line it belongs to the title: "Monday meeting"
+	unclear string // remark for the user if the reading is ambiguous
 
 	hasDay  bool
 	day     time.Time // midnight, in UTC: days are counted without a zone
@@ -25,23 +25,23 @@ type reading struct {
 	hasClock bool
 	clock    int // minutes of the day
 	midnight bool
-	early    bool   // 1 to 5 o'clock, which is in the afternoon if nothing else is said
+	early    bool   // 1 to 5 o'clock, which defaults to the afternoon
 	part     string // of the day: morning, afternoon, evening
-	wantsDay bool   // without a date it is no time: 9.30 may be a price
+	wantsDay bool   // it is a time only next to a date: 9.30 may be a price
 
 	priority uint8
 	repeat
 }
 
-// mark is a phrase: its words, counted from the end of the line so that no position has to be passed on.
+// mark locates a phrase. It counts words from the end of the line, so parsers need no position argument.
 type mark struct {
 	kind        uint8 // index in kinds
 	stays       bool
 	left, words uint16
 }
 
-// kinds are the kinds of phrases, in the order in which they are tried. read reads one at the beginning of w and returns how many words
-// it has, 0 for none. A negative number is of words that stay in the title too.
+// kinds are the kinds of phrases, in the order in which they are tried. read reads one at the beginning of w and
+// returns how many words it has, 0 for none. A negative count means that the words also stay in the title.
 var kinds = [...]struct {
 	Kind
 	read func(r *reading, w []string) int
@@ -50,7 +50,7 @@ var kinds = [...]struct {
 	{Priority, (*reading).readPriority},
 }
 
-// longest reads as many words of w as phrases as it can, and returns how many. A dash may stand between two phrases.
+// longest parses the longest prefix of w that consists of phrases, and returns its word count. A dash may separate phrases.
 func (r reading) longest(w []string) (reading, int) {
 	best, most, skip := r, 0, 0
 	if r.phrases > 0 && at(w, 0) == "-" {
@@ -71,15 +71,15 @@ func (r reading) longest(w []string) (reading, int) {
 		next.phrases++
 		if longer, more := next.longest(w[skip+int(m.words):]); more > 0 && skip+int(m.words)+more > most {
 			best, most = longer, skip+int(m.words)+more
-		} else if skip+int(m.words) > most && next.whole() {
+		} else if skip+int(m.words) > most && next.complete() {
 			best, most = next, skip+int(m.words)
 		}
 	}
 	return best, most
 }
 
-// whole reports whether nothing is missing that the phrases need.
-func (r *reading) whole() bool {
+// complete reports whether the reading has the date or time that its phrases require.
+func (r *reading) complete() bool {
 	return (r.hasClock || !r.wantsClock && (r.by == "" || r.part == "")) && (r.hasDay || !r.wantsDay)
 }
 
@@ -91,7 +91,7 @@ func (r *reading) readPriority(w []string) int {
 	return 0
 }
 
-// merge adds what another reading of the same line says. It fails if they contradict each other.
+// merge combines r with another reading of the same line. It fails if they contradict each other.
 func (r *reading) merge(o *reading) bool {
 	if r.phrases+o.phrases > len(r.marks) || r.hasDay && o.hasDay || r.hasClock && o.hasClock ||
 		r.freq != "" && o.freq != "" || r.priority != 0 && o.priority != 0 || r.part != "" && o.part != "" {
@@ -117,7 +117,7 @@ func (r *reading) merge(o *reading) bool {
 	return true
 }
 
-// priorityOnly is what remains if dates, times and repeats stay in the title.
+// priorityOnly returns the reading without its dates, times and repeats, which then stay in the title.
 func (r *reading) priorityOnly() reading {
 	out := reading{in: r.in, priority: r.priority}
 	for _, m := range r.marks[:r.phrases] {
@@ -128,10 +128,10 @@ func (r *reading) priorityOnly() reading {
 	return out
 }
 
-// dated reports whether the reading is of a date, a time or a repeat.
+// dated reports whether the reading has a date, a time or a repeat.
 func (r *reading) dated() bool { return r.hasDay || r.hasClock || r.freq != "" }
 
-// resolve works out the date and time that were meant. It fails if the repeat has no day.
+// resolve computes the final date, time and repeat rule. It fails if they conflict or the repeat never matches.
 func (r *reading) resolve() (Result, bool) {
 	res := Result{Priority: r.priority}
 	if !r.dated() {
@@ -140,7 +140,7 @@ func (r *reading) resolve() (Result, bool) {
 	if !r.partOfDay() {
 		return res, false
 	}
-	r.midnight = r.midnight && r.freq == "" // every day at midnight is at 00:00 of each
+	r.midnight = r.midnight && r.freq == "" // "every day at midnight" means 00:00 of each day
 	day, given := r.day, false
 	if at, err := time.Parse(time.DateOnly, r.in.Date); err == nil && !r.hasDay {
 		day, given = at, true
@@ -164,7 +164,7 @@ func (r *reading) resolve() (Result, bool) {
 		}
 	}
 	if r.midnight {
-		day = day.AddDate(0, 0, 1) // the one that ends the day
+		day = day.AddDate(0, 0, 1) // midnight at the end of the day
 	}
 	res.Date = day.Format(time.DateOnly)
 	if r.hasClock {
@@ -178,7 +178,7 @@ func (r *reading) today() time.Time {
 	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
 }
 
-// setDay notes the date. A weekday and a date may stand side by side if they are the same day: "Mon 17 Dec".
+// setDay records the date. A weekday and a date may both be given if they agree: "Mon 17 Dec".
 func (r *reading) setDay(day time.Time, weekday bool) bool {
 	switch {
 	case day.Year() < 1 || day.Year() > 9999:
@@ -194,7 +194,7 @@ func (r *reading) setDay(day time.Time, weekday bool) bool {
 	return true
 }
 
-// number is a whole number of at most 4 digits.
+// number parses a whole number of at most 4 digits.
 func number(s string) (int, bool) {
 	if !digit(s) || len(s) > 4 {
 		return 0, false
@@ -207,7 +207,7 @@ var small = map[string]int{
 	"one": 1, "two": 2, "three": 3, "four": 4, "five": 5, "six": 6, "seven": 7, "eight": 8, "nine": 9, "ten": 10, "eleven": 11, "twelve": 12,
 }
 
-// count is a number in digits or as a word.
+// count parses a number in digits or as a word.
 func count(s string) (int, bool) {
 	if n, ok := small[s]; ok {
 		return n, true

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// units are what "every" may count, and the adverbs for them.
+// units are the units that can follow "every", and their adverbs.
 var units = map[string]struct {
 	freq     string
 	interval int
@@ -20,7 +20,7 @@ var units = map[string]struct {
 
 var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1, "1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5}
 
-// readRepeat reads how a to-do repeats.
+// readRepeat reads a repeat phrase.
 func (r *reading) readRepeat(w []string) int {
 	if r.freq != "" {
 		return 0
@@ -66,7 +66,7 @@ func (r *reading) readRepeat(w []string) int {
 	return 0
 }
 
-// tooOften reads the repeats that name no days: "twice a month", "3 times a week", "every 4 hours", "biweekly".
+// tooOften reads unsupported repeats, which name no days: "twice a month", "3 times a week", "every 4 hours", "biweekly".
 func tooOften(w []string) int {
 	if n := begins(w, "biweekly", "bi-weekly", "bimonthly", "bi-monthly", "hourly"); n > 0 {
 		return n
@@ -109,7 +109,7 @@ func (r *reading) everyUnit(w []string) int {
 	return n + 1 + r.readOn(w[n+1:])
 }
 
-// everyCount reads how many there are from one time to the next: other, 2, two, 2nd, second.
+// everyCount reads an interval: other, 2, two, 2nd, second.
 func (r *reading) everyCount(s string) (int, bool) {
 	if s == "other" {
 		return 2, true
@@ -124,7 +124,7 @@ func (r *reading) everyCount(s string) (int, bool) {
 	return n, n > 1
 }
 
-// readOn reads the days behind a unit: "on mon and wed", "on the 15th", "on the last friday".
+// readOn reads the days after a unit: "on mon and wed", "on the 15th", "on the last friday".
 func (r *reading) readOn(w []string) int {
 	on := begins(w, "on")
 	if on == len(w) {
@@ -145,19 +145,19 @@ func (r *reading) readOn(w []string) int {
 		}
 	case "YEARLY":
 		if n = next.onPlaces(w[on:]); n == 0 || begins(w[on+n:], "of", "in") == 0 || months[at(w, on+n+1)] == 0 {
-			return 0 // a date is read as the first one
+			return 0 // a date here is parsed as the start date
 		}
 		next.month = months[w[on+n+1]]
 		n += 2
 	}
 	if n == 0 {
-		return 0 // "on" begins the first date
+		return 0 // "on" introduces the start date
 	}
 	*r = next
 	return on + n
 }
 
-// onExactDays reads "day 31": in months without that day it is skipped, while "the 31st" is the last day.
+// onExactDays reads "day 31", which skips shorter months. "the 31st" instead means the last day of each month.
 func (r *reading) onExactDays(w []string) int {
 	n := begins(w, "day", "days")
 	end, days := 0, []string(nil)
@@ -184,7 +184,7 @@ func (r *reading) everyWeekday(w []string) int {
 		}
 	}
 	if w[0] == "second" && begins(w[min(2, len(w)):], ofTheMonth...) == 0 && begins(w[min(2, len(w)):], ofEachMonth...) == 0 {
-		n, r.interval = 1, 2 // every other; "every 2nd tuesday" is that of the month
+		n, r.interval = 1, 2 // every other; "every 2nd tuesday" is monthly
 	}
 	more := r.onWeekdays(w[n:])
 	if more == 0 || r.interval == 0 || n > 0 && slices.Contains(groups, w[n]) {
@@ -197,7 +197,7 @@ func (r *reading) everyWeekday(w []string) int {
 // groups are the words for several weekdays.
 var groups = []string{"weekday", "weekdays", "workday", "workdays", "weekend", "weekends"}
 
-// onWeekdays reads weekdays with commas, "and" or nothing between them, and from one to another.
+// onWeekdays reads a range of weekdays, or a list separated by commas, "and" or spaces.
 func (r *reading) onWeekdays(w []string) int {
 	list, n := weekdayList(w)
 	if n == 0 {
@@ -299,7 +299,7 @@ func (r *reading) onPlaces(w []string) int {
 			nths, end = append(nths, place), n+1
 			continue
 		case word == "day" && n > 0 && w[n-1] == "last":
-			nths, end = append(nths[:len(nths)-1], -1-31), n+1 // told apart from the last weekday
+			nths, end = append(nths[:len(nths)-1], -1-31), n+1 // distinct from -1, a "last" without a noun yet
 			continue
 		case more > 0 && len(nths) > 0 && len(list) == 5 && len(nths) == 1 && days == nil: // the last weekday
 			r.by = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
@@ -321,7 +321,7 @@ func (r *reading) onPlaces(w []string) int {
 	}
 	for i, nth := range nths {
 		if nth == -1 {
-			return 0 // the last what
+			return 0 // "last" without a noun
 		}
 		nths[i] = max(nth, -1)
 	}
@@ -345,8 +345,8 @@ func (r *reading) everyDate(w []string) int {
 	return n
 }
 
-// withoutEvery reads the repeats that do not say so: "mondays", "mon wed fri", "1st and 3rd monday", "last friday of
-// each month". It also finds what may be one: "last friday of the month".
+// withoutEvery reads repeats without "every": "mondays", "mon wed fri", "1st and 3rd monday", "last friday of each
+// month". It also detects ambiguous cases: "last friday of the month".
 func (r *reading) withoutEvery(w []string) int {
 	said := begins(w, "on")
 	if said == len(w) {
@@ -374,7 +374,7 @@ func (r *reading) withoutEvery(w []string) int {
 	switch several := len(r.monthDays) > 1 || strings.Contains(r.by, ","); {
 	case several && !strings.Contains(r.by, "BYSETPOS"):
 		if r.loose = true; r.by == "" && said == 0 {
-			r.sure-- // "1st and 2nd" may be of anything
+			r.sure-- // "1st and 2nd" need not be days
 		}
 	case slices.ContainsFunc(ofEachMonth, func(s string) bool { return strings.HasSuffix(month, s) }):
 	case slices.ContainsFunc(ofTheMonth, func(s string) bool { return strings.HasSuffix(month, s) }):
@@ -386,7 +386,7 @@ func (r *reading) withoutEvery(w []string) int {
 	return said + n
 }
 
-// readEnd reads when a repeat that was read before ends: "until 31 Jan", "10 times", "for 3 weeks".
+// readEnd reads the end of a preceding repeat: "until 31 Jan", "10 times", "for 3 weeks".
 func (r *reading) readEnd(w []string) int {
 	if r.freq == "" || r.ends != "" || r.lasts != [2]int{} {
 		return 0

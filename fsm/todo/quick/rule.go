@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// repeat is a rule in the making.
+// repeat is a partly parsed RRULE.
 type repeat struct {
 	freq       string // "": none
 	interval   int
@@ -19,7 +19,7 @@ type repeat struct {
 	ends       string // COUNT or UNTIL, with a semicolon
 	lasts      [2]int // "for 3 weeks": months and days, to be counted from the first date
 	done       bool   // it counts from when it was done
-	wantsClock bool   // without a time it is no repeat: "mon-fri" may be a trip
+	wantsClock bool   // it is a repeat only with a time: "mon-fri" may be a trip
 }
 
 // The weekdays as RFC 5545 names them, by time.Weekday.
@@ -34,7 +34,7 @@ func byDays(list []time.Weekday) string {
 	return strings.Join(names, ",")
 }
 
-// rule is the RRULE for a repeat that begins on a date, "" if that is not known. It fails if no day is like that.
+// rule returns the RRULE for a repeat that starts on date, which is "" if unknown. It fails if the rule never matches.
 func (r *repeat) rule(date string) (string, bool) {
 	text := "FREQ=" + r.freq
 	if r.interval > 1 {
@@ -60,7 +60,7 @@ func (r *repeat) rule(date string) (string, bool) {
 	return rule, err == nil
 }
 
-// onMonthDays is BYMONTHDAY for what people mean by those days: in a month that is too short, its last day.
+// onMonthDays returns the BYMONTHDAY part for the days. A day that a short month lacks falls on the month's last day.
 func onMonthDays(days []int, month time.Month) string {
 	if len(days) == 0 {
 		return ""
@@ -91,9 +91,8 @@ func onMonthDays(days []int, month time.Month) string {
 	return ";BYMONTHDAY=" + strings.Join(texts, ",") + places
 }
 
-// anchor returns a rule that a person typed, for a to-do that begins on date. "Every month" from the 31st on means
-// the last day of each month, while RFC 5545 skips the months without a 31st, so the rule has to say so. Other rules
-// stay as they are.
+// anchor adapts a typed rule to its start date. "Every month" starting on the 31st means the last day of each month.
+// RFC 5545 would skip shorter months, so the rule must be explicit. Rules that need no such fix are returned unchanged.
 func anchor(rule, date string) string {
 	day, err := time.Parse(time.DateOnly, date)
 	if err != nil || day.Day() <= 28 || strings.Contains(rule, ";BY") {

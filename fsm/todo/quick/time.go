@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// halves are the words for the half of the day, as a time is followed by one of them.
+// halves are the spellings of am and pm.
 var halves = set("am pm a.m p.m")
 
-// partsOfDay are the words for a part of the day, and the time that is meant if none is said.
+// partsOfDay maps each part of the day to its default time, in minutes.
 var partsOfDay = map[string]int{"morning": 9 * 60, "afternoon": 15 * 60, "evening": 20 * 60, "night": 20 * 60}
 
 // readPart reads "tonight", "this evening", and the evening of "friday evening" and "at 8 in the evening".
@@ -43,8 +43,8 @@ func (r *reading) readPart(w []string) int {
 	return 0
 }
 
-// partOfDay applies the part of the day to the time: 8 in the evening is 20:00, and the evening alone too. It fails
-// if they contradict each other.
+// partOfDay applies the part of the day to the time: 8 in the evening is 20:00, and so is "evening" alone. It fails if
+// they contradict each other.
 func (r *reading) partOfDay() bool {
 	usual, ok := partsOfDay[r.part]
 	switch {
@@ -54,7 +54,7 @@ func (r *reading) partOfDay() bool {
 		}
 	case !r.hasClock:
 		if usual <= r.in.At.Hour()*60+r.in.At.Minute() && r.day.Equal(r.today()) {
-			return true // tonight, said at ten: it is due today
+			return true // "tonight" typed at 22:00 is due today, without a time
 		}
 		r.clock, r.hasClock = usual, true
 	case r.part == "morning":
@@ -102,18 +102,18 @@ func (r *reading) readTime(w []string) int {
 	return said + c.words
 }
 
-// clock is a time of day that was read.
+// clock is a parsed time of day.
 type clock struct {
 	minutes int // 24*60 for midnight
 	words   int // 0: there is none
 	sure    int
-	bare    bool // an hour without anything: 9
-	dotted  bool // 9.30, which is a time beside a date only
-	half    bool // am or pm was said
-	early   bool // 1 to 5 o'clock without that
+	bare    bool // only an hour: 9
+	dotted  bool // 9.30, which is a time only next to a date
+	half    bool // am or pm was given
+	early   bool // 1 to 5 o'clock without am or pm
 }
 
-// clockAt reads the time that w begins with; said tells that it is one.
+// clockAt reads a time at the start of w. said is true if the context, such as a preceding "at", indicates a time.
 func (r *reading) clockAt(w []string, said bool) clock {
 	c := clock{words: 1, sure: 1}
 	if said {
@@ -158,7 +158,7 @@ func (r *reading) clockAt(w []string, said bool) clock {
 			hour += 12
 		}
 		c.sure, c.half = 2, true
-	case half != "": // 14h may be how long it takes
+	case half != "": // 14h may be a duration
 		if half != "h" || strings.ContainsAny(w[0], ":h") && !strings.HasSuffix(w[0], "h") {
 			c.sure = 2
 		}
@@ -169,7 +169,7 @@ func (r *reading) clockAt(w []string, said bool) clock {
 		}
 		c.bare, c.dotted = !dotted && len(text) <= 2, dotted && !said
 	case len(text) == len("15:04"):
-		c.sure = 2 // 3:16 is many things
+		c.sure = 2 // unlike 3:16, which need not be a time
 	}
 	c.early = half == "" && 1 <= hour && hour <= 5 && text[0] != '0'
 	c.minutes = hour*60 + minute
@@ -196,7 +196,7 @@ func parse(s, half string) (hour, minute int, ok bool) {
 	return hour, minute, ok && len(h) <= 2 && hour < 24 && minute < 60
 }
 
-// spoken are the minutes that people say behind the hour.
+// spoken maps the words for minutes that can follow an hour.
 var spoken = map[string]int{"fifteen": 15, "thirty": 30, "forty-five": 45}
 
 // past reads "half past 9", "quarter to 5" and "half nine", which is half past nine.
@@ -230,8 +230,8 @@ func past(w []string) clock {
 	return clock{minutes: hour*60 + minutes, words: n, sure: 2}
 }
 
-// timeRange reads 9-10am, 9:00 - 10:30, "9am to 5pm" and returns how many words it has. The time is that of its
-// beginning.
+// timeRange reads 9-10am, 9:00 - 10:30, "9am to 5pm" and returns how many words it has. It sets the time to the start
+// of the range.
 func (r *reading) timeRange(w []string) int {
 	from, to, n := "", "", 0
 	var rest []string

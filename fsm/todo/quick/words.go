@@ -11,8 +11,8 @@ import (
 )
 
 // Words returns a repeat in words that ParseRepeat reads as the same rule, such as "every month on the 30th". A rule
-// that cannot be said so is returned as it is. Of an UNTIL with a time only the date is said. From is "done" for a
-// repeat that counts from when it was done.
+// that cannot be expressed this way is returned unchanged. The time in an UNTIL is dropped. From is "done" for a repeat
+// that counts from completion.
 func Words(rule, from string) string {
 	canonical, err := recur.Check(rule)
 	text := inWords(canonical)
@@ -28,7 +28,7 @@ func Words(rule, from string) string {
 	return text
 }
 
-// untilDay is a rule without the time in its UNTIL.
+// untilDay returns a rule without the time in its UNTIL.
 func untilDay(rule string) string {
 	before, until, ok := strings.Cut(rule, ";UNTIL=")
 	if !ok || len(until) < len("20270131") {
@@ -41,7 +41,7 @@ func untilDay(rule string) string {
 	return before + ";UNTIL=" + until[:len("20270131")] + behind
 }
 
-// inWords says a rule in words, or something else that is close to it; "" for most that are rare.
+// inWords describes a rule in words, possibly inexactly. It returns "" for most unusual rules.
 func inWords(rule string) string {
 	parts := map[string]string{}
 	for part := range strings.SplitSeq(rule, ";") {
@@ -76,8 +76,8 @@ func inWords(rule string) string {
 	return text
 }
 
-// onDays says the days of a rule: "Monday and Friday", "the 1st and 3rd Monday", "the 30th". Short is the number of
-// the one day.
+// onDays describes the days of a rule: "Monday and Friday", "the 1st and 3rd Monday", "the 30th". short is the bare
+// number for a single day of the month.
 func onDays(parts map[string]string) (days, short string) {
 	const workdays = "MO,TU,WE,TH,FR"
 	places := parts["BYSETPOS"]
@@ -87,7 +87,7 @@ func onDays(parts map[string]string) (days, short string) {
 		switch {
 		case by == "-1":
 			return "the last day", ""
-		case places != "": // 28,29,30 with the last of them is the 30th
+		case places != "": // the last of 28,29,30 means the 30th
 			first := slices.Index(list, "28")
 			if first < 0 {
 				return "", ""
@@ -139,7 +139,7 @@ func onDays(parts map[string]string) (days, short string) {
 	return "the " + and(names), ""
 }
 
-// and joins words as a sentence does.
+// and joins words as in "a, b and c".
 func and(list []string) string {
 	if len(list) < 2 {
 		return strings.Join(list, "")

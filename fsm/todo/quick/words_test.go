@@ -48,7 +48,7 @@ func TestWords(t *testing.T) {
 	}
 }
 
-// What is typed is a rule, which is shown in words that are the same rule when they are typed.
+// A typed repeat round-trips: Words describes its rule in words that parse to the same rule.
 func TestWordsReadBack(t *testing.T) {
 	weekday := rapid.SampledFrom([]string{"monday", "tue", "Wednesday", "thu", "friday", "sat", "sunday"})
 	place := rapid.SampledFrom([]string{"1st", "2nd", "3rd", "4th", "last", "first"})

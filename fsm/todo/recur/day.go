@@ -18,7 +18,7 @@ func dayOf(n int) day {
 	return d
 }
 
-// number returns the first day of a month. A month beyond December is in a later year.
+// number returns the first of a month in days since 1970. A month beyond December is in a later year.
 func number(year, month int) int {
 	return int(time.Date(year, time.Month(month), 1, 0, 0, 0, 0, time.UTC).Unix() / secondsADay)
 }
@@ -56,7 +56,7 @@ func (d *day) advance() {
 // week returns the number of the week that holds the day, and how many weeks the year of that week has. A week
 // belongs to the year that has at least four of its days, as in ISO 8601, but may begin on any weekday.
 func (d *day) week(starts time.Weekday) (number, of int) {
-	fourth := d.yearDay - int(d.weekday-starts+7)%7 + 3 // day of the year; below 1 or above yearLen in the years around
+	fourth := d.yearDay - int(d.weekday-starts+7)%7 + 3 // day of the year; below 1 or above yearLen in the adjacent years
 	length := d.yearLen
 	switch {
 	case fourth < 1:

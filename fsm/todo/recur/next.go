@@ -14,13 +14,13 @@ import (
 // So a rule without another match costs milliseconds.
 const horizon = 146_097
 
-// lastYear is the last year that a to-do can have a date in.
+// lastYear is the highest year in a to-do's date.
 const lastYear = 9999
 
-// Next returns the next date and rule of a repeating to-do that was done at an instant, given in the zone of the
-// to-do. The date is the first match after the to-do's own date and after the day on which it was done; with a time
-// of day, after the instant. Skipped dates count for COUNT, which counts down. ok is false if the rule has ended or
-// there is none. Next fails for a to-do without a date or with a rule that cannot be parsed.
+// Next returns the next date and rule of a repeating to-do that was done at an instant, given in the zone of the to-do.
+// The date is the first match after the to-do's own date and after the day on which it was done; with a time of day,
+// after the instant. Skipped dates also decrement COUNT. ok is false if the rule has ended or there is none. Next fails
+// for a to-do without a date or with a rule that cannot be parsed.
 func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err error) {
 	if e.More == nil || e.More.Repeat == "" {
 		return "", "", false, nil
@@ -50,17 +50,17 @@ func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err erro
 	return next.Format(time.DateOnly), r.String(), true, nil
 }
 
-// excludedDays begins the line of iCalendar in which x keeps the days that were taken out of a series, as
+// excludedDays is the prefix of the iCalendar line that lists the days excluded from a series. More.X stores it as
 // {"ical":["EXDATE..."]}.
 const excludedDays = "EXDATE;VALUE=DATE:"
 
-// excluded returns those days, counted from 1970.
+// excluded returns the excluded days in x, as days since 1970.
 func excluded(x string) map[int]bool {
 	if !strings.Contains(x, excludedDays) {
 		return nil
 	}
 	var kept struct{ ICal []string }
-	_ = json.Unmarshal([]byte(x), &kept) // x is the client's: it may hold anything
+	_ = json.Unmarshal([]byte(x), &kept) // x comes from the client and may hold anything
 	days := map[int]bool{}
 	for _, line := range kept.ICal {
 		list, _ := strings.CutPrefix(line, excludedDays)
@@ -92,8 +92,8 @@ func (u until) allows(date time.Time, m *todo.More) bool {
 	return !wall.After(u.at)
 }
 
-// next returns the first match after both from, where the rule begins, and passed. Steps is the number of matches
-// after from up to that one, with excluded days.
+// next returns the first match after both from, where the rule begins, and passed. Steps is the number of matches after
+// from up to that one, including excluded days.
 func (r Rule) next(from, passed time.Time, excluded map[int]bool) (date time.Time, steps int, ok bool) {
 	start := dayOf(int(from.Unix() / secondsADay))
 	after := max(start.n, int(passed.Unix()/secondsADay))
@@ -134,7 +134,7 @@ func (r Rule) everMatches() bool {
 	return false
 }
 
-// implied returns the rule with the BY parts that follow from the day on which it begins.
+// implied returns the rule with the BY parts that its start date implies.
 func (r Rule) implied(start day) Rule {
 	if r.yearDays != nil || r.monthDays != [2]uint32{} || r.days != nil {
 		return r
@@ -247,8 +247,7 @@ func (r *Rule) matchDay(d *day, want nthDay) bool {
 	return d.weekday == want.day && (want.n == 0 || want.n == (at-1)/7+1 || want.n == -((length-at)/7+1))
 }
 
-// First returns the first date of a rule that begins on a day or later. It fails if the rule cannot be read or has
-// none.
+// First returns the first match of a rule on or after from. It fails if the rule is invalid or has no match.
 func First(rule string, from time.Time) (time.Time, bool) {
 	r, err := Parse(rule)
 	if err != nil {

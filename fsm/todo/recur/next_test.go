@@ -11,15 +11,15 @@ import (
 	"todod/fsm/todo"
 )
 
-// early is before all dates: who does a to-do then is never late.
+// early precedes all dates, so a to-do completed then is never late.
 var early = time.Time{}
 
 func repeating(date, repeat string) *todo.Entry {
 	return &todo.Entry{Date: date, More: &todo.More{Repeat: repeat}}
 }
 
-// The table was made by another library; see occurrences.py beside it. Each date is worked out from the one before it
-// and the rule that came with that.
+// The table was made by another library; see occurrences.py beside it. Each date is computed from the previous date and
+// rule.
 func TestOccurrencesLikeDateutil(t *testing.T) {
 	f, err := os.Open("testdata/occurrences.txt")
 	if err != nil {
@@ -52,7 +52,7 @@ func TestNext(t *testing.T) {
 	for _, c := range []struct {
 		name                    string
 		date, clock, tz, repeat string
-		done                    string // when: a date, at noon, or a moment in the zone; "": early. With a ! it counts from that
+		done                    string // completion time, see moment; a ! means repeat from completion
 		wantDate, wantRepeat    string // "": no more
 	}{
 		{"the next day", "2026-11-28", "", "", "FREQ=DAILY", "", "2026-11-29", "FREQ=DAILY"},
@@ -111,7 +111,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// moment is a date at noon or a date with a time, in a zone; "" is early.
+// moment parses a date (at noon) or a date and time in a zone. It returns early for "".
 func moment(t testing.TB, text, zone string) time.Time {
 	t.Helper()
 	if text == "" {
@@ -149,7 +149,7 @@ func day0(t testing.TB, text string) time.Time {
 	return d
 }
 
-// The weeks of ISO 8601 are those of the standard library.
+// ISO 8601 week numbers agree with the standard library.
 func TestWeeks(t *testing.T) {
 	d := dayOf(int(day0(t, "1895-01-01").Unix() / secondsADay))
 	for range 366 * 250 {
@@ -171,7 +171,7 @@ func yearOfWeek(t time.Time) int {
 	return year
 }
 
-// The dearest rules are those that look through all 400 years.
+// The most expensive rules search all 400 years.
 func BenchmarkNext(b *testing.B) {
 	for name, repeat := range map[string]string{
 		"daily":             "FREQ=DAILY",
@@ -208,14 +208,14 @@ func BenchmarkParse(b *testing.B) {
 	}
 }
 
-// Days that were taken out of a series are passed over, and COUNT counts them, as RFC 5545, section 3.8.5.1, has it.
+// Excluded days are skipped but still count towards COUNT (RFC 5545, section 3.8.5.1).
 func TestExcludedDays(t *testing.T) {
 	e := &todo.Entry{Date: "2030-01-07", More: &todo.More{Repeat: "FREQ=DAILY;COUNT=5", X: `{"ical":["LOCATION:Here","EXDATE;VALUE=DATE:20300109,20300108"],"n":1}`}}
 	date, repeat, ok, err := Next(e, early)
 	if date != "2030-01-10" || repeat != "FREQ=DAILY;COUNT=2" || !ok || err != nil {
 		t.Errorf("%s %s %v %v", date, repeat, ok, err)
 	}
-	e.More.X = `{"ical":"EXDATE;VALUE=DATE:20300108"}` // it is the client's
+	e.More.X = `{"ical":"EXDATE;VALUE=DATE:20300108"}` // clients may send any shape
 	if date, _, _, err := Next(e, early); date != "2030-01-08" || err != nil {
 		t.Errorf("%s %v", date, err)
 	}

@@ -31,8 +31,8 @@ func Check(text string) (string, error) {
 	return r.String(), nil
 }
 
-// Parse reads an RRULE, with or without its name before it. It fails with a *todo.Invalid of the field repeat, for a
-// rule that never matches too.
+// Parse parses an RRULE with an optional "RRULE:" prefix. It fails with a *todo.Invalid for the field repeat if the
+// rule is malformed or never matches.
 func Parse(text string) (Rule, error) {
 	if len(text) > todo.MaxRepeat {
 		return Rule{}, invalid("must be at most %d bytes long", todo.MaxRepeat)
@@ -49,7 +49,7 @@ func Parse(text string) (Rule, error) {
 			return Rule{}, err
 		}
 	}
-	if err := p.whole(); err != nil {
+	if err := p.checkCombination(); err != nil {
 		return Rule{}, err
 	}
 	if !p.rule.everMatches() {
@@ -58,7 +58,7 @@ func Parse(text string) (Rule, error) {
 	return p.rule, nil
 }
 
-// upper is strings.ToUpper for ASCII only: the Unicode one would turn other letters into these.
+// upper is strings.ToUpper for ASCII only. Unicode case mapping would turn some other letters into ASCII.
 func upper(text string) string {
 	b := []byte(text)
 	for i, c := range b {
@@ -136,8 +136,8 @@ func (p *parser) monthDays(value string) error {
 	return err
 }
 
-// whole checks which parts may stand together: the table in section 3.3.10 of RFC 5545 and the rules around it.
-func (p *parser) whole() error {
+// checkCombination checks that the combination of parts is allowed by RFC 5545, section 3.3.10.
+func (p *parser) checkCombination() error {
 	r := &p.rule
 	name := freqNames[r.freq]
 	ordinal := slices.ContainsFunc(r.days, func(d nthDay) bool { return d.n != 0 })

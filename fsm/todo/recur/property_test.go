@@ -11,7 +11,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// rules are any that the RFC has, and dates any of two centuries.
+// rules generates arbitrary RFC 5545 rules.
 func rules(t *rapid.T) string {
 	freq := rapid.SampledFrom(freqNames[:]).Draw(t, "freq")
 	parts := []string{"FREQ=" + freq}
@@ -56,8 +56,8 @@ func dates(t *rapid.T, name string) time.Time {
 	return time.Unix(int64(rapid.IntRange(-30_000, 50_000).Draw(t, name))*secondsADay, 0).UTC()
 }
 
-// The next date is after the one before; without INTERVAL and BYSETPOS it is the first that the rule matches, and with
-// them one that it matches; and the way there by the days that are skipped is the same.
+// The next date is a later match of the rule, and the first one unless the rule has INTERVAL or BYSETPOS. Starting from
+// a skipped day leads to the same date.
 func TestNextIsTheFirstMatch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
@@ -88,8 +88,7 @@ func TestNextIsTheFirstMatch(t *testing.T) {
 	})
 }
 
-// Of two days the later one has no earlier next date, as long as the rule takes nothing from the day it begins at and
-// counts every period.
+// Next is monotonic in the start date, provided that the rule derives no parts from that date and has no INTERVAL.
 func TestNextIsMonotone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r, err := Parse(rules(t))
@@ -110,7 +109,7 @@ func TestNextIsMonotone(t *testing.T) {
 	})
 }
 
-// A rule with COUNT is done that often, whatever lies between.
+// A rule with COUNT has exactly that many occurrences.
 func TestCountIsExact(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		count := rapid.IntRange(1, 20).Draw(t, "count")
@@ -132,7 +131,7 @@ func TestCountIsExact(t *testing.T) {
 	})
 }
 
-// FuzzRule takes any text for a rule and any date: both in bounded time, whatever they are.
+// FuzzRule checks that any rule text and date are handled in bounded time.
 func FuzzRule(f *testing.F) {
 	for _, text := range []string{"FREQ=DAILY", "FREQ=WEEKLY;INTERVAL=2;BYDAY=TU,SU;WKST=SU", "FREQ=MONTHLY;BYDAY=-1FR,+2MO;BYSETPOS=1,-1",
 		"FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=29,-1;COUNT=3", "FREQ=YEARLY;BYWEEKNO=53,-1;BYDAY=MO;UNTIL=20301231T235959Z", "FREQ=YEARLY;BYYEARDAY=366,-366",

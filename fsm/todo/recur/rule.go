@@ -31,11 +31,11 @@ var freqNames = [...]string{daily: "DAILY", weekly: "WEEKLY", monthly: "MONTHLY"
 // dayNames are the weekdays of BYDAY, by time.Weekday.
 var dayNames = [...]string{"SU", "MO", "TU", "WE", "TH", "FR", "SA"}
 
-// Rule is a parsed RRULE. The zero value is none.
+// Rule is a parsed RRULE. The zero value is not a valid rule.
 type Rule struct {
 	freq      freq
 	interval  int
-	count     int // occurrences left, with the present one; 0: no limit
+	count     int // occurrences left, including the current one; 0: no limit
 	until     until
 	months    uint16    // BYMONTH: bit n for month n
 	weeks     []int     // BYWEEKNO
