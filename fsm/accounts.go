@@ -11,24 +11,24 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// A cluster has accounts from its first person on. Until then everybody may do everything.
+// Creating the first person enables accounts. Until then the cluster has no access control.
 //
-//	Person       somebody with an account. People are never deleted: a dismissed one keeps the name, and history can name them
+//	Person       an account. It is never deleted, so the history can still name a dismissed person
 //	Credential   a browser's session or a token of a person. Only the hash of its secret is stored
-//	share        what a person may do with a list of somebody else (todo.Sharing)
-//	AuditRecord  who changed people, rights and members
+//	share        a person's right to somebody else's list (todo.Sharing)
+//	AuditRecord  a change to people, rights or members
 //
-// Commands and views belong to a principal: the HashSecret of a session or token, or Root. Rights are looked up in these rows each
-// time, in the state that the command changes or the view shows, and are cached nowhere. See rights.go.
+// Each command and view has a principal: the HashSecret of a session or token, or Root. Rights are never cached. They
+// are looked up each time, in the state that the command changes or the view shows. See rights.go.
 
 // Root is the principal of the machine's administrator. It may do everything.
 const Root = "root"
 
-// hashSize is how many bytes of the SHA-256 of a secret are stored: enough that nobody finds another secret for them.
+// hashSize is the number of stored bytes of a secret's SHA-256. It is large enough to resist preimage attacks.
 const hashSize = 16
 
-// HashSecret returns what is stored of a secret of at least 128 random bits, in hexadecimal. It is also the principal of whoever
-// knows the secret, and the name by which people end a session or token.
+// HashSecret returns the stored, hexadecimal hash of a secret. The secret must have at least 128 random bits. The hash
+// also serves as the holder's principal, and as the ID for revoking the session or token.
 func HashSecret(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return hex.EncodeToString(sum[:hashSize])
@@ -40,14 +40,14 @@ func NewID() string { return rand.Text() }
 // idSize is the size of an ID that NewID returns.
 const idSize = 26
 
-// Role is what a person may do in the cluster. Roles are stored: never renumber.
+// Role determines a person's rights in the cluster. Roles are stored: never renumber.
 type Role uint8
 
 // The roles.
 const (
 	Plain     Role = 1
 	Admin     Role = 2 // changes people, settings and the cluster
-	Dismissed Role = 3 // has lost all rights permanently. Admins own the lists
+	Dismissed Role = 3 // has lost all rights permanently. Admins own this person's lists
 )
 
 func (r Role) String() string {
@@ -59,7 +59,7 @@ type Person struct {
 	ID       string // see NewID
 	Name     string // unique, in the form of todo.PersonName
 	Role     Role
-	Password string // its hash, which the proposer makes; "" until they used a link
+	Password string // hash computed by the proposer; "" until the person has used a link
 	Since    int64  // Unix ms
 	Link     string // hash of the code of their one-time link, "" for none
 	LinkEnd  int64  // Unix ms
@@ -69,60 +69,59 @@ type Person struct {
 type Credential struct {
 	Hash     string
 	Person   string // ID
-	Token    bool   // it may not make people, credentials and shares
+	Token    bool   // a token cannot create people, credentials or shares
 	ReadOnly bool
-	Lists    []string // the only lists that it may use; nil: all of the person
+	Lists    []string // the only lists that it may use; nil: all of the person's lists
 	Name     string   // of the program or device
 	Since    int64    // Unix ms
-	Used     int64    // the last use that was noted, Unix ms
-	Idle     int64    // it ends so many ms after that; 0: never
-	End      int64    // Unix ms; 0: never. In a command: how many ms it lasts
+	Used     int64    // last recorded use, Unix ms
+	Idle     int64    // idle timeout in ms; 0: none
+	End      int64    // expiry, Unix ms; 0: never. In a command: the lifetime in ms
 }
 
-// over reports whether the credential has ended at a time (Unix ms).
-func (c *Credential) over(now int64) bool {
+// expired reports whether the credential has expired at now (Unix ms).
+func (c *Credential) expired(now int64) bool {
 	return c.End != 0 && now >= c.End || c.Idle != 0 && now >= c.Used+c.Idle
 }
 
-// SetPerson is the payload of TypePerson. It creates the person, or changes one whose ID is known: fields of Person that are
-// empty stay as they are.
+// SetPerson is the payload of TypePerson. It creates a person, or updates the person with that ID. Empty fields are
+// left unchanged.
 //
-// With a Link it also makes a one-time link that replaces the one before, and resets the person: their password, sessions
-// and tokens are gone. So the first person, an invitation and a lost password are the same command. LinkEnd is how many ms
-// the link lasts.
+// A non-empty Link replaces the person's one-time link and deletes their password, sessions and tokens. One command
+// therefore covers the first person, invitations and lost passwords. LinkEnd is the lifetime of the link in ms.
 type SetPerson struct{ Person }
 
-// SignIn is the payload of TypeSignIn. It makes a credential for a person who proves to be it in one of three ways:
+// SignIn is the payload of TypeSignIn. It creates a credential for a person who authenticates in one of three ways:
 //
-//   - Link is the hash of the code in their one-time link, which this uses up. Password is the hash of the password that they
-//     chose, and Name the name unless it is "".
-//   - Password is the stored hash that the proposer compared the password with. It must still be the stored one.
+//   - Link is the hash of the code in their one-time link, which is consumed. Password is the hash of their new
+//     password. Name is their new name, unless it is "".
+//   - Password is the stored hash that the proposer checked the password against. It must not have changed since.
 //   - The principal of the command is another session of theirs.
 type SignIn struct {
 	Credential
 	Link, Password, Name string
 }
 
-// SignOut is the payload of TypeSignOut. It ends one credential, all of a person together with their link, or if both fields
-// are "" those of everybody and all join tokens.
+// SignOut is the payload of TypeSignOut. Hash revokes one credential, and Person all credentials and the link of a
+// person. If both are "", it revokes everybody's credentials and links, all join tokens and the cluster's secrets.
 type SignOut struct{ Hash, Person string }
 
 // Seen is the payload of TypeSeen: the principal was used, but has sent no command for a day. See View.SeenLongAgo.
 type Seen struct{}
 
-// Note is the payload of TypeNote: an audit record of what has no command of its own.
+// Note is the payload of TypeNote. It adds an audit record for an action that has no dedicated command.
 type Note struct{ Action, Of string }
 
 const (
-	// maxPeople bounds the people, dismissed ones included: a large family or a firm, not a public service.
+	// maxPeople limits the number of people, including dismissed ones. It suits a family or a firm, not a public service.
 	maxPeople = 1000
-	// maxCredentials bounds the sessions and tokens of a person. A new one replaces the one that was used longest ago.
+	// maxCredentials bounds the sessions and tokens of a person. A new one replaces the least recently used.
 	maxCredentials = 100
-	// maxShared is how many lists others may share with a person, since each page of their lists reads all of these.
+	// maxShared limits the lists shared with one person, because every page of View.Lists reads them all.
 	maxShared = 1000
-	// maxKept is how many credentials the applier keeps in memory, about 300 bytes each.
-	maxKept = 1000
-	// seenEvery is how often the use of a credential is noted, in ms.
+	// maxCachedCredentials limits the applier's cache of credentials, which take about 300 bytes each.
+	maxCachedCredentials = 1000
+	// seenEvery is how often the use of a credential is recorded, in ms.
 	seenEvery = dayMS
 )
 
@@ -159,7 +158,7 @@ func (p Note) Command(principal string) Command {
 	return accountCommand(TypeNote, principal, appendBytes(appendBytes(nil, p.Action), p.Of))
 }
 
-// Rows and payloads have a person without the ID, and a credential without the hash, which are in the keys of the rows.
+// The encodings omit a person's ID and a credential's hash, because the row key contains them.
 
 func (p *Person) append(b []byte) []byte {
 	b = appendBytes(append(b, byte(p.Role)), p.Name)
@@ -229,7 +228,7 @@ func (r rows) people() (all []Person) {
 // personNamed returns the ID of the person with a name, "" if there is none.
 func (r rows) personNamed(name string) string { return string(r.Get(textKey(tabPersonName, name))) }
 
-// linked returns the person whose one-time link has a hash and has not ended.
+// linked returns the person whose unexpired one-time link has the given hash.
 func (r rows) linked(hash string, now int64) (p Person, ok bool) {
 	people := r.people()
 	i := slices.IndexFunc(people, func(p Person) bool { return p.Link == hash && now < p.LinkEnd })
@@ -248,7 +247,7 @@ func (r rows) credential(hash string) (c Credential, ok bool) {
 	return decodeCredential(key, b), true
 }
 
-// credentials returns the credentials of a person, the one that was used last first.
+// credentials returns the credentials of a person, most recently used first.
 func (r rows) credentials(person string) (all []Credential) {
 	prefix := textKey(tabCredentials, person)
 	for _, key := range r.Keys(prefix, after(prefix), maxCredentials+1) {
@@ -274,7 +273,7 @@ func (r *Replica) storeCredential(c *Credential) {
 	r.store.Put(textKey(tabCredentials, c.Person)+c.Hash, boltstore.NewRow(0))
 }
 
-// renameScopes keeps tokens for some lists valid when one of these is renamed.
+// renameScopes updates the tokens that are restricted to a list when that list is renamed.
 func (r *Replica) renameScopes(from, to string) {
 	var scoped []Credential
 	r.rows().Scan(string(tabCredential), after(string(tabCredential)), func(key string, payload []byte) bool {
@@ -290,12 +289,12 @@ func (r *Replica) renameScopes(from, to string) {
 	}
 }
 
-// keepCredential keeps a credential in memory until its row changes.
-func (r *Replica) keepCredential(c *Credential) {
+// cacheCredential caches a credential until its row changes.
+func (r *Replica) cacheCredential(c *Credential) {
 	if _, kept := r.credentials[c.Hash]; kept || c.Hash == "" {
 		return
 	}
-	if len(r.credentials) == maxKept {
+	if len(r.credentials) == maxCachedCredentials {
 		clear(r.credentials)
 	}
 	r.credentials[c.Hash] = *c

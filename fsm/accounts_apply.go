@@ -39,7 +39,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 	p, known := r.rows().person(to.ID)
 	own := known && by.id == p.ID
 	switch {
-	case by.unnamed() || by.cred.Token || !by.isAdmin() && !(own && to.Role == 0 && to.Link == ""):
+	case by.anonymous() || by.cred.Token || !by.isAdmin() && !(own && to.Role == 0 && to.Link == ""):
 		return r.refuse(Forbidden)
 	case !known:
 		return r.addPerson(to, by)
@@ -68,7 +68,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// addPerson creates a person. The first one begins the accounts, is an admin, and owns all lists that exist.
+// addPerson creates a person. The first one enables accounts, is an admin, and owns all existing lists.
 func (r *Replica) addPerson(to *Person, by *actor) Result {
 	p := Person{ID: to.ID, Role: max(to.Role, Plain), Password: to.Password, Since: r.meta.Time}
 	if by.first == "" {
@@ -110,7 +110,7 @@ func (r *Replica) rename(p *Person, name string, by *actor) bool {
 	return true
 }
 
-// reset replaces everything by which a person could sign in with a new one-time link, or with nothing.
+// reset deletes the password and credentials of p, and replaces its one-time link with to.Link, which may be empty.
 func (r *Replica) reset(p, to *Person) {
 	p.Link, p.LinkEnd = to.Link, r.meta.Time+to.LinkEnd
 	p.Password = ""
@@ -141,7 +141,7 @@ func (r *Replica) onlyAdmin() bool {
 	return admins == 1
 }
 
-// endCredentials ends those credentials of a person that which chooses.
+// endCredentials revokes the person's credentials that match the predicate.
 func (r *Replica) endCredentials(person string, which func(*Credential) bool) {
 	for _, c := range r.rows().credentials(person) {
 		if which(&c) {
@@ -150,7 +150,7 @@ func (r *Replica) endCredentials(person string, which func(*Credential) bool) {
 	}
 }
 
-// applySignIn makes a credential. See SignIn for who may.
+// applySignIn creates a credential. SignIn lists the ways to authenticate.
 func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 	c, now := in.Credential, r.meta.Time
 	switch {
@@ -167,7 +167,7 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 		c.Person = p.ID
 	case in.Password != "":
 		if p, _ := r.rows().person(c.Person); p.Password != in.Password {
-			return r.refuse(SignedOut) // it was changed since the proposer compared it
+			return r.refuse(SignedOut) // the password changed after the proposer checked it
 		}
 	case by.cred.Hash == "":
 		return r.refuse(SignedOut)
@@ -192,8 +192,8 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	if c.Since, c.Used = now, now; c.End != 0 {
 		c.End += now
 	}
-	for i, old := range r.rows().credentials(c.Person) { // the one that was used last comes first
-		if old.over(now) || i >= maxCredentials-1 {
+	for i, old := range r.rows().credentials(c.Person) { // most recently used first
+		if old.expired(now) || i >= maxCredentials-1 {
 			r.endCredential(&old)
 		}
 	}
@@ -204,7 +204,7 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// applySignOut ends credentials. Everybody may end their own, and admins those of others.
+// applySignOut revokes credentials. People may revoke their own, and admins may revoke anybody's.
 func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	person := out.Person
 	c, known := r.rows().credential(out.Hash)
@@ -214,8 +214,8 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	own := by.id == person && (!by.cred.Token || by.cred.Hash == out.Hash) && person != ""
 	switch {
 	case out.Hash != "" && !known:
-		return r.refuse(todo.OK) // it has ended already
-	case by.unnamed() || !own && (by.cred.Token || !by.isAdmin()):
+		return r.refuse(todo.OK) // already revoked
+	case by.anonymous() || !own && (by.cred.Token || !by.isAdmin()):
 		return r.refuse(Forbidden)
 	case out.Hash != "":
 		r.endCredential(&c)
@@ -249,7 +249,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// applySeen notes that the principal was used.
+// applySeen records that the principal was used.
 func (r *Replica) applySeen(by *actor) Result {
 	if by.cred.Hash != "" {
 		by.cred.Used = r.meta.Time

@@ -88,11 +88,11 @@ func (n *node) lists(name, prefix string) string {
 	return strings.Join(names, " ")
 }
 
-// What each right allows.
+// Each right allows exactly the expected operations.
 func TestRights(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("shopping", "old"), addCommand("diary", "secret"))
-	n.people("ann", "bob", "eve", "dan") // ann owns what was there before
+	n.people("ann", "bob", "eve", "dan") // ann owns the existing lists
 	n.do(as("ann", shareOp("shopping", "bob", todo.Write)), as("ann", shareOp("shopping", "eve", todo.Read)), as("ann", shareOp("party", "eve", todo.Read)))
 	n.do(as("bob", addOp("shopping", "of bob")))
 	rev := n.do(as("ann", addOp("diary", "more"), addOp("shopping", "more")))[0].Rev
@@ -101,7 +101,7 @@ func TestRights(t *testing.T) {
 	const no, ok = todo.NoList, todo.OK
 	for _, c := range []struct {
 		name                string
-		op                  func(of string) todo.Op // of: what comes before the names of Ann's lists
+		op                  func(of string) todo.Op // of: the prefix of Ann's list names
 		ann, bob, eve, dan_ todo.Code
 	}{
 		{"patch", func(of string) todo.Op { return patchDone(of+"shopping", 1) }, ok, ok, Forbidden, no},
@@ -224,7 +224,7 @@ func TestPreferencesOfTheFirstPerson(t *testing.T) {
 		v.Close()
 	}
 
-	// When to-dos without a time ring is up to the owner of their list, whoever reads it.
+	// The list owner's preference decides when to-dos without a time ring, whoever reads the list.
 	n.do(as("ann", reminding("home", "a")), as("eve", reminding("home", "a")), as("eve", shareOp("home", "ann", todo.Read)))
 	for who, at := range map[string]string{"ann": "07:00", "eve": "08:00"} {
 		n.account(hashOf(who), Preference{RemindAt, at})

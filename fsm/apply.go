@@ -62,7 +62,7 @@ func (r *Replica) applySome(logs []*raft.Log, responses []any) (n int, err error
 	return n, r.store.Commit()
 }
 
-// applyLog applies one log entry. It fails at one that it cannot read: if this node skipped the entry, its state would diverge.
+// applyLog applies one log entry. An unreadable entry is an error, because skipping it would make this node diverge.
 func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	m := &r.meta
@@ -83,8 +83,8 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 	}
 	results = make([]Result, len(cmds))
 	if header.Term != 0 && header.Term != log.Term {
-		// The leader lost its term and won a later one before it noticed. Commands that it gathered in the old term must not be
-		// applied in the new one.
+		// The leader lost its term and won a later one before it noticed. Commands that it batched in the old term must
+		// not be applied in the new one.
 		for i := range results {
 			results[i] = r.refuse(TermOver)
 		}
@@ -107,7 +107,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 	return results, nil
 }
 
-// applyNumbered applies a command once, however often it is sent: its session keeps the result.
+// applyNumbered applies a command at most once. A duplicate gets the result stored in its client session.
 func (r *Replica) applyNumbered(c *Command) (Result, error) {
 	if err := r.known(c); err != nil {
 		return Result{}, err
@@ -136,7 +136,7 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 	return res, nil
 }
 
-// known fails for a command that this program cannot apply.
+// known returns an error if this release cannot apply the command.
 func (r *Replica) known(c *Command) error {
 	if c.Flags != 0 || c.needs() > r.maxVersion {
 		return fmt.Errorf("command of type %d, version %d, flags %d: %w", c.Type, c.Version, c.Flags, ErrUnknown)
@@ -144,13 +144,13 @@ func (r *Replica) known(c *Command) error {
 	return nil
 }
 
-// applyCommand applies a command of any type. Nothing of it becomes visible if it returns an error.
+// applyCommand applies a command of any type. None of its changes become visible if it returns an error.
 func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	by := &r.by
-	if !by.be(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
+	if !by.authenticate(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
 		return r.refuse(SignedOut), nil
 	}
-	r.keepCredential(&by.cred)
+	r.cacheCredential(&by.cred)
 	if by.cred.Idle != 0 && r.meta.Time-by.cred.Used >= seenEvery {
 		r.applySeen(by)
 	}
@@ -207,14 +207,14 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	return res, err
 }
 
-// refuse returns a result that changes nothing.
+// refuse returns a result with the given code, which may be todo.OK, at the current rev.
 func (r *Replica) refuse(code todo.Code) Result {
 	m := &r.meta
 	return Result{Code: code, Epoch: m.Epoch, Rev: m.Rev, Time: m.Time}
 }
 
-// applyTerm begins a leader's term. Waiting for it shows that all earlier entries are applied: Raft's own no-op entry never
-// reaches the state machine.
+// applyTerm applies a leader's first command. The leader waits for it to know that all earlier entries are applied,
+// because Raft's own no-op entry never reaches the state machine.
 func (r *Replica) applyTerm(t Term) Result {
 	if m := &r.meta; m.Epoch == 0 {
 		m.Epoch = t.Epoch
@@ -225,7 +225,7 @@ func (r *Replica) applyTerm(t Term) Result {
 // applyTodo runs a command on lists and stores what it changes.
 func (r *Replica) applyTodo(cmd *todo.Command, by *actor) Result {
 	res := r.applyStored(cmd, by)
-	by.shows(&res)
+	by.showResult(&res)
 	return res
 }
 

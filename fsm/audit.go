@@ -8,14 +8,14 @@ import (
 	"todod/fsm/todo"
 )
 
-// AuditRecord says who changed people, rights or members.
+// AuditRecord records a change to people, rights or members.
 type AuditRecord struct {
 	Seq    uint64 // counts up from 1
 	Time   int64  // Unix ms
 	Who    string // a person; Root; or "" for a node of the cluster
 	Action string // see AuditAdd and the constants after it
-	Person string // whom it is about, "" for nobody
-	Of     string // the list, member, token or right that it is about
+	Person string // the affected person, "" for none
+	Of     string // the affected list, member, token or right
 }
 
 // The actions in an AuditRecord. They are stored.
@@ -75,8 +75,8 @@ func decodeAudit(key string, b []byte) AuditRecord {
 	return a
 }
 
-// Audit returns a page of audit records, the newest first, and whether there are more. It begins below a Seq; 0 begins with
-// the newest. People have their names.
+// Audit returns a page of audit records, newest first, and whether there are more. It returns only records with Seq <
+// below, unless below is 0. People appear by name, not by ID.
 func (v *View) Audit(below uint64, limit int) (page []AuditRecord, more bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	from := after(string(tabAudit))
@@ -90,7 +90,7 @@ func (v *View) Audit(below uint64, limit int) (page []AuditRecord, more bool) {
 		a := decodeAudit(key, payload)
 		a.Who, a.Person = v.rows.nameOf(a.Who), v.rows.nameOf(a.Person)
 		if a.Action == AuditRead || a.Action == AuditWrite || a.Action == AuditUnshare {
-			a.Of = v.as.calls(a.Of)
+			a.Of = v.as.displayName(a.Of)
 		}
 		page = append(page, a)
 		return true
@@ -98,7 +98,7 @@ func (v *View) Audit(below uint64, limit int) (page []AuditRecord, more bool) {
 	return page, more
 }
 
-// nameOf returns the name of a person, or id if nobody has it.
+// nameOf returns the name of a person, or id if the person is unknown.
 func (r rows) nameOf(id string) string {
 	if p, ok := r.person(id); ok {
 		return p.Name

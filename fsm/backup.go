@@ -17,20 +17,19 @@ import (
 	"todod/fsm/todo"
 )
 
-// A backup is a stream of what users have, not of how a replica stores it:
+// A backup is a logical dump of user data, independent of the replica's storage layout:
 //
 //	"todod backup 1\n" | BackupInfo as a line of JSON
 //	the people, then their preferences
-//	for each list: its record, then those of its entries, its trash, its history, its shares, and of those who muted it
-//	the idempotency keys in the order they came, then a record with the counts
+//	for each list: its record, then the records of its entries, trash, history, shares and mutes
+//	the idempotency keys in arrival order, then a record with the counts
 //	SHA-256 of everything before it (32 bytes)
 //
-// A record is: kind, version, length (uvarint), payload. The counts and the hash show a truncated stream, and extra data after
-// the end.
+// A record is: kind, version, length (uvarint), payload. The counts and the hash detect truncation and trailing data.
 const (
 	backupMagic   = "todod backup "
 	backupVersion = 1 // the highest that this program reads
-	// maxBackupRecord is far more than any record has: a damaged length must not ask for all memory.
+	// maxBackupRecord is far above any real record size. It keeps a damaged length from exhausting memory.
 	maxBackupRecord = 1 << 20
 	maxBackupHead   = 4 << 10
 )
@@ -57,8 +56,8 @@ const recordVersion = 1
 // BackupInfo describes a backup. The caller of Backup sets Group, Node, Program, Made and Scheduled.
 type BackupInfo struct {
 	Group     string `json:"group"`
-	Node      string `json:"node"`    // that made it
-	Program   string `json:"program"` // its version
+	Node      string `json:"node"`    // the node that made the backup
+	Program   string `json:"program"` // the version of todod on that node
 	Made      int64  `json:"made"`    // the node's clock, Unix ms
 	Scheduled bool   `json:"scheduled,omitempty"`
 
@@ -75,7 +74,7 @@ type BackupInfo struct {
 	Hash string `json:"hash,omitempty"` // SHA-256 of everything but itself, hexadecimal
 }
 
-// backupCounts is what a reader must have found at the end.
+// backupCounts holds the record counts that a reader verifies at the end of a backup.
 type backupCounts struct {
 	Lists   uint64 `json:"lists"`
 	Entries uint64 `json:"entries"`
@@ -86,7 +85,7 @@ type backupCounts struct {
 	People  uint64 `json:"people,omitempty"`
 }
 
-// count counts a list with its entries. Those of a list in the trash count as trash.
+// count adds a list and its entries to the counts. The entries of a list in the trash count as trash.
 func (c *backupCounts) count(l *todo.List, entries uint64) {
 	if l.InTrash() {
 		c.Trash += entries
@@ -96,9 +95,9 @@ func (c *backupCounts) count(l *todo.List, entries uint64) {
 	c.Entries += entries
 }
 
-// Backup writes a backup of everything applied so far. It flushes first, and checks all rows before it writes anything: a
-// damaged replica makes no backup, and fails. Memory use does not depend on the size. An error of the writer is returned as it
-// is.
+// Backup writes a backup of everything applied so far. It flushes first, and checks all rows before it writes anything,
+// so a damaged replica fails without output. Memory use does not depend on the size. Write errors are returned
+// unchanged.
 func (r *Replica) Backup(to io.Writer, about BackupInfo) (_ BackupInfo, err error) {
 	if err := r.store.Flush(nil); err != nil {
 		return about, err
@@ -172,14 +171,14 @@ func (w *backupWriter) rows(in rows, m *meta) (err error) {
 	return nil
 }
 
-// counted panics unless a table has as many rows as are counted.
+// counted panics if a table's row count differs from its stored counter.
 func (w *backupWriter) counted(what string, has, want uint64) {
 	if w.err == nil && has != want {
 		boltstore.PanicCorrupt(fmt.Errorf("there are %d %s, not %d as counted", has, what, want))
 	}
 }
 
-// lists writes all lists, and the names that lists had, in the order of their names.
+// lists writes all lists and former list names, sorted by name.
 func (w *backupWriter) lists(in rows) {
 	from := string(tabFormer)
 	former := func(upto string) {
@@ -235,7 +234,7 @@ func (w *backupWriter) trash(in rows, num uint64) {
 	w.counted("entries in the trash of a list", w.about.Trash-before, in.trashCount(num))
 }
 
-// traces writes the histories of the entries of a list, but not those that are still to be swept.
+// traces writes the histories of a list's entries, except those waiting to be swept.
 func (w *backupWriter) traces(in rows, num uint64) {
 	last, kept := uint64(0), false
 	prefix := numKey(tabHistory, num)

@@ -12,8 +12,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// A backup has the people with their password hashes, and the shares. It has no sessions, tokens and links: nobody can sign in
-// with a stolen backup alone.
+// A backup contains people, their password hashes, and shares. It omits sessions, tokens and links, so a stolen backup
+// alone is not enough to sign in.
 
 // people writes the people, sorted by ID.
 func (w *backupWriter) people(in rows, first string) {
@@ -35,7 +35,7 @@ func (w *backupWriter) preferences(in rows) {
 	})
 }
 
-// mutes writes who gets no reminders of a list.
+// mutes writes a record for each person who muted the list.
 func (w *backupWriter) mutes(in rows, num uint64) {
 	prefix := muteKey(num, "")
 	in.Scan(prefix, after(prefix), func(key string, _ []byte) bool {
@@ -44,7 +44,7 @@ func (w *backupWriter) mutes(in rows, num uint64) {
 	})
 }
 
-// shares writes with whom a list is shared.
+// shares writes a record for each share of the list.
 func (w *backupWriter) shares(in rows, num uint64) {
 	for _, id := range in.sharers(num) {
 		w.record(recShare, append(appendBytes(w.buf[:0], id), byte(in.shared(num, id))))
@@ -142,9 +142,9 @@ func (b *builder) share(list string, s *todo.Sharing) error {
 	return cmp.Or(b.Insert(numKey(tabShare, b.num)+s.Person, append(boltstore.NewRow(1), byte(s.May))), b.Put(numKey(tabNames, b.num), names))
 }
 
-// adoptAccounts keeps the people, sessions and tokens of the cluster over a restore. Somebody whom both know stays as the cluster
-// has them, so an old password does not come back, and nobody who was dismissed. If two people have the same name, the one in the
-// backup gets another.
+// adoptAccounts preserves the cluster's people, sessions and tokens across a restore. If a person is in both the
+// cluster and the backup, the cluster's record wins, so old passwords and dismissed people do not return. If two
+// different people have the same name, the person from the backup is renamed.
 func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
 	for _, table := range []byte{tabCredential, tabCredentials, tabAudit} {
 		if err := b.adoptTable(cluster, table); err != nil {
@@ -152,7 +152,7 @@ func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
 		}
 	}
 	people := cluster.people()
-	for _, p := range people { // first all of them: they may have swapped names since the backup
+	for _, p := range people { // drop all first, because they may have swapped names since the backup
 		if err := b.dropPerson(p.ID); err != nil {
 			return err
 		}
@@ -174,7 +174,6 @@ func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
 	return b.addAudit(cluster, log)
 }
 
-// putPerson writes the rows of a person.
 func (b *builder) putPerson(p *Person) error {
 	name := append(boltstore.NewRow(len(p.ID)), p.ID...)
 	return cmp.Or(b.Put(textKey(tabPerson, p.ID), p.append(boltstore.NewRow(160))), b.Put(textKey(tabPersonName, p.Name), name))
@@ -190,7 +189,7 @@ func (b *builder) dropPerson(id string) error {
 	return cmp.Or(b.Delete(key), b.Delete(textKey(tabPersonName, name)))
 }
 
-// NewNames returns the people whose names in the last backup that was restored belonged to others: their old names, and the new ones.
+// NewNames maps old to new names for the people whom the last restore renamed because their names were taken.
 func (v *View) NewNames() map[string]string {
 	defer v.guard(debug.SetPanicOnFault(true))
 	names := map[string]string{}
@@ -210,7 +209,7 @@ func (v *View) NewNames() map[string]string {
 	return nil
 }
 
-// renamePerson gives a person of the backup a name that nobody has, and returns the old one.
+// renamePerson gives a person from the backup an unused name and returns the old name.
 func (b *builder) renamePerson(cluster rows, id string) (was string, err error) {
 	key := textKey(tabPerson, id)
 	p := decodePerson(key, b.Get(key))

@@ -57,7 +57,7 @@ func (n *node) everyPerson() (all string) {
 	return all
 }
 
-// signInAgain makes the session of a person anew, by their password.
+// signInAgain creates a new session for a person with their password.
 func (n *node) signInAgain(name string) todo.Code {
 	return n.account("", SignIn{Credential: Credential{Hash: hashOf(name), Person: idOf(name)}, Password: "password of " + name})
 }
@@ -97,7 +97,7 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 	n.sound()
 }
 
-// A restore does not bring back old passwords, nor anybody who was dismissed. It brings back preferences, and ends none.
+// A restore does not bring back old passwords, nor anybody who was dismissed. It brings back preferences, and deletes none.
 func TestRestoreKeepsAccounts(t *testing.T) {
 	n := household(t)
 	file := n.backup()

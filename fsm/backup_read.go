@@ -23,9 +23,9 @@ var errCutBackup = fmt.Errorf("the backup is cut short or %w", ErrDamaged)
 
 func damagedBackup(what string) error { return fmt.Errorf("the backup: %s: %w", what, ErrDamaged) }
 
-// CheckBackup reads a whole backup and returns its description. It fails with ErrNotBackup, with ErrDamaged for a damaged or
-// truncated one, with ErrUnknown for one of a newer todod, or with the reader's error. It checks texts with the rules for
-// requests, which may differ between releases: never call it when a log entry is applied.
+// CheckBackup reads a whole backup and returns its description. It fails with ErrNotBackup, with ErrDamaged for a
+// damaged or truncated one, with ErrUnknown for one from a newer todod, or with the reader's error. It checks texts
+// with the rules for requests, which may differ between releases. Never call it when a log entry is applied.
 func CheckBackup(from io.Reader) (BackupInfo, error) { return readBackup(from, true, nil) }
 
 // BackupHead reads the description at the beginning of a backup, which lacks counts and hash.
@@ -57,11 +57,11 @@ type backupReader struct {
 	// The current list, and how far it was read.
 	list       todo.List
 	named      string    // name of the last list, deleted ones included
-	left, open uint64    // entries that are to come, and open ones among them
+	left, open uint64    // entries still to be read, and how many of them are open
 	last       uint64    // ID of the last entry
 	trashed    uint64    // ID of the last entry in the trash
 	traced     [2]uint64 // ID and count of the last change of an entry
-	shared     string    // the last person with whom it is shared
+	shared     string    // person of the last share
 
 	people []string // their IDs, sorted
 }
@@ -140,7 +140,7 @@ func (r *backupReader) line() (string, error) {
 	}
 }
 
-// record reads one record. The payload is valid until the next.
+// record reads one record. The payload is valid until the next call.
 func (r *backupReader) record() (kind byte, payload []byte, err error) {
 	var head [2]byte
 	if err := r.read(head[:]); err != nil {
@@ -176,7 +176,7 @@ func (r *backupReader) length() (size uint64, err error) {
 	return 0, damagedBackup("a record has no end")
 }
 
-// take checks a record against those before it and passes it on.
+// take validates a record against the preceding ones and passes it to the builder.
 func (r *backupReader) take(kind byte, in *reader) error {
 	if kind != recEntry && (r.left != 0 || r.open != 0) {
 		return damagedBackup("a list has not as many entries as it counts")

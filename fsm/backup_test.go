@@ -130,7 +130,7 @@ func TestBackupMustMakeSense(t *testing.T) {
 	if _, err := CheckBackup(bytes.NewReader(made(whole))); err != nil {
 		t.Fatal(err)
 	}
-	// A todod with other Unicode tables may know characters that can be seen where this one knows none.
+	// A todod with newer Unicode tables may accept characters that this build does not know.
 	done.More = &todo.More{Tags: []string{"\u2fe0"}}
 	if _, err := CheckBackup(bytes.NewReader(made(whole))); err != nil {
 		t.Error(err)
@@ -270,7 +270,7 @@ func FuzzBackup(f *testing.F) {
 	b := backup(f, lived(f))
 	f.Add(b[:len(b)-sha256.Size])
 	f.Fuzz(func(t *testing.T, data []byte) {
-		sum := sha256.Sum256(data) // a fuzzer does not find it by itself
+		sum := sha256.Sum256(data) // the fuzzer cannot guess the hash
 		for _, data := range [][]byte{data, append(bytes.Clone(data), sum[:]...)} {
 			about, err := CheckBackup(bytes.NewReader(data))
 			if err == nil && (about.Size != int64(len(data)) || about.Hash != fmt.Sprintf("%x", sum)) || err != nil && !isBackupError(err) {
@@ -279,7 +279,7 @@ func FuzzBackup(f *testing.F) {
 			if err != nil {
 				continue
 			}
-			n := newNode(t) // what is taken can be restored
+			n := newNode(t) // an accepted backup must be restorable
 			stage(t, n, data)
 			n.do(toRestore(data, 9))
 			n.sound()

@@ -81,7 +81,7 @@ func (l *load) entries(n, size int) (logs []*raft.Log) {
 	return logs
 }
 
-// BenchmarkApply is the cost of one add, with its share of the flush each second and of the last one.
+// BenchmarkApply measures the cost of one add, with its share of the flush each second and of the last one.
 func BenchmarkApply(b *testing.B) {
 	for _, keyed := range []bool{false, true} {
 		for _, size := range []int{1, 16, 200} {
@@ -131,7 +131,7 @@ func (l *load) run(b *testing.B, logs []*raft.Log) {
 	}
 }
 
-// BenchmarkApplyFullWindow is an add that also deletes an old change.
+// BenchmarkApplyFullWindow measures an add that also deletes an old change.
 func BenchmarkApplyFullWindow(b *testing.B) {
 	l := newLoad(b, 1000, false)
 	l.run(b, l.entries(100_000, 200))
@@ -198,7 +198,7 @@ func BenchmarkView(b *testing.B) {
 			}
 		})
 	})
-	b.Run("writing", func(b *testing.B) { // beside an applier of some 10,000 adds a second
+	b.Run("writing", func(b *testing.B) { // while applying about 10,000 adds a second
 		stop, done := make(chan struct{}), make(chan struct{})
 		go func() {
 			defer close(done)
@@ -222,8 +222,8 @@ func BenchmarkView(b *testing.B) {
 	})
 }
 
-// BenchmarkOpen is the start of a node with 200,000 entries in 1,000 lists: the check of the whole file, and bolt's own
-// work when it opens one.
+// BenchmarkOpen measures the start of a node with 200,000 entries in 1,000 lists: the check of the whole file, and
+// bolt's own work when it opens one.
 func BenchmarkOpen(b *testing.B) {
 	l := newLoad(b, 1000, false)
 	l.run(b, l.entries(200_000, 200))

@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// Change has everything that one rev changed.
+// Change holds everything that one rev changed.
 type Change struct {
 	Rev   uint64
 	Time  int64 // Unix ms
@@ -32,7 +32,7 @@ func (r rows) change(rev uint64) (items []todo.Item, ok bool) {
 	return decodeChange(rev, b).Items, true
 }
 
-// Window is the range of changes that a state has: the revs First to Rev of one epoch. First is above Rev if there are none.
+// Window is the range of changes that a state retains: the revs First to Rev of one epoch. First is above Rev if there are none.
 type Window struct{ Epoch, First, Rev uint64 }
 
 // Has reports whether the window has all changes after a rev, up to its newest.
@@ -95,14 +95,14 @@ func (v *View) scanChanges(since uint64, visit func(rev uint64, payload []byte) 
 // Delta is what changed in a list between two revs.
 type Delta struct {
 	Upto     uint64       // the last rev that it covers; below the view's if there was too much for one delta
-	Entries  []todo.Entry // that changed, as they are in the view
+	Entries  []todo.Entry // changed entries, in the view's state
 	Gone     []uint64     // IDs of entries that are no longer in the list
 	Replaced bool         // another list has the name now: read all of it
 }
 
-// Delta returns what changed in a list after a rev, under whatever name it had. It ends with the change that brings it to limit
-// entries, or beyond size bytes of changes of any list. It leaves out an entry that changes again after Upto, which comes in the
-// next delta. ok is false if some of the changes, or the list's former names, are no longer kept.
+// Delta returns what changed in a list after a rev, under whatever name it had. It stops once it has limit entries or
+// has read size bytes of changes to any list. An entry that changes again after Upto is left for the next delta. ok is
+// false if some of the changes, or the list's former names, are no longer kept.
 func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if since+1 < v.meta.FirstChange {
@@ -170,18 +170,18 @@ func (r *Replica) storeChange(rev uint64, items []todo.Item) {
 	r.trimChanges(rev)
 }
 
-// maxTrim limits the changes that one command deletes: as many rows as a sweep deletes in a tenth of a second.
+// maxTrim limits the changes that one command deletes. Deleting this many rows takes about 0.1 s.
 const maxTrim = 4096
 
-// oldestChange caches the oldest change, so that a new one does not read it again.
+// oldestChange caches the oldest change, so that trimChanges need not reread it for every command.
 type oldestChange struct {
 	rev  uint64
 	time int64
 	size uint64 // of its row's payload
 }
 
-// trimChanges deletes changes that are older than changeLife or beyond the size in the settings. The newest changeFew stay, as
-// long as they are not larger than changeMost. Time is that of the commands, so every node deletes the same.
+// trimChanges deletes changes that are older than changeLife or exceed the configured size. It keeps the newest
+// changeFew unless they exceed changeMost bytes. It uses the time in the log, so all nodes delete the same changes.
 func (r *Replica) trimChanges(rev uint64) {
 	m, lim := &r.meta, &r.limits
 	size := lim.changeBytes

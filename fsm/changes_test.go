@@ -84,7 +84,7 @@ func TestTrimIsBounded(t *testing.T) {
 	n.sound()
 }
 
-// A cluster that is set to keep fewer changes deletes them in steps, equally on all nodes.
+// A cluster that is set to keep fewer changes deletes them in steps, identically on all nodes.
 func TestEventsMiB(t *testing.T) {
 	n := newNode(t)
 	other := newNode(t)

@@ -15,7 +15,7 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// overwrite changes bytes in the file of a running replica, as decay does.
+// overwrite changes bytes in the file of a running replica, to simulate bit rot.
 func (n *node) overwrite(find, put []byte) {
 	n.tb.Helper()
 	path := filepath.Join(n.dir, FileName)
@@ -31,7 +31,7 @@ func (n *node) overwrite(find, put []byte) {
 		n.tb.Fatal(err)
 	}
 	defer f.Close()
-	for at := 0; ; at += len(find) { // in pages that are free by now, too
+	for at := 0; ; at += len(find) { // including copies in free pages
 		i := bytes.Index(b[at:], find)
 		if i < 0 {
 			return
@@ -117,7 +117,7 @@ func TestRescan(t *testing.T) {
 	})
 }
 
-// A view fails if the file's count of flushes fits no published state.
+// A view fails if the file's flush counter matches no published state.
 func TestDamagedFlushCount(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
@@ -134,8 +134,8 @@ func TestDamagedFlushCount(t *testing.T) {
 	n.damaged(err)
 }
 
-// A flipped bit anywhere in a file that is not in use is found or harmless: it is in an unused page, or leaves the
-// state of the flush before.
+// A flipped bit anywhere in a file that is not in use is detected or harmless. A harmless flip is in an unused page, or
+// reverts to the previous flush.
 func TestFlippedBitsAtRest(t *testing.T) {
 	n := newNode(t)
 	history(n, 0, 40)

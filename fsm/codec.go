@@ -61,7 +61,7 @@ func (r *reader) bool() bool {
 	return v == 1
 }
 
-// count reads how many values of at least size bytes follow. So a damaged count cannot allocate more than the input could fill.
+// count reads the length of a sequence of values of at least size bytes each. It rejects a length that exceeds the input.
 func (r *reader) count(size int) int {
 	n := r.uvarint()
 	if n > uint64(len(r.b)/size) {
@@ -71,7 +71,7 @@ func (r *reader) count(size int) int {
 	return int(n)
 }
 
-// end returns an error unless the whole input was read and known.
+// end returns an error unless all input was consumed and recognised.
 func (r *reader) end() error {
 	if r.bad || r.unknown || len(r.b) != 0 {
 		return errShort
@@ -97,9 +97,9 @@ func appendUvarints(b []byte, vs ...uint64) []byte {
 	return b
 }
 
-// Fields that few entries and operations have are a sequence: for each field that is not zero its number and its value as a
-// text, in order of the numbers, and a 0 at the end. So each value has one encoding. A new field takes a new number and, after
-// a release, a new version of the commands.
+// Optional fields are encoded as a sequence that ends with a 0. Each non-zero field appears as its number and its
+// length-prefixed value, in ascending order, so the encoding is canonical. A new field needs a new number and, after a
+// release, a new command version.
 
 // fields reads such a sequence, and calls take with each number and value.
 func (r *reader) fields(take func(number byte, in *reader)) {
@@ -124,7 +124,7 @@ func (r *reader) fields(take func(number byte, in *reader)) {
 	}
 }
 
-// rest reads the rest of the input as a text.
+// rest reads the rest of the input as a string.
 func (r *reader) rest() string {
 	v := r.text(r.b)
 	r.b = nil
@@ -179,7 +179,7 @@ func appendTexts(b []byte, number byte, texts []string) []byte {
 	return appendBytes(append(b, number), v)
 }
 
-// entryBuffer holds one decoded entry after another. Their texts share the bytes of their rows.
+// entryBuffer is reusable storage for decoding entries. The decoded strings alias the bytes of the row.
 type entryBuffer struct {
 	entry todo.Entry
 	more  todo.More
@@ -195,7 +195,7 @@ func (buf *entryBuffer) decode(row []byte) *todo.Entry {
 	return &buf.entry
 }
 
-// text returns bytes of the input as a text: a copy, unless the input is decoded into a buffer.
+// text converts input bytes to a string. It copies them unless the reader has an entryBuffer.
 func (r *reader) text(b []byte) string {
 	if r.buf != nil {
 		return boltstore.SharedString(b)
@@ -203,7 +203,7 @@ func (r *reader) text(b []byte) string {
 	return string(b)
 }
 
-// room returns room for n texts.
+// room returns a slice of n strings, taken from the entryBuffer if there is one.
 func (r *reader) room(n int) []string {
 	if r.buf == nil {
 		return make([]string, n)

@@ -15,7 +15,7 @@ const (
 	listAddress  = 9
 )
 
-// appendList appends the row of a list: the numbers of every list, then optional fields.
+// appendList appends the row of a list: the mandatory numbers, then optional fields.
 func appendList(b []byte, l *todo.List) []byte {
 	b = appendUvarints(b, l.Num, l.LastID, l.Entries, l.Open, l.Rev, l.Mark)
 	if l.More == nil {

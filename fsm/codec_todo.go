@@ -175,8 +175,8 @@ func commandFlags(cmd *todo.Command) (f byte) {
 	return f
 }
 
-// DecodeTodo is the reverse of EncodeTodo. It fails with ErrDamaged, or with ErrUnknown for an operation or a field that this
-// program does not know: if it were dropped, nodes would diverge.
+// DecodeTodo is the reverse of EncodeTodo. It fails with ErrDamaged, or with ErrUnknown for an operation or a field
+// that this program does not know. Ignoring it would make the nodes diverge.
 func DecodeTodo(b []byte) (cmd todo.Command, err error) {
 	r := &reader{b: b}
 	f := r.byte()
@@ -219,8 +219,8 @@ func (r *reader) etags() []todo.ETag {
 	return tags
 }
 
-// The numbers of the fields of todo.More: those of todo.Table in order, then those that cannot be set. They are stored: never
-// renumber.
+// The field numbers of todo.More: first the fields of todo.Table in order, then the read-only fields. They are stored:
+// never renumber.
 const (
 	moreFirst     = 1
 	moreCompleted = 100
@@ -228,7 +228,7 @@ const (
 	moreAdder     = 102
 )
 
-// The operands of todo.Op that few operations have. They are stored: never renumber.
+// The optional operands of todo.Op. They are stored: never renumber.
 const (
 	opMore  = 1
 	opAt    = 2

@@ -24,7 +24,7 @@ func drawMore(t *rapid.T) *todo.More {
 	return m.Tidy()
 }
 
-// Fields that are set are decoded again, others take no room, and each value has one encoding.
+// Set fields round-trip, unset fields take no space, and the encoding is canonical.
 func TestOptionalFields(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := todo.Entry{ID: 1, Title: "Dentist", Date: "2018-12-19", Done: rapid.Bool().Draw(t, "done"), Rev: 5, Created: testTime, Updated: testTime, More: drawMore(t)}

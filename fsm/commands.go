@@ -7,7 +7,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// Type says what a command does. Types are stored: never renumber.
+// Type identifies the kind of a command. Types are stored: never renumber.
 type Type uint8
 
 // The types of command.
@@ -24,21 +24,21 @@ const (
 	TypeSettings Type = 10 // changes settings of the cluster
 	TypeToken    Type = 11 // lets new nodes join
 	TypePerson   Type = 12 // creates or changes a person
-	TypeSignIn   Type = 13 // makes a session or a token of a person
-	TypeSignOut  Type = 14 // ends some
-	TypeSeen     Type = 15 // notes that one was used
+	TypeSignIn   Type = 13 // creates a session or token
+	TypeSignOut  Type = 14 // revokes sessions or tokens
+	TypeSeen     Type = 15 // records the use of a session or token
 	TypeNote     Type = 16 // adds an audit record
 	TypeSecret   Type = 17 // changes a secret of the cluster
 
-	TypeFire     Type = 20 // alarms that are due ring
-	TypeDelivery Type = 21 // what became of a message with reminders
+	TypeFire     Type = 20 // rings alarms that are due
+	TypeDelivery Type = 21 // records the outcome of a delivery attempt
 	TypeTarget   Type = 22 // changes where somebody gets reminders
 	TypeMute     Type = 23 // turns the reminders of a list off or on for somebody
 
-	TypePreference Type = 24 // changes what somebody sets for all their devices
+	TypePreference Type = 24 // sets a person's preference
 )
 
-// open reports whether others than admins may send a command of the type. Apply looks closer at these.
+// open reports whether non-admins may send commands of this type. Their apply functions check the rights.
 func (t Type) open() bool {
 	return t == TypeTodo || t >= TypePerson && t <= TypeSeen || t >= TypeDelivery && t <= TypePreference
 }
@@ -61,12 +61,12 @@ func (c *Command) Size() int {
 	return 24 + len(c.Principal) + len(c.Key) + len(c.Payload)
 }
 
-// The payloads of commands. That of TypeTodo is made by EncodeTodo; Member, Settings and JoinToken are in files of their own.
+// The payloads of commands. EncodeTodo builds the payload of TypeTodo. Member, Settings and JoinToken are in separate files.
 
 // Term is the payload of TypeTerm.
 type Term struct {
 	Node  string // the leader
-	Epoch uint64 // of a cluster that has none yet; never 0
+	Epoch uint64 // used if the cluster has no epoch yet; never 0
 }
 
 // Session is the payload of TypeSession: one boot of a node. Opening a session closes the node's older ones. Opening it again
@@ -87,7 +87,7 @@ type Version struct{ Group uint64 } // the new version of the cluster, unless it
 type RestoreBackup struct {
 	Hash  string // as in BackupInfo
 	Size  int64  // in bytes
-	Epoch uint64 // that begins with the restore; never 0
+	Epoch uint64 // the new epoch; never 0
 }
 
 // Encode returns the payload.
@@ -117,13 +117,13 @@ const (
 	SessionClosed todo.Code = 66 // the command's session is not open
 	NumberClosed  todo.Code = 67 // the command's number in its session is closed
 	MemberKnown   todo.Code = 69 // the node ID or the data folder is known already
-	TermOver      todo.Code = 70 // the command was gathered in an earlier term than it was logged in
-	TokenOver     todo.Code = 71 // the join token has ended, is used up, or does not exist
-	SignedOut     todo.Code = 72 // the principal is unknown or has ended
+	TermOver      todo.Code = 70 // the command was batched in an earlier term than it was logged in
+	TokenOver     todo.Code = 71 // the join token has expired, is used up, or does not exist
+	SignedOut     todo.Code = 72 // the principal is unknown, expired or revoked
 	Forbidden     todo.Code = 73 // the principal may not do this
 	NoPerson      todo.Code = 74 // there is no such person, or they were dismissed
 	PersonKnown   todo.Code = 75 // somebody else has the name
-	LinkOver      todo.Code = 76 // the one-time link has ended, is used up, or does not exist
+	LinkOver      todo.Code = 76 // the one-time link has expired, is used up, or does not exist
 	LastAdmin     todo.Code = 77 // nobody else is an admin
 	PeopleFull    todo.Code = 78 // there are maxPeople people
 	SharesFull    todo.Code = 79 // maxShared lists are shared with the person
@@ -133,10 +133,10 @@ const (
 	NoMessage   todo.Code = 92 // there is no such message
 )
 
-// Result is the result of a command. It is equal on every node.
+// Result is the result of a command. It is identical on every node.
 type Result struct {
 	Code     todo.Code
-	At       int         // of a batch: the operation that was refused, from 0
+	At       int         // index of the refused operation in a batch
 	Epoch    uint64      // that Rev belongs to
 	Rev      uint64      // the command's rev, or the newest rev if it changed nothing
 	Time     int64       // the leader's time in the log entry, Unix ms

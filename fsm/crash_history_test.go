@@ -27,9 +27,9 @@ func history2(n *node, from, to int) {
 	}
 }
 
-// steps2 are the steps of history2, in their order: some go on from the one before.
+// steps2 are the steps of history2, in order. Some depend on the previous step.
 var steps2 = []func(n *node, i int) []*Command{
-	func(_ *node, i int) []*Command { // a tree, and one that is known elsewhere
+	func(_ *node, i int) []*Command { // a tree, and an entry with a UID
 		below := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "below", More: &todo.More{Notes: "n"}}, ParentOf: 1}
 		known := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "known", More: &todo.More{UID: fmt.Sprint("uid", i), Tags: []string{"home"}}}}
 		return []*Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")), todoCommand(addOp("a", fmt.Sprint("above ", i)), below), todoCommand(addOp("b", "to stay"))}

@@ -49,7 +49,7 @@ func (c *crashes) check(t *testing.T, want *node, steps ...string) {
 				return err
 			}
 			n.replay()
-			for _, log := range want.log { // what is committed after the crash
+			for _, log := range want.log { // entries committed after the crash
 				if last := img.log[len(img.log)-1].Index; log.Index > last {
 					n.r.Apply(log)
 				}
@@ -142,7 +142,7 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 	}
 	n.truncate(barrier.Index)
 	n.log = append(n.log, &raft.Log{Index: barrier.Index + 1, Term: 1, Data: EncodeLogEntry(EntryHeader{Time: testTime}, []*Command{addCommand("bob", "two")})})
-	n.crash() // the log begins above the barrier: so must the replica
+	n.crash() // the log begins above the barrier, so the replica must include it
 	if got := n.titles("bob"); got != "one two" {
 		t.Errorf("bob has %q", got)
 	}
@@ -159,7 +159,7 @@ func TestCrashInRestore(t *testing.T) {
 	if err := n.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	history2(n, 25, 45) // applied and not flushed when the replica comes
+	history2(n, 25, 45) // applied and not flushed when the replica arrives
 	n.log = leader.log
 	var c crashes
 	c.watch(n)

@@ -71,8 +71,8 @@ func reads(f func()) (err error) {
 func TestDamagedRows(t *testing.T) {
 	cases := map[string]struct {
 		key  string
-		read func(v *View)   // nil: only commands meet it
-		cmd  func() *Command // nil: only reads meet it
+		read func(v *View)   // nil: only commands access the row
+		cmd  func() *Command // nil: only reads access the row
 	}{
 		"entry": {numKey(tabEntry, 1, 1), func(v *View) { v.Entry("bob", 1) },
 			func() *Command { return todoCommand(patchDone("bob", 1)) }},

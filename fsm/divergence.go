@@ -17,8 +17,8 @@ func (m *meta) hash() Hash {
 	return Hash{Index: m.Index, Chain: fmt.Sprintf("%016x", m.Chain), Set: fmt.Sprintf("%016x", m.Set)}
 }
 
-// TypeMark is a command that changes nothing. After a log entry with one each node keeps its hashes, and the nodes compare
-// them. Equal hashes mean that everything they ever applied and all their rows are equal.
+// TypeMark changes nothing. Each node records its hashes after a log entry with a mark, and the nodes compare them.
+// Equal hashes mean that the nodes applied the same commands and have the same rows.
 
 // maxMarks is how many marks are kept for nodes that ask late.
 const maxMarks = 16
@@ -44,7 +44,7 @@ func (m *marks) add(h Hash) {
 	m.next = make(chan struct{})
 }
 
-// clear drops the marks of a state that another one replaced.
+// clear drops all marks when the state is replaced.
 func (m *marks) clear() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -85,8 +85,8 @@ func (r *Replica) NextHash(ctx context.Context, after uint64) (Hash, error) {
 	}
 }
 
-// Quarantine stops this replica from being sent to other nodes, and theirs from being received, for the reason given. nil
-// lifts the quarantine. It may be called concurrently.
+// Quarantine makes sending and receiving snapshots fail with the given error. Passing nil lifts the quarantine. It is
+// safe for concurrent use.
 func (r *Replica) Quarantine(why error) {
 	if why == nil {
 		r.quarantined.Store(nil)
@@ -95,7 +95,7 @@ func (r *Replica) Quarantine(why error) {
 	r.quarantined.Store(&why)
 }
 
-// Quarantined returns why no snapshot or backup of this replica may be made, nil if it may.
+// Quarantined returns the reason for the quarantine, or nil. A quarantined replica must not be sent or backed up.
 func (r *Replica) Quarantined() error {
 	if why := r.quarantined.Load(); why != nil {
 		return *why

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A process without file descriptors fails what needs one. Its disk is fine, so it goes on.
+// Running out of file descriptors fails the operation, but not the replica, because the disk is fine.
 func TestNoDescriptors(t *testing.T) {
 	b, n := older(t)
 	stage(t, n, b)

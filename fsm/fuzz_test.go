@@ -15,8 +15,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// Whatever can be read has one encoding only, the one that was read: so what a node
-// decodes and encodes again when it forwards has the same sums everywhere.
+// Every decodable input must re-encode to the same bytes, so that a forwarded command has the same checksums on every
+// node.
 
 func seedCommands() []*Command {
 	full := todo.Op{Kind: todo.Put, List: "\u00fc", ID: 300, Fields: todo.Fields{Set: 7, Title: "x", Date: "2018-12-19", Done: true},
@@ -40,7 +40,7 @@ func FuzzEnvelope(f *testing.F) {
 	f.Add(EncodeLogEntry(EntryHeader{Time: 0}, nil))
 	f.Add(EncodeLogEntry(EntryHeader{Time: testTime}, seedCommands()))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, data := range [][]byte{data, resum(data)} { // a fuzzer does not find the sum by itself
+		for _, data := range [][]byte{data, resum(data)} { // the fuzzer cannot guess the checksum
 			stamp, cmds, err := DecodeLogEntry(data)
 			if err != nil {
 				if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
@@ -101,8 +101,7 @@ func FuzzResult(f *testing.F) {
 	})
 }
 
-// FuzzRow expects that a row under a wrong key is refused, and that damaged payloads cause no panic but that of a
-// damaged row.
+// FuzzRow expects that a row under a wrong key is refused, and that damaged payloads cause only storage panics.
 func FuzzRow(f *testing.F) {
 	e := todo.Entry{ID: 1, Title: "Dentist", Date: "2018-12-19", Done: true, Rev: 5, Created: testTime, Updated: testTime}
 	f.Add("e1", appendEntry(boltstore.NewRow(0), &e))
@@ -111,7 +110,7 @@ func FuzzRow(f *testing.F) {
 	f.Add("at1", JoinToken{ID: "t1", Hash: "h", End: testTime, Nodes: 2, Replace: "n3"}.append(boltstore.NewRow(0)))
 	f.Add("t1", appendTrashed(boltstore.NewRow(0), &todo.Trashed{Kind: todo.Deleted, Rev: 5, At: testTime, Entry: e, With: []uint64{2, 3}}))
 	f.Add("t2", appendTrashed(boltstore.NewRow(0), &todo.Trashed{Kind: todo.MovedAway, Rev: 5, At: testTime, Entry: e, List: "eve", ID: 4, Num: 2}))
-	f.Add("w1", appendNames(boltstore.NewRow(0), &Names{since: 3, now: "eve", was: []formerly{{"ann", 5}, {"bob", 7}}}))
+	f.Add("w1", appendNames(boltstore.NewRow(0), &Names{since: 3, now: "eve", was: []formerName{{"ann", 5}, {"bob", 7}}}))
 	f.Add("h1", appendTrace(boltstore.NewRow(0), &todo.Trace{Rev: 5, At: testTime, Who: "ann", Kind: todo.Patch, From: todo.Fields{Title: "a"}, To: todo.Fields{Done: true, More: &whole}}))
 	m := newMeta()
 	f.Add(string(metaKey), m.Append(boltstore.NewRow(0)))

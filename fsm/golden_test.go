@@ -38,7 +38,7 @@ func TestGoldenLogs(t *testing.T) {
 // The golden logs have every version of every command that this program can apply.
 func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 	logged := map[[2]uint8]bool{
-		{uint8(TypeRestore), 1}: true, // restored.txt has what it comes to: it needs a backup beside the log
+		{uint8(TypeRestore), 1}: true, // covered by restored.txt, because it needs a backup as well as the log
 		{uint8(TypeTodo), 2}:    len(testTodo) > 0,
 	}
 	eachRelease(t, func(t *testing.T, dir string) {
@@ -212,7 +212,7 @@ func goldenHistory(n *node) {
 	goldenAccounts(n)
 }
 
-// goldenReminders lets alarms ring, and has a message delivered, postponed, given up and sent again.
+// goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
 func goldenReminders(n *node) {
 	n.do(todoCommand(reminding("rings", "a", "-PT15M"), reminding("rings", "b"), reminding("rings", "c")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
 	n.do(deliveryCommand(&n.outbox()[0], Delivered, 0))
@@ -278,7 +278,7 @@ func goldenLists(n *node) {
 	n.do(todoCommand(todo.Op{Kind: todo.Arrange, List: "whole", ID: 3, Where: todo.Where{Rel: todo.First}}),
 		todoCommand(todo.Op{Kind: todo.Arrange, List: "whole", ID: 2, Where: todo.Where{Rel: todo.Before, Neighbor: 1}}))
 	n.do(todoCommand(todo.Op{Kind: todo.Copy, List: "whole", ID: 1, To: "copies"}), todoCommand(todo.Op{Kind: todo.Move, List: "copies", ID: 1, To: "moved"}),
-		todoCommand(todo.Op{Kind: todo.Patch, List: "copies", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: "x"}})) // it is elsewhere
+		todoCommand(todo.Op{Kind: todo.Patch, List: "copies", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: "x"}})) // the entry has moved
 	e := n.do(todoCommand(patchDone("moved", 2)))[0].Items[0].Entry
 	n.do(todoCommand(todo.Op{Kind: todo.Patch, List: "whole", ID: 1, At: rev - 1, Next: &todo.Next{Date: "2019-06-19", Repeat: "FREQ=MONTHLY;INTERVAL=6"},
 		Fields: todo.Fields{Set: todo.FieldDone, Done: true}}), todoCommand(todo.Op{Kind: todo.Patch, List: "moved", ID: 2, At: e.Rev - 1, Fields: todo.Fields{Set: todo.FieldDone}}))
@@ -286,7 +286,7 @@ func goldenLists(n *node) {
 		ListMore: todo.ListMore{Title: "Bob's", Colour: "#3366cc", Archived: true, Sort: "due", TZ: "Europe/Zurich", Props: "{}"}}}))
 	n.do(todoCommand(todo.Op{Kind: todo.AddList, List: "Errands", ListFields: &todo.ListFields{Set: todo.ListColour, ListMore: todo.ListMore{Colour: "#3366cc", Address: "9f86d081"}}}))
 	rev = n.do(todoCommand(todo.Op{Kind: todo.PatchList, List: "renamed", ListFields: &todo.ListFields{Set: todo.ListTitle}}))[0].Rev
-	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(todo.Op{Kind: todo.Undo, Rev: rev - 1})) // the latter gave it its name
+	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(todo.Op{Kind: todo.Undo, Rev: rev - 1})) // the latter rev renamed the list
 	choice := &Command{Type: TypeTodo, Version: 1, Key: "a key of a choice", Payload: EncodeTodo(&todo.Command{Batch: true, Zone: "Europe/Zurich", Choice: "all that is done",
 		Ops: []todo.Op{{Kind: todo.Patch, List: "renamed", ID: 2, Fields: todo.Fields{Set: todo.FieldTags, More: &todo.More{Tags: []string{"a"}}}}}})}
 	again := *choice

@@ -53,7 +53,7 @@ func (n *node) open() {
 	if err != nil {
 		n.tb.Fatal(err)
 	}
-	r.end() // flushes come when the test says so
+	r.end() // the test triggers all flushes
 	if n.r = r; n.limit != nil {
 		r.limits = *n.limit
 	}
@@ -106,7 +106,7 @@ func (n *node) append(cmds ...*Command) *raft.Log {
 	return log
 }
 
-// Names of the file, as package boltstore has them.
+// Bucket and key names, copied from package boltstore.
 var (
 	rowsBucket = []byte("rows")
 	metaKey    = []byte("\x00meta")
@@ -280,7 +280,7 @@ func resum(body []byte) []byte {
 	return binary.BigEndian.AppendUint32(body, crc32.Checksum(body, castagnoli))
 }
 
-// entryText has all fields of an entry.
+// entryText formats all fields of an entry.
 func entryText(e todo.Entry) string {
 	more := *e.More.Get()
 	e.More = nil

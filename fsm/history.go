@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// traceKeys is the size in bytes that counts for the keys of each change in a history.
+// traceKeys is the overhead in bytes charged for the keys of each history record.
 const traceKeys = 64
 
 // storeTraces adds a change to the history of each entry that existed before the command.
@@ -23,7 +23,7 @@ func (r *Replica) storeTraces(rev uint64, who string) {
 	}
 }
 
-// setAdders notes who added the entries that a command put into lists: its sender, unless it moved them from other lists.
+// setAdders records the command's sender as the adder of each new entry. A moved entry keeps its original adder.
 func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 	for i := range changes {
 		it, who := &changes[i], by.id
@@ -46,8 +46,8 @@ func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 	}
 }
 
-// addTrace adds the newest change of an entry. It deletes the entry's oldest change beyond the limit, and the oldest changes of
-// all entries beyond theirs: never more than was added.
+// addTrace appends a change to an entry's history. It then deletes the oldest changes to enforce the per-entry limit
+// and the total size limit. It frees no more than the new change requires.
 func (r *Replica) addTrace(num, id uint64, t *todo.Trace) {
 	s, m := r.store, &r.meta
 	count := uint64(1)
@@ -88,7 +88,7 @@ func (r *Replica) oldestTrace() (string, bool) {
 	return key, true
 }
 
-// traceKey returns the key of a change from its row in the order by age.
+// traceKey converts a row of tabTraces to the corresponding key in tabHistory.
 func traceKey(key string, payload []byte) string {
 	if len(key) != 1+3*8 {
 		boltstore.PanicCorrupt(errShort)
@@ -109,7 +109,7 @@ func (r *Replica) dropTrace(key string) {
 	r.store.Delete(numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:])))
 }
 
-// forget marks the history of an entry that was deleted permanently to be swept.
+// forget schedules the history of a permanently deleted entry for sweeping.
 func (r *Replica) forget(num, id uint64) {
 	if r.rows().newestTrace(num, id) == "" {
 		return
@@ -155,7 +155,7 @@ func decodeTrace(b []byte) todo.Trace {
 	return t
 }
 
-// trace returns the change with a key.
+// trace returns the change with the given key.
 func (r rows) trace(key string) todo.Trace {
 	b := r.Get(key)
 	if b == nil {
@@ -170,9 +170,9 @@ type Trace struct {
 	todo.Trace
 }
 
-// History returns a page of the changes of an entry that is in the list or in its trash, and whether there are more. The newest
-// comes first, and last how the entry was added. The page begins below a count; 0 begins with the newest. ok is false if there is no
-// such entry.
+// History returns a page of an entry's changes, newest first, and whether there are more. The history ends with the
+// entry's creation. It returns only changes with Count < below, unless below is 0. ok is false if the entry is neither
+// in the list nor in its trash.
 func (v *View) History(list string, id, below uint64, limit int) (page []Trace, more, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num

@@ -10,7 +10,7 @@ import (
 
 // keyRow is the result kept under an idempotency key.
 type keyRow struct {
-	seq         uint64 // its place in the order in which the keys came
+	seq         uint64 // position in arrival order
 	time        int64
 	fingerprint string
 	result      []byte
@@ -69,7 +69,7 @@ func keyHash(principal, key string) string {
 	return string(tabKey) + string(sum[:keyHashSize])
 }
 
-// keyHashSize is how many bytes of the hash identify a key: enough that two keys never share them by chance.
+// keyHashSize is the number of hash bytes that identify a key. It is large enough to rule out accidental collisions.
 const keyHashSize = 16
 
 func fingerprint(payload []byte) string {
@@ -133,7 +133,7 @@ func shorten(cmd *todo.Command, res *Result, most int) *Result {
 	return &short
 }
 
-// isSingleAdd reports whether a command added one to-do. One with a choice does not count: repeated, it may have other texts.
+// isSingleAdd reports whether a command added one to-do. It is false with a Choice, because a retry may have other texts.
 func isSingleAdd(cmd *todo.Command, res *Result) bool {
 	return cmd.Choice == "" && len(res.Items) == 1 && res.Items[0].Kind == todo.Add
 }
@@ -153,7 +153,7 @@ func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
 	return res
 }
 
-// oldestKey caches the oldest key, so that a new key does not look it up again.
+// oldestKey caches the oldest key, so that makeRoom need not reread it for every new key.
 type oldestKey struct {
 	seq  uint64
 	time int64

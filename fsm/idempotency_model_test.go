@@ -24,10 +24,10 @@ type keptKey struct {
 type keyTable struct {
 	n    *node
 	now  int64
-	kept []keptKey // in the order they came in
+	kept []keptKey // in arrival order
 }
 
-// rows returns the keys of the replica, in the order in which they came.
+// rows returns the keys of the replica, in arrival order.
 func (k *keyTable) rows() (keys []string) {
 	v := k.n.view()
 	defer v.Close()
@@ -106,7 +106,7 @@ func (k *keyTable) evicted(t *rapid.T) {
 	}
 }
 
-// The table of keys follows the contract and its limits, whatever requests come when.
+// The table of keys follows the contract and its limits, for any sequence and timing of requests.
 func TestKeyTable(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {

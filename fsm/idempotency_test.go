@@ -41,7 +41,7 @@ func TestKeyReplay(t *testing.T) {
 		first[name] = n.do(keyed(requests[name], "key of "+name))[0]
 	}
 	_, rev := n.r.Applied()
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"})) // the answer is that of then
+	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"})) // a replay still returns the original result
 	check := func(t *testing.T, n *node) {
 		for name, c := range requests {
 			got, want := n.do(c)[0], first[name]
@@ -92,7 +92,7 @@ func TestKeysExpire(t *testing.T) {
 	if got := n.doAt(0, keyed(addCommand("bob", "one"), "k1")); !got.Replayed {
 		t.Errorf("time ran backwards: %+v", got)
 	}
-	n.doAt(day+5, keyed(addCommand("bob", "three"), "k3")) // lets k2 go
+	n.doAt(day+5, keyed(addCommand("bob", "three"), "k3")) // evicts k2
 	if m := n.r.meta; m.Keys != 2 || n.titles("bob") != "one two one three" {
 		t.Errorf("%d keys, bob has %q", m.Keys, n.titles("bob"))
 	}
@@ -125,7 +125,7 @@ func TestKeysFull(t *testing.T) {
 	if m := n.r.meta; m.Keys != 10 || m.FirstKey != 2 {
 		t.Errorf("%d keys from %d on, want 10 from 2: one went", m.Keys, m.FirstKey)
 	}
-	for i := range 20 { // at most two go with each, and no more than must
+	for i := range 20 { // each evicts at most two keys, and no more than necessary
 		before := n.r.meta.Keys
 		n.doAt(young*2+int64(i)*100_000_000, keyed(addCommand("bob", "x"), fmt.Sprint("late", i)))
 		if after := n.r.meta.Keys; before-after > 1 && after < before-1 {

@@ -9,10 +9,10 @@ import (
 	"todod/fsm/todo"
 )
 
-// indexRow is a row by which an entry is found: by date, uid, file name, parent or place.
+// indexRow is a row of a secondary index of entries: by date, uid, file name, parent or place.
 type indexRow struct {
 	key string
-	id  uint64 // the value; 0 where the key ends with it
+	id  uint64 // the entry ID as the row's value; 0 if the key ends with the ID
 }
 
 func (x *indexRow) row() []byte {
@@ -55,8 +55,8 @@ func decodeID(b []byte) uint64 {
 	return id
 }
 
-// unindex deletes the index rows that an entry lost. Call it for all entries of a command before storeEntry for any: one
-// entry may have taken what another gave up.
+// unindex deletes an entry's obsolete index rows. Call it for all entries of a command before any storeEntry, because
+// one entry may take over an index key from another.
 func (r *Replica) unindex(e *todo.TxnEntry) {
 	if !e.Existed {
 		return
@@ -98,8 +98,8 @@ func (r *Replica) storeEntry(e *todo.TxnEntry) {
 	}
 }
 
-// maxSkip limits how many entries with a place a search for neighbors skips. In a list that was ordered by hand completely
-// there are no others, and the search would read the whole list.
+// maxSkip limits how many manually placed entries a search for neighbors skips. Without it, the search would read the
+// entire list if all entries were placed manually.
 const maxSkip = 1000
 
 // around implements todo.View.Around. Entries that people moved are in the index by place; the others are sorted by ID.
@@ -148,7 +148,7 @@ func (r rows) around(num uint64, at todo.Position, back bool, limit int) (found 
 	return found, edge, more
 }
 
-// byID visits the entries whose IDs put them after a position, or before it, including those that have a place elsewhere.
+// byID visits the entries whose IDs put them after a position, or before it, including those that were placed manually.
 func (r rows) byID(num uint64, at todo.Position, back bool, visit func(e *todo.Entry, seen int) bool) {
 	own := todo.Position{Place: todo.Place{Hi: at.Hi}, ID: at.Hi}.Compare(at) // the entry with the ID at.Hi, against at
 	from, prefix, seen := numKey(tabEntry, num, at.Hi), numKey(tabEntry, num), 0
@@ -173,12 +173,12 @@ func positionOf(key string) todo.Position {
 	return todo.Position{Place: todo.Place{Hi: at(1), Lo: at(2)}, ID: at(3)}
 }
 
-// inOrder visits the entries of a list after a position, in the order that people gave them, until visit returns false.
+// inOrder visits the entries of a list after a position, in manual order, until visit returns false.
 func (r rows) inOrder(num uint64, at todo.Position, visit func(e todo.Entry) bool) {
 	const chunk = 128
 	prefix, goOn := numKey(tabPlace, num), true
 	placed := r.Keys(placeKey(num, at)+"\x00", after(prefix), chunk)
-	// visitPlaced visits the entries with a place before a position, or all that are left.
+	// visitPlaced visits the manually placed entries before a position, or all remaining ones.
 	visitPlaced := func(before todo.Position, all bool) bool {
 		for len(placed) > 0 {
 			p := positionOf(placed[0])

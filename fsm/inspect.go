@@ -18,8 +18,8 @@ var (
 	ErrForeign = boltstore.ErrForeign
 )
 
-// Exhausted reports whether an error means that there are no file descriptors or no memory left. That says nothing about
-// the disk.
+// Exhausted reports whether err means that the process ran out of file descriptors or memory. Such an error does not
+// indicate a disk failure.
 func Exhausted(err error) bool { return boltstore.Exhausted(err) }
 
 // Check reads the whole file of a replica that is not in use: each page, each row against its checksum, and all rows
@@ -37,9 +37,8 @@ func checkFile(path string) (m meta, err error) {
 	return m, err
 }
 
-// Rescan checks the whole file as Check does, while it is in use, in a tenth of one CPU's time. Damage is reported to
-// Config.Fatal. It delays nobody: it ends early with the context's error, or when another replica is put in place. It may
-// be called concurrently.
+// Rescan is Check for a file in use, throttled to a tenth of one CPU. It reports damage to Config.Fatal. It blocks no
+// other work, and stops early when ctx ends or another replica is installed. It is safe for concurrent use.
 func (r *Replica) Rescan(ctx context.Context) error { return r.store.Rescan(ctx) }
 
 // State describes a replica that is not in use.
@@ -71,7 +70,7 @@ func Inspect(dir string) (st State, err error) {
 	return st, err
 }
 
-// LoggedMembers returns the members that the data of a log entry names. It fails as DecodeLogEntry does.
+// LoggedMembers returns the members in the TypeMember commands of a log entry. It fails as DecodeLogEntry does.
 func LoggedMembers(data []byte) (members []Member, err error) {
 	_, cmds, err := DecodeLogEntry(data)
 	if err != nil {

@@ -10,19 +10,19 @@ import (
 	"todod/fsm/todo"
 )
 
-// JoinToken lets new nodes join the cluster until it ends. It is a row, and never part of a backup.
+// JoinToken lets new nodes join the cluster until it expires. It is a row, and never part of a backup.
 type JoinToken struct {
 	ID      string // random
 	Hash    string // SHA-256 of the secret in the token
-	End     int64  // Unix ms; in the payload of TypeToken, how many ms it lasts
-	Nodes   uint64 // how many more nodes it admits
+	End     int64  // expiry, Unix ms; in the payload of TypeToken, the lifetime in ms
+	Nodes   uint64 // remaining uses
 	Replace string // the removed member whose ID the new node may take, "" for none
 }
 
 const (
-	// maxTokens bounds the rows of tokens. A new token replaces the one that ends first.
+	// maxTokens limits the stored join tokens. A new token evicts the one that expires first.
 	maxTokens = 100
-	// keepTokens is how long a token is known after its end. A node that was admitted, and did not hear of it, asks again.
+	// keepTokens is how long an expired token is kept, so that an admitted node that missed the response can retry.
 	keepTokens = 24 * time.Hour
 )
 
@@ -38,10 +38,10 @@ func (r *reader) joinToken() JoinToken {
 	return JoinToken{ID: r.string(), Hash: r.string(), End: r.int(), Nodes: r.uvarint(), Replace: r.string()}
 }
 
-// applyToken stores a new token, and deletes those that are long over.
+// applyToken stores a new token, and deletes those that expired more than keepTokens ago.
 func (r *Replica) applyToken(t JoinToken) Result {
 	tokens := r.rows().joinTokens()
-	if slices.ContainsFunc(tokens, func(old JoinToken) bool { return old.ID == t.ID }) { // perhaps it was ended
+	if slices.ContainsFunc(tokens, func(old JoinToken) bool { return old.ID == t.ID }) { // it may have been revoked
 		return r.refuse(todo.OK)
 	}
 	slices.SortStableFunc(tokens, func(a, b JoinToken) int { return cmp.Compare(a.End, b.End) })
@@ -59,7 +59,7 @@ func (r *Replica) storeToken(t JoinToken) {
 	r.store.Put(textKey(tabToken, t.ID), t.append(boltstore.NewRow(128)))
 }
 
-// useToken takes one use from the token by which a new member joins. It returns false if the token does not admit it.
+// useToken consumes one use of a new member's join token. It returns false if the token does not admit the member.
 func (r *Replica) useToken(m Member, replaces bool) bool {
 	t, ok := r.rows().joinToken(m.Token)
 	if !ok || t.Nodes == 0 || t.End < r.meta.Time || replaces && t.Replace != m.ID {
@@ -93,7 +93,7 @@ func (r rows) joinTokens() (tokens []JoinToken) {
 	return tokens
 }
 
-// JoinToken returns a token that may have ended.
+// JoinToken returns the join token with the given ID, even if it has expired.
 func (v *View) JoinToken(id string) (JoinToken, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.joinToken(id)

@@ -12,7 +12,7 @@ func joinToken(id string, lasts time.Duration, nodes uint64, replace string) *Co
 	return &Command{Type: TypeToken, Version: 1, Payload: JoinToken{ID: id, Hash: "h-" + id, End: lasts.Milliseconds(), Nodes: nodes, Replace: replace}.Encode()}
 }
 
-// A token admits as many new nodes as it says, until it ends by the cluster's time.
+// A token admits the given number of nodes, until it expires by the cluster's time.
 func TestJoinTokens(t *testing.T) {
 	n := newNode(t)
 	join := func(id, folder, token string) *Command {
@@ -26,10 +26,10 @@ func TestJoinTokens(t *testing.T) {
 		want todo.Code
 	}{
 		{join("n1", "f1", ""), todo.OK},
-		{join("n2", "f2", "t1"), TokenOver}, // there is none
+		{join("n2", "f2", "t1"), TokenOver}, // no such token
 		{joinToken("t1", time.Hour, 2, ""), todo.OK},
 		{join("n2", "f2", "t1"), todo.OK},
-		{join("n2", "f2", "t1"), todo.OK}, // the answer was lost: this takes no second use
+		{join("n2", "f2", "t1"), todo.OK}, // a retry does not consume a second use
 		{join("n3", "f2", "t1"), MemberKnown},
 		{join("n3", "f3", "t1"), todo.OK},
 		{join("n4", "f4", "t1"), TokenOver},

@@ -6,14 +6,14 @@ import "todod/fsm/todo"
 // them.
 type limits struct {
 	changeBytes uint64 // of change rows; Settings.EventsMiB replaces it
-	changeMost  uint64 // bytes of the newest changeFew changes, which stay within it however old they are
+	changeMost  uint64 // size limit in bytes for the newest changeFew changes, which do not expire
 	changeFew   uint64
 	changeLife  int64 // ms after which a change may be deleted
 
 	keys       uint64 // idempotency keys
 	keyBytes   uint64 // of the results kept with them
 	keyLife    int64  // ms after which a key is deleted
-	keyMinLife int64  // ms for which a key stays, however many come
+	keyMinLife int64  // minimum ms for which a key is kept, even if the table is full
 	keyBody    int    // bytes of one result; a larger one loses its texts
 
 	trash        uint64 // entries in the trash of a list

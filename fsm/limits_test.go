@@ -152,7 +152,7 @@ func TestBackpressure(t *testing.T) {
 	if rows := n.waiting(); rows != 0 {
 		t.Errorf("%d rows wait after a flush", rows)
 	}
-	for range 100 { // what replaces a row takes its room
+	for range 100 { // a replaced row is not counted twice
 		n.do(todoCommand(patchTitle("list1", 1, "a"), patchTitle("list1", 1, "b")))
 	}
 	n.sound()
@@ -175,7 +175,7 @@ func TestMembers(t *testing.T) {
 		{Member{"n2", "f2", "http2", "raft2", Known, ""}, todo.OK},
 		{Member{"n1", "f1", "http9", "raft9", Removed, ""}, todo.OK},
 		{Member{"n1", "f1", "http9", "raft9", Removed, ""}, todo.OK},   // twice
-		{Member{"n1", "f1", "http9", "raft9", Known, ""}, MemberKnown}, // never again
+		{Member{"n1", "f1", "http9", "raft9", Known, ""}, MemberKnown}, // a removed node cannot rejoin
 		{Member{"n1", "f3", "http9", "raft9", Known, ""}, MemberKnown},
 		{Member{"n3", "f1", "http9", "raft9", Known, ""}, MemberKnown},
 	}
@@ -200,7 +200,7 @@ func TestMembers(t *testing.T) {
 
 func TestTermAndTime(t *testing.T) {
 	n := newNode(t)
-	for _, epoch := range []uint64{7, 8} { // the first term of a group begins its epoch, no later one does
+	for _, epoch := range []uint64{7, 8} { // only the first term of a cluster sets its epoch
 		if got := n.do(&Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", epoch}.Encode()})[0]; got.Epoch != 7 || got.Rev != 0 {
 			t.Errorf("term with epoch %d came to %+v", epoch, got)
 		}

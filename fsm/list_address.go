@@ -7,13 +7,13 @@ import (
 	"todod/fsm/todo"
 )
 
-// An own list has the address that todo.List.Address returns, which is stored like a name: with the ID of its owner. For
-// everybody else it has another one, which is made of its mark: no list, share or renaming can ever lead it elsewhere.
+// The owner sees a list at todo.List.Address, which is stored with the owner's ID, like a name. Everybody else sees it
+// at an address derived from its mark. New lists, shares and renames can never redirect that address.
 
 // sharedPrefix begins the addresses of lists that others share.
 const sharedPrefix = "~"
 
-// AddressOf returns the last part of the address of a list in CalDAV, in the home of the person to whom the view belongs.
+// AddressOf returns the last segment of a list's CalDAV address in the home of the view's principal.
 func (v *View) AddressOf(l *todo.List) string {
 	if owner, _ := todo.CutOwner(l.Name); owner != "" {
 		return sharedPrefix + strconv.FormatUint(l.Mark, 36)
@@ -22,13 +22,13 @@ func (v *View) AddressOf(l *todo.List) string {
 	return address
 }
 
-// Address returns the list with an address in the home of the person to whom the view belongs, if it exists.
+// Address returns the list at a CalDAV address in the home of the view's principal, if it exists.
 func (v *View) Address(address string) (todo.List, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	stored := v.as.storedName(v.as.self(), address)
 	for _, name := range []string{stored, v.rows.addressed(stored)} {
 		if l := v.rows.list(name); l.Num != 0 && !l.InTrash() && l.Address() == stored {
-			l = v.list(v.as.calls(name))
+			l = v.list(v.as.displayName(name))
 			return l, l.Num != 0
 		}
 	}
@@ -36,7 +36,7 @@ func (v *View) Address(address string) (todo.List, bool) {
 		return todo.List{}, false
 	}
 	for _, l := range v.as.others() {
-		if l.Name = v.as.calls(l.Name); v.AddressOf(&l) == address {
+		if l.Name = v.as.displayName(l.Name); v.AddressOf(&l) == address {
 			return l, true
 		}
 	}

@@ -11,17 +11,17 @@ import (
 // renamings.
 const maxNames = 32
 
-// Names are the names that a list had, so that a client who followed it under one continues under another.
+// Names is the name history of a list. It lets a client follow the list across renames.
 type Names struct {
-	since uint64     // complete for revs above this one
-	was   []formerly // oldest first
+	since uint64       // complete for revs above this one
+	was   []formerName // oldest first
 	now   string
 }
 
-// formerly is a name that a list had.
-type formerly struct {
+// formerName is an earlier name of a list.
+type formerName struct {
 	name  string
-	until uint64 // the rev that renamed the list; it had both names there
+	until uint64 // the rev that renamed the list; both names are valid at this rev
 }
 
 // Has reports whether the list had a name at a rev.
@@ -47,7 +47,7 @@ func (v *View) Names(list string, since uint64) (names Names, ok bool) {
 	names, ok = v.rows.namesSince(v.Stored(list), since)
 	names.now = list
 	for i := range names.was {
-		names.was[i].name = v.as.calls(names.was[i].name)
+		names.was[i].name = v.as.displayName(names.was[i].name)
 	}
 	return names, ok
 }
@@ -71,7 +71,7 @@ func (v *View) Renamed(name string) (now string, ok bool) {
 		return "", false
 	}
 	now = v.rows.names(was).now
-	return v.as.calls(now), v.rows.list(now).Num == was // it may have been deleted since
+	return v.as.displayName(now), v.rows.list(now).Num == was // it may have been deleted since
 }
 
 // names returns the names of a list; all empty if it was never renamed.
@@ -86,9 +86,9 @@ func (r rows) names(num uint64) (n Names) {
 func decodeNames(b []byte) (n Names) {
 	in := &reader{b: b}
 	n.since, n.now = in.uvarint(), in.string()
-	n.was = make([]formerly, in.count(2))
+	n.was = make([]formerName, in.count(2))
 	for i := range n.was {
-		n.was[i] = formerly{in.string(), in.uvarint()}
+		n.was[i] = formerName{in.string(), in.uvarint()}
 	}
 	in.must()
 	return n
@@ -109,7 +109,7 @@ func (r *Replica) storeName(renamed *todo.Renaming, rev uint64) {
 	if n.now = renamed.To; renamed.From == "" { // another list may have had the old name in the meantime
 		n.since, n.was = rev-1, nil
 	} else {
-		n.was = append(n.was, formerly{renamed.From, rev})
+		n.was = append(n.was, formerName{renamed.From, rev})
 	}
 	if len(n.was) > maxNames {
 		n.since, n.was = n.was[0].until, n.was[1:]

@@ -16,15 +16,15 @@ func renameOp(list, to string) todo.Op { return todo.Op{Kind: todo.PatchList, Li
 
 // namedList is a list, under whatever name.
 type namedList struct {
-	revs    []uint64 // that are told to who follows it: also those of a list that had its first name before it
+	revs    []uint64 // revs sent to its followers, including those of an earlier list with its first name
 	renamed []uint64
 }
 
 // namesModel is what TestNames expects.
 type namesModel struct {
-	lists map[string]*namedList // by what they are called
+	lists map[string]*namedList // by current name
 	told  map[string][]uint64   // revs by the names in them
-	home  string                // what the list is called that is followed all the time
+	home  string                // current name of the list that is followed throughout
 }
 
 func with(revs []uint64, rev uint64) []uint64 {
@@ -241,7 +241,7 @@ func TestMovesAreRestored(t *testing.T) {
 	}
 }
 
-// Names without a list are not among the rows of the lists, so reading all lists takes as long as there are lists.
+// Former names are stored apart from lists, so they do not slow down a scan of all lists.
 func TestFormerNamesAreApart(t *testing.T) {
 	n := newNode(t)
 	stored := func() string {

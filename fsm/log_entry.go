@@ -15,8 +15,8 @@ import (
 //	for each command: type | command version | flags | principal | session | number | low | key | payload
 //	CRC32C of everything before it (4 bytes, big endian)
 //
-// Numbers are uvarints, texts are preceded by their length. A log entry that cannot be read halts the node: if it skipped the
-// entry, its state would diverge.
+// Numbers are uvarints, and strings are length-prefixed. A log entry that cannot be read halts the node, because
+// skipping it would make the state diverge.
 const (
 	magic           = "td"
 	logEntryVersion = 1
@@ -32,9 +32,9 @@ var ErrUnknown = boltstore.ErrUnknown
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// EntryHeader is what the leader writes into a log entry.
+// EntryHeader holds the leader's term and time for a log entry.
 type EntryHeader struct {
-	Term uint64 // in which the commands were gathered; 0 for any
+	Term uint64 // in which the commands were batched; 0 for any
 	Time int64  // Unix ms
 }
 

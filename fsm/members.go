@@ -5,7 +5,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// Status says whether a node belongs to the cluster. Stored: never renumber.
+// Status records whether a node belongs to the cluster. Stored: never renumber.
 type Status uint8
 
 // The statuses of a member.
@@ -36,9 +36,9 @@ func (r *reader) member() (m Member) {
 	return m
 }
 
-// applyMember records a member. It refuses an ID that is known with another data folder, a folder that is known under another
-// ID, and a removed node that joins again. Only a token may give the ID of a removed node to another one. Removing a node
-// closes its session: there are never more sessions than members.
+// applyMember records a member. It refuses an ID that is known with another data folder, a folder that is known under
+// another ID, and a removed node that joins again. Only a token may give the ID of a removed node to a new node.
+// Removing a node closes its session, so there are never more sessions than members.
 func (r *Replica) applyMember(m Member) Result {
 	s := r.store
 	old, known := r.rows().member(m.ID)

@@ -8,7 +8,7 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// meta is the replica's record of itself: one row, written in the same transaction as the rows that it describes.
+// meta is the replica's metadata. It is one row, written in the same transaction as the rows that it describes.
 type meta struct {
 	boltstore.Head
 
@@ -31,23 +31,23 @@ type meta struct {
 
 	HistoryBytes uint64 // of the histories of entries
 	TrashDays    uint64 // how long trash is kept; 0: todo.TrashDays
-	EventsMiB    uint64 // how much of the changes is kept; 0: limits.changeBytes
+	EventsMiB    uint64 // size limit of the change rows; 0: limits.changeBytes
 
 	First string // ID of the first person; "": there are no accounts
 
 	Quiet          uint64 // alarms up to the last restore of a backup stay silent, Unix ms
-	MarkRev        uint64 // the last rev after which some entry may ring at another time
+	MarkRev        uint64 // the last rev that may have changed alarm times
 	NextMessage    uint64 // number of the next message with reminders
-	Outbox, Failed uint64 // messages that wait, and that were given up
+	Outbox, Failed uint64 // counts of pending and failed messages
 
-	Clocks uint64 // how often somebody chose another RemindAt since the node started; it is not stored
+	Clocks uint64 // counts changes of RemindAt since the node started; not stored
 }
 
 func newMeta() meta {
 	return meta{Head: boltstore.Head{Flush: 1}, Group: 1, NextList: 1, NextSession: 1, FirstChange: 1, FirstKey: 1, NextKey: 1}
 }
 
-// Clone returns a copy, as a boltstore.Meta must.
+// Clone implements boltstore.Meta.
 func (m *meta) Clone() boltstore.Meta { c := *m; return &c }
 
 // numbers returns the stored numbers in their order. Time, which is signed, is passed in.
@@ -80,7 +80,7 @@ func (m *meta) Decode(payload []byte) error {
 	return in.end()
 }
 
-// link extends the chain by one command and its result.
+// link extends the hash chain with a command and its result.
 func (m *meta) link(payload, result []byte) {
 	var head [24]byte
 	binary.BigEndian.PutUint64(head[0:], m.Chain)

@@ -41,7 +41,7 @@ func (h *households) clone() *households {
 	return c
 }
 
-// may returns the list that a person calls by a name, and what they may do with it.
+// may returns the list that a person means by a name, and their right to it.
 func (h *households) may(who, called string) (name string, l *ownedList, right todo.Right) {
 	owner, bare := todo.CutOwner(called)
 	if owner == "" {
@@ -57,7 +57,7 @@ func (h *households) may(who, called string) (name string, l *ownedList, right t
 	return name, l, l.shared[who]
 }
 
-// do returns the code that an operation of a person must come to, and applies it.
+// do applies a person's operation to the model and returns the expected code.
 func (h *households) do(who string, op *todo.Op) todo.Code {
 	if !h.signed[who] {
 		return SignedOut
@@ -127,7 +127,7 @@ func (h *households) seen(who string) string {
 	return strings.Join(all, " ")
 }
 
-// sees is seen, of a node.
+// sees is like seen, but reads a node.
 func (n *node) sees(who string) string {
 	v := n.view()
 	defer v.Close()

@@ -145,7 +145,7 @@ var (
 	})
 )
 
-// genOps makes a batch, whose operations often meet the same entry.
+// genOps makes a batch, whose operations often touch the same entry.
 var genOps = rapid.Custom(func(t *rapid.T) []todo.Op {
 	ops := rapid.SliceOfN(genOp, 1, 5).Draw(t, "ops")
 	for i := 1; i < len(ops); i++ {
@@ -156,7 +156,7 @@ var genOps = rapid.Custom(func(t *rapid.T) []todo.Op {
 	return ops
 })
 
-// restored is the state after a backup of saved was restored: no ID is given twice, and the rev is above both.
+// restored returns the state after restoring a backup of saved. No ID is reused, and the rev is above both.
 func (m *model) restored(saved *model) *model {
 	next := saved.clone()
 	for name, id := range m.ids {
@@ -287,7 +287,7 @@ func rapidNode(t *rapid.T, parent string) *node {
 	return n
 }
 
-// compare reads everything in every way.
+// compare checks the node against the model with every kind of read.
 func (m *model) compare(t *rapid.T, n *node) {
 	v := n.view()
 	defer v.Close()
@@ -357,7 +357,7 @@ func selectEntries(all []todo.Entry, q Query) (chosen []todo.Entry) {
 }
 
 // The same commands give the same state, however they are packed into log entries and batches, and whenever flushes
-// come.
+// happen.
 func TestBatchingIndependence(t *testing.T) {
 	l := newLoad(t, 5, true)
 	var cmds []*Command

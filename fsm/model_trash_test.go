@@ -13,14 +13,14 @@ import (
 	"todod/fsm/todo"
 )
 
-// trashModel has lists with their trash, and whole copies of what each rev changed: undo without a history.
+// trashModel models lists and their trash. It implements undo with full copies of each rev's changes instead of a history.
 type trashModel struct {
 	live, trash map[todo.Ref]modelEntry
 	lists       map[string]bool
 	ids         map[string]uint64
 	rev         uint64
 	revs        map[uint64]modelRev
-	as          map[modelLeft]uint64 // what an undo left: as which rev had left it
+	as          map[modelLeft]uint64 // after an undo: the rev whose state was restored
 	gone        []modelGone          // deleted lists, the oldest first
 }
 
@@ -58,7 +58,7 @@ func (m *trashModel) isAsLeft(ref todo.Ref, last, rev uint64) bool {
 type modelRev struct {
 	before, after map[todo.Ref]modelEntry
 	touched       []todo.Ref
-	prior         map[todo.Ref]uint64 // the rev that had left an entry as it was before, in the list or in the trash
+	prior         map[todo.Ref]uint64 // the rev that produced an entry's previous state, in the list or in the trash
 	lasting       bool                // it deleted a list, or something permanently
 	deleted       string              // the list that it deleted, if it did nothing else
 	restored      bool                // it restored a list
@@ -197,7 +197,7 @@ func takeList(from map[todo.Ref]modelEntry, list, to string) map[todo.Ref]modelE
 	return taken
 }
 
-// newestGone returns the index of the list of a name that was deleted last, -1 if there is none.
+// newestGone returns the index of the most recently deleted list with the name, -1 if there is none.
 func (m *trashModel) newestGone(name string) int {
 	for i := len(m.gone) - 1; i >= 0; i-- {
 		if m.gone[i].name == name {
@@ -306,7 +306,7 @@ func stateOf(n *node) string {
 func genTrashOps(t *rapid.T, m *trashModel) []todo.Op {
 	if rapid.IntRange(0, 3).Draw(t, "undo") == 0 {
 		rev := rapid.Uint64Range(max(m.rev, 6)-5, m.rev+1).Draw(t, "rev")
-		if m.revs[rev].restored { // TestUndoOfDeletedList has these
+		if m.revs[rev].restored { // TestUndoOfDeletedList covers these
 			rev = m.rev + 1
 		}
 		return []todo.Op{{Kind: todo.Undo, Rev: rev}}
@@ -343,7 +343,7 @@ func genTrashOps(t *rapid.T, m *trashModel) []todo.Op {
 	return ops
 }
 
-// Deleting, restoring and undoing agree with a model that keeps whole copies. One node applies each command alone; the
+// Deleting, restoring and undoing agree with a model that keeps full copies. One node applies each command alone; the
 // other gets batches, flushes, crashes and receives replicas. Deleting everything leaves nothing.
 func TestTrashModel(t *testing.T) {
 	dir := t.TempDir()

@@ -80,8 +80,8 @@ func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
 	return true
 }
 
-// torn returns the entries that must stay because others are below them, or because their parent is gone. One that came out
-// of the trash moves to the top level instead.
+// torn returns the entries that an undo must skip because they have subtasks or their parent is gone. A restored entry
+// moves to the top level instead.
 func (m *trashModel) torn(r *modelRev) (refs []todo.Ref) {
 	for ref, e := range m.live {
 		above := todo.Ref{List: ref.List, ID: e.parent}

@@ -10,7 +10,7 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// NewCluster describes the cluster that a replica starts after its own lost its majority permanently.
+// NewCluster describes the cluster that a replica starts after the old cluster has lost its majority permanently.
 type NewCluster struct {
 	Group       string // ID of the new cluster
 	Node        string // its only member
@@ -19,9 +19,9 @@ type NewCluster struct {
 	Epoch       uint64
 }
 
-// ForceNewCluster makes the newest state that of a new cluster, durably. Lists, entries, rev, changes and idempotency keys
-// stay. The old cluster's sessions are closed, so a command still on its way in one is refused. Of the members only c.Node
-// stays known: the others have data folders of the old cluster, and must join as new nodes.
+// ForceNewCluster durably turns the newest state into the state of a new cluster. Lists, entries, rev, changes and
+// idempotency keys stay. The old cluster's sessions are closed, so commands still in flight are refused. Only c.Node
+// remains a member. The others have data folders of the old cluster, and must join as new nodes.
 func (r *Replica) ForceNewCluster(c NewCluster) error {
 	s := r.store
 	if err := s.Begin(); err != nil {
@@ -56,7 +56,7 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	return nil
 }
 
-// forgetMembers deletes what is known of all nodes but one.
+// forgetMembers deletes all join tokens and the records of all nodes except one.
 func (r *Replica) forgetMembers(but string) {
 	s := r.store
 	own, known := r.rows().member(but)

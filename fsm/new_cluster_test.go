@@ -57,7 +57,7 @@ func TestForceNewCluster(t *testing.T) {
 		len(st.Members) != 1 || st.Members[0].Folder != "Fn1" {
 		t.Errorf("the file says %+v", st)
 	}
-	n.log = nil // the new group's begins empty
+	n.log = nil // the new cluster starts with an empty log
 	n.open()
 	if h := n.r.Hash(); h.Chain != st.Chain || h.Set != st.Set {
 		t.Errorf("hashes %+v and %+v", h, st)

@@ -11,8 +11,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// Message has reminders for one target. It is in the outbox from the firing until it was delivered or given up. Each attempt to
-// deliver it has the same ID.
+// Message carries reminders to one target. It stays in the outbox until it is delivered or delivery is abandoned. All
+// delivery attempts use the same ID.
 type Message struct {
 	Number uint64
 	ID     string
@@ -20,36 +20,36 @@ type Message struct {
 	Target string // its ID
 	Next   int64  // when to try, Unix ms
 	Tries  uint64 // so far
-	Error  string // of the last one
+	Error  string // of the last attempt
 
 	Reminders []Reminder // none in the first message of a target
-	More      uint64     // reminders that are not in Reminders
+	More      uint64     // number of reminders omitted from Reminders
 }
 
-// Reminder is what a message says of an entry whose alarm rang.
+// Reminder describes an entry whose alarm rang.
 type Reminder struct {
 	List           string
 	ID             uint64
-	Title          string // the beginning of it
-	Date, Time, TZ string // when it is due: a repeating entry at the date that rang
+	Title          string // truncated to maxReminderTitle
+	Date, Time, TZ string // due date and time; for a repeating entry, of the occurrence that rang
 	At             int64  // of the alarm, Unix ms
 }
 
 const (
-	// maxOutbox is how many messages may wait. Later ones are given up at once.
+	// maxOutbox limits the pending messages. Further messages fail immediately.
 	maxOutbox = 100_000
-	// maxFailed is how many messages that were given up are kept, and failedDays how long.
+	// maxFailed and failedDays limit the number and age of stored failed messages.
 	maxFailed  = 1000
 	failedDays = 30
-	// maxTogether is how many reminders a message names. Of the others it has only the number.
-	maxTogether = 200
-	// maxReminderTitle is how many bytes of a title a message has: services for notifications take about 4 KB.
+	// maxPerMessage limits the reminders listed in one message. The rest are only counted.
+	maxPerMessage = 200
+	// maxReminderTitle limits a title in a message, in bytes. Notification services accept about 4 KB.
 	maxReminderTitle = 200
-	// tooLate is how late an alarm may be to make a message, for example after all nodes were off.
+	// tooLate is the delay beyond which an alarm creates no message, for example after all nodes were down.
 	tooLate = dayMS
 	minute  = 60_000
-	// minuteMargin is how long after its end the message with the rest of a minute is sent: commands with earlier times may
-	// still be on their way.
+	// minuteMargin delays the digest message past the end of its minute, because commands with earlier times may still
+	// be in flight.
 	minuteMargin = 1000
 )
 
@@ -59,7 +59,7 @@ func messageID(target string, first []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// send puts alarms of a list into messages to everybody who sees the list and has not muted it.
+// send queues messages about a list's alarms for everybody who can read the list and has not muted it.
 func (r *Replica) send(list *todo.List, rang []todo.Item) {
 	var reminders []Reminder
 	for i := range rang {
@@ -79,7 +79,7 @@ func (r *Replica) send(list *todo.List, rang []todo.Item) {
 		}
 		targets := r.rows().targets(person.settings())
 		for i := range reminders {
-			reminders[i].List = person.calls(list.Name)
+			reminders[i].List = person.displayName(list.Name)
 		}
 		for i := range targets {
 			if t := &targets[i]; t.Off == "" {
@@ -102,7 +102,7 @@ func (r *Replica) readers(list *todo.List) (people []actor) {
 	return people
 }
 
-// cut returns the beginning of a title.
+// cut truncates a title to maxReminderTitle bytes and adds an ellipsis.
 func cut(title string) string {
 	if len(title) <= maxReminderTitle {
 		return title
@@ -114,8 +114,8 @@ func cut(title string) string {
 	return title[:end] + "…"
 }
 
-// sendTo puts reminders into messages to one target. A few get a message each, many come together. So do those beyond
-// maxMinute messages a minute, at the end of that minute.
+// sendTo queues reminders for one target. Up to maxMinute reminders get a message each, and more share one message.
+// After maxMinute messages in a minute, further reminders go into a digest at the end of that minute.
 func (r *Replica) sendTo(t *Target, mark uint64, reminders []Reminder) {
 	now := r.meta.Time
 	if now-t.From >= minute {
@@ -144,12 +144,12 @@ func newMessage(t *Target, mark uint64, reminders []Reminder, next int64) *Messa
 }
 
 func (m *Message) add(reminders []Reminder) {
-	room := min(maxTogether-len(m.Reminders), len(reminders))
+	room := min(maxPerMessage-len(m.Reminders), len(reminders))
 	m.Reminders = append(m.Reminders, reminders[:room]...)
 	m.More += uint64(len(reminders) - room)
 }
 
-// collect adds reminders to the message at the end of the target's minute.
+// collect adds reminders to the digest at the end of the target's minute.
 func (r *Replica) collect(t *Target, mark uint64, reminders []Reminder) {
 	end := t.From + minute + minuteMargin
 	if m, ok := r.rows().message(tabOutbox, end, t.Last); ok && t.Last != 0 {
@@ -162,7 +162,7 @@ func (r *Replica) collect(t *Target, mark uint64, reminders []Reminder) {
 	t.Last = m.Number
 }
 
-// addMessage puts a message into the outbox, or gives it up if that is full.
+// addMessage puts a message into the outbox, or marks it as failed if the outbox is full.
 func (r *Replica) addMessage(m *Message) {
 	r.meta.NextMessage++
 	if m.Number = r.meta.NextMessage; r.meta.Outbox >= maxOutbox {
@@ -174,7 +174,7 @@ func (r *Replica) addMessage(m *Message) {
 	r.meta.Outbox++
 }
 
-// giveUp keeps a message that was not delivered, and deletes the oldest of these beyond the limits.
+// giveUp stores a message as failed, and deletes the oldest failed messages beyond the limits.
 func (r *Replica) giveUp(m *Message) {
 	m.Next = r.meta.Time
 	r.store.Insert(messageKey(tabFailed, m), m.append(boltstore.NewRow(256)))
@@ -189,12 +189,11 @@ func (r *Replica) giveUp(m *Message) {
 	}
 }
 
-// Delivery is the payload of TypeDelivery: what became of an attempt to deliver a message, or that one that was given up is to
-// be sent again.
+// Delivery is the payload of TypeDelivery. It records the outcome of a delivery attempt, or requeues a failed message.
 type Delivery struct {
 	Next, Number uint64 // of the message
 	Result       DeliveryResult
-	Named        uint64 // reminders that were sent, with Delivered
+	Named        uint64 // with Delivered: the number of reminders sent
 	Again        int64  // when to try again, with Postponed: Unix ms
 	Error        string
 }
@@ -207,8 +206,8 @@ const (
 	Delivered DeliveryResult = 1
 	Postponed DeliveryResult = 2 // try again later
 	GivenUp   DeliveryResult = 3
-	TargetOff DeliveryResult = 4 // the target is gone permanently: give the message up and send nothing more there
-	SendAgain DeliveryResult = 5 // a message that was given up
+	TargetOff DeliveryResult = 4 // the target is gone permanently: fail the message and disable the target
+	SendAgain DeliveryResult = 5 // requeue a failed message
 )
 
 // Encode returns the payload.
@@ -228,7 +227,7 @@ func (r *reader) delivery() Delivery {
 	return d
 }
 
-// applyDelivery records what the leader did with a message. People may only send their own again.
+// applyDelivery records the leader's delivery attempt. People may only requeue their own failed messages.
 func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	table, again := byte(tabOutbox), d.Result == SendAgain
 	if again {
@@ -236,8 +235,8 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	}
 	m, ok := r.rows().message(table, int64(d.Next), d.Number)
 	switch {
-	case again && by.setsOwn() != todo.OK:
-		return r.refuse(by.setsOwn())
+	case again && by.checkOwnSettings() != todo.OK:
+		return r.refuse(by.checkOwnSettings())
 	case !again && by.id != "":
 		return r.refuse(Forbidden)
 	case !ok || again && m.Owner != by.settings():
@@ -255,7 +254,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	m.Error = d.Error
 	switch d.Result {
 	case Delivered:
-		if rest := m.Reminders[min(d.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // they came after it was sent
+		if rest := m.Reminders[min(d.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // added after sending
 			r.addMessage(&Message{ID: messageID(m.Target, []byte(m.ID)), Owner: m.Owner, Target: m.Target, Next: r.meta.Time, Reminders: rest, More: m.More})
 		}
 	case Postponed:
@@ -305,13 +304,13 @@ func decodeMessage(b []byte) Message {
 	return m
 }
 
-// Outbox visits the messages of all people that wait, by the time of their next try, until visit returns false.
+// Outbox visits all pending messages in order of their next attempt, until visit returns false.
 func (v *View) Outbox(visit func(m *Message) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabOutbox, visit)
 }
 
-// Undelivered returns the messages to the view's principal that were given up, the oldest first. Next is when that was.
+// Undelivered returns the failed messages of the view's principal, oldest first. Next holds the time of failure.
 func (v *View) Undelivered() (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabFailed, func(m *Message) bool {
@@ -330,12 +329,12 @@ func (r rows) messages(table byte, visit func(m *Message) bool) {
 	})
 }
 
-// ReminderState says how much there is to ring and to deliver.
+// ReminderState summarises the state of alarms and messages.
 type ReminderState struct {
 	Epoch, Rev     uint64 // of the newest state
-	MarkRev        uint64 // the last rev after which some entry may ring at another time
-	Outbox, Failed uint64 // messages that wait, and that were given up
-	Clocks         uint64 // differs from before if to-dos without a time may ring at another one
+	MarkRev        uint64 // the last rev that may have changed alarm times
+	Outbox, Failed uint64 // counts of pending and failed messages
+	Clocks         uint64 // changes whenever somebody sets RemindAt
 }
 
 // Reminders returns the state of reminders, and a channel that is closed when there is a newer state of the replica.

@@ -8,15 +8,15 @@ import (
 	"todod/fsm/todo"
 )
 
-// Preference is something that a person sets once for all their devices, such as the order of their lists. It is the payload of
-// TypePreference, and a row. The value is text that only clients read, but for RemindAt; "" deletes the preference. A restore brings
-// back those in the backup and leaves the others as they are.
+// Preference is a setting shared by all of a person's devices, such as the order of their lists. It is the payload of
+// TypePreference, and a row. Only clients interpret the value, except for RemindAt. An empty value deletes the
+// preference. A restore brings back the preferences in the backup and leaves the others unchanged.
 type Preference struct{ Name, Value string }
 
-// MaxPreference is the size of a value in bytes.
+// MaxPreference is the maximum size of a value in bytes.
 const MaxPreference = 256 << 10
 
-// RemindAt is the name of the preference that says at which time of day, as 15:04, to-dos without one ring.
+// RemindAt names the preference for the time of day (15:04) at which to-dos without a time ring.
 const RemindAt = "remind_at"
 
 // Command returns the command with this payload.
@@ -27,7 +27,7 @@ func (p Preference) Command(principal string) Command {
 func preferenceKey(person, name string) string { return textKey(tabPreference, person) + "/" + name }
 
 func (r *Replica) applyPreference(p Preference, by *actor) Result {
-	if code := by.setsOwn(); code != todo.OK {
+	if code := by.checkOwnSettings(); code != todo.OK {
 		return r.refuse(code)
 	}
 	if key := preferenceKey(by.self(), p.Name); p.Value == "" {
@@ -41,8 +41,8 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// Preference returns a preference of the view's principal, "" if it was never set. The first person keeps those from the time
-// before there were accounts.
+// Preference returns a preference of the view's principal, "" if it was never set. The first person inherits the
+// preferences set before accounts were enabled.
 func (v *View) Preference(name string) string {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.preference(v.as.self(), name)

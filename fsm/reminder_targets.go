@@ -7,27 +7,27 @@ import (
 	"todod/fsm/todo"
 )
 
-// Target is where somebody gets reminders. It is a row, the payload of TypeTarget, and never part of a backup: it may hold a
-// secret, and a restore leaves it as it is. A command with no Kind deletes the target.
+// Target is a destination for reminders. It is a row and the payload of TypeTarget, where an empty Kind deletes it.
+// Backups omit targets because they may hold secrets, and a restore leaves them unchanged.
 type Target struct {
 	Owner   string // ID of the person; "" for the first one, and without accounts
 	ID      string // random
 	Kind    string // webhook, ntfy, mail or push
 	Address string // a URL or a mail address
-	Secret  string // what Kind needs to send there; no route gives it out
+	Secret  string // credential for sending; no route returns it
 	Made    int64  // Unix ms; Apply sets it
 
-	Off  string // why nothing is sent any more; "" while the target is on
-	From int64  // when the current minute of its messages began, Unix ms
+	Off  string // why the target is disabled; "" if it is enabled
+	From int64  // start of the current one-minute rate window, Unix ms
 	Sent uint64 // messages in that minute
-	Last uint64 // number of the message that collects the later ones of the minute, 0 for none
+	Last uint64 // number of that minute's digest message, 0 for none
 }
 
 // The limits of targets and messages.
 const (
-	// MaxTargets is how many targets a person has. Each alarm makes a message for each.
+	// MaxTargets limits the targets of a person. Each alarm creates one message per target.
 	MaxTargets = 16
-	// maxMinute is how many messages a target gets in a minute. Later reminders of the minute come together at its end.
+	// maxMinute limits the messages per target and minute. Further reminders go into a digest at the end of the minute.
 	maxMinute = 5
 )
 
@@ -79,10 +79,10 @@ func (r *Replica) storeTarget(t *Target) {
 	r.store.Put(targetKey(t.Owner, t.ID), t.append(boltstore.NewRow(128)))
 }
 
-// applyTarget stores a new target of the command's sender, and sends it a first message without reminders. Or it deletes
-// one.
+// applyTarget stores or deletes a target of the command's sender. A stored target gets an initial message without
+// reminders.
 func (r *Replica) applyTarget(t Target, by *actor) Result {
-	if code := by.setsOwn(); code != todo.OK {
+	if code := by.checkOwnSettings(); code != todo.OK {
 		return r.refuse(code)
 	}
 	t.Owner = by.settings()
@@ -102,10 +102,10 @@ func (r *Replica) applyTarget(t Target, by *actor) Result {
 	return r.refuse(todo.OK)
 }
 
-// setsOwn returns whether the actor may change their own settings.
-func (a *actor) setsOwn() todo.Code {
+// checkOwnSettings returns todo.OK if the actor may change their own settings.
+func (a *actor) checkOwnSettings() todo.Code {
 	switch {
-	case a.unnamed():
+	case a.anonymous():
 		return SignedOut
 	case a.cred.ReadOnly:
 		return Forbidden
@@ -113,8 +113,8 @@ func (a *actor) setsOwn() todo.Code {
 	return todo.OK
 }
 
-// settings returns the ID under which the actor's targets and muted lists are stored. It is "" for the first person, who so keeps
-// those from before there were accounts.
+// settings returns the ID under which the actor's targets and muted lists are stored. It is "" for the first person,
+// who thereby inherits those set before accounts were enabled.
 func (a *actor) settings() string {
 	if self := a.self(); self != a.first {
 		return self
@@ -122,10 +122,10 @@ func (a *actor) settings() string {
 	return ""
 }
 
-// Mute is the payload of TypeMute: whether the person who sent the command gets reminders of a list.
+// Mute is the payload of TypeMute. It turns a list's reminders off or on for the command's sender.
 type Mute struct {
 	List string
-	On   bool // they get none
+	On   bool // true: no reminders
 }
 
 // Command returns the command with this payload.
@@ -134,7 +134,7 @@ func (p Mute) Command(principal string) Command {
 }
 
 func (r *Replica) applyMute(p Mute, by *actor) Result {
-	if code := by.setsOwn(); code != todo.OK {
+	if code := by.checkOwnSettings(); code != todo.OK {
 		return r.refuse(code)
 	}
 	stored, may := by.list(p.List)

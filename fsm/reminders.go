@@ -9,8 +9,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// Fire is the payload of TypeFire: alarms of one list that are due. The leader computes them, because that takes time zones.
-// Applying the command is what makes them ring: it happens once, and before anything is sent.
+// Fire is the payload of TypeFire. It holds the due alarms of one list, which the leader computes because that needs
+// time zones. An alarm rings when the command is applied, exactly once and before any message is sent.
 type Fire struct {
 	List   string // its stored name
 	Num    uint64 // its number
@@ -47,9 +47,9 @@ func appendAlarm(b []byte, a *todo.Alarm) []byte {
 
 func (r *reader) alarm() todo.Alarm { return todo.Alarm{At: r.int(), Wall: r.int(), Date: r.string()} }
 
-// applyFire lets alarms ring. It skips those of entries that are done, gone or changed since, those that rang already, and
-// those that are not due by the time in the log. Ringing takes a rev, so that clients who follow changes learn of it. The
-// revs of entry and list stay, so calendars have nothing to sync. The result's Value is how many rang.
+// applyFire rings alarms and returns their count in Result.Value. It skips an alarm that has already rung, is not due
+// by the time in the log, or belongs to a done, deleted or changed entry. Ringing creates a rev, so clients that follow
+// changes see it. The revs of the entry and the list do not change, so calendars have nothing to sync.
 func (r *Replica) applyFire(f Fire) Result {
 	m := &r.meta
 	list := r.rows().list(f.List)
@@ -77,7 +77,7 @@ func (r *Replica) applyFire(f Fire) Result {
 	return res
 }
 
-// An entry that may ring has a row with its mark. It is also the index by which the leader finds such entries.
+// Each entry that may ring has a row with its mark. The leader also uses these rows as the index of such entries.
 
 // appendMark returns the row of a mark. The zero mark, which entries from a backup have, is empty.
 func appendMark(m todo.Mark) []byte {
@@ -98,7 +98,7 @@ func decodeMark(b []byte) todo.Mark {
 	return m
 }
 
-// mark returns which alarms of an entry are over.
+// mark returns the effective mark of an entry, taking restores of its list and of backups into account.
 func (r *Replica) mark(num, id uint64) todo.Mark {
 	mark := todo.Mark{At: int64(r.meta.Quiet)}
 	for _, key := range []string{numKey(tabMark, num, 0), numKey(tabMark, num, id)} {
@@ -110,8 +110,8 @@ func (r *Replica) mark(num, id uint64) todo.Mark {
 	return mark
 }
 
-// storeMarks updates the marks after a command on lists. Alarms that were past already when an entry got them stay silent. So
-// do those that passed while a list was in the trash: its row with ID 0 has the time at which it was restored.
+// storeMarks updates the marks after a command on lists. Alarms that are already past when they are set stay silent. So
+// do those that passed while a list was in the trash. The list's row with ID 0 holds the time at which it was restored.
 func (r *Replica) storeMarks() {
 	tx, s, now := r.txn, r.store, todo.Mark{At: r.meta.Time}
 	for i := range tx.Entries {
@@ -141,8 +141,8 @@ func (r *Replica) storeMarks() {
 	}
 }
 
-// Ringing visits the entries of a list that may ring, each with its mark, until visit returns false. It begins with the first
-// ID from from on.
+// Ringing visits the entries of a list that may ring, each with its mark, until visit returns false. It skips entries
+// with ID < from.
 func (v *View) Ringing(list string, from uint64, visit func(e *todo.Entry, m todo.Mark) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num

@@ -13,7 +13,7 @@ func reminding(list, title string, minutesBefore ...string) todo.Op {
 	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title, Date: "2023-11-15", More: &todo.More{Remind: append([]string{"PT0S"}, minutesBefore...)}}}
 }
 
-// fire lets the entries of a list ring at an instant, as a leader does that computed it from the newest state.
+// fire rings the entries of a list at an instant, as a leader with the newest state would.
 func (n *node) fire(at int64, list string, ids ...uint64) Result {
 	n.tb.Helper()
 	v := n.view()
@@ -39,7 +39,7 @@ func deliveryCommand(m *Message, result DeliveryResult, again int64) *Command {
 	return &c
 }
 
-// marks returns up to when the alarms of each entry of a list are over, in ms after testTime.
+// marks returns the alarm mark of each entry of a list, in ms after testTime.
 func (n *node) marks(list string) string {
 	n.tb.Helper()
 	v, all := n.view(), []string(nil)
@@ -87,7 +87,7 @@ func TestAlarmsRingOnce(t *testing.T) {
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev + 1}))[0]; res.Code != todo.Final {
 		t.Errorf("undone: %+v", res)
 	}
-	// Each of these is silent: it rang, is not due yet, or is not as it was.
+	// These alarms stay silent, because they already rang, are not due yet, or are stale.
 	stale := Fire{List: "bob", Num: list.Num, Alarms: []EntryAlarm{{3, rev - 1, todo.Alarm{At: testTime + 1000}}, {99, rev, todo.Alarm{At: testTime + 1000}}}}
 	for what, res := range map[string]Result{"again": n.fire(1000, "bob", 1), "early": n.fire(1001, "bob", 3), "stale": n.do(fireCommand(stale))[0]} {
 		if res.Code != todo.OK || res.Value != 0 || res.Rev != rev+1 {
@@ -104,7 +104,7 @@ func TestAlarmsRingOnce(t *testing.T) {
 	n.sound()
 }
 
-// Alarms that are past when an entry gets them stay silent. Other changes do not silence any.
+// Alarms that are already past when they are set stay silent. Other changes do not silence any.
 func TestSilentAlarms(t *testing.T) {
 	n := newNode(t)
 	step := func(want string, ops ...todo.Op) {
@@ -149,7 +149,7 @@ func TestSilentAlarms(t *testing.T) {
 	n.sound()
 }
 
-// A restore of a backup silences what was due before it, and forgets the messages of the cluster. Targets stay.
+// A restore of a backup silences earlier alarms and empties the outbox. Targets stay.
 func TestMarksAreRestored(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(reminding("bob", "a")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "hidden"}))
@@ -189,7 +189,7 @@ func texts(all []Message) string {
 	return strings.Join(out, " ")
 }
 
-// A target gets five messages a minute at most. Others come together at the end of the minute, and so do many at once.
+// A target gets at most five messages a minute, then a digest. Many simultaneous reminders share one message.
 func TestMessagesOfAMinute(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}))
@@ -272,7 +272,7 @@ func TestDeliveries(t *testing.T) {
 	n.sound()
 }
 
-// Reminders that join a message while it is being sent are sent by themselves.
+// Reminders that join a message while it is being sent go into a new message.
 func TestLateJoiners(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}))

@@ -21,17 +21,17 @@ import (
 // Config configures a replica.
 type Config struct {
 	Dir    string // folder of its file
-	Group  string // ID of the cluster whose state it is; "" accepts any
+	Group  string // ID of the cluster that owns the state; "" accepts any
 	NoSync bool   // skips fsync: for tests in memory
-	// Fatal is called once, when the process must end: with ErrDamaged or ErrUnknown for a log entry, with ErrStorage for the
-	// file. From then on the replica applies, writes and returns nothing. Fatal must not wait for a Close, since a view may be
-	// open.
+	// Fatal is called once, when the process must exit: with ErrDamaged or ErrUnknown for a log entry, with ErrStorage
+	// for the file. From then on the replica applies, writes and returns nothing. Fatal must not wait for a Close,
+	// since a view may be open.
 	Fatal func(error)
 	// Fetch stages a backup from another node, when a log entry restores one that is not staged. Nothing is applied meanwhile.
 	// It must return when the node stops or ctx ends. Without it, only staged backups can be restored.
 	Fetch      func(ctx context.Context, what RestoreBackup) error
 	MaxVersion uint64       // replaces the constant MaxVersion in tests
-	Step       func(string) // for tests: called at each point where a crash may come; DESIGN.md lists the names
+	Step       func(string) // test hook, called at each crash point; DESIGN.md lists the steps
 }
 
 // FileName is the name of the replica's file in its folder.
@@ -45,11 +45,11 @@ type Replica struct {
 	limits     limits
 	maxVersion uint64
 
-	// The applier's own, guarded by the store's lock.
+	// State of the applier, guarded by the store's lock.
 	meta         meta
 	txn          *todo.Txn
-	by           actor                 // who sent the current command
-	credentials  map[string]Credential // some rows as they are now, by hash: the look-up costs 5 % of a write
+	by           actor                 // sender of the current command
+	credentials  map[string]Credential // cache by hash; an uncached lookup costs 5 % of a write
 	sessions     map[uint64]*session
 	moved        []*session // their rows are written at the end of the log entry
 	oldest       oldestKey
@@ -70,10 +70,10 @@ type Replica struct {
 
 var _ raft.BatchingFSM = (*Replica)(nil)
 
-// Open opens the replica in cfg.Dir, or creates it if the file is missing or empty. It removes temporary files of a crash. It
-// checks all rows, which takes about 25 ms for 100,000 entries: nothing else would find decay before new state builds on it.
-// It fails with ErrUnknown for a file of a newer version, ErrCorrupt for a damaged one, ErrForeign for another cluster's, and
-// ErrStorage for one that cannot be read.
+// Open opens the replica in cfg.Dir, or creates it if the file is missing or empty. It removes temporary files left by
+// a crash. It checks all rows, which takes about 25 ms for 100,000 entries, so that new state is never built on corrupt
+// data. It fails with ErrUnknown for a file of a newer version, ErrCorrupt for a damaged one, ErrForeign for another
+// cluster's, and ErrStorage for one that cannot be read.
 func Open(cfg Config) (*Replica, error) {
 	if err := boltstore.RemoveTemp(cfg.Dir); err != nil {
 		return nil, err
@@ -131,7 +131,7 @@ func (r *Replica) end() {
 // matters most for throughput.
 const flushEvery = time.Second
 
-// flushLoop writes behind. Raft's log holds what is not flushed, and replays it after a crash.
+// flushLoop flushes in the background. After a crash, Raft replays the unflushed entries from its log.
 func (r *Replica) flushLoop() {
 	tick := time.NewTicker(flushEvery)
 	defer tick.Stop()
@@ -151,7 +151,7 @@ func (r *Replica) flushLoop() {
 // Flush writes everything applied so far to the file, durably.
 func (r *Replica) Flush() error { return r.store.Flush(nil) }
 
-// step tells tests that a crash may come here.
+// step marks a crash point for tests.
 func (r *Replica) step(name string) { r.store.At(name) }
 
 func (r *Replica) fatal(err error) {

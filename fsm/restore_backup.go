@@ -13,9 +13,9 @@ import (
 	"todod/fsm/todo"
 )
 
-// backupRestore is a log entry that restores a backup. It does not change rows in place: a new file, built from the staged
-// backup and from what the cluster keeps, replaces the old one. A crash leaves either file, and a replay applies the entry
-// if it is missing. It is an error so that applySome stops at it.
+// backupRestore is a log entry that restores a backup. It does not change rows in place. A new file, built from the
+// staged backup and from the preserved cluster state, replaces the old one. A crash leaves either file, and a replay
+// applies the entry if it is missing. The type implements error so that applySome stops at it.
 type backupRestore struct {
 	r       *Replica
 	log     *raft.Log
@@ -27,7 +27,7 @@ type backupRestore struct {
 
 func (*backupRestore) Error() string { return "the log entry restores a backup" }
 
-// findRestore returns a *backupRestore if the log entry is one, or why the entry cannot be applied.
+// findRestore returns a *backupRestore if the log entry restores a backup, or another error if the restore is invalid.
 func (r *Replica) findRestore(log *raft.Log, stamp EntryHeader, cmds []Command) error {
 	for i := range cmds {
 		c := &cmds[i]
@@ -43,8 +43,8 @@ func (r *Replica) findRestore(log *raft.Log, stamp EntryHeader, cmds []Command) 
 			return fmt.Errorf("a restore: %w", ErrDamaged)
 		}
 		by := actor{}
-		ok := by.be(c.Principal, r.rows(), &r.meta, max(r.meta.Time, stamp.Time), nil)
-		// Otherwise applyLog refuses it, like any command of another term or of somebody who may not send it.
+		ok := by.authenticate(c.Principal, r.rows(), &r.meta, max(r.meta.Time, stamp.Time), nil)
+		// Otherwise applyLog refuses the restore, like any command from another term or an unauthorized sender.
 		if (stamp.Term == 0 || stamp.Term == log.Term) && ok && by.isAdmin() && !by.cred.Token {
 			return &backupRestore{r, log, stamp.Time, what, by.id, c.Payload}
 		}
@@ -72,8 +72,8 @@ func (s *backupRestore) run() (results []Result, err error) {
 	return []Result{s.result(m)}, nil
 }
 
-// takeBuilt returns the file built from the backup. It waits until the backup is staged. If it cannot wait any longer, it
-// halts the replica: no later entry may be applied either.
+// takeBuilt returns the file built from the backup. It waits until the backup is staged. If it cannot wait any longer,
+// it halts the replica, because no later entry may be applied either.
 func (s *backupRestore) takeBuilt() (path string, m meta, err error) {
 	r := s.r
 	for {
@@ -106,8 +106,8 @@ func (s *backupRestore) result(m meta) Result {
 	return Result{Code: todo.OK, Epoch: m.Epoch, Rev: m.Rev, Time: m.Time}
 }
 
-// complete adds what the cluster keeps over a restore to the file built from the backup: the members, the place in the
-// log, and the highest ID of each list, so that no ID is given twice.
+// complete adds the preserved cluster state to the file built from the backup. This includes the members, the log
+// position, and the highest ID of each list, so that no ID is reused.
 func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	in, state, err := s.r.store.View()
@@ -136,7 +136,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 	return m, nil
 }
 
-// adopt copies the rows of the cluster that a restore leaves as they are.
+// adopt copies the rows of the cluster that a restore preserves.
 func (b *builder) adopt(cluster rows) (err error) {
 	for _, table := range []byte{tabMember, tabFolder, tabTarget, tabSecret, tabPreference} {
 		if err := b.adoptTable(cluster, table); err != nil {
@@ -166,9 +166,9 @@ func (b *builder) adoptTable(cluster rows, table byte) (err error) {
 	return err
 }
 
-// adoptList keeps the highest ID that a list of the cluster gave.
+// adoptList preserves the highest entry ID that a list of the cluster has assigned.
 func (b *builder) adoptList(was todo.List) error {
-	l, _ := b.stored(was.Name) // else the restore deletes it
+	l, _ := b.stored(was.Name) // a list that is not in the backup is stored as deleted
 	if l.LastID >= was.LastID {
 		return nil
 	}
@@ -176,8 +176,8 @@ func (b *builder) adoptList(was todo.List) error {
 	return b.Put(listKey(&l), appendList(boltstore.NewRow(32), &l))
 }
 
-// place puts the new replica in the cluster: at the log entry that restores it, with a rev above those of the cluster and
-// of the backup, no open session, and no change to report.
+// place sets the metadata of the restored replica. Its applied index is that of the restoring log entry, and its rev is
+// above both the cluster's and the backup's. It has no open sessions and no change rows.
 func (s *backupRestore) place(m, cluster *meta) {
 	m.Group, m.ConfIndex, m.Conf = cluster.Group, cluster.ConfIndex, cluster.Conf
 	m.Index, m.Term = s.log.Index, s.log.Term

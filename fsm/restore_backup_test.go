@@ -66,7 +66,7 @@ func TestRestoreBackup(t *testing.T) {
 	if _, _, ok := v.Changes("", rev+1, 5, 1<<20); !ok {
 		t.Error("no changes after the restore")
 	}
-	// All lists are as the backup had them: a backup of now differs in what says where it was made.
+	// All lists match the backup, so a new backup differs only in its description.
 	if again := backup(t, n); !bytes.Equal(records(t, again, "new", "list0"), records(t, b, "new", "list0")) {
 		t.Error("the lists are not those of the backup")
 	}
@@ -76,7 +76,7 @@ func TestRestoreBackup(t *testing.T) {
 	if _, there := v.List("new"); there {
 		t.Error("a list that came after the backup is still there")
 	}
-	// No id is given twice, by a list that is in the backup or one that is not.
+	// No ID is reused, whether or not the list is in the backup.
 	for name, want := range map[string]uint64{"list0": list0.LastID + 1, "new": 3} {
 		if res := n.do(addCommand(name, "x"))[0]; res.Items[0].Entry.ID != want || res.Epoch != 9 {
 			t.Errorf("%s gave %+v, want id %d", name, res, want)
@@ -89,11 +89,11 @@ func TestRestoreBackup(t *testing.T) {
 	if res := n.do(openSession("n1", "boot"))[0]; res.Value != 2 {
 		t.Errorf("the next session is %+v", res)
 	}
-	// A key that the backup has gives its first answer; one that came later is free.
+	// A key in the backup replays its result. A key used after the backup is free again.
 	if res := n.do(keyed(addCommand("list1", "t48"), "key24"))[0]; !res.Replayed && res.Code != KeyReused {
 		t.Errorf("a key of the backup: %+v", res)
 	}
-	// An ETag of the old epoch does not hold.
+	// An ETag of the old epoch does not match.
 	old := todoCommand(todo.Op{Kind: todo.Patch, List: "list0", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: "z"},
 		If: todo.Condition{Match: []todo.ETag{{Epoch: 7, Rev: first(v.Entry("list0", 1)).Rev}}}})
 	if res := n.do(old)[0]; res.Code != todo.Precondition {
@@ -259,7 +259,7 @@ func TestRestoreWaitsForBackup(t *testing.T) {
 	if n.titles("bob") != "before" {
 		t.Error("it is not read any more")
 	}
-	// After a restart it goes on where it was.
+	// After a restart the node resumes the restore.
 	n.fetch = func(context.Context, RestoreBackup) error {
 		_, err := n.r.StageBackup(bytes.NewReader(b), false)
 		return err
@@ -319,7 +319,7 @@ func TestReceivedReplicaEndsTheWait(t *testing.T) {
 	n.sound()
 }
 
-// A staged backup that decayed is fetched again. After a restart a staged backup is prepared again.
+// A staged backup that was corrupted is fetched again. After a restart a staged backup is prepared again.
 func TestStagedBackupDecays(t *testing.T) {
 	b, n := older(t)
 	stage(t, n, b)
@@ -330,7 +330,7 @@ func TestStagedBackupDecays(t *testing.T) {
 	if err := os.WriteFile(path, damaged, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	n.crash() // the replica made of it is gone
+	n.crash() // the replica built from it is gone
 	if all := n.r.StagedBackups(); len(all) != 1 || all[0] != (StagedBackup{Hash: hash, Size: int64(len(b))}) {
 		t.Fatalf("staged are %+v", all)
 	}
@@ -346,7 +346,7 @@ func TestStagedBackupDecays(t *testing.T) {
 	if all := n.r.StagedBackups(); all[0].Applied != n.log[len(n.log)-1].Index {
 		t.Errorf("staged are %+v", all)
 	}
-	// The same one again.
+	// Prepare the same backup again.
 	if ok, err := n.r.PrepareBackup(hash); !ok || err != nil || n.r.StagedBackups()[0].Applied != 0 {
 		t.Errorf("prepare: %v, %v, %+v", ok, err, n.r.StagedBackups())
 	}
@@ -413,7 +413,7 @@ func TestRestoreEmpty(t *testing.T) {
 	if !bytes.Equal(records(t, backup(t, empty)), records(t, b)) {
 		t.Error("an empty group is not what the backup was")
 	}
-	// Damage in a replica made of a backup is found as in any.
+	// Damage is also detected in a replica built from a backup.
 	if err := empty.r.store.DB().Update(func(tx *bolt.Tx) error { return flip(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
 		t.Fatal(err)
 	}

@@ -17,10 +17,10 @@ const buildIndex = 50_000
 // from 1, in the order in which the backup names them.
 type builder struct {
 	*boltstore.Builder
-	kept    bool // the file belongs to somebody else
+	kept    bool // the caller of keep owns the file
 	m       meta
 	index   []indexRow
-	numbers map[string]uint64 // of lists that are still to come
+	numbers map[string]uint64 // reserved for lists later in the backup
 
 	num     uint64 // of the current list
 	trashed uint64 // entries in its trash
@@ -127,7 +127,7 @@ func (b *builder) trace(id uint64, t Trace) error {
 	return cmp.Or(b.Insert(numKey(tabHistory, b.num, id, ^t.Count), row), b.writeIndex(buildIndex))
 }
 
-// writeIndex writes the index rows in order, if there are at least so many.
+// writeIndex sorts and writes the buffered index rows once their number reaches atLeast.
 func (b *builder) writeIndex(atLeast int) error {
 	if len(b.index) < atLeast {
 		return nil
@@ -156,7 +156,7 @@ func (b *builder) key(k backupKey) error {
 	return nil
 }
 
-// finish closes the file when the whole backup is in it. The file still lacks the meta row and what the cluster adds.
+// finish closes the file after the last record. backupRestore.complete later adds the meta row and the cluster state.
 func (b *builder) finish(about *BackupInfo) error {
 	b.endList()
 	if err := b.writeIndex(0); err != nil {

@@ -7,10 +7,10 @@ import (
 	"todod/fsm/todo"
 )
 
-// actor is the principal that sends a command or reads a view, in one state. It knows what they may do, and by which names they call lists.
+// actor is the principal of a command or view, resolved in one state. It checks rights and translates list names.
 //
-// The replica stores a list of the first person, and of a cluster without accounts, under its name. That of anybody else has
-// the owner's ID before it: see storedName. A person calls their own lists NAME, and those of others OWNER/NAME.
+// Lists of the first person, or of a cluster without accounts, are stored under their plain names. Other lists are
+// prefixed with the owner's ID (see storedName). People refer to their own lists as NAME, and to others as OWNER/NAME.
 type actor struct {
 	rows  rows
 	first string // ID of the first person, "" without accounts: then everything is allowed and names are as stored
@@ -21,12 +21,12 @@ type actor struct {
 // ownedPrefix begins the stored names of lists that do not belong to the first person. No name in a request can have it.
 const ownedPrefix = "\x01"
 
-// be makes a the actor for a principal at a time (Unix ms). It returns false if the principal is unknown or has ended. Known are
-// credentials that need no look-up.
-func (a *actor) be(principal string, in rows, m *meta, now int64, known map[string]Credential) bool {
+// authenticate initialises the actor for a principal at now (Unix ms). It returns false if the principal is unknown or
+// has expired. known is a cache of credentials.
+func (a *actor) authenticate(principal string, in rows, m *meta, now int64, known map[string]Credential) bool {
 	*a = actor{rows: in, first: m.First, id: principal}
 	if a.first == "" && principal != Root {
-		a.id = "" // whatever name and password a program sends, there is nobody
+		a.id = "" // without accounts, credentials are ignored
 	}
 	if a.first == "" || principal == "" || principal == Root {
 		return true
@@ -36,11 +36,11 @@ func (a *actor) be(principal string, in rows, m *meta, now int64, known map[stri
 		a.cred, ok = in.credential(principal)
 	}
 	a.id = a.cred.Person
-	return ok && !a.cred.over(now)
+	return ok && !a.cred.expired(now)
 }
 
-// unnamed reports whether a request names nobody although there are accounts.
-func (a *actor) unnamed() bool { return a.first != "" && a.id == "" }
+// anonymous reports whether the actor has no principal although accounts are enabled.
+func (a *actor) anonymous() bool { return a.first != "" && a.id == "" }
 
 // isAdmin reports whether the actor may change people, settings and the cluster.
 func (a *actor) isAdmin() bool {
@@ -75,7 +75,7 @@ func (a *actor) owner(stored string) (id, name string) {
 	return id, name
 }
 
-// self returns the ID of the person whose lists the actor calls by their names alone.
+// self returns the ID of the person whose lists the actor refers to without an OWNER/ prefix.
 func (a *actor) self() string {
 	if a.id == Root || a.id == "" {
 		return a.first
@@ -111,7 +111,7 @@ func (a *actor) may(owner, stored string) todo.Right {
 	return a.limit(stored, right)
 }
 
-// inherits reports whether the actor owns the lists of somebody else: Root does, and an admin those of a dismissed person.
+// inherits reports whether the actor has the owner's rights. Root always does, and an admin does if the owner is dismissed.
 func (a *actor) inherits(owner string) bool {
 	if a.id == Root {
 		return true
@@ -131,8 +131,8 @@ func (a *actor) limit(stored string, right todo.Right) todo.Right {
 	return right
 }
 
-// calls returns how the actor calls a stored list.
-func (a *actor) calls(stored string) string {
+// displayName translates a stored list name to the name that the actor uses.
+func (a *actor) displayName(stored string) string {
 	if a.first == "" {
 		return stored
 	}
@@ -144,7 +144,7 @@ func (a *actor) calls(stored string) string {
 	return todo.WithOwner(p.Name, name)
 }
 
-// listNum returns the number of the list that has or had a stored name, also while it is in the trash.
+// listNum returns the number of the list that has or had a stored name, even while it is in the trash.
 func (r rows) listNum(stored string) uint64 {
 	l := r.list(stored)
 	if l.Num == 0 {
@@ -156,13 +156,13 @@ func (r rows) listNum(stored string) uint64 {
 	return l.Num
 }
 
-// authorize checks that the actor may run a command, and replaces the names in it by the stored ones. Otherwise it returns
-// the code and the operation that is refused. A list that the actor may not read looks as if it did not exist.
+// authorize checks that the actor may run a command, and replaces the names in it by the stored ones. Otherwise it
+// returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
 func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 	if a.first == "" {
 		return todo.OK, 0
 	}
-	if a.unnamed() {
+	if a.anonymous() {
 		return SignedOut, 0
 	}
 	for i := range cmd.Ops {
@@ -195,7 +195,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		if owner, _ := a.owner(op.List); op.To != "" {
 			op.To = a.storedName(owner, op.To)
 			if a.limit(op.To, todo.Own) != todo.Own {
-				code = Forbidden // the token may use some lists only
+				code = Forbidden // the token is restricted to other lists
 			}
 		}
 	case todo.AddList:
@@ -208,7 +208,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	case todo.Share:
 		person, ok := a.rows.person(a.rows.personNamed(op.To))
 		switch owner, _ := a.owner(op.List); {
-		case a.cred.Token && (!leaves || a.cred.ReadOnly): // phones do it by deleting the list
+		case a.cred.Token && (!leaves || a.cred.ReadOnly): // a phone leaves a list by deleting it
 			code = Forbidden
 		case !ok || person.Role == Dismissed || person.ID == owner:
 			code = NoPerson
@@ -231,14 +231,14 @@ func (a *actor) authorizeList(called string, needs todo.Right) (stored string, c
 	return stored, todo.OK
 }
 
-// mayUndo checks the right to every list that a rev changed. A rev that only changed lists that the actor may not read looks as if
-// it did not exist.
+// mayUndo checks the right to every list that a rev changed. A rev that only changed lists that the actor may not read
+// is reported as missing.
 func (a *actor) mayUndo(rev uint64) todo.Code {
 	items, _ := a.rows.change(rev)
 	code, reads := todo.OK, false
 	for i := range items {
 		it := &items[i]
-		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To: of a list that it renamed
+		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
 		for _, name := range []string{it.List, it.Left().List} {
 			if name == "" {
@@ -257,21 +257,21 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 	return code
 }
 
-// shows replaces the stored names in a result by those that the actor uses.
-func (a *actor) shows(res *Result) {
+// showResult replaces the stored names in a result by those that the actor uses.
+func (a *actor) showResult(res *Result) {
 	if a.first == "" {
 		return
 	}
 	for i := range res.Items {
-		if !a.showItem(&res.Items[i]) && res.Code == todo.Moved { // the entry is where the actor cannot read it
+		if !a.showItem(&res.Items[i]) && res.Code == todo.Moved { // moved to a list that the actor may not read
 			res.Code, res.Items = todo.NoEntry, nil
 		}
 	}
 }
 
-// showItem replaces the stored names in an item by those that the actor uses. An entry that came from a list that the actor may
-// not read looks as if it was added, and one that went there as if it was deleted. It returns false if the actor may read
-// neither list.
+// showItem replaces the stored names in an item by those that the actor uses. An entry moved from a list that the actor
+// may not read appears as added, and an entry moved to such a list appears as deleted. It returns false if the actor
+// may read neither list.
 func (a *actor) showItem(it *todo.Item) bool {
 	if a.first == "" {
 		return true
@@ -289,17 +289,17 @@ func (a *actor) showItem(it *todo.Item) bool {
 		}
 		it.Kind, it.List, it.Entry.ID, it.Origin = todo.Delete, left.List, left.ID, todo.Ref{}
 	}
-	it.List = a.calls(it.List)
+	it.List = a.displayName(it.List)
 	if it.Origin.List != "" {
-		it.Origin.List = a.calls(it.Origin.List)
+		it.Origin.List = a.displayName(it.Origin.List)
 	}
 	return true
 }
 
-// showShare tells the person with whom a list is no longer shared that it is gone.
+// showShare is showItem for a share. A person who lost access sees the list as deleted.
 func (a *actor) showShare(it *todo.Item) bool {
 	person, reads := it.Origin.List, a.reads(it.List)
-	if it.List = a.calls(it.List); reads {
+	if it.List = a.displayName(it.List); reads {
 		it.Origin.List = a.rows.nameOf(person)
 		return true
 	}

@@ -8,21 +8,21 @@ import (
 	"todod/fsm/todo"
 )
 
-// Secret is something that all nodes need and nobody else may see, such as the key of a certificate. Secrets are rows: never part of a
-// backup, and no route of the API reads them.
+// Secret is a value that all nodes need and nobody else may see, such as the key of a certificate. Secrets are rows,
+// but backups omit them and no route of the API reads them.
 type Secret struct {
 	Key      string // a path such as ca/key
 	Value    string
 	Modified int64 // Unix ms
-	End      int64 // Unix ms, from when on the secret does not exist; 0 for never
+	End      int64 // expiry, Unix ms; 0 for never
 }
 
-// SetSecret is the payload of TypeSecret. It stores a value, or deletes it if that is "".
+// SetSecret is the payload of TypeSecret. It stores a value, or deletes the key if Value is "".
 type SetSecret struct {
 	Key, Value string
-	Lasts      int64 // ms, 0 for ever
-	// Compare makes it do nothing but refuse, with todo.Precondition, unless the value is Old so far; "" means that there is none.
-	// That makes a lock: its holder is the value.
+	Lasts      int64 // lifetime in ms, 0 for unlimited
+	// Compare makes the command a compare-and-swap. It fails with todo.Precondition unless the current value is Old (""
+	// for none). This can implement a lock whose value names the holder.
 	Compare bool
 	Old     string
 }
@@ -62,7 +62,7 @@ func decodeSecret(key string, b []byte) Secret {
 	return s
 }
 
-// secret returns a secret that has not ended.
+// secret returns a secret that has not expired.
 func (r rows) secret(key string, now int64) (s Secret, ok bool) {
 	b := r.Get(textKey(tabSecret, key))
 	if b == nil {
@@ -75,13 +75,13 @@ func (r rows) secret(key string, now int64) (s Secret, ok bool) {
 	return s, true
 }
 
-// Secret returns a secret that has not ended at a time (Unix ms).
+// Secret returns a secret that has not expired at now (Unix ms).
 func (v *View) Secret(key string, now int64) (Secret, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.secret(key, max(now, v.meta.Time))
 }
 
-// SecretKeys returns the keys of all secrets that begin with a prefix, in order, also of those that have ended.
+// SecretKeys returns the keys of all secrets that begin with a prefix, in order, including expired ones.
 func (v *View) SecretKeys(prefix string) []string {
 	defer v.guard(debug.SetPanicOnFault(true))
 	from := textKey(tabSecret, prefix)
@@ -95,5 +95,5 @@ func (v *View) SecretKeys(prefix string) []string {
 // SecretNames is the key of the host names of the cluster. They are not secret, and stay when all secrets are replaced.
 const SecretNames = "names"
 
-// maxSecretKeys is far more than the certificates of a cluster take.
+// maxSecretKeys is far more than the certificates of a cluster need.
 const maxSecretKeys = 10_000

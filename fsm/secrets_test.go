@@ -28,13 +28,13 @@ func TestSecrets(t *testing.T) {
 		later int64
 		set   SetSecret
 		want  todo.Code
-		value string // after it
+		value string // after the command
 	}{
 		{0, SetSecret{Key: "ca/key", Value: "k1"}, todo.OK, "k1"},
 		{0, SetSecret{Key: "ca/key", Value: "k2", Compare: true}, todo.Precondition, "k1"},
 		{0, SetSecret{Key: "ca/key", Value: "k2", Compare: true, Old: "k1"}, todo.OK, "k2"},
 		{0, SetSecret{Key: "ca/key"}, todo.OK, ""},
-		// A lock belongs to one holder, who can renew and release it, and it ends.
+		// A lock has one holder, who can renew and release it. It also expires.
 		{0, SetSecret{Key: "lock/a", Value: "n1", Lasts: 1000, Compare: true}, todo.OK, "n1"},
 		{500, SetSecret{Key: "lock/a", Value: "n2", Lasts: 1000, Compare: true}, todo.Precondition, "n1"},
 		{0, SetSecret{Key: "lock/a", Value: "n1", Lasts: 1000, Compare: true, Old: "n1"}, todo.OK, "n1"},
@@ -73,7 +73,7 @@ func TestSecretsStayHere(t *testing.T) {
 	}
 }
 
-// When a machine was stolen, its secrets are worth nothing to the cluster any more.
+// Signing everybody out, as after the theft of a machine, also deletes the cluster's secrets.
 func TestSecretsEndWithAllSessions(t *testing.T) {
 	n := newNode(t)
 	n.people("ann")

@@ -8,11 +8,11 @@ import (
 )
 
 // session is a client session as in section 6.3 of Ongaro's thesis. It belongs to one boot of a node, which numbers each
-// command that it sends to the leader. The result of a number is kept until the node closes the number: each command names
+// command that it sends to the leader. The result of a number is kept until the node closes the number. Each command names
 // the lowest one still open. So a command that is sent twice, or arrives late, is applied once or not at all.
 //
-// Most results live for milliseconds. They are kept in memory and become rows only if a flush finds them. The set hash
-// always counts them as rows. Only the applier reads them.
+// Most results live for milliseconds. They are kept in memory and become rows only if they still exist at a flush. The
+// set hash always counts them as rows. Only the applier reads them.
 type session struct {
 	num, low   uint64
 	node, boot string
@@ -24,10 +24,10 @@ type session struct {
 type sessionResult struct {
 	row    []byte
 	hash   uint64
-	stored bool // the row is in the file, or on its way there
+	stored bool // the row is in the file, or being flushed
 }
 
-// loaded is called when the store was opened on a file.
+// loaded resets the caches and loads the sessions whenever the store opens a file.
 func (r *Replica) loaded(in boltstore.Rows) {
 	r.marks.clear()
 	r.oldest, r.oldestChange, r.firstTrace = oldestKey{}, oldestChange{}, 0
@@ -55,7 +55,7 @@ func (r *Replica) loadSessions(in rows) {
 	})
 }
 
-// storeResults makes rows of the results that are kept when a flush begins.
+// storeResults writes the in-memory results as rows when a flush begins.
 func (r *Replica) storeResults() {
 	for _, ses := range r.sessions {
 		for number, res := range ses.results {
@@ -79,7 +79,7 @@ func (ses *session) replay(number uint64) (res Result, ok bool) {
 	return res, true
 }
 
-// keep keeps a command's result and drops those of closed numbers.
+// keep records a command's result in its session and drops the results of closed numbers.
 func (r *Replica) keep(ses *session, c *Command, row []byte) {
 	key := numKey(tabResult, ses.num, c.Number)
 	row = boltstore.Seal(key, row)
@@ -123,7 +123,7 @@ func (r *Replica) dropResult(ses *session, number uint64) {
 	}
 }
 
-// storeMoved writes the rows of the sessions whose low moved: once for a log entry, however many commands it has.
+// storeMoved writes the rows of the sessions whose low advanced. It runs once per log entry.
 func (r *Replica) storeMoved() {
 	for _, ses := range r.moved {
 		ses.moved = false

@@ -10,7 +10,7 @@ import (
 // Settings are the settings of the cluster, and the payload of TypeSettings. A command leaves those that are 0 unchanged.
 type Settings struct {
 	TrashDays uint64 // how long trash is kept, up to todo.MaxTrashDays
-	EventsMiB uint64 // how much of the changes is kept, up to todo.MaxEventsMiB
+	EventsMiB uint64 // size limit of the change rows, up to todo.MaxEventsMiB
 }
 
 // Check fails with a *todo.Invalid for a value that is out of range.
@@ -29,8 +29,8 @@ func (p Settings) Check() error {
 // Encode returns the payload.
 func (p Settings) Encode() []byte { return appendUvarints(nil, p.TrashDays, p.EventsMiB) }
 
-// applySettings changes settings. Trash that is too old now is deleted by the next purge, and changes beyond the new size when
-// further changes come.
+// applySettings changes settings. Lower limits take effect later: the next purge deletes expired trash, and subsequent
+// commands trim the change rows.
 func (r *Replica) applySettings(s Settings) Result {
 	if s.TrashDays != 0 {
 		r.meta.TrashDays = min(s.TrashDays, todo.MaxTrashDays)

@@ -5,7 +5,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// shared returns what a person may do with a list of somebody else.
+// shared returns the right that a person has to a list through a share.
 func (r rows) shared(num uint64, person string) todo.Right {
 	b := r.Get(numKey(tabShare, num) + person)
 	if b == nil {
@@ -21,7 +21,7 @@ func decodeRight(b []byte) todo.Right {
 	return right
 }
 
-// sharedNums returns the numbers of the lists that others share with a person, also of those in the trash.
+// sharedNums returns the numbers of the lists that others share with a person, including those in the trash.
 func (r rows) sharedNums(person string) (nums []uint64) {
 	prefix := textKey(tabShared, person)
 	r.Scan(prefix, after(prefix), func(key string, _ []byte) bool {

@@ -13,7 +13,7 @@ func token(name string, c Credential) SignIn {
 	return SignIn{Credential: c}
 }
 
-// Who may change accounts, one step after the other.
+// A sequence of steps checks the rights to change accounts.
 func TestChangeAccounts(t *testing.T) {
 	n := newNode(t)
 	const ok = todo.OK
@@ -28,7 +28,7 @@ func TestChangeAccounts(t *testing.T) {
 		want todo.Code
 	}{
 		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, LinkOver}, // there is nobody yet
-		{"", addPerson("ann", Plain), ok}, // the first one is an admin all the same
+		{"", addPerson("ann", Plain), ok}, // the first person is always an admin
 		{"", addPerson("bob", Plain), Forbidden},
 		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, ok},
 		{"", SignIn{Credential: Credential{Hash: hashOf("again")}, Link: hashOf("link of ann"), Password: "q"}, LinkOver},
@@ -59,7 +59,7 @@ func TestChangeAccounts(t *testing.T) {
 		{"token", SetPerson{Person{ID: idOf("bob"), Name: "x"}}, Forbidden},
 		{"token", SignOut{Hash: hashOf("other token")}, Forbidden},
 		{"token", SignOut{Person: idOf("bob")}, Forbidden},
-		{"token", SignOut{Hash: hashOf("token")}, ok}, // its own end
+		{"token", SignOut{Hash: hashOf("token")}, ok}, // a token may revoke itself
 		{"token", Seen{}, SignedOut},
 		{"bob", SetPerson{Person{ID: idOf("bob"), Password: "new"}}, ok},
 		{"bob 2", Seen{}, SignedOut}, // a new password ends other sessions, not tokens
@@ -72,7 +72,7 @@ func TestChangeAccounts(t *testing.T) {
 		{"ann", SignOut{Person: idOf("bob")}, ok},
 		{"bob", Seen{}, SignedOut},
 		{"ann", SetPerson{Person{ID: idOf("bob"), Role: Dismissed}}, ok},
-		{"ann", link(self("bob"), "link"), NoPerson}, // no code wakes somebody who was dismissed
+		{"ann", link(self("bob"), "link"), NoPerson}, // a link cannot reinstate a dismissed person
 		{"ann", SetPerson{Person{ID: idOf("bob"), Role: Plain}}, NoPerson},
 		{"", SignIn{Credential: Credential{Hash: hashOf("bob"), Person: idOf("bob")}, Password: "new"}, SignedOut},
 		{"ann", SetPerson{Person{ID: idOf("zoe"), Name: "bob"}}, PersonKnown}, // the name stays taken
@@ -92,7 +92,7 @@ func TestChangeAccounts(t *testing.T) {
 	n.sound()
 }
 
-// Sessions, tokens and links end by the time in the log, and for readers by the clock too.
+// Sessions, tokens and links expire by the time in the log, and for readers by the clock too.
 func TestEnds(t *testing.T) {
 	n := newNode(t)
 	n.people("ann")
@@ -131,7 +131,7 @@ func TestEnds(t *testing.T) {
 	}
 }
 
-// A token that only writes is used too.
+// Writes count as uses of a token, so they keep it from expiring.
 func TestWritesKeepTokens(t *testing.T) {
 	n := newNode(t)
 	n.people("ann")
@@ -149,7 +149,7 @@ func TestWritesKeepTokens(t *testing.T) {
 	n.sound()
 }
 
-// A token may do what its person may, within its scope.
+// A token has the rights of its owner, limited to its scope.
 func TestScopes(t *testing.T) {
 	n := newNode(t)
 	n.people("ann", "bob")
@@ -187,7 +187,7 @@ func TestScopes(t *testing.T) {
 	n.sound()
 }
 
-// Nothing that one may not read shows in changes, results and history.
+// Changes, results and history reveal nothing that the principal may not read.
 func TestWhatChangesShow(t *testing.T) {
 	n := newNode(t)
 	n.people("ann", "bob")
@@ -234,7 +234,7 @@ func TestWhatChangesShow(t *testing.T) {
 	n.sound()
 }
 
-// The history ends with who added the to-do, also after others changed or moved it.
+// The history ends with the person who added the to-do, even after others changed or moved it.
 func TestWhoAdded(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(addOp("a", "before there were accounts")))

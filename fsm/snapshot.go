@@ -34,7 +34,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 
 type persist struct {
 	r     *Replica
-	db    *bolt.DB // another one after an installed snapshot or a restored backup
+	db    *bolt.DB // changes when a snapshot is installed or a backup is restored
 	index uint64
 }
 

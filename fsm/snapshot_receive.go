@@ -12,7 +12,7 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// received is the replica file of another node that waits to be put in place.
+// received is a replica file from another node that is waiting to be installed.
 type received struct {
 	path string
 	meta *raft.SnapshotMeta
@@ -58,8 +58,8 @@ func (s *sink) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// failed removes the received file, which may fill the disk, and fails the replica: otherwise Raft would request the same
-// file again and again. That is right only where the process lacked descriptors or memory.
+// failed removes the received file, which may fill the disk, and fails the replica so that Raft does not retry forever.
+// If the process only ran out of descriptors or memory, the replica keeps running and Raft may retry.
 func (s *sink) failed(err error) error {
 	if boltstore.Exhausted(err) {
 		return errors.Join(fmt.Errorf("receive a replica: %w", err), s.Cancel())
@@ -99,7 +99,7 @@ func (s *sink) Close() error {
 		return errors.Join(fmt.Errorf("receive a replica: %w", err), s.Cancel())
 	}
 	s.r.store.At("receive: the file is checked")
-	if old := s.r.received.path; old != "" { // was never put in place
+	if old := s.r.received.path; old != "" { // never installed
 		err = os.Remove(old)
 	}
 	s.r.received = received{s.file.Name(), s.meta}

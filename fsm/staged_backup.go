@@ -15,9 +15,9 @@ import (
 	"todod/fsm/boltstore"
 )
 
-// Each node stages a backup before a log entry restores it: the checked backup is on its disk, under its hash, and beside
-// it the replica built from it. The backup outlives the process, since a log entry may name it. The replica does not, and is
-// built again when it is needed.
+// Each node stages a backup before a log entry restores it. Staging stores the verified backup under its hash and
+// builds a replica from it. The backup survives restarts, because a log entry may refer to it. The built replica does
+// not, and is rebuilt on demand.
 const (
 	stagedFormat = "restore-%s.backup"
 	hashText     = 64 // hexadecimal digits
@@ -60,9 +60,9 @@ func (s *staged) path(hash string) string {
 	return filepath.Join(s.dir, fmt.Sprintf(stagedFormat, hash))
 }
 
-// StageBackup reads and checks a whole backup, stores it, and builds the replica that it will become. Set fresh for a
-// backup from a client rather than another node: its texts must then follow the rules for requests too. It fails as
-// CheckBackup does. It may be called concurrently.
+// StageBackup reads and checks a whole backup, stores it, and builds a replica from it. Set fresh for a backup from a
+// client rather than another node. Its texts must then follow the rules for requests too. It fails as CheckBackup does.
+// It may be called concurrently.
 func (r *Replica) StageBackup(from io.Reader, fresh bool) (BackupInfo, error) {
 	return r.staged.stage(from, fresh)
 }
@@ -74,7 +74,7 @@ func (s *staged) stage(from io.Reader, fresh bool) (about BackupInfo, err error)
 	}
 	defer func() {
 		file.Close()
-		os.Remove(file.Name()) // after success it has another name
+		os.Remove(file.Name()) // does nothing after the rename
 	}()
 	b, err := newBuilder(s.dir, s.noSync)
 	if err != nil {
@@ -159,7 +159,7 @@ func (s *staged) take(hash string) (path string, m meta, ok bool, err error) {
 	}
 	defer b.drop()
 	about, err := readBackup(file, false, b)
-	if err != nil || about.Hash != hash { // damaged since: other nodes have it too
+	if err != nil || about.Hash != hash { // damaged since staging; fetch it from another node
 		s.drop(hash)
 		return "", m, false, nil
 	}
@@ -170,7 +170,7 @@ func (s *staged) take(hash string) (path string, m meta, ok bool, err error) {
 	return path, m, true, nil
 }
 
-// PrepareBackup makes a staged backup ready to be restored, also after it was restored before. It returns false if the
+// PrepareBackup makes a staged backup ready to be restored, even if it was restored before. It returns false if the
 // backup is not staged.
 func (r *Replica) PrepareBackup(hash string) (bool, error) {
 	s := r.staged
@@ -255,7 +255,7 @@ func IsStagedName(name string) bool {
 }
 
 // superseded is cancelled when a newer replica was received from another node, which ends the wait for a backup. It is
-// replaced when that replica is in place.
+// replaced when that replica is installed.
 type superseded struct {
 	context.Context
 	cancel context.CancelCauseFunc

@@ -28,8 +28,8 @@ func (r *Replica) applySweep(p Sweep) Result {
 	return r.refuse(todo.OK)
 }
 
-// garbage returns the first keys of a deleted list's rows, at most most. It continues where the last sweep ended: otherwise it
-// would scan all rows deleted since the last flush.
+// garbage returns the next keys to sweep for a garbage row, up to the given limit. It resumes where the last sweep
+// stopped, to avoid scanning all rows deleted since the last flush.
 func (r rows) garbage(key string, most int) (keys []string) {
 	num, from := lastNum(key), string(r.Get(key))
 	tables, of := []byte{tabMark, tabMute, tabDate, tabEntry, tabHistory, tabUID, tabPlace, tabTrash, tabParent, tabFile, tabNames, tabWaiting}, []uint64{num} // all tables with a list number, sorted

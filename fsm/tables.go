@@ -7,7 +7,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// The key of each row begins with the letter of its table. Numbers in keys are 8 bytes, big endian, which sorts them.
+// The key of each row begins with the letter of its table. Numbers in keys are 8 bytes, big endian, so they sort numerically.
 const (
 	tabAudit       = 'A' // count -> an audit record
 	tabCredential  = 'C' // hash -> a session or token
@@ -15,11 +15,11 @@ const (
 	tabPersonName  = 'N' // name -> ID of the person
 	tabPerson      = 'P' // ID -> the person
 	tabShare       = 'S' // list number, ID of a person -> what they may do with the list
-	tabShared      = 'T' // ID of a person, list number -> nothing: what others share with them
-	tabMark        = 'B' // list number, ID -> which alarms of the entry are over; list number, 0: up to when those of the list are
-	tabFailed      = 'F' // time, number -> a message that was given up
+	tabShared      = 'T' // ID of a person, list number -> nothing: the lists shared with them
+	tabMark        = 'B' // list number, ID -> the entry's todo.Mark; list number, 0 -> a mark for the entire list
+	tabFailed      = 'F' // time, number -> a message whose delivery failed
 	tabMute        = 'M' // list number, ID of a person -> nothing: they get no reminders of the list
-	tabOutbox      = 'O' // time of the next try, number -> a message that waits
+	tabOutbox      = 'O' // time of the next try, number -> a pending message
 	tabSecret      = 'K' // path -> a secret of the cluster
 	tabTarget      = 'R' // ID of a person, a slash, ID -> where they get reminders
 	tabPreference  = 'E' // ID of a person, a slash, name -> a preference
@@ -30,20 +30,20 @@ const (
 	tabDate    = 'd' // list number, date, ID -> nothing: index by date, in the order added
 	tabEntry   = 'e' // list number, ID -> the entry
 	tabFolder  = 'f' // ID of a data folder -> node ID
-	tabGarbage = 'g' // number of a deleted list that is still to be swept -> the last row that was
+	tabGarbage = 'g' // number of a deleted list that is still to be swept -> the last row swept
 	tabHistory = 'h' // list number, ID, complement of a count -> a change of the entry; the newest first
 	tabTraces  = 'i' // rev, list number, ID -> that count: all histories by age
-	tabFormer  = 'j' // name that no list has any more -> as tabList, with number 0: the highest ID ever used
+	tabFormer  = 'j' // former list name -> as tabList, with number 0; preserves the highest ID ever used
 	tabKey     = 'k' // hash of principal and idempotency key -> the result
 	tabList    = 'l' // name -> list number, counters and the highest ID ever used. Lists in the trash too: todo.TrashPrefix
 	tabMember  = 'm' // node ID -> the member
 	tabUID     = 'n' // list number, uid -> ID of the entry
-	tabFile    = 'v' // list number, file name -> ID of the entry, for those with a file name of their own
+	tabFile    = 'v' // list number, file name -> ID of the entry, for those with a custom file name
 	tabWaiting = 'x' // list number, uid, a 0, ID -> nothing: entries that wait for the parent with the uid
-	tabAddress = 'y' // address, a 0, name -> nothing: lists with an address of their own, also in the trash
-	tabOrder   = 'o' // sequence -> time, key of the row: idempotency keys in the order they came
-	tabPlace   = 'p' // list number, place, ID -> nothing: entries that people moved, in their order
-	tabQueue   = 'q' // 0, time, list number, ID -> nothing: all trash by age, with ID 0 -> name: a deleted list; list number, time, ID: that of a list
+	tabAddress = 'y' // address, a 0, name -> nothing: lists with a custom address, including those in the trash
+	tabOrder   = 'o' // sequence -> time, key of the row: idempotency keys in arrival order
+	tabPlace   = 'p' // list number, place, ID -> nothing: manually placed entries, in order
+	tabQueue   = 'q' // trash by age: 0, time, list number, ID -> nothing (ID 0 -> list name); per list: number, time, ID
 	tabResult  = 'r' // session number, number -> result
 	tabSession = 's' // session number -> the session
 	tabTrash   = 't' // list number, ID -> a deleted entry; list number -> how many there are
@@ -83,8 +83,8 @@ func waitingFor(num uint64, uid string) string { return numKey(tabWaiting, num) 
 
 func addressKey(address, name string) string { return textKey(tabAddress, address) + "\x00" + name }
 
-// addressed returns the name of the list that has an address of its own. If none exists, it returns the name of one in the trash, and
-// todo.TrashPrefix if the address was used before.
+// addressed returns the name of the list with a custom address, preferring a live list to one in the trash. It returns
+// todo.TrashPrefix if the address was only used in the past.
 func (r rows) addressed(address string) (name string) {
 	prefix := addressKey(address, "")
 	r.ScanBack(after(prefix), prefix, func(key string, _ []byte) bool {
@@ -109,7 +109,7 @@ func lastNum(key string) uint64 {
 // after returns the first key beyond all keys with the given prefix.
 func after(prefix string) string {
 	b := []byte(prefix)
-	for b[len(b)-1] == 0xff { // a key begins with a letter, so this ends
+	for b[len(b)-1] == 0xff { // a key begins with a letter, so the loop terminates
 		b = b[:len(b)-1]
 	}
 	b[len(b)-1]++
@@ -135,8 +135,8 @@ func (r rows) list(name string) todo.List {
 	return decodeList(name, b)
 }
 
-// listKey returns the key of a list's row. Names without a list have a table of their own, so that reading all lists does not take
-// longer with each list that was ever deleted.
+// listKey returns the key of a list's row. Former names are in a separate table, so that deleted lists do not slow down
+// a scan of all lists.
 func listKey(l *todo.List) string {
 	if l.Num == 0 {
 		return textKey(tabFormer, l.Name)

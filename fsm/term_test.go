@@ -8,7 +8,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// A command gathered in one term is refused if it is logged in another: its list process may have a successor by then.
+// A command batched in one term is refused if it is logged in another. Its list process may have a successor by then.
 func TestCommandsOfAnotherTerm(t *testing.T) {
 	n := newNode(t)
 	entry := func(index, logged, gathered uint64) []Result {

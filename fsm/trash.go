@@ -10,8 +10,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// trashKeys returns the keys of an entry in the trash: of its own row, and of those that sort all trash and that of the list by
-// age. Entries whose Add was undone come first in their list.
+// trashKeys returns the keys of a trashed entry: its row, its row in the global index by age, and its row in the list's
+// index by age. Entries whose Add was undone sort first in the list's index.
 func trashKeys(num uint64, t *todo.Trashed) (own, all, list string) {
 	id, at, inList := t.Entry.ID, uint64(t.At), uint64(t.At)
 	if t.Undone {
@@ -76,7 +76,7 @@ func (r rows) trashCount(num uint64) uint64 {
 	return decodeID(b)
 }
 
-// shrinkTrash deletes the oldest trash of a list beyond the limit: never more than the command added.
+// shrinkTrash deletes the oldest trash of a list beyond the limit. That is never more than the command added.
 func (r *Replica) shrinkTrash(num uint64) {
 	over := r.rows().trashCount(num)
 	if over <= r.limits.trash {
@@ -128,7 +128,7 @@ func (r *Replica) applyPurge(p Purge) Result {
 
 func (m *meta) trashLife() int64 { return int64(m.settings().TrashDays) * dayMS }
 
-// oldestTrash returns the entry that has been in the trash longest, of all lists, or with ID 0 a deleted list.
+// oldestTrash returns the oldest item in the trash across all lists. An id of 0 means a deleted list.
 func (r rows) oldestTrash() (num, id uint64, at int64, ok bool) {
 	key := r.first(numKey(tabQueue, 0))
 	if key == "" {
@@ -215,11 +215,11 @@ func (v *View) Trash(list string, afterID uint64, limit int) (page []todo.Trashe
 type ListedTrash struct {
 	List string
 	todo.Trashed
-	Place string // among all trash by age
+	Place string // cursor for TrashOfAll
 }
 
-// TrashOfAll returns a page of the entries that were deleted from all lists that exist, newest first, and whether there are more.
-// They come after the one with a place; "" begins with the newest.
+// TrashOfAll returns a page of the entries that were deleted from all lists that exist, newest first, and whether there
+// are more. The page starts after the cursor place; "" starts with the newest.
 func (v *View) TrashOfAll(place string, limit int) (page []ListedTrash, more bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	all, _ := v.as.lists("", "", math.MaxInt)

@@ -5,10 +5,10 @@ import (
 	"todod/fsm/todo"
 )
 
-// trashedListKey returns the key of a deleted list in the order of all trash by age, where it has the ID 0.
+// trashedListKey returns the key of a deleted list in the trash index by age, where it has the ID 0.
 func trashedListKey(num uint64, at int64) string { return numKey(tabQueue, 0, uint64(at), num, 0) }
 
-// storeList writes the row of a list, or deletes that of one that left the trash.
+// storeList writes the row of a list, or deletes its trash rows if the list left the trash.
 func (r *Replica) storeList(l *todo.List) {
 	r.storeAddress(l)
 	key := textKey(tabList, l.Name)
@@ -29,11 +29,11 @@ func (r *Replica) storeList(l *todo.List) {
 	}
 }
 
-// storeAddress writes the row of a list's own address. If the name loses its list, a row without a name notes that the address was
-// used. Call it before the row of the list changes.
+// storeAddress updates the index of custom list addresses. When an address is released, a tombstone row records that it
+// was used. Call it before the list's row changes.
 func (r *Replica) storeAddress(l *todo.List) {
 	now := l.More.Get().Address
-	if l.Num != 0 && now == "" { // no list with an address of its own had the name: see todo.Txn
+	if l.Num != 0 && now == "" { // no list with a custom address had the name: see todo.Txn
 		return
 	}
 	was := r.rows().list(l.Name).More.Get().Address
@@ -65,7 +65,7 @@ func (r *Replica) purgeList(num uint64, at int64) {
 	r.unlink(num)
 }
 
-// trashedList returns the list that was deleted last of those with a name. Its Num is 0 if none is in the trash.
+// trashedList returns the most recently deleted list with the given name. Its Num is 0 if none is in the trash.
 func (r rows) trashedList(name string) todo.List {
 	key := r.first(textKey(tabList, todo.TrashedNames(name)))
 	if key == "" {

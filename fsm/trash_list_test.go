@@ -24,7 +24,7 @@ func trashedLists(t *testing.T) *node {
 	return n
 }
 
-// Deleted lists come back after a crash, a snapshot and a restored backup, the newest first, with all that they had.
+// Deleted lists come back after a crash, a snapshot and a restored backup, the newest first, with all their contents.
 func TestDeletedListsComeBack(t *testing.T) {
 	for name, reach := range map[string]func(t *testing.T, n *node) *node{
 		"at once":       func(_ *testing.T, n *node) *node { return n },

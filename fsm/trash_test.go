@@ -188,7 +188,7 @@ func TestPurgeByAge(t *testing.T) {
 		{31, 100, "2", "2:3 d>d2", false},
 		{32, 100, "", "2:3 d>d2", false},
 		{89, 100, "", "2:3 d>d2", false},
-		{90, 100, "", "", true}, // what is swept goes before: the history of 1 to 3
+		{90, 100, "", "", true}, // the histories of 1 to 3, not yet swept, are purged first
 	} {
 		n.doAt(c.day*dayMS, purgeCommand(c.rows))
 		if got := trashOf(n, "bob"); got != c.trash {
@@ -202,7 +202,7 @@ func TestPurgeByAge(t *testing.T) {
 		}
 		n.sound()
 	}
-	for n.r.Garbage() > 0 { // some of whose rows went by age before it came to them
+	for n.r.Garbage() > 0 { // the purge has already deleted some of these rows
 		n.doAt(90*dayMS, sweepCommand(1))
 	}
 	if got := left(n, tabHistory, tabTraces, tabQueue, tabTrash, tabGarbage); got != "" {
@@ -240,7 +240,7 @@ func TestTrashDays(t *testing.T) {
 	}
 }
 
-// What an undone import had added leaves a full trash before anything older.
+// A full trash evicts the entries of an undone import before older entries.
 func TestUndoneImportLeavesTheTrashFirst(t *testing.T) {
 	n := newNode(t)
 	n.r.limits.trash = 2

@@ -10,9 +10,9 @@ import (
 // release cannot apply. The version is part of the replicated state. It begins at 1, and a command of the leader raises it. A
 // command that needs a higher version is refused before it is proposed, never when it is applied.
 
-// formats lists what this program can apply: for each type of command, the version of the cluster that its first, second, ...
-// version needs. A new type or version of a command needs a cluster version above that of all earlier releases. Raise MaxVersion
-// to it.
+// formats lists the commands that this program can apply. formats[t][v-1] is the cluster version required by version v
+// of command type t. A new type or version needs a cluster version above that of all earlier releases. Raise MaxVersion
+// to match.
 var formats = [...][]uint64{
 	TypeTerm:     {1},
 	TypeSession:  {1},
@@ -39,8 +39,7 @@ var formats = [...][]uint64{
 	TypePreference: {1},
 }
 
-// needs returns the version that a cluster must have for a command to be proposed. No cluster has it if this program does not
-// know the command.
+// needs returns the cluster version required to propose the command, or math.MaxUint64 if the command is unknown.
 func (c *Command) needs() uint64 {
 	if int(c.Type) >= len(formats) || c.Version == 0 || int(c.Version) > len(formats[c.Type]) {
 		return math.MaxUint64
@@ -48,7 +47,7 @@ func (c *Command) needs() uint64 {
 	return formats[c.Type][c.Version-1]
 }
 
-// CanPropose returns nil for a command that every member of the cluster can apply, otherwise why it must not be proposed.
+// CanPropose returns an error unless every member of the cluster can apply the command.
 func (r *Replica) CanPropose(c *Command) error {
 	version, needs := r.GroupVersion(), c.needs()
 	switch {
@@ -70,7 +69,7 @@ func (e *TooNew) Error() string {
 	return fmt.Sprintf("the cluster is at version %d and this todod reads up to %d", e.Group, e.MaxVersion)
 }
 
-// Is makes it an ErrUnknown.
+// Is reports whether target is ErrUnknown.
 func (e *TooNew) Is(target error) bool { return target == ErrUnknown }
 
 func tooNew(version, most uint64) error {
@@ -80,8 +79,8 @@ func tooNew(version, most uint64) error {
 	return &TooNew{Group: version, MaxVersion: most}
 }
 
-// applyVersion raises the version of the cluster. A program that cannot read the new version stops here, where the error can say
-// why: a later entry would halt it in any case.
+// applyVersion raises the version of the cluster. A program that cannot read the new version stops here with a clear
+// error. A later entry would halt it in any case.
 func (r *Replica) applyVersion(v Version) (Result, error) {
 	if err := tooNew(v.Group, r.maxVersion); err != nil {
 		return Result{}, err

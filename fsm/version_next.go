@@ -8,8 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// With -tags next this file makes the next release, for tests with two releases in one cluster. That release knows one more
-// format: a command that adds a title beginning with "next:" has version 2, which is version 1 and one more byte.
+// With -tags next this file simulates the next release, for tests with two releases in one cluster. That release knows one
+// more format: a command that adds a title beginning with "next:" has version 2, which is version 1 and one more byte.
 
 // MaxVersion is the highest version of a cluster that this program can belong to.
 const MaxVersion = 2

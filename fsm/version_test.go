@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// openReads opens a replica as a program does that knows cluster versions up to reads.
+// openReads opens a replica as a release that supports cluster versions up to reads.
 func openReads(n *node, reads uint64) (*Replica, error) {
 	return Open(Config{Dir: n.dir, NoSync: true, MaxVersion: reads, Fatal: func(err error) { n.fatal = append(n.fatal, err) }})
 }
@@ -74,11 +74,11 @@ func TestGroupVersion(t *testing.T) {
 	if n.r.Hash().Chain == before.Chain {
 		t.Error("the chain does not tell that the version was raised")
 	}
-	// A late command of an older leader lowers nothing.
+	// A late command of an older leader does not lower the version.
 	if res := n.do(raise(1))[0]; res.Value != 2 || n.r.GroupVersion() != 2 {
 		t.Errorf("%+v, version %d", res, n.r.GroupVersion())
 	}
-	// It is in the file and in a snapshot.
+	// The version is in the file and in a snapshot.
 	other := newReads(t, 2)
 	if err := n.snapshot(2); err != nil {
 		t.Fatal(err)

@@ -11,14 +11,14 @@ import (
 // View is one consistent state of the replica. One goroutine uses it. Close it soon: an open view keeps the file from reusing
 // pages, and installing a snapshot waits for it.
 //
-// A damaged row is never returned. A method that meets one reports it to Config.Fatal, which ends the process, and panics with
-// an ErrStorage: net/http drops that one request, and no caller can forget to check an error.
+// A damaged row is never returned. A method that encounters one reports it to Config.Fatal, which ends the process, and
+// panics with an ErrStorage. Then net/http drops that one request, and no caller can forget to check an error.
 type View struct {
 	rows  rows
 	meta  *meta
 	store *boltstore.Store
-	last  todo.List // the list looked up last, whether it exists or not: most calls are about one list
-	as    actor     // whose view it is, see As
+	last  todo.List // cache of the last list lookup, including a miss; most calls use the same list
+	as    actor     // the view's principal, see As
 	now   int64     // see As
 }
 
@@ -54,13 +54,13 @@ func (r *Replica) Read(f func(*View)) (err error) {
 	return nil
 }
 
-// Member is View.Member in a view of its own. It fails as Read does.
+// Member is View.Member in a temporary view. It fails as Read does.
 func (r *Replica) Member(id string) (m Member, ok bool, err error) {
 	err = r.Read(func(v *View) { m, ok = v.Member(id) })
 	return m, ok, err
 }
 
-// Removed reports whether the node with a data folder was removed. It also returns the ID of the node, "" if another one has it now.
+// Removed reports whether the node with a data folder was removed. It also returns the node's ID, "" if the ID was reused.
 func (v *View) Removed(folder string) (id string, removed bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	id = string(v.rows.Get(textKey(tabFolder, folder)))
@@ -184,7 +184,7 @@ type Position struct {
 	ID   uint64
 }
 
-// pageRoom is the first capacity of a page: growing from one entry costs as much as reading some.
+// pageRoom is the initial capacity of a page. Growing the slice from one entry costs as much as reading several.
 const pageRoom = 8
 
 // Entries returns a page of a list's entries in the order of Scan, and whether there are more.
@@ -198,7 +198,7 @@ func (v *View) Entries(list string, q Query) (page []todo.Entry, more bool) {
 	return page, more
 }
 
-// Page calls visit for each entry of such a page and returns whether there are more. Entries are valid as in Scan.
+// Page is like Entries, but calls visit for each entry. An entry stays valid as described for Scan.
 func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool) {
 	n := 0
 	v.Scan(list, q, func(e *todo.Entry) bool {
@@ -219,8 +219,8 @@ func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool
 // false. It ignores Done and Limit. Without dates the entries come in the order in which they were added; with dates by date
 // first, and entries without a date are left out.
 //
-// An entry is valid until visit returns, its title and date until the view is closed. Keep one with Clone: copies of all
-// entries would be most of the cost of a long scan.
+// An entry is valid until visit returns, its title and date until the view is closed. Use Clone to keep an entry.
+// Copying every entry would dominate the cost of a long scan.
 func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
@@ -281,7 +281,7 @@ func (v *View) HasSubtasks(list string, id uint64) bool {
 	return num != 0 && v.rows.first(numKey(tabParent, num, id)) != ""
 }
 
-// InOrder visits the entries of a list after a position, in the order that people gave them, until visit returns false.
+// InOrder visits the entries of a list after a position, in manual order, until visit returns false.
 func (v *View) InOrder(list string, after todo.Position, visit func(e todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if num := v.list(list).Num; num != 0 {

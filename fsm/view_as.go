@@ -10,18 +10,18 @@ import (
 	"todod/fsm/todo"
 )
 
-// As makes this the view of a principal at a time (Unix ms). From then on it shows only what the principal may read, and all its
-// methods take and return names of lists as that person uses them: NAME for an own list, OWNER/NAME for another. It returns
-// false, and the view must not be used, if the principal is unknown or has ended.
+// As restricts the view to a principal at now (Unix ms). From then on it shows only what the principal may read, and
+// all its methods take and return names of lists as that person uses them: NAME for their own list, OWNER/NAME for
+// another. It returns false, and the view must not be used, if the principal is unknown or has expired.
 //
-// A view that belongs to nobody shows everything, by stored names.
+// A view without a principal shows everything and uses stored names.
 func (v *View) As(principal string, now int64) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.last, v.now = todo.List{}, max(now, v.meta.Time)
-	return v.as.be(principal, v.rows, v.meta, v.now, nil) && !v.as.unnamed()
+	return v.as.authenticate(principal, v.rows, v.meta, v.now, nil) && !v.as.anonymous()
 }
 
-// Now returns the time by which sessions, tokens and links end. The clock of a single node may be wrong.
+// Now returns the time used to expire sessions, tokens and links. The clock of a single node may be wrong.
 func (v *View) Now() time.Time { return time.UnixMilli(v.now) }
 
 // Stored returns the stored name of a list, or a name that no list has if the view does not show the list. "" stays "".
@@ -36,14 +36,14 @@ func (v *View) Stored(list string) string {
 	return stored
 }
 
-// Called returns how the person to whom the view belongs calls a list with a stored name.
+// Called translates a stored list name to the name that the view's principal uses.
 func (v *View) Called(stored string) string {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.as.calls(stored)
+	return v.as.displayName(stored)
 }
 
-// Show reduces a change with stored names, from a view that belongs to nobody, to what this view shows. It returns false if
-// nothing is left.
+// Show filters a change from an unrestricted view down to the items that this view may show, and translates their list
+// names. It returns false if no item is left.
 func (v *View) Show(c *Change) bool {
 	if v.as.first == "" {
 		return true
@@ -80,7 +80,7 @@ func (v *View) SeenLongAgo() bool {
 	return v.as.cred.Idle != 0 && v.now-v.as.cred.Used >= seenEvery
 }
 
-// May returns what the person to whom the view belongs may do with a list.
+// May returns the right of the view's principal to a list.
 func (v *View) May(list string) todo.Right {
 	defer v.guard(debug.SetPanicOnFault(true))
 	_, may := v.as.list(list)
@@ -99,20 +99,20 @@ func (v *View) PersonNamed(name string) (Person, bool) {
 	return v.rows.person(v.rows.personNamed(name))
 }
 
-// Linked returns the person whose one-time link has the hash of a code, if the link can still be used.
+// Linked returns the person whose unexpired one-time link has the given hash.
 func (v *View) Linked(hash string) (Person, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.linked(hash, v.now)
 }
 
-// Credentials returns the sessions and tokens of a person, the one that was used last first. Lists have the names that the
-// person uses. Some may have ended.
+// Credentials returns the sessions and tokens of a person, most recently used first. Lists have the names that the
+// person uses. Expired credentials may be included.
 func (v *View) Credentials(person string) []Credential {
 	defer v.guard(debug.SetPanicOnFault(true))
 	all, owner := v.rows.credentials(person), actor{rows: v.rows, first: v.meta.First, id: person}
 	for i := range all {
 		for j, stored := range all[i].Lists {
-			all[i].Lists[j] = owner.calls(stored)
+			all[i].Lists[j] = owner.displayName(stored)
 		}
 	}
 	return all
@@ -124,7 +124,7 @@ type Share struct {
 	May    todo.Right
 }
 
-// Shares returns with whom a list is shared.
+// Shares returns the shares of a list, sorted by the person's name.
 func (v *View) Shares(list string) (shares []Share) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
@@ -135,7 +135,7 @@ func (v *View) Shares(list string) (shares []Share) {
 	return shares
 }
 
-// find returns a list that the actor may read, with the name by which they call it. Its Num is 0 if there is none.
+// find returns a list that the actor may read, under the name that the actor uses. Its Num is 0 if there is none.
 func (a *actor) find(called string) todo.List {
 	stored, may := a.list(called)
 	if may == todo.NoRight {
@@ -146,8 +146,8 @@ func (a *actor) find(called string) todo.List {
 	return l
 }
 
-// lists returns a page of the lists that the actor may read, sorted by name, and those of one name by their owner: see
-// View.Lists. With a prefix OWNER/ they are those of one owner.
+// lists implements View.Lists. It returns the lists that the actor may read, sorted by name and then by owner. A prefix
+// OWNER/ selects the lists of one owner.
 func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
 	owner, name := todo.CutOwner(prefix)
 	last, id := listPlace(afterName), a.self()
@@ -165,10 +165,10 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		return lists, more
 	}
 	for i := range lists {
-		lists[i].Name = a.calls(lists[i].Name)
+		lists[i].Name = a.displayName(lists[i].Name)
 	}
 	for _, l := range a.others() {
-		l.Name = a.calls(l.Name)
+		l.Name = a.displayName(l.Name)
 		if at := listPlace(l.Name); (owner == "" || at.owner == owner) && strings.HasPrefix(at.name, name) && at.compare(last) > 0 {
 			lists = append(lists, l)
 		}
@@ -180,8 +180,8 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	return lists, more
 }
 
-// others returns the lists that the actor may read and that are not found by their owner: those that others share, or those
-// to which a token is limited.
+// others returns the readable lists that a scan by owner does not find: lists shared with the actor, or the lists to
+// which a token is restricted.
 func (a *actor) others() (lists []todo.List) {
 	if a.cred.Lists == nil {
 		return a.rows.sharedWith(a.id)
@@ -195,7 +195,7 @@ func (a *actor) others() (lists []todo.List) {
 	return lists
 }
 
-// place is the place of a list among all that somebody may read: by name, then by owner, own ones first.
+// place is the sort key of a list: by name, then by owner, with the actor's own list first.
 type place struct{ name, owner string }
 
 func listPlace(called string) place {

@@ -14,7 +14,7 @@ func (n *node) transactions(t *testing.T, when string, open int) {
 	}
 }
 
-// A closed view leaves its transaction to the next one, which sees what was applied since. A flush ends all waiting
+// A closed view leaves its transaction to the next one, which sees what was applied since. A flush ends all pooled
 // transactions before it writes.
 func TestViewsReuseTransactions(t *testing.T) {
 	n := newNode(t)
@@ -54,7 +54,7 @@ func TestViewsReuseTransactions(t *testing.T) {
 	n.transactions(t, "and a view", 1)
 }
 
-// Few transactions wait for the next view, and the replica can close while they do.
+// The pool of transactions is bounded and does not block Close.
 func TestFewTransactionsWait(t *testing.T) {
 	n := newNode(t)
 	views := make([]*View, 100)
@@ -77,7 +77,7 @@ func TestNestedScans(t *testing.T) {
 	n.sound()
 	v := n.view()
 	defer v.Close()
-	for range 2 { // with new cursors, and with those of before
+	for range 2 { // first with new cursors, then with reused ones
 		seen := ""
 		v.Scan("bob", &Query{}, func(e *todo.Entry) bool {
 			id := e.ID

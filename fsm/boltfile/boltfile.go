@@ -50,15 +50,15 @@ type meta struct {
 	pageSize  int64
 	root      uint64
 	free      uint64 // page of the freelist
-	pages     uint64 // all page numbers are below
+	pages     uint64 // upper bound of page numbers
 	tx        uint64
 	validates bool
 }
 
-// Walk reads and checks everything in a file as the transaction tx sees it, 0 for the newest. Each page must be used once, and
-// rows must be where a search finds them. The transaction must be open, or the file not in use. whole reports that both meta
-// pages are intact: without one the newest transaction may be the last but one. With several visits, each runs in a goroutine of its
-// own and gets a part of the rows. Walk fails with ErrDamaged, ErrGone, or the error of the reader or of a visit.
+// Walk reads and checks everything in a file as the transaction tx sees it, 0 for the newest. Each page must be used
+// once, and rows must be where a search finds them. The transaction must be open, or the file not in use. whole reports
+// that both meta pages are intact. If not, the last transaction may be lost. With several visits, each runs in its own
+// goroutine and gets a part of the rows. Walk fails with ErrDamaged, ErrGone, or the error of the reader or of a visit.
 func Walk(r io.ReaderAt, size int64, tx uint64, visits ...Visit) (whole bool, err error) {
 	m, whole, err := newest(r, tx)
 	if err != nil {
@@ -110,7 +110,7 @@ func readMeta(r io.ReaderAt, at int64) (m meta, err error) {
 	var b [headSize + metaSize]byte
 	if _, err := r.ReadAt(b[:], at); err != nil {
 		if errors.Is(err, io.EOF) {
-			err = nil // shorter than that
+			err = nil // the file is too short for this page
 		}
 		return m, err
 	}
@@ -130,12 +130,12 @@ type walker struct {
 	bufs   [][]byte // one for each depth, since a page's keys limit those of the pages below it
 	chunk  chunk
 	visit  Visit
-	visits []Visit // nil in those that read leaves
+	visits []Visit // nil in the walkers that read leaves
 	leaves []leaf  // to be read in the order of the file
 }
 
-// page reads a page and all pages below it, and reports whether it is a leaf. The first key must be first, and all keys less than
-// below, unless these are nil. bucket is nil for the pages that list the buckets.
+// page reads a page and all pages below it, and reports whether it is a leaf. The lowest key must equal first, and all
+// keys must be less than below. Either bound may be nil. bucket is nil for the pages that list the buckets.
 func (w *walker) page(id uint64, depth int, bucket *string, first, below []byte) (isLeaf bool, err error) {
 	b, err := w.load(id, depth)
 	if err != nil {
@@ -174,13 +174,13 @@ func (w *walker) load(id uint64, depth int) ([]byte, error) {
 	return b, nil
 }
 
-// use marks a page as used. It returns false if it was.
+// use marks a page as used. It returns false if the page was already marked.
 func (w *walker) use(id uint64) bool {
 	bit := uint64(1) << (id % 64)
 	return atomic.OrUint64(&w.used[id/64], bit)&bit == 0
 }
 
-// freelist checks the pages that bolt will write to next: none of them may be used. The caller has read all others.
+// freelist checks that no free page is in use. The caller must have read all other pages.
 func (w *walker) freelist() error {
 	if w.free == noFreelist {
 		return nil
@@ -267,7 +267,7 @@ func (w *walker) branch(b []byte, depth int, bucket *string, first, below []byte
 func (w *walker) leaf(b []byte, depth int, bucket *string, first, below []byte) error {
 	e := elements{page: b, n: count(b)}
 	e.end = headSize + e.n*elemSize
-	// An empty page is all zeros after its header. This finds a count of 1 that lost its bit.
+	// An empty page is all zeros after its header. This detects a count that flipped from 1 to 0.
 	if e.n == 0 && (first != nil || len(bytes.Trim(b[headSize:], "\x00")) != 0) {
 		return damaged("a leaf page is empty")
 	}
@@ -297,7 +297,7 @@ func (w *walker) leaf(b []byte, depth int, bucket *string, first, below []byte) 
 	return nil
 }
 
-// element reads a row, or a bucket, which has pages of its own or a small page within the element.
+// element reads a row or a bucket. A bucket has either separate pages or a small inline page.
 func (w *walker) element(flags uint32, row []byte, keySize, depth int, bucket *string) error {
 	value := row[keySize:]
 	switch {
@@ -320,15 +320,15 @@ func (w *walker) element(flags uint32, row []byte, keySize, depth int, bucket *s
 
 func count(page []byte) int { return int(binary.LittleEndian.Uint16(page[10:])) }
 
-// elements reads the elements of a page. bolt writes their data in order and without gaps after the table of elements, so a
-// wrong count is found.
+// elements reads the elements of a page. bolt writes their data in order and without gaps after the table of elements,
+// so a wrong count is detected.
 type elements struct {
 	page []byte
 	n    int
 	end  int // of the data that was taken
 }
 
-// take returns the data of element i. Its position counts from the element.
+// take returns the data of element i. pos is relative to the element.
 func (e *elements) take(i int, pos, ksize, vsize uint32) ([]byte, bool) {
 	from := headSize + i*elemSize + int(pos)
 	to := from + int(ksize) + int(vsize)

@@ -15,7 +15,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// errSum is a row that is not as the test put it, or is in no bucket of its.
+// errSum reports a row with a wrong checksum or in an unknown bucket.
 var errSum = errors.New("a row with another sum")
 
 func value(key string, n int) []byte {
@@ -115,7 +115,7 @@ func change(tx *bolt.Tx, r *rand.Rand, round int, want map[string]string) error 
 	return nil
 }
 
-// Walk finds the same rows as bolt after each transaction, also while later ones are written.
+// Walk finds the same rows as bolt after each transaction, even while later ones are written.
 func TestWalkFindsAll(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	made(t, r, 300, func(tx *bolt.Tx, path string, want map[string]string) {
@@ -135,8 +135,8 @@ func TestWalkFindsAll(t *testing.T) {
 	})
 }
 
-// A flipped bit is found, unless it is in a page that the newest transaction does not use. In a meta page it leaves the
-// other one.
+// A flipped bit is detected, unless it is in a page that the newest transaction does not use. If it is in a meta page,
+// Walk uses the other meta page.
 func TestFlippedBits(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	var states []map[string]string // after each transaction
@@ -184,7 +184,7 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
-// A count that a flipped bit made zero is found, both in a page and in a bucket within one.
+// An element count flipped to zero is detected, both in a page and in an inline bucket.
 func TestCountOfZero(t *testing.T) {
 	file, _ := made(t, rand.New(rand.NewPCG(7, 8)), 60, nil)
 	m, _, err := newest(bytes.NewReader(file), 0)

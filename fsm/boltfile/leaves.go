@@ -7,12 +7,12 @@ import (
 	"sync/atomic"
 )
 
-// Nearly all pages are leaves. They are read in the order of the file and many at a time: in the order of keys, a disk takes four times
-// as long.
+// Nearly all pages are leaves. They are read in large chunks in file order, because reading them from disk in key order
+// takes four times as long.
 const (
 	chunkPages = 256
 	maxGap     = 16      // pages between two leaves that are read rather than skipped
-	maxLeaves  = 1 << 18 // that wait to be read, some 100 bytes each: those of 1 GB
+	maxLeaves  = 1 << 18 // queued leaves, about 100 bytes each; enough for 1 GB of the file
 )
 
 // leaf is a page that is still to be read, with the arguments of walker.page.
@@ -28,7 +28,7 @@ type chunk struct {
 	data  []byte
 }
 
-// pages returns size bytes from a page on, nil if the chunk does not have them.
+// pages returns size bytes starting at page id, or nil if the chunk does not contain them.
 func (c *chunk) pages(id uint64, size, pageSize int64) []byte {
 	from := int64(id-c.first) * pageSize
 	if id < c.first || from+size > int64(len(c.data)) {
@@ -37,7 +37,7 @@ func (c *chunk) pages(id uint64, size, pageSize int64) []byte {
 	return c.data[from : from+size : from+size]
 }
 
-// later puts a leaf off until readLeaves. It keeps the keys.
+// later queues a leaf for readLeaves. It retains the key slices.
 func (w *walker) later(id uint64, bucket *string, first, below []byte) error {
 	w.leaves = append(w.leaves, leaf{id, bucket, first, below})
 	if len(w.leaves) < maxLeaves {
@@ -46,10 +46,10 @@ func (w *walker) later(id uint64, bucket *string, first, below []byte) error {
 	return w.readLeaves()
 }
 
-// readLeaves reads the leaves that were put off, with a goroutine for each visit.
+// readLeaves reads the queued leaves, with a goroutine for each visit.
 func (w *walker) readLeaves() error {
 	slices.SortFunc(w.leaves, func(a, b leaf) int { return int(int64(a.id) - int64(b.id)) })
-	var near [][]leaf // each fits a chunk
+	var near [][]leaf // groups of leaves that fit in one chunk
 	for from, to := 0, 0; from < len(w.leaves); from = to {
 		for to = from + 1; to < len(w.leaves) && w.leaves[to].id < min(w.leaves[from].id+chunkPages, w.leaves[to-1].id+maxGap); to++ {
 		}
@@ -83,7 +83,7 @@ func (w *walker) readLeaves() error {
 	return nil
 }
 
-// near reads leaves that fit a chunk.
+// near reads a group of leaves that fit in one chunk.
 func (w *walker) near(leaves []leaf) error {
 	first, last := leaves[0].id, leaves[len(leaves)-1].id
 	size := int64(last-first+1) * w.pageSize

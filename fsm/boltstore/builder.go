@@ -58,14 +58,14 @@ func (b *Builder) Get(key string) []byte {
 	return mustUnseal(key, b.rows.Get([]byte(key)))
 }
 
-// Insert writes a row that NewRow began and that does not exist.
+// Insert writes a row built with NewRow. The key must not exist yet.
 func (b *Builder) Insert(key string, row []byte) error {
 	row = Seal(key, row)
 	b.Set += Hash(key, row)
 	return b.write([]byte(key), row)
 }
 
-// Put writes a row that NewRow began.
+// Put writes a row built with NewRow.
 func (b *Builder) Put(key string, row []byte) error {
 	if old := b.rows.Get([]byte(key)); old != nil {
 		b.Set -= Hash(key, old)

@@ -19,8 +19,8 @@ import (
 // Check reads a whole file that is not in use: each page, each row against its checksum, and all against Head.Set. It
 // reads the meta row into m. It fails with ErrCorrupt, ErrUnknown or ErrStorage.
 //
-// Check a file before anything else opens it for writing. bolt then walks over all pages in a goroutine of its own, where a
-// damaged page ends the process.
+// Check a file before anything else opens it for writing. bolt then walks over all pages in a separate goroutine, where
+// a damaged page crashes the process.
 func Check(path string, m Meta) error {
 	f, err := os.Open(path)
 	if err != nil {
@@ -51,7 +51,7 @@ func checkPages(f *os.File, tx uint64, m Meta, goroutines int, pause func() erro
 		return fmt.Errorf("read the replica: %w: %w", err, ErrStorage)
 	}
 	hasMeta := false
-	sets := make([][8]uint64, goroutines) // of which only the first counts: each has a cache line of its own
+	sets := make([][8]uint64, goroutines) // only element 0 is used; the padding prevents false sharing
 	visit := func(set *uint64, bucket string, row []byte, keySize int) error {
 		key, sealed := row[:keySize], row[keySize:]
 		switch {
@@ -95,7 +95,7 @@ func checkPages(f *os.File, tx uint64, m Meta, goroutines int, pause func() erro
 	return nil
 }
 
-// BeginChecked opens a transaction on the file and checks all that it sees, as Check does. Damage fails the store. The
+// BeginChecked opens a transaction on the file and checks its contents, as Check does. Damage fails the store. The
 // caller ends the transaction.
 func (s *Store) BeginChecked() (*bolt.Tx, Meta, error) {
 	return s.beginChecked(func() error { return nil })
@@ -134,8 +134,8 @@ const (
 	scanRest = 18 * time.Millisecond
 )
 
-// Rescan checks the whole file while it is in use, in a tenth of one CPU's time. Damage fails the store. It delays nobody:
-// it ends early with the context's error, or when Replace or Close is called.
+// Rescan checks the file while it is in use, throttled to a tenth of one CPU. Damage fails the store. It blocks no
+// other work, and stops early when ctx ends or when Replace or Close is called.
 func (s *Store) Rescan(ctx context.Context) error {
 	rows := 0
 	tx, _, err := s.beginChecked(func() error {

@@ -19,13 +19,13 @@ var (
 	// ErrForeign means that the file belongs to another cluster.
 	ErrForeign = errors.New("the replica belongs to another cluster")
 
-	// errReplacing ends what reads the whole file when another file is about to take its place.
+	// errReplacing aborts rescans and streams when the file is about to be replaced.
 	errReplacing = errors.New("another replica is being put in place")
 	errInUse     = errors.New("open the replica: another process uses it")
 )
 
-// Exhausted reports whether an error means that the process or the machine has no file descriptors or no memory left. That
-// says nothing about the disk.
+// Exhausted reports whether err means that the process or the machine ran out of file descriptors or memory. Such an
+// error does not indicate a disk failure.
 func Exhausted(err error) bool {
 	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM)
 }
@@ -48,8 +48,8 @@ func PanicCorrupt(cause error) {
 //
 //	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 //
-// A damaged or truncated file shows as a wrong checksum, as a panic within bolt, or as a fault in mapped memory.
-// Any other panic is a bug and continues.
+// A damaged or truncated file shows as a wrong checksum, as a panic within bolt, or as a fault in mapped memory. Any
+// other panic is a bug and is propagated.
 func Guard(err *error, faults bool) {
 	debug.SetPanicOnFault(faults)
 	if p := recover(); p != nil {
@@ -62,7 +62,7 @@ func AsError(p any) error {
 	switch p := p.(type) {
 	case storageError:
 		return p.error
-	case interface{ Addr() uintptr }: // the runtime's error for a fault away from nil
+	case interface{ Addr() uintptr }: // the runtime's error for a fault at a non-nil address
 		return fmt.Errorf("the file is shorter than it was: %w", ErrCorrupt)
 	}
 	if inBolt() {

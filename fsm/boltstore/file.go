@@ -12,7 +12,7 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// openFile opens a bolt file with the options that all files here have.
+// openFile opens a bolt file with the package's common options.
 func openFile(path string, opt *bolt.Options) (*bolt.DB, error) {
 	opt.Timeout, opt.FreelistType = time.Second, bolt.FreelistMapType
 	opt.NoGrowSync = opt.NoSync
@@ -28,7 +28,7 @@ func openFile(path string, opt *bolt.Options) (*bolt.DB, error) {
 	return db, nil
 }
 
-// tempFormat makes the names of files that are of no use after a crash.
+// tempFormat is the name pattern of temporary files.
 const tempFormat = "replica-%s.tmp"
 
 // CreateTemp creates a file that RemoveTemp removes after a crash.
@@ -48,7 +48,7 @@ func RemoveTemp(dir string) error {
 	return nil
 }
 
-// Rename puts a file in the place of another, durably.
+// Rename renames a file and syncs its directory.
 func Rename(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return fmt.Errorf("put the replica in place: %w", err)
@@ -64,7 +64,7 @@ func Rename(from, to string) error {
 	return nil
 }
 
-// Create creates a file without rows. It gets its name when it is complete, so a crash leaves no half of one.
+// Create creates a file without rows. It renames a temporary file into place, so a crash leaves no partial file.
 func Create(path string, noSync bool, m Meta) error {
 	tmp := filepath.Join(filepath.Dir(path), fmt.Sprintf(tempFormat, "new"))
 	b, err := NewBuilder(tmp, noSync)
@@ -107,7 +107,7 @@ func Amend(path string, noSync bool, m Meta, cluster string) (err error) {
 	return db.Update(func(tx *bolt.Tx) error { return tx.Bucket(rowsBucket).Put(metaKey, encodeMeta(m)) })
 }
 
-// The ID of the cluster has a bucket of its own: it goes wherever the file goes and is not part of the state.
+// The cluster ID is in a separate bucket. It travels with the file but is not part of the replicated state.
 var (
 	clusterBucket = []byte("group")
 	clusterKey    = []byte("id")

@@ -7,8 +7,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Flush writes all that is applied by now to the file, durably. If amend is not nil it is called first, with the store
-// locked: it may change the Meta, or refuse the flush.
+// Flush writes everything applied so far to the file, durably. If amend is not nil it is called first, with the store
+// locked. It may change the Meta, or refuse the flush.
 func (s *Store) Flush(amend func() error) error {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
@@ -28,7 +28,7 @@ func (s *Store) Flush(amend func() error) error {
 	return nil
 }
 
-// beginFlush takes the rows to be written; none if the file has them all.
+// beginFlush freezes and returns the unflushed rows. frozen is nil if the file is up to date.
 func (s *Store) beginFlush(amend func() error) (frozen *tree, m Meta, db *bolt.DB, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -52,13 +52,13 @@ func (s *Store) beginFlush(amend func() error) (frozen *tree, m Meta, db *bolt.D
 	return frozen, s.Meta.Clone(), s.db, nil
 }
 
-// fillPercent is how full a page is left when it is split. Rows mostly come at the end of a list or of all rows, so half
-// of each page would stay empty.
+// fillPercent is how full a page is left when it is split. Most rows are appended to a list or table, so bolt's default
+// would leave half of each page empty.
 const fillPercent = 0.9
 
-// writeFlush writes rows in one transaction. A transaction that meets damage is left open: to roll it back bolt would
-// look for free pages in the whole file, in a goroutine of its own where a damaged page ends the process with a panic.
-// The store fails in any case, and Close copes with it.
+// writeFlush writes rows in one transaction. If it encounters damage, it leaves the transaction open. A rollback would
+// make bolt scan the file for free pages in a separate goroutine, where a damaged page crashes the process. The store
+// fails in any case, and Close handles the open transaction.
 func (s *Store) writeFlush(db *bolt.DB, frozen *tree, m Meta) (err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
 	tx, err := db.Begin(true)

@@ -8,8 +8,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Meta describes the state that the rows are in. The store publishes a copy with each state, and writes it in the same
-// transaction as the rows. It embeds a Head.
+// Meta is the metadata of a state. The store publishes a copy with each state, and writes it in the same transaction as
+// the rows. It embeds a Head.
 type Meta interface {
 	head() *Head
 	Clone() Meta
@@ -19,7 +19,7 @@ type Meta interface {
 
 // Head is the part of a Meta that the store itself uses.
 type Head struct {
-	Flush uint64 // counts the flushes of this file; all else is equal on every node
+	Flush uint64 // counts the flushes of this file; the only stored field that differs between nodes
 	Index uint64 // of the last log entry applied; a flush has nothing to do while it stays the same
 	Set   uint64 // sum of the hashes of all rows
 }
@@ -51,7 +51,6 @@ func decodeMeta(row []byte, m Meta) error {
 	return nil
 }
 
-// readMeta reads the meta row that every file has.
 func readMeta(tx *bolt.Tx, m Meta) (err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
 	b := tx.Bucket(rowsBucket)
@@ -61,8 +60,8 @@ func readMeta(tx *bolt.Tx, m Meta) (err error) {
 	return decodeMeta(b.Get(metaKey), m)
 }
 
-// flushOf returns the rows that a transaction sees and the flush that wrote them. It leaves the rest of the meta row, and
-// its checksum, to those who need them.
+// flushOf returns the rows that a transaction sees and the flush that wrote them. It neither decodes the rest of the
+// meta row nor verifies its checksum.
 func flushOf(tx *bolt.Tx) (b *bolt.Bucket, flush uint64, err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
 	b = tx.Bucket(rowsBucket)

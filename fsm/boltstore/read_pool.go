@@ -9,13 +9,13 @@ import (
 	berrors "go.etcd.io/bbolt/errors"
 )
 
-// maxPooled limits the transactions that wait for the next view. More are open only when views wait for a processor, and
-// then the cost of beginning one matters little.
+// maxPooled limits the idle read transactions. More are open only when views wait for a processor, and then the cost of
+// beginning one matters little.
 const maxPooled = 64
 
-// readPool keeps the transactions of closed views for the next ones: to begin a transaction costs as much as to read an
-// entry or two. All are of one file at one flush. The pool is empty during a flush: bolt would not reuse the pages that
-// they may see, and would wait for them if it had to grow the map.
+// readPool reuses the read transactions of closed views, because beginning one costs as much as reading an entry or
+// two. All pooled transactions see the same file at the same flush. The pool is empty during a flush, because open
+// transactions keep bolt from reusing pages and from growing the memory map.
 type readPool struct {
 	mu    sync.Mutex
 	db    *bolt.DB // nil: none are kept
@@ -23,7 +23,7 @@ type readPool struct {
 	free  []*fileRows
 }
 
-// take returns a transaction that fits an image, nil if there is none.
+// take returns a pooled transaction that matches an image, nil if there is none.
 func (p *readPool) take(img *image) *fileRows {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -36,7 +36,7 @@ func (p *readPool) take(img *image) *fileRows {
 	return f
 }
 
-// put takes the transaction of a closed view.
+// put returns the transaction of a closed view to the pool, or ends it if it cannot be pooled.
 func (p *readPool) put(f *fileRows) {
 	tx := f.bucket.Tx()
 	p.mu.Lock()
@@ -86,8 +86,8 @@ func (s *Store) View() (Rows, Meta, error) {
 			f.flush = flush
 			return Rows{live: img.live, frozen: img.frozen, inFile: f}, img.meta, nil
 		}
-		// A flush ended between the image and the transaction: there is a newer image. Or the count of flushes is damaged,
-		// and no image would ever fit.
+		// Either a flush finished after the image was loaded, so a newer image exists, or the flush counter is damaged
+		// and no image will ever match.
 		if err == nil {
 			err = readMeta(tx, img.meta.Clone())
 		}
@@ -113,7 +113,7 @@ func (s *Store) newest() (*image, error) {
 	return s.image.Load(), nil
 }
 
-// beginRead opens a transaction on the file of the newest image, also while Replace is at work.
+// beginRead opens a transaction on the file of the newest image. If Replace is running, it waits for the new file.
 func (s *Store) beginRead() (*bolt.Tx, *image, error) {
 	for {
 		img, err := s.newest()

@@ -6,8 +6,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Rows reads the rows of one state: live over frozen over the file. One goroutine uses it. All methods panic on a damaged
-// row, as PanicCorrupt does: what cannot be trusted must not be served or built on. What they return is valid until Close.
+// Rows reads one state from three layers: live rows, frozen rows and the file. It is not safe for concurrent use. All
+// methods call PanicCorrupt on a damaged row. Returned data is valid until Release, or until Commit for the applier.
 type Rows struct {
 	live, frozen *tree
 	inFile       *fileRows
@@ -17,9 +17,9 @@ type Rows struct {
 // fileRows is the rows in the file as one transaction sees them.
 type fileRows struct {
 	bucket *bolt.Bucket
-	lookup *bolt.Cursor   // for all look-ups: bolt makes a cursor, and its stack, for each Get
-	spare  []*bolt.Cursor // of scans that ended
-	flush  uint64         // that wrote the rows, where a view uses it
+	lookup *bolt.Cursor   // shared by all lookups, because bolt's Get allocates a cursor each time
+	spare  []*bolt.Cursor // cursors of finished scans, for reuse
+	flush  uint64         // the flush that wrote the rows; set only for views
 }
 
 func newFileRows(b *bolt.Bucket) *fileRows { return &fileRows{bucket: b, lookup: b.Cursor()} }
@@ -77,7 +77,7 @@ func (r Rows) Get(key string) []byte {
 	return mustUnseal(key, r.Raw(key))
 }
 
-// Next is Get for a key that probably follows the one looked up before: a step in the file costs a fifth of a search.
+// Next is Get for a key that probably follows the previous lookup. A cursor step costs a fifth of a seek.
 func (r Rows) Next(key string) []byte {
 	row, ok := r.live.Get(key)
 	if !ok && r.frozen != nil {
@@ -93,7 +93,7 @@ func (r Rows) Next(key string) []byte {
 	return mustUnseal(key, row)
 }
 
-// Keys returns the first keys from one key on and below another, at most limit.
+// Keys returns up to limit keys in the range [from, below), in order.
 func (r Rows) Keys(from, below string, limit int) (keys []string) {
 	if limit == 0 {
 		return nil
@@ -105,24 +105,24 @@ func (r Rows) Keys(from, below string, limit int) (keys []string) {
 	return keys
 }
 
-// Scan calls visit for the rows from one key on and below another, in order, until it returns false.
+// Scan calls visit for the rows in the range [from, below), in order, until it returns false.
 func (r Rows) Scan(from, below string, visit func(key string, payload []byte) bool) {
 	r.each(from, below, false, func(b []byte) string { return string(b) }, visit)
 }
 
-// ScanShared is Scan without a copy of each key: keys are valid as long as rows.
+// ScanShared is like Scan, but does not copy keys. They stay valid only as long as the payloads.
 func (r Rows) ScanShared(from, below string, visit func(key string, payload []byte) bool) {
 	r.each(from, below, false, SharedString, visit)
 }
 
-// ScanBack calls visit for the rows below one key, down to and including another, until it returns false.
+// ScanBack calls visit for the rows in the range [to, below), in reverse order, until it returns false.
 func (r Rows) ScanBack(below, to string, visit func(key string, payload []byte) bool) {
 	r.each(below, to, true, func(b []byte) string { return string(b) }, visit)
 }
 
-// SharedString returns a string that shares the bytes, which must not change: a row in the file is valid while its
-// transaction is open, and one in memory is only ever replaced.
+// SharedString returns a string that aliases b, which must not change. A row in the file is stable while its
+// transaction is open, and a row in memory is never modified in place.
 func SharedString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
 
-// sharedBytes returns the bytes of a key for bolt to look for, which neither changes nor keeps them.
+// sharedBytes returns a slice that aliases key. It is only for bolt's lookups, which neither modify nor retain it.
 func sharedBytes(key string) []byte { return unsafe.Slice(unsafe.StringData(key), len(key)) }

@@ -54,8 +54,8 @@ func stepFile(c *bolt.Cursor, back bool) (k, v []byte) {
 	return c.Next()
 }
 
-// each merges the three layers of rows: of equal keys the newest layer has the row. Forward it begins at from and ends
-// below to; back it begins below from and ends at to.
+// each merges the three layers of rows. For equal keys, the newest layer wins. A forward scan covers [from, to), and a
+// backward scan covers [to, from).
 func (r Rows) each(from, to string, back bool, text func([]byte) string, visit func(key string, payload []byte) bool) {
 	live, frozen := newTreeIter(r.live, from, back), newTreeIter(r.frozen, from, back)
 	file := r.file()
@@ -92,7 +92,7 @@ func (r Rows) each(from, to string, back bool, text func([]byte) string, visit f
 	file.spare = append(file.spare, cursor)
 }
 
-// before reports whether a scan meets one key before another.
+// before reports whether a precedes b in the direction of the scan.
 func before(a, b string, back bool) bool {
 	if back {
 		return a > b

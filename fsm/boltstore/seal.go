@@ -8,8 +8,8 @@ import (
 	"github.com/cespare/xxhash/v2"
 )
 
-// A row is: format version, payload, CRC32C over both that begins with a hash of the key. The sum comes last in every
-// version to come, which tells a newer row from a damaged one.
+// A row consists of a format version, the payload, and a CRC32C of both, seeded with a hash of the key. The checksum
+// stays last in all future versions, so a newer row can be distinguished from a damaged one.
 const (
 	rowVersion = 1
 	sumSize    = 4
@@ -22,15 +22,15 @@ func NewRow(size int) []byte {
 	return append(make([]byte, 0, 1+size+sumSize), rowVersion)
 }
 
-// Seal appends the checksum to a row that NewRow began.
+// Seal appends the checksum to a row built with NewRow.
 func Seal(key string, row []byte) []byte {
 	return binary.BigEndian.AppendUint32(row, rowSum(xxhash.Sum64String(key), row))
 }
 
-// Payload returns the payload of a sealed row that needs no check.
+// Payload returns the payload of a sealed row without verifying it.
 func Payload(row []byte) []byte { return row[1 : len(row)-sumSize] }
 
-// rowSum begins with a hash of the key, so that a row stored under another key does not match.
+// rowSum seeds the checksum with a hash of the key, so that a row stored under another key does not match.
 func rowSum(key uint64, versioned []byte) uint32 {
 	return crc32.Update(uint32(key), castagnoli, versioned)
 }
@@ -55,10 +55,10 @@ func unsealAs[K string | []byte](hash uint64, key K, row []byte) ([]byte, error)
 	return body[1:], nil
 }
 
-// copied returns a copy of a key for an error. With the key itself every look-up would allocate one.
+// copied returns a copy of a key for an error. Passing the key itself would make it escape to the heap on every lookup.
 func copied[K string | []byte](key K) []byte { return append([]byte(nil), key...) }
 
-// mustUnseal is Unseal for readers under Guard: what is damaged must not be served or built on. Without a row it returns nil.
+// mustUnseal is like Unseal, but panics on a damaged row. Use it under Guard. It returns nil for a nil row.
 func mustUnseal(key string, row []byte) []byte {
 	if row == nil {
 		return nil
@@ -70,7 +70,7 @@ func mustUnseal(key string, row []byte) []byte {
 	return payload
 }
 
-// Hash returns what a sealed row adds to Head.Set. It guards against bugs and decay, not against an attacker who makes
+// Hash returns a sealed row's contribution to Head.Set. It detects bugs and bit rot, but does not resist deliberate
 // collisions.
 func Hash(key string, row []byte) uint64 {
 	var d xxhash.Digest

@@ -1,5 +1,5 @@
-// Package boltstore keeps rows in a bolt file and writes them behind: a change is visible at once and reaches the file
-// with the next flush. Until then the Raft log holds it. fsm/DESIGN.md says why this is safe.
+// Package boltstore keeps rows in a bolt file with write-behind. A change is visible at once and reaches the file with
+// the next flush. Until then the Raft log holds it. fsm/DESIGN.md explains why this is safe.
 package boltstore
 
 import (
@@ -18,14 +18,14 @@ import (
 const (
 	// maxDirty is the default of Options.MaxDirty.
 	maxDirty = 5 << 20
-	// flushAt is how many bytes of rows ask for a flush. Rows with random keys, such as UIDs, each change a page of their own: a
-	// flush of 3 MiB may need 60 MB of memory.
+	// flushAt is the size of unflushed rows that triggers a flush. Rows with random keys, such as UIDs, each dirty a
+	// separate page, so a flush of 3 MiB may need 60 MB of memory.
 	flushAt = 3 << 20
 	// mapSize is the address space mapped for the file from the start: growing a map waits for every open read
 	// transaction.
 	mapSize = 16 << 30
-	// degree of the trees of rows. Each published state makes the next change of a node copy it, so nodes are small: 32
-	// instead of 8 costs half as much again per entry.
+	// degree is the B-tree degree of the in-memory rows. Nodes are small because they are copied on write after each
+	// publish. A degree of 32 instead of 8 costs 50 % more per entry.
 	degree = 12
 )
 
@@ -38,22 +38,22 @@ func newTree() *tree { return btree.NewMap[string, []byte](degree) }
 type Options struct {
 	Path     string // of the file, which must exist: see Create
 	NoSync   bool   // skips fsync: for tests in memory
-	MaxDirty int    // bytes of rows in memory at which Commit flushes, 5 MiB by default; as many again may be on their way to the file
-	Meta     Meta   // of the owner, who changes it between Begin and Commit
-	// Loaded is called when the store was opened on a file, with the store locked.
+	MaxDirty int    // unflushed bytes at which Commit flushes, 5 MiB by default; excludes a flush in progress
+	Meta     Meta   // the caller changes it between Begin and Commit
+	// Loaded is called whenever the store opens a file, with the store locked.
 	Loaded func(Rows)
-	// BeforeFlush is called before the waiting rows are written, with the store locked. It may add rows.
+	// BeforeFlush is called before the unflushed rows are written, with the store locked. It may add rows.
 	BeforeFlush func()
 	// OnFail is called with the first failure. Nothing is changed or written after it.
 	OnFail func(error)
-	// Step is called at each point where a crash may come, with its name: for tests.
+	// Step is a test hook. It is called with the name of each crash point.
 	Step func(string)
 }
 
 // image is one consistent state of the store: rows in memory over a bolt file. It never changes once published.
 //
-// A transaction fits an image if its file is at flush base. It also fits at base+1, when the frozen rows are in the file:
-// they say the same twice then.
+// A transaction matches an image if it sees the file at flush number base. It also matches at base+1, where the file
+// merely duplicates the frozen rows.
 type image struct {
 	db     *bolt.DB
 	live   *tree // newest
@@ -69,7 +69,7 @@ type Store struct {
 	image  atomic.Pointer[image]
 	failed atomic.Pointer[error]
 	ended  chan struct{} // closed at the first failure
-	due    chan struct{} // receives when so much waits that a flush should not
+	due    chan struct{} // receives when the unflushed rows exceed flushAt
 	// replacing asks a rescan to stop: the file is about to be closed.
 	replacing atomic.Bool
 	streams   atomic.Pointer[streams]
@@ -97,7 +97,7 @@ func Open(opt Options) (*Store, error) {
 	return s, s.open()
 }
 
-// open opens the file and publishes its state. The caller holds mu, or is alone.
+// open opens the file and publishes its state. The caller holds mu or has exclusive access.
 func (s *Store) open() (err error) {
 	defer Guard(&err, debug.SetPanicOnFault(true))
 	db, err := openFile(s.Path, &bolt.Options{InitialMmapSize: mapSize, NoSync: s.NoSync,
@@ -129,7 +129,7 @@ func (s *Store) open() (err error) {
 	return nil
 }
 
-// publish makes the live rows visible. The caller holds mu, or is alone.
+// publish makes the live rows visible. The caller holds mu or has exclusive access.
 func (s *Store) publish(frozen *tree, base uint64) {
 	old := s.image.Load()
 	s.image.Store(&image{db: s.db, live: s.live.Copy(), frozen: frozen, base: base, meta: s.Meta.Clone(), next: make(chan struct{})})
@@ -154,16 +154,16 @@ func (s *Store) Begin() error {
 	return nil
 }
 
-// Full reports whether so much is waiting that the change should be committed.
+// Full reports whether the unflushed rows exceed MaxDirty. The caller should then commit.
 func (s *Store) Full() bool { return s.dirty > s.MaxDirty }
 
-// FlushDue returns a channel that receives when so much is waiting that the next flush should begin.
+// FlushDue returns a channel that receives when enough unflushed rows have accumulated to start a flush.
 func (s *Store) FlushDue() <-chan struct{} { return s.due }
 
 // FlushOnCommit makes the next Commit return only when the change is in the file.
 func (s *Store) FlushOnCommit() { s.urgent = true }
 
-// Commit publishes the changes since Begin. It flushes first when too much is waiting, which slows down the applier.
+// Commit publishes the changes since Begin. If the store is full it then flushes, which slows down the applier.
 func (s *Store) Commit() error {
 	s.closeTx()
 	img := s.image.Load()
@@ -229,8 +229,8 @@ func (s *Store) Newest() (Meta, <-chan struct{}) {
 	return img.meta, img.next
 }
 
-// Replace puts another file in the place of this one and opens it. It drops the rows that are not flushed. Readers of the
-// old file finish first; new ones wait.
+// Replace replaces the store's file with the file at path and opens it. It drops the rows that are not flushed. Readers
+// of the old file finish first; new ones wait.
 func (s *Store) Replace(path string) error {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
@@ -265,7 +265,7 @@ func (s *Store) At(step string) {
 	}
 }
 
-// DB returns the open file, which is another one after Replace.
+// DB returns the open file, which changes after Replace.
 func (s *Store) DB() *bolt.DB { return s.db }
 
 // Close closes the file without a flush. Readers finish first.

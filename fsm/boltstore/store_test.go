@@ -56,7 +56,7 @@ func change(t *testing.T, s *Store, m *testMeta, f func()) {
 	}
 }
 
-// Scans in both directions see the newest rows, whichever of them are in the file, on their way there, or in memory.
+// Scans in both directions see the newest rows, whether they are in the file, being flushed, or in memory.
 func TestScans(t *testing.T) {
 	s, m := newStore(t)
 	r := rand.New(rand.NewPCG(1, 2))
@@ -121,7 +121,7 @@ func TestScans(t *testing.T) {
 	}
 }
 
-// A rescan ends when another file takes the place of the one that it reads.
+// A rescan stops when its file is replaced.
 func TestRescanMakesWay(t *testing.T) {
 	s, m := newStore(t)
 	change(t, s, m, func() {

@@ -10,8 +10,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// Stream returns a reader of the whole file as a transaction sees it. Closing the reader ends the transaction. A disk that
-// fails fails the store.
+// Stream returns a reader of the whole file as a transaction sees it. Closing the reader ends the transaction. A disk
+// error fails the store.
 func (s *Store) Stream(tx *bolt.Tx) io.ReadCloser {
 	pr, pw := io.Pipe()
 	f := &stream{pr, make(chan struct{})}
@@ -41,8 +41,8 @@ func (f *stream) Close() error {
 	return err
 }
 
-// streams ends when the file is about to be replaced. A stream to a node that was cut off stalls for minutes, and the file
-// cannot be replaced while it is read: otherwise nobody could read here for as long.
+// streams is cancelled when the file is about to be replaced. Replace waits for readers, so a stream to a partitioned
+// node could otherwise block it, and all new reads, for minutes.
 type streams struct {
 	context.Context
 	abort context.CancelFunc

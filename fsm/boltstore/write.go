@@ -7,7 +7,7 @@ func (s *Store) Rows() Rows {
 	return Rows{live: s.live, frozen: s.image.Load().frozen, applier: s}
 }
 
-// fileRows returns the rows in the file for the applier. The transaction is opened on demand and lives until Commit: a
+// fileRows returns the rows in the file for the applier. The transaction is opened on demand and lives until Commit. A
 // longer one would delay a flush that grows the file.
 func (s *Store) fileRows() *fileRows {
 	if s.tx == nil {
@@ -20,10 +20,10 @@ func (s *Store) fileRows() *fileRows {
 	return s.inFile
 }
 
-// Put stores a row that NewRow began.
+// Put stores a row built with NewRow.
 func (s *Store) Put(key string, row []byte) {
 	old, replaced := s.set(key, Seal(key, row))
-	if !replaced { // else the hash of the row below was subtracted when that was replaced or deleted
+	if !replaced { // otherwise the hash of the row in the lower layers was already subtracted
 		old = s.Rows().below(key)
 		mustUnseal(key, old) // subtracting a damaged row would look like a difference between nodes
 	}
@@ -32,10 +32,10 @@ func (s *Store) Put(key string, row []byte) {
 	}
 }
 
-// Insert is Put for a row that does not exist, which saves looking for it.
+// Insert is Put for a row that does not exist, which saves a lookup.
 func (s *Store) Insert(key string, row []byte) { s.set(key, Seal(key, row)) }
 
-// set stores a sealed row and returns the live row before it: nil, and replaced, for a deleted one.
+// set stores a sealed row and returns the previous live row. For a tombstone, old is nil and replaced is true.
 func (s *Store) set(key string, row []byte) (old []byte, replaced bool) {
 	s.head.Set += Hash(key, row)
 	old, replaced = s.live.Set(key, row)
@@ -71,8 +71,8 @@ func (s *Store) DeleteCounted(key string) {
 // PutCounted stores a sealed row whose hash the caller has added to Head.Set. Only BeforeFlush may call it.
 func (s *Store) PutCounted(key string, row []byte) { s.live.Set(key, row) }
 
-// Waiting calls visit for the rows that wait for a flush, nil for deleted ones, and returns their size in bytes as the
-// store counts it.
+// Waiting calls visit for the unflushed rows, nil for deleted ones, and returns their size in bytes as the store counts
+// it.
 func (s *Store) Waiting(visit func(key string, row []byte) bool) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
