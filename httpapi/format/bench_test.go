@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// BenchmarkFormats writes and reads 1,000 entries as people have them.
+// BenchmarkFormats writes and reads 1,000 typical entries.
 func BenchmarkFormats(b *testing.B) {
 	var entries []*Entry
 	for i := range 1000 {

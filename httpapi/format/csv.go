@@ -12,24 +12,24 @@ import (
 	"todod/httpapi/api"
 )
 
-// CSV (RFC 4180) is for spreadsheets. An export begins with a byte order mark, without which Excel takes UTF-8 for the
-// code page of the machine. It puts a ' before text that a spreadsheet would take for a formula, a number or a date. The
-// column weekday tells day/month from month/day after a spreadsheet has written the dates in its own way.
+// CSV (RFC 4180) is for spreadsheets. An export begins with a byte order mark, without which Excel reads UTF-8 as the local code
+// page. Text that a spreadsheet would read as a formula, a number or a date gets a leading '. The weekday column distinguishes
+// day/month from month/day after a spreadsheet has reformatted the dates.
 
 const crlf = "\r\n"
 
 const byteOrderMark = "\ufeff"
 
-// column is a column of a table.
+// column maps a CSV column to a field of a to-do.
 type column struct {
 	name  string
 	other string                                          // names that other programs use, folded and without spaces, best first
 	field todo.FieldSet                                   // the settable field it holds, if any
-	out   func(e *Entry) string                           // nil: it is only read
+	out   func(e *Entry) string                           // nil if the column is not exported
 	in    func(d *csvDecoder, e *Entry, cell string) bool // false: the cell was not understood
 }
 
-// textColumn is the column of a text. What a list would refuse in it is repaired later.
+// textColumn returns the column for a text field. Invalid values are repaired later.
 func textColumn(name, other string, field todo.FieldSet, at func(e *Entry) *string) *column {
 	return &column{name, other, field, func(e *Entry) string { return *at(e) }, func(_ *csvDecoder, e *Entry, s string) bool { *at(e) = s; return true }}
 }
@@ -65,7 +65,7 @@ func (c *column) dated() bool {
 		strings.Contains(" date done created updated completed ", " "+c.name+" ")
 }
 
-// columns are in the order of an export. A name that two columns claim goes to the first.
+// columns lists the columns in export order. If a heading matches two columns, the first wins.
 var columns = append([]*column{
 	{"id", "nr", 0, func(e *Entry) string { return number(e.ID) }, func(_ *csvDecoder, e *Entry, s string) bool { return parseNumber(s, &e.ID) }},
 	textColumn("title", `task taskname tasktitle subject summary item todo what name titel aufgabe aufgabenname betreff bezeichnung titre tache objet nom intitule
@@ -98,7 +98,7 @@ var columns = append([]*column{
 	{"project", "projects list listname section sectioncolumn folder projekt liste ordner abschnitt projet dossier", todo.FieldTags, nil, func(_ *csvDecoder, e *Entry, s string) bool { e.addTag(s); return true }},
 }, plainColumns()...)
 
-// allFields are the settable fields of a to-do: each has a column.
+// allFields returns the settable fields of a to-do. Each has a column.
 func allFields() (all todo.FieldSet) {
 	for _, c := range columns {
 		all |= c.field
@@ -106,9 +106,8 @@ func allFields() (all todo.FieldSet) {
 	return all
 }
 
-// matchColumns finds the columns of a table by the cells of the line that names them. A cell that names none has nil. It
-// returns nil if no cell names the titles, or if only one cell is known and the line may well be a to-do: it is not the
-// first, or only contains such a name.
+// matchColumns maps the cells of a header row to columns, with nil for an unknown heading. It returns nil if there is no title
+// column. If the title is the only match, the row could be data, so the match must be exact and in the first row.
 func matchColumns(cells []string, first bool) []*column {
 	names := make([]string, len(cells))
 	for i, cell := range cells {
@@ -197,7 +196,7 @@ func guard(cell string) string {
 	return cell
 }
 
-// unguard takes the ' off. One before anything else was never put there by an export and belongs to the text.
+// unguard removes the ' that guard added. Any other leading ' belongs to the text.
 func unguard(cell string) string {
 	if len(cell) > 1 && cell[0] == '\'' && misread(cell[1:]) {
 		return cell[1:]

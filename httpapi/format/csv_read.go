@@ -17,14 +17,14 @@ import (
 type csvDecoder struct {
 	r       csvReader
 	order   orders    // of day and month, 0 if it never matters
-	now     time.Time // what a date without a year counts from
-	columns []*column // of the file, nil for those that are not known
+	now     time.Time // reference time for dates without a year
+	columns []*column // in file order; nil for unknown columns
 	lacks   todo.FieldSet
 }
 
 func decodeCSV(r *source, opt Options, take taker) error {
 	d := &csvDecoder{r: csvReader{source: r, line: 1}, order: orderNames[opt.DateOrder], now: opt.Now}
-	unknown, err := d.begin()
+	unknown, err := d.readHeader()
 	if err != nil {
 		return err
 	}
@@ -37,14 +37,14 @@ func decodeCSV(r *source, opt Options, take taker) error {
 			return err
 		}
 		e := d.entry(cells, line)
-		if e.Title+e.Date+e.Notes != "" && !take(e, nil) { // a sheet has FALSE in the empty rows below its table
+		if e.Title+e.Date+e.Notes != "" && !take(e, nil) { // spreadsheets fill empty rows with FALSE
 			return io.EOF
 		}
 	}
 }
 
-// begin finds the line that names the columns. Some programs and people write a heading before it.
-func (d *csvDecoder) begin() (unknown, err error) {
+// readHeader finds and reads the header row. Some files have other text above it.
+func (d *csvDecoder) readHeader() (unknown, err error) {
 	for n := range maxPreamble {
 		cells, line, err := d.r.record()
 		if err == io.EOF {
@@ -70,19 +70,19 @@ func (d *csvDecoder) begin() (unknown, err error) {
 		}
 		return unknown, d.findOrder()
 	}
-	return nil, end(1, "the first line must name the columns, and one of them must be title")
+	return nil, fatalFault(1, "the first line must name the columns, and one of them must be title")
 }
 
-// evidence is what the dates of a file say of the order of day and month.
+// evidence collects clues about the order of day and month in a file.
 type evidence struct {
-	seen     orders // those that at least one date has for sure
-	weekdays orders // those that the column weekday confirms
-	date     string // the first date that can be read in both
+	seen     orders // the orders of unambiguous dates
+	weekdays orders // the orders that the weekday column confirms
+	date     string // the first ambiguous date
 	line     int
 }
 
-// findOrder reads the whole file ahead, for dates that can be read in two ways. What it has read is kept compressed and
-// read again; beyond maxAhead the dates up to there decide.
+// findOrder reads ahead to infer the order of day and month. It buffers the input in compressed form, so that the decoder can
+// read it again. It stops when the buffer reaches maxAhead bytes.
 func (d *csvDecoder) findOrder() error {
 	if d.order != 0 {
 		return nil
@@ -114,7 +114,7 @@ func (d *csvDecoder) findOrder() error {
 	case found.weekdays == dayFirst || found.weekdays == monthFirst:
 		d.order = found.weekdays
 	case found.date != "":
-		return end(found.line, "the date %.40q can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)", found.date)
+		return fatalFault(found.line, "the date %.40q can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)", found.date)
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (d *csvDecoder) entry(cells []string, line int) *Entry {
 			e.lost(c.name, cell, nil)
 		}
 	}
-	if d.lacks&todo.FieldUID != 0 && e.Date != "" && e.Start >= e.Date { // others write the day of the date there
+	if d.lacks&todo.FieldUID != 0 && e.Date != "" && e.Start >= e.Date { // other programs default the start to the due date
 		e.Start = ""
 	}
 	return e
@@ -177,7 +177,7 @@ func (d *csvDecoder) entry(cells []string, line int) *Entry {
 func (d *csvDecoder) date(e *Entry, cell string) bool {
 	w, can, ok := parseWall(cell, d.order)
 	if !ok {
-		return d.soon(e, cell)
+		return d.relativeDate(e, cell)
 	}
 	if can == eitherFirst && d.order == 0 {
 		return false
@@ -192,9 +192,8 @@ func (d *csvDecoder) date(e *Entry, cell string) bool {
 	return true
 }
 
-// soon reads a date without a year, such as the 21-Dec that Excel makes of 21 Dec, and words such as tomorrow. It is the next
-// such day.
-func (d *csvDecoder) soon(e *Entry, cell string) bool {
+// relativeDate parses a word such as tomorrow, or a date without a year such as Excel's 21-Dec. It picks the next matching day.
+func (d *csvDecoder) relativeDate(e *Entry, cell string) bool {
 	typed := quick.Options{At: d.now, Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[d.order]}
 	date, clock, ok := quick.ParseDate(inEnglish(cell), typed)
 	if !ok || d.now.IsZero() {
@@ -205,7 +204,7 @@ func (d *csvDecoder) soon(e *Entry, cell string) bool {
 	return true
 }
 
-// instant reads a time that an export has or a spreadsheet made of it. It is zero if it cannot be read.
+// instant parses an exported timestamp, even if a spreadsheet reformatted it. It returns the zero time on failure.
 func (d *csvDecoder) instant(cell string) time.Time {
 	if t, err := time.Parse(time.RFC3339Nano, cell); err == nil {
 		return t.UTC()
@@ -218,7 +217,7 @@ func (d *csvDecoder) instant(cell string) time.Time {
 	return t
 }
 
-// The folded words for a to-do that is done, and for one that is not.
+// The folded words that mark a to-do as done or open.
 const (
 	doneWords = "|true|1|2|yes|y|x|✓|✔|☑|done|completed|complete|finished|closed|checked|100%|100|wahr|ja|erledigt|abgeschlossen|fertig|vrai|oui|termine|terminee|fait|faite|acheve|achevee|"
 	openWords = "|false|0|no|n|open|not started|in progress|doing|waiting|to do|todo|pending|0%|falsch|nein|offen|nicht begonnen|in bearbeitung|in arbeit|faux|non|a faire|en cours|pas commence|non commence|non commencee|"
@@ -237,7 +236,7 @@ func (d *csvDecoder) done(e *Entry, cell string) bool {
 	return e.Done
 }
 
-// priorityWords are folded.
+// priorityWords maps folded words to priorities.
 var priorityWords = map[string]uint8{"highest": 1, "urgent": 1, "high": 1, "hoch": 1, "dringend": 1, "haute": 1, "elevee": 1, "medium": 5, "mittel": 5, "moyenne": 5,
 	"normal": 0, "normale": 0, "none": 0, "keine": 0, "aucune": 0, "low": 9, "lowest": 9, "niedrig": 9, "gering": 9, "basse": 9, "faible": 9}
 
@@ -254,7 +253,7 @@ func parsePriority(_ *csvDecoder, e *Entry, cell string) bool {
 
 func parseNumber(s string, n *uint64) bool {
 	var err error
-	*n, err = strconv.ParseUint(strings.TrimSuffix(strings.TrimSpace(s), ".0"), 10, 64) // some programs write all numbers so
+	*n, err = strconv.ParseUint(strings.TrimSuffix(strings.TrimSpace(s), ".0"), 10, 64) // some programs write 7 as 7.0
 	return err == nil
 }
 

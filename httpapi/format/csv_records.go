@@ -5,9 +5,8 @@ import (
 	"io"
 )
 
-// csvReader reads the records of RFC 4180, and what other programs make of it: any separator, lines that end with LF or
-// CR alone, quotes within a cell. encoding/csv would keep a record whole in memory, however long it is, and change the line
-// ends within a cell.
+// csvReader reads RFC 4180 records leniently. It accepts any separator, bare LF or CR line endings, and quotes within a cell.
+// encoding/csv has no limit on the size of a record, and it changes line endings within a cell.
 type csvReader struct {
 	*source
 	line  int
@@ -17,8 +16,8 @@ type csvReader struct {
 	cell  []byte
 }
 
-// record returns the cells of the next record and the line it begins at, and io.EOF after the last. Empty lines do not
-// count. Of a long record it keeps maxCells cells of maxCell bytes.
+// record returns the cells of the next record and its first line number, or io.EOF. It skips empty lines. It truncates a record
+// to maxCells cells of maxCell bytes each.
 func (c *csvReader) record() (cells []string, line int, err error) {
 	if c.comma == 0 {
 		c.findComma()
@@ -38,8 +37,8 @@ func (c *csvReader) record() (cells []string, line int, err error) {
 	}
 }
 
-// findComma finds the separator: the one that Excel names in a line like "sep=;", else the most frequent one of the
-// first line.
+// findComma detects the separator. It uses Excel's "sep=;" line if present, or else the most frequent separator in the first
+// line.
 func (c *csvReader) findComma() {
 	first, _ := c.Peek(DetectBytes)
 	if i := bytes.IndexAny(first, "\r\n"); i >= 0 {
@@ -74,7 +73,7 @@ func (c *csvReader) cellsOfLine() (last bool, err error) {
 	}
 }
 
-// cellEnd is what a cell ends with.
+// cellEnd is the kind of delimiter that ended a cell.
 type cellEnd int
 
 const (
@@ -121,7 +120,7 @@ func (c *csvReader) quoted() error {
 	for {
 		b, err := c.ReadByte()
 		if err == io.EOF {
-			return end(from, "the quote that begins a cell is never closed")
+			return fatalFault(from, "the quote that begins a cell is never closed")
 		}
 		if err != nil {
 			return err
@@ -139,7 +138,7 @@ func (c *csvReader) quoted() error {
 	}
 }
 
-// keep adds a byte to the cell, unless that is too long already.
+// keep appends a byte to the cell, up to maxCell bytes.
 func (c *csvReader) keep(b byte) {
 	if len(c.cell) < maxCell {
 		c.cell = append(c.cell, b)

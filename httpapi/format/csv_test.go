@@ -14,11 +14,11 @@ import (
 
 func TestCSVLosesNothing(t *testing.T) {
 	roundTrip(t, Find(CSV), func(e *Entry) {
-		e.List, e.Rev, e.Above = "", 0, "" // columns that would say the same in each line
+		e.List, e.Rev, e.Above = "", 0, "" // CSV has no columns for these
 	})
 }
 
-// No cell of an export begins like a formula, whatever an entry says, and import takes exactly the guard off.
+// No exported cell begins like a formula, and an import removes only the guard.
 func TestCSVCellsAreNoFormulas(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		entries := genList().Draw(rt, "entries")
@@ -43,7 +43,7 @@ func TestCSVCellsAreNoFormulas(t *testing.T) {
 	}
 }
 
-// What encoding/csv reads, this reads in the same way.
+// csvReader agrees with encoding/csv on valid input.
 func TestCSVReadsAsOthersDo(t *testing.T) {
 	cell := rapid.OneOf(rapid.SampledFrom([]string{"", "a", "a,b", "say \"hi\"", "two\nlines", " ", "é", ";"}), rapid.StringMatching(`[a-z"\n ,]{0,6}`))
 	rapid.Check(t, func(rt *rapid.T) {
@@ -56,7 +56,7 @@ func TestCSVReadsAsOthersDo(t *testing.T) {
 		}
 		w.Flush()
 		text := file.String()
-		if w.UseCRLF { // the writer makes CRLF of a line end in a cell, the reader LF of it
+		if w.UseCRLF { // in a cell, the writer converts LF to CRLF and the reader converts it back
 			text = strings.ReplaceAll(text, "\r\n", "\n")
 		}
 		r := csvReader{source: newSource(strings.NewReader(text)), line: 1, comma: ','}
@@ -69,7 +69,7 @@ func TestCSVReadsAsOthersDo(t *testing.T) {
 	})
 }
 
-// Files as people have them: columns in any order, some missing, others too, semicolons, old line ends.
+// Real files have reordered, missing and extra columns, semicolons and old line endings.
 func TestCSVOfOtherPrograms(t *testing.T) {
 	for name, file := range map[string]string{
 		"commas":      "Title,Done,Tags,Date\r\nDentist,,\"health, home\",2018-12-19\r\nBread,TRUE,,\r\n",
@@ -79,7 +79,7 @@ func TestCSVOfOtherPrograms(t *testing.T) {
 		"empty cells": "title,date,tags,done\nDentist,2018-12-19,\"health,home\",,,\nBread,,,x,,,,\n",
 	} {
 		entries, faults := decode(t, Find(CSV), file)
-		if name == "semicolons" && len(entries) == 3 { // a line of nothing is an entry without a title, which is refused later
+		if name == "semicolons" && len(entries) == 3 { // tolerate an entry for the empty row
 			entries = slices.Delete(entries, 1, 2)
 		}
 		if len(faults) > 0 || len(entries) != 2 {
@@ -119,7 +119,7 @@ func TestCSVOdd(t *testing.T) {
 	})
 }
 
-// Python's csv, which many scripts are written with, reads an export and writes what an import takes.
+// An export survives a round trip through Python's csv module.
 func TestCSVAndPython(t *testing.T) {
 	python, err := exec.LookPath("python3")
 	if err != nil {
@@ -146,7 +146,7 @@ w.writerows(rows + [{"title": rows[0]["title"][1:5]}])
 	}
 }
 
-// Excel makes 21-Dec of 21 Dec. Such a date is the next one, and a remark says so.
+// Excel turns 21 Dec into 21-Dec. An import picks the next such date and adds a remark.
 func TestCSVDatesWithoutAYear(t *testing.T) {
 	now := time.Date(2026, 12, 18, 9, 0, 0, 0, time.UTC)
 	for cell, want := range map[string]string{"21-Dec": "2026-12-21", "5. Jan": "2027-01-05", "21.12.": "2026-12-21", "21/12": "2026-12-21", "3 février": "2027-02-03", "5/6": "", "soon": ""} {

@@ -11,10 +11,10 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// wall is a date, perhaps with a time and its zone. Without a zone the time floats.
+// wall is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
 type wall struct{ date, time, tz string }
 
-// orders are the orders of day and month that a date like 5/6/2026 can have.
+// orders is the set of possible readings of a date such as 5/6/2026.
 type orders uint8
 
 const (
@@ -31,7 +31,7 @@ var months = [12]string{
 	" jul july juli juil juillet ", " aug august aout ", " sep sept september septembre ", " oct october okt oktober octobre ", " nov november novembre ", " dec december dez dezember decembre ",
 }
 
-// noise are the folded words beside month names that a date may have.
+// noise lists the folded words that are ignored in a date.
 const noise = " monday tuesday wednesday thursday friday saturday sunday mon tue wed thu fri sat sun montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag " +
 	"mo di mi do fr sa so lundi mardi mercredi jeudi vendredi samedi dimanche lun mer jeu ven sam dim st nd rd th er the of at um a le "
 
@@ -45,7 +45,7 @@ func monthOf(word string) int {
 	return 0
 }
 
-// words returns the words of a text and its whole numbers.
+// words yields the runs of letters and the runs of digits in text.
 func words(text string) iter.Seq[string] {
 	kindOf := func(r rune) int {
 		switch {
@@ -71,7 +71,7 @@ func words(text string) iter.Seq[string] {
 
 var clockForm = regexp.MustCompile(`(?:^|[ t,])([0-9]{1,2})[:h]([0-5][0-9])(?::[0-9]{2}(?:[.,][0-9]+)?)?(?: ?([ap])\.?m\.?)?(?: uhr)? ?(z|[+-][0-9]{2}:?[0-9]{2})?$`)
 
-// cutClock takes a time of day from the end of a folded text. The clock is "" if there is none.
+// cutClock splits a trailing time of day off a folded text. clock is "" if there is none.
 func cutClock(text string) (before, clock, offset string) {
 	m := clockForm.FindStringSubmatch(text)
 	if m == nil {
@@ -89,9 +89,9 @@ func cutClock(text string) (before, clock, offset string) {
 	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + m[2], m[4]
 }
 
-// parseWall reads a date, perhaps with a time, as spreadsheets and people write it in English, German and French. can says
-// in which orders of day and month an all-numeric date can be read, and is 0 where the order does not matter. If it is
-// eitherFirst, in decides.
+// parseWall parses a date with an optional time, as spreadsheets and people write it in English, German and French. The result
+// can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
+// selects one.
 func parseWall(text string, in orders) (w wall, can orders, ok bool) {
 	if len(text) > 100 {
 		return w, 0, false
@@ -122,7 +122,7 @@ func parseWall(text string, in orders) (w wall, can orders, ok bool) {
 	return w, can, ok
 }
 
-// dayOf puts the numbers of a date together, and its month if that was a word. With dots the day comes first.
+// dayOf builds a date from its numbers. month is nonzero if the month was a word. In a dotted date the day comes first.
 func dayOf(n []int, month int, dots bool, in orders) (day time.Time, can orders, ok bool) {
 	switch {
 	case month != 0 && len(n) == 2 && n[0] <= 31:
@@ -156,7 +156,7 @@ func dayOf(n []int, month int, dots bool, in orders) (day time.Time, can orders,
 	return day, 0, ok
 }
 
-// realDay returns a day and whether the calendar has it. Years of two digits are those from 1970 to 2069.
+// realDay returns a date and reports whether it exists. Two-digit years map to 1970 through 2069.
 func realDay(year, month, day int) (time.Time, bool) {
 	if year < 100 {
 		if year += 1900; year < 1970 {

@@ -13,8 +13,8 @@ import (
 // DetectBytes is how much of a file Detect needs.
 const DetectBytes = 4096
 
-// PlainText is the error for a text that could be todo.txt, or a letter. Whoever has a person to ask shows Lines and
-// asks before importing it as Todo.
+// PlainText is the error for a file that could be todo.txt or any other text. An interactive caller should show Lines and ask for
+// confirmation before importing the file as Todo.
 type PlainText struct{ Lines []string } // the first three
 
 func (p *PlainText) Error() string {
@@ -27,11 +27,11 @@ var (
 	descriptionField = regexp.MustCompile(`[{,]\s*"description"\s*:`)
 )
 
-// Detect returns the format of a file that begins with head, which should have DetectBytes unless the file is shorter. It
-// fails with a *PlainText for plain text and with a *Fault for what is no list of to-dos.
+// Detect recognises the format of a file from head, its first DetectBytes bytes. It returns a *PlainText error for plain text and
+// a *Fault for any other file that is not a to-do list.
 func Detect(head []byte) (*Format, error) {
 	if kind := binary(head); kind != "" {
-		return nil, end(1, "%s", kind)
+		return nil, fatalFault(1, "%s", kind)
 	}
 	if decoded, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), head); err == nil {
 		head = decoded
@@ -39,7 +39,7 @@ func Detect(head []byte) (*Format, error) {
 	text := strings.TrimSpace(string((&source{}).text(head)))
 	switch {
 	case text == "":
-		return nil, end(1, "the file is empty")
+		return nil, fatalFault(1, "the file is empty")
 	case len(text) > 15 && strings.EqualFold(text[:15], "BEGIN:VCALENDAR"):
 		return Find(ICal), nil
 	case jsonStart.MatchString(text):
@@ -55,7 +55,7 @@ func Detect(head []byte) (*Format, error) {
 		return f, nil
 	}
 	if kind := http.DetectContentType(head); kind != "text/plain; charset=utf-8" && strings.HasPrefix(kind, "text/") {
-		return nil, end(1, "the file is no list of to-dos: it looks like %s", strings.TrimSuffix(kind, "; charset=utf-8"))
+		return nil, fatalFault(1, "the file is no list of to-dos: it looks like %s", strings.TrimSuffix(kind, "; charset=utf-8"))
 	}
 	plain := &PlainText{}
 	for line := range strings.Lines(text) {
@@ -84,7 +84,7 @@ func detectTable(text string) *Format {
 	return nil
 }
 
-// binary says what a file is that no format can be, "" for text.
+// binary returns an error message for a binary file, or "" for text.
 func binary(head []byte) string {
 	if bytes.HasPrefix(head, []byte("\xff\xfe")) || bytes.HasPrefix(head, []byte("\xfe\xff")) {
 		return ""

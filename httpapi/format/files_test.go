@@ -12,8 +12,8 @@ import (
 
 var update = flag.Bool("update", false, "write the .want files of testdata/files anew")
 
-// The files of testdata/files are as other programs write them. Beside each lies what an import makes of it: a line for each
-// to-do, and one that begins with ! for what is wrong.
+// testdata/files holds exports of other programs. Each has a golden file with one line per imported to-do and one line, starting
+// with !, per fault.
 func TestFilesOfOtherPrograms(t *testing.T) {
 	files, err := filepath.Glob("testdata/files/*")
 	if err != nil || len(files) == 0 {
@@ -45,7 +45,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 // thursday is when the files are imported.
 var thursday = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
 
-// story tells what becomes of a file.
+// story imports a file and describes the result.
 func story(file string, f *Format, opts ...Options) string {
 	opt := Options{Now: thursday}
 	if len(opts) > 0 {
@@ -67,7 +67,7 @@ func story(file string, f *Format, opts ...Options) string {
 	return b.String()
 }
 
-// describe tells all that a file says of a to-do: "3 x Dentist (1) 2026-12-19 09:30 Europe/Berlin #health | a remark".
+// describe formats all fields of a to-do: "3 x Dentist (1) 2026-12-19 09:30 Europe/Berlin #health | a remark".
 func describe(e *Entry) string {
 	words := []string{fmt.Sprint(e.Line)}
 	add := func(before, value string) {

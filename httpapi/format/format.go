@@ -1,8 +1,8 @@
 // Package format reads and writes lists as files: todod's own JSON, CSV, todo.txt, iCalendar, Taskwarrior's JSON and
 // Todoist's CSV. Google's Tasks.json is read only.
 //
-// Encoders and decoders stream: they hold one to-do and what they must know of the rest of the file. A decoder never
-// drops a to-do because of one unusual value. It keeps the rest and adds a remark.
+// Encoders and decoders stream, holding one to-do and little other state. A decoder never drops a to-do because of one unusual
+// value. It keeps the other values and adds a remark.
 package format
 
 import (
@@ -29,33 +29,33 @@ const (
 type Entry struct {
 	api.Entry
 	Above   string        // UID of its parent, in formats that name parents by UID
-	Depth   int           // number of to-dos above it, set for formats with Format.Tree
-	Line    int           // line of the file it begins at, from 1
-	Remarks []string      // what could not be kept, one sentence each
-	Lacks   todo.FieldSet // fields that the file has no place for: an import leaves them alone
+	Depth   int           // number of ancestors, set for formats with Format.Tree
+	Line    int           // its first line in the file, counted from 1
+	Remarks []string      // warnings about lost values, one sentence each
+	Lacks   todo.FieldSet // fields that the file cannot hold; an import leaves them unchanged
 
-	said     string          // when it is due, in the words of the file
-	series   string          // the series of tasks that it belongs to, in programs that write one for each occurrence
-	template bool            // it stands for the tasks of its series
-	keep     map[string]any  // values of other programs for x
-	finished bool            // it is an occurrence that was done, of the to-do with its UID
-	excluded map[string]bool // dates that are no occurrences, or finished ones
+	dueText  string          // the due date as written in the file
+	series   string          // ID of its series, for programs that write a task per occurrence
+	template bool            // it is the template of its series
+	keep     map[string]any  // data of other programs, to be stored in x
+	finished bool            // it is a completed occurrence of the to-do with the same UID
+	excluded map[string]bool // dates of excluded or completed occurrences
 
-	occurrence *objectOccurrence // of an Object: which one of the series it is
+	occurrence *objectOccurrence // set if it is a single occurrence within an Object
 }
 
 // Head describes the list of an export.
 type Head struct {
 	List string
 	Rev  uint64         // of the list
-	Zone *time.Location // a date begins at midnight in this zone, in formats that know instants only; nil is UTC
+	Zone *time.Location // converts dates to midnight for formats that only have instants; nil means UTC
 }
 
-// Options say how to read a file. The zero value will do.
+// Options control how a file is read. The zero value is valid.
 type Options struct {
-	Zone      *time.Location // where the file was made; nil is UTC
-	Now       time.Time      // what "tomorrow" in a file counts from
-	DateOrder string         // DayFirst or MonthFirst for dates like 5/6/2026; "" finds it out from the file
+	Zone      *time.Location // the zone in which the file was written; nil means UTC
+	Now       time.Time      // reference time for relative dates such as "tomorrow"
+	DateOrder string         // DayFirst or MonthFirst for dates like 5/6/2026; "" infers it from the file
 }
 
 // The values of Options.DateOrder.
@@ -64,19 +64,19 @@ const (
 	MonthFirst = "mdy"
 )
 
-// Encoder writes to-dos. After an error, which is one of the writer, the file is useless.
+// Encoder writes to-dos. Errors come from the underlying writer and leave the file unusable.
 type Encoder interface {
 	Encode(e *Entry) error
 	// Close writes the end of the file. It does not close the writer.
 	Close() error
 }
 
-// Fault is something in a file that cannot be read.
+// Fault describes an unreadable part of a file.
 type Fault struct {
 	Line   int
-	Reason string // a sentence, without the line
+	Reason string // a sentence, without the line number
 	End    bool   // nothing after it can be read
-	Extra  bool   // not an error: something that is no to-do was left out
+	Extra  bool   // only a notice: an item other than a to-do was skipped
 }
 
 func (f *Fault) Error() string { return fmt.Sprintf("line %d: %s", f.Line, f.Reason) }
@@ -85,18 +85,18 @@ func fault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...)}
 }
 
-// end returns a fault after which nothing can be read.
-func end(line int, format string, args ...any) error {
+// fatalFault returns a fault that stops decoding.
+func fatalFault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true}
 }
 
-// leftOut returns a fault for something that is no to-do.
+// leftOut returns the notice for a skipped item that is not a to-do.
 func leftOut(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), Extra: true}
 }
 
-// ends reports whether nothing can be read after an error.
-func ends(err error) bool {
+// isFatal reports whether err stops decoding.
+func isFatal(err error) bool {
 	f, ok := err.(*Fault)
 	return !ok || f.End
 }
@@ -105,18 +105,18 @@ func ends(err error) bool {
 type Format struct {
 	Name    string
 	Type    string // media type with its charset
-	Suffix  string // of file names, with the dot
-	Tree    bool   // an export must write each parent directly before the to-dos below it
+	Suffix  string // file name extension, with the dot
+	Tree    bool   // an export must write each parent directly before its subtasks
 	encoder func(w io.Writer, h Head) (Encoder, error)
 	decode  decoder
 }
 
-// Encoder begins a file.
+// Encoder writes the file header and returns an encoder for the to-dos.
 func (f *Format) Encoder(w io.Writer, h Head) (Encoder, error) { return f.encoder(w, h) }
 
-// Open begins to read a file in UTF-8, UTF-16 or Windows-1252. Of the errors among its to-dos, a *Fault without End is followed by
-// more; any other is the last. A nil f is found out from the content, and fails as Detect
-// does. If the file holds another format of the same kind as f, such as Todoist's CSV for CSV, it is read as that.
+// Open returns an iterator over the to-dos of a file in UTF-8, UTF-16 or Windows-1252. Iteration continues after a *Fault without
+// End and stops after any other error. If f is nil, Open uses Detect and returns its errors. A detected format also overrides f
+// if both have the same media type, as Todoist's CSV and plain CSV do.
 func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error], error) {
 	if opt.Zone == nil {
 		opt.Zone = time.UTC
@@ -131,7 +131,7 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 		return nil, nil, err
 	}
 	if kind := binary(head); kind != "" {
-		return nil, nil, end(1, "%s", kind)
+		return nil, nil, fatalFault(1, "%s", kind)
 	}
 	if err == nil && (f == nil || found.Type == f.Type) {
 		f = found
@@ -141,7 +141,7 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 	}, nil
 }
 
-// formats has all formats that can be asked for.
+// formats lists the formats that can be selected by name.
 var formats = []*Format{
 	{Name: JSON, Type: "application/json", Suffix: ".json", encoder: newJSONEncoder, decode: decodeJSON},
 	{Name: CSV, Type: "text/csv; charset=utf-8", Suffix: ".csv", encoder: newCSVEncoder, decode: decodeCSV},
@@ -151,7 +151,7 @@ var formats = []*Format{
 	{Name: Todoist, Type: "text/csv; charset=utf-8", Suffix: ".csv", Tree: true, encoder: newTodoistEncoder, decode: decodeTodoist},
 }
 
-// google reads Google's Tasks.json, which passes for JSON.
+// google reads Google's Tasks.json. It is reported as JSON.
 var google = &Format{Name: JSON, Type: "application/json", decode: decodeGoogle}
 
 // Find returns the format of that name, nil if there is none.

@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// fuzz reads files of one format. Whatever they are, what is read is text, can be written again in each format, and
-// comes back from its own.
+// fuzz decodes arbitrary files of one format. The result must be valid text, be encodable in every format, and survive a round
+// trip in its own format.
 func fuzz(f *testing.F, format *Format, seeds ...string) {
 	for _, seed := range seeds {
 		f.Add(seed)
@@ -37,7 +37,7 @@ func fuzz(f *testing.F, format *Format, seeds ...string) {
 	})
 }
 
-// A reader that fails is no end of the file.
+// A read error is not mistaken for the end of the file.
 func TestBrokenReaders(t *testing.T) {
 	broken := errors.New("the line is cut")
 	for _, f := range formats {
@@ -55,7 +55,7 @@ func TestBrokenReaders(t *testing.T) {
 	}
 }
 
-// What a file holds does not depend on how it arrives.
+// The result does not depend on how the input is split into reads.
 func TestReadersInPieces(t *testing.T) {
 	for _, f := range formats {
 		e := &Entry{}

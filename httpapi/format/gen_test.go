@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What entries are made of in property tests: what is hard for a format more often than chance would have it.
+// hardTexts biases the property tests towards texts that are hard to encode.
 
 var hardTexts = []string{"=1+1", "+49 30 1234", "-5", "@home", "'tis", "''", "a,b", `"quoted"`, `back\slash`, "semi;colon", "x done", "(A) first",
 	"2026-11-28 dated", "due:2026-11-28", "%40home", "+project in it", "call @mom about +dinner", "end with @home", "é漢😀\u202e", "  spaces  ", "a:b",
@@ -47,7 +47,7 @@ func genTime() *rapid.Generator[time.Time] {
 	return rapid.Map(rapid.Int64Range(0, 4102444800000), func(ms int64) time.Time { return time.UnixMilli(ms).UTC() })
 }
 
-// genEntry makes entries of one list with one id each.
+// genEntry generates an entry with the given id.
 func genEntry(id uint64) *rapid.Generator[*Entry] {
 	return rapid.Custom(func(t *rapid.T) *Entry {
 		e := &Entry{}
@@ -75,7 +75,7 @@ func genEntry(id uint64) *rapid.Generator[*Entry] {
 	})
 }
 
-// genWhen adds what has to do with dates.
+// genWhen generates the date fields.
 func genWhen(t *rapid.T, e *Entry) {
 	e.Start = rapid.SampledFrom([]string{"", "", "1999-05-06", "2030-06-05"}).Draw(t, "start")
 	if !rapid.Bool().Draw(t, "has date") {
@@ -156,7 +156,7 @@ func read(t testing.TB, f *Format, r io.Reader) (entries []*Entry, faults []*Fau
 	return entries, faults
 }
 
-// roundTrip checks that what a file says of entries is what was written, as far as keep leaves it.
+// roundTrip checks that entries survive encoding and decoding. keep reduces an entry to the fields that the format preserves.
 func roundTrip(t *testing.T, f *Format, keep func(e *Entry), prepare ...func(e *Entry)) {
 	rapid.Check(t, func(rt *rapid.T) {
 		entries := genList().Draw(rt, "entries")
@@ -185,7 +185,7 @@ func roundTrip(t *testing.T, f *Format, keep func(e *Entry), prepare ...func(e *
 	})
 }
 
-// sorted is x with its names in order.
+// sorted returns x with sorted keys.
 func sorted(t testing.TB, x json.RawMessage) json.RawMessage {
 	t.Helper()
 	if x == nil {
@@ -202,8 +202,7 @@ func sorted(t testing.TB, x json.RawMessage) json.RawMessage {
 	return x
 }
 
-// odd is a file with something unusual in it, and what becomes of it: the lines of its story after the name of the format,
-// with " / " between them.
+// odd is an unusual file and its expected story, without the format name and with " / " between the lines.
 type odd struct{ name, file, want string }
 
 func checkOdd(t *testing.T, f *Format, table []odd) {

@@ -12,8 +12,8 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// Google Takeout writes all lists into one Tasks.json. Here they become one list. The to-dos of each list but the first
-// have its name as a tag. Open subtasks, notes and repeats are kept.
+// Google Takeout writes all lists into one Tasks.json. An import merges them into one list. To-dos of the second and later lists
+// are tagged with the name of their list. Open subtasks, notes and repeats are kept.
 
 type googleList struct {
 	Title       string
@@ -54,19 +54,19 @@ type googleSchedule struct {
 	}
 }
 
-// decodeGoogle reads the whole file. It has hundreds of to-dos, not millions.
+// decodeGoogle reads the entire file into memory. Such files are small.
 func decodeGoogle(r *source, opt Options, take taker) error {
 	raw, err := io.ReadAll(io.LimitReader(r, maxWhole+1))
 	if err != nil {
 		return err
 	}
 	if len(raw) > maxWhole {
-		return end(1, "the file is longer than %d MiB", maxWhole>>20)
+		return fatalFault(1, "the file is longer than %d MiB", maxWhole>>20)
 	}
 	var file struct{ Items []googleList }
 	err = json.Unmarshal(r.text(raw), &file)
-	if _, one := err.(*json.UnmarshalTypeError); err != nil && !one { // a field of another type is left out
-		return end(1, "the file is not a Tasks.json of Google: %s", err)
+	if _, one := err.(*json.UnmarshalTypeError); err != nil && !one { // a mistyped field is ignored
+		return fatalFault(1, "the file is not a Tasks.json of Google: %s", err)
 	}
 	line := 1
 	for i, list := range file.Items {
@@ -100,7 +100,7 @@ func (list *googleList) entry(task *googleTask, zone *time.Location) *Entry {
 	if at, err := time.Parse(time.RFC3339, task.Completed); err == nil && e.Done {
 		e.Completed = &at
 	}
-	e.Date, _, _ = strings.Cut(task.Due, "T") // a date, whatever time stands behind it
+	e.Date, _, _ = strings.Cut(task.Due, "T") // only the date part is meaningful
 	rule := ""
 	for _, r := range list.Recurrences {
 		if r.ID == task.Series && r.ID != "" {

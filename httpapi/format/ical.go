@@ -11,10 +11,10 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// iCalendar (RFC 5545) holds a to-do as a VTODO. All of a to-do is in it but its id and rev. What has no property there has
-// one that begins with X-TODOD-. What other programs wrote and means nothing here is kept in x and written again: their lines
-// as {"ical":["LOCATION:Here"]}, alarms at places as {"ical_alarms":[["ACTION:DISPLAY",...]]}, and the time of a DTSTART as
-// {"dtstart":"09:00"}. Object keeps more of what CalDAV clients send.
+// iCalendar (RFC 5545) stores a to-do as a VTODO, with every field except id and rev. Fields without a standard property use the
+// prefix X-TODOD-. Unknown data from other programs is kept in x and exported again: properties as {"ical":["LOCATION:Here"]},
+// location alarms as {"ical_alarms":[["ACTION:DISPLAY",...]]}, and the time of a DTSTART as {"dtstart":"09:00"}. Object preserves
+// more for CalDAV clients.
 
 const (
 	ownPrefix   = "X-TODOD-"
@@ -28,12 +28,12 @@ const (
 type icalEncoder struct {
 	w     io.Writer
 	buf   []byte
-	zones map[string]bool // those with a VTIMEZONE in the file
+	zones map[string]bool // TZIDs whose VTIMEZONE has been written
 	any   bool
 
-	dav   bool                // for a CalDAV client: without properties that only todod knows
-	x     icalX               // of the to-do
-	plain map[string][]string // if not nil, say puts the lines here and writes nothing
+	dav   bool                // output is for a CalDAV client: omit X-TODOD- properties
+	x     icalX               // of the current to-do
+	plain map[string][]string // if not nil, addGroup collects lines here instead of writing them
 }
 
 func newICalEncoder(w io.Writer, h Head) (Encoder, error) {
@@ -65,26 +65,26 @@ func (c *icalEncoder) line(name, value string) {
 	}
 }
 
-// own adds a line that only todod knows.
+// own adds an X-TODOD- property.
 func (c *icalEncoder) own(name, value string) {
 	if !c.dav && c.plain == nil {
 		c.line(ownPrefix+name+":", escapeText(value))
 	}
 }
 
-// say adds the lines of a group, without those that are "". If x has the words of a CalDAV client for the same lines, it adds these.
-func (c *icalEncoder) say(group string, lines ...string) {
+// addGroup adds the non-empty lines of a group. It prefers the CalDAV client's version of these lines, if x holds one.
+func (c *icalEncoder) addGroup(group string, lines ...string) {
 	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 	if c.plain != nil {
 		c.plain[group] = lines
 		return
 	}
-	for _, line := range c.x.said(group, lines) {
+	for _, line := range c.x.clientLines(group, lines) {
 		c.buf = appendLine(c.buf, line)
 	}
 }
 
-// with returns a line, and "" if the value is empty.
+// with returns a content line, or "" if the value is empty.
 func with(name, value string) string {
 	if value == "" {
 		return ""
@@ -102,10 +102,10 @@ func (c *icalEncoder) Encode(e *Entry) error {
 		c.zone(p.params["TZID"])
 	}
 	c.buf = appendLine(c.buf, "BEGIN:VTODO")
-	c.say("UID", with("UID:", escapeText(e.UID)))
+	c.addGroup("UID", with("UID:", escapeText(e.UID)))
 	c.line("DTSTAMP:", stamp(e.Updated))
 	if !e.Created.IsZero() {
-		c.say("CREATED", "CREATED:"+stamp(e.Created))
+		c.addGroup("CREATED", "CREATED:"+stamp(e.Created))
 	}
 	if !e.Updated.IsZero() {
 		c.line("LAST-MODIFIED:", stamp(e.Updated))
@@ -118,7 +118,7 @@ func (c *icalEncoder) Encode(e *Entry) error {
 			c.buf = appendLine(c.buf, line)
 			continue
 		}
-		for day := range strings.SplitSeq(days, ",") { // as DTSTART would be on that day
+		for day := range strings.SplitSeq(days, ",") { // an EXDATE must match the DTSTART of its occurrence
 			if at, err := time.Parse(icalDate, day); err == nil && at.Format(time.DateOnly) >= e.Date {
 				c.line("EXDATE", icalWhen(e, moved(at.Format(time.DateOnly), e.Date, start), clock))
 			}
@@ -145,28 +145,28 @@ func (c *icalEncoder) Encode(e *Entry) error {
 	return c.flush()
 }
 
-// usualAlarm returns the lines of a VALARM without the trigger.
+// usualAlarm returns the lines of the default VALARM, without the trigger.
 func usualAlarm(e *Entry) []string {
 	return []string{"ACTION:DISPLAY", "DESCRIPTION:" + escapeText(e.Title)}
 }
 
-// fields says all that a to-do has fields for, except its UID and its reminders.
+// fields writes the fields of a to-do, except its UID and its reminders.
 func (c *icalEncoder) fields(e *Entry, start, clock string) {
-	c.say("SUMMARY", with("SUMMARY:", escapeText(e.Title)))
-	c.say("DESCRIPTION", with("DESCRIPTION:", escapeText(e.Notes)))
+	c.addGroup("SUMMARY", with("SUMMARY:", escapeText(e.Title)))
+	c.addGroup("DESCRIPTION", with("DESCRIPTION:", escapeText(e.Notes)))
 	c.when(e, start, clock)
 	c.status(e)
 	priority := e.Priority
 	if c.dav {
 		priority = davPriority(priority)
 	}
-	c.say("PRIORITY", with("PRIORITY:", number(uint64(priority))))
+	c.addGroup("PRIORITY", with("PRIORITY:", number(uint64(priority))))
 	tags := make([]string, len(e.Tags))
 	for i, t := range e.Tags {
 		tags[i] = escapeText(t)
 	}
-	c.say("CATEGORIES", with("CATEGORIES:", strings.Join(tags, ",")))
-	c.say("RELATED-TO", with("RELATED-TO:", escapeText(e.Above)))
+	c.addGroup("CATEGORIES", with("CATEGORIES:", strings.Join(tags, ",")))
+	c.addGroup("RELATED-TO", with("RELATED-TO:", escapeText(e.Above)))
 }
 
 // zone writes the VTIMEZONE of a TZID, once.
@@ -201,21 +201,21 @@ func (c *icalEncoder) when(e *Entry, start, clock string) {
 	if start != "" {
 		starts = "DTSTART" + icalWhen(e, start, clock)
 	}
-	c.say("DUE", isDue)
-	c.say("DTSTART", starts)
-	if e.Date != "" && e.Start >= e.Date { // DTSTART cannot say that
+	c.addGroup("DUE", isDue)
+	c.addGroup("DTSTART", starts)
+	if e.Date != "" && e.Start >= e.Date { // DTSTART cannot express this
 		c.own("START", e.Start)
 	}
 	rule := fitUntil(e)
-	c.say("RRULE", with("RRULE:", rule))
+	c.addGroup("RRULE", with("RRULE:", rule))
 	if rule != e.Repeat {
 		c.own("REPEAT", e.Repeat)
 	}
 	c.own("REPEAT-FROM", e.RepeatFrom)
 }
 
-// startOf returns the day and time of DTSTART, "" for none: the day on which one means to begin, or the day of DUE if another
-// program had a DTSTART there. A rule needs one. It is never after DUE.
+// startOf returns the day and time of DTSTART. The day is "" if there is none. It is the start date of the to-do, or else the due
+// date if an RRULE needs a DTSTART or another program supplied one. DTSTART is never after DUE.
 func startOf(e *Entry, given *string) (day, clock string) {
 	day, clock = e.Start, "00:00"
 	if given != nil && *given != "" {
@@ -248,8 +248,8 @@ func icalWhen(e *Entry, day, clock string) string {
 	return ":" + day + clock
 }
 
-// fitUntil returns the repeat of a to-do with an UNTIL of the form that section 3.3.10 asks for: a date if it has no
-// time, local time if it floats, else UTC.
+// fitUntil returns the repeat rule with UNTIL in the form that RFC 5545, section 3.3.10 requires: a date for an all-day to-do,
+// local time for a floating time, and UTC otherwise.
 func fitUntil(e *Entry) string {
 	before, until, found := strings.Cut(e.Repeat, "UNTIL=")
 	if !found {
@@ -267,7 +267,7 @@ func fitUntil(e *Entry) string {
 		if err != nil {
 			return e.Repeat
 		}
-		end := day.Add(24*time.Hour - time.Second) // the whole day counts
+		end := day.Add(24*time.Hour - time.Second) // include the last day
 		until = end.Format(icalTime)
 		if zone, err := due.Zone(e.TZ); err == nil && e.TZ != "" {
 			until = due.Instant(end, zone).UTC().Format(icalTime) + "Z"
@@ -278,16 +278,16 @@ func fitUntil(e *Entry) string {
 
 func (c *icalEncoder) status(e *Entry) {
 	if !e.Done {
-		c.say("STATUS", "STATUS:NEEDS-ACTION")
+		c.addGroup("STATUS", "STATUS:NEEDS-ACTION")
 		return
 	}
-	c.say("STATUS", "STATUS:COMPLETED")
+	c.addGroup("STATUS", "STATUS:COMPLETED")
 	if e.Completed != nil {
-		c.say("COMPLETED", "COMPLETED:"+stamp(*e.Completed))
+		c.addGroup("COMPLETED", "COMPLETED:"+stamp(*e.Completed))
 	}
 }
 
-// icalX is what x keeps of other programs' calendars.
+// icalX is the iCalendar data of other programs that x preserves.
 type icalX struct {
 	Lines  []string   `json:"ical"`
 	Alarms [][]string `json:"ical_alarms"`
@@ -296,7 +296,7 @@ type icalX struct {
 	davX
 }
 
-// icalXOf takes x apart. x comes from clients: what is not of that form stays in the rest.
+// icalXOf parses x. Clients can set x freely, so malformed values stay in the field rest.
 func icalXOf(raw json.RawMessage) (x icalX) {
 	var fields map[string]json.RawMessage
 	if len(raw) == 0 || json.Unmarshal(raw, &fields) != nil {
@@ -324,20 +324,20 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	return x
 }
 
-// foreign reports whether a line may be one of another program: no client can put a line of ours, or the end of its VTODO,
-// into the file of a list through x.
+// foreign reports whether a line from x is safe to export. It stops clients from injecting END:VTODO or a property that todod
+// writes.
 func foreign(line string) bool {
 	p, err := parseProp(line)
 	return err == nil && clean(line) && (!ours(&p) || slices.Contains(davOnly, p.name))
 }
 
-// inAlarm reports whether a line may stand in a VALARM.
+// inAlarm reports whether a line is allowed in a VALARM.
 func inAlarm(line string) bool {
 	p, err := parseProp(line)
 	return err == nil && clean(line) && p.name != "BEGIN" && p.name != "END"
 }
 
-// stamp returns a time in UTC. Without one it is that of 1970, since DTSTAMP must be there.
+// stamp formats a time in UTC. The zero time becomes the Unix epoch, because DTSTAMP is required.
 func stamp(t time.Time) string {
 	if t.IsZero() {
 		t = time.Unix(0, 0)
@@ -349,10 +349,10 @@ var textEscaper = strings.NewReplacer(`\`, `\\`, ";", `\;`, ",", `\,`, "\r\n", `
 
 func escapeText(s string) string { return textEscaper.Replace(s) }
 
-// maxLine is the most octets of a line, section 3.1.
+// maxLine is the maximum line length in octets (RFC 5545, section 3.1).
 const maxLine = 75
 
-// appendLine appends a content line, folded so that no line is too long and no character is cut.
+// appendLine appends a content line, folded at maxLine without splitting a character.
 func appendLine(b []byte, line string) []byte {
 	room := maxLine
 	for len(line) > room {

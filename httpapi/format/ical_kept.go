@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// The fields of x for what CalDAV clients get back: see Object.
+// The keys in x that preserve data for CalDAV clients. See Object.
 const (
 	asField     = "ical_as"     // by group: the hash, then the lines
 	remindField = "ical_remind" // by reminder: the lines of its alarms, without the trigger
 	zonesField  = "ical_zones"  // by TZID: the VTIMEZONE of a zone that todod does not know
-	otherField  = "ical_other"  // by day: changed occurrences of a to-do that repeats
+	otherField  = "ical_other"  // by day: modified occurrences of a repeating to-do
 	byField     = "ical_by"     // the PRODID
 )
 
-// groups has the group of each property that a to-do has a field for. Properties of one group say the same thing.
+// groups assigns a group to each property that maps to a field. The properties of a group describe the same field.
 var groups = map[string]string{"UID": "UID", "SUMMARY": "SUMMARY", "DESCRIPTION": "DESCRIPTION", "X-ALT-DESC": "DESCRIPTION", "DUE": "DUE", "DURATION": "DUE", "DTSTART": "DTSTART",
 	"RRULE": "RRULE", "STATUS": "STATUS", "PERCENT-COMPLETE": "STATUS", "COMPLETED": "COMPLETED", "CREATED": "CREATED", "PRIORITY": "PRIORITY", "CATEGORIES": "CATEGORIES", "RELATED-TO": "RELATED-TO"}
 
-// davOnly are properties that an import leaves out and a CalDAV client gets back.
+// davOnly lists properties that are preserved for CalDAV clients but dropped by an import.
 var davOnly = []string{"SEQUENCE"}
 
 // groupOf returns the group of a property, "" for none.
@@ -31,7 +31,7 @@ func groupOf(p *prop) string {
 	return groups[p.name]
 }
 
-// davX is what x has for CalDAV clients alone.
+// davX is the part of x that preserves data for CalDAV clients.
 type davX struct {
 	As     map[string][]string   `json:"ical_as"`
 	Remind map[string][][]string `json:"ical_remind"`
@@ -40,7 +40,7 @@ type davX struct {
 	By     string                `json:"ical_by"`
 }
 
-// davXOf reads the fields of x. Other clients can set x, so only lines that cannot end the to-do or say something else count.
+// davXOf parses these keys of x. Any client can set x, so it drops lines that could end the VTODO or override another field.
 func davXOf(fields map[string]json.RawMessage) (x davX) {
 	_ = json.Unmarshal(fields[asField], &x.As)
 	_ = json.Unmarshal(fields[remindField], &x.Remind)
@@ -64,7 +64,7 @@ func davXOf(fields map[string]json.RawMessage) (x davX) {
 	return x
 }
 
-// isComponent reports whether lines are one whole component.
+// isComponent reports whether lines form exactly one complete component of the given kind.
 func isComponent(lines []string, kind string) bool {
 	var open []string
 	for i, line := range lines {
@@ -88,18 +88,18 @@ func isComponent(lines []string, kind string) bool {
 	return len(lines) > 0 && len(open) == 0
 }
 
-// said returns the lines of a CalDAV client that stand for lines of ours, which may be none.
-func (x *davX) said(group string, lines []string) []string {
-	if as := x.As[group]; len(as) > 0 && (as[0] == always || as[0] == hashOf(lines)) {
+// clientLines returns the CalDAV client's version of lines, which may be empty. Without a current version it returns lines.
+func (x *davX) clientLines(group string, lines []string) []string {
+	if as := x.As[group]; len(as) > 0 && (as[0] == anyHash || as[0] == hashOf(lines)) {
 		return as[1:]
 	}
 	return lines
 }
 
-// always stands for the hash of lines that never change: a to-do was created when its client says so.
-const always = ""
+// anyHash matches all lines. It is used for CREATED, where the client's value always wins.
+const anyHash = ""
 
-// hashOf returns a hash of lines that todod writes. It is short, since many to-dos have some.
+// hashOf hashes lines that todod writes. The hash is short because many to-dos store several.
 func hashOf(lines []string) string { return digest(lines...)[:12] }
 
 // all returns the lines that may name a time zone.

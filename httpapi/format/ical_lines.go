@@ -12,15 +12,15 @@ import (
 
 // Line is a content line of an iCalendar object, for filters.
 type Line struct {
-	Name   string // in capitals
+	Name   string // in upper case
 	Value  string // without escapes
 	Params map[string]string
-	At     time.Time     // of a date or a time, else zero
-	Day    bool          // At is the beginning of a whole day
+	At     time.Time     // the value if it is a date or a time, else zero
+	Day    bool          // the value is a date, and At is its midnight
 	Length time.Duration // of a DURATION
 }
 
-// Lines returns the lines of an object that WriteObject wrote. Floating times are in a zone.
+// Lines parses the output of WriteObject. It interprets floating times in zone.
 func Lines(text []byte, zone *time.Location) (all []Line) {
 	r := lineReader{source: newSource(bytes.NewReader(text))}
 	for {
@@ -47,7 +47,7 @@ func Lines(text []byte, zone *time.Location) (all []Line) {
 	}
 }
 
-// ZoneOf returns the IANA name of the time zone in a calendar with a VTIMEZONE, "" if there is none that is known.
+// ZoneOf returns the IANA name of a calendar's VTIMEZONE, or "" if the zone is missing or unknown.
 func ZoneOf(calendar []byte) string {
 	d := &icalDecoder{r: lineReader{source: newSource(bytes.NewReader(calendar))}, zones: map[string]string{}, object: &Object{zones: map[string][]string{}}}
 	for range maxComponents {

@@ -13,37 +13,37 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// A CalDAV client gets back what it sent, even where a to-do has no field for it. The fields have what todod understands. Where a line
-// of the client says more, x has that line beside a hash of the one that todod writes for the fields:
+// A CalDAV client gets back the data that it sent, even if a to-do has no field for it. If the client's lines carry more detail
+// than the field, x stores them with a hash of the lines that todod would write for that field:
 //
 //	"ical_as": {"STATUS": ["4f0c…", "STATUS:IN-PROCESS", "PERCENT-COMPLETE:40"]}
 //
-// The client's lines are written for as long as todod would write the same. Once the field changes elsewhere, its new value is
-// written. Lines that no field has a say in are always written: they are in "ical", as after an import.
+// The client's lines are written as long as the hash matches. Once the field changes, its new value is written instead. Lines
+// that map to no field are always written. They are stored in "ical", as after an import.
 
-// davPriority returns a priority as CalDAV clients show it: they know high, medium and low.
+// davPriority maps a priority to the three levels of CalDAV clients: high, medium and low.
 func davPriority(p uint8) uint8 { return [...]uint8{0, 1, 5, 9, 9, 9, 9, 9, 9, 9}[min(p, 9)] }
 
-// fromDAV is the reverse, for all numbers that clients send.
+// fromDAV is the inverse of davPriority. It accepts any number.
 func fromDAV(p uint8) uint8 { return [...]uint8{0, 1, 1, 1, 1, 2, 3, 3, 3, 3}[min(p, 9)] }
 
 // Object is a to-do as a CalDAV client wrote it: a calendar object resource of RFC 4791.
 type Object struct {
 	UID  string
-	Done bool      // the next occurrence was done, while the series continues
-	At   time.Time // when; zero if the client does not say
+	Done bool      // the next occurrence was completed, and the series continues
+	At   time.Time // time of that completion; zero if not given
 
 	entry  Entry
-	groups map[string][]string // the lines for which there are fields
+	groups map[string][]string // lines that map to fields, by group
 	alarms []objectAlarm
 	zones  map[string][]string
-	names  map[string]string // IANA names by the TZIDs of those
+	names  map[string]string // IANA names of zones, by TZID
 	by     string
-	large  bool // it has more lines of the client than x may keep
-	moved  bool // the first occurrences were excluded: the lines name a date that has passed
+	large  bool // the client's extra lines exceed maxKept
+	moved  bool // the first occurrences were excluded, so the dates in groups are outdated
 }
 
-// unclean stands for a line that cannot be written again. The other lines of its group are not kept either.
+// unclean is the placeholder for a line with control characters. No line of its group is preserved.
 const unclean = ""
 
 // whenGroups are the groups that change when a to-do moves to its next date.
@@ -58,7 +58,7 @@ type objectOccurrence struct {
 }
 
 type objectAlarm struct {
-	remind string // the reminder that it stands for, "" for none
+	remind string // the corresponding reminder, or ""
 	lines  []string
 }
 
@@ -70,7 +70,7 @@ var (
 	ErrTwoUIDs    = errors.New("all to-dos of the calendar must have the same UID")
 )
 
-// ReadObject reads what a CalDAV client stores. It fails with one of the errors above. Whatever is merely unusual is taken.
+// ReadObject parses an object from a CalDAV client. It tolerates unusual values and fails only with one of the errors above.
 func ReadObject(text []byte) (*Object, error) {
 	o := &Object{groups: map[string][]string{}, zones: map[string][]string{}}
 	d := &icalDecoder{r: lineReader{source: newSource(bytes.NewReader(text))}, zones: map[string]string{}, object: o}
@@ -104,11 +104,11 @@ func ReadObject(text []byte) (*Object, error) {
 	return o, nil
 }
 
-// take sorts out which of the to-dos is the series. The others are occurrences of it.
+// take picks the master VTODO of the series and applies the others to it as occurrences.
 func (o *Object) take(all []*Entry) {
 	main := max(0, slices.IndexFunc(all, func(e *Entry) bool { return e.occurrence == nil }))
 	o.entry = *all[main]
-	if it := o.entry.occurrence; it != nil { // an occurrence alone is a to-do
+	if it := o.entry.occurrence; it != nil { // an occurrence without a master becomes the to-do
 		o.groups, o.alarms = it.groups, it.alarms
 	}
 	e := &o.entry
@@ -126,7 +126,7 @@ func (o *Object) take(all []*Entry) {
 			if o.Done = true; one.Completed != nil {
 				o.At = *one.Completed
 			}
-		default: // a later one is no occurrence any more
+		default: // exclude any other completed occurrence
 			e.exclude(it.at.in(e.TZ).date())
 		}
 	}
@@ -139,21 +139,21 @@ func (o *Object) take(all []*Entry) {
 	o.UID = fitUID(e.UID)
 }
 
-// Entry returns the to-do with what the object says. old is the to-do so far, nil if it is new: what the client left as it was shown
-// stays as it is, also where it says less than the fields.
+// Entry converts the object to a to-do. old is the stored to-do, or nil for a new one. A field keeps its old value if the client
+// did not edit its property, even if the property is less precise than the field.
 func (o *Object) Entry(old *Entry) *Entry {
 	e := o.entry
 	e.keep, e.Tags, e.Remind, e.Remarks = maps.Clone(e.keep), slices.Clone(e.Tags), slices.Clone(e.Remind), nil
 	e.Priority = fromDAV(e.Priority)
-	if len(o.groups["RRULE"]) > 1 { // no single rule says the same
+	if len(o.groups["RRULE"]) > 1 { // several rules cannot be expressed as one
 		e.Repeat = ""
 	}
 	e.repair()
-	e.X = nil // it is made again from keep
-	o.same(&e, old)
+	e.X = nil // rebuilt from keep below
+	o.keepUnchanged(&e, old)
 	as := map[string][]string{}
 	for group, lines := range plainLines(&e) {
-		if group == "DTSTART" && o.groups[group] == nil && e.Repeat != "" { // a rule needs one: other clients read it
+		if group == "DTSTART" && o.groups[group] == nil && e.Repeat != "" { // other clients need a DTSTART with an RRULE
 			continue
 		}
 		words := o.groups[group]
@@ -182,20 +182,20 @@ func (o *Object) Entry(old *Entry) *Entry {
 	return &e
 }
 
-// keepCreated keeps when the client says that the to-do was created, unless it only repeats what todod says.
+// keepCreated preserves the client's CREATED property, unless the client only echoes the value that it received.
 func (o *Object) keepCreated(as map[string][]string, old *Entry) {
 	const group = "CREATED"
 	words := slices.DeleteFunc(slices.Clone(o.groups[group]), func(line string) bool { return line == unclean })
 	if old != nil {
 		x := icalXOf(old.X)
-		if slices.Equal(x.said(group, []string{"CREATED:" + stamp(old.Created)}), words) {
+		if slices.Equal(x.clientLines(group, []string{"CREATED:" + stamp(old.Created)}), words) {
 			if kept := x.As[group]; kept != nil {
 				as[group] = kept
 			}
 			return
 		}
 	}
-	as[group] = append([]string{always}, words...)
+	as[group] = append([]string{anyHash}, words...)
 }
 
 func merged(a, b map[string]any) map[string]any {
@@ -206,14 +206,14 @@ func merged(a, b map[string]any) map[string]any {
 	return a
 }
 
-// same gives e the fields of old in each group whose lines mean what WriteObject showed.
-func (o *Object) same(e, old *Entry) {
+// keepUnchanged copies the fields of old to e for each group whose lines are equivalent to those that WriteObject wrote.
+func (o *Object) keepUnchanged(e, old *Entry) {
 	if old == nil {
 		return
 	}
 	x := icalXOf(old.X)
 	for group, lines := range plainLines(old) {
-		if o.moved && slices.Contains(whenGroups, group) || !o.alike(x.said(group, lines), o.groups[group]) {
+		if o.moved && slices.Contains(whenGroups, group) || !o.alike(x.clientLines(group, lines), o.groups[group]) {
 			continue
 		}
 		switch group {
@@ -240,7 +240,7 @@ func (o *Object) same(e, old *Entry) {
 	}
 }
 
-// plainLines returns what todod writes for the fields of a to-do, by group.
+// plainLines returns the lines that todod generates for the fields of a to-do, by group.
 func plainLines(e *Entry) map[string][]string {
 	x := icalXOf(e.X)
 	if start, ok := e.keep[startField].(string); ok {
@@ -248,16 +248,16 @@ func plainLines(e *Entry) map[string][]string {
 	}
 	c := icalEncoder{dav: true, plain: map[string][]string{}}
 	start, clock := startOf(e, x.Start)
-	c.say("UID", with("UID:", escapeText(e.UID)))
+	c.addGroup("UID", with("UID:", escapeText(e.UID)))
 	c.fields(e, start, clock)
 	return c.plain
 }
 
-// alike reports whether lines mean the same.
-func (o *Object) alike(a, b []string) bool { return slices.Equal(o.meaning(a), o.meaning(b)) }
+// alike reports whether two sets of lines are equivalent.
+func (o *Object) alike(a, b []string) bool { return slices.Equal(o.canonical(a), o.canonical(b)) }
 
-// meaning returns lines in one form, without those that say nothing.
-func (o *Object) meaning(lines []string) (all []string) {
+// canonical normalises and sorts lines. It drops empty and default values.
+func (o *Object) canonical(lines []string) (all []string) {
 	for _, line := range lines {
 		p, err := parseProp(line)
 		if err != nil {
@@ -298,7 +298,7 @@ func (o *Object) meaning(lines []string) (all []string) {
 	return all
 }
 
-// keepAlarms keeps the alarms that have more than a VALARM of ours, and those that are no reminders.
+// keepAlarms preserves the alarms that differ from the default VALARM or that did not become reminders.
 func (o *Object) keepAlarms(e *Entry) {
 	reminders := map[string][][]string{}
 	var others [][]string
@@ -346,7 +346,7 @@ func (o *Object) keepZones(e *Entry, as map[string][]string) {
 	}
 }
 
-// WriteObject returns a to-do as CalDAV clients get it. The same to-do gives the same bytes in every release: clients trust its ETag.
+// WriteObject encodes a to-do for CalDAV clients. The output must be the same in every release, because clients cache it by ETag.
 func WriteObject(e *Entry) []byte {
 	var buf bytes.Buffer
 	x := icalXOf(e.X)
@@ -358,9 +358,9 @@ func WriteObject(e *Entry) []byte {
 	for _, line := range []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + by} {
 		c.buf = appendLine(c.buf, line)
 	}
-	_ = c.Encode(e) // a buffer takes everything
+	_ = c.Encode(e) // writing to a buffer cannot fail
 	for _, day := range slices.Sorted(maps.Keys(x.Other)) {
-		if day < e.Date { // the series went on
+		if day < e.Date { // the series is past this occurrence
 			continue
 		}
 		for _, line := range x.Other[day] {

@@ -19,8 +19,8 @@ func (o *Object) stored(old *Entry) *Entry {
 	return e
 }
 
-// Objects as real clients write them, and what a client gets back. The answers are frozen: clients keep what they have for as long
-// as the ETag is the same. UPDATE=1 writes them anew.
+// Objects from real clients are compared with golden responses. The responses must not change, because clients cache them by
+// ETag. UPDATE=1 regenerates them.
 func TestObjects(t *testing.T) {
 	files, err := filepath.Glob("testdata/caldav/*.ics")
 	if err != nil || len(files) < 20 {
@@ -54,7 +54,7 @@ func TestObjects(t *testing.T) {
 	}
 }
 
-// unchanged checks that a client that stores what it got changes nothing.
+// unchanged checks that writing back a fetched object changes nothing.
 func unchanged(t interface{ Fatalf(string, ...any) }, e *Entry) {
 	text := WriteObject(e)
 	o, err := ReadObject(text)
@@ -69,7 +69,7 @@ func unchanged(t interface{ Fatalf(string, ...any) }, e *Entry) {
 	}
 }
 
-// Whatever lines of real clients come together: a client that stores what it got changes nothing.
+// For any combination of lines from real clients, writing back a fetched object changes nothing.
 func TestObjectsOfAnyLines(t *testing.T) {
 	var lines, alarms []string
 	files, _ := filepath.Glob("testdata/caldav/*.ics")

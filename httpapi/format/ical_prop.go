@@ -16,7 +16,7 @@ import (
 // prop is a content line of RFC 5545: NAME;PARAM=value:value.
 type prop struct {
 	line   int
-	name   string // in capitals
+	name   string // in upper case
 	params map[string]string
 	value  string
 	raw    string
@@ -24,7 +24,7 @@ type prop struct {
 
 var errNoProp = errors.New("a line must be of the form NAME:value")
 
-// parseProp reads a content line. Of a parameter with several values it keeps the first: none of ours has more.
+// parseProp parses a content line. It keeps only the first value of each parameter, which is all that todod needs.
 func parseProp(raw string) (prop, error) {
 	p := prop{raw: raw}
 	i := strings.IndexAny(raw, ";:")
@@ -56,7 +56,7 @@ func parseProp(raw string) (prop, error) {
 	return p, nil
 }
 
-// paramValues reads the values of a parameter and returns the first, and what follows the last.
+// paramValues parses the values of a parameter. It returns the first value and the remaining input.
 func paramValues(s string) (first, rest string, ok bool) {
 	for n := 0; ; n++ {
 		value := ""
@@ -121,7 +121,7 @@ func unescapeText(s string) string {
 	return b.String()
 }
 
-// texts returns the values of a property with several of type TEXT.
+// texts returns the values of a multi-valued TEXT property.
 func (p *prop) texts() []string {
 	var all []string
 	from := 0
@@ -142,14 +142,14 @@ const (
 	icalTime = "20060102T150405"
 )
 
-// moment is a value of type DATE or DATE-TIME: what the clocks show, and where.
+// moment is a DATE or DATE-TIME value: a wall-clock time and its zone.
 type moment struct {
-	wall  time.Time // in UTC, whatever the zone
+	wall  time.Time // stored as UTC, regardless of tz
 	timed bool
-	tz    string // "" floats
+	tz    string // "" for a floating time
 }
 
-// parseMoment reads one. The zone is left to the caller, unless the time is in UTC.
+// parseMoment parses a DATE or DATE-TIME value. The caller sets the zone, unless the time is in UTC.
 func parseMoment(value string) (m moment, ok bool) {
 	value = strings.TrimSpace(value)
 	wall, err := time.Parse(icalDate, value)
@@ -165,7 +165,7 @@ func parseMoment(value string) (m moment, ok bool) {
 	return m, err == nil && wall.Year() > 0
 }
 
-// in returns what the clocks of another zone show then.
+// in converts m to another zone.
 func (m moment) in(tz string) moment {
 	from, err := due.Zone(m.tz)
 	to, err2 := due.Zone(tz)
@@ -188,7 +188,7 @@ func (m moment) clock() string {
 
 var durationForm = regexp.MustCompile(`^([+-]?)P(?:([0-9]{1,4})W)?(?:([0-9]{1,5})D)?(?:T(?:([0-9]{1,6})H)?(?:([0-9]{1,7})M)?(?:([0-9]{1,9})S)?)?$`)
 
-// parseDuration reads a duration, section 3.3.6. Days are 24 hours: it is for walls, not for instants.
+// parseDuration parses a duration (section 3.3.6). A day counts as 24 hours, so add the result to wall-clock times only.
 func parseDuration(text string) (time.Duration, bool) {
 	m := durationForm.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil || !strings.ContainsAny(text, "0123456789") {
@@ -205,7 +205,7 @@ func parseDuration(text string) (time.Duration, bool) {
 	return d, true
 }
 
-// formatDuration writes a duration in whole days if it can, which follow the calendar.
+// formatDuration formats a duration. It prefers days, because they keep the time of day across daylight saving changes.
 func formatDuration(d time.Duration) string {
 	sign := ""
 	if d < 0 {
@@ -217,7 +217,7 @@ func formatDuration(d time.Duration) string {
 	return sign + "PT" + strconv.Itoa(int(d/time.Second)) + "S"
 }
 
-// clean reports whether a content line can be written into another file as it is.
+// clean reports whether a content line is free of control characters other than tabs, and so safe to export.
 func clean(line string) bool {
 	return !strings.ContainsFunc(line, func(r rune) bool { return r != '\t' && unicode.IsControl(r) })
 }

@@ -11,23 +11,23 @@ import (
 )
 
 const (
-	// maxComponents is how deep components may be nested: a calendar, a to-do and an alarm are three.
+	// maxComponents is the maximum nesting depth of components. An alarm in a to-do in a calendar has depth 3.
 	maxComponents = 8
-	// maxProps is the most lines of a to-do that are looked at.
+	// maxProps limits the lines that are read per to-do.
 	maxProps = 2000
-	// maxExcluded is the most days taken out of a series that are kept: a year of them.
+	// maxExcluded limits the excluded days that are kept per series. It covers a year.
 	maxExcluded = 366
-	// maxZones is how many zones of a file are remembered.
+	// maxZones limits the time zones that are remembered per file.
 	maxZones = 1024
 )
 
 type icalDecoder struct {
 	r     lineReader
-	open  []string          // the components that are open
+	open  []string          // stack of open components
 	zones map[string]string // IANA names by TZID, from VTIMEZONEs
 	own   bool              // todod wrote the file
 
-	object *Object // of a CalDAV client, which gets more back than an import keeps; nil for a file
+	object *Object // collects extra data for a CalDAV client; nil for an import
 }
 
 func decodeICal(r *source, _ Options, take taker) error {
@@ -36,7 +36,7 @@ func decodeICal(r *source, _ Options, take taker) error {
 	for more := true; more; {
 		e, err := d.component()
 		switch {
-		case err != nil && ends(err):
+		case err != nil && isFatal(err):
 			late.next(nil)
 			return err
 		case err != nil:
@@ -62,10 +62,10 @@ func (d *icalDecoder) next() (prop, error) {
 	for {
 		text, line, err := d.r.unfolded()
 		if err == io.EOF && len(d.open) > 0 {
-			return prop{}, end(line, "the file ends too early: %.64q is still open", d.open[len(d.open)-1])
+			return prop{}, fatalFault(line, "the file ends too early: %.64q is still open", d.open[len(d.open)-1])
 		}
 		if err == io.EOF && line == 1 {
-			return prop{}, end(1, noCalendar)
+			return prop{}, fatalFault(1, noCalendar)
 		}
 		if err != nil {
 			return prop{}, err
@@ -76,7 +76,7 @@ func (d *icalDecoder) next() (prop, error) {
 		p, err := parseProp(string(text))
 		p.line = line
 		if len(d.open) == 0 && p.name != "BEGIN" && p.name != "END" {
-			return p, end(line, noCalendar)
+			return p, fatalFault(line, noCalendar)
 		}
 		if err != nil {
 			return p, fault(line, "%s", err)
@@ -92,23 +92,23 @@ func (d *icalDecoder) nest(p *prop) error {
 	case "BEGIN":
 		p.value = kind
 		if len(d.open) == maxComponents {
-			return end(p.line, "components are nested deeper than %d", maxComponents)
+			return fatalFault(p.line, "components are nested deeper than %d", maxComponents)
 		}
 		if len(d.open) == 0 && kind != "VCALENDAR" {
-			return end(p.line, noCalendar)
+			return fatalFault(p.line, noCalendar)
 		}
 		d.open = append(d.open, kind)
 	case "END":
 		p.value = kind
 		if len(d.open) == 0 || d.open[len(d.open)-1] != kind {
-			return end(p.line, "%.64q ends nothing that is open", "END:"+kind)
+			return fatalFault(p.line, "%.64q ends nothing that is open", "END:"+kind)
 		}
 		d.open = d.open[:len(d.open)-1]
 	}
 	return nil
 }
 
-// component reads up to the end of the next component within the calendar, and returns the to-do that it is.
+// component reads the next component or property of the calendar. It returns an Entry only for a VTODO.
 func (d *icalDecoder) component() (*Entry, error) {
 	p, err := d.next()
 	if err != nil {
@@ -133,14 +133,14 @@ func (d *icalDecoder) component() (*Entry, error) {
 	return nil, leftOut(p.line, "the component %.64q is no to-do and was left out", p.value)
 }
 
-// each calls take for the lines of the component that was begun last, up to its end. Lines that cannot be read go to odd.
+// each calls take for every remaining line of the current component. It passes non-fatal errors to odd.
 func (d *icalDecoder) each(take func(p *prop), odd func(err error)) error {
 	for depth := len(d.open); len(d.open) >= depth; {
 		p, err := d.next()
 		switch {
 		case err == nil:
 			take(&p)
-		case ends(err):
+		case isFatal(err):
 			return err
 		case odd != nil:
 			odd(err)
@@ -149,7 +149,7 @@ func (d *icalDecoder) each(take func(p *prop), odd func(err error)) error {
 	return nil
 }
 
-// timezone reads a VTIMEZONE, for the IANA name of its TZID. If nothing names the zone, its clocks do.
+// timezone reads a VTIMEZONE to find the IANA name for its TZID. If no name is recognised, it matches the UTC offsets.
 func (d *icalDecoder) timezone() error {
 	var tzid, name string
 	offsets := [2]int{-1, -1} // of standard and daylight saving time, -1 where there is none
@@ -191,11 +191,11 @@ func (d *icalDecoder) timezone() error {
 	if offsets[1] == -1 {
 		offsets[1] = offsets[0]
 	}
-	if from > time.July { // in the south
+	if from > time.July { // southern hemisphere
 		offsets[0], offsets[1] = offsets[1], offsets[0]
 	}
 	if name = zoneName(name); name == "" && offsets[0] != -1 {
-		name = zoneByClocks(offsets[0], offsets[1])
+		name = zoneByOffsets(offsets[0], offsets[1])
 	}
 	d.zones[tzid] = name
 	return err
@@ -226,7 +226,7 @@ func (d *icalDecoder) when(e *Entry, p *prop) (moment, bool) {
 	return m, true
 }
 
-// todo reads a to-do to its end.
+// todo reads the rest of a VTODO.
 func (d *icalDecoder) todo(line int) (*Entry, error) {
 	v := vtodo{d: d, e: &Entry{Line: line}, props: map[string]*prop{}, groups: map[string][]string{}, lines: []string{"BEGIN:VTODO"}}
 	depth, n := len(d.open), 0
@@ -254,7 +254,7 @@ func (d *icalDecoder) todo(line int) (*Entry, error) {
 	return v.finish()
 }
 
-// exclude takes an occurrence out of a series, by the day on which it starts.
+// exclude removes the occurrence that starts on day from the series.
 func (e *Entry) exclude(day string) {
 	day = moved(day, e.Start, e.Date)
 	if e.excluded == nil {
@@ -263,8 +263,8 @@ func (e *Entry) exclude(day string) {
 	e.excluded[day] = true
 }
 
-// skipExcluded moves a to-do that repeats to its first occurrence that is neither excluded nor finished. x keeps the later
-// ones, as an EXDATE of days.
+// skipExcluded advances a repeating to-do to its first occurrence that is neither excluded nor completed. Later exclusions are
+// stored in x as an EXDATE of dates.
 func (e *Entry) skipExcluded() *Entry {
 	if len(e.excluded) == 0 || e.Repeat == "" {
 		return e

@@ -37,7 +37,7 @@ func TestICalFolds(t *testing.T) {
 	})
 }
 
-// The same to-do as an export writes it.
+// An exported to-do has the conventional form.
 func TestICalLooksAsOthersDo(t *testing.T) {
 	at := time.Date(2026, 11, 28, 9, 0, 0, 0, time.UTC)
 	e := &Entry{Above: "u0"}
@@ -88,7 +88,7 @@ func calendar(lines ...string) string {
 	return "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nBEGIN:VTODO\r\nSUMMARY:a\r\n" + strings.Join(lines, "\r\n") + "\r\nEND:VTODO\r\nBEGIN:VTODO\r\nSUMMARY:b\r\nEND:VTODO\r\nEND:VCALENDAR\r\n"
 }
 
-// What other programs write.
+// Properties written by other programs are imported.
 func TestICalOfOtherPrograms(t *testing.T) {
 	for _, c := range []struct {
 		name  string
@@ -138,7 +138,7 @@ func TestICalOfOtherPrograms(t *testing.T) {
 	}
 }
 
-// Old programs fold in the middle of a character; zones have names of their own; other things lie beside to-dos.
+// Files may have folds within a character, custom zone names and components other than to-dos.
 func TestICalWholeFiles(t *testing.T) {
 	file := "BEGIN:VCALENDAR\nBEGIN:VTIMEZONE\nTZID:Custom\nX-LIC-LOCATION:Europe/Berlin\nBEGIN:STANDARD\nTZID:no\nEND:STANDARD\nEND:VTIMEZONE\n" +
 		"BEGIN:VEVENT\nSUMMARY:lunch\nno colon\nBEGIN:VALARM\nEND:VALARM\nEND:VEVENT\n\nBEGIN:VTODO\nSUMMARY:Zahn\xc3\n \xa4rzt\n\tin\\nhere\nDUE;TZID=Custom:20261219T093000\nEND:VTODO\nEND:VCALENDAR\n" +
@@ -179,8 +179,7 @@ func TestICalOdd(t *testing.T) {
 	})
 }
 
-// Lines of other programs are written so that they fit the rest: with the zone that they name, and excluded days of the type
-// of DTSTART.
+// Preserved lines stay consistent with the export. Their zones get a VTIMEZONE, and EXDATE has the same type as DTSTART.
 func TestICalLinesFit(t *testing.T) {
 	e := &Entry{}
 	e.Title, e.Date, e.Time, e.TZ, e.Repeat = "a", "2030-01-07", "07:00", "Asia/Tokyo", "FREQ=DAILY"
@@ -201,7 +200,7 @@ func TestICalLinesFit(t *testing.T) {
 	}
 }
 
-// x comes from clients: nothing in it can end a to-do, begin another one or stand for a line of ours.
+// Clients cannot use x to end a to-do, begin a component or override a property that todod writes.
 func TestICalLinesOfXAreHarmless(t *testing.T) {
 	for _, line := range []string{"END:VTODO", "begin:VEVENT", "SUMMARY:no", "LOCATION:a\r\nEND:VTODO", "no colon", "X-TODOD-X:{}", "LOCATION:\x1b[31m", "UID;A=b:c"} {
 		if foreign(line) {

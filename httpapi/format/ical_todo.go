@@ -13,16 +13,16 @@ import (
 type vtodo struct {
 	d        *icalDecoder
 	e        *Entry
-	props    map[string]*prop // those that count once
+	props    map[string]*prop // single-valued properties, by name
 	alarms   [][]*prop
 	excluded []*prop    // EXDATEs
 	foreign  []string   // lines of other programs
-	places   [][]string // alarms at places
-	size     int        // of both
+	places   [][]string // location alarms
+	size     int        // bytes of preserved lines
 
-	// These are for an Object.
+	// Used only when reading an Object.
 	lines  []string            // the whole VTODO
-	groups map[string][]string // the lines for which there are fields
+	groups map[string][]string // lines that map to fields, by group
 	rings  []objectAlarm
 }
 
@@ -30,23 +30,23 @@ type vtodo struct {
 var icalOnce = []string{"UID", "CREATED", "LAST-MODIFIED", "COMPLETED", "SUMMARY", "DESCRIPTION", "DTSTART", "DUE", "DURATION", "STATUS", "PRIORITY", "RRULE", "RECURRENCE-ID", "DTSTAMP",
 	"SEQUENCE", ownPrefix + "START", ownPrefix + "REPEAT", ownPrefix + "REPEAT-FROM", ownPrefix + "X"}
 
-// ours reports whether an export writes a property itself. Others are kept as they are.
+// ours reports whether todod generates a property itself. Other properties are preserved verbatim.
 func ours(p *prop) bool {
 	switch p.name {
 	case "BEGIN", "END", "CATEGORIES":
 		return true
-	case "EXDATE": // x keeps days
+	case "EXDATE": // excluded dates are stored in x
 		return p.params["VALUE"] != "DATE"
 	case "RELATED-TO": // not children and siblings
 		kind := strings.ToUpper(p.params["RELTYPE"])
 		return kind == "" || kind == "PARENT"
-	case "PERCENT-COMPLETE": // unless the status says as much
+	case "PERCENT-COMPLETE": // 0 and 100 only repeat the status
 		return p.value == "0" || p.value == "100"
 	}
 	return slices.Contains(icalOnce, p.name)
 }
 
-// take takes a property of the to-do itself.
+// take records a top-level property of the VTODO.
 func (v *vtodo) take(p *prop) {
 	if v.d.object != nil && v.keepGroup(p) {
 		return
@@ -74,7 +74,7 @@ func (v *vtodo) take(p *prop) {
 	}
 }
 
-// keepGroup keeps a line for an Object. It returns true if there is nothing else to do with it.
+// keepGroup preserves a line for an Object. It reports whether the line is fully handled.
 func (v *vtodo) keepGroup(p *prop) bool {
 	if slices.Contains(davOnly, p.name) {
 		v.foreign = v.kept(v.foreign, p)
@@ -93,10 +93,10 @@ func (v *vtodo) lost(p *prop, why string) {
 	v.e.remark("%s %.64q in line %d was left out: %s", p.name, p.value, p.line, why)
 }
 
-// kept appends a line of another program to those that are written again.
+// kept appends a foreign line to a list of preserved lines, unless it exceeds maxKept or has control characters.
 func (v *vtodo) kept(to []string, p *prop) []string {
 	if o := v.d.object; o != nil && v.size+len(p.raw) > maxKept {
-		o.large = true // a client must know, or it would lose them
+		o.large = true // refuse the object rather than lose the client's data
 	}
 	if v.size+len(p.raw) > maxKept || !clean(p.raw) {
 		v.e.remark("%.64s in line %d could not be kept", p.name, p.line)
@@ -125,7 +125,7 @@ func (v *vtodo) moment(name string) (m moment, ok bool) {
 	return m, ok
 }
 
-// stamp returns the instant of a property that an import does not need.
+// stamp returns the time of an optional property, or the zero time if it is missing or invalid.
 func (v *vtodo) stamp(name string) time.Time {
 	if p := v.props[name]; p != nil {
 		m, _ := parseMoment(p.value)
@@ -134,7 +134,7 @@ func (v *vtodo) stamp(name string) time.Time {
 	return time.Time{}
 }
 
-// finish puts the to-do together.
+// finish builds the to-do from the collected properties.
 func (v *vtodo) finish() (*Entry, error) {
 	e := v.e
 	e.UID, e.Title, e.Notes = v.text("UID"), v.text("SUMMARY"), v.text("DESCRIPTION")
@@ -162,7 +162,7 @@ func (v *vtodo) finish() (*Entry, error) {
 	return e, nil
 }
 
-// fields sets what is left of the fields.
+// fields sets the priority, dates, reminders and x.
 func (v *vtodo) fields() {
 	e := v.e
 	if p := v.props["PRIORITY"]; p != nil {
@@ -188,7 +188,7 @@ func (v *vtodo) fields() {
 		n := len(e.Remind)
 		v.alarm(alarm, lead)
 		if v.d.object != nil {
-			v.ring(alarm, e.Remind[n:])
+			v.addObjectAlarm(alarm, e.Remind[n:])
 		} else if len(e.Remind) > n {
 			v.keepAlarm(alarm, e.Remind[n])
 		}
@@ -196,7 +196,7 @@ func (v *vtodo) fields() {
 	v.keepLines()
 }
 
-// keepAlarm keeps an alarm that says more than that it rings, such as whether it was heard.
+// keepAlarm preserves an alarm that has extra properties, such as ACKNOWLEDGED.
 func (v *vtodo) keepAlarm(props []*prop, remind string) {
 	var lines []string
 	more := false
@@ -220,8 +220,8 @@ func (v *vtodo) keepAlarm(props []*prop, remind string) {
 	}
 }
 
-// ring keeps an alarm for an Object, with the reminder that it became.
-func (v *vtodo) ring(props []*prop, remind []string) {
+// addObjectAlarm records an alarm for an Object, with the corresponding reminder.
+func (v *vtodo) addObjectAlarm(props []*prop, remind []string) {
 	a := objectAlarm{remind: strings.Join(remind, "")}
 	for _, p := range props {
 		if clean(p.raw) && p.name != "BEGIN" && p.name != "END" {
@@ -246,7 +246,7 @@ func (v *vtodo) status() {
 	}
 }
 
-// when sets when the to-do is due and how it repeats. It returns how long before that it starts.
+// when sets the due date, the start and the repeat rule. It returns the time from DTSTART to DUE.
 func (v *vtodo) when() (lead time.Duration) {
 	e := v.e
 	start, starts := v.moment("DTSTART")
@@ -264,11 +264,11 @@ func (v *vtodo) when() (lead time.Duration) {
 	if v.d.object != nil {
 		alone = v.props["RRULE"] == nil
 	}
-	if starts && !isDue && alone { // it has a start and no date
+	if starts && !isDue && alone { // a start date without a due date
 		e.Start = start.date()
 		return 0
 	}
-	if !isDue { // some programs know no DUE
+	if !isDue { // some programs write DTSTART instead of DUE
 		due = start
 	}
 	if !starts && !isDue {
@@ -291,13 +291,13 @@ func (v *vtodo) when() (lead time.Duration) {
 		if start.timed && start.clock() != "00:00" {
 			e.keepInX(startField, start.clock())
 		}
-	case lead > 0 || lead == 0 && isDue && !v.d.own && e.Repeat == "": // on the day of DUE it hides nothing; a rule has one anyway
+	case lead > 0 || lead == 0 && isDue && !v.d.own && e.Repeat == "": // starts on the due date, so keep only the time
 		e.keepInX(startField, start.clock())
 	}
 	return max(lead, 0)
 }
 
-// repeat sets the rule: our own if no other program has changed the RRULE that was made of it.
+// repeat sets the repeat rule. X-TODOD-REPEAT wins unless another program has changed the RRULE derived from it.
 func (v *vtodo) repeat() {
 	e := v.e
 	if p := v.props["RRULE"]; p != nil {
@@ -312,15 +312,15 @@ func (v *vtodo) repeat() {
 	}
 }
 
-// alarm takes a VALARM. A trigger counts from the start unless it says otherwise (section 3.8.6.3), a reminder from when
-// the to-do is due.
+// alarm converts a VALARM to a reminder. By default a trigger is relative to the start (section 3.8.6.3), whereas a reminder is
+// relative to the due time.
 func (v *vtodo) alarm(props []*prop, lead time.Duration) {
 	var trigger *prop
 	var lines []string
 	place := false
 	for _, p := range props {
 		switch {
-		case p.name == "ACTION" && strings.EqualFold(p.value, "NONE"): // Apple's word for no alarm
+		case p.name == "ACTION" && strings.EqualFold(p.value, "NONE"): // Apple's marker for no alarm
 			return
 		case p.name == "TRIGGER":
 			trigger = p
@@ -340,7 +340,7 @@ func (v *vtodo) alarm(props []*prop, lead time.Duration) {
 	}
 	text := strings.TrimSpace(trigger.value)
 	if at, ok := parseMoment(text); ok {
-		if at.wall.Year() > 1976 { // Apple's other way to say that there is none
+		if at.wall.Year() > 1976 { // Apple also uses a date in 1976 for no alarm
 			v.e.Remind = append(v.e.Remind, at.wall.Format("2006-01-02T15:04:05Z"))
 		}
 		return

@@ -6,18 +6,18 @@ import (
 	"time"
 )
 
-// A VTIMEZONE says what the clocks of a zone show, for programs that do not know its name. It holds each change from
-// 1970 to 2037, those of a zone that continues with the same rule as that rule, so beyond 2037 too.
+// A VTIMEZONE lists the UTC offsets of a zone for programs that do not know its name. It covers every transition from 1970 to
+// 2037. Transitions that still follow a yearly rule in 2037 are written as an RRULE, which also covers later years.
 
 const zoneFrom, zoneTo = 1970, 2037
 
-// certain is how many years in a row must fit a rule: each date is on each weekday within 12, so a rule that means
-// another one, such as the first Sunday from the 2nd on, shows by then.
-const certain = 12
+// minRuleYears is how many consecutive years must match a rule. Every date falls on every weekday within 12 years, which exposes
+// near matches such as "the first Sunday on or after the 2nd".
+const minRuleYears = 12
 
-// change is one of a zone's clocks.
+// change is a time zone transition.
 type change struct {
-	at       time.Time // on the wall, as it was before
+	at       time.Time // wall-clock time before the transition
 	from, to int       // seconds east of UTC
 	name     string
 	dst      bool
@@ -27,7 +27,7 @@ func (c change) same(o change) bool {
 	return c.from == o.from && c.to == o.to && c.name == o.name && c.dst == o.dst
 }
 
-// changes are those of a zone, the first of them what it had at the beginning.
+// changes returns the transitions of a zone. The first element is its initial state.
 func changes(zone *time.Location) []change {
 	t := time.Date(zoneFrom, 1, 1, 0, 0, 0, 0, time.UTC).In(zone)
 	name, offset := t.Zone()
@@ -54,7 +54,7 @@ func appendZone(b []byte, name string, zone *time.Location) []byte {
 	b = appendLine(b, "BEGIN:VTIMEZONE")
 	b = appendLine(b, "TZID:"+escapeText(name))
 	groups := grouped(changes(zone))
-	// With a rule for one half of the year alone, the clocks would stand still after the last change that is listed.
+	// Use rules only if every ongoing transition has one. Otherwise the zone would stay at one offset after zoneTo.
 	ruled := !slices.ContainsFunc(groups, func(g []change) bool { return g[len(g)-1].at.Year() == zoneTo && ruleFrom(g) == len(g) })
 	for _, g := range groups {
 		n := len(g)
@@ -71,7 +71,7 @@ func appendZone(b []byte, name string, zone *time.Location) []byte {
 	return appendLine(b, "END:VTIMEZONE")
 }
 
-// grouped puts those together that differ in their time alone.
+// grouped groups transitions that differ only in their time.
 func grouped(all []change) (groups [][]change) {
 	for _, c := range all {
 		i := slices.IndexFunc(groups, func(g []change) bool { return g[0].same(c) })
@@ -116,8 +116,7 @@ func zoneOffset(seconds int) string {
 	return s
 }
 
-// ruleFrom is where in a group those begin that one rule gives, up to the last year: the length of the group if
-// there are none.
+// ruleFrom returns the index from which the transitions follow one yearly rule through zoneTo, or len(group) if they do not.
 func ruleFrom(group []change) int {
 	n := len(group)
 	if group[n-1].at.Year() != zoneTo {
@@ -127,14 +126,13 @@ func ruleFrom(group []change) int {
 	for from > 0 && group[from-1].at.Year() == group[from].at.Year()-1 && oneRule(group[from-1:]) {
 		from--
 	}
-	if n-from < certain {
+	if n-from < minRuleYears {
 		return n
 	}
 	return from
 }
 
-// oneRule reports whether all are at the same time of the same weekday of a month: all the last, or all the same of
-// those from the first.
+// oneRule reports whether all transitions share the month, weekday and time, and all fall on the last or the nth such weekday.
 func oneRule(group []change) bool {
 	c := group[0]
 	same := !slices.ContainsFunc(group, func(o change) bool {

@@ -10,21 +10,21 @@ import (
 	"strings"
 )
 
-// Todod's own JSON holds all there is of a to-do. A file is one document, an object with a line for each to-do:
+// Todod's own JSON holds every field of a to-do. A file is a single object with one line per to-do:
 //
 //	{"format":"todod","version":1,"list":"bob","rev":42,"entries":[
 //	{"list":"bob","id":1,"title":"Dentist",...},
 //	{"list":"bob","id":2,...}
 //	]}
 //
-// An array of to-dos alone is read too, for what people write themselves.
+// A bare array of to-dos is also accepted, for handwritten files.
 
 const (
 	jsonName    = "todod"
 	jsonVersion = 1
 )
 
-// jsonHead is what stands before the to-dos.
+// jsonHead holds the fields that precede the to-dos.
 type jsonHead struct {
 	Format  string `json:"format"`
 	Version int    `json:"version"`
@@ -47,7 +47,7 @@ func newJSONEncoder(w io.Writer, h Head) (Encoder, error) {
 
 func (j *jsonEncoder) Encode(e *Entry) error { return j.write(&e.Entry) }
 
-// write writes a value on a line of its own.
+// write writes an array element on a new line.
 func (j *jsonEncoder) write(v any) error {
 	raw, err := marshal(v)
 	if err != nil {
@@ -69,7 +69,7 @@ func (j *jsonEncoder) Close() error {
 
 func decodeJSON(r *source, _ Options, take taker) error { return decodeValues(r, take, jsonEntry) }
 
-// decodeValues reads an array, which stands alone or in todod's own document. read makes a to-do of each value.
+// decodeValues reads a bare array, or the array in a todod document. read converts each element to a to-do.
 func decodeValues(r *source, take taker, read func(raw []byte) (*Entry, error)) error {
 	j := &jsonReader{source: r, line: 1}
 	c, err := j.space()
@@ -80,13 +80,13 @@ func decodeValues(r *source, take taker, read func(raw []byte) (*Entry, error)) 
 	case c == '{':
 		err = j.document(take, read)
 	default:
-		err = end(j.line, "the file must be JSON: an object with entries, or an array of them")
+		err = fatalFault(j.line, "the file must be JSON: an object with entries, or an array of them")
 	}
 	if err != nil {
 		return err
 	}
 	if c, err = j.space(); err == nil {
-		return end(j.line, "must be JSON: %q does not belong after the end", c)
+		return fatalFault(j.line, "must be JSON: %q does not belong after the end", c)
 	}
 	if _, isFault := err.(*Fault); isFault {
 		return io.EOF
@@ -117,12 +117,12 @@ func (j *jsonReader) document(take taker, read func(raw []byte) (*Entry, error))
 		}
 	}
 	if !found {
-		return end(j.line, "the file has no to-dos: they belong into an array named entries")
+		return fatalFault(j.line, "the file has no to-dos: they belong into an array named entries")
 	}
 	return nil
 }
 
-// entries reads the values of the array after its first bracket.
+// entries reads the elements of an array whose opening bracket has been consumed.
 func (j *jsonReader) entries(take taker, read func(raw []byte) (*Entry, error)) error {
 	c, err := j.space()
 	if err != nil || c == ']' {
@@ -133,7 +133,7 @@ func (j *jsonReader) entries(take taker, read func(raw []byte) (*Entry, error)) 
 	}
 	for more := true; more; {
 		line, raw, err := j.value(maxRecord)
-		if err != nil && ends(err) {
+		if err != nil && isFatal(err) {
 			return err
 		}
 		var e *Entry
@@ -154,16 +154,16 @@ func (j *jsonReader) entries(take taker, read func(raw []byte) (*Entry, error)) 
 	return nil
 }
 
-// field reads the value of a field beside the to-dos.
+// field reads a top-level value other than entries. It checks only the version.
 func (j *jsonReader) field(name string) error {
 	line, raw, err := j.value(maxRecord)
 	if err == nil && name == "version" && string(raw) != "1" {
-		return end(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)
+		return fatalFault(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)
 	}
 	return fatal(err)
 }
 
-// fatal makes a fault one after which nothing can be read.
+// fatal marks a *Fault as one that stops decoding.
 func fatal(err error) error {
 	if f, ok := err.(*Fault); ok {
 		f.End = true
@@ -171,16 +171,16 @@ func fatal(err error) error {
 	return err
 }
 
-// comma reads a comma, or the bracket that may stand in its place.
+// comma reads a comma or the closing bracket.
 func (j *jsonReader) comma(closing byte) (more bool, err error) {
 	c, err := j.space()
 	if err == nil && c != ',' && c != closing {
-		err = end(j.line, "must be JSON: %q stands where ',' belongs", c)
+		err = fatalFault(j.line, "must be JSON: %q stands where ',' belongs", c)
 	}
 	return c == ',', err
 }
 
-// jsonEntry reads a to-do. A field that is not as expected is left out.
+// jsonEntry parses a to-do. It drops unknown and mistyped fields with a remark.
 func jsonEntry(raw []byte) (*Entry, error) {
 	e := &Entry{}
 	odd, err := readFields(raw, &e.Entry)
@@ -193,8 +193,7 @@ func jsonEntry(raw []byte) (*Entry, error) {
 	return e, nil
 }
 
-// readFields sets the fields of a struct, by their names in JSON, from an object. It returns the fields of the object that
-// the struct does not have, or that are of another kind there.
+// readFields decodes a JSON object into a struct, field by field. It returns the unknown and mistyped fields.
 func readFields(raw []byte, to any) (odd map[string]json.RawMessage, err error) {
 	if json.Unmarshal(raw, &odd) != nil || odd == nil {
 		return nil, fault(0, "a to-do must be a JSON object")
@@ -209,7 +208,7 @@ func readFields(raw []byte, to any) (odd map[string]json.RawMessage, err error) 
 		at := v.FieldByIndex(field.Index)
 		switch {
 		case json.Unmarshal(value, at.Addr().Interface()) == nil:
-		case at.Kind() == reflect.String && value[0] != '{' && value[0] != '[': // a number will do
+		case at.Kind() == reflect.String && value[0] != '{' && value[0] != '[': // accept a number or boolean as text
 			at.SetString(string(value))
 		default:
 			at.SetZero()

@@ -10,7 +10,7 @@ func TestJSONLosesNothing(t *testing.T) {
 	roundTrip(t, Find(JSON), func(e *Entry) { e.Above = "" })
 }
 
-// Any program reads an export, and what another program made of it is read again.
+// An export is standard JSON, and can be imported after another program has reformatted it.
 func TestJSONIsOneDocument(t *testing.T) {
 	entries := []*Entry{{}, {}}
 	for i, e := range entries {

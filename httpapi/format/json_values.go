@@ -6,8 +6,8 @@ import (
 	"io"
 )
 
-// jsonReader cuts values out of a stream of JSON. json.Decoder would keep a value whole in memory, however long it is.
-// A value that it returns has balanced brackets and whole strings; whether it is JSON is for json.Unmarshal to say.
+// jsonReader splits a JSON stream into values. Unlike json.Decoder, it limits the memory used per value. It checks only that
+// brackets balance and strings end. json.Unmarshal validates the rest.
 type jsonReader struct {
 	*source
 	line int
@@ -20,7 +20,7 @@ func (j *jsonReader) space() (byte, error) {
 		c, err := j.ReadByte()
 		switch {
 		case err == io.EOF:
-			return 0, end(j.line, "must be JSON: it ends too early")
+			return 0, fatalFault(j.line, "must be JSON: it ends too early")
 		case err != nil:
 			return 0, err
 		case c == '\n':
@@ -34,7 +34,7 @@ func (j *jsonReader) space() (byte, error) {
 func (j *jsonReader) expect(want byte) error {
 	c, err := j.space()
 	if err == nil && c != want {
-		err = end(j.line, "must be JSON: %q stands where %q belongs", c, want)
+		err = fatalFault(j.line, "must be JSON: %q stands where %q belongs", c, want)
 	}
 	return err
 }
@@ -47,20 +47,20 @@ func (j *jsonReader) name() (string, error) {
 	}
 	var name string
 	if json.Unmarshal(raw, &name) != nil {
-		return "", end(line, "must be JSON: a name belongs there")
+		return "", fatalFault(line, "must be JSON: a name belongs there")
 	}
 	return name, j.expect(':')
 }
 
-// value reads the next value, which is valid until the one after it is read. One that is longer than most bytes or nested
-// too deep is read to its end and is a fault.
+// value returns the next value, which is valid until the next call. If the value exceeds most bytes or is nested too deeply,
+// value skips it and returns a fault.
 func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	c, err := j.space()
 	if err != nil {
 		return j.line, nil, err
 	}
 	if isEnd(c) {
-		return j.line, nil, end(j.line, "must be JSON: %q stands where a value belongs", c)
+		return j.line, nil, fatalFault(j.line, "must be JSON: %q stands where a value belongs", c)
 	}
 	line, j.buf = j.line, j.buf[:0]
 	size, depth, deepest := 0, 0, 0
@@ -88,7 +88,7 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 			}
 		}
 		if c, err = j.ReadByte(); err == io.EOF {
-			return line, nil, end(j.line, "must be JSON: it ends too early")
+			return line, nil, fatalFault(j.line, "must be JSON: it ends too early")
 		} else if err != nil {
 			return line, nil, err
 		}
@@ -105,5 +105,5 @@ func (j *jsonReader) value(most int) (line int, raw []byte, err error) {
 	return line, j.text(j.buf), nil
 }
 
-// isEnd reports whether a byte ends a value that no bracket or quote ends.
+// isEnd reports whether c is a delimiter that ends a value.
 func isEnd(c byte) bool { return bytes.IndexByte([]byte(" \t\r\n,:]}"), c) >= 0 }

@@ -4,24 +4,24 @@ import "todod/fsm/todo"
 
 // The limits of a file, each with its reason.
 const (
-	// maxEntries is the most to-dos of a file: a list holds no more.
+	// maxEntries limits the to-dos in a file to the capacity of a list.
 	maxEntries = todo.MaxEntries
-	// maxRecord is the most bytes of a to-do in a file. The longest has 16 KiB of notes and as many of other properties;
-	// with each character escaped, as \u0000, that is six times as long.
+	// maxRecord limits the bytes of one to-do in a file. A to-do has up to 16 KiB of notes and 16 KiB of other properties.
+	// Escaping every character as \u0000 makes it six times as long.
 	maxRecord = 512 << 10
-	// maxWhole is the most bytes of a file that must be read as a whole: some 30,000 to-dos of Google.
+	// maxWhole limits the bytes of a file that cannot be streamed. It allows about 30,000 Google tasks.
 	maxWhole = 16 << 20
-	// maxAhead is how much of a table is read ahead, compressed: some 500,000 rows.
+	// maxAhead limits the compressed read-ahead buffer for CSV. It holds about 500,000 rows.
 	maxAhead = 16 << 20
-	// maxKept is the most bytes that x keeps of other programs; as JSON in x they may be twice as long.
+	// maxKept limits the bytes of other programs' data in x. JSON encoding may double them.
 	maxKept = todo.MaxX / 2
-	// maxCells and maxCell are how many cells of a row of CSV are read, and how many bytes of each: more than any field has.
+	// maxCells and maxCell limit the cells per CSV row and the bytes per cell. No field needs more.
 	maxCells = 256
 	maxCell  = 64 << 10
-	// maxPreamble is how many lines may stand before the names of the columns.
+	// maxPreamble is how many rows are searched for the header row.
 	maxPreamble = 10
-	// maxNesting is how deep JSON may be nested: x has objects in objects, never many.
+	// maxNesting is the maximum nesting depth of JSON. Real values of x are shallow.
 	maxNesting = 64
-	// maxSeries is how many repeating tasks of one file wait for a later one of their series.
+	// maxSeries limits how many series of repeating tasks are tracked per file.
 	maxSeries = 1000
 )

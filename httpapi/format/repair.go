@@ -18,7 +18,7 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// maxRemarks is the most remarks of a to-do. More say no more.
+// maxRemarks limits the remarks per to-do.
 const maxRemarks = 8
 
 func (e *Entry) remark(format string, args ...any) {
@@ -35,7 +35,7 @@ func visible(r rune) rune {
 	return r
 }
 
-// lost remarks that a value was left out because of err, which may be nil.
+// lost adds a remark that a value was dropped. err is the reason and may be nil.
 func (e *Entry) lost(name, value string, err error) {
 	why := "it was not understood"
 	if inv, ok := err.(*todo.Invalid); ok {
@@ -44,8 +44,7 @@ func (e *Entry) lost(name, value string, err error) {
 	e.remark("%s %.100q was left out: %s", name, value, why)
 }
 
-// repair makes a to-do one that every list takes. What breaks a rule of package todo is shortened or left out, with a
-// remark.
+// repair makes a to-do valid. It truncates or drops values that break a rule of package todo, and adds a remark.
 func (e *Entry) repair() {
 	e.repairTexts()
 	e.repairTime()
@@ -77,7 +76,7 @@ func (e *Entry) repair() {
 	e.X = x
 }
 
-// repairTime puts the date, the time and the zone into the form that a list has.
+// repairTime normalises the dates, the time and the zone.
 func (e *Entry) repairTime() {
 	if err := todo.Date(e.Date); e.Date != "" && err != nil {
 		w, can, ok := parseWall(e.Date, 0)
@@ -151,8 +150,8 @@ func oneLine(s string) string {
 	return strings.Join(strings.FieldsFunc(s, unicode.IsControl), " ")
 }
 
-// addTag adds a category, label or project of another program. A tag is one word without a sign: spaces and commas become
-// hyphens.
+// addTag adds another program's category, label or project as a tag. It replaces spaces and commas with hyphens and strips a
+// leading #, @ or +.
 func (e *Entry) addTag(text string) {
 	tag := strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || unicode.IsSpace(r) || unicode.IsControl(r) }), "-")
 	if tag = strings.TrimLeft(tag, "#@+"); tag != "" {
@@ -160,7 +159,7 @@ func (e *Entry) addTag(text string) {
 	}
 }
 
-// repairTags puts the tags in order, each once, and leaves out those that a list refuses.
+// repairTags sorts the tags and drops duplicates and invalid tags.
 func (e *Entry) repairTags() {
 	var tags []string
 	for _, tag := range e.Tags {
@@ -181,7 +180,7 @@ func (e *Entry) repairTags() {
 
 var timeOfRule = regexp.MustCompile(`(?i);BY(HOUR|MINUTE|SECOND)=([0-9]+)(;|$)`)
 
-// repairRepeat takes a time of day out of a rule, since the time of the to-do says when it is due.
+// repairRepeat validates the repeat rule. It strips any time of day, because the to-do has a field for that.
 func (e *Entry) repairRepeat() {
 	rule := strings.Trim(strings.TrimSpace(e.Repeat), ";")
 	for m := timeOfRule.FindStringSubmatchIndex(rule); m != nil; m = timeOfRule.FindStringSubmatchIndex(rule) {
@@ -219,7 +218,7 @@ func (e *Entry) repairReminders() {
 	e.Remind = kept
 }
 
-// fitUID returns a UID, or a hash in place of one that no list takes. Both ends of a reference are treated alike.
+// fitUID replaces an invalid UID with its hash. References to that UID get the same hash, so they still match.
 func fitUID(uid string) string {
 	if uid = strings.TrimSpace(uid); todo.UID(uid) != nil {
 		return digest(uid) + ofTodod
@@ -227,8 +226,8 @@ func fitUID(uid string) string {
 	return uid
 }
 
-// object returns a JSON object with more fields, compact and with each name once, and nil for nothing. It reports false if
-// raw is anything else.
+// object merges more into the JSON object raw. The result is compact and has no duplicate keys. It is nil if both inputs are
+// empty. object reports false if raw is not an object or is nested too deeply.
 func object(raw json.RawMessage, more map[string]any) (json.RawMessage, bool) {
 	if len(raw) == 0 && len(more) == 0 {
 		return nil, true
@@ -266,7 +265,7 @@ func nesting(v any) (deepest int) {
 	return deepest + 1
 }
 
-// marshal encodes JSON without escaping what is special in HTML.
+// marshal encodes JSON without HTML escaping.
 func marshal(v any) ([]byte, error) {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
@@ -275,7 +274,7 @@ func marshal(v any) ([]byte, error) {
 	return bytes.TrimSpace(buf.Bytes()), err
 }
 
-// projectsField is where x names the tags that other programs call projects.
+// projectsField is the key in x that lists which tags are projects in other programs.
 const projectsField = "projects"
 
 // addProject adds a tag and remembers that it is a project.

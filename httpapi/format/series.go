@@ -14,21 +14,21 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// decoder reads a file and passes its to-dos on. It returns why the file ended, which is io.EOF if nothing is wrong.
+// decoder reads a file and passes each to-do to take. It returns io.EOF on success.
 type decoder func(r *source, opt Options, take taker) error
 
-// taker takes the next to-do, or a fault after which the file can be read on. It returns false if no more is wanted.
+// taker receives the next to-do or a non-fatal fault. It returns false to stop decoding.
 type taker func(e *Entry, err error) bool
 
-// reading does what all formats have in common.
+// reading runs a decoder and applies the limits and repairs that all formats share.
 //
-// Some programs write a task for each occurrence of a series. Only the last open one may repeat here, else the others would come
-// again on days that have one already.
+// Some programs write a task for each occurrence of a series. Only the last open task keeps its repeat rule. Otherwise the
+// earlier tasks would produce duplicates.
 type reading struct {
 	src     *source
 	yield   taker
 	stopped bool              // yield returned false
-	told    bool              // the first to-do with text in Windows-1252 says so
+	told    bool              // the remark about Windows-1252 has been added
 	last    map[string]*Entry // the last open to-do of each series so far
 	n       int
 	full    error // the file has too many to-dos
@@ -54,7 +54,7 @@ func (r *reading) take(e *Entry, err error) bool {
 		return r.pass(nil, err)
 	}
 	if r.n++; r.n > maxEntries {
-		r.full = end(e.Line, "the file has more than %d to-dos, the most that a list can hold", maxEntries)
+		r.full = fatalFault(e.Line, "the file has more than %d to-dos, the most that a list can hold", maxEntries)
 		return false
 	}
 	if r.src.converted && !r.told {
@@ -79,20 +79,20 @@ func (r *reading) take(e *Entry, err error) bool {
 	return r.pass(held, nil)
 }
 
-// delay holds a to-do back until the next one, because what stands between them may belong to it.
+// delay holds back a to-do until the next one begins, because the records in between may belong to it.
 type delay struct {
 	take taker
 	held *Entry
 }
 
-// next passes on the to-do that was held.
+// next emits the held to-do and holds e instead.
 func (d *delay) next(e *Entry) bool {
 	before := d.held
 	d.held = e
 	return before == nil || d.take(before.skipExcluded(), nil)
 }
 
-// skip moves a to-do that repeats by n occurrences.
+// skip advances a repeating to-do by n occurrences.
 func (e *Entry) skip(n int) {
 	rule := e.Repeat
 	base, every, _ := strings.Cut(rule, ";INTERVAL=")
@@ -104,7 +104,7 @@ func (e *Entry) skip(n int) {
 	}
 }
 
-// advance moves a to-do that repeats to its next occurrence, and returns false if there is none.
+// advance moves a repeating to-do to its next occurrence. It returns false if there is none.
 func (e *Entry) advance() bool {
 	date, repeat, more, err := recur.Next(&todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ, Repeat: e.Repeat}}, time.Time{})
 	if err != nil || !more {
@@ -115,7 +115,7 @@ func (e *Entry) advance() bool {
 	return true
 }
 
-// moved returns a day moved by the distance between two others. It stays where it is if one of them is "".
+// moved shifts day by the difference between from and to. It returns day unchanged if any of the three is not a date.
 func moved(day, from, to string) string {
 	at, err := time.Parse(time.DateOnly, day)
 	a, errFrom := time.Parse(time.DateOnly, from)

@@ -21,8 +21,8 @@ func newSource(r io.Reader) *source {
 	return &source{Reader: bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), 32<<10)}
 }
 
-// text returns b in UTF-8. Bytes that are no UTF-8 are read as Windows-1252, in which older programs save. It is for whole
-// lines and cells: iCalendar may break a line within a character.
+// text converts b to UTF-8. It reads invalid bytes as Windows-1252, which older programs write. Pass only complete lines or
+// cells, because iCalendar may fold a line within a character.
 func (s *source) text(b []byte) []byte {
 	if utf8.Valid(b) {
 		return b
@@ -49,8 +49,8 @@ type lineReader struct {
 
 const tooLong = "it is longer than 512 KiB"
 
-// next returns a line without its end, valid until the next call, and io.EOF after the last. A line that is too long is
-// a fault, and the one after it can be read.
+// next returns the next line without its terminator, or io.EOF. The line is valid until the next call. An overlong line is a
+// non-fatal fault.
 func (l *lineReader) next() ([]byte, error) {
 	l.line++
 	l.buf = l.buf[:0]
@@ -61,7 +61,7 @@ func (l *lineReader) next() ([]byte, error) {
 	return l.check(l.line, size)
 }
 
-// read appends a line to l.buf, up to maxRecord bytes in all, and returns how many there would be.
+// read appends a line to l.buf, up to maxRecord bytes in total. It returns size plus the full length of the line.
 func (l *lineReader) read(size int) (int, error) {
 	for before := size; ; {
 		part, err := l.ReadSlice('\n')
@@ -89,8 +89,8 @@ func trimEnd(line []byte) []byte {
 	return bytes.TrimSuffix(bytes.TrimSuffix(line, []byte{'\n'}), []byte{'\r'})
 }
 
-// unfolded returns a content line of RFC 5545, section 3.1, and the line it begins at. A line that begins with a blank
-// continues the one before it.
+// unfolded returns the next content line (RFC 5545, section 3.1) and its first line number. A line that begins with a space or
+// tab continues the previous line.
 func (l *lineReader) unfolded() (text []byte, line int, err error) {
 	l.line++
 	line = l.line

@@ -13,7 +13,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// sheet is what Excel does with a table that it opens and saves, in one language.
+// sheet simulates how Excel, in one locale, rewrites a table that it opens and saves.
 type sheet struct {
 	day, clock, yes, no string
 	comma               rune
@@ -28,7 +28,7 @@ var sheets = map[string]sheet{
 
 var likeNumber = regexp.MustCompile(`^[0-9., ]*[0-9][0-9., ]*$`)
 
-// cell returns what the sheet makes of a cell.
+// cell returns a cell as the sheet would save it.
 func (s *sheet) cell(text string) string {
 	for _, form := range []struct{ from, to string }{{"2006-01-02", s.day}, {"15:04", s.clock}, {"1/2", "2-Jan"}, {"Jan 2", "2-Jan"}, {"2 January", "2-Jan"}} {
 		if t, err := time.Parse(form.from, text); err == nil {
@@ -50,7 +50,7 @@ func (s *sheet) cell(text string) string {
 	return text
 }
 
-// What an export holds comes back as it was after a spreadsheet has opened and saved it.
+// An export survives being opened and saved by a spreadsheet.
 func TestCSVThroughASpreadsheet(t *testing.T) {
 	texts := rapid.SampledFrom([]string{"Dentist", "1/2", "1/2 lb butter", "007", "Jan 5", "3 January", "true", "Vrai", "=1+1", "-5", "+49 30 1234", "'tis", "12:30", "1 000", "3.10", "a,b;c", `"quoted"`, "Müll", "5"})
 	for name, s := range sheets {
@@ -101,7 +101,7 @@ func TestCSVThroughASpreadsheet(t *testing.T) {
 	}
 }
 
-// Where the dates do not say whether the day or the month comes first, nothing is read.
+// Nothing is imported if the order of day and month is ambiguous.
 func TestDateOrder(t *testing.T) {
 	for _, c := range []struct {
 		name, file, order, want string

@@ -16,19 +16,19 @@ import (
 	"todod/httpapi/api"
 )
 
-// Taskwarrior's JSON is what `task export` writes and `task import` reads. Notes are annotations there, priorities are H, M
-// and L, and one tag is the project. A repeat is not exported, since Taskwarrior would make tasks of its own of it.
+// Taskwarrior's JSON is the format of `task export` and `task import`. Notes become annotations, priorities become H, M and L,
+// and one tag becomes the project. Repeats are not exported as recur, because Taskwarrior would generate tasks from them.
 //
-// The attribute todod holds the whole to-do, and Taskwarrior keeps it. An import takes a field from it as long as
-// Taskwarrior says the same as when it was exported. So nothing is lost on the way there and back, and changes made in
-// Taskwarrior count. Attributes that mean nothing here are kept in x, as {"taskwarrior":{...}}.
+// The attribute todod holds the complete to-do, and Taskwarrior preserves it. An import restores each field from it unless that
+// field was edited in Taskwarrior. A round trip therefore loses nothing and keeps the edits. Unknown attributes are stored in x
+// as {"taskwarrior":{...}}.
 
 const (
 	taskField = "taskwarrior"
 	taskTime  = "20060102T150405Z"
 )
 
-// task is a task in the words of Taskwarrior.
+// task is a task in Taskwarrior's JSON.
 type task struct {
 	UUID        string       `json:"uuid"`
 	Status      string       `json:"status"`
@@ -43,7 +43,7 @@ type task struct {
 	Modified    string       `json:"modified,omitempty"`
 	End         string       `json:"end,omitempty"`
 	Own         string       `json:"todod,omitempty"`
-	// These are only read.
+	// Imported but never exported.
 	Recur  string `json:"recur,omitempty"`
 	Parent string `json:"parent,omitempty"` // the template of a recurring task
 	Mask   string `json:"mask,omitempty"`   // one character for each task that a template made
@@ -54,7 +54,7 @@ type annotation struct {
 	Description string `json:"description"`
 }
 
-// taskTags are an array, or one text in old versions.
+// taskTags decodes an array, or the comma-separated string of old versions.
 type taskTags []string
 
 func (t *taskTags) UnmarshalJSON(b []byte) error {
@@ -67,13 +67,13 @@ func (t *taskTags) UnmarshalJSON(b []byte) error {
 }
 
 var (
-	// taskRead are the attributes that a to-do is made of.
+	// taskRead lists the attributes that map to fields of a to-do.
 	taskRead = []string{"description", "due", "wait", "priority", "project", "tags", "annotations", "recur"}
-	// taskMade are attributes that Taskwarrior makes itself.
+	// taskMade lists the attributes that Taskwarrior generates. An import ignores them.
 	taskMade = []string{"id", "urgency", "imask", "rtype", "template", "last"}
 )
 
-// taskEntry is what the attribute todod holds.
+// taskEntry is the value of the attribute todod.
 type taskEntry struct {
 	api.NewEntry
 	Above string `json:"above,omitempty"` // UID of the parent
@@ -116,13 +116,13 @@ func (t *taskEncoder) Encode(e *Entry) error {
 	if json.Unmarshal(e.X, &x) == nil {
 		_ = json.Unmarshal(x[taskField], &fields)
 	}
-	if err := json.Unmarshal(raw, &fields); err != nil { // what is ours counts
+	if err := json.Unmarshal(raw, &fields); err != nil { // our attributes override those from x
 		return err
 	}
 	return t.write(fields)
 }
 
-// taskOf returns a to-do in the words of Taskwarrior.
+// taskOf converts a to-do to a task.
 func taskOf(e *Entry, zone *time.Location) *task {
 	as := &task{UUID: uuidOf(e.UID), Status: "pending", Description: e.Title, Due: taskDue(e.Date, e, zone), Wait: taskDue(e.Start, &Entry{}, zone), Entry: stampOrNot(e.Created), Modified: stampOrNot(e.Updated)}
 	if e.Done {
@@ -152,7 +152,7 @@ func taskOf(e *Entry, zone *time.Location) *task {
 	for line := range strings.SplitSeq(e.Notes, "\n") {
 		if line = strings.TrimSpace(line); line != "" {
 			as.Annotations = append(as.Annotations, annotation{stamp(at), line})
-			at = at.Add(time.Second) // no two may be of one second
+			at = at.Add(time.Second) // annotations need distinct timestamps
 		}
 	}
 	return as
@@ -165,7 +165,7 @@ func stampOrNot(t time.Time) string {
 	return stamp(t)
 }
 
-// taskDue returns the instant that a day means, at the time of the to-do. Without one it begins at midnight in zone.
+// taskDue returns the timestamp for day at the to-do's time, or at midnight if it has none. zone is the default time zone.
 func taskDue(day string, e *Entry, zone *time.Location) string {
 	clock := e.Time
 	if clock == "" {
@@ -183,7 +183,7 @@ func taskDue(day string, e *Entry, zone *time.Location) string {
 
 var uuidForm = regexp.MustCompile(`^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$`)
 
-// uuidOf returns a UID, or a hash of it in the form that Taskwarrior asks for (RFC 9562, version 8).
+// uuidOf returns uid if it is a UUID, as Taskwarrior requires. Otherwise it hashes uid into one (RFC 9562, version 8).
 func uuidOf(uid string) string {
 	if uuidForm.MatchString(uid) {
 		return uid
@@ -229,7 +229,7 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 	return e, nil
 }
 
-// take makes a to-do of a task.
+// take fills in a to-do from a task.
 func (t taskDecoder) take(e *Entry, as *task) {
 	e.Title, e.UID, e.Done = as.Description, as.UUID, as.Status == "completed"
 	e.Created, _ = time.Parse(taskTime, as.Entry)
@@ -283,13 +283,13 @@ func notesOf(as *task) string {
 
 var (
 	recurCount = regexp.MustCompile(`^p?([0-9]{0,4}) ?([a-z]+)$`)
-	// recurUnits are the beginnings of the units.
+	// recurUnits maps prefixes of unit names to frequencies.
 	recurUnits = []struct{ name, freq string }{{"d", "DAILY"}, {"w", "WEEKLY"}, {"mi", ""}, {"m", "MONTHLY"}, {"y", "YEARLY"}, {"a", "YEARLY"}}
 	recurWords = map[string]string{"weekdays": "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "biweekly": "FREQ=WEEKLY;INTERVAL=2", "fortnight": "FREQ=WEEKLY;INTERVAL=2",
 		"bimonthly": "FREQ=MONTHLY;INTERVAL=2", "quarterly": "FREQ=MONTHLY;INTERVAL=3", "semiannual": "FREQ=MONTHLY;INTERVAL=6", "biannual": "FREQ=YEARLY;INTERVAL=2", "biyearly": "FREQ=YEARLY;INTERVAL=2"}
 )
 
-// recurrence returns a recurrence of Taskwarrior as a rule, "" if there is none for it.
+// recurrence converts a Taskwarrior recurrence to an RRULE. It returns "" if there is no equivalent.
 func recurrence(text string) string {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if rule := recurWords[text]; rule != "" {
@@ -314,7 +314,7 @@ func recurrence(text string) string {
 	return ""
 }
 
-// own takes fields from the attribute todod for which Taskwarrior still says what an export of them says.
+// own restores from the attribute todod the fields that were not edited in Taskwarrior.
 func (t taskDecoder) own(e *Entry, as *task) {
 	was := &Entry{}
 	var own taskEntry
@@ -342,7 +342,7 @@ func (t taskDecoder) own(e *Entry, as *task) {
 	if notesOf(says) == notesOf(as) {
 		e.Notes = was.Notes
 	}
-	if says.Project == as.Project { // x knows the others too
+	if says.Project == as.Project { // the restored x lists all projects
 		delete(e.keep, projectsField)
 	}
 	e.UID, e.Above, e.X = was.UID, own.Above, was.X

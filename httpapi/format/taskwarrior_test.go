@@ -21,7 +21,7 @@ func TestTaskwarriorKeepsAllButIDs(t *testing.T) {
 	})
 }
 
-// The program itself takes an export, changes it, and its own export comes in again.
+// The real Taskwarrior imports an export and edits it. Its own export is then imported.
 func TestTaskwarriorItself(t *testing.T) {
 	program, err := exec.LookPath("task")
 	if err != nil {

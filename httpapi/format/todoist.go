@@ -14,14 +14,14 @@ import (
 	"todod/fsm/todo/quick"
 )
 
-// Todoist's CSV is the template of a project: a row for each open task, those below it indented, with rows for sections and
-// notes between. Dates and repeats are written as people type them. It has no place for what is done.
+// Todoist's CSV is a project template. It has a row for each open task, section and note, and it indents subtasks. Dates and
+// repeats are in natural language. It cannot hold completed tasks.
 
 var todoistColumns = []string{"TYPE", "CONTENT", "DESCRIPTION", "PRIORITY", "INDENT", "AUTHOR", "RESPONSIBLE", "DATE", "DATE_LANG", "TIMEZONE"}
 
 type todoistEncoder struct {
 	w    io.Writer
-	open []bool // for each to-do above the next one, whether it was written
+	open []bool // whether each ancestor of the next to-do was written
 }
 
 func newTodoistEncoder(w io.Writer, _ Head) (Encoder, error) {
@@ -74,12 +74,12 @@ func todoistText(title string) string {
 
 func isLabel(w string) bool { return len(w) > 1 && w[0] == '@' }
 
-// everyUnits are the repeats that have a form in words.
+// everyUnits maps RRULE frequencies to the unit after "every".
 var everyUnits = map[string]string{"DAILY": "day", "WEEKLY": "week", "MONTHLY": "month", "YEARLY": "year"}
 
 var simpleRule = regexp.MustCompile(`^FREQ=([A-Z]+)(?:;INTERVAL=([0-9]{1,4}))?$`)
 
-// todoistDate returns when a to-do is due in words that Todoist and this package read.
+// todoistDate formats the due date and repeat as a phrase that both Todoist and this package can parse.
 func todoistDate(e *Entry) string {
 	when := strings.TrimSpace(e.Date + " " + e.Time)
 	m := simpleRule.FindStringSubmatch(e.Repeat)
@@ -104,8 +104,8 @@ func todoistDate(e *Entry) string {
 type todoistDecoder struct {
 	opt     Options
 	at      map[string]int // columns by name
-	n       uint64         // tasks so far: their ids within the file
-	above   []uint64       // the tasks that the next one may be below, by indent
+	n       uint64         // task count, used as the id within the file
+	above   []uint64       // possible parents of the next task, by indent
 	section string
 	late    delay // notes may follow a task
 }
@@ -120,7 +120,7 @@ func decodeTodoist(r *source, opt Options, take taker) error {
 			e, err = t.row(cells, line)
 		}
 		switch {
-		case err != nil && ends(err):
+		case err != nil && isFatal(err):
 			t.late.next(nil)
 			return err
 		case err != nil:
@@ -143,7 +143,7 @@ func isTodoist(cells []string) bool {
 func (t *todoistDecoder) row(cells []string, line int) (*Entry, error) {
 	if t.at == nil {
 		if !isTodoist(cells) {
-			return nil, end(line, "the first line must name the columns of Todoist, TYPE and CONTENT among them")
+			return nil, fatalFault(line, "the first line must name the columns of Todoist, TYPE and CONTENT among them")
 		}
 		t.at = map[string]int{}
 		for i, cell := range cells {
@@ -218,13 +218,13 @@ func (t *todoistDecoder) task(cell func(names ...string) string, line int) *Entr
 	return e
 }
 
-// when reads when a task is due, in the words that people type into Todoist.
+// when parses a natural-language due date.
 func (t *todoistDecoder) when(e *Entry, text, zone string) {
 	text = strings.Join(strings.Fields(text), " ")
 	if text == "" {
 		return
 	}
-	e.said = text
+	e.dueText = text
 	at := t.opt.Now
 	if own, err := due.Zone(zoneName(zone)); err == nil {
 		at = at.In(own)
@@ -245,7 +245,7 @@ func (t *todoistDecoder) when(e *Entry, text, zone string) {
 	}
 }
 
-// todoistWords are folded words that Todoist knows and the parser of typed lines does not: short ones, German and French.
+// todoistWords translates the abbreviations and the German and French words that Todoist accepts but package quick does not.
 var todoistWords = strings.Fields(`ev=every everyday=every_day after=every! tod=today tom=tomorrow
 	jeden=every jede=every jedes=every alle=every tag=day tage=days woche=week wochen=weeks monat=month monate=months jahr=year jahre=years werktag=weekday wochentag=weekday
 	heute=today morgen=tomorrow um=at und=and montag=monday dienstag=tuesday mittwoch=wednesday donnerstag=thursday freitag=friday samstag=saturday sonntag=sunday

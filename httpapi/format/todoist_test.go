@@ -21,7 +21,7 @@ func TestTodoistKeepsWhatARowCanHold(t *testing.T) {
 	}, func(e *Entry) { e.Done, e.Completed = false, nil })
 }
 
-// What is done is left out, and what is below it moves up.
+// Completed to-dos are omitted, and their subtasks move up a level.
 func TestTodoistLeavesOutWhatIsDone(t *testing.T) {
 	var entries []*Entry
 	for i, e := range []struct {

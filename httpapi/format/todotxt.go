@@ -18,11 +18,11 @@ import (
 //	x 2026-11-28 2026-11-01 Dentist +health due:2026-12-19 uid:1-ab
 //	(A) 2026-11-01 Ask @ann about the garden
 //
-// Priorities 1 to 9 are A to I. Contexts and projects are tags; x remembers which ones are projects. Those at the end of a
-// line are tags only, those before other words stay in the title too. Keys hold the rest, wherever they stand, but notes and
-// x. A key that means nothing here stays in the title. Of created and completed the day is kept.
+// Priorities 1 to 9 are A to I. Contexts and projects become tags, and x records which are projects. Trailing tags are removed
+// from the title, but tags before other words stay in it. The other fields, except notes and x, are key:value pairs anywhere in
+// the line. Unknown keys stay in the title. The created and completed times keep only their date.
 //
-// An export writes the first character of a word as %XX if the word of a title would be read as something else.
+// If a word of the title would be misread as syntax, an export escapes its first character as %XX.
 
 type todoEncoder struct{ w io.Writer }
 
@@ -44,7 +44,7 @@ func (t *todoEncoder) Encode(e *Entry) error {
 	} else if priority != "" {
 		line = append(line, "("+priority+")")
 	}
-	if !e.Created.IsZero() && (!e.Done || e.Completed != nil) { // the first date after an x is that of its completion
+	if !e.Created.IsZero() && (!e.Done || e.Completed != nil) { // the first date after an x is the completion date
 		line = append(line, day(e.Created))
 	}
 	words, inline := titleWords(e)
@@ -82,8 +82,8 @@ func key(name, value string) []string {
 
 var keyEscaper, keyUnescaper = strings.NewReplacer("%", "%25", " ", "%20"), strings.NewReplacer("%25", "%", "%20", " ")
 
-// todoKey is a key of our own or of a known extension. out returns its values. in takes one and reports whether it has the
-// form that the key needs: else it is a word like any other.
+// todoKey is a key defined by todod or by a common extension. out returns its values. in parses one value and reports whether it
+// is valid. A pair with an invalid value stays in the title.
 type todoKey struct {
 	name string
 	out  func(e *Entry) []string
@@ -111,7 +111,7 @@ var todoKeys = []todoKey{
 		_, err := due.Zone(v)
 		return err == nil && set(&e.TZ, v)
 	}},
-	{"t", func(e *Entry) []string { return one(e.Start) }, func(e *Entry, v string) bool { return isDay(v) && set(&e.Start, v) }}, // the threshold of other programs
+	{"t", func(e *Entry) []string { return one(e.Start) }, func(e *Entry, v string) bool { return isDay(v) && set(&e.Start, v) }}, // threshold date
 	{"repeat", func(e *Entry) []string { return one(e.Repeat) }, func(e *Entry, v string) bool { return strings.HasPrefix(v, "FREQ=") && set(&e.Repeat, v) }},
 	{"repeat_from", func(e *Entry) []string { return one(e.RepeatFrom) }, func(e *Entry, v string) bool { return (v == "done" || v == "due") && set(&e.RepeatFrom, v) }},
 	{"remind", func(e *Entry) []string { return e.Remind }, func(e *Entry, v string) bool {
@@ -125,7 +125,7 @@ var todoKeys = []todoKey{
 	{"rec", none, (*Entry).recurrence},
 }
 
-// letter takes a priority from A to Z.
+// letter sets the priority from a letter A to Z.
 func (e *Entry) letter(c byte) bool {
 	if c < 'A' || c > 'Z' {
 		return false
@@ -137,7 +137,7 @@ func (e *Entry) letter(c byte) bool {
 	return true
 }
 
-// recurrence takes the key rec of other programs: 2w is two weeks after the to-do was done, +2w after it was due.
+// recurrence parses the rec key of other programs. 2w means two weeks after completion, +2w two weeks after the due date.
 func (e *Entry) recurrence(v string) bool {
 	count, fromDue := strings.CutPrefix(v, "+")
 	if count == "" {
@@ -158,11 +158,11 @@ func (e *Entry) recurrence(v string) bool {
 	return true
 }
 
-// titleWords returns the words of a title, with those escaped that would be read as something else, and the tags among
-// them, which need not follow again.
+// titleWords splits a title into words and escapes those that would be misread. It also returns the tags inside the title, which
+// need not be appended again.
 func titleWords(e *Entry) (words, inline []string) {
 	words = strings.Split(e.Title, " ")
-	last := len(words) - 1 // tags after the last ordinary word would leave the title
+	last := len(words) - 1 // an import would strip tags after the last ordinary word
 	for last >= 0 && (isTag(words[last]) || words[last] == "" || isKey(words[last])) {
 		last--
 	}
@@ -200,7 +200,7 @@ func isLetter(w string) bool {
 
 func isKey(w string) bool { return (&Entry{}).key(w) }
 
-// key takes a word of the form key:value.
+// key applies a key:value pair and reports whether it was valid.
 func (e *Entry) key(w string) bool {
 	name, value, ok := strings.Cut(w, ":")
 	i := slices.IndexFunc(todoKeys, func(k todoKey) bool { return k.name == name })
@@ -211,7 +211,7 @@ func decodeTodo(r *source, _ Options, take taker) error {
 	lines := lineReader{source: r}
 	for more := true; more; {
 		raw, err := lines.next()
-		if err != nil && ends(err) {
+		if err != nil && isFatal(err) {
 			return err
 		}
 		if err != nil {
@@ -243,10 +243,10 @@ func todoEntry(line string, at int) *Entry {
 		e.Created, _ = time.Parse(time.DateOnly, words[0])
 		words = words[1:]
 	}
-	words = e.tail(e.keys(words))
+	words = e.cutTrailingTags(e.keys(words))
 	for i, w := range words {
 		if isTag(w) {
-			e.sign(w)
+			e.addPrefixedTag(w)
 		}
 		words[i] = unescapeWord(w)
 	}
@@ -254,10 +254,10 @@ func todoEntry(line string, at int) *Entry {
 	return e
 }
 
-// keys takes the keys out of a line, the first of each name.
+// keys applies the key:value pairs and returns the other words. Only remind may occur more than once.
 func (e *Entry) keys(words []string) (rest []string) {
 	ours := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, "uid:") })
-	seen := map[string]bool{"parent": !ours} // which others write as a word
+	seen := map[string]bool{"parent": !ours} // in files of other programs, parent: is ordinary text
 	for i, w := range words {
 		name, value, _ := strings.Cut(w, ":")
 		if (!seen[name] || name == "remind") && (len(rest) > 0 || i < len(words)-1) && e.key(w) {
@@ -272,17 +272,17 @@ func (e *Entry) keys(words []string) (rest []string) {
 	return rest
 }
 
-// tail takes the tags at the end of a line off. One word is left for the title.
-func (e *Entry) tail(words []string) []string {
+// cutTrailingTags moves the tags at the end of a line to e. It leaves at least one word for the title.
+func (e *Entry) cutTrailingTags(words []string) []string {
 	n := len(words)
 	for ; n > 1 && isTag(words[n-1]); n-- {
-		e.sign(words[n-1])
+		e.addPrefixedTag(words[n-1])
 	}
 	return words[:n]
 }
 
-// sign takes a context or a project.
-func (e *Entry) sign(w string) {
+// addPrefixedTag adds an @context or a +project.
+func (e *Entry) addPrefixedTag(w string) {
 	if w[0] == '+' {
 		e.addProject(w[1:])
 	} else {

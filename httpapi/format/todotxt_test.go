@@ -66,7 +66,7 @@ func TestTodoTxtLines(t *testing.T) {
 	}
 }
 
-// An export is what other programs expect, not only what we read again.
+// An export has the form that other programs expect.
 func TestTodoTxtLooksAsOthersDo(t *testing.T) {
 	done := time.Date(2026, 11, 28, 9, 0, 0, 0, time.UTC)
 	a, b, c := &Entry{}, &Entry{}, &Entry{}
@@ -91,7 +91,7 @@ func TestTodoTxtOdd(t *testing.T) {
 	})
 }
 
-// A file that todo.sh made, and one of ours that it continues with.
+// todod reads a file from todo.sh, and todo.sh can edit an export.
 func TestTodoTxtAndTheProgram(t *testing.T) {
 	program, err := exec.LookPath("todo-txt")
 	if err != nil {
@@ -148,7 +148,7 @@ func FuzzTodoTxt(f *testing.F) {
 	fuzz(f, Find(Todo), "x 2026-11-28 2026-11-01 a @b uid:%20\n", "(A) 2026-11-01 %41 +c d\n", "x x x\nrec:+1m rec:1d\n", "@ + @+ pri:Z\r\n")
 }
 
-// Signs, and keys that mean nothing here, leave as they came.
+// Tag prefixes and unknown keys survive a round trip.
 func TestTodoTxtComesBack(t *testing.T) {
 	for _, line := range []string{
 		"(A) 2026-11-01 Ask @ann about +dinner id:17 @phone due:2026-12-01",

@@ -6,25 +6,25 @@ import (
 	"strconv"
 )
 
-// A file can be imported twice without harm because each of its to-dos has a UID by which it is found again. To-dos without
-// one get one here.
+// ofTodod is the suffix of generated UIDs. An import matches to-dos by UID, which makes it idempotent, so it generates a UID for
+// each to-do without one.
 
 const ofTodod = "@todod"
 
-// Namer gives the to-dos of one file their UIDs. It remembers only what the file says more than once.
+// Namer assigns UIDs to the to-dos of one file. It keeps state only for duplicates.
 type Namer struct {
-	// Taken reports whether an earlier to-do of the file has a UID.
+	// Taken reports whether an earlier to-do of the file has this UID.
 	Taken func(uid string) bool
-	next  map[string]int // the number for the next to-do with a digest, from the second on
+	next  map[string]int // next sequence number by digest, for duplicates only
 }
 
-// UID returns the UID of the next to-do of the file. One without a UID is known by its title and when it is due, so that
-// it is found again when it is done or has other tags. The second that says the same gets another UID, so they stay two.
+// UID returns the UID of the next to-do in the file. A missing UID is derived from the title, due date and parent, so it survives
+// changes of status or tags. Duplicates get distinct UIDs and stay separate to-dos.
 func (n *Namer) UID(e *Entry) string {
 	if e.UID != "" {
 		return e.UID
 	}
-	when := e.said
+	when := e.dueText
 	if when == "" {
 		when = e.Date + e.Time
 	}
@@ -44,7 +44,7 @@ func (n *Namer) UID(e *Entry) string {
 	}
 }
 
-// digest returns a hash of some texts, short enough to be read aloud.
+// digest returns a short hexadecimal hash of texts.
 func digest(texts ...string) string {
 	h := sha256.New()
 	for _, t := range texts {

@@ -10,12 +10,12 @@ import (
 	"todod/fsm/todo/due"
 )
 
-// windowsZones has the names that Windows gives to time zones, with their IANA names, as CLDR has them (windowsZones.xml).
+// windowsZones maps Windows time zone names to IANA names. The data is from CLDR (windowsZones.xml).
 //
 //go:embed windows_zones.txt
 var windowsZones string
 
-// otherNames has IANA names by the names of Windows and by their cities.
+// otherNames maps Windows zone names and city names to IANA names.
 var otherNames = sync.OnceValue(func() map[string]string {
 	zones := map[string]string{}
 	for line := range strings.Lines(windowsZones) {
@@ -33,9 +33,9 @@ func cityOf(zone string) string {
 	return strings.ReplaceAll(zone[strings.LastIndex(zone, "/")+1:], "_", " ")
 }
 
-// zoneName returns the IANA name of a time zone, "" if it is not known. Other programs write that name, perhaps with their
-// own before it ("/mozilla.org/20050126_1/Europe/Berlin"), the name that Windows has ("W. Europe Standard Time"), or its
-// description ("(UTC+01:00) Amsterdam, Berlin, Bern", "Eastern Time (US & Canada)").
+// zoneName returns the IANA name of a time zone, or "" if it is unknown. It accepts an IANA name with an optional vendor prefix
+// ("/mozilla.org/20050126_1/Europe/Berlin"), a Windows name ("W. Europe Standard Time"), or a Windows display name ("(UTC+01:00)
+// Amsterdam, Berlin, Bern", "Eastern Time (US & Canada)").
 func zoneName(name string) string {
 	name = strings.Trim(name, `"' `)
 	if len(name) > 255 {
@@ -62,10 +62,10 @@ func zoneName(name string) string {
 			return name
 		}
 	}
-	if m := zoneOffsetForm.FindStringSubmatch(name); m != nil { // what is left has no daylight saving time
+	if m := zoneOffsetForm.FindStringSubmatch(name); m != nil { // fall back to a fixed offset
 		if at, err := time.Parse("-0700", m[1]+m[2]); err == nil {
 			_, offset := at.Zone()
-			return zoneByClocks(offset, offset)
+			return zoneByOffsets(offset, offset)
 		}
 	}
 	return ""
@@ -73,12 +73,12 @@ func zoneName(name string) string {
 
 var zoneOffsetForm = regexp.MustCompile(`^\(?(?:UTC|GMT) ?([+-][0-9]{2}):?([0-9]{2})(?:\)|$)`)
 
-// common are zones that stand for others with the same clocks.
+// common lists one representative zone for each common pair of UTC offsets.
 var common = []string{"Europe/London", "Europe/Berlin", "Europe/Helsinki", "America/St_Johns", "America/Halifax", "America/New_York", "America/Chicago", "America/Denver",
 	"America/Los_Angeles", "America/Anchorage", "Australia/Adelaide", "Australia/Sydney", "Pacific/Auckland", "America/Santiago", "Asia/Kolkata"}
 
-// zoneByClocks returns a zone whose clocks are so many seconds east of UTC in January and in July, "" if none is known.
-func zoneByClocks(january, july int) string {
+// zoneByOffsets returns a zone with the given offsets in January and July, in seconds east of UTC, or "" if none is known.
+func zoneByOffsets(january, july int) string {
 	if january == 0 && july == 0 {
 		return "UTC"
 	}
