@@ -14,9 +14,9 @@ import (
 type about struct {
 	id   string // the operation ID, which generated clients use as a name: addEntry
 	who  right  // who may use it in a cluster with accounts
-	does string // one line that says what it does
-	more string // more about it; an empty line separates paragraphs
-	how  trait  // what it has in common with other routes
+	does string // one-line summary
+	more string // longer description; an empty line separates paragraphs
+	how  trait  // behaviour shared with other routes
 
 	// Bodies are given as examples, and their schemas are made from the Go types. The types text, formats, stream,
 	// patch and form below stand for bodies that are not plain JSON.
@@ -43,7 +43,7 @@ const (
 	indexed                   // sends a Todod-Index, as all reads and writes do
 	fixed                     // never changes while the program runs: sends an ETag and checks If-None-Match
 	follows                   // a stream of changes that can start after an event id
-	webDAV                    // a method that OpenAPI does not know, or beside one: it is not in the description
+	webDAV                    // a WebDAV route, omitted from the OpenAPI description
 )
 
 // text is a body of plain text.
@@ -55,7 +55,7 @@ type formats map[string]string
 // stream is a stream of server-sent events with this type of data.
 type stream struct{ of any }
 
-// patch is a JSON merge patch (RFC 7396) of a type, under a name of its own.
+// patch is a JSON merge patch (RFC 7396) of a type. It gets a separate schema name.
 type patch struct {
 	name string
 	of   any
@@ -68,21 +68,21 @@ type form []string
 // deprecation announces the removal of a route, as httpapi/README.md promises.
 type deprecation struct {
 	since   time.Time // when it was deprecated
-	until   time.Time // the earliest removal: notice or more after since
+	until   time.Time // the earliest removal, at least the notice period after since
 	instead string    // the operation ID of the replacement
 }
 
-// notice is how long a deprecated route stays at least. Many clients are updated only once a year.
+// notice is the minimum time from deprecation to removal. Many clients are updated only once a year.
 const notice = 365 * 24 * time.Hour
 
-// say sets the headers Deprecation (RFC 9745), Sunset (RFC 8594) and Link.
-func (e *deprecation) say(h http.Header) {
+// setHeaders sets the headers Deprecation (RFC 9745), Sunset (RFC 8594) and Link.
+func (e *deprecation) setHeaders(h http.Header) {
 	h["Deprecation"] = []string{"@" + strconv.FormatInt(e.since.Unix(), 10)}
 	h["Sunset"] = []string{e.until.UTC().Format(http.TimeFormat)}
 	h["Link"] = []string{"</docs#" + e.instead + `>; rel="deprecation"; type="text/html"`}
 }
 
-// text says the same for the documentation.
+// text returns the deprecation notice for the documentation.
 func (e *deprecation) text() string {
 	return "Deprecated since " + e.since.Format(time.DateOnly) + ", and removed no earlier than " + e.until.Format(time.DateOnly) + ": use `" + e.instead + "` instead."
 }

@@ -32,7 +32,7 @@ func getBackup(req *request) error {
 	}
 	defer b.Close()
 	if req.principal != "" {
-		if _, err := req.changeAccounts(fsm.Note{Action: fsm.AuditBackup}, req.principal); err != nil && opt.Level != server.Stale { // without a majority, the backup matters more
+		if _, err := req.changeAccounts(fsm.Note{Action: fsm.AuditBackup}, req.principal); err != nil && opt.Level != server.Stale { // a stale backup must work without a quorum
 			return err
 		}
 	}
@@ -51,12 +51,12 @@ func getBackup(req *request) error {
 	return nil
 }
 
-// noTimeLimit removes the time limit of the whole answer. Streams have one for each chunk.
+// noTimeLimit clears the write deadline. Streams set a deadline for each chunk instead.
 func (req *request) noTimeLimit() {
 	_ = req.control().SetWriteDeadline(time.Time{})
 }
 
-// timedWriter writes an answer of any length. The client must take each chunk in time.
+// timedWriter writes a response of any length, with a deadline for each chunk.
 type timedWriter struct{ req *request }
 
 func (m timedWriter) Write(b []byte) (int, error) {

@@ -38,7 +38,7 @@ func TestBackup(t *testing.T) {
 	w.do("GET", "/v1/backup", "").problem(api.CodeStorage, "", "no room")
 }
 
-// endless is a backup without end that tells when it is closed.
+// endless is an infinite backup that signals when it is closed.
 type endless struct {
 	closed chan struct{}
 	once   sync.Once
@@ -50,7 +50,7 @@ func (e *endless) Close() error {
 	return nil
 }
 
-// A reader that stands still is cut off, one that goes on is not.
+// A stalled reader is disconnected. A reader that makes progress is not.
 func TestBackupStandsStill(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout = 300 * time.Millisecond })
 	b := &endless{closed: make(chan struct{})}
@@ -92,7 +92,7 @@ func TestRestore(t *testing.T) {
 		t.Errorf("restored %+v", res)
 	}
 	w.do("GET", "/entries?list=bob&date=2018-12-19", "").want(http.StatusOK, "2018-12-19 one")
-	// What clients hold of before is void.
+	// ETags and cursors from before the restore are invalid.
 	w.do("PATCH", "/v1/lists/bob/entries/2", `{"title":"x"}`, "If-Match: "+tag).problem(api.CodePrecondition, "not_applied")
 	w.do("GET", "/v1/lists/bob/entries?limit=1&cursor="+page.Next, "").problem(api.CodeGone, "")
 	w.do("GET", "/v1/lists/bob/entries/2", "", "If-None-Match: "+tag).want(http.StatusOK, "")
@@ -116,7 +116,7 @@ func TestRestore(t *testing.T) {
 	w.do("POST", "/v1/restore", b).problem(api.CodeTimeout, "unknown")
 }
 
-// A sender that stands still is cut off, and nothing is changed.
+// A stalled sender is disconnected, and nothing changes.
 func TestRestoreStandsStill(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout, c.BodyTimeout = 200*time.Millisecond, 100*time.Millisecond })
 	w.add("bob", "one", "")

@@ -165,8 +165,7 @@ func TestForeignHosts(t *testing.T) {
 	}
 }
 
-// A proxy on the node's machine is let in for the hosts that the operator named, and for no other: it may be open to the
-// internet.
+// A local proxy is accepted only for the configured hosts, because it may be open to the internet.
 func TestProxies(t *testing.T) {
 	w := newWorld(t, func(c *Config) {
 		c.Advertised = append(c.Advertised, "127.0.0.1:5454")
@@ -279,7 +278,7 @@ func TestBadChoices(t *testing.T) {
 	for _, prefix := range []string{"%ff", "a%2Fb", "%00", strings.Repeat("a", 129)} {
 		w.do("GET", "/v1/entries?prefix="+prefix, "").problem(api.CodeInvalid, "", "prefix")
 	}
-	// What is longer than a header may be is refused by net/http, a megabyte as well.
+	// net/http refuses an oversized header.
 	for _, path := range []string{"/v1/lists/bob/entries?filter=", "/v1/entries?q="} {
 		if a := w.do("GET", path+strings.Repeat("a", 1<<20), ""); a.status != 431 {
 			t.Errorf("a filter of a megabyte: %d %s", a.status, a.body)
@@ -287,14 +286,14 @@ func TestBadChoices(t *testing.T) {
 	}
 }
 
-// What is wrong is said as it is, to whoever reads an answer for the first time.
+// Common beginners' mistakes get clear error messages.
 func TestWhatStrangersGetWrong(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	w.add("bob", "y", "")
 	const list, entry = "/v1/lists/bob/entries", "/v1/lists/bob/entries/1"
 	for _, method := range []string{"PUT", "PATCH"} {
-		w.do(method, entry+"?tz=Mars", `{"title":"z"}`).problem(api.CodeInvalid, "not_applied", "tz must be the name") // though nothing needs it
+		w.do(method, entry+"?tz=Mars", `{"title":"z"}`).problem(api.CodeInvalid, "not_applied", "tz must be the name") // even if unused
 	}
 	w.do("POST", "/v1/batch?tz=Mars", `{"commands":[{"op":"add","list":"bob","title":"x"}]}`).problem(api.CodeInvalid, "not_applied", "tz must be the name")
 	for query, says := range map[string]string{
@@ -312,7 +311,7 @@ func TestWhatStrangersGetWrong(t *testing.T) {
 	w.do("PATCH", "/v1/lists/bob", `{"colour":"#AaBb09"}`).want(200, `{"name":"bob","entries":2,"open":2,"rev":3,"colour":"#aabb09"}`)
 	w.do("GET", "/v1/lists/bob/sync?cursor=x", "").problem(api.CodeInvalid, "", "cursor must be from the previous answer")
 
-	// Only where one may read at another level that is advised.
+	// The error suggests a stale read only on routes that support it.
 	w.node.set(func(g *group) {
 		g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader was confirmed"}
 	})

@@ -44,7 +44,7 @@ func (req *request) noConditions(why string) error {
 	return nil
 }
 
-// sendResult answers with what a write did. The replay of a large answer has no body.
+// sendResult sends the result of a write. The replay of a large response has no body.
 func sendResult[Out any](req *request, res *fsm.Result, encode func(*fsm.Result) Out) error {
 	if res.Elided {
 		return req.sendStatus(http.StatusOK)
@@ -52,7 +52,7 @@ func sendResult[Out any](req *request, res *fsm.Result, encode func(*fsm.Result)
 	return req.answer(encode(res))
 }
 
-// batchKinds has the kind of each op, opNames the name of each kind. "keep" is what an undo left alone.
+// batchKinds maps op names to kinds, and opNames is the reverse. "keep" marks an item that an undo left unchanged.
 var (
 	batchKinds = map[string]todo.Kind{"add": todo.Add, "put": todo.Put, "patch": todo.Patch, "delete": todo.Delete, "delete_list": todo.DeleteList,
 		"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge}
@@ -63,7 +63,7 @@ var (
 
 const batchOps = "add, put, patch, delete, delete_list, move, copy, place, restore or purge"
 
-// refOf counts references from 1, as operations do. 0 stands for none.
+// refOf converts a 0-based reference to the 1-based form of todo.Op, where 0 means none.
 func refOf(of *uint64) uint64 {
 	if of == nil {
 		return 0
@@ -101,7 +101,7 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	}
 	op.Fields = fields
 	if op.Kind != todo.Patch {
-		op.Fields.Set = 0 // the others set all: equal requests must be equal commands
+		op.Fields.Set = 0 // only a patch uses Set; equal requests must give equal commands
 	}
 	if c.IfMatch != "" {
 		op.If.Match, err = parseETags("if_match", c.IfMatch, false)

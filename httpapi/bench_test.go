@@ -23,7 +23,7 @@ func (n instantNode) Write(_ context.Context, cmd todo.Command, _ server.WriteOp
 	return fsm.Result{Epoch: testEpoch, Rev: 42, Items: []todo.Item{{Kind: todo.Add, List: op.List, Entry: e, Changed: true}}}, nil
 }
 
-// sink takes an answer and keeps nothing.
+// sink is a ResponseWriter that discards the response.
 type sink struct {
 	header http.Header
 	status int

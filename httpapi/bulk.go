@@ -24,7 +24,7 @@ type bulk struct {
 	list string
 	kind todo.Kind
 	expr *filter.Expr
-	zone *time.Location // nil for that of the list
+	zone *time.Location // nil means the zone of the list
 	now  time.Time
 }
 
@@ -151,7 +151,7 @@ func (b *bulk) tags(has []string) []string {
 	return slices.Compact(has)
 }
 
-// entries returns those that the filter finds, without subtasks that go along with their parent anyway.
+// entries returns the entries that match the filter. Except for a patch, it omits subtasks of other matches.
 func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, error) {
 	list, _ := r.List(b.list)
 	match := b.expr.Bind(filter.Context{Now: b.now, Zone: cmp.Or(b.zone, due.ZoneOf(&list)), HasSub: func(id uint64) bool { return r.HasSubtasks(b.list, id) }})
@@ -189,7 +189,7 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 	}), nil
 }
 
-// answerDry says which entries would be changed.
+// answerDry responds with the entries that would change.
 func (b *bulk) answerDry(req *request) error {
 	ctx, cancel := req.bounded()
 	defer cancel()

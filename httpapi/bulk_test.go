@@ -32,7 +32,7 @@ func TestBulk(t *testing.T) {
 	if first.Rev != 2 || !slices.Equal(first.IDs, odd) {
 		t.Errorf("tagged %+v", first)
 	}
-	// The same request again gets the same answer, though its filter chooses none now.
+	// A retry gets the same response, although the filter now matches nothing.
 	w.do("POST", "/v1/lists/bob/bulk", `{"filter":"done & !#old","op":"patch","add_tags":["old"]}`, key).want(200, "").has("Idempotency-Replayed", "true")
 	w.do("POST", "/v1/lists/bob/bulk", `{"filter":"done","op":"patch","add_tags":["old"]}`, key).problem(api.CodeKeyReused, "not_applied", "")
 	if got := w.bulk(`{"filter":"done & !#old","op":"patch","add_tags":["old"]}`); got.Rev != 2 || len(got.IDs) != 0 {
@@ -56,7 +56,7 @@ func TestBulk(t *testing.T) {
 	if got := w.bulk(`{"filter":"p3","op":"copy","to":"eve"}`); !slices.Equal(got.IDs, odd) {
 		t.Errorf("copied %v", got.IDs)
 	}
-	// What is below a chosen entry goes along with it, chosen or not.
+	// Subtasks follow a matching entry, whether or not they match.
 	w.do("PATCH", "/v1/lists/bob/entries/3", `{"parent":1}`).want(200, "")
 	w.do("PATCH", "/v1/lists/bob/entries/2", `{"parent":1}`).want(200, "")
 	if got := w.bulk(`{"filter":"p3","op":"delete"}`); !slices.Equal(got.IDs, []uint64{1, 5, 7, 9}) {
@@ -90,7 +90,7 @@ func TestBulk(t *testing.T) {
 	}
 }
 
-// More than one command may change are refused, all of them.
+// A bulk change that exceeds the limit of a command is refused entirely.
 func TestBulkOfTooMany(t *testing.T) {
 	w := newWorld(t)
 	thousand := strings.TrimSuffix(strings.Repeat(`{"op":"add","list":"bob","title":"x"},`, 1000), ",")

@@ -38,7 +38,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	return out, nil
 }
 
-// clusterForPeople is what the web page needs to continue at another node.
+// clusterForPeople returns the status for non-admins: just enough for the web page to fail over to another node.
 func clusterForPeople(c *server.Cluster) api.Cluster {
 	out := api.Cluster{ID: c.ID, Leader: c.Leader, State: string(c.State), Version: c.Version, Members: make([]api.Member, len(c.Members))}
 	for i, m := range c.Members {

@@ -196,7 +196,7 @@ func TestEventsOfTheGroup(t *testing.T) {
 			t.Errorf("after %q: %q, want %s first", last, got, first)
 		}
 	}
-	s = w.stream(id + "999") // of the future: what happens from now on
+	s = w.stream(id + "999") // a future id starts the stream at the present
 	next(t, s)
 	w.node.happen("node_up", "n3")
 	if got := next(t, s); got[0] != "id: "+id+"4" {
@@ -204,7 +204,7 @@ func TestEventsOfTheGroup(t *testing.T) {
 	}
 }
 
-// A stream lives through the timeouts of ordinary requests, and says that it lives.
+// A stream outlives the timeouts of ordinary requests and sends heartbeats.
 func TestStreamsOutliveTimeouts(t *testing.T) {
 	w := newWorld(t, func(c *Config) {
 		c.Heartbeat, c.BodyTimeout, c.IdleTimeout = 20*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond

@@ -21,16 +21,16 @@ import (
 	"todod/httpapi/openapi"
 )
 
-// contract checks what goes in and out of a node in tests against the description of the API.
+// contract validates the requests and responses of tests against the OpenAPI description.
 type contract struct {
 	doc     *openapi.Document
 	schemas *jsonschema.Compiler
-	mu      sync.Mutex // the compiler's
+	mu      sync.Mutex // guards the compiler
 }
 
 const described = "http://todod/openapi.json"
 
-// theContract is made once: all tests of the package keep to it.
+// theContract is shared by all tests of the package.
 var theContract = sync.OnceValue(func() *contract {
 	c := &contract{doc: describe(table()), schemas: jsonschema.NewCompiler()}
 	data, err := json.Marshal(c.doc)
@@ -41,7 +41,7 @@ var theContract = sync.OnceValue(func() *contract {
 	if err != nil {
 		panic(err)
 	}
-	// A client takes fields that it does not know; a test wants them described.
+	// Clients tolerate undocumented fields, but tests must not.
 	for _, s := range doc.(map[string]any)["components"].(map[string]any)["schemas"].(map[string]any) {
 		schema := s.(map[string]any)
 		if _, open := schema["additionalProperties"]; schema["properties"] != nil && !open {
@@ -56,7 +56,7 @@ var theContract = sync.OnceValue(func() *contract {
 	return c
 })
 
-// at compiles the schema at a place of the description.
+// at compiles the schema at a JSON pointer into the description.
 func (c *contract) at(pointer ...string) (*jsonschema.Schema, error) {
 	escape := strings.NewReplacer("~", "~0", "/", "~1")
 	path := ""
@@ -68,7 +68,7 @@ func (c *contract) at(pointer ...string) (*jsonschema.Schema, error) {
 	return c.schemas.Compile(described + "#" + path)
 }
 
-// valid checks JSON against the schema at a place of the description.
+// valid validates JSON against the schema at a JSON pointer.
 func (c *contract) valid(data []byte, pointer ...string) error {
 	schema, err := c.at(pointer...)
 	if err != nil {
@@ -83,7 +83,7 @@ func (c *contract) valid(data []byte, pointer ...string) error {
 
 // exchange is a request and its answer.
 type exchange struct {
-	path   string // as the table has it
+	path   string // as in the route table
 	r      *http.Request
 	body   []byte
 	status int
@@ -91,7 +91,7 @@ type exchange struct {
 	answer []byte
 }
 
-// check says what of an exchange is not as described.
+// check returns an error if an exchange violates the description.
 func (c *contract) check(x *exchange) error {
 	method := strings.ToLower(x.r.Method)
 	if method == "head" {
@@ -169,7 +169,7 @@ func (c *contract) response(x *exchange, op *openapi.Operation, method string) e
 	return c.code(kind, body, op)
 }
 
-// code checks that a problem has one of the codes that its route says it can have.
+// code checks that a problem has one of the documented codes of its route.
 func (c *contract) code(kind string, body []byte, op *openapi.Operation) error {
 	if kind != "application/problem+json" {
 		return nil
@@ -184,7 +184,7 @@ func (c *contract) code(kind string, body []byte, op *openapi.Operation) error {
 	return nil
 }
 
-// events checks the data of all events that came whole.
+// events checks the data of all complete events.
 func (c *contract) events(body []byte, m *openapi.MediaType, at []string) error {
 	for event := range strings.SplitSeq(string(body), "\n\n") {
 		_, data, ok := strings.Cut("\n"+event, "\ndata: ")
@@ -201,7 +201,7 @@ func (c *contract) events(body []byte, m *openapi.MediaType, at []string) error 
 func (c *contract) request(x *exchange, op *openapi.Operation, method string) error {
 	query, err := url.ParseQuery(x.r.URL.RawQuery)
 	if err != nil {
-		return nil // ; in a query, which net/url does not take
+		return nil // net/url rejects a ; in a query
 	}
 	at := []string{"paths", x.path, method}
 	for i, p := range op.Parameters {
@@ -212,7 +212,7 @@ func (c *contract) request(x *exchange, op *openapi.Operation, method string) er
 		if t := p.Schema.Type; len(t) == 0 || t[0] == "string" {
 			value = strconv.Quote(value)
 		}
-		if query.Get(p.Name) == "" { // asks for nothing, as a loop over pages begins
+		if query.Get(p.Name) == "" { // an empty value means absent, as for the first cursor
 			continue
 		}
 		if err := c.valid([]byte(value), append(at, "parameters", strconv.Itoa(i), "schema")...); err != nil {
@@ -232,14 +232,14 @@ func (c *contract) request(x *exchange, op *openapi.Operation, method string) er
 	return nil
 }
 
-// witness sees what a node is asked and answers.
+// witness records an exchange.
 type witness struct {
 	http.ResponseWriter
 	status int
 	body   bytes.Buffer
 }
 
-// mostWitnessed is how long a body may be that is looked at: longer ones are of the same kinds, and take long.
+// mostWitnessed is the largest body that is validated. Larger bodies are slow to check and add no coverage.
 const mostWitnessed = 128 << 10
 
 func (w *witness) WriteHeader(status int) {
@@ -261,8 +261,7 @@ func (w *witness) Write(b []byte) (int, error) {
 
 func (w *witness) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// witnessed is a server whose every exchange is held against the description. What is not as described
-// fails the test at its end.
+// witnessed returns a handler that validates every exchange against the description. A violation fails the test at its end.
 func witnessed(of *world) http.Handler {
 	c, t, s := theContract(), of.t, of.srv
 	var mu sync.Mutex
@@ -281,7 +280,7 @@ func witnessed(of *world) http.Handler {
 			io.Reader
 			io.Closer
 		}{io.TeeReader(r.Body, &sent), r.Body}
-		s.ServeHTTP(w, r) // one that panics, to cut its answer off, is not looked at
+		s.ServeHTTP(w, r) // a response aborted by a panic is not checked
 		res, _ := s.routes.find(r)
 		x := &exchange{path: res.path, r: r, body: sent.Bytes(), status: w.status, header: w.Header(), answer: w.body.Bytes()}
 		if w.body.Len() >= mostWitnessed || sent.Len() >= mostWitnessed || w.status >= 400 && of.odd.Load() {

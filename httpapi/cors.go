@@ -11,8 +11,8 @@ import (
 	"todod/server/dial"
 )
 
-// cors lets web pages of some origins use the API (the CORS protocol of the Fetch standard): those that are configured, and
-// those of the cluster, whose page continues here when its own node is down. Browsers keep all others out.
+// cors implements the CORS protocol of the Fetch standard. It allows the configured origins and the origins of cluster members,
+// whose page fails over to this node. Browsers block all other origins.
 type cors struct {
 	named []string
 	node  Node
@@ -38,11 +38,10 @@ func memberOrigins(node Node) (origins []string) {
 	return origins
 }
 
-// errOrigin says what an origin looks like.
 var errOrigin = errors.New("must be an origin as browsers send it: SCHEME://HOST or SCHEME://HOST:PORT in lower case, without the port that is usual and without a path")
 
-// CheckOrigin refuses values that no browser sends as an origin. It also refuses *: the API needs no password, so
-// every page that somebody near the node visits could change the lists.
+// CheckOrigin refuses values that no browser sends as an origin. It also refuses *, because without accounts any web page could
+// then change the lists through a visitor's browser.
 func CheckOrigin(origin string) error {
 	if origin == "*" {
 		return errors.New("must name an origin: * would let every web page that a visitor opens read and change all lists")
@@ -60,7 +59,7 @@ func CheckOrigin(origin string) error {
 	return nil
 }
 
-// The headers that pages of other origins may send and read: all that the API describes.
+// Cross-origin pages may send and read every header that the API documents.
 var (
 	varyOrigin     = []string{"Origin"}
 	allowHeaders   = []string{names(requestHeaders, "Content-Type", "Authorization")}
@@ -75,7 +74,7 @@ func names(of []openapi.Parameter, more ...string) string {
 	return strings.Join(more, ", ")
 }
 
-// varies reports whether caches must keep the answer apart for each origin.
+// varies reports whether the response needs Vary: Origin.
 func (c *cors) varies(r *http.Request) bool { return c.named != nil || r.Header["Origin"] != nil }
 
 // share adds the headers that let the page read the answer, if its origin is allowed. It answers a preflight request

@@ -12,7 +12,7 @@ import (
 
 const itsPage = "https://todo.example"
 
-// Without the flag a node says nothing of CORS, and a browser keeps other sites out.
+// Without the flag a node sends no CORS headers, so browsers block other sites.
 func TestNoOriginIsNamed(t *testing.T) {
 	w := newWorld(t)
 	for _, a := range []*answer{
@@ -23,7 +23,7 @@ func TestNoOriginIsNamed(t *testing.T) {
 	}
 }
 
-// A page of a named origin asks first, then changes and reads, and sees the headers that it needs.
+// A page of an allowed origin passes the preflight, writes, reads and sees the headers that it needs.
 func TestANamedOrigin(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Origins = []string{itsPage, "http://localhost:3000"} })
 	asks := []string{"Origin: " + itsPage, "Access-Control-Request-Method: PATCH", "Access-Control-Request-Headers: content-type,if-match"}
@@ -42,16 +42,16 @@ func TestANamedOrigin(t *testing.T) {
 		}
 	}
 	w.do("GET", "/v1/lists/bob", "", "Origin: http://localhost:3000").want(200, "").has("Access-Control-Allow-Origin", "http://localhost:3000")
-	// An error is for the page to read as well.
+	// The page can read errors too.
 	w.do("GET", "/v1/lists/nobody", "", browser...).problem(api.CodeNotFound, "").has("Access-Control-Allow-Origin", itsPage)
 	w.do("OPTIONS", "/v1/lists", "", "Origin: "+itsPage).problem(api.CodeMethod, "not_applied").has("Access-Control-Allow-Origin", itsPage)
 	w.do("OPTIONS", "/nothing", "", asks...).line(404, "not found").lacks("Access-Control-Allow-Methods")
 	w.do("HEAD", "/v1/cluster/events", "", browser...).want(200, "").has("Access-Control-Allow-Origin", itsPage)
-	// An answer to nobody's page differs from one to a page: a cache has to know.
+	// A response to a request without an Origin needs Vary too.
 	w.do("GET", "/v1/lists", "").want(200, "").has("Vary", "Origin").lacks("Access-Control-Allow-Origin")
 }
 
-// A name of the cluster may lead to any node, so its page is at home on all of them.
+// A host name of the cluster may resolve to any node, so all nodes allow its origin.
 func TestOriginsOfNames(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Names = func() []string { return []string{"todo.example.org"} } })
 	for origin, status := range map[string]int{"https://todo.example.org": 201, "http://todo.example.org": 403, "https://todo.example.org:8443": 403, "https://example.org": 403} {
@@ -59,7 +59,7 @@ func TestOriginsOfNames(t *testing.T) {
 	}
 }
 
-// The page of one member continues at another. Its origin is allowed as soon as it is a member, and no longer.
+// The page of one member can fail over to another. Its origin is allowed only while it is a member.
 func TestOriginsOfMembers(t *testing.T) {
 	w := newWorld(t)
 	const other = "http://10.0.0.2:5454"
@@ -86,7 +86,7 @@ func TestOriginsOfMembers(t *testing.T) {
 	change(other).problem(api.CodeForbidden, "not_applied").lacks("Access-Control-Allow-Origin")
 }
 
-// Who is not named stays out, however much alike.
+// Other origins are refused, however similar they look.
 func TestOtherOriginsStayOut(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Origins = []string{itsPage} })
 	for _, origin := range []string{"https://evil.example", "null", "http://todo.example", "https://todo.example.evil", "https://todo.example:444",
@@ -118,7 +118,7 @@ func TestCheckOrigin(t *testing.T) {
 	}
 }
 
-// What is taken is an origin to net/url, spelled as browsers spell it, and to the guard of writes.
+// An accepted origin is in canonical form, and valid for both net/url and the cross-origin guard.
 func FuzzCheckOrigin(f *testing.F) {
 	for _, seed := range []string{itsPage, "http://[::1]:8080", "*", "null", "https://todo.example:443", "https://todo.example/", "a://b%00"} {
 		f.Add(seed)

@@ -12,18 +12,18 @@ import (
 	"todod/server/dial"
 )
 
-// guard refuses requests that reach the node by way of somebody else: a web page in a visitor's browser, or a proxy that
-// nobody told the node of. Other clients are not affected.
+// guard refuses cross-site requests from browsers and requests forwarded by an unconfigured proxy. Other clients are not
+// affected.
 type guard struct {
 	origin   *http.CrossOriginProtection
 	hosts    map[string]bool // names of this node, in lower case
 	proxies  []netip.Prefix
 	insecure bool
-	accounts func() bool // whether there are any
+	accounts func() bool // reports whether the cluster has accounts
 	ignored  func()      // logs once that insecure has no effect any more
 }
 
-// CheckHost refuses values that are no host name and no IP address.
+// CheckHost refuses values that are neither a host name nor an IP address.
 func CheckHost(name string) error {
 	if name == "*" {
 		return errors.New("must name a host: * would let every web page that a visitor opens read and change all lists")
@@ -59,7 +59,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 		return nil // no web page and no proxy can open it
 	}
 	a := g.arrival(r)
-	accounts := (!a.loopback || a.forwarded) && g.accounts() // nothing else depends on them
+	accounts := (!a.loopback || a.forwarded) && g.accounts() // irrelevant for direct loopback requests
 	if g.insecure && accounts {
 		g.ignored()
 	}
@@ -95,7 +95,7 @@ func (g *guard) checkHost(r *http.Request) error {
 	return nil
 }
 
-// isProxied reports whether a proxy says that it forwarded the request.
+// isProxied reports whether the request has a forwarding header.
 func isProxied(h http.Header) bool {
 	return h["Forwarded"] != nil || h["X-Forwarded-For"] != nil || h["Via"] != nil
 }
@@ -113,7 +113,7 @@ func isLoopback(r *http.Request) bool {
 	return ok && addr.IP.IsLoopback()
 }
 
-// isLocal reports whether a host is this machine's name for itself.
+// isLocal reports whether host is localhost or a loopback address.
 func isLocal(host string) bool {
 	ip, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()

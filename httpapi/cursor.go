@@ -10,9 +10,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// cursor says where the next page begins. It is bound to the epoch, to the query, and to the list by its internal
-// number, so it survives a rename. Clients see base64 of: version, epoch, hash of the query, number of the list, id,
-// text.
+// cursor marks where the next page begins. It is bound to the epoch, the query and the list's internal number, so it survives a
+// rename. Clients see the base64 encoding of version, epoch, query hash, list number, id and text.
 type cursor struct {
 	epoch uint64
 	query uint64
@@ -21,14 +20,13 @@ type cursor struct {
 	text  string // a date, the name of a list, or a sort key
 }
 
-// A cluster that is being upgraded may give out cursors of two versions. A client that sends the other one is told to
-// start again.
+// During an upgrade, nodes may issue cursors of two versions. A client that sends the wrong version must start again.
 const (
 	cursorVersion  = 1
-	cursorVersions = 15 // more than there will ever be; higher ones are no cursors
+	cursorVersions = 15 // highest plausible version; anything above is malformed
 )
 
-// maxCursorText fits the longest sort key with a timestamp before it.
+// maxCursorText allows for the longest sort key plus a timestamp.
 const maxCursorText = filter.MaxKey + 16
 
 func (c cursor) String() string {
@@ -48,7 +46,7 @@ var (
 	errStale = fail(api.CodeGone, "the cursor is from before a restore or of another list: start again at the first page")
 )
 
-// stale reports whether the cursor is of another epoch or list. Epoch 0 stands for the first page.
+// stale reports whether the cursor belongs to another epoch or list. Epoch 0 means the first page.
 func (c cursor) stale(epoch, list uint64) bool {
 	return c.epoch != 0 && (c.epoch != epoch || c.list != list)
 }
@@ -80,7 +78,7 @@ func parseCursor(text string, query uint64) (c cursor, err error) {
 	return c, nil
 }
 
-// hashQuery hashes the parts of a query. Their lengths count, so that text cannot move from one part to the next.
+// hashQuery hashes the parts of a query. Length prefixes keep the boundaries unambiguous.
 func hashQuery(parts ...string) uint64 {
 	h := fnv.New64a()
 	for _, p := range parts {

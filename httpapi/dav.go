@@ -21,24 +21,24 @@ import (
 
 // Every node is a CalDAV server for to-do lists (RFC 4791). The paths:
 //
-//	/dav/            who am I
+//	/dav/            principal discovery
 //	/dav/NAME/       the lists of a person. "me" is the caller. Without accounts any name will do
 //	/dav/me/LIST/    a list, by its address
 //	/dav/me/LIST/FILE    a to-do, by its file name
 //
-// All reads are linearizable: a client deletes what is missing in a listing.
+// All reads are linearizable, because clients delete to-dos that are missing from a listing.
 
 const (
 	davRoot = "/dav/"
 	davHome = "/dav/me/"
 
-	davFeatures = "1, 3, calendar-access, extended-mkcol" // never one about scheduling: clients would leave invitations to us
+	davFeatures = "1, 3, calendar-access, extended-mkcol" // no scheduling, or clients would expect us to send invitations
 	davMethods  = "OPTIONS, PROPFIND, PROPPATCH, REPORT, MKCALENDAR, MKCOL, GET, HEAD, PUT, DELETE, MOVE"
 )
 
 // The limits of CalDAV.
 const (
-	maxObject = 128 << 10 // bytes of a to-do with everything that a client keeps in it
+	maxObject = 128 << 10 // bytes per to-do, including the client's extra data
 	maxHrefs  = 5000      // of a calendar-multiget: clients ask for 10 to 100
 )
 
@@ -47,13 +47,13 @@ type dav struct {
 	*request
 	view    *server.Reading
 	home    string // the path of the home, as the client writes it
-	person  string // the name in it
-	me      string // the path of the home of the caller; known with the view
+	person  string // the NAME segment of home
+	me      string // the caller's home path; set when the view is opened
 	address string // of the list, "" for none
 	file    string // the file name of the to-do, "" for none
 }
 
-// davFailure is an error that names the precondition that does not hold (RFC 4918, section 16).
+// davFailure is an error that names a failed precondition (RFC 4918, section 16).
 type davFailure struct {
 	status    int
 	condition xml.Name
@@ -68,7 +68,7 @@ func davFail(status int, space, local string) error {
 
 var errDAVPath = fail(api.CodeNotFound, "there is nothing under this path: the lists are under "+davHome)
 
-// serveDAV makes a handler of the CalDAV paths.
+// serveDAV adapts a CalDAV handler to a route handler.
 func serveDAV(do func(*dav) error) handler {
 	return func(req *request) error {
 		d := &dav{request: req}
@@ -88,7 +88,7 @@ func serveDAV(do func(*dav) error) handler {
 
 var applicationXML = []string{"application/xml; charset=utf-8"}
 
-// path reads a path. A slash at its end does not matter.
+// path parses a CalDAV path. It ignores trailing slashes.
 func (d *dav) path(escaped string) error {
 	rest, ok := strings.CutPrefix(escaped+"/", davRoot)
 	if escaped == "/" || ok && strings.Trim(rest, "/") == "" {
@@ -125,12 +125,12 @@ func (d *dav) open() (err error) {
 	if d.view, err = d.readAs(server.ReadOptions{Level: server.Linearizable}); err != nil {
 		return err
 	}
-	return d.whose(d.view)
+	return d.checkHome(d.view)
 }
 
-// whose sets me, and refuses the home of somebody else. A name that nobody has any more leads to the own home: a phone keeps the
-// address that it had before its owner got another name.
-func (d *dav) whose(r *server.Reading) error {
+// checkHome sets d.me and refuses another person's home. An unknown name leads to the caller's home, because a phone keeps its
+// old URL after its owner is renamed.
+func (d *dav) checkHome(r *server.Reading) error {
 	d.me = davHome
 	who, _ := r.Who()
 	if who.Name == "" {
@@ -171,7 +171,7 @@ func (d *dav) xml() (*caldav.Element, error) {
 	return root, nil
 }
 
-// optionsDAV says what the server can do.
+// optionsDAV advertises the supported features and methods.
 func optionsDAV(d *dav) error {
 	h := d.w.Header()
 	h["Dav"], h["Allow"] = []string{davFeatures}, []string{davMethods}
@@ -179,14 +179,14 @@ func optionsDAV(d *dav) error {
 	return d.sendStatus(http.StatusOK)
 }
 
-// findDAV leads clients that know only the host to the CalDAV server (RFC 6764, section 5).
+// findDAV redirects the well-known URL to the CalDAV root (RFC 6764, section 5).
 func findDAV(req *request) error {
 	req.w.Header()["Location"] = []string{davRoot}
 	return req.sendStatus(http.StatusMovedPermanently)
 }
 
-// davTag returns the ETag of a to-do. It outlives a restore, so that clients fetch only what differs. It leaves out the text of a
-// VTIMEZONE, which follows the time zone data of the node: clients know the zones by name, and an ETag is good at every node.
+// davTag returns the ETag of a to-do. It survives a restore, so clients fetch only changed to-dos. It must be equal on every
+// node, so it ignores the VTIMEZONE text, which depends on the node's time zone data. Clients identify zones by name.
 func davTag(l *todo.List, e *todo.Entry) string {
 	var b []byte
 	for _, n := range []uint64{l.Mark, e.ID, e.Rev, uint64(e.Created), uint64(e.Updated)} {
@@ -245,7 +245,7 @@ func getDAV(d *dav) error {
 
 var textCalendar = []string{"text/calendar; charset=utf-8; component=VTODO"}
 
-// matchesTag reports whether a condition names a tag.
+// matchesTag reports whether an If-Match or If-None-Match value matches tag.
 func matchesTag(condition, tag string) bool {
 	for part := range strings.SplitSeq(condition, ",") {
 		if part = strings.TrimPrefix(trim(part), "W/"); part == "*" || part == tag {
@@ -255,13 +255,13 @@ func matchesTag(condition, tag string) bool {
 	return false
 }
 
-// davOutput collects an answer. One that is too large is sent in chunks while it is made.
+// davOutput buffers a multistatus response. A large response is streamed in chunks.
 type davOutput struct {
 	d   *dav
 	buf []byte
 }
 
-// flush sends what is there if it is much.
+// flush sends the buffer once it holds exportBuffer bytes.
 func (o *davOutput) flush() error {
 	if len(o.buf) < exportBuffer {
 		return nil

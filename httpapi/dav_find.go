@@ -8,7 +8,7 @@ import (
 	"todod/httpapi/caldav"
 )
 
-// propfind answers what a resource is, and with Depth: 1 also what is directly in it.
+// propfind returns the properties of a resource and, with Depth: 1, of its children.
 func propfind(d *dav) error {
 	depth := d.r.Header.Get("Depth")
 	if depth != "" && depth != "0" && depth != "1" {
@@ -26,7 +26,7 @@ func propfind(d *dav) error {
 		return err
 	}
 	out := davOutput{d: d, buf: caldav.AppendBegin(nil)}
-	ask := newAsked(body)
+	ask := newPropRequest(body)
 	ask.answer(&out, top)
 	if depth == "1" {
 		if err := d.inside(top, func(res *davResource) error {
@@ -39,7 +39,7 @@ func propfind(d *dav) error {
 	return out.end()
 }
 
-// resource returns what the path names. Its href is the path as the client wrote it: some look for nothing else.
+// resource resolves the path. The href repeats the client's spelling, because some clients match it literally.
 func (d *dav) resource() (*davResource, error) {
 	res := &davResource{href: d.r.URL.EscapedPath(), home: d.home != "" && d.address == ""}
 	if d.address == "" {
@@ -60,7 +60,7 @@ func (d *dav) resource() (*davResource, error) {
 	return res, nil
 }
 
-// inside calls visit for the resources directly in another one.
+// inside calls visit for each direct child of top.
 func (d *dav) inside(top *davResource, visit func(*davResource) error) (err error) {
 	switch {
 	case top.entry != nil:
@@ -93,14 +93,14 @@ func (d *dav) entries(l *todo.List, visit func(*davResource) error) (err error) 
 	return err
 }
 
-// asked is which properties a request asks for.
-type asked struct {
+// propRequest is the set of properties that a request asks for.
+type propRequest struct {
 	names     []xml.Name
-	all, only bool // all that there are; only their names
+	all, only bool // all properties; names without values
 }
 
-// newAsked reads the element propfind, or the root of a report. Without one the client asks for all properties.
-func newAsked(body *caldav.Element) (a asked) {
+// newPropRequest parses a propfind element or the root of a report. A missing prop element means all properties.
+func newPropRequest(body *caldav.Element) (a propRequest) {
 	prop := body.Child(caldav.DAV, "prop")
 	a.only = body.Child(caldav.DAV, "propname") != nil
 	a.all = prop == nil
@@ -113,8 +113,8 @@ func newAsked(body *caldav.Element) (a asked) {
 	return a
 }
 
-// answer appends what is known of a resource.
-func (a *asked) answer(out *davOutput, res *davResource) {
+// answer appends the response element for a resource.
+func (a *propRequest) answer(out *davOutput, res *davResource) {
 	names := a.names
 	if a.all {
 		names = append(out.d.all(res, !a.only), a.names...)

@@ -17,7 +17,7 @@ import (
 	"todod/server"
 )
 
-// maxKeptProps is how many properties of clients a list keeps.
+// maxKeptProps limits the dead (client-defined) properties of a list.
 const maxKeptProps = 16
 
 // makeList creates an empty list at an address that the client chose: MKCALENDAR of RFC 4791, section 5.3.1, and the extended MKCOL of
@@ -36,7 +36,7 @@ func makeList(d *dav) error {
 		return davFail(http.StatusForbidden, caldav.Cal, "supported-calendar-component")
 	}
 	for _, p := range props.All() {
-		set.set(p) // what cannot be kept is left out: a client that may not create a list saves nothing
+		set.set(p) // ignore unsupported properties; a client cannot save to-dos without the list
 	}
 	_, err = d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
 		if _, ok := r.Address(d.address); ok {
@@ -59,8 +59,8 @@ func makeList(d *dav) error {
 
 var errListThere = &failure{code: api.CodeMethod, detail: "there is a list at this address already", allow: davMethods}
 
-// freeName returns a name for a new list: its display name if no list had it, else the last part of its address, with a number if that
-// is taken.
+// freeName picks a name for a new list. It uses the display name if no list has ever had it. Otherwise it uses the address, and
+// appends a number if that name is taken.
 func (d *dav) freeName(r *server.Reading, wish string) string {
 	if name, err := todo.ListName(strings.ReplaceAll(strings.TrimSpace(wish), "/", "-")); err == nil && !r.HadList(name) {
 		return name
@@ -147,12 +147,12 @@ type listProps struct {
 
 func newListProps(l *todo.List) *listProps { return &listProps{kept: keptProps(l)} }
 
-// set takes a property. An empty one is removed. It returns false if clients cannot set it.
+// set records a property, or removes it if it is empty. It returns false if the property cannot be set.
 func (s *listProps) set(p *caldav.Element) bool {
 	value, f := p.Value(), &s.changes
 	switch p.Name {
 	case davName(caldav.DAV, "resourcetype"), davName(caldav.Cal, "supported-calendar-component-set"):
-		return s.kept != nil && value == "" && len(p.Children) > 0 // every list has VTODOs alone
+		return s.kept != nil && value == "" && len(p.Children) > 0 // lists hold only VTODOs
 	case davName(caldav.DAV, "displayname"):
 		s.name, s.renamed = strings.Join(strings.Fields(value), " "), true
 		s.name = strings.ToValidUTF8(s.name[:min(len(s.name), todo.MaxTitle)], "")
@@ -164,7 +164,7 @@ func (s *listProps) set(p *caldav.Element) bool {
 		}
 		f.Set, f.Colour = f.Set|todo.ListColour, strings.ToLower(value)
 		return value == "" || todo.IsColour(f.Colour)
-	case davName(caldav.Cal, "calendar-timezone"): // it is kept too, since the client wants its own back
+	case davName(caldav.Cal, "calendar-timezone"): // also stored verbatim, because the client expects it back
 		if zone := format.ZoneOf([]byte(value)); zone != "" {
 			f.Set, f.TZ = f.Set|todo.ListTZ, zone
 		}

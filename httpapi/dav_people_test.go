@@ -8,7 +8,7 @@ import (
 	"todod/fsm"
 )
 
-// With accounts everybody has a home of their own. A list that somebody shares is in it, under an address that nothing can take over.
+// With accounts, each person has a separate home. A shared list appears there under an address that cannot collide.
 func TestDAVOfPeople(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("shopping") // Eve may write it and Bob read it
@@ -43,7 +43,7 @@ func TestDAVOfPeople(t *testing.T) {
 		t.Fatalf("%+v, %+v", own, shared)
 	}
 	list := shared[1].href
-	phone("eve", "MKCALENDAR", "/dav/eve/shopping/", "").want(201, "") // of her own
+	phone("eve", "MKCALENDAR", "/dav/eve/shopping/", "").want(201, "") // her own list
 	phone("eve", "PUT", list+"milk", vtodo("UID:milk", "SUMMARY:Milk"), calendarType).want(201, "")
 	phone("ann", "GET", "/dav/me/shopping/milk", "").want(200, "")
 	phone("bob", "GET", strings.Replace(list, "/eve/", "/bob/", 1)+"milk", "").want(200, "")
@@ -54,7 +54,7 @@ func TestDAVOfPeople(t *testing.T) {
 	p.as("ann", "PATCH", "/v1/lists/shopping", `{"name":"food"}`).want(200, "")
 	phone("eve", "GET", list+"milk", "").want(200, "")
 
-	// Whoever deletes a list that somebody shares only leaves it.
+	// Deleting somebody else's list only ends the share.
 	token := home("ann", "/dav/ann/")[1].props["sync-token"].Value()
 	phone("eve", "DELETE", list, "").want(204, "")
 	if all := home("eve", "/dav/eve/"); len(all) != 2 || all[1].href != "/dav/eve/shopping/" {

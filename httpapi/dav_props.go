@@ -14,17 +14,17 @@ import (
 	"todod/httpapi/caldav"
 )
 
-// davResource is what a PROPFIND or a REPORT describes: a to-do, a list, the home, or with none of these the root.
+// davResource is the subject of a PROPFIND or REPORT: a to-do, a list, the home or, if none is set, the root.
 type davResource struct {
 	href  string
 	home  bool
 	list  *todo.List
 	entry *todo.Entry
-	data  []byte // of a to-do, once it was made
+	data  []byte // cached iCalendar text of the to-do
 }
 
-// davProps has all properties that a resource may have. The functions return their value as XML, and false if the resource does
-// not have them. A property that is missing here is one that clients set: see todo.ListMore.Props.
+// davProps lists the live properties. Each function returns the value as XML, or false if the resource lacks the property. All
+// other properties are dead properties that clients set. See todo.ListMore.Props.
 var davProps = map[xml.Name]func(*dav, *davResource) (string, bool){
 	davName(caldav.DAV, "resourcetype"):               davType,
 	davName(caldav.DAV, "displayname"):                displayName,
@@ -58,12 +58,12 @@ func davName(space, local string) xml.Name { return xml.Name{Space: space, Local
 
 func me(d *dav, _ *davResource) (string, bool) { return caldav.Href(d.me), true }
 
-// always is the value of a property that every resource has.
+// always returns a constant property of every resource.
 func always(value string) func(*dav, *davResource) (string, bool) {
 	return func(*dav, *davResource) (string, bool) { return value, true }
 }
 
-// ofLists is the value of a property that every list has.
+// ofLists returns a constant property of every list.
 func ofLists(value string) func(*dav, *davResource) (string, bool) {
 	return func(_ *dav, res *davResource) (string, bool) { return value, res.list != nil && res.entry == nil }
 }
@@ -79,7 +79,7 @@ func token(d *dav, res *davResource) (string, bool) {
 func keptProps(l *todo.List) map[string]string {
 	props := map[string]string{}
 	if l != nil {
-		_ = json.Unmarshal([]byte(l.More.Get().Props), &props) // "" has none
+		_ = json.Unmarshal([]byte(l.More.Get().Props), &props) // "" means no properties
 	}
 	return props
 }
@@ -91,7 +91,7 @@ func keyName(key string) xml.Name {
 	return xml.Name{Space: key[:max(at, 0)], Local: key[at+1:]}
 }
 
-// find returns the properties that a request names, and those of them that the resource does not have.
+// find looks up the named properties. It returns the values found and the names not found.
 func (d *dav) find(res *davResource, names []xml.Name) (has []caldav.Prop, lacks []xml.Name) {
 	var kept map[string]string
 	for _, name := range names {
@@ -114,8 +114,8 @@ func (d *dav) find(res *davResource, names []xml.Name) (has []caldav.Prop, lacks
 	return has, lacks
 }
 
-// inAllProp are the properties of davProps that allprop asks for (RFC 4918, section 14.2), but for getcontentlength, for which
-// every to-do would have to be written.
+// inAllProp lists the properties that allprop returns (RFC 4918, section 14.2). It omits getcontentlength, which would require
+// encoding every to-do.
 var inAllProp = []string{"resourcetype", "displayname", "getetag", "getcontenttype", "getlastmodified", "calendar-color"}
 
 // all returns the names of the properties that a resource has, or only of those that allprop asks for.
@@ -166,7 +166,7 @@ func davType(_ *dav, res *davResource) (string, bool) {
 	return "<D:collection/>", true
 }
 
-// displayName names every resource but a to-do: some clients end their sync at a list without a name.
+// displayName names every resource except to-dos. Some clients abort a sync if a list has no name.
 func displayName(_ *dav, res *davResource) (string, bool) {
 	if res.list == nil {
 		return "todod", true

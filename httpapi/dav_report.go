@@ -46,7 +46,7 @@ func reportDAV(d *dav) error {
 
 // multiget sends the to-dos that the client names (RFC 4791, section 7.9).
 func (d *dav) multiget(l *todo.List, body *caldav.Element) error {
-	ask, n := newAsked(body), 0
+	ask, n := newPropRequest(body), 0
 	out := davOutput{d: d, buf: caldav.AppendBegin(nil)}
 	for _, c := range body.Children {
 		if !c.Is(caldav.DAV, "href") {
@@ -68,7 +68,7 @@ func (d *dav) multiget(l *todo.List, body *caldav.Element) error {
 	return out.end()
 }
 
-// fileAt returns the file name in an address of a to-do of the list in the path, "" for another address.
+// fileAt returns the file name in href, or "" if href is not a to-do of the requested list.
 func (d *dav) fileAt(href string) string {
 	u, err := url.Parse(href)
 	if err != nil {
@@ -87,7 +87,7 @@ func (d *dav) query(l *todo.List, body *caldav.Element) error {
 	if u, ok := err.(caldav.Unsupported); ok {
 		return davFail(http.StatusForbidden, caldav.Cal, string(u))
 	}
-	ask, all, zone := newAsked(body), filter.All(), due.ZoneOf(l)
+	ask, all, zone := newPropRequest(body), filter.All(), due.ZoneOf(l)
 	name := cmp.Or(body.Child(caldav.Cal, "timezone-id").Value(), format.ZoneOf([]byte(body.Child(caldav.Cal, "timezone").Value())))
 	if own, err := due.Zone(name); err == nil {
 		zone = own
@@ -108,7 +108,7 @@ func (d *dav) query(l *todo.List, body *caldav.Element) error {
 
 // sync sends what changed since a token (RFC 6578), and everything without one.
 func (d *dav) sync(l *todo.List, body *caldav.Element) error {
-	ask := newAsked(body)
+	ask := newPropRequest(body)
 	out := davOutput{d: d, buf: caldav.AppendBegin(nil)}
 	answer := func(res *davResource) error {
 		ask.answer(&out, res)
@@ -129,8 +129,8 @@ func (d *dav) sync(l *todo.List, body *caldav.Element) error {
 
 var errToken = davFail(http.StatusForbidden, caldav.DAV, "valid-sync-token")
 
-// changes appends what changed since a token. It fails with errToken if it does not know: the client then lists all ETags, and
-// fetches only what differs.
+// changes appends the changes since a token. It returns errToken if they are no longer known. The client then compares all ETags
+// and fetches the to-dos that differ.
 func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*davResource) error) error {
 	since, ok := d.since(l, token)
 	if !ok {
@@ -171,7 +171,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 	return nil
 }
 
-// since returns the rev in a token. ok is false if the token is of another list, or from before a restore.
+// since returns the rev in a token. ok is false if the token belongs to another list or predates a restore.
 func (d *dav) since(l *todo.List, token string) (rev uint64, ok bool) {
 	text, ok := strings.CutPrefix(token, tokenPrefix)
 	parts := strings.Split(text, ".")

@@ -89,9 +89,7 @@ func (w *world) get(path string) string {
 	return strings.ReplaceAll(a.body, "\r\n", "\n")
 }
 
-// The tests have the numbers of section H of the design.
-
-// 1 to 4: a client finds its way from the name of the host to a list.
+// A client discovers a list from the host name.
 func TestDAVDiscovery(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
@@ -119,7 +117,7 @@ func TestDAVDiscovery(t *testing.T) {
 	w.do("LOCK", "/dav/me/home/", "").want(405, "")
 }
 
-// 2: what a list does not have is named with 404, and addresses are escaped.
+// Missing properties are reported with 404, and addresses are escaped.
 func TestDAVPropertiesThatAreNotThere(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/ann@caf%C3%A9/entries", `{"title":"Milk"}`).want(201, "")
@@ -128,7 +126,7 @@ func TestDAVPropertiesThatAreNotThere(t *testing.T) {
 	if len(all) != 2 || all[1].href != "/dav/me/ann%40caf%C3%A9/" || len(all[1].lacks)+len(all[1].props) != len(names) || all[1].props["owner"] == nil {
 		t.Errorf("%+v", all)
 	}
-	// Without names, clients get what WebDAV itself defines, and not what is large or takes long.
+	// Without property names, clients get the basic WebDAV properties but no large or expensive ones.
 	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", "").multi()
 	if all[0].props["displayname"] == nil || all[0].props["resourcetype"] == nil || all[0].props["sync-token"] != nil || len(all[0].lacks) > 0 {
 		t.Errorf("%+v", all)
@@ -139,7 +137,7 @@ func TestDAVPropertiesThatAreNotThere(t *testing.T) {
 	}
 }
 
-// 5 and 6: clients create lists, and find them where they put them.
+// Clients create lists, and find them where they put them.
 func TestDAVMakeLists(t *testing.T) {
 	w := newWorld(t)
 	make := `<C:mkcalendar xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav" xmlns:A="http://apple.com/ns/ical/"><D:set><D:prop><D:displayname>Einkauf</D:displayname>` +
@@ -185,7 +183,7 @@ func TestDAVMakeLists(t *testing.T) {
 	}
 }
 
-// 7 to 9, 12 and 17: conditions, file names and UIDs.
+// Conditions, file names and UIDs.
 func TestDAVPut(t *testing.T) {
 	w := newWorld(t)
 	w.do("PUT", "/dav/me/home/a.ics", vtodo("UID:u1", "SUMMARY:Milk"), calendarType).want(409, "")
@@ -218,7 +216,8 @@ func TestDAVPut(t *testing.T) {
 	w.do("GET", "/dav/me/home/a%20file", "").want(200, "")
 }
 
-// Nodes with other time zone data write other VTIMEZONEs. Who stores what another node sent changes nothing, but learns that the text differs.
+// Nodes with different time zone data write different VTIMEZONEs. Storing another node's version changes nothing, but the client
+// learns that the text differs.
 func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Dentist","date":"2030-07-01","time":"09:00","tz":"Europe/Berlin"}`).want(201, "")
@@ -239,7 +238,7 @@ func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 	w.do("PUT", all[1].href, a.body, calendarType, "If-Match: "+tag).want(204, "").has("ETag", tag)
 }
 
-// 10 and 11: a title that is changed elsewhere changes nothing else in what a client gets.
+// Editing a title elsewhere leaves the rest of the object unchanged.
 func TestDAVEditElsewhere(t *testing.T) {
 	w := newWorld(t)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
@@ -275,7 +274,7 @@ func (n *testNode) entry(t *testing.T, list, file string) (todo.Entry, bool) {
 	return v.File(list, file)
 }
 
-// 14 to 16: tokens.
+// Sync tokens.
 func TestDAVSync(t *testing.T) {
 	w := newWorld(t)
 	const list = "/dav/me/home/"
@@ -334,7 +333,7 @@ func TestDAVMove(t *testing.T) {
 	}
 }
 
-// 18 and 19: a to-do that repeats goes on however a client completes it.
+// A repeating to-do advances, however a client completes it.
 func TestDAVDoneRepeats(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC) } })
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
@@ -367,7 +366,7 @@ func TestDAVDoneRepeats(t *testing.T) {
 	w.do("PUT", "/dav/me/home/s", vtodo(append(next, "STATUS:COMPLETED")...), calendarType).want(204, "")
 	is("/dav/me/home/s", "20270118 done")
 
-	// A later occurrence that was done is passed when its turn comes.
+	// A later occurrence that was already completed is skipped.
 	later := strings.ReplaceAll(vtodo(append(series[:4:4], "RRULE:FREQ=WEEKLY", done+"20270111")...), "UID:s", "UID:l")
 	w.do("PUT", "/dav/me/home/later", later, calendarType).want(201, "")
 	is("/dav/me/home/later", "20270104")
@@ -375,7 +374,7 @@ func TestDAVDoneRepeats(t *testing.T) {
 	is("/dav/me/home/later", "20270118")
 }
 
-// 20 and 21: subtasks that come first, and a list that a swipe deletes.
+// Subtasks may arrive before their parent, and a deleted list goes to the trash.
 func TestDAVTreesAndTrash(t *testing.T) {
 	w := newWorld(t)
 	w.do("MKCALENDAR", "/dav/me/AB/", `<mkcalendar xmlns="urn:ietf:params:xml:ns:caldav"><set xmlns="DAV:"><prop><displayname>Home</displayname></prop></set></mkcalendar>`).want(201, "")
@@ -396,7 +395,7 @@ func TestDAVTreesAndTrash(t *testing.T) {
 	}
 }
 
-// 22: without a leader there is no answer, never an empty one.
+// Without a leader, requests fail instead of returning an empty list.
 func TestDAVWithoutALeader(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
@@ -407,7 +406,7 @@ func TestDAVWithoutALeader(t *testing.T) {
 	w.do("PUT", "/dav/me/home/x", vtodo("UID:x"), calendarType).want(503, "").has("Retry-After", "1")
 }
 
-// Bad input is refused with the name of what it breaks, and stores nothing.
+// Bad input stores nothing, and the error names the failed precondition.
 func TestDAVBadInput(t *testing.T) {
 	w := newWorld(t)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
@@ -454,7 +453,7 @@ func TestDAVBadInput(t *testing.T) {
 	w.do("GET", "/v1/lists/home", "").want(200, `{"name":"home","entries":0,"open":0,"rev":1}`)
 }
 
-// 13: whatever is done to a list, two to-dos with the same ETag have the same bytes.
+// Whatever is done to a list, two to-dos with the same ETag have the same bytes.
 func TestDAVTagsAreOfBytes(t *testing.T) {
 	w := newWorld(t)
 	bodies, lists := map[string]string{}, 0

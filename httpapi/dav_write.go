@@ -21,8 +21,8 @@ import (
 
 var errNoFile = fail(api.CodeNotFound, "there is no to-do with this file name")
 
-// putDAV stores a to-do. The conditions are checked against the state that the command is worked out from, and Apply refuses the
-// command if the to-do has changed since. So of two clients at two nodes only one wins.
+// putDAV stores a to-do. It checks the preconditions against the view from which it builds the command. Apply refuses the command
+// if the to-do has changed since, so only one of two concurrent clients wins.
 func putDAV(d *dav) error {
 	if d.file == "" {
 		return fail(api.CodeMethod, "a to-do needs an address below that of its list")
@@ -85,14 +85,14 @@ func (d *dav) calendar() ([]byte, error) {
 	return buf.Bytes(), nil
 }
 
-// proposeDAV has the cluster apply a command that is worked out from a current view.
+// proposeDAV builds a command from a linearizable view and proposes it. It retries after a concurrent change.
 func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(d.r.Context(), d.s.cfg.RequestTimeout)
 	defer cancel()
 	res, err := server.Propose(ctx, d.s.node, server.Proposal{Level: server.Linearizable, Principal: d.principal,
 		Work: func(r *server.Reading) (cmd todo.Command, opt server.WriteOptions, err error) {
 			opt.Principal = d.principal
-			if err := d.whose(r); err != nil {
+			if err := d.checkHome(r); err != nil {
 				return cmd, opt, err
 			}
 			if cmd, err = work(r); err != nil || len(cmd.Ops) == 0 {
@@ -124,13 +124,13 @@ func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.
 	return res, nil
 }
 
-// davPut works out the command of a PUT.
+// davPut builds the command for a PUT.
 type davPut struct {
 	*dav
 	object *format.Object
 	body   []byte
 	made   bool
-	tag    string // of the to-do, if the client has its very bytes
+	tag    string // the ETag, set only if the stored object equals the body
 }
 
 func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
@@ -160,7 +160,7 @@ func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
 		if text := davObject(r, &l, &old); bytes.Equal(text, p.body) {
 			p.tag = davTag(&l, &old)
 		}
-		return cmd, nil // also for an old tag: the answer may have got lost (RFC 9110, section 13.1.1)
+		return cmd, nil // even with a stale tag: the first response may have been lost (RFC 9110, section 13.1.1)
 	}
 	if stale {
 		return cmd, errDAVCondition
@@ -179,7 +179,7 @@ var isTag = regexp.MustCompile(`"[0-9a-f]{20}"`)
 
 var errDAVCondition = fail(api.CodePrecondition, "somebody else changed the to-do: fetch it again")
 
-// command returns what the object changes, without operations if that is nothing.
+// command builds the command that stores the object. It has no operations if nothing changes.
 func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry, there bool) (cmd todo.Command) {
 	p.made = !there
 	op := todo.Op{Kind: todo.Add, List: l.Name}
@@ -194,7 +194,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry, there
 	switch {
 	case p.object.Done:
 		done.More = (&todo.More{Completed: max(0, p.object.At.UnixMilli())}).Tidy()
-	case e.Done && e.Repeat != "" && !there: // it is added open, since only a change sets it to its next date
+	case e.Done && e.Repeat != "" && !there: // add it as open, because only a patch advances it to its next date
 		done.More, op.Fields.Done = op.Fields.More, false
 	default:
 		done.Set = 0

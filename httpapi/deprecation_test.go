@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// Who uses a route that will go is told so with each answer, and so is whoever reads the description.
+// Both the responses and the description mark a deprecated route.
 func TestADeprecatedRoute(t *testing.T) {
 	since := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
 	end := &deprecation{since: since, until: since.Add(notice), instead: "getCluster"}

@@ -36,7 +36,7 @@ func describing(table []route) (*openapi.Document, []string) {
 	for i := range table {
 		d.route(&table[i])
 	}
-	// Requests may have no other fields. Answers may get new ones in later versions.
+	// Request schemas forbid unknown fields. Response schemas stay open for fields of later versions.
 	for _, s := range d.asked {
 		d.schemas.Close(s)
 	}
@@ -86,7 +86,7 @@ func (d *describer) components() {
 	}
 }
 
-// failureName is the component of the error answer with a status, as a problem or as text.
+// failureName returns the component name of the error response for a status, in problem or text form.
 func failureName(status int, problem bool) string {
 	name := strings.ReplaceAll(http.StatusText(status), " ", "")
 	if !problem {
@@ -195,7 +195,7 @@ func (d *describer) content(like any, words openapi.Words) (out openapi.Map[*ope
 
 var variable = regexp.MustCompile(`\{([^}]*)\}`)
 
-// parameters returns those of the path, the query and the header.
+// parameters returns the path, query and header parameters of a route.
 func (d *describer) parameters(r *route, where string) (out []*openapi.Parameter) {
 	for _, v := range variable.FindAllStringSubmatch(r.path, -1) {
 		out = append(out, d.parameter(v[1], "path", true, r, where))

@@ -15,7 +15,7 @@ import (
 	"todod/httpapi/openapi"
 )
 
-// A route, a parameter, a field and an error code are not there before they are described.
+// Every route, parameter, field and error code has a description.
 func TestAllIsDescribed(t *testing.T) {
 	doc, missing := describing(table())
 	for _, what := range missing {
@@ -40,7 +40,7 @@ func TestAllIsDescribed(t *testing.T) {
 	}
 }
 
-// A row that says nothing of itself is named, and so is all that nothing explains.
+// Every missing description is reported.
 func TestWhatLacksADescriptionIsNamed(t *testing.T) {
 	_, missing := describing([]route{
 		{"POST", "/v1/lists/{list}/undo", getList, []string{"why"}, about{}},
@@ -59,7 +59,7 @@ func TestWhatLacksADescriptionIsNamed(t *testing.T) {
 	}
 }
 
-// What a body may never have is not in its description, though its Go type has it.
+// The description omits a field that is always refused, even if the Go type has it.
 func TestWhatIsAlwaysRefusedIsNotDescribed(t *testing.T) {
 	doc := describe(table())
 	for schema, there := range map[string]bool{"Bulk": false, "Command": true, "EntryPatch": true} {
@@ -70,8 +70,7 @@ func TestWhatIsAlwaysRefusedIsNotDescribed(t *testing.T) {
 	}
 }
 
-// The description is one that OpenAPI's own schema of a description takes, and all schemas in it are
-// JSON Schema.
+// The description is valid against the OpenAPI schema, and all its schemas are valid JSON Schema.
 func TestDescriptionIsOpenAPI(t *testing.T) {
 	file, err := os.ReadFile("testdata/openapi-3.1.json")
 	if err != nil {
@@ -124,7 +123,7 @@ func refs(v any, do func(string)) {
 	}
 }
 
-// Each example is valid against the schema beside it, and is of a body that would be taken.
+// Each example is valid against its schema and would be accepted as a body.
 func TestExamplesAreValid(t *testing.T) {
 	c, n := theContract(), 0
 	check := func(content openapi.Map[*openapi.MediaType], at ...string) {
@@ -158,7 +157,7 @@ func TestExamplesAreValid(t *testing.T) {
 	}
 }
 
-// What holds answers against the description finds what is wrong with one.
+// The contract check detects invalid responses.
 func TestTheContractIsHeld(t *testing.T) {
 	const path = "/v1/lists/{list}"
 	entry := `{"name":"bob","entries":1,"open":1,"rev":42}`

@@ -24,7 +24,7 @@ type fixtures struct {
 	signIn      func() signInPages
 }
 
-// fixture is such an answer.
+// fixture is a precomputed response.
 type fixture struct {
 	body   []byte
 	zipped []byte // with the best compression, because it is done once

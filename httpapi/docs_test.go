@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/openapi"
 )
 
-// The description is where clients look for it, whole, and is not sent to one that has it.
+// The complete description is served at the usual path, with support for conditional requests.
 func TestTheDescriptionIsServed(t *testing.T) {
 	w := newWorld(t)
 	a := w.do("GET", "/openapi.json", "").want(200, "").has("Content-Type", "application/json")
@@ -26,7 +26,7 @@ func TestTheDescriptionIsServed(t *testing.T) {
 	if doc.OpenAPI != openapi.Version || doc.Paths["/v1/lists/{list}/entries"]["post"].OperationID != "addEntry" {
 		t.Errorf("openapi %q with %d paths", doc.OpenAPI, len(doc.Paths))
 	}
-	described := slices.DeleteFunc(table(), func(r route) bool { return r.how&webDAV != 0 }) // OpenAPI has no words for the others
+	described := slices.DeleteFunc(table(), func(r route) bool { return r.how&webDAV != 0 }) // OpenAPI cannot describe WebDAV
 	if len(doc.Paths) != len(resources(described)) {
 		t.Errorf("%d paths are described and %d served", len(doc.Paths), len(resources(described)))
 	}

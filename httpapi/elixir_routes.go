@@ -9,7 +9,7 @@ import (
 	"todod/server"
 )
 
-// The two routes of the book Elixir in Action, byte for byte.
+// This file reproduces the two routes of the book Elixir in Action, byte for byte.
 
 // bookAdd is POST /add_entry.
 func bookAdd(req *request) error {

@@ -100,7 +100,7 @@ func TestOutsideV1WhatIsNotThereIsNotFound(t *testing.T) {
 	}
 }
 
-// A day with more than one page of entries comes whole and in order.
+// A day with more than one page of entries is returned in full and in order.
 func TestTheBooksEntriesHaveNoPages(t *testing.T) {
 	w := newWorld(t)
 	title := strings.Repeat("é", 400)

@@ -13,9 +13,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// The JSON of entries, put together by hand: encoding/json takes 3 us for an entry, this
-// 0.3. The bytes are those of a json.Encoder that does not escape HTML; a fuzz test
-// compares them.
+// Entries are encoded by hand, which takes 0.3 us each instead of 3 us with encoding/json. The output equals that of a
+// json.Encoder without HTML escaping. A fuzz test compares the two.
 
 // appendEntry appends an api.Entry. With epoch 0 it has no entity tag.
 func appendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
@@ -41,7 +40,7 @@ func appendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	b = appendTime(b, e.Created)
 	created := b[from:]
 	b = append(b, `,"updated":`...)
-	if e.Updated == e.Created { // as of most entries: to write a time costs as much as all numbers
+	if e.Updated == e.Created { // the common case; formatting a time is expensive
 		b = append(b, created...)
 	} else {
 		b = appendTime(b, e.Updated)
@@ -79,8 +78,8 @@ func appendTexts(b []byte, name string, texts []string) []byte {
 	return append(b, ']')
 }
 
-// beginEntries appends an api.Entries, or without a list an api.FoundEntries, up to its entries, appendNext one of them, endEntries what comes after them. No
-// entry ever stands in memory beside its text.
+// beginEntries opens an api.Entries, or an api.FoundEntries if list is "". appendNext adds an entry, and endEntries closes the
+// object. This avoids holding a page of decoded entries in memory.
 func beginEntries(b []byte, list string, rev uint64) []byte {
 	b = append(b, '{')
 	if list != "" {
@@ -127,12 +126,12 @@ func appendString(b []byte, s string) []byte {
 	enc := json.NewEncoder(buf)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(s); err != nil {
-		panic(err) // a string is always JSON
+		panic(err) // encoding a string cannot fail
 	}
 	return bytes.TrimSuffix(buf.Bytes(), []byte{'\n'})
 }
 
-// wireEntry is an entry for encoding/json. With epoch 0 it has no entity tag.
+// wireEntry converts an entry to its API type. With epoch 0 it has no entity tag.
 func wireEntry(epoch uint64, list string, e *todo.Entry) api.Entry {
 	w := api.Entry{List: list, ID: e.ID, Title: e.Title, Date: e.Date, Done: e.Done, Rev: e.Rev,
 		Created: time.UnixMilli(e.Created).UTC(), Updated: time.UnixMilli(e.Updated).UTC(), Due: due.Text(e)}

@@ -36,7 +36,7 @@ func addEntry(req *request) error {
 	return req.sendItem(http.StatusCreated, &res)
 }
 
-// onEntry makes a handler that does one operation to the entry in the path and answers with the entry.
+// onEntry returns a handler that applies one operation to the entry in the path and responds with the entry.
 func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 	return func(req *request) error {
 		var in In
@@ -87,7 +87,7 @@ func deleteEntry(req *request) error {
 // purgeTrashed deletes an entry in the trash permanently.
 func purgeTrashed(req *request) error { return req.drop(todo.Op{Kind: todo.Purge}) }
 
-// drop does operations, the first of them to what is in the path, and answers with 204.
+// drop applies operations and responds with 204. The first operation targets the list or entry in the path.
 func (req *request) drop(ops ...todo.Op) error {
 	if _, err := req.writeHere(ops[0], ops[1:]...); err != nil {
 		return err
@@ -95,7 +95,7 @@ func (req *request) drop(ops ...todo.Op) error {
 	return req.sendStatus(http.StatusNoContent)
 }
 
-// writeHere does an operation to the list or entry in the path, under the conditions in the header.
+// writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List, op.ID = req.list, req.id
 	if op.If, err = conditions(req.r.Header); err != nil {
@@ -122,7 +122,7 @@ func (req *request) sendItem(status int, res *fsm.Result) error {
 	return req.sendEntry(status, res.Epoch, item.List, &item.Entry)
 }
 
-// noteUTC says in a header that the reminders of a list ring by UTC, if the list has no time zone.
+// noteUTC warns in the Todod-Note header that reminders use UTC, if the list has no time zone.
 func (req *request) noteUTC(list string, rev uint64) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -132,7 +132,7 @@ func (req *request) noteUTC(list string, rev uint64) {
 	}
 	defer r.Close()
 	if l, ok := r.List(list); ok && l.More.Get().TZ == "" {
-		req.header("Todod-Note", "the list has no time zone, so its reminders ring by UTC: set tz with PATCH "+beforeList+url.PathEscape(list))
+		req.header("Todod-Note", "the list has no time zone, so its reminders ring by UTC: set tz with PATCH "+listsPrefix+url.PathEscape(list))
 	}
 }
 
@@ -159,7 +159,7 @@ func getEntry(req *request) error {
 	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
 }
 
-// getEntries sends a page of the entries of a list. Without filters the replica has the page ready in its own order.
+// getEntries sends a page of the entries of a list. A plain query reads directly in storage order.
 func getEntries(req *request) error {
 	if req.query.hasChoice() {
 		return req.chosen(req.list)
@@ -231,7 +231,7 @@ func flagText(v *bool) string {
 	return strconv.FormatBool(*v)
 }
 
-// whereOf refuses a place that says nothing or more than one thing.
+// whereOf converts a place. Exactly one of its fields must be set.
 func whereOf(p *api.Place) (w todo.Where, err error) {
 	n := 0
 	for _, at := range []struct {

@@ -66,7 +66,7 @@ func TestTheLifeOfAList(t *testing.T) {
 	w.add("bob", "c", "").has("Location", "/v1/lists/bob/entries/3")
 }
 
-// A name needs escaping in a path; %2F is a slash in the name, which no name has.
+// List names are escaped in paths. %2F decodes to a slash, which no name may contain.
 func TestNamesOfListsInPaths(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"bob's list", "50%", "a?b#c", "日本", "a;b", "x+y", "....", "entries", `"<>"`} {
@@ -255,7 +255,7 @@ func TestIdempotencyKeys(t *testing.T) {
 	w.do("POST", list, `{"title":"a"}`, key, key).problem(api.CodeInvalid, "not_applied", "Idempotency-Key")
 }
 
-// What is too large to be kept with a key is answered again without its body.
+// A response that is too large to store with its key is replayed without a body.
 func TestAReplayWithoutItsBody(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")

@@ -25,7 +25,7 @@ type failure struct {
 	allow   string            // the Allow header of CodeMethod
 	current *todo.Item        // the current entry
 	epoch   uint64            // of current
-	report  *api.ImportReport // of an import that broke off
+	report  *api.ImportReport // of an interrupted import
 	after   time.Duration     // when to try again
 	cause   error             // for the log only
 }
@@ -127,13 +127,13 @@ func refused(res *fsm.Result, batch bool) *failure {
 	return f
 }
 
-// noList returns the error for a list that does not exist, with its new name if it was renamed.
+// noList returns the error for a missing list, with its new name if it was renamed.
 func noList(v *fsm.View, list string) *failure {
-	return fail(api.CodeNotFound, "%s%s", refusals[todo.NoList].detail, calledNow(v, list))
+	return fail(api.CodeNotFound, "%s%s", refusals[todo.NoList].detail, renameHint(v, list))
 }
 
-// calledNow returns ": it is called NAME now" for the old name of a list, else "".
-func calledNow(v *fsm.View, list string) string {
+// renameHint returns ": it is called NAME now" if list is the former name of a list, or else "".
+func renameHint(v *fsm.View, list string) string {
 	now, ok := v.Renamed(list)
 	if !ok {
 		return ""
@@ -141,8 +141,8 @@ func calledNow(v *fsm.View, list string) string {
 	return fmt.Sprintf(": it is called %q now", now)
 }
 
-// calledNow is the same for a write that was refused at a rev. It returns "" if this node does not know in time.
-func (req *request) calledNow(list string, rev uint64) string {
+// renameHint returns the hint for a write that was refused at rev, or "" if this node does not reach rev in time.
+func (req *request) renameHint(list string, rev uint64) string {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale, MinRev: rev})
@@ -150,10 +150,10 @@ func (req *request) calledNow(list string, rev uint64) string {
 		return ""
 	}
 	defer r.Close()
-	return calledNow(r.View, list)
+	return renameHint(r.View, list)
 }
 
-// asFailure returns what the client sees of an error.
+// asFailure converts any error to its client-facing form.
 func asFailure(err error) *failure {
 	if f, ok := errors.AsType[*failure](err); ok {
 		return f
@@ -172,8 +172,8 @@ func asFailure(err error) *failure {
 	return f
 }
 
-// settle makes the code fit the outcome of a write: 504 means that the outcome is unknown, 429 and 503 that nothing
-// was done.
+// settle makes the code consistent with the outcome of a write. 504 means that the outcome is unknown. 429 and 503 mean that
+// nothing was applied.
 func (f *failure) settle() {
 	status := api.Statuses[f.code]
 	busy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
@@ -217,7 +217,7 @@ func (req *request) fail(err error) {
 			h["Retry-After"] = []string{strconv.FormatInt(int64(f.after/time.Second)+1, 10)}
 		}
 	}
-	if status == http.StatusUnauthorized && req.r.Header["Sec-Fetch-Mode"] == nil { // a browser would ask for a password itself
+	if status == http.StatusUnauthorized && req.r.Header["Sec-Fetch-Mode"] == nil { // avoid the browser's login dialog
 		h["Www-Authenticate"] = []string{`Basic realm="todod"`}
 	}
 	if f.allow != "" {
@@ -240,7 +240,7 @@ func (req *request) fail(err error) {
 	req.sendJSON(status, problemJSON, p)
 }
 
-// isV1 reports whether errors at a path are problems.
+// isV1 reports whether a path is under /v1, where errors are RFC 9457 problems.
 func isV1(path string) bool { return path == "/v1" || strings.HasPrefix(path, "/v1/") }
 
 // oneLine replaces line breaks with spaces.
@@ -253,8 +253,7 @@ func oneLine(s string) string {
 	}, s)
 }
 
-// missing returns the error for an entry that is not in its list. If it was moved, the error has the entry where it
-// is now.
+// missing returns the error for an entry that is not in its list. For a moved entry, the error includes the new location.
 func missing(v *fsm.View, list string, id uint64) error {
 	item, ok := v.Moved(list, id)
 	if !ok {

@@ -100,7 +100,7 @@ func quoted(text string) int {
 	return -1
 }
 
-// parseETag reads the text between the quotes. Only our exact spelling counts.
+// parseETag parses the text between the quotes. Anything but the canonical form yields foreignETag.
 func parseETag(text string) todo.ETag {
 	text = strings.TrimSuffix(text, gzipSuffix)
 	left, right, _ := strings.Cut(text, ".")

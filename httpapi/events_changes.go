@@ -38,7 +38,7 @@ func (req *request) follow(list string) error {
 	}
 	fl := follower{req: req, list: list, wakes: list, names: names, epoch: w.Epoch, at: at, done: req.r.Context().Done()}
 	if req.principal != "" {
-		fl.wakes = "" // the feed has the names that the replica uses
+		fl.wakes = "" // the feed is keyed by internal list names, so wake on any change
 	}
 	fl.feed = req.s.joinFeed()
 	defer fl.feed.leave()
@@ -98,8 +98,8 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 	return at, w, err
 }
 
-// namesSince returns the names that a list has had after a rev. If the list is unknown here, it reads again at the
-// leader's level: a rename may not have arrived yet.
+// namesSince returns the names that a list has had after a rev. If the list is unknown locally, it retries with a linearizable
+// read, because a rename may not have arrived yet.
 func (req *request) namesSince(list string, at uint64) (fsm.Names, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -158,7 +158,7 @@ type follower struct {
 	names fsm.Names // of the list
 	epoch uint64
 	at    uint64 // the client has everything up to this rev
-	live  bool   // it had caught up with the feed
+	live  bool   // it has caught up with the feed at least once
 	done  <-chan struct{}
 }
 
@@ -181,9 +181,9 @@ func (f *follower) run() {
 			f.req.s.log.Info("disconnected a client that reads changes too slowly", "client", f.req.r.RemoteAddr)
 			f.req.cut = true
 			return
-		case l.behind, !f.names.Same(f.at + 1): // the feed knows only the names in each change itself
+		case l.behind, !f.names.Same(f.at + 1): // the feed does not track renames
 			ok = f.catchUp()
-		case l.wake == nil && f.req.principal != "": // the replica knows what this person may read now
+		case l.wake == nil && f.req.principal != "": // only the replica can check access rights
 			f.live = true
 			ok = f.catchUp()
 		case l.wake == nil:
@@ -226,7 +226,7 @@ func (f *follower) write(text func([]byte) []byte) bool {
 	return err == nil && f.req.control().Flush() == nil
 }
 
-// deadline gives the client time to take the next write: at most sendChunk and one event.
+// deadline sets the deadline for the next write, which is at most sendChunk plus one event.
 func (f *follower) deadline() {
 	_ = f.req.control().SetWriteDeadline(time.Now().Add(f.req.s.cfg.StreamTimeout))
 }

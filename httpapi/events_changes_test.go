@@ -73,7 +73,7 @@ func TestChangesAreFollowed(t *testing.T) {
 	}
 }
 
-// A stream begins behind what it is asked to, and says plainly when it cannot.
+// A stream starts after the requested id, or fails with a clear error.
 func TestWhereAStreamBegins(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
@@ -106,7 +106,7 @@ func TestWhereAStreamBegins(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists/%2F/events", "").problem(api.CodeInvalid, "")
 
-	// Whether an id is of the future, or of an epoch to come, only a node knows that hears from a leader.
+	// A node needs a leader to decide whether an id has a future rev or epoch.
 	w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
 	w.do("GET", "/v1/events?since=4", "").problem(api.CodeNoLeader, "")
 	w.do("GET", "/v1/events?since=8.1", "").problem(api.CodeNoLeader, "")
@@ -138,7 +138,7 @@ func TestARestoreEndsStreams(t *testing.T) {
 	}
 }
 
-// Who follows a quiet list is told how far the others have come, and goes on from there.
+// A follower of a quiet list receives the current position and can resume from it.
 func TestQuietListsGoOn(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Heartbeat = 20 * time.Millisecond })
 	bob := w.events("/v1/lists/bob/events", "")
@@ -158,15 +158,15 @@ func TestQuietListsGoOn(t *testing.T) {
 	}
 }
 
-// tail follows changes with connections that break again and again, and notes the revs that it is told of.
+// tail follows changes over connections that keep breaking, and records the revs that it receives.
 type tail struct {
 	path, id string
 	last     uint64 // the rev to end with; 0 for none
 	revs     []uint64
-	took     chan struct{} // told of each event, unless it is nil
+	took     chan struct{} // signalled for each event, if not nil
 }
 
-// read reads up to most events, or to the last, and fails with what is wrong with one of them.
+// read reads up to most events, or up to the last rev. It fails on an invalid event.
 func (l *tail) read(ctx context.Context, addr string, most int) error {
 	req, err := http.NewRequestWithContext(ctx, "GET", "http://"+addr+l.path, nil)
 	if err != nil {
@@ -204,7 +204,7 @@ func (l *tail) read(ctx context.Context, addr string, most int) error {
 	return lines.Err()
 }
 
-// Whatever is written meanwhile, and wherever connections break, each change is told once, in order.
+// Each change arrives once and in order, despite concurrent writes and broken connections.
 func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 	w := newWorld(t)
 	const writers, each = 4, 150
@@ -237,7 +237,7 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 			}
 		})
 	}
-	last := uint64(writers*writes + 1) // of one write more, to all lists
+	last := uint64(writers*writes + 1) // one final write to all lists
 	tails := []*tail{{path: "/v1/events?since=0", last: last}, {path: "/v1/events?since=7.0", last: last}}
 	for _, list := range lists {
 		tails = append(tails, &tail{path: "/v1/lists/" + list + "/events?since=0", last: last})
@@ -288,7 +288,7 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 	}
 }
 
-// The feed lives as long as somebody follows, and a new one tells what the old one did not.
+// A feed ends with its last follower. The next feed delivers the changes made in between.
 func TestFeedsEndWithTheirFollowers(t *testing.T) {
 	w := newWorld(t)
 	for round := 1; round <= 3; round++ {
@@ -312,7 +312,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 	}
 }
 
-// The hand-made JSON of changes is what encoding/json makes of them.
+// The hand-written encoder of changes matches encoding/json.
 func TestChangeEqualsTheLibrarys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := fsm.Change{Rev: rapid.Uint64().Draw(t, "rev"), Time: rapid.Int64Range(0, 253402300799999).Draw(t, "time")}

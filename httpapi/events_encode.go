@@ -50,7 +50,7 @@ func listsOf(it *todo.Item) []string {
 	return []string{it.List}
 }
 
-// of returns the event for followers of a list, or nil if it does not concern them. "" stands for all lists.
+// of returns the event for followers of a list, or nil if it does not concern them. "" means all lists.
 func (e *changeEvent) of(list string) []byte {
 	switch {
 	case list == "" || list == e.list && e.parts == nil:
@@ -72,7 +72,7 @@ func (e *changeEvent) lists(visit func(string)) {
 	}
 }
 
-// size estimates its memory.
+// size estimates the memory that the event uses.
 func (e *changeEvent) size() int {
 	n := 128 + cap(e.text)
 	for list, text := range e.parts {

@@ -16,7 +16,7 @@ import (
 type feed struct {
 	s      *Server
 	cancel context.CancelFunc
-	ready  chan struct{} // closed when the first changes are there or the feed has ended
+	ready  chan struct{} // closed after the first publish or when the feed ends
 
 	mu        sync.Mutex
 	followers int
@@ -30,7 +30,7 @@ type feed struct {
 
 // wake wakes a group of followers that wait for a change of one list, or of any for "".
 type wake struct {
-	fired chan struct{} // closed when there is one or the feed has ended
+	fired chan struct{} // closed on such a change or when the feed ends
 	due   bool          // it was taken from the feed and fires soon
 	quiet uint64        // the list has no change up to this rev; set with due
 	count int           // of followers
@@ -69,12 +69,12 @@ func (f *feed) leave() {
 	}
 }
 
-// run publishes changes until the last follower leaves or a change is missing. After a restore the followers have to
-// reconnect and are told to start again.
+// run publishes changes until the last follower leaves or a change is missing. After a restore, followers must reconnect and get
+// 410.
 func (f *feed) run(ctx context.Context) {
 	defer f.end()
 	defer func() {
-		if p := recover(); p != nil { // a damaged row; the replica has told the node, which stops
+		if p := recover(); p != nil { // a damaged row; the replica is already stopping the node
 			f.s.log.Error("feed of changes panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 		}
 	}()
@@ -98,8 +98,8 @@ func (f *feed) run(ctx context.Context) {
 	}
 }
 
-// fire wakes the followers in groups. All at once would block the processors until the last one has written. Changes
-// that arrive in the meantime go into the same write.
+// fire wakes the followers in groups. Waking all at once would occupy every processor until the last has written. Changes that
+// arrive in the meantime go into the same write.
 func (f *feed) fire(ctx context.Context, due []*wake) {
 	woken := 0
 	for _, w := range due {
@@ -112,8 +112,8 @@ func (f *feed) fire(ctx context.Context, due []*wake) {
 	}
 }
 
-// begin starts the feed some changes in the past. When a node fails, its followers come here all at once and find
-// their place in the feed.
+// begin starts the feed feedBack changes in the past. When a node fails, its followers all reconnect at once, and the feed can
+// serve them from memory.
 func (f *feed) begin(w fsm.Window) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -181,8 +181,8 @@ func (f *feed) end() {
 	f.open()
 }
 
-// look is what the feed has for a follower.
-type look struct {
+// feedState is the state of the feed relative to a follower's position.
+type feedState struct {
 	ended  bool
 	behind bool           // the feed begins later than the follower's position
 	events []*changeEvent // after the follower's position, of all lists
@@ -190,11 +190,11 @@ type look struct {
 	wake   *wake          // fires when there is a new event; nil if there are events now
 }
 
-// after returns what follows a rev.
-func (f *feed) after(rev uint64, list string) look {
+// after returns the events after rev. If there are none, it registers a wake for list.
+func (f *feed) after(rev uint64, list string) feedState {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	l := look{ended: f.ended, behind: rev+1 < f.first, upto: f.first + uint64(len(f.events)) - 1}
+	l := feedState{ended: f.ended, behind: rev+1 < f.first, upto: f.first + uint64(len(f.events)) - 1}
 	switch {
 	case l.ended || l.behind:
 	case rev < l.upto:
@@ -217,7 +217,7 @@ func (f *feed) await(list string) *wake {
 	return w
 }
 
-// waited returns the rev up to which a follower has everything after waiting for w.
+// waited ends a wait for w and returns the follower's new position.
 func (f *feed) waited(w *wake, list string, rev uint64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -102,7 +102,7 @@ func formatNames() (all []any) {
 	return all
 }
 
-// export collects what an encoder writes, up to exportBuffer, and sends it.
+// export buffers the output of an encoder, up to exportBuffer, and sends it.
 type export struct {
 	req   *request
 	r     *server.Reading
@@ -128,7 +128,7 @@ func (x *export) Write(b []byte) (int, error) {
 	return len(b), x.flush()
 }
 
-// flush sends the buffer in chunks. The client must take each in time.
+// flush sends the buffer in chunks, each with a deadline.
 func (x *export) flush() error {
 	to := timedWriter{x.req}
 	for rest := x.buf; len(rest) > 0; {
@@ -145,7 +145,7 @@ func (x *export) flush() error {
 	return nil
 }
 
-// entries writes the entries in the order that people gave them, so that an import restores the order.
+// entries writes the entries in their manual order, so that an import restores it.
 func (x *export) entries(enc format.Encoder) error {
 	if x.f.Tree {
 		return x.tree(enc)

@@ -15,7 +15,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// Every kind of failure of a node has a code, and a write's outcome is what the node said.
+// Every kind of node failure has a code, and a write reports the node's outcome.
 func TestFailuresOfTheNode(t *testing.T) {
 	w := newWorld(t)
 	w.odd.Store(true)
@@ -23,8 +23,8 @@ func TestFailuresOfTheNode(t *testing.T) {
 	for _, c := range []struct {
 		kind    nodeerr.Kind
 		outcome nodeerr.Outcome
-		read    api.Code // what a read answers
-		write   api.Code // what a write answers
+		read    api.Code // expected for a read
+		write   api.Code // expected for a write
 	}{
 		{nodeerr.NoLeader, no, api.CodeNoLeader, api.CodeNoLeader},
 		{nodeerr.NoLeader, unknown, api.CodeNoLeader, api.CodeTimeout},
@@ -60,7 +60,7 @@ func TestFailuresOfTheNode(t *testing.T) {
 	}
 }
 
-// A damaged row that a request comes upon ends the node, which is no defect: the client is sent to another one.
+// A damaged row stops the node. The client is referred to another node instead of getting an internal error.
 func TestDamageSendsToAnotherNode(t *testing.T) {
 	w := newWorld(t)
 	w.node.set(func(g *group) { g.panics = fmt.Errorf("a row with a wrong sum: %w", fsm.ErrCorrupt) })
@@ -72,7 +72,7 @@ func TestDamageSendsToAnotherNode(t *testing.T) {
 	}
 }
 
-// A defect is told to the log, not to the client.
+// The details of an internal error go to the log, not to the client.
 func TestDefectsAreNotShown(t *testing.T) {
 	w := newWorld(t)
 	secret := errors.New("open /var/lib/todod/n1/replica.db: boom")
@@ -95,7 +95,7 @@ func TestDefectsAreNotShown(t *testing.T) {
 	w.add("bob", "still up", "")
 }
 
-// Each code with which lists refuse a command has an answer; what is new must get one.
+// Every refusal code maps to an API error. A new code needs a mapping.
 func TestRefusalsOfTheLists(t *testing.T) {
 	for code, want := range map[todo.Code]api.Code{
 		todo.NoList: api.CodeNotFound, todo.NoEntry: api.CodeNotFound, todo.Precondition: api.CodePrecondition, todo.ListFull: api.CodeConflict,
@@ -163,7 +163,7 @@ func TestTheCallerMayAskForLessTime(t *testing.T) {
 	}
 }
 
-// Many clients at once get each their own answer, and together all entries.
+// Concurrent clients each get their own response, and no entry is lost.
 func TestManyClients(t *testing.T) {
 	w := newWorld(t)
 	const clients, each = 8, 40

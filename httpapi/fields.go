@@ -10,14 +10,14 @@ import (
 	"todod/httpapi/api"
 )
 
-// The fields of todo.Table on their way between the API and a command. A field of api.More and of api.EntryPatch belongs to
-// the row that has its name in JSON.
+// This file converts the fields of todo.Table between API types and commands. The fields of api.More and api.EntryPatch are
+// matched to rows by their JSON names.
 
-// wireField is where the API has a field of todo.Table.
+// wireField locates a field of todo.Table in the API types.
 type wireField struct {
 	row         *todo.Field
 	more, patch int    // the index in api.More and in api.EntryPatch
-	key         string // the name in JSON, with all that comes before the value
+	key         string // the JSON prefix ,"name":
 }
 
 var wireFields = func() (all []wireField) {
@@ -39,10 +39,10 @@ var wireFields = func() (all []wireField) {
 	return all
 }()
 
-// fromNames are the names of todo.From; the usual one is left out.
+// fromNames holds the names of todo.From values. The default has none.
 var fromNames = [...]string{todo.FromDue: "", todo.FromDone: "done"}
 
-// convert sets what to points to: a field of todo.More from one of the API, or the reverse.
+// convert copies *from to *to. One is a field of todo.More, and the other is the matching API field.
 func convert(to, from any) {
 	switch from := from.(type) {
 	case *string:
@@ -80,7 +80,7 @@ func convert(to, from any) {
 // fieldsOf returns the fields of a new entry.
 func fieldsOf(in *api.NewEntry) todo.Fields {
 	f := todo.Fields{Title: in.Title, Date: in.Date, Done: in.Done}
-	if v := reflect.ValueOf(&in.More).Elem(); !v.IsZero() { // most have none of them
+	if v := reflect.ValueOf(&in.More).Elem(); !v.IsZero() { // most entries have no optional fields
 		f.More = new(todo.More)
 		for i := range wireFields {
 			convert(wireFields[i].row.Of(f.More), v.Field(wireFields[i].more).Addr().Interface())
@@ -119,7 +119,7 @@ func take[T any](f *todo.Fields, field todo.FieldSet, from, to *T) {
 	}
 }
 
-// wireMore returns the fields that few entries have for encoding/json.
+// wireMore converts the optional fields to their API type.
 func wireMore(m *todo.More) (out api.More) {
 	v := reflect.ValueOf(&out).Elem()
 	for i := range wireFields {
@@ -128,7 +128,7 @@ func wireMore(m *todo.More) (out api.More) {
 	return out
 }
 
-// appendMore appends the fields that few entries have, as encoding/json does it with api.More.
+// appendMore appends the optional fields exactly as encoding/json encodes api.More.
 func appendMore(b []byte, m *todo.More) []byte {
 	for i := range wireFields {
 		f := &wireFields[i]

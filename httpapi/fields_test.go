@@ -41,7 +41,7 @@ func sample(t *testing.T, name string, v reflect.Value) {
 	}
 }
 
-// stored is what an answer shows of an entry that went through the log.
+// stored returns an entry as the API shows it after it has passed through the log.
 func stored(t *testing.T, op todo.Op, old todo.Entry) api.NewEntry {
 	t.Helper()
 	cmd, err := fsm.DecodeTodo(fsm.EncodeTodo(&todo.Command{Ops: []todo.Op{op}}))

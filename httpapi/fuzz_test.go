@@ -22,7 +22,7 @@ import (
 	"todod/httpapi/strict"
 )
 
-// The hand-made JSON is what encoding/json makes of the same entries.
+// The hand-written encoder of entries matches encoding/json.
 func TestEncodingEqualsTheLibrarys(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringN(0, 20, -1), rapid.Custom(func(t *rapid.T) string {
@@ -65,8 +65,8 @@ func moreDrawn(t *rapid.T) *todo.More {
 	return m.Tidy()
 }
 
-// FuzzBody reads bodies of all shapes. What is taken must be JSON in valid UTF-8 and mean to
-// encoding/json what it means here; and nothing panics.
+// FuzzBody decodes arbitrary bodies. An accepted body must be JSON in valid UTF-8 and decode to the same value with
+// encoding/json. Nothing may panic.
 func FuzzBody(f *testing.F) {
 	for _, body := range []string{`{"title":"a","date":"2018-12-19","done":true}`, `{"title":"\ud83d\ude00\u0000\n","done":null,"date":null}`,
 		`{"commands":[{"op":"patch","list":"bob","id":1,"title":"a","if_match":"\"7.1\""}]}`, `{"id":"n1","http":"a:1","raft":"b:1","folder":"f","group":"g"}`,
@@ -83,7 +83,7 @@ func FuzzBody(f *testing.F) {
 	})
 }
 
-// same compares what a strict read makes of a body with what encoding/json does.
+// same compares strict decoding with encoding/json.
 func same[T any](t *testing.T, body []byte) {
 	t.Helper()
 	var got, want T
@@ -103,7 +103,7 @@ func same[T any](t *testing.T, body []byte) {
 	if err := dec.Decode(&want); err != nil {
 		t.Fatalf("took %q, encoding/json says %v", body, err)
 	}
-	// In a patch null is as good as an empty value, and the strings of x are put into one spelling.
+	// In a patch null equals an empty value, and the strings in x are normalised.
 	if bytes.Contains(body, []byte("null")) || regexp.MustCompile(`"(x|\\u0078)"`).Match(body) {
 		return
 	}
@@ -112,7 +112,7 @@ func same[T any](t *testing.T, body []byte) {
 	}
 }
 
-// normal tells no nil slice from an empty one.
+// normal encodes v so that nil and empty slices compare equal.
 func normal(t rapid.TB, v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
@@ -133,7 +133,7 @@ func drawMore(t *rapid.T) api.More {
 	return m
 }
 
-// What a strict reader must take, this one takes: whatever encoding/json writes.
+// The strict decoder accepts everything that encoding/json writes.
 func TestWhatTheLibraryWritesIsRead(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := api.NewEntry{Title: rapid.String().Draw(t, "title"), Date: rapid.String().Draw(t, "date"), Done: rapid.Bool().Draw(t, "done"), More: drawMore(t)}
@@ -148,8 +148,8 @@ func TestWhatTheLibraryWritesIsRead(t *testing.T) {
 	})
 }
 
-// FuzzQuery asks for entries and lists with any query: the answer is one of those named, and
-// what is a plain query to net/url is the same query here.
+// FuzzQuery requests entries and lists with arbitrary queries. The status must be an expected one, and a plain query must parse
+// as it does with net/url.
 func FuzzQuery(f *testing.F) {
 	good := cursor{epoch: testEpoch, query: hashQuery("entries", "", "", "", ""), list: 1, id: 1}.String()
 	for _, q := range []string{"", "date=2018-12-19&done=true", "from=2018-12-19&to=2018-12-20&limit=1", "cursor=" + good, "limit=1&cursor=" + good,
@@ -193,8 +193,8 @@ func FuzzQuery(f *testing.F) {
 	})
 }
 
-// FuzzConditional reads conditions: what is taken is made of tags in quotes, none of them
-// AnyETag by accident, and our own tags come back as themselves.
+// FuzzConditional parses arbitrary conditions. An accepted condition consists of quoted tags, none of which becomes AnyETag by
+// accident. Our own tags survive a round trip.
 func FuzzConditional(f *testing.F) {
 	for _, h := range []string{"*", `"7.1"`, `W/"7.1"`, `"a","b"`, `"0.0"`, "", ",", `"`, `"7.1" , *`, `"7.1""7.2"`} {
 		f.Add(h, uint64(7), uint64(1))
@@ -223,7 +223,7 @@ func FuzzConditional(f *testing.F) {
 	})
 }
 
-// FuzzCursor reads cursors: one that is taken has one spelling, is of the query that was asked, and says what was put into it.
+// FuzzCursor checks that an accepted cursor is canonical, belongs to its query and survives a round trip.
 func FuzzCursor(f *testing.F) {
 	f.Add("", uint64(0), uint64(0), uint64(0), "")
 	f.Add(cursor{epoch: testEpoch, query: 7, id: 1, text: "2018-12-19"}.String(), uint64(7), uint64(1), uint64(1), "bob")
@@ -243,7 +243,7 @@ func FuzzCursor(f *testing.F) {
 	})
 }
 
-// FuzzPatch sends merge patches: what comes of one that is taken is what RFC 7396 says, and one that is refused changes nothing.
+// FuzzPatch checks that an accepted merge patch follows RFC 7396 and that a refused patch changes nothing.
 func FuzzPatch(f *testing.F) {
 	for _, body := range []string{`{}`, `{"title":"b"}`, `{"date":null,"done":null}`, `{"title":null}`, `{"done":true,"date":"2018-12-20"}`, `{"title":""}`,
 		`{"id":2}`, `null`, `[]`, `{"title":{"a":null}}`, `{"done":"true"}`, `{"date":"2018-02-30"}`} {
@@ -298,8 +298,7 @@ func FuzzPatch(f *testing.F) {
 	})
 }
 
-// FuzzSince reads where a stream or a sync is to continue: what is taken has one spelling, and our own ids and cursors
-// are taken for what they are.
+// FuzzSince parses event ids and sync cursors. An accepted value is canonical, and our own values survive a round trip.
 func FuzzSince(f *testing.F) {
 	for _, text := range []string{"", "0", "7.42", "42", "07.1", "7.042", ".1", "1.", "7.18446744073709551616", "-1", "7.1.1", syncPoint{1, 2, 3}.cursor(testEpoch)} {
 		f.Add(text, uint64(7), uint64(42), uint64(1))

@@ -78,7 +78,7 @@ var glossary = plainWords(openapi.Words{
 	"ImportReport.rev": {Description: "The revision of the last change, or 0 if nothing was changed."},
 	"Problem.import":   {Description: "For an import that broke off: what it had done by then."},
 
-	// The trash, and what was.
+	// Trash and history.
 	"?purge":           {Type: truth, Description: "Delete permanently, with the history."},
 	"?deleted":         {Type: truth, Description: "Only lists in the trash."},
 	"?as":              {Description: "Another name for the restored list. No list may have or have had it.", MaxLength: todo.MaxListName},
@@ -200,7 +200,7 @@ var glossary = plainWords(openapi.Words{
 	"items":          {Description: "The changes, in order. The stream of a list has only the items of that list."},
 	"?since":         {Description: "Start after this event, given by its id or by a revision as in Todod-Index. Default: start with the next change. Last-Event-ID takes precedence."},
 
-	// The group.
+	// The cluster.
 	"Cluster.id":       {Description: "The id of the node that answers."},
 	"Member.id":        {Description: "The id of the node."},
 	"Join.id":          {Description: "The id of the node: 1 to 64 of A-Za-z0-9._-, not starting with a dot.", MinLength: 1, MaxLength: 64},

@@ -62,8 +62,8 @@ func (g gzips) compress(buf *bytes.Buffer, body []byte) bool {
 	return err == nil && buf.Len() < len(body)
 }
 
-// shorten compresses an answer if the client accepts it, sets the headers, and returns what to send.
-func (req *request) shorten(buf *bytes.Buffer, kind []string, body []byte) []byte {
+// compress gzips a response if the client accepts it. It sets the headers and returns the body to send.
+func (req *request) compress(buf *bytes.Buffer, kind []string, body []byte) []byte {
 	if kind[0] == textPlain[0] {
 		return body
 	}
@@ -97,8 +97,7 @@ func (req *request) vary() {
 // gzipTag returns the ETag of the compressed answer.
 func gzipTag(tag string) string { return strings.TrimSuffix(tag, `"`) + gzipSuffix + `"` }
 
-// acceptsGzip evaluates Accept-Encoding (RFC 9110, section 12.5.3). Without the header, or if it cannot be read, the
-// answer is no.
+// acceptsGzip evaluates Accept-Encoding (RFC 9110, section 12.5.3). It returns false if the header is missing or malformed.
 func acceptsGzip(values []string) bool {
 	if len(values) == 1 && values[0] == "gzip" { // sent by Go's client
 		return true

@@ -20,7 +20,7 @@ import (
 
 const takesGzip = "Accept-Encoding: gzip"
 
-// unzip returns what was compressed.
+// unzip returns the decompressed body.
 func (a *answer) unzip() string {
 	a.t.Helper()
 	a.has("Content-Encoding", "gzip").has("Vary", "Accept-Encoding")
@@ -54,7 +54,7 @@ func TestLargeAnswersAreCompressed(t *testing.T) {
 		zipped.has("Content-Length", strconv.Itoa(len(zipped.body)))
 		w.do("HEAD", path, "", takesGzip).want(200, "").has("Content-Length", strconv.Itoa(len(zipped.body))).has("ETag", zipped.header.Get("ETag"))
 	}
-	// What is small, what is text and what is an error of one line stay as they are.
+	// Small responses, plain text and one-line errors are not compressed.
 	for _, path := range []string{"/v1/lists/bob", "/v1/lists", "/v1/lists/bob/entries?limit=10", "/entries?list=bob&date=2018-12-19", "/nothing", "/livez"} {
 		w.do("GET", path, "", takesGzip).lacks("Content-Encoding").lacks("Vary")
 	}
@@ -62,7 +62,7 @@ func TestLargeAnswersAreCompressed(t *testing.T) {
 	w.do("GET", "/v1/backup", "", takesGzip).want(200, "").lacks("Content-Encoding")
 }
 
-// A compressed answer has a strong tag of its own, and either tag stands for the state in any condition.
+// A compressed response has a separate strong ETag. Conditions accept either tag.
 func TestTagsOfCompressedAnswers(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
@@ -82,7 +82,7 @@ func TestTagsOfCompressedAnswers(t *testing.T) {
 	w.do("POST", path, `{"title":"a"}`, "If-Match: "+zipped).want(201, "")
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"delete","list":"bob","id":51,"if_match":"\"7.51-gzip\""}]}`).want(200, "")
 
-	// The tag in the answer to a write is of the entry, however the answer was sent.
+	// The ETag of a write belongs to the entry, whether or not the response is compressed.
 	big, err := json.Marshal(api.NewEntry{Title: strings.Repeat("long ", 200), More: api.More{Notes: strings.Repeat("and more ", 500)}})
 	if err != nil {
 		t.Fatal(err)
@@ -92,7 +92,7 @@ func TestTagsOfCompressedAnswers(t *testing.T) {
 	w.do("PATCH", a.header.Get("Location"), `{"done":true}`, `If-Match: "7.53"`).want(200, "")
 }
 
-// Pages of lists have a tag too: that of the last change of any list.
+// A page of lists has an ETag that changes whenever any list changes.
 func TestListsAreNotSentTwice(t *testing.T) {
 	w := newWorld(t)
 	w.add("alice", "a", "")
@@ -106,7 +106,7 @@ func TestListsAreNotSentTwice(t *testing.T) {
 	w.do("GET", "/v1/lists", "", "If-None-Match: 7.2").problem(api.CodeInvalid, "")
 }
 
-// When all compressors are busy an answer goes out as it is, at once.
+// If all compressors are busy, the response is sent at once without compression.
 func TestNobodyWaitsForACompressor(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
@@ -137,7 +137,7 @@ func TestAcceptEncoding(t *testing.T) {
 	}
 }
 
-// However a client spells its wishes, the weights decide.
+// The weights in Accept-Encoding decide, however the header is formatted.
 func TestAcceptEncodingByWeight(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		weights := rapid.MapOfN(rapid.SampledFrom([]string{"gzip", "*", "identity", "br"}), rapid.IntRange(0, 1000), 0, 4).Draw(t, "weights")
@@ -173,14 +173,14 @@ func FuzzAcceptEncoding(f *testing.F) {
 		if got && !strings.Contains(strings.ToLower(value), "gzip") && !strings.Contains(value, "*") {
 			t.Errorf("%q wants gzip", value)
 		}
-		// Only what goes before and after changes nothing.
+		// Surrounding white space and unrelated codings do not affect the result.
 		if got != acceptsGzip([]string{" " + value + "\t,"}) || got != acceptsGzip([]string{"br", value}) {
 			t.Errorf("%q: %v, but not with other codings", value, got)
 		}
 	})
 }
 
-// A page of 100 entries, as it is and compressed.
+// A page of 100 entries, with and without compression.
 func BenchmarkGetPage(b *testing.B) {
 	node := newTestNode(b)
 	cmd := todo.Command{Batch: true}

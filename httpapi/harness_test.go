@@ -26,7 +26,7 @@ type world struct {
 	http *http.Server
 	addr string
 	logs *logBuffer
-	odd  atomic.Bool // its node fails in ways that no node does: such failures are not held against the description
+	odd  atomic.Bool // the node fails in impossible ways, which the contract check ignores
 }
 
 // logBuffer is a log that may be read while it is written.
@@ -78,10 +78,10 @@ func newWorld(t testing.TB, change ...func(*Config)) *world {
 	return w
 }
 
-// asIs asks for nothing that a test does not ask for: Go's own transport wants all compressed.
+// asIs does not add Accept-Encoding, unlike Go's default transport.
 var asIs = &http.Transport{DisableCompression: true}
 
-// answer is what came back, the body read.
+// answer is a response whose body has been read.
 type answer struct {
 	t      testing.TB
 	what   string
@@ -100,7 +100,7 @@ func (w *world) do(method, path, body string, header ...string) *answer {
 	}
 	req.URL.Opaque = path // as written: nothing escaped or cleaned
 	if strings.HasPrefix(path, "//") {
-		req.URL.Opaque = "//" + w.addr + path // which asks with a whole URL
+		req.URL.Opaque = "//" + w.addr + path // sends an absolute URL
 	}
 	if strings.HasPrefix(body, "{") || strings.HasPrefix(body, "[") {
 		req.Header.Set("Content-Type", "application/json")
@@ -130,7 +130,7 @@ func (w *world) do(method, path, body string, header ...string) *answer {
 	return &answer{t: w.t, what: method + " " + path, status: resp.StatusCode, header: resp.Header, body: string(b)}
 }
 
-// want checks the status and, unless it is "", the whole body without the line end of JSON.
+// want checks the status. If body is not "", it also checks the body, ignoring the newline after JSON.
 func (a *answer) want(status int, body string) *answer {
 	a.t.Helper()
 	if a.status != status {
@@ -159,8 +159,7 @@ func (a *answer) lacks(name string) *answer {
 	return a
 }
 
-// problem checks that the answer is a problem with a code and an outcome, "" for a read,
-// and that its detail says something.
+// problem checks the code and outcome ("" for a read) of a problem, and that its detail contains each text in says.
 func (a *answer) problem(code api.Code, outcome string, says ...string) *answer {
 	a.t.Helper()
 	status := api.Statuses[code]

@@ -19,8 +19,8 @@ import (
 	"todod/server/nodeerr"
 )
 
-// postImport imports a file in parts of up to 1,000 entries. Each part is one command, so it is applied completely or
-// not at all. Entries are found again by their uid, so a client can send the same file again.
+// postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a
+// client can safely resend the file.
 func postImport(req *request) error {
 	im, err := newImporter(req)
 	if err != nil {
@@ -39,7 +39,7 @@ func postImport(req *request) error {
 	req.noTimeLimit()
 	if err := im.run(&body{from: timedReader{req}}); err != nil {
 		req.drain()
-		return im.broke(err)
+		return im.interrupted(err)
 	}
 	report := im.report.api()
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(max(report.Rev, im.saw), 10)}
@@ -147,8 +147,8 @@ func (im *importer) run(from io.Reader) error {
 	return broken
 }
 
-// broke returns the error of an import that broke off, with the report so far.
-func (im *importer) broke(err error) error {
+// interrupted returns the error for an interrupted import, with the report so far.
+func (im *importer) interrupted(err error) error {
 	f := *asFailure(err)
 	for _, o := range im.late {
 		o.line.Remarks = append(o.line.Remarks, "its parent was not set: the import broke off first")
@@ -165,7 +165,7 @@ func (im *importer) broke(err error) error {
 	return &f
 }
 
-// report collects what was done with each line.
+// report collects the outcome of each line.
 type report struct {
 	list, format                              string
 	dry                                       bool
@@ -182,8 +182,8 @@ func (r *report) rev() uint64 {
 	return r.revs[len(r.revs)-1]
 }
 
-// took notes the rev of a command that changed something.
-func (r *report) took(res *fsm.Result) {
+// recordRev records the rev of a command if it changed anything.
+func (r *report) recordRev(res *fsm.Result) {
 	if slices.ContainsFunc(res.Items, func(it todo.Item) bool { return it.Changed }) {
 		r.revs = append(r.revs, res.Rev)
 	}

@@ -28,7 +28,7 @@ type importer struct {
 	opt   format.Options
 	dry   bool
 	key   string
-	zone  string // of the person who sent the file, "" if they did not say
+	zone  string // the sender's time zone, or "" if not given
 	names format.Namer
 
 	seed   maphash.Seed
@@ -41,12 +41,12 @@ type importer struct {
 
 // target is an entry of the file that was already read. It is small, because a file may have a million.
 type target struct {
-	id   uint64 // in the list; 0 before the entry is added, and in a dry run
-	says uint32 // hash of its title
-	line int32  // negative if the entry was refused
+	id        uint64 // in the list; 0 before the entry is added, and in a dry run
+	titleHash uint32 // hash of its title
+	line      int32  // negative if the entry was refused
 }
 
-// refused returns the target as that of a refused entry.
+// refused returns a copy of t that is marked as refused.
 func (t target) refused() target {
 	t.line = min(t.line, -t.line)
 	return t
@@ -68,7 +68,7 @@ type item struct {
 // orphan is an entry that comes before its parent in the file.
 type orphan struct {
 	line api.ImportLine
-	it   *item // only what names the parent is kept
+	it   *item // holds only the reference to the parent
 }
 
 func (im *importer) hash(uid string) uint64 { return max(1, maphash.String(im.seed, uid)) }
@@ -81,14 +81,14 @@ func (im *importer) taken(uid string) bool {
 
 // item checks an entry of the file and remembers it.
 func (im *importer) item(e *format.Entry) (*item, error) {
-	if e.UID == "" && e.List == im.list && e.ID != 0 && !e.Created.IsZero() { // an answer of the API that was saved
+	if e.UID == "" && e.List == im.list && e.ID != 0 && !e.Created.IsZero() { // the file is a saved API response
 		e.UID = todo.MakeUID(im.mark, e.ID, e.Created.UnixMilli())
 	}
 	it := &item{line: e.Line, remarks: e.Remarks, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
 	it.hash = im.hash(it.uid)
-	says := uint32(im.hash(e.Title))
+	titleHash := uint32(im.hash(e.Title))
 	if first, twice := im.known[it.hash]; twice {
-		if first.says == says {
+		if first.titleHash == titleHash {
 			return nil, fmt.Errorf("the file has this to-do twice: line %d is the same", max(first.line, -first.line))
 		}
 		// A row that was copied and changed in a spreadsheet is a new to-do.
@@ -108,7 +108,7 @@ func (im *importer) item(e *format.Entry) (*item, error) {
 	if e.ID != 0 {
 		im.ids[e.ID] = it.hash
 	}
-	me := target{line: int32(it.line), says: says}
+	me := target{line: int32(it.line), titleHash: titleHash}
 	im.known[it.hash] = me.refused()
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent = it.uid, 0
@@ -151,7 +151,7 @@ func (im *importer) take(part []*item) error {
 	return nil
 }
 
-// propose works operations out and applies them. It tries again after a refusal with one of the codes.
+// propose plans operations and applies them. It retries after a refusal with one of the codes in again.
 func (im *importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.Code) (fsm.Result, error) {
 	ctx, cancel := context.WithTimeout(im.req.r.Context(), im.req.s.cfg.StreamTimeout)
 	defer cancel()
@@ -161,7 +161,7 @@ func (im *importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.
 			if ops := plan(r); !im.dry {
 				cmd = todo.Command{Ops: ops, Batch: true, Zone: im.zone}
 			}
-			if im.key != "" { // the key covers the operations, because a part that was worked out again is another request
+			if im.key != "" { // hash the operations into the key, because a replanned part is a different request
 				sum := sha256.Sum256(append([]byte(im.key+"\x00"), fsm.EncodeTodo(&cmd)...))
 				opt.Key = hex.EncodeToString(sum[:])
 			}
@@ -171,11 +171,11 @@ func (im *importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.
 	})
 }
 
-// plan is what to do with a part.
+// plan holds the operations for one part.
 type plan struct {
 	part []*item
 	did  []string
-	ids  []uint64 // of those that exist in the list
+	ids  []uint64 // of items that already exist in the list
 	late []bool   // their parent comes later in the file
 	ops  []todo.Op
 	item []int // the item of each operation
@@ -221,8 +221,8 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 	return p
 }
 
-// parent returns the parent of an item: its id, or the operation that adds it, or neither for none. It is not known
-// yet if it comes later in the file.
+// parent returns the id of an item's parent, or the operation that adds the parent. Both are 0 for a top-level item. known is
+// false if the parent comes later in the file.
 func (im *importer) parent(r *server.Reading, it *item, made map[uint64]uint64) (id, of uint64, known bool) {
 	if it.above == 0 {
 		return 0, 0, it.of == 0
@@ -278,9 +278,9 @@ func sameJSON(a, b string) bool {
 	return reflect.DeepEqual(v, w)
 }
 
-// settle records what was done with a part.
+// settle records the outcome of a part.
 func (im *importer) settle(p *plan, res *fsm.Result) {
-	im.report.took(res)
+	im.report.recordRev(res)
 	for n := range res.Items {
 		p.ids[p.item[n]] = res.Items[n].Entry.ID
 	}
@@ -315,7 +315,7 @@ const (
 	goneParent = "its parent was refused: it was left without one"
 )
 
-// adoptPart is take for entries that lack only their parent.
+// adoptPart sets the parents of one batch of orphans.
 func (im *importer) adoptPart(part []orphan) error {
 	for {
 		var at []int
@@ -328,7 +328,7 @@ func (im *importer) adoptPart(part []orphan) error {
 		}
 		switch res.Code {
 		case todo.OK:
-			im.report.took(&res)
+			im.report.recordRev(&res)
 			for i := range part {
 				im.report.add(part[i].line)
 			}

@@ -16,7 +16,7 @@ import (
 	"todod/httpapi/strict"
 )
 
-// accept makes a handler from a function that turns a body into an answer. Nothing as In means no body, as Out it means 204.
+// accept adapts a function from request body to response body into a handler. The type nothing means no body as In, 204 as Out.
 func accept[In, Out any](do func(*request, *In) (Out, error)) handler {
 	return func(req *request) error {
 		var in In
@@ -31,7 +31,7 @@ func accept[In, Out any](do func(*request, *In) (Out, error)) handler {
 	}
 }
 
-// nothing is the type of a body that is not there.
+// nothing is the type of an empty body.
 type nothing struct{}
 
 // decode reads the JSON body strictly into in.
@@ -80,8 +80,8 @@ func checkRepeatFrom(body any) error {
 	return nil
 }
 
-// isJSON refuses a body that is not declared as JSON. A browser sends such a body to another site only after a preflight
-// request, so this also stops forms of foreign pages.
+// isJSON refuses a body that is not declared as JSON. Browsers send JSON to another site only after a preflight request, so this
+// also blocks cross-site forms.
 func (req *request) isJSON() error {
 	if err := req.isPlain(); err != nil {
 		return err

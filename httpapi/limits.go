@@ -38,17 +38,17 @@ const (
 	// flushText is how many bytes of a long text answer are collected before they are written.
 	flushText = 32 << 10
 
-	// maxScan is how many rows one page of a filter looks at, some 5 ms. A short page has a next one.
+	// maxScan limits the rows scanned for one filtered page, about 5 ms. The next page continues the scan.
 	maxScan = 20_000
-	// maxSort is how many rows may be looked at to sort them: the largest list fits, some 0.3 s.
+	// maxSort limits the rows scanned for a sort. It covers the largest list, about 0.3 s.
 	maxSort = todo.MaxEntries + maxScan
-	// A page sorted by date first looks at dateScanRows rows by date for each one that it needs, plus one in
-	// dateScanShare of the list. If that is not enough, the attempt was wasted and the page costs a third more.
+	// A page sorted by date first tries the date index. Its budget is dateScanRows rows per result, plus 1/dateScanShare of the
+	// list. If the budget runs out, the wasted attempt makes the page cost a third more.
 	dateScanRows  = 8
 	dateScanShare = 20
 	// listRows is the cost of finding a list, in rows.
 	listRows = 3
-	// slotRows is how many rows a request may look at before it needs a scanSlot. That is too short to matter.
+	// slotRows is how many rows a request may scan without a scanSlot. Such a scan is negligible.
 	slotRows = 4096
 
 	// headerTimeout and bodyTimeout limit how long a client may take to send a header and a body. A slow client
@@ -65,8 +65,8 @@ const (
 	streamTimeout = 30 * time.Second
 	// requestTimeout is the default for Config.RequestTimeout.
 	requestTimeout = 5 * time.Second
-	// heartbeat is the interval between signs of life in a quiet stream. It is below the idle timeouts of common
-	// proxies and of our clients (30 s).
+	// heartbeat is the keep-alive interval of an idle stream. It is below the idle timeouts of common proxies and of our clients
+	// (30 s).
 	heartbeat = 10 * time.Second
 	// retryAfter, in seconds, goes with 429 and 503. An election takes less.
 	retryAfter = "1"

@@ -14,8 +14,8 @@ import (
 	"todod/server"
 )
 
-// getLists sends a page of lists in the byte order of their names. Its ETag is that of the whole store, because the set of
-// lists has no rev of its own.
+// getLists sends a page of lists in the byte order of their names. The ETag uses the global rev, because the set of lists has no
+// separate rev.
 var getLists = paged(
 	func(req *request) []string { return []string{"lists", req.query.lists()} },
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.Lists, err error) {
@@ -36,7 +36,7 @@ var getLists = paged(
 		return page, nil
 	})
 
-// lists returns what the names begin with of the lists that the request asks for: those in the trash if it says so.
+// lists returns the name prefix of the requested lists. With deleted=true it selects lists in the trash.
 func (q *query) lists() string {
 	if q.is("deleted") {
 		return todo.TrashPrefix + q.prefix()
@@ -110,7 +110,7 @@ func patchList(req *request) error {
 	return req.changeList(http.StatusOK, op)
 }
 
-// changeList does an operation to the list in the path and answers with the list as this node has it then.
+// changeList applies an operation to the list in the path and responds with the updated list from the local replica.
 func (req *request) changeList(status int, op todo.Op) error {
 	res, err := req.writeHere(op)
 	if err != nil {
@@ -129,7 +129,7 @@ func (req *request) changeList(status int, op todo.Op) error {
 	}
 	req.tag(r.Epoch(), l.Rev)
 	if status == http.StatusCreated {
-		req.w.Header()["Location"] = []string{beforeList + url.PathEscape(l.Name)}
+		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(l.Name)}
 	}
 	return req.sendJSON(status, applicationJSON, wireList(r.View, &l))
 }

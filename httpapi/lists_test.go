@@ -13,7 +13,7 @@ func TestListsHaveFields(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","uid":"u"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob", `{"title":"Bob's","colour":"#3366cc","archived":true,"sort":"-priority,due"}`).
 		want(200, `{"name":"bob","entries":1,"open":1,"rev":2,"title":"Bob's","colour":"#3366cc","archived":true,"sort":"-priority,due"}`).has("ETag", `"7.2"`)
-	w.do("PATCH", "/v1/lists/bob", `{"archived":true}`).want(200, "").has("ETag", `"7.2"`) // as it was
+	w.do("PATCH", "/v1/lists/bob", `{"archived":true}`).want(200, "").has("ETag", `"7.2"`) // unchanged
 	w.do("PATCH", "/v1/lists/bob", `{"title":"x"}`, `If-Match: "7.1"`).problem(api.CodePrecondition, "not_applied", "")
 	w.do("PATCH", "/v1/lists/bob", `{"title":null,"archived":false,"colour":"","sort":null}`).want(200, `{"name":"bob","entries":1,"open":1,"rev":3}`)
 	w.do("PATCH", "/v1/lists/none", `{"title":"x"}`).problem(api.CodeNotFound, "not_applied", "no list")
@@ -38,8 +38,7 @@ func TestAnEmptyListIsCreated(t *testing.T) {
 	w.do("GET", "/v1/lists", "").want(200, `{"lists":[{"name":"c","entries":0,"open":0,"rev":2,"colour":"#3366cc"}]}`)
 }
 
-// A list keeps its entries, their ids and what they are found by under another name, and has its old name for itself until
-// a new list has it.
+// A renamed list keeps its entries, ids and indexes. Its old name stays reserved until a new list takes it.
 func TestAListGetsAnotherName(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","uid":"u","date":"2018-12-19"}`).want(201, "")
@@ -64,7 +63,7 @@ func TestAListGetsAnotherName(t *testing.T) {
 	}
 }
 
-// In a group that is upgraded a cursor may come from a node of another release: its client begins anew, as after a restore.
+// During an upgrade, a cursor may come from another release. The client must start again, as after a restore.
 func TestCursorsOfOtherReleases(t *testing.T) {
 	w := newWorld(t)
 	for _, list := range []string{"ann", "bob"} {

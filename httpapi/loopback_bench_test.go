@@ -20,8 +20,8 @@ import (
 
 const loopbackLists, loopbackEntries = 1000, 5
 
-// BenchmarkLoopback is requests to a real node, a group of one, over real connections. CPU is that of this process,
-// client and all; the floor is a handler of net/http that sends the same bytes.
+// BenchmarkLoopback sends requests to a real single-node cluster over real connections. The CPU time includes the client. The
+// floor is a bare net/http handler that sends the same bytes.
 func BenchmarkLoopback(b *testing.B) {
 	n, err := server.Open(server.Config{ID: "n1", Data: b.TempDir(), Raft: "127.0.0.1:0"})
 	if err != nil {
@@ -48,7 +48,7 @@ func BenchmarkLoopback(b *testing.B) {
 	b.Run("post", func(b *testing.B) { loopback(b, addr, post, "") })
 }
 
-// waitForLeader writes a command once the node leads its group.
+// waitForLeader writes a command once the node is the leader.
 func waitForLeader(b *testing.B, n *server.Node, cmd todo.Command) {
 	for {
 		if _, err := n.Write(context.Background(), cmd, server.WriteOptions{}); err == nil {
@@ -119,7 +119,7 @@ func loopback(b *testing.B, addr, format, more string) {
 					b.Error(err)
 					return
 				}
-				got, err := c.Read(in) // net/http sends as small an answer at once
+				got, err := c.Read(in) // net/http sends a small response in one write
 				if err != nil || string(in[:10]) != "HTTP/1.1 2" || in[got-1] != '\n' {
 					b.Errorf("%v: %q", err, in[:got])
 					return
@@ -134,6 +134,6 @@ func loopback(b *testing.B, addr, format, more string) {
 
 func loopbackCPU() time.Duration {
 	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it does not fail for oneself
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // cannot fail for RUSAGE_SELF
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 )
 
-// metrics are what the node tells of its HTTP requests. The handles of all series are looked
-// up once, at the start: a lookup by label costs more than the count.
+// metrics holds the HTTP metrics of a node. The series are resolved once at startup, because a lookup by label costs more than an
+// increment.
 type metrics struct {
 	inFlight  prometheus.Gauge
 	requests  *prometheus.CounterVec

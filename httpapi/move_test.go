@@ -35,7 +35,7 @@ func TestMoveCopyAndPlace(t *testing.T) {
 	}
 	w.do("POST", "/v1/lists/bob/entries/3/copy", `{"to":"bob"}`).want(200, "").has("Location", "/v1/lists/bob/entries/4")
 	w.do("POST", "/v1/lists/bob/entries/4/place", `{"before":3}`).want(200, "").has("ETag", `"7.4"`)
-	w.do("POST", "/v1/lists/bob/entries/4/place", `{"first":true}`).want(200, "").has("ETag", `"7.4"`) // it is
+	w.do("POST", "/v1/lists/bob/entries/4/place", `{"first":true}`).want(200, "").has("ETag", `"7.4"`) // already first
 	w.do("POST", "/v1/lists/bob/entries/4/place", `{"after":9}`).problem(api.CodeConflict, "not_applied", "place names")
 	w.do("POST", "/v1/lists/bob/entries/9/place", `{"last":true}`).problem(api.CodeNotFound, "not_applied", "")
 	w.do("POST", "/v1/lists/bob/entries/4/place", `{"last":true}`, `If-Match: "7.1"`).problem(api.CodePrecondition, "not_applied", "")

@@ -1,6 +1,5 @@
-// Package httpapi is the public face of a node: its routes, its JSON, and what it
-// refuses. It decides nothing about lists or the group; it turns HTTP into calls of a Node
-// and their outcomes into answers.
+// Package httpapi implements the public HTTP API of a node: routes, JSON and request validation. It contains no rules about lists
+// or the cluster. It turns requests into calls to a Node, and their results into responses.
 package httpapi
 
 import (
@@ -15,8 +14,7 @@ import (
 	"todod/server/events"
 )
 
-// Node is a node of a group as this package sees it. *server.Node is one; its methods say
-// what they promise. All of them may be called concurrently.
+// Node is the part of *server.Node that this package uses. The methods are documented there. All are safe for concurrent use.
 type Node interface {
 	Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error)
 	Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error)

@@ -21,16 +21,15 @@ import (
 	"todod/server/nodeerr"
 )
 
-// testNode is a Node over a real replica that applies what is written at once, without a
-// group: so its answers about lists are those of a real node. About the group it says what
-// the test sets.
+// testNode is a Node that applies writes directly to a real replica, without Raft. Lists behave as on a real node. The test
+// controls the cluster state.
 type testNode struct {
 	replica *fsm.Replica
 	writes  atomic.Int64 // commands that got as far as being applied
 
 	mu    sync.Mutex
 	index uint64
-	now   int64 // leader time, Unix ms: a ms for each write
+	now   int64 // leader time in Unix ms; each write adds 1
 
 	signIns attempts.Table
 	group
@@ -38,23 +37,23 @@ type testNode struct {
 	log    []events.Event
 }
 
-// group is what a test sets.
+// group is the cluster state that a test controls.
 type group struct {
 	writeErr, readErr, groupErr, readyErr error
 	panics                                any         // a write and a read panic with it
 	late                                  bool        // writeErr comes after the write was applied: its answer is lost
 	before                                func()      // is called before the next write
-	failAfter                             int         // writes end with no leader after so many, if it is not 0
-	answers                               *fsm.Result // instead of what a write came to
+	failAfter                             int         // if not 0, writes fail with no leader after this many
+	answers                               *fsm.Result // overrides the result of a write
 	level                                 server.Level
 	contact                               time.Duration
 	cluster                               server.Cluster
 	registry                              server.Registry
 	alive                                 *bool
-	backup                                io.ReadCloser // instead of the replica's
-	asked                                 []any         // what was asked of the group
-	clock                                 int64         // at which sign-ins are counted, Unix ms
-	left                                  time.Duration // of the deadline of the last write or read
+	backup                                io.ReadCloser // overrides the replica's backup
+	asked                                 []any         // recorded cluster calls
+	clock                                 int64         // time for counting sign-ins, Unix ms
+	left                                  time.Duration // time until the deadline of the last write or read
 }
 
 const testEpoch = 7
@@ -90,7 +89,7 @@ func (n *testNode) look() group {
 	return n.group
 }
 
-// apply applies a log entry, and returns what its first command came to.
+// apply applies a log entry and returns the result of its first command.
 func (n *testNode) apply(cmds ...*fsm.Command) fsm.Result {
 	n.index++
 	n.now++
@@ -307,7 +306,7 @@ func (n *testNode) Events(ctx context.Context, since uint64) ([]events.Event, er
 	}
 }
 
-// slowNode takes its time over a write, and gives up when the caller is gone.
+// slowNode delays a write, and gives up if the caller cancels.
 type slowNode struct {
 	*testNode
 	hold time.Duration

@@ -11,20 +11,20 @@ import (
 	"todod/server/nodeerr"
 )
 
-// outcomes is what was asked and answered, and whether it was so.
+// outcomes checks reported outcomes against the store and records which were seen.
 type outcomes struct {
 	*world
 	seen map[api.Code]map[string]bool
 }
 
-// stored is all that lists come to: the rev, and the hash of all rows.
+// stored summarises the store as its rev and the hash of all rows.
 func (o *outcomes) stored() string {
 	_, rev := o.node.replica.Applied()
 	return fmt.Sprint(rev, o.node.replica.Hash().Set)
 }
 
-// check sends a request and expects an error with an outcome that the store bears out: with
-// not_applied nothing changed, with applied something did. For unknown the case says which it was.
+// check sends a request and expects an error whose outcome matches the store: no change for not_applied, a change for applied.
+// For unknown, the argument changes gives the expectation.
 func (o *outcomes) check(code api.Code, outcome string, changes bool, method, path, body string, header ...string) {
 	o.t.Helper()
 	before := o.stored()
@@ -38,8 +38,7 @@ func (o *outcomes) check(code api.Code, outcome string, changes bool, method, pa
 	o.seen[code][outcome] = true
 }
 
-// Every code of an error, by every way that leads to it, says what became of the write, and the
-// store agrees. A code without a case here fails.
+// Every error code reports the true outcome of the write, on every path that produces it. A code without a case fails the test.
 func TestOutcomesAreTrue(t *testing.T) {
 	o := &outcomes{newWorld(t), map[api.Code]map[string]bool{}}
 	o.odd.Store(true)
@@ -59,7 +58,7 @@ func TestOutcomesAreTrue(t *testing.T) {
 	}
 }
 
-// signIns are refused in a cluster with accounts, so they get a world of their own.
+// signIns checks refused sign-ins. They need a separate world with accounts.
 func (o *outcomes) signIns() {
 	in := &outcomes{newWorld(o.t, atItsTime), o.seen}
 	in.do("POST", "/v1/people", `{"name":"ann"}`).want(200, "")
@@ -70,7 +69,7 @@ func (o *outcomes) signIns() {
 	in.check(api.CodeLocked, api.NotApplied, false, "POST", "/v1/session", signInBody("ann", "wrong"))
 }
 
-// ownRefusals are those of this package, before the node hears of anything.
+// ownRefusals checks the requests that this package refuses before it calls the node.
 func (o *outcomes) ownRefusals() {
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
 	for _, c := range []struct {
@@ -105,8 +104,7 @@ func (o *outcomes) ownRefusals() {
 	}
 }
 
-// refusalsOfTheLists are results of Apply: the first time, and again under a key, which stores the
-// answer and nothing else.
+// refusalsOfTheLists checks refusals by Apply, without and with an idempotency key. The key stores only the response.
 func (o *outcomes) refusalsOfTheLists() {
 	o.add("bob", "entry that moved", "")
 	o.do("POST", "/v1/lists/bob/entries/21/move", `{"to":"eve"}`).want(200, "")
@@ -155,7 +153,7 @@ func (o *outcomes) refusalsOfTheLists() {
 	if o.stored() != before {
 		o.t.Error("a replay or another request under its key changed something")
 	}
-	// What takes a million keys or entries is shown in package fsm: here only how it is told.
+	// Package fsm tests the cases that need a million keys or entries. This checks only the response.
 	for code, want := range map[todo.Code]api.Code{todo.ListFull: api.CodeConflict, todo.Moved: api.CodeMoved, fsm.KeysFull: api.CodeKeysFull} {
 		o.node.set(func(g *group) { g.answers = &fsm.Result{Code: code} })
 		o.check(want, api.NotApplied, false, "POST", "/v1/lists/bob/entries", `{"title":"a"}`)
@@ -163,15 +161,15 @@ func (o *outcomes) refusalsOfTheLists() {
 	o.node.set(func(g *group) { *g = group{} })
 }
 
-// failuresOfTheNode is every kind of failure with every outcome, on every route that writes. One whose outcome
-// is not known may have been applied or not.
+// failuresOfTheNode checks every kind of failure with every outcome on every write route. With an unknown outcome, the write may
+// or may not have been applied.
 func (o *outcomes) failuresOfTheNode() {
 	id := 0
 	for kind := nodeerr.NoLeader; int(kind) < len(kindCodes); kind++ {
 		for _, outcome := range []nodeerr.Outcome{nodeerr.NotApplied, nodeerr.Applied, nodeerr.Unknown} {
 			for _, late := range []bool{false, true} {
 				if late && outcome == nodeerr.NotApplied || !late && outcome == nodeerr.Applied {
-					continue // the node would lie: server has tests of its own for that
+					continue // the node would be lying; package server tests that
 				}
 				id++
 				entry := fmt.Sprint("/v1/lists/bob/entries/", id%20+1)
@@ -190,7 +188,7 @@ func (o *outcomes) failuresOfTheNode() {
 					o.node.set(func(g *group) {
 						g.writeErr, g.late = &nodeerr.Error{Kind: kind, Outcome: outcome, Detail: "what happened"}, late
 					})
-					o.check(told(kind, outcome), outcome.String(), late, c.method, c.path, c.body)
+					o.check(wantCode(kind, outcome), outcome.String(), late, c.method, c.path, c.body)
 				}
 			}
 		}
@@ -198,8 +196,8 @@ func (o *outcomes) failuresOfTheNode() {
 	o.node.set(func(g *group) { *g = group{} })
 }
 
-// told is the code of a failed write: 429 and 503 promise that nothing was done, 504 that nobody knows.
-func told(kind nodeerr.Kind, outcome nodeerr.Outcome) api.Code {
+// wantCode returns the code of a failed write. 429 and 503 mean not applied, and 504 means unknown.
+func wantCode(kind nodeerr.Kind, outcome nodeerr.Outcome) api.Code {
 	code := kindCodes[kind]
 	status := api.Statuses[code]
 	switch {
@@ -211,7 +209,7 @@ func told(kind nodeerr.Kind, outcome nodeerr.Outcome) api.Code {
 	return code
 }
 
-// defects are failures that nobody foresaw: before the write, in it, and after it was applied.
+// defects checks unexpected failures before, during and after a write.
 func (o *outcomes) defects() {
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
 	for _, late := range []bool{false, true} {
@@ -227,7 +225,7 @@ func (o *outcomes) defects() {
 	o.node.set(func(g *group) { *g = group{} })
 }
 
-// reads have no outcome; some codes are theirs alone.
+// reads checks the codes that only reads return. Reads have no outcome.
 func (o *outcomes) reads() {
 	old := cursor{epoch: testEpoch - 1, query: hashQuery("lists", ""), text: "a"}.String()
 	o.check(api.CodeGone, "", false, "GET", "/v1/lists?cursor="+old, "")

@@ -14,7 +14,7 @@ import (
 	"todod/server/dial"
 )
 
-// How long one-time links last. An invitation may lie in a mailbox for some days.
+// The lifetimes of one-time links. An invitation may stay unread for days.
 const (
 	inviteFor = 7 * 24 * time.Hour
 	resetFor  = time.Hour
@@ -32,7 +32,7 @@ var getPeople = view(func(_ *request, r *server.Reading) (api.People, error) {
 	return out, nil
 })
 
-// postPerson makes an account. The first one begins the accounts of the cluster, so that person must not lose the link.
+// postPerson creates an account. The first account turns on authentication for the cluster, so its link must not be lost.
 func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	name, err := todo.PersonName(in.Name)
 	if err != nil {
@@ -42,10 +42,10 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	if in.Admin {
 		p.Role = fsm.Admin
 	}
-	switch _, err := req.whoAsks(); err {
+	switch _, err := req.caller(); err {
 	case nil:
 		return req.sendLink(p, inviteFor)
-	case errNoAccounts: // whoever makes the first account is there to use the link
+	case errNoAccounts: // the creator of the first account uses the link at once
 		if a := req.s.guard.arrival(req.r); !fromAdminSocket(req.r) && (!a.loopback || a.forwarded) {
 			return out, fail(api.CodeForbidden, "the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
 		}
@@ -55,7 +55,7 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 	}
 }
 
-// resetPerson ends everything with which a person could sign in, and makes a new link.
+// resetPerson revokes all credentials of a person and creates a new link.
 func resetPerson(req *request, _ *nothing) (out api.Link, err error) {
 	p, err := req.personInPath()
 	if err != nil {
@@ -74,7 +74,7 @@ func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, e
 	}
 	link := req.address() + "/welcome#" + code
 	if pin := req.s.cfg.Pin(); pin != "" && strings.HasPrefix(link, dial.HTTPS) {
-		link += "." + pin // 'todo login' trusts the node by it
+		link += "." + pin // 'todo login' verifies the node with this pin
 	}
 	return api.Link{Person: p.Name, Link: link, Ends: time.UnixMilli(res.Time).Add(lasts).UTC().Truncate(time.Second)}, nil
 }
@@ -82,7 +82,7 @@ func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, e
 // address returns the URL of this node for people.
 func (req *request) address() string {
 	switch {
-	case fromAdminSocket(req.r) && len(req.s.cfg.Advertised) > 0: // it has no host
+	case fromAdminSocket(req.r) && len(req.s.cfg.Advertised) > 0: // requests on the socket have no usable host
 		return dial.URL(req.s.cfg.Advertised[0])
 	case req.isSecure():
 		return "https://" + req.r.Host

@@ -54,7 +54,7 @@ func (p *people) as(name, method, path, body string, header ...string) *answer {
 	return p.do(method, path, body, header...)
 }
 
-// list makes a list of Ann with to-dos 1 and 2 and, in the trash, 3. Eve may write it and Bob read it. It returns the rev of the last change.
+// list creates Ann's list with to-dos 1 and 2, and 3 in the trash. Eve may write and Bob may read. It returns the last rev.
 func (p *people) list(name string) uint64 {
 	p.t.Helper()
 	by := server.WriteOptions{Principal: fsm.HashSecret(p.secrets["ann"])}

@@ -28,7 +28,7 @@ func wirePreferences(v *fsm.View) api.Preferences {
 	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt)}
 	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
 		if text := v.Preference(name); text != "" {
-			_ = json.Unmarshal([]byte(text), to) // this program encoded it, unless somebody edited a backup
+			_ = json.Unmarshal([]byte(text), to) // can fail only if somebody edited a backup
 		}
 	}
 	return out
@@ -71,7 +71,7 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 }
 
 func preference(name string, value any) fsm.Preference {
-	text, _ := json.Marshal(value) // strings: it cannot fail
+	text, _ := json.Marshal(value) // encoding strings cannot fail
 	return fsm.Preference{Name: name, Value: string(text)}
 }
 

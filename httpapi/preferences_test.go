@@ -6,7 +6,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// Everybody has their own preferences, and the first person those from the time before there were accounts.
+// Preferences are per person. The first person inherits those set before there were accounts.
 func TestPreferences(t *testing.T) {
 	w := newWorld(t)
 	w.do("GET", "/v1/preferences", "").want(200, `{"lists":[],"filters":[]}`)

@@ -31,22 +31,22 @@ type arrival struct {
 	loopback  bool // at an address that only this machine reaches
 	secure    bool // by HTTPS
 	proxy     bool // from a proxy that the operator named
-	forwarded bool // some proxy says that it forwarded the request
+	forwarded bool // it has a forwarding header
 }
 
 func (g *guard) arrival(r *http.Request) arrival {
 	return arrival{loopback: isLoopback(r), secure: r.TLS != nil, proxy: g.isProxy(remoteIP(r)), forwarded: isProxied(r.Header)}
 }
 
-// refuse decides whether a request may come this way.
+// refuse returns an error unless this table allows the request:
 //
 //	loopback                                 HTTP and HTTPS
 //	another address                          HTTPS. Without accounts, only probes are answered
 //	another address, from a named proxy      HTTP too
 //	another address, --insecure, no accounts HTTP too, and everything is answered
 //
-// With accounts, a request that was forwarded must come from a named proxy: all clients of another one would share an address, and be
-// locked out together when one of them guesses passwords.
+// With accounts, a forwarded request must come from a named proxy. The clients of any other proxy would share one address, so one
+// client that guesses passwords would lock them all out.
 func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
 	insecure = insecure && !accounts
 	probe := r.URL.Path == "/livez" || r.URL.Path == "/readyz"
@@ -78,8 +78,8 @@ func (g *guard) isProxy(ip netip.Addr) bool {
 	return false
 }
 
-// clientIP returns the address of the client. Behind named proxies that is the last address in X-Forwarded-For that is none of them:
-// what comes before it may be invented.
+// clientIP returns the address of the client. Behind named proxies it is the last address in X-Forwarded-For that is not such a
+// proxy. Earlier addresses may be forged.
 func (g *guard) clientIP(r *http.Request) netip.Addr {
 	client := remoteIP(r)
 	hops := strings.Split(strings.Join(r.Header["X-Forwarded-For"], ","), ",")

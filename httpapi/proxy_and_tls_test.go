@@ -9,15 +9,15 @@ import (
 	"testing"
 )
 
-// Who may use which address, with what.
+// Each combination of address, protocol and proxy is accepted or refused as documented.
 func TestArrivals(t *testing.T) {
 	const https, setup, proxy = "speaks HTTPS: use https://", "run 'todod setup'", "--proxy 192.0.2.9"
 	for _, c := range []struct {
 		name               string
 		a                  arrival
 		accounts, insecure bool
-		says               string // "" if it is let in
-		probe              string // what a probe is told
+		says               string // "" if it is accepted
+		probe              string // the response to a probe
 	}{
 		{"loopback", arrival{loopback: true}, false, false, "", ""},
 		{"loopback, accounts", arrival{loopback: true}, true, false, "", ""},
@@ -54,10 +54,10 @@ func TestClientIP(t *testing.T) {
 		forwarded    []string
 	}{
 		{"192.0.2.1:99", "192.0.2.1", nil},
-		{"192.0.2.1:99", "192.0.2.1", []string{"198.51.100.1"}}, // it is no proxy, so it may say what it likes
+		{"192.0.2.1:99", "192.0.2.1", []string{"198.51.100.1"}}, // not a proxy, so its header is ignored
 		{"10.0.0.1:99", "10.0.0.1", nil},
 		{"10.0.0.1:99", "198.51.100.1", []string{"198.51.100.1"}},
-		{"[::1]:99", "198.51.100.1", []string{"203.0.113.5, 198.51.100.1"}}, // the client invented the first one
+		{"[::1]:99", "198.51.100.1", []string{"203.0.113.5, 198.51.100.1"}}, // the client forged the first address
 		{"[::ffff:10.0.0.1]:99", "198.51.100.1", []string{"203.0.113.5", "198.51.100.1, 10.9.9.9"}},
 		{"10.0.0.1:99", "2001:db8::1", []string{"[2001:db8::1]:4711"}},
 		{"10.0.0.1:99", "198.51.100.1", []string{"198.51.100.1:80"}},

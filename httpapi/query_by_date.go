@@ -9,12 +9,12 @@ import (
 	"todod/fsm/todo/filter"
 )
 
-// dateScan finds a page sorted by date without scanning the whole list. It walks the index by date from the last page
-// until the days are later than those of this page. A row costs six times as much that way, and entries without a
-// date are not in the index. So it gives up if it takes too long or if such entries belong to the page.
+// dateScan finds a page sorted by date without scanning the whole list. It walks the date index from the end of the previous page
+// until this page is full. An indexed row costs six times as much, and undated entries are not indexed. So it gives up if it
+// exceeds its row budget or if the page may include undated entries.
 type dateScan struct {
 	f     *finder
-	rows  int    // how many may still be looked at; 0 if it gave up
+	rows  int    // remaining row budget; 0 after giving up
 	top   string // the last date of the page so far
 	after string // the first date that is too late for the page
 }

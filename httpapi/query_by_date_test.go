@@ -21,8 +21,8 @@ import (
 	"todod/server"
 )
 
-// The pages of an order by date are those that one look at all entries gives: however many have no date, or are due on
-// another day in the caller's zone, and whether the index by date was enough for a page or not.
+// Pages sorted by date equal the result of a full scan. That holds for undated entries and for entries due on another day in the
+// caller's zone, whether or not the date index was enough.
 func TestAnAgendaIsWhatSortingAllGives(t *testing.T) {
 	node := newTestNode(t)
 	s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return aSaturday }})
@@ -74,7 +74,7 @@ func TestAnAgendaIsWhatSortingAllGives(t *testing.T) {
 	})
 }
 
-// sortedAll looks at all entries of the lists with a prefix.
+// sortedAll scans and sorts all entries of the lists with a prefix.
 func sortedAll(t *rapid.T, node *testNode, prefix, sort, text, zone, dates string) (names []string) {
 	at, err := due.Zone(zone)
 	if err != nil {

@@ -25,17 +25,17 @@ var (
 	termParams   = choiceParams[:7] // each is a term of a filter
 )
 
-// choice says which entries are requested, in which order, and which of their fields.
+// choice is a query for entries: filter, order and fields.
 type choice struct {
 	fsm.Query                // date, from, to, done and limit; After is where the page begins
 	expr      *filter.Expr   // nil for all
 	order     filter.Order   // nil for the order of the replica
 	fields    []string       // nil for all
-	zone      *time.Location // nil for that of each list
+	zone      *time.Location // nil means the zone of each list
 	now       time.Time      // of the first page, so that today is the same day on all pages
 	hash      uint64
-	from      cursor // the cursor of the last page, zero for the first one
-	after     place  // where the last page ended
+	from      cursor // the cursor from the previous page; zero on the first page
+	after     place  // where the previous page ended
 }
 
 // hasChoice reports whether one of choiceParams is given.
@@ -43,8 +43,8 @@ func (q *query) hasChoice() bool {
 	return slices.ContainsFunc(choiceParams, func(name string) bool { _, given := q.values[name]; return given })
 }
 
-// choice reads the parameters of a query for entries. The cursor is bound to where, which names the lists; for a
-// single list it is "", because that may be renamed.
+// choice parses the parameters of a query for entries. where identifies the lists and is hashed into the cursor. It is "" for a
+// single list, which may be renamed between pages.
 func (req *request) choice(where string) (*choice, error) {
 	q := &req.query
 	plain, err := req.entryQuery()
@@ -222,7 +222,7 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 	return nil
 }
 
-// appendSome appends one of several objects with only some of the fields of another one, which this program encoded.
+// appendSome appends an array element that has only the given fields of object. object must be valid JSON.
 func appendSome(b, object []byte, fields []string) []byte {
 	if b[len(b)-1] != '[' {
 		b = append(b, ',')

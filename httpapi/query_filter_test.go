@@ -22,7 +22,7 @@ import (
 	"todod/server"
 )
 
-// aSaturday is when it is in the tests of choices: half past three in Berlin, and Sunday already in Auckland.
+// aSaturday is the current time in the filter tests: 15:30 in Berlin, and already Sunday in Auckland.
 var aSaturday = time.Date(2018, 12, 22, 14, 30, 0, 0, time.UTC)
 
 func onSaturday(c *Config) { c.Now = func() time.Time { return aSaturday } }
@@ -76,7 +76,7 @@ func TestChoices(t *testing.T) {
 		{"tz=Europe/Berlin", "[1 2 3 4 5 6 7 8]"},
 		{"sort=title", "[1 4 7 2 8 3 6 5]"},
 		{"sort=-title&done=false", "[5 6 8 2 7 4 1]"},
-		{"sort=due", "[2 3 4 5 7 6 8 1]"}, // a call at 22:00 in UTC, then what has the whole day
+		{"sort=due", "[2 3 4 5 7 6 8 1]"}, // a call at 22:00 UTC, then all-day to-dos
 		{"sort=priority,-id", "[2 8 5 7 6 4 3 1]"},
 		{"sort=-priority", "[5 8 2 1 3 4 6 7]"},
 		{"sort=-date,title&filter=has:date", "[8 7 4 6 5 2 3]"},
@@ -159,7 +159,7 @@ func TestFieldsAreCut(t *testing.T) {
 	}
 }
 
-// What depends on the clock has no tag that could say that it is as it was.
+// A result that depends on the clock has no ETag.
 func TestTagsOfChoices(t *testing.T) {
 	w := atHome(t)
 	const list = "/v1/lists/bob/entries?"
@@ -173,7 +173,7 @@ func TestTagsOfChoices(t *testing.T) {
 	}
 }
 
-// All pages of a query are of the moment of the first: midnight does not come between two.
+// All pages of a query use the time of the first page, even across midnight.
 func TestAllPagesHaveTheSameToday(t *testing.T) {
 	now := aSaturday
 	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return now } })
@@ -244,7 +244,7 @@ func TestCursorsOfChoices(t *testing.T) {
 	}
 }
 
-// Whatever others do between the pages: what they leave alone comes once, in its order.
+// Unchanged entries appear once and in order, despite writes between the pages.
 func TestPagesStayRightWhileOthersWrite(t *testing.T) {
 	orders := map[string]func(a, b *api.Entry) int{
 		"":                func(a, b *api.Entry) int { return cmp.Or(strings.Compare(a.List, b.List), cmp.Compare(a.ID, b.ID)) },
@@ -326,8 +326,7 @@ func TestPagesStayRightWhileOthersWrite(t *testing.T) {
 	})
 }
 
-// However few entries a filter finds among many, a page costs no more than a look at so many of them, and all pages
-// together find all.
+// A page scans at most maxScan rows, however few match. All pages together contain every match.
 func TestPagesOfAFilterThatFindsLittle(t *testing.T) {
 	const maxScan = 200
 	w := newWorld(t, onSaturday, func(c *Config) { c.maxScan, c.maxSort = maxScan, 500 })
@@ -353,7 +352,7 @@ func TestPagesOfAFilterThatFindsLittle(t *testing.T) {
 	w.do("GET", "/v1/entries?sort=due&filter=due%3E2018-12-28&limit=1", "").want(200, `{"rev":6,"entries":[]}`) // found by the index
 }
 
-// The order that people gave a list has an index: a page of it does not look at the whole list, and the pages are in order.
+// The manual order has an index, so a page does not scan the whole list. The pages are in order.
 func TestPagesInOrderOfLargeList(t *testing.T) {
 	w := newWorld(t, onSaturday, func(c *Config) { c.maxScan, c.maxSort = 200, 200 })
 	w.node.fill(t, "bob", 600)
@@ -384,7 +383,7 @@ func TestPagesInOrderOfLargeList(t *testing.T) {
 	w.do("GET", "/v1/lists/bob/entries?sort=title", "").problem(api.CodeInvalid, "", "sort must be of at most 200 entries")
 }
 
-// A request that looks at many rows waits for others that do, and no longer than it may take. One that looks at few does not.
+// A large scan waits for a slot until its deadline. A small scan does not wait.
 func TestManyRowsWaitForASeat(t *testing.T) {
 	w := newWorld(t, onSaturday)
 	w.node.fill(t, "bob", slotRows)

@@ -13,8 +13,8 @@ import (
 	"todod/httpapi/strict"
 )
 
-// query has the parameters of a request that its route knows. The first that is wrong is kept in err, so that a handler checks once.
-// Reads and writes of lists check it themselves.
+// query holds the known parameters of a request. It keeps the first parse error in err, so a handler checks only once. The
+// helpers that read and write lists check err themselves.
 type query struct {
 	known  []string
 	values map[string]string
@@ -54,7 +54,7 @@ func (q *query) add(raw string, refuseUnknown bool) error {
 	return nil
 }
 
-// param returns what parse makes of a parameter, or the usual value if it is not given.
+// param parses a parameter. It returns usual if the parameter is absent.
 func param[T any](q *query, name string, usual T, parse func(string) (T, error)) T {
 	text, given := q.values[name]
 	if !given {
@@ -68,7 +68,7 @@ func param[T any](q *query, name string, usual T, parse func(string) (T, error))
 	return v
 }
 
-// require refuses a request without some parameters.
+// require records an error if any of the parameters is missing.
 func (q *query) require(names ...string) {
 	for _, name := range names {
 		if _, given := q.values[name]; !given {
@@ -77,7 +77,7 @@ func (q *query) require(names ...string) {
 	}
 }
 
-// oneOf returns a parameter that has a few values, or "".
+// oneOf returns a parameter that must be one of values, or "" if it is absent.
 func (q *query) oneOf(name, reason string, values ...string) string {
 	return param(q, name, "", func(text string) (string, error) {
 		if !slices.Contains(values, text) {
@@ -92,8 +92,7 @@ func (q *query) date(name string) string {
 	return param(q, name, "", func(text string) (string, error) { return text, todo.Date(text) })
 }
 
-// zone returns the time zone of the reader, who knows which day is today, and nil if they do not say: then that of each list
-// counts.
+// zone returns the client's time zone, which determines today's date. nil means the zone of each list.
 func (q *query) zone() *time.Location { return param(q, "tz", nil, due.Zone) }
 
 // limit returns the size of the page.
@@ -122,7 +121,7 @@ func (q *query) is(name string) bool {
 	return q.oneOf(name, "must be true or false", "true", "false") == "true"
 }
 
-// cursor returns where the page begins. It is zero for the first page: "" asks for that too, which suits a loop over pages.
+// cursor parses the cursor parameter. A missing or empty value gives the zero cursor, which selects the first page.
 func (q *query) cursor(hash uint64) (cursor, error) {
 	text := q.values["cursor"]
 	if text == "" {

@@ -21,19 +21,18 @@ type found struct {
 	todo.Entry
 }
 
-// head is one of the first entries in a sorted order.
+// head is a candidate for a sorted page.
 type head struct {
 	list string
 	id   uint64
 	key  []byte // the sort key
 }
 
-// finder collects a page of entries. Its cost is limited by the rows that it looks at, not by those that it finds, so
-// a page may be short or empty and still have a next one.
+// finder collects a page of entries. It limits the rows scanned, so a page may be short or empty and still have a successor.
 //
-// In the order of the replica, a page continues after the last row of the one before. In a sorted order, each page
-// looks at all rows, unless an index has that order, and keeps the first ones after the last key. An entry whose key does
-// not change therefore appears exactly once.
+// In storage order, a page continues after the last row of the previous page. A sorted page scans all rows, unless an index has
+// that order, and keeps the smallest keys after the previous page. An entry whose key does not change therefore appears exactly
+// once.
 type finder struct {
 	*choice
 	view     *fsm.View
@@ -52,12 +51,12 @@ type finder struct {
 	only bool   // it is the only list
 	key  []byte // buffer for a sort key
 
-	heads   heads   // of a sorted order
-	page    []found // of the order of the replica
+	heads   heads   // results of a sorted query
+	page    []found // results in storage order
 	scanned int     // rows so far
 	pause   int     // the number of rows at which to ask for the scanSlot again
 	more    bool
-	last    place  // the last row that was looked at, in the order of the replica
+	last    place  // the last row scanned, in storage order
 	date    []byte // of the last row
 	err     error
 }
@@ -71,7 +70,7 @@ func newFinder(c *choice, v *fsm.View, scanSlot *scanSlot, cfg *Config) *finder 
 	return f
 }
 
-// bind has the filter and the order use a time zone.
+// bind binds the filter and the sort order to a time zone.
 func (f *finder) bind(zone *time.Location) {
 	f.zone = zone
 	context := filter.Context{Now: f.now, Zone: zone, HasSub: func(id uint64) bool { return f.view.HasSubtasks(f.list, id) }}
@@ -133,7 +132,7 @@ func (f *finder) inList(list string) bool {
 	if f.list = list; list != f.last.list {
 		f.last = place{list: list}
 	}
-	if f.choice.zone == nil { // each list has its own
+	if f.choice.zone == nil { // use the zone of each list
 		l, _ := f.view.List(list)
 		if zone := due.ZoneOf(&l); zone != f.zone {
 			f.bind(zone)
@@ -151,8 +150,7 @@ func (f *finder) inList(list string) bool {
 	return !f.more && f.err == nil
 }
 
-// inOrder reads the current list in the order that people gave it, and stops when the page is full. It does nothing and returns
-// false if the page has another order.
+// inOrder scans the current list in manual order until the page is full. It returns false if the query cannot use that index.
 func (f *finder) inOrder(q *fsm.Query) bool {
 	if !f.only || !f.order.ByPlace() || q.Date != "" || q.From != "" || q.To != "" {
 		return false
@@ -163,7 +161,7 @@ func (f *finder) inOrder(q *fsm.Query) bool {
 	return true
 }
 
-// count limits the rows that are looked at.
+// count adds to the rows scanned and reports whether the scan may continue.
 func (f *finder) count(rows int) bool {
 	if f.keys == nil && f.scanned >= f.maxScan {
 		f.more = true
@@ -199,8 +197,8 @@ func (f *finder) visit(e *todo.Entry) bool {
 	return true
 }
 
-// sortIn keeps the entry if it is among the first ones after the last page. It keeps one more than the page needs, to
-// know whether there is a next page.
+// sortIn keeps the entry if its key is among the smallest after the previous page. It keeps one extra entry to detect whether
+// there is a next page.
 func (f *finder) sortIn(e *todo.Entry) {
 	list := f.list
 	if f.only {
@@ -220,7 +218,7 @@ func (f *finder) sortIn(e *todo.Entry) {
 	}
 }
 
-// heads is a heap with the last entry on top.
+// heads is a max-heap by sort key.
 type heads []*head
 
 func (h heads) Len() int           { return len(h) }

@@ -39,8 +39,8 @@ func (n *testNode) fill(tb testing.TB, list string, size int) {
 	}
 }
 
-// BenchmarkFind asks for pages of what a filter chooses and of what is sorted, of lists of 100,000 and, unless it is to be
-// short, 1,000,000: the first page and, by its cursor, the second.
+// BenchmarkFind requests the first and second page of filtered and sorted queries. The lists have 100,000 entries and, without
+// -short, 1,000,000.
 func BenchmarkFind(b *testing.B) {
 	for _, size := range []int{100_000, 1_000_000} {
 		if testing.Short() && size > 100_000 {

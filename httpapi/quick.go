@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// postQuick says what a typed line means, and adds nothing.
+// postQuick parses a typed line without adding a to-do.
 func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 	if in.Text == "" {
 		return out, &todo.Invalid{Field: "text", Reason: "must not be empty"}
@@ -41,8 +41,8 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 	return out, nil
 }
 
-// readQuick sets the fields of a new entry from its typed line. What the line means depends on the clock, so an idempotency
-// key must cover the request as it was sent: that is the choice of the command.
+// readQuick sets the fields of a new entry from its typed line. The result depends on the clock, so an idempotency key must cover
+// the original request. cmd.Choice holds the fingerprint of that request.
 func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if in.Quick == "" {
 		if in.Literal != nil || in.DateOrder != "" || !in.At.IsZero() {
@@ -85,7 +85,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	return cmd, nil
 }
 
-// readLine reads a line as it was meant when and where it was typed.
+// readLine parses a line relative to the time and zone in which it was typed.
 func (req *request) readLine(text string, zone *time.Location, date string, typed *api.Typed) (res quick.Result, err error) {
 	if !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, typed.DateOrder) {
 		return res, &todo.Invalid{Field: "date_order", Reason: "must be dmy, mdy or ymd"}

@@ -109,7 +109,7 @@ func TestATypedLineIsRetriedAfterMidnight(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/entries", `{"quick":"Milk today"}`, key).problem(api.CodeKeyReused, "not_applied")
 }
 
-// What /v1/quick says of a line is what is stored when the line is added.
+// Adding a typed line stores the entry that /v1/quick predicts.
 func TestQuickIsWhatIsStored(t *testing.T) {
 	w := newWorld(t, saturday)
 	file, err := os.ReadFile("../fsm/todo/quick/testdata/phrases.txt")

@@ -29,7 +29,7 @@ func view[Out any](do func(*request, *server.Reading) (Out, error)) handler {
 	}
 }
 
-// paged is view for answers that come in pages. Query says what is asked for: a cursor is only good for the same query.
+// paged is like view for paginated responses. query identifies the request, and a cursor is valid only for the same query.
 func paged[Out any](query func(*request) []string, do func(req *request, r *server.Reading, limit int, at cursor) (Out, error)) handler {
 	return func(req *request) error {
 		limit, hash := req.query.limit(), hashQuery(query(req)...)
@@ -42,8 +42,8 @@ func paged[Out any](query func(*request) []string, do func(req *request, r *serv
 	}
 }
 
-// read opens a view of the replica at the level that the request asks for, by default at level. Headers of the answer
-// say which level and rev it got. Close the view.
+// read opens a view of the replica at the requested consistency level, which defaults to level. It reports the actual level and
+// rev in the response headers. The caller must close the view.
 func (req *request) read(level server.Level) (*server.Reading, error) {
 	opt, err := req.readOptions(level)
 	if err != nil {
@@ -54,7 +54,7 @@ func (req *request) read(level server.Level) (*server.Reading, error) {
 
 func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	ctx := req.r.Context()
-	if opt.MinRev > 0 || req.r.Header["Prefer"] != nil { // other reads have a shorter limit of their own
+	if opt.MinRev > 0 || req.r.Header["Prefer"] != nil { // other reads already have a shorter timeout
 		bounded, cancel := req.bounded()
 		defer cancel()
 		ctx = bounded
@@ -71,7 +71,7 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	return r, nil
 }
 
-// readOptions says how fresh the read must be, from the query and the header.
+// readOptions parses the consistency parameter and the Todod-Min-Index header.
 func (req *request) readOptions(level server.Level) (server.ReadOptions, error) {
 	opt := server.ReadOptions{Level: level}
 	if name := req.query.oneOf("consistency", "must be linearizable, stale or auto", string(server.Linearizable), string(server.Stale), string(server.Auto)); name != "" {
@@ -95,7 +95,7 @@ func millis(d time.Duration) int64 {
 	return d.Milliseconds()
 }
 
-// errNotModified says that a request was answered with 304.
+// errNotModified signals that a 304 has been sent.
 var errNotModified = errors.New("answered with 304")
 
 // fresh sets the ETag and checks If-Match and If-None-Match against it. It fails with errNotModified if the client

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	// nextReminders is how many of the coming reminders an answer has.
+	// nextReminders limits the upcoming reminders in a response.
 	nextReminders = 20
-	// remindersRead is how many entries with reminders are looked at for that.
+	// remindersRead limits the entries scanned to find them.
 	remindersRead = 50_000
 )
 
-// getReminders sends where the person who asks gets reminders, and what comes next.
+// getReminders sends the caller's targets and their upcoming and failed reminders.
 var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, error) {
 	out := api.Reminders{Targets: []api.Target{}, Next: []api.NextReminder{}, Failed: []api.FailedReminder{}, Muted: []string{}, PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now())}
 	for _, t := range r.Targets() {
@@ -50,7 +50,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 	return out, nil
 })
 
-// addNext adds the next reminder of each entry of a list, and keeps the earliest ones. It looks at no more than left entries.
+// addNext adds the next reminder of each entry of a list and keeps the earliest. It scans at most *left entries.
 func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
 	next, clock, floats := out.Next, due.ClockOf(l, r.RemindAt(l.Name)), false
 	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Mark) bool {
@@ -81,7 +81,7 @@ func wireTarget(t *fsm.Target) api.Target {
 	return api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off}
 }
 
-// postTarget adds a target of the person who asks. A webhook without a secret gets one, which only this answer has.
+// postTarget adds a target for the caller. It generates a missing webhook secret, which appears only in this response.
 func postTarget(req *request, in *api.NewTarget) (out api.MadeTarget, err error) {
 	t := fsm.Target{ID: strings.ToLower(fsm.NewID())[:12], Kind: in.Kind, Address: in.Address, Secret: in.Secret}
 	if t.Kind == deliver.Webhook && t.Secret == "" {
@@ -102,7 +102,7 @@ func deleteTarget(req *request, _ *nothing) (none nothing, err error) {
 	return none, err
 }
 
-// postRetry sends the messages again that the person who asks did not get.
+// postRetry resends the caller's undelivered messages.
 func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -122,7 +122,7 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 	return out, nil
 }
 
-// muteList turns the reminders of the list in the path off for the person who asks, or on again.
+// muteList returns a handler that mutes or unmutes the reminders of a list for the caller.
 func muteList(off bool) handler {
 	return accept(func(req *request, _ *nothing) (none nothing, err error) {
 		_, err = req.changeAccounts(fsm.Mute{List: req.list, On: off}, req.principal)

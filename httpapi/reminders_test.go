@@ -8,7 +8,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// Where reminders go, which come next, and what is refused.
+// The API manages targets, lists upcoming reminders and refuses invalid requests.
 func TestReminders(t *testing.T) {
 	w := newWorld(t, atItsTime)
 	w.do("GET", "/v1/reminders", "").want(200, `{"targets":[],"next":[],"failed":[],"muted":[]}`)

@@ -13,14 +13,14 @@ import (
 	"todod/server/nodeerr"
 )
 
-// rename gives a list another name, and begins another one under the old name.
+// rename renames a list and creates a new list under the old name.
 func (w *world) rename(from, to string) {
 	w.t.Helper()
 	w.do("PATCH", "/v1/lists/"+from, `{"name":"`+to+`"}`).want(200, "")
 	w.do("POST", "/v1/lists/"+from+"/entries", `{"title":"of another list"}`).want(201, "")
 }
 
-// batch has the node do operations that no batch over HTTP has.
+// batch applies operations that an HTTP batch does not offer.
 func (w *world) batch(ops ...todo.Op) {
 	w.t.Helper()
 	res, err := w.node.Write(context.Background(), todo.Command{Batch: true, Ops: ops}, server.WriteOptions{})
@@ -42,7 +42,7 @@ func TestPagesGoOnAfterARename(t *testing.T) {
 		"trash":                       {"trash?limit=2", "trash"},
 		"history":                     {"entries/1/history?limit=2", "changes"},
 	} {
-		for _, to := range []string{"ann", "zoe"} { // before and behind the old name
+		for _, to := range []string{"ann", "zoe"} { // sorts before and after the old name
 			t.Run(what+" "+to, func(t *testing.T) {
 				w := newWorld(t)
 				for i := range n {
@@ -91,7 +91,7 @@ func TestPagesGoOnAfterARename(t *testing.T) {
 	}
 }
 
-// Who has what a list was, by sync, gets what changed in it under its new name, and nothing else.
+// After a rename, a sync under the new name returns only the changes.
 func TestSyncGoesOnAfterARename(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
@@ -105,7 +105,7 @@ func TestSyncGoesOnAfterARename(t *testing.T) {
 		cursor = got.Cursor
 		return got
 	}
-	sync(2) // in the middle of all
+	sync(2) // during the initial download
 	w.rename("bob", "rob")
 	list = "rob"
 	if got := sync(2); got.Reset || len(got.Entries) != 1 || got.Entries[0].ID != 3 || got.Entries[0].List != "rob" {
@@ -130,7 +130,7 @@ func TestSyncGoesOnAfterARename(t *testing.T) {
 	}
 }
 
-// Who followed a list under one name and comes back under another has missed nothing, and hears of no other list.
+// A follower that reconnects under the new name misses no event and gets none from another list.
 func TestEventsGoOnAfterARename(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "rev 1", "")
@@ -141,7 +141,7 @@ func TestEventsGoOnAfterARename(t *testing.T) {
 	w.add("bob", "rev 2", "")
 	w.rename("bob", "rob") // rev 3 and, in the other list, 4
 	for rev := 2; rev <= 4; rev++ {
-		if got := next(); got[0] != fmt.Sprint("id: 7.", rev) { // the open stream goes on as that of who has the name
+		if got := next(); got[0] != fmt.Sprint("id: 7.", rev) { // the open stream follows the name
 			t.Errorf("rev %d: %q", rev, got)
 		}
 	}
@@ -169,7 +169,7 @@ func TestEventsGoOnAfterARename(t *testing.T) {
 	}
 }
 
-// What is known of a list's names has an end, and a node that has not the name yet asks further.
+// The name history of a list is limited. A node that does not know a name yet retries with a linearizable read.
 func TestEventsOfNamesThatAreNotKnown(t *testing.T) {
 	w := newWorld(t)
 	w.add("a", "x", "")
@@ -212,7 +212,7 @@ func TestSignpostsFollowRenames(t *testing.T) {
 	}
 }
 
-// Who asks for a list by a name that it had is told what it is called now, until it is deleted or another has the name.
+// A request for a former name reports the new name, until the list is deleted or another list takes the name.
 func TestOldNamesAreExplained(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")

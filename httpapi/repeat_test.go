@@ -14,7 +14,7 @@ import (
 	"todod/server"
 )
 
-// saturday is one in the evening of UTC, when it is Sunday in Tokyo.
+// saturday sets the clock to a Saturday evening in UTC, when it is Sunday in Tokyo.
 func saturday(c *Config) {
 	c.Now = func() time.Time { return time.Date(2026, 11, 28, 20, 0, 0, 0, time.UTC) }
 }
@@ -25,7 +25,7 @@ func (w *world) entry(path string) (e api.Entry) {
 	return e
 }
 
-// An entry that repeats is done, and goes on, and comes to its end.
+// Completing a repeating entry advances it until the series ends.
 func TestDoingWhatRepeats(t *testing.T) {
 	w := newWorld(t, saturday)
 	const path, did = "/v1/lists/bob/entries/1", `{"done":true}`
@@ -51,7 +51,7 @@ func TestDoingWhatRepeats(t *testing.T) {
 	}
 	w.do("PATCH", path, did).want(200, "").has("ETag", `"7.4"`) // it is done
 
-	// To take the repeat away with it is to do it permanently.
+	// Removing the repeat in the same patch completes the entry permanently.
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Water","date":"2026-11-28","repeat":"FREQ=DAILY"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob/entries/2", `{"done":true,"repeat":null}`).want(200, "").decode(&e)
 	if !e.Done || e.Date != "2026-11-28" {
@@ -98,7 +98,7 @@ func TestDoingWhatRepeatsInABatchAndByPut(t *testing.T) {
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"patch","list":"x","id":1,"done":true}]}`).problem(api.CodeNotFound, "not_applied")
 }
 
-// The same request under a key moves the entry once, though it would be worked out otherwise the second time.
+// A retry with the same key advances the entry only once, although it would compute a different date.
 func TestDoingWhatRepeatsOnce(t *testing.T) {
 	w := newWorld(t, saturday)
 	const path, key = "/v1/lists/bob/entries/1", "Idempotency-Key: 0123456789abcdef"
@@ -111,7 +111,7 @@ func TestDoingWhatRepeatsOnce(t *testing.T) {
 	}
 }
 
-// overtaken has other writers change an entry right before each of the first writes that come.
+// overtaken injects a competing change to an entry before each of the first writes.
 type overtaken struct {
 	*testNode
 	mu    sync.Mutex
@@ -158,7 +158,7 @@ func TestDoingIsWorkedOutAnew(t *testing.T) {
 	}
 }
 
-// A repeat that comes between the read and the write is found by Apply, not overlooked.
+// Apply detects a repeat that was added between the read and the write.
 func TestARepeatThatComesMeanwhile(t *testing.T) {
 	n := &overtaken{times: 1}
 	w := newWorld(t, saturday, func(c *Config) {
@@ -172,7 +172,7 @@ func TestARepeatThatComesMeanwhile(t *testing.T) {
 	}
 }
 
-// repeater lets what is done repeat daily, right before the first write that does it.
+// repeater adds a daily repeat to an entry just before the first write that completes it.
 type repeater struct{ *overtaken }
 
 func (n *repeater) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
@@ -186,7 +186,7 @@ func (n *repeater) Write(ctx context.Context, cmd todo.Command, opt server.Write
 	return n.testNode.Write(ctx, cmd, opt)
 }
 
-// Two clients do the same entry again and again: each time counts once, and none is lost.
+// Two clients keep completing the same entry. Each completion counts exactly once.
 func TestTwoDoTheSame(t *testing.T) {
 	w := newWorld(t, saturday)
 	const times = 20
@@ -215,14 +215,14 @@ func TestTwoDoTheSame(t *testing.T) {
 	}
 }
 
-// A file says what an entry is, and not that somebody did it: what it has as done is done.
+// An import sets state. A repeating entry that is done in the file becomes done and does not advance.
 func TestAFileThatHasARepeatDone(t *testing.T) {
 	w := newWorld(t, saturday)
 	const list = "/v1/lists/bob"
 	w.do("POST", list+"/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=DAILY","uid":"a@example"}`).want(201, "")
 	file := w.do("GET", list+"/export?format=json", "").want(200, "").body
 	file = strings.ReplaceAll(file, `"done":false`, `"done":true`)
-	for _, want := range []string{`"changed":1`, `"left":1`} { // the second time it is as it is
+	for _, want := range []string{`"changed":1`, `"left":1`} { // the second import changes nothing
 		if got := w.do("POST", list+"/import?format=json", file).want(200, ""); !strings.Contains(got.body, want) {
 			t.Errorf("answered %s, want %s", got.body, want)
 		}
@@ -244,7 +244,7 @@ func TestDoingAllThatAFilterChooses(t *testing.T) {
 	}
 }
 
-// A mistake is undone as any other change: it is due again when it was, as often as before.
+// Undoing a completion restores the date and the remaining count.
 func TestUndoingWhatRepeats(t *testing.T) {
 	w := newWorld(t, saturday)
 	const path = "/v1/lists/bob/entries/1"

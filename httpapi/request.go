@@ -39,11 +39,11 @@ type request struct {
 	vars      vars
 	list      string // the list in the path, in its stored form
 	id        uint64 // the entry in the path
-	principal string // on whose behalf it is made: see server.ReadOptions
+	principal string // identifies the caller; see server.ReadOptions
 	page      bool   // it has a page token
 	admin     bool   // the principal is an admin; known for routes that need a person
 	query     query
-	cut       bool                                                        // the answer broke off: close the connection, so that it does not look complete
+	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
 	applied   bool                                                        // its command took effect, even if the request fails after that
 	values    []string                                                    // backs the headers of the answer
@@ -111,7 +111,7 @@ func (req *request) readPath(res *resource) (err error) {
 	return nil
 }
 
-// listName checks the name of a list. Somebody who is signed in calls the list of another person OWNER/NAME.
+// listName validates a list name. A signed-in caller refers to another person's list as OWNER/NAME.
 func (req *request) listName(text string) (string, error) {
 	owner, name := todo.CutOwner(text)
 	if owner == "" || req.principal == "" {
@@ -160,7 +160,7 @@ func (req *request) send(status int, kind []string, body []byte) error {
 	if len(body) >= minGzip {
 		buf := req.s.buffer()
 		defer req.s.release(buf)
-		body = req.shorten(buf, kind, body)
+		body = req.compress(buf, kind, body)
 	}
 	return req.sendBytes(status, kind, body)
 }

@@ -13,26 +13,26 @@ import (
 	"todod/server/nodeerr"
 )
 
-// right says who may use a route in a cluster with accounts. Without accounts everybody may use all routes.
+// right is the access level that a route requires. In a cluster without accounts, everybody may use all routes.
 type right uint8
 
 const (
-	anyone  right = iota + 1 // also without signing in: the answer has no data of the cluster
-	lists                    // every person. It shows and changes only lists to which they have the right
+	anyone  right = iota + 1 // no sign-in needed; the response holds no cluster data
+	lists                    // any person; the route covers only the lists that they may access
 	reader                   // anybody who may read the list that the request names
 	writer                   // anybody who may write to it
 	owner                    // its owner
-	person                   // every person, also by a token
-	session                  // a person in a session, also by its page token
-	self                     // a person in a session: no token, and no page token. They must own the list, if there is one
-	admin                    // an admin, and root through the admin socket. Tokens of admins only read
+	person                   // any person, with a session or a token
+	session                  // a person with a session or its page token
+	self                     // a person with a session, not a token or page token; must own the list, if any
+	admin                    // an admin, or root on the admin socket; an admin's token may only read
 )
 
 // unknown is a principal that no cluster knows.
 const unknown = "unknown"
 
-// identify finds out on whose behalf the request is made. Only secrets that are not stored as they are need a look at the
-// replica. All others are checked where the principal is used.
+// identify sets the principal from the request's credentials. Only page tokens need a lookup in the replica here. Other secrets
+// are verified when the principal is used.
 func (req *request) identify() {
 	if fromAdminSocket(req.r) {
 		req.principal = fsm.Root
@@ -53,8 +53,8 @@ func (req *request) identify() {
 	}
 }
 
-// bearer returns the secret in an Authorization header, or "". Programs that only know names and passwords send a token as the
-// password. A person's own password is not accepted there: it would lie readable on every device.
+// bearer returns the secret in an Authorization header, or "". Clients that support only Basic authentication send a token as the
+// password. Account passwords are refused, because every device would store them in plain text.
 func bearer(header string) string {
 	scheme, value, _ := strings.Cut(header, " ")
 	switch {
@@ -122,7 +122,7 @@ func (req *request) authorize(needs right) error {
 		return err
 	}
 	reads := req.r.Method == http.MethodGet || req.r.Method == http.MethodHead
-	if r.HasAccounts() && !reads && needs != person { // a node that was cut off must not obey somebody whose right was withdrawn
+	if r.HasAccounts() && !reads && needs != person { // a partitioned node must not honour a revoked right
 		r.Close()
 		if r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable}); err != nil {
 			return err
@@ -144,13 +144,12 @@ func (req *request) authorize(needs right) error {
 // isSignedOut reports whether a node refused a request because nobody is signed in.
 func isSignedOut(err error) bool { return err != nil && nodeerr.As(err).Kind == nodeerr.SignedOut }
 
-// isWrongForNobody reports whether a request was refused as invalid although the real reason is that nobody is signed in: the lists of
-// other people have names that exist for people alone.
-func (req *request) isWrongForNobody(err error) bool {
+// needsSignIn reports whether a validation error should become a 401. Names like OWNER/NAME are valid only after signing in.
+func (req *request) needsSignIn(err error) bool {
 	return req.principal == "" && !req.started() && asFailure(err).code == api.CodeInvalid && req.isStranger()
 }
 
-// isStranger reports whether the cluster has accounts and the request names nobody.
+// isStranger reports whether the cluster has accounts and the request has no valid credentials.
 func (req *request) isStranger() bool {
 	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if err == nil {
@@ -159,8 +158,8 @@ func (req *request) isStranger() bool {
 	return isSignedOut(err)
 }
 
-// open opens a view that shows what the sender of the request may read. If this replica does not know the session, it waits for all that
-// was acknowledged: the person may have signed in at another node a moment ago.
+// open opens a view that is restricted to the data that the caller may read. If this replica does not know the session, open
+// retries with a linearizable read, because the person may just have signed in at another node.
 func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
 	opt.Principal = req.principal
 	r, err := req.s.node.Read(ctx, opt)
@@ -174,7 +173,7 @@ func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.R
 	return r, err
 }
 
-// note has the cluster note something about accounts that no request waits for. If that fails, a later request tries again.
+// note applies a best-effort account command in the background. If it fails, a later request tries again.
 func (s *Server) note(cmd fsm.AccountCommand, principal string) {
 	if !s.noting.TryLock() {
 		return

@@ -46,11 +46,11 @@ var roles = []role{
 	{what: "a token of an admin", person: "ada", admin: true, token: fsm.Credential{Token: true}},
 }
 
-// refusal returns the status with which a route must refuse somebody, 0 if they may use it. It follows from the right that the table
-// states.
+// refusal returns the status with which a route must refuse a role, or 0 if the role may use it. It is derived from the route's
+// right.
 func (r *route) refusal(who *role) int {
 	needs := map[right]todo.Right{reader: todo.Read, writer: todo.Write, owner: todo.Own, self: todo.Own}[r.who]
-	if r.who == self && !strings.HasPrefix(r.path, beforeList) {
+	if r.who == self && !strings.HasPrefix(r.path, listsPrefix) {
 		needs = todo.NoRight
 	}
 	token, changes := who.token.Token || who.page, r.method != http.MethodGet
@@ -163,7 +163,7 @@ func (c *trio) change(cmd fsm.AccountCommand, principal string) {
 	}
 }
 
-// signIn returns a new secret of somebody.
+// signIn returns a new secret for a role.
 func (c *trio) signIn(who *role) string {
 	if who.person == "" {
 		return ""
@@ -325,7 +325,7 @@ func (v *visitor) ask(r *route) (status int, body string) {
 }
 
 func (r *route) isOfLists() bool {
-	return r.who >= lists && r.who <= owner || strings.HasPrefix(r.path, beforeList)
+	return r.who >= lists && r.who <= owner || strings.HasPrefix(r.path, listsPrefix)
 }
 
 // check compares the answer to a request with the right that the table states for the route.
@@ -340,7 +340,7 @@ func (v *visitor) check(r *route) {
 	}
 	good := status == want
 	switch {
-	case r.how&webDAV != 0: // the examples are no valid requests. TestDAVOfPeople sends some
+	case r.how&webDAV != 0: // the examples are not valid WebDAV; see TestDAVOfPeople
 		good = want == 0 || status >= 400
 	case want == http.StatusNotFound && r.method == http.MethodGet: // a list that does not exist may look empty
 		good = status == want || status == http.StatusOK
@@ -380,7 +380,7 @@ func (c *trio) changedAt(list string) uint64 {
 
 func (v *visitor) cutOff() bool { return v.node == 2 }
 
-// Every route is used by everybody: at the leader, at a follower and at a node that is cut off.
+// Every role tries every route at the leader, at a follower and at a partitioned node.
 func TestRights(t *testing.T) {
 	c := newTrio(t)
 	for _, name := range []string{"ada", "ann", "will", "rita", "sam", "eve"} {

@@ -77,7 +77,7 @@ func newRoutes(table []route, m *metrics) *routes {
 			rs.plain[res.path] = res
 			continue
 		}
-		if rest, ok := strings.CutPrefix(res.path, beforeList+"{list}/"); ok && !strings.ContainsAny(rest, "{/") {
+		if rest, ok := strings.CutPrefix(res.path, listsPrefix+"{list}/"); ok && !strings.ContainsAny(rest, "{/") {
 			rs.ofList[rest] = res
 		}
 		rs.router.Path(res.pattern()).Name(res.path)
@@ -87,8 +87,8 @@ func newRoutes(table []route, m *metrics) *routes {
 	return rs
 }
 
-// pattern allows an empty name of a list, so that it is answered as a bad name. What follows {list} keeps its slash,
-// so that a name never reaches past it.
+// pattern returns the mux pattern. It matches an empty list name, so that the client gets a validation error. The slash after
+// {list} stays in the pattern, so a name never spans segments.
 func (res *resource) pattern() string {
 	if res.path == davPath {
 		return "/dav{path:(?:/.*)?}"
@@ -110,8 +110,8 @@ func (res *resource) prepare(m *metrics) {
 	res.other = m.counts(res.path, "other")
 }
 
-// beforeList is how most paths begin.
-const beforeList = "/v1/lists/"
+// listsPrefix is the prefix of most paths.
+const listsPrefix = "/v1/lists/"
 
 // vars are the variables of a path, still escaped.
 type vars struct{ list, id string }
@@ -130,7 +130,7 @@ func (rs *routes) find(r *http.Request) (*resource, vars) {
 
 // findOfList handles the most common paths without mux, which would try a regular expression for each route.
 func (rs *routes) findOfList(path string) (*resource, string) {
-	path, ok := strings.CutPrefix(path, beforeList)
+	path, ok := strings.CutPrefix(path, listsPrefix)
 	list, rest, slash := strings.Cut(path, "/")
 	if !ok || !slash {
 		return nil, ""

@@ -33,7 +33,7 @@ func table() []route {
 		all = append(all, part...)
 	}
 	for i := range all {
-		if strings.HasPrefix(all[i].path, beforeList) {
+		if strings.HasPrefix(all[i].path, listsPrefix) {
 			all[i].params = append(slices.Clip(all[i].params), "owner")
 		}
 	}

@@ -47,18 +47,18 @@ var nodeRoutes = []route{
 	{http.MethodGet, "/metrics", serveMetrics, nil, about{id: "metrics", who: admin, does: "Read the metrics for Prometheus", gives: text("")}},
 }
 
-// bookOK is the body that says that all is well.
+// bookOK is the plain-text body of a successful response.
 var bookOK = []byte("OK")
 
-// live says that the process answers.
+// live serves the liveness probe.
 func live(req *request) error { return req.send(http.StatusOK, textPlain, bookOK) }
 
-// ready says whether the node should be sent requests.
+// ready serves the readiness probe.
 func ready(req *request) error {
 	if err := req.s.node.Ready(); err != nil {
 		f := *asFailure(err)
 		if api.Statuses[f.code] != http.StatusServiceUnavailable {
-			f.code = api.CodeNoLeader // whatever is missing, probes know 200 and 503
+			f.code = api.CodeNoLeader // probes expect only 200 or 503
 		}
 		return &f
 	}
@@ -74,7 +74,7 @@ func getAuthority(req *request) error {
 	return req.send(http.StatusOK, []string{"application/x-x509-ca-cert"}, []byte(certificate))
 }
 
-// serveMetrics is what Prometheus reads.
+// serveMetrics serves the Prometheus metrics.
 func serveMetrics(req *request) error {
 	req.s.metrics.handler.ServeHTTP(&req.w, req.r)
 	return nil

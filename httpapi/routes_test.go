@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// FuzzRoutes asks for all sorts of paths: the table of what most requests are for finds what mux finds.
+// FuzzRoutes checks that the fast path finds the same route as mux for arbitrary paths.
 func FuzzRoutes(f *testing.F) {
 	s := New(Config{Insecure: true, Node: newTestNode(f)})
 	for _, res := range resources(table()) {
@@ -38,7 +38,7 @@ func FuzzRoutes(f *testing.F) {
 	})
 }
 
-// Entries of a list, what is asked for most, need no mux.
+// The busiest route, the entries of a list, bypasses mux.
 func TestEntriesAreFoundInTheTable(t *testing.T) {
 	s := New(Config{Insecure: true, Node: newTestNode(t)})
 	if res, list := s.routes.findOfList("/v1/lists/b%20b/entries"); res == nil || res.path != "/v1/lists/{list}/entries" || list != "b%20b" {

@@ -25,7 +25,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// Config is what a Server needs. Only Node is required.
+// Config configures a Server. Only Node is required.
 type Config struct {
 	Node       Node
 	Logger     *slog.Logger         // none by default
@@ -33,15 +33,15 @@ type Config struct {
 	Advertised []string             // addresses or host names of this node
 	Origins    []string             // web pages of these origins may use the API; see CheckOrigin
 	Hosts      []string             // host names under which a proxy on this machine is reached; see CheckHost
-	Proxies    []netip.Prefix       // addresses of proxies whose X-Forwarded-For is believed; see ParseProxy
+	Proxies    []netip.Prefix       // proxies whose X-Forwarded-For is trusted; see ParseProxy
 	Insecure   bool                 // while there are no accounts, answer everybody without HTTPS
-	// Authority returns the certificate of the cluster's own authority in PEM and its SHA-256 in hex, or "". By default there is none.
+	// Authority returns the cluster's CA certificate in PEM and its SHA-256 in hex, or "". By default there is none.
 	Authority func() (certificate, fingerprint string)
-	// Names returns the host names of the cluster, beside the addresses of its members. By default there are none.
+	// Names returns the host names of the cluster, other than member addresses. By default there are none.
 	Names func() []string
-	// Certificates returns the state of the certificates that this node gets from others. By default there are none.
+	// Certificates returns the status of this node's externally issued certificates. By default there are none.
 	Certificates func() []https.Status
-	// Pin returns the SHA-256 of the authority that people need to trust this node, "" if browsers trust it by themselves.
+	// Pin returns the SHA-256 of the CA that clients must trust, or "" if the node's certificate is publicly trusted.
 	Pin func() string
 	// Setup changes the addresses of this node for POST /v1/cluster/setup. By default that is refused.
 	Setup func(ctx context.Context, in api.Setup) (api.Addresses, error)
@@ -131,7 +131,7 @@ func New(cfg Config) *Server {
 	return s
 }
 
-// HTTPServer returns an http.Server with a timeout for every phase and a limit of connections. Its Shutdown also ends the event streams.
+// HTTPServer returns an http.Server with timeouts and a connection limit. Its Shutdown also ends the event streams.
 func (s *Server) HTTPServer() *http.Server {
 	hs := &http.Server{
 		Handler:                      s,
@@ -147,7 +147,7 @@ func (s *Server) HTTPServer() *http.Server {
 	return hs
 }
 
-// ServeHTTP does what all requests need. mux.Use would not cover requests without a route.
+// ServeHTTP wraps every request in metrics, panic recovery and the guard. mux.Use would miss requests without a route.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	begin := time.Now()
 	s.metrics.inFlight.Inc()
@@ -169,9 +169,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}()
 	if r.ProtoMajor == 1 && r.ContentLength < 0 || !r.ProtoAtLeast(1, 1) {
-		// A request can have both a length and chunks, or be HTTP/1.0 with chunks. net/http does not say so, and
-		// proxies disagree about where it ends. So no request may follow on this connection (RFC 9112, section
-		// 6.1).
+		// A request can be chunked and also have a Content-Length or be HTTP/1.0. net/http hides this, and proxies disagree about
+		// where such a request ends. So close the connection after it (RFC 9112, section 6.1).
 		w.Header()["Connection"] = closes
 	}
 	if r.ContentLength != 0 {
@@ -183,7 +182,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := s.serve(req, res, me); err != nil && err != errNotModified {
-		if me != nil && me.who != anyone && req.isWrongForNobody(err) {
+		if me != nil && me.who != anyone && req.needsSignIn(err) {
 			err = fail(api.CodeSignedOut, "%s", refusals[fsm.SignedOut].detail)
 		}
 		req.fail(err)
@@ -198,7 +197,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 		return res.refuse(req.r)
 	}
 	if me.ends != nil {
-		me.ends.say(req.w.Header())
+		me.ends.setHeaders(req.w.Header())
 	}
 	req.query.known = me.params
 	if err := req.query.add(req.r.URL.RawQuery, res.strict); err != nil {
@@ -217,8 +216,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 	return me.serve(req)
 }
 
-// panicked answers for a handler that panicked. The node keeps running, unless the replica is damaged: then it stops
-// the node itself.
+// panicked sends the response for a handler that panicked. The node keeps running, unless a damaged replica stops it.
 func (s *Server) panicked(req *request, p any) {
 	if p == http.ErrAbortHandler {
 		req.cut = true

@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	sessionIdle  = 30 * 24 * time.Hour // a session ends so long after its last use
-	pageTokenFor = 15 * time.Minute    // a page token lasts so long
-	// signInTimeout is how long a password waits to be checked: a hundred people sign in at once at a node with two cores.
+	sessionIdle  = 30 * 24 * time.Hour // idle timeout of a session
+	pageTokenFor = 15 * time.Minute    // lifetime of a page token
+	// signInTimeout limits the wait for a password check. It allows for 100 simultaneous sign-ins on two cores.
 	signInTimeout = 10 * time.Second
-	cookieFor     = 400 * 24 * time.Hour // the longest that browsers keep a cookie. The cluster decides how long a session lasts
+	cookieFor     = 400 * 24 * time.Hour // the browsers' maximum; the cluster decides when a session expires
 )
 
 // errNoAccounts answers requests about accounts in a cluster that has none.
 var errNoAccounts = fail(api.CodeConflict, "this cluster has no accounts: 'todod user add NAME' makes the first one")
 
-// errWrong does not tell whether there is such a person.
+// errWrong does not reveal whether the person exists.
 var errWrong = fail(api.CodeSignedOut, "name or password is wrong")
 
 // cookieName returns the name of a cookie of this node. Over HTTPS the prefix __Host- makes browsers refuse cookies that another
@@ -59,7 +59,7 @@ func (req *request) setCookie(suffix, value string, lasts time.Duration) {
 func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
 	name, err := todo.PersonName(in.Name)
 	if err != nil {
-		name = "" // nobody has it, which costs the same work
+		name = "" // matches nobody, but takes the same time to check
 	}
 	who, err := req.personNamed(name)
 	if err != nil {
@@ -68,11 +68,11 @@ func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
 	if err := req.checkPassword(name, &who, in.Password); err != nil {
 		return out, err
 	}
-	return req.begin(fsm.SignIn{Credential: fsm.Credential{Person: who.ID, Name: in.Device}, Password: who.Password}, who)
+	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Person: who.ID, Name: in.Device}, Password: who.Password}, who)
 }
 
-// checkPassword refuses a wrong password, and any password during a pause after too many wrong ones. An attempt counts as wrong from when
-// its password is looked at, not while it waits for that: many people may sign in at once from one address.
+// checkPassword refuses a wrong password, and any password during a lockout. An attempt counts as failed once hashing starts, not
+// while it is queued, because many people may sign in at once from one address.
 func (req *request) checkPassword(name string, who *fsm.Person, password string) error {
 	attempt := attempts.Attempt{Name: hex.EncodeToString([]byte(fsm.HashSecret(name))), Network: network(req.s.guard.clientIP(req.r))}
 	if c, err := req.r.Cookie(req.cookieName("-browser")); err == nil {
@@ -96,7 +96,7 @@ func (req *request) checkPassword(name string, who *fsm.Person, password string)
 	return req.countSignIn(attempt)
 }
 
-// countSignIn fails if there is a pause.
+// countSignIn records an attempt. It fails during a lockout.
 func (req *request) countSignIn(attempt attempts.Attempt) error {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -110,9 +110,9 @@ func (req *request) countSignIn(attempt attempts.Attempt) error {
 	return f
 }
 
-// putPassword changes the password of the person who asks, which ends their other sessions.
+// putPassword changes the caller's password, which ends their other sessions.
 func putPassword(req *request, in *api.NewPassword) (none nothing, err error) {
-	who, err := req.whoAsks()
+	who, err := req.caller()
 	if err != nil {
 		return none, err
 	}
@@ -131,7 +131,7 @@ func putPassword(req *request, in *api.NewPassword) (none nothing, err error) {
 	return none, err
 }
 
-// hashPassword returns what is stored of a new password.
+// hashPassword validates and hashes a new password.
 func (req *request) hashPassword(ctx context.Context, password string) (string, error) {
 	hash, err := req.s.passwords.Hash(ctx, password)
 	switch {
@@ -145,7 +145,7 @@ func (req *request) hashPassword(ctx context.Context, password string) (string, 
 
 var errSignIns = fail(api.CodeOverloaded, "too many people are signing in at this node: try again")
 
-// personNamed returns the person who may sign in with a name, or nobody.
+// personNamed looks up a person by name. It returns the zero Person if there is none.
 func (req *request) personNamed(name string) (p fsm.Person, err error) {
 	r, err := req.readAll()
 	if err != nil {
@@ -159,15 +159,15 @@ func (req *request) personNamed(name string) (p fsm.Person, err error) {
 	return p, nil
 }
 
-// readAll opens a current view of everything, for requests that have no principal yet.
+// readAll opens an unrestricted linearizable view, for requests that have no principal yet.
 func (req *request) readAll() (*server.Reading, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	return req.s.node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
 }
 
-// begin makes a session and sends its cookie.
-func (req *request) begin(in fsm.SignIn, who fsm.Person) (out api.Session, err error) {
+// startSession creates a session and sets its cookie.
+func (req *request) startSession(in fsm.SignIn, who fsm.Person) (out api.Session, err error) {
 	secret := signin.NewSecret()
 	in.Hash, in.Idle = fsm.HashSecret(secret), sessionIdle.Milliseconds()
 	if in.Credential.Name == "" {
@@ -182,7 +182,7 @@ func (req *request) begin(in fsm.SignIn, who fsm.Person) (out api.Session, err e
 	return api.Session{Person: wirePerson(&who)}, nil
 }
 
-// changeAccounts has the cluster apply a command about accounts.
+// changeAccounts applies an account command and converts a refusal to an error.
 func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fsm.Result, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -194,7 +194,7 @@ func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fs
 	return res, err
 }
 
-// postWelcome says whose one-time link a code belongs to. With a password it uses up the link and signs that person in.
+// postWelcome returns the owner of a one-time code. Given a password, it also consumes the code and signs that person in.
 func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	r, err := req.readAll()
 	if err != nil {
@@ -215,10 +215,10 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	if err != nil {
 		return out, err
 	}
-	return req.begin(fsm.SignIn{Credential: fsm.Credential{Name: in.Device}, Link: link, Password: hash}, who)
+	return req.startSession(fsm.SignIn{Credential: fsm.Credential{Name: in.Device}, Link: link, Password: hash}, who)
 }
 
-// getSession says who is signed in.
+// getSession returns the signed-in person.
 func getSession(req *request, _ *nothing) (out api.Session, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -260,7 +260,7 @@ func postPageToken(req *request, _ *nothing) (out api.PageToken, err error) {
 	return out, nil
 }
 
-// network returns the IPv4 address or the IPv6 /64 of a client: whoever has one address of a /64 usually has all of them.
+// network returns the IPv4 address or the IPv6 /64 of a client. A client usually controls its entire /64.
 func network(client netip.Addr) string {
 	if client.Is6() {
 		prefix, _ := client.Prefix(64)

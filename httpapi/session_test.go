@@ -130,7 +130,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 		}
 	}
 
-	// A reset ends everything with which the person could sign in.
+	// A reset revokes all credentials of the person.
 	w.do("POST", "/v1/people/ann/reset", "", ann).want(200, "")
 	for _, old := range []string{ann, "Authorization: Bearer " + token.Token, "Authorization: Bearer " + page.Token} {
 		w.do("GET", "/v1/lists", "", old).problem(api.CodeSignedOut, "")
@@ -176,7 +176,7 @@ func TestGuessing(t *testing.T) {
 	}
 }
 
-// What is asked of all lists at once has those that the person may read, and nothing else.
+// Queries across lists cover only the lists that the person may read.
 func TestEveryListAtOnce(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob", "carl")
 	p.list("plan")
@@ -200,7 +200,7 @@ func TestEveryListAtOnce(t *testing.T) {
 	p.as("bob", "GET", "/v1/lists", "").want(200, `{"lists":[{"name":"ann/plan","entries":2,"open":2,"rev":4,"owner":"ann","may":"read"}]}`)
 }
 
-// A stream looks again at each event: it shows what the person may read then, and ends with the session.
+// A stream rechecks the person's rights for each event, and ends with the session.
 func TestEventsOfPeople(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("plan")
@@ -245,7 +245,7 @@ func TestEventsOfPeople(t *testing.T) {
 	}
 }
 
-// Many people who sign in at once from one address are not taken for somebody who guesses.
+// Simultaneous sign-ins from one address are not mistaken for password guessing.
 func TestSignInsAtOnce(t *testing.T) {
 	w := newWorld(t, atItsTime)
 	w.node.set(func(g *group) { g.clock = time.Now().UnixMilli() })
@@ -278,7 +278,7 @@ func TestGuessingBehindAProxy(t *testing.T) {
 	w.do("POST", "/v1/session", signInBody("ann", horse), "X-Forwarded-For: 198.51.100.2").want(200, "")
 }
 
-// Anybody who is not signed in gets the page for that at every address of the web page, and learns nothing of the cluster.
+// A signed-out visitor gets the sign-in page at every page URL and learns nothing about the cluster.
 func TestPagesForStrangers(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("plan")
@@ -302,7 +302,7 @@ func TestPagesForStrangers(t *testing.T) {
 	}
 }
 
-// The clock of the node that was asked decides nothing: a page token from one node is good at another whose clock is wrong.
+// A page token does not depend on local clocks. It is valid at another node whose clock is wrong.
 func TestPageTokensAndClocks(t *testing.T) {
 	for _, off := range []time.Duration{-20 * time.Minute, 0, 20 * time.Minute} {
 		p := newPeople(t, "ann")

@@ -16,7 +16,7 @@ import (
 	"todod/server"
 )
 
-// dialEvents follows changes on a bare connection that holds little, up to the first id.
+// dialEvents opens an event stream on a raw connection with a small buffer, and reads up to the first id.
 func (w *world) dialEvents() *bufio.Reader {
 	w.t.Helper()
 	const little = 128 << 10
@@ -49,7 +49,7 @@ func (w *world) dialEvents() *bufio.Reader {
 // largeEvent is about the size of the events that large makes.
 const largeEvent = 40 * 2500
 
-// large writes changes that are large.
+// large writes n large changes.
 func (w *world) large(n int) {
 	w.t.Helper()
 	cmd := todo.Command{Batch: true}
@@ -87,7 +87,7 @@ func TestSlowFollowersAreCutOff(t *testing.T) {
 	}
 }
 
-// So is one that does not read at all, before the feed is too long for it.
+// A follower that never reads is cut off even before it falls behind the feed.
 func TestSilentFollowersAreCutOff(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout = 500 * time.Millisecond })
 	w.dialEvents()

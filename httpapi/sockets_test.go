@@ -17,7 +17,7 @@ import (
 	"todod/server"
 )
 
-// dial opens a bare connection that is given up after ten seconds.
+// dial opens a raw connection with a deadline of ten seconds.
 func (w *world) dial() net.Conn {
 	w.t.Helper()
 	c, err := net.Dial("tcp", w.addr)
@@ -31,7 +31,7 @@ func (w *world) dial() net.Conn {
 	return c
 }
 
-// say sends bytes and returns all that comes until the server closes the connection.
+// say sends bytes and reads until the server closes the connection.
 func (w *world) say(text string) string {
 	w.t.Helper()
 	c := w.dial()
@@ -77,7 +77,7 @@ func TestWhatNetHTTPRefuses(t *testing.T) {
 	}
 }
 
-// What follows a request whose end two readers may see in two places is not taken for a request.
+// Bytes after a request with ambiguous framing are not treated as another request.
 func TestNothingFollowsADoubtfulEnd(t *testing.T) {
 	w := newWorld(t)
 	follows := postLine + "Content-Length: 13\r\n\r\n" + `{"title":"a"}`
@@ -136,8 +136,7 @@ func TestPipelining(t *testing.T) {
 	}
 }
 
-// A client that vanishes in the middle of a body has written nothing, even when what came
-// until then would have been a whole entry.
+// A client that disconnects in the middle of a body writes nothing, even if the partial body is a valid entry.
 func TestHalfBodies(t *testing.T) {
 	w := newWorld(t)
 	for _, half := range []string{
@@ -164,7 +163,7 @@ func TestHalfBodies(t *testing.T) {
 	}
 }
 
-// What trickles in is cut off, be it a header, a body, or a body that nobody reads.
+// A slow header or body times out, even if no handler reads the body.
 func TestTrickling(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout = 100*time.Millisecond, 100*time.Millisecond })
 	for what, begin := range map[string]string{
@@ -279,7 +278,7 @@ func TestLimitOfConnections(t *testing.T) {
 		}
 	}
 	change()
-	for range 3 { // each in the place of the one before
+	for range 3 { // each evicts the previous one
 		w.dial()
 	}
 	second, third := w.busy(), w.busy()
@@ -315,7 +314,7 @@ func TestLimitOfConnections(t *testing.T) {
 	}
 }
 
-// Thousands of connections that do nothing keep nobody out, and go in time.
+// Thousands of idle connections block nobody and eventually time out.
 func TestIdleConnections(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.IdleTimeout, c.HeaderTimeout = 2*time.Second, 2*time.Second })
 	conns := make([]net.Conn, 2000)

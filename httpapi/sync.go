@@ -12,9 +12,8 @@ import (
 	"todod/server"
 )
 
-// syncPoint is the state of a client: it has the list with the internal number num as of rev. If id is not 0, it is
-// still reading the whole list and has everything up to that entry. What changes in the meantime is sent again
-// afterwards.
+// syncPoint is a client's sync position: the list with internal number num, as of rev. A nonzero id means that the initial
+// download has reached that entry. Changes made during the download are sent afterwards.
 type syncPoint struct {
 	num, rev, id uint64
 }
@@ -45,7 +44,7 @@ func parseSync(text string) (p syncPoint, epoch uint64, err error) {
 	if err == nil {
 		p.rev, err = strconv.ParseUint(rev, 10, 64)
 	}
-	if err != nil || p.cursor(c.epoch) != text { // only our own spelling
+	if err != nil || p.cursor(c.epoch) != text { // accept only the canonical form
 		return p, 0, &todo.Invalid{Field: "cursor", Reason: "must be from the previous answer"}
 	}
 	return p, c.epoch, nil

@@ -58,9 +58,9 @@ func TestSync(t *testing.T) {
 	for _, title := range []string{"a", "b", "c"} {
 		w.add("bob", title, "")
 	}
-	got = ask(got.Cursor, "&limit=2", "3 true [1a 2b] [] true") // the list began: it is another one
+	got = ask(got.Cursor, "&limit=2", "3 true [1a 2b] [] true") // the list was created, so the client resets
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"title":"A"}`).want(200, "")
-	got = ask(got.Cursor, "&limit=2", "4 false [3c] [] true") // the rest, and what changed meanwhile is still to come
+	got = ask(got.Cursor, "&limit=2", "4 false [3c] [] true") // the rest; concurrent changes follow later
 	got = ask(got.Cursor, "", "4 false [1A] [] false")
 	again := ask(got.Cursor, "", "4 false [] [] false")
 	w.add("ann", "x", "")
@@ -87,14 +87,14 @@ func TestSync(t *testing.T) {
 	w.sync("bob", got.Cursor, "").problem(api.CodeGone, "", "restore")
 }
 
-// A node that is behind the one before is waited for, and no older state is given.
+// A lagging node waits until it reaches the cursor, and never returns an older state.
 func TestSyncAtANodeThatIsBehind(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "")
 	w.do("GET", "/v1/lists/bob/sync?consistency=stale&cursor="+syncPoint{num: 1, rev: 9}.cursor(7), "", "Prefer: wait=1").problem(api.CodeBehind, "")
 }
 
-// Whatever happens to a list between two calls, what a client made of the answers is the list.
+// The client's copy converges to the list, whatever happens between two calls.
 func TestSyncComesToTheList(t *testing.T) {
 	w := newWorld(t)
 	c, _ := w.nodes(2)

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	tokenIdle    = 180 * 24 * time.Hour // a token without an end ends so long after its last use
+	tokenIdle    = 180 * 24 * time.Hour // idle timeout of a token without an expiry date
 	maxTokenDays = 3650
 	maxTokenName = 100
 	maxOfLists   = 100
@@ -23,7 +23,7 @@ func credentialID(c *fsm.Credential) string {
 	return hex.EncodeToString([]byte(fsm.HashSecret(c.Hash)))[:16]
 }
 
-// getTokens lists the sessions and tokens of the person who asks.
+// getTokens lists the caller's sessions and tokens.
 var getTokens = view(func(_ *request, r *server.Reading) (api.Credentials, error) {
 	out := api.Credentials{Tokens: []api.Credential{}}
 	who, by := r.Who()
@@ -39,9 +39,9 @@ var getTokens = view(func(_ *request, r *server.Reading) (api.Credentials, error
 	return out, nil
 })
 
-// postCredential makes a token for a program of the person who asks.
+// postCredential creates an API token for the caller.
 func postCredential(req *request, in *api.NewCredential) (out api.Token, err error) {
-	who, err := req.whoAsks()
+	who, err := req.caller()
 	if err != nil {
 		return out, err
 	}
@@ -64,7 +64,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	return api.Token{Token: token}, err
 }
 
-// deleteCredential ends a session or token of the person who asks.
+// deleteCredential revokes one of the caller's sessions or tokens.
 func deleteCredential(req *request, _ *nothing) (none nothing, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -84,8 +84,8 @@ func deleteCredential(req *request, _ *nothing) (none nothing, err error) {
 	return none, fail(api.CodeNotFound, "you have no session or token with that id")
 }
 
-// whoAsks returns the person who sent the request.
-func (req *request) whoAsks() (p fsm.Person, err error) {
+// caller returns the person who sent the request.
+func (req *request) caller() (p fsm.Person, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale})

@@ -16,7 +16,7 @@ import (
 
 const imports = "/v1/lists/bob/import?format="
 
-// take sends a file in and returns the report.
+// take imports a file and returns the report.
 func (w *world) take(format, file string, header ...string) api.ImportReport {
 	w.t.Helper()
 	return w.do("POST", imports+format, file, header...).want(http.StatusOK, "").report()
@@ -30,7 +30,7 @@ func (a *answer) report() (r api.ImportReport) {
 	return r
 }
 
-// counts is a report in short: added changed left refused skipped.
+// tally summarises a report: added changed left refused skipped.
 func tally(r api.ImportReport) string {
 	return fmt.Sprintf("%d %d %d %d %d", r.Added, r.Changed, r.Left, r.Refused, r.Skipped)
 }
@@ -64,7 +64,7 @@ func TestImportAndExport(t *testing.T) {
 	}
 }
 
-// An export depends on its list and on nothing else: the same rev is the same file, to the byte, as its strong tag says.
+// An export depends only on its list. The same rev gives the same bytes, as its strong ETag promises.
 func TestAnExportIsOfItsRev(t *testing.T) {
 	w := newWorld(t)
 	w.take("csv", "title,date\nDentist,2018-12-19\nBread,\n")
@@ -81,8 +81,8 @@ func TestAnExportIsOfItsRev(t *testing.T) {
 	}
 }
 
-// Whatever the format, an export of a list changes nothing where it came from, makes the same list elsewhere, and
-// changes nothing there the second time.
+// In every format, importing an export leaves the source list unchanged and reproduces it in another list. A second import
+// changes nothing.
 func TestExportsComeIn(t *testing.T) {
 	w := newWorld(t)
 	w.take("json", `[{"id":1,"title":"Dentist, \"upstairs\"","date":"2026-12-19","time":"09:30","tz":"Europe/Berlin","priority":1,"tags":["health","home"],
@@ -108,7 +108,7 @@ func TestExportsComeIn(t *testing.T) {
 	}
 }
 
-// Todoist knows those below another one by what stands before them.
+// Todoist derives the parent of a subtask from the preceding rows.
 func TestTodoistComesAsATree(t *testing.T) {
 	w := newWorld(t)
 	w.take("json", `[{"id":1,"title":"a"},{"id":2,"title":"c"},{"id":3,"title":"b","parent":1},{"id":4,"title":"d","parent":2}]`)
@@ -126,7 +126,7 @@ func TestTodoistComesAsATree(t *testing.T) {
 	if r := w.do("POST", "/v1/lists/t/import?format=todoist", file).want(http.StatusOK, "").report(); tally(r) != "0 0 4 0 0" {
 		t.Errorf("again: %+v", r)
 	}
-	// Midnight where a file of Taskwarrior was made is a date.
+	// A Taskwarrior timestamp at midnight in the file's zone becomes a date.
 	w.do("POST", "/v1/lists/w/import?format=taskwarrior&tz=Europe/Berlin", `[{"uuid":"u","description":"a","due":"20261218T230000Z"}]`).want(http.StatusOK, "")
 	w.do("GET", "/v1/lists/w/entries", "").want(http.StatusOK, "").decode(&page)
 	if e := page.Entries[0]; e.Date != "2026-12-19" || e.Time != "" {
@@ -138,7 +138,7 @@ func TestTodoistComesAsATree(t *testing.T) {
 	w.do("POST", "/v1/lists/w/import?format=taskwarrior&tz=Mars", "[]").problem(api.CodeInvalid, "not_applied", "tz")
 }
 
-// sameEntries checks that two lists are alike in all that can be set but the ids.
+// sameEntries checks that two lists agree in all settable fields, ignoring ids.
 func (w *world) sameEntries(a, b string) {
 	w.t.Helper()
 	var lists [2]api.Entries
@@ -158,7 +158,7 @@ func (w *world) sameEntries(a, b string) {
 	}
 }
 
-// What is wrong is told by line; all else is taken.
+// Errors are reported by line, and everything else is imported.
 func TestImportReports(t *testing.T) {
 	w := newWorld(t)
 	r := w.take("csv", "title,date,time,uid,assignee,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
@@ -173,7 +173,7 @@ func TestImportReports(t *testing.T) {
 			t.Errorf("line %d: %s", i, got)
 		}
 	}
-	// A file says nothing of what it has no place for.
+	// Fields that the file lacks stay unchanged.
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"notes":"mine","date":"2026-12-19"}`).want(http.StatusOK, "")
 	if r := w.take("csv", "uid,title\na,Better\n"); tally(r) != "0 1 0 0 0" {
 		t.Errorf("%+v", r)
@@ -183,7 +183,7 @@ func TestImportReports(t *testing.T) {
 	if e.Title != "Better" || e.Notes != "mine" || e.Date != "2026-12-19" {
 		t.Errorf("%+v", e)
 	}
-	// Depth and circles are for the list to refuse.
+	// The list refuses excessive depth and cycles.
 	w.take("json", `[{"id":1,"uid":"1","title":"1"},{"id":2,"uid":"2","title":"2","parent":1},{"id":3,"uid":"3","title":"3","parent":2},{"id":4,"uid":"4","title":"4","parent":3},
 		{"id":5,"uid":"5","title":"5","parent":4}]`)
 	if r := w.take("json", `[{"id":1,"uid":"1","title":"1","parent":3},{"id":3,"uid":"3","title":"3","parent":1},{"id":6,"uid":"6","title":"6","parent":7},{"id":7,"uid":"7","title":"7"}]`); r.Refused+r.Added+r.Changed+r.Left != 4 || len(r.Lines) != 4 {
@@ -191,7 +191,7 @@ func TestImportReports(t *testing.T) {
 	}
 }
 
-// A file that cannot be read any further: what stands before is taken, and the answer says so.
+// After a fatal fault, the preceding entries are imported and the response reports them.
 func TestImportBreaksOff(t *testing.T) {
 	w := newWorld(t)
 	a := w.do("POST", imports+"json", `[{"title":"a"},{"title":"b"} {`).problem(api.CodeInvalid, "applied", "line 1")
@@ -213,7 +213,7 @@ func TestImportBreaksOff(t *testing.T) {
 	w.do("HEAD", "/v1/lists/bob/export?format=ical", "").want(http.StatusOK, "").has("Content-Type", "text/calendar; charset=utf-8")
 }
 
-// 2,500 entries are three parts and three revs. Interrupted in the second, an import with the same key goes on.
+// 2,500 entries make three parts and three revs. An import interrupted in the second part resumes with the same key.
 func TestImportInParts(t *testing.T) {
 	w := newWorld(t)
 	var file strings.Builder
@@ -237,8 +237,8 @@ func TestImportInParts(t *testing.T) {
 	}
 }
 
-// Others change the list between the look at it and the write: the part is worked out again, nothing is doubled, and what the
-// file does not speak of is not lost.
+// If the list changes between planning and writing, the part is planned again. Nothing is duplicated, and data that the file does
+// not mention is kept.
 func TestImportAmongOthers(t *testing.T) {
 	w := newWorld(t)
 	w.take("csv", "uid,title\na,A\n")
@@ -264,7 +264,7 @@ func TestImportAmongOthers(t *testing.T) {
 	}
 }
 
-// The lines of a long report that matter are in it.
+// A truncated report keeps the lines with remarks.
 func TestImportReportsAreBounded(t *testing.T) {
 	r := report{}
 	for i := range 2 * maxReported {
@@ -277,7 +277,7 @@ func TestImportReportsAreBounded(t *testing.T) {
 	}
 }
 
-// What an import remembers of each entry is small, so that a million fit a small container. Those that say the same stay apart.
+// An import keeps little state per entry, so a million entries fit in a small container. Duplicates stay separate.
 func TestImportRemembersLittle(t *testing.T) {
 	im := &importer{req: &request{}, list: "bob", known: map[uint64]target{}, ids: map[uint64]uint64{}, seed: maphash.MakeSeed()}
 	im.names.Taken = im.taken

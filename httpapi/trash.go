@@ -92,7 +92,7 @@ var getHistory = paged(
 		return page, nil
 	})
 
-// fieldChanges returns the fields that a change changed, by their JSON names.
+// fieldChanges returns the old and new values of the modified fields, by JSON name.
 func fieldChanges(t *todo.Trace) map[string]api.FieldChange {
 	from, to := fieldTexts(&t.From), fieldTexts(&t.To)
 	changes := map[string]api.FieldChange{}

@@ -10,7 +10,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// trash are the ids in bob's trash, in pages of two.
+// trash returns the ids in bob's trash, reading pages of two.
 func trash(w *world) string {
 	w.t.Helper()
 	ids, path := []string{}, "/v1/lists/bob/trash?limit=2"
@@ -27,7 +27,7 @@ func trash(w *world) string {
 	}
 }
 
-// What is deleted is in the trash, until it is restored or deleted permanently.
+// A deleted entry stays in the trash until it is restored or purged.
 func TestTrash(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"add","list":"bob","title":"a","uid":"u"},{"op":"add","list":"bob","title":"b","parent_of":0},
@@ -83,7 +83,7 @@ func TestTrash(t *testing.T) {
 	w.do("GET", "/v1/lists/nobody/trash", "").want(200, `{"list":"nobody","trash":[]}`)
 }
 
-// What an entry was is told field by field, the newest first.
+// The history lists changes field by field, newest first.
 func TestHistory(t *testing.T) {
 	w := newWorld(t)
 	const path = "/v1/lists/bob/entries/1"
@@ -164,7 +164,7 @@ func TestUndoOfSteps(t *testing.T) {
 	w.do("GET", "/v1/lists/bob", "").want(200, "").holds(`"entries":1,`)
 }
 
-// Who looks for an entry that was moved is told where it is.
+// A request for a moved entry reports its new location.
 func TestMovedIsTold(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")
@@ -187,7 +187,7 @@ func TestMovedIsTold(t *testing.T) {
 	w.do("GET", "/v1/lists/ann/entries/1", "").want(410, "")
 }
 
-// What a list is like is undone as entries are, but not its name.
+// Undo reverts the properties of a list, but not its name.
 func TestUndoOfAList(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "")
@@ -205,7 +205,7 @@ func TestUndoOfAList(t *testing.T) {
 	w.do("POST", "/v1/undo", `{"rev":8}`).want(200, `{"rev":9,"results":[{"op":"restore_list","list":"rob"}]}`)
 }
 
-// The group says how long its trash is kept, and how much of its changes.
+// The cluster settings control the retention of the trash and the change log.
 func TestSettings(t *testing.T) {
 	w := newWorld(t)
 	const path = "/v1/cluster/settings"
@@ -221,7 +221,7 @@ func TestSettings(t *testing.T) {
 		w.do("PATCH", path, body).problem(api.CodeInvalid, "not_applied", says)
 	}
 	w.do("GET", path, "").want(200, `{"trash_days":90,"events_mib":16}`)
-	// The answer is what the group has then, and not what this node, which may follow, happens to have.
+	// The response needs a linearizable read, because this node may lag.
 	lost := func() {
 		w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
 	}

@@ -11,7 +11,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// nodes puts more servers before the node of a world, as the nodes of a group are, and returns a client of all.
+// nodes starts n servers that share the world's node, like a cluster, and returns a client for all of them.
 func (w *world) nodes(n int) (*api.Client, []*httptest.Server) {
 	w.t.Helper()
 	var servers []*httptest.Server
@@ -30,7 +30,7 @@ func (w *world) nodes(n int) (*api.Client, []*httptest.Server) {
 	return c, servers
 }
 
-// A watch continues at another node when one breaks off, and gives each change once.
+// A watch fails over to another node and delivers each change once.
 func TestWatchGoesOnAnywhere(t *testing.T) {
 	w := newWorld(t)
 	c, servers := w.nodes(3)

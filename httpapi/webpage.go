@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	firstLists = 500  // lists that come with the page
-	firstRows  = 100  // to-dos that come with it
-	firstLook  = 2000 // to-dos that are looked at for them
+	firstLists = 500  // lists embedded in the page
+	firstRows  = 100  // to-dos embedded in the page
+	firstLook  = 2000 // to-dos scanned to find them
 )
 
 const homeText = "todod keeps to-do lists on several machines. Open this address in a browser to see yours.\n\nDocumentation of the API: /docs\nThe same for programs: /openapi.json\nYour lists: /v1/lists\n"
@@ -35,8 +35,8 @@ func getHome(req *request) error {
 	return getPage(req)
 }
 
-// getPage sends the web page with its first rows, from this node's own replica. A node without one sends the page alone,
-// which then asks the other members. Anybody who is not signed in gets the page for that, at the same address.
+// getPage sends the web page with its first rows from the local replica. A node without a replica sends no rows, and the page
+// asks the other members. A signed-out visitor gets the sign-in page at the same URL.
 func getPage(req *request) error {
 	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if isSignedOut(err) {
@@ -51,7 +51,7 @@ func getPage(req *request) error {
 	return req.sendPage(about, true)
 }
 
-// getShell sends the page without rows, which browsers keep for a start without a connection.
+// getShell sends the page without rows. Browsers cache it for offline starts.
 func getShell(req *request) error {
 	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if err != nil {
@@ -59,27 +59,27 @@ func getShell(req *request) error {
 	}
 	defer r.Close()
 	about := req.aboutReader(r)
-	about.Token = "" // it would end long before the next start
+	about.Token = "" // it would expire in the cache
 	return req.sendPage(about, true)
 }
 
-// pageData is what the document brings along, as JSON.
+// pageData is the JSON that is embedded in the document.
 type pageData struct {
 	Node    string              `json:"node"`
 	Members []map[string]string `json:"members"`
-	Person  *pagePerson         `json:"person,omitempty"` // who is signed in
+	Person  *pagePerson         `json:"person,omitempty"` // the signed-in person
 	Token   string              `json:"token,omitempty"`  // a page token
 
 	rows []byte // more fields, which begin with a comma
 }
 
-// pagePerson is the person to whom everything belongs that the page keeps in the browser.
+// pagePerson identifies the owner of the data that the page stores in the browser.
 type pagePerson struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
 }
 
-// aboutReader returns who reads the page, and a token with which it can ask any node.
+// aboutReader returns the signed-in person and a page token that is valid at any node.
 func (req *request) aboutReader(r *server.Reading) (about pageData) {
 	who, by := r.Who()
 	if who.ID == "" || by.Token {
@@ -90,7 +90,7 @@ func (req *request) aboutReader(r *server.Reading) (about pageData) {
 	return about
 }
 
-// sendPage sends the document. Strangers do not learn the addresses of the nodes.
+// sendPage sends the document. members is false for signed-out visitors, who must not learn the node addresses.
 func (req *request) sendPage(about pageData, members bool) error {
 	doc, err := req.s.fixed.app()
 	if err != nil {
@@ -116,8 +116,8 @@ func (req *request) sendPage(about pageData, members bool) error {
 	return req.send(http.StatusOK, textHTML, doc.Document(append(append(bytes.TrimSuffix(data, []byte("}")), about.rows...), '}')))
 }
 
-// appendFirst appends the lists and the first rows: the open to-dos of a list in their order or, without a list, those that
-// are due up to a day.
+// appendFirst appends the lists and the first rows. The rows are the open to-dos of list in manual order or, if list is "", the
+// open to-dos due by day.
 func appendFirst(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
 	b = append(appendTagText(b, r.Epoch(), r.Rev()), `","lists":`...)
@@ -126,7 +126,7 @@ func appendFirst(b []byte, r *server.Reading, list, day string) []byte {
 	for i := range all {
 		lists[i] = wireList(r.View, &all[i])
 	}
-	text, _ := json.Marshal(lists) // strings and numbers: it cannot fail
+	text, _ := json.Marshal(lists) // encoding strings and numbers cannot fail
 	b = append(append(b, text...), `,"preferences":`...)
 	text, _ = json.Marshal(wirePreferences(r.View))
 	b = append(append(b, text...), `,"entries":[`...)
@@ -161,7 +161,7 @@ func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first
 	return first[:min(len(first), firstRows)]
 }
 
-// getPhoneCode draws the address for CalDAV of the node that the page came from.
+// getPhoneCode sends a QR code of this node's CalDAV URL.
 func getPhoneCode(req *request) error {
 	code, err := qr.EncodeText(req.address()+"/dav/", qr.Medium)
 	if err != nil {

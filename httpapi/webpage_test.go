@@ -12,7 +12,7 @@ import (
 
 const asBrowser = "Accept: text/html,application/xhtml+xml,*/*;q=0.8"
 
-// firstData returns what a document brings along.
+// firstData returns the JSON embedded in a document.
 func firstData(t *testing.T, a *answer) (data struct {
 	Last, Order string
 	Members     []map[string]string
@@ -71,7 +71,7 @@ func TestFirstRows(t *testing.T) {
 	w.do("GET", "/list/bob/x", "").line(400, "id")
 }
 
-// The page may run its own script, and connect to the members of now.
+// The page may run its own script and connect to the current members.
 func TestPolicyOfThePage(t *testing.T) {
 	w := newWorld(t)
 	w.node.set(func(g *group) {

@@ -7,7 +7,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// All the fields of an entry, from a request into an answer and taken away again.
+// Every field of an entry can be set, read back and removed.
 func TestTheWholeEntry(t *testing.T) {
 	w := newWorld(t)
 	const path = "/v1/lists/bob/entries/1"
@@ -22,7 +22,7 @@ func TestTheWholeEntry(t *testing.T) {
 	if got := w.do("GET", path, "").want(200, "").body; got != answer {
 		t.Errorf("read %s\nwant %s", got, answer)
 	}
-	w.do("PATCH", path, `{"tags":["health","family"],"x":{"X-A":["1",{"b":null}]}}`).want(200, "").has("ETag", `"7.1"`) // as it was
+	w.do("PATCH", path, `{"tags":["health","family"],"x":{"X-A":["1",{"b":null}]}}`).want(200, "").has("ETag", `"7.1"`) // unchanged
 	var e api.Entry
 	w.do("PATCH", path, `{"done":true,"priority":0,"tags":null,"x":null}`).want(200, "").decode(&e)
 	if e.Completed == nil || !e.Completed.Equal(e.Updated) || e.Priority != 0 || e.Tags != nil || e.X != nil || e.Time != "09:30" {
@@ -34,7 +34,7 @@ func TestTheWholeEntry(t *testing.T) {
 	w.do("PATCH", path, `{"date":null}`).problem(api.CodeConflict, "not_applied", "a time needs a date")
 	w.do("PUT", path, `{"title":"Dentist"}`).want(200, `{"list":"bob","id":1,"title":"Dentist","done":false,"rev":3,"etag":"7.3","created":"2018-12-19T11:00:00.002Z","updated":"2018-12-19T11:00:00.006Z","uid":"a@example"}`)
 
-	// A uid is one entry's.
+	// A uid is unique within its list.
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"b","uid":"u"}`).want(201, "")
 	w.do("POST", "/v1/lists/eve/entries", `{"title":"b","uid":"u"}`).want(201, "")
 	w.do("PATCH", path, `{"uid":"u"}`).problem(api.CodeConflict, "not_applied", "uid")
@@ -46,7 +46,7 @@ func TestTheWholeEntry(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"c","uid":"u"}`).want(201, "")
 }
 
-// What stands in the way is shown.
+// A conflict returns the conflicting entry.
 func TestConflictsCarryTheState(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")

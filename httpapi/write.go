@@ -13,7 +13,7 @@ import (
 	"todod/server"
 )
 
-// write has the cluster apply a command. Headers of the answer say what it changed.
+// write applies a command and reports the resulting rev in the response headers.
 func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	opt := server.WriteOptions{Principal: req.principal}
 	if opt.Key, err = idempotencyKey(req.r.Header); err != nil {
@@ -39,7 +39,7 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	if res.Code != todo.OK {
 		f := refused(&res, cmd.Batch)
 		if res.Code == todo.NoList && res.At < len(cmd.Ops) {
-			f.detail += req.calledNow(cmd.Ops[res.At].List, res.Rev)
+			f.detail += req.renameHint(cmd.Ops[res.At].List, res.Rev)
 		}
 		return res, f
 	}
@@ -71,9 +71,9 @@ func idempotencyKey(h http.Header) (string, error) {
 	return key, nil
 }
 
-// propose has the cluster apply a command. If the command completes entries that repeat, their next dates are worked out
-// first: here, because the request names the time zone of its reader. Any replica will do for that, even one that is
-// behind. A bulk change needs a current one, or it would miss entries that were acknowledged before.
+// propose submits a command to the cluster. If the command completes repeating entries, propose first computes their next dates,
+// because only the request has the client's time zone. A stale read is enough for that. A bulk change needs a linearizable read,
+// or it could miss acknowledged entries.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	reader := req.query.zone()
 	if err := req.query.err; err != nil {
@@ -86,7 +86,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		return req.s.node.Write(ctx, cmd, opt)
 	}
 	cmd.Accounts = req.principal != ""
-	if err := propose.Check(&cmd); err != nil { // puts names into NFC, by which lists are found
+	if err := propose.Check(&cmd); err != nil { // normalises list names to NFC for lookups
 		return fsm.Result{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, req.s.cfg.RequestTimeout)
@@ -101,7 +101,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		}
 		return worked, opt, propose.Repeats(&worked, r, req.s.cfg.Now(), reader)
 	}, Again: func(res *fsm.Result) bool {
-		// An operation that names a rev itself is worked out from that one or not at all.
+		// Do not retry an operation that is pinned to a rev.
 		return res.Code == todo.Outdated && (req.choose != nil || cmd.Ops[res.At].At == 0)
 	}}
 	if req.choose != nil {
@@ -110,7 +110,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	return server.Propose(ctx, req.s.node, p)
 }
 
-// listHere returns the list in the path as this node has it, and what the sender of the request may do with it.
+// listHere returns the list in the path from the local replica, and the caller's right to it.
 func (req *request) listHere() (l todo.List, may todo.Right, err error) {
 	ctx, cancel := req.bounded()
 	defer cancel()

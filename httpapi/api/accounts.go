@@ -44,7 +44,7 @@ type Link struct {
 type SignIn struct {
 	Name     string `json:"name"`
 	Password string `json:"password"`
-	Device   string `json:"device,omitempty"` // as the session is listed; by default the browser
+	Device   string `json:"device,omitempty"` // session label; defaults to the browser's name
 }
 
 // NewPassword is the body of PUT /v1/session/password.
@@ -53,25 +53,25 @@ type NewPassword struct {
 	New string `json:"new"`
 }
 
-// Welcome is the body of POST /v1/welcome. Without a password the answer only says whose link it is.
+// Welcome is the body of POST /v1/welcome. Without a password, the response only identifies the owner of the link.
 type Welcome struct {
 	Code     string `json:"code"`
 	Password string `json:"password,omitempty"`
 	Device   string `json:"device,omitempty"`
 }
 
-// Session says who is signed in. Without accounts there is nobody.
+// Session identifies the signed-in person. Person is nil in a cluster without accounts.
 type Session struct {
 	Person *Person `json:"person,omitempty"`
 }
 
-// PageToken lets the web page go on at another node.
+// PageToken lets the web page fail over to another node.
 type PageToken struct {
 	Token string    `json:"token"`
 	Ends  time.Time `json:"ends"`
 }
 
-// Credential is a session or a token of the person who asks.
+// Credential is one of the caller's sessions or tokens.
 type Credential struct {
 	ID       string     `json:"id"`
 	Name     string     `json:"name"`
@@ -79,7 +79,7 @@ type Credential struct {
 	ReadOnly bool       `json:"read_only,omitempty"`
 	Lists    []string   `json:"lists,omitempty"` // the only lists that it may use; all if absent
 	Since    time.Time  `json:"since"`
-	Used     time.Time  `json:"used"` // to the day
+	Used     time.Time  `json:"used"` // accurate to a day
 	Ends     *time.Time `json:"ends,omitempty"`
 	Current  bool       `json:"current,omitempty"` // this request uses it
 }
@@ -94,7 +94,7 @@ type NewCredential struct {
 	Name     string   `json:"name"` // of the program or device
 	ReadOnly bool     `json:"read_only,omitempty"`
 	Lists    []string `json:"lists,omitempty"`
-	Days     int      `json:"days,omitempty"` // how long it lasts; 0 means until it was not used for 180 days
+	Days     int      `json:"days,omitempty"` // lifetime; with 0 it expires after 180 days without use
 }
 
 // Token is a new token. It is shown once.
@@ -102,7 +102,7 @@ type Token struct {
 	Token string `json:"token"`
 }
 
-// Share is a person who may use a list of somebody else. May is read or write.
+// Share grants a person access to somebody else's list. May is read or write.
 type Share struct {
 	Person string `json:"person"`
 	May    string `json:"may"`
@@ -118,7 +118,7 @@ type May struct {
 	May string `json:"may"` // read or write
 }
 
-// AuditRecord says who changed people, rights or members.
+// AuditRecord records a change to people, rights or members.
 type AuditRecord struct {
 	ID     uint64    `json:"id"`
 	Time   time.Time `json:"time"`
@@ -139,19 +139,19 @@ func (c *Client) People(ctx context.Context) (People, error) {
 	return get[People](ctx, c, "/v1/people")
 }
 
-// AddPerson makes an account. The first one of a cluster begins the accounts, and gets all lists that exist.
+// AddPerson creates an account. The first account turns on authentication and takes over all existing lists.
 func (c *Client) AddPerson(ctx context.Context, p NewPerson) (out Link, err error) {
 	err = c.post(ctx, "/v1/people", p, &out)
 	return out, err
 }
 
-// ResetPerson ends the password, the sessions and the tokens of a person, and makes a new one-time link.
+// ResetPerson revokes the password, sessions and tokens of a person, and creates a new one-time link.
 func (c *Client) ResetPerson(ctx context.Context, name string) (out Link, err error) {
 	err = c.post(ctx, "/v1/people/"+url.PathEscape(name)+"/reset", nil, &out)
 	return out, err
 }
 
-// DismissPerson ends an account. The name stays taken, and admins own the lists.
+// DismissPerson closes an account. The name stays reserved, and admins own the lists.
 func (c *Client) DismissPerson(ctx context.Context, name string) error {
 	return c.delete(ctx, "/v1/people/"+url.PathEscape(name))
 }
@@ -172,7 +172,7 @@ func (c *Client) SignIn(ctx context.Context, in SignIn) (Session, string, error)
 	return c.signIn(ctx, "/v1/session", in)
 }
 
-// Welcome uses a one-time link. Without a password it only says whose link it is, and returns no secret.
+// Welcome redeems a one-time link. Without a password it returns only the owner of the link, and no secret.
 func (c *Client) Welcome(ctx context.Context, in Welcome) (Session, string, error) {
 	return c.signIn(ctx, "/v1/welcome", in)
 }
@@ -231,7 +231,7 @@ func (c *Client) Share(ctx context.Context, list, person, may string) error {
 	return err
 }
 
-// Unshare ends what Share began.
+// Unshare revokes a person's access to a list.
 func (c *Client) Unshare(ctx context.Context, list, person string) error {
 	return c.delete(ctx, listPath(list)+"/shares/"+url.PathEscape(person))
 }

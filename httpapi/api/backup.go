@@ -20,14 +20,13 @@ type Download struct {
 	idle *idle
 }
 
-// Backup downloads a backup of all lists. A consistency of "" or linearizable includes everything that was
-// acknowledged before; stale is what the answering node has. The client's patience applies only until the download
-// begins; the context ends it at any time.
+// Backup downloads a backup of all lists. With consistency "" or linearizable it includes every acknowledged write. With stale it
+// is the answering node's local state. Options.Patience applies only until the download begins. ctx can cancel it at any time.
 func (c *Client) Backup(ctx context.Context, consistency string) (*Download, error) {
 	return c.download(ctx, reading("/v1/backup", url.Values{}, ReadOptions{Consistency: consistency}))
 }
 
-// download asks one node after the other until an answer begins.
+// download tries each node in turn until one starts a response.
 func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 	patience, cancel := c.bounded(ctx)
 	defer cancel()
@@ -59,7 +58,7 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 
 // Read returns io.EOF at the end and otherwise an *Error.
 func (d *Download) Read(b []byte) (int, error) {
-	d.idle.timer.Reset(streamStill)
+	d.idle.timer.Reset(stallTimeout)
 	n, err := d.body.Read(b)
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = broken(d.Addr, d.idle.why(err))
@@ -73,21 +72,21 @@ func (d *Download) Close() error {
 	return d.body.Close()
 }
 
-// idle ends a stream that stalls.
+// idle cancels a stream that stalls.
 type idle struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 }
 
-var errIdle = fmt.Errorf("nothing moved for %s: %w", streamStill, os.ErrDeadlineExceeded)
+var errIdle = fmt.Errorf("nothing moved for %s: %w", stallTimeout, os.ErrDeadlineExceeded)
 
-// streamStill is how long a backup may stall, as on a node.
-const streamStill = 30 * time.Second
+// stallTimeout is how long a transfer may stall. Nodes use the same limit.
+const stallTimeout = 30 * time.Second
 
 func newIdle(ctx context.Context) *idle {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return &idle{ctx, cancel, time.AfterFunc(streamStill, func() { cancel(errIdle) })}
+	return &idle{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errIdle) })}
 }
 
 func (i *idle) stop() {
@@ -95,7 +94,7 @@ func (i *idle) stop() {
 	i.cancel(nil)
 }
 
-// why returns the error of a stream, or that it stalled.
+// why returns errIdle if the stream stalled, and err otherwise.
 func (i *idle) why(err error) error {
 	if cause := context.Cause(i.ctx); errors.Is(cause, errIdle) {
 		return cause
@@ -103,16 +102,16 @@ func (i *idle) why(err error) error {
 	return err
 }
 
-// Restored says what a restore did.
+// Restored is the result of a restore.
 type Restored struct {
 	Epoch   uint64    `json:"epoch"` // a new one: ETags, cursors and event ids of the old one are invalid
-	Rev     uint64    `json:"rev"`   // higher than all before
+	Rev     uint64    `json:"rev"`   // higher than any earlier rev
 	Lists   uint64    `json:"lists"`
 	Entries uint64    `json:"entries"`
 	Group   string    `json:"group"` // the cluster that the backup is from
 	Made    time.Time `json:"made"`
 	SHA256  string    `json:"sha256"` // of the backup
-	// NewNames has people whose names in the backup belong to others in this cluster, and what they are called now.
+	// NewNames maps old to new names for people in the backup whose name was already taken in this cluster.
 	NewNames map[string]string `json:"new_names,omitempty"`
 }
 
@@ -129,7 +128,7 @@ func (c *Client) Restore(ctx context.Context, from io.ReadSeeker, size int64, fo
 	return out, err
 }
 
-// upload sends a file to one node after the other, each time from its beginning, until one gives a definite answer.
+// upload sends a file to each node in turn, from the beginning, until one gives a definite answer.
 func (c *Client) upload(ctx context.Context, r call, u upload, size int64, out any) (Meta, error) {
 	patience, cancel := c.bounded(ctx)
 	defer cancel()
@@ -151,7 +150,7 @@ func (c *Client) upload(ctx context.Context, r call, u upload, size int64, out a
 	})
 }
 
-// upload is a body that must not stall. Once it is sent, the answer may take its time.
+// upload is a request body with a stall timeout. After the last byte, the response may take up to restoreWait.
 type upload struct {
 	from     io.ReadSeeker
 	progress func(sent int64) // may be nil
@@ -162,7 +161,7 @@ type upload struct {
 func (u *upload) Read(b []byte) (int, error) {
 	n, err := u.from.Read(b)
 	if err == nil {
-		u.idle.timer.Reset(streamStill)
+		u.idle.timer.Reset(stallTimeout)
 	} else {
 		u.idle.timer.Reset(restoreWait)
 	}

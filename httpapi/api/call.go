@@ -27,7 +27,7 @@ type call struct {
 	query  url.Values
 	header http.Header
 	in     any // the body, nil for none
-	// again allows sending it again although it may have arrived: for reads, and for writes with a key.
+	// again allows a retry even if the request may have arrived. It is set for reads and idempotent writes.
 	again bool
 }
 
@@ -69,7 +69,7 @@ func (c *Client) do(ctx context.Context, r call, out any) (Meta, error) {
 	return c.each(ctx, r, func(node string) (Meta, *Error) { return c.try(ctx, node, r, body, out) })
 }
 
-// each is do with another function that tries a node.
+// each is the retry loop of do. attempt sends the call to one node.
 func (c *Client) each(ctx context.Context, r call, attempt func(node string) (Meta, *Error)) (Meta, error) {
 	if err := checkPath(r.path); err != nil {
 		return Meta{}, err
@@ -89,7 +89,7 @@ func (c *Client) each(ctx context.Context, r call, attempt func(node string) (Me
 		if r.method == http.MethodGet {
 			err.Outcome = NotApplied // a read changes nothing
 		}
-		if last == nil || ctx.Err() == nil { // an answer of a node says more than "out of time"
+		if last == nil || ctx.Err() == nil { // a node's error is more useful than a timeout
 			last = err
 		}
 		unsure = unsure || r.method != http.MethodGet && err.Outcome != NotApplied
@@ -126,7 +126,7 @@ func (c *Client) each(ctx context.Context, r call, attempt func(node string) (Me
 	}
 }
 
-// busy reports whether it is pointless or harmful to ask another node as well.
+// busy reports whether the node is overloaded, so that the client must back off.
 func busy(e *Error) bool {
 	return e.Status == http.StatusTooManyRequests || e.Code == string(CodeOverloaded)
 }
@@ -174,7 +174,7 @@ func answer(node string, resp *http.Response, out any) (Meta, *Error) {
 		return Meta{}, broken(node, err)
 	}
 	if err := decode(resp, body, out); err != nil {
-		return Meta{}, strange(node, err)
+		return Meta{}, foreignAnswer(node, err)
 	}
 	meta := readMeta(node, resp.Header)
 	meta.session = sessionCookie(resp.Cookies())
@@ -209,8 +209,7 @@ func (c *Client) send(ctx context.Context, node string, r call, body io.Reader, 
 	return resp, err
 }
 
-// reach checks that a node answers at all, before a transfer whose answer may take as long as it has to. It takes as long as any
-// other try.
+// reach checks that a node responds before a transfer without a deadline begins. It uses the normal timeout per try.
 func (c *Client) reach(ctx context.Context, node string) *Error {
 	_, err := c.try(ctx, node, call{method: http.MethodHead, path: "/livez", again: true}, nil, nil)
 	if err == nil || err.Status != 0 {
@@ -220,10 +219,10 @@ func (c *Client) reach(ctx context.Context, node string) *Error {
 	return err
 }
 
-// replaced finds what json.Marshal writes for bytes that are not UTF-8. It does not escape the character U+FFFD itself.
+// replaced matches the escape that json.Marshal writes for invalid UTF-8. A real U+FFFD is not escaped.
 var replaced = regexp.MustCompile(`(?:^|[^\\])(?:\\\\)*\\ufffd`)
 
-// encode returns the JSON of a request. It refuses texts that are not UTF-8, which the cluster would store with other characters.
+// encode returns the JSON of a request. It refuses invalid UTF-8, which would be stored as replacement characters.
 func encode(in any) ([]byte, error) {
 	body, err := json.Marshal(in)
 	if err == nil && replaced.Match(body) {
@@ -258,8 +257,8 @@ func decode(resp *http.Response, body []byte, out any) error {
 	return nil
 }
 
-// strange returns the error for an answer that is not from todod.
-func strange(node string, err error) *Error {
+// foreignAnswer returns the error for a response that is not from todod.
+func foreignAnswer(node string, err error) *Error {
 	return &Error{Addr: node, Err: err, Problem: Problem{
 		Code: string(CodeInternal), Outcome: Unknown,
 		Detail: "the node at " + node + " " + err.Error() + ": check that a todod of a fitting version listens there",
@@ -296,7 +295,7 @@ func firstLine(body []byte) string {
 	return strings.ToValidUTF8(line, "")
 }
 
-// retryAfter reads RFC 9110, section 10.2.3.
+// retryAfter parses a Retry-After header (RFC 9110, section 10.2.3).
 func retryAfter(s string) time.Duration {
 	if n, err := strconv.Atoi(s); err == nil && n >= 0 && n < 1<<30 {
 		return time.Duration(n) * time.Second

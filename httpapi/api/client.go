@@ -33,9 +33,9 @@ type Options struct {
 	// Moved is called with the reason when a node could not answer, before the next one is tried. Several goroutines
 	// may call it at once. It may be nil.
 	Moved func(node string, err error)
-	// Tokens has a token or the secret of a session for each node, by HOST:PORT. It is sent to that node alone.
+	// Tokens maps a node's HOST:PORT to a token or session secret. Each secret is sent only to its node.
 	Tokens map[string]string
-	// Authorities has the SHA-256, in hex, of the authority that signs for a node which others do not trust, by node as in Tokens.
+	// Authorities pins the CA of each node that is not publicly trusted, by its SHA-256 in hex. The keys are as in Tokens.
 	Authorities map[string]string
 	// UserAgent names the program in the logs of the nodes; "todod-client" by default.
 	UserAgent string
@@ -140,7 +140,7 @@ func newTransport(opt *Options) *http.Transport {
 	}
 }
 
-// nodeAddr returns the HOST:PORT of an address, which may be a URL. If that is an https:// one, it returns the origin.
+// nodeAddr normalises an address or URL to HOST:PORT. For an https:// URL it returns the origin.
 func nodeAddr(addr string) (string, error) {
 	bad := fmt.Errorf("%q is not an address of a node: give it as host:port or https://host", addr)
 	if strings.Contains(addr, "://") {

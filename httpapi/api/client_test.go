@@ -15,8 +15,8 @@ import (
 	"time"
 )
 
-// group is what several bad servers have in common: the keys that arrived, and the entries
-// that were stored, one for each key, as a real group does it.
+// group is the shared state of several faulty servers: the keys received and the entries stored. Like a real cluster, it stores
+// one entry per key.
 type group struct {
 	mu     sync.Mutex
 	keys   []string
@@ -62,7 +62,7 @@ func (g *group) ok(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprintf(w, `{"list":"bob","id":%d,"title":%q,"colour":"a field of a newer node"}`, e.ID, e.Title)
 }
 
-// storedThenCut does what it was asked to and dies before it says so.
+// storedThenCut applies the write and dies before it responds.
 func (g *group) storedThenCut(w http.ResponseWriter, r *http.Request) {
 	g.add(r)
 	panic(http.ErrAbortHandler)
@@ -186,7 +186,7 @@ func TestKeysDiffer(t *testing.T) {
 	}
 }
 
-// A node that is gone costs its callers one try, not one try a call.
+// A dead node costs one failed try in total, not one per call.
 func TestStaysWithTheNodeThatAnswered(t *testing.T) {
 	g := newGroup()
 	var first atomic.Int32
@@ -215,7 +215,7 @@ func TestRefusalsAreFinal(t *testing.T) {
 	}
 }
 
-// When the time is up the error says what is known over all tries.
+// After a timeout, the outcome of the error covers all tries.
 func TestOutcomeCoversAllTries(t *testing.T) {
 	for name, c := range map[string]struct {
 		first func(*group) http.HandlerFunc
@@ -251,7 +251,7 @@ func TestOutcomeCoversAllTries(t *testing.T) {
 	}
 }
 
-// A node that asks for more time than there is left is not waited for.
+// The client does not wait for a Retry-After beyond its deadline.
 func TestRetryAfterBeyondTheDeadline(t *testing.T) {
 	g := newGroup()
 	c := client(t, Options{}, g.serve(t, g.says(CodeKeysFull, NotApplied, "60")))
@@ -264,8 +264,7 @@ func TestRetryAfterBeyondTheDeadline(t *testing.T) {
 	}
 }
 
-// Changes of the group have no key: they are sent again only if nothing can have come of it.
-// A call that needs a leader ends when all nodes have failed, and not before a new leader had time to be elected.
+// A call that needs a leader ends when all nodes have failed, but not before an election had time to finish.
 func TestNeedLeader(t *testing.T) {
 	g := newGroup()
 	c := client(t, Options{NeedLeader: true, Patience: time.Minute}, nobody(t), g.serve(t, g.says(CodeNoLeader, NotApplied, "")))
@@ -294,7 +293,7 @@ func TestGroupChangesAreNotRepeatedBlindly(t *testing.T) {
 	}
 }
 
-// Only a node's own success is one.
+// Only a well-formed todod response counts as success.
 func TestStrictAboutSuccess(t *testing.T) {
 	g := newGroup()
 	for name, h := range map[string]http.HandlerFunc{
@@ -318,7 +317,7 @@ func TestStrictAboutSuccess(t *testing.T) {
 	}
 }
 
-// Sentences for a person hold no Go.
+// Error messages contain no Go jargon.
 func TestErrorSentences(t *testing.T) {
 	refused := nobody(t)
 	_, err := client(t, Options{Patience: 50 * time.Millisecond}, refused).Cluster(t.Context())

@@ -32,7 +32,7 @@ func (c *Client) Ready(ctx context.Context) error { return c.probe(ctx, "/readyz
 // Live returns nil if the node's process responds. Use it with a client of one node.
 func (c *Client) Live(ctx context.Context) error { return c.probe(ctx, "/livez") }
 
-// probe asks only once, because a probe wants to know the state right now.
+// probe does not retry, because a probe reports the current state.
 func (c *Client) probe(ctx context.Context, path string) error {
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
@@ -98,7 +98,7 @@ func (c *Client) post(ctx context.Context, path string, in, out any) error {
 	return err
 }
 
-// Divergence says that nodes have different data and no majority agrees.
+// Divergence reports that nodes have different data and no majority agrees.
 type Divergence struct {
 	Index  uint64          `json:"index"`  // of the log entry
 	Agreed uint64          `json:"agreed"` // index at which this node last agreed with a majority, or 0

@@ -13,7 +13,7 @@ const (
 	CodeLocked       Code = "locked"       // too many wrong passwords
 	CodeNotFound     Code = "not_found"    // no such list, entry, member or route
 	CodeMethod       Code = "method"       // the route has other methods
-	CodeConflict     Code = "conflict"     // the change does not fit the current state
+	CodeConflict     Code = "conflict"     // the change conflicts with the current state
 	CodeGone         Code = "gone"         // a cursor or event id is too old or from before a restore
 	CodeMoved        Code = "moved"        // the entry is in another list now
 	CodePrecondition Code = "precondition" // If-Match or If-None-Match does not hold

@@ -11,12 +11,12 @@ import (
 	"strings"
 )
 
-// WriteOptions are options of a write. The zero value is good.
+// WriteOptions are the options of a write. The zero value is valid.
 type WriteOptions struct {
 	Key         string // Idempotency-Key; the client makes one if it is ""
 	IfMatch     string // fail unless the current state has one of these ETags
 	IfNoneMatch string // fail if it has one of these; "*" is any
-	TZ          string // for PutEntry, PatchEntry, Batch and Bulk: the time zone that decides which day is today, UTC by default
+	TZ          string // for PutEntry, PatchEntry, Batch and Bulk: the zone that determines today; the list's by default
 }
 
 // ReadOptions are options of a read. The zero value is a linearizable read.
@@ -36,9 +36,9 @@ type EntriesQuery struct {
 	Priority       string // 0 to 9, or a comparison such as <=3
 	Q              string // text in title, notes or tags
 	Has            []string
-	Parent         *uint64  // only subtasks of this entry; 0 for entries that are no subtasks
+	Parent         *uint64  // only subtasks of this entry; 0 for top-level entries
 	Filter         string   // in the language of package filter, such as due<today+7 & #home & !done | p1
-	TZ             string   // the time zone that decides which day is today, UTC by default
+	TZ             string   // the time zone that decides which day is today; the list's by default
 	Sort           []string // such as due, -priority; by default in the order added
 	Fields         []string // the fields to send; all by default
 	Limit          int      // 100 by default, 1,000 at most
@@ -74,7 +74,7 @@ func (c *Client) AddQuick(ctx context.Context, list string, e AddEntry, opt Writ
 	return write[Entry](ctx, c, http.MethodPost, listPath(list)+"/entries", e, opt)
 }
 
-// Quick says what a line means, and adds nothing.
+// Quick parses a typed line without adding a to-do.
 func (c *Client) Quick(ctx context.Context, q Quick) (QuickResult, error) {
 	out, _, err := write[QuickResult](ctx, c, http.MethodPost, "/v1/quick", q, WriteOptions{})
 	return out, err
@@ -175,7 +175,7 @@ func (c *Client) AllLists(ctx context.Context, prefix string, opt ReadOptions) i
 	})
 }
 
-// DeletedLists iterates over the lists in the trash. Of those with the same name the one that was deleted last comes first.
+// DeletedLists iterates over the lists in the trash. Among lists with the same name, the most recently deleted comes first.
 func (c *Client) DeletedLists(ctx context.Context, prefix string, opt ReadOptions) iter.Seq2[List, error] {
 	return each("", func(cursor string) ([]List, string, error) {
 		v := url.Values{"deleted": {"true"}}
@@ -237,7 +237,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery, opt ReadOptions) (Se
 	return read[Search](ctx, c, "/v1/search", v, opt)
 }
 
-// read sends a read of lists.
+// read sends a GET request with ReadOptions.
 func read[T any](ctx context.Context, c *Client, path string, q url.Values, opt ReadOptions) (out T, meta Meta, err error) {
 	meta, err = c.do(ctx, reading(path, q, opt), &out)
 	return out, meta, err
@@ -253,7 +253,7 @@ func reading(path string, q url.Values, opt ReadOptions) call {
 	return call{method: http.MethodGet, path: path, query: q, header: h, again: true}
 }
 
-// write sends a write of lists with a key, so that it can be repeated.
+// write sends a write with an idempotency key, so that it can be retried.
 func write[T any](ctx context.Context, c *Client, method, path string, in any, opt WriteOptions) (out T, meta Meta, err error) {
 	h, q := http.Header{"Idempotency-Key": {cmp.Or(opt.Key, NewKey())}}, url.Values{}
 	set(h, "If-Match", opt.IfMatch)
@@ -268,7 +268,7 @@ func (c *Client) drop(ctx context.Context, path string, opt WriteOptions) (Meta,
 	return meta, err
 }
 
-// each iterates over pages, from that of a cursor on. get returns the rows of a page and the cursor of the next one.
+// each iterates over the rows of all pages, starting at cursor. get returns one page and the next cursor.
 func each[T any](cursor string, get func(cursor string) ([]T, string, error)) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for cursor := cursor; ; {

@@ -21,8 +21,8 @@ const (
 	Unknown    = "unknown"     // it may have been applied, or may still be
 )
 
-// Error is a failed call: the answer of a node, or that none answered. Its Outcome covers all tries: it is unknown if
-// one of them may have been applied, unless a later one settled it.
+// Error describes a failed call. Either a node returned an error or no node answered. Its Outcome covers all tries. It is unknown
+// if any try may have been applied, unless a later try settled the outcome.
 type Error struct {
 	Problem
 	Addr       string        // the node, or "" if none was asked

@@ -48,7 +48,7 @@ type frame struct {
 
 var errEnough = errors.New("the reader wants no more")
 
-// following says which stream to follow.
+// following identifies the stream to follow.
 type following struct {
 	path   string
 	since  string // the id after which to start, or ""
@@ -127,7 +127,7 @@ func (c *Client) stream(ctx context.Context, node, path, lastID string, take fun
 		return problem(node, resp)
 	}
 	if kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")); kind != "text/event-stream" {
-		return strange(node, errors.New("answered with something that is not a stream of events"))
+		return foreignAnswer(node, errors.New("answered with something that is not a stream of events"))
 	}
 	idle.Reset(streamIdle)
 	take(frame{}) // connected

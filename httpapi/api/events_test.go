@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// A stream that breaks goes on behind the last event that was read.
+// A broken stream resumes after the last event that was read.
 func TestEventsResume(t *testing.T) {
 	g := newGroup()
 	var resumed []string
@@ -49,7 +49,7 @@ func TestEventsResume(t *testing.T) {
 	}
 }
 
-// The id of a change is good at any node; so is one that came before any change did.
+// An event id is valid at any node, even if it arrived before the first change.
 func TestWatchGoesOnAtTheNextNode(t *testing.T) {
 	var mu sync.Mutex
 	var resumed []string
@@ -87,8 +87,7 @@ func TestWatchGoesOnAtTheNextNode(t *testing.T) {
 	}
 }
 
-// A stream that had nothing to tell for longer than the client's patience continues at the next node as any other, and
-// whoever wants to know is told which node did not answer.
+// A stream fails over even after being quiet for longer than Options.Patience. Options.Moved reports the node that failed.
 func TestAQuietStreamGoesOn(t *testing.T) {
 	const patience = 100 * time.Millisecond
 	stream := func(text string, end func(*http.Request)) string {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Field returns a pointer to the field of a struct that has a name in JSON; body points to the struct. It panics if there is
-// none. Programs use it for the plain fields of todo.Table, which they know by name only.
+// Field returns a pointer to the field with the given JSON name in the struct that body points to. It panics if there is none.
+// Programs use it for the plain fields of todo.Table, which they know only by name.
 func Field(body any, name string) any {
 	v := reflect.ValueOf(body).Elem()
 	for _, f := range reflect.VisibleFields(v.Type()) {

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// A read that a node has not answered after firstSilence goes to the next node too, as a hung process accepts connections and
-// says nothing. From then on the nodes are suspect, and each gets nextSilence. The last one gets lastSilence, which is longer than
-// a node looks for its leader.
+// Reads are hedged, because a hung process accepts connections but never responds. After firstSilence without a response, the
+// read also goes to the next node. Each further node gets nextSilence. The last gets lastSilence, which is longer than a node
+// waits for a leader.
 const (
 	firstSilence = 700 * time.Millisecond
 	nextSilence  = 100 * time.Millisecond
 	lastSilence  = 1700 * time.Millisecond
 )
 
-// answered is what a node said to a read.
+// answered is one node's response to a read.
 type answered struct {
 	node string
 	meta Meta
@@ -23,8 +23,8 @@ type answered struct {
 	out  reflect.Value
 }
 
-// hedged returns a function that tries a node with a read. It reports a silent node as an error, but still takes its answer if that
-// comes while the next one is tried.
+// hedged returns a function that sends a read to one node. It reports a silent node as an error, but still accepts a late
+// response while the next node is tried.
 func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) (Meta, *Error) {
 	answers := make(chan answered, len(c.nodes))
 	asked, patience := map[string]bool{}, firstSilence

@@ -2,15 +2,15 @@ package api
 
 import "context"
 
-// Preferences are what a person sets for all their devices.
+// Preferences are a person's settings, shared by all their devices.
 type Preferences struct {
 	Lists   []string      `json:"lists"`   // in the order in which the person wants to see them; others follow by name
-	Filters []NamedFilter `json:"filters"` // that the person kept
-	// RemindAt is the time of day, as 15:04, at which to-dos without one remind, "" for 9:00. It applies to the person's own lists.
+	Filters []NamedFilter `json:"filters"` // saved filters
+	// RemindAt is the reminder time, as 15:04, for all-day to-dos in the person's own lists. "" means 9:00.
 	RemindAt string `json:"remind_at,omitempty"`
 }
 
-// NamedFilter is a filter with a name of its own.
+// NamedFilter is a saved filter.
 type NamedFilter struct {
 	Name   string `json:"name"`
 	Filter string `json:"filter"`
@@ -23,7 +23,7 @@ type PreferencesPatch struct {
 	RemindAt *string        `json:"remind_at,omitempty"`
 }
 
-// Preferences returns what the person has set for all devices.
+// Preferences returns the caller's preferences.
 func (c *Client) Preferences(ctx context.Context) (Preferences, error) {
 	return get[Preferences](ctx, c, "/v1/preferences")
 }

@@ -7,30 +7,29 @@ import (
 	"time"
 )
 
-// Reminders says where somebody gets reminders, which come next, and which did not arrive.
+// Reminders lists a person's targets and their upcoming and failed reminders.
 type Reminders struct {
 	Targets []Target         `json:"targets"`
 	Next    []NextReminder   `json:"next"`
 	Failed  []FailedReminder `json:"failed"`
 	Muted   []string         `json:"muted"`              // lists without reminders
 	UTC     []string         `json:"utc,omitempty"`      // lists without a time zone, whose reminders ring by UTC
-	PushKey string           `json:"push_key,omitempty"` // with which a browser subscribes
+	PushKey string           `json:"push_key,omitempty"` // public key for Web Push subscriptions
 }
 
-// Alarm is an instant at which a reminder of an entry rang. Date is the day that it reminds of: a repeating entry also rings
-// at its later dates.
+// Alarm is a reminder that rang. Date identifies the occurrence, because a repeating entry rings for each of its dates.
 type Alarm struct {
 	At   time.Time `json:"at"`
 	Date string    `json:"date,omitempty"`
 }
 
-// Target is where somebody gets reminders.
+// Target is a destination for reminders.
 type Target struct {
 	ID      string    `json:"id"`
 	Kind    string    `json:"kind"` // webhook, ntfy, mail or push
 	Address string    `json:"address"`
 	Since   time.Time `json:"since"`
-	Off     string    `json:"off,omitempty"` // why nothing is sent there any more
+	Off     string    `json:"off,omitempty"` // why the target was disabled
 }
 
 // NewTarget is the body of POST /v1/reminders/targets.
@@ -40,7 +39,7 @@ type NewTarget struct {
 	Secret  string `json:"secret,omitempty"`
 }
 
-// MadeTarget is a new target. Secret is what signs its webhooks; it is shown once.
+// MadeTarget is a new target. Secret is the signing key for its webhooks. It is shown once.
 type MadeTarget struct {
 	Target
 	Secret string `json:"secret,omitempty"`
@@ -55,7 +54,7 @@ type NextReminder struct {
 	Date  string    `json:"date,omitempty"` // of the entry
 }
 
-// FailedReminder is a message that was given up.
+// FailedReminder is a message that could not be delivered.
 type FailedReminder struct {
 	Target  string    `json:"target"` // its id
 	Titles  []string  `json:"titles"`
@@ -63,28 +62,28 @@ type FailedReminder struct {
 	GivenUp time.Time `json:"given_up"`
 }
 
-// Retried says how many messages are sent again.
+// Retried counts the messages that will be resent.
 type Retried struct {
 	Messages int `json:"messages"`
 }
 
-// Reminders reads where the caller gets reminders, and which come next.
+// Reminders returns the caller's targets and reminders.
 func (c *Client) Reminders(ctx context.Context) (Reminders, error) {
 	return get[Reminders](ctx, c, "/v1/reminders")
 }
 
-// AddTarget sends reminders to one more place.
+// AddTarget adds a destination for reminders.
 func (c *Client) AddTarget(ctx context.Context, t NewTarget) (out MadeTarget, err error) {
 	err = c.post(ctx, "/v1/reminders/targets", t, &out)
 	return out, err
 }
 
-// DeleteTarget sends no more reminders to a place.
+// DeleteTarget removes a destination for reminders.
 func (c *Client) DeleteTarget(ctx context.Context, id string) error {
 	return c.delete(ctx, "/v1/reminders/targets/"+url.PathEscape(id))
 }
 
-// RetryReminders sends the messages again that were given up.
+// RetryReminders resends the failed messages.
 func (c *Client) RetryReminders(ctx context.Context) (out Retried, err error) {
 	err = c.post(ctx, "/v1/reminders/retry", nil, &out)
 	return out, err

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// What a method sends, by route.
+// Each method sends the expected request.
 func TestRequests(t *testing.T) {
 	var got string
 	g := newGroup()
@@ -117,7 +117,7 @@ func TestRequests(t *testing.T) {
 	}
 }
 
-// No name of a list makes another route of a path.
+// A list name cannot redirect a request to another route.
 func TestNamesThatArePaths(t *testing.T) {
 	c := client(t, Options{}, nobody(t))
 	for _, list := range []string{"", ".", ".."} {
@@ -137,7 +137,7 @@ func TestPages(t *testing.T) {
 		switch r.URL.Query().Get("cursor") {
 		case "":
 			io.WriteString(w, `{"entries":[{"id":1},{"id":2}],"next":"empty"}`)
-		case "empty": // nothing was found among those looked at
+		case "empty": // no scanned row matched
 			io.WriteString(w, `{"entries":[],"next":"two"}`)
 		case "two":
 			io.WriteString(w, `{"entries":[{"id":3}]}`)

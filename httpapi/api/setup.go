@@ -5,25 +5,24 @@ import (
 	"time"
 )
 
-// Setup says how other machines reach a node. What is left out, the node chooses.
+// Setup configures how other machines reach a node. The node chooses values for omitted fields.
 type Setup struct {
 	Host    string   `json:"host,omitempty"`    // host name or IP address
 	Port    int      `json:"port,omitempty"`    // for HTTPS, 443 by default
-	Proxies []string `json:"proxies,omitempty"` // IP addresses or networks of proxies that speak HTTPS in its place
-	Token   string   `json:"token,omitempty"`   // a join token: the address is that from which its members see the node
+	Proxies []string `json:"proxies,omitempty"` // IP addresses or networks of proxies that terminate TLS
+	Token   string   `json:"token,omitempty"`   // a join token; the node uses the address that the members see
 }
 
-// Addresses are those that other machines use for a node.
+// Addresses are the advertised addresses of a node.
 type Addresses struct {
 	HTTP     string `json:"http"` // as in Member
 	Raft     string `json:"raft"`
-	Restarts bool   `json:"restarts"` // the node starts again with them
-	// Closed is a public address to which the name leads, if other nodes cannot reach this one there.
+	Restarts bool   `json:"restarts"` // the node restarts to apply them
+	// Closed is the public address that the host name resolves to. It is set only if peers cannot reach the node there.
 	Closed string `json:"closed,omitempty"`
 }
 
-// Setup chooses the addresses of the only node of this client, which starts again if that changes them. It works through the admin
-// socket alone.
+// Setup sets the addresses of this client's only node. The node restarts if they change. Setup requires the admin socket.
 func (c *Client) Setup(ctx context.Context, in Setup) (out Addresses, err error) {
 	return out, c.post(ctx, "/v1/cluster/setup", in, &out)
 }
@@ -35,7 +34,7 @@ type JoinToken struct {
 	Ends  time.Time `json:"ends"`
 }
 
-// Certificate is a certificate that browsers trust by themselves.
+// Certificate is the status of a publicly trusted certificate.
 type Certificate struct {
 	Host  string    `json:"host"`
 	Ends  time.Time `json:"ends,omitzero"`   // left out if there is none yet

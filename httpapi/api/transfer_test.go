@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// A node that dies in the middle of an import is no matter: the next one gets the file from its beginning, under the same key.
+// If a node dies during an import, the next node gets the entire file with the same key.
 func TestImportGoesOnAtTheNextNode(t *testing.T) {
 	var keys, files []string
 	g := newGroup()
@@ -41,7 +41,7 @@ func TestImportGoesOnAtTheNextNode(t *testing.T) {
 	}
 }
 
-// What is wrong with a file is not asked of every node, and the error says how far it came.
+// A bad file is not retried at other nodes, and the error reports the progress.
 func TestImportThatBreaksOff(t *testing.T) {
 	calls := 0
 	g := newGroup()
@@ -88,7 +88,7 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// However little time there is, it is enough for the node after one that hangs.
+// Even a short patience leaves time to try the node after a hung node.
 func TestShortPatiencePassesOverHungNode(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -102,7 +102,7 @@ func TestShortPatiencePassesOverHungNode(t *testing.T) {
 	}
 }
 
-// A node that takes connections and says nothing costs a transfer one try, as it costs any other call.
+// A hung node costs a transfer only one try, as with any other call.
 func TestTransfersPassOverHungNode(t *testing.T) {
 	hung, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -61,8 +61,8 @@ func (c *Client) PurgeTrashed(ctx context.Context, list string, id uint64, opt W
 	return c.drop(ctx, trashPath(list, id), opt)
 }
 
-// RestoreList restores the list that was deleted last of those with a name: under the name as, or "" for its own. It fails with
-// CodeConflict if the name is taken, and with CodeNotFound if the list is not in the trash.
+// RestoreList restores the most recently deleted list with the given name. If as is not "", it is the new name. RestoreList fails
+// with CodeConflict if the name is taken, and with CodeNotFound if the list is not in the trash.
 func (c *Client) RestoreList(ctx context.Context, list, as string, opt WriteOptions) (List, Meta, error) {
 	path := listPath(list) + "/restore"
 	if as != "" {
@@ -71,7 +71,7 @@ func (c *Client) RestoreList(ctx context.Context, list, as string, opt WriteOpti
 	return write[List](ctx, c, http.MethodPost, path, nil, opt)
 }
 
-// PurgeList deletes a list permanently. If there is none of that name, it deletes the one in the trash that had it last.
+// PurgeList deletes a list permanently. If no list has that name, it purges the most recently deleted list of that name.
 func (c *Client) PurgeList(ctx context.Context, list string, opt WriteOptions) (Meta, error) {
 	return c.drop(ctx, listPath(list)+"?purge=true", opt)
 }
@@ -91,8 +91,8 @@ func (c *Client) AllHistory(ctx context.Context, list string, id uint64, opt Rea
 	})
 }
 
-// Undo reverts what a rev changed, as a new change. What was changed since stays, with the op keep in the result. Undo fails
-// with CodeConflict if all of it stays, and with CodeGone if the change is too old.
+// Undo reverts a rev by making a new change. Anything modified since is kept, with the op keep in the result. Undo fails with
+// CodeConflict if nothing can be reverted, and with CodeGone if the change is too old.
 func (c *Client) Undo(ctx context.Context, rev uint64, opt WriteOptions) (BatchResult, Meta, error) {
 	return write[BatchResult](ctx, c, http.MethodPost, "/v1/undo", Undo{rev}, opt)
 }

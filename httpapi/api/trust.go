@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// secure begins TLS with the node at an address. authority is that of Options, "" for those that this machine trusts.
+// secure performs the TLS handshake with a node. authority is its pin from Options.Authorities, or "" for the system roots.
 func secure(ctx context.Context, conn net.Conn, addr, authority string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -33,11 +33,11 @@ func secure(ctx context.Context, conn net.Conn, addr, authority string) (net.Con
 	return c, nil
 }
 
-// errOtherAuthority means that another cluster answers, or somebody in between.
+// errOtherAuthority indicates a different cluster or a man in the middle.
 var errOtherAuthority = errors.New("its certificate is not the one that you trusted when you signed in: if the cluster was set up again, sign in with a new link")
 
-// checkChain accepts a certificate for a host that the authority with a fingerprint signed, or that this machine trusts: the node may
-// have got a better one. The constraints of the authority do not matter, because it is only trusted for this node.
+// checkChain accepts a certificate for host that the pinned CA signed. It also accepts the system roots, because the node may
+// have obtained a public certificate since. It ignores the CA's name constraints, because the pin covers only this node.
 func checkChain(chain []*x509.Certificate, host, authority string) error {
 	leaf := chain[0]
 	between := x509.NewCertPool()

@@ -15,7 +15,7 @@ type Entry struct {
 	Date    string    `json:"date,omitempty"`
 	Done    bool      `json:"done"`
 	Rev     uint64    `json:"rev"`
-	ETag    string    `json:"etag,omitempty"` // for If-Match, there in quotes
+	ETag    string    `json:"etag,omitempty"` // add quotes to use it in If-Match
 	Created time.Time `json:"created"`
 	Updated time.Time `json:"updated"`
 	More
@@ -31,18 +31,17 @@ type NewEntry struct {
 	More
 }
 
-// AddEntry is the body of a POST of an entry: its fields, or in Quick a line as a person types it. Fields that are named
-// beside the line win over it. With Quick, TZ is the time zone of that person, unless the query names one. Then it is a
-// field of the entry as usual.
+// AddEntry is the body of a POST of an entry. It has either the fields or a typed line in Quick. Explicit fields override the
+// line. With Quick, TZ is the person's time zone. If the query sets that zone instead, TZ is a field of the entry as usual.
 type AddEntry struct {
 	NewEntry
 	Quick string `json:"quick,omitempty"`
 	Typed
 }
 
-// Typed says how a line was typed.
+// Typed is the context in which a line was typed.
 type Typed struct {
-	Literal   []string  `json:"literal,omitempty"`    // parts of the line that are title, whatever they look like
+	Literal   []string  `json:"literal,omitempty"`    // parts of the line that must stay in the title
 	DateOrder string    `json:"date_order,omitempty"` // dmy, mdy or ymd: how the person writes 5/6
 	At        time.Time `json:"at,omitzero"`          // when it was typed; now if left out
 }
@@ -55,7 +54,7 @@ type Quick struct {
 	Typed
 }
 
-// QuickResult says what a line means. The texts of the parts joined are the line.
+// QuickResult is a parsed line. Concatenating the texts of the parts gives the original line.
 type QuickResult struct {
 	Entry   NewEntry    `json:"entry"`
 	Parts   []QuickPart `json:"parts"`
@@ -68,10 +67,10 @@ type QuickPart struct {
 	As   string `json:"as,omitempty"`
 }
 
-// More are the settable fields that few entries have.
+// More holds the optional settable fields of an entry.
 type More struct {
 	Time       string          `json:"time,omitempty"`        // 15:04
-	TZ         string          `json:"tz,omitempty"`          // an IANA name; floating without
+	TZ         string          `json:"tz,omitempty"`          // an IANA name; "" for a floating time
 	Priority   uint8           `json:"priority,omitempty"`    // 1 (highest) to 9, 0 for none
 	Tags       []string        `json:"tags,omitempty"`        // sorted
 	Notes      string          `json:"notes,omitempty"`       // at most 16 KiB
@@ -81,7 +80,7 @@ type More struct {
 	Remind     []string        `json:"remind,omitempty"`      // -PT15M, or an instant
 	UID        string          `json:"uid,omitempty"`         // unique in the list
 	X          json.RawMessage `json:"x,omitempty"`           // properties for clients
-	Start      string          `json:"start,omitempty"`       // the day on which one means to begin
+	Start      string          `json:"start,omitempty"`       // the planned start date
 }
 
 // List has the properties of a list.
@@ -154,7 +153,7 @@ type EntryPatch struct {
 	Start      *string         `json:"start,omitempty"`
 }
 
-// Search has the best matches of a search. More says that there are others.
+// Search holds the best matches of a search. More reports whether there are further matches.
 type Search struct {
 	Rev     uint64  `json:"rev"`
 	Entries []Entry `json:"entries"`
@@ -198,7 +197,7 @@ type Bulk struct {
 	AddTags    []string `json:"add_tags,omitempty"`
 	RemoveTags []string `json:"remove_tags,omitempty"`
 	To         string   `json:"to,omitempty"`
-	DryRun     bool     `json:"dry_run,omitempty"` // only say what would be changed
+	DryRun     bool     `json:"dry_run,omitempty"` // report the matches without changing them
 }
 
 // BulkResult has the ids of the entries that were changed or, in a dry run, would be.
@@ -218,8 +217,7 @@ type BatchResult struct {
 	Results []BatchChange `json:"results"`
 }
 
-// BatchChange says what one command did. Entry is nil after a delete. From is where the entry was moved or copied
-// from.
+// BatchChange is the result of one command. Entry is nil after a delete. From is the source of a move or copy.
 type BatchChange struct {
 	Op    string    `json:"op"`
 	List  string    `json:"list"`
@@ -236,7 +234,7 @@ type EntryRef struct {
 	ID   uint64 `json:"id,omitempty"`
 }
 
-// Change is what one command changed. It is the data of an event.
+// Change describes the effect of one command. It is the data of an event.
 type Change struct {
 	ID    string        `json:"-"` // of the event; continue after it at any node
 	Rev   uint64        `json:"rev"`
@@ -244,11 +242,11 @@ type Change struct {
 	Items []BatchChange `json:"items"`
 }
 
-// Synced has what changed in a list since a cursor.
+// Synced holds the changes to a list since a cursor.
 type Synced struct {
 	List    string   `json:"list"`
 	Rev     uint64   `json:"rev"`
-	Reset   bool     `json:"reset,omitempty"` // drop what you have of the list
+	Reset   bool     `json:"reset,omitempty"` // discard the local copy of the list
 	Entries []Entry  `json:"entries"`         // changed entries, complete
 	Gone    []uint64 `json:"gone,omitempty"`  // deleted entries
 	Cursor  string   `json:"cursor"`          // for the next call
@@ -258,7 +256,7 @@ type Synced struct {
 // Settings are the settings of the cluster. A patch changes those that are not 0.
 type Settings struct {
 	TrashDays uint64 `json:"trash_days"` // how long deleted entries stay in the trash, 30 by default
-	EventsMiB uint64 `json:"events_mib"` // how much of the changes is kept for clients that follow them, 128 by default
+	EventsMiB uint64 `json:"events_mib"` // size limit of the change log, 128 by default
 }
 
 // History is a page of the changes of an entry, newest first.
@@ -269,7 +267,7 @@ type History struct {
 	Next    string        `json:"next,omitempty"`
 }
 
-// EntryChange is what one command changed in an entry. Op is add, patch for any change of fields, delete or restore.
+// EntryChange is the effect of one command on an entry. Op is add, patch (any change of fields), delete or restore.
 type EntryChange struct {
 	Rev    uint64                 `json:"rev,omitempty"` // 0 for add
 	Time   time.Time              `json:"time"`
@@ -391,5 +389,5 @@ type Problem struct {
 	Outcome string        `json:"outcome,omitempty"`
 	Leader  string        `json:"leader,omitempty"`
 	Current *Entry        `json:"current,omitempty"` // for 409, 410 and 412: the current entry, in the list where it is now
-	Import  *ImportReport `json:"import,omitempty"`  // for an import that broke off
+	Import  *ImportReport `json:"import,omitempty"`  // for an interrupted import
 }

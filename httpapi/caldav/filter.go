@@ -20,7 +20,7 @@ type Component struct {
 	Children []*Component
 }
 
-// NewCalendar returns an iCalendar object that format.WriteObject wrote. Floating times are in a zone.
+// NewCalendar parses the output of format.WriteObject. It interprets floating times in zone.
 func NewCalendar(text []byte, zone *time.Location) *Component {
 	top := &Component{}
 	open := []*Component{top}
@@ -46,7 +46,7 @@ func NewCalendar(text []byte, zone *time.Location) *Component {
 // Filter is the filter of a calendar-query (RFC 4791, section 9.7).
 type Filter struct{ root *Element }
 
-// Unsupported is the precondition that a filter breaks.
+// Unsupported names the precondition that a filter violates.
 type Unsupported string
 
 func (u Unsupported) Error() string { return string(u) }
@@ -98,7 +98,7 @@ func check(e *Element) error {
 	return nil
 }
 
-// All reports whether the filter matches every calendar with a to-do, so that none has to be looked at.
+// All reports whether the filter matches every to-do, so that callers can skip Matches.
 func (f *Filter) All() bool {
 	for _, c := range f.root.Children {
 		if !c.Is(Cal, "comp-filter") || c.Attribute("name") != "VTODO" || len(c.Children) > 0 {
@@ -186,7 +186,7 @@ func matchParam(f *Element, params map[string]string) bool {
 	return there && (text == nil || matchText(text, value))
 }
 
-// matchText looks for a text in a value (section 9.7.5). Without a collation case does not matter.
+// matchText evaluates a text-match element (section 9.7.5). The default collation ignores ASCII case.
 func matchText(f *Element, value string) bool {
 	text := f.Text
 	switch f.Attribute("collation") {
@@ -209,13 +209,13 @@ func lowerASCII(s string) string {
 	}, s)
 }
 
-// The ends of a range without a start or an end.
+// The default bounds of an open-ended time range.
 var (
 	always = time.Date(1, 1, 1, 0, 0, 0, 0, time.UTC)
 	never  = time.Date(10000, 1, 1, 0, 0, 0, 0, time.UTC)
 )
 
-// timeRange reads the start and the end of an element time-range, of which one may be missing.
+// timeRange parses the start and end of a time-range element. Either may be missing.
 func timeRange(e *Element) (from, to time.Time, ok bool) {
 	from, to = always, never
 	for name, at := range map[string]*time.Time{"start": &from, "end": &to} {
@@ -253,10 +253,10 @@ func (c *Component) at(name string) *format.Line {
 	return nil
 }
 
-// maxOccurrences is how many occurrences of a to-do are compared with a time range: 13 years of days.
+// maxOccurrences limits the occurrences compared with a time range. It covers 13 years of a daily repeat.
 const maxOccurrences = 5000
 
-// overlaps reports whether a to-do or one of its later occurrences overlaps a time range. Other components do.
+// overlaps reports whether any occurrence of a to-do overlaps a time range. It is always true for other components.
 func (c *Component) overlaps(from, to time.Time) bool {
 	if c.Name != "VTODO" || c.overlapsAt(0, from, to) {
 		return true
@@ -271,7 +271,7 @@ func (c *Component) overlaps(from, to time.Time) bool {
 		date, rule, more, err := recur.Next(&e, time.Time{})
 		day, _ := time.Parse(time.DateOnly, date)
 		if err != nil {
-			return true // todod does not know rules by the hour
+			return true // an unsupported rule, such as an hourly one
 		}
 		if !more || at.At.Add(day.Sub(first)).After(to.AddDate(1, 0, 0)) {
 			return false
@@ -284,7 +284,7 @@ func (c *Component) overlaps(from, to time.Time) bool {
 	return false
 }
 
-// overlapsAt reports whether a to-do would overlap a time range if it was some time later, by the table in section 9.9.
+// overlapsAt reports whether a to-do, shifted by later, overlaps a time range. It follows the table in section 9.9.
 func (c *Component) overlapsAt(later time.Duration, from, to time.Time) bool {
 	from, to = from.Add(-later), to.Add(-later)
 	start, due, completed, created := c.at("DTSTART"), c.at("DUE"), c.at("COMPLETED"), c.at("CREATED")

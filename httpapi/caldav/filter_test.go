@@ -19,7 +19,7 @@ func filter(t *testing.T, inner string) (*Filter, error) {
 	return NewFilter(e)
 }
 
-// A time range matches as the table in RFC 4791, section 9.9, says. The times are those of one September, as in 02T12 for the 2nd at 12:00.
+// Time ranges match by the table in RFC 4791, section 9.9. All times are in one September: 02T12 is the 2nd at 12:00.
 func TestTimeRange(t *testing.T) {
 	for _, c := range []struct{ todo, from, to, want string }{
 		{"DTSTART:02T12 DUE:04T12", "01T00", "02T12", "no"},

@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// Prop is a property with its value as XML, in which the namespaces have the prefixes of Multistatus.
+// Prop is a property. Its value is XML that uses the namespace prefixes that AppendBegin declares.
 type Prop struct {
 	Name  xml.Name
 	Value string
 }
 
-// prefixes are those that every answer declares.
+// prefixes maps namespaces to the prefixes that every response declares.
 var prefixes = map[string]string{DAV: "D", Cal: "C", Server: "CS", Apple: "A"}
 
 const head = `<?xml version="1.0" encoding="utf-8"?>` + "\n"
@@ -32,7 +32,7 @@ func AppendToken(b []byte, token string) []byte {
 	return append(b, "<D:sync-token>"+Escape(token)+"</D:sync-token>"...)
 }
 
-// AppendResponse appends what is known of a resource: the properties that it has, and those that it does not have.
+// AppendResponse appends the response element for a resource, with the properties found and not found.
 func AppendResponse(b []byte, href string, has []Prop, lacks []xml.Name) []byte {
 	b = append(b, "<D:response><D:href>"...)
 	b = append(b, Escape(href)...)
@@ -94,13 +94,13 @@ func appendProp(b []byte, p *Prop) []byte {
 	return append(append(append(b, "</"...), tag...), '>')
 }
 
-// AppendError returns the body of an error that names the precondition that does not hold (RFC 4918, section 16). inner is XML.
+// AppendError appends an error body that names a failed precondition (RFC 4918, section 16). inner is XML.
 func AppendError(b []byte, condition xml.Name, inner string) []byte {
 	b = append(b, head+"<D:error"+declared+">"...)
 	return append(appendProp(b, &Prop{condition, inner}), "</D:error>\n"...)
 }
 
-// Href returns an element href.
+// Href returns an href element.
 func Href(path string) string { return "<D:href>" + Escape(path) + "</D:href>" }
 
 var escaper = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;", `"`, "&quot;", "\r", "&#xD;")
@@ -122,5 +122,5 @@ func notXML(r rune) bool {
 	return r < ' ' && r != '\t' && r != '\n' && r != '\r' || r == 0xfffe || r == 0xffff || r == 0xfffd
 }
 
-// Segment returns one part of a path, escaped so that every client reads it alike: some do not take a plain @.
+// Segment escapes a path segment. It also escapes @, which some clients reject.
 func Segment(name string) string { return strings.ReplaceAll(url.PathEscape(name), "@", "%40") }

@@ -1,5 +1,5 @@
-// Package caldav reads and writes the XML of CalDAV (RFC 4791) and of WebDAV below it (RFC 4918), and evaluates its filters. It
-// knows nothing of lists and HTTP: package httpapi serves the requests.
+// Package caldav reads and writes the XML of CalDAV (RFC 4791) and WebDAV (RFC 4918), and evaluates CalDAV filters. Package
+// httpapi handles the lists and the HTTP requests.
 package caldav
 
 import (
@@ -29,10 +29,10 @@ type Element struct {
 	Text     string // all character data directly in it
 }
 
-// ErrXML is the error for a body that is no XML or exceeds a limit.
+// ErrXML is the error for a body that is not XML or exceeds a limit.
 var ErrXML = errors.New("the body must be XML without a DOCTYPE, nested at most 32 deep")
 
-// Parse reads a request. An empty body gives nil. It refuses a DOCTYPE, and with it all entities that one could define.
+// Parse parses a request body. It returns nil for an empty body. It refuses a DOCTYPE, which rules out custom entities.
 func Parse(body []byte) (*Element, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, nil

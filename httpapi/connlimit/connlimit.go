@@ -19,11 +19,11 @@ import (
 const (
 	// maxConnections bounds the memory that connections take, some 40 KiB for each event stream.
 	maxConnections = 10_000
-	// reserve is how many file descriptors are left for files and for other nodes: a node with peers has some 30 open, and
-	// callers that have not said who they are may take 256 more, and as many clients that have not sent a byte. A process with few
-	// descriptors keeps half of them.
+	// reserve is how many file descriptors are kept for files and peers. A node with peers has about 30 open. Unauthenticated
+	// callers may take 256 more, and so may clients that have sent nothing yet. A process with few descriptors reserves half of
+	// them.
 	reserve = 768
-	// logEvery is how often the log says that the limit is reached.
+	// logEvery is the minimum interval between warnings about the limit.
 	logEvery = time.Minute
 )
 
@@ -36,10 +36,10 @@ func Default() int {
 	return int(min(maxConnections, files.Cur-min(files.Cur/2, reserve)))
 }
 
-// Limiter counts the connections of a server. At the limit, a new one takes the place of the one that has been idle
-// longest, or else of the event stream that has been silent longest: its client connects again and continues. A connection
-// with any other request is never closed. If there is nothing to close, that is the new connection. Connections to a Unix
-// socket do not count, so that an administrator always gets in.
+// Limiter limits the connections of a server. At the limit, a new connection evicts the longest idle connection, or else the
+// longest silent event stream, whose client reconnects and resumes. Connections with any other request are never closed. If
+// nothing can be evicted, the new connection is closed. Unix socket connections are exempt, so an administrator can always
+// connect.
 type Limiter struct {
 	max    int
 	log    *slog.Logger
@@ -86,8 +86,8 @@ func (l *Limiter) Watch(s *http.Server) {
 	s.ConnState = l.changed
 }
 
-// Sent marks the connection of a request as an event stream that sends an event now. With HTTP/2 a connection has other requests as
-// well, so it is never closed for its streams.
+// Sent records that the event stream of a request has just sent an event. It ignores HTTP/2 connections, which carry other
+// requests too and must not be evicted.
 func (l *Limiter) Sent(r *http.Request) {
 	if r.ProtoMajor > 1 {
 		return

@@ -24,24 +24,24 @@ import (
 )
 
 const (
-	// attemptTimeout bounds an attempt to get a certificate. It is shorter than lockLasts.
+	// attemptTimeout bounds an attempt to get a certificate. It is shorter than lockTTL.
 	attemptTimeout = 90 * time.Second
-	// lookForDue is how often a node looks for certificates that it should get.
-	lookForDue = 5 * time.Second
+	// renewalInterval is how often a node checks for missing or expiring certificates.
+	renewalInterval = 5 * time.Second
 	// minRetry is the pause after an attempt that failed.
 	minRetry = time.Minute
 	// maxRetry is the longest pause after an authority refused. Let's Encrypt allows five such attempts an hour.
 	maxRetry = time.Hour
 )
 
-// orders gets certificates that browsers trust, by ACME (RFC 8555). An authority checks that a name leads here by a connection to port
-// 443 (RFC 8737), which the ports for clients answer.
+// orders obtains publicly trusted certificates by ACME (RFC 8555). The CA validates a name with a TLS-ALPN challenge on port 443
+// (RFC 8737), which the client ports answer.
 type orders struct {
 	c       *Certificates
 	storage *storage
 	names   *certmagic.Config
-	ips     *certmagic.Config // Let's Encrypt signs for addresses by another profile
-	issuer  string            // as certmagic calls it in keys
+	ips     *certmagic.Config // Let's Encrypt uses a separate profile for IP addresses
+	issuer  string            // the issuer's name in certmagic's storage keys
 
 	retries map[string]*retry // by host
 
@@ -87,7 +87,7 @@ func (s silent) PreCheck(ctx context.Context, names []string, _ bool) error {
 	return s.ACMEIssuer.PreCheck(ctx, names, false)
 }
 
-// readRoots reads the certificates by which an ACME server is trusted.
+// readRoots reads the root certificates for verifying the ACME server.
 func readRoots(file string) (*x509.CertPool, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -108,7 +108,7 @@ func (o *orders) config(host string) *certmagic.Config {
 	return o.names
 }
 
-// renew gets each certificate that this node lacks or that is due, unless the last attempt was too short ago.
+// renew orders each certificate that is missing or due for renewal, unless its host is in backoff.
 func (o *orders) renew(ctx context.Context) {
 	if len(o.c.shared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
 		return
@@ -128,7 +128,7 @@ func (o *orders) renew(ctx context.Context) {
 	}
 }
 
-// note remembers why there is no new certificate, and logs it when it changes.
+// note records the result of an order. It logs a success or a new error.
 func (o *orders) note(host string, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -142,7 +142,7 @@ func (o *orders) note(host string, err error) {
 	o.failed[host] = why
 }
 
-// reason says why there is no new certificate, "" without an error.
+// reason describes why an order failed. It returns "" for a nil error.
 func reason(err error) string {
 	var refused acme.Problem
 	var lost *url.Error
@@ -157,11 +157,11 @@ func reason(err error) string {
 	return err.Error()
 }
 
-// Status is what a node knows about the certificate of a host.
+// Status is the state of a host's certificate.
 type Status struct {
 	Host  string
-	Ends  time.Time // zero if there is none that browsers trust
-	Error string    // why there is no new one
+	Ends  time.Time // zero without a publicly trusted certificate
+	Error string    // why the last order failed
 	due   bool
 }
 
@@ -179,7 +179,7 @@ func (o *orders) status() (all []Status) {
 	return all
 }
 
-// due reports whether a certificate has less than a third of its time left.
+// due reports whether a certificate has less than a third of its lifetime left.
 func due(leaf *x509.Certificate) bool {
 	return time.Until(leaf.NotAfter) < leaf.NotAfter.Sub(leaf.NotBefore)/3
 }
@@ -194,13 +194,13 @@ func (o *orders) order(ctx context.Context, host string) error {
 	return cfg.RenewCertSync(ctx, host, false)
 }
 
-// retry is when the next attempt for a name may come.
+// retry is the backoff state of a host.
 type retry struct {
 	next  time.Time
 	pause time.Duration
 }
 
-// after notes an attempt. Only a refusal of the authority makes the pauses longer: one that does not answer costs it nothing.
+// after schedules the next attempt. Only a refusal increases the backoff, because only refusals count against rate limits.
 func (r *retry) after(err error) {
 	var refused acme.Problem
 	switch {
@@ -233,14 +233,14 @@ func (o *orders) find(host string) *tls.Certificate {
 		return old.cert
 	}
 	pair, err := tls.X509KeyPair([]byte(chain.Value), []byte(key.Value))
-	if err != nil { // one of the two is still the old one
+	if err != nil { // only one of chain and key has been updated so far
 		return old.cert
 	}
 	o.found[host] = found{strings.Clone(chain.Value), &pair}
 	return &pair
 }
 
-// answer returns the certificate for a connection, nil if there is none that browsers trust.
+// answer returns the challenge certificate or a publicly trusted certificate for a connection, or nil if there is none.
 func (o *orders) answer(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if slices.Contains(hello.SupportedProtos, acmez.ACMETLS1Protocol) {
 		return o.names.GetCertificate(hello)
@@ -250,7 +250,7 @@ func (o *orders) answer(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		return nil, nil
 	}
 	host := strings.ToLower(hello.ServerName)
-	if !slices.Contains(hosts, host) { // browsers send no name for an address
+	if !slices.Contains(hosts, host) { // browsers send no SNI for an IP address
 		host = hosts[0]
 	}
 	cert := o.find(host)

@@ -11,7 +11,7 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 )
 
-// An authority that refuses is asked less and less often. One that does not answer is asked again within a minute of its return.
+// Refusals by the CA increase the backoff. An unreachable CA is retried every minute.
 func TestRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		refused, unreachable := fmt.Errorf("order: %w", acme.Problem{Type: acme.ProblemTypeRateLimited}), errors.New("connection refused")

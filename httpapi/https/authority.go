@@ -24,29 +24,28 @@ import (
 	"todod/server"
 )
 
-// Node is where the secrets of the cluster are. *server.Node is one.
+// Node stores the secrets of the cluster. *server.Node implements it.
 type Node interface {
 	Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error)
 	SetSecret(ctx context.Context, s fsm.SetSecret) (done bool, err error)
 }
 
-// caKey is the secret that has the cluster's certificate authority: certificate and key in PEM.
+// caKey names the secret that holds the cluster's CA certificate and key in PEM.
 const caKey = "ca"
 
 const (
-	caLasts   = 20 * 365 * 24 * time.Hour // as long as people keep their phones, and their successors
+	caLasts   = 20 * 365 * 24 * time.Hour // outlives the devices that trust it
 	leafLasts = 90 * 24 * time.Hour
 )
 
-// privateDomains and privateNetworks are all that the cluster's authority may sign for. People trust it on their phones, and a longer
-// list would need a new authority on each of them.
+// privateDomains and privateNetworks are the name constraints of the cluster's CA. Extending them would require installing a new
+// CA certificate on every device.
 var (
 	privateDomains  = []string{"lan", "local", "home", "home.arpa", "internal", "fritz.box", "localhost"}
 	privateNetworks = []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "fc00::/7", "fe80::/10", "::1/128"}
 )
 
-// IsPublic reports whether a host name or an IP address can have a certificate that browsers trust by themselves. Names without a
-// domain cannot.
+// IsPublic reports whether a host name or IP address can get a publicly trusted certificate. Names without a domain cannot.
 func IsPublic(host string) bool {
 	host = strings.ToLower(strings.TrimSuffix(host, "."))
 	if ip, err := netip.ParseAddr(host); err == nil {
@@ -62,7 +61,7 @@ type authority struct {
 	key  *ecdsa.PrivateKey
 }
 
-// newAuthority returns a new authority as it is stored.
+// newAuthority generates a CA and returns its certificate and key in PEM.
 func newAuthority() (string, error) {
 	var networks []*net.IPNet
 	for _, n := range privateNetworks {
@@ -73,7 +72,7 @@ func newAuthority() (string, error) {
 		networks = append(networks, network)
 	}
 	_, key, der, err := sign(&x509.Certificate{
-		Subject: pkix.Name{CommonName: "todod " + rand.Text()[:6]}, // people with two clusters tell them apart
+		Subject: pkix.Name{CommonName: "todod " + rand.Text()[:6]}, // distinguishes the CAs of different clusters
 		IsCA:    true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 		PermittedDNSDomainsCritical: true, PermittedDNSDomains: privateDomains, PermittedIPRanges: networks,
 	}, caLasts, nil)
@@ -106,7 +105,7 @@ func (a *authority) issue(names []string, ips []net.IP) (*tls.Certificate, error
 	return &tls.Certificate{Certificate: [][]byte{der, a.cert.Raw}, PrivateKey: key, Leaf: leaf}, err
 }
 
-// sign makes a certificate with a new key. Without an authority it signs itself.
+// sign creates a certificate with a new key. If by is nil, the certificate is self-signed.
 func sign(template *x509.Certificate, lasts time.Duration, by *authority) (cert *x509.Certificate, key *ecdsa.PrivateKey, der []byte, err error) {
 	if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, nil, nil, err
@@ -115,7 +114,7 @@ func sign(template *x509.Certificate, lasts time.Duration, by *authority) (cert 
 		return nil, nil, nil, err
 	}
 	now := time.Now()
-	template.NotBefore, template.NotAfter = now.Add(-time.Hour), now.Add(lasts) // clocks of phones differ
+	template.NotBefore, template.NotAfter = now.Add(-time.Hour), now.Add(lasts) // allow for clock skew
 	parent, signer := template, key
 	if by != nil {
 		parent, signer = by.cert, by.key
@@ -137,13 +136,13 @@ func (c *Certificates) Authority() (certificate, fingerprint string) {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.cert.Raw})), hex.EncodeToString(sum[:])
 }
 
-// shared is what the nodes agree on: the authority, which may be nil, and the names that people use for the cluster.
+// shared is the replicated TLS state: the CA, which may be nil, and the host names of the cluster.
 type shared struct {
 	*authority
 	names []string
 }
 
-// shared reads this node's replica. It changes when somebody runs 'todod setup' on any node.
+// shared reads that state from the local replica. Running 'todod setup' on any node changes it.
 func (c *Certificates) shared() (s shared) {
 	node := c.node.Load()
 	if node == nil {
@@ -172,7 +171,7 @@ func (c *Certificates) shared() (s shared) {
 	return s
 }
 
-// Prepare makes the cluster's authority unless it has one. This node's replica has it afterwards.
+// Prepare creates the cluster's CA if there is none. On success, the local replica has the CA.
 func (c *Certificates) Prepare(ctx context.Context) error {
 	for c.shared().authority == nil {
 		node := *c.node.Load()
@@ -215,12 +214,12 @@ func (c *Certificates) AddName(ctx context.Context, name string) error {
 // Names returns the names and addresses that people use for the cluster, as far as this node knows.
 func (c *Certificates) Names() []string { return c.shared().names }
 
-// own returns a certificate of the cluster's authority for a connection. The names in it come from the settings, never from a client.
-// Private and public names have a certificate each: one public name would spoil it for browsers that trust the authority.
+// own returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
+// Private and public names get separate certificates, because a public name violates the CA's name constraints.
 func (c *Certificates) own(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s := c.shared()
 	if s.authority == nil {
-		return c.unknown()
+		return c.selfSigned()
 	}
 	ip := localIP(hello.Conn)
 	host := strings.ToLower(hello.ServerName)
@@ -229,7 +228,7 @@ func (c *Certificates) own(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 	}
 	public := IsPublic(host)
 	names := slices.DeleteFunc(append([]string{"localhost"}, s.names...), func(name string) bool { return isIP(name) || IsPublic(name) != public })
-	var ips []net.IP // that this node was called by
+	var ips []net.IP // local addresses that clients have connected to
 	old := c.issued[public]
 	if old != nil {
 		ips = old.Leaf.IPAddresses

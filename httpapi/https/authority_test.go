@@ -32,7 +32,7 @@ func startNode(t *testing.T) *server.Node {
 	return n
 }
 
-// Who trusts the cluster's authority trusts its private names and addresses, and nothing else that it signs.
+// The cluster's CA is valid only for private names and addresses.
 func TestAuthority(t *testing.T) {
 	n := startNode(t)
 	addr, c := serve(t, Config{})
@@ -68,7 +68,7 @@ func TestAuthority(t *testing.T) {
 			t.Errorf("%q: %v", name, err)
 		}
 	}
-	// Names that clients invent make no certificates.
+	// Server names that clients invent do not trigger new certificates.
 	before := c.issued[false]
 	for range 100 {
 		if conn, err := tls.Dial("tcp", addr, &tls.Config{RootCAs: trust, ServerName: "a.local"}); err == nil {

@@ -20,11 +20,11 @@ import (
 	"github.com/mholt/acmez/v3"
 )
 
-// Config says where the certificates of a node come from.
+// Config selects the source of a node's certificates.
 type Config struct {
 	CertFile, KeyFile string // in PEM; both or none
 	ACME              string // URL of an ACME directory; Let's Encrypt by default
-	ACMERoots         string // file with the certificates by which its server is trusted; those of the system by default
+	ACMERoots         string // file with root certificates for the ACME server; the system roots by default
 	Logger            *slog.Logger
 }
 
@@ -34,22 +34,22 @@ type Certificates struct {
 
 	mu       sync.Mutex
 	fromFile *tls.Certificate
-	changed  [2]time.Time // of the files, when they were last read
+	changed  [2]time.Time // modification times of the files at the last load
 	looked   time.Time
 	first    *tls.Certificate          // until the cluster has an authority
 	issued   map[bool]*tls.Certificate // by the authority, for public names and for private ones
 
 	roots  *x509.CertPool
-	host   atomic.Pointer[string] // by which people reach this node
+	host   atomic.Pointer[string] // the advertised host of this node
 	orders atomic.Pointer[orders] // nil if this node gets no certificates by ACME
 	node   atomic.Pointer[Node]
 	signer atomic.Pointer[authority]
 }
 
-// lookEvery is how often the files are looked at for a change, at most.
-const lookEvery = time.Second
+// reloadInterval is the minimum time between checks for changed files.
+const reloadInterval = time.Second
 
-// New returns the certificates of a node. It fails if there are files that do not fit each other.
+// New returns the certificates of a node. It fails if a configured file is unreadable or the key does not match.
 func New(cfg Config) (*Certificates, error) {
 	c := &Certificates{cfg: cfg, issued: map[bool]*tls.Certificate{}}
 	if cfg.ACMERoots != "" {
@@ -69,15 +69,14 @@ func (c *Certificates) TLS() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1", acmez.ACMETLS1Protocol}, GetCertificate: c.get}
 }
 
-// Run makes sure that this node has the certificates that people need at host, until ctx ends. port is where it speaks HTTPS, 0 if a
-// proxy does.
+// Run obtains and renews the certificates for host until ctx ends. port is the HTTPS port, or 0 if a proxy terminates TLS.
 func (c *Certificates) Run(ctx context.Context, host string, port int) {
 	c.host.Store(&host)
 	if port != 0 && c.cfg.CertFile == "" {
 		c.orders.Store(newOrders(c, *c.node.Load(), port))
 	}
 	for {
-		pause := lookForDue
+		pause := renewalInterval
 		if c.Prepare(ctx) != nil { // there may be no leader yet
 			pause = time.Second
 		} else if o := c.orders.Load(); o != nil {
@@ -91,7 +90,7 @@ func (c *Certificates) Run(ctx context.Context, host string, port int) {
 	}
 }
 
-// publicHosts returns the hosts for which this node wants a certificate that browsers trust: its own, then the names of the cluster.
+// publicHosts returns the hosts that need a publicly trusted certificate: this node's host, then the names of the cluster.
 func (c *Certificates) publicHosts() (hosts []string) {
 	own := *c.host.Load()
 	for _, host := range append([]string{own}, c.shared().names...) {
@@ -102,7 +101,7 @@ func (c *Certificates) publicHosts() (hosts []string) {
 	return hosts
 }
 
-// Status returns what is known about the certificates of this node that others signed.
+// Status returns the state of this node's externally issued certificates.
 func (c *Certificates) Status() []Status {
 	if c.cfg.CertFile != "" {
 		c.mu.Lock()
@@ -116,7 +115,7 @@ func (c *Certificates) Status() []Status {
 	return nil
 }
 
-// Due returns how many of them are missing or have less than a third of their time left.
+// Due counts the externally issued certificates that are missing or have less than a third of their lifetime left.
 func (c *Certificates) Due() (n int) {
 	for _, s := range c.Status() {
 		if s.due {
@@ -126,7 +125,7 @@ func (c *Certificates) Due() (n int) {
 	return n
 }
 
-// Trusted reports whether browsers trust this node by themselves, as far as it knows.
+// Trusted reports whether this node has a publicly trusted certificate. It assumes that a certificate file is trusted.
 func (c *Certificates) Trusted() bool {
 	if c.cfg.CertFile != "" {
 		return true
@@ -135,7 +134,7 @@ func (c *Certificates) Trusted() bool {
 	return len(all) > 0 && time.Now().Before(all[0].Ends)
 }
 
-// Use gives access to the secrets of the cluster. Before it, there are only the files.
+// Use gives access to the secrets of the cluster. Until then, only the certificate files are available.
 func (c *Certificates) Use(node Node) { c.node.Store(&node) }
 
 func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
@@ -153,10 +152,10 @@ func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 	return c.own(hello)
 }
 
-// reload reads the files again if one of them has changed. It keeps the certificate that it has while they do not fit each other:
-// the other one is probably being written.
+// reload rereads the files if either has changed. If certificate and key do not match, it keeps the old pair, because one file is
+// probably still being written.
 func (c *Certificates) reload() {
-	if time.Since(c.looked) < lookEvery {
+	if time.Since(c.looked) < reloadInterval {
 		return
 	}
 	c.looked = time.Now()
@@ -202,8 +201,8 @@ func cause(err error) error {
 	return err
 }
 
-// unknown returns a certificate that nobody trusts. It only encrypts.
-func (c *Certificates) unknown() (*tls.Certificate, error) {
+// selfSigned returns a self-signed certificate, which provides encryption but no authentication.
+func (c *Certificates) selfSigned() (*tls.Certificate, error) {
 	if c.first != nil && time.Until(c.first.Leaf.NotAfter) > leafLasts/3 {
 		return c.first, nil
 	}

@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// serve answers on a new port with the protocol that it was asked by.
+// serve starts a server that responds with the protocol of the request.
 func serve(t *testing.T, cfg Config) (addr string, c *Certificates) {
 	t.Helper()
 	cfg.Logger = slog.New(slog.DiscardHandler)
@@ -49,10 +49,10 @@ func client(versions ...string) *http.Client {
 	return &http.Client{Transport: tr}
 }
 
-// One port speaks HTTP and HTTPS, and with that HTTP/2.
+// One port serves HTTP, HTTPS and HTTP/2.
 func TestOnePort(t *testing.T) {
 	addr, _ := serve(t, Config{})
-	silent := make([]net.Conn, maxSilent+10) // do not keep others out
+	silent := make([]net.Conn, maxSilent+10) // these must not block other clients
 	for i := range silent {
 		conn, err := net.Dial("tcp", addr)
 		if err != nil {
@@ -105,7 +105,7 @@ func TestOtherProtocol(t *testing.T) {
 // write writes a new pair, and returns the certificate.
 func write(t *testing.T, cert, key string) *x509.Certificate {
 	t.Helper()
-	pair, err := new(Certificates).unknown()
+	pair, err := new(Certificates).selfSigned()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,7 +121,7 @@ func write(t *testing.T, cert, key string) *x509.Certificate {
 	return pair.Leaf
 }
 
-// Files are read again when they change. While they do not fit each other, the old certificate stays.
+// Changed files are reloaded. While certificate and key do not match, the old certificate stays.
 func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	cert, key, other := filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "other")

@@ -1,4 +1,4 @@
-// Package https makes a port speak HTTPS beside HTTP, and finds the certificates for it.
+// Package https serves HTTPS and HTTP on one port and manages the certificates.
 package https
 
 import (
@@ -14,29 +14,29 @@ import (
 )
 
 const (
-	// maxSilent is how many connections may be open that sent nothing yet, or have not finished the handshake of TLS. Beyond
-	// that, the oldest is closed. They take at most one in silentShare of the file descriptors of the process.
+	// maxSilent limits the connections that have sent nothing or have not finished the TLS handshake. Beyond that, the oldest is
+	// closed. They use at most 1/silentShare of the file descriptors of the process.
 	maxSilent   = 256
 	silentShare = 16
-	// greetTimeout bounds both. It is as long as the HTTP server waits for the header of a request.
+	// greetTimeout bounds the wait for the first byte and for the handshake. It equals the HTTP server's header timeout.
 	greetTimeout = 5 * time.Second
 	// recordHandshake is the first byte of TLS: the type of the record that begins a handshake (RFC 8446, section 5.1).
 	recordHandshake = 0x16
 )
 
-// Protocol is another protocol than HTTP inside TLS, for which clients ask by name (ALPN). It has its own certificates.
+// Protocol is a non-HTTP protocol that clients select by ALPN. It has separate certificates.
 type Protocol struct {
 	Name string
-	TLS  func() *tls.Config // nil while nobody takes connections
+	TLS  func() *tls.Config // nil while the protocol is not accepting connections
 	Take func(*tls.Conn)
 }
 
-// listener tells TLS from plain HTTP by the first byte of a connection.
+// listener distinguishes TLS from plain HTTP by the first byte of a connection.
 type listener struct {
 	net.Listener
 	config *tls.Config
 	other  Protocol
-	most   int // silent connections
+	most   int // limit of silent connections
 	ready  chan net.Conn
 	failed chan error
 	closed chan struct{}
@@ -46,7 +46,7 @@ type listener struct {
 	silent list.List // of net.Conn, the oldest first
 }
 
-// Listen returns a listener whose connections are *tls.Conn if the client speaks TLS. Those for the other protocol go there.
+// Listen returns a listener that yields a *tls.Conn for TLS clients. It passes connections for other to other.Take.
 func Listen(l net.Listener, config *tls.Config, other Protocol) net.Listener {
 	config = config.Clone()
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -83,7 +83,7 @@ func (s *listener) accept() {
 	}
 }
 
-// wait enters a connection that is not ready yet.
+// wait adds a connection to the silent list. It closes the oldest if the list is full.
 func (s *listener) wait(conn net.Conn) *list.Element {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 // pebble is an ACME server for tests, by the makers of Let's Encrypt.
 const pebble = "github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3"
 
-// acmeServer is a Pebble that checks nothing and signs certificates for some seconds.
+// acmeServer is a Pebble that skips validation and issues certificates that last a few seconds.
 type acmeServer struct {
 	t         *testing.T
 	dir, addr string
@@ -87,8 +87,8 @@ func (s *acmeServer) stop() {
 	}
 }
 
-// While the ACME server is away, the old certificate is used to its end, and the status and the log say why there is no new one. When the
-// server is back, the next attempt gets one.
+// While the ACME server is down, the old certificate is used until it expires, and the status and the log give the reason. When
+// the server is back, the next attempt succeeds.
 func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	n, server := startNode(t), newACMEServer(t, 12*time.Second)
 	var log bytes.Buffer

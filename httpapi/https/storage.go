@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// acmePrefix begins the secrets that certmagic stores: accounts, certificates and challenges.
+	// acmePrefix is the key prefix of certmagic's secrets: accounts, certificates and challenges.
 	acmePrefix = "acme/"
-	// lockLasts is longer than an attempt to get a certificate. After it, another node takes over from one that has died.
-	lockLasts = 2 * time.Minute
+	// lockTTL is longer than an attempt to get a certificate. When a dead node's lock expires, another node takes over.
+	lockTTL = 2 * time.Minute
 )
 
-// storage keeps what certmagic stores in the secrets of the cluster. So all nodes have the certificates, and any of them answers the
-// challenge that another one has begun.
+// storage implements certmagic.Storage on the secrets of the cluster. All nodes therefore share the certificates, and any node
+// can answer a challenge that another node started.
 type storage struct {
 	node  Node
 	owner string // of locks
@@ -34,7 +34,7 @@ var _ certmagic.Storage = (*storage)(nil)
 
 func newStorage(node Node) *storage { return &storage{node, rand.Text()} }
 
-// read calls do with the newest state of the cluster.
+// read calls do with a linearizable view.
 func (s *storage) read(ctx context.Context, do func(*server.Reading)) error {
 	r, err := s.node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
 	if err != nil {
@@ -96,7 +96,7 @@ func (s *storage) Stat(ctx context.Context, key string) (certmagic.KeyInfo, erro
 	return certmagic.KeyInfo{}, err
 }
 
-// List returns the keys below one, with recursive also those further down.
+// List returns the children of key or, if recursive is set, all its descendants.
 func (s *storage) List(ctx context.Context, key string, recursive bool) (keys []string, err error) {
 	prefix := acmePrefix
 	if key != "" {
@@ -122,7 +122,7 @@ func (s *storage) List(ctx context.Context, key string, recursive bool) (keys []
 
 func (s *storage) Lock(ctx context.Context, name string) error {
 	for {
-		done, err := s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Value: s.owner, Lasts: lockLasts.Milliseconds(), Compare: true})
+		done, err := s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Value: s.owner, Lasts: lockTTL.Milliseconds(), Compare: true})
 		if done || err != nil {
 			return err
 		}
@@ -134,7 +134,7 @@ func (s *storage) Lock(ctx context.Context, name string) error {
 	}
 }
 
-// Unlock does nothing if the lock has ended.
+// Unlock releases a lock. It does nothing if the lock has expired.
 func (s *storage) Unlock(ctx context.Context, name string) error {
 	_, err := s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Compare: true, Old: s.owner})
 	return err

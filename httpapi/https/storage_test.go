@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// What certmagic expects of its storage: see its interfaces Storage and Locker.
+// storage meets the contracts of certmagic.Storage and certmagic.Locker.
 func TestStorage(t *testing.T) {
 	n := startNode(t)
 	s, other := newStorage(n), newStorage(n)

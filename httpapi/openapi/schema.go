@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Schema is a JSON Schema (draft 2020-12), as far as it is used here.
+// Schema is the subset of JSON Schema (draft 2020-12) that this package uses.
 type Schema struct {
 	Ref         string       `json:"$ref,omitempty"`
 	Type        Types        `json:"type,omitempty"`
@@ -43,19 +43,19 @@ func (t Types) MarshalJSON() ([]byte, error) {
 	return json.Marshal([]string(t))
 }
 
-// Words describe fields by TYPE.NAME or, if a name means the same everywhere, by NAME. They take precedence over what
-// the Go type says.
+// Words describe fields by TYPE.NAME or, if a name means the same everywhere, by NAME. They override the schema derived from the
+// Go type.
 type Words map[string]Schema
 
 // Schemas makes schemas from Go types, following the rules of encoding/json.
 type Schemas struct {
 	Words   Words
-	Made    Map[*Schema]         // the named schemas, which others refer to
-	Missing []string             // fields without a description
-	types   map[string]typeAndMe // by name, to detect two types with the same name
+	Made    Map[*Schema]            // the named schemas, which others refer to
+	Missing []string                // fields without a description
+	types   map[string]schemaSource // by name, to detect two types with the same name
 }
 
-type typeAndMe struct {
+type schemaSource struct {
 	typ   reflect.Type
 	patch bool
 }
@@ -108,9 +108,9 @@ func (s *Schemas) Part(t reflect.Type, name string) *Schema {
 func (s *Schemas) named(t reflect.Type, name string, patch bool) *Schema {
 	ref := &Schema{Ref: "#/components/schemas/" + name}
 	if s.types == nil {
-		s.types = map[string]typeAndMe{}
+		s.types = map[string]schemaSource{}
 	}
-	me := typeAndMe{t, patch}
+	me := schemaSource{t, patch}
 	if before, ok := s.types[name]; ok {
 		if before != me {
 			panic("two types are called " + name + " in the description: one needs another name")
@@ -169,11 +169,11 @@ func (s *Schemas) field(t reflect.Type, owner, name string) *Schema {
 	if word.Type != nil && field.Type != nil && !slices.Equal(word.Type, field.Type) {
 		s.Missing = append(s.Missing, owner+"."+name+" (the word for "+name+" means another type)")
 	}
-	return lay(&word, field)
+	return refine(&word, field)
 }
 
-// lay refines the schema of a type with a word.
-func lay(word, under *Schema) *Schema {
+// refine overlays a word on the schema of a type.
+func refine(word, under *Schema) *Schema {
 	out := *word
 	if out.Type == nil {
 		out.Type = under.Type
@@ -193,7 +193,7 @@ func lay(word, under *Schema) *Schema {
 	if under.Items != nil {
 		items := *under.Items
 		if out.Items != nil {
-			items = *lay(out.Items, under.Items)
+			items = *refine(out.Items, under.Items)
 		}
 		out.Items = &items
 	}
@@ -235,7 +235,7 @@ func (s *Schemas) close(at *Schema, seen map[string]bool) {
 	s.close(at.Items, seen)
 }
 
-// Find returns the word for the first of some names that has one.
+// Find returns the word for the first name that is defined.
 func (w Words) Find(names ...string) (word Schema, ok bool) {
 	for _, name := range names {
 		if word, ok = w[name]; ok {

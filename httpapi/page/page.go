@@ -15,7 +15,7 @@ var dist embed.FS
 
 // Page is the document. Its methods may be called concurrently.
 type Page struct {
-	before, after []byte // the document up to the data in it, and after it
+	before, after []byte // the HTML before and after the embedded data
 	policy        string // without the addresses that the page may connect to
 }
 
@@ -44,7 +44,7 @@ func hash(html []byte, begin, end string) string {
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }
 
-// Document returns the document with some JSON in it. A title in it may have </script>, so every < is escaped.
+// Document returns the document with JSON data embedded. It escapes every <, because a title may contain </script>.
 func (p *Page) Document(data []byte) []byte {
 	return bytes.Join([][]byte{p.before, bytes.ReplaceAll(data, []byte("<"), []byte(`\u003c`)), p.after}, nil)
 }

@@ -1,8 +1,8 @@
 // Package search finds entries by words. The beginning of a word is enough, case and accents do not matter, and the
 // best matches come first.
 //
-// It reads all entries each time, because that takes some 0.3 us for each. An index would need 150 MB for 1,000,000
-// entries, and after each start many seconds to build.
+// Each search scans all entries, at about 0.3 us per entry. An index for 1,000,000 entries would need 150 MB and take many
+// seconds to build at each start.
 package search
 
 import (
@@ -13,7 +13,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// View is the part of the replica that a search reads. *fsm.View is one.
+// View is the part of the replica that a search reads. *fsm.View implements it.
 type View interface {
 	Lists(prefix, after string, limit int) (lists []todo.List, more bool)
 	Scan(list string, q *fsm.Query, visit func(e *todo.Entry) bool)
@@ -29,24 +29,24 @@ const (
 	pauseRows = 4096
 )
 
-// Query is what to look for.
+// Query describes a search.
 type Query struct {
 	Words []string // folded, as fold.Words returns them; all must match
 	List  string   // "" for all
 	Done  *bool    // nil for both
 	Limit int
-	Pause func() error // called again and again during a long search; an error ends it
+	Pause func() error // called periodically during a long search; an error ends the search
 }
 
 // Found is an entry that matches.
 type Found struct {
 	List  string
 	Entry todo.Entry
-	Near  bool // it has only words that are similar to the query's
+	Near  bool // it is only a fuzzy match
 }
 
-// Search returns the best matches in a view, and whether there are more. Without any it looks for similar words, as long as
-// there is time. It fails only with an error of q.Pause.
+// Search returns the best matches in a view and reports whether there are more. If nothing matches, it tries similar words while
+// time remains. It returns only errors from q.Pause.
 func Search(v View, q Query) (page []Found, more bool, err error) {
 	s := &scan{view: v, Query: &q}
 	wanted := terms(q.Words)
@@ -68,7 +68,7 @@ func Search(v View, q Query) (page []Found, more bool, err error) {
 	return page, len(best) > q.Limit, nil
 }
 
-// scan reads the entries that a query is about.
+// scan iterates over the entries in the scope of a query.
 type scan struct {
 	*Query
 	view View
@@ -117,7 +117,7 @@ type hit struct {
 // compare sorts by how well entries match, then by the latest change.
 func compare(a, b hit) int { return cmp.Or(b.score-a.score, cmp.Compare(b.rev, a.rev)) }
 
-// find returns the best matches, one more than the limit if there are.
+// find returns the best matches, up to one more than the limit.
 func (s *scan) find(wanted []term) (best []hit, err error) {
 	limit := s.Limit + 1
 	keep := func() {

@@ -15,7 +15,7 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// store is a replica that commands are applied to as the leader of a group would have it.
+// store is a replica to which tests apply commands directly.
 type store struct {
 	t     testing.TB
 	r     *fsm.Replica
@@ -61,7 +61,7 @@ func (s *store) view() *fsm.View {
 	return v
 }
 
-// find returns what is found, as list/id.
+// find returns the matches as list/id.
 func (s *store) find(q Query) (found []string) {
 	s.t.Helper()
 	v := s.view()
@@ -128,7 +128,7 @@ func TestTermsThatAreNoWords(t *testing.T) {
 	}
 }
 
-// renumber counts the entries of eve on from those of bob.
+// renumber numbers eve's entries consecutively after bob's.
 func renumber(found []string) (out []string) {
 	for _, f := range found {
 		if id, ok := strings.CutPrefix(f, "eve/"); ok {
@@ -175,7 +175,7 @@ func TestPauseEndsTheSearch(t *testing.T) {
 	}
 }
 
-// BenchmarkSearch searches 100,000 entries and, unless it is to be short, 1,000,000.
+// BenchmarkSearch searches 100,000 entries and, without -short, 1,000,000.
 func BenchmarkSearch(b *testing.B) {
 	for _, size := range []int{100_000, 1_000_000} {
 		if testing.Short() && size > 100_000 {

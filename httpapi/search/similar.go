@@ -15,25 +15,24 @@ const (
 	maxCompared = 200_000
 )
 
-// guess is the word that differs from a term in the fewest letters: one, or two in long words. The first letter must be the
-// same.
+// guess finds the word closest to a term. It allows an edit distance of 1, or 2 for long terms. The first letter must match.
 type guess struct {
 	term     string
 	first    string          // its first letter
-	most     int             // letters that may differ
+	most     int             // maximum edit distance
 	word     string          // the most similar one so far
 	compared map[string]bool // words that were compared
 	there    bool            // the entries have the term itself
 }
 
-// similar replaces the terms that no entry has by the most similar words. ok is false if there is nothing to replace, nothing
-// similar, or no time.
+// similar replaces terms that occur in no entry with the closest words. ok is false if nothing needs replacing, no word is close
+// enough, or time runs out.
 func (s *scan) similar(wanted []term) (out []term, ok bool) {
 	var guesses []*guess
 	for _, t := range wanted {
 		g := &guess{term: t.text, most: 1, compared: map[string]bool{}}
 		if len(t.text) < minSimilar || t.inside || isNumber(t.text) {
-			g.there = true // if it is not, the next search finds nothing
+			g.there = true // never replace such a term
 		}
 		if len(t.text) >= 2*minSimilar {
 			g.most = 2

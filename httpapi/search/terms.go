@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// The score of a term depends on where it stands. The best place counts.
+// The score of a term depends on the field that contains it. The best field counts.
 const (
 	inTitle = 4
 	inTags  = 3
@@ -27,7 +27,7 @@ const (
 // term is a part of a query that an entry must have.
 type term struct {
 	text   string
-	inside bool // it may stand within a word, because its script has no spaces
+	inside bool // it may match inside a word, because its script has no spaces
 	phone  bool // it may be a part of a phone number
 }
 
@@ -83,7 +83,7 @@ func unspaced(r rune) bool {
 		r >= 0x3040 && r <= 0x30ff || r >= 0x3400 && r <= 0x9fff || r >= 0xf900 && r <= 0xfaff || r >= 0x20000 && r <= 0x3ffff
 }
 
-// texts holds the folded texts of an entry, in buffers that are used again.
+// texts holds the folded texts of an entry in reusable buffers.
 type texts struct {
 	fields [3]field
 	phones bool // whether a term may be a phone number
@@ -163,7 +163,7 @@ func occurs(text []byte, term string, inside bool) (match int) {
 	}
 }
 
-// appendPhones appends the digits of each phone number in a text, without what stands between them.
+// appendPhones appends the digits of each phone number in a text, without separators.
 func appendPhones(dst, folded []byte) []byte {
 	begin, gap := len(dst), 0
 	for i := 0; i <= len(folded); i++ {

@@ -13,9 +13,9 @@ import (
 // PageTokenPrefix begins a page token.
 const PageTokenPrefix = "tdp_"
 
-// PageToken lets a web page go on at another node, where its cookie is not sent. It is bound to a session and lasts a few
-// minutes. Nobody stores it: its sum is made with the stored hash of the session, so every node can check it, and it ends with
-// the session.
+// PageToken lets the web page fail over to another node, which does not receive its cookie. It is bound to a session and lasts a
+// few minutes. It is not stored. Its HMAC is keyed with the stored hash of the session, so every node can verify it and it
+// expires with the session.
 type PageToken struct {
 	Person string // ID
 	Ends   time.Time
@@ -28,7 +28,7 @@ func NewPageToken(person, session string, ends time.Time) string {
 	return t.text() + "_" + t.sign(session)
 }
 
-// ParsePageToken reads a page token. It is worth nothing until Proves has checked it.
+// ParsePageToken parses a page token. Do not trust the result until Proves has verified it.
 func ParsePageToken(text string) (t PageToken, err error) {
 	parts := strings.Split(strings.TrimPrefix(text, PageTokenPrefix), "_")
 	if len(parts) != 3 {
@@ -60,14 +60,14 @@ func sign(key, text string) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// NewBrowser returns a mark for a browser in which a person signed in. Its later sign-ins are counted apart from those of
-// strangers. It is made with the stored hash of the password, so nobody can forge it, and a new password ends it.
+// NewBrowser returns a device cookie for a browser in which a person signed in. Later attempts from that browser are rate limited
+// separately. The cookie is signed with the password hash, so it cannot be forged and a new password revokes it.
 func NewBrowser(passwordHash string) string {
 	id := NewSecret()
 	return id + "_" + sign(passwordHash, "browser "+id)
 }
 
-// Browser returns the ID in a mark, or "" if it was not made for this person.
+// Browser returns the ID in a device cookie, or "" if the cookie was not issued for this person.
 func Browser(mark, passwordHash string) string {
 	id, sum, _ := strings.Cut(mark, "_")
 	if passwordHash == "" || !hmac.Equal([]byte(sum), []byte(sign(passwordHash, "browser "+id))) {

@@ -1,5 +1,5 @@
-// Package signin has what people and programs prove themselves with: passwords, tokens, sessions and one-time links. It stores
-// nothing. The cluster keeps hashes alone.
+// Package signin creates and verifies credentials: passwords, tokens, sessions and one-time links. It stores nothing. The cluster
+// stores only hashes.
 package signin
 
 import (
@@ -33,7 +33,6 @@ const (
 	maxPassword = 256
 )
 
-// errPassword says which passwords are accepted.
 var errPassword = errors.New("a password has 8 to 256 characters: several words are easy to remember and hard to guess")
 
 // Passwords hashes and checks passwords, on at most half of the cores at a time, so that sign-ins do not slow down everything
@@ -59,8 +58,8 @@ func (p *Passwords) Hash(ctx context.Context, password string) (string, error) {
 	return argonPrefix + base64.RawStdEncoding.EncodeToString(salt) + "$" + base64.RawStdEncoding.EncodeToString(sum), nil
 }
 
-// Check reports whether a hash was made of a password. An empty or unknown hash costs the same work and fits no password, so the
-// time does not tell who has an account. When it is the turn of this password, Check first calls begin, and ends with its error.
+// Check reports whether password matches hash. An empty or unknown hash matches nothing but takes as long, so timing does not
+// reveal who has an account. Check calls begin once it has a slot, and stops if begin returns an error.
 func (p *Passwords) Check(ctx context.Context, hash, password string, begin func() error) (bool, error) {
 	rest, known := strings.CutPrefix(hash, argonPrefix)
 	saltText, sumText, _ := strings.Cut(rest, "$")
@@ -76,7 +75,7 @@ func (p *Passwords) Check(ctx context.Context, hash, password string, begin func
 	return known && subtle.ConstantTimeCompare(sum, want) == 1, err
 }
 
-// sum waits for a slot. Keyboards send accented letters in two forms, which are the same password.
+// sum waits for a slot and hashes the password. It normalises to NFC, because keyboards encode accents in two ways.
 func (p *Passwords) sum(ctx context.Context, password string, salt []byte, begin func() error) ([]byte, error) {
 	select {
 	case p.slots <- struct{}{}:

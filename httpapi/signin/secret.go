@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// TokenPrefix begins every token, so that people and scanners of secrets recognise one.
+// TokenPrefix begins every token, so that people and secret scanners recognise it.
 const TokenPrefix = "tdd_"
 
 const (
@@ -25,7 +25,7 @@ func NewToken() string {
 	return TokenPrefix + secret + sum(secret)
 }
 
-// CheckToken refuses a text that cannot be a token, such as one that was copied in part. The error does not contain the text.
+// CheckToken verifies the form and checksum of a token, which catches incomplete copies. The error does not contain the text.
 func CheckToken(text string) error {
 	secret, ok := strings.CutPrefix(text, TokenPrefix)
 	if !ok || len(secret) != secretLen+sumLen || sum(secret[:secretLen]) != secret[secretLen:] {

@@ -1,7 +1,7 @@
-// Package strict reads JSON as encoding/json/v2 does, and reports errors by the field that they are about.
+// Package strict decodes JSON with the rules of encoding/json/v2. Its errors name the offending field.
 //
-// Names are case-sensitive. Unknown and doubled names, invalid UTF-8 and data after the value are refused.
-// With Go 1.27 the module below becomes the standard library's own package.
+// Names are case-sensitive. Unknown and duplicate names, invalid UTF-8 and trailing data are refused. With Go 1.27 the module
+// imported below becomes part of the standard library.
 package strict
 
 import (
@@ -24,11 +24,11 @@ import (
 const (
 	// maxItems bounds every array: a body of 1 MiB could hold 350,000 empty commands of 300 bytes of memory each.
 	maxItems = todo.MaxBatch
-	// maxDepth bounds the nesting of an object that only clients know.
+	// maxDepth bounds the nesting of an opaque client object.
 	maxDepth = 16
 )
 
-// options add to encoding/json/v2 what its types cannot say. The first function that takes a type decides.
+// options add the checks that Go types cannot express. The first unmarshaler that accepts a value wins.
 var options = json.JoinOptions(json.RejectUnknownMembers(true), json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(readItem),
 	json.UnmarshalFromFunc(readNumber),
@@ -36,8 +36,8 @@ var options = json.JoinOptions(json.RejectUnknownMembers(true), json.WithUnmarsh
 	json.UnmarshalFromFunc(readObject),
 )))
 
-// Unmarshal reads one value into v, which must be a pointer to a struct. Null is refused, except in a pointer: there
-// it stands for the zero value, as in a merge patch (RFC 7396). An error is a *todo.Invalid.
+// Unmarshal decodes one value into v, which must point to a struct. Null is allowed only for a pointer, where it means the zero
+// value, as in a merge patch (RFC 7396). Errors are of type *todo.Invalid.
 func Unmarshal(data []byte, v any) error {
 	err := json.Unmarshal(data, v, options)
 	if err == nil {
@@ -51,7 +51,7 @@ func Unmarshal(data []byte, v any) error {
 	return e
 }
 
-// reason says what a value must be.
+// reason is an error that states the requirement for a value.
 type reason string
 
 func (r reason) Error() string { return string(r) }
@@ -82,7 +82,7 @@ func readItem(dec *jsontext.Decoder, v any) error {
 	return err
 }
 
-// readNumber reads an id, a rev or a setting: a whole number from 1.
+// readNumber reads a positive integer: an id, a rev or a setting.
 func readNumber(dec *jsontext.Decoder, to *uint64) error {
 	raw, err := dec.ReadValue()
 	if err != nil {
@@ -112,7 +112,7 @@ func readNumberOrZero(dec *jsontext.Decoder, to **uint64) error {
 
 var errNumber = errors.New("must be a whole number from 1")
 
-// Number reads a whole number from 1 without a sign or leading zeros, so that each number has one spelling.
+// Number parses a positive integer. It refuses signs and leading zeros, so that each number has one spelling.
 func Number(text string) (uint64, error) {
 	v, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || text[0] == '0' {
@@ -121,7 +121,7 @@ func Number(text string) (uint64, error) {
 	return v, nil
 }
 
-// readObject reads an object that only clients know, without spaces and with one spelling of its strings.
+// readObject reads an opaque client object. It removes white space and normalises string escapes.
 func readObject(dec *jsontext.Decoder, to *stdjson.RawMessage) error {
 	if dec.PeekKind() != '{' {
 		return reason("must be a JSON object")
@@ -185,7 +185,7 @@ func invalid(err error) *todo.Invalid {
 	return &todo.Invalid{Field: "body", Reason: fmt.Sprintf("must be JSON in valid UTF-8: it is not at byte %d", e.ByteOffset)}
 }
 
-// must says what a value of a type looks like.
+// must describes the JSON that a type requires.
 func must(t reflect.Type) reason {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -209,7 +209,7 @@ func must(t reflect.Type) reason {
 	return "must be a JSON object"
 }
 
-// path writes a JSON pointer as people write a field: commands[3].title. The whole value is called body.
+// path formats a JSON pointer as a field path such as commands[3].title. The root is called body.
 func path(p jsontext.Pointer) string {
 	var b strings.Builder
 	for token := range p.Tokens() {
@@ -228,7 +228,7 @@ func path(p jsontext.Pointer) string {
 	return b.String()
 }
 
-// named is path for a name that the client made up, which is quoted.
+// named is like path, but quotes the last name because it comes from the client.
 func named(p jsontext.Pointer) string {
 	name := Quote(p.LastToken())
 	if p = p.Parent(); p == "" {
@@ -237,7 +237,7 @@ func named(p jsontext.Pointer) string {
 	return path(p) + "." + name
 }
 
-// Quote makes a name that came with a request fit for a sentence.
+// Quote quotes and truncates a client-supplied name for an error message.
 func Quote(name string) string {
 	if len(name) > 64 {
 		return strconv.Quote(name[:64]) + "..."

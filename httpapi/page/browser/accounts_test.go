@@ -21,8 +21,8 @@ func invite(t testing.TB, node *localnode.Node, name string) string {
 	return link.RequestURI() + "#" + link.Fragment
 }
 
-// A person chooses a password with a one-time link and sees the lists. After signing out, every address shows the page to sign in, and
-// then what was asked for.
+// A person chooses a password with a one-time link and sees the lists. After signing out, every URL shows the sign-in page first
+// and then the requested page.
 func TestSignIn(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

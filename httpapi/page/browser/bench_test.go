@@ -8,7 +8,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// painted returns when the page showed something for the first time, in ms after its address was opened.
+// painted returns the time of the first paint, in ms since navigation.
 func (b *tab) painted() float64 {
 	b.t.Helper()
 	const paint = `performance.getEntriesByName("first-contentful-paint")[0]`
@@ -16,8 +16,8 @@ func (b *tab) painted() float64 {
 	return number(b.eval(paint + ".startTime"))
 }
 
-// BenchmarkPage measures what people wait for, in ms. On an idle machine the first list should take at most 200, a change of somebody else
-// 300, and everything else 1,000.
+// BenchmarkPage measures perceived latency in ms. On an idle machine the first list should take at most 200, a remote change 300,
+// and everything else 1,000.
 func BenchmarkPage(bench *testing.B) {
 	for name, measure := range map[string]func(*testing.B) float64{
 		"FirstList": func(b *testing.B) float64 {

@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// 9: What others add, change and delete appears in every open page, and the focus stays where it was.
+// 9: Remote changes appear in every open page without moving the focus.
 func TestLive(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -38,7 +38,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// 10: The change of somebody else does not touch a title that one is typing. If both changed it, the page asks.
+// 10: A remote change does not overwrite a title that is being edited. If both changed it, the page asks.
 func TestTypingIsSacred(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -229,7 +229,7 @@ func TestKeysOnly(t *testing.T) {
 	}
 }
 
-// 19: Of 10,000 to-dos only those that can be seen are in the document.
+// 19: Of 10,000 to-dos, only the visible rows are in the document.
 func TestManyRows(t *testing.T) {
 	t.Parallel()
 	const n = 10_000

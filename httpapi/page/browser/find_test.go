@@ -18,7 +18,7 @@ func heap(b *tab) float64 {
 	return ask(b, cdpruntime.GetHeapUsage, cdp.Empty{}).UsedSize / 1e6
 }
 
-// 16: Words are found from their first letters on, in notes too, with one request for each pause.
+// 16: Search matches word prefixes, in notes too, and sends one request per pause in typing.
 func TestSearch(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -40,7 +40,7 @@ func TestSearch(t *testing.T) {
 	b.says(".rows", "No to-do has these words")
 }
 
-// 17: A filter that cannot be read is explained, and a change that fits appears by itself.
+// 17: An invalid filter is explained, and a matching change appears without a reload.
 func TestFilter(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -34,7 +34,7 @@ const patience = 20 * time.Second
 
 var (
 	todod   string          // the program
-	tokens  sync.Map        // with which tests ask a node that has accounts, by its address
+	tokens  sync.Map        // API tokens for nodes with accounts, by address
 	browser context.Context // the browser that all tests share
 )
 
@@ -84,7 +84,7 @@ func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser con
 	return browser, func() { endBrowser(); cancel() }, chromedp.Do(browser)
 }
 
-// start starts nodes of one cluster, which end with the test. Each of change may change a node before it starts.
+// start starts a cluster that stops with the test. Each function in change may modify a node before it starts.
 func start(t testing.TB, n int, change ...func(*localnode.Node)) []*localnode.Node {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
@@ -149,7 +149,7 @@ func add(t testing.TB, node *localnode.Node, list, line string) {
 	call(t, node, "POST", "/v1/lists/"+list+"/entries", map[string]string{"quick": line, "tz": zone.String()})
 }
 
-// stored returns what a node has of a list, or why it does not answer: a field of each to-do, in their order.
+// stored returns one field of each to-do in a list, in order, or the error if the node does not answer.
 func stored(t testing.TB, node *localnode.Node, list, field string) string {
 	t.Helper()
 	page, err := try(t, node, "GET", "/v1/lists/"+list+"/entries?sort=order&limit=1000", nil)
@@ -163,7 +163,7 @@ func stored(t testing.TB, node *localnode.Node, list, field string) string {
 	return strings.Join(out, "|")
 }
 
-// waitFor waits until a value is what it should be.
+// waitFor waits until get returns want.
 func waitFor(t testing.TB, want string, get func() string) {
 	t.Helper()
 	end, last := time.Now().Add(patience), ""
@@ -218,7 +218,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 	ctx, cancel := chromedp.NewContext(parent, opt...)
 	b := &tab{t: t, ctx: ctx, end: cancel, url: url}
 	t.Cleanup(cancel)
-	if err := chromedp.Do(ctx); err != nil { // the tab ends with the context of its first run, so that has no deadline
+	if err := chromedp.Do(ctx); err != nil { // no deadline, because the tab closes with the context of its first run
 		t.Fatal(err)
 	}
 	console := chromedp.Console(ctx)
@@ -336,7 +336,7 @@ func (b *tab) click(selector string, opt ...chromedp.MouseOption) {
 	b.do(chromedp.MouseClickXY(x, y, opt...))
 }
 
-// keys presses one key after the other. Those that are no letters are in package kb.
+// keys presses keys in sequence. Package kb defines the special keys.
 func (b *tab) keys(keys string) { b.t.Helper(); b.with(chromedp.ModifierNone, keys) }
 
 // with presses keys together with Ctrl or Shift.
@@ -346,7 +346,7 @@ func (b *tab) with(m chromedp.Modifier, keys string) {
 		events := kb.Encode(r)
 		down, up := *events[0], *events[len(events)-1]
 		if len(events) == 3 && m != chromedp.ModifierCtrl {
-			down.Text = events[1].Text // in one event, as a keyboard does it: a page that takes the key gets no letter
+			down.Text = events[1].Text // one event, like a real keyboard, so that the page can suppress the letter
 		}
 		down.Modifiers |= int64(m)
 		up.Modifiers |= int64(m)
@@ -355,20 +355,20 @@ func (b *tab) with(m chromedp.Modifier, keys string) {
 	}
 }
 
-// write writes a text where the cursor is.
+// write types text at the cursor.
 func (b *tab) write(text string) {
 	b.t.Helper()
 	ask(b, input.InsertText, input.InsertTextParams{Text: text})
 }
 
-// size sets the size of the window and the colours of the system.
+// size sets the window size and the preferred colour scheme.
 func (b *tab) size(width, height int64, colours string) {
 	b.t.Helper()
 	b.do(chromedp.EmulateViewport(width, height))
 	ask(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}})
 }
 
-// picture returns what can be seen.
+// picture returns a screenshot.
 func (b *tab) picture() image.Image {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, patience)
@@ -384,7 +384,7 @@ func (b *tab) picture() image.Image {
 	return picture
 }
 
-// shoot takes a picture into the folder that PICTURES names.
+// shoot saves a screenshot in the folder that PICTURES names.
 func (b *tab) shoot(name string) {
 	dir := os.Getenv("PICTURES")
 	if dir == "" {

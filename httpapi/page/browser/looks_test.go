@@ -58,17 +58,17 @@ func (b *tab) go_(path string) {
 	b.t.Helper()
 	b.eval(fmt.Sprintf(`(() => { const a = document.createElement("a"); a.href = %q; document.body.append(a); a.click(); a.remove() })()`, path))
 	b.wait(fmt.Sprintf(`location.pathname + location.search === %q`, path))
-	b.eval(`new Promise(done => setTimeout(done, 250))`) // for what the screen reads
+	b.eval(`new Promise(done => setTimeout(done, 250))`) // let the screen load its data
 }
 
-// small lists what is too small to hit with a finger, and what makes the page scroll sideways. Titles are not small: a click
+// small lists touch targets that are too small and elements that cause horizontal scrolling. Titles are exempt, because a click
 // anywhere on their row opens the to-do.
 const small = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .what a")).map(e => [e, e.getBoundingClientRect()])
 	.filter(([e, r]) => r.width && r.right > 0 && (Math.min(r.width, r.height) < 24 || e.type === "checkbox" && e.closest(".row") && r.height < 48)).map(([e, r]) => e.outerHTML.slice(0, 80) + Math.round(r.width) + "x" + Math.round(r.height))
 	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
 
-// 20, 30: Every screen fits a phone and can be hit with a finger, and axe-core finds no violation of WCAG 2.2 A and AA in any
-// size or colour. With PICTURES=DIR the pictures are stored there.
+// 20, 30: Every screen fits a phone and has large enough touch targets. axe-core finds no violation of WCAG 2.2 A and AA in any
+// size or colour scheme. PICTURES=DIR saves the screenshots.
 func TestScreens(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)
@@ -172,7 +172,7 @@ func TestGerman(t *testing.T) {
 	}
 }
 
-// On paper there are the to-dos, and nothing to click.
+// A printout shows the to-dos without controls.
 func TestPrint(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -204,7 +204,7 @@ func TestReadmePictures(t *testing.T) {
 	}
 }
 
-// A list has one colour everywhere, also after another one came before it.
+// A list has the same colour everywhere, even after another list is inserted before it.
 func TestColoursOfLists(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -165,8 +165,8 @@ func TestFailuresOverHTTPS(t *testing.T) {
 	loseMajority(t, b, others[0], others[1])
 }
 
-// A late answer of the node that the page has left does not bring it back there. Two such answers made it switch between their nodes
-// forever, and each switch broke the stream.
+// A late response from a former node does not make the page switch back. Two such responses once made it alternate between their
+// nodes forever, and each switch broke the stream.
 func TestLateAnswerOfAFormerNode(t *testing.T) {
 	t.Parallel()
 	node := start(t, 3)[0]

@@ -41,7 +41,7 @@ func (b *tab) setDate(date string) {
 	b.wait(`!document.querySelector("dialog")`)
 }
 
-// 24: What was changed offline is sent when the page is opened again: in order, and once.
+// 24: Offline changes are sent once and in order when the page is reopened.
 func TestOffline(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -82,7 +82,7 @@ func kept(store string) string {
 // keptTitles returns the to-dos that the browser has for a start without a connection.
 var keptTitles = kept("picture") + `.then(([all]) => all?.entries.map(e => e.title))`
 
-// 25: The page opens when its node does not answer, shows what it had, and takes a to-do. At the next start it reads only what changed.
+// 25: With its node down, the page opens from its cache and accepts a to-do. The next start reads only the changes.
 func TestOpenedOffline(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -113,7 +113,7 @@ func TestOpenedOffline(t *testing.T) {
 	}
 }
 
-// 26: Changes of different fields both hold. For the same field the page asks.
+// 26: Changes to different fields are merged. For the same field the page asks.
 func TestConflict(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -148,7 +148,7 @@ func TestConflict(t *testing.T) {
 	}
 }
 
-// 27: A change to what was deleted elsewhere is offered, also after the page was loaded again.
+// 27: The page offers to recover an edit to a to-do that was deleted elsewhere, even after a reload.
 func TestDeletedElsewhere(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -186,7 +186,7 @@ func backup(t testing.TB, node *localnode.Node, restore string) string {
 	return string(body)
 }
 
-// 29: After a backup was restored the page reads everything again, and asks about what waited.
+// 29: After a restore, the page reloads all data and asks about queued changes.
 func TestRestored(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -209,7 +209,7 @@ func TestRestored(t *testing.T) {
 	waitFor(t, "2030-03-15", func() string { return stored(t, node, "home", "date") })
 }
 
-// 28: Hidden tabs hold no stream, so the twelfth tab loads as well. One that was hidden catches up.
+// 28: Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
 func TestTabs(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -229,7 +229,7 @@ func TestTabs(t *testing.T) {
 	first.hasRows("Milk", "Bread")
 }
 
-// A browser without room for what waits says so, and stores it all the same once there is a connection.
+// If the browser cannot store queued changes, the page warns. It still sends them once it is online.
 func TestNoRoom(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -265,7 +265,7 @@ func TestRefusedAddIsKept(t *testing.T) {
 	waitFor(t, "Passport", func() string { return stored(t, node, "home", "title") })
 }
 
-// A damaged copy of the lists is ignored, and what waits is sent. A to-do that was stored long ago is recognised by its uid.
+// A damaged cache is ignored, and queued changes are sent. A to-do that was stored long ago is recognised by its uid.
 func TestDamagedStorage(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

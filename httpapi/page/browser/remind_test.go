@@ -33,7 +33,7 @@ const recordShown = `(() => {
 	all.showNotification = function (title, options) { return show.call(this, title, options).then(() => shown.push(title + " " + options.data)) };
 })()`
 
-// A reminder rings as a notification while the page is open, also in a hidden tab. One of a muted list does not.
+// A reminder appears as a notification while the page is open, even in a hidden tab, unless its list is muted.
 func TestRemindersInThePage(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -55,7 +55,7 @@ func TestRemindersInThePage(t *testing.T) {
 	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 }
 
-// The service worker shows what comes by Web Push while the page is closed. The message is one that a node sends.
+// The service worker shows a Web Push message while the page is closed. The test uses a message as a node sends it.
 func TestPushedReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -82,7 +82,7 @@ func TestPushedReminders(t *testing.T) {
 	case <-time.After(patience):
 		t.Fatal("the page has no service worker")
 	}
-	// The browser sometimes loses what DevTools delivers, so it is sent again. A notification replaces an earlier one of the same reminder.
+	// The browser sometimes drops a push from DevTools, so resend it. Notifications of the same reminder replace each other.
 	push := func(data, want string) {
 		waitFor(t, want, func() string {
 			ask(b, serviceworker.DeliverPushMessage, serviceworker.DeliverPushMessageParams{Origin: b.url, RegistrationID: id, Data: data})
@@ -93,8 +93,8 @@ func TestPushedReminders(t *testing.T) {
 	push(`{"type":"test","timestamp":"2026-12-24T07:00:00Z","data":{"reminders":[]}}`, "Dentist /list/at%20home/7|todod /")
 }
 
-// A click on a notification closes it, and opens its to-do in the tab that is there. Without a screen Chromium has nothing to click on, so
-// the service worker gets an event that the test makes. Such an event may not open a new tab.
+// Clicking a notification closes it and opens its to-do in the existing tab. Headless Chromium has nothing to click, so the test
+// sends the service worker a synthetic event. Such an event cannot open a new tab.
 func TestClickedReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -14,8 +14,8 @@ import (
 
 const sesame = "open sesame, this is long"
 
-// withAccounts makes accounts for Ann, who is an admin, and Eve. Each signs in with a profile of its own at the first node. The test asks
-// the nodes with a token of Eve from then on.
+// withAccounts creates accounts for Ann, an admin, and Eve. Each signs in at the first node with a separate profile. From then
+// on, the test calls the nodes with Eve's token.
 func withAccounts(t testing.TB, nodes []*localnode.Node) map[string]*tab {
 	t.Helper()
 	return signIn(t, browser, "http://"+nodes[0].HTTP, nodes)
@@ -97,7 +97,7 @@ func TestShareAList(t *testing.T) {
 	eve.says("main", "This list is no longer shared with you.")
 }
 
-// People change their password, make tokens and sign out. Whoever is signed out gets the page to sign in.
+// People change their password, create tokens and sign out. A signed-out person gets the sign-in page.
 func TestMyAccount(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)

@@ -49,7 +49,7 @@ func TestFirstList(t *testing.T) {
 		}
 		return seconds
 	}
-	least := 10.0 // of some tries: others use this machine, too
+	least := 10.0 // best of several tries, because the machine may be busy
 	for range 5 {
 		b.visit("/")
 		b.wait(`document.querySelectorAll("li.row").length === 9`)
@@ -76,7 +76,7 @@ func TestFirstList(t *testing.T) {
 	t.Logf("%.0f ms of CPU, %d bytes", least*1000, zipped.Len())
 }
 
-// 3, 4: What is typed is understood while one types, and stored as it was shown.
+// 3, 4: A line is parsed while it is typed, and stored as previewed.
 func TestAdd(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -97,7 +97,7 @@ func TestAdd(t *testing.T) {
 	b.hasRows("Dentist")
 }
 
-// 5: A click on what was understood makes it title again.
+// 5: Clicking a recognised part returns it to the title.
 func TestRefuseADate(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -113,7 +113,7 @@ func TestRefuseADate(t *testing.T) {
 	}
 }
 
-// 6: What the page shows while one types is what the node stores, for lines of all kinds.
+// 6: The preview matches the stored to-do for lines of all kinds.
 func TestOneParser(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -150,7 +150,7 @@ func TestOneParser(t *testing.T) {
 	}
 }
 
-// 7: Done is seen at once, stays in its place for a moment, and can be undone with a click or a key.
+// 7: A completed to-do is marked at once and stays in place briefly. A click or a key undoes it.
 func TestDoneAndUndo(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -43,8 +43,8 @@ func run(dir string) error {
 	return nil
 }
 
-// build returns the files of dist. One of them has the hash of the source, so that a change that the bundle does not show,
-// such as one of a type, needs `make page` as well.
+// build returns the files of dist. They include a hash of the source, so that even a change that leaves the bundle the same, such
+// as a type change, requires `make page`.
 func build(src string) (map[string][]byte, error) {
 	out := map[string][]byte{}
 	for _, name := range []string{"icon.svg", "manifest.webmanifest"} {

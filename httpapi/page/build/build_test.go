@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// The page is committed as it is served, so that a build needs Go alone. It must be what its source gives.
+// The built page is committed, so that a build needs only Go. It must match its source.
 func TestPageIsWhatItsSourceGives(t *testing.T) {
 	files, err := build("../src")
 	if err != nil {

@@ -25,7 +25,7 @@ type words struct {
 	Lang, Title, Intro, Name, Password, Hint, Button, NoScript string
 
 	Welcome  bool
-	Problems map[string]string // by the code of the API's answer; %d are minutes
+	Problems map[string]string // by API error code; %d is a number of minutes
 }
 
 var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "This page needs JavaScript.",
