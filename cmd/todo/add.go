@@ -56,18 +56,18 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	f.Bool("done", false, "add it as done")
 	yesFlag(cmd, &yes)
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		named := a.list == "" || cli.Given(cmd.Flag("list")) // else it is the default list, which needs no question
+		named := a.list == "" || cli.Given(cmd.Flag("list")) // the default list is created without confirmation
 		list, line, rest, err := a.typedLine(cmd, args, literal)
 		if err != nil {
 			return err
 		}
-		list = a.shared(ctx, c, list)
+		list = a.resolveShared(ctx, c, list)
 		p, err := a.patch(cmd)
 		if err != nil {
 			return err
 		}
 		if named && !yes && interactive(cmd) {
-			if _, err := a.creates(ctx, c, cmd, list, yes); err != nil {
+			if _, err := a.confirmCreate(ctx, c, cmd, list, yes); err != nil {
 				return err
 			}
 		}
@@ -89,10 +89,10 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	})
 }
 
-// store adds a to-do. The node reads the line, so that the same command with the same key is done once, after midnight too.
+// store adds a to-do. The node parses the line, so a retry with the same key is the same request even after midnight.
 func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said quick.Result, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
 	opt.TZ = zone(a.now())
-	if rest != "" { // with a typed line the API takes no more title
+	if rest != "" { // the API does not accept both a quick-add line and a title
 		e := entryOf(said)
 		e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
 		return c.AddEntry(ctx, list, apply(e, p), opt)
@@ -101,7 +101,7 @@ func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string,
 	return c.AddQuick(ctx, list, in, opt)
 }
 
-// typedLine reads the list, the line to understand, and the rest that is nothing but title.
+// typedLine splits args into the list, the quick-add line to parse, and the literal rest of the title.
 func (a *app) typedLine(cmd *cobra.Command, args []string, literal bool) (list, line, rest string, err error) {
 	words := len(args)
 	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
@@ -125,7 +125,7 @@ func entryOf(said quick.Result) api.NewEntry {
 	}}
 }
 
-// readText reads notes, and no more than a to-do may have.
+// readText reads notes and rejects them if they exceed todo.MaxNotes.
 func readText(r io.Reader) (string, error) {
 	text, err := io.ReadAll(io.LimitReader(r, todo.MaxNotes+2))
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 
 const noList = "no list is named: name one first, or set a default with 'todo config list NAME'"
 
-// listFirst splits args into a list and the rest. The list is that of --list, else the first of args. It is the default list
-// if all args are ids, or titles where those are taken.
+// listFirst splits args into a list and the rest. --list takes precedence. The default list applies if all args are ids or, with
+// titles set, words of a title. Otherwise the first argument is the list.
 func (a *app) listFirst(cmd *cobra.Command, args []string, titles bool) (string, []string, error) {
 	switch {
 	case cli.Given(cmd.Flag("list")):
@@ -44,7 +44,7 @@ func (a *app) namedList(cmd *cobra.Command, args ...string) string {
 	return ""
 }
 
-// listAndIDs reads [LIST] ID...
+// listAndIDs parses [LIST] ID...
 func (a *app) listAndIDs(cmd *cobra.Command, args []string) (string, []uint64, error) {
 	list, rest, err := a.listFirst(cmd, args, false)
 	if err != nil {
@@ -54,13 +54,13 @@ func (a *app) listAndIDs(cmd *cobra.Command, args []string) (string, []uint64, e
 	return list, ids, err
 }
 
-// listAndTodos reads [LIST] ID... or [LIST] WORD..., which are words of the title of one open to-do.
+// listAndTodos parses [LIST] ID... or [LIST] WORD..., where the words identify one open to-do by its title.
 func (a *app) listAndTodos(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, []uint64, error) {
 	list, rest, err := a.listFirst(cmd, args, true)
 	if err != nil {
 		return "", nil, err
 	}
-	list = a.shared(ctx, c, list)
+	list = a.resolveShared(ctx, c, list)
 	if isIDs(rest...) {
 		ids, err := parseIDs(rest)
 		return list, ids, err
@@ -69,8 +69,8 @@ func (a *app) listAndTodos(ctx context.Context, c *api.Client, cmd *cobra.Comman
 	return list, []uint64{id}, err
 }
 
-// one reads the one to-do that a command is about.
-func (a *app) one(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, uint64, error) {
+// oneTodo is like listAndTodos but requires exactly one to-do.
+func (a *app) oneTodo(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, uint64, error) {
 	list, ids, err := a.listAndTodos(ctx, c, cmd, args)
 	if err == nil && len(ids) != 1 {
 		err = cli.UsageError("give the id of one to-do")
@@ -81,7 +81,7 @@ func (a *app) one(ctx context.Context, c *api.Client, cmd *cobra.Command, args [
 	return list, ids[0], nil
 }
 
-// findTitle finds the open to-do with this title. Where a person sees what was meant, all words in the title will do.
+// findTitle finds the open to-do with this title. If words is set, it falls back to titles that contain all the words.
 func findTitle(ctx context.Context, c *api.Client, list, text string, words bool) (uint64, error) {
 	open := false
 	want, title := fold.Words(text), fold.String(text)
@@ -117,7 +117,7 @@ func findTitle(ctx context.Context, c *api.Client, list, text string, words bool
 	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q fits several to-dos, give the id: %s", text, strings.Join(names, ", "))}
 }
 
-// isIDs reports whether args look like ids, wrong ones included.
+// isIDs reports whether args look like ids, valid or not.
 func isIDs(args ...string) bool {
 	for _, arg := range args {
 		if strings.Trim(arg, "0123456789,-") != "" {
@@ -127,7 +127,7 @@ func isIDs(args ...string) bool {
 	return true
 }
 
-// parseIDs reads ids: 1, 3-5, 1,2.
+// parseIDs parses ids such as 1, 3-5 and 1,2.
 func parseIDs(args []string) ([]uint64, error) {
 	var ids []uint64
 	seen := map[uint64]bool{}
@@ -156,7 +156,7 @@ func parseIDs(args []string) ([]uint64, error) {
 	return ids, nil
 }
 
-// completion asks the cluster for the words that could come next, for a second at most.
+// completion asks the cluster for shell completions, with a timeout of one second.
 func (a *app) completion(cmd *cobra.Command, ask func(ctx context.Context, c *api.Client) []string) []string {
 	if (cli.Program{Root: cmd.Root(), Env: a.env}).FromEnv(cmd) != nil {
 		return nil
@@ -187,7 +187,7 @@ func (a *app) completeLists(cmd *cobra.Command, prefix string) []string {
 	})
 }
 
-// completeTodos completes with something of the to-dos of a list, each word once.
+// completeTodos returns the distinct completions that words extracts from the to-dos of a list.
 func (a *app) completeTodos(cmd *cobra.Command, list, prefix string, words func(e api.Entry) []string) []string {
 	return a.completion(cmd, func(ctx context.Context, c *api.Client) (out []string) {
 		page, _, err := c.Entries(ctx, list, api.EntriesQuery{Limit: todo.MaxPage}, anyNode)
@@ -205,14 +205,14 @@ func (a *app) completeTodos(cmd *cobra.Command, list, prefix string, words func(
 	})
 }
 
-// completeIDs completes ids, with the titles beside them.
+// completeIDs completes ids, with the titles as descriptions.
 func (a *app) completeIDs(cmd *cobra.Command, list, prefix string) []string {
 	return a.completeTodos(cmd, list, prefix, func(e api.Entry) []string {
 		return []string{cobra.CompletionWithDesc(id(e.ID), cli.Safe(e.Title))}
 	})
 }
 
-// completeTags completes tags, each after mark.
+// completeTags completes tags and prefixes each with mark.
 func (a *app) completeTags(cmd *cobra.Command, list, prefix, mark string) []string {
 	return a.completeTodos(cmd, list, mark+prefix, func(e api.Entry) (tags []string) {
 		for _, tag := range e.Tags {

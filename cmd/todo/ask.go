@@ -20,13 +20,13 @@ func interactive(cmd *cobra.Command) bool {
 	return cli.Terminal(cmd.InOrStdin()) && cli.Terminal(cmd.ErrOrStderr())
 }
 
-// ask asks a person to agree. In scripts, and with --yes, nobody is asked and the answer is yes.
+// ask asks the user for confirmation. In scripts and with --yes, it succeeds without asking.
 func ask(cmd *cobra.Command, yes bool, question string) error {
 	if yes || !interactive(cmd) {
 		return nil
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s [y/N] ", question)
-	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // at the end of the input an incomplete line counts
+	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // accept a last line without a newline
 	switch strings.ToLower(strings.TrimSpace(line)) {
 	case "y", "yes":
 		return nil
@@ -34,7 +34,7 @@ func ask(cmd *cobra.Command, yes bool, question string) error {
 	return errDeclined
 }
 
-// confirmPurge is ask for what cannot be undone: a script has to say --yes.
+// confirmPurge is like ask for irreversible changes. Scripts must pass --yes.
 func confirmPurge(cmd *cobra.Command, yes bool, question string) error {
 	if !yes && !interactive(cmd) {
 		return cli.UsageError("this cannot be undone, and there is nobody to ask: confirm it with --yes")
@@ -46,8 +46,8 @@ func yesFlag(cmd *cobra.Command, yes *bool) {
 	cmd.Flags().BoolVarP(yes, "yes", "y", false, "do not ask")
 }
 
-// creates reports whether a change will create its list, after the person agreed to that.
-func (a *app) creates(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool) (bool, error) {
+// confirmCreate reports whether a change will create the list. If so, it asks the user for confirmation.
+func (a *app) confirmCreate(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool) (bool, error) {
 	_, _, err := c.List(ctx, list, api.ReadOptions{})
 	if !errors.Is(err, api.CodeNotFound) {
 		return false, err

@@ -25,10 +25,10 @@ func (b *bulk) flags(cmd *cobra.Command) {
 	yesFlag(cmd, &b.yes)
 }
 
-// asked reports whether the command is about all to-dos that match a filter.
+// asked reports whether the flags request a bulk change.
 func (b *bulk) asked() bool { return b.filter != "" || b.dry }
 
-// bulk does the same to all to-dos that match a filter, as one change. A person sees first which they are, and is asked.
+// bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first.
 func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions) error {
 	switch {
 	case b.filter == "":
@@ -86,10 +86,10 @@ func (a *app) printBulk(cmd *cobra.Command, list, what string, res api.BulkResul
 	})
 }
 
-// maxRanges is how many ids and ranges a sentence lists.
+// maxRanges limits the number of ids and ranges in a message.
 const maxRanges = 12
 
-// ranges writes ids as the command line takes them: 1 3-5.
+// ranges formats ids in command-line syntax: 1 3-5.
 func ranges(ids []uint64) string {
 	var parts []string
 	for i := 0; i < len(ids); {

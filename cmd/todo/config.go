@@ -23,7 +23,7 @@ import (
 
 // The config file is TOML with string values only. It is read and written here because a library would lose the comments.
 
-// settings has the meaning of each setting, and a check that says what is wrong with a value.
+// settings holds a description and a validation function for each setting.
 var settings = map[string]struct {
 	what  string
 	wrong func(value string) error
@@ -64,8 +64,8 @@ type config struct {
 	values map[string]string
 }
 
-// under returns an environment in which the settings stand where env has nothing.
-func (c config) under(env func(string) string) func(string) string {
+// asDefaults returns an environment lookup that falls back to the settings.
+func (c config) asDefaults(env func(string) string) func(string) string {
 	settings := map[string]string{}
 	for name, value := range c.values {
 		settings["TODO_"+strings.ToUpper(strings.ReplaceAll(name, "-", "_"))] = value
@@ -73,7 +73,7 @@ func (c config) under(env func(string) string) func(string) string {
 	return func(name string) string { return cmp.Or(env(name), settings[name]) }
 }
 
-// dateOrder returns how the person writes 5/6: as they set it, else as their locale does; "" if neither says.
+// dateOrder returns the user's date order from the settings or else the locale, or "" if it is unknown.
 func dateOrder(env func(string) string) string {
 	if order := env("TODO_DATE_ORDER"); order != "" {
 		return order
@@ -91,7 +91,7 @@ func dateOrder(env func(string) string) string {
 	return "dmy"
 }
 
-// configFile returns the path of the config file: TODO_CONFIG, or todo/config.toml in the folder for such files.
+// configFile returns the path of the config file: TODO_CONFIG, or todo/config.toml in the XDG config folder.
 func configFile(env func(string) string) string {
 	if file := env("TODO_CONFIG"); file != "" {
 		return file
@@ -99,7 +99,7 @@ func configFile(env func(string) string) string {
 	return cli.XDG(env, "XDG_CONFIG_HOME", ".config", "config.toml")
 }
 
-// loadConfig reads the config file. A missing one is empty.
+// loadConfig reads the config file. A missing file counts as empty.
 func loadConfig(file string) (config, error) {
 	c := config{file: file, values: map[string]string{}}
 	if file == "" {
@@ -157,7 +157,7 @@ func setting(line string) (name, value string, err error) {
 	return name, value, nil
 }
 
-// set writes a setting to the file, or with drop removes it. The rest of the file stays as it is.
+// set writes a setting to the file, or removes it if drop is true. It preserves all other lines.
 func (c config) set(name, value string, drop bool) error {
 	if c.file == "" {
 		return errors.New("no folder for the config file is known: set HOME or TODO_CONFIG")

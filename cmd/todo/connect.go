@@ -16,11 +16,11 @@ import (
 	"todod/httpapi/api"
 )
 
-// command is what a command does with a client.
+// command is the body of a command that needs a client.
 type command func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error
 
-// with runs a command that reads.
-func (a *app) with(do command) func(*cobra.Command, []string) error {
+// withClient returns a RunE function that connects, runs do and explains its error.
+func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		ctx, c, tries, err := a.connect(cmd, false)
 		if err != nil {
@@ -32,15 +32,15 @@ func (a *app) with(do command) func(*cobra.Command, []string) error {
 	}
 }
 
-// reads completes a command that reads lists.
+// reads sets up cmd as a read command with the --consistency flag.
 func (a *app) reads(cmd *cobra.Command, opt *api.ReadOptions, do command) *cobra.Command {
 	cmd.Flags().StringVar(&opt.Consistency, "consistency", "", "`LEVEL`: linearizable (default), auto (stale if there is no leader) or stale")
 	_ = cmd.RegisterFlagCompletionFunc("consistency", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))
-	cmd.RunE = a.with(do)
+	cmd.RunE = a.withClient(do)
 	return cmd
 }
 
-// writes completes a command that changes lists. With --key a script can repeat it without doing it twice.
+// writes sets up cmd as a write command with the --key flag, which lets scripts retry safely.
 func (a *app) writes(cmd *cobra.Command, opt *api.WriteOptions, do command) *cobra.Command {
 	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters: a command repeated with the same key is done once")
 	_ = cmd.RegisterFlagCompletionFunc("key", cobra.NoFileCompletions)
@@ -48,11 +48,11 @@ func (a *app) writes(cmd *cobra.Command, opt *api.WriteOptions, do command) *cob
 	return cmd
 }
 
-// change runs a command that changes something. If no node could take the change, the error says so first.
+// change is like withClient for writes. If no node accepted the write, the error starts with "nothing was stored".
 func (a *app) change(do command) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		stored := true
-		err := a.with(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		err := a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 			err := do(ctx, c, cmd, args)
 			e := api.AsError(err)
 			stored = e == nil || !e.Retryable() || e.Outcome != api.NotApplied
@@ -71,11 +71,11 @@ const grace = 600 * time.Millisecond
 // tellAfter is how long todo asks other nodes before it reports that one has no leader.
 const tellAfter = time.Second
 
-// While a command waits, todo asks every lookEvery whether there is a leader, up to looks times: a node needs a moment to notice
-// that it lost the leader.
+// While a command waits, todo checks for a leader every leaderCheckEvery, up to leaderChecks times. A node needs a moment to
+// notice that it lost the leader.
 const (
-	lookEvery = 1500 * time.Millisecond
-	looks     = 5
+	leaderCheckEvery = 1500 * time.Millisecond
+	leaderChecks     = 5
 )
 
 // tries records how the nodes answered during one command.
@@ -83,17 +83,17 @@ type tries struct {
 	app    *app
 	cmd    *cobra.Command
 	giveUp context.CancelFunc
-	steady bool // keep trying at a terminal too, and without a leader
+	steady bool // keep trying even at a terminal or without a leader
 
 	mu       sync.Mutex
-	first    time.Time       // of the first try that reached nothing
+	first    time.Time       // time of the first failed attempt
 	silent   map[string]bool // the nodes that did not answer
-	told     bool            // that nothing answers
-	answered *api.Error      // the last refusal of a node, which explains more than silence
+	told     bool            // the delay has been reported
+	answered *api.Error      // the last error response, which explains more than a timeout
 }
 
-// connect returns a client for the nodes of --server. Its calls end when the context does: with Ctrl-C, or at a terminal as
-// soon as it is clear that nothing answers at the only address. Scripts keep trying until --timeout.
+// connect returns a client for the nodes of --server and a context for its calls. Ctrl-C cancels the context. At a terminal, it
+// is also cancelled if the only address keeps refusing connections. Scripts keep trying until --timeout.
 func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Client, *tries, error) {
 	ctx, cancel := context.WithCancel(cmd.Context())
 	t := &tries{app: a, cmd: cmd, giveUp: cancel, steady: steady, silent: map[string]bool{}}
@@ -103,15 +103,15 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 		cancel()
 		return ctx, c, t, err
 	}
-	go t.look(ctx, c)
+	go t.checkLeader(ctx, c)
 	return ctx, c, t, nil
 }
 
-// look reports that there is no leader, if the command still waits for one.
-func (t *tries) look(ctx context.Context, c *api.Client) {
-	for range looks {
+// checkLeader tells the user if the cluster has no majority while the command waits.
+func (t *tries) checkLeader(ctx context.Context, c *api.Client) {
+	for range leaderChecks {
 		select {
-		case <-time.After(lookEvery):
+		case <-time.After(leaderCheckEvery):
 		case <-ctx.Done():
 			return
 		}
@@ -124,7 +124,7 @@ func (t *tries) look(ctx context.Context, c *api.Client) {
 	}
 }
 
-// failed records that a node did not do what was asked.
+// failed records a failed request to a node.
 func (t *tries) failed(node string, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -136,7 +136,7 @@ func (t *tries) failed(node string, err error) {
 	} else {
 		t.silent[node] = true
 	}
-	if errors.Is(err, api.CodeNoLeader) { // the node has waited for one; the others may hang
+	if errors.Is(err, api.CodeNoLeader) { // this node already waited for a leader; the others may hang
 		time.AfterFunc(tellAfter, func() {
 			t.mu.Lock()
 			defer t.mu.Unlock()
@@ -155,11 +155,11 @@ func (t *tries) failed(node string, err error) {
 		t.told = true
 		t.giveUp()
 	default:
-		t.tell(t.silence())
+		t.tell(t.unreachableHint())
 	}
 }
 
-// tell says once why the command takes so long. The caller holds mu.
+// tell prints the reason for the delay, at most once. The caller holds mu.
 func (t *tries) tell(why string) {
 	if !t.told {
 		t.told = true
@@ -167,8 +167,8 @@ func (t *tries) tell(why string) {
 	}
 }
 
-// silence says that nothing answers at the only address, and how to change that.
-func (t *tries) silence() string {
+// unreachableHint returns a message that the only address does not answer, with advice.
+func (t *tries) unreachableHint() string {
 	addr, start := t.app.Servers[0], "todod serve"
 	if host, _, err := net.SplitHostPort(addr); err != nil || host != "127.0.0.1" && host != "localhost" {
 		return "nothing answers at " + cli.Safe(addr) + ": check the address, and that todod runs there"
@@ -185,7 +185,7 @@ func refused(err error) bool {
 	return errors.As(err, &op) && op.Op == "dial"
 }
 
-// explain returns the most useful reason why no node served the request: an answer explains more than a timeout.
+// explain returns the most useful reason why no node served the request. It prefers an error response to a timeout.
 func (t *tries) explain(c *api.Client, err error) error {
 	e, bare := err.(*api.Error)
 	if !bare || t.cmd.Context().Err() != nil {
@@ -207,7 +207,7 @@ func (t *tries) explain(c *api.Client, err error) error {
 	case !e.Retryable():
 		return err
 	case len(t.app.Servers) == 1 && refused(err):
-		return &cli.Error{Code: cli.Retry, Err: errors.New(t.silence())}
+		return &cli.Error{Code: cli.Retry, Err: errors.New(t.unreachableHint())}
 	case e.Status == 0 && answered != nil:
 		why = cmp.Or(answered.Detail, answered.Title)
 	}
@@ -228,8 +228,8 @@ func (t *tries) explain(c *api.Client, err error) error {
 	return &cli.Error{Code: cli.Retry, Err: errors.New(why)}
 }
 
-// lostMajority says how many nodes are alive if a majority is not, as the first node sees it that answers. It returns "" if that
-// node follows a leader, or if none answers.
+// lostMajority returns a message with the number of live nodes if the first node to answer sees no majority. It returns "" if
+// that node follows a leader or if no node answers.
 func lostMajority(ctx context.Context, c *api.Client) string {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()

@@ -66,7 +66,7 @@ func (a *app) doneOrNot(done bool, cmd *cobra.Command) *cobra.Command {
 	})
 }
 
-// batch does the same to several to-dos, to all or to none.
+// batch applies the same command to several to-dos atomically.
 func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
 	var b api.Batch
 	for _, id := range ids {
@@ -81,7 +81,7 @@ func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	return a.printBatch(cmd, what, res)
 }
 
-// nameTodo names the to-do that a batch was refused for, which the API counts from 0.
+// nameTodo replaces the command index in a batch error with the id of the to-do.
 func nameTodo(err error, ids []uint64) error {
 	var at int
 	e := api.AsError(err)

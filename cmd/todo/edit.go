@@ -77,9 +77,9 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 	})
 }
 
-// editOne changes one to-do as do says, or as the person edits it.
+// editOne applies do to one to-do. If do is empty, the user edits the to-do as text.
 func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, do api.Bulk, noDate bool, file string, opt api.WriteOptions) error {
-	list, id, err := a.one(ctx, c, cmd, args)
+	list, id, err := a.oneTodo(ctx, c, cmd, args)
 	if err != nil {
 		return err
 	}
@@ -114,7 +114,7 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	return a.printEntry(cmd, "changed", e)
 }
 
-// retag adds and removes tags. The node does it, so that two people can do this at the same time.
+// retag adds and removes tags. The node computes the result, so concurrent tag changes are not lost.
 func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, do api.Bulk, file string, opt api.WriteOptions) error {
 	if file != "" || opt.IfMatch != "" {
 		return cli.UsageError("--add-tag and --remove-tag cannot be combined with --file or --if-match")
@@ -126,7 +126,7 @@ func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	}
 	e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
 	switch {
-	case err != nil && len(res.IDs) > 0: // the change is stored, whatever the read says
+	case err != nil && len(res.IDs) > 0: // the change is stored although the read failed
 		return &cli.Error{Code: cli.Code(err), Err: fmt.Errorf("%d was changed, but cannot be shown: %v", id, err)}
 	case err != nil:
 		return err
@@ -135,7 +135,7 @@ func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	return a.printEntry(cmd, "changed", e)
 }
 
-// editText lets a person edit the to-do as text and stores what they changed, unless somebody else changed it meanwhile.
+// editText lets the user edit the to-do as text and stores the changes, unless somebody else changed it meanwhile.
 func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, file string, opt api.WriteOptions) error {
 	before, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
 	if err != nil {
@@ -144,7 +144,7 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	if opt.IfMatch == "" {
 		opt.IfMatch = meta.ETag
 	}
-	keep := file != "" // the person's own file
+	keep := file != "" // never delete the user's own file
 	if !keep {
 		if file, err = a.openEditor(cmd, before); err != nil {
 			return err
@@ -180,7 +180,7 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	return a.printEntry(cmd, "changed", e)
 }
 
-// resend says how to send a text that was not stored.
+// resend returns instructions for resending a text that was not stored.
 func resend(list string, id uint64, file string) string {
 	return fmt.Sprintf("your text is in %s, send it with 'todo edit %s %d --file %s'", file, list, id, file)
 }
@@ -202,7 +202,7 @@ func (a *app) openEditor(cmd *cobra.Command, e api.Entry) (string, error) {
 	return f.Name(), nil
 }
 
-// editor returns the person's editor for a file.
+// editor returns the command that opens file in the user's editor.
 func (a *app) editor(cmd *cobra.Command, file string) *exec.Cmd {
 	return shell(cmd, cmp.Or(a.env("VISUAL"), a.env("EDITOR"), "vi"), file)
 }

@@ -9,7 +9,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// A to-do as text for an editor has a line for each field, a line of dashes, and the notes.
+// In the editor, a to-do has one line per field, then this separator, then the notes.
 
 const notesBelow = "--- notes below this line ---"
 
@@ -27,7 +27,7 @@ func entryText(e api.Entry) string {
 	return b.String()
 }
 
-// readEntry returns what a text changes in the to-do it was made from. A missing line changes nothing.
+// readEntry parses the edited text and returns a patch against before. A missing line leaves its field unchanged.
 func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err error) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
 	head, notes, hasNotes := strings.Cut(text, notesBelow+"\n")

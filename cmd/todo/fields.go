@@ -17,17 +17,17 @@ import (
 	"todod/httpapi/api"
 )
 
-// field is a settable field of a to-do as people write it: as the value of a flag, and in the text for an editor.
+// field describes a to-do field that the user can set with a flag or in the editor.
 type field struct {
 	name  string // in the API
-	label string // in the text; "" for notes, which are below it
+	label string // in the editor; "" for the notes, which follow the separator
 	flag  string
-	usage string // of the flag; "" if it is no flag of all commands, and --clear does not remove the field
+	usage string // flag help; if "", fieldFlags and --clear skip the field
 	have  func(e api.Entry) string
 	set   func(a *app, p *api.EntryPatch, value string) error // "" removes the field
 }
 
-// text returns a field that is a text. read turns what a person says into what the API has.
+// text returns a string field. read converts user input to the API format.
 func text(name, label, usage string, read func(a *app, value string) string) field {
 	return field{name, label, name, usage, func(e api.Entry) string { return *api.Field(&e, name).(*string) },
 		func(a *app, p *api.EntryPatch, v string) error {
@@ -39,7 +39,7 @@ func text(name, label, usage string, read func(a *app, value string) string) fie
 
 func asTyped(_ *app, value string) string { return value }
 
-// settable has the fields in the order of the text.
+// settable lists the fields in the order in which the editor shows them.
 var settable = append([]field{
 	text("title", "Title", "", asTyped),
 	{"done", "Done", "done", "", func(e api.Entry) string { return map[bool]string{true: "yes", false: "no"}[e.Done] },
@@ -52,7 +52,7 @@ var settable = append([]field{
 		}},
 	{"date", "Date", "date", "`DATE` like 2018-12-19, tomorrow, \"next friday\"", func(e api.Entry) string { return e.Date },
 		func(a *app, p *api.EntryPatch, v string) error {
-			if date, clock, ok := quick.ParseDate(v, a.typed()); ok { // else the node says what is wrong with it
+			if date, clock, ok := quick.ParseDate(v, a.typed()); ok { // otherwise the node reports the error
 				if v = date; clock != "" {
 					p.Time = &clock
 				}
@@ -106,7 +106,7 @@ var settable = append([]field{
 	text("notes", "", "`TEXT`; - reads it from standard input", asTyped),
 }, plainFields()...)
 
-// plainFields are those of todo.Table.
+// plainFields returns a field for each element of todo.Plain.
 func plainFields() (all []field) {
 	for _, f := range todo.Plain() {
 		kind, read := "`TEXT`: ", asTyped
@@ -125,7 +125,7 @@ func plainNames() (names []string) {
 	return names
 }
 
-// clearable returns the fields that a to-do may be without.
+// clearable returns the names of the fields that --clear can remove.
 func clearable() (names []string) {
 	for _, f := range settable {
 		if f.usage != "" {
@@ -135,7 +135,7 @@ func clearable() (names []string) {
 	return names
 }
 
-// fieldFlags adds the flags that set fields; tags says what becomes of other tags.
+// fieldFlags adds the flags that set fields. tags is appended to the help of --tag.
 func (a *app) fieldFlags(cmd *cobra.Command, tags string) {
 	for _, f := range settable {
 		switch {
@@ -163,7 +163,7 @@ func (a *app) tagNames(cmd *cobra.Command, flags ...string) {
 	}
 }
 
-// listOf is the list that a command line seems to be about.
+// listOf guesses which list a command line refers to.
 func (a *app) listOf(cmd *cobra.Command, args []string) string {
 	switch {
 	case cli.Given(cmd.Flag("list")):
@@ -174,7 +174,7 @@ func (a *app) listOf(cmd *cobra.Command, args []string) string {
 	return a.env("TODO_LIST")
 }
 
-// patch returns what the flags change, without the fields to clear.
+// patch builds a patch from the flags. The patch also removes the fields named in clear.
 func (a *app) patch(cmd *cobra.Command, clear ...string) (p api.EntryPatch, err error) {
 	for _, f := range settable {
 		flag := cmd.Flag(f.flag)
@@ -199,12 +199,12 @@ func (a *app) patch(cmd *cobra.Command, clear ...string) (p api.EntryPatch, err 
 		if i < 0 {
 			return p, cli.UsageError("--clear must name some of %s, not %q", strings.Join(clearable(), ", "), name)
 		}
-		_ = settable[i].set(a, &p, "") // nothing is always allowed
+		_ = settable[i].set(a, &p, "") // the empty value is always valid
 	}
 	return p, nil
 }
 
-// setFor sets a field of a to-do that has a date. "Every month" on the 31st is on the last day of each, so the date counts.
+// setFor is like set but uses the to-do's date to parse a repeat. "Every month" on the 31st means the last day of each month.
 func (f *field) setFor(a *app, p *api.EntryPatch, value, date string) error {
 	if f.name == "repeat" && p.Date == nil {
 		p.Date = &date
@@ -232,7 +232,7 @@ func (a *app) setRepeat(p *api.EntryPatch, text string) error {
 	return nil
 }
 
-// split returns the parts between commas, none of "".
+// split splits s at commas. It returns an empty slice for "".
 func split(s string) []string {
 	if s == "" {
 		return []string{}
@@ -240,7 +240,7 @@ func split(s string) []string {
 	return strings.Split(s, ",")
 }
 
-// tags are the tags as the API has them, without the # that people write.
+// tags converts typed tags to the API format by removing the leading #.
 func tags(words []string) *[]string {
 	out := []string{}
 	for _, word := range words {
@@ -249,7 +249,7 @@ func tags(words []string) *[]string {
 	return &out
 }
 
-// apply returns a new entry with a patch. Tags are added to those that it has.
+// apply applies a patch to a new entry. It merges tags instead of replacing them.
 func apply(e api.NewEntry, p api.EntryPatch) api.NewEntry {
 	before := e.Tags
 	e.Tags = nil
@@ -269,7 +269,7 @@ func id(n uint64) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// day is a day as the API has it, of what a person says; what is not understood a node will refuse by name.
+// day converts a typed date to the API format. It returns invalid text unchanged, for the node to reject.
 func (a *app) day(text string) string {
 	if date, _, ok := quick.ParseDate(text, a.typed()); ok {
 		return date
@@ -277,5 +277,5 @@ func (a *app) day(text string) string {
 	return text
 }
 
-// typed says when and where a text was typed.
+// typed returns the options for parsing user input: the current time and the date order.
 func (a *app) typed() quick.Options { return quick.Options{At: a.now(), Order: dateOrder(a.env)} }

@@ -20,7 +20,7 @@ import (
 	"todod/httpapi/format"
 )
 
-// exportFormat returns the format that was asked for, else the one that the name of the file implies.
+// exportFormat returns the requested format or else infers it from the file name.
 func exportFormat(name, file string) (string, error) {
 	if err := checkFormat(name); err != nil || name != "" {
 		return name, err
@@ -141,7 +141,7 @@ shows what would happen.`,
 		}
 		created := false
 		if !opt.DryRun {
-			if created, err = a.creates(ctx, c, cmd, args[0], yes); err != nil {
+			if created, err = a.confirmCreate(ctx, c, cmd, args[0], yes); err != nil {
 				return err
 			}
 		}
@@ -159,7 +159,7 @@ shows what would happen.`,
 	return cmd
 }
 
-// recognise returns "" for a file whose format the node will recognise, and todo.txt for plain text if the person agrees.
+// recognise returns "" if the node will detect the file's format, or todo.txt for plain text if the user agrees.
 func recognise(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, error) {
 	head, err := io.ReadAll(io.LimitReader(from, format.DetectBytes))
 	if err == nil {
@@ -203,7 +203,7 @@ func source(cmd *cobra.Command, file string) (io.ReadSeeker, error) {
 	return bytes.NewReader(all), err
 }
 
-// printReport says how many to-dos were imported, and names the lines that need a look.
+// printReport prints the import counts and the lines that have remarks.
 func (a *app) printReport(cmd *cobra.Command, r api.ImportReport) error {
 	cells := func(l api.ImportLine) []string {
 		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}

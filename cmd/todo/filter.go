@@ -42,7 +42,7 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 	_ = cmd.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(strings.Fields("due -due priority title order created updated completed id date"), cobra.ShellCompDirectiveNoFileComp))
 }
 
-// query completes the query after the flags were read.
+// query fills in sel.q from the parsed flags.
 func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	if sel.limit < 0 {
 		return cli.UsageError("--limit must not be negative")
@@ -65,7 +65,7 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	return nil
 }
 
-// next returns the size of the next page; 0: there are enough.
+// next returns the size of the next page, or 0 if the limit is reached.
 func (sel *selection) next(have int) int {
 	if sel.limit == 0 {
 		return todo.MaxPage

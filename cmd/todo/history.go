@@ -18,7 +18,7 @@ func (a *app) historyCommand() *cobra.Command {
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, entry, err := a.one(ctx, c, cmd, args)
+		list, entry, err := a.oneTodo(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}

@@ -171,7 +171,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 		switch {
 		case meta.Rev == 0:
 		case p.Name != nil:
-			a.forget(cmd, l.Name, "renamed the list "+list)
+			a.recordIrreversible(cmd, l.Name, "renamed the list "+list)
 		default:
 			a.remember(cmd, l.Name, meta.Rev, "list "+l.Name)
 		}

@@ -71,7 +71,7 @@ func (a *app) loginTarget(args []string) (code string, err error) {
 	return "", nil
 }
 
-// signedIn stores the session for all nodes of the cluster, and with remember also their addresses for later commands.
+// signedIn stores the session for all nodes of the cluster. If remember is true, it also saves their addresses as a setting.
 func (a *app) signedIn(ctx context.Context, cmd *cobra.Command, c *api.Client, name, secret string, remember bool) error {
 	secrets := cli.LoadCredentials(a.Credentials)
 	servers := c.Addrs()
@@ -90,7 +90,7 @@ func (a *app) signedIn(ctx context.Context, cmd *cobra.Command, c *api.Client, n
 			for _, m := range cluster.Members {
 				if at, err := c.At(m.HTTP); err == nil && secrets[at.Addrs()[0]] != secret {
 					secrets[at.Addrs()[0]] = secret
-					if cluster.CA != "" { // it signs for all nodes that have no better certificate
+					if cluster.CA != "" { // the cluster CA signs for nodes that have no other certificate
 						secrets[cli.AuthorityOf+at.Addrs()[0]] = cluster.CA
 					}
 					servers = append(servers, at.Addrs()[0])
@@ -143,7 +143,7 @@ func (in *asker) useLink(ctx context.Context, c *api.Client, code string) (who a
 	return c.Welcome(ctx, api.Welcome{Code: code, Password: password, Device: device()})
 }
 
-// password reads a password, at a terminal without showing it.
+// password reads a password, without echo at a terminal.
 func (in *asker) password(question string) (string, error) {
 	file, ok := in.cmd.InOrStdin().(*os.File)
 	if !ok || !interactive(in.cmd) {
@@ -155,7 +155,7 @@ func (in *asker) password(question string) (string, error) {
 	return string(b), err
 }
 
-// newPassword asks a person at a terminal twice.
+// newPassword reads a new password. At a terminal, it asks twice.
 func (in *asker) newPassword(question string) (string, error) {
 	password, err := in.password(question)
 	if err != nil || !interactive(in.cmd) {
@@ -180,7 +180,7 @@ func (in *asker) line(question string) (string, error) {
 	return strings.TrimRight(line, "\r\n"), nil
 }
 
-// device names this computer among a person's sessions.
+// device returns the name of this computer for the user's list of sessions.
 func device() string {
 	host, _ := os.Hostname()
 	return "todo on " + cmp.Or(host, "a computer")

@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// noTodos says that nothing matched. It goes to stderr, for scripts to see an empty answer.
+// noTodos is the message for an empty result. It goes to stderr so that scripts see empty output.
 const noTodos = "no to-dos"
 
 // views are the layouts of 'todo ls'.
@@ -58,7 +58,7 @@ Elsewhere they are a table in the order of the list; its columns stay the same i
 		if err != nil {
 			return err
 		}
-		return a.showList(ctx, c, cmd, a.shared(ctx, c, list), sel, opt, view)
+		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, list), sel, opt, view)
 	})
 }
 
@@ -67,7 +67,7 @@ func viewFlag(cmd *cobra.Command, view *string) {
 	_ = cmd.RegisterFlagCompletionFunc("view", cobra.FixedCompletions(views, cobra.ShellCompDirectiveNoFileComp))
 }
 
-// oneList returns the list that args name, else the default list; "" for all.
+// oneList returns the list named in args, or the default list. It returns "" if all is true.
 func (a *app) oneList(args []string, all bool) (string, error) {
 	switch {
 	case all && len(args) > 0:
@@ -84,7 +84,7 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 	return a.list, nil
 }
 
-// showList reads the to-dos of a list, or of all lists if that is "", and prints them.
+// showList reads and prints the to-dos of a list, or of all lists if list is "".
 func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string) error {
 	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
 		view = "date"
@@ -132,7 +132,7 @@ func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry) error
 	return a.page(cmd, func(w io.Writer) error { return lay(w, entries, a.layout(cmd, entries)) })
 }
 
-// read reads all pages of the to-dos of a list, or of all lists if that is "". whole is what --output json prints.
+// read fetches all pages of a list, or of all lists if list is "". whole is the value for --output json.
 func (a *app) read(ctx context.Context, c *api.Client, list string, sel selection, opt api.ReadOptions) (whole any, all []api.Entry, err error) {
 	a.everywhere = list == ""
 	all = []api.Entry{}

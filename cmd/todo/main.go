@@ -1,4 +1,4 @@
-// Command todo is the command line for to-do lists that a todod cluster stores.
+// Command todo is the command-line client for the to-do lists in a todod cluster.
 package main
 
 import (
@@ -25,21 +25,21 @@ func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.
 		fmt.Fprintf(stderr, "todo: %s\n", cli.Safe(err.Error()))
 		return cli.Usage
 	}
-	env = config.under(env)
+	env = config.asDefaults(env)
 	return cli.Program{Root: newRoot(env, config), In: stdin, Out: stdout, Err: stderr, Env: env}.Run(ctx, args)
 }
 
-// app holds what all commands share.
+// app holds the state shared by all commands.
 type app struct {
 	cli.Connection
 	env     func(string) string
 	config  config
-	list    string // of --list, else the default list
+	list    string // --list, or the default list
 	verbose bool
 	now     func() time.Time
-	at      time.Time // of --now; zero: the clock's
+	at      time.Time // --now; zero means the real time
 
-	everywhere bool // the output covers all lists, so each to-do names its own
+	everywhere bool // the output covers all lists, so each to-do shows its list
 }
 
 func newRoot(env func(string) string, config config) *cobra.Command {
@@ -56,7 +56,7 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 	f := root.PersistentFlags()
 	f.StringVarP(&a.list, "list", "l", "", "the `LIST` to use, instead of the default list")
 	f.BoolVarP(&a.verbose, "verbose", "v", false, "report nodes that do not answer")
-	// Tests and recorded sessions fix the day. Nodes use their own clock.
+	// --now lets tests and recorded sessions pin the date. Nodes use their own clock.
 	f.TextVar(&a.at, "now", time.Time{}, "use this `TIME` as the current time")
 	_ = f.MarkHidden("now")
 	_ = root.RegisterFlagCompletionFunc("list", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {

@@ -37,7 +37,7 @@ there; a command that uses an old id says where the to-do went.`,
 		}
 		if many.asked() {
 			if !many.dry {
-				if _, err := a.creates(ctx, c, cmd, to, many.yes); err != nil {
+				if _, err := a.confirmCreate(ctx, c, cmd, to, many.yes); err != nil {
 					return err
 				}
 			}
@@ -50,7 +50,7 @@ there; a command that uses an old id says where the to-do went.`,
 		case len(ids) == 0:
 			return cli.UsageError("give ids, and then the list to move them to")
 		}
-		created, err := a.creates(ctx, c, cmd, to, many.yes)
+		created, err := a.confirmCreate(ctx, c, cmd, to, many.yes)
 		if err != nil {
 			return err
 		}

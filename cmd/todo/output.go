@@ -22,10 +22,10 @@ import (
 // answer is the output of a command in each format of --output.
 type answer[T any] struct {
 	whole any                     // json
-	rows  []T                     // ndjson: one a line
+	rows  []T                     // ndjson: one per line
 	head  []string                // table and csv: the names of columns
-	cells func(row T) []string    // ... and what is in them
-	table func(w io.Writer) error // table, where it is not head and cells
+	cells func(row T) []string    // table and csv: the cells of a row
+	table func(w io.Writer) error // table: overrides head and cells if set
 	text  func(w io.Writer) error // text
 }
 
@@ -44,11 +44,11 @@ func (a answer[T]) print(cmd *cobra.Command, format string) error {
 		return nil
 	case "csv":
 		out := csv.NewWriter(w)
-		_ = out.Write(a.head) // Error has it
+		_ = out.Write(a.head) // out.Error reports failures
 		for _, row := range a.rows {
 			cells := a.cells(row)
 			for i := range cells {
-				if cells[i] = harmless(cells[i]); cli.Terminal(w) {
+				if cells[i] = escapeFormula(cells[i]); cli.Terminal(w) {
 					cells[i] = cli.SafeLines(cells[i])
 				}
 			}
@@ -65,7 +65,7 @@ func (a answer[T]) print(cmd *cobra.Command, format string) error {
 	return a.text(w)
 }
 
-// columns writes the rows as a table with a head.
+// columns writes the rows as a table with a header.
 func (a answer[T]) columns(w io.Writer) error {
 	first := make([]string, len(a.head))
 	for i, name := range a.head {
@@ -78,8 +78,8 @@ func (a answer[T]) columns(w io.Writer) error {
 	return cli.Table(w, rows)
 }
 
-// harmless returns a cell that no spreadsheet takes for a formula, written as exports do.
-func harmless(cell string) string {
+// escapeFormula escapes a cell so that spreadsheets do not treat it as a formula. Exports do the same.
+func escapeFormula(cell string) string {
 	if cell != "" && strings.ContainsRune("=+-@'\t\r", rune(cell[0])) {
 		return "'" + cell
 	}
@@ -104,7 +104,7 @@ func entryCells(e api.Entry) []string {
 	return cells
 }
 
-// printEntries prints to-dos; whole is the JSON.
+// printEntries prints to-dos. whole is the value for --output json.
 func (a *app) printEntries(cmd *cobra.Command, whole any, entries []api.Entry, text func(w io.Writer) error) error {
 	return answer[api.Entry]{
 		whole: whole, rows: entries, head: entryHead, cells: entryCells, text: text,
@@ -112,7 +112,7 @@ func (a *app) printEntries(cmd *cobra.Command, whole any, entries []api.Entry, t
 	}.print(cmd, a.Output)
 }
 
-// local writes an instant in the person's time zone.
+// local formats t in the user's time zone.
 func (a *app) local(t time.Time) string { return t.In(a.now().Location()).Format("2006-01-02 15:04") }
 
 // layout returns the options for the terminal, if there is one.
@@ -154,7 +154,7 @@ func (a *app) page(cmd *cobra.Command, text func(w io.Writer) error) error {
 	return nil
 }
 
-// shell returns a command for a program that the person chose, which may include arguments. It runs at their terminal.
+// shell returns a command that runs a user-configured program at the terminal. program may include arguments.
 func shell(cmd *cobra.Command, program string, args ...string) *exec.Cmd {
 	fields := append(strings.Fields(program), args...)
 	p := exec.Command(fields[0], fields[1:]...) // without the context: the program handles Ctrl-C itself
@@ -162,7 +162,7 @@ func shell(cmd *cobra.Command, program string, args ...string) *exec.Cmd {
 	return p
 }
 
-// describe writes a to-do in one line, with everything that was understood of it.
+// describe formats a to-do on one line with its date, priority, tags, repeat and parent.
 func describe(e api.Entry) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %d: %s", cli.Safe(e.List), e.ID, cli.Safe(e.Title))
@@ -189,7 +189,7 @@ const (
 	didNotDone = "not done"
 )
 
-// outcome says in a line what was done to a to-do. One that repeats is not done but has a next date.
+// outcome describes a change to a to-do in one line. For a completed repeating to-do, it adds the next date.
 func outcome(what string, e api.Entry) string {
 	if what != didDone && what != didNotDone {
 		return what + " " + describe(e)
@@ -201,7 +201,7 @@ func outcome(what string, e api.Entry) string {
 	return line
 }
 
-// printEntry says what was done to a to-do.
+// printEntry prints the outcome of a change to a to-do.
 func (a *app) printEntry(cmd *cobra.Command, what string, e api.Entry) error {
 	return a.printEntries(cmd, e, []api.Entry{e}, func(w io.Writer) error {
 		_, err := fmt.Fprintln(w, outcome(what, e))
@@ -209,10 +209,10 @@ func (a *app) printEntry(cmd *cobra.Command, what string, e api.Entry) error {
 	})
 }
 
-// maxLines is how many changes of one command are listed. An import that is undone has thousands.
+// maxLines limits how many changes a command lists. Undoing an import can make thousands.
 const maxLines = 20
 
-// printBatch says what was done to several to-dos, and first which an undo left alone.
+// printBatch prints the outcome for several to-dos, starting with those that an undo left alone.
 func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) error {
 	var entries []api.Entry
 	var kept, lines []string

@@ -50,7 +50,7 @@ func TestSetting(t *testing.T) {
 	}
 }
 
-// The folder of the XDG specification, with its rules about what is not absolute.
+// The config path follows the XDG specification, which ignores relative paths.
 func TestConfigFile(t *testing.T) {
 	for _, try := range []struct{ config, xdg, home, want string }{
 		{"", "", "/home/bob", "/home/bob/.config/todo/config.toml"},
@@ -75,7 +75,7 @@ func FuzzSetting(f *testing.F) {
 		if err != nil || name == "" || strings.ContainsAny(line, "\n\r") {
 			return
 		}
-		// What was read can be written and is read again.
+		// A parsed setting survives a round trip.
 		c := config{file: filepath.Join(t.TempDir(), "config.toml")}
 		if err := os.WriteFile(c.file, []byte("# mine\n"+line+"\n"), 0o600); err != nil {
 			t.Fatal(err)
@@ -90,7 +90,7 @@ func FuzzSetting(f *testing.F) {
 	})
 }
 
-// An entry whose text was not touched is not changed; one with every field changed is changed in all of them.
+// Unedited text changes nothing, and every field can be changed through the text.
 func TestEntryText(t *testing.T) {
 	a := &app{env: func(string) string { return "" }, now: func() time.Time { return time.Date(2018, 12, 12, 10, 0, 0, 0, time.UTC) }}
 	whole := api.Entry{ID: 1, Title: " Dentist: now ", Date: "2018-12-19", Done: true, More: api.More{Time: "09:00", TZ: "Europe/Berlin", Priority: 3, Tags: []string{"a", "b c"},
@@ -134,7 +134,7 @@ func FuzzReadEntry(f *testing.F) {
 		if err != nil {
 			return
 		}
-		// What the text says is so afterwards: the same text changes nothing more.
+		// After the patch is applied, the entry's text yields an empty patch.
 		n := apply(api.NewEntry{Title: e.Title, Date: e.Date}, p)
 		after := api.Entry{Title: n.Title, Date: n.Date, Done: n.Done, More: n.More}
 		if again, err := a.readEntry(after, entryText(after)); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !empty(again) && !strings.Contains(n.Notes, "\r") {

@@ -15,7 +15,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// phoneAccount is what a person types into a phone.
+// phoneAccount holds the CalDAV settings that the user enters on a phone.
 type phoneAccount struct {
 	Server   string `json:"server"`
 	User     string `json:"user"`
@@ -23,7 +23,7 @@ type phoneAccount struct {
 	Trust    string `json:"trust,omitempty"` // the certificate that the phone must trust first
 }
 
-// addPhone makes a token for a phone, and prints all that the phone asks for.
+// addPhone creates a token for a phone and prints the account settings.
 func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t api.NewCredential) error {
 	who, err := c.Session(ctx)
 	if err != nil {
@@ -54,7 +54,7 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 	}
 	fmt.Fprint(cmd.OutOrStdout(), out.text())
 	if code, err := qr.EncodeText(out.Server, qr.Low); err == nil && cli.Terminal(cmd.OutOrStdout()) {
-		fmt.Fprint(cmd.OutOrStdout(), "\nThe server for the camera:\n\n"+drawn(code, cli.Paint(cmd.OutOrStdout(), a.env)))
+		fmt.Fprint(cmd.OutOrStdout(), "\nThe server for the camera:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
 	}
 	if who.Person != nil {
 		ends := "when it was not used for 180 days"
@@ -85,8 +85,8 @@ Android: tasks.org > Settings > Add account > CalDAV, or DAVx5 with jtx Board
 	return b.String()
 }
 
-// drawn returns a QR code with two of its rows in each line, and the margin that cameras need.
-func drawn(code *qr.QrCode, paint func(sgr, text string) string) string {
+// renderQR draws a QR code as text, two rows per line, with the margin that cameras need.
+func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 	const margin = 2
 	var b strings.Builder
 	for y := -margin; y < code.Size()+margin; y += 2 {
@@ -106,7 +106,7 @@ func drawn(code *qr.QrCode, paint func(sgr, text string) string) string {
 	return b.String()
 }
 
-// halves are blocks of which no half, the upper, the lower or both are dark.
+// halves are the block characters: empty, upper half, lower half and full.
 var halves = [4]string{" ", "▀", "▄", "█"}
 
 // addressForPhones returns the address of a node that phones can most likely use.
@@ -136,7 +136,7 @@ func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
 	return first
 }
 
-// reachable reports whether an address has HTTPS and is not of this machine alone.
+// reachable reports whether u uses HTTPS and is not a loopback address.
 func reachable(u *url.URL) bool {
 	return u.Scheme == "https" && u.Hostname() != "localhost" && !net.ParseIP(u.Hostname()).IsLoopback()
 }

@@ -17,7 +17,7 @@ func TestPhoneCode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lines := strings.Split(strings.TrimSuffix(drawn(code, func(_, text string) string { return text }), "\n"), "\n")
+	lines := strings.Split(strings.TrimSuffix(renderQR(code, func(_, text string) string { return text }), "\n"), "\n")
 	seen := image.NewGray(image.Rect(0, 0, scale*len([]rune(lines[0])), scale*2*len(lines)))
 	for y := range seen.Rect.Dy() {
 		for x := range seen.Rect.Dx() {

@@ -64,10 +64,10 @@ Standard Webhooks describes it, with the secret that this command prints once.`,
 	return cmd
 }
 
-// before is a typed reminder: minutes, hours, days or weeks before a to-do is due.
+// before matches a typed reminder: minutes, hours, days or weeks before a to-do is due.
 var before = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
 
-// reminderOf returns a typed reminder in the form of the API.
+// reminderOf converts a typed reminder to the API format.
 func reminderOf(text string) string {
 	found := before.FindStringSubmatch(text)
 	switch {
@@ -81,7 +81,7 @@ func reminderOf(text string) string {
 	return "-P" + strings.ToUpper(found[0])
 }
 
-// kindOf returns the kind of target that an address most likely is.
+// kindOf guesses the kind of a target from its address.
 func kindOf(address string) string {
 	if u, err := url.Parse(address); err == nil && u.Host != "" {
 		if strings.HasPrefix(u.Host, "ntfy") {
@@ -100,7 +100,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 		Example: "  todo reminders\n  todo reminders at 7:30\n  todo reminders failed\n  todo reminders retry\n  todo reminders mute work",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.RunE = a.with(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.Reminders(ctx)
 		if err != nil {
 			return err
@@ -136,7 +136,7 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		rows = append(rows, []string{t.ID, t.Kind, t.Address, off})
 	}
 	if len(rows) == 0 {
-		fmt.Fprintln(w, nowhere)
+		fmt.Fprintln(w, noTargetHint)
 	}
 	if err := cli.Table(w, rows); err != nil {
 		return err
@@ -150,10 +150,10 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 	return nil
 }
 
-// nowhere is what people read who have reminders and no target.
-const nowhere = "reminders only show in the open web page: 'todo remind-to ADDRESS' sends them to a phone or by mail"
+// noTargetHint is the message for users who have no reminder target.
+const noTargetHint = "reminders only show in the open web page: 'todo remind-to ADDRESS' sends them to a phone or by mail"
 
-// sayWhereRemindersGo tells somebody who set a reminder that nothing will ring, and how to change that.
+// sayWhereRemindersGo warns if the reminders of e will use UTC, are muted or have no target.
 func (a *app) sayWhereRemindersGo(ctx context.Context, c *api.Client, cmd *cobra.Command, e *api.Entry) {
 	if len(e.Remind) == 0 {
 		return
@@ -176,12 +176,12 @@ func (a *app) sayWhereRemindersGo(ctx context.Context, c *api.Client, cmd *cobra
 			return
 		}
 	}
-	fmt.Fprintln(cmd.ErrOrStderr(), nowhere)
+	fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 }
 
 func (a *app) failedCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "failed", Short: "show the reminders that did not arrive", Example: "  todo reminders failed", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
-	cmd.RunE = a.with(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.Reminders(ctx)
 		if err != nil {
 			return err

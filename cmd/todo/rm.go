@@ -53,7 +53,7 @@ func (a *app) rmCommand() *cobra.Command {
 	})
 }
 
-// remove moves to-dos to the trash and says how many subtasks went with them.
+// remove moves to-dos to the trash and prints how many subtasks were removed with them.
 func (a *app) remove(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, opt api.WriteOptions) error {
 	subtasks, err := show.Subtasks(ctx, c, list, ids, api.ReadOptions{})
 	if err != nil {
@@ -90,18 +90,18 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d permanently", cli.Safe(list), id), gone{list, id}); err != nil {
 			return err
 		}
-		opt.Key = "" // a key stands for one request
-		a.forget(cmd, list, "rm --purge "+ranges(ids))
+		opt.Key = "" // an idempotency key is valid for one request only
+		a.recordIrreversible(cmd, list, "rm --purge "+ranges(ids))
 	}
 	return nil
 }
 
-// removeList moves a list to the trash, or with purge deletes it permanently. It asks first at a terminal.
+// removeList moves a list to the trash, or deletes it permanently if purge is true. It asks first at a terminal.
 func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, purge, yes bool, opt api.WriteOptions) error {
 	if cli.Given(cmd.Flag("list")) {
 		args = slices.Insert(args, 0, a.list)
 	}
-	if len(args) != 1 { // never the default list, which would be too easily lost
+	if len(args) != 1 { // ignore the default list, so that it is not deleted by accident
 		return cli.UsageError("--all deletes a list: give its name, and no ids")
 	}
 	list := args[0]
@@ -112,7 +112,7 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 		if _, err := c.PurgeList(ctx, list, opt); err != nil {
 			return err
 		}
-		a.forget(cmd, list, "rm --all --purge")
+		a.recordIrreversible(cmd, list, "rm --all --purge")
 		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" permanently", gone{List: list})
 	}
 	if !yes && interactive(cmd) {
@@ -133,7 +133,7 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	return a.printGone(cmd, "removed the list "+cli.Safe(list), gone{List: list})
 }
 
-// gone names what was removed.
+// gone identifies a to-do or list that was removed or changed in bulk.
 type gone struct {
 	List string `json:"list"`
 	ID   uint64 `json:"id,omitempty"`
@@ -143,7 +143,7 @@ func (a *app) printGone(cmd *cobra.Command, text string, g gone) error {
 	return a.printIDs(cmd, g, []gone{g}, func(w io.Writer) error { _, err := fmt.Fprintln(w, text); return err })
 }
 
-// printIDs answers with ids alone; whole is the JSON.
+// printIDs prints only lists and ids. whole is the value for --output json.
 func (a *app) printIDs(cmd *cobra.Command, whole any, of []gone, text func(w io.Writer) error) error {
 	return answer[gone]{
 		whole: whole, rows: of, head: []string{"list", "id"}, cells: func(g gone) []string { return []string{g.List, id(g.ID)} }, text: text,

@@ -52,7 +52,7 @@ enough; case and accents do not matter. --list searches one list only.`,
 	})
 }
 
-// printFound keeps the order of the matches.
+// printFound prints search results in their original order.
 func (a *app) printFound(cmd *cobra.Command, found api.Search, words []string) error {
 	if len(found.Entries) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)

@@ -149,9 +149,9 @@ func (a *app) printTokens(ctx context.Context, c *api.Client, cmd *cobra.Command
 	return answer[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table, text: table}.print(cmd, a.Output)
 }
 
-// shared returns OWNER/LIST for the name of a list that this person does not have, if exactly one other person shares a list of that
-// name with them. Otherwise it returns the name as it is.
-func (a *app) shared(ctx context.Context, c *api.Client, list string) string {
+// resolveShared expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.
+// Otherwise it returns list unchanged.
+func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) string {
 	if list == "" || strings.Contains(list, "/") || len(cli.LoadCredentials(a.Credentials)) == 0 {
 		return list
 	}
@@ -161,7 +161,7 @@ func (a *app) shared(ctx context.Context, c *api.Client, list string) string {
 	var found []string
 	for l, err := range c.AllLists(ctx, "", anyNode) {
 		if err != nil {
-			return list // the command itself meets the error too
+			return list // the command will report the same error
 		}
 		if strings.HasSuffix(l.Name, "/"+list) {
 			found = append(found, l.Name)

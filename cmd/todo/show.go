@@ -10,7 +10,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// maxChanges is how many changes 'todo show' lists; 'todo history' has all.
+// maxChanges is how many changes 'todo show' lists. 'todo history' lists all of them.
 const maxChanges = 5
 
 func (a *app) showCommand() *cobra.Command {
@@ -21,7 +21,7 @@ func (a *app) showCommand() *cobra.Command {
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
 	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, id, err := a.one(ctx, c, cmd, args)
+		list, id, err := a.oneTodo(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}

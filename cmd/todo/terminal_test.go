@@ -22,10 +22,10 @@ import (
 	"todod/httpapi/api"
 )
 
-// evil is a text with all that a terminal would act on, or not show.
+// evil contains terminal control sequences and invisible characters.
 const evil = "ok\x1b[2J\x1b]0;title\a\u009b31m\r\b\u202eright\u2066\u200b\ufeff\u3164 日本 e\u0301"
 
-// node answers as a node would whose lists are what they are here, and remembers what it was sent.
+// node is a fake node that serves fixed lists and records requests.
 type node struct {
 	mu      sync.Mutex
 	entries []api.Entry
@@ -34,7 +34,7 @@ type node struct {
 	sent    []string
 }
 
-// zoneSent is the zone of this machine in a request.
+// zoneSent matches this machine's time zone in a request.
 var zoneSent = regexp.MustCompile(`"tz":"[^"]*",`)
 
 func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -116,8 +116,7 @@ func evilNode() *node {
 	}
 }
 
-// session runs the program at a terminal of a size where somebody types what is typed, and returns what stands
-// there afterwards.
+// session runs the program in a pseudo-terminal with the typed input, and returns the output and the exit code.
 func session(t *testing.T, n *node, width, height uint16, typed string, env map[string]string, args ...string) (string, int) {
 	t.Helper()
 	ours, theirs, err := pty.Open()
@@ -151,12 +150,12 @@ func session(t *testing.T, n *node, width, height uint16, typed string, env map[
 
 var colour = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
-// unsafe is what of a screen would do more than show a character.
+// unsafe reports whether r is a control character or invisible.
 func unsafe(r rune) bool {
 	return r != '\r' && r != '\n' && (unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) || r == 0x3164)
 }
 
-// No title, tag, list, zone, repeat or error of a node acts on a terminal.
+// Control sequences in titles, tags, lists, zones, repeats and errors never reach the terminal.
 func TestNothingActsOnATerminal(t *testing.T) {
 	for _, line := range []string{
 		"ls bob", "ls bob --view tree", "ls bob --view table", "ls bob -o json", "ls bob -o ndjson", "ls --all", "lists", "lists -o json",
@@ -201,7 +200,7 @@ func TestLinesFitTheTerminal(t *testing.T) {
 	}
 }
 
-// What was found stands in the order in which it was, within the terminal, with the words marked that it was found by.
+// Search results keep their order, stay within the terminal width and have the search words highlighted.
 func TestFoundAtATerminal(t *testing.T) {
 	env := map[string]string{"TERM": "xterm", "PAGER": "cat"}
 	screen, code := session(t, evilNode(), 200, 24, "", env, "search", "LÓN", "日")
@@ -214,7 +213,7 @@ func TestFoundAtATerminal(t *testing.T) {
 	}
 }
 
-// What is longer than the terminal goes to the pager, and nothing else does.
+// Only output that is longer than the terminal goes to the pager.
 func TestPager(t *testing.T) {
 	env := map[string]string{"TERM": "xterm", "PAGER": "sed s/^/paged:/", "NO_COLOR": "1"}
 	if screen, _ := session(t, evilNode(), 80, 4, "", env, "ls", "bob"); !strings.HasPrefix(screen, "paged:") {
@@ -229,7 +228,7 @@ func TestPager(t *testing.T) {
 	}
 }
 
-// A person is asked before a list begins, and before one goes permanently.
+// The user must confirm new lists, permanent deletions and bulk changes.
 func TestQuestions(t *testing.T) {
 	for _, try := range []struct {
 		typed string
@@ -266,8 +265,8 @@ func TestQuestions(t *testing.T) {
 	}
 }
 
-// Starting the program asks the terminal nothing: one that does not answer, as in CI and git hooks, would hold it up for
-// seconds. The test binary starts the same packages.
+// The program must not query the terminal at startup. A terminal that does not answer, as in CI and git hooks, would delay it for
+// seconds. The test binary initialises the same packages.
 func TestStartAsksTheTerminalNothing(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^$")
 	cmd.Env = []string{"TERM=xterm"}
@@ -293,7 +292,7 @@ func TestRanges(t *testing.T) {
 	}
 }
 
-// In a pipe nobody is asked, nothing has colours, and the JSON is what the node said.
+// In a pipe there are no prompts or colours, and the JSON matches the node's response.
 func TestPipes(t *testing.T) {
 	n := evilNode()
 	server := httptest.NewServer(n)

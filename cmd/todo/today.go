@@ -12,7 +12,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// todayCommand is the program without a command: it shows what is due.
+// todayCommand returns the root command, which shows the to-dos that are due.
 func (a *app) todayCommand() *cobra.Command {
 	var opt api.ReadOptions
 	cmd := &cobra.Command{

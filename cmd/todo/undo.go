@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// journal returns the record of what was changed from this machine.
+// journal returns the journal of changes made from this machine.
 func (a *app) journal() journal.Journal {
 	return journal.Journal{
 		File: cli.XDG(a.env, "XDG_STATE_HOME", ".local/state", "changes.json"), Now: a.now,
@@ -22,22 +22,22 @@ func (a *app) journal() journal.Journal {
 	}
 }
 
-// remember records a change for 'todo undo'. A rev of 0 changed nothing.
+// remember records a change for 'todo undo'. It ignores rev 0, which means that nothing changed.
 func (a *app) remember(cmd *cobra.Command, list string, rev uint64, what string) {
 	if rev > 0 {
 		a.record(cmd, journal.Step{List: list, Revs: []uint64{rev}, What: what})
 	}
 }
 
-// record adds a step. A failure is reported with --verbose only: the change itself was made.
+// record adds a step to the journal. It reports a failure only with --verbose, because the change itself succeeded.
 func (a *app) record(cmd *cobra.Command, step journal.Step) {
 	if err := a.journal().Add(step); err != nil && a.verbose {
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: 'todo undo' will not know this change: %s\n", cli.Safe(err.Error()))
 	}
 }
 
-// forget records a change that cannot be undone.
-func (a *app) forget(cmd *cobra.Command, list, what string) {
+// recordIrreversible records a change that cannot be undone.
+func (a *app) recordIrreversible(cmd *cobra.Command, list, what string) {
 	a.record(cmd, journal.Step{List: list, What: what})
 }
 
@@ -52,7 +52,7 @@ and is named; the rest is undone.
 		Example: "  todo undo\n  todo undo bob\n  todo undo --rev 42",
 	}
 	cmd.Flags().Uint64Var(&rev, "rev", 0, "undo the change with this `REV`")
-	return a.turnBack(cmd, "undid", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
+	return a.undoOrRedo(cmd, "undid", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
 		if rev == 0 {
 			return a.journal().Undo(ctx, c, list, opt)
 		}
@@ -65,7 +65,7 @@ and is named; the rest is undone.
 }
 
 func (a *app) redoCommand() *cobra.Command {
-	return a.turnBack(&cobra.Command{
+	return a.undoOrRedo(&cobra.Command{
 		Use: "redo [LIST]", Short: "do again what 'todo undo' undid",
 		Long: "Does again what 'todo undo' undid last. A new change ends this.", Example: "  todo redo\n  todo redo bob",
 	}, "did again", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
@@ -73,8 +73,8 @@ func (a *app) redoCommand() *cobra.Command {
 	})
 }
 
-// turnBack completes the commands undo and redo.
-func (a *app) turnBack(cmd *cobra.Command, did string, turn func(context.Context, *api.Client, string, api.WriteOptions) (journal.Step, api.BatchResult, error)) *cobra.Command {
+// undoOrRedo sets up the parts that the undo and redo commands share.
+func (a *app) undoOrRedo(cmd *cobra.Command, did string, turn func(context.Context, *api.Client, string, api.WriteOptions) (journal.Step, api.BatchResult, error)) *cobra.Command {
 	var opt api.WriteOptions
 	cmd.Args, cmd.ValidArgsFunction = cobra.MaximumNArgs(1), a.listNames
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {

@@ -40,7 +40,7 @@ each change appears exactly once. With --output json each line has the ID of its
 		if limit < 0 {
 			return cli.UsageError("--limit must not be negative")
 		}
-		ctx, c, tries, err := a.connect(cmd, true) // a node that restarts ends no watch
+		ctx, c, tries, err := a.connect(cmd, true) // keep watching while a node restarts
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,6 @@ each change appears exactly once. With --output json each line has the ID of its
 	return cmd
 }
 
-// printChange writes a change.
 func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 	w := cmd.OutOrStdout()
 	if a.Output == "json" || a.Output == "ndjson" {
@@ -74,15 +73,15 @@ func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 	paint := cli.Paint(w, a.env)
 	at := change.Time.In(a.now().Location()).Format("15:04:05")
 	for _, item := range change.Items {
-		if _, err := fmt.Fprintf(w, "%s %s\n", paint("2", at), did(item)); err != nil {
+		if _, err := fmt.Fprintf(w, "%s %s\n", paint("2", at), describeChange(item)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// did says in a line what one command did.
-func did(item api.BatchChange) string {
+// describeChange describes the effect of one command in a line.
+func describeChange(item api.BatchChange) string {
 	what := map[string]string{
 		"add": "added", "put": "changed", "patch": "changed", "delete": "removed", "delete_list": "removed the list", "move": "moved", "copy": "copied", "place": "placed",
 		"restore": "restored", "purge": "permanently deleted", "add_list": "created the list", "patch_list": "changed the list", "restore_list": "restored the list", "purge_list": "permanently deleted the list",

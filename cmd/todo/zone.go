@@ -14,15 +14,15 @@ import (
 // zoneFolder has a file for each time zone on most systems.
 const zoneFolder = "/usr/share/zoneinfo"
 
-// zone returns the IANA name of the person's time zone, so that "today" is theirs. A zone without a name is sent as its offset,
-// if that is in whole hours. It returns "" if the machine has no time zone, as in a container: then that of the list counts.
+// zone returns the IANA name of the user's time zone, which defines "today". An unnamed zone becomes its offset if that is in
+// whole hours. If the machine has no time zone, as in a container, zone returns "" and the list's zone applies.
 func zone(now time.Time) string {
 	name := now.Location().String()
 	if name == "UTC" && os.Getenv("TZ") == "" {
 		return ""
 	}
 	if name == "Local" {
-		file, _ := os.Readlink("/etc/localtime") // if it is no link, the name is not known
+		file, _ := os.Readlink("/etc/localtime") // if it is not a link, the name is unknown
 		_, name, _ = strings.Cut(file, "zoneinfo/")
 	}
 	if _, err := time.LoadLocation(name); err == nil && name != "" {
@@ -34,7 +34,7 @@ func zone(now time.Time) string {
 	return "UTC"
 }
 
-// checkZone refuses a time zone that does not exist, with the names that may be meant.
+// checkZone rejects an unknown time zone and suggests similar names.
 func checkZone(name string, folder fs.FS) error {
 	if _, err := time.LoadLocation(name); err == nil && name != "Local" {
 		return nil
@@ -46,11 +46,11 @@ func checkZone(name string, folder fs.FS) error {
 	return cli.UsageError("there is no time zone %q: %s", name, hint)
 }
 
-// similarZones returns up to three zones whose name, or whose city, is nearly the given one.
+// similarZones returns up to three zones whose name or city is close to name.
 func similarZones(name string, folder fs.FS) (names []string) {
 	plain := func(s string) string { return strings.NewReplacer(" ", "", "_", "").Replace(fold.String(s)) }
 	city := func(s string) string { return plain(s[strings.LastIndexByte(s, '/')+1:]) }
-	best := 3 // more letters apart is another name
+	best := 3 // names this far apart are not similar
 	_ = fs.WalkDir(folder, ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") || strings.HasPrefix(path, "right/") {
 			return nil
@@ -67,7 +67,7 @@ func similarZones(name string, folder fs.FS) (names []string) {
 	return names
 }
 
-// distance returns how many letters must be added, removed or replaced to make b of a.
+// distance returns the Levenshtein distance between a and b.
 func distance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {

@@ -17,32 +17,32 @@ import (
 )
 
 const (
-	// kept is how long a step can be undone. Nodes keep their changes as long by default.
+	// kept is how long a step can be undone. It matches the nodes' default retention of changes.
 	kept = 24 * time.Hour
-	// maxSteps bounds the file to some hundred kilobytes.
+	// maxSteps limits the file to a few hundred kilobytes.
 	maxSteps = 1000
 )
 
-// Step is one change as a person sees it: an import is one step, however many revs it made.
+// Step is one change from the user's point of view. An import is one step, even if it made several revs.
 type Step struct {
 	Cluster string    `json:"cluster"`
 	List    string    `json:"list"`
 	What    string    `json:"what"`
 	Revs    []uint64  `json:"revs,omitempty"`   // in order; none if it cannot be undone
 	Undone  []uint64  `json:"undone,omitempty"` // the revs that undid it, in order; none while it is in effect
-	Made    []uint64  `json:"made,omitempty"`   // the revs of an undo or redo that broke off
-	Passed  bool      `json:"passed,omitempty"` // it could not be undone, so the next undo continues before it
+	Made    []uint64  `json:"made,omitempty"`   // the revs of an interrupted undo or redo
+	Passed  bool      `json:"passed,omitempty"` // undoing it failed, so the next undo skips it
 	At      time.Time `json:"at"`
 }
 
 // Journal is the file with the steps, newest first. Several programs may use it at the same time.
 type Journal struct {
-	File    string // "" keeps nothing
-	Cluster string // names the cluster whose steps count
+	File    string // "" disables the journal
+	Cluster string // undo and redo use only this cluster's steps
 	Now     func() time.Time
 }
 
-// ErrNothing says that there is no step to undo or redo.
+// ErrNothing means that there is no step to undo or redo.
 var ErrNothing = errors.New("no step is left")
 
 // Steps returns the steps of the last 24 hours, newest first. A file that cannot be read counts as empty.
@@ -55,7 +55,7 @@ func (j Journal) Steps() []Step {
 	return slices.DeleteFunc(all, func(s Step) bool { return j.Now().Sub(s.At) > kept })
 }
 
-// Add records a change. It ends redo: what was undone before it is forgotten.
+// Add records a change and clears the redo history.
 func (j Journal) Add(s Step) error {
 	return j.update(func(all []Step) []Step {
 		all = slices.DeleteFunc(all, func(old Step) bool { return old.Cluster == j.Cluster && len(old.Undone) > 0 })
@@ -64,30 +64,30 @@ func (j Journal) Add(s Step) error {
 	})
 }
 
-// Undo undoes the newest step that is in effect, of one list or with "" of any. What somebody else changed since stays: the
-// result has it with the op keep. If all of it stays, Undo fails with CodeConflict or CodeGone and passes the step over.
+// Undo undoes the newest active step of list, or of any list if list is "". To-dos that others changed since are left alone and
+// reported with op keep. If nothing can be undone, Undo fails with CodeConflict or CodeGone and skips the step in future.
 func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
 	for _, s := range j.steps(list) {
 		if len(s.Undone) > 0 || s.Passed {
 			continue
 		}
 		if len(s.Revs) == 0 {
-			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.pass(s))
+			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
-		res, made, left, err := back(ctx, c, s.Revs, opt)
+		res, made, left, err := undoRevs(ctx, c, s.Revs, opt)
 		made = append(slices.Clone(s.Made), made...)
 		switch {
-		case len(left) > 0: // it broke off: the next undo continues
+		case len(left) > 0: // interrupted; the next undo resumes
 			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = left, made }), err)
 		case len(made) == 0:
-			return s, res, cmp.Or(j.pass(s), err)
+			return s, res, cmp.Or(j.skip(s), err)
 		}
 		return s, res, j.replace(s, func(s *Step) { s.Undone, s.Made = made, nil })
 	}
 	return Step{}, api.BatchResult{}, ErrNothing
 }
 
-// Redo does again what was undone last.
+// Redo reapplies the most recently undone step.
 func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
 	var last Step
 	for _, s := range j.steps(list) {
@@ -98,7 +98,7 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 	if last.Undone == nil {
 		return last, api.BatchResult{}, ErrNothing
 	}
-	res, made, left, err := back(ctx, c, last.Undone, opt)
+	res, made, left, err := undoRevs(ctx, c, last.Undone, opt)
 	made = append(slices.Clone(last.Made), made...)
 	if len(left) > 0 {
 		return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Undone, s.Made = left, made }), err)
@@ -109,17 +109,17 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 	return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Revs, s.Undone, s.Made, s.Passed = made, nil, nil, len(made) == 0 }), err)
 }
 
-// steps returns the steps that an undo is about.
+// steps returns this cluster's steps for list, or for all lists if list is "".
 func (j Journal) steps(list string) []Step {
 	return slices.DeleteFunc(j.Steps(), func(s Step) bool { return s.Cluster != j.Cluster || list != "" && s.List != list })
 }
 
-// back undoes revs, the last one first, and returns the revs that did it. If it breaks off, left are those that are still to be
-// undone. err is also why a rev stays, after which it continues with the others.
-func back(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions) (all api.BatchResult, made, left []uint64, err error) {
+// undoRevs undoes revs in reverse order and returns the new revs in made. It skips a rev that conflicts or has expired, and
+// reports the reason in err. On any other error it stops and returns the remaining revs in left.
+func undoRevs(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOptions) (all api.BatchResult, made, left []uint64, err error) {
 	for i, rev := range slices.Backward(revs) {
 		res, meta, why := c.Undo(ctx, rev, opt)
-		opt.Key = "" // a key stands for one request
+		opt.Key = "" // an idempotency key is valid for one request only
 		switch stays := errors.Is(why, api.CodeConflict) || errors.Is(why, api.CodeGone); {
 		case why != nil && !stays:
 			return all, made, revs[:i+1], why
@@ -138,8 +138,8 @@ func back(ctx context.Context, c *api.Client, revs []uint64, opt api.WriteOption
 	return all, made, nil, err
 }
 
-// pass has the next undo continue before a step.
-func (j Journal) pass(step Step) error {
+// skip marks a step so that the next undo ignores it.
+func (j Journal) skip(step Step) error {
 	return j.replace(step, func(s *Step) { s.Passed = true })
 }
 
@@ -154,7 +154,7 @@ func (j Journal) replace(step Step, change func(*Step)) error {
 	})
 }
 
-// update changes the file while no other program does.
+// update changes the file under an exclusive lock.
 func (j Journal) update(change func([]Step) []Step) error {
 	if j.File == "" {
 		return nil

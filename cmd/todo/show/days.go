@@ -9,7 +9,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// Group is a heading with open to-dos, the first due first.
+// Group is a heading with open to-dos, sorted by due time.
 type Group struct {
 	Title, Colour string
 	items         []item

@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// Whole is a to-do with everything below and behind it.
+// Whole is a to-do with its subtasks and recent changes.
 type Whole struct {
 	api.Entry
 	Subtasks []api.Entry       // in the order of the list
@@ -31,7 +31,7 @@ func Read(ctx context.Context, c *api.Client, e api.Entry, changes int, opt api.
 	return Whole{e, subtasks, history.Changes}, err
 }
 
-// Subtasks reads all subtasks of some to-dos, down to the last level.
+// Subtasks reads the subtasks of the given to-dos at every depth.
 func Subtasks(ctx context.Context, c *api.Client, list string, of []uint64, opt api.ReadOptions) ([]api.Entry, error) {
 	var all []api.Entry
 	for e, err := range c.AllEntries(ctx, list, api.EntriesQuery{Filter: "has:parent", Sort: []string{"order"}, Limit: todo.MaxPage}, opt) {
@@ -55,13 +55,13 @@ func Subtasks(ctx context.Context, c *api.Client, list string, of []uint64, opt 
 	return slices.DeleteFunc(all, func(e api.Entry) bool { return !under[e.Parent] || slices.Contains(of, e.ID) }), nil
 }
 
-// Write writes the to-do for a person: what it has, its notes, its subtasks and its last changes.
+// Write writes the to-do's fields, notes, subtasks and recent changes.
 func (t Whole) Write(w io.Writer, opt Options) error {
 	_, err := io.WriteString(w, strings.Join(append(t.Lines(opt), ""), "\n"))
 	return err
 }
 
-// Lines is Write as lines that fit the width.
+// Lines returns the output of Write as lines, wrapped or truncated to opt.Width.
 func (t Whole) Lines(opt Options) []string {
 	lines := strings.Split(cli.Reflow(cli.Safe(t.Title), width(opt)), "\n")
 	for i := range lines {
@@ -119,7 +119,7 @@ func width(opt Options) int {
 	return opt.Width
 }
 
-// Change says what one command changed in a to-do, field by field.
+// Change describes one change to a to-do, field by field.
 func Change(ch api.EntryChange) string {
 	if ch.Op != "patch" {
 		return map[string]string{"add": "added", "delete": "removed", "restore": "restored"}[ch.Op]
@@ -132,7 +132,7 @@ func Change(ch api.EntryChange) string {
 	return strings.Join(parts, "; ")
 }
 
-// value writes the JSON value of a field for people: text without quotes, reminders and repeats in words, and (none) for null.
+// value formats a field's JSON value for display: text without quotes, reminders and repeats in words, and (none) for null.
 func value(field string, raw json.RawMessage) string {
 	var text string
 	var texts []string

@@ -10,8 +10,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// Found writes the matches of a search in their order, with the words marked. If a word is only in the notes, its line of the
-// notes follows.
+// Found writes search results in order and highlights the search words. If a word occurs only in the notes, the matching line
+// follows the title.
 func Found(w io.Writer, entries []api.Entry, opt Options) error {
 	p := printer{opt: opt}
 	for i := range entries {
@@ -24,8 +24,8 @@ func Found(w io.Writer, entries []api.Entry, opt Options) error {
 	return p.flush(w)
 }
 
-// noteOf returns the line of the notes with the first word that is neither in the title nor in a tag, cut to start shortly
-// before that word.
+// noteOf finds the first search word that occurs only in the notes. It returns the matching line, trimmed to start shortly before
+// the word.
 func (o Options) noteOf(e *api.Entry) string {
 	for _, word := range o.Words {
 		is := []string{word}
@@ -48,7 +48,7 @@ func (o Options) noteOf(e *api.Entry) string {
 // before is how many characters of a line are shown before the word.
 const before = 24
 
-// from cuts a line to start some words before a position.
+// from trims line to start a few words before the offset at.
 func from(line string, at int) string {
 	if utf8.RuneCountInString(line[:at]) <= before {
 		return line
@@ -64,13 +64,13 @@ func from(line string, at int) string {
 	return "…" + line[begin:]
 }
 
-// Mark paints a text and marks the words of the search in it.
+// Mark colours text and highlights the search words in it.
 func (o Options) Mark(sgr, text string) string {
 	if len(o.Words) == 0 {
 		return o.paint(sgr, text)
 	}
 	marked := strings.TrimPrefix(sgr+";"+sought, ";")
-	if sgr == faint { // terminals do not show text as faint and bold
+	if sgr == faint { // terminals cannot combine faint and bold
 		marked = sought
 	}
 	var b strings.Builder

@@ -19,7 +19,7 @@ type printer struct {
 
 // row is a to-do before the widths of the columns are known.
 type row struct {
-	at      int // in lines
+	at      int // index in printer.lines
 	id      string
 	when    string
 	whenSGR string
@@ -29,15 +29,15 @@ type row struct {
 	note    string // on the next line
 }
 
-// group adds to-dos under their heading. said leaves out their day because the heading has it.
-func (p *printer) group(g Group, said bool) {
+// group adds to-dos under their heading. hideDay omits the day, for headings that already name it.
+func (p *printer) group(g Group, hideDay bool) {
 	if len(g.items) == 0 {
 		return
 	}
 	p.gap()
 	p.lines = append(p.lines, p.opt.paint(strings.TrimSuffix(head+";"+g.Colour, ";"), g.Title))
 	for _, it := range g.items {
-		p.add(it, 0, said)
+		p.add(it, 0, hideDay)
 	}
 }
 
@@ -48,9 +48,9 @@ func (p *printer) gap() {
 	}
 }
 
-func (p *printer) add(it item, depth int, said bool) {
+func (p *printer) add(it item, depth int, hideDay bool) {
 	day, clock := p.opt.when(it)
-	if said {
+	if hideDay {
 		day = ""
 	}
 	r := row{at: len(p.lines), id: strconv.FormatUint(it.ID, 10), entry: it.Entry, depth: depth, when: strings.TrimSpace(day + " " + clock)}
@@ -63,16 +63,16 @@ func (p *printer) add(it item, depth int, said bool) {
 }
 
 const (
-	// maxList is the maximal width of the column of lists, to leave room for titles.
+	// maxList is the maximum width of the list column. It leaves room for titles.
 	maxList = 16
-	// roomy is the width from which days have a column of their own.
-	roomy = 60
-	// least is the minimal width at which a tag is shown cut instead of left out.
-	least = 4
+	// minWideWidth is the minimum terminal width for a separate day column.
+	minWideWidth = 60
+	// minTagWidth is the minimum width of a truncated tag. With less room, the tag is omitted.
+	minTagWidth = 4
 )
 
 // narrow reports whether the terminal has no room for a column of days.
-func (p *printer) narrow() bool { return p.opt.Width > 0 && p.opt.Width < roomy }
+func (p *printer) narrow() bool { return p.opt.Width > 0 && p.opt.Width < minWideWidth }
 
 func (p *printer) flush(w io.Writer) error {
 	var c columns
@@ -85,7 +85,7 @@ func (p *printer) flush(w io.Writer) error {
 	for _, r := range p.rows {
 		p.lines[r.at] = p.line(r, c)
 		if r.note != "" {
-			p.lines[r.at+1] = p.fit([]part{{text: strings.Repeat(" ", p.below(c))}, {sgr: faint, text: r.note, isText: true}})
+			p.lines[r.at+1] = p.fit([]part{{text: strings.Repeat(" ", p.noteIndent(c))}, {sgr: faint, text: r.note, isText: true}})
 		}
 	}
 	for _, line := range p.lines {
@@ -96,11 +96,11 @@ func (p *printer) flush(w io.Writer) error {
 	return nil
 }
 
-// columns has the width of each column; 0: it is left out.
+// columns holds the width of each column. A column of width 0 is omitted.
 type columns struct{ list, id, when int }
 
-// below is the indent of a line under a title, less the space before each part.
-func (p *printer) below(c columns) int {
+// noteIndent returns the indent of the line under a title, excluding the space that fit adds.
+func (p *printer) noteIndent(c columns) int {
 	n := c.id + len(" [ ] p1")
 	for _, width := range []int{c.list, c.when} {
 		if width > 0 {
@@ -113,7 +113,7 @@ func (p *printer) below(c columns) int {
 	return n
 }
 
-// part is a piece of a line. Words of a search are marked in text; more is left out if there is no room.
+// part is a piece of a line. isText enables search highlighting. more marks a part that is omitted if there is no room.
 type part struct {
 	sgr, text    string
 	isText, more bool
@@ -161,7 +161,7 @@ func (p *printer) line(r row, c columns) string {
 	return p.fit(parts)
 }
 
-// fit joins parts to a line that fits the terminal.
+// fit joins parts into a line no wider than the terminal.
 func (p *printer) fit(parts []part) string {
 	var b strings.Builder
 	left := p.opt.Width
@@ -172,7 +172,7 @@ func (p *printer) fit(parts []part) string {
 		}
 		text := part.text
 		if p.opt.Width > 0 {
-			if left < 1 || part.more && left < least && cli.Width(text) > left {
+			if left < 1 || part.more && left < minTagWidth && cli.Width(text) > left {
 				break
 			}
 			text = cli.Cut(text, left)
@@ -187,7 +187,7 @@ func (p *printer) fit(parts []part) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// When says when a to-do is due, with weekday and month, so that nobody has to guess: Wed 19 Dec 2018 09:00 Europe/Berlin.
+// When formats the due date in full: Wed 19 Dec 2018 09:00 Europe/Berlin.
 func When(e *api.Entry) string {
 	date := cli.Safe(e.Date)
 	if day, err := time.Parse(time.DateOnly, e.Date); err == nil {
@@ -196,7 +196,7 @@ func When(e *api.Entry) string {
 	return strings.TrimSpace(date + " " + cli.Safe(strings.TrimSpace(e.Time+" "+e.TZ)))
 }
 
-// Due says in a few letters when a to-do is due, and returns a colour if that is today or past.
+// Due returns the due date in short form, and a colour if the to-do is due today or overdue.
 func (o Options) Due(e *api.Entry) (text, sgr string) {
 	it := o.item(e)
 	day, clock := o.when(it)

@@ -10,7 +10,7 @@ var (
 	units        = map[string]string{"W": "week", "D": "day", "H": "hour", "M": "minute", "S": "second"}
 )
 
-// reminders returns reminders in words: -PT15M is "15 minutes before". An instant stays as it is.
+// reminders formats reminders in words, such as "15 minutes before" for -PT15M. Timestamps are left unchanged.
 func reminders(all []string) string {
 	out := make([]string, len(all))
 	for i, remind := range all {

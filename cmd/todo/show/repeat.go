@@ -5,5 +5,5 @@ import (
 	"todod/fsm/todo/quick"
 )
 
-// Repeat is a repeat in the words that people type for it, or the rule itself if it is a rare one.
+// Repeat formats a repeat rule in the words that users type. It returns an unusual rule as it is.
 func Repeat(rule, from string) string { return cli.Safe(quick.Words(rule, from)) }

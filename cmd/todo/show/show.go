@@ -1,5 +1,5 @@
-// Package show formats to-dos for people: by day, as a tree, as search results, as a table, or one of them whole. Clock and
-// terminal come in as Options.
+// Package show formats to-dos for display: by day, as a tree, as search results, as a table, or in detail. Options supplies the
+// current time and the terminal settings.
 package show
 
 import (
@@ -16,32 +16,32 @@ import (
 	"todod/httpapi/api"
 )
 
-// The colours and their meaning. No information is in the colour alone.
+// The colours and their meanings. Colour is never the only cue.
 const (
 	head   = "1"    // bold: a heading
-	late   = "31"   // red: overdue, and the highest priority
+	late   = "31"   // red: overdue
 	soon   = "33"   // yellow: today, and priorities 2 to 4
 	faint  = "2"    // done to-dos and details
 	tagged = "36"   // cyan: tags
 	urgent = "1;31" // priority 1
-	sought = "1;4"  // bold and underlined: a word of the search
+	sought = "1;4"  // bold and underlined: a search word
 )
 
-// Options say how and for whom to-dos are laid out.
+// Options controls the layout of to-dos.
 type Options struct {
-	Width int       // of the terminal; 0 cuts no lines
+	Width int       // terminal width; 0 means no limit
 	Now   time.Time // in the reader's time zone
 	Paint func(sgr, text string) string
 	Lists bool     // name the list of each to-do
-	Words []string // of a search, from fold.Words, to mark
+	Words []string // search words to highlight, from fold.Words
 }
 
-// item is a to-do with its due day for the reader, computed once because time zones are slow to look up.
+// item is a to-do with its due day in the user's time zone. The day is computed once because zone lookups are slow.
 type item struct {
 	*api.Entry
 	day   time.Time // zero: no date
 	at    time.Time
-	place int // in sections
+	place int // the section: overdue, today, ...
 }
 
 // The sections of Days, in order.
@@ -79,7 +79,7 @@ func (o Options) item(e *api.Entry) item {
 	return it
 }
 
-// Table writes one to-do a line, in columns that stay the same in later versions.
+// Table writes one to-do per line. The columns stay the same in later versions.
 func Table(w io.Writer, entries []api.Entry, opt Options) error {
 	first := []string{"ID", "DONE", "PRI", "DATE", "TITLE"}
 	if opt.Lists {
@@ -106,7 +106,7 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 	return cli.Table(w, rows)
 }
 
-// rank sorts by priority; no priority comes last.
+// rank returns the sort key for a priority. To-dos without a priority come last.
 func rank(it item) int { return int(it.Priority+9) % 10 }
 
 func (o Options) today() time.Time {
@@ -187,7 +187,7 @@ func Started(entries []api.Entry, now time.Time) (started []api.Entry, later int
 	return started, later
 }
 
-// StartLater says how many to-dos are left out; "" for none.
+// StartLater returns the message that n to-dos start later, or "" if n is 0.
 func StartLater(n int) string {
 	if n == 0 {
 		return ""

@@ -16,7 +16,7 @@ import (
 // A Wednesday morning.
 var now = time.Date(2018, 12, 12, 10, 0, 0, 0, time.FixedZone("CET", 3600))
 
-// house is a list with something of everything.
+// house returns a list that uses every feature.
 func house() []api.Entry {
 	return []api.Entry{
 		{List: "bob", ID: 1, Title: "Dentist, bring the x-rays and the letter of the insurance", Date: "2018-12-13",
@@ -40,8 +40,8 @@ func house() []api.Entry {
 	}
 }
 
-// What each view looks like on terminals of three widths, and in a pipe. GOLDEN=update writes the files anew, to be looked
-// at before they are kept.
+// Each view is compared with golden files for three terminal widths and for a pipe. GOLDEN=update rewrites the files. Review them
+// before committing.
 func TestViews(t *testing.T) {
 	colour := func(sgr, text string) string { return "<" + sgr + ">" + text + "</>" }
 	for _, try := range []struct {

@@ -11,7 +11,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// Stats counts to-dos. The counts by day are of open ones.
+// Stats holds counts of to-dos. The counts by day include only open to-dos.
 type Stats struct {
 	Entries  int            `json:"entries"`
 	Open     int            `json:"open"`
@@ -52,7 +52,7 @@ func Count(entries []api.Entry, opt Options) Stats {
 	return s
 }
 
-// Rest says in a line how many open to-dos are due after today, and how many have no date; "" if there are none.
+// Rest summarises the open to-dos that are due after today or have no date. It returns "" if there are none.
 func (s Stats) Rest() string {
 	var parts []string
 	for _, p := range []struct {

@@ -19,32 +19,32 @@ import (
 
 // wrote is the result of a change.
 type wrote struct {
-	says string
-	err  error
+	message string
+	err     error
 }
 
-// send runs something that changes to-dos.
-func (m *model) send(do func(ctx context.Context) (says string, err error)) tea.Cmd {
+// send returns a command that runs a write in the background.
+func (m *model) send(do func(ctx context.Context) (message string, err error)) tea.Cmd {
 	m.writing++
 	return func() tea.Msg {
 		ctx, cancel := context.WithTimeout(m.ctx, patience)
 		defer cancel()
-		says, err := do(ctx)
+		message, err := do(ctx)
 		if e := api.AsError(err); e != nil && e.Retryable() && e.Outcome == api.NotApplied {
 			err = fmt.Errorf("nothing was stored: %w", err)
 		}
-		return wrote{says, err}
+		return wrote{message, err}
 	}
 }
 
 // change runs one change to a list and records it for undo.
-func (m *model) change(list, what string, do func(ctx context.Context) (says string, meta api.Meta, err error)) tea.Cmd {
+func (m *model) change(list, what string, do func(ctx context.Context) (message string, meta api.Meta, err error)) tea.Cmd {
 	return m.send(func(ctx context.Context) (string, error) {
-		says, meta, err := do(ctx)
+		message, meta, err := do(ctx)
 		if err == nil && meta.Rev > 0 {
-			_ = m.Journal.Add(journal.Step{List: list, What: what, Revs: []uint64{meta.Rev}}) // the change itself was made
+			_ = m.Journal.Add(journal.Step{List: list, What: what, Revs: []uint64{meta.Rev}}) // the change itself succeeded
 		}
-		return says, err
+		return message, err
 	})
 }
 
@@ -57,14 +57,14 @@ func (m *model) target() string {
 	return cmp.Or(m.list, m.Default, first)
 }
 
-// add adds a to-do, or with a parent a subtask.
+// add adds a to-do, or a subtask if parent is not 0.
 func (m *model) add(text, list string, parent uint64) tea.Cmd {
 	r := quick.Parse(text, m.Typed())
 	in := api.AddEntry{NewEntry: api.NewEntry{More: api.More{Parent: parent, TZ: m.TZ}}, Quick: text, Typed: api.Typed{DateOrder: m.Typed().Order}}
 	return m.change(list, "add "+r.Title, func(ctx context.Context) (string, api.Meta, error) {
 		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{})
-		says := strings.Join(append([]string{"added to " + list + ": " + e.Title, show.When(&e), m.marks(&e)}, r.Remarks...), "  ")
-		return strings.TrimSpace(says), meta, err
+		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, show.When(&e), m.marks(&e)}, r.Remarks...), "  ")
+		return strings.TrimSpace(message), meta, err
 	})
 }
 
@@ -80,11 +80,11 @@ func (m *model) setDone(e api.Entry) tea.Cmd {
 	what := map[bool]string{true: "done", false: "not done"}[done]
 	return m.change(e.List, what+" "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
 		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, api.EntryPatch{Done: &done}, api.WriteOptions{TZ: m.TZ})
-		says := what + ": " + e.Title
+		message := what + ": " + e.Title
 		if done && !got.Done && err == nil {
-			says += ". Next: " + show.When(&got)
+			message += ". Next: " + show.When(&got)
 		}
-		return says + "  (u undoes)", meta, err
+		return message + "  (u undoes)", meta, err
 	})
 }
 
@@ -96,11 +96,11 @@ func (m *model) remove(e api.Entry) tea.Cmd {
 			return "", api.Meta{}, err
 		}
 		meta, err := m.client.DeleteEntry(ctx, e.List, e.ID, api.WriteOptions{})
-		says := "moved to the trash: " + e.Title
+		message := "moved to the trash: " + e.Title
 		if len(subtasks) > 0 {
-			says += fmt.Sprintf(", subtasks: %d", len(subtasks))
+			message += fmt.Sprintf(", subtasks: %d", len(subtasks))
 		}
-		return says + "  (u undoes)", meta, err
+		return message + "  (u undoes)", meta, err
 	})
 }
 
@@ -112,7 +112,7 @@ func (m *model) move(e api.Entry, to string) tea.Cmd {
 	})
 }
 
-// setWhen understands the words of 'todo add': a date, a time, a repeat. No text removes the date.
+// setWhen parses a date, time or repeat as 'todo add' does. Empty text removes the date.
 func (m *model) setWhen(e api.Entry, text string) tea.Cmd {
 	if text == "" {
 		return m.patch(e, api.WithoutDate(e))
@@ -124,11 +124,11 @@ func (m *model) setWhen(e api.Entry, text string) tea.Cmd {
 	typed := m.Typed()
 	from, err := time.Parse(time.DateOnly, e.Date)
 	if _, _, ok := quick.ParseRepeat(text, typed); ok && err == nil {
-		typed.At = from // a repeat begins on the date that the to-do has
+		typed.At = from // a repeat starts on the to-do's date
 	}
 	r := quick.Parse(title+" "+text, typed)
 	if r.Title != title || r.Date == "" {
-		m.says, m.bad = strings.Join(append([]string{fmt.Sprintf("%q is not a date like \"friday 9am\" or \"every 2 weeks\"", text)}, r.Remarks...), ". "), true
+		m.message, m.bad = strings.Join(append([]string{fmt.Sprintf("%q is not a date like \"friday 9am\" or \"every 2 weeks\"", text)}, r.Remarks...), ". "), true
 		return nil
 	}
 	p := api.EntryPatch{Date: &r.Date}
@@ -152,9 +152,9 @@ func (m *model) setTags(e api.Entry, text string) tea.Cmd {
 	return m.patch(e, api.EntryPatch{Tags: &tags})
 }
 
-// shift moves the chosen to-do before the one above it, or after the one below it.
+// shift moves the selected to-do up or down among its siblings.
 func (m *model) shift(by int) tea.Cmd {
-	to := m.beside(by)
+	to := m.sibling(by)
 	if to == nil || m.list == "" || m.search != "" {
 		return nil
 	}
@@ -168,8 +168,8 @@ func (m *model) shift(by int) tea.Cmd {
 	})
 }
 
-// beside returns the next to-do up or down with the same parent, or nil.
-func (m *model) beside(by int) *api.Entry {
+// sibling returns the next to-do up or down with the same parent, or nil.
+func (m *model) sibling(by int) *api.Entry {
 	e := m.chosen()
 	for i := m.row + by; e != nil && i >= 0 && i < len(m.rows); i += by {
 		if r := m.rows[i]; r.Entry != nil && r.List == e.List && r.Parent == e.Parent {
@@ -179,14 +179,14 @@ func (m *model) beside(by int) *api.Entry {
 	return nil
 }
 
-// nest makes the chosen to-do a subtask of the one above it, or moves it one level out.
+// nest makes the selected to-do a subtask of the one above it, or moves it one level out.
 func (m *model) nest(in bool) tea.Cmd {
 	e := *m.chosen()
 	parent := uint64(0)
 	if in {
-		above := m.beside(-1)
+		above := m.sibling(-1)
 		if above == nil {
-			m.says, m.bad = "there is no to-do above it to put it below", true
+			m.message, m.bad = "there is no to-do above it to put it below", true
 			return nil
 		}
 		parent = above.ID
@@ -200,39 +200,39 @@ func (m *model) nest(in bool) tea.Cmd {
 	return m.patch(e, api.EntryPatch{Parent: &parent})
 }
 
-// turn undoes or redoes a step, after the changes on their way.
-func (m *model) turn(redo bool) tea.Cmd {
+// undoOrRedo undoes or redoes a step once all pending writes have finished.
+func (m *model) undoOrRedo(redo bool) tea.Cmd {
 	if m.writing > 0 {
-		m.turns = append(m.turns, func() tea.Cmd { return m.turn(redo) })
+		m.turns = append(m.turns, func() tea.Cmd { return m.undoOrRedo(redo) })
 		return nil
 	}
 	return m.send(func(ctx context.Context) (string, error) {
-		says, turn := "undid", m.Journal.Undo
+		message, turn := "undid", m.Journal.Undo
 		if redo {
-			says, turn = "did again", m.Journal.Redo
+			message, turn = "did again", m.Journal.Redo
 		}
 		step, res, err := turn(ctx, m.client, "", api.WriteOptions{})
 		if errors.Is(err, journal.ErrNothing) {
 			err = errors.New("nothing to " + map[bool]string{true: "redo", false: "undo"}[redo])
 		}
-		says += ": " + step.What
+		message += ": " + step.What
 		for _, r := range res.Results {
 			if r.Op == "keep" && r.Entry != nil {
-				says += "  changed since, stays: " + r.Entry.Title
+				message += "  changed since, stays: " + r.Entry.Title
 			}
 		}
-		return says, err
+		return message, err
 	})
 }
 
-// edited says that the editor with the notes of a to-do ended.
+// edited is sent when the editor for the notes exits.
 type edited struct {
 	e    api.Entry
 	file string
 	err  error
 }
 
-// editNotes opens the notes in the person's editor.
+// editNotes opens the notes in the user's editor.
 func (m *model) editNotes(e api.Entry) tea.Cmd {
 	f, err := os.CreateTemp("", "todo-*.txt")
 	if err == nil {
@@ -240,7 +240,7 @@ func (m *model) editNotes(e api.Entry) tea.Cmd {
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
-		m.says, m.bad = err.Error(), true
+		m.message, m.bad = err.Error(), true
 		return nil
 	}
 	return tea.ExecProcess(m.Editor(f.Name()), func(err error) tea.Msg { return edited{e, f.Name(), err} })
@@ -249,7 +249,7 @@ func (m *model) editNotes(e api.Entry) tea.Cmd {
 func (m *model) storeNotes(done edited) tea.Cmd {
 	text, err := os.ReadFile(done.file)
 	if err = cmp.Or(done.err, err); err != nil {
-		m.says, m.bad = "the notes were not changed: "+err.Error(), true
+		m.message, m.bad = "the notes were not changed: "+err.Error(), true
 		return nil
 	}
 	notes := strings.TrimRight(string(text), "\n")

@@ -9,10 +9,10 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// maxInput is how many characters a typed line may have: a title with dates and tags.
+// maxInput is the maximum number of characters in a typed line, enough for a title with dates and tags.
 const maxInput = 4096
 
-// input is the line that the person types.
+// input is a single-line text field.
 type input struct {
 	text []rune
 	at   int // the cursor
@@ -23,7 +23,7 @@ func (in *input) set(text string) {
 	in.at = len(in.text)
 }
 
-// key edits the line.
+// key applies a key press to the line.
 func (in *input) key(k tea.KeyPressMsg) {
 	switch k.String() {
 	case "backspace":
@@ -52,7 +52,7 @@ func (in *input) key(k tea.KeyPressMsg) {
 	}
 }
 
-// insert puts text at the cursor. Pasted lines become one.
+// insert inserts text at the cursor. It joins pasted lines with spaces.
 func (in *input) insert(text string) {
 	runes := []rune(text)
 	if len(in.text)+len(runes) > maxInput {

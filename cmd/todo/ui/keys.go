@@ -18,7 +18,7 @@ var keys = []struct{ key, does string }{
 	{"u ctrl+r", "undo, redo"}, {"/", "search"}, {"f", "filter: due<today+7 & #home"}, {"q", "quit"},
 }
 
-// question is what the line at the bottom asks for.
+// question identifies the prompt on the bottom line.
 type question int
 
 const (
@@ -46,7 +46,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	if m.asks != nothing {
 		return m.answer(k)
 	}
-	m.says, m.bad = "", false
+	m.message, m.bad = "", false
 	if m.help {
 		m.help = false
 		return nil
@@ -82,7 +82,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	case "f":
 		m.ask(filterBy, m.filter)
 	case "u", "ctrl+r":
-		return m.turn(name != "u")
+		return m.undoOrRedo(name != "u")
 	default:
 		if by, ok := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.height, "pgdown": m.height, "home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20}[name]; ok {
 			return m.step(by)
@@ -94,7 +94,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// act changes the chosen to-do.
+// act handles a key that changes the selected to-do.
 func (m *model) act(key string, e api.Entry) tea.Cmd {
 	m.about = e
 	switch key {
@@ -127,7 +127,7 @@ func (m *model) act(key string, e api.Entry) tea.Cmd {
 	return nil
 }
 
-// show goes to a view or a list.
+// show switches to a view or a list.
 func (m *model) show(place int) tea.Cmd {
 	m.place, m.list, m.row, m.search, m.open, m.unfolded = place, "", 0, "", nil, false
 	if place >= firstList {
@@ -136,7 +136,7 @@ func (m *model) show(place int) tea.Cmd {
 	return m.load()
 }
 
-// enter opens what is chosen.
+// enter opens the selected item.
 func (m *model) enter() tea.Cmd {
 	if m.pane == placePane {
 		m.pane = todoPane
@@ -150,11 +150,11 @@ func (m *model) enter() tea.Cmd {
 		m.arrange()
 		return nil
 	}
-	m.open, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // its subtasks and changes follow
+	m.open, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // load fills in the subtasks and changes
 	return m.load()
 }
 
-// leave closes the to-do, else ends search and filter.
+// leave closes the detail view. If none is open, it clears the search and the filter.
 func (m *model) leave() tea.Cmd {
 	if m.open != nil {
 		m.open = nil
@@ -164,7 +164,7 @@ func (m *model) leave() tea.Cmd {
 	return m.load()
 }
 
-// step moves up or down: in the to-do that is open, the places or the rows.
+// step scrolls the detail view, or moves the selection in the focused pane.
 func (m *model) step(by int) tea.Cmd {
 	if m.open != nil {
 		m.scroll = max(0, min(m.scroll+by, len(m.openLines())-m.height+headRows+footRows))
@@ -181,7 +181,7 @@ func (m *model) step(by int) tea.Cmd {
 	return nil
 }
 
-// choose chooses a row, or the next one in a direction that is no heading.
+// choose selects a row, skipping headings in the direction of by.
 func (m *model) choose(to, by int) {
 	to = max(0, min(to, len(m.rows)-1))
 	for to < len(m.rows) && m.rows[to].Entry == nil && !m.rows[to].fold {
@@ -200,7 +200,7 @@ func (m *model) ask(what question, text string) {
 	m.input.set(text)
 }
 
-// answer handles a key while the line at the bottom asks for something.
+// answer handles a key while a prompt is active.
 func (m *model) answer(k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc":
@@ -239,7 +239,7 @@ func (m *model) answered(what question, text string) tea.Cmd {
 	return m.move(m.about, text)
 }
 
-// mouse chooses what is clicked, and scrolls.
+// mouse handles clicks and the scroll wheel.
 func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
 	if m.asks != nothing || m.help {
 		return nil

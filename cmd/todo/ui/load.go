@@ -15,14 +15,14 @@ import (
 const (
 	patience = 10 * time.Second       // for one request
 	maxRows  = 1000                   // to-dos on the screen; filter and search find the others
-	gather   = 100 * time.Millisecond // changes within it are shown together
+	gather   = 100 * time.Millisecond // changes within this interval are shown together
 	pause    = time.Second            // before a failed load is tried again
-	changes  = 10                     // of a to-do that is shown whole
+	changes  = 10                     // history entries in the detail view
 )
 
 var anyNode = api.ReadOptions{Consistency: "auto"}
 
-// loaded is what was read for the screen.
+// loaded is the result of load.
 type loaded struct {
 	number  int
 	lists   []api.List
@@ -30,20 +30,20 @@ type loaded struct {
 	entries []api.Entry
 	more    bool
 	of      *show.Whole // the to-do that was open
-	open    *show.Whole // it as it is now; nil if it is gone
+	open    *show.Whole // its current state; nil if it is gone
 	err     error
 }
 
-// unreachable says that a node did not answer.
+// unreachable is sent when a node did not answer.
 type unreachable struct{ err error }
 
-// retry says that it is time to load again.
+// retry is sent when it is time to repeat a failed load.
 type retry struct{ number int }
 
-// changed says that something was changed; live, that changes arrive as they happen.
+// changed is sent when the data may have changed. live is true while the change stream is connected.
 type changed struct{ live bool }
 
-// load reads what the screen shows.
+// load fetches the data for the screen.
 func (m *model) load() tea.Cmd {
 	m.loads++
 	l, place := loaded{number: m.loads, list: m.list, of: m.open}, m.place
@@ -65,7 +65,7 @@ func (m *model) load() tea.Cmd {
 			found, _, l.err = m.client.Entries(ctx, l.list, q, anyNode)
 			l.entries, l.more = found.Entries, found.Next != ""
 		default:
-			q.Filter, q.Sort = over(place, q.Filter), []string{"due"}
+			q.Filter, q.Sort = viewFilter(place, q.Filter), []string{"due"}
 			var found api.FoundEntries
 			found, _, l.err = m.client.FindEntries(ctx, "", q, anyNode)
 			l.entries, l.more = found.Entries, found.Next != ""
@@ -77,8 +77,8 @@ func (m *model) load() tea.Cmd {
 	}
 }
 
-// over returns the filter of a view over all lists.
-func over(place int, filter string) string {
+// viewFilter returns the filter for a view of all lists.
+func viewFilter(place int, filter string) string {
 	view := "open & due<today+1"
 	if place == upcoming {
 		view = "open & due>today"
@@ -89,7 +89,7 @@ func over(place int, filter string) string {
 	return view + " & (" + filter + ")"
 }
 
-// readLists reads the lists, without archived ones, and how the shown one is sorted.
+// readLists reads the unarchived lists and the sort order of the current list.
 func (m *model) readLists(ctx context.Context, l *loaded, q *api.EntriesQuery) error {
 	found := false
 	for one, err := range m.client.AllLists(ctx, "", anyNode) {
@@ -111,7 +111,7 @@ func (m *model) readLists(ctx context.Context, l *loaded, q *api.EntriesQuery) e
 	return nil
 }
 
-// reread reads the to-do that is shown whole; nil if it is gone.
+// reread reloads the to-do in the detail view. It returns nil if the to-do is gone or the read fails.
 func (m *model) reread(ctx context.Context, e api.Entry) *show.Whole {
 	e, _, err := m.client.Entry(ctx, e.List, e.ID, anyNode)
 	if err != nil {

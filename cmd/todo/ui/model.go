@@ -1,4 +1,4 @@
-// Package ui is the full-screen terminal interface: what is due, lists and their to-dos, kept up to date.
+// Package ui is the full-screen terminal interface. It shows lists and to-dos and keeps them up to date.
 package ui
 
 import (
@@ -21,15 +21,15 @@ type Config struct {
 	// Dial returns a client that calls moved when a node could not answer, before the next one is tried.
 	Dial    func(moved func(node string, err error)) (*api.Client, error)
 	List    string // shown first, instead of Today
-	Default string // new to-dos go there from Today and Upcoming
+	Default string // the list for to-dos added in Today and Upcoming
 	Typed   func() quick.Options
-	TZ      string                      // the reader's time zone by its IANA name
+	TZ      string                      // IANA name of the user's time zone
 	Editor  func(file string) *exec.Cmd // edits notes
-	Journal journal.Journal             // of changes, for undo
+	Journal journal.Journal             // records changes for undo
 	Color   bool
 }
 
-// pane is the half of the screen that the keys are for.
+// pane identifies the half of the screen that has the keyboard focus.
 type pane int
 
 const (
@@ -65,33 +65,33 @@ type model struct {
 	place         int    // today, upcoming, or firstList and up
 	list          string // the name of the list at place, "" for a view
 	entries       []api.Entry
-	rows          []row // of entries
-	row           int   // the chosen one
+	rows          []row // built from entries
+	row           int   // index of the selected row
 	unfolded      bool  // done to-dos are shown
-	more          bool  // there are more than entries
-	later         int   // left out because they start after today
+	more          bool  // entries was truncated
+	later         int   // number of to-dos hidden because they start after today
 	search        string
 	filter        string
 
-	open   *show.Whole // the to-do that is shown whole; nil: the rows are shown
-	scroll int         // the first line of open on the screen
+	open   *show.Whole // the to-do in the detail view; nil while rows are shown
+	scroll int         // first visible line of the detail view
 
-	prefix string // "g" after that key
-	asks   question
-	about  api.Entry // the to-do that asks is about
-	input  input
-	help   bool
-	says   string // the line at the bottom, until the next key
-	bad    bool   // says is an error
-	stale  string // why the screen may be out of date; "" if it is not
-	live   bool   // changes of others arrive
+	prefix  string // "g" while a two-key shortcut is pending
+	asks    question
+	about   api.Entry // the to-do that the prompt applies to
+	input   input
+	help    bool
+	message string // shown on the bottom line until the next key
+	bad     bool   // message is an error
+	stale   string // why the screen may be out of date; "" if it is not
+	live    bool   // the change stream is connected
 
 	loads   int              // counts loads, so that late answers are dropped
-	writing int              // changes without an answer yet
-	turns   []func() tea.Cmd // undo and redo that wait for those changes
+	writing int              // number of pending writes
+	turns   []func() tea.Cmd // undo and redo requests that wait for the pending writes
 }
 
-// Run shows the interface until the person leaves it.
+// Run shows the interface until the user quits.
 func Run(ctx context.Context, cfg Config) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -111,10 +111,10 @@ func newModel(ctx context.Context, cfg Config) *model {
 	return &model{Config: cfg, ctx: ctx, pane: todoPane, width: 80, height: 24, list: cfg.List}
 }
 
-// Init reads what is shown first.
+// Init starts the first load.
 func (m *model) Init() tea.Cmd { return m.load() }
 
-// chosen returns the to-do that the keys are for, or nil.
+// chosen returns the selected to-do, or nil.
 func (m *model) chosen() *api.Entry {
 	switch {
 	case m.open != nil:
@@ -132,16 +132,16 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		m.width, m.height = msg.Width, msg.Height
 	case tea.KeyPressMsg:
 		return m, m.key(msg)
-	case tea.PasteMsg: // text, never keys
+	case tea.PasteMsg: // pasted text never triggers shortcuts
 		if m.asks != nothing {
 			m.input.insert(msg.Content)
 		}
 	case tea.MouseMsg:
 		return m, m.mouse(msg)
 	case loaded:
-		return m, m.take(msg)
+		return m, m.applyLoad(msg)
 	case unreachable:
-		if m.stale == "" { // load now: the answer comes as soon as a node answers
+		if m.stale == "" { // this load completes as soon as a node is back
 			m.stale = msg.err.Error()
 			return m, m.load()
 		}
@@ -163,9 +163,9 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 // wrote shows the result of a change.
 func (m *model) wrote(w wrote) tea.Cmd {
 	m.writing--
-	m.says, m.bad = w.says, w.err != nil
+	m.message, m.bad = w.message, w.err != nil
 	if w.err != nil {
-		m.says = w.err.Error()
+		m.message = w.err.Error()
 	}
 	if m.writing == 0 && len(m.turns) > 0 {
 		turn := m.turns[0]
@@ -175,8 +175,8 @@ func (m *model) wrote(w wrote) tea.Cmd {
 	return m.load()
 }
 
-// take shows what was read. The chosen list and to-do stay chosen if they still exist.
-func (m *model) take(l loaded) tea.Cmd {
+// applyLoad shows the result of a load. The selected list and to-do stay selected if they still exist.
+func (m *model) applyLoad(l loaded) tea.Cmd {
 	if l.number != m.loads {
 		return nil
 	}
@@ -206,7 +206,7 @@ func (m *model) take(l loaded) tea.Cmd {
 	return nil
 }
 
-// arrange makes the rows of what was read.
+// arrange builds the rows from the loaded entries.
 func (m *model) arrange() {
 	was, at := m.rows, m.row
 	m.rows = nil
@@ -241,7 +241,7 @@ func (m *model) arrange() {
 	}
 }
 
-// fold arranges the rows of a list: a tree of open to-dos, and those that are done behind one line.
+// fold builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.
 func (m *model) fold() {
 	var done []row
 	for _, n := range show.Nest(m.entries) {

@@ -26,7 +26,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// TestMain is the program itself where a test runs it in a terminal.
+// TestMain runs the interface instead of the tests if TODO_UI_TEST is set.
 func TestMain(m *testing.M) {
 	addr := os.Getenv("TODO_UI_TEST")
 	if addr == "" {
@@ -45,29 +45,29 @@ func TestMain(m *testing.M) {
 	os.Exit(0)
 }
 
-// config has the day of all tests, a Tuesday.
+// config returns a Config whose date is a fixed Tuesday.
 func config() Config {
 	now := func() time.Time { return time.Date(2018, 12, 18, 12, 0, 0, 0, time.UTC) }
 	return Config{TZ: "UTC", Typed: func() quick.Options { return quick.Options{At: now()} }, Journal: journal.Journal{Now: now},
 		Editor: func(file string) *exec.Cmd { return exec.Command("sh", "-c", `echo Ring twice > "$0"`, file) }}
 }
 
-// node holds one list as a node would, and tells those who follow of changes.
+// node is a fake node that holds one list and notifies watchers of changes.
 type node struct {
 	mu      sync.Mutex
 	entries []api.Entry
 	rev     uint64
-	before  map[uint64][]api.Entry // by rev: what to go back to
+	before  map[uint64][]api.Entry // the entries before each rev, for undo
 	changed chan struct{}
 	queries []string
-	stopped bool // it hangs up on the caller
+	stopped bool // drop all connections
 }
 
 func newNode() *node {
 	return &node{before: map[uint64][]api.Entry{}, changed: make(chan struct{})}
 }
 
-// change does something to the entries as a command does.
+// change modifies the entries as a command would.
 func (n *node) change(do func(entries []api.Entry) []api.Entry) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -78,12 +78,12 @@ func (n *node) change(do func(entries []api.Entry) []api.Entry) {
 	n.changed = make(chan struct{})
 }
 
-// stop has the node hang up on all who ask, or answer again.
+// stop makes the node drop all connections, or serve again.
 func (n *node) stop(stopped bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.stopped = stopped
-	close(n.changed) // those who follow are hung up on too
+	close(n.changed) // disconnect the watchers too
 	n.changed = make(chan struct{})
 }
 
@@ -187,7 +187,7 @@ func (n *node) follow(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// terminal is a real one, in which the program runs.
+// terminal is a tmux session that runs the program.
 type terminal struct {
 	t    *testing.T
 	name string
@@ -221,7 +221,7 @@ func (term *terminal) press(keys ...string) { term.tmux(append([]string{"send-ke
 
 func (term *terminal) write(text string) { term.tmux("send-keys", "-l", text) }
 
-// waitFor waits until the screen has all of these and none of those that begin with a !.
+// waitFor waits until the screen shows all texts. A text that starts with ! must be absent.
 func (term *terminal) waitFor(texts ...string) string {
 	term.t.Helper()
 	screen := ""
@@ -239,7 +239,7 @@ func (term *terminal) waitFor(texts ...string) string {
 	}
 }
 
-// waitForQuery waits until somebody asked for what has all of these.
+// waitForQuery waits for a query that contains all parts.
 func (n *node) waitForQuery(t *testing.T, parts ...string) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(5 * time.Millisecond) {
@@ -257,7 +257,7 @@ func (n *node) waitForQuery(t *testing.T, parts ...string) {
 	}
 }
 
-// A minute with a list: others' changes appear, and everything that the keys change can be undone.
+// In a typical session, other users' changes appear, and every change made by a key can be undone.
 func TestAMinute(t *testing.T) {
 	n := newNode()
 	n.add(api.Entry{Title: "Dentist", Date: "2018-12-19", More: api.More{Time: "09:00", Tags: []string{"health"}}})
@@ -305,7 +305,7 @@ func TestAMinute(t *testing.T) {
 	term.waitFor("it ended with 0")
 }
 
-// It opens on what is due. Enter shows a to-do whole, whose fields take the words of 'todo add'.
+// The interface starts with the due to-dos. Enter opens the detail view, whose fields accept the syntax of 'todo add'.
 func TestOneTodo(t *testing.T) {
 	n := newNode()
 	n.add(api.Entry{Title: "Dentist", Date: "2018-12-17"})
@@ -342,8 +342,7 @@ func TestOneTodo(t *testing.T) {
 	term.waitFor("Upcoming")
 }
 
-// The screen fits its window, whatever size that comes to, and nothing of a title ever reaches the terminal as
-// more than text.
+// The screen adapts to any window size, and control sequences in titles are escaped.
 func TestSizesAndEvilTitles(t *testing.T) {
 	n := newNode()
 	n.add(api.Entry{Title: "red\x1b[31m and\x1b]0;gone\a \u202eright " + strings.Repeat("長い", 60), More: api.More{Tags: []string{"a\x1b[2J"}}})
@@ -365,7 +364,7 @@ func TestSizesAndEvilTitles(t *testing.T) {
 	}
 }
 
-// What does not go in the width is left out from the end of the tags on, and the due day last of all.
+// If the details are too wide, tags are dropped from the end. The due day is dropped last.
 func TestDetails(t *testing.T) {
 	m := newModel(t.Context(), config())
 	e := api.Entry{Title: "x", Date: "2018-12-20", More: api.More{Priority: 2, Tags: []string{"health", "town"}, Repeat: "FREQ=DAILY"}}
@@ -387,7 +386,7 @@ func TestDetails(t *testing.T) {
 	}
 }
 
-// The help fits its window, whatever size that is.
+// The help stays within a window of any size.
 func TestHelpFits(t *testing.T) {
 	m := newModel(t.Context(), config())
 	for _, size := range [][2]int{{20, 5}, {40, 12}, {80, 14}, {80, 24}} {
@@ -404,7 +403,7 @@ func TestHelpFits(t *testing.T) {
 	}
 }
 
-// What is pasted is text, never keys.
+// Pasted text never triggers shortcuts.
 func TestPaste(t *testing.T) {
 	m := newModel(t.Context(), config())
 	m.rows = make([]row, 5)
@@ -434,7 +433,7 @@ func TestUndoWaits(t *testing.T) {
 	if m.Update(press('u')); len(m.turns) != 1 || m.writing != 1 {
 		t.Errorf("%d undos wait for %d changes", len(m.turns), m.writing)
 	}
-	if m.Update(wrote{says: "done: x"}); len(m.turns) != 0 || m.writing != 1 {
+	if m.Update(wrote{message: "done: x"}); len(m.turns) != 0 || m.writing != 1 {
 		t.Errorf("then %d undos wait for %d changes", len(m.turns), m.writing)
 	}
 	m.Update(wrote{err: errors.New("nothing to undo")})
@@ -444,7 +443,7 @@ func TestUndoWaits(t *testing.T) {
 	}
 }
 
-// Without a node the screen says so, and goes on once there is one.
+// The screen reports an unreachable node and recovers when the node is back.
 func TestWithoutANode(t *testing.T) {
 	n := newNode()
 	term := n.show(t, "bob", 80, 20)

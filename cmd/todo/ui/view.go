@@ -19,7 +19,7 @@ const (
 	footRows = 2 // a line, and the question or message
 )
 
-// Colours from the sixteen of the terminal, which its owner chose for light or dark.
+// Only the terminal's 16-colour palette is used, because it suits the user's light or dark theme.
 const (
 	bold    = "1"
 	faint   = "2"
@@ -29,7 +29,7 @@ const (
 	cyan    = "36"
 )
 
-// paint colours text. The chosen line is reversed without colours too.
+// paint colours text. Reverse video for the selection applies even when colours are off.
 func (m *model) paint(sgr, text string) string {
 	if sgr == "" || !m.Color && sgr != reverse {
 		return text
@@ -44,7 +44,7 @@ func (m *model) placeWidth() int { return max(10, min(28, m.width/4)) }
 
 func (m *model) todoWidth() int { return max(10, m.width-m.placeWidth()-3) }
 
-// first returns the first of n rows to show so that the one at a position is visible.
+// first returns the scroll offset that keeps the given row, out of n, visible.
 func (m *model) first(at, n int) int { return max(0, min(at-m.lines()/2, n-m.lines())) }
 
 // View draws the screen.
@@ -155,7 +155,7 @@ func (m *model) rowLine(i, width int) string {
 	return look.Mark(m.tone(r.Entry), text) + " " + m.paint(cyan, after)
 }
 
-// empty says what a screen without rows means.
+// empty returns the message for a screen without rows.
 func (m *model) empty() string {
 	switch {
 	case m.search != "" || m.filter != "":
@@ -180,7 +180,7 @@ func (m *model) join(e *api.Entry, tags []string) string {
 	return strings.Join(parts, " ")
 }
 
-// details returns what stands after the title. If there is no room for all of it, tags are left out first.
+// details returns the text after the title. If it is too wide, tags are dropped first.
 func (m *model) details(e *api.Entry, width int) string {
 	list, repeat := "", ""
 	if m.list == "" || m.search != "" {
@@ -201,7 +201,7 @@ func (m *model) details(e *api.Entry, width int) string {
 	return cli.Cut(text, width)
 }
 
-// due says when a to-do is due, and returns a colour if that is soon.
+// due returns the short due date, and a colour if the to-do is due today or overdue.
 func (m *model) due(e *api.Entry) (text, sgr string) {
 	return show.Options{Now: m.now()}.Due(e)
 }
@@ -220,11 +220,11 @@ func (m *model) foot() string {
 	case m.asks != nothing:
 		return m.question() + m.input.view(max(10, m.width-cli.Width(m.question())))
 	case m.bad:
-		return m.paint(red, cli.Cut(cli.Safe(m.says), m.width))
+		return m.paint(red, cli.Cut(cli.Safe(m.message), m.width))
 	case m.stale != "":
 		return m.paint(red, cli.Cut(cli.Safe(m.stale), m.width))
-	case m.says != "":
-		return m.paint(green, cli.Cut(cli.Safe(m.says), m.width))
+	case m.message != "":
+		return m.paint(green, cli.Cut(cli.Safe(m.message), m.width))
 	}
 	state := "a add · space done · Enter open · ? help"
 	if m.open != nil {
@@ -248,7 +248,7 @@ func (m *model) helpPage() string {
 		lines = append(lines, "  "+cli.Pad(k.key, 12)+k.does)
 	}
 	lines = append(lines, "", "Any key goes back.")
-	if len(lines) > m.height { // the keys alone
+	if len(lines) > m.height { // drop the heading and the footer
 		lines = lines[2 : len(lines)-2]
 	}
 	lines = lines[:min(len(lines), m.height)]
