@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// The page is well-formed, needs nothing else and shows an outage and each mark in both charts.
+// The page is well-formed and self-contained. Both charts show an outage and every mark.
 func TestPage(t *testing.T) {
 	tape := Tape{Step: time.Second}
 	for i := range 1000 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Page is a run as it is drawn.
+// Page holds the data of the HTML report of a run.
 type Page struct {
 	Title   string
 	About   []string // paragraphs below the title
@@ -33,7 +33,7 @@ type Table struct {
 // The size of the plots.
 const left, top, width, height = 70, 20, 1000, 200
 
-// Write writes the page: well-formed, without a script.
+// Write writes the page as well-formed HTML without scripts.
 func (p Page) Write(w io.Writer) error {
 	if err := page.Execute(w, p); err != nil {
 		return fmt.Errorf("write the page: %w", err)
@@ -56,7 +56,7 @@ type label struct {
 
 type line struct{ Class, Points string }
 
-// X returns where a moment of the run is drawn.
+// X returns the x coordinate of a time in the run.
 func (p Page) X(at float64) float64 { return left + width*min(max(at/max(p.Seconds, 1e-9), 0), 1) }
 
 // Plots returns the charts.
@@ -126,5 +126,5 @@ td { padding: .1em 1em .1em 0; vertical-align: top } svg { width: 100%; height: 
 {{end}}</body></html>
 `))
 
-// Width returns how wide a mark is drawn.
+// Width returns the width of a mark in the plot.
 func (p Page) Width(m Mark) float64 { return max(p.X(m.At+m.For)-p.X(m.At), 1) }

@@ -1,5 +1,5 @@
-// Package chart draws how a run under load went, second by second, as one page of HTML that needs nothing else. todod bench and
-// deploy/chaos use it.
+// Package chart plots the throughput and latency of a load test as a self-contained HTML page. todod bench and deploy/chaos use
+// it.
 package chart
 
 import (
@@ -13,7 +13,7 @@ type Tape struct {
 	Step time.Duration
 
 	mu     sync.Mutex
-	now    int // the interval that times and failed are of
+	now    int // the current interval, to which times and failed belong
 	times  []time.Duration
 	failed int
 	past   []Point
@@ -21,7 +21,7 @@ type Tape struct {
 
 // Point is one interval of a run.
 type Point struct {
-	At     float64 `json:"at_s"` // when it began
+	At     float64 `json:"at_s"` // start of the interval
 	Good   float64 `json:"ops_per_s"`
 	Failed float64 `json:"failed_per_s"`
 	P50    float64 `json:"p50_ms"`
@@ -29,12 +29,12 @@ type Point struct {
 	Max    float64 `json:"max_ms"`
 }
 
-// Note adds an operation that ended at a time since the beginning of the run.
+// Note records an operation. at is its end time, measured from the start of the run.
 func (t *Tape) Note(at, took time.Duration, good bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now := int(at / t.Step); now > t.now {
-		t.turn(now)
+		t.advance(now)
 	}
 	if good {
 		t.times = append(t.times, took)
@@ -43,8 +43,8 @@ func (t *Tape) Note(at, took time.Duration, good bool) {
 	}
 }
 
-// turn ends an interval, and those up to now, in which nothing happened. Called with mu held.
-func (t *Tape) turn(now int) {
+// advance closes the current interval and adds empty intervals up to now. The caller holds mu.
+func (t *Tape) advance(now int) {
 	each := t.Step.Seconds()
 	p := Point{At: float64(t.now) * each, Good: float64(len(t.times)) / each, Failed: float64(t.failed) / each}
 	if n := len(t.times); n > 0 {
@@ -62,7 +62,7 @@ func (t *Tape) turn(now int) {
 func (t *Tape) Points() []Point {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.turn(t.now + 1)
+	t.advance(t.now + 1)
 	return slices.Clone(t.past)
 }
 

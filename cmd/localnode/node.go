@@ -20,20 +20,20 @@ import (
 	"todod/httpapi/api"
 )
 
-// Node is a node and what is needed to start it again.
+// Node holds the settings and the process of a node, which can be restarted.
 type Node struct {
 	ID, HTTP, Raft string
 	Data           string         // --data: the node's files are in Data/ID
 	Log            string         // the file that its output is appended to
-	Program        string         // a todod
-	Args           []string       // further flags of todod serve
-	Env            []string       // added to the environment of this process, less its TODOD_ variables
-	OnExit         func(code int) // called when its process has ended, nil for nothing
+	Program        string         // path of the todod binary
+	Args           []string       // extra flags for todod serve
+	Env            []string       // added to the inherited environment, which excludes TODOD_ variables
+	OnExit         func(code int) // optional; called when the process has exited
 
 	process atomic.Pointer[Process]
 }
 
-// Build builds todod and todo into dir, with further flags of go build. They have no debug symbols, which makes linking faster.
+// Build builds todod and todo into dir and passes flags to go build. It omits debug symbols to speed up linking.
 func Build(dir string, flags ...string) error {
 	args := append(append([]string{"build", "-ldflags=-s", "-o", dir + "/"}, flags...), "todod/cmd/todod", "todod/cmd/todo")
 	if text, err := exec.Command("go", args...).CombinedOutput(); err != nil {
@@ -42,7 +42,7 @@ func Build(dir string, flags ...string) error {
 	return nil
 }
 
-// CopyFolder makes to a copy of the folder from. Unlike os.CopyFS it takes the admin socket that a killed node left behind.
+// CopyFolder copies a folder. Unlike os.CopyFS, it can copy the admin socket that a killed node left behind.
 func CopyFolder(to, from string) error {
 	if text, err := exec.Command("cp", "-a", "--no-target-directory", from, to).CombinedOutput(); err != nil {
 		return fmt.Errorf("copy a folder: %w\n%s", err, text)
@@ -57,8 +57,8 @@ func New(program, dir, id string, args ...string) (*Node, error) {
 	return &Node{ID: id, HTTP: http, Raft: raft, Data: dir, Log: filepath.Join(dir, id+".log"), Program: program, Args: args}, errors.Join(err1, err2)
 }
 
-// StartCluster starts n nodes, n1 and so on, that create one cluster, and waits until they serve. Each of change may change a node
-// before it starts. StartCluster returns those that it started also when it fails.
+// StartCluster starts a cluster of n nodes (n1, n2, ...) and waits until they are ready. The change functions can modify each
+// node before it starts. If a node fails to start, StartCluster returns the nodes together with the error.
 func StartCluster(ctx context.Context, program, dir string, n int, change ...func(*Node)) (nodes []*Node, err error) {
 	var addrs []string
 	for i := range n {
@@ -85,7 +85,7 @@ func StartCluster(ctx context.Context, program, dir string, n int, change ...fun
 	return nodes, nil
 }
 
-// Leader waits until one of the nodes leads, by its own word.
+// Leader waits until one of the nodes reports that it is the leader.
 func Leader(ctx context.Context, nodes ...*Node) (leader *Node, err error) {
 	err = Until(ctx, func() error {
 		for _, n := range nodes {
@@ -99,15 +99,15 @@ func Leader(ctx context.Context, nodes ...*Node) (leader *Node, err error) {
 	return leader, err
 }
 
-// nextPort counts through the ports, from another one in each process, so that none is given out twice.
+// nextPort is a counter that avoids handing out a port twice. Each process starts it at a random value.
 var nextPort = func() *atomic.Uint32 {
 	var next atomic.Uint32
 	next.Store(rand.Uint32N(20000))
 	return &next
 }()
 
-// FreeAddr returns a loopback address on which nothing listens. Its port is below those that the kernel gives to outgoing
-// connections, so that a node finds it free when it starts again.
+// FreeAddr returns an unused loopback address. The port is below the kernel's ephemeral range, so it is still free when a node
+// restarts.
 func FreeAddr() (string, error) {
 	for range 5000 {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 12000+nextPort.Add(1)%20000))
@@ -123,7 +123,7 @@ func (n *Node) Command() []string {
 	return append([]string{"serve", "--id", n.ID, "--data", n.Data, "--http", n.HTTP, "--raft", n.Raft}, n.Args...)
 }
 
-// Start starts the process and does not wait until it serves.
+// Start starts the process without waiting for it to become ready.
 func (n *Node) Start(args ...string) error {
 	if n.Running() {
 		return fmt.Errorf("%s runs already", n.ID)
@@ -132,7 +132,7 @@ func (n *Node) Start(args ...string) error {
 	if err != nil {
 		return fmt.Errorf("open the log of %s: %w", n.ID, err)
 	}
-	defer log.Close() // the process has its own
+	defer log.Close() // the child has its own descriptor
 	cmd := exec.Command(n.Program, append(n.Command(), args...)...)
 	for _, v := range os.Environ() {
 		if !strings.HasPrefix(v, "TODOD_") {
@@ -148,7 +148,7 @@ func (n *Node) Start(args ...string) error {
 	return err
 }
 
-// Process returns the process that runs or ran last, nil before the first start.
+// Process returns the current or most recent process, or nil before the first start.
 func (n *Node) Process() *Process { return n.process.Load() }
 
 // Running reports whether the node has a process.
@@ -165,10 +165,10 @@ func (n *Node) PID() int {
 // Signal sends a signal to the process, if there is one.
 func (n *Node) Signal(sig syscall.Signal) { n.Process().Signal(sig) }
 
-// Kill is kill -9. It returns when the process has ended.
+// Kill sends SIGKILL and waits for the process to exit.
 func (n *Node) Kill() { n.Process().Kill() }
 
-// Stop sends SIGTERM and waits for a clean end.
+// Stop sends SIGTERM and waits for a clean exit.
 func (n *Node) Stop(ctx context.Context) error {
 	n.Signal(syscall.SIGTERM)
 	code, err := n.Process().Wait(ctx)
@@ -178,7 +178,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	return err
 }
 
-// Client returns a client of this node alone.
+// Client returns a client that talks only to this node.
 func (n *Node) Client() *api.Client {
 	c, err := api.NewClient([]string{n.HTTP}, api.Options{})
 	if err != nil {
@@ -227,7 +227,7 @@ func (n *Node) LastLines(most int) string {
 	return strings.Join(lines[max(0, len(lines)-most):], "\n")
 }
 
-// Crashed returns an error if the log shows a panic or a data race, whatever happened to the node.
+// Crashed returns an error if the node's log shows a panic or a data race.
 func (n *Node) Crashed() error {
 	log, err := os.ReadFile(n.Log)
 	if errors.Is(err, os.ErrNotExist) {

@@ -18,8 +18,8 @@ type Process struct {
 	Code  int           // exit code, -1 after a signal; valid once Ended is closed
 }
 
-// StartProcess starts cmd in a process group of its own, so that Ctrl-C reaches this program alone. The kernel kills the
-// process when this program ends. onExit, if not nil, runs before Ended is closed.
+// StartProcess starts cmd in a new process group, so that Ctrl-C does not reach it. The kernel kills the process when this
+// program exits. onExit, if not nil, runs before Ended is closed.
 func StartProcess(cmd *exec.Cmd, onExit func(code int)) (*Process, error) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
@@ -31,7 +31,7 @@ func StartProcess(cmd *exec.Cmd, onExit func(code int)) (*Process, error) {
 	p := &Process{Cmd: cmd, Ended: make(chan struct{})}
 	go func() {
 		defer close(p.Ended)
-		_ = cmd.Wait() // the exit code says it
+		_ = cmd.Wait() // the exit code reports any failure
 		p.Code = cmd.ProcessState.ExitCode()
 		if onExit != nil {
 			onExit(p.Code)
@@ -60,7 +60,7 @@ func (p *Process) Signal(sig syscall.Signal) {
 		return
 	}
 	pid := p.Cmd.Process.Pid
-	_ = syscall.Kill(-pid, sig) // it may end just now
+	_ = syscall.Kill(-pid, sig) // the process may have just exited
 	for end := time.Now().Add(time.Second); sig == syscall.SIGSTOP && time.Now().Before(end); time.Sleep(time.Millisecond) {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if _, state, _ := strings.Cut(string(stat), ") "); err != nil || strings.HasPrefix(state, "T") {
@@ -69,7 +69,7 @@ func (p *Process) Signal(sig syscall.Signal) {
 	}
 }
 
-// Kill sends SIGKILL and waits for the end.
+// Kill sends SIGKILL and waits for the process to exit.
 func (p *Process) Kill() {
 	if p != nil {
 		p.Signal(syscall.SIGKILL)
@@ -77,7 +77,7 @@ func (p *Process) Kill() {
 	}
 }
 
-// Wait waits for the end and returns the exit code.
+// Wait waits for the process to exit and returns the exit code.
 func (p *Process) Wait(ctx context.Context) (code int, err error) {
 	select {
 	case <-p.Ended:
@@ -87,10 +87,10 @@ func (p *Process) Wait(ctx context.Context) (code int, err error) {
 	}
 }
 
-// ErrStop ends Until at once when a condition wraps it.
+// ErrStop makes Until return immediately if the condition's error wraps it.
 var ErrStop = errors.New("no use to wait")
 
-// Until polls until is returns nil. It fails with what is last returned when ctx ends.
+// Until polls a condition until it returns nil. If ctx ends first, the error includes the condition's last error.
 func Until(ctx context.Context, is func() error) error {
 	for {
 		err := is()

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// Tamper has strace change every fsync of a running node until undo is called: error=EIO fails it, delay_enter=60s stalls it.
-// It returns when all threads of the node are traced, or the node has ended.
+// Tamper uses strace to inject a fault into every fsync of a running node until undo is called. error=EIO fails the call, and
+// delay_enter=60s stalls it. Tamper returns once all threads of the node are traced or the node has exited.
 func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error) {
 	var said bytes.Buffer
 	cmd := exec.Command("strace", "-f", "-qq", "-o", os.DevNull, "-p", strconv.Itoa(n.PID()),
@@ -38,7 +38,7 @@ func Tamper(ctx context.Context, n *Node, inject string) (undo func(), err error
 		trace.Kill()
 		return nil, err
 	}
-	// SIGKILL lets go of delayed calls at once. strace would handle another signal only after the delay.
+	// SIGKILL releases delayed calls immediately. strace would handle any other signal only after the delay.
 	return trace.Kill, nil
 }
 

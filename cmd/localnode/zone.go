@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Noon returns a time zone, with its IANA name, in which it is between 12:00 and 13:00 now. Tests that say "today" run in it, so that
-// they never meet midnight.
+// Noon returns an IANA time zone in which the current time is between 12:00 and 13:00. Tests that depend on today's date use it
+// so that they never cross midnight.
 func Noon() *time.Location {
 	west := time.Now().UTC().Hour() - 12
 	return time.FixedZone(fmt.Sprintf("Etc/GMT%+d", west), -west*3600)

@@ -17,7 +17,7 @@ type localAddr struct {
 	ip        netip.Addr
 	bridge    bool // it belongs to containers or virtual machines
 	temporary bool // it changes every day (RFC 8981)
-	usual     bool // the machine uses it for other networks
+	usual     bool // it is the source address of the default route
 }
 
 // localAddrs returns the addresses of this machine.
@@ -30,7 +30,7 @@ func localAddrs() (all []localAddr) {
 		}
 	}
 	temporary := temporaryAddrs()
-	interfaces, _ := net.Interfaces() // without them, none is found
+	interfaces, _ := net.Interfaces() // on error, no address is found
 	for _, i := range interfaces {
 		addrs, err := i.Addrs()
 		if err != nil || i.Flags&net.FlagUp == 0 {
@@ -47,10 +47,10 @@ func localAddrs() (all []localAddr) {
 	return all
 }
 
-// temporaryAddrs reads the flags of IPv6 addresses.
+// temporaryAddrs returns the temporary and deprecated IPv6 addresses of this machine.
 func temporaryAddrs() map[netip.Addr]bool {
 	found := map[netip.Addr]bool{}
-	table, _ := os.ReadFile("/proc/net/if_inet6") // not there without IPv6
+	table, _ := os.ReadFile("/proc/net/if_inet6") // missing without IPv6
 	for line := range strings.Lines(string(table)) {
 		f := strings.Fields(line)
 		if len(f) < 5 || len(f[0]) != 32 {
@@ -69,11 +69,11 @@ func temporaryAddrs() map[netip.Addr]bool {
 	return found
 }
 
-// The kinds of address, the best one last.
+// The kinds of address, from worst to best.
 const (
 	unfit     = iota
-	private   // of a home or an office
-	tailscale // of a private network that spans places, 100.64.0.0/10
+	private   // a home or office network
+	tailscale // a VPN in 100.64.0.0/10
 	public
 )
 
@@ -89,8 +89,8 @@ func (a localAddr) kind() int {
 	return private
 }
 
-// bestAddr returns the address at which other machines most probably reach this one. It prefers a public address to a private one, that
-// of the default route to others, and IPv4 to IPv6, which some machines lack.
+// bestAddr returns the address that other machines can most likely reach. It prefers public addresses, then the address of the
+// default route, then IPv4, because some machines lack IPv6.
 func bestAddr(all []localAddr) (best netip.Addr, ok bool) {
 	rank := func(a localAddr) (r int) {
 		if r = 4 * a.kind(); a.usual {

@@ -73,7 +73,7 @@ func copyBackup(to io.Writer, from io.Reader, seen io.Writer) (fsm.BackupInfo, e
 	return about, err
 }
 
-// entriesOf says how much a backup holds.
+// entriesOf formats the number of to-dos and lists in a backup.
 func entriesOf(entries, lists uint64) string {
 	return cli.Count(entries, "to-do", "to-dos") + " in " + cli.Count(lists, "list", "lists")
 }
@@ -131,7 +131,7 @@ with the exit code that the node would end with: 70 if its data diverged, 73 if 
 	return cmd
 }
 
-// openBackup opens a backup, or standard input for -, whose size is -1.
+// openBackup opens a backup and returns its size. For "-" it returns standard input and -1.
 func openBackup(cmd *cobra.Command, name string) (io.ReadCloser, int64, error) {
 	if name == "-" {
 		return io.NopCloser(cmd.InOrStdin()), -1, nil
@@ -147,7 +147,7 @@ func openBackup(cmd *cobra.Command, name string) (io.ReadCloser, int64, error) {
 	return f, info.Size(), nil
 }
 
-// progress shows at a terminal how much was written to it.
+// progress returns a writer that shows the number of bytes written, if stderr is a terminal.
 func progress(cmd *cobra.Command, size int64) io.Writer {
 	if !cli.Terminal(cmd.ErrOrStderr()) {
 		return io.Discard

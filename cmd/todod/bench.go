@@ -26,7 +26,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// bench is one run of todod bench: its flags, and what they lead to.
+// bench holds the flags and the state of one run of todod bench.
 type bench struct {
 	servers  []string
 	nodes    int
@@ -45,8 +45,8 @@ type bench struct {
 	output   cli.Connection
 
 	out    io.Writer
-	log    io.Writer         // for progress, io.Discard if nobody looks
-	own    []*localnode.Node // nil if the cluster was running
+	log    io.Writer         // for progress; io.Discard without a terminal
+	own    []*localnode.Node // the nodes that bench started; nil with --server
 	all    *api.Client
 	load   *load
 	report benchReport
@@ -119,7 +119,7 @@ func (b *bench) addFlags(cmd *cobra.Command) {
 // warmUp is how long the load continues before it is measured.
 const warmUp = 500 * time.Millisecond
 
-// check refuses wrong flags.
+// check validates the flags.
 func (b *bench) check() error {
 	if err := b.output.Check(); err != nil {
 		return err
@@ -132,7 +132,7 @@ func (b *bench) check() error {
 		{running && (len(b.faults) > 0 || b.data != "" || b.program != ""), "--faults, --data and --program are for nodes that bench starts: leave out --server"},
 		{b.nodes < 1 || b.nodes > 9, "--nodes must be 1 to 9"},
 		{b.mix < 0 || b.mix > 100, "--mix must be 0 to 100"},
-		{b.conns < 1 || b.conns > 10_000, "--conns must be 1 to 10000"}, // the ports of one machine run out at some 28,000
+		{b.conns < 1 || b.conns > 10_000, "--conns must be 1 to 10000"}, // a machine has about 28,000 ephemeral ports
 		{b.duration < time.Second || b.duration > time.Hour, "--duration must be 1s to 1h"},
 		{b.rate < 0 || b.rate > 1e6 || math.IsNaN(b.rate), "--rate must be 0 to 1000000"},
 		{b.size < 20 || b.size > todo.MaxTitle, "--size must be 20 to 1000"},
@@ -164,7 +164,7 @@ func (b *bench) run(ctx context.Context) (err error) {
 		return fmt.Errorf("make a folder for the nodes: %w", err)
 	}
 	defer func() {
-		// Nothing may interrupt the cleaning up.
+		// Signals must not interrupt the cleanup.
 		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 		if ctx.Err() != nil {
 			err = errors.New("interrupted")
@@ -197,7 +197,7 @@ func (b *bench) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	return b.tell()
+	return b.printReport()
 }
 
 func (b *bench) startNodes(ctx context.Context, dir string) (err error) {
@@ -216,7 +216,7 @@ func (b *bench) startNodes(ctx context.Context, dir string) (err error) {
 	return nil
 }
 
-// prepare adds the to-dos that are read and returns how many lists they are in.
+// prepare adds the to-dos that the load will read. It returns the number of lists it created.
 func (b *bench) prepare(ctx context.Context) (lists int, err error) {
 	title, date := strings.Repeat("x", b.size), readDate
 	for lists < b.lists {
@@ -234,7 +234,7 @@ func (b *bench) prepare(ctx context.Context) (lists int, err error) {
 	return lists, nil
 }
 
-// deleteLists permanently deletes the lists of the run from a cluster that was running.
+// deleteLists purges the lists of the run. It is needed only with --server.
 func (b *bench) deleteLists(lists int) error {
 	for i := range lists {
 		ctx, cancel := context.WithTimeout(context.Background(), stepTimeout)
@@ -247,7 +247,7 @@ func (b *bench) deleteLists(lists int) error {
 	return nil
 }
 
-// measure runs the load and the faults, and compares what was acknowledged with what is stored.
+// measure runs the load and the faults, then checks that all acknowledged writes are stored.
 func (b *bench) measure(ctx context.Context) error {
 	fmt.Fprintf(b.log, "\r\x1b[Kload for %v\n", b.duration+warmUp)
 	r := &b.report
@@ -287,7 +287,7 @@ func (b *bench) what() string {
 		b.mix, b.size, thousands(b.lists), thousands(b.conns), pace, b.duration)
 }
 
-// fault is one fault, in seconds since the load began.
+// fault records an injected fault. At and Back are seconds since the start of the load.
 type fault struct {
 	Kind  string  `json:"kind"`
 	Node  string  `json:"node"`
@@ -296,7 +296,7 @@ type fault struct {
 	Pause float64 `json:"pause_ms"` // longest time without an acknowledged write until the next fault
 }
 
-// inflict does each of the faults to the leader of the moment, evenly over the time.
+// inflict injects the faults at even intervals, each into the current leader.
 func (b *bench) inflict(ctx context.Context) error {
 	every := b.duration / time.Duration(len(b.faults)+1)
 	for i, kind := range b.faults {
@@ -332,7 +332,7 @@ func sleepFor(ctx context.Context, d time.Duration) {
 	}
 }
 
-// nodesCPU returns the CPU seconds that the processes of all nodes have taken, 0 if one does not tell.
+// nodesCPU returns the total CPU seconds of all nodes, or 0 if any node does not report them.
 func nodesCPU(ctx context.Context, addrs []string) (sum float64) {
 	each := make([]float64, len(addrs))
 	var all sync.WaitGroup
@@ -349,7 +349,7 @@ func nodesCPU(ctx context.Context, addrs []string) (sum float64) {
 	return sum
 }
 
-// metric reads a number from /metrics of a node, 0 if it is not there.
+// metric reads a value from a node's /metrics. It returns 0 if the value is unavailable.
 func metric(ctx context.Context, addr, name string) float64 {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -374,12 +374,12 @@ func metric(ctx context.Context, addr, name string) float64 {
 // selfCPU returns the CPU seconds of this process.
 func selfCPU() float64 {
 	var u syscall.Rusage
-	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // it does not fail for oneself
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // cannot fail for RUSAGE_SELF
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano()).Seconds()
 }
 
-// tell prints the report. The error is what makes the run a failure.
-func (b *bench) tell() error {
+// printReport prints the report and returns an error if the run failed.
+func (b *bench) printReport() error {
 	if b.html != "" {
 		if err := b.report.writePage(b.html); err != nil {
 			return err

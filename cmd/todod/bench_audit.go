@@ -9,16 +9,16 @@ import (
 	"todod/httpapi/api"
 )
 
-// audit compares what was acknowledged with what is stored.
+// audit is the result of comparing acknowledged writes with stored to-dos.
 type audit struct {
 	Acknowledged  int `json:"acknowledged"`
 	Stored        int `json:"stored"`
-	Unknown       int `json:"unknown"`        // writes without a clear answer
-	UnknownStored int `json:"unknown_stored"` // ... that are stored
+	Unknown       int `json:"unknown"`        // writes with an unknown outcome
+	UnknownStored int `json:"unknown_stored"` // those of Unknown that are stored
 	Lost          int `json:"lost"`           // acknowledged and not stored
 	Doubled       int `json:"doubled"`        // stored more than once
-	Refused       int `json:"refused_stored"` // answered as not applied, and yet stored
-	Foreign       int `json:"foreign"`        // stored with another list or ID than was answered, or never written
+	Refused       int `json:"refused_stored"` // reported as not applied, but stored
+	Foreign       int `json:"foreign"`        // stored with the wrong list or ID, or never written
 }
 
 func (a audit) equal() bool { return a.Lost+a.Doubled+a.Refused+a.Foreign == 0 }
@@ -34,7 +34,7 @@ func (a audit) String() string {
 	return text + fmt.Sprintf(": %d lost, %d doubled, %d refused and yet stored, %d wrong", a.Lost, a.Doubled, a.Refused, a.Foreign)
 }
 
-// audit reads all lists of a load that has ended, at the level of opt.
+// audit compares the stored to-dos with the writes of a stopped load. opt sets the consistency level.
 func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a audit, err error) {
 	for _, w := range l.workers {
 		for i := range w.ops {

@@ -21,7 +21,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// What is read has one date and what is written has another, so that a read knows how many to-dos it must find.
+// Reads and writes use different dates, so that every read must find exactly readEntries to-dos.
 const (
 	readDate    = "2018-12-19"
 	readEntries = 5 // on readDate, in each list
@@ -29,20 +29,20 @@ const (
 )
 
 const (
-	loadPatience = 10 * time.Second // how long an operation is repeated
-	loadTry      = 3 * time.Second  // how long one node may take, as in the Go client
+	loadPatience = 10 * time.Second // how long an operation is retried
+	loadTry      = 3 * time.Second  // timeout per attempt, as in the Go client
 	loadPause    = 5 * time.Millisecond
 	loadPauseMax = 200 * time.Millisecond
 )
 
-// load is a number of connections, each with one request in flight. They write and read the lists PREFIX0, PREFIX1 and so on.
+// load is a load generator. Each connection has one request in flight, to one of the lists PREFIX0, PREFIX1 and so on.
 type load struct {
 	prefix  string
 	nodes   []string
 	lists   int
 	percent int     // of writes
 	size    int     // of a title, in bytes
-	rate    float64 // operations due a second, 0 for as many as the connections can
+	rate    float64 // operations per second; 0 means unlimited
 	keys    bool
 	level   string // ?consistency= of the reads
 
@@ -65,7 +65,7 @@ const (
 
 // loadOp is one write or read. Times count from the beginning of the load.
 type loadOp struct {
-	due, sent, done time.Duration // sent is when its last try was sent
+	due, sent, done time.Duration // sent refers to the last attempt
 	id              uint64
 	list            int32
 	write           bool
@@ -73,7 +73,7 @@ type loadOp struct {
 	seen            uint8 // how often the audit found it
 }
 
-// worker is one connection, which moves on to the next node when a try fails.
+// worker drives one connection. It switches to the next node when an attempt fails.
 type worker struct {
 	*load
 	number  int
@@ -83,11 +83,11 @@ type worker struct {
 	in      *bufio.Reader
 	buf     bytes.Buffer
 	ops     []loadOp
-	retried map[string]int // failed tries that were repeated, by what went wrong
-	failed  map[string]int // operations without success, by what went wrong last
+	retried map[string]int // retried attempts, by error
+	failed  map[string]int // failed operations, by last error
 }
 
-// start sends operations over conns connections until stop. An interrupted ctx ends the repeating of those that fail.
+// start sends operations over conns connections until stop is called. Cancelling ctx also ends any retries.
 func (l *load) start(ctx context.Context, conns int) {
 	l.begin, l.quit, l.tape.Step = time.Now(), make(chan struct{}), 100*time.Millisecond
 	for i := range conns {
@@ -107,14 +107,14 @@ func (l *load) start(ctx context.Context, conns int) {
 	}
 }
 
-// stop ends the load and waits for what is in flight.
+// stop ends the load and waits for the requests in flight.
 func (l *load) stop() {
 	close(l.quit)
 	l.running.Wait()
 }
 
-// next waits until the next operation is due and returns the time from which its latency counts: at a rate this is when it was
-// due, whatever held the worker up. A timer that fires late does not count.
+// next waits until the next operation is due and returns the start time for its latency. At a fixed rate this is the scheduled
+// time, even if earlier requests delayed the worker. The delay of a late timer is excluded.
 func (w *worker) next(conns int) (due time.Duration, more bool) {
 	due = time.Since(w.begin)
 	wait := time.Duration(0)
@@ -138,7 +138,7 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 	}
 }
 
-// do sends one operation, again at the next node where that is safe, and notes what became of it.
+// do sends one operation and records its outcome. It retries on the next node if that is safe.
 func (w *worker) do(ctx context.Context, due time.Duration) {
 	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.percent}
 	unsure := false // an earlier try may have been applied
@@ -179,8 +179,8 @@ func (w *worker) hangUp() {
 	}
 }
 
-// try sends the operation to the worker's node and sets its outcome. why is what went wrong, "" for nothing; again tells
-// whether another try may do better. The client of net/http would take more CPU than the nodes.
+// try sends the operation to the worker's node and sets its outcome. why names the error, if any. again reports whether a retry
+// may succeed. try avoids http.Client, which would use more CPU than the nodes.
 func (w *worker) try(op *loadOp) (why string, again bool) {
 	if w.conn == nil {
 		conn, err := net.DialTimeout("tcp", w.nodes[w.at], time.Second)
@@ -214,7 +214,7 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 	return w.judge(op, res.StatusCode, w.buf.Bytes())
 }
 
-// request is the operation as it is sent.
+// request encodes the operation as an HTTP request.
 func (w *worker) request(op *loadOp) []byte {
 	b, host := w.buf.AvailableBuffer(), w.nodes[w.at]
 	if !op.write {
@@ -231,13 +231,13 @@ func (w *worker) request(op *loadOp) []byte {
 		w.prefix, op.list, host, key, len(body), body)
 }
 
-// judge reads an answer.
+// judge sets the outcome of op from a response. Its results are those of try.
 func (w *worker) judge(op *loadOp, status int, body []byte) (why string, again bool) {
 	switch {
 	case status == http.StatusCreated && op.write:
 		_, id, _ := bytes.Cut(body, []byte(`"id":`))
 		id, _, _ = bytes.Cut(id, []byte(","))
-		op.id, _ = strconv.ParseUint(string(id), 10, 64) // 0 is found by the audit
+		op.id, _ = strconv.ParseUint(string(id), 10, 64) // the audit catches an id of 0
 		op.outcome = acknowledged
 		return "", false
 	case status == http.StatusOK && !op.write:
@@ -264,11 +264,11 @@ func (l *load) acknowledged() int {
 	return len(l.acks)
 }
 
-// pause returns the longest time without an acknowledged write that ended between two moments.
+// pause returns the longest gap between acknowledged writes that ended in [from, to).
 func (l *load) pause(from, to time.Duration) (longest time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	slices.Sort(l.acks) // some workers are late to note theirs
+	slices.Sort(l.acks) // workers may append out of order
 	first, _ := slices.BinarySearch(l.acks, from)
 	for i := max(first, 1); i < len(l.acks) && l.acks[i] < to; i++ {
 		longest = max(longest, l.acks[i]-l.acks[i-1])

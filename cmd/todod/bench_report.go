@@ -23,9 +23,9 @@ type benchReport struct {
 	All      figures        `json:"all"`
 	Writes   figures        `json:"writes"`
 	Reads    figures        `json:"reads"`
-	Accepted figures        `json:"accepted"` // tries that succeeded, each from when it was sent
-	Retried  map[string]int `json:"retried"`  // tries that failed and were repeated
-	Failed   map[string]int `json:"failed"`   // operations without success
+	Accepted figures        `json:"accepted"` // successful attempts, timed from when they were sent
+	Retried  map[string]int `json:"retried"`  // attempts that failed and were retried
+	Failed   map[string]int `json:"failed"`   // operations that failed
 	NodesCPU float64        `json:"nodes_cpu_s"`
 	Per1000  float64        `json:"nodes_cpu_s_per_1000"`
 	LoadCPU  float64        `json:"load_cpu_s"`
@@ -34,7 +34,7 @@ type benchReport struct {
 	Series   []chart.Point  `json:"series"`
 }
 
-// figures describe one kind of operations.
+// figures holds the throughput and latencies of one kind of operation.
 type figures struct {
 	Ops  int     `json:"ops"`
 	PerS float64 `json:"ops_per_s"`
@@ -54,7 +54,7 @@ func figuresOf(took []time.Duration, seconds float64) figures {
 	return figures{Ops: len(took), PerS: float64(len(took)) / seconds, P50: at(.5), P90: at(.9), P99: at(.99), P999: at(.999), Max: at(1)}
 }
 
-// count sums up the operations that ended between two moments of the load.
+// count computes the statistics for the operations that ended in [from, to].
 func (r *benchReport) count(l *load, from, to time.Duration) {
 	r.Seconds = (to - from).Seconds()
 	r.Retried, r.Failed = map[string]int{}, map[string]int{}
@@ -84,7 +84,7 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 	r.Series = l.tape.Points()
 }
 
-// table is the latencies.
+// table returns the rows of the latency table.
 func (r *benchReport) table() [][]string {
 	rows := [][]string{{"", "OPS/S", "P50", "P90", "P99", "P99.9", "MAX", "OPS"}}
 	add := func(name string, f figures) {
@@ -102,7 +102,7 @@ func (r *benchReport) table() [][]string {
 	return rows
 }
 
-// facts are the lines below the table.
+// facts returns the lines below the table.
 func (r *benchReport) facts() [][]string {
 	facts := [][]string{{"failed", countText(r.Failed)}, {"repeated", countText(r.Retried)}}
 	if r.NodesCPU > 0 {
@@ -139,7 +139,7 @@ func (b *bench) print() error {
 	return cli.Table(b.out, r.facts())
 }
 
-// countText is a total and what it consists of.
+// countText formats a total with its breakdown by kind.
 func countText(kinds map[string]int) string {
 	total, parts := 0, []string(nil)
 	for _, kind := range slices.Sorted(maps.Keys(kinds)) {
@@ -152,7 +152,7 @@ func countText(kinds map[string]int) string {
 	return thousands(total) + " (" + strings.Join(parts, ", ") + ")"
 }
 
-// ms is a latency with three significant digits.
+// ms formats a latency with at least three significant digits.
 func ms(v float64) string {
 	if v >= 100 {
 		return thousands(int(v+.5)) + " ms"
@@ -160,7 +160,7 @@ func ms(v float64) string {
 	return fmt.Sprintf("%.3g ms", v)
 }
 
-// thousands is a number with a comma before each three digits.
+// thousands formats n with thousands separators.
 func thousands(n int) string {
 	s := strconv.Itoa(n)
 	for i := len(s) - 3; i > 0; i -= 3 {

@@ -28,7 +28,7 @@ func TestBenchUsage(t *testing.T) {
 	}
 }
 
-// The audit must find each kind of difference between what was acknowledged and what is stored.
+// The audit must find every kind of difference between acknowledged and stored writes.
 func TestBenchAudit(t *testing.T) {
 	stored := func(change func(all []api.Entry) []api.Entry) []api.Entry {
 		all := []api.Entry{{List: "b-0", ID: 1, Title: "0-0 xxx"}, {List: "b-0", ID: 2, Title: "0-1 xxx"}, {List: "b-1", ID: 1, Title: "1-0 xxx"}}
@@ -67,8 +67,8 @@ func TestBenchAudit(t *testing.T) {
 	}
 }
 
-// A connection that breaks after the write is stored: with a key the write is repeated at the next node, without one its
-// outcome stays unknown.
+// A connection breaks after the write is stored. With a key, the write is retried on the next node. Without one, its outcome
+// stays unknown.
 func TestBenchRepeatsOnlyWithKey(t *testing.T) {
 	for _, keys := range []bool{true, false} {
 		var mu sync.Mutex

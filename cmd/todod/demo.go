@@ -21,7 +21,7 @@ import (
 const (
 	stepTimeout = 30 * time.Second // how long one step of the demo may take
 	demoConns   = 12
-	demoRate    = 1000 // writes due a second: few enough to continue while somebody reads
+	demoRate    = 1000 // writes per second; low enough to keep running while the user reads
 )
 
 func demoCommand(env func(string) string) *cobra.Command {
@@ -50,14 +50,13 @@ At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and d
 	return cmd
 }
 
-// demo is one run of the demo.
 type demo struct {
 	out   io.Writer
 	paint func(sgr, text string) string
 	drawn bool      // draw the nodes as boxes, for a terminal
-	enter io.Reader // where Enter is read between the steps, nil for no waiting
+	enter io.Reader // read for Enter between steps; nil disables the pauses
 	nodes []*localnode.Node
-	all   *api.Client // of the whole cluster
+	all   *api.Client // a client for all nodes
 	load  *load
 }
 
@@ -67,7 +66,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 		return fmt.Errorf("make a temporary folder: %w", err)
 	}
 	defer func() {
-		// Nothing may interrupt the cleaning up.
+		// Signals must not interrupt the cleanup.
 		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 		if ctx.Err() != nil {
 			err = errors.New("interrupted: the nodes are stopped and their folder is deleted")
@@ -157,7 +156,7 @@ func (d *demo) processes(ctx context.Context) error {
 	return nil
 }
 
-// killLeader kills the leader under load and prints for how long no write was acknowledged.
+// killLeader kills the leader under load and prints how long writes were interrupted.
 func (d *demo) killLeader(ctx context.Context) error {
 	old, err := localnode.Leader(ctx, d.nodes...)
 	if err != nil {
@@ -194,7 +193,7 @@ func (d *demo) restart(ctx context.Context) error {
 	return nil
 }
 
-// count stops the load and compares what was acknowledged with what every node has stored.
+// count stops the load and checks that every node has stored the acknowledged writes.
 func (d *demo) count(ctx context.Context) error {
 	d.title("Acknowledged against stored")
 	d.load.stop()
@@ -223,7 +222,7 @@ func (d *demo) count(ctx context.Context) error {
 	return nil
 }
 
-// boxWidth is the inner width of a drawn node: three fit into 80 columns.
+// boxWidth is the inner width of a node's box, chosen to put three boxes on one line.
 const boxWidth = 22
 
 // draw shows the nodes: boxes at a terminal, lines elsewhere.
@@ -258,7 +257,7 @@ func (d *demo) draw(ctx context.Context) {
 	}
 }
 
-// pause waits for Enter, if somebody can press it.
+// pause waits for Enter if the demo is interactive.
 func (d *demo) pause(ctx context.Context) {
 	if d.enter == nil {
 		return
@@ -266,7 +265,7 @@ func (d *demo) pause(ctx context.Context) {
 	fmt.Fprint(d.out, d.paint("2", "\nEnter to continue, Ctrl-C to end "))
 	pressed := make(chan struct{})
 	go func() {
-		// One byte at a time: what is typed ahead belongs to the next step.
+		// Read one byte at a time, so that type-ahead is left for the next step.
 		var b [1]byte
 		var err error
 		for err == nil && b[0] != '\n' {

@@ -18,11 +18,11 @@ import (
 
 const horse = "correct horse battery staple"
 
-// people are the accounts of a cluster, with everything that must stay secret.
+// people holds the accounts of a cluster and all their secrets.
 type people struct {
 	*group
-	secrets map[string]string // what they sign in with, by name
-	all     map[string]string // every secret, by what it is
+	secrets map[string]string // sign-in secrets, by user name
+	all     map[string]string // every secret, by description
 }
 
 func (p *people) keep(what, secret string) string {
@@ -34,7 +34,7 @@ func (p *people) keep(what, secret string) string {
 	return secret
 }
 
-// as sends a request for a person, without a name for nobody.
+// as sends a request as the named user, or anonymously if who is "".
 func (p *people) as(who string, n *node, status int, method, path, body string) answer {
 	p.t.Helper()
 	if who == "" {
@@ -62,9 +62,9 @@ func session(a answer) string {
 	return secret
 }
 
-// A cluster begins to have accounts. A link works once, at whatever node. A right that was withdrawn is gone for every later write on
-// all nodes, also on one that did not hear of it. A reset ends sessions and tokens everywhere. None of the secrets is in a file, a log,
-// an answer or a metric.
+// A cluster gets its first accounts. A link works once, on any node. A revoked permission blocks later writes on all nodes, even
+// on a node that missed the revocation. A reset revokes sessions and tokens everywhere. No secret appears in a file, log,
+// response or metric.
 func TestE2EAccounts(t *testing.T) {
 	debug := func(n *node) { n.Args = append(n.Args, "--log-level", "debug") }
 	p := &people{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": horse}}
@@ -125,13 +125,13 @@ func TestE2EAccounts(t *testing.T) {
 		p.as("eve", n, 404, "GET", "/v1/lists/ann%2Fshopping", "")
 	}
 	p.withdraw(leader, one, two)
-	p.as("ann", one, 200, "PATCH", "/v1/people/eve", `{"role":"admin"}`) // she looks at the metrics later
+	p.as("ann", one, 200, "PATCH", "/v1/people/eve", `{"role":"admin"}`) // she reads the metrics later
 	p.misplaceSecrets(one)
 	p.reset(leader, one, two)
 	p.searchSecrets()
 }
 
-// misplaceSecrets sends each secret where it does not belong. No answer repeats it.
+// misplaceSecrets sends each secret in the wrong fields. No response may echo it.
 func (p *people) misplaceSecrets(n *node) {
 	for what, secret := range p.all {
 		text, word := fmt.Sprintf("%q", secret), url.PathEscape(secret)
@@ -149,7 +149,7 @@ func (p *people) misplaceSecrets(n *node) {
 	}
 }
 
-// withdraw takes a right back while a node is paused. That node refuses the next write all the same.
+// withdraw revokes a share while a node is paused. That node must still refuse the next write.
 func (p *people) withdraw(leader, one, two *node) {
 	const list = "/v1/lists/ann%2Fshopping/entries"
 	p.as("ann", one, 204, "PUT", "/v1/lists/shopping/shares/eve", `{"may":"write"}`)
@@ -169,7 +169,7 @@ func (p *people) withdraw(leader, one, two *node) {
 	}
 }
 
-// reset ends everything with which Ann could sign in. A node that is cut off still knows who may read, and changes nothing.
+// reset revokes all of Ann's credentials. An isolated node still authorises reads but accepts no changes.
 func (p *people) reset(leader, one, two *node) {
 	for _, n := range []*node{leader, one} {
 		n.Signal(syscall.SIGSTOP)
@@ -240,7 +240,7 @@ func TestE2ERestoreWithAccounts(t *testing.T) {
 
 	fresh := newGroup(t, 1).nodes[0]
 	wantCommand(t, 0, "restore", file, "--yes", "--socket", socket(fresh))
-	fresh.must(401, "GET", "/v1/lists", "", "Authorization", "Bearer "+p.secrets["ann"]) // sessions are in no backup
+	fresh.must(401, "GET", "/v1/lists", "", "Authorization", "Bearer "+p.secrets["ann"]) // backups contain no sessions
 	p.secrets["ann"] = session(fresh.must(200, "POST", "/v1/session", `{"name":"ann","password":"`+horse+`"}`))
 	if got := p.as("ann", fresh, 200, "GET", "/v1/lists/home/entries", "").body; !strings.Contains(got, "Milk") {
 		t.Errorf("ann has %s", got)

@@ -14,7 +14,7 @@ import (
 // pebble is an ACME server for tests, by the makers of Let's Encrypt.
 const pebble = "github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3"
 
-// startPebble builds and starts Pebble on this machine, and returns the URL of its directory and the file by which it is trusted.
+// startPebble builds and starts Pebble on this machine.
 func (m *machine) startPebble() {
 	m.t.Helper()
 	install := exec.Command("go", "install", pebble)
@@ -48,7 +48,7 @@ func (m *machine) startPebble() {
 	})
 }
 
-// knows gives a machine names for addresses, by a file that only its namespace sees.
+// knows writes a hosts file for the machine's network namespace.
 func (m *machine) knows(hosts string) {
 	m.t.Helper()
 	dir := filepath.Join("/etc/netns", m.name)
@@ -61,10 +61,10 @@ func (m *machine) knows(hosts string) {
 	}
 }
 
-// A public name and public addresses get certificates that clients trust without anything of ours.
+// Public names and addresses get certificates that clients trust without the cluster CA.
 func TestE2EPublicCertificates(t *testing.T) {
 	m := newMachines(t, 4, "203.0.113")
-	acme := m[3] // and the machine of a person
+	acme := m[3] // also serves as a user's machine
 	for _, at := range m {
 		at.knows("203.0.113.1 todo.example.org\n")
 	}

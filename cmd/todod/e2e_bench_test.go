@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A short load on three real nodes, the leader killed in it: every acknowledged write is there,
-// the page shows the fault, and nothing is left behind.
+// The leader of three real nodes is killed during a short load. Every acknowledged write is stored, the page shows the fault, and
+// bench cleans up.
 func TestE2EBench(t *testing.T) {
 	leftOutOfShortRace(t)
 	dir := t.TempDir()

@@ -19,7 +19,7 @@ func wantText(t *testing.T, n *node, method, path, want string) {
 	}
 }
 
-// The book's session, on two nodes: what is added at one is read at both.
+// The book's session runs on two nodes. An entry added on one can be read on both.
 func TestE2EBookOnTwoNodes(t *testing.T) {
 	g := newGroup(t, 2)
 	n1, n2 := g.nodes[0], g.nodes[1]
@@ -36,7 +36,7 @@ func TestE2EBookOnTwoNodes(t *testing.T) {
 		wantText(t, n, "GET", "/entries?list=bob&date=2018-12-21", "")
 	}
 
-	// An entry that is done is still listed, and a form body does as well as a query.
+	// A done entry is still listed, and a form body works like a query string.
 	n1.must(200, "PATCH", "/v1/lists/bob/entries/1", `{"done":true}`, "Content-Type", "application/merge-patch+json")
 	wantText(t, n2, "GET", "/entries?list=bob&date=2018-12-19", "2018-12-19 Dentist\n2018-12-19 Shopping list two")
 	a := n2.must(200, "POST", "/add_entry", "list=carol&date=2018-12-19&title=By+form", "Content-Type", "application/x-www-form-urlencoded")
@@ -59,7 +59,7 @@ func TestE2EBookOnTwoNodes(t *testing.T) {
 	}
 }
 
-// With one of two gone nothing can be written, but what is there can be read.
+// With one of two nodes down, writes fail but existing entries can be read.
 func TestE2ETwoNodesLoseOne(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 2)
@@ -83,7 +83,7 @@ func TestE2ETwoNodesLoseOne(t *testing.T) {
 	n1.start()
 	g.waitReady(n1, n2)
 	wantText(t, n2, "POST", "/add_entry?list=bob&date=2018-12-19&title=Back", "OK")
-	// A write that was answered 504 on the way may have been applied; one answered 503 was not.
+	// A write that got 504 may have been applied. A write that got 503 was not.
 	for _, n := range g.nodes {
 		body := n.must(200, "GET", "/entries?list=bob&date=2018-12-19", "").body
 		if !strings.HasPrefix(body, "2018-12-19 Dentist") || !strings.HasSuffix(body, "2018-12-19 Back") {

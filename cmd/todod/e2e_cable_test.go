@@ -6,7 +6,7 @@ import (
 	"todod/deploy/chaos/cable"
 )
 
-// network is the network between the nodes of a group; clients do not go through it.
+// network connects the nodes of a cluster. Clients bypass it.
 type network struct {
 	*cable.Net
 	t *testing.T
@@ -25,7 +25,7 @@ func newCabledGroup(t *testing.T, size int) (*group, *network) {
 	return startGroup(t, size, c.plug), c
 }
 
-// plug puts a proxy before a node that has not been started.
+// plug puts a proxy in front of a node that has not been started.
 func (c *network) plug(n *node) {
 	c.t.Helper()
 	addr, err := c.Plug(n.ID, "127.0.0.1:0", n.Raft, n.PID)

@@ -15,7 +15,7 @@ type device struct {
 	dir string
 }
 
-// lacks reports whether programs are not installed, and says so in a line.
+// lacks reports whether any of the programs is missing, and logs it.
 func lacks(t *testing.T, programs ...string) bool {
 	t.Helper()
 	for _, p := range programs {
@@ -72,7 +72,7 @@ username = "x"
 password = "y"
 `, "DIR", d.dir)
 	must(d.t, os.WriteFile(filepath.Join(d.dir, "vdirsyncer"), []byte(config), 0o600))
-	d.run("vdirsyncer", "-c", "vdirsyncer", "discover") // its cache is of one URL
+	d.run("vdirsyncer", "-c", "vdirsyncer", "discover") // its cache is tied to one URL
 }
 
 // Real programs at different nodes share a list, and continue at another node when the leader is killed.
@@ -90,7 +90,7 @@ func TestE2ECalDAVPrograms(t *testing.T) {
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		vdir.run("todoman", "-c", "todoman.py", "new", "--due", "2026-12-31 10:00", "Bread")
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
-		vdir.run("todoman", "-c", "todoman.py", "edit", "--priority", "high", "2") // at once, while vdirsyncer has no ETag of what it sent
+		vdir.run("todoman", "-c", "todoman.py", "edit", "--priority", "high", "2") // before vdirsyncer knows the upload's ETag
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
 		if got := two.must(200, "GET", "/v1/lists/home/entries?fields=title,due,priority", "").body; !strings.Contains(got, `{"title":"Bread","priority":1,"due":"2026-12-31T10:00:00Z"}`) {
 			t.Errorf("todoman's to-do is %s", got)
@@ -152,7 +152,7 @@ func absolute(t *testing.T, path string) string {
 	return path
 }
 
-// tsdav returns a device with tsdav, which npm fetches, and nil if it does not.
+// tsdav installs tsdav with npm and returns its device, or nil if that fails.
 func tsdav(t *testing.T) *device {
 	t.Helper()
 	if lacks(t, "node", "npm") {
@@ -184,7 +184,7 @@ func davTodo(uid, title string) string {
 	return "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:-//a//b\r\nBEGIN:VTODO\r\nUID:" + uid + "\r\nDTSTAMP:20261220T081500Z\r\nSUMMARY:" + title + "\r\nEND:VTODO\r\nEND:VCALENDAR\r\n"
 }
 
-// Tokens and ETags are good at every node, through the death of a leader and a restore. A node without a majority answers 503.
+// Sync tokens and ETags work on every node, across a failover and a restore. A node without a majority answers 503.
 func TestE2ECalDAVNodes(t *testing.T) {
 	leftOutOfShortRace(t)
 	const kind, calendar = "Content-Type", "text/calendar"
@@ -193,7 +193,7 @@ func TestE2ECalDAVNodes(t *testing.T) {
 	one, two := g.others(leader)[0], g.others(leader)[1]
 	one.must(201, "MKCALENDAR", "/dav/me/home/", "")
 
-	// Of two devices that create the same file at two nodes one wins.
+	// If two devices create the same file on different nodes, exactly one succeeds.
 	for i := range 5 {
 		path, codes := fmt.Sprintf("/dav/me/home/%d.ics", i), make(chan int)
 		for _, n := range []*node{one, two} {
@@ -229,7 +229,7 @@ func TestE2ECalDAVNodes(t *testing.T) {
 		t.Errorf("two nodes have\n%s %s\n%s %s", a.header.Get("ETag"), a.body, b.header.Get("ETag"), b.body)
 	}
 
-	// A restore ends the token, but not the ETags.
+	// A restore invalidates the sync token but not the ETags.
 	backup, err := os.ReadFile(file)
 	must(t, err)
 	one.must(200, "POST", "/v1/restore", string(backup), kind, "application/octet-stream")

@@ -9,7 +9,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// votes says whether the group as every node sees it has n as a voter.
+// votes checks that every running node sees n as a voter, or not, according to want.
 func (g *group) votes(n *node, want bool) error {
 	for _, at := range g.nodes {
 		if !at.Running() {
@@ -37,7 +37,7 @@ func (n *node) copyTo(data string) {
 	}
 }
 
-// heardOf waits until every other node was told by n that it has applied all there is.
+// heardOf waits until all other nodes know that n has applied the entire log.
 func (g *group) heardOf(n *node) {
 	g.t.Helper()
 	for _, at := range g.others(n) {
@@ -56,8 +56,8 @@ func (g *group) heardOf(n *node) {
 	}
 }
 
-// A second process on a copy of a folder in use, and a folder put back from an old copy: each could
-// vote a second time, and is turned away.
+// The cluster rejects a second process on a copy of a live folder, and a folder restored from an old copy. Either could vote
+// twice.
 func TestE2ECopiedFolder(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -74,7 +74,7 @@ func TestE2ECopiedFolder(t *testing.T) {
 	orig.start()
 	g.waitReady(orig)
 
-	twin.start() // at addresses of its own, beside the original
+	twin.start() // on different addresses, while the original runs
 	twin.wantExit(73)
 	for _, n := range g.nodes {
 		n.add("bob", n.ID)
@@ -83,7 +83,7 @@ func TestE2ECopiedFolder(t *testing.T) {
 
 	g.heardOf(orig)
 	orig.Kill()
-	old.start() // where the original was
+	old.start() // on the original's addresses
 	old.wantExit(73)
 	if line := old.LastLines(1); !strings.Contains(line, "old copy") {
 		t.Errorf("the last line should say why: %s", line)
@@ -92,7 +92,7 @@ func TestE2ECopiedFolder(t *testing.T) {
 	g.waitReady(orig)
 	g.wantSameHashes(g.nodes...)
 
-	// Moved as it is, to other addresses, it is welcome.
+	// An up-to-date folder may move to other addresses.
 	orig.term()
 	moved := newNode(t, orig.ID)
 	orig.copyTo(moved.Data)

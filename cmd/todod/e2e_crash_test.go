@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// rounds is how often a loop runs: fewer times where the tests are asked to be short.
+// rounds returns short with -short, and long otherwise.
 func rounds(long, short int) int {
 	if testing.Short() {
 		return short
@@ -26,7 +26,7 @@ func more(t *testing.T, what string, count *atomic.Int64, n int64) {
 	})
 }
 
-// Five nodes bear the loss of two; of the third they do not, and say so.
+// Five nodes survive the loss of two. After a third is lost, they report errors.
 func TestE2EFiveNodes(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 5)

@@ -7,7 +7,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// evening has what the web page and reminders use.
+// evening exercises the routes for the web page and for reminders.
 func (d *day) evening() {
 	list := d.list("evening")
 	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","archived":false}`, list))
@@ -48,7 +48,7 @@ func (d *day) evening() {
 	d.send(404, "GET", "/ca.pem", "")
 }
 
-// needsAccounts reports whether a day without accounts cannot use a route or a parameter. TestRights uses those.
+// needsAccounts reports whether a route or parameter requires accounts. TestRights covers those.
 func needsAccounts(what string) bool {
 	for _, part := range []string{" /v1/people", " /v1/session", " /v1/tokens", " /v1/audit", " /v1/welcome", "/shares", " /v1/cluster/setup", " ?owner", " ?stolen"} {
 		if strings.Contains(what, part) {

@@ -13,9 +13,9 @@ import (
 	"todod/httpapi/api"
 )
 
-// Three nodes for two days, in which each route is asked for, with each parameter, each field of its body and each of
-// their values: a new one without a place in the day fails the test. The leader is killed in the second morning, and the
-// others do that day alone; then all three have the same, and all that was acknowledged.
+// Three nodes serve two simulated days. Each day must use every route, parameter, body field and enum value, so an untested
+// addition to the API fails the test. The leader is killed on the second morning. In the end, all three nodes must hold the same
+// data, including every acknowledged write.
 func TestE2EADayWithEveryRoute(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -41,14 +41,14 @@ func TestE2EADayWithEveryRoute(t *testing.T) {
 	g.wantSameHashes(g.nodes...)
 }
 
-// day is what people and an operator do in a day.
+// day simulates a day of requests by users and an operator.
 type day struct {
 	*walk
 	g    *group
 	name string
 }
 
-// list is the name of a list of this day. Its umlaut is sent in two characters, and stored as one.
+// list returns a list name for this day. Its umlaut is sent decomposed and stored composed.
 func (d *day) list(name string) string { return name + " u\u0308 day " + d.name }
 
 func (d *day) path(list string, rest ...any) string {
@@ -69,7 +69,7 @@ func (d *day) rest() {
 	d.nodesComeAndGo()
 }
 
-// morning: the nodes are there, and things to do come in, in all the ways there are.
+// morning checks that the nodes are up and adds to-dos in every supported way.
 func (d *day) morning() {
 	ctx := d.t.Context()
 	for range d.nodes {
@@ -116,14 +116,14 @@ func (d *day) morning() {
 	}
 }
 
-// noon: things are done, changed and put in order, one at a time and many at once.
+// noon completes, changes and reorders to-dos, singly and in bulk.
 func (d *day) noon() {
 	ctx, home, shop := d.t.Context(), d.list("home"), d.list("shop")
 	_, meta, err := d.c.Entry(ctx, home, 2, api.ReadOptions{})
 	d.ok(err)
 	d.read(d.path("home", "/entries/2"))
 
-	// To do what repeats moves it on, by a put and by a patch; nobody does it twice with the tag of before.
+	// Completing a repeating to-do by PUT or PATCH advances its date. The old ETag cannot complete it again.
 	e := decoded[api.Entry](d.walk, d.ask("PUT", d.path("home", "/entries/2?tz=Europe/Berlin"), `{"title":"Bins","date":"2018-12-17","done":true,"time":"07:00","tz":"Europe/Berlin",
 		"priority":2,"tags":["home"],"notes":"n","parent":1,"repeat":"FREQ=WEEKLY;BYDAY=MO","repeat_from":"due","remind":["-PT15M"],"start":"2020-01-01","uid":"bins","x":{"a":1}}`, "If-Match", `"0.7", `+meta.ETag))
 	if e.Done || e.Date <= "2025-01-01" { // its first Monday after today
@@ -162,7 +162,7 @@ func (d *day) noon() {
 	d.bulk()
 }
 
-// bulk does all that can be done to what a filter chooses.
+// bulk exercises every bulk operation.
 func (d *day) bulk() {
 	shop, other := d.list("shop"), d.list("other")
 	for _, title := range []string{"Eggs", "Flour", "Salt", "Yeast"} {
@@ -187,12 +187,12 @@ func (d *day) bulk() {
 			d.t.Errorf("%s was done to %v, want %s", b.body, got.IDs, b.ids)
 		}
 	}
-	d.send(400, "POST", d.path("shop", "/bulk"), `{"filter":"id>=1","op":"patch","uid":"of all"}`) // each needs one of its own
+	d.send(400, "POST", d.path("shop", "/bulk"), `{"filter":"id>=1","op":"patch","uid":"of all"}`) // uids must be unique
 	d.has(shop, "Clean the kitchen", "Bins out", "Milk", "Six eggs", "Flour")
 	d.has(other, "Flour", "Yeast", "Yeast")
 }
 
-// finds looks for things, in a list and in all, by every parameter.
+// finds queries one list and all lists with every parameter.
 func (d *day) finds() {
 	home := d.list("home")
 	all := []string{"prefix", "home"}
@@ -240,7 +240,7 @@ func (d *day) query(text string) (query []string) {
 	return query
 }
 
-// batches: an afternoon's plan, all or nothing.
+// batches exercises atomic batches.
 func (d *day) batches() {
 	plan, done := d.list("plan"), d.list("done")
 	got := decoded[api.BatchResult](d.walk, d.ask("POST", "/v1/batch?tz=Europe/Berlin", fmt.Sprintf(`{"commands":[
@@ -271,14 +271,14 @@ func (d *day) batches() {
 	d.has(d.list("other"))
 }
 
-// regrets: what was deleted comes back, what was done is undone, and some is gone permanently.
+// regrets exercises restore, undo and permanent deletion.
 func (d *day) regrets() {
 	ctx, plan := d.t.Context(), d.list("plan")
 	for id := uint64(1); id <= 3; id += 2 {
 		_, err := d.c.DeleteEntry(ctx, plan, id, api.WriteOptions{})
 		d.ok(err)
 	}
-	d.has(plan) // with the party went all below it
+	d.has(plan) // the party's subtasks were deleted with it
 	d.oneByOne(d.path("plan", "/trash"), "trash", 3)
 	d.entry(d.c.RestoreEntry(ctx, plan, 1, api.WriteOptions{}))
 	d.ask("POST", d.path("plan", "/trash/3/restore"), "")
@@ -310,7 +310,7 @@ func (d *day) regrets() {
 	d.send(204, "DELETE", "/v1/lists/back-"+d.name+"?purge=true", "")
 }
 
-// oneByOne reads n rows of something, one at a time, with the same cursors at all levels.
+// oneByOne pages through n rows, one at a time, with the same cursors at all consistency levels.
 func (d *day) oneByOne(path, rows string, n int, more ...string) {
 	d.t.Helper()
 	cursor := ""
@@ -333,7 +333,7 @@ func (d *day) oneByOne(path, rows string, n int, more ...string) {
 	}
 }
 
-// names: what lists are called, and look like.
+// names exercises list names and settings.
 func (d *day) names() {
 	bob, robert := d.list("bob"), d.list("robert")
 	d.ask("PATCH", d.path("bob"), fmt.Sprintf(`{"name":%q,"title":"Robert's","colour":"#3366cc","archived":true,"sort":"due,-priority"}`, robert), "Content-Type", "application/merge-patch+json")
@@ -360,13 +360,13 @@ func (d *day) countLists() (n int) {
 	return n
 }
 
-// files: a list goes out and comes in again in every format.
+// files exports and imports a list in every format.
 func (d *day) files() {
 	home := []string{"Clean the kitchen", "Bins out", "Old bill", "Water the plants"}
 	for _, format := range []string{"json", "csv", "todotxt", "ical", "taskwarrior", "todoist"} {
 		to, want := "from "+format, home
 		if format == "todoist" {
-			want = slices.Concat(home[:2], home[3:]) // its files have nothing that is done
+			want = slices.Concat(home[:2], home[3:]) // Todoist files omit done to-dos
 		}
 		file := d.read(d.path("home", "/export"), "format", format, "tz", "Europe/Berlin")
 		path := d.path(to, "/import?tz=Europe/Berlin&format=", format)
@@ -381,7 +381,7 @@ func (d *day) files() {
 	}
 }
 
-// types: lines come in as people type them, in each order of the parts of a date.
+// types adds quick-add lines in each date order.
 func (d *day) types() {
 	for order, date := range map[string]string{"dmy": "2030-06-05", "mdy": "2030-05-06", "ymd": "2030-05-06"} {
 		typed := fmt.Sprintf(`"literal":["tonight"],"date_order":%q,"at":"2030-01-01T09:00:00Z","tz":"Europe/Berlin"`, order)
@@ -402,7 +402,7 @@ func (d *day) types() {
 	}
 }
 
-// follows: who follows hears of each change, from where they left off.
+// follows checks that a client can resume following changes without missing any.
 func (d *day) follows() {
 	ctx, home := d.t.Context(), d.list("home")
 	cursor := ""
@@ -444,7 +444,7 @@ func (d *day) slept(c api.Change) {
 
 func ptr[T any](v T) *T { return &v }
 
-// night: a backup is made, a list is deleted by mistake, and all is restored.
+// night takes a backup, deletes a list by mistake and restores the backup.
 func (d *day) night() {
 	ctx, home := d.t.Context(), d.list("home")
 	var saved []byte

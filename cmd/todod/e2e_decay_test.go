@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-// flipBits flips bits of a bolt file at random, beyond its meta pages and half of them where pages begin.
+// flipBits flips random bits in a bolt file, after its meta pages. Half of them are at the start of a page.
 func flipBits(t *testing.T, r *rand.Rand, path string, bits int) {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	must(t, err)
-	size := len(bytes.TrimRight(b, "\x00")) // beyond is what bolt took in advance
+	size := len(bytes.TrimRight(b, "\x00")) // the rest is preallocated by bolt
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	must(t, err)
 	defer f.Close()
@@ -33,7 +33,7 @@ func flipBits(t *testing.T, r *rand.Rand, path string, bits int) {
 	}
 }
 
-// A stopped node's folder is checked as a whole, and nothing in it is changed.
+// verify checks all files of a stopped node and changes none.
 func TestE2EVerifyFolder(t *testing.T) {
 	leftOutOfShortRace(t)
 	n := newNode(t, "n1")

@@ -15,15 +15,14 @@ import (
 	"todod/cmd/localnode"
 )
 
-// oddities is a stopped node's folder, of which each case gets a copy to do something to, while
-// the rest of its group runs.
+// oddities gives each test case a copy of a stopped node's folder to damage, while the rest of the cluster runs.
 type oddities struct {
 	t     *testing.T
 	g     *group
-	n     *node  // whose folder it is
-	whole string // a copy of its folder as it was
-	other string // the folder of another node of the group
-	alien string // that of a node of the same name in another group
+	n     *node  // the stopped node
+	whole string // an intact copy of its folder
+	other string // the folder of another member
+	alien string // the folder of a node with the same name in another cluster
 }
 
 func newOddities(t *testing.T) *oddities {
@@ -58,7 +57,7 @@ func (o *oddities) folder() string { return filepath.Join(o.n.Data, o.n.ID) }
 
 func (o *oddities) file(name string) string { return filepath.Join(o.folder(), name) }
 
-// copyFolder makes to a copy of the folder from, and nothing else.
+// copyFolder replaces the destination with a copy of the source folder.
 func copyFolder(t *testing.T, from, to string) {
 	t.Helper()
 	if err := os.RemoveAll(to); err != nil {
@@ -69,10 +68,10 @@ func copyFolder(t *testing.T, from, to string) {
 	}
 }
 
-// odd is something done to the files of a stopped node.
+// odd damages the files of a stopped node.
 type odd func(t *testing.T, o *oddities)
 
-// The ways in which any file can be wrong.
+// These functions can damage any file.
 func without(name string) odd {
 	return func(t *testing.T, o *oddities) { must(t, os.Remove(o.file(name))) }
 }
@@ -85,14 +84,14 @@ func empty(name string) odd { return holding(name, "") }
 
 func garbage(name string) odd { return holding(name, strings.Repeat("garbage\x00\xff", 4000)) }
 
-// cut leaves a file a part of its length; of a bolt file, of the length that is in use.
+// cut truncates a file to a fraction of its used size.
 func cut(name string, part float64) odd {
 	return func(t *testing.T, o *oddities) {
 		must(t, os.Truncate(o.file(name), int64(float64(used(t, o.file(name)))*part)))
 	}
 }
 
-// used is how much of a file holds anything: bolt makes its files longer than it needs.
+// used returns the size of a file without the space that bolt preallocated.
 func used(t *testing.T, path string) (size int64) {
 	t.Helper()
 	if filepath.Ext(path) == ".db" {
@@ -114,7 +113,7 @@ func aFolder(name string) odd {
 	}
 }
 
-// from takes a file of another folder.
+// from replaces a file with its counterpart from another folder.
 func from(folder func(o *oddities) string, name string) odd {
 	return func(t *testing.T, o *oddities) {
 		b, err := os.ReadFile(filepath.Join(folder(o), name))
@@ -147,17 +146,16 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// Each file of a node's folder missing, empty, cut, full of garbage, of another node, of another group,
-// of a newer version: the node is told so in one sentence with the right exit code, or it heals; it never comes
-// up as something that it is not.
+// Each file of a node is in turn missing, empty, truncated, garbage, or from another node, cluster or version. The node must
+// either repair itself or exit with a one-sentence error and the right code. It must never start with a wrong identity.
 func TestE2EOddFiles(t *testing.T) {
 	leftOutOfShortRace(t)
 	o := newOddities(t)
 	for _, c := range []struct {
 		name string
 		do   odd
-		code int    // 0: it heals
-		says string // part of the sentence
+		code int    // 0: the node repairs itself
+		says string // part of the error message
 	}{
 		{"nothing", func(*testing.T, *oddities) {}, 0, ""},
 		{"node.json missing", without("node.json"), 73, "node.json is missing"},
@@ -193,7 +191,7 @@ func TestE2EOddFiles(t *testing.T) {
 		{"log of another node", from(other, "raft.db"), 73, "another data folder"},
 		{"log of another group", from(alien, "raft.db"), 73, "another data folder"},
 
-		// Before any other has healed: put in the place of one that did, an older replica is an old copy.
+		// This case must precede the other repairs. After a repair, an older replica counts as an old copy.
 		{"replica of another node", from(other, "replica.db"), 0, ""},
 		{"replica missing", without("replica.db"), 0, ""},
 		{"replica empty", empty("replica.db"), 0, ""},
@@ -232,7 +230,7 @@ func (o *oddities) want(t *testing.T, code int, says string) {
 		o.g.waitReady(o.n)
 		o.g.wantSameHashes(o.g.nodes...)
 		o.n.term()
-		copyFolder(t, o.folder(), o.whole) // the group would turn away what it has seen more in
+		copyFolder(t, o.folder(), o.whole) // the cluster would now reject the previous copy as old
 		return
 	}
 	_, stderr, got := command(t, o.n.Command()...)
@@ -257,7 +255,7 @@ func row(name, bucket, key string, change func(value []byte) []byte) odd {
 
 const metaKey = "\x00meta"
 
-// newerRow is the meta row of a replica as a newer version would seal it.
+// newerRow returns a replica's meta row as a newer version would write it.
 func newerRow(row []byte) []byte {
 	row = row[:len(row)-4]
 	row[0]++
@@ -265,7 +263,7 @@ func newerRow(row []byte) []byte {
 	return append(row, byte(sum>>24), byte(sum>>16), byte(sum>>8), byte(sum))
 }
 
-// The file that keeps a second process away is taken from under the first.
+// The lock file is deleted while a node holds the lock.
 func TestE2ELockTakenAway(t *testing.T) {
 	n := newNode(t, "n1")
 	n.start()

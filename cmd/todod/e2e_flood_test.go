@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// uses are what a process holds: what a stranger made it take must come back.
+// uses is the resource usage of a process. It must return to normal after a flood.
 type uses struct{ files, goroutines, heap float64 }
 
 func (n *node) uses() (u uses) {
@@ -43,15 +43,15 @@ func (n *node) uses() (u uses) {
 	return u
 }
 
-// collecting has a node collect its garbage before it says what it uses. By itself it does so after two minutes, or when its
-// heap is five times of what once lived in it.
+// collecting makes uses force a garbage collection on the node. Otherwise the node collects only every two minutes, or when its
+// heap reaches five times the live size.
 func collecting(n *node) {
 	n.pprof = freeAddr(n.t)
 	n.Args = append(n.Args, "--pprof", n.pprof)
 }
 
-// waitUses waits until a node holds no more than before, but for what the connections of the test's own
-// clients make, and its garbage if it is not collecting.
+// waitUses waits until a node's resource usage is back to before. It allows for the test's own connections, and for garbage
+// unless collecting was called.
 func (n *node) waitUses(before uses) {
 	n.t.Helper()
 	waitFor(n.t, n.ID+" to let go of what it took", func() error {
@@ -63,7 +63,7 @@ func (n *node) waitUses(before uses) {
 	})
 }
 
-// strangers opens n connections to an address, each of which says something and then no more.
+// strangers opens n connections to addr. Each sends some data and then goes silent.
 func strangers(t *testing.T, addr string, n int, says func(i int) string) (conns []net.Conn) {
 	t.Helper()
 	t.Cleanup(func() {
@@ -78,12 +78,12 @@ func strangers(t *testing.T, addr string, n int, says func(i int) string) (conns
 		}
 		conns = append(conns, c)
 		c.SetWriteDeadline(time.Now().Add(time.Second))
-		_, _ = io.WriteString(c, says(i)) // it may be closed on us
+		_, _ = io.WriteString(c, says(i)) // the node may close the connection
 	}
 	return conns
 }
 
-// flood is how many connections a test may open: each takes a file handle here, and one in the node.
+// flood returns how many connections a test may open. Each uses one file descriptor here and one in the node.
 func flood(t *testing.T) int {
 	t.Helper()
 	const want, spare = 10_000, 1000
@@ -99,8 +99,8 @@ func flood(t *testing.T) int {
 	return int(min(want, lim.Cur-spare))
 }
 
-// Ten thousand connections at a node that are silent, slow in every phase, or do not read their answers: the group works
-// meanwhile, that node too, and nothing of it is left when they are gone.
+// A node gets 10,000 connections that are silent, stall in mid-request or do not read their responses. The node and the cluster
+// keep working, and the node frees the resources afterwards.
 func TestE2ETenThousandConnections(t *testing.T) {
 	many := rounds(flood(t), 2000)
 	g := startGroup(t, 3, collecting)
@@ -114,11 +114,11 @@ func TestE2ETenThousandConnections(t *testing.T) {
 	phases := []string{"", get[:20], get, // silent, within the first line, within the header
 		strings.ReplaceAll(post, "HOST", n.HTTP) + "Content-Length: 1000\r\n\r\n{",
 		strings.ReplaceAll(chunked, "HOST", n.HTTP) + "400\r\n{",
-		"GET /livez HTTP/1.1\r\nHost: " + n.HTTP + "\r\n\r\n", // asked once, and idle
+		"GET /livez HTTP/1.1\r\nHost: " + n.HTTP + "\r\n\r\n", // one request, then idle
 	}
 	conns := strangers(t, n.HTTP, many, func(i int) string {
 		if i%100 == 0 {
-			return get + "\r\n" + get + "\r\n" + get + "\r\n" // and reads none of it
+			return get + "\r\n" + get + "\r\n" + get + "\r\n" // never reads the responses
 		}
 		return phases[i%len(phases)]
 	})
@@ -138,8 +138,8 @@ func TestE2ETenThousandConnections(t *testing.T) {
 	g.wantSameHashes(g.nodes...)
 }
 
-// Clients with more idle connections than a node has file descriptors cost the group nothing: a member joins meanwhile, which
-// has the node write files.
+// Clients open more idle connections than a node has file descriptors. A member can still join, which requires the node to write
+// files.
 func TestE2EIdleClientsLeaveDescriptors(t *testing.T) {
 	const files = 100
 	g := startGroup(t, 2, func(n *node) {
@@ -158,7 +158,7 @@ func TestE2EIdleClientsLeaveDescriptors(t *testing.T) {
 	g.nodes[0].must(201, "POST", entriesPath("bob"), `{"title":"a"}`)
 }
 
-// wantStatusIn wants a new connection to be answered in time.
+// wantStatusIn checks that a new connection is answered in time.
 func wantStatusIn(t *testing.T, n *node, most time.Duration) {
 	t.Helper()
 	began := time.Now()
@@ -172,14 +172,14 @@ func wantStatusIn(t *testing.T, n *node, most time.Duration) {
 	}
 }
 
-// The same at the port of the peers: what says nothing, half of something, or all of it and then garbage, from strangers and from
-// one who knows what a member says.
+// The peer port is flooded with connections that send nothing, half a handshake, or a handshake followed by garbage. Some replay
+// a real member's opening bytes.
 func TestE2EFloodOfThePeerPort(t *testing.T) {
 	many := rounds(flood(t), 2000)
 	cable := newNetwork(t)
 	g := startGroup(t, 3, func(n *node) { cable.plug(n); collecting(n) })
 	begin := string(cable.Opening())
-	// Whom it calls: its own name comes first, and behind the other's only where its log ended.
+	// Pick the node whose name appears last in the opening bytes.
 	n := slices.MaxFunc(g.nodes, func(a, b *node) int { return strings.LastIndex(begin, a.ID) - strings.LastIndex(begin, b.ID) })
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(20)
@@ -192,7 +192,7 @@ func TestE2EFloodOfThePeerPort(t *testing.T) {
 	l.waitAcks(100)
 	at := n.uses()
 	t.Logf("%d connections: before %+v, with them %+v", many, before, at)
-	if at.files > before.files+float64(many)/5+400 { // those who said what a member says, and those that it listens to now
+	if at.files > before.files+float64(many)/5+400 { // allow for replayed openings and pending handshakes
 		t.Errorf("strangers hold %.0f file handles", at.files)
 	}
 	for _, c := range conns {

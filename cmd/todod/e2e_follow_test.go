@@ -11,8 +11,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// Changes are followed through the loss of the node that tells them, through that of the leader, and until a
-// restore: each acknowledged one is told once, in order, whichever node tells it.
+// A client follows changes through the loss of its node and of the leader, until a restore. It receives each acknowledged change
+// exactly once and in order.
 func TestFollowThroughFailovers(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)
@@ -48,7 +48,7 @@ func TestFollowThroughFailovers(t *testing.T) {
 		}
 		last = change
 		switch change.Rev {
-		case changes / 4: // the client began with this one
+		case changes / 4: // the client started on this node
 			g.nodes[0].Kill()
 		case changes / 2:
 			g.nodes[0].start()

@@ -12,10 +12,9 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// forgetful is a disk that keeps what POSIX promises and no more: what was written is there for all to see, and after the
-// power fails only what was synced is sure to be. Of all else each sector of 512 bytes is kept or lost by itself, as is a
-// file's new length; names, which only the sync of their folder keeps, come back up to some point, in
-// the order in which they were given.
+// forgetful is a FUSE disk that gives only the durability that POSIX guarantees. Writes are visible immediately, but only synced
+// data is sure to survive a power failure. Each unsynced 512-byte sector and file length is kept or lost independently. Of a
+// folder's unsynced name changes, a random prefix survives.
 type forgetful struct {
 	t      *testing.T
 	dir    string // where it is mounted
@@ -26,8 +25,8 @@ type forgetful struct {
 	root  *keptDir
 	inode uint64
 
-	left  int           // changes until the power fails; negative for as many as one likes
-	down  chan struct{} // closed when the power fails, and with it all changes stop
+	left  int           // changes until the power fails; negative means never
+	down  chan struct{} // closed when the power fails; later changes block
 	syncs int
 	kept  int // sectors that were not synced when the power failed
 	lost  int
@@ -35,14 +34,14 @@ type forgetful struct {
 
 const sector = 512
 
-// keptFile is a file: as it is seen, and as it surely is on the disk.
+// keptFile holds the visible and the durable content of a file.
 type keptFile struct {
 	ino         uint64
 	live, saved []byte
 	dirty       map[int]bool // sectors written since the last sync
 }
 
-// keptDir is a folder: as it is seen, as it surely is, and what was done to it since.
+// keptDir holds the visible and the durable entries of a folder, and its unsynced changes.
 type keptDir struct {
 	ino         uint64
 	live, saved map[string]any // *keptFile or *keptDir
@@ -67,7 +66,7 @@ func (d *forgetful) mount() (err error) {
 	return err
 }
 
-// failAfter has the power fail after so many more changes: the one after them never comes back. It returns what is closed then.
+// failAfter cuts the power after the given number of changes. The next change blocks, and the returned channel is closed.
 func (d *forgetful) failAfter(changes int) <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -75,7 +74,7 @@ func (d *forgetful) failAfter(changes int) <-chan struct{} {
 	return d.down
 }
 
-// change begins a change of the disk; false if it comes too late. mu is held afterwards.
+// change locks mu for a change to the disk. It returns false if the power has failed.
 func (d *forgetful) change(ctx context.Context) bool {
 	d.mu.Lock()
 	if d.left > 0 {
@@ -95,7 +94,7 @@ func (d *forgetful) change(ctx context.Context) bool {
 	return false
 }
 
-// cut is the end of the power, if it has not failed by now, and its return. Whoever used the disk must be dead.
+// cut simulates a power failure and a reboot. All processes that used the disk must have exited.
 func (d *forgetful) cut() {
 	d.t.Helper()
 	must(d.t, d.server.Unmount())
@@ -130,7 +129,7 @@ func (d *forgetful) crashFile(f *keptFile) {
 	}
 	after := make([]byte, size)
 	copy(after, f.saved)
-	keep := d.dice.Float64() // of this file: from nearly nothing to nearly all
+	keep := d.dice.Float64() // the fraction of this file's dirty sectors that survive
 	for s := range f.dirty {
 		from, to := s*sector, min((s+1)*sector, len(f.live))
 		if from >= size || d.dice.Float64() >= keep {
@@ -153,7 +152,7 @@ func (d *forgetful) newFile() *keptFile {
 	return &keptFile{ino: d.inode, dirty: map[int]bool{}}
 }
 
-// do changes the names of a folder: now for all to see, permanently at its next sync.
+// do changes a folder's entries. The change is visible immediately and durable after the next sync.
 func (p *keptDir) do(f func(names map[string]any)) {
 	f(p.live)
 	p.pending = append(p.pending, f)
@@ -188,7 +187,7 @@ func (f *keptFile) sync() {
 	clear(f.dirty)
 }
 
-// dirNode and fileNode show them to the kernel.
+// dirNode and fileNode expose keptDir and keptFile through FUSE.
 type dirNode struct {
 	fs.Inode
 	d *forgetful
@@ -361,7 +360,7 @@ func (n *fileNode) Setattr(ctx context.Context, _ fs.FileHandle, in *fuse.SetAtt
 	return 0
 }
 
-// The disk itself is to be believed: what was synced is there after a cut, of the rest some is and some is not.
+// On the simulated disk, synced data survives a power cut, and unsynced data is partly lost.
 func TestE2EForgetfulDisk(t *testing.T) {
 	d := newForgetful(t, 1)
 	for range 20 {

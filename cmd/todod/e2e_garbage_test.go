@@ -14,8 +14,7 @@ import (
 	"time"
 )
 
-// What comes in on the peer port may be anything. The node answers its clients meanwhile and
-// keeps no connection that says nothing.
+// A node that receives garbage on its peer port keeps serving clients and closes silent connections.
 func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	g, cable := newCabledGroup(t, 2)
 	n := g.nodes[0]
@@ -35,7 +34,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 			defer c.Close()
 			strangers.Go(func() {
 				c.SetDeadline(time.Now().Add(patience))
-				c.Write(says) // it may be closed on us: that is an answer too
+				c.Write(says) // the node may close the connection early
 				if _, err := io.Copy(io.Discard, c); isTimeout(err) {
 					t.Errorf("%s: the connection was kept open", name)
 				}
@@ -50,7 +49,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	}
 	c.Close()
 
-	// Connections that begin and then say nothing, and half of a real beginning.
+	// Open connections that stay silent or send half of a real handshake.
 	begin := cable.Opening()
 	var idle []net.Conn
 	for i := range 200 {
@@ -87,12 +86,12 @@ func isTimeout(err error) bool {
 	return ok && e.Timeout()
 }
 
-// The HTTP port has strangers too.
+// The HTTP port also tolerates misbehaving clients.
 func TestE2EStrangersOnTheHTTPPort(t *testing.T) {
 	g := newGroup(t, 1)
 	n := g.nodes[0]
 
-	// 2,000 connections that never ask for anything.
+	// Open 2,000 connections that never send a request.
 	var idle []net.Conn
 	for range 2000 {
 		c, err := net.Dial("tcp", n.HTTP)

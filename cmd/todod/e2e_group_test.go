@@ -16,19 +16,19 @@ import (
 	"todod/httpapi/api"
 )
 
-// group is some nodes that belong, or belonged, to one group.
+// group holds the current and former nodes of a cluster.
 type group struct {
 	t     *testing.T
 	nodes []*node
 }
 
-// newGroup starts size nodes, the first of which founds the group that the others join by flag.
+// newGroup starts size nodes. The first creates the cluster, and the others use --join.
 func newGroup(t *testing.T, size int) *group {
 	t.Helper()
 	return startGroup(t, size, func(*node) {})
 }
 
-// startGroup is newGroup with something to do to each node before it is started.
+// startGroup is like newGroup but calls prepare for each node before starting it.
 func startGroup(t *testing.T, size int, prepare func(*node)) *group {
 	t.Helper()
 	g := &group{t: t}
@@ -46,7 +46,7 @@ func startGroup(t *testing.T, size int, prepare func(*node)) *group {
 	return g
 }
 
-// waitReady waits until all of nodes serve.
+// waitReady waits until the nodes are ready.
 func (g *group) waitReady(nodes ...*node) {
 	g.t.Helper()
 	for _, n := range nodes {
@@ -90,8 +90,7 @@ func (g *group) waitVoters(size int) {
 	}
 }
 
-// leader waits until all of among (by default the running nodes) agree on a leader that is
-// one of them, and returns it.
+// leader waits until the nodes in among (default: all running nodes) agree that one of them is the leader, and returns it.
 func (g *group) leader(among ...*node) *node {
 	g.t.Helper()
 	if len(among) == 0 {
@@ -122,7 +121,7 @@ func (g *group) leader(among ...*node) *node {
 	return leader
 }
 
-// others are the nodes of the group beside some.
+// others returns all nodes except the given ones.
 func (g *group) others(but ...*node) []*node {
 	var rest []*node
 next:
@@ -137,14 +136,14 @@ next:
 	return rest
 }
 
-// answer is what a node answered.
+// answer is a node's HTTP response.
 type answer struct {
 	status int
 	header http.Header
 	body   string
 }
 
-// problem reads an answer's error.
+// problem decodes an error response.
 func (a answer) problem() api.Problem {
 	var p api.Problem
 	json.Unmarshal([]byte(a.body), &p)
@@ -175,7 +174,7 @@ func (n *node) request(ctx context.Context, method, path, body string, header ..
 	return answer{res.StatusCode, res.Header, string(b)}, err
 }
 
-// do is request with a deadline that no healthy node needs.
+// do calls request with a generous timeout.
 func (n *node) do(method, path, body string, header ...string) (answer, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -184,7 +183,7 @@ func (n *node) do(method, path, body string, header ...string) (answer, error) {
 
 func (n *node) get(path string) (answer, error) { return n.do("GET", path, "") }
 
-// wantStatus makes an error of an answer with another status.
+// wantStatus returns a function that turns any other status into an error.
 func wantStatus(status int) func(answer, error) error {
 	return func(a answer, err error) error {
 		if err == nil && a.status != status {
@@ -235,7 +234,7 @@ func (n *node) add(list, title string) api.Entry {
 	return e
 }
 
-// entries reads a whole list at a level, page by page.
+// entries reads all pages of a list at a consistency level.
 func (n *node) entries(list, level string) (all []api.Entry, err error) {
 	cursor := ""
 	for {
@@ -280,8 +279,8 @@ func (n *node) wantTitles(list string, want []string) {
 	})
 }
 
-// wantSameHashes waits until all nodes have applied the same index and then compares what
-// the commands came to (chain) and what is stored (set).
+// wantSameHashes waits until all nodes have applied the same index. It then compares the hashes of the command results (chain)
+// and of the stored data (set).
 func (g *group) wantSameHashes(nodes ...*node) {
 	g.t.Helper()
 	waitFor(g.t, "equal hashes on all nodes", func() error {

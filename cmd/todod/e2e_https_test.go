@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// outside returns an address of this machine that is no loopback address, with a free port.
+// outside returns a non-loopback address of this machine with a free port.
 func outside(t *testing.T) string {
 	t.Helper()
 	addrs, err := net.InterfaceAddrs()
@@ -53,7 +53,7 @@ func fetch(url string, header ...string) (int, string, error) {
 	return resp.StatusCode, string(body), err
 }
 
-// What each address of a node speaks, and with whom.
+// Each address of a node accepts only the intended protocols and clients.
 func TestE2EAddresses(t *testing.T) {
 	public, open, behind := outside(t), outside(t), outside(t)
 	n := newNode(t, "n1", "--https", public)
@@ -88,7 +88,7 @@ func TestE2EAddresses(t *testing.T) {
 		t.Errorf("it advertises %+v, %v", c.Members, err)
 	}
 
-	// Invented names get the usual certificate, and nothing is ordered or stored for them.
+	// Unknown host names get the default certificate. No certificate is ordered or stored for them.
 	before, err := n.cluster()
 	must(t, err)
 	serials := map[string]bool{}
@@ -98,11 +98,11 @@ func TestE2EAddresses(t *testing.T) {
 		serials[conn.ConnectionState().PeerCertificates[0].SerialNumber.String()] = true
 		conn.Close()
 	}
-	if after, err := n.cluster(); err != nil || len(serials) != 1 || after.Commit > before.Commit+1 { // a mark of the data may come
+	if after, err := n.cluster(); err != nil || len(serials) != 1 || after.Commit > before.Commit+1 { // allow for one hash mark
 		t.Errorf("%d certificates, log entry %d, before %d, %v", len(serials), after.Commit, before.Commit, err)
 	}
 
-	// With accounts, everybody has to say who they are, on loopback too, and --insecure means nothing.
+	// With accounts, every client must authenticate, even on loopback, and --insecure has no effect.
 	for _, at := range []*node{n, m, p} {
 		wantCommand(t, 0, "user", "add", "ann", "--socket", filepath.Join(at.Data, at.ID, "admin.sock"))
 	}
@@ -123,7 +123,7 @@ func TestE2EAddresses(t *testing.T) {
 	}
 }
 
-// wanted is an answer that a request must get.
+// wanted is a request with its expected response.
 type wanted struct {
 	url    string
 	header string

@@ -13,10 +13,10 @@ import (
 	"todod/cmd/localnode"
 )
 
-// told is how long todo may take to say what is wrong: less than 3 s, and more on a busy machine.
+// told is how long todo may take to report the problem: 3 s plus a margin for busy machines.
 const told = 8 * time.Second
 
-// Two of three nodes hang: they accept connections and say nothing. Whatever is asked first, todo says soon what is wrong.
+// Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
 func TestE2EHungNodesAreExplained(t *testing.T) {
 	g := newGroup(t, 3)
 	leader := g.leader()

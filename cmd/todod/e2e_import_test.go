@@ -17,9 +17,8 @@ import (
 // imported is how many entries a file has: 20 parts of 1,000.
 const imported = 20_000
 
-// A long file comes in while the leader is killed: through the leader itself, so that it is sent again to another
-// node, and through a follower, which then finds another leader. Each entry is there once, in the order of the file, on all
-// nodes, and the same file changes nothing when it comes again.
+// The leader is killed during a large import. An import sent to the leader is resent to another node, and one sent to a follower
+// continues with the new leader. All nodes store each entry once, in file order. Importing the file again changes nothing.
 func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -68,7 +67,7 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 	}
 }
 
-// longFile writes a file without uids, whose entries are found again by what they say, and returns the titles in it.
+// longFile writes a file without uids, so that entries are matched by content. It returns the path and the titles.
 func longFile(t *testing.T) (path string, titles []string) {
 	t.Helper()
 	var b bytes.Buffer
@@ -95,7 +94,7 @@ func importFile(t *testing.T, list, file string, servers []string) (r api.Import
 	return r
 }
 
-// stored is how many entries of a list are in the replica of a node.
+// stored returns the number of entries of a list in the node's replica.
 func (n *node) stored(list string) uint64 {
 	a, err := n.get(strings.TrimSuffix(entriesPath(list), "/entries") + "?consistency=stale")
 	var l api.List

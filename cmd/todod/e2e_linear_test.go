@@ -19,14 +19,14 @@ import (
 	"todod/httpapi/api"
 )
 
-// worker is one client, which goes to another node at each operation.
+// worker is a client that picks a random node for each operation.
 type worker struct {
 	t      *testing.T
 	nodes  []*node
 	random *rand.Rand
 }
 
-// send does one request and tells what became of it: "done", "not_applied" or "unknown".
+// send sends one request and returns its outcome: "done", "not_applied" or "unknown".
 func (w *worker) send(method, path, body string, header ...string) (answer, string) {
 	n := w.nodes[w.random.IntN(len(w.nodes))]
 	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
@@ -34,7 +34,7 @@ func (w *worker) send(method, path, body string, header ...string) (answer, stri
 	a, err := n.request(ctx, method, path, body, append(header, "Prefer", "wait=1")...)
 	switch {
 	case err != nil:
-		<-time.After(5 * time.Millisecond) // a dead node refuses at once: the others need not be flooded
+		<-time.After(5 * time.Millisecond) // a dead node refuses immediately; avoid flooding the others
 		return a, "unknown"
 	case a.status == 503 || a.status == 504 || a.status == 429:
 		return a, a.problem().Outcome
@@ -45,7 +45,7 @@ func (w *worker) send(method, path, body string, header ...string) (answer, stri
 	return a, "unknown"
 }
 
-// read is send for what changes nothing: without an answer it never happened.
+// read sends a GET. A read without a response counts as not applied.
 func (w *worker) read(path string) (answer, string) {
 	a, outcome := w.send("GET", path, "")
 	if outcome != "done" {
@@ -54,7 +54,7 @@ func (w *worker) read(path string) (answer, string) {
 	return a, outcome
 }
 
-// register does one operation on an entry; etag is the last that this worker saw of it.
+// register performs one operation on an entry. etag is the last ETag that this worker saw for it.
 func (w *worker) register(h *history.History, client int, path, title string, etag *string) {
 	if w.random.IntN(2) == 0 {
 		title = ""
@@ -107,7 +107,7 @@ func (w *worker) list(h *history.History, client int, name, title string) {
 	})
 }
 
-// rows is a page of entries as a history has it.
+// rows formats entries for a history.
 func rows(all []api.Entry) string {
 	var b strings.Builder
 	for _, e := range all {
@@ -116,8 +116,8 @@ func rows(all []api.Entry) string {
 	return b.String()
 }
 
-// Registers and lists under leaders that are killed and paused. Each round has entries and
-// lists of its own, so that what is never known of one round does not make the next one hard to check.
+// Registers and lists stay linearizable while leaders are killed and paused. Each round uses new entries and lists, so that its
+// unknown outcomes do not slow down the next round's check.
 func TestE2ELinearizable(t *testing.T) {
 	g := newGroup(t, 3)
 	var regs, adds history.History
@@ -177,7 +177,7 @@ func linearRound(t *testing.T, g *group, round int, regs, adds *history.History)
 	settle(t, adds, g.nodes[0], names)
 }
 
-// settle reads the lists once more when all is quiet.
+// settle reads the lists once more after the load has stopped.
 func settle(t *testing.T, h *history.History, n *node, names []string) {
 	t.Helper()
 	for _, name := range names {
@@ -189,7 +189,7 @@ func settle(t *testing.T, h *history.History, n *node, names []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h.Settle(name, [2]string{rows(all)}) // books have two lists, of which the other is not used here
+		h.Settle(name, [2]string{rows(all)}) // the book's second list is unused here
 	}
 }
 

@@ -10,9 +10,8 @@ import (
 	"time"
 )
 
-// load writes entries with titles of their own over all nodes until it is stopped, and
-// remembers what it was told of each. Half of its workers send a key and try again at the next
-// node until they are told yes; the others try once and believe the outcome they are given.
+// load writes entries with unique titles to all nodes until it is stopped, and records each outcome. Half of its workers send a
+// key and retry on the next node until they succeed. The others try once and trust the reported outcome.
 type load struct {
 	t     *testing.T
 	nodes []*node
@@ -23,8 +22,8 @@ type load struct {
 
 	mu    sync.Mutex
 	acked map[string]bool // titles that were acknowledged
-	no    map[string]bool // titles that were said to be not applied
-	last  time.Time       // when something was acknowledged last
+	no    map[string]bool // titles reported as not applied
+	last  time.Time       // time of the last acknowledgement
 	pause time.Duration   // the longest time without an acknowledged write, over all nodes
 }
 
@@ -36,7 +35,7 @@ func startLoad(t *testing.T, nodes []*node, workers int) *load {
 	return startNamedLoad(t, nodes, workers, "")
 }
 
-// startNamedLoad is for more loads than one: their titles begin with a name.
+// startNamedLoad prefixes the titles with name, so that a test can run several loads.
 func startNamedLoad(t *testing.T, nodes []*node, workers int, name string) *load {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &load{t: t, nodes: nodes, ctx: ctx, stop: stop, acked: map[string]bool{}, no: map[string]bool{}}
@@ -65,7 +64,7 @@ func (l *load) end() {
 
 // send tries once. Its answer is "yes", "no" (certainly not applied) or "" (not known).
 func (l *load) send(n *node, w int, title, key string) string {
-	// Not the load's context: a request in flight when the load is stopped is waited for.
+	// Do not use the load's context. Requests in flight must finish when the load stops.
 	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
 	defer cancel()
 	header := []string{"Prefer", "wait=1"}
@@ -75,7 +74,7 @@ func (l *load) send(n *node, w int, title, key string) string {
 	a, err := n.request(ctx, "POST", entriesPath(loadList(w)), newEntry(title), header...)
 	switch {
 	case err != nil:
-		l.rest() // it is down, or was killed: the others need not be flooded meanwhile
+		l.rest() // the node is down; avoid flooding the others
 		return ""
 	case a.status == 201:
 		return "yes"
@@ -137,7 +136,7 @@ func (l *load) ack(title string) {
 	l.acks.Add(1)
 }
 
-// waitAcks waits until so many more writes have been acknowledged.
+// waitAcks waits until the given number of additional writes is acknowledged.
 func (l *load) waitAcks(more int64) {
 	l.t.Helper()
 	goal := l.acks.Load() + more
@@ -149,8 +148,8 @@ func (l *load) waitAcks(more int64) {
 	})
 }
 
-// verify ends the load and counts, on each of nodes: what was acknowledged is there once, what
-// was said to be not applied is not there, and nothing is there twice.
+// verify stops the load and checks each node. Acknowledged writes must be stored, refused writes must be absent, and nothing may
+// be stored twice.
 func (l *load) verify(nodes ...*node) {
 	l.t.Helper()
 	l.end()

@@ -17,7 +17,7 @@ func TestE2EJoinByCommand(t *testing.T) {
 	n1.add("bob", "before")
 	n2 := newNode(t, "n2")
 	n2.start()
-	waitReady(t, n2) // a group of one of its own
+	waitReady(t, n2) // a separate one-node cluster
 	wantCommand(t, 0, "join", n1.HTTP, "--server", n2.HTTP)
 	g.nodes = append(g.nodes, n2)
 	g.waitVoters(2)
@@ -26,13 +26,13 @@ func TestE2EJoinByCommand(t *testing.T) {
 	n2.add("bob", "after")
 	n1.wantTitles("bob", []string{"before", "after"})
 
-	// It stays a member over a restart with the flags it began with, which name no group.
+	// It stays a member after a restart with its original flags, which name no cluster.
 	n2.term()
 	n2.start()
 	g.waitReady(n2)
 	g.waitVoters(2)
 
-	// A node that holds entries would lose them: it is refused, and is what it was.
+	// A node that holds entries would lose them by joining. It is refused and left unchanged.
 	full := newNode(t, "full")
 	full.start()
 	waitReady(t, full)
@@ -46,8 +46,8 @@ func TestE2EJoinByCommand(t *testing.T) {
 	g.waitVoters(2)
 }
 
-// Three machines become one cluster by a token, which one of them gets from its standard input. The secret is in no log. A new
-// machine then takes the place of one that died.
+// Three machines form a cluster with a token, which one of them reads from standard input. The secret appears in no log. A new
+// machine then replaces a dead one.
 func TestE2EJoinByToken(t *testing.T) {
 	g := newGroup(t, 1)
 	token := strings.TrimSpace(wantCommand(t, 0, "token", "--server", g.nodes[0].HTTP))
@@ -136,7 +136,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 		t.Errorf("%d groups were founded", len(groups))
 	}
 
-	// The same flags again, on folders that hold a group now, found nothing.
+	// Restarting with the same flags does not create a new cluster.
 	for _, n := range g.nodes {
 		n.Kill()
 	}
@@ -152,7 +152,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 		}
 	}
 
-	// A fourth with the flags of the three joins them.
+	// A fourth node with the same flags joins the cluster.
 	n4 := newNode(t, "n4", g.nodes[0].Args...)
 	n4.start()
 	g.nodes = append(g.nodes, n4)
@@ -161,7 +161,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 	n4.wantTitles("bob", []string{"n1", "n2", "n3"})
 }
 
-// A node whose folder was wiped forgot whom it voted for: it may not come back under its old name.
+// A node with a wiped folder has forgotten its vote, so it must not rejoin under its old name.
 func TestE2EWipedFolder(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -182,7 +182,7 @@ func TestE2EWipedFolder(t *testing.T) {
 		n.add("bob", n.ID)
 	}
 
-	// As another node it is welcome, once the old one is taken out.
+	// It can join under a new name once the old member is removed.
 	wantCommand(t, 0, "remove", wiped.ID, "--server", rest[0].HTTP)
 	wiped.ID = "n4"
 	wiped.start()
@@ -204,8 +204,7 @@ func TestE2EOneFolderTwoProcesses(t *testing.T) {
 	first.add("bob", "undisturbed")
 }
 
-// An address that is used again leads to a node of another group: neither side may take the
-// other's log.
+// A node of another cluster reuses a member's address. Neither cluster may accept the other's log.
 func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
 	leftOutOfShortRace(t)
 	ours := newGroup(t, 3)
@@ -228,7 +227,7 @@ func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
 	for _, n := range rest {
 		n.wantTitles("theirs", nil)
 	}
-	// Its founder is asked to join ours: it has an entry, and its ID and address are taken.
+	// The foreign node cannot join our cluster. It has an entry, and its ID and address are taken.
 	if _, _, code := command(t, "join", rest[0].HTTP, "--server", stranger.HTTP); code != 4 {
 		t.Errorf("join of a node of another group: exit code %d, want 4", code)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The public address of a cloud machine is often that of a router, which translates it. setup finds out whether the port for nodes is open there.
+// A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.
 func TestE2ESetupBehindNAT(t *testing.T) {
 	if _, err := exec.LookPath("nft"); err != nil {
 		t.Skip(err)
@@ -17,7 +17,7 @@ func TestE2ESetupBehindNAT(t *testing.T) {
 	cloud, router, elsewhere := m[0], m[1], m[2]
 	for _, at := range []*machine{cloud, elsewhere} {
 		at.knows("203.0.113.9 todo.example.org\n")
-		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // nobody signs certificates here
+		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // no ACME server in this test
 	}
 	cloud.run("ip route add default via 10.77.0.2", "")
 	router.run("ip addr add 203.0.113.9/24 dev eth0", "")

@@ -1,5 +1,5 @@
-// The tests named TestE2E run real todod processes and do to them what happens to servers: kill -9, pauses, wiped folders, cut
-// networks. They wait for conditions, never for durations. deploy/chaos does more of it under load.
+// The TestE2E tests subject real todod processes to kill -9, pauses, wiped folders and network partitions. They wait for
+// conditions, never for durations. deploy/chaos injects more faults, under load.
 package main_test
 
 import (
@@ -53,7 +53,7 @@ func freeAddr(t *testing.T) string {
 	return addr
 }
 
-// waitFor polls until cond returns nil, and fails with what it last returned.
+// waitFor polls until cond returns nil. On timeout it fails with the last error.
 func waitFor(t *testing.T, what string, cond func() error) {
 	t.Helper()
 	if err := poll(patience, cond); err != nil {
@@ -67,7 +67,7 @@ func poll(most time.Duration, cond func() error) error {
 	return localnode.Until(ctx, cond)
 }
 
-// node is a node that ends with its test.
+// node is a todod process that is killed when its test ends.
 type node struct {
 	*localnode.Node
 	t     *testing.T
@@ -111,14 +111,14 @@ func (n *node) wantExit(code int) {
 	}
 }
 
-// term is SIGTERM, which must end the process cleanly.
+// term sends SIGTERM and expects a clean exit.
 func (n *node) term() {
 	n.t.Helper()
 	n.Signal(syscall.SIGTERM)
 	n.wantExit(0)
 }
 
-// command runs todod with args to its end and returns what it printed and its exit code.
+// command runs todod with args and returns its output and exit code.
 func command(t *testing.T, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	return runCommand(t, exec.Command(program(t, "todod"), args...))
@@ -141,7 +141,7 @@ func runCommand(t *testing.T, cmd *exec.Cmd) (stdout, stderr string, code int) {
 	return out.String(), errs.String(), p.Code
 }
 
-// wantCommand runs todod with args, which must end with the code given.
+// wantCommand runs todod with args and expects the given exit code.
 func wantCommand(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	out, errs, got := command(t, args...)

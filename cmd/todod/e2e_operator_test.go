@@ -8,12 +8,12 @@ import (
 	"todod/httpapi/api"
 )
 
-// nodesComeAndGo: the operator's part of the day.
+// nodesComeAndGo exercises the operator's routes.
 func (d *day) nodesComeAndGo() {
 	ctx := d.t.Context()
 	_, err := d.c.SetSettings(ctx, api.Settings{TrashDays: 90, EventsMiB: 64})
 	d.ok(err)
-	for _, n := range d.nodes { // it has no rev that a stale read could ask for
+	for _, n := range d.nodes { // settings have no rev that a stale read could wait for
 		waitFor(d.t, "the settings at "+n.ID, func() error {
 			a, err := n.get("/v1/cluster/settings?consistency=stale")
 			if err == nil && a.body != `{"trash_days":90,"events_mib":64}`+"\n" {
@@ -61,7 +61,7 @@ func (d *day) nodesComeAndGo() {
 	}
 }
 
-// votes says whether a node votes, as those see it that the day continues at.
+// votes calls group.votes with the nodes that the day still uses.
 func (d *day) votes(n *node, want bool) error {
 	return (&group{t: d.t, nodes: d.nodes}).votes(n, want)
 }

@@ -19,11 +19,11 @@ func powerCycles(t *testing.T) int {
 	return rounds(8, 3)
 }
 
-// The power of all nodes fails, or of one, at any moment: in the middle of writes, of a start, of the founding of the group. Whatever
-// was not synced is lost in part. No node refuses to start, and nothing that was acknowledged is gone.
+// One node or all nodes lose power at random: during writes, startup or cluster creation. Unsynced data is partly lost. Every
+// node must restart, and no acknowledged write may be lost.
 func TestE2EPowerLoss(t *testing.T) {
 	leftOutOfShortRace(t)
-	const life = 20 // cycles of one group
+	const life = 20 // power cycles per cluster
 	seed := uint64(time.Now().UnixNano())
 	if text := os.Getenv("TODOD_POWER_SEED"); text != "" {
 		n, err := strconv.ParseUint(text, 10, 64)
@@ -67,7 +67,7 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 		}
 		g.nodes = append(g.nodes, n)
 	}
-	t.Cleanup(func() { // before their disks are taken away
+	t.Cleanup(func() { // before their disks are unmounted
 		for _, n := range g.nodes {
 			n.Kill()
 		}
@@ -79,7 +79,7 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 			victims = g.nodes[dice.IntN(3):][:1]
 		}
 		disk, changes := disks[victims[dice.IntN(len(victims))]], 1+dice.IntN(60)
-		early := cycle == 0 || dice.IntN(3) == 0 // in the middle of the founding, or of a start
+		early := cycle == 0 || dice.IntN(3) == 0 // fail during cluster creation or startup
 		var down <-chan struct{}
 		if early {
 			down = disk.failAfter(changes)
@@ -112,6 +112,6 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 		d.mu.Lock()
 		t.Logf("%s: %d syncs; of what was not synced %d sectors were kept and %d lost", n.ID, d.syncs, d.kept, d.lost)
 		d.mu.Unlock()
-		n.term() // before its disk is taken away
+		n.term() // before its disk is unmounted
 	}
 }

@@ -4,11 +4,11 @@ package main_test
 
 import "testing"
 
-// The processes are built like the test: under -race both are watched.
+// With -race, the programs under test are also built with the race detector.
 const raceFlag = "-race"
 
-// leftOutOfShortRace is for stories in which each process does little, and one thing at a time; those under load
-// stay. `make race SHORT=` has them too.
+// leftOutOfShortRace skips a test in the short race run. Use it for tests with little concurrency, not for tests under load.
+// `make race SHORT=` runs all tests.
 func leftOutOfShortRace(t *testing.T) {
 	if testing.Short() {
 		t.Skip("left out of the short run under the race detector")

@@ -16,19 +16,19 @@ import (
 	"time"
 )
 
-// rawRequest is what is sent on a bare connection, followed by a request that asks for the end of the connection and
-// is answered 404: where one reads on past a request that is not clear, it is that or something worse.
+// rawRequest is sent on a raw TCP connection, followed by a sentinel request that gets 404 and closes the connection. The
+// sentinel reveals whether the server kept reading after an ambiguous request.
 type rawRequest struct {
 	name string
 	text string
-	want []int // the answers until the connection is closed, that of the last request too
+	want []int // the statuses until the connection closes, including the sentinel's
 }
 
-// rawRequests are the shapes in which requests were smuggled past proxies, and other abuse of the protocol. HOST stands for the
-// node's address, and SMUGGLED for a whole request that writes.
+// rawRequests are known request smuggling attacks and other protocol abuse. HOST stands for the node's address, and SMUGGLED for
+// a complete write request.
 var rawRequests = []rawRequest{
 	{"as it should be", post + "Content-Length: 13\r\n\r\n{\"title\":\"a\"}", []int{201, 404}},
-	// RFC 9112, 6.1: which of both holds is what proxies disagree about, so nothing may follow.
+	// Proxies disagree about which header applies, so the connection must be closed (RFC 9112, 6.1).
 	{"length and chunked", post + "Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"chunked and length", post + "Transfer-Encoding: chunked\r\nContent-Length: 4\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"folded chunked", post + "Content-Length: 4\r\nTransfer-Encoding:\r\n chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
@@ -103,14 +103,14 @@ func floodOfNames() string {
 	return b.String()
 }
 
-// bomb is a gigabyte of zeros in a megabyte.
+// bomb is a gigabyte of zeros, compressed to a megabyte.
 var bomb = sync.OnceValue(func() string {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	zeros := make([]byte, 1<<20)
 	for range 900 {
 		if _, err := w.Write(zeros); err != nil {
-			panic(err) // a buffer takes everything
+			panic(err) // writes to a buffer cannot fail
 		}
 	}
 	if err := w.Close(); err != nil {
@@ -119,8 +119,8 @@ var bomb = sync.OnceValue(func() string {
 	return b.String()
 })
 
-// All of it at once at one node of a group that works meanwhile: each is answered as it should be, nothing of it is
-// taken for another request, and the processes are the same and equal afterwards.
+// All raw requests go to one node of a busy cluster at once. Each gets the expected responses, no smuggled request runs, and the
+// nodes stay up and consistent.
 func TestE2ERawRequests(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -156,7 +156,7 @@ func (n *node) say(text string) (got []int, err error) {
 	}
 	defer c.Close()
 	c.SetDeadline(time.Now().Add(patience))
-	go io.WriteString(c, text) // it may stop reading in the middle
+	go io.WriteString(c, text) // the node may stop reading early
 	for in := bufio.NewReader(c); ; {
 		res, err := http.ReadResponse(in, nil)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// shown is what todod recover --show --output json prints, as far as it is looked at here.
+// shown holds the fields of todod recover --show --output json that the test uses.
 type shown struct {
 	ID        string `json:"id"`
 	Group     string `json:"group"`
@@ -31,9 +31,8 @@ func (n *node) show() (s shown) {
 	return s
 }
 
-// A group loses all its processes, and two of its three machines are given up. The best survivor goes on as a group of one;
-// the two come back after all, a majority of the old group, and are strangers to it; then they
-// join it.
+// All nodes die, and two of the three are given up. The best survivor becomes a one-node cluster. The other two return as a
+// majority of the old cluster and stay separate from the new one. Finally they join it.
 func TestE2ERecover(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -109,7 +108,7 @@ func TestE2ERecover(t *testing.T) {
 			t.Errorf("%s has %d entries of the old group, %v", n.ID, len(all), err)
 		}
 	}
-	// Somebody tries to recover a member of the new group into it: there is nothing to gain.
+	// recover --join refuses a node that already belongs to the new cluster.
 	n := g.others(best)[0]
 	n.term()
 	if _, stderr, code := command(t, "recover", "--join", best.HTTP, "--data", n.Data); code != 4 || !strings.Contains(stderr, "same cluster") {
@@ -117,7 +116,7 @@ func TestE2ERecover(t *testing.T) {
 	}
 }
 
-// oldMajorityComesBack starts the two nodes that were given up; they are a group, and not the new one.
+// oldMajorityComesBack starts the two abandoned nodes. They form the old cluster, separate from the new one.
 func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 	old := &group{t: t, nodes: g.others(best)}
 	for _, n := range old.nodes {

@@ -15,7 +15,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// hook is a webhook that notes which messages came.
+// hook is a webhook that records its messages.
 type hook struct {
 	*httptest.Server
 	mu   sync.Mutex
@@ -56,7 +56,7 @@ func (h *hook) ids(title string) (messages, ids int) {
 	return len(all), len(slices.Compact(all))
 }
 
-// rang returns how often each to-do rang since the cluster began, with the instant of the last alarm.
+// rang returns the alarm times of each to-do since the cluster was created.
 func (g *group) rang() map[string][]time.Time {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -67,7 +67,7 @@ func (g *group) rang() map[string][]time.Time {
 	if err != nil {
 		g.t.Fatal(err)
 	}
-	// A change of the test's own marks the end of what there is to read.
+	// A sentinel entry marks the end of the changes to read.
 	end := fmt.Sprint("end ", time.Now().UnixNano())
 	if _, _, err := c.AddEntry(ctx, "end", api.NewEntry{Title: end}, api.WriteOptions{}); err != nil {
 		g.t.Fatal(err)
@@ -89,8 +89,8 @@ func (g *group) rang() map[string][]time.Time {
 	return nil
 }
 
-// An alarm rings once, and a webhook gets it once or again with the same ID: with a leader that dies shortly before it, after it
-// rang, or while it is being sent, and after all nodes were off at that time.
+// An alarm fires once, and any redelivery to a webhook has the same ID. This holds if the leader dies just before, after or
+// during delivery, and if all nodes were down at the due time.
 func TestE2ERemindersThroughFailovers(t *testing.T) {
 	g := startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") })
 	h := newHook(t)
@@ -130,7 +130,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	arrived("before")
 	revive(leader)
 
-	// The leader dies while the webhook is being answered, so nobody recorded that it was delivered.
+	// The leader dies during the webhook call, so the delivery is not recorded.
 	var once sync.Once
 	killed := make(chan *node, 1)
 	leader = g.leader()

@@ -11,7 +11,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// doers do one entry again and again, each time under a key until they are told yes, at one node after the other.
+// doers are clients that complete one entry repeatedly. They retry each completion with its key, rotating through the nodes.
 type doers struct {
 	t    *testing.T
 	ctx  context.Context
@@ -19,7 +19,7 @@ type doers struct {
 	done sync.WaitGroup
 
 	mu    sync.Mutex
-	dates map[string]int // what they were told that it is due next, and by whom
+	dates map[string]int // the next due dates in the responses, each with its worker
 	acks  chan struct{}
 }
 
@@ -39,7 +39,7 @@ func (d *doers) run(g *group, w int) {
 				d.t.Errorf("done at %d: %d %s", w, a.status, a.body)
 				return
 			}
-			<-time.After(2 * time.Millisecond) // it is down, or has no leader: it need not be flooded
+			<-time.After(2 * time.Millisecond) // the node is down or has no leader; avoid flooding it
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (d *doers) told(w int, a answer) {
 	}
 }
 
-// waitDone waits until it was done so many times more.
+// waitDone waits for the given number of additional completions.
 func (d *doers) waitDone(more int) {
 	d.t.Helper()
 	for range more {
@@ -73,8 +73,8 @@ func (d *doers) waitDone(more int) {
 	}
 }
 
-// An entry that repeats is done at all nodes at once, from replicas that may be behind, while the leader is killed. Each
-// time counts once: nobody's is lost, and none is counted twice.
+// A repeating entry is completed concurrently on all nodes, whose replicas may lag, while the leader is killed. Every completion
+// counts exactly once.
 func TestE2EDoingWhatRepeats(t *testing.T) {
 	g := newGroup(t, 3)
 	body := `{"title":"Bins","date":"2090-01-01","repeat":"FREQ=DAILY;COUNT=900000"}`

@@ -10,7 +10,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// The lists of a lost group come back in a new one, with their order, the filters and the muted lists.
+// A restore into a new cluster brings back the lists, their order, the filters and the muted lists.
 func TestE2ERestoreIntoANewGroup(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 1)
@@ -52,7 +52,7 @@ func TestE2ERestoreIntoANewGroup(t *testing.T) {
 	}
 	fresh.wantSameHashes(fresh.nodes...)
 
-	// A node that joins later gets what was restored.
+	// A node that joins later gets the restored data.
 	n4 := newNode(t, "n4", "--join", fresh.nodes[0].HTTP)
 	n4.start()
 	fresh.nodes = append(fresh.nodes, n4)

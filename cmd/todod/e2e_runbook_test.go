@@ -31,7 +31,7 @@ func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	return &runbook{t: t, on: on, lines: lines, left: slices.Clone(lines)}
 }
 
-// run runs a line, which the page must have, and checks that the output contains a text.
+// run runs a line that must appear in the README, and checks that the output contains a text.
 func (r *runbook) run(line, says string) string {
 	r.t.Helper()
 	if !slices.Contains(r.lines, line) {
@@ -46,7 +46,7 @@ func (r *runbook) run(line, says string) string {
 	return out
 }
 
-// replaced gives a machine an empty disk, with a node as it is installed.
+// replaced gives a machine an empty disk and a freshly installed node.
 func (m *machine) replaced(id string) {
 	m.t.Helper()
 	m.node.Kill()
@@ -56,14 +56,14 @@ func (m *machine) replaced(id string) {
 	m.start(id)
 }
 
-// A cluster is installed and survives a dead machine, a lost password, a stolen machine, the loss of the majority and the loss of
-// everything, by the commands that deploy/README.md prints.
+// The commands in deploy/README.md install a cluster and recover from a dead machine, a lost password, a stolen machine, the loss
+// of the majority and the loss of all nodes.
 func TestE2ERunbook(t *testing.T) {
 	m := newMachines(t, 4, "10.77.0")
 	person := m[3]
 	for i, at := range m {
 		at.knows("10.77.0.1 todo.example.org\n")
-		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // nobody signs certificates here
+		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // no ACME server in this test
 		if at != person {
 			at.start([]string{"n1", "n2", "n3"}[i])
 		}
@@ -87,7 +87,7 @@ func TestE2ERunbook(t *testing.T) {
 	person.run("todo add home Milk", "Milk")
 	healthy("3")
 
-	m[2].replaced("n3") // it is dead, and its successor has its name
+	m[2].replaced("n3") // n3 is dead, and its replacement has the same name
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	healthy("3")
@@ -95,7 +95,7 @@ func TestE2ERunbook(t *testing.T) {
 	signIn(r.run("n1$ sudo todod user reset ann", "https://"))
 	person.run("todo ls home", "Milk")
 
-	// Somebody takes n3. The cluster replaces the certificates that it signed, while it runs.
+	// n3 is stolen. The running cluster replaces the certificates that it signed.
 	person.run("curl -sk https://10.77.0.1/ca.pem -o old.pem", "")
 	person.run("curl -s --cacert old.pem https://10.77.0.2/readyz", "OK")
 	m[2].node.Kill()

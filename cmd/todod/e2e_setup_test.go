@@ -13,7 +13,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// machine is a network namespace with an address of its own, which runs a node.
+// machine is a network namespace with its own IP address that runs a node.
 type machine struct {
 	t    *testing.T
 	name string // of the namespace
@@ -23,7 +23,7 @@ type machine struct {
 	node *localnode.Process
 }
 
-// networks counts what newMachines made.
+// networks counts the calls to newMachines.
 var networks atomic.Int32
 
 // newMachines connects n machines by a switch, with addresses that begin with network.
@@ -35,7 +35,7 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 	if out, err := exec.Command("ip", "netns").CombinedOutput(); err != nil {
 		t.Skipf("this machine has no network namespaces: %v %s", err, out)
 	}
-	// The kernel removes the devices of an earlier test a moment after its namespaces, so each test has names of its own.
+	// Each test needs unique names, because the kernel removes an earlier test's devices shortly after its namespaces.
 	id := fmt.Sprintf("td%d%c", os.Getpid()%100_000, 'a'+networks.Add(1))
 	ip := func(line string, args ...any) {
 		t.Helper()
@@ -61,7 +61,7 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 	return all
 }
 
-// start runs a node as it is installed: no flag names an address.
+// start runs a node as after installation, without address flags.
 func (m *machine) start(id string) {
 	m.t.Helper()
 	cmd := m.command("todod serve --id " + id)
@@ -69,7 +69,7 @@ func (m *machine) start(id string) {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	defer log.Close() // the process has its own
+	defer log.Close() // the child has its own descriptor
 	cmd.Stderr = log
 	if m.node, err = localnode.StartProcess(cmd, nil); err != nil {
 		m.t.Fatal(err)
@@ -86,7 +86,7 @@ func (m *machine) start(id string) {
 	})
 }
 
-// command returns a command line for this machine. Root's sudo does nothing.
+// command returns a command that runs on this machine. It drops sudo, because the test runs as root.
 func (m *machine) command(line string) *exec.Cmd {
 	args := strings.Fields(strings.TrimPrefix(strings.TrimSpace(line), "sudo "))
 	if args[0] == "todod" || args[0] == "todo" {
@@ -109,7 +109,7 @@ func (m *machine) try(line string) (string, error) {
 	return string(out), nil
 }
 
-// run runs a command line and checks that its output contains a text. What 'todod status' says may take a moment.
+// run runs a command line and checks that its output contains a text. It polls 'todod status', which may lag.
 func (m *machine) run(line, says string) string {
 	m.t.Helper()
 	out, err := m.try(line)
@@ -123,8 +123,8 @@ func (m *machine) run(line, says string) string {
 	return out
 }
 
-// browses opens pages in Chromium, which trusts one authority more, and checks that each contains a text. Chromium shows no page whose
-// certificate it does not trust.
+// browses opens pages in Chromium with an extra trusted CA, and checks that each contains a text. Chromium refuses pages with
+// untrusted certificates.
 func (m *machine) browses(authority, says string, urls ...string) {
 	m.t.Helper()
 	for _, name := range []string{"chromium", "certutil"} {
@@ -159,7 +159,7 @@ func printed(t *testing.T, out, begin string) string {
 	return ""
 }
 
-// Three machines at home become a cluster by the three commands that are printed, and people use it by HTTPS.
+// Three machines on a home network form a cluster with the three printed commands, and users connect over HTTPS.
 func TestE2EThreeCommands(t *testing.T) {
 	m := newMachines(t, 3, "10.77.0")
 	for i, id := range []string{"n1", "n2", "n3"} {
@@ -184,14 +184,14 @@ func TestE2EThreeCommands(t *testing.T) {
 	if out, err := m[1].try("todo ls home --server https://10.77.0.2"); err == nil || !strings.Contains(err.Error(), "does not trust") {
 		t.Errorf("without the link: %s, %v", out, err)
 	}
-	// What setup chose holds after a restart, and a second setup keeps the accounts.
+	// The addresses that setup chose survive a restart, and a second setup keeps the accounts.
 	m[0].node.Kill()
 	m[0].start("n1")
 	m[0].run("sudo todod setup", "The address for people is https://10.77.0.1")
 	m[2].run("todo ls home --server https://10.77.0.1", "Milk")
 }
 
-// What keeps setup from its work changes nothing, and is said in one sentence with the way out.
+// A failed setup changes nothing and prints one sentence with the cause and the remedy.
 func TestE2ESetupElsewhere(t *testing.T) {
 	m := newMachines(t, 1, "10.77.0")[0]
 	m.start("n1")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// side is what became of adds tried on one side of a split.
+// side records the outcomes of the adds on one side of a partition.
 type side struct {
 	mu      sync.Mutex
 	yes, no []string // acknowledged; certainly not applied
@@ -57,7 +57,7 @@ func (s *side) one(t *testing.T, n *node, list, title string) {
 	}
 }
 
-// check counts, at a node, what is there of a side's adds.
+// check compares a node's entries with the recorded outcomes.
 func (s *side) check(t *testing.T, n *node, list, prefix string) {
 	t.Helper()
 	stored := map[string]int{}
@@ -118,7 +118,7 @@ func TestE2ESplit(t *testing.T) {
 		if len(many.yes) < adds*9/10 {
 			t.Errorf("the majority acknowledged only %d of %d", len(many.yes), adds)
 		}
-		// Alone it still reads, and says of what age.
+		// The isolated node still serves reads and marks them as stale.
 		a := alone.must(200, "GET", entriesPath("bob")+"?consistency=auto&limit=1", "")
 		if a.header.Get("Todod-Consistency") != "stale" {
 			t.Errorf("a read on the lonely side was given at %q", a.header.Get("Todod-Consistency"))

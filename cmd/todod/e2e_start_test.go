@@ -11,8 +11,7 @@ import (
 	"testing"
 )
 
-// wantSentence: what a person sees of a node that cannot start is one sentence, without the
-// innards of the program. Lines of the log do not count, should it have got so far.
+// wantSentence checks that a node that cannot start prints one sentence without internal details. It ignores log lines.
 func wantSentence(t *testing.T, stderr, says string, never ...string) {
 	t.Helper()
 	line := strings.TrimSpace(logLine.ReplaceAllString(stderr, ""))
@@ -96,7 +95,7 @@ func TestE2ECannotStart(t *testing.T) {
 	}
 }
 
-// Root may write anywhere, so the program is run as somebody who may not.
+// Root can write anywhere, so the program runs as an unprivileged user.
 func TestE2EFolderWithoutRights(t *testing.T) {
 	dir := t.TempDir()
 	locked := filepath.Join(dir, "locked")
@@ -106,7 +105,7 @@ func TestE2EFolderWithoutRights(t *testing.T) {
 	bin := program(t, "todod")
 	cmd := exec.Command(bin, "serve", "--id", "n1", "--data", locked, "--http", freeAddr(t), "--raft", freeAddr(t))
 	if os.Getuid() == 0 {
-		// Nobody else can reach the folder that the program was built in.
+		// Other users cannot access the build folder.
 		program, err := os.ReadFile(bin)
 		if err != nil {
 			t.Fatal(err)

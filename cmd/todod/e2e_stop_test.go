@@ -17,8 +17,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// SIGTERM to the leader under load: it hands over, and no call of the Go client fails. All
-// nodes are restarted in turn, as in an upgrade.
+// All nodes are restarted in turn under load, as in an upgrade. The leader hands over on SIGTERM, and no call of the Go client
+// fails.
 func TestE2ERollingRestart(t *testing.T) {
 	g := newGroup(t, 3)
 	var addrs []string
@@ -38,7 +38,7 @@ func TestE2ERollingRestart(t *testing.T) {
 		wg.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				begin := time.Now()
-				// Not ctx: the last calls are to end well too.
+				// Do not use ctx, because the last calls must also succeed.
 				_, _, err := c.AddEntry(context.Background(), "rolling", api.NewEntry{Title: fmt.Sprintf("%d-%d", w, i)}, api.WriteOptions{})
 				if took := int64(time.Since(begin)); took > slowest.Load() {
 					slowest.Store(took)
@@ -78,7 +78,7 @@ func TestE2ERollingRestart(t *testing.T) {
 	t.Logf("%d calls, %d failed, the slowest took %v", calls.Load(), failed.Load(), time.Duration(slowest.Load()).Round(time.Millisecond))
 }
 
-// A node goes on when the process that reads its log has ended, and when it hangs. It also ends then, for whatever reason.
+// A node keeps running when the reader of its log hangs or exits. It can also still exit.
 func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 	reader, log, err := os.Pipe()
 	if err != nil {
@@ -111,7 +111,7 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 		return nil
 	}
 	waitFor(t, "the node, while nobody reads its log", ready)
-	second := serve(freeAddr(t)) // it cannot have the data folder
+	second := serve(freeAddr(t)) // the data folder is locked
 	if <-second.Ended; second.Code != 1 {
 		t.Errorf("a second process ended with %d", second.Code)
 	}
@@ -125,7 +125,7 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 	}
 }
 
-// A node stops at a SIGTERM that comes while it still reads its settings. A named pipe holds it there.
+// A node stops if SIGTERM arrives while it reads its settings. A named pipe blocks it at that point.
 func TestE2EStoppedWhileItStarts(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := syscall.Mkfifo(secret, 0o600); err != nil {

@@ -15,7 +15,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// tamperWith has strace do something to each sync of a running node, until undo: an error, or a delay before it.
+// tamperWith uses strace to fail or delay each sync of a running node until undo is called.
 func tamperWith(t *testing.T, n *node, inject string) (undo func()) {
 	t.Helper()
 	undo, err := localnode.Tamper(t.Context(), n.Node, inject)
@@ -26,7 +26,7 @@ func tamperWith(t *testing.T, n *node, inject string) (undo func()) {
 	return undo
 }
 
-// disk is what a node says of a member's disk.
+// disk returns this node's view of a member, including its disk state.
 func (n *node) disk(of string) (m api.Member, err error) {
 	c, err := n.cluster()
 	if err != nil {
@@ -51,7 +51,7 @@ func (n *node) waitDisk(of *node, want string) {
 	})
 }
 
-// wantRunning fails the test if one of nodes has ended.
+// wantRunning fails the test if any of the nodes has exited.
 func wantRunning(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
@@ -61,8 +61,8 @@ func wantRunning(t *testing.T, nodes ...*node) {
 	}
 }
 
-// All on one disk that hangs: none can do better than another, so all wait for it. So does the
-// follower whose disk hangs first: it says so, and the others go on.
+// A follower with a stalled disk reports it and waits while the others continue. If all disks stall, a handover cannot help, so
+// all nodes wait.
 func TestE2EStalledDisks(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -83,7 +83,7 @@ func TestE2EStalledDisks(t *testing.T) {
 	for _, n := range g.nodes {
 		n.waitDisk(n, "stalled")
 	}
-	for _, n := range g.nodes { // what was read before is read still
+	for _, n := range g.nodes { // stale reads still work
 		n.must(200, "GET", entriesPath("bob")+"?consistency=stale", "")
 	}
 	wantRunning(t, g.nodes...)
@@ -98,8 +98,7 @@ func TestE2EStalledDisks(t *testing.T) {
 	}
 }
 
-// Time that a process did not live through is no stall: not that of a leader in the middle of its
-// writes, nor that of all.
+// Time spent paused does not count as a disk stall, whether the leader is paused in mid-write or all nodes are.
 func TestE2EStoppedIsNotStalled(t *testing.T) {
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
@@ -109,7 +108,7 @@ func TestE2EStoppedIsNotStalled(t *testing.T) {
 	leader.Signal(syscall.SIGSTOP)
 	g.leader(g.others(leader)...)
 	l.waitAcks(20)
-	<-time.After(4 * time.Second) // longer than a stall: this duration is what is tested
+	<-time.After(4 * time.Second) // must exceed the stall timeout
 	leader.Signal(syscall.SIGCONT)
 	g.waitReady(leader)
 	l.waitAcks(20)
@@ -127,7 +126,7 @@ func TestE2EStoppedIsNotStalled(t *testing.T) {
 	g.wantSameHashes(g.nodes...)
 }
 
-// smallDisk is a disk of its own for a node, which can be filled and emptied.
+// smallDisk is a dedicated disk for one node. A test can fill and empty it.
 type smallDisk struct {
 	t   *testing.T
 	dir string
@@ -143,7 +142,7 @@ func newSmallDisk(t *testing.T, size string) *smallDisk {
 	return d
 }
 
-// leave fills the disk so that no more than so many bytes are free.
+// leave fills the disk until at most free bytes remain.
 func (d *smallDisk) leave(free int64) {
 	d.t.Helper()
 	var st syscall.Statfs_t
@@ -168,8 +167,8 @@ func (d *smallDisk) empty() {
 	}
 }
 
-// The disks fill one by one, and empty again: leadership goes where there is room, writes are refused
-// when there is too little of it, all else continues, and nobody is restarted.
+// The disks fill up one by one and are then emptied. Leadership moves to a node with space, and writes are refused when too few
+// nodes have any. Everything else keeps working, without restarts.
 func TestE2EFullDisks(t *testing.T) {
 	leftOutOfShortRace(t)
 	disks := map[*node]*smallDisk{}
@@ -232,13 +231,12 @@ func TestE2EFullDisks(t *testing.T) {
 	for _, n := range g.nodes {
 		n.wantTitles("bob", []string{"before", "two have room", "room again"})
 	}
-	for _, n := range g.nodes { // before their disks are taken away
+	for _, n := range g.nodes { // before their disks are unmounted
 		n.term()
 	}
 }
 
-// A follower with no room at all stops rather than write a part of an entry: with room again, it
-// starts with what it had.
+// A follower with a full disk exits rather than write a partial entry. Once there is space, it restarts with its data intact.
 func TestE2ENoRoomLeft(t *testing.T) {
 	leftOutOfShortRace(t)
 	var disk *smallDisk
@@ -272,10 +270,10 @@ func TestE2ENoRoomLeft(t *testing.T) {
 	g.waitReady(small)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
-	small.term() // before its disk is taken away
+	small.term() // before its disk is unmounted
 }
 
-// followed are the events that a node tells.
+// followed is a node's event stream.
 type followed struct {
 	t     *testing.T
 	node  string

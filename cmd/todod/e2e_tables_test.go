@@ -17,10 +17,10 @@ import (
 	"todod/httpapi/api"
 )
 
-// rare is a character that the Unicode tables of the next build know more of: see todo.NFC.
+// rare is a character that the Unicode tables of the next build treat differently. See todo.NFC.
 const rare = "\u2fe0"
 
-// zoneFile is a zone without summer time, as TZif (RFC 9636), so many seconds ahead of UTC.
+// zoneFile returns a TZif file (RFC 9636) for a zone with a fixed offset from UTC, in seconds.
 func zoneFile(ahead int32) []byte {
 	var b bytes.Buffer
 	b.WriteString("TZif" + strings.Repeat("\x00", 16))
@@ -32,7 +32,7 @@ func zoneFile(ahead int32) []byte {
 	return b.Bytes()
 }
 
-// oddZones is a folder of zone data in which it is another day in Berlin in the afternoon of UTC, and in Paris before that.
+// oddZones returns a folder of fake zone data. At any time, Berlin or Paris has a different date than UTC.
 func oddZones(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -42,9 +42,9 @@ func oddZones(t *testing.T) string {
 	return dir
 }
 
-// One node of three has other zone data and other Unicode tables, as while machines and programs are brought up to date in turn.
-// It answers as its tables say, and what each node makes of a write is what all store: through changes of the leader, the one with
-// the other tables among them, through a kill and a restore, all three have the same, and every comparison says so.
+// One of three nodes has different zone data and Unicode tables, as during a rolling upgrade. Each node prepares writes with its
+// own tables, and all nodes store the same result. The replicas stay identical through a kill, a restore and leader changes,
+// including to the odd node.
 func TestE2EOtherTables(t *testing.T) {
 	leftOutOfShortRace(t)
 	next := nextTodod(t)
@@ -77,10 +77,10 @@ func TestE2EOtherTables(t *testing.T) {
 	g.wantAgreed()
 }
 
-// worksWithTables does at a node what needs tables: names, tags, days, dates that are worked out, and filters.
+// worksWithTables sends requests that depend on the tables: names, tags, days, computed dates and filters.
 func (n *node) worksWithTables(name string) {
 	n.t.Helper()
-	list := rare + " u\u0308 " + name // by another node it may be found under another name
+	list := rare + " u\u0308 " + name // another node may normalise this name differently
 	path := entriesPath(list)
 	for i, zone := range []string{"Europe/Berlin", "Europe/Paris"} {
 		n.must(201, "POST", path, fmt.Sprintf(`{"title":"%[1]s ﬁne É","date":"2020-01-01","time":"12:00","tz":%[2]q,"tags":["a%[1]s","Å"],"repeat":"FREQ=DAILY","repeat_from":"done"}`, rare, zone))
@@ -107,7 +107,7 @@ func (n *node) worksWithTables(name string) {
 	}
 }
 
-// wantOtherTables: the third node does have other tables; else all this would prove nothing.
+// wantOtherTables checks that the third node really has different tables. Otherwise the test would prove nothing.
 func (g *group) wantOtherTables() {
 	g.t.Helper()
 	said := map[string][]string{}
@@ -139,8 +139,7 @@ func (g *group) wantOtherTables() {
 	}
 }
 
-// wantAgreed waits until each node has found itself like a majority at a mark behind all there is, and wants nobody to have
-// found anything else.
+// wantAgreed waits until every node has matched the majority at a mark after the last write. No node may report a difference.
 func (g *group) wantAgreed() {
 	g.t.Helper()
 	c, err := g.nodes[0].cluster()

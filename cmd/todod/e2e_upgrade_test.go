@@ -9,8 +9,7 @@ import (
 	"time"
 )
 
-// nextBinary builds the program that stands for the next release: fsm/version_next.go says what it
-// knows.
+// nextBinary builds a stand-in for the next release. fsm/version_next.go defines its features.
 var nextBinary = sync.OnceValues(func() (string, error) { return build("next", "-tags", "next") })
 
 func nextTodod(t *testing.T) string {
@@ -22,7 +21,7 @@ func nextTodod(t *testing.T) string {
 	return filepath.Join(bin, "todod")
 }
 
-// run stops a node in order and starts it with another program.
+// run stops a node gracefully and restarts it with another program.
 func (g *group) run(n *node, program string) {
 	g.t.Helper()
 	n.term()
@@ -31,8 +30,7 @@ func (g *group) run(n *node, program string) {
 	g.waitReady(n)
 }
 
-// wantNotYet: what only the next release knows is refused at a node, whoever leads, and nothing of it is
-// applied.
+// wantNotYet checks that a node refuses a feature of the next release and does not apply it.
 func (g *group) wantNotYet(n *node) {
 	g.t.Helper()
 	a := n.must(409, "POST", entriesPath("news"), newEntry("next: not yet"))
@@ -48,7 +46,7 @@ func (g *group) wantNotYet(n *node) {
 	}
 }
 
-// letLead has a node lead the group.
+// letLead makes a node the leader.
 func (g *group) letLead(n *node) {
 	g.t.Helper()
 	waitFor(g.t, n.ID+" to lead", func() error {
@@ -72,8 +70,8 @@ func (n *node) waitVersion(version uint64) {
 	})
 }
 
-// An upgrade of three nodes in turn under load, with a step back on the way: what only the new program
-// knows is refused until it runs everywhere, by an old leader and by a new one. Then no node can go back.
+// Three nodes are upgraded in turn under load, with one rollback. Old and new leaders refuse new features until every node runs
+// the new program. After that, no node can be rolled back.
 func TestE2EUpgrade(t *testing.T) {
 	leftOutOfShortRace(t)
 	next := nextTodod(t)
@@ -139,7 +137,7 @@ func TestE2EUpgrade(t *testing.T) {
 		pause.Round(time.Millisecond), l.longest().Round(time.Millisecond))
 }
 
-// longest is the longest time so far in which no write was acknowledged.
+// longest returns the longest gap between acknowledged writes so far.
 func (l *load) longest() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -19,13 +19,13 @@ import (
 	"todod/httpapi/api"
 )
 
-// walk goes through the API of some nodes, one after the other, and notes what of /openapi.json was asked for with
-// success: routes, parameters, fields of bodies, and of those that have an enum each value.
+// walk sends API requests to the nodes in turn and tracks the coverage of /openapi.json: the routes, parameters, body fields and
+// enum values that were used successfully.
 type walk struct {
 	t     *testing.T
-	nodes []*node     // that plain requests go to, in turn
+	nodes []*node     // receive plain requests in turn
 	turn  int         // which of them is next
-	c     *api.Client // of all nodes of the group
+	c     *api.Client // a client for all nodes
 	http  *http.Client
 	doc   walkDoc
 	paths map[string]*regexp.Regexp
@@ -34,10 +34,10 @@ type walk struct {
 	seen  map[string]bool
 	index uint64 // the highest Todod-Index so far
 
-	kept map[string]string // the lists as they were read last, which is how every node has to have them
+	kept map[string]string // the lists as last read; every node must match them
 }
 
-// walkDoc is what a walk reads of /openapi.json.
+// walkDoc is the part of /openapi.json that a walk uses.
 type walkDoc struct {
 	Paths      map[string]map[string]walkOp
 	Components struct {
@@ -85,10 +85,10 @@ func newWalk(g *group) *walk {
 	return w
 }
 
-// expects is the status that a request should be answered with, where that is an error.
+// expects is the context key for a request's expected error status.
 type expects struct{}
 
-// RoundTrip sends a request of either client and notes it.
+// RoundTrip sends a request for either client and records its coverage.
 func (w *walk) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body []byte
 	if kind := r.Header.Get("Content-Type"); r.Body != nil && (strings.HasSuffix(kind, "json") || strings.HasSuffix(kind, "urlencoded")) {
@@ -155,7 +155,7 @@ func (w *walk) noteFields(at string, value any) {
 	}
 }
 
-// all is everything that is to be walked.
+// all returns everything that the walk must cover.
 func (w *walk) all() (all []string) {
 	for path, methods := range w.doc.Paths {
 		for method, op := range methods {
@@ -193,7 +193,7 @@ func (w *walk) fields(at string, s walkSchema) (all []string) {
 	return append(all, enum(at, s)...)
 }
 
-// enum are the values that a parameter or a field can have. What is empty is as good as absent.
+// enum returns the non-empty enum values of a parameter or field.
 func enum(at string, s walkSchema) (all []string) {
 	for _, value := range s.Enum {
 		if text, ok := value.(string); ok && text != "" {
@@ -203,7 +203,7 @@ func enum(at string, s walkSchema) (all []string) {
 	return all
 }
 
-// wantAll fails for what is in the description of the API and was not walked since the last time.
+// wantAll fails if any part of the API was not covered since the last call.
 func (w *walk) wantAll() {
 	w.t.Helper()
 	all := w.all()
@@ -220,13 +220,13 @@ func (w *walk) wantAll() {
 	clear(w.seen)
 }
 
-// next is the node whose turn it is.
+// next returns the next node in the rotation.
 func (w *walk) next() *node {
 	w.turn++
 	return w.nodes[w.turn%len(w.nodes)]
 }
 
-// send sends a plain request to the node whose turn it is, and wants a status.
+// send sends a plain request to the next node and checks the status.
 func (w *walk) send(status int, method, path, body string, header ...string) answer {
 	w.t.Helper()
 	return w.sendTo(w.next(), status, method, path, body, header...)
@@ -259,16 +259,16 @@ func (w *walk) sendTo(n *node, status int, method, path, body string, header ...
 	return a
 }
 
-// ask is send for what should succeed.
+// ask is like send but expects success.
 func (w *walk) ask(method, path, body string, header ...string) answer {
 	w.t.Helper()
 	return w.send(200, method, path, body, header...)
 }
 
-// made is when an answer was made, which some say.
+// made matches the timestamp in some responses.
 var made = regexp.MustCompile(`"made":"[^"]*"`)
 
-// read reads at each level, at one node after the other, all that was acknowledged so far: the answers must be equal.
+// read reads path at each consistency level, rotating through the nodes. The responses must be current and equal.
 func (w *walk) read(path string, query ...string) string {
 	w.t.Helper()
 	q := url.Values{}
@@ -308,7 +308,7 @@ func (w *walk) page(path string, query []string, titles ...string) (next string)
 	return page.Next
 }
 
-// has checks the titles of a list, and remembers all of it: it must be so on every node when the day is over.
+// has checks the titles of a list and saves its content, which every node must match at the end of the day.
 func (w *walk) has(list string, titles ...string) {
 	w.t.Helper()
 	w.page(entriesPath(list), []string{"limit", "1000"}, titles...)
@@ -319,7 +319,7 @@ func (w *walk) keep(list string) {
 	w.kept[list] = w.ask("GET", entriesPath(list)+"?limit=1000", "").body
 }
 
-// restored checks each list after a restore: the same as before, but for its revs.
+// restored checks that each list is unchanged after a restore, except for its revs.
 func (w *walk) restored() {
 	w.t.Helper()
 	for list, was := range w.kept {
@@ -343,7 +343,7 @@ func (w *walk) same(nodes ...*node) {
 	}
 }
 
-// entry is what a write through the Go client answered, which must have succeeded.
+// entry returns the result of a write by the Go client, and fails the test on error.
 func (w *walk) entry(e api.Entry, _ api.Meta, err error) api.Entry {
 	w.t.Helper()
 	w.ok(err)
@@ -357,7 +357,7 @@ func (w *walk) ok(err error) {
 	}
 }
 
-// decoded is the JSON of an answer.
+// decoded decodes the JSON body of a response.
 func decoded[T any](w *walk, a answer) (out T) {
 	w.t.Helper()
 	dec := json.NewDecoder(strings.NewReader(a.body))
@@ -368,7 +368,7 @@ func decoded[T any](w *walk, a answer) (out T) {
 	return out
 }
 
-// firstEvent follows a stream until it says something, and returns the data of that.
+// firstEvent returns the data of the first event in a stream.
 func (w *walk) firstEvent(path string, header ...string) string {
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(w.t.Context(), 10*time.Second)

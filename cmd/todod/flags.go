@@ -34,7 +34,7 @@ type serveFlags struct {
 	origins    []string
 	hosts      []string
 	proxies    []string
-	given      func(name string) bool // whether somebody gave a flag
+	given      func(name string) bool // reports whether the user set a flag
 	chosen     map[string]string      // flags that 'todod setup' chose
 	logLevel   string
 	logFormat  string
@@ -79,7 +79,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	}
 }
 
-// check refuses wrong flags before anything is opened.
+// check validates the flags before anything is opened.
 func (f *serveFlags) check() error {
 	c := &f.cfg
 	if c.ID != "" {
@@ -160,7 +160,7 @@ func (f *serveFlags) readSecret() error {
 	return nil
 }
 
-// joinTargets checks the value of --join: one join token, or addresses of members as --server takes them.
+// joinTargets validates --join, which is either one join token or member addresses in the format of --server.
 func joinTargets(given []string) ([]string, error) {
 	if len(given) == 0 {
 		return nil, nil
@@ -196,7 +196,7 @@ func (f *serveFlags) checkAddrs() error {
 	return err
 }
 
-// logger returns a log that writes to w.
+// logger returns a logger that writes to w.
 func (f *serveFlags) logger(w io.Writer) (*slog.Logger, error) {
 	var level slog.Level
 	if level.UnmarshalText([]byte(f.logLevel)) != nil {

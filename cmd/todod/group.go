@@ -37,7 +37,7 @@ func until(ctx context.Context, what string, is func() (bool, error)) error {
 	}
 }
 
-// say prints one fact: as a sentence, or as JSON.
+// say prints a result as a sentence or as JSON.
 func say(cmd *cobra.Command, conn *cli.Connection, fact any, format string, args ...any) error {
 	if conn.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), fact)

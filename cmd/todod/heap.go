@@ -16,9 +16,9 @@ const (
 	// gcPercent lets the heap grow to five times the live memory: 20 MB in an idle node, 40 to 90 MB in a loaded one. With
 	// Go's default of 100, collecting took a tenth of the CPU.
 	gcPercent = 400
-	// heapBound is the size in bytes from which on the heap may only grow to twice the live memory. The kernel frees the memory of
-	// a killed process before it closes its connections, which takes 0.1 to 0.2 ms per MB. During that time nobody notices that
-	// a leader is dead: with 450 MB this was most of a failover.
+	// heapBound is the size in bytes above which the heap may grow only to twice the live memory. The kernel frees a killed
+	// process's memory, at 0.1 to 0.2 ms per MB, before it closes its connections. Until then, peers do not notice that a leader
+	// is dead. With 450 MB, this delay was most of a failover.
 	heapBound = 192 << 20
 	heapEvery = time.Second
 )
@@ -46,7 +46,7 @@ func boundHeap() {
 	}()
 }
 
-// containerMemory returns the memory in bytes that the process may use by its control group (version 2) and those above it.
+// containerMemory returns the lowest memory limit, in bytes, of the process's cgroup (v2) and its ancestors.
 func containerMemory(root fs.FS) int64 {
 	most := int64(math.MaxInt64)
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
@@ -73,8 +73,8 @@ func used() int64 {
 	return int64(s[0].Value.Uint64() + s[1].Value.Uint64())
 }
 
-// heapLimit returns the memory limit for a live size. It is at least twice that size, since the process would only collect near
-// a tighter limit. It moves in steps, because setting it stops the process for a moment.
+// heapLimit returns the memory limit for a live size. It is at least twice that size, because a tighter limit would make the
+// collector run constantly. It changes in steps, because setting it briefly stops the process.
 func heapLimit(used int64) int64 {
 	const step = 32 << 20
 	return max(heapBound, (2*used+step-1)/step*step)

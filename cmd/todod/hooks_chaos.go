@@ -16,12 +16,12 @@ import (
 	"todod/server"
 )
 
-// chaosHooks lets deploy/chaos control a node. The environment sets how often the log is truncated and names a file that holds how
-// far the clock is off. SIGUSR1 returns free memory to the system.
+// chaosHooks lets deploy/chaos control a node. Environment variables set how often the log is truncated and name a file with the
+// clock offset. SIGUSR1 returns free memory to the system.
 func chaosHooks(cfg *server.Config) error {
 	free := make(chan os.Signal, 1)
 	signal.Notify(free, syscall.SIGUSR1)
-	go func() { // as long as the process
+	go func() { // runs until the process exits
 		for range free {
 			debug.FreeOSMemory()
 		}
@@ -41,7 +41,7 @@ func chaosHooks(cfg *server.Config) error {
 	}
 	var off atomic.Int64
 	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
-	go func() { // as long as the process
+	go func() { // runs until the process exits
 		for {
 			if text, err := os.ReadFile(file); err == nil {
 				if d, err := time.ParseDuration(strings.TrimSpace(string(text))); err == nil {

@@ -10,14 +10,14 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// A log has room for logLines lines that nobody has read yet. A node that ends waits logPatience for its reader.
+// A logWriter buffers up to logLines lines. On exit, the node waits up to logPatience for them to be written.
 const (
 	logLines    = 4096
 	logPatience = time.Second
 )
 
-// logWriter writes a log in the background, so that a reader that hangs does not stop the node. Lines that do not fit are lost and
-// counted.
+// logWriter writes the log in the background, so that a blocked reader cannot stall the node. When the buffer is full, it drops
+// lines and counts them.
 type logWriter struct {
 	to    io.Writer
 	lines chan []byte // nil ends the log
@@ -37,14 +37,14 @@ func (w *logWriter) run() {
 		if line == nil {
 			return
 		}
-		_, _ = w.to.Write(line) // the reader may have ended
+		_, _ = w.to.Write(line) // the reader may have exited
 		if n := w.lost.Swap(0); n > 0 {
 			fmt.Fprintf(w.to, "todod: %d lines of the log were lost, because nobody read them\n", n)
 		}
 	}
 }
 
-// Write takes a line. It never waits or fails.
+// Write queues a line. It never blocks or fails.
 func (w *logWriter) Write(line []byte) (int, error) {
 	select {
 	case w.lines <- bytes.Clone(line):
@@ -54,7 +54,7 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// say writes why the node ends.
+// say logs the reason why the node exits.
 func (w *logWriter) say(why error) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why.Error())) }
 
 // flush ends the log. It waits for the reader for up to logPatience.

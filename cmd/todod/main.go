@@ -1,4 +1,4 @@
-// Command todod is a node of a cluster that keeps to-do lists, and the tool to operate it.
+// Command todod runs a node of a replicated to-do server and provides the commands to operate the cluster.
 package main
 
 import (
@@ -17,7 +17,7 @@ func main() {
 	os.Exit(run(context.Background(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr, os.Getenv))
 }
 
-// run is the program: it returns its exit code.
+// run runs one command line and returns its exit code.
 func run(ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer, env func(string) string) int {
 	return cli.Program{Root: newRoot(env), In: stdin, Out: stdout, Err: stderr, Env: env}.Run(ctx, args)
 }
@@ -43,10 +43,10 @@ unreachable (try again later), 6 not allowed.`,
 	return root
 }
 
-// operation is what a command does with a client.
+// operation is the body of a command that needs a client.
 type operation func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error
 
-// with runs an operation with a client and a time limit.
+// with returns a RunE function that runs an operation with a client and a timeout.
 func with(conn *cli.Connection, client func() (*api.Client, error), do operation) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := client()

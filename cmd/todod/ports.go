@@ -23,16 +23,16 @@ import (
 	"todod/server/peer"
 )
 
-// ports are where clients reach a node: --http, --https and the admin socket.
+// ports holds the listeners for clients: --http, --https and the admin socket.
 type ports struct {
 	http, https net.Listener // https is nil without --https
 	all         []net.Listener
-	node        atomic.Pointer[server.Node] // nil before it is open
+	node        atomic.Pointer[server.Node] // nil until the node is open
 
 	certificates *https.Certificates
 }
 
-// openPorts opens the ports for other machines. Both speak HTTP and HTTPS, and package httpapi decides who may use which.
+// openPorts listens on --http and --https. Both accept HTTP and HTTPS. Package httpapi decides which a client may use.
 func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
 	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, Logger: log})
 	if err != nil {
@@ -58,7 +58,7 @@ func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
 	return p, nil
 }
 
-// forNodes passes nodes on that ask to join.
+// forNodes returns the protocol that hands connections from joining peers to the node.
 func (p *ports) forNodes() https.Protocol {
 	return https.Protocol{Name: peer.Protocol, TLS: func() *tls.Config {
 		if node := p.node.Load(); node != nil {
@@ -74,7 +74,7 @@ func (p *ports) close() {
 	}
 }
 
-// serve answers on all ports. The channel gets why that ended.
+// serve serves on all listeners. The channel receives each listener's final error.
 func (p *ports) serve(web *http.Server) <-chan error {
 	failed := make(chan error, len(p.all))
 	for _, l := range p.all {
@@ -95,7 +95,7 @@ func (p *ports) advertised(f *serveFlags) string {
 	return dial.HTTPS + strings.TrimSuffix(addr, ":443")
 }
 
-// keepCertificates gets and renews the certificates of the node that clients know by an address, until ctx ends.
+// keepCertificates obtains and renews the certificates for the advertised address until ctx ends.
 func (p *ports) keepCertificates(ctx context.Context, addr string) {
 	if !strings.HasPrefix(addr, dial.HTTPS) {
 		return
@@ -108,7 +108,7 @@ func (p *ports) keepCertificates(ctx context.Context, addr string) {
 	go p.certificates.Run(ctx, host, port)
 }
 
-// proxyNetworks returns the values of --proxy, which are valid.
+// proxyNetworks parses the values of --proxy, which check has validated.
 func (f *serveFlags) proxyNetworks() (networks []netip.Prefix) {
 	for _, text := range f.proxies {
 		if network, err := httpapi.ParseProxy(text); err == nil {
@@ -136,7 +136,7 @@ func listen(flag, addr string) (net.Listener, error) {
 	return nil, err
 }
 
-// openSocket listens on the admin socket. Some file systems have no sockets: then a node does without, unless --socket names one.
+// openSocket listens on the admin socket. If the file system has no sockets, it only warns, unless --socket was given.
 func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	path := cmp.Or(f.socket, filepath.Join(f.cfg.Data, id, "admin.sock"))
 	l, err := dial.ListenSocket(path)

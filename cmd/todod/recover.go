@@ -69,7 +69,7 @@ in the node's folder. If recover is interrupted, run the same command again.`,
 	return cmd
 }
 
-// surveyText describes a folder as --output json prints it.
+// surveyText describes a data folder for --output json.
 type surveyText struct {
 	ID        string       `json:"id"`
 	Group     string       `json:"group"`
@@ -102,7 +102,7 @@ func textOf(s *offline.Info) surveyText {
 	return t
 }
 
-// table describes the folder for a person.
+// table describes the folder for text output.
 func (t *surveyText) table() [][]string {
 	rows := [][]string{
 		{"node", fmt.Sprintf("%s, %s", t.ID, t.Phase)},
@@ -125,7 +125,7 @@ func (t *surveyText) table() [][]string {
 func (f *recoverFlags) look(cmd *cobra.Command) error {
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	t := textOf(s)
 	if f.conn.JSON() {
@@ -142,10 +142,10 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	}
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
-	if !s.Interrupted() { // else it was asked before
-		if err := hasLeader(cmd.Context(), s); err != nil {
+	if !s.Interrupted() { // an interrupted recovery was already confirmed
+		if err := checkNoLeader(cmd.Context(), s); err != nil {
 			return err
 		}
 		if !f.yes {
@@ -156,13 +156,13 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	}
 	done, err := offline.Recover(f.data, f.id)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	return f.say(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
 		done.ID, done.Group, done.Aside)
 }
 
-// ask shows what there is and asks whether to continue.
+// ask shows the state of the folder and asks for confirmation.
 func (f *recoverFlags) ask(cmd *cobra.Command, s *offline.Info) error {
 	t, out := textOf(s), cmd.ErrOrStderr()
 	if err := cli.Table(out, t.table()); err != nil {
@@ -180,7 +180,7 @@ Type the name of this node to continue: `, cli.Safe(s.ID))
 	return nil
 }
 
-// rejoin keeps the old files aside, so that the node joins the new cluster when it starts.
+// rejoin moves the old files aside, so that the node joins the new cluster when it starts.
 func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 	targets, err := joinTargets(f.join)
 	if err != nil {
@@ -189,16 +189,16 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 	addrs := joining.Addrs(targets...)
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	if !s.Interrupted() {
-		if err := anotherGroup(cmd.Context(), s, addrs); err != nil {
+		if err := checkOtherCluster(cmd.Context(), s, addrs); err != nil {
 			return err
 		}
 	}
 	done, err := offline.RecoverJoin(f.data, f.id, targets)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	if done.Aside == "" {
 		return f.say(cmd, done, "%s joins the cluster of %s when you start it", done.ID, addrs[0])
@@ -214,8 +214,8 @@ func (f *recoverFlags) say(cmd *cobra.Command, done *offline.Recovered, format s
 // lookTimeout limits the requests to other nodes.
 const lookTimeout = 2 * time.Second
 
-// hasLeader fails if another node of the cluster knows a leader: then there is nothing to recover.
-func hasLeader(ctx context.Context, s *offline.Info) error {
+// checkNoLeader fails if another member knows a leader, because then there is nothing to recover.
+func checkNoLeader(ctx context.Context, s *offline.Info) error {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	leads := make(chan string, len(s.Members))
@@ -239,8 +239,8 @@ func hasLeader(ctx context.Context, s *offline.Info) error {
 	}
 }
 
-// anotherGroup checks that one of the targets belongs to another cluster than the files of this node.
-func anotherGroup(ctx context.Context, s *offline.Info, targets []string) (err error) {
+// checkOtherCluster checks that a target belongs to a different cluster than this node's files.
+func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
 	defer cancel()
 	for _, addr := range targets {

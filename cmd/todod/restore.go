@@ -54,7 +54,7 @@ terminal, restore asks first.`,
 		if err != nil {
 			return err
 		}
-		shown := shownFile{file, progress(cmd, about.Size)}
+		shown := progressFile{file, progress(cmd, about.Size)}
 		res, err := c.Restore(cmd.Context(), shown, about.Size, foreign)
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ func wholeBackup(cmd *cobra.Command, name string) (*os.File, error) {
 	return f, nil
 }
 
-// ask asks a person at a terminal. Without one it does nothing.
+// ask asks for confirmation at a terminal. Without a terminal it succeeds.
 func ask(cmd *cobra.Command, what string) error {
 	if !cli.Terminal(cmd.InOrStdin()) || !cli.Terminal(cmd.ErrOrStderr()) {
 		return nil
@@ -108,13 +108,13 @@ func ask(cmd *cobra.Command, what string) error {
 	return nil
 }
 
-// shownFile is a file that shows how much of it was read.
-type shownFile struct {
+// progressFile is a file that reports reads to a progress meter.
+type progressFile struct {
 	*os.File
 	meter io.Writer
 }
 
-func (s shownFile) Read(b []byte) (int, error) {
+func (s progressFile) Read(b []byte) (int, error) {
 	n, err := s.File.Read(b)
 	if n > 0 {
 		_, _ = s.meter.Write(b[:n])
@@ -122,7 +122,7 @@ func (s shownFile) Read(b []byte) (int, error) {
 	return n, err
 }
 
-func (s shownFile) Seek(to int64, whence int) (int64, error) {
+func (s progressFile) Seek(to int64, whence int) (int64, error) {
 	if m, ok := s.meter.(*meter); ok {
 		m.done = 0
 	}

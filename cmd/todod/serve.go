@@ -21,7 +21,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// How long each step of stopping may take. TimeoutStopSec in the service unit is longer than both.
+// Timeouts for the shutdown steps. TimeoutStopSec in the service unit is longer than both.
 const (
 	handOverTimeout = 2 * time.Second
 	drainTimeout    = 10 * time.Second
@@ -71,7 +71,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 		if err := f.check(); err != nil {
 			return err
 		}
-		f.cfg.Fatal = func(why *nodeerr.Exit) { // after a disk error nothing may be answered or flushed any more
+		f.cfg.Fatal = func(why *nodeerr.Exit) { // after a disk error, the node must not answer requests or flush data
 			out.say(why)
 			out.flush()
 			os.Exit(why.Code)
@@ -90,7 +90,7 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 	return cmd
 }
 
-// errRestart ends serve when the program should start again.
+// errRestart is returned by serve when the program must restart.
 var errRestart = errors.New("start again")
 
 // serve runs a node until it is stopped or fails.
@@ -120,7 +120,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	}
 	node, err := server.Open(cfg)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	ports.node.Store(node)
 	if err := ports.openSocket(f, node.ID(), log); err != nil {
@@ -131,7 +131,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	defer cancel()
 	ports.keepCertificates(ctx, cfg.AdvertiseHTTP)
 	setup := &chooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, log: log, again: make(chan struct{}, 1)}
-	web := face(node, cfg, f, log, reg, setup)
+	web := newHTTPServer(node, cfg, f, log, reg, setup)
 	failed := ports.serve(web)
 	log.Info("serving", "id", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
 	notifySystemd("READY=1")
@@ -145,7 +145,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	case <-setup.again:
 		log.Info("starting again with other addresses")
 		if err := stop(node, web); err != nil {
-			return ended(err)
+			return withExitCode(err)
 		}
 		return errRestart
 	case sig := <-stopping:
@@ -157,13 +157,13 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	select {
 	case err := <-done:
 		log.Info("stopped")
-		return ended(err)
+		return withExitCode(err)
 	case <-stopping:
 		return errors.New("stopped at once by a second signal")
 	}
 }
 
-// stop ends a node without failing a request: it hands the leadership over, finishes what is in flight and closes the files.
+// stop shuts a node down gracefully. It transfers leadership, finishes the requests in flight and closes the files.
 func stop(node *server.Node, web *http.Server) error {
 	ctx, cancel := context.WithTimeout(context.Background(), handOverTimeout)
 	node.HandOver(ctx)
@@ -172,10 +172,10 @@ func stop(node *server.Node, web *http.Server) error {
 	return node.Close()
 }
 
-// leave ends the process after the node has ended by itself, for the reason that the node gives.
+// leave cleans up after the node has stopped by itself. It returns the node's error, if any.
 func leave(node *server.Node, web *http.Server, log *slog.Logger) error {
 	end := node.Err()
-	drain(web) // the request that removed it is still to be answered
+	drain(web) // the request that removed the node still needs its response
 	if err := node.Close(); err != nil {
 		log.Warn("the node did not close cleanly", "err", err)
 	}
@@ -183,19 +183,19 @@ func leave(node *server.Node, web *http.Server, log *slog.Logger) error {
 		log.Info("left the cluster")
 		return nil
 	}
-	return ended(end)
+	return withExitCode(end)
 }
 
 func drain(web *http.Server) {
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
 	if web.Shutdown(ctx) != nil {
-		_ = web.Close() // clients repeat what did not finish
+		_ = web.Close() // clients retry unfinished requests
 	}
 }
 
-// ended gives an error the exit code of the node.
-func ended(err error) error {
+// withExitCode converts a nodeerr.Exit to a cli.Error with the same exit code.
+func withExitCode(err error) error {
 	var exit *nodeerr.Exit
 	if errors.As(err, &exit) {
 		return &cli.Error{Code: exit.Code, Err: exit}
@@ -203,7 +203,7 @@ func ended(err error) error {
 	return err
 }
 
-// serveProfiles serves Go's profiles on a loopback address of their own.
+// serveProfiles serves Go's profiles on a separate loopback address.
 func serveProfiles(addr string, log *slog.Logger) error {
 	if addr == "" {
 		return nil
@@ -212,7 +212,7 @@ func serveProfiles(addr string, log *slog.Logger) error {
 	if err != nil {
 		return err
 	}
-	// Sampling is cheap: one in 100 waits for a lock, and one for each 100 us of other waits.
+	// Sampling is cheap: 1 in 100 mutex contentions, and one sample per 100 us of blocking.
 	runtime.SetMutexProfileFraction(100)
 	runtime.SetBlockProfileRate(100_000)
 	mux := http.NewServeMux()
@@ -226,8 +226,7 @@ func serveProfiles(addr string, log *slog.Logger) error {
 	return nil
 }
 
-// face returns the HTTP server of a node.
-func face(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *chooser) *http.Server {
+func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *chooser) *http.Server {
 	return httpapi.New(httpapi.Config{
 		Node:           n,
 		Logger:         log,

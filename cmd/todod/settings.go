@@ -58,7 +58,7 @@ func settingsCommand() *cobra.Command {
 	return cmd
 }
 
-// runSettings changes the named setting if it gets a value. It prints that setting, or all.
+// runSettings changes the named setting if a value is given. It then prints that setting, or all settings.
 func runSettings(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *cli.Connection, args []string) error {
 	shown := slices.DeleteFunc(slices.Clone(groupSettings), func(s setting) bool { return len(args) > 0 && s.name != args[0] })
 	var now api.Settings

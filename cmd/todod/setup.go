@@ -19,11 +19,11 @@ import (
 )
 
 const (
-	// released is before every build of this program. A Raspberry Pi starts with a clock in 1970, and learns the time from the network.
+	// released predates every build. It detects an unset clock: a Raspberry Pi boots in 1970 until it gets the network time.
 	released = "2026-12-24T00:00:00Z"
-	// clockTimeout is how long setup waits for the time.
+	// clockTimeout is how long setup waits for the clock to be set.
 	clockTimeout = time.Minute
-	// restartTimeout is how long a node may take to start again and to get a certificate.
+	// restartTimeout is how long a node may take to restart and obtain a certificate.
 	restartTimeout = 90 * time.Second
 )
 
@@ -51,7 +51,7 @@ If Caddy or nginx already serves websites on this machine, name it with --proxy.
 	cmd.Flags().StringVar(&name, "name", "", "`NAME` of the first person (default yours on this machine)")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
 	cmd.RunE = with(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		ctx := cmd.Context() // it may take longer than a request
+		ctx := cmd.Context() // setup may take longer than --timeout
 		if len(args) > 0 {
 			in.Host = args[0]
 		}
@@ -109,12 +109,12 @@ func addSetupFlags(cmd *cobra.Command, in *api.Setup) {
 	cmd.Flags().IntVar(&in.Port, "port", 0, "port for HTTPS (default 443)")
 }
 
-// setupDone is what setup prints.
+// setupDone is the output of setup.
 type setupDone struct {
 	URL    string        `json:"url"`
 	Raft   string        `json:"raft"`
 	Closed string        `json:"closed,omitempty"` // as in api.Addresses
-	Link   *api.Link     `json:"link,omitempty"`   // of the first person
+	Link   *api.Link     `json:"link,omitempty"`   // the invitation for the first user
 	Join   api.JoinToken `json:"join"`
 }
 
@@ -166,10 +166,10 @@ func setUp(ctx context.Context, c *api.Client, in api.Setup) (api.Addresses, err
 	})
 }
 
-// awaited reports whether the node has not had an answer about a certificate yet.
+// awaited reports whether a certificate request is still pending.
 func awaited(c api.Certificate) bool { return c.Ends.IsZero() && c.Error == "" }
 
-// awaitClock waits until the clock is later than the program, since certificates and tokens need the time.
+// awaitClock waits until the clock is past the build time. Certificates and tokens need the correct time.
 func awaitClock(ctx context.Context, now func() time.Time) error {
 	built, _ := time.Parse(time.RFC3339, released)
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -179,7 +179,7 @@ func awaitClock(ctx context.Context, now func() time.Time) error {
 			}
 		}
 	}
-	built = built.AddDate(0, 0, -1) // clocks of build machines differ
+	built = built.AddDate(0, 0, -1) // allow for clock skew on the build machine
 	if now().After(built) {
 		return nil
 	}

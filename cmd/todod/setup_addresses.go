@@ -28,10 +28,10 @@ import (
 	"todod/server/nodeerr"
 )
 
-// chosenFile has the flags that 'todod setup' and 'todod join' chose for a node. Flags that are given win over them.
+// chosenFile stores the flags that 'todod setup' and 'todod join' chose for a node. Explicit flags override them.
 const chosenFile = "setup.json"
 
-// readChosen sets the flags of todod serve that setup chose and nobody gave.
+// readChosen applies chosenFile to the flags of todod serve that the user did not set.
 func (f *serveFlags) readChosen(cmd *cobra.Command) error {
 	f.given = func(name string) bool { return cmd.Flags().Changed(name) && f.chosen[name] == "" }
 	dir := datadir.Find(f.cfg.Data, f.cfg.ID)
@@ -65,17 +65,17 @@ type chooser struct {
 	node         *server.Node
 	certificates *https.Certificates
 	log          *slog.Logger
-	again        chan struct{} // gets a value when the node must start again
+	again        chan struct{} // signals that the node must restart
 }
 
-// choose decides how other machines reach this node, and stores that.
+// choose picks and stores the addresses at which other machines reach this node.
 func (c *chooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
 	now = api.Addresses{HTTP: c.cfg.AdvertiseHTTP, Raft: c.node.Address()}
 	host, port, _ := net.SplitHostPort(c.f.cfg.Raft)
 	var ip string
 	if in.Token != "" {
 		if ip, err = c.node.SeenFrom(ctx, in.Token); err != nil || dial.IsLoopback(ip) || !dial.IsLoopback(host) {
-			return now, err // on one machine, or others reach it already
+			return now, err // the cluster is on this machine, or the node is already reachable
 		}
 	} else if ip, now.Closed, err = c.ownIP(ctx, in.Host, port); err != nil {
 		return now, err
@@ -104,24 +104,24 @@ func (c *chooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, 
 	return api.Addresses{HTTP: chosen["advertise-http"], Raft: chosen["advertise-raft"], Restarts: true, Closed: now.Closed}, nil
 }
 
-// pin returns the fingerprint that links to this node need. Proxies have certificates of their own.
+// pin returns the CA fingerprint for links to this node, or "" behind a proxy or with a trusted certificate.
 func (c *chooser) pin() string {
 	if len(c.f.proxies) > 0 || c.certificates.Trusted() {
 		return ""
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lookTimeout)
 	defer cancel()
-	if err := c.certificates.Prepare(ctx); err != nil { // it is missing right after 'todod remove --stolen'
+	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
 		c.log.Warn("a link says nothing about the cluster's certificate authority, because there is none yet", "err", err)
 	}
 	_, fingerprint := c.certificates.Authority()
 	return fingerprint
 }
 
-// flags returns the flags with which others reach this node at an address.
+// flags returns the serve flags that make this node reachable at ip.
 func (c *chooser) flags(in api.Setup, ip string) (map[string]string, error) {
 	chosen := map[string]string{}
-	listen, port, _ := net.SplitHostPort(c.f.cfg.Raft) // it was checked
+	listen, port, _ := net.SplitHostPort(c.f.cfg.Raft) // already validated
 	if dial.IsLoopback(listen) || c.f.chosen["raft"] != "" {
 		if c.f.given("raft") {
 			return nil, nodeerr.Refuse(nodeerr.Conflict, "other machines cannot reach this node, because it is started with --raft %s: remove that flag, or set it to :%s", c.f.cfg.Raft, port)
@@ -138,7 +138,7 @@ func (c *chooser) flags(in api.Setup, ip string) (map[string]string, error) {
 	if strings.Contains(host, ":") {
 		host = "[" + host + "]"
 	}
-	if len(in.Proxies) > 0 { // which speak HTTPS, at the usual port
+	if len(in.Proxies) > 0 { // the proxies serve HTTPS on the default port
 		chosen["proxy"], chosen["allow-host"], chosen["advertise-http"] = strings.Join(in.Proxies, ","), strings.Trim(host, "[]"), dial.HTTPS+host
 		return chosen, nil
 	}
@@ -146,13 +146,13 @@ func (c *chooser) flags(in api.Setup, ip string) (map[string]string, error) {
 		in.Port = 443
 	}
 	chosen["https"], chosen["advertise-http"] = ":"+strconv.Itoa(in.Port), dial.URL(fmt.Sprintf("%s%s:%d", dial.HTTPS, host, in.Port))
-	if chosen["https"] == c.f.https { // it listens there already
+	if chosen["https"] == c.f.https { // the node already listens there
 		return chosen, nil
 	}
 	return chosen, portFree(in.Port)
 }
 
-// portFree refuses a port that this node cannot listen on.
+// portFree returns an error if this node cannot listen on port.
 func portFree(port int) error {
 	l, err := net.Listen("tcp", fmt.Sprintf(":%d", port))
 	switch {
@@ -168,8 +168,8 @@ func portFree(port int) error {
 
 func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil }
 
-// ownIP returns the address at which other nodes reach this machine: the one that was given, that of the given name if it leads to this
-// machine, or the best one. closed is a public address of the name at which others do not reach the port for nodes.
+// ownIP returns the IP address at which peers reach this machine. It uses host if that is an IP address or resolves to this
+// machine, and bestAddr otherwise. closed is a public address of host whose peer port is unreachable.
 func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed string, err error) {
 	if isIP(host) {
 		return host, "", nil
@@ -182,7 +182,7 @@ func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed stri
 	if !ok {
 		return "", "", nodeerr.Refuse(nodeerr.Conflict, "this machine has no address that others can reach: connect it to a network, or give an address")
 	}
-	found, _ := net.LookupHost(host) // the name may come later
+	found, _ := net.LookupHost(host) // the DNS record may not exist yet
 	for _, ip := range found {
 		if slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == ip && !a.ip.IsLoopback() }) {
 			return ip, "", nil
@@ -199,10 +199,10 @@ func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed stri
 	return best.String(), closed, nil
 }
 
-// leadsHere reports whether the port for nodes at an address leads to this node, though no interface of this machine has the address.
-// Many cloud machines have their public address only in a router in front of them.
+// leadsHere reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
+// their public address through NAT.
 func (c *chooser) leadsHere(ctx context.Context, own, ip, port string) bool {
-	if l, err := net.Listen("tcp", net.JoinHostPort(own, port)); err == nil { // the node listens only on loopback yet
+	if l, err := net.Listen("tcp", net.JoinHostPort(own, port)); err == nil { // so far the node listens only on loopback
 		defer l.Close()
 		go func() {
 			for {
@@ -220,7 +220,7 @@ func (c *chooser) leadsHere(ctx context.Context, own, ip, port string) bool {
 	return err == nil && who.Folder == c.node.Cluster().Folder
 }
 
-// restart replaces this process by a new one of the same program with the same flags.
+// restart re-executes this program with the same flags.
 func restart() error {
 	program, err := os.Executable()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A Raspberry Pi starts in 1970 and gets the time from the network, or not.
+// A Raspberry Pi boots in 1970 and may or may not get the time from the network.
 func TestAwaitClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()

@@ -10,13 +10,12 @@ import (
 	"time"
 )
 
-// oneStop is how long signals to stop count as one: "timeout" and some supervisors send one to the process and one to its group.
-const oneStop = time.Second
+// Stop signals within stopDebounce count as one. timeout(1) and some supervisors signal both the process and its group.
+const stopDebounce = time.Second
 
-// stopSignals returns the signals that should stop the node: the first, and any that comes oneStop or more after it. Log rotation
-// and other tools send signals that would end the process by default; they are logged and ignored. SIGHUP stops the node
-// only if its log goes to a terminal, which was closed then. ctx is the context of the command, which ends
-// at a signal that came before this call.
+// stopSignals delivers the first stop signal, and a second one if it arrives at least stopDebounce later. It logs and ignores the
+// reload signals that tools such as logrotate send. SIGHUP stops the node only if the log goes to a terminal, where it means that
+// the terminal was closed. ctx is the command's context, which reveals a signal that arrived before this call.
 func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os.Signal {
 	stop := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if terminal && !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
@@ -32,7 +31,7 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 			select {
 			case sig = <-in:
 			case <-early:
-				if len(in) > 0 { // the signal itself has the right name
+				if len(in) > 0 { // prefer the real signal, to log its name
 					continue
 				}
 			}
@@ -42,7 +41,7 @@ func stopSignals(ctx context.Context, log *slog.Logger, terminal bool) <-chan os
 			case first.IsZero():
 				first, early = time.Now(), nil
 				out <- sig
-			case time.Since(first) >= oneStop:
+			case time.Since(first) >= stopDebounce:
 				out <- sig
 				return
 			}

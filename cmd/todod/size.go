@@ -13,7 +13,7 @@ var units = []struct {
 	bytes int64
 }{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}}
 
-// bytesText formats a size as 63.5MiB.
+// bytesText formats a size, such as 63.5MiB.
 func bytesText(n int64) string {
 	for _, u := range units {
 		if n >= u.bytes {
@@ -49,7 +49,7 @@ func (r reserve) String() string {
 	return bytesText(max(*r.to, 0))
 }
 
-// Set turns 0, for no reserve, into the -1 of Config.DiskReserve.
+// Set parses a size. It stores 0 (no reserve) as -1, as Config.DiskReserve expects.
 func (r reserve) Set(text string) error {
 	n, err := parseBytes(text)
 	if *r.to = n; n == 0 {

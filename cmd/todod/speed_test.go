@@ -18,7 +18,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// realNodes starts nodes of this tree's program.
+// realNodes builds todod from this tree and starts n nodes.
 func realNodes(b *testing.B, n int) []*localnode.Node {
 	b.Helper()
 	bin := b.TempDir()
@@ -37,7 +37,7 @@ func realNodes(b *testing.B, n int) []*localnode.Node {
 	return nodes
 }
 
-// BenchmarkNewNode is a node in an empty folder, from its start to its first acknowledged write.
+// BenchmarkNewNode measures the time from starting an empty node to its first acknowledged write.
 func BenchmarkNewNode(b *testing.B) {
 	n := realNodes(b, 1)[0]
 	for b.Loop() {
@@ -60,7 +60,7 @@ func BenchmarkNewNode(b *testing.B) {
 	}
 }
 
-// BenchmarkRestart is a node with 1,000,000 to-dos, from its start to its first read; with its memory and its disk.
+// BenchmarkRestart measures the time to first read, the memory and the disk usage of a node with 1,000,000 to-dos.
 func BenchmarkRestart(b *testing.B) {
 	n := realNodes(b, 1)[0]
 	title := strings.Repeat("x", 100)
@@ -105,13 +105,13 @@ func BenchmarkRestart(b *testing.B) {
 	b.ReportMetric(disk, "MB-disk")
 }
 
-// BenchmarkIdle is the CPU of three nodes that do nothing.
+// BenchmarkIdle measures the CPU usage of three idle nodes.
 func BenchmarkIdle(b *testing.B) {
 	var addrs []string
 	for _, n := range realNodes(b, 3) {
 		addrs = append(addrs, n.HTTP)
 	}
-	sleepFor(b.Context(), 3*time.Second) // the work of the start is over
+	sleepFor(b.Context(), 3*time.Second) // let startup work finish
 	began, before := time.Now(), nodesCPU(b.Context(), addrs)
 	for b.Loop() {
 		sleepFor(b.Context(), 10*time.Second)
@@ -119,7 +119,7 @@ func BenchmarkIdle(b *testing.B) {
 	b.ReportMetric((nodesCPU(b.Context(), addrs)-before)/time.Since(began).Seconds(), "cores")
 }
 
-// BenchmarkWritesDuringSignIns is the latency of 200 writes a second, first alone and then while 100 people sign in at once.
+// BenchmarkWritesDuringSignIns measures the latency of 200 writes a second, with and without 100 concurrent sign-ins.
 func BenchmarkWritesDuringSignIns(b *testing.B) {
 	n := realNodes(b, 1)[0]
 	root, err := api.NewClient(nil, api.Options{Socket: filepath.Join(n.Data, n.ID, "admin.sock")})

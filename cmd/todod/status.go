@@ -32,7 +32,7 @@ func membersCommand(env func(string) string) *cobra.Command {
 	return viewCommand(env, "members", "print the members of the cluster", "", false)
 }
 
-// viewCommand is status, and members, which leaves out what is not about members.
+// viewCommand builds the status command, or the members command if whole is false.
 func viewCommand(env func(string) string, name, short, more string, whole bool) *cobra.Command {
 	var conn cli.Connection
 	var watch, check bool
@@ -70,14 +70,14 @@ type view struct {
 	client *api.Client
 	out    io.Writer
 	paint  func(sgr, text string) string
-	whole  bool // with what is not about members
-	check  bool // the exit code tells the health
+	whole  bool // print the full status, not only the members
+	check  bool // report the health in the exit code
 }
 
 func (v *view) show(ctx context.Context) error {
 	ctx, cancel := v.conn.Bound(ctx)
 	defer cancel()
-	c, err := look(ctx, v.client)
+	c, err := fetchStatus(ctx, v.client)
 	if err != nil {
 		return err
 	}
@@ -86,12 +86,12 @@ func (v *view) show(ctx context.Context) error {
 	}
 	health, _ := verdict(c, time.Now())
 	if v.whole && (health == leaderless || v.check && health != healthy) {
-		return &cli.Error{Code: health} // the first line said it
+		return &cli.Error{Code: health} // the verdict is already printed
 	}
 	return nil
 }
 
-// watch prints the cluster every second. Errors do not end it, since they are part of what one watches.
+// watch prints the cluster every second. It prints temporary errors and continues.
 func (v *view) watch(ctx context.Context, stderr io.Writer) error {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
@@ -116,8 +116,8 @@ func (v *view) watch(ctx context.Context, stderr io.Writer) error {
 	}
 }
 
-// look returns the cluster as a node sees it, with the members as the leader sees them.
-func look(ctx context.Context, client *api.Client) (api.Cluster, error) {
+// fetchStatus returns the cluster as a node sees it, with the members as the leader sees them.
+func fetchStatus(ctx context.Context, client *api.Client) (api.Cluster, error) {
 	c, err := client.Cluster(ctx)
 	if err != nil || c.Leader == "" || c.Leader == c.ID {
 		return c, err
@@ -126,14 +126,14 @@ func look(ctx context.Context, client *api.Client) (api.Cluster, error) {
 		if m.ID != c.Leader {
 			continue
 		}
-		if led, err := lookAt(ctx, client, m.HTTP); err == nil && led.Group == c.Group && led.Leader == c.Leader {
+		if led, err := fetchStatusAt(ctx, client, m.HTTP); err == nil && led.Group == c.Group && led.Leader == c.Leader {
 			c.Members, c.Commit = led.Members, max(c.Commit, led.Commit)
 		}
 	}
 	return c, nil
 }
 
-func lookAt(ctx context.Context, client *api.Client, addr string) (api.Cluster, error) {
+func fetchStatusAt(ctx context.Context, client *api.Client, addr string) (api.Cluster, error) {
 	at, err := client.At(addr)
 	if err != nil {
 		return api.Cluster{}, err
@@ -180,7 +180,7 @@ func (v *view) print(c api.Cluster) error {
 	return cli.Table(v.out, memberRows(c))
 }
 
-// certificateText says until when a certificate is good, and why there is no new one.
+// certificateText describes when a certificate expires and why the last renewal failed.
 func certificateText(c *api.Certificate) string {
 	text := c.Host + ", no certificate yet"
 	if !c.Ends.IsZero() {
@@ -192,7 +192,7 @@ func certificateText(c *api.Certificate) string {
 	return text
 }
 
-// divergedText says which nodes differ and what to do.
+// divergedText describes which nodes differ and what to do about it.
 func divergedText(d *api.Divergence) string {
 	sides := map[api.Hash][]string{}
 	for id, h := range d.Hashes {
@@ -220,7 +220,7 @@ func memberRows(c api.Cluster) [][]string {
 		}
 		if m.Alive != nil {
 			alive = map[bool]string{true: "yes", false: "no"}[*m.Alive]
-			// Commit moves on between the two numbers, but a member is never ahead of the cluster.
+			// Applied may have been read later than Commit, so clamp the lag at 0.
 			lag = strconv.FormatUint(c.Commit-min(m.Applied, c.Commit), 10)
 		}
 		if m.LastContactMS >= 0 && m.Alive != nil {

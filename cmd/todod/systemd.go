@@ -21,8 +21,8 @@ func notifySystemd(state string) {
 	}
 }
 
-// feedWatchdog tells systemd that the node works, twice in the time that WatchdogSec= allows. It asks the node for its state first,
-// which needs the locks of Raft and of the replica: after a deadlock systemd restarts the node. A node without a leader works.
+// feedWatchdog pings systemd twice per WatchdogSec= interval. It first reads the node's state, which takes the Raft and replica
+// locks, so systemd restarts a deadlocked node. A node without a leader still counts as alive.
 func feedWatchdog(node *server.Node) {
 	us, err := strconv.Atoi(os.Getenv("WATCHDOG_USEC"))
 	if err != nil || us <= 0 {

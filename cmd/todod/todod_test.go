@@ -60,7 +60,7 @@ func TestReserveFlag(t *testing.T) {
 	}
 }
 
-// What a person at a terminal sees of a copy: how far it is, and nothing once it is whole.
+// The meter shows the progress of a copy and disappears when the copy is complete.
 func TestMeter(t *testing.T) {
 	var out strings.Builder
 	m := &meter{out: &out, size: 3 << 20}
@@ -106,7 +106,7 @@ func TestHeapLimit(t *testing.T) {
 	}
 }
 
-// The version of the group, and whom it waits for while an upgrade is under way.
+// versionOf shows the cluster version and the members that an upgrade is waiting for.
 func TestVersionOf(t *testing.T) {
 	member := func(id string, reads uint64) api.Member { return api.Member{ID: id, Reads: reads} }
 	for _, c := range []struct {

@@ -22,7 +22,7 @@ func userCommand() *cobra.Command {
 	return cmd
 }
 
-// sayLink prints a one-time link alone on a line, and beside it what it is for.
+// sayLink prints a one-time link to stdout and its explanation to stderr.
 func sayLink(cmd *cobra.Command, conn *cli.Connection, l api.Link) error {
 	if !conn.JSON() {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s chooses a password with this link, until %s:\n", cli.Safe(l.Person), l.Ends.Local().Format("2 Jan 15:04"))

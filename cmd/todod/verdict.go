@@ -18,13 +18,13 @@ const (
 
 var healthColour = map[int]string{healthy: "32", degraded: "33", leaderless: "31"}
 
-// maxBehind is how many log entries a member may be behind. It reports twice a second, and a busy cluster commits some
+// maxBehind is how many log entries a healthy member may lag. Members report twice a second, and a busy cluster commits a few
 // thousand entries in that time.
 const maxBehind = 5000
 
-// verdict judges a cluster: its health, and a line that says why.
+// verdict returns the health of a cluster and a one-line explanation.
 func verdict(c api.Cluster, now time.Time) (health int, why string) {
-	alive, voters := 0, 0 // alive: of the voters
+	alive, voters := 0, 0 // alive counts only voters
 	var wrong []string
 	for _, m := range c.Members {
 		up := m.ID == c.ID || m.Alive != nil && *m.Alive
@@ -53,7 +53,7 @@ func verdict(c api.Cluster, now time.Time) (health int, why string) {
 	return healthy, fmt.Sprintf("healthy: %d of %s, %s", len(c.Members), cli.Count(len(c.Members), "node", "nodes"), lose)
 }
 
-// trouble says what is wrong with a member, "" for nothing.
+// trouble describes a member's problem, or returns "" if it has none.
 func trouble(m api.Member, up bool, commit uint64, now time.Time) string {
 	switch {
 	case !up && m.LastContactMS < 0:

@@ -15,9 +15,9 @@ type folderReport struct {
 	Group   string `json:"group"`
 	State   string `json:"state"`
 	Term    uint64 `json:"term"`
-	First   uint64 `json:"first_index"` // of the log, 0 if it has no entry
+	First   uint64 `json:"first_index"` // first log index; 0 if the log is empty
 	Last    uint64 `json:"last_index"`
-	Applied uint64 `json:"applied"` // by the replica, which lags behind by what was not flushed
+	Applied uint64 `json:"applied"` // as of the replica's last flush
 	Rev     uint64 `json:"rev"`
 	Chain   string `json:"chain"`
 	Set     string `json:"set"`
@@ -27,7 +27,7 @@ type folderReport struct {
 func verifyFolder(cmd *cobra.Command, conn *cli.Connection, data, id string) error {
 	v, err := offline.Verify(data, id)
 	if err != nil {
-		return ended(err)
+		return withExitCode(err)
 	}
 	r := folderReport{ID: v.ID, Group: v.Group, State: v.Phase, Term: v.Term, First: v.FirstIndex, Last: v.LastIndex,
 		Applied: v.Replica.Index, Rev: v.Replica.Rev, Chain: v.Replica.Chain, Set: v.Replica.Set}

@@ -43,7 +43,7 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-// UsageError returns an error of the command line, with code Usage.
+// UsageError returns a command-line error with exit code Usage.
 func UsageError(format string, args ...any) error {
 	return &Error{Usage, fmt.Errorf(format, args...)}
 }
@@ -56,8 +56,8 @@ type Program struct {
 	Env      func(string) string
 }
 
-// Run runs the command that args name and returns the exit code. The context of the command
-// ends with the first SIGINT or SIGTERM; a second one ends the process.
+// Run runs the command in args and returns the exit code. The first SIGINT or SIGTERM cancels the command's context. A second
+// signal terminates the process.
 func (p Program) Run(ctx context.Context, args []string) int {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -90,7 +90,7 @@ func (p Program) Run(ctx context.Context, args []string) int {
 	return code
 }
 
-// maxHelp is the maximal width of --help: longer lines are hard to read.
+// maxHelp is the maximum width of --help. Longer lines are hard to read.
 const maxHelp = 100
 
 // prepare sets up the commands, so that flags come from the environment too and started is set once a command runs.
@@ -131,10 +131,10 @@ func each(cmd *cobra.Command, do func(*cobra.Command)) {
 // fromEnv annotates flags that the environment set.
 const fromEnv = "from the environment"
 
-// Given reports whether the command line sets a flag, not the environment.
+// Given reports whether a flag was set on the command line rather than in the environment.
 func Given(f *pflag.Flag) bool { return f.Changed && f.Annotations[fromEnv] == nil }
 
-// FromEnv sets the flags of cmd that the command line did not set from PROGRAM_FLAG.
+// FromEnv sets each unset flag of cmd from the environment variable PROGRAM_FLAG.
 func (p Program) FromEnv(cmd *cobra.Command) (err error) {
 	prefix := strings.ToUpper(p.Root.Name()) + "_"
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {

@@ -13,7 +13,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// What reaches a terminal does not act on it.
+// Safe escapes everything that a terminal would interpret.
 func TestSafe(t *testing.T) {
 	for in, want := range map[string]string{
 		"Zahnarzt um 8, 日本語, מחר":          "Zahnarzt um 8, 日本語, מחר",
@@ -22,7 +22,7 @@ func TestSafe(t *testing.T) {
 		"a\u200d\u200db \u200d":            `a\u200d\u200db \u200d`,
 		"❤\ufe0f é e\u0301":                "❤\ufe0f é e\u0301",
 		"\ufe0f\ufe0f":                     `\ufe0f\ufe0f`,
-		"a\u3164\u115f\u034f":              `a\u3164\u115f\u034f`, // what nobody sees
+		"a\u3164\u115f\u034f":              `a\u3164\u115f\u034f`, // invisible characters
 		"e" + strings.Repeat("\u0301", 10): "e" + strings.Repeat("\u0301", 8) + `\u0301\u0301`,
 		"a\x1b[2Jb":                        `a\x1b[2Jb`,
 		"a\u009b2Jb":                       `a\u009b2Jb`, // CSI in one character
@@ -38,7 +38,7 @@ func TestSafe(t *testing.T) {
 	}
 }
 
-// JSON stays the same JSON, and shows no terminal anything to act on.
+// PrintJSON escapes terminal control characters without changing the JSON value.
 func TestPrintJSON(t *testing.T) {
 	in := "a\u009bb\x7f\u202e<&>\U000e0041é\x1b\u3164\u200d\u200d"
 	var out bytes.Buffer
@@ -67,7 +67,7 @@ func FuzzPrint(f *testing.F) {
 	})
 }
 
-// Columns stand below each other, whatever a character's width.
+// Columns line up regardless of character widths.
 func TestTable(t *testing.T) {
 	var out bytes.Buffer
 	rows := [][]string{{"ID", "TITLE", "X"}, {"1", "日本語", "a"}, {"2", "👩\u200d🔬 e\u0301", "b"}, {"3", "a\x1b[2J", "c"}}
@@ -95,7 +95,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// Paragraphs are filled, what is set in stays.
+// Paragraphs are wrapped, and indented lines are preserved.
 func TestReflow(t *testing.T) {
 	const text = "Prints what there is\nof a list, 日本 too.\n\n  as it is      stays\nand goes on here"
 	for width, want := range map[int]string{
@@ -109,7 +109,7 @@ func TestReflow(t *testing.T) {
 	}
 }
 
-// The exit codes that README names.
+// The exit codes match the README.
 func TestCode(t *testing.T) {
 	answer := func(code api.Code) error {
 		return fmt.Errorf("wrapped: %w", &api.Error{Problem: api.Problem{Code: string(code), Status: api.Statuses[code]}})
@@ -163,7 +163,7 @@ func TestFlagsFromTheEnvironment(t *testing.T) {
 	}
 }
 
-// Nothing but a terminal gets colours.
+// Only terminals get colours.
 func TestNoColour(t *testing.T) {
 	if got := Paint(&bytes.Buffer{}, func(string) string { return "" })("31", "x"); got != "x" {
 		t.Errorf("got %q", got)

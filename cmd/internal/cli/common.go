@@ -14,7 +14,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// DefaultServer is the address of a node by default.
+// DefaultServer is the default address of a node.
 const DefaultServer = "127.0.0.1:5454"
 
 // Connection holds the flags of every command that talks to a node.
@@ -24,14 +24,14 @@ type Connection struct {
 	Output  string
 	// Formats are the values of --output, the default first; nil stands for text and json.
 	Formats []string
-	// NeedLeader is that of api.Options.
+	// NeedLeader is passed on as api.Options.NeedLeader.
 	NeedLeader bool
 	// Moved, unless nil, is called when a node could not answer, before the next one is tried.
 	Moved func(node string, err error)
 	// Credentials is the file with the sessions of 'todo login'.
 	Credentials string
 
-	// Authority is that of api.Options for all nodes of --server. Those that 'todo login' stored need none.
+	// Authority is the CA fingerprint for all nodes of --server. It is not needed for nodes that 'todo login' stored.
 	Authority string
 
 	admin adminFlags
@@ -110,7 +110,7 @@ func (c *Connection) Bound(ctx context.Context) (context.Context, context.Cancel
 	return context.WithTimeout(ctx, c.Timeout)
 }
 
-// Version returns the version of the module, else the commit that the program was built from.
+// Version returns the module version or, failing that, the commit that the program was built from.
 func Version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -16,15 +16,15 @@ import (
 // credentials is the name of the hidden flag that names the credentials file.
 const credentials = "credentials"
 
-// The credentials file has a line for each node to which this person is signed in: HOST:PORT and the secret of the session. A
-// secret is sent to its own node alone. Only the owner can read the file. A line that begins with AuthorityOf has the fingerprint of the
-// authority that signs for a node.
+// The credentials file has one line for each node that the user is signed in to: HOST:PORT and the session secret. Each secret is
+// sent only to its node. Only the owner can read the file. A line that begins with AuthorityOf holds the fingerprint of a node's
+// certificate authority (CA).
 
-// AuthorityOf begins the name under which the credentials have the authority of a node.
+// AuthorityOf is the prefix of the keys under which the credentials file stores CA fingerprints.
 const AuthorityOf = "authority="
 
-// credentialsFile returns its path: beside the config file of todo. todod uses it too, for admins who are not on a machine of the
-// cluster.
+// credentialsFile returns the path of the credentials file, next to the config file of todo. todod also uses the file, for remote
+// admins.
 func credentialsFile(env func(string) string) string {
 	if config := env("TODO_CONFIG"); config != "" {
 		return filepath.Join(filepath.Dir(config), "credentials")
@@ -45,7 +45,7 @@ func XDG(env func(string) string, name, below, file string) string {
 	return filepath.Join(dir, "todo", file)
 }
 
-// LoadCredentials returns the secrets by node. Without the file there are none.
+// LoadCredentials returns the secrets by node. A missing or unreadable file counts as empty.
 func LoadCredentials(file string) map[string]string {
 	secrets := map[string]string{}
 	content, err := os.ReadFile(file)
@@ -60,7 +60,7 @@ func LoadCredentials(file string) map[string]string {
 	return secrets
 }
 
-// authorities returns the authorities of nodes for api.Options.
+// authorities returns the CA fingerprints by node, for api.Options.
 func (c *Connection) authorities(secrets map[string]string) map[string]string {
 	found := map[string]string{}
 	for name, value := range secrets {
@@ -76,7 +76,7 @@ func (c *Connection) authorities(secrets map[string]string) map[string]string {
 	return found
 }
 
-// SaveCredentials replaces the file.
+// SaveCredentials replaces the credentials file.
 func SaveCredentials(file string, secrets map[string]string) error {
 	if file == "" {
 		return errors.New("no folder for the session is known: set HOME or TODO_CONFIG")

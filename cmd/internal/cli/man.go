@@ -20,7 +20,7 @@ func manCommand() *cobra.Command {
 				return err
 			}
 			root := cmd.Root()
-			root.DisableAutoGenTag = true // the same program writes the same pages
+			root.DisableAutoGenTag = true // keeps the output reproducible
 			each(root, func(cmd *cobra.Command) {
 				cmd.Example = strings.TrimRight(cmd.Example, "\n")
 				// Markdown needs four more spaces for a block.

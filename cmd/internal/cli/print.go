@@ -47,8 +47,8 @@ func Size(w io.Writer) (width, height int, ok bool) {
 	return width, height, err == nil && width > 0
 }
 
-// Paint returns a function that colours text for w with an SGR code such as "1;31". It returns the text unchanged if w is
-// no terminal or colours are turned off (https://no-color.org).
+// Paint returns a function that colours text for w with an SGR code such as "1;31". The function returns the text unchanged if w
+// is not a terminal or colours are turned off (https://no-color.org).
 func Paint(w io.Writer, env func(string) string) func(sgr, text string) string {
 	if !Terminal(w) || env("NO_COLOR") != "" || env("TERM") == "dumb" {
 		return func(_, text string) string { return text }

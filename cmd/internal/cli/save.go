@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// SaveFile writes a file. An existing file is replaced only once write has succeeded, and keeps its mode; a new one can be read by
-// its owner alone. Links are followed. Devices, pipes and whatever else is not a regular file are written to.
+// SaveFile writes a file, following symbolic links. An existing file keeps its mode and is replaced only if write succeeds. A new
+// file is readable only by its owner. Devices, pipes and other special files are written in place.
 func SaveFile(path string, write func(io.Writer) error) (err error) {
 	path, err = followLinks(path)
 	if err != nil {
@@ -18,7 +18,7 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 	}
 	mode := os.FileMode(0o600)
 	if info, err := os.Stat(path); err == nil {
-		if mode = info.Mode(); !mode.IsRegular() || openFile(path) {
+		if mode = info.Mode(); !mode.IsRegular() || isProcPath(path) {
 			return writeInto(path, write)
 		}
 	}
@@ -36,7 +36,7 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 	if err != nil {
 		return errors.Join(err, os.Remove(tmp.Name()))
 	}
-	if dir, err := os.Open(filepath.Dir(path)); err == nil { // the file is there; some file systems cannot sync a folder
+	if dir, err := os.Open(filepath.Dir(path)); err == nil { // best effort: some file systems cannot sync a folder
 		_ = dir.Sync()
 		_ = dir.Close()
 	}
@@ -45,9 +45,9 @@ func SaveFile(path string, write func(io.Writer) error) (err error) {
 
 // followLinks returns the path that a chain of symbolic links leads to, whether or not it exists.
 func followLinks(path string) (string, error) {
-	for range 40 { // as many as Linux follows
+	for range 40 { // the limit of Linux
 		to, err := os.Readlink(path)
-		if err != nil || openFile(path) {
+		if err != nil || isProcPath(path) {
 			return path, nil
 		}
 		if !filepath.IsAbs(to) {
@@ -59,8 +59,8 @@ func followLinks(path string) (string, error) {
 	return "", errors.New(path + ": too many levels of symbolic links")
 }
 
-// openFile reports whether a path such as /proc/self/fd/1, to which /dev/stdout leads, stands for an open file.
-func openFile(path string) bool { return strings.HasPrefix(path, "/proc/") }
+// isProcPath reports whether path is under /proc. A path such as /proc/self/fd/1 (/dev/stdout) refers to an open file.
+func isProcPath(path string) bool { return strings.HasPrefix(path, "/proc/") }
 
 func writeInto(path string, write func(io.Writer) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)

@@ -28,7 +28,7 @@ func wantFile(t *testing.T, path, text string, mode os.FileMode) {
 	}
 }
 
-// A regular file is replaced as a whole, and a link keeps pointing to it.
+// A regular file is replaced atomically, and a link keeps pointing to it.
 func TestSaveFileReplaces(t *testing.T) {
 	dir := t.TempDir()
 	file, link, ahead := filepath.Join(dir, "file"), filepath.Join(dir, "link"), filepath.Join(dir, "ahead")
@@ -98,7 +98,7 @@ func TestSaveFileIntoPipe(t *testing.T) {
 	}
 }
 
-// /dev/stdout of a shell's redirection is the open file, not its name.
+// When a shell redirects /dev/stdout, SaveFile writes to the open file instead of replacing it.
 func TestSaveFileIntoOpenFile(t *testing.T) {
 	if _, err := os.Stat("/proc/self/fd"); err != nil {
 		t.Skip("there is no /proc here")

@@ -18,8 +18,8 @@ type adminFlags struct {
 	given, servers *pflag.Flag // nil for programs that do not operate a node
 }
 
-// AddAdminFlags adds the flags of a command that operates a node. Unless --server is given, it goes through the admin socket of a node
-// on this machine, if there is one.
+// AddAdminFlags adds the flags of an admin command. Unless --server is given, the command uses the admin socket of a local node
+// if there is one.
 func (c *Connection) AddAdminFlags(cmd *cobra.Command) {
 	c.AddFlags(cmd)
 	f := cmd.PersistentFlags()

@@ -11,7 +11,7 @@ import (
 	"github.com/rivo/uniseg"
 )
 
-// Count writes a number with the noun that fits it.
+// Count formats a number with the singular or plural noun.
 func Count[N int | uint64](n N, one, many string) string {
 	if n == 1 {
 		return "1 " + one
@@ -19,8 +19,8 @@ func Count[N int | uint64](n N, one, many string) string {
 	return fmt.Sprint(n, " ", many)
 }
 
-// Safe escapes characters that would act on a terminal or are invisible. Nodes refuse control characters in titles, but other
-// programs may answer too.
+// Safe escapes control characters and invisible characters. Nodes reject control characters in titles, but a response may come
+// from another program.
 func Safe(s string) string {
 	return rewrite(s, func(r rune) string {
 		q := strconv.QuoteRuneToASCII(r)
@@ -28,7 +28,7 @@ func Safe(s string) string {
 	})
 }
 
-// rewrite replaces characters that a terminal must not get. Invalid UTF-8 becomes U+FFFD.
+// rewrite replaces each character that is unsafe on a terminal with out(r). Invalid UTF-8 becomes U+FFFD.
 func rewrite(s string, out func(r rune) string) string {
 	if ascii(s) {
 		return s
@@ -45,8 +45,8 @@ func rewrite(s string, out func(r rune) string) string {
 		}
 		switch {
 		case hidden(r), marks > maxMarks,
-			joins(r) && !(visible(before) && visible(next)),
-			selects(r) && (!visible(before) || selects(before)):
+			isJoiner(r) && !(visible(before) && visible(next)),
+			isSelector(r) && (!visible(before) || isSelector(before)):
 			b.WriteString(out(r))
 		default:
 			b.WriteRune(r)
@@ -78,18 +78,18 @@ func SafeLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// harmful reports control and format characters and line separators, except the two joiners of emoji and some scripts.
+// harmful reports whether r is a control character, a format character or a line separator. The two joiners are exempt.
 func harmful(r rune) bool {
-	return !joins(r) && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp)
+	return !isJoiner(r) && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp)
 }
 
-// joins reports the joiner and the non-joiner, which are text between two characters.
-func joins(r rune) bool { return r == 0x200c || r == 0x200d }
+// isJoiner reports whether r is the zero-width joiner or non-joiner, which emoji and some scripts need.
+func isJoiner(r rune) bool { return r == 0x200c || r == 0x200d }
 
-// selects reports variation selectors, which change how the character before them is drawn.
-func selects(r rune) bool { return r >= 0xfe00 && r <= 0xfe0f || r >= 0xe0100 && r <= 0xe01ef }
+// isSelector reports whether r is a variation selector, which changes how the previous character is drawn.
+func isSelector(r rune) bool { return r >= 0xfe00 && r <= 0xfe0f || r >= 0xe0100 && r <= 0xe01ef }
 
-// filler reports invisible letters and marks.
+// filler reports whether r is an invisible letter or mark.
 func filler(r rune) bool {
 	switch r {
 	case 0x034f, 0x115f, 0x1160, 0x17b4, 0x17b5, 0x2800, 0x3164, 0xffa0, 0x180b, 0x180c, 0x180d, 0x180f:
@@ -101,10 +101,10 @@ func filler(r rune) bool {
 func hidden(r rune) bool { return harmful(r) || filler(r) }
 
 func visible(r rune) bool {
-	return r != utf8.RuneError && !unicode.IsSpace(r) && !hidden(r) && !joins(r)
+	return r != utf8.RuneError && !unicode.IsSpace(r) && !hidden(r) && !isJoiner(r)
 }
 
-// Width returns the columns that a safe text takes.
+// Width returns the display width of an escaped string in columns.
 func Width(s string) int {
 	if ascii(s) {
 		return len(s)
@@ -112,7 +112,7 @@ func Width(s string) int {
 	return uniseg.StringWidth(s)
 }
 
-// Cut shortens a safe text to width columns, with "…" at the end. A width of 0 cuts nothing.
+// Cut truncates an escaped string to width columns and ends it with "…". A width of 0 means no limit.
 func Cut(s string, width int) string {
 	if width <= 0 || Width(s) <= width {
 		return s
@@ -132,7 +132,7 @@ func Cut(s string, width int) string {
 	return strings.TrimRight(b.String(), " ") + "…"
 }
 
-// Pad fills a safe text with spaces to width columns.
+// Pad pads an escaped string with spaces to width columns.
 func Pad(s string, width int) string { return s + strings.Repeat(" ", max(0, width-Width(s))) }
 
 // Reflow wraps the paragraphs of a text at width columns. Indented lines stay as they are and end a paragraph.
@@ -155,7 +155,7 @@ func Reflow(text string, width int) string {
 	return strings.Join(out, "\n")
 }
 
-// Table writes rows in columns, with safe cells.
+// Table writes rows in aligned columns and escapes the cells.
 func Table(w io.Writer, rows [][]string) error {
 	var widths []int
 	for _, row := range rows {

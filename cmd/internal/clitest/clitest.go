@@ -31,7 +31,7 @@ const patience = 20 * time.Second
 //	ready ADDR                      wait until the node at ADDR is ready
 //	terminate ARG                   send SIGTERM to background programs with this argument
 //
-// $HTTP1 to $HTTP3 and $RAFT1 to $RAFT3 are free addresses. Sessions run in UTC. One that depends on today's date sets TZ=$NOON.
+// $HTTP1 to $HTTP3 and $RAFT1 to $RAFT3 are free addresses. Sessions run in UTC. Set TZ=$NOON if today's date matters.
 func Run(t *testing.T, dir string) {
 	t.Helper()
 	if raceDetector() {
