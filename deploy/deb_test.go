@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The package is built, and installed by dpkg into a folder. Its scripts do not touch this machine's services then.
+// The package is built and installed into a folder with dpkg. In that mode its scripts leave this machine's services alone.
 func TestDebianPackage(t *testing.T) {
 	if _, err := exec.LookPath("dpkg-deb"); err != nil {
 		t.Skip("dpkg is not installed here")
@@ -75,7 +75,7 @@ func TestUpgradeKeepsTheMajority(t *testing.T) {
 			if env != "" {
 				want = 0
 			}
-			text, _ := cmd.CombinedOutput() // the exit code says it
+			text, _ := cmd.CombinedOutput() // the exit code is checked below
 			if got := cmd.ProcessState.ExitCode(); got != want || want != 0 && !strings.Contains(string(text), "TODOD_UPGRADE") {
 				t.Errorf("%q with %q: exit code %d, want %d\n%s", state, env, got, want, text)
 			}

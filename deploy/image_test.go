@@ -92,7 +92,7 @@ func TestDockerfile(t *testing.T) {
 	}
 }
 
-// The image's own build line, and then its program under the image's environment and command.
+// The Dockerfile's build line works, and the program runs with the image's environment and command.
 func TestImageRuns(t *testing.T) {
 	stages := readDockerfile(t, "Dockerfile")
 	out := t.TempDir()
@@ -136,11 +136,11 @@ func TestImageRuns(t *testing.T) {
 	r.term()
 }
 
-// moved puts what a container has to itself on this machine: /data, and each address.
+// moved maps a container's /data and addresses to this machine.
 type moved struct {
 	t     *testing.T
 	data  string
-	addrs map[string]string // of the container network, to here
+	addrs map[string]string // container address to local address
 }
 
 var containerAddr = regexp.MustCompile(`[a-z0-9.-]+:[57]454`)
@@ -244,16 +244,15 @@ func secretFile(t *testing.T) string {
 	return file
 }
 
-// Three nodes under the flags and the environment of the compose file and the image, and the
-// health check of each.
+// Three nodes run with the flags and environment of the compose file and the image, and pass their health checks.
 func TestComposeRuns(t *testing.T) {
 	c := readCompose(t)
 	image := strings.Fields(last(readDockerfile(t, "Dockerfile")[1], "ENV"))
-	addrs := map[string]string{} // shared: names mean the same to all nodes
+	addrs := map[string]string{} // shared, so that all nodes resolve names alike
 	secret := secretFile(t)
 	checks, envs := map[string][]string{}, map[string][]string{}
 	for name, s := range c.Services {
-		// What a node binds is what the others know by its name.
+		// Each node listens on the address that its name maps to.
 		here := moved{t: t, data: filepath.Join(t.TempDir(), name), addrs: addrs}
 		for _, port := range []string{":5454", ":7454"} {
 			addrs["0.0.0.0"+port] = here.addr(name + port)
@@ -289,7 +288,7 @@ func TestComposeRuns(t *testing.T) {
 			}
 		}
 	}
-	// Nobody is there: a health check that says so is what makes it one.
+	// The health check must fail if no node is running.
 	if err := exec.Command(program(t, "todod"), "status", "--server", freeAddr(t)).Run(); err == nil {
 		t.Error("the health check of a node that is not there passed")
 	}

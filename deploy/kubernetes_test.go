@@ -16,7 +16,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// object is what the tests read of an object of Kubernetes.
+// object holds the fields of a Kubernetes object that the tests use.
 type object struct {
 	Kind     string
 	Metadata struct{ Name string }

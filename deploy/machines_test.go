@@ -29,8 +29,8 @@ esac
 
 var machine = regexp.MustCompile(`\bn[1-4]:\d{4}\b`)
 
-// machines makes the folders of n1 to n4, the first three with the settings that create a cluster. here replaces the addresses
-// in a text by those that the machines have in this test.
+// machines creates folders for n1 to n4 and configures the first three to form a cluster. here maps the addresses in a text to
+// the machines' test addresses.
 func machines(t *testing.T, dir string) (here func(string) string) {
 	t.Helper()
 	addrs := map[string]string{}
@@ -58,8 +58,8 @@ func machines(t *testing.T, dir string) (here func(string) string) {
 	return here
 }
 
-// TestOperatorLines runs the commands of deploy/README.md in one shell on a cluster of three. ssh and the machines are made up, the
-// programs and the cluster are real. Comments in the page say what happens to the machines in between.
+// TestOperatorLines runs the commands of deploy/README.md in one shell on a three-node cluster. ssh and the machines are
+// simulated, but the programs are real. HTML comments in the README inject the failures between steps.
 func TestOperatorLines(t *testing.T) {
 	needCurl(t)
 	bin, err := programs()

@@ -24,7 +24,7 @@ func needCurl(t *testing.T) {
 
 var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 
-// elsewhere moves the addresses of the text to free ones, the same ones to the same.
+// elsewhere consistently replaces the addresses in text with free ones.
 func elsewhere(t *testing.T, text string) string {
 	addrs := map[string]string{}
 	return loopback.ReplaceAllStringFunc(text, func(a string) string {
@@ -35,8 +35,8 @@ func elsewhere(t *testing.T, text string) string {
 	})
 }
 
-// readmes returns every README.md of the tree, by its path from the top. deploy/README.md speaks of several machines and
-// has a test of its own.
+// readmes returns the path of every README.md, relative to the root. It omits deploy/README.md, which needs several machines and
+// has a separate test.
 func readmes(t *testing.T) []string {
 	t.Helper()
 	var found []string
@@ -70,9 +70,8 @@ func shellLines(t *testing.T, path string) (lines []string) {
 	return lines
 }
 
-// TestReadmes runs the sh blocks of every README, those of one page in one shell and in a folder of its own, with the
-// addresses of the page moved to free ports. A remark behind four spaces is what the line must print: "    # this",
-// with | for a new line, or "    # ~ this" for a part of it.
+// TestReadmes runs the sh blocks of every README. Each README gets its own shell, folder and free ports. A comment after four
+// spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring.
 func TestReadmes(t *testing.T) {
 	needCurl(t)
 	bin, err := programs()
@@ -96,10 +95,10 @@ func TestReadmes(t *testing.T) {
 	}
 }
 
-// makeTargets are the make lines that an example may have, and what the test runs for them in the example's folder.
-// TestMakeRun runs the real make run.
+// makeTargets maps the make commands that examples may use to the substitutes that the test runs. TestMakeRun tests the real make
+// run.
 var makeTargets = map[string]string{
-	"make build": "true", // bin is there
+	"make build": "true", // bin already exists
 	"make demo":  "bin/todod demo --no-pause",
 	"make run": "export TODO_SERVER=127.0.0.1:5454 TODOD_SERVER=127.0.0.1:5454; " +
 		"bin/todod serve --data data --http 127.0.0.1:5454 --raft 127.0.0.1:7454 >run.log 2>&1 & " +
@@ -129,7 +128,7 @@ func runLines(t *testing.T, env []string, dir string, lines []string, moved func
 	}
 }
 
-// checkLine compares what the script printed for one line.
+// checkLine checks the output and exit code of one line of the script.
 func checkLine(t *testing.T, out string, i int, line, want string) {
 	t.Helper()
 	_, rest, _ := strings.Cut(out, fmt.Sprintf("\n@%d@", i))
@@ -138,16 +137,16 @@ func checkLine(t *testing.T, out string, i int, line, want string) {
 	switch {
 	case !ended:
 		t.Errorf("%s\ndid not end", line)
-	// wait tells how the node ended that was told to: by SIGKILL it is 137.
+	// wait returns the exit status of the killed node, which is 137 after SIGKILL.
 	case code != "0" && !(strings.HasPrefix(line, "kill -9") && code == "137"):
 		t.Errorf("%s\nended with %s:\n%s", line, code, printed)
-	case strings.HasPrefix(want, "~ ") && strings.Contains(printed, want[2:]): // "# ~ this" is a part of what it says
+	case strings.HasPrefix(want, "~ ") && strings.Contains(printed, want[2:]): // "# ~ this" matches a substring
 	case want != "" && strings.TrimSpace(printed) != want:
 		t.Errorf("%s\nprinted %q, want %q", line, printed, want)
 	}
 }
 
-// make run, and each of the lines that it prints.
+// make run works, and so does each command that it prints.
 func TestMakeRun(t *testing.T) {
 	needCurl(t)
 	if _, err := exec.LookPath("make"); err != nil {

@@ -1,5 +1,5 @@
-// Package deploy_test runs what is deployed, as far as a plain machine can: the programs with the flags of the systemd unit, the
-// image and the compose file, and the examples of every README.
+// Package deploy_test tests the deployment files as far as an ordinary machine allows. It runs the programs with the flags of the
+// systemd unit, the image and the compose file, and runs the examples of every README.
 package deploy_test
 
 import (
@@ -47,7 +47,7 @@ func freeAddr(t *testing.T) string {
 	return addr
 }
 
-// running is a program that ends with its test, and its children with it.
+// running is a process that is killed, with its children, when its test ends.
 type running struct {
 	*localnode.Process
 	t   *testing.T
@@ -85,7 +85,7 @@ func (r *running) output() string {
 	return string(text)
 }
 
-// wait waits for the end and returns the exit code.
+// wait waits for the process to exit and returns the exit code.
 func (r *running) wait(most time.Duration) int {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), most)
@@ -97,7 +97,7 @@ func (r *running) wait(most time.Duration) int {
 	return code
 }
 
-// term sends SIGTERM and expects a clean end.
+// term sends SIGTERM and expects a clean exit.
 func (r *running) term() {
 	r.t.Helper()
 	r.Signal(syscall.SIGTERM)

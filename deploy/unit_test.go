@@ -75,8 +75,8 @@ func contains(all []string, one string) bool {
 	return false
 }
 
-// startUnit runs the unit's own command as systemd does, with its data folder and its addresses moved here. notified returns the
-// next state that the node sends.
+// startUnit runs the unit's command as systemd would, with a test data folder and free addresses. notified returns the next state
+// that the node sends.
 func startUnit(t *testing.T, data string) (r *running, notified func() string) {
 	service := readUnit(t, "todod.service")["Service"]
 	exec := strings.Fields(service["ExecStart"][0])
@@ -95,7 +95,7 @@ func startUnit(t *testing.T, data string) (r *running, notified func() string) {
 	}
 	t.Cleanup(func() { systemd.Close() })
 	env := append(service["Environment"], "NOTIFY_SOCKET="+socket, "WATCHDOG_USEC=200000",
-		"TODOD_HTTP="+freeAddr(t), "TODOD_RAFT="+freeAddr(t)) // as /etc/todod.env says them
+		"TODOD_HTTP="+freeAddr(t), "TODOD_RAFT="+freeAddr(t)) // normally set in /etc/todod.env
 	return start(t, env, "", program(t, filepath.Base(exec[0])), exec[1:]...), func() string {
 		b := make([]byte, 100)
 		_ = systemd.SetReadDeadline(time.Now().Add(patience))
@@ -115,7 +115,7 @@ func TestUnitRuns(t *testing.T) {
 			t.Fatalf("the node told systemd %s, want %s", got, want)
 		}
 	}
-	r.Signal(syscall.SIGHUP) // of log rotation
+	r.Signal(syscall.SIGHUP) // as sent by log rotation
 	r.Signal(syscall.SIGUSR1)
 	for range 2 {
 		if got := notified(); got != "WATCHDOG=1" {
@@ -137,7 +137,7 @@ func TestUnitRestartsAfterCrash(t *testing.T) {
 	r, notified := startUnit(t, t.TempDir())
 	notified()
 	r.Signal(syscall.SIGABRT)
-	if code := r.wait(patience); code != -1 { // of a signal, not an exit code that prevents a restart
+	if code := r.wait(patience); code != -1 { // killed by a signal; some exit codes prevent a restart
 		t.Errorf("the node ended with exit code %d, want a signal", code)
 	}
 }
@@ -150,7 +150,7 @@ func TestUnitUnderSystemd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// verify wants the program to be there.
+	// systemd-analyze verify requires the program to exist.
 	path := filepath.Join(t.TempDir(), "todod.service")
 	moved := strings.ReplaceAll(string(text), "/usr/local/bin/todod", program(t, "todod"))
 	if err := os.WriteFile(path, []byte(moved), 0o644); err != nil {
@@ -159,7 +159,7 @@ func TestUnitUnderSystemd(t *testing.T) {
 	if out, err := exec.Command("systemd-analyze", "verify", path).CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("systemd-analyze verify: %v\n%s", err, out)
 	}
-	// 0 is shut in, 10 is wide open; the threshold is in tenths.
+	// Exposure ranges from 0 (sandboxed) to 10 (unrestricted). The threshold is in tenths.
 	out, err := exec.Command("systemd-analyze", "security", "--offline=yes", "--threshold=20", path).CombinedOutput()
 	switch {
 	case err != nil && strings.Contains(string(out), "offline"):

@@ -14,19 +14,19 @@ import (
 	"todod/httpapi/api"
 )
 
-// alarms adds to-dos that remind within seconds, and checks that each rings once. A webhook of this process notes the messages.
+// alarms adds to-dos with reminders due within seconds, and checks that each fires once. A local webhook records the messages.
 type alarms struct {
 	l    *load
 	mu   sync.Mutex
-	set  map[string]time.Time // when each acknowledged to-do was to ring, by title
-	late []time.Duration      // from then until it rang
+	set  map[string]time.Time // the due time of each acknowledged reminder, by title
+	late []time.Duration      // how late each reminder fired
 }
 
-// hook is a webhook that notes which messages came for each reminder.
+// hook is a webhook that records the messages for each reminder.
 type hook struct {
 	mu   sync.Mutex
-	ids  map[string][]string // of the messages, by title
-	more int                 // reminders that messages only counted
+	ids  map[string][]string // message IDs, by title
+	more int                 // reminders that messages counted but did not list
 }
 
 const hookTimeout = 10 * time.Second
@@ -77,7 +77,7 @@ func (l *load) remind() *alarms {
 	return a
 }
 
-// add adds a to-do that rings after a while. It counts if it was stored before.
+// add adds a to-do whose reminder fires after a delay. It is tracked only if it was stored before it was due.
 func (a *alarms) add(title string, in time.Duration) {
 	at := time.Now().Add(in).UTC().Truncate(time.Second)
 	c := a.l.r.client(a.l.r.members()...)
@@ -89,7 +89,7 @@ func (a *alarms) add(title string, in time.Duration) {
 	}
 }
 
-// check waits until all alarms rang that were acknowledged, and compares them with what a follower of the changes got.
+// check waits until the follower has seen every acknowledged reminder fire, and checks that none fired twice.
 func (a *alarms) check(f *follower) {
 	r := a.l.r
 	var rang map[string]int
@@ -124,7 +124,7 @@ func (a *alarms) check(f *follower) {
 	a.delivered()
 }
 
-// delivered checks that a message that came again had the same ID. With -arrive it waits until all reminders arrived.
+// delivered checks that redelivered messages keep their ID. With -arrive, it first waits for all reminders to arrive.
 func (a *alarms) delivered() {
 	r, h := a.l.r, a.l.r.hook
 	if r.opt.arrive {

@@ -10,23 +10,23 @@ import (
 	"todod/server/raftlog"
 )
 
-// audit reads the logs of stopped nodes and checks what is committed: it is the same on every node, terms never decrease, and one
-// leader opens each term.
+// audit checks the committed entries in the logs of stopped nodes. They must be identical on all nodes, terms must never
+// decrease, and each term must have only one leader.
 type audit struct {
 	r       *run
 	entries map[uint64]entry
-	opened  map[uint64]string // what each term was opened with, the leader's name among it
+	opened  map[uint64]string // the leader that opened each term
 	refused int               // committed proposals of an earlier term, which the replicas refuse
 }
 
-// entry is what an index of the log holds.
+// entry summarises a log entry.
 type entry struct {
 	term uint64
 	sum  uint32
 	by   string // the node whose log it was first seen in
 }
 
-// read reads the log of a node that does not run, as far as it is committed.
+// read audits the committed part of a stopped node's log.
 func (a *audit) read(n *node) {
 	commit := a.r.watch.committed(n)
 	s, err := raftlog.OpenReadOnly(filepath.Join(n.Data, n.ID))

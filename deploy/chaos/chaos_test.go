@@ -67,7 +67,7 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-// followed gives changes to a follower.
+// followed feeds changes to a follower.
 func followed(r *run, ids ...string) {
 	f := &follower{l: r.load, stop: func() {}, first: 1, last: 1, id: "1", told: map[uint64]api.Change{}}
 	for _, id := range ids {
@@ -79,7 +79,7 @@ func followed(r *run, ids ...string) {
 	}
 }
 
-// What the checks must find in the answers of nodes.
+// The checks must detect invalid responses.
 func TestFindings(t *testing.T) {
 	cluster := func(id string, term uint64) api.Cluster { return api.Cluster{ID: id, Leader: id, Term: term} }
 	answered := func(status int, rev, body string) answer {
@@ -107,12 +107,12 @@ func TestFindings(t *testing.T) {
 			}
 		}, "two nodes lead in term 1"},
 		"an event is missing": {func(r *run) {
-			r.watch.heard(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
-			r.watch.heard(&node{Node: &localnode.Node{ID: "n1"}}, "boot.3", `{"type":"node_up"}`)
+			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
+			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "boot.3", `{"type":"node_up"}`)
 		}, "event 3 after event 1"},
 		"events of two boots": {func(r *run) {
-			r.watch.heard(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
-			r.watch.heard(&node{Node: &localnode.Node{ID: "n1"}}, "other.1", `{"type":"node_up"}`)
+			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
+			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "other.1", `{"type":"node_up"}`)
 		}, ""},
 		"a read at a higher rev":         {judge(answered(200, "7", ""), 6), ""},
 		"a read that goes back":          {judge(answered(200, "5", ""), 6), "shows rev 5"},
@@ -171,7 +171,7 @@ func TestTitles(t *testing.T) {
 	}
 }
 
-// What is known of a kept entry after a few changes, and what a node must not hold then.
+// The keeper tracks an entry through several changes and rejects impossible places.
 func TestKept(t *testing.T) {
 	nowhere, begun := place{}, place{"a", 1, false, firstDate}
 	done, moved, gone := begun, place{List: "b", Date: firstDate}, begun

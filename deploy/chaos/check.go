@@ -10,7 +10,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// checkTime is how long a checker may look for an order that explains a history. Exceeding it is a finding.
+// checkTime limits the linearizability check of a history. A timeout is a finding.
 const checkTime = 3 * time.Minute
 
 // check checks a part of the run after its load has ended.
@@ -67,7 +67,7 @@ func (r *run) sameHashes() {
 	})
 }
 
-// entries reads a whole list.
+// entries reads all entries of a list.
 func (r *run) entries(n *node, list, level string) []api.Entry {
 	ctx, cancel := r.patient()
 	defer cancel()
@@ -99,7 +99,7 @@ func (r *run) checkBook(b *book) {
 	}
 }
 
-// checkTitles finds lost, doubled and refused entries. The linearizability checker would find them too, but this names them.
+// checkTitles reports lost, duplicated and wrongly stored entries by name, which the linearizability checker cannot do.
 func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 	titles, ids, last := map[string]bool{}, map[uint64]bool{}, uint64(0)
 	for _, e := range all {
@@ -121,7 +121,7 @@ func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 	}
 }
 
-// deleteLists deletes the lists of a part, so that a long run does not fill the disk. It creates some of them again: IDs must continue.
+// deleteLists deletes a part's lists so that long runs do not fill the disk. It recreates some to check that IDs are not reused.
 func (r *run) deleteLists() {
 	for _, list := range r.load.keeper.lists {
 		r.delete(list)

@@ -13,25 +13,25 @@ import (
 	"todod/httpapi/api"
 )
 
-// How many entries a keeper works on at a time, and how long it pauses after each change, because every entry is checked by itself.
+// How many entries a keeper works on at a time, and its pause after each change. The pause limits the entries to check.
 const (
 	keeps      = 8
 	keeperRest = 50 * time.Millisecond
 	firstDate  = "2100-01-01"
 )
 
-// keeper is a client that moves, deletes, restores, undoes and completes entries, which repeat daily, in lists of its own. No other
-// client changes them, so it knows where each entry must be. After a change with unknown outcome an entry may be at either place, and
-// the keeper no longer changes it.
+// keeper is a client that moves, deletes, restores, undoes and completes daily repeating entries. No other client changes its
+// lists, so it knows where each entry must be. After a change with an unknown outcome, an entry may be in either place, and the
+// keeper stops changing it.
 type keeper struct {
 	l      *load
 	lists  []string
 	random *rand.Rand
 	all    []*kept
-	work   []*kept // those whose place is known
+	work   []*kept // the entries in use, whose place is known
 }
 
-// place is where an entry is; List is "" for nowhere. ID 0 matches any.
+// place is the location of an entry. An empty List means that it does not exist. ID 0 matches any ID.
 type place struct {
 	List  string
 	ID    uint64
@@ -63,7 +63,7 @@ func (l *load) keep() *keeper {
 	return k
 }
 
-// step is one change of one entry; title is one that nobody used yet.
+// step adds, changes or reads one entry. title must be unused.
 func (k *keeper) step(title string) {
 	if len(k.work) < keeps || k.random.IntN(10) == 0 {
 		e := &kept{title: title, may: []place{{}}}
@@ -90,7 +90,7 @@ func (k *keeper) change(e *kept) {
 	case kind == 0:
 		k.undo(e)
 	case kind == 1:
-		k.look(e)
+		k.checkPlace(e)
 	case at.Trash:
 		next.Trash = false
 		k.send("restore", e, next, func(ctx context.Context, c *api.Client) (uint64, api.Meta, error) {
@@ -122,7 +122,7 @@ func (k *keeper) change(e *kept) {
 	}
 }
 
-// undo undoes the last change of an entry. A second time this must be refused.
+// undo undoes the last change of an entry. Undoing the same change twice must fail.
 func (k *keeper) undo(e *kept) {
 	what, next, rev, again := "undo", e.was, e.rev, e.undone
 	if again {
@@ -143,8 +143,8 @@ func (k *keeper) undo(e *kept) {
 	}
 }
 
-// look reads an entry where it must be.
-func (k *keeper) look(e *kept) {
+// checkPlace reads an entry at its expected place.
+func (k *keeper) checkPlace(e *kept) {
 	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 	defer cancel()
 	at := e.may[0]
@@ -159,7 +159,7 @@ func (k *keeper) look(e *kept) {
 	}
 }
 
-// client returns a client of the current members, which begins with any of them.
+// client returns a client that tries the current members in random order.
 func (k *keeper) client() *api.Client {
 	all := addrs(k.l.r.members())
 	k.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
@@ -168,7 +168,7 @@ func (k *keeper) client() *api.Client {
 	return c
 }
 
-// send makes a change that brings an entry to next, and notes the outcome. do returns the id that the entry has there.
+// send makes a change that should move an entry to next, and records the outcome. do returns the entry's id at next.
 func (k *keeper) send(what string, e *kept, next place, do func(context.Context, *api.Client) (uint64, api.Meta, error)) string {
 	ctx, cancel := context.WithTimeout(context.Background(), insistTimeout)
 	defer cancel()
@@ -191,7 +191,7 @@ func (k *keeper) send(what string, e *kept, next place, do func(context.Context,
 	return outcome
 }
 
-// settle notes the outcome of a change that was to bring an entry to next.
+// settle records the outcome of a change that should have moved the entry to next.
 func (e *kept) settle(outcome string, next place, rev uint64) {
 	switch outcome {
 	case history.Done:
@@ -201,7 +201,7 @@ func (e *kept) settle(outcome string, next place, rev uint64) {
 	}
 }
 
-// wrong says what is wrong with the places where an entry was found, "" if nothing is.
+// wrong returns a finding if found does not match the entry's expected places, or "".
 func (e *kept) wrong(found []place) string {
 	if len(found) > 1 {
 		return fmt.Sprintf("%s is there %d times: %+v", e.title, len(found), found)
@@ -219,11 +219,11 @@ func (e *kept) wrong(found []place) string {
 }
 
 func nextDay(date string) string {
-	t, _ := time.Parse(time.DateOnly, date) // from this program
+	t, _ := time.Parse(time.DateOnly, date) // this program generated the date
 	return t.AddDate(0, 0, 1).Format(time.DateOnly)
 }
 
-// checkKept compares the lists of a keeper on every node with what it knows, once the load has ended.
+// checkKept compares a keeper's lists on every node with the expected state. The load must have ended.
 func (r *run) checkKept(k *keeper) {
 	ctx, cancel := r.patient()
 	defer cancel()

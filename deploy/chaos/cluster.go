@@ -40,12 +40,12 @@ func names(nodes ...*node) (all []string) {
 	return all
 }
 
-// but returns nodes without some.
-func but(nodes []*node, without ...*node) []*node {
+// except returns a copy of nodes that omits the nodes in without.
+func except(nodes []*node, without ...*node) []*node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n *node) bool { return slices.Contains(without, n) })
 }
 
-// client returns a client of some nodes. It repeats a request until it is answered.
+// client returns a client for the given nodes. It retries a request until it is answered.
 func (r *run) client(nodes ...*node) *api.Client {
 	c, err := api.NewClient(addrs(nodes), api.Options{Transport: r.http})
 	r.must(err)
@@ -59,7 +59,7 @@ func (r *run) cluster(n *node) (api.Cluster, error) {
 	return r.client(n).Cluster(ctx)
 }
 
-// leader waits until all of among that run agree on a leader, one of them. By default these are the members.
+// leader waits until the running nodes in among agree that one of them is the leader. among defaults to all members.
 func (r *run) leader(among ...*node) (leader *node) {
 	if len(among) == 0 {
 		among = r.members()
@@ -84,8 +84,8 @@ func (r *run) leader(among ...*node) (leader *node) {
 	return leader
 }
 
-// sees waits until a node reaches others.
-func (r *run) sees(n *node, others ...*node) {
+// awaitAlive waits until n reports the other nodes as alive.
+func (r *run) awaitAlive(n *node, others ...*node) {
 	r.await(fmt.Sprintf("%s to see %v", n.ID, names(others...)), func() error {
 		c, err := r.cluster(n)
 		for _, m := range c.Members {
@@ -98,7 +98,7 @@ func (r *run) sees(n *node, others ...*node) {
 }
 
 // follower picks a member other than the leader.
-func (r *run) follower(f fault) *node { return f.one(but(r.members(), r.leader())) }
+func (r *run) follower(f fault) *node { return f.one(except(r.members(), r.leader())) }
 
 // ready waits until nodes serve.
 func (r *run) ready(nodes ...*node) {
@@ -132,7 +132,7 @@ func (r *run) healthy() {
 	r.leader()
 }
 
-// progress waits for so many more acknowledged writes.
+// progress waits until the given number of additional writes is acknowledged.
 func (r *run) progress(more int) {
 	want := r.count(acknowledged, 0) + more
 	r.await("writes to be acknowledged", func() error {
@@ -143,7 +143,7 @@ func (r *run) progress(more int) {
 	})
 }
 
-// command runs todod to its end.
+// command runs todod and waits for it to exit.
 func (r *run) command(args ...string) (out string, code int) {
 	ctx, cancel := r.patient()
 	defer cancel()
@@ -156,8 +156,8 @@ func (r *run) command(args ...string) (out string, code int) {
 	return strings.TrimSpace(string(b)), cmd.ProcessState.ExitCode()
 }
 
-// ask repeats a todod command until it succeeds.
-func (r *run) ask(args ...string) {
+// retryCommand repeats a todod command until it succeeds.
+func (r *run) retryCommand(args ...string) {
 	r.await("todod "+args[0], func() error {
 		if out, code := r.command(args...); code != 0 {
 			return fmt.Errorf("exit code %d: %s", code, out)
@@ -170,12 +170,12 @@ func (r *run) ask(args ...string) {
 func (r *run) join(f fault, victim *node) {
 	old := r.members()
 	n := r.newNode()
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	since := time.Now()
 	r.watch.follow(n)
 	n.start(addrs(old)...)
 	if victim != nil {
-		r.tell("kill %s", victim.ID)
+		r.detail("kill %s", victim.ID)
 		r.hold(f.between(0, 300*time.Millisecond))
 		victim.kill()
 		r.hold(f.between(0, 300*time.Millisecond))
@@ -190,30 +190,30 @@ func (r *run) join(f fault, victim *node) {
 	r.setMembers(append(old, n))
 	r.voters()
 	if len(old) > 0 {
-		r.watch.eventTold("member_added", n.ID, since)
+		r.watch.awaitEvent("member_added", n.ID, since)
 	}
 }
 
-// leave takes a running node out, by its own command.
+// leave removes a running node with 'todod leave'.
 func (r *run) leave(f fault) {
 	n := f.one(r.members())
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	since := time.Now()
-	codes := []int{exitClean, exitRefused} // refused if it hears of its removal from the others first
-	n.mayEnd(codes...)
+	codes := []int{exitClean, exitRefused} // exitRefused if it first learns of its removal from its peers
+	n.allowExit(codes...)
 	r.command("leave", "--server", n.HTTP)
 	r.remove(n)
-	n.ends(codes...)
-	r.watch.eventTold("member_removed", n.ID, since)
+	n.awaitExit(codes...)
+	r.watch.awaitEvent("member_removed", n.ID, since)
 	if f.Part < 0.5 { // its folder is kept but cannot be used any more
 		n.start()
-		n.ends(exitRefused)
+		n.awaitExit(exitRefused)
 	}
 }
 
-// remove has the others remove a node, if they have not yet.
+// remove asks the other members to remove a node, unless they already have.
 func (r *run) remove(n *node) {
-	rest := but(r.members(), n)
+	rest := except(r.members(), n)
 	r.await("todod remove", func() error {
 		out, code := r.command("remove", n.ID, "--server", strings.Join(addrs(rest), ","))
 		if code != 0 && code != exitNotFound {

@@ -13,7 +13,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// addressFaults change where nodes are, and keep their names from being resolved.
+// addressFaults change the nodes' addresses and break name resolution.
 func addressFaults() []kind {
 	return []kind{
 		{"move", 2, "", "some nodes or all return at each other's addresses, or at new ones", (*run).move},
@@ -36,10 +36,10 @@ func (r *run) move(f fault) {
 			r.must(err)
 			ports[i] = addr
 		}
-		r.tell("%v to new addresses", names(moved...))
+		r.detail("%v to new addresses", names(moved...))
 	} else {
 		ports = append(ports[1:], ports[0])
-		r.tell("%v to each other's addresses", names(moved...))
+		r.detail("%v to each other's addresses", names(moved...))
 	}
 	for i, n := range moved {
 		n.peer = ports[i]
@@ -53,29 +53,29 @@ func (r *run) move(f fault) {
 
 func (r *run) dnsHangs(f fault) {
 	for _, n := range r.members() {
-		r.sees(n, but(r.members(), n)...)
+		r.awaitAlive(n, except(r.members(), n)...)
 	}
 	r.names.silent.Store(true)
 	defer r.names.silent.Store(false)
 	leader := r.leader()
-	r.tell("kill %s", leader.ID)
+	r.detail("kill %s", leader.ID)
 	leader.kill()
-	r.progress(20) // the others still know where they found each other
+	r.progress(20) // the other nodes remember each other's addresses
 	r.startAgain(leader)
 	r.hold(f.between(0, 3*time.Second))
 }
 
-// resolver is a DNS server for the names of the nodes, which all lead to 127.0.0.1.
+// resolver is a DNS server that resolves all node names to 127.0.0.1.
 type resolver struct {
 	conn   net.PacketConn
 	silent atomic.Bool
 	todod  string // a program that runs todod with this resolver
 }
 
-// newResolver needs root: it listens on port 53, and each node gets an /etc/resolv.conf of its own.
+// newResolver starts a resolver. It needs root to listen on port 53 and to give each node a private /etc/resolv.conf.
 func newResolver(dir, todod string) (s *resolver, err error) {
 	s = &resolver{todod: filepath.Join(dir, "todod-with-dns")}
-	for i := 1; i < 250 && s.conn == nil; i++ { // other runs may have the first ones
+	for i := 1; i < 250 && s.conn == nil; i++ { // concurrent runs may be using the first addresses
 		s.conn, err = net.ListenPacket("udp", fmt.Sprintf("127.0.53.%d:53", i))
 	}
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// The least and the most members that the cluster is brought to.
+// The minimum and maximum size of the cluster.
 const minMembers, maxMembers = 3, 5
 
 // clusterFaults change the members, the leader, the clocks and the snapshots.
@@ -16,9 +16,9 @@ func clusterFaults() []kind {
 	return []kind{
 		{"transfer", 2, "", "leadership is transferred", func(r *run, f fault) {
 			to, since := r.follower(f), time.Now()
-			r.tell("to %s", to.ID)
+			r.detail("to %s", to.ID)
 			r.transferTo(to)
-			r.watch.eventTold("leader_changed", to.ID, since)
+			r.watch.awaitEvent("leader_changed", to.ID, since)
 		}},
 		{"transfer-and-kill", 1, "", "leadership is transferred, and the old or the new leader killed meanwhile", (*run).transferAndKill},
 		{"member-in", 1, "", "another node joins", func(r *run, f fault) {
@@ -44,7 +44,7 @@ func clusterFaults() []kind {
 		}},
 		{"member-dead", 1, "", "a node does not come back and is replaced", func(r *run, f fault) {
 			n := r.follower(f)
-			r.tell("%s", n.ID)
+			r.detail("%s", n.ID)
 			r.replace(n)
 		}},
 		{"clock-jump", 1, "", "the leader's clock is two years ahead, and then right again", func(r *run, f fault) {
@@ -76,12 +76,12 @@ func (r *run) transferTo(n *node) {
 
 func (r *run) transferAndKill(f fault) {
 	leader := r.leader()
-	to := f.one(but(r.members(), leader))
+	to := f.one(except(r.members(), leader))
 	victim := leader
 	if f.Pick/8%2 == 0 {
 		victim = to
 	}
-	r.tell("from %s to %s, kill %s", leader.ID, to.ID, victim.ID)
+	r.detail("from %s to %s, kill %s", leader.ID, to.ID, victim.ID)
 	var transfer sync.WaitGroup
 	transfer.Go(func() { r.command("transfer", to.ID, "--server", leader.HTTP) }) // it may fail
 	r.hold(f.between(0, 60*time.Millisecond))
@@ -91,7 +91,7 @@ func (r *run) transferAndKill(f fault) {
 }
 
 func (r *run) clock(f fault, n *node, off time.Duration) {
-	r.tell("%s by %v", n.ID, off)
+	r.detail("%s by %v", n.ID, off)
 	n.shift(off)
 	r.hold(f.between(300*time.Millisecond, 3*time.Second))
 	n.shift(0)
@@ -99,12 +99,12 @@ func (r *run) clock(f fault, n *node, off time.Duration) {
 
 func (r *run) snapshotStorm(f fault) {
 	away := r.follower(f)
-	r.tell("%s is away", away.ID)
+	r.detail("%s is away", away.ID)
 	for _, n := range r.members() {
 		n.storm = true
 	}
 	away.kill()
-	r.restart(but(r.members(), away)...)
+	r.restart(except(r.members(), away)...)
 	r.progress(200)
 	r.startAgain(away)
 	if f.Pick/8%2 == 0 { // while it receives a snapshot
@@ -118,11 +118,11 @@ func (r *run) snapshotStorm(f fault) {
 	}
 }
 
-// backup makes a backup under load and verifies it: it holds everything that was acknowledged before.
+// backup takes a backup under load and verifies that it includes all previously acknowledged writes.
 func (r *run) backup(f fault) {
 	n := f.one(r.members())
 	file, before := filepath.Join(r.dir, "lists.backup"), r.load.rev.Load()
-	r.ask("backup", file, "--server", n.HTTP)
+	r.retryCommand("backup", file, "--server", n.HTTP)
 	var about struct{ Rev, Entries uint64 }
 	out, code := r.command("verify", file, "--output", "json")
 	if err := json.Unmarshal([]byte(out), &about); err != nil || code != 0 {
@@ -131,5 +131,5 @@ func (r *run) backup(f fault) {
 	if about.Rev < before {
 		r.find("a backup at %s is of rev %d, and rev %d was acknowledged before it began", n.ID, about.Rev, before)
 	}
-	r.tell("at %s, rev %d, %d entries", n.ID, about.Rev, about.Entries)
+	r.detail("at %s, rev %d, %d entries", n.ID, about.Rev, about.Entries)
 }

@@ -12,8 +12,8 @@ import (
 	"todod/server/raftlog/raftlogtest"
 )
 
-// Flipped bits. A node whose replica is damaged gets a new one, stays a member, and keeps the damaged file aside. A node whose log
-// is damaged does not start, since no other node knows which votes and entries it has acknowledged.
+// The files involved in bit flips. A node with a damaged replica moves the file aside, gets a new one and stays a member. A node
+// with a damaged log refuses to start, because no other node knows which votes and entries it acknowledged.
 
 const replicaFile, asideFile, logFile = "replica.db", "replica.db.bad", "raft.db"
 
@@ -25,12 +25,12 @@ func (r *run) verify(n *node) int {
 	return code
 }
 
-// anyNode picks a member, the leader as well as another.
+// anyNode picks any member, including the leader.
 func (r *run) anyNode(f fault) *node {
 	n := f.one(r.members())
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	if n == r.leader() {
-		r.tell("the leader")
+		r.detail("the leader")
 	}
 	return n
 }
@@ -38,10 +38,10 @@ func (r *run) anyNode(f fault) *node {
 func (r *run) flippedReplica(f fault) {
 	n := r.anyNode(f)
 	n.kill()
-	r.repaired(n, r.flipWhereItMatters(n, replicaFile, f))
+	r.expectRepair(n, r.flipWhereItMatters(n, replicaFile, f))
 }
 
-// flippedWhileRunning flips a bit of a row that a running node stores. The node reads all rows every second, to find it.
+// flippedWhileRunning flips a bit in a stored row of a running node. The node scrubs every second and must detect it.
 func (r *run) flippedWhileRunning(f fault) {
 	n := r.anyNode(f)
 	n.scrubs = true
@@ -49,9 +49,9 @@ func (r *run) flippedWhileRunning(f fault) {
 	n.scrubs = false
 	if f.Pick/8%2 == 0 {
 		r.transferTo(n)
-		r.tell("it leads")
+		r.detail("it leads")
 	}
-	n.mayEnd(exitStorage)
+	n.allowExit(exitStorage)
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	var flipped time.Time
 	r.await(n.ID+" to find it", func() error {
@@ -71,14 +71,14 @@ func (r *run) flippedWhileRunning(f fault) {
 	if said := n.reason(); n.Process().Code != exitStorage || !strings.Contains(said, "replica is damaged") {
 		r.fatal("%s ended with %d: %s", n.ID, n.Process().Code, said)
 	}
-	r.repaired(n, r.verify(n))
+	r.expectRepair(n, r.verify(n))
 }
 
-// repaired starts a node whose replica is damaged, given the exit code of verify. The node must get a new replica and keep the
-// damaged file.
-func (r *run) repaired(n *node, code int) {
+// expectRepair starts a node with a damaged replica. code is the exit code of verify. The node must get a new replica and keep
+// the damaged file.
+func (r *run) expectRepair(n *node, code int) {
 	if code == exitClean { // the flipped bit was not in use, or was written again
-		r.tell("no effect")
+		r.detail("no effect")
 		r.startAgain(n)
 		return
 	}
@@ -111,16 +111,16 @@ func (r *run) flippedLog(f fault) {
 			}
 			return err
 		})
-		r.refused(n, r.verify(n))
+		r.expectRefusal(n, r.verify(n))
 	} else {
-		r.refused(n, r.flipWhereItMatters(n, logFile, f))
+		r.expectRefusal(n, r.flipWhereItMatters(n, logFile, f))
 	}
 }
 
-// flippedLogWhileRunning flips a bit of a term, of a vote or of one of the last entries of a running node, which may find it by itself.
+// flippedLogWhileRunning flips a bit in the hard state or a log entry of a running node. The node may detect it and exit.
 func (r *run) flippedLogWhileRunning(f fault) {
 	n := r.anyNode(f)
-	n.mayEnd(exitDamaged)
+	n.allowExit(exitDamaged)
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	r.await("a bit to be flipped", func() error {
 		if f.Pick/8%2 == 0 {
@@ -130,15 +130,15 @@ func (r *run) flippedLogWhileRunning(f fault) {
 	})
 	r.hold(f.between(0, 300*time.Millisecond))
 	n.kill()
-	r.refused(n, r.verify(n))
+	r.expectRefusal(n, r.verify(n))
 }
 
-// refused starts a node whose log is damaged, given the exit code of verify. It must end with the same code and a sentence. Then the
-// node is replaced.
-func (r *run) refused(n *node, code int) {
+// expectRefusal starts a node with a damaged log. The node must print the reason and exit with code, the exit code of verify. It
+// is then replaced.
+func (r *run) expectRefusal(n *node, code int) {
 	switch code {
 	case exitClean: // the flipped bit was not in use, or was written again
-		r.tell("no effect")
+		r.detail("no effect")
 		r.startAgain(n)
 		return
 	case exitDamaged:
@@ -147,15 +147,15 @@ func (r *run) refused(n *node, code int) {
 		r.fatal("verify ended with %d for the damaged log of %s", code, n.ID)
 	}
 	n.start()
-	n.ends(code)
+	n.awaitExit(code)
 	if said := n.reason(); code == exitDamaged && !strings.Contains(said, "log is damaged") {
 		r.fatal("%s ended with %q", n.ID, said)
 	}
 	r.replace(n)
 }
 
-// flipWhereItMatters flips bits of a stopped node's file, one at a time, until verify finds one: many are in pages that are not in use.
-// It returns the exit code of verify, 0 if it found none.
+// flipWhereItMatters tries single-bit flips in a stopped node's file until verify detects one, because many bits are in unused
+// pages. It returns the exit code of verify, or 0 if no flip was detected.
 func (r *run) flipWhereItMatters(n *node, name string, f fault) (code int) {
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	sound, err := os.ReadFile(n.file(name))
@@ -165,7 +165,7 @@ func (r *run) flipWhereItMatters(n *node, name string, f fault) (code int) {
 		b[at] ^= 1 << random.IntN(8)
 		r.must(os.WriteFile(n.file(name), b, 0o600))
 		if code = r.verify(n); code != exitClean {
-			r.tell("at byte %d of %s", at, name)
+			r.detail("at byte %d of %s", at, name)
 			return code
 		}
 	}

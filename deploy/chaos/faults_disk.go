@@ -36,24 +36,24 @@ func diskFaults() []kind {
 	}
 }
 
-// tamper has strace change each sync of a node until undo is called.
+// tamper uses strace to inject a fault into each sync of a node until undo is called.
 func (r *run) tamper(n *node, inject string) (undo func()) {
-	r.tell("%s %s", n.ID, inject)
+	r.detail("%s %s", n.ID, inject)
 	undo, err := localnode.Tamper(r.ctx, n.Node, inject)
 	r.must(err)
 	return undo
 }
 
 func (r *run) stall(f fault, n *node) {
-	n.mayEnd(exitStorage) // if it leads when its disk hangs
+	n.allowExit(exitStorage) // if it leads when its disk hangs
 	undo := r.tamper(n, "delay_enter=60s")
 	r.hold(f.between(500*time.Millisecond, 5*time.Second))
 	undo()
-	r.again(n)
+	r.awaitDiskOK(n)
 }
 
-// again waits until a node whose disk is fine again says so. If the node has ended with the code for its storage, it starts it.
-func (r *run) again(n *node) {
+// awaitDiskOK waits until a node reports a healthy disk. If the node has exited, it restarts it.
+func (r *run) awaitDiskOK(n *node) {
 	r.await(n.ID+" to be well or to have ended", func() error {
 		if !n.Running() {
 			return nil
@@ -67,17 +67,17 @@ func (r *run) again(n *node) {
 		return err
 	})
 	if n.Running() {
-		n.mayEnd()
+		n.allowExit()
 		return
 	}
-	r.tell("and it ended with %d", n.Process().Code)
+	r.detail("and it ended with %d", n.Process().Code)
 	r.startAgain(n)
 }
 
 func (r *run) failedSync(f fault, n *node) {
-	n.mayEnd(exitStorage)
+	n.allowExit(exitStorage)
 	undo := r.tamper(n, "error=EIO")
-	n.ends(exitStorage)
+	n.awaitExit(exitStorage)
 	undo()
 	if why := n.reason(); !strings.HasPrefix(why, "todod: the storage failed: ") || strings.Contains(why, n.Data) {
 		r.fatal("%s ended after a failed sync with %q", n.ID, why)
@@ -88,7 +88,7 @@ func (r *run) failedSync(f fault, n *node) {
 
 func ballast(n *node) string { return filepath.Join(n.Data, "ballast") }
 
-// fill leaves no more than so many bytes free on a small disk, also if the node has freed some since the last call.
+// fill fills a small disk until at most leave bytes are free. It may be called again after the node frees space.
 func (r *run) fill(n *node, leave int64) {
 	var st syscall.Statfs_t
 	r.must(syscall.Statfs(n.Data, &st))
@@ -98,7 +98,8 @@ func (r *run) fill(n *node, leave int64) {
 	has, err := file.Seek(0, io.SeekEnd)
 	r.must(err)
 	for size := int64(st.Bavail)*int64(st.Bsize) - leave; size > 0; size -= 64 << 10 {
-		if err := syscall.Fallocate(int(file.Fd()), 0, has, size); !errors.Is(err, syscall.ENOSPC) { // else the node took some meanwhile
+		// ENOSPC means that the node used some space meanwhile.
+		if err := syscall.Fallocate(int(file.Fd()), 0, has, size); !errors.Is(err, syscall.ENOSPC) {
 			r.must(err)
 			return
 		}
@@ -107,15 +108,15 @@ func (r *run) fill(n *node, leave int64) {
 
 func (r *run) diskLow(f fault) {
 	n := r.smallNode()
-	if r.unfit = n == nil; r.unfit {
+	if r.skipped = n == nil; r.skipped {
 		return
 	}
 	if f.Pick%2 == 0 {
 		r.transferTo(n)
 	}
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	since := time.Now()
-	n.mayEnd(exitStorage) // writes may fill the disk before the node notices
+	n.allowExit(exitStorage) // writes may fill the disk before the node notices
 	r.await("another leader, and an event about the disk", func() error {
 		if !n.Running() { // it received a snapshot that is larger than the free space
 			return nil
@@ -124,34 +125,34 @@ func (r *run) diskLow(f fault) {
 		if c, err := r.cluster(n); err != nil || c.Leader == n.ID {
 			return fmt.Errorf("%s leads", n.ID)
 		}
-		if !r.watch.told("disk_low", n.ID, since) {
+		if !r.watch.hasEvent("disk_low", n.ID, since) {
 			return errors.New("no node sent an event")
 		}
 		return nil
 	})
 	r.must(os.Remove(ballast(n)))
-	r.again(n)
+	r.awaitDiskOK(n)
 }
 
 func (r *run) diskFull(f fault) {
 	n := r.smallNode()
-	if r.unfit = n == nil; r.unfit {
+	if r.skipped = n == nil; r.skipped {
 		return
 	}
-	r.tell("%s", n.ID)
-	n.mayEnd(exitStorage)
+	r.detail("%s", n.ID)
+	n.allowExit(exitStorage)
 	r.fill(n, 0)
 	r.hold(f.between(300*time.Millisecond, 2*time.Second))
 	r.must(os.Remove(ballast(n)))
-	r.again(n)
+	r.awaitDiskOK(n)
 }
 
 func (r *run) wipedDisk(f fault) {
 	n := r.follower(f)
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	n.kill()
 	r.must(os.RemoveAll(filepath.Join(n.Data, n.ID)))
-	n.start(addrs(but(r.members(), n))...)
-	n.ends(exitRefused)
+	n.start(addrs(except(r.members(), n))...)
+	n.awaitExit(exitRefused)
 	r.replace(n)
 }

@@ -9,20 +9,19 @@ import (
 	"todod/deploy/chaos/cable"
 )
 
-// mayhem injects several small faults at any nodes, one after the other and without regard to the effect of the one before. At the
-// end it repairs everything.
+// mayhem injects a series of small faults into random nodes without waiting for recovery. At the end it repairs everything.
 func (r *run) mayhem(f fault) {
 	random := rand.New(rand.NewPCG(f.Pick, 0))
 	all := r.members()
-	asked := map[*localnode.Process]bool{} // to end
+	asked := map[*localnode.Process]bool{} // processes that were sent SIGTERM
 	for range 5 + random.IntN(12) {
 		n, other := all[random.IntN(len(all))], all[random.IntN(len(all))]
 		if which := random.IntN(12); which > 0 {
 			r.mischief(which, n, other)
 		} else if p := n.Process(); n.Running() && !asked[p] {
-			r.tell("term %s,", n.ID)
+			r.detail("term %s,", n.ID)
 			asked[p] = true
-			n.mayEnd(exitClean, exitKilled) // a process that has just started does not handle signals yet
+			n.allowExit(exitClean, exitKilled) // a process that has just started does not handle signals yet
 			n.Signal(syscall.SIGTERM)
 		}
 		r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
@@ -32,7 +31,7 @@ func (r *run) mayhem(f fault) {
 		n.Signal(syscall.SIGCONT)
 		n.shift(0)
 		if asked[n.Process()] {
-			n.ends(exitClean, exitKilled)
+			n.awaitExit(exitClean, exitKilled)
 		}
 		if !n.Running() {
 			r.startAgain(n)
@@ -44,29 +43,29 @@ func (r *run) mischief(which int, n, other *node) {
 	switch which {
 	case 1, 2, 3:
 		if n.Running() {
-			r.tell("kill %s,", n.ID)
+			r.detail("kill %s,", n.ID)
 			n.kill()
 		} else {
-			r.tell("start %s,", n.ID)
+			r.detail("start %s,", n.ID)
 			r.startAgain(n)
 		}
 	case 4, 5:
-		r.tell("stop %s,", n.ID)
+		r.detail("stop %s,", n.ID)
 		n.Signal(syscall.SIGSTOP)
 	case 6, 7:
-		r.tell("cont %s,", n.ID)
+		r.detail("cont %s,", n.ID)
 		n.Signal(syscall.SIGCONT)
 	case 8:
-		r.tell("%s does not hear %s,", other.ID, n.ID)
+		r.detail("%s does not hear %s,", other.ID, n.ID)
 		r.net.Set(n.ID, other.ID, cable.Link{Cut: true})
 	case 9:
-		r.tell("heal,")
+		r.detail("heal,")
 		r.net.Heal()
 	case 10:
-		r.tell("reset %s,", n.ID)
+		r.detail("reset %s,", n.ID)
 		r.net.Reset(n.ID)
 	case 11:
-		r.tell("%s a minute ahead,", n.ID)
+		r.detail("%s a minute ahead,", n.ID)
 		n.shift(time.Minute)
 	}
 }
@@ -74,14 +73,14 @@ func (r *run) mischief(which int, n, other *node) {
 // splitAndKill cuts the leader off, kills the next one and maybe the old one too, and heals the network before or after they start.
 func (r *run) splitAndKill(f fault) {
 	old := r.leader()
-	rest := but(r.members(), old)
+	rest := except(r.members(), old)
 	r.net.Cut(names(old), names(rest...))
 	next := r.leader(rest...)
-	r.tell("%s is cut off, %s leads,", old.ID, next.ID)
+	r.detail("%s is cut off, %s leads,", old.ID, next.ID)
 	r.hold(f.between(0, time.Second))
 	victims := []*node{old, next}[f.Pick%2:]
 	for _, n := range victims {
-		r.tell("kill %s,", n.ID)
+		r.detail("kill %s,", n.ID)
 		n.kill()
 	}
 	if f.Pick/2%2 == 0 {

@@ -31,7 +31,7 @@ func networkFaults() []kind {
 		{"loss", 1, "", "packets between nodes get lost, and TCP sends them again", (*run).alone},
 		{"reset", 1, "", "all connections of a node are reset, some times", func(r *run, f fault) {
 			n, times := f.one(r.members()), 1+int(f.Part*5)
-			r.tell("%s, %d times", n.ID, times)
+			r.detail("%s, %d times", n.ID, times)
 			for range times {
 				r.net.Reset(n.ID)
 				r.hold(50 * time.Millisecond)
@@ -45,21 +45,21 @@ func networkFaults() []kind {
 // How long a cut lasts. The network is healed after each fault.
 const minCut, maxCut = 300 * time.Millisecond, 4 * time.Second
 
-// split cuts the leader off with so many others.
+// split partitions the leader and the given number of followers from the other nodes.
 func (r *run) split(f fault, with int) {
 	leader := r.leader()
-	rest := but(r.members(), leader)
+	rest := except(r.members(), leader)
 	r.random.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
 	one, other := names(append(rest[:with:with], leader)...), names(rest[with:]...)
-	r.tell("%v from %v", one, other)
+	r.detail("%v from %v", one, other)
 	r.net.Cut(one, other)
 	r.hold(f.between(minCut, maxCut))
 }
 
 func (r *run) oneWay(f fault, out bool) {
 	leader := r.leader()
-	r.tell("%s", leader.ID)
-	for _, n := range but(r.members(), leader) {
+	r.detail("%s", leader.ID)
+	for _, n := range except(r.members(), leader) {
 		if out {
 			r.net.Set(leader.ID, n.ID, cable.Link{Cut: true})
 		} else {
@@ -72,7 +72,7 @@ func (r *run) oneWay(f fault, out bool) {
 func (r *run) ring(f fault) {
 	all := names(r.members()...)
 	r.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	r.tell("%v", all)
+	r.detail("%v", all)
 	if len(all) < 4 {
 		r.net.Cut(all[:1], all[1:2])
 	}
@@ -82,7 +82,7 @@ func (r *run) ring(f fault) {
 	r.hold(f.between(minCut, maxCut))
 }
 
-// alone is a fault that can also continue in the background of another one.
+// alone runs a background fault with no other fault at the same time.
 func (r *run) alone(f fault) {
 	defer r.background(f.Kind, f)()
 	r.hold(f.between(300*time.Millisecond, 2*time.Second))
@@ -112,10 +112,10 @@ func (r *run) background(kind string, f fault) (end func()) {
 	return r.net.Heal
 }
 
-// slowClients keep a node waiting: some for the rest of a request, some for room for its answer.
+// slowClients starts clients that keep a node waiting. Some never finish their request, and others do not read the response.
 func (r *run) slowClients(f fault) (end func()) {
 	n := f.one(r.members())
-	r.tell("at %s", n.ID)
+	r.detail("at %s", n.ID)
 	ctx, stop := context.WithCancel(r.ctx)
 	var all sync.WaitGroup
 	for i := range 60 {
@@ -135,9 +135,9 @@ func (r *run) slowClients(f fault) (end func()) {
 	}
 }
 
-// crawl is one slow client, until ctx ends.
+// crawl runs one slow client.
 func crawl(ctx context.Context, conn net.Conn, i int) error {
-	if i%2 == 0 { // one byte at a time, and never the end
+	if i%2 == 0 { // send one byte at a time and never finish
 		for _, b := range []byte("POST /v1/lists/slow/entries HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n{") {
 			if _, err := conn.Write([]byte{b}); err != nil {
 				return err

@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// processFaults end and pause processes.
+// processFaults kill, terminate and pause processes.
 func processFaults() []kind {
 	return []kind{
 		{"kill-leader", 3, "", "kill -9 of the leader", func(r *run, f fault) { r.down(f, (*node).kill, r.leader()) }},
 		{"kill-follower", 2, "", "kill -9 of a follower", func(r *run, f fault) { r.down(f, (*node).kill, r.follower(f)) }},
 		{"kill-majority", 1, "", "kill -9 of more than half at once, the leader among them", func(r *run, f fault) {
 			all, leader := r.members(), r.leader()
-			r.down(f, (*node).kill, append(but(all, leader)[:len(all)/2], leader)...)
+			r.down(f, (*node).kill, append(except(all, leader)[:len(all)/2], leader)...)
 		}},
 		{"kill-all", 1, "", "kill -9 of all at once", func(r *run, f fault) { r.down(f, (*node).kill, r.members()...) }},
 		{"kill-twice", 1, "", "kill -9 of the leader, and of the next one as soon as there is one", (*run).killTwice},
@@ -40,21 +40,21 @@ func processFaults() []kind {
 	}
 }
 
-// noDescriptors takes all free file descriptors from a node. What it has open still works.
+// noDescriptors sets a node's file descriptor limit to 0 for a while. Open descriptors keep working.
 func (r *run) noDescriptors(f fault) {
 	n := f.one(r.members())
 	var limit unix.Rlimit
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, nil, &limit))
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 0, Max: limit.Max}, nil))
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	r.hold(f.between(500*time.Millisecond, 8*time.Second))
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &limit, nil))
 	r.ready(n)
 }
 
-// down ends some nodes at once and starts them again after a while.
+// down stops the nodes simultaneously and restarts them after a while.
 func (r *run) down(f fault, end func(*node), nodes ...*node) {
-	r.tell("%v", names(nodes...))
+	r.detail("%v", names(nodes...))
 	var ended sync.WaitGroup
 	for _, n := range nodes {
 		ended.Go(func() { end(n) })
@@ -67,23 +67,23 @@ func (r *run) down(f fault, end func(*node), nodes ...*node) {
 func (r *run) killTwice(f fault) {
 	first := r.leader()
 	first.kill()
-	second := r.leader(but(r.members(), first)...)
+	second := r.leader(except(r.members(), first)...)
 	second.kill()
-	r.tell("%s, then %s", first.ID, second.ID)
+	r.detail("%s, then %s", first.ID, second.ID)
 	r.hold(f.between(0, time.Second))
 	r.startAgain(second, first)
 }
 
 func (r *run) nodeDown(f fault) {
 	n, leader := r.follower(f), r.leader()
-	r.sees(leader, n) // after an earlier fault; only then can it notice the loss
+	r.awaitAlive(leader, n) // the leader must see the node up before it can report it down
 	since := time.Now()
-	r.tell("%s", n.ID)
+	r.detail("%s", n.ID)
 	n.kill()
-	r.watch.eventTold("node_down", n.ID, since)
+	r.watch.awaitEvent("node_down", n.ID, since)
 	since = time.Now()
 	r.startAgain(n)
-	r.watch.eventTold("node_up", n.ID, since)
+	r.watch.awaitEvent("node_up", n.ID, since)
 }
 
 // restart restarts nodes one after the other.
@@ -97,7 +97,7 @@ func (r *run) restart(nodes ...*node) {
 
 // pause stops some processes for a while.
 func (r *run) pause(d time.Duration, nodes ...*node) {
-	r.tell("%v for %v", names(nodes...), d.Round(time.Millisecond))
+	r.detail("%v for %v", names(nodes...), d.Round(time.Millisecond))
 	for _, n := range nodes {
 		n.Signal(syscall.SIGSTOP)
 	}

@@ -13,8 +13,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// follower follows the changes of all lists, at one node after the other, and continues after the last change. It must get every
-// change once and in order.
+// follower reads the change stream of all lists. It switches nodes at random and resumes after the last change. It must receive
+// every change exactly once and in order.
 type follower struct {
 	l      *load
 	stay   time.Duration // how long it stays at a node, at most
@@ -97,15 +97,15 @@ func (f *follower) check() {
 	f.stop()
 	f.done.Wait()
 	for rev, what := range f.l.revs {
-		if c, told := f.told[rev]; rev > f.first && (!told || !fits(what, c)) {
+		if c, told := f.told[rev]; rev > f.first && (!told || !matchesWrite(what, c)) {
 			f.l.r.find("rev %d is %s, and a follower got %+v", rev, what, c.Items)
 		}
 	}
 	f.l.r.count("changes followed", len(f.told))
 }
 
-// fits reports whether a write can have made a change.
-func fits(what string, c api.Change) bool {
+// matchesWrite reports whether the write could have caused the change.
+func matchesWrite(what string, c api.Change) bool {
 	method, _, _ := strings.Cut(what, " ")
 	for _, item := range c.Items {
 		if item.Op == "share" {

@@ -20,8 +20,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// The cluster of a run has accounts. The owner has all lists and sends all requests that name nobody else. Guests read and write
-// lists, each of which the owner shares with one of them for a short time. They use HTTPS, and tokens that soon end.
+// The test cluster has accounts. owner owns all lists and is the default sender of requests. The owner briefly shares some lists
+// with one guest each. Guests read and write them over HTTPS with short-lived tokens.
 
 const owner = "ann"
 
@@ -30,15 +30,15 @@ var guestNames = [...]string{"bob", "eve"}
 const (
 	// shareRest is how long the owner waits before each change of a share, at most.
 	shareRest = 700 * time.Millisecond
-	// tokenLasts is how long a guest uses a token, at most, and tokenRest how long they continue with it after its end.
+	// tokenLasts is the maximum lifetime of a guest's token. tokenRest is how long the guest keeps using a revoked token.
 	tokenLasts, tokenRest = 3 * time.Second, 200 * time.Millisecond
 	// devices is how many clients each guest has.
 	devices = 3
-	// visited is how many of the newest lists they use.
+	// visited is how many of the newest lists the guests use.
 	visited = 3
 )
 
-// signedIn sends requests on behalf of the owner, unless they name somebody else.
+// signedIn authenticates requests as the owner, unless they already have an Authorization header.
 type signedIn struct {
 	*http.Transport
 	r *run
@@ -58,7 +58,7 @@ func (r *run) authorization(name string) string {
 	return fmt.Sprint("Bearer ", secret)
 }
 
-// signUp makes the accounts at the first node.
+// signUp creates the accounts on the first node.
 func (r *run) signUp(n *node) {
 	ctx, cancel := r.patient()
 	defer cancel()
@@ -66,20 +66,20 @@ func (r *run) signUp(n *node) {
 		link, err := r.client(n).AddPerson(ctx, api.NewPerson{Name: name})
 		r.must(err)
 		_, code, _ := strings.Cut(link.Link, "#")
-		code, _, _ = strings.Cut(code, ".") // the fingerprint of the authority
+		code, _, _ = strings.Cut(code, ".") // drop the CA fingerprint
 		_, secret, err := r.client(n).Welcome(ctx, api.Welcome{Code: code, Password: rand.Text()})
 		r.must(err)
 		r.sessions.Store(name, secret)
 	}
 }
 
-// secretFile is the file with the secret by which nodes join.
+// secretFile returns the path of the join secret.
 func (r *run) secretFile() string { return filepath.Join(r.dir, "secret") }
 
-// credentials is the file from which todod commands take the owner's session.
+// credentials returns the path of the file from which todod commands read the owner's session.
 func (r *run) credentials() string { return filepath.Join(r.dir, "credentials") }
 
-// saveSession lets todod commands use a node.
+// saveSession adds the owner's session for a node to the credentials file.
 func (r *run) saveSession(n *node) {
 	file, err := os.OpenFile(r.credentials(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	r.must(err)
@@ -89,7 +89,7 @@ func (r *run) saveSession(n *node) {
 	r.must(err)
 }
 
-// trust makes the clients of a load trust the cluster's own authority.
+// trust makes the load's clients trust the cluster CA.
 func (r *run) trust(n *node) {
 	r.await("the cluster's authority", func() error {
 		res, err := http.Get("http://" + n.HTTP + "/ca.pem")
@@ -105,18 +105,18 @@ func (r *run) trust(n *node) {
 	})
 }
 
-// stage is how far a right is: to a list, or that of a token. It only goes up.
+// stage is the state of a share or a token. It only increases.
 type stage int32
 
 const (
-	private   stage = iota // nobody has asked to give it yet
-	opening                // the request to give it is under way, or its outcome is unknown
-	open                   // it was given
-	closing                // the request to withdraw it is under way, or its outcome is unknown
-	withdrawn              // it was withdrawn
+	private   stage = iota // not yet granted
+	opening                // the grant is in flight, or its outcome is unknown
+	open                   // granted
+	closing                // the revocation is in flight, or its outcome is unknown
+	withdrawn              // revoked
 )
 
-// token is a token of a guest.
+// token is a guest's access token.
 type token struct {
 	secret string
 	at     atomic.Int32 // a stage
@@ -132,7 +132,7 @@ type shared struct {
 	wrote []string // titles that were acknowledged to the guest
 }
 
-// stage returns the stage for a guest. For all but one of them the list stays private.
+// stage returns the stage for a guest. The list stays private for every guest except s.with.
 func (s *shared) stage(guest string) stage {
 	if guest != s.with {
 		return private
@@ -140,15 +140,15 @@ func (s *shared) stage(guest string) stage {
 	return stage(s.at.Load())
 }
 
-// guests are the shared lists of a part of the run.
+// guests holds the shared lists and the tokens for one part of the run.
 type guests struct {
 	l   *load
 	mu  sync.Mutex
 	all []*shared
-	now map[string][]*token // of each guest, the newest last
+	now map[string][]*token // tokens by guest, newest last
 }
 
-// invite starts the clients of the guests, and for each guest one of the owner that shares lists.
+// invite starts the guests' clients and, for each guest, an owner client that shares lists.
 func (l *load) invite() *guests {
 	g := &guests{l: l, now: map[string][]*token{}}
 	for i, name := range guestNames {
@@ -178,7 +178,7 @@ func (l *load) invite() *guests {
 	return g
 }
 
-// renew makes a new token for a guest, and ends it after a while.
+// renew creates a token for a guest and revokes it after a while.
 func (g *guests) renew(c *client, guest string) {
 	send := func(method, path, body, secret string) (answer, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
@@ -199,7 +199,7 @@ func (g *guests) renew(c *client, guest string) {
 	g.l.r.hold(time.Duration(c.random.Int64N(int64(tokenLasts))))
 	t.at.Store(int32(closing))
 	for g.l.ctx.Err() == nil {
-		a, err := send(http.MethodDelete, "/v1/session", "", t.secret) // a token can end itself
+		a, err := send(http.MethodDelete, "/v1/session", "", t.secret) // a token can revoke itself
 		if err == nil && (a.status == http.StatusNoContent || a.status == http.StatusUnauthorized) {
 			t.at.Store(int32(withdrawn))
 			g.l.r.count("tokens ended", 1)
@@ -234,7 +234,7 @@ func (g *guests) one(random *mathrand.Rand) *shared {
 	return g.all[len(g.all)-1-random.IntN(min(visited, len(g.all)))]
 }
 
-// share creates a list, shares it, and ends that. It gives up after an unknown outcome.
+// share creates a list, shares it and unshares it. It gives up if a write is not acknowledged.
 func (g *guests) share(c *client, s *shared) {
 	if _, outcome := c.write(http.MethodPost, entriesPath(s.name), newEntry(history.Start)); outcome != history.Done {
 		return
@@ -260,7 +260,7 @@ func (g *guests) share(c *client, s *shared) {
 	}
 }
 
-// visit has a guest read or write a list, and checks that the answer fits the right to do so.
+// visit reads or writes a list as a guest and checks that the response matches the guest's permissions.
 func (g *guests) visit(c *client, guest, title string) {
 	s, t := g.one(c.random), g.token(c.random, guest)
 	if s == nil || t == nil {
@@ -296,8 +296,8 @@ func (g *guests) visit(c *client, guest, title string) {
 	}
 }
 
-// misjudged says why a request of a guest should have been answered otherwise, given the stages of a right that it needs before the
-// request and after the answer. It returns "" if the answer is right.
+// misjudged explains why a guest's request was wrongly allowed or denied, or returns "". before and after are the stages of the
+// required permission before the request and after the response.
 func misjudged(before, after stage, allowed bool) string {
 	switch {
 	case allowed && after == private:
@@ -319,7 +319,7 @@ func (g *guests) check() {
 	}
 }
 
-// wrong returns what is wrong with the entries of the list. Their revs tell also of writes whose outcome the guest does not know.
+// wrong reports lost writes and writes after the revocation. It uses revs, so it also covers writes with unknown outcomes.
 func (s *shared) wrong(all []api.Entry) (findings []string) {
 	for _, e := range all {
 		if s.ended != 0 && e.Rev > s.ended {

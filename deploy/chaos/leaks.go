@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// use is what a process holds.
+// use is the resource usage of a process.
 type use struct {
 	goroutines, files int
-	memory            int // in MB, without mapped files, which the system can take back
+	memory            int // in MB, excluding mapped files, which the system can reclaim
 }
 
 func (u use) String() string {
@@ -38,11 +38,11 @@ func (r *run) use(n *node) (u use) {
 	return use{number(metrics, "go_goroutines"), number(metrics, "process_open_fds"), number(status, "RssAnon:") >> 10}
 }
 
-// quietAfter is how long the processes must not have released anything: list processes end 2 s after their last command, and
-// connections some time after that.
+// quietAfter is how long usage must stop falling before the nodes count as idle. List processes stop 2 s after their last
+// command, and connections close some time later.
 const quietAfter = 3 * time.Second
 
-// quiet waits until the processes release nothing more, and returns what they hold.
+// quiet waits until the nodes' resource usage stops falling, and returns it.
 func (r *run) quiet(nodes []*node) []use {
 	least := make([]use, len(nodes))
 	for fell := time.Now(); time.Since(fell) < quietAfter; r.hold(100 * time.Millisecond) {
@@ -57,14 +57,14 @@ func (r *run) quiet(nodes []*node) []use {
 	return least
 }
 
-// How much more a process that lived through a part may hold than one that was just started.
+// How much more a process may use after a part of the run than after a restart.
 const (
-	moreGoroutines = 50 // one for each connection, and those of a leader: four for each other node
+	moreGoroutines = 50 // one per connection, plus four per peer on a leader
 	moreFiles      = 30 // Raft keeps up to three connections each way with each of four others
 	moreMemory     = 128
 )
 
-// leaks compares what each process holds when idle with what it holds after a restart.
+// leaks compares each node's idle resource usage with its usage after a restart.
 func (r *run) leaks() {
 	r.begin("leaks")
 	r.load.web.client.CloseIdleConnections()

@@ -16,17 +16,17 @@ import (
 	"todod/httpapi/api"
 )
 
-// How long one try of a client may take, and how long a client with a key repeats a write.
+// The timeout for one attempt, and how long a client with a key retries a write.
 const (
 	tryTimeout    = 1500 * time.Millisecond
 	insistTimeout = 20 * time.Second
 )
 
-// acknowledged is the count of acknowledged writes.
+// acknowledged is the name of the counter of acknowledged writes.
 const acknowledged = "writes acknowledged"
 
-// load is a number of clients that read and write registers and lists at all nodes. Half of them send an Idempotency-Key and repeat
-// a request until they know its outcome. The others try once and rely on the outcome in the answer.
+// load is a set of clients that read and write registers and lists on all nodes. Half of them send an Idempotency-Key and retry
+// until they know the outcome. The others try once and rely on the outcome in the response.
 type load struct {
 	r    *run
 	part int // of the run
@@ -46,12 +46,12 @@ type load struct {
 	mu        sync.Mutex
 	registers [inUse]*register
 	books     [inUse]*book
-	all       []*book           // also those that are no longer in use
+	all       []*book           // includes books that are no longer in use
 	revs      map[uint64]string // the write that each rev belongs to
 	refused   map[string]bool   // titles whose write was answered as not applied
 }
 
-// newLoad begins a part of a run: its histories are checked when the part is over.
+// newLoad starts the load for one part of a run. Its histories are checked at the end of the part.
 func newLoad(r *run, part int) *load {
 	l := &load{r: r, part: part, web: newWeb(r), revs: map[uint64]string{}, refused: map[string]bool{}}
 	l.ctx, l.stop = context.WithCancel(r.ctx)
@@ -76,25 +76,24 @@ func (l *load) end() {
 	l.done.Wait()
 }
 
-// client is one client, which goes to another node at each try.
+// client is a load client that picks a random node for each attempt.
 type client struct {
 	l       *load
 	id      int
 	insists bool // sends keys and repeats writes
-	guest   bool // uses HTTPS, and tokens that end
+	guest   bool // uses HTTPS and short-lived tokens
 	random  *mathrand.Rand
-	etags   map[string]string // of each register, as this client saw it last
+	etags   map[string]string // the last ETag seen for each register
 }
 
-// client returns a new client.
 func (l *load) client(id int, insists bool) *client {
 	return &client{l: l, id: id, insists: insists, etags: map[string]string{},
 		random: mathrand.New(mathrand.NewPCG(l.r.opt.seed, uint64(l.part*1000+id)))}
 }
 
-// try sends one request and returns its outcome. The answer must not show a rev below floor, which an earlier answer has shown.
+// try sends one request and returns its outcome. The response's rev must be at least floor, a rev seen earlier.
 func (c *client) try(floor uint64, method, path, body string, header ...string) (answer, string) {
-	// Not the load's context: requests that are under way when the load ends are waited for.
+	// Do not use the load's context. Requests in flight must finish when the load ends.
 	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 	defer cancel()
 	members := c.l.r.members()
@@ -168,7 +167,7 @@ func (c *client) read(path string) (answer, string) {
 	return a, outcome
 }
 
-// write sends a write, repeatedly if the client insists.
+// write sends a write, with retries if c.insists is set.
 func (c *client) write(method, path, body string, header ...string) (answer, string) {
 	floor := c.l.rev.Load()
 	send := c.try
@@ -192,7 +191,7 @@ func (r *run) countWrite(outcome string) {
 	r.count(map[string]string{history.Done: acknowledged, history.NotApplied: "refused", history.Unknown: "unknown"}[outcome], 1)
 }
 
-// changed checks that a write got a new rev of its own.
+// changed checks that a write got a new, unique rev.
 func (c *client) changed(a answer, floor uint64, what string) {
 	rev := c.l.r.rev(a)
 	if rev <= floor {

@@ -1,5 +1,5 @@
-// Command chaos tests on real processes that todod never loses, doubles, undoes or hides an acknowledged write, and that nobody uses a
-// list without the right to do so. It starts a cluster with accounts under load, injects faults from a seed, and checks every answer.
+// Command chaos tests on real processes that todod never loses, duplicates, reverts or hides an acknowledged write, and that it
+// enforces list permissions. It runs a cluster under load, injects faults from a seed and checks every response.
 //
 //	go run ./deploy/chaos                        a run of 200 s
 //	go run ./deploy/chaos -seed 7                the same faults as an earlier run
@@ -25,16 +25,15 @@ import (
 	"time"
 )
 
-// options are the flags.
 type options struct {
 	seed    uint64
-	faults  int           // 0 for as many as there is time for
-	most    time.Duration // when no further fault is injected
+	faults  int           // 0 means as many as time allows
+	most    time.Duration // no faults are injected after this time
 	part    int           // faults in a part of the run, after which everything is checked
 	nodes   int
 	clients int
-	every   time.Duration // from one fault to the next, at least
-	alarms  int           // a minute
+	every   time.Duration // minimum pause between faults
+	alarms  int           // reminders per minute
 	arrive  bool          // wait until the reminders arrived
 	only    []string      // kinds of fault, all if empty
 	bin     string
@@ -77,7 +76,7 @@ func main() {
 	}
 }
 
-// chaos makes one run and prints its result.
+// chaos performs one run and prints its result.
 func chaos(ctx context.Context, opt options, out io.Writer) error {
 	count := opt.faults
 	if count == 0 {
@@ -155,16 +154,16 @@ func (r *run) inject(f fault) {
 		return
 	}
 	began := time.Now()
-	r.unfit = false
+	r.skipped = false
 	r.begin(f.Kind)
 	if f.With != "" {
-		r.tell("with %s", f.With)
+		r.detail("with %s", f.With)
 	}
 	end := r.background(f.With, f)
 	k.do(r, f)
 	end()
 	r.net.Heal()
-	if r.unfit {
+	if r.skipped {
 		return
 	}
 	took := time.Since(began)

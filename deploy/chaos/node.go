@@ -15,21 +15,21 @@ import (
 	"todod/cmd/localnode"
 )
 
-// The small disk of one node: large enough for what a run writes, small enough to fill.
+// One node has a small disk, large enough for a run but small enough to fill.
 const smallDisk, smallReserve = "768m", "16MiB"
 
-// node is a node of the cluster, with a proxy before its peer port.
+// node is a cluster node with a proxy in front of its peer port.
 type node struct {
 	*localnode.Node
 	r      *run
-	peer   string // address of the proxy, which other nodes are told
-	clock  string // the file that says how far its clock is off
-	small  bool   // its files are on a small disk of their own
-	storm  bool   // from its next start on it truncates its log all the time
-	scrubs bool   // from its next start on it reads all that it stores every second
+	peer   string // the proxy's address, which the node advertises
+	clock  string // the file that holds its clock offset
+	small  bool   // its files are on a separate small disk
+	storm  bool   // after the next start, it truncates its log constantly
+	scrubs bool   // after the next start, it scrubs its data every second
 
 	mu  sync.Mutex
-	may []int // the exit codes that the running process may end with
+	may []int // the allowed exit codes of the running process
 }
 
 // The exit codes of todod that a fault may lead to.
@@ -42,13 +42,13 @@ const (
 	exitDamaged  = 78
 )
 
-// newNode makes a node. One of the members has a small disk, if this machine can mount one.
+// newNode creates a node. One member gets a small disk if this machine can mount one.
 func (r *run) newNode() *node {
 	id := fmt.Sprintf("n%d", len(r.all)+1)
 	made, err := localnode.New(r.bin, filepath.Join(r.dir, id), id)
 	r.must(err)
 	n := &node{Node: made, r: r, clock: filepath.Join(r.dir, id+".clock")}
-	n.Log, n.OnExit = filepath.Join(r.dir, id+".log"), n.ended
+	n.Log, n.OnExit = filepath.Join(r.dir, id+".log"), n.onExit
 	r.all = append(r.all, n)
 	r.must(os.MkdirAll(n.Data, 0o700))
 	if r.smallNode() == nil && !r.without["disk"] {
@@ -82,15 +82,14 @@ func (r *run) unmount(n *node) {
 	}
 	n.small = false
 	if r.found() > 0 {
-		_ = localnode.CopyFolder(n.Data+".kept", n.Data) // as much as there is
+		_ = localnode.CopyFolder(n.Data+".kept", n.Data) // best effort
 	}
 	if err := syscall.Unmount(n.Data, syscall.MNT_DETACH); err != nil {
 		r.say("the small disk of %s stays: %v", n.ID, err)
 	}
 }
 
-// start starts the process and does not wait until it serves. The seed decides how many log entries a node keeps: few in some runs,
-// more in others.
+// start starts the process without waiting for it to become ready. The seed determines how many log entries it keeps.
 func (n *node) start(join ...string) {
 	told := n.peer
 	if n.r.names != nil {
@@ -113,12 +112,12 @@ func (n *node) start(join ...string) {
 		entries = 32
 	}
 	n.Env = []string{"CHAOS_CLOCK=" + n.clock, fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries), fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4)}
-	n.mayEnd()
+	n.allowExit()
 	n.r.must(n.r.net.Push(n.ID))
 	n.r.must(n.Start())
 }
 
-// startAgain checks the logs of nodes that do not run, and starts them.
+// startAgain audits the logs of stopped nodes and restarts them.
 func (r *run) startAgain(nodes ...*node) {
 	for _, n := range nodes {
 		r.audit.read(n)
@@ -126,8 +125,8 @@ func (r *run) startAgain(nodes ...*node) {
 	}
 }
 
-// ended is called when the process has ended, which is a finding unless a fault called for it.
-func (n *node) ended(code int) {
+// onExit is called when the process exits. An unexpected exit code is a finding.
+func (n *node) onExit(code int) {
 	n.r.net.Pull(n.ID)
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -136,8 +135,8 @@ func (n *node) ended(code int) {
 	}
 }
 
-// mayEnd adds to the exit codes that the running process may end with. Without codes it may not end any more.
-func (n *node) mayEnd(codes ...int) {
+// allowExit adds to the allowed exit codes of the running process. With no arguments, it clears them.
+func (n *node) allowExit(codes ...int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.may = append(n.may, codes...)
@@ -146,10 +145,10 @@ func (n *node) mayEnd(codes ...int) {
 	}
 }
 
-// dumpStacks ends a process with the stacks of all its goroutines in its log, to show where it hangs.
+// dumpStacks sends SIGQUIT, so that a hung process logs its goroutine stacks and exits.
 func (n *node) dumpStacks() {
 	if n.Running() {
-		n.mayEnd(2)
+		n.allowExit(2)
 		n.Signal(syscall.SIGQUIT)
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
@@ -157,17 +156,17 @@ func (n *node) dumpStacks() {
 	}
 }
 
-// kill is kill -9. It returns when the process has ended.
+// kill sends SIGKILL and waits for the process to exit.
 func (n *node) kill() {
 	if n.Running() {
-		n.mayEnd(exitKilled)
+		n.allowExit(exitKilled)
 		n.Kill()
 	}
 }
 
-// ends waits for the process to end with one of the codes.
-func (n *node) ends(codes ...int) {
-	n.mayEnd(codes...)
+// awaitExit waits for the process to exit with one of the codes.
+func (n *node) awaitExit(codes ...int) {
+	n.allowExit(codes...)
 	ctx, cancel := n.r.patient()
 	defer cancel()
 	code, err := n.Process().Wait(ctx)
@@ -179,12 +178,12 @@ func (n *node) ends(codes ...int) {
 
 // terminate sends SIGTERM, which must end the process cleanly.
 func (n *node) terminate() {
-	n.mayEnd(exitClean)
+	n.allowExit(exitClean)
 	n.Signal(syscall.SIGTERM)
-	n.ends(exitClean)
+	n.awaitExit(exitClean)
 }
 
-// reason returns the last sentence in the log that says why the program ended. Other lines may follow it.
+// reason returns the last exit message in the node's log. Other lines may follow it.
 func (n *node) reason() (last string) {
 	for line := range strings.Lines(n.LastLines(1000)) {
 		if strings.HasPrefix(line, "todod: ") {
@@ -194,5 +193,5 @@ func (n *node) reason() (last string) {
 	return last
 }
 
-// shift sets how far the node's clock is off.
+// shift sets the node's clock offset.
 func (n *node) shift(d time.Duration) { n.r.must(os.WriteFile(n.clock, []byte(d.String()), 0o600)) }

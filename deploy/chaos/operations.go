@@ -9,8 +9,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// How many registers and books are in use at a time, and after how many operations a new one replaces them. Each is checked by
-// itself, and operations with unknown outcome make that slow.
+// How many registers and books are in use at a time, and after how many operations each is replaced. Each is checked separately,
+// and operations with an unknown outcome slow the check down.
 const (
 	inUse       = 10
 	maxUses     = 150
@@ -28,7 +28,7 @@ type register struct {
 	path string
 }
 
-// book is two lists, so that a batch can change both.
+// book is a pair of lists that one batch can change together.
 type book struct {
 	usage
 	name    string
@@ -39,7 +39,7 @@ type book struct {
 // listName returns the name of one of the two lists of a book.
 func (b *book) listName(list int) string { return b.name + string(rune('a'+list)) }
 
-// step is one operation of the client; title is one that nobody used yet.
+// step performs one random operation. title must be unused.
 func (c *client) step(title string) {
 	if k := c.random.IntN(100); k < 35 {
 		c.register(title, k)
@@ -57,7 +57,7 @@ func (l *load) unsure(u *usage, outcome string) {
 	}
 }
 
-// register does one operation on a register: reads, puts, and puts with If-Match.
+// register performs a read, a put or a put with If-Match on a register.
 func (c *client) register(title string, k int) {
 	i := c.random.IntN(inUse)
 	c.l.mu.Lock()
@@ -170,7 +170,7 @@ func (c *client) readList(b *book, in history.ListOp) (out history.ListResult, o
 	return out, outcome
 }
 
-// rows returns a page of entries as a history has it.
+// rows formats entries for a history.
 func rows(all []api.Entry) string {
 	var b strings.Builder
 	for _, e := range all {
@@ -206,7 +206,7 @@ func (c *client) both(b *book, in history.ListOp) (out history.ListResult, outco
 	return out, outcome
 }
 
-// added notes the ids of new entries, in this list and the next, or that their title must not appear.
+// added records the ids of new entries, starting with in.List. If the write was not applied, it marks the title as refused.
 func (c *client) added(b *book, in history.ListOp, outcome string, ids ...uint64) {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
@@ -220,7 +220,7 @@ func (c *client) added(b *book, in history.ListOp, outcome string, ids ...uint64
 	}
 }
 
-// readBack reads a new entry at the level stale from any node, with the rev of the write as Todod-Min-Index. The entry must be there.
+// readBack checks that a stale read on any node finds a new entry when Todod-Min-Index is the rev of the write.
 func (c *client) readBack(b *book, list int, id, rev uint64) {
 	path := fmt.Sprintf("%s/%d?consistency=stale", entriesPath(b.listName(list)), id)
 	a, outcome := c.try(rev, http.MethodGet, path, "", "Todod-Min-Index", fmt.Sprint(rev))

@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// phone is a CalDAV client with a list of its own. It keeps a copy by sync tokens, and goes to another node for each request.
+// phone is a CalDAV client with a dedicated list. It syncs a copy using sync tokens and picks a random node for each request.
 type phone struct {
 	l      *load
 	random *rand.Rand
 	list   string
 	token  string
 	copy   map[string]string   // the ETag of each file, as of token
-	may    map[string][]string // the titles that each file may have: the last that was acknowledged and all of unknown outcome
+	may    map[string][]string // each file's possible titles: the last acknowledged, then those with unknown outcomes
 	made   bool
 	synced int
 }
@@ -34,7 +34,7 @@ const (
 	phonePause = 50 * time.Millisecond
 )
 
-// phone begins a phone that writes until the load ends.
+// phone starts a phone that writes until the load ends.
 func (l *load) phone() *phone {
 	p := &phone{l: l, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<35+uint64(l.part))), list: fmt.Sprintf("/dav/me/phone.%d/", l.part), copy: map[string]string{}, may: map[string][]string{}}
 	l.done.Go(func() {
@@ -85,7 +85,7 @@ func (p *phone) write(title string) {
 			p.l.r.find("%s%s is not there, though it was acknowledged as %q", p.list, file, known)
 		}
 	case err == nil && a.status < 300:
-		p.may[file] = append([]string{title}, known[1:]...) // a write of unknown outcome may still come
+		p.may[file] = append([]string{title}, known[1:]...) // a write with an unknown outcome may still be applied
 	case err == nil && a.status < 500:
 		p.l.r.find("%s%s was refused with %d: %s", p.list, file, a.status, a.body)
 	default:
@@ -132,7 +132,7 @@ func (p *phone) sync() bool {
 	return true
 }
 
-// check compares the copy with the whole list, and each file with what was acknowledged.
+// check compares the copy with a full sync, and each file with the acknowledged writes.
 func (p *phone) check() {
 	r := p.l.r
 	if !p.made {

@@ -11,7 +11,7 @@ import (
 	"todod/cmd/chart"
 )
 
-// totals says what the run has done so far.
+// totals summarises the run so far.
 func (r *run) totals() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -42,7 +42,7 @@ func (r *run) summary() {
 	}
 }
 
-// writePage writes the run as one page: speed and latency over time with the faults marked, and tables of what happened.
+// writePage writes an HTML report: throughput and latency over time with the faults marked, and tables of events.
 func (r *run) writePage(path string) error {
 	about := []string{fmt.Sprintf("Seed %d, from %s, %d nodes at the beginning, %d clients. %s.",
 		r.opt.seed, r.began.Format(time.RFC3339), r.opt.nodes, r.opt.clients, r.totals())}

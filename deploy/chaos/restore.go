@@ -15,7 +15,7 @@ func (r *run) restore() {
 	began, l, nodes := time.Now(), r.load, r.members()
 	n := nodes[r.random.IntN(len(nodes))]
 	file := filepath.Join(r.dir, "lists.backup")
-	r.ask("backup", file, "--server", n.HTTP)
+	r.retryCommand("backup", file, "--server", n.HTTP)
 	was := r.contents(n, "linearizable")
 	for _, b := range l.all[:min(3, len(l.all))] {
 		r.delete(b.listName(0))
@@ -24,7 +24,7 @@ func (r *run) restore() {
 	_, before := r.add("since", "since")
 
 	var restored sync.WaitGroup
-	restored.Go(func() { r.ask("restore", file, "--yes", "--server", strings.Join(addrs(nodes), ",")) })
+	restored.Go(func() { r.retryCommand("restore", file, "--yes", "--server", strings.Join(addrs(nodes), ",")) })
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 0))
 	victim := nodes[random.IntN(len(nodes))]
 	r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
@@ -55,7 +55,7 @@ func (r *run) restore() {
 	r.mark(began, "restore")
 }
 
-// contents returns what a node holds of the books, and of a list that is created after the backup.
+// contents returns a node's copy of the books and of a list that is created after the backup.
 func (r *run) contents(n *node, level string) map[string]string {
 	lists := []string{"since"}
 	for _, b := range r.load.all {

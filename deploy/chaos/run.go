@@ -23,8 +23,8 @@ import (
 // patience is how long a condition may take on a slow machine. Exceeding it is a finding.
 const patience = 60 * time.Second
 
-// run is one cluster under faults and load. One goroutine injects the faults and checks the nodes. What it calls returns no
-// errors: it calls fatal, as a test does.
+// run is one cluster under faults and load. One goroutine injects the faults and checks the nodes. Like a test, it calls fatal
+// instead of returning errors.
 type run struct {
 	opt   options
 	dir   string
@@ -41,17 +41,17 @@ type run struct {
 	watch  *watch
 	audit  *audit
 	hook   *hook
-	tape   chart.Tape // what the clients saw
+	tape   chart.Tape // client throughput and latency
 	random *rand.Rand
 
 	sessions sync.Map       // the secret of each person's session, by name
-	roots    *x509.CertPool // has the cluster's own authority
+	roots    *x509.CertPool // contains the cluster CA
 
-	all     []*node         // every node that was made
-	used    [][2]use        // what each process held, before and after its restart
-	faults  map[string]int  // injected ones, by kind
-	without map[string]bool // what this machine lacks: disk, strace, dns
-	unfit   bool            // the current fault does not fit the cluster as it is, and does not count
+	all     []*node         // every node ever created
+	used    [][2]use        // resource usage of each node before and after its restart
+	faults  map[string]int  // number of injected faults, by kind
+	without map[string]bool // features that this machine lacks: disk, strace, dns
+	skipped bool            // the current fault does not apply to the cluster and is not counted
 
 	mu       sync.Mutex
 	nodes    []*node // the members, running or not
@@ -87,7 +87,7 @@ func newRun(opt options, out io.Writer) (*run, error) {
 	return r, err
 }
 
-// lacks notes that this machine cannot make some faults.
+// lacks records that this machine cannot inject some faults.
 func (r *run) lacks(what, format string, args ...any) {
 	r.without[what] = true
 	r.say("left out: "+format, args...)
@@ -128,14 +128,13 @@ func (r *run) fatal(format string, args ...any) {
 	runtime.Goexit()
 }
 
-// must calls fatal if there is an error.
 func (r *run) must(err error) {
 	if err != nil {
 		r.fatal("%v", err)
 	}
 }
 
-// await polls until is returns nil.
+// await polls a condition until it returns nil. A timeout is fatal.
 func (r *run) await(what string, is func() error) {
 	ctx, cancel := r.patient()
 	defer cancel()
@@ -156,28 +155,28 @@ func (r *run) hold(d time.Duration) {
 	}
 }
 
-// begin sets what the run does now, for findings and the page.
+// begin names the current activity, for findings and the report.
 func (r *run) begin(what string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.doing = what
 }
 
-// tell adds a detail to the current fault.
-func (r *run) tell(format string, args ...any) {
+// detail adds a detail to the description of the current fault.
+func (r *run) detail(format string, args ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.doing += " " + fmt.Sprintf(format, args...)
 }
 
-// mark shows on the page what happened since a time.
+// mark labels the interval from since until now in the report.
 func (r *run) mark(since time.Time, text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.marks = append(r.marks, chart.Mark{At: since.Sub(r.began).Seconds(), For: time.Since(since).Seconds(), Text: text})
 }
 
-// count adds to a number of the summary and returns it.
+// count adds to a summary counter and returns the new value.
 func (r *run) count(what string, more int) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -185,7 +184,7 @@ func (r *run) count(what string, more int) int {
 	return r.counts[what]
 }
 
-// close ends all processes and deletes their files, unless there was a finding.
+// close kills all processes. It deletes their files unless there was a finding.
 func (r *run) close() {
 	r.stop()
 	for _, n := range r.all {

@@ -12,7 +12,7 @@ type fault struct {
 	Kind string
 	Pick uint64
 	Part float64 // how strong it is, from 0 to 1
-	With string  // a second fault that lasts as long, "" for none
+	With string  // a background fault that runs at the same time; "" for none
 }
 
 // kind is a kind of fault.
@@ -20,7 +20,7 @@ type kind struct {
 	name   string
 	weight int
 	needs  string // "disk", "strace" or "dns", which a machine may lack
-	does   string // for the list of kinds
+	does   string // description for -list
 	do     func(*run, fault)
 }
 
@@ -64,7 +64,7 @@ func schedule(seed uint64, only []string, count int) ([]fault, error) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	var all []fault
 	for len(all) < count {
-		// A bag at a time, so that every kind comes early in every run.
+		// Use up one shuffled bag at a time, so that every kind occurs early in a run.
 		random.Shuffle(len(bag), func(i, j int) { bag[i], bag[j] = bag[j], bag[i] })
 		for _, name := range bag {
 			f := fault{Kind: name, Pick: random.Uint64(), Part: random.Float64()}

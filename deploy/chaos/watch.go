@@ -19,8 +19,8 @@ type watch struct {
 	r *run
 
 	mu      sync.Mutex
-	leaders map[uint64]string // leader of each term, as it said itself
-	claims  map[string]uint64 // term in which a node last said that it leads
+	leaders map[uint64]string // self-reported leader of each term
+	claims  map[string]uint64 // the term in which each node last claimed to be the leader
 	commits map[string]uint64 // commit index of each node
 	events  []event
 	last    map[string]uint64  // number of the last event of each process
@@ -38,7 +38,7 @@ type event struct {
 func (w *watch) follow(n *node) {
 	go w.sample(n)
 	go func() {
-		last := "none.0" // an id of no process, so that all events are sent
+		last := "none.0" // matches no process, so all events are sent
 		for w.r.ctx.Err() == nil {
 			w.listen(n, &last)
 			w.r.hold(20 * time.Millisecond)
@@ -58,8 +58,8 @@ func (w *watch) sample(n *node) {
 	}
 }
 
-// saw checks that no two nodes lead in one term. A node reads its leader and its term one after the other, so its claim counts only
-// if it makes it twice in a term.
+// saw checks that no term has two leaders. A node does not read its leader and its term atomically, so a claim counts only if the
+// node makes it twice in the same term.
 func (w *watch) saw(c api.Cluster) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -103,13 +103,13 @@ func (w *watch) listen(n *node, last *string) {
 			*last = id
 		}
 		if data, is := strings.CutPrefix(lines.Text(), "data: "); is {
-			w.heard(n, *last, data)
+			w.checkEvent(n, *last, data)
 		}
 	}
 }
 
-// heard checks an event: every process must send all of its events in order.
-func (w *watch) heard(n *node, id, data string) {
+// checkEvent checks that each process sends its events in order and without gaps.
+func (w *watch) checkEvent(n *node, id, data string) {
 	e := event{by: n.ID, at: time.Now()}
 	boot, text, _ := strings.Cut(id, ".")
 	seq, err := strconv.ParseUint(text, 10, 64)
@@ -160,8 +160,8 @@ func (w *watch) checkLeaders() {
 	}
 }
 
-// told reports whether some node has sent an event about a node since then.
-func (w *watch) told(typ, about string, since time.Time) bool {
+// hasEvent reports whether any node has sent a matching event since the given time.
+func (w *watch) hasEvent(typ, about string, since time.Time) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for i := len(w.events) - 1; i >= 0 && !w.events[i].at.Before(since); i-- {
@@ -172,10 +172,10 @@ func (w *watch) told(typ, about string, since time.Time) bool {
 	return false
 }
 
-// eventTold waits until some node has sent an event.
-func (w *watch) eventTold(typ, about string, since time.Time) {
+// awaitEvent waits until a node has sent a matching event.
+func (w *watch) awaitEvent(typ, about string, since time.Time) {
 	w.r.await("an event "+typ+" about "+about, func() error {
-		if !w.told(typ, about, since) {
+		if !w.hasEvent(typ, about, since) {
 			return errors.New("no node has sent one")
 		}
 		return nil

@@ -23,7 +23,7 @@ type web struct {
 	deaf   sync.Map // addresses whose answers get lost
 }
 
-// answer is what a node answered.
+// answer is a node's HTTP response.
 type answer struct {
 	status int
 	header http.Header
@@ -38,19 +38,19 @@ func newWeb(r *run) *web {
 			if err != nil {
 				return nil, err
 			}
-			return &line{conn, addr, w}, nil
+			return &lossyConn{conn, addr, w}, nil
 		}}, r}}
 	return w
 }
 
-// line is a connection to a node which may lose answers: the node has handled the request.
-type line struct {
+// lossyConn is a connection that can drop a response after the node has handled the request.
+type lossyConn struct {
 	net.Conn
 	addr string
 	w    *web
 }
 
-func (l *line) Read(b []byte) (int, error) {
+func (l *lossyConn) Read(b []byte) (int, error) {
 	n, err := l.Conn.Read(b)
 	if _, deaf := l.w.deaf.Load(l.addr); deaf {
 		l.Conn.Close()
@@ -59,7 +59,7 @@ func (l *line) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// secure begins an address at which a node is asked by HTTPS.
+// secure is the prefix of HTTPS addresses.
 const secure = "https://"
 
 // do sends one request and reads the whole answer.
@@ -86,7 +86,7 @@ func (w *web) do(ctx context.Context, addr, method, path, body string, header ..
 	return answer{res.StatusCode, res.Header, b}, err
 }
 
-// refused reports that a request never arrived.
+// refused reports whether err is a dial error, which means that the request was never sent.
 func refused(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
@@ -97,7 +97,7 @@ func (a answer) problem() (p api.Problem) {
 	return p
 }
 
-// rev returns the rev that an answer shows, 0 if it shows none, which is a finding.
+// rev returns the Todod-Index of a response. A missing header is a finding, and rev then returns 0.
 func (r *run) rev(a answer) uint64 {
 	rev, err := strconv.ParseUint(a.header.Get("Todod-Index"), 10, 64)
 	if err != nil {

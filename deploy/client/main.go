@@ -1,10 +1,10 @@
-// Command client has a public generator make a client of a node's own description, compiles it and works with
-// it: what /openapi.json says is enough to speak with todod.
+// Command client checks that /openapi.json is enough to use todod. It generates a client from that document with oapi-codegen,
+// compiles the client and runs it against a node.
 //
 //	cd deploy/client && go run . -todod ../../bin/todod
 //
-// It is a module of its own, so that nothing of the generator comes near todod's. Without a network, and nothing
-// fetched before, it is left out, with one line.
+// It is a separate module to keep the generator out of todod's dependencies. If the generator cannot be downloaded, the command
+// prints one line and skips the check.
 package main
 
 import (
@@ -24,7 +24,7 @@ import (
 	"time"
 )
 
-// patience is for all of it: the generator is compiled where it was not before.
+// patience limits the entire run, which may include compiling the generator.
 const patience = 3 * time.Minute
 
 const generator = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen"
@@ -35,7 +35,7 @@ func main() {
 	flag.Parse()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	// To list what it is made of fetches that, and no more.
+	// Listing the dependencies downloads only the modules that are needed.
 	if out, err := exec.CommandContext(ctx, "go", "list", "-deps", generator, "./generated").CombinedOutput(); err != nil {
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
 		fmt.Println("client: left out, for the generator cannot be fetched here:", lines[len(lines)-1])
@@ -71,7 +71,7 @@ func run(ctx context.Context, todod, keep string) error {
 		return fmt.Errorf("generate a client: %w", err)
 	}
 	generated := time.Since(begin)
-	// The client is compiled as if it lay in this module, and never does.
+	// The overlay compiles the client as part of this module without writing it there.
 	over, err := overlay(dir, client)
 	if err != nil {
 		return err
@@ -89,7 +89,7 @@ func tool(ctx context.Context, args ...string) error {
 	return cmd.Run()
 }
 
-// start runs a node, and returns its address and what stops it.
+// start starts a node and returns its address and a function that stops it.
 func start(ctx context.Context, todod, dir string) (addr string, stop func(), err error) {
 	cmd := exec.CommandContext(ctx, todod, "serve", "--data", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--raft", "127.0.0.1:0")
 	log, err := cmd.StderrPipe()
@@ -135,7 +135,7 @@ func fetch(ctx context.Context, url, to string) error {
 	return os.WriteFile(to, body, 0o600)
 }
 
-// overlay lays the client into the package generated, for go -overlay.
+// overlay writes a file for go -overlay that adds the client to package generated.
 func overlay(dir, client string) (string, error) {
 	here, err := os.Getwd()
 	if err != nil {

@@ -20,14 +20,14 @@ import (
 
 const root = "../.."
 
-// The most lines of a file and of a function. Beyond that, split it.
+// The maximum number of lines in a file and in a function.
 const (
 	maxFileLines = 450
 	maxTestLines = 500
 	maxFuncLines = 90
 )
 
-// layers lists the packages of this module that each package may import. One that is missing here may import none.
+// layers lists the packages of this module that each package may import. An unlisted package may import none.
 var layers = map[string][]string{
 	"todod/fsm/todo": {},
 	// These prepare commands before they are proposed. Apply must not depend on them.
@@ -81,7 +81,7 @@ var layers = map[string][]string{
 	"todod/cmd/todo/ui":      {"todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
 	"todod/cmd/todo/journal": {"todod/httpapi/api"},
 	"todod/cmd/todo/show":    {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/cmd/internal/cli"},
-	// It reads logs from the disk. Everything else it learns through the API.
+	// chaos reads Raft logs from disk and uses the API for everything else.
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},
 	"todod/deploy/chaos/history": {},
@@ -386,7 +386,7 @@ func TestReadmeNamesWhatThereIs(t *testing.T) {
 	}
 }
 
-// Documents name the tests that prove what they say. Those tests must exist.
+// Every test that a document cites must exist.
 func TestPapersNameTestsThatAreThere(t *testing.T) {
 	there, named := map[string]bool{}, map[string]string{}
 	files(t, func(path string, content []byte) {

@@ -1,13 +1,12 @@
-// Command planted proves that the tests find bugs. Each patch in testdata is a mistake that somebody could make. planted applies
-// it to a copy of the tree and runs the test that must find it, until it does or the time is over. Without a patch, the same
-// tests must find nothing. It ends with 1 if a bug was not found, if something was found without a bug, or if a patch no
-// longer fits the tree.
+// Command planted checks that the tests find bugs. Each patch in testdata is a plausible mistake. planted applies it to a copy of
+// the tree and runs the responsible test until it fails or time runs out. Without a patch, the same tests must pass. planted
+// exits with 1 if a bug goes undetected, a test fails without a bug, or a patch no longer applies.
 //
 //	go run ./deploy/planted                     all of them
 //	go run ./deploy/planted -only map_order     one
 //	go run ./deploy/planted -for 5m             with another budget for each
 //
-// server/DESIGN.md has a table of what was found and how fast.
+// server/DESIGN.md lists the bugs and how quickly each was found.
 package main
 
 import (
@@ -175,11 +174,11 @@ func (t tree) apply(name string, flags ...string) error {
 func (t tree) command(name string, args ...string) *exec.Cmd {
 	cmd := exec.Command(name, args...)
 	cmd.Dir = t.dir
-	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(t.dir)) // no repository around it
+	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(t.dir)) // ignore any enclosing repository
 	return cmd
 }
 
-// plant applies a patch and returns what the checker found, "" for nothing, and how long it took.
+// plant applies a patch and returns the checker's finding, if any, and the time it took.
 func (t tree) plant(name string, by checker, budget time.Duration) (found string, took time.Duration, err error) {
 	if err := t.apply(name); err != nil {
 		return "", 0, err
@@ -191,7 +190,7 @@ func (t tree) plant(name string, by checker, budget time.Duration) (found string
 	return found, took, t.apply(name, "-R")
 }
 
-// check runs a checker on the tree. Code that does not build is an error and not a finding. A test that does not end is a finding.
+// check runs a checker on the tree. A build failure is an error, not a finding. A test that times out is a finding.
 func (t tree) check(by checker, budget time.Duration) (found string, took time.Duration, err error) {
 	binary := filepath.Join(t.dir, "checker.test")
 	if said, err := t.command("go", "test", "-c", "-trimpath", "-o", binary, by.pkg).CombinedOutput(); err != nil {
@@ -199,7 +198,7 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 	}
 	began := time.Now()
 	var said []byte
-	for err == nil && time.Since(began) < budget { // the simulator takes the whole time, other tests run again
+	for err == nil && time.Since(began) < budget { // the simulator uses the full budget; other tests are repeated
 		cmd := t.command(binary, "-test.run", "^"+by.test+"$", "-test.timeout", (2*budget + time.Minute).String())
 		cmd.Dir = filepath.Join(t.dir, by.pkg)
 		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String())
@@ -225,7 +224,7 @@ var (
 	noise     = regexp.MustCompile(`^SIM_SEED=|^TODOD_POWER_SEED=|^what happened|stories in `)
 )
 
-// finding returns the first complaint in the output of a checker.
+// finding returns the first failure message in a checker's output.
 func finding(said string) string {
 	for _, m := range complaint.FindAllStringSubmatch(said, -1) {
 		if !noise.MatchString(m[1]) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// Every patch still fits the tree and what comes out builds. Patches that do not touch the same place are built together.
+// Every patch still applies, and the result builds. Patches that do not overlap are built together.
 func TestPatchesFit(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.patch")
 	if err != nil || len(files) != len(bugs) {
@@ -45,7 +45,7 @@ func TestPatchesFit(t *testing.T) {
 	}
 }
 
-// A patch that does not fit is told in a sentence that says what to do.
+// If a patch does not apply, the error explains how to fix it.
 func TestPatchThatDoesNotFit(t *testing.T) {
 	dir := tree{t.TempDir()}
 	if err := dir.copy("../.."); err != nil {

@@ -21,20 +21,20 @@ import (
 	"go.uber.org/zap"
 )
 
-// Lists that the load goes over, and how many callers share a client, which is one connection to each node.
+// The number of lists in the load, and the number of callers per client. A client has one connection to each node.
 const (
 	lists     = 1000
 	perClient = 32
 	warmup    = 500 * time.Millisecond
 )
 
-// group is three nodes of etcd.
+// group is a three-node etcd cluster.
 type group struct {
 	nodes     []*exec.Cmd
 	endpoints []string
 }
 
-// etcdIn measures on three nodes that it starts for each run.
+// etcdIn returns a program that measures a new three-node cluster in dir for each run.
 func etcdIn(dir string) program {
 	return func(ctx context.Context, w work, length time.Duration) (f figures, err error) {
 		own, err := os.MkdirTemp(dir, "versus-etcd-")
@@ -101,12 +101,12 @@ func freeAddrs(n int) (addrs []string, err error) {
 
 func (g *group) end() {
 	for _, n := range g.nodes {
-		_ = n.Process.Kill() // it may have ended
+		_ = n.Process.Kill() // it may have exited
 		_ = n.Wait()
 	}
 }
 
-// clients connects and adds what is to be read, once the group answers.
+// clients connects to the cluster and stores the keys that the load will read.
 func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Client, err error) {
 	for range (callers + perClient - 1) / perClient {
 		c, err := clientv3.New(clientv3.Config{Endpoints: g.endpoints, DialTimeout: 5 * time.Second, Logger: zap.NewNop()})
@@ -119,12 +119,12 @@ func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Clien
 	defer cancel()
 	for n := 0; n < lists; n += 20 {
 		var ops []clientv3.Op
-		for i := range 100 { // a transaction takes 128 at most
+		for i := range 100 { // a transaction allows at most 128 operations
 			ops = append(ops, clientv3.OpPut(fmt.Sprintf("read/%d/2018-12-19/%d", n+i/5, i%5), title))
 		}
 		for {
 			if _, err = all[0].Txn(ctx).Then(ops...).Commit(); err == nil || ctx.Err() != nil {
-				break // a put may be done twice
+				break // retrying a put is harmless
 			}
 			time.Sleep(50 * time.Millisecond)
 		}
@@ -177,7 +177,7 @@ func (g *group) load(ctx context.Context, clients []*clientv3.Client, w work, le
 		float64(all[len(all)/2].Microseconds()) / 1000, int(failed.Load())}, nil
 }
 
-// one is one write, or one read of five entries.
+// one performs one write, or one read of five entries.
 func one(ctx context.Context, c *clientv3.Client, w work, r *rand.Rand, key string) error {
 	if r.IntN(100) < w.writes {
 		_, err := c.Put(ctx, key, title)
@@ -194,7 +194,7 @@ func one(ctx context.Context, c *clientv3.Client, w work, r *rand.Rand, key stri
 	return err
 }
 
-// cpu is what the nodes have taken so far, in seconds: fields 14 and 15 of proc_pid_stat(5).
+// cpu returns the nodes' total CPU seconds, from fields 14 and 15 of proc_pid_stat(5).
 func (g *group) cpu() (sum float64, err error) {
 	for _, n := range g.nodes {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Process.Pid))

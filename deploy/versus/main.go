@@ -1,10 +1,10 @@
-// Command versus compares todod with etcd on one machine: three nodes of each in turns, with fsync, all defaults and the
-// same load.
+// Command versus compares todod with etcd on one machine. It alternates between three-node clusters of each, with fsync, default
+// settings and the same load.
 //
 //	cd deploy/versus && go run . -todod ../../bin/todod
 //
-// It is a module of its own to keep etcd out of todod's dependencies. Compare the CPU of the nodes rather than the speed: the
-// load takes its part of the same machine, and clientv3 takes more of it than todod bench.
+// It is a separate module to keep etcd out of todod's dependencies. Compare the nodes' CPU time rather than throughput. The load
+// generator shares the machine, and clientv3 uses more CPU than todod bench.
 package main
 
 import (
@@ -23,7 +23,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdmain"
 )
 
-// asNode as the first argument makes a process of this program a node of etcd.
+// asNode is the first argument that makes this program run as an etcd node.
 const asNode = "etcd-node"
 
 // works are the loads to measure: a write adds 100 bytes, a read returns the five entries of one list and date.
@@ -44,12 +44,12 @@ type work struct {
 // figures are the results of one run.
 type figures struct {
 	rate   float64 // operations a second
-	cpu    float64 // CPU-seconds of all nodes per 1,000 of them
+	cpu    float64 // CPU seconds of all nodes per 1,000 operations
 	p50    float64 // ms
 	failed int     // operations that got an error
 }
 
-// program measures one work on todod or etcd.
+// program measures one workload on todod or etcd.
 type program func(ctx context.Context, w work, length time.Duration) (figures, error)
 
 func main() {
@@ -70,7 +70,7 @@ func main() {
 	}
 }
 
-// compare runs each work on both in turns and prints the medians, and those of the ratios.
+// compare runs each workload alternately on both systems and prints the median results and ratios.
 func compare(ctx context.Context, todod, etcd program, length time.Duration, runs int) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "WORK\tCONNS\tTODOD/S\tETCD/S\tRATIO\tTODOD P50\tETCD P50\tTODOD CPU\tETCD CPU\tRATIO\tFAILED\t")
@@ -107,7 +107,7 @@ func median(runs []figures, of func(figures) float64) float64 {
 	return middle(all)
 }
 
-// ratio is the median of the ratios of runs that were made one after the other.
+// ratio returns the median ratio of paired runs.
 func ratio(a, b []figures, of func(figures) float64) float64 {
 	var all []float64
 	for i := range a {
@@ -116,10 +116,9 @@ func ratio(a, b []figures, of func(figures) float64) float64 {
 	return middle(all)
 }
 
-// title is 100 bytes.
 var title = strings.Repeat("x", 100)
 
-// middle returns the median: of an even number of values, the mean of the two in the middle.
+// middle returns the median. For an even count, that is the mean of the two middle values.
 func middle(all []float64) float64 {
 	slices.Sort(all)
 	return (all[(len(all)-1)/2] + all[len(all)/2]) / 2

@@ -13,12 +13,12 @@ import (
 
 // Link is the state of one direction between two nodes. The zero value passes everything at once.
 type Link struct {
-	// Cut drops nothing and resets nothing, like a network that loses packets: data in transit arrives after the link is
+	// Cut holds data back without resetting connections, like total packet loss under TCP. The data arrives once the link is
 	// healed.
 	Cut bool
 	// Delay is added to each piece of data, with up to Jitter more.
 	Delay, Jitter time.Duration
-	// Stall is the share of pieces, up to 1, that are held up with everything after them, as TCP does after a lost packet.
+	// Stall is the probability that a piece is held up, with all later data, as after a lost TCP packet.
 	Stall float64
 }
 
@@ -40,7 +40,7 @@ type Net struct {
 type plug struct {
 	name, addr, target string
 	pid                func() int
-	listener           net.Listener // nil while it is pulled
+	listener           net.Listener // nil between Pull and Push
 }
 
 // New returns a network without nodes.
@@ -75,14 +75,14 @@ func (c *Net) Pull(name string) {
 	}
 }
 
-// Move changes the address of the proxy before a node, from the next Push on. The proxy must be pulled.
+// Move sets the address that a node's proxy uses from the next Push on. Call Pull first.
 func (c *Net) Move(name, addr string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.plugs[name].addr = addr
 }
 
-// Push opens the listener again.
+// Push reopens the listener that Pull closed.
 func (c *Net) Push(name string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -199,7 +199,7 @@ func (l Link) late() time.Duration {
 	return d
 }
 
-// hold keeps a connection for Close and Reset.
+// hold registers a connection for Close and Reset.
 func (c *Net) hold(conn net.Conn, from, to string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

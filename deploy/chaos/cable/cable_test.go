@@ -54,7 +54,7 @@ func send(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// hears reads a text within some time. "" means that nothing arrives.
+// hears expects to read want before the timeout. If want is "", nothing may arrive.
 func hears(t *testing.T, conn net.Conn, most time.Duration, want string) {
 	t.Helper()
 	conn.SetReadDeadline(time.Now().Add(most))

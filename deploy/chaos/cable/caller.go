@@ -19,8 +19,8 @@ func (c *Net) caller(conn net.Conn) (string, bool) {
 	return c.owner(fmt.Sprintf("socket:[%d]", inode))
 }
 
-// inodeOf asks the kernel for one TCP socket over IPv4 (sock_diag(7)). /proc/net/tcp lists all of them: with the 20,000 connections of
-// another test, reading it took longer than nodes wait for an answer.
+// inodeOf looks up the inode of an IPv4 TCP socket with sock_diag(7). /proc/net/tcp is too slow: while another test had 20,000
+// connections open, reading it made the nodes time out.
 func inodeOf(local, remote *net.TCPAddr) (uint32, error) {
 	s, err := unix.Socket(unix.AF_NETLINK, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, unix.NETLINK_SOCK_DIAG)
 	if err != nil {

@@ -8,13 +8,13 @@ import (
 	"time"
 )
 
-// carry connects an incoming connection for a node with one to that node.
+// carry proxies an incoming connection to the node behind a plug.
 func (c *Net) carry(in net.Conn, to *plug) {
 	c.hold(in, "", to.name)
 	defer c.drop(in)
 	from, known := c.caller(in)
 	if !known || !c.pass(from, to.name) {
-		return // whoever it was is gone
+		return // the caller has exited, or the network is closed
 	}
 	out, err := net.Dial("tcp", to.target)
 	if err != nil {
@@ -29,7 +29,7 @@ func (c *Net) carry(in net.Conn, to *plug) {
 	both.Wait()
 }
 
-// piece is data that arrived at once, or the end of a connection: io.EOF or the error.
+// piece is the result of one read: data, or the error that ended the connection.
 type piece struct {
 	data []byte
 	due  time.Time
@@ -43,7 +43,7 @@ const maxPieces = 64
 // that the other process has exited.
 func (c *Net) pump(src, dst net.Conn, from, to string) {
 	pieces := make(chan piece, maxPieces)
-	gone := make(chan struct{}) // dst takes no more
+	gone := make(chan struct{}) // closed when dst accepts no more data
 	go c.read(src, from, to, pieces, gone)
 	defer close(gone)
 	for p := range pieces {
@@ -99,6 +99,6 @@ func (c *Net) read(src net.Conn, from, to string, pieces chan<- piece, gone <-ch
 
 // abort resets a connection.
 func abort(conn net.Conn) {
-	_ = conn.(*net.TCPConn).SetLinger(0) // else it ends with less noise
+	_ = conn.(*net.TCPConn).SetLinger(0) // on failure, Close sends FIN instead of RST
 	conn.Close()
 }

@@ -1,5 +1,5 @@
-// Package history records the operations of clients and their answers, and checks that they are linearizable. An operation that was
-// answered as not applied is not part of a history. One with unknown outcome may take effect at any time after its call.
+// Package history records client operations and their results, and checks that they are linearizable. It omits operations
+// reported as not applied. An operation with an unknown outcome may take effect at any time after its call.
 package history
 
 import (
@@ -20,7 +20,7 @@ const (
 	Unknown    = "unknown"
 )
 
-// never is the end of an operation whose outcome is not known.
+// never is the return time of an operation with an unknown outcome.
 const never = 1 << 60
 
 // Input is a RegisterOp or a ListOp. Operations with different keys do not affect each other.
@@ -54,7 +54,7 @@ func (h *History) Record(client int, input Input, do func() (output any, outcome
 	h.ops[input.key()] = append(h.ops[input.key()], porcupine.Operation{ClientId: client, Input: input, Call: call, Output: output, Return: end})
 }
 
-// Len returns how many operations there are, and how many of them are of unknown outcome.
+// Len returns the number of operations and the number with an unknown outcome.
 func (h *History) Len() (all, unknown int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -64,8 +64,8 @@ func (h *History) Len() (all, unknown int) {
 	return all, h.open
 }
 
-// Check returns an error unless the history is linearizable, and known to be within the time given.
-// If page is not "" and it is not, a picture of it goes there.
+// Check returns an error if the history is not linearizable or the check times out. In that case it also writes a visualisation
+// to the file page, unless page is "".
 func (h *History) Check(model porcupine.Model, most time.Duration, page string) error {
 	parts := slices.Collect(maps.Values(h.ops))
 	model.Partition = func([]porcupine.Operation) [][]porcupine.Operation { return parts }

@@ -11,7 +11,7 @@ func op(call, end int64, in, out any) porcupine.Operation {
 	return porcupine.Operation{Input: in, Output: out, Call: call, Return: end}
 }
 
-// The checkers are worth something only if they find what is wrong.
+// The checker must reject invalid histories.
 func TestRegisters(t *testing.T) {
 	put := func(call, end int64, title, etag string) porcupine.Operation {
 		return op(call, end, RegisterOp{"e", title, ""}, RegisterResult{ETag: etag})
@@ -83,8 +83,7 @@ func TestLists(t *testing.T) {
 	}
 }
 
-// What is settled is what nobody can tell apart: adds that were seen have the id they were seen with,
-// others never were.
+// Settle gives observed adds their observed ids and drops the other adds with unknown outcomes.
 func TestSettle(t *testing.T) {
 	var h History
 	add := func(title string) {

@@ -8,7 +8,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Kind is what an operation does to a list.
+// Kind is the type of a list operation.
 type Kind string
 
 // The kinds of operation on lists.
@@ -20,7 +20,7 @@ const (
 	Delete Kind = "delete" // an entry is deleted
 )
 
-// ListOp is an operation on a list. Two lists make a book, in which a batch can change both.
+// ListOp is an operation on a list. A book is a pair of lists that one batch can change together.
 type ListOp struct {
 	Kind  Kind
 	Book  string
@@ -31,15 +31,15 @@ type ListOp struct {
 
 func (op ListOp) key() string { return op.Book }
 
-// ListResult is the answer.
+// ListResult is the result of a ListOp.
 type ListResult struct {
 	Unknown bool
 	Missing bool      // Tick, Delete: there is no such entry
 	IDs     [2]uint64 // Add: in [0]; Both: in both lists; 0 for not known
-	Rows    string    // Read: all entries, as Row has them
+	Rows    string    // Read: all entries, formatted by Row
 }
 
-// Row returns an entry as ListResult.Rows has it.
+// Row formats an entry for ListResult.Rows.
 func Row(id uint64, title string, done bool) string {
 	mark := ""
 	if done {
@@ -48,7 +48,7 @@ func Row(id uint64, title string, done bool) string {
 	return fmt.Sprintf("%d %s%s\n", id, title, mark)
 }
 
-// book is the state of two lists: their rows, in order, and the highest id that was ever given.
+// book is the state of two lists: their rows in order, and the highest id ever assigned in each.
 type book struct {
 	rows [2]string
 	last [2]uint64
@@ -109,9 +109,9 @@ func find(rows string, id uint64) (from, to int, there bool) {
 	return from, from + strings.IndexByte(rows[from:], '\n') + 1, true
 }
 
-// Settle adds a last read of a book, after all operations, and uses it: it drops operations with unknown outcome whose effect nobody
-// saw, and learns the ids of the others. Without this the checker would have to try each of them at every point of the history.
-// Clients must only delete entries that they have seen.
+// Settle records a final read of a book and uses it to resolve unknown outcomes. It drops operations whose effect was never seen
+// and fills in the ids of the others. Otherwise the checker would have to try each at every point in the history. Clients must
+// only delete entries that they have seen.
 func (h *History) Settle(name string, rows [2]string) {
 	for list := range rows {
 		h.Record(0, ListOp{Kind: Read, Book: name, List: list}, func() (any, string) { return ListResult{Rows: rows[list]}, Done })

@@ -11,10 +11,10 @@ type RegisterOp struct {
 
 func (op RegisterOp) key() string { return op.Entry }
 
-// RegisterResult is the answer.
+// RegisterResult is the result of a RegisterOp.
 type RegisterResult struct {
 	Unknown bool
-	Failed  bool // 412: the ETag was another
+	Failed  bool // 412: the ETag did not match
 	Title   string
 	ETag    string
 }
@@ -27,7 +27,7 @@ var Registers = porcupine.Model{
 	Init: func() any { return register{title: Start} },
 	Step: func(state, input, output any) (bool, any) {
 		s, in, out := state.(register), input.(RegisterOp), output.(RegisterResult)
-		// The ETag of a put whose answer was lost is learned by the first read of it.
+		// If the response to a put was lost, the next read reveals its ETag.
 		known := s.etag == "" || s.etag == out.ETag
 		switch {
 		case in.Write == "":

@@ -1,4 +1,4 @@
-// Package generated is where the client is laid, over this file's side, when it is compiled: none is kept.
+// Package generated is a placeholder. The generated client is added by a build overlay and is not committed.
 package generated
 
 import (

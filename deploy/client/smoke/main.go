@@ -1,4 +1,4 @@
-// Command smoke works with a generated client as a person would with their lists.
+// Command smoke exercises the generated client with typical list operations.
 package main
 
 import (
@@ -26,12 +26,12 @@ func main() {
 	}
 }
 
-// day adds, reads, changes and deletes, and is refused what must be.
+// day adds, reads, changes and deletes to-dos, and checks the expected errors.
 func day(ctx context.Context, c *generated.ClientWithResponses) error {
 	date := openapi.Date{Time: time.Date(2018, 12, 19, 0, 0, 0, 0, time.UTC)}
 	key := generated.IdempotencyKey("generated-client-1")
 	title, tag := "Dentist", ""
-	for range 2 { // the same key twice is one entry
+	for range 2 { // the same key must create only one entry
 		added, err := c.AddEntryWithResponse(ctx, "bob & co", &generated.AddEntryParams{IdempotencyKey: &key},
 			generated.AddEntry{Title: &title, Date: &date, Tags: &[]string{"health"}})
 		if err != nil {
