@@ -110,16 +110,25 @@ func appendTime(b []byte, ms int64) []byte {
 	return append(b, '"')
 }
 
+func needsEscape(r rune) bool {
+	return r < ' ' || r == '"' || r == '\\' || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
+}
+
+// plainASCII marks the bytes that need neither decoding nor an escape. Most texts have no others.
+var plainASCII = func() (plain [256]bool) {
+	for r := range rune(utf8.RuneSelf) {
+		plain[r] = !needsEscape(r)
+	}
+	return plain
+}()
+
 // appendString appends a JSON string. Few need an escape, and those are left to encoding/json.
 func appendString(b []byte, s string) []byte {
-	special := func(r rune) bool {
-		return r < ' ' || r == '"' || r == '\\' || r == '\u2028' || r == '\u2029' || r == utf8.RuneError
-	}
-	plain := 0 // most texts are ASCII, which needs no decoding
-	for plain < len(s) && s[plain] < utf8.RuneSelf && !special(rune(s[plain])) {
+	plain := 0
+	for plain < len(s) && plainASCII[s[plain]] {
 		plain++
 	}
-	if !strings.ContainsFunc(s[plain:], special) {
+	if plain == len(s) || !strings.ContainsFunc(s[plain:], needsEscape) {
 		return append(append(append(b, '"'), s...), '"')
 	}
 	buf := bytes.NewBuffer(b)

@@ -35,7 +35,8 @@ type arrival struct {
 }
 
 func (g *guard) arrival(r *http.Request) arrival {
-	return arrival{loopback: isLoopback(r), secure: r.TLS != nil, proxy: g.isProxy(remoteIP(r)), forwarded: isProxied(r.Header)}
+	proxy := len(g.proxies) > 0 && g.isProxy(remoteIP(r))
+	return arrival{loopback: isLoopback(r), secure: r.TLS != nil, proxy: proxy, forwarded: isProxied(r.Header)}
 }
 
 // refuse returns an error unless this table allows the request:

@@ -194,8 +194,9 @@ func (g *group) requestRestore(ctx context.Context, what restoreRequest, to rout
 	if to.own != nil {
 		return to.own.restore(ctx, what)
 	}
-	g.cancelOnChange(cancel, ctx, to)
-	return res, g.call(ctx, to, callRestore, what, &res)
+	defer g.afterLeader(to, cancel)()
+	err = g.call(ctx, to, callRestore, what, &res)
+	return res, err
 }
 
 // restore proposes a restore once a majority of the voters has confirmed in this term that it has the backup. It blocks

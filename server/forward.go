@@ -119,7 +119,7 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 	}
 	ctx, cancel := context.WithTimeout(g.ctx, g.node.cfg.RequestTimeout)
 	defer cancel()
-	g.cancelOnChange(cancel, ctx, to)
+	defer g.afterLeader(to, cancel)()
 	g.node.metrics.forwards.Add(float64(len(batch)))
 	reply, err := g.node.port.Client(to.id).Call(ctx, callForward, encodeForward(batch))
 	var answers []answer

@@ -54,7 +54,10 @@ type group struct {
 
 	leaderChange struct {
 		sync.Mutex
-		next chan struct{} // closed when the leader, this node's leadership or the members change
+		next   chan struct{} // closed when the leader, this node's leadership or the members change
+		leader route
+		ctx    context.Context // ends when leader is replaced
+		cancel context.CancelFunc
 	}
 	ctx            context.Context
 	cancel         context.CancelFunc
@@ -73,6 +76,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 		restoring: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{})}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.leaderChange.next = make(chan struct{})
+	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
 	g.forwarder = &forwarder{g: g, slots: make(chan struct{}, maxForwards)}
 	g.readIndex = newReadIndex(g)
 	g.peers = newPeerHealth(g)
@@ -245,6 +249,7 @@ func (g *group) close() error {
 
 // notifyLeaderChange wakes the goroutines that wait for a change of the leader or the members.
 func (g *group) notifyLeaderChange() {
+	g.trackLeader()
 	g.leaderChange.Lock()
 	defer g.leaderChange.Unlock()
 	close(g.leaderChange.next)

@@ -32,7 +32,6 @@ const (
 	snapshotBytes   = 32 << 20
 	// maxHeldLog is how far the log may grow while a node gets a snapshot and the entries after it.
 	maxHeldLog = 8 * snapshotBytes
-	heldFor    = time.Minute
 	// compactEvery is how often the log size is checked. It is short, so that even a short-lived node truncates its log.
 	compactEvery = 250 * time.Millisecond
 

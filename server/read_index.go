@@ -1,9 +1,12 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"todod/server/nodeerr"
@@ -40,11 +43,11 @@ type readIndex struct {
 	}
 }
 
+// readRound is one confirmation of the leader. Its reads share one timer.
 type readRound struct {
-	began time.Time // when the first read joined
-	done  chan struct{}
-	at    commitPoint
-	err   error
+	ctx    context.Context // ends with the round, at the latest readTimeout after the first read joined
+	cancel context.CancelFunc
+	at     atomic.Pointer[commitPoint] // nil unless a leader was confirmed
 }
 
 func newReadIndex(g *group) *readIndex {
@@ -57,23 +60,19 @@ func newReadIndex(g *group) *readIndex {
 func (r *readIndex) join() *readRound {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.next == nil {
-		r.next = &readRound{began: time.Now(), done: make(chan struct{})}
+	if r.next == nil || r.next.ctx.Err() != nil { // a round can expire while the previous one is stuck in a send
+		r.next = &readRound{}
+		r.next.ctx, r.next.cancel = context.WithTimeout(r.g.ctx, readTimeout)
 	}
-	n := r.next
 	if !r.running {
 		r.running = r.g.tasks.Go(r.run)
-		if !r.running {
-			n.err = nodeerr.NodeStopping()
-			close(n.done)
-			r.next = nil
-		}
 	}
-	return n
+	return r.next
 }
 
 func (r *readIndex) run() {
 	for {
+		runtime.Gosched() // lets requests that have already arrived join this round
 		r.mu.Lock()
 		n := r.next
 		r.next = nil
@@ -82,43 +81,32 @@ func (r *readIndex) run() {
 		if n == nil {
 			return
 		}
-		n.at, n.err = r.confirm(n.began.Add(readTimeout))
-		close(n.done)
+		n.at.Store(r.confirm(n.ctx))
+		n.cancel()
 	}
 }
 
-// confirm tries to confirm a leader until the deadline.
-func (r *readIndex) confirm(deadline time.Time) (at commitPoint, err error) {
-	g := r.g
-	ctx, cancel := context.WithDeadline(g.ctx, deadline)
-	defer cancel()
+// confirm tries to confirm a leader. It returns nil if ctx ends first.
+func (r *readIndex) confirm(ctx context.Context) *commitPoint {
 	for {
-		g.node.metrics.rounds.Inc()
-		if at, err = r.attempt(ctx); err == nil {
-			return at, nil
+		r.g.node.metrics.rounds.Inc()
+		if at, err := r.attempt(ctx); err == nil {
+			return &at
 		}
 		if !wait(ctx, roundPause) {
-			return at, err
+			return nil
 		}
 	}
 }
 
-// cancelOnChange calls cancel when the leader changes. A paused leader would not answer.
-func (g *group) cancelOnChange(cancel context.CancelFunc, ctx context.Context, to route) {
-	g.tasks.Go(func() {
-		for {
-			news := g.leaderChanged()
-			if now, ok := g.leader(); !ok || now != to {
-				cancel()
-				return
-			}
-			select {
-			case <-news:
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
+// await joins the next round and returns its result. It returns nil if the round fails or ctx ends.
+func (r *readIndex) await(ctx context.Context) *commitPoint {
+	n := r.join()
+	select {
+	case <-n.ctx.Done():
+	case <-ctx.Done():
+	}
+	return n.at.Load()
 }
 
 // attempt makes one attempt, and gives up when the leader changes.
@@ -133,7 +121,7 @@ func (r *readIndex) attempt(ctx context.Context) (commitPoint, error) {
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	g.cancelOnChange(cancel, ctx, to)
+	defer g.afterLeader(to, cancel)()
 	if to.own != nil {
 		return g.confirmLeadership(ctx, to.own)
 	}
@@ -208,28 +196,26 @@ func (g *group) handleReadIndex(from string, reply func([]byte)) {
 		return
 	}
 	at, err := g.localCommit(l)
+	if err != nil {
+		reply(nil)
+		return
+	}
 	conf := g.configuration()
 	all := voters(conf)
 	caller, ok := find(conf, from)
 	if ok && caller.Suffrage == raft.Voter && len(all) <= 3 {
-		reply(g.readIndexReply(at, false, err))
+		reply(g.readIndexReply(at, false))
 		return
 	}
 	g.replyLater(reply, func() []byte {
-		n := g.readIndex.join()
-		<-n.done
-		err := n.err // n is shared by all reads of the round
-		if err == nil && n.at.leader != g.node.id {
-			err = nodeerr.Refuse(nodeerr.NoLeader, "this node is no longer the leader")
+		if at := g.readIndex.await(g.ctx); at != nil && at.leader == g.node.id {
+			return g.readIndexReply(*at, true)
 		}
-		return g.readIndexReply(n.at, true, err)
+		return nil
 	})
 }
 
-func (g *group) readIndexReply(at commitPoint, confirmed bool, err error) []byte {
-	if err != nil {
-		return nil
-	}
+func (g *group) readIndexReply(at commitPoint, confirmed bool) []byte {
 	at.indexTerm, _ = g.termOf(at.index) // with 0 the follower waits for the next heartbeat
 	return encodeCommitPoint(at, confirmed)
 }
@@ -312,29 +298,16 @@ func (g *group) advanceCommit(at commitPoint) {
 // awaitReadIndex waits up to readTimeout until this node has applied all writes acknowledged before the call.
 func (g *group) awaitReadIndex(ctx context.Context) error {
 	end := time.Now().Add(readTimeout)
-	timeout := time.NewTimer(readTimeout)
-	defer timeout.Stop()
-	n := g.readIndex.join()
-	for {
-		select {
-		case <-n.done:
-		case <-timeout.C:
-			return context.DeadlineExceeded
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-		if n.err == nil {
-			break
-		}
-		if g.ctx.Err() != nil {
-			return n.err
-		}
-		n = g.readIndex.join() // the round used the earlier deadline of its first read
-	}
-	if applied, _ := g.replica.Applied(); applied >= n.at.index {
+	at := g.readIndex.await(ctx)
+	if applied, _ := g.replica.Applied(); at != nil && applied >= at.index {
 		return nil
 	}
 	ctx, cancel := context.WithDeadline(ctx, end)
 	defer cancel()
-	return g.replica.WaitIndex(ctx, n.at.index)
+	for ; at == nil; at = g.readIndex.await(ctx) { // the round used the earlier deadline of its first read
+		if err := cmp.Or(ctx.Err(), g.ctx.Err()); err != nil {
+			return err
+		}
+	}
+	return g.replica.WaitIndex(ctx, at.index)
 }

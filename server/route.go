@@ -69,6 +69,28 @@ func (g *group) leader() (route, bool) {
 	return route{id: id}, id != "" && id != g.node.id
 }
 
+// afterLeader calls cancel once to is no longer the leader, because a paused leader never answers a call. stop ends the watch.
+func (g *group) afterLeader(to route, cancel context.CancelFunc) (stop func() bool) {
+	current, ctx := g.trackLeader()
+	if current != to {
+		cancel()
+	}
+	return context.AfterFunc(ctx, cancel)
+}
+
+// trackLeader returns the current leader and a context that ends when the leader changes.
+func (g *group) trackLeader() (route, context.Context) {
+	c := &g.leaderChange
+	c.Lock()
+	defer c.Unlock()
+	if current, _ := g.leader(); current != c.leader {
+		c.cancel()
+		c.leader = current
+		c.ctx, c.cancel = context.WithCancel(g.ctx)
+	}
+	return c.leader, c.ctx
+}
+
 func (g *group) leaderID() string {
 	_, id := g.raft.LeaderWithID()
 	return string(id)
