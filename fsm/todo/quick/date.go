@@ -173,14 +173,15 @@ func (r *reading) readDayOfMonth(w []string, said bool) int {
 		} else if month == 0 {
 			return 0
 		}
-		if year := r.year(at(w, n)); year != 0 && month != 0 {
+		year := r.year(at(w, n))
+		if year != 0 && month != 0 {
 			first, n = time.Date(year, month, 1, 0, 0, 0, 0, time.UTC), n+1
 		}
 		day := first.AddDate(0, 1, -1)
 		if ok {
 			day = nthOf(first, place, wd)
 		}
-		if day.Before(today) && month != 0 {
+		if day.Before(today) && month != 0 && year == 0 {
 			day = nthOf(first.AddDate(1, 0, 0), place, wd)
 		}
 		if day.Month() != first.Month() || !r.setDay(day, false) {
