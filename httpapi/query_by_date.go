@@ -10,7 +10,7 @@ import (
 )
 
 // dateScan finds a page sorted by date without scanning the whole list. It walks the date index from the end of the previous page
-// until this page is full. An indexed row costs six times as much, and undated entries are not indexed. So it gives up if it
+// until this page is full. An indexed row costs about five times as much, and undated entries are not indexed. So it gives up if it
 // exceeds its row budget or if the page may include undated entries.
 type dateScan struct {
 	f     *finder
@@ -36,7 +36,7 @@ func (a *dateScan) of(list string) bool {
 	f, q := a.f, a.f.Query
 	q.From = max(q.From, f.first, "0001-01-01") // never "", so that the index is used
 	if date, ok := filter.KeyDate(f.after.key); ok {
-		q.From = max(q.From, days(date, -1))
+		q.From = max(q.From, days(date, -filter.ZoneDays))
 	}
 	if f.final != "" && (q.To == "" || f.final < q.To) {
 		q.To = f.final
@@ -81,7 +81,7 @@ func (a *dateScan) beyond(date string) bool {
 	}
 	top, dated := filter.KeyDate(string(a.f.heads[0].key))
 	if dated && top != a.top {
-		a.top, a.after = top, days(top, 2)
+		a.top, a.after = top, days(top, filter.ZoneDays+1)
 	}
 	return dated && date >= a.after
 }

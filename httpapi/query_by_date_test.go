@@ -48,7 +48,7 @@ func TestAnAgendaIsWhatSortingAllGives(t *testing.T) {
 		}
 		sort := rapid.SampledFrom([]string{"due", "date", "due,-title", "date,title", "-due", "title,due"}).Draw(t, "sort")
 		text := rapid.SampledFrom([]string{"!done", "!done & due<=today", "overdue", "due>=2018-12-22 & !done", "date=2018-12-23", "id>0"}).Draw(t, "filter")
-		zone := rapid.SampledFrom([]string{"UTC", "Pacific/Auckland", "America/Los_Angeles"}).Draw(t, "reader")
+		zone := rapid.SampledFrom([]string{"UTC", "Pacific/Auckland", "America/Los_Angeles", "Pacific/Kiritimati", "Pacific/Pago_Pago"}).Draw(t, "reader")
 		dates := rapid.SampledFrom([]string{"", "&from=2018-12-21", "&to=2018-12-22", "&date=2018-12-22"}).Draw(t, "dates")
 		q := fmt.Sprintf("sort=%s&filter=%s&tz=%s&limit=%d&prefix=%s%s", sort, url.QueryEscape(text), zone, rapid.IntRange(1, 4).Draw(t, "limit"), prefix, dates)
 

@@ -61,13 +61,12 @@ const (
 	isNot
 	isDone
 	isOverdue
-	isTag     // text
-	isText    // text, and an optional field to search
-	isHas     // field
-	isParent  // num
-	isDay     // field op day
-	isNumber  // field op num
-	operators = isNot
+	isTag    // text
+	isText   // text, and an optional field to search
+	isHas    // field
+	isParent // num
+	isDay    // field op day
+	isNumber // field op num
 )
 
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two

@@ -115,9 +115,6 @@ func (m *Matcher) bind(n *node) *test {
 	return t
 }
 
-// none stands in for a nil More.
-var none = &todo.More{}
-
 // Match reports whether an entry matches the filter.
 func (m *Matcher) Match(e *todo.Entry) bool { return m.match(m.root, e) }
 
@@ -133,10 +130,7 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	case isOverdue:
 		return m.overdue(e)
 	}
-	more := e.More
-	if more == nil {
-		more = none
-	}
+	more := e.More.Get()
 	switch t.kind {
 	case isTag:
 		return slices.ContainsFunc(more.Tags, func(tag string) bool { return bytes.Equal(m.fold(tag), t.needle) })
@@ -245,6 +239,9 @@ func (n *node) timed() bool {
 	return n.kind == isOverdue || n.kind == isDay && n.day.relative() || slices.ContainsFunc(n.kids, (*node).timed)
 }
 
+// ZoneDays is the most days by which the dates of one instant differ between time zones, which span 26 hours.
+const ZoneDays = 2
+
 // Dates returns the range of dates (2006-01-02) that matching entries can have, with "" for an open end. Entries
 // without a date can match only if both ends are open.
 func (m *Matcher) Dates() (from, to string) {
@@ -263,13 +260,13 @@ func (m *Matcher) Dates() (from, to string) {
 }
 
 func (m *Matcher) dates(t *test) (from, to string) {
-	wide := 0 // margin in days, because an entry's date in its own zone may differ from the caller's
+	wide := 0
 	op, date := t.op, t.date
 	switch {
 	case t.kind == isOverdue:
-		op, date, wide = lessEqual, m.today, 1
+		op, date, wide = lessEqual, m.today, ZoneDays
 	case t.kind == isDay && t.field == fieldDue:
-		wide = 1
+		wide = ZoneDays
 	case t.kind != isDay || t.field != fieldDate:
 		return "", ""
 	}

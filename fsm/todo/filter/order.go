@@ -87,7 +87,7 @@ func (o Order) ByDate() bool {
 }
 
 // KeyDate returns the date, if any, at the start of a sort key of a ByDate order. For an order by due, the date is in
-// the caller's zone and may differ from the entry's by a day.
+// the caller's zone and may differ from the entry's by ZoneDays.
 func KeyDate(key string) (string, bool) {
 	if key == "" || key[0] != 0 || len(key) < 1+len(time.DateOnly) {
 		return "", false
@@ -138,10 +138,7 @@ func (s *Sorter) Append(b []byte, list string, e *todo.Entry) []byte {
 
 // append appends a prefix-free encoding of a field, or nothing if the field is unset.
 func (s *Sorter) append(b []byte, f field, e *todo.Entry) []byte {
-	more := e.More
-	if more == nil {
-		more = none
-	}
+	more := e.More.Get()
 	if row := f.row(); row != nil {
 		return append(b, row.Text(more)...)
 	}
