@@ -87,6 +87,9 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 				pause = min(pause, left)
 				return false
 			}
+			if len(p.busy) == atOnce {
+				return false
+			}
 			if p.busy[m.Number] {
 				return true
 			}
@@ -97,7 +100,7 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 				p.hosts[d.host]++
 				starts = append(starts, d)
 			}
-			return len(p.busy) < atOnce
+			return true
 		})
 	})
 	if err != nil {

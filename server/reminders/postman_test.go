@@ -2,6 +2,7 @@ package reminders
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -131,5 +132,27 @@ func TestNextLeaderSendsAgain(t *testing.T) {
 			t.Errorf("%v", all)
 		}
 		expect(t, "it rang", c.rang(), "01T08:00 a")
+	})
+}
+
+// Messages wait while atOnce are being sent, however often new ones arrive.
+func TestDeliveriesAreLimited(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		for i := range atOnce/atOnceHost + 1 {
+			c.target(fmt.Sprint("t", i), fmt.Sprintf("https://%d.example", i))
+		}
+		c.lead()
+		time.Sleep(time.Second)
+		c.answers(func(*fsm.Message) error {
+			c.mu.Unlock()
+			time.Sleep(3 * time.Minute)
+			c.mu.Lock()
+			return nil
+		})
+		c.do(add("bob", "a", "2000-01-01", "08:00"), add("bob", "b", "2000-01-01", "08:00"), add("bob", "c", "2000-01-01", "08:01"))
+		time.Sleep(8*time.Hour + 2*time.Minute)
+		if n := len(c.attempts()); n != atOnce {
+			t.Errorf("%d messages are being sent, want %d", n, atOnce)
+		}
 	})
 }
