@@ -45,13 +45,13 @@ func (a *app) namedList(cmd *cobra.Command, args ...string) string {
 }
 
 // listAndIDs parses [LIST] ID...
-func (a *app) listAndIDs(cmd *cobra.Command, args []string) (string, []uint64, error) {
+func (a *app) listAndIDs(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (string, []uint64, error) {
 	list, rest, err := a.listFirst(cmd, args, false)
 	if err != nil {
 		return "", nil, err
 	}
 	ids, err := parseIDs(rest)
-	return list, ids, err
+	return a.resolveShared(ctx, c, list), ids, err
 }
 
 // listAndTodos parses [LIST] ID... or [LIST] WORD..., where the words identify one open to-do by its title.

@@ -42,6 +42,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 	if err != nil {
 		return err
 	}
+	list = a.resolveShared(ctx, c, list)
 	do.Filter, opt.TZ = b.filter, zone(a.now())
 	do.DryRun = b.dry || !b.yes && interactive(cmd)
 	res, meta, err := c.Bulk(ctx, list, do, opt)

@@ -47,7 +47,7 @@ func (a *app) doneOrNot(done bool, cmd *cobra.Command) *cobra.Command {
 		if done {
 			list, ids, err = a.listAndTodos(ctx, c, cmd, args)
 		} else {
-			list, ids, err = a.listAndIDs(cmd, args)
+			list, ids, err = a.listAndIDs(ctx, c, cmd, args)
 		}
 		switch {
 		case err != nil:

@@ -72,7 +72,7 @@ func (a *app) exportCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		d, err := c.Export(ctx, args[0], format, zone(a.now()), opt)
+		d, err := c.Export(ctx, a.resolveShared(ctx, c, args[0]), format, zone(a.now()), opt)
 		if err != nil {
 			return err
 		}
@@ -139,14 +139,14 @@ shows what would happen.`,
 				return err
 			}
 		}
-		created := false
+		list, created := a.resolveShared(ctx, c, args[0]), false
 		if !opt.DryRun {
-			if created, err = a.confirmCreate(ctx, c, cmd, args[0], yes); err != nil {
+			if created, err = a.confirmCreate(ctx, c, cmd, list, yes); err != nil {
 				return err
 			}
 		}
 		opt.TZ = zone(a.now())
-		report, _, err := c.Import(ctx, args[0], format, from, opt)
+		report, _, err := c.Import(ctx, list, format, from, opt)
 		if err != nil {
 			return err
 		}
@@ -225,7 +225,11 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport) error {
 		return err
 	}}.print(cmd, a.Output)
 	if err == nil && r.Refused > 0 {
-		err = &cli.Error{Code: cli.Failed, Err: fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))}
+		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
+		if r.DryRun {
+			err = fmt.Errorf("%s would be refused", cli.Count(r.Refused, "to-do", "to-dos"))
+		}
+		return &cli.Error{Code: cli.Failed, Err: err}
 	}
 	return err
 }

@@ -108,6 +108,6 @@ Case and accents do not matter.`,
 			return err
 		}
 		sel.q.Filter = strings.Join(args, " ")
-		return a.showList(ctx, c, cmd, a.namedList(cmd), sel, opt, layout)
+		return a.showList(ctx, c, cmd, a.resolveShared(ctx, c, a.namedList(cmd)), sel, opt, layout)
 	})
 }

@@ -30,7 +30,7 @@ there; a command that uses an old id says where the to-do went.`,
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
 	many.flags(cmd)
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		to := args[len(args)-1]
+		to := a.resolveShared(ctx, c, args[len(args)-1])
 		op, what, one := "move", "moved to", c.MoveEntry
 		if copies {
 			op, what, one = "copy", "copied to", c.CopyEntry
@@ -43,7 +43,7 @@ there; a command that uses an old id says where the to-do went.`,
 			}
 			return a.bulk(ctx, c, cmd, args[:len(args)-1], many, api.Bulk{Op: op, To: to}, what+" "+cli.Safe(to)+":", opt)
 		}
-		list, ids, err := a.listAndIDs(cmd, args[:len(args)-1])
+		list, ids, err := a.listAndIDs(ctx, c, cmd, args[:len(args)-1])
 		switch {
 		case err != nil:
 			return err
@@ -85,7 +85,7 @@ func (a *app) orderCommand() *cobra.Command {
 	cmd.MarkFlagsMutuallyExclusive("first", "last", "before", "after")
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, ids, err := a.listAndIDs(cmd, args)
+		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}

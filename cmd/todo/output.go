@@ -90,14 +90,8 @@ func escapeFormula(cell string) string {
 var entryHead = append([]string{"list", "id", "done", "title", "date", "time", "tz", "priority", "tags", "parent", "repeat", "repeat_from", "remind", "notes", "uid", "rev"}, plainNames()...)
 
 func entryCells(e api.Entry) []string {
-	number := func(n uint64) string {
-		if n == 0 {
-			return ""
-		}
-		return strconv.FormatUint(n, 10)
-	}
-	cells := []string{e.List, number(e.ID), strconv.FormatBool(e.Done), e.Title, e.Date, e.Time, e.TZ, number(uint64(e.Priority)), strings.Join(e.Tags, " "),
-		number(e.Parent), e.Repeat, e.RepeatFrom, strings.Join(e.Remind, " "), e.Notes, e.UID, number(e.Rev)}
+	cells := []string{e.List, id(e.ID), strconv.FormatBool(e.Done), e.Title, e.Date, e.Time, e.TZ, id(uint64(e.Priority)), strings.Join(e.Tags, " "),
+		id(e.Parent), e.Repeat, e.RepeatFrom, strings.Join(e.Remind, " "), e.Notes, e.UID, id(e.Rev)}
 	for _, name := range plainNames() {
 		cells = append(cells, *api.Field(&e, name).(*string))
 	}

@@ -224,7 +224,7 @@ func (a *app) muteCommand(name string, off bool) *cobra.Command {
 	}
 	cmd := &cobra.Command{Use: name + " LIST", Short: short, Example: "  todo reminders " + name + " work", Args: cobra.ExactArgs(1), ValidArgsFunction: a.listNames}
 	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		err := c.Mute(ctx, args[0], off)
+		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), off)
 		if err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), says, cli.Safe(args[0]))
 		}

@@ -38,7 +38,7 @@ func (a *app) rmCommand() *cobra.Command {
 		if many.asked() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "delete"}, "removed", opt)
 		}
-		list, ids, err := a.listAndIDs(cmd, args)
+		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		switch {
 		case err != nil:
 			return err

@@ -38,7 +38,7 @@ enough; case and accents do not matter. --list searches one list only.`,
 		if f.Changed("done") {
 			q.Done = &done
 		}
-		q.List = a.namedList(cmd)
+		q.List = a.resolveShared(ctx, c, a.namedList(cmd))
 		a.everywhere = q.List == ""
 		found, _, err := c.Search(ctx, q, opt)
 		if err != nil {

@@ -20,7 +20,7 @@ func (a *app) statsCommand() *cobra.Command {
 	}
 	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		sel := selection{q: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
-		_, of, err := a.read(ctx, c, a.namedList(cmd, args...), sel, opt)
+		_, of, err := a.read(ctx, c, a.resolveShared(ctx, c, a.namedList(cmd, args...)), sel, opt)
 		if err != nil {
 			return err
 		}

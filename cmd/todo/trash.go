@@ -24,6 +24,7 @@ func (a *app) trashCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		list = a.resolveShared(ctx, c, list)
 		all := api.Trash{List: list, Trash: []api.Trashed{}}
 		for t, err := range c.AllTrash(ctx, list, opt) {
 			if err != nil {
@@ -53,7 +54,7 @@ func (a *app) restoreCommand() *cobra.Command {
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listNames,
 	}
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		list, ids, err := a.listAndIDs(cmd, args)
+		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		if err != nil {
 			return err
 		}

@@ -28,11 +28,9 @@ Press ? for the keys.`,
 			return a.Client()
 		}
 		cfg := ui.Config{
-			Dial: dial, Default: a.env("TODO_LIST"), Typed: a.typed, TZ: zone(a.now()), Journal: a.journal(), Color: a.env("NO_COLOR") == "",
+			Dial: dial, List: a.namedList(cmd, args...), Default: a.env("TODO_LIST"),
+			Typed: a.typed, TZ: zone(a.now()), Journal: a.journal(), Color: a.env("NO_COLOR") == "",
 			Editor: func(file string) *exec.Cmd { return a.editor(cmd, file) },
-		}
-		if cli.Given(cmd.Flag("list")) || len(args) > 0 {
-			cfg.List = a.listOf(cmd, args)
 		}
 		if err := ui.Run(cmd.Context(), cfg); err != nil && !errors.Is(err, cmd.Context().Err()) {
 			return err

@@ -46,7 +46,7 @@ each change appears exactly once. With --output json each line has the ID of its
 		}
 		defer c.Close()
 		seen := 0
-		for change, err := range c.Watch(ctx, list, since) {
+		for change, err := range c.Watch(ctx, a.resolveShared(ctx, c, list), since) {
 			if errors.Is(err, api.CodeGone) {
 				return &cli.Error{Code: cli.Conflict, Err: errors.New("the changes since then are no longer kept, or a backup was restored: see 'todo ls', then watch without --since")}
 			}

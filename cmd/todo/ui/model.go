@@ -228,7 +228,6 @@ func (m *model) arrange() {
 	default:
 		m.fold()
 	}
-	m.row = min(at, max(0, len(m.rows)-1))
 	if at < len(was) && was[at].Entry != nil {
 		for i, r := range m.rows {
 			if r.Entry != nil && r.ID == was[at].ID && r.List == was[at].List {
@@ -236,9 +235,7 @@ func (m *model) arrange() {
 			}
 		}
 	}
-	if m.row < len(m.rows) && m.rows[m.row].heading != "" {
-		m.row++ // a heading is never the last row
-	}
+	m.choose(m.row, 1)
 }
 
 // fold builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.

@@ -464,3 +464,11 @@ func TestWithoutANode(t *testing.T) {
 		t.Error("the error stays once it is over")
 	}
 }
+
+// The row that unfolds the done to-dos stays selected when the list is loaded again.
+func TestFoldStaysSelected(t *testing.T) {
+	m := &model{list: "bob", entries: []api.Entry{{ID: 1}, {ID: 2, Done: true}}, row: 1}
+	if m.arrange(); m.row != 1 {
+		t.Errorf("row %d of %d is selected", m.row, len(m.rows))
+	}
+}
