@@ -184,7 +184,11 @@ func answer(node string, resp *http.Response, out any) (Meta, *Error) {
 func (c *Client) send(ctx context.Context, node string, r call, body io.Reader, size int64) (*http.Response, error) {
 	target := base(node) + r.path
 	if len(r.query) > 0 {
-		target += "?" + r.query.Encode()
+		separator := "?"
+		if strings.Contains(r.path, "?") { // a fixed parameter, such as purge=true
+			separator = "&"
+		}
+		target += separator + r.query.Encode()
 	}
 	if size == 0 {
 		body = nil

@@ -62,7 +62,8 @@ func (c *Client) JoinGroup(ctx context.Context, to JoinAddr) error {
 
 // MakeToken makes a token with which new nodes join the cluster. See RemoveMember for errors.
 func (c *Client) MakeToken(ctx context.Context, m MakeToken) (out JoinToken, err error) {
-	return out, c.post(ctx, "/v1/cluster/tokens", m, &out)
+	err = c.post(ctx, "/v1/cluster/tokens", m, &out)
+	return out, err
 }
 
 // Transfer transfers leadership to a voter, or to any for "". See RemoveMember for errors.

@@ -42,6 +42,10 @@ func TestRequests(t *testing.T) {
 			return err
 		}, `POST /v1/lists/bob/entries {"title":"","tz":"UTC","quick":"Milk today"}`},
 		{func() error {
+			_, _, err := c.RestoreList(ctx, "bob", "old", WriteOptions{TZ: "UTC"})
+			return err
+		}, `POST /v1/lists/bob/restore?as=old&tz=UTC`},
+		{func() error {
 			_, err := c.Quick(ctx, Quick{Text: "Milk 5/6", Typed: Typed{DateOrder: "dmy"}})
 			return err
 		}, `POST /v1/quick {"text":"Milk 5/6","date_order":"dmy"}`},

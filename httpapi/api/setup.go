@@ -24,7 +24,8 @@ type Addresses struct {
 
 // Setup sets the addresses of this client's only node. The node restarts if they change. Setup requires the admin socket.
 func (c *Client) Setup(ctx context.Context, in Setup) (out Addresses, err error) {
-	return out, c.post(ctx, "/v1/cluster/setup", in, &out)
+	err = c.post(ctx, "/v1/cluster/setup", in, &out)
+	return out, err
 }
 
 // JoinToken lets new nodes join the cluster.
