@@ -221,7 +221,7 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 		delete(odd, name)
 	}
 	t.take(e, &as)
-	if size := len(fmt.Sprint(odd)); size > maxKept {
+	if kept, err := json.Marshal(odd); err != nil || len(kept) > maxKept {
 		e.remark("the attributes that are not known are too long to be kept")
 	} else if len(odd) > 0 {
 		e.keepInX(taskField, odd)

@@ -85,3 +85,12 @@ func TestRecurrences(t *testing.T) {
 		}
 	}
 }
+
+func TestLongAttributesAreKept(t *testing.T) {
+	for size, want := range map[int]bool{maxKept - 100: true, maxKept: false} {
+		entries, _ := decode(t, Find(Task), `[{"description":"a","ticket":"`+strings.Repeat("x", size)+`"}]`)
+		if kept := strings.Contains(string(entries[0].X), "ticket"); kept != want {
+			t.Errorf("an attribute of %d bytes was kept: %v", size, kept)
+		}
+	}
+}
