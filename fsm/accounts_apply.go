@@ -25,7 +25,7 @@ func (r *Replica) applyAccounts(t Type, in *reader, by *actor) (Result, error) {
 		p := Note{Action: in.string(), Of: in.string()}
 		apply = func() Result {
 			r.audit(by.id, p.Action, "", p.Of)
-			return r.refuse(todo.OK)
+			return r.result(todo.OK)
 		}
 	}
 	if in.end() != nil {
@@ -40,17 +40,17 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 	own := known && by.id == p.ID
 	switch {
 	case by.anonymous() || by.cred.Token || !by.isAdmin() && !(own && to.Role == 0 && to.Link == ""):
-		return r.refuse(Forbidden)
+		return r.result(Forbidden)
 	case !known:
 		return r.addPerson(to, by)
 	case p.Role == Dismissed:
-		return r.refuse(NoPerson)
+		return r.result(NoPerson)
 	case to.Password != "" && !own: // admins send a link instead
-		return r.refuse(Forbidden)
+		return r.result(Forbidden)
 	case p.Role == Admin && to.Role != 0 && to.Role != Admin && r.onlyAdmin():
-		return r.refuse(LastAdmin)
+		return r.result(LastAdmin)
 	case !r.rename(&p, to.Name, by):
-		return r.refuse(PersonKnown)
+		return r.result(PersonKnown)
 	}
 	if to.Password != "" {
 		p.Password = to.Password
@@ -65,7 +65,7 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 		r.changeRole(&p, to.Role, by)
 	}
 	r.storePerson(&p)
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // addPerson creates a person. The first one enables accounts, is an admin, and owns all existing lists.
@@ -76,11 +76,11 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	}
 	switch {
 	case len(p.ID) != idSize || to.Name == "" || p.Role > Admin:
-		return r.refuse(NoPerson)
+		return r.result(NoPerson)
 	case len(r.rows().people()) >= maxPeople:
-		return r.refuse(PeopleFull)
+		return r.result(PeopleFull)
 	case !r.rename(&p, to.Name, by):
-		return r.refuse(PersonKnown)
+		return r.result(PersonKnown)
 	}
 	if by.first == "" {
 		r.meta.First = p.ID
@@ -90,7 +90,7 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	}
 	r.storePerson(&p)
 	r.audit(by.id, AuditAdd, p.ID, "")
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // rename gives a person a name, unless it is "". It returns false if somebody else has the name.
@@ -157,22 +157,22 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 	case in.Link != "":
 		p, ok := r.rows().linked(in.Link, now)
 		if !ok {
-			return r.refuse(LinkOver)
+			return r.result(LinkOver)
 		}
 		if !r.rename(&p, in.Name, by) {
-			return r.refuse(PersonKnown)
+			return r.result(PersonKnown)
 		}
 		p.Link, p.LinkEnd, p.Password = "", 0, in.Password
 		r.storePerson(&p)
 		c.Person = p.ID
 	case in.Password != "":
 		if p, _ := r.rows().person(c.Person); p.Password != in.Password {
-			return r.refuse(SignedOut) // the password changed after the proposer checked it
+			return r.result(SignedOut) // the password changed after the proposer checked it
 		}
 	case by.cred.Hash == "":
-		return r.refuse(SignedOut)
+		return r.result(SignedOut)
 	case by.cred.Token || by.id != c.Person:
-		return r.refuse(Forbidden)
+		return r.result(Forbidden)
 	}
 	return r.addCredential(&c, by)
 }
@@ -184,7 +184,7 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	for _, list := range lists {
 		stored, may := who.list(list)
 		if may == todo.NoRight {
-			return r.refuse(todo.NoList)
+			return r.result(todo.NoList)
 		}
 		c.Lists = append(c.Lists, stored)
 	}
@@ -201,7 +201,7 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	if c.Token {
 		r.audit(c.Person, AuditToken, c.Person, c.Name)
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // applySignOut revokes credentials. People may revoke their own, and admins may revoke anybody's.
@@ -214,15 +214,15 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 	own := by.id == person && (!by.cred.Token || by.cred.Hash == out.Hash) && person != ""
 	switch {
 	case out.Hash != "" && !known:
-		return r.refuse(todo.OK) // already revoked
+		return r.result(todo.OK) // already revoked
 	case by.anonymous() || !own && (by.cred.Token || !by.isAdmin()):
-		return r.refuse(Forbidden)
+		return r.result(Forbidden)
 	case out.Hash != "":
 		r.endCredential(&c)
 		if c.Token {
 			r.audit(by.id, AuditEnd, person, c.Name)
 		}
-		return r.refuse(todo.OK)
+		return r.result(todo.OK)
 	}
 	people := r.rows().people()
 	if person == "" {
@@ -246,7 +246,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 		}
 	}
 	r.audit(by.id, AuditEndAll, person, "")
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // applySeen records that the principal was used.
@@ -255,5 +255,5 @@ func (r *Replica) applySeen(by *actor) Result {
 		by.cred.Used = r.meta.Time
 		r.storeCredential(&by.cred)
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }

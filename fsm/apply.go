@@ -86,7 +86,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 		// The leader lost its term and won a later one before it noticed. Commands that it batched in the old term must
 		// not be applied in the new one.
 		for i := range results {
-			results[i] = r.refuse(TermOver)
+			results[i] = r.result(TermOver)
 		}
 		cmds = nil
 	} else {
@@ -115,10 +115,10 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 	ses := r.sessions[c.Session]
 	if c.Session != 0 {
 		if ses == nil {
-			return r.refuse(SessionClosed), nil
+			return r.result(SessionClosed), nil
 		}
 		if c.Number < ses.low {
-			return r.refuse(NumberClosed), nil
+			return r.result(NumberClosed), nil
 		}
 		if res, ok := ses.replay(c.Number); ok {
 			return res, nil
@@ -148,7 +148,7 @@ func (r *Replica) known(c *Command) error {
 func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	by := &r.by
 	if !by.authenticate(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
-		return r.refuse(SignedOut), nil
+		return r.result(SignedOut), nil
 	}
 	r.cacheCredential(&by.cred)
 	if by.cred.Idle != 0 && r.meta.Time-by.cred.Used >= seenEvery {
@@ -158,7 +158,7 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 		return r.applyKeyed(c, by)
 	}
 	if !c.Type.open() && (by.cred.Token && c.Type != TypeNote || !by.isAdmin()) {
-		return r.refuse(Forbidden), nil
+		return r.result(Forbidden), nil
 	}
 	in := &reader{b: c.Payload}
 	switch c.Type {
@@ -197,7 +197,7 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	case TypePreference:
 		res = r.applyPreference(Preference{Name: in.string(), Value: in.string()}, by)
 	case TypeMark:
-		res = r.refuse(todo.OK) // applyLog records the hashes after the whole entry
+		res = r.result(todo.OK) // applyLog records the hashes after the whole entry
 	default:
 		return Result{}, fmt.Errorf("command of type %d: %w", c.Type, ErrUnknown)
 	}
@@ -207,8 +207,8 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	return res, err
 }
 
-// refuse returns a result with the given code, which may be todo.OK, at the current rev.
-func (r *Replica) refuse(code todo.Code) Result {
+// result returns a Result with the given code at the current rev.
+func (r *Replica) result(code todo.Code) Result {
 	m := &r.meta
 	return Result{Code: code, Epoch: m.Epoch, Rev: m.Rev, Time: m.Time}
 }
@@ -219,7 +219,7 @@ func (r *Replica) applyTerm(t Term) Result {
 	if m := &r.meta; m.Epoch == 0 {
 		m.Epoch = t.Epoch
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // applyTodo runs a command on lists and stores what it changes.
@@ -234,7 +234,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	m := &r.meta
 	rev := m.Rev + 1
 	out := r.txn.Do(*cmd, m.Time, rev)
-	res := r.refuse(out.Code)
+	res := r.result(out.Code)
 	res.At, res.Items = out.At, out.Items
 	if out.Changes != nil && cmd.Ops[0].Kind == todo.Undo {
 		res.Items = out.Changes

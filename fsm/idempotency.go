@@ -31,7 +31,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 		print = fingerprint(asked(c.Payload, &cmd)) // before authorize, which changes the names
 	}
 	if code, at := by.authorize(&cmd); code != todo.OK {
-		res := r.refuse(code)
+		res := r.result(code)
 		res.At = at
 		return res, nil
 	}
@@ -47,7 +47,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 		r.dropKey(row.seq, key, &row)
 	}
 	if !r.makeRoom() {
-		return r.refuse(KeysFull), nil
+		return r.result(KeysFull), nil
 	}
 	res := r.applyTodo(&cmd, by)
 	if res.Code != todo.Outdated { // the proposer sends a corrected command with the same key
@@ -141,7 +141,7 @@ func isSingleAdd(cmd *todo.Command, res *Result) bool {
 // replay returns the result for a request whose key was used before.
 func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
 	if row.fingerprint != print {
-		return r.refuse(KeyReused)
+		return r.result(KeyReused)
 	}
 	in := &reader{b: row.result}
 	res := in.result()

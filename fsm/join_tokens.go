@@ -42,7 +42,7 @@ func (r *reader) joinToken() JoinToken {
 func (r *Replica) applyToken(t JoinToken) Result {
 	tokens := r.rows().joinTokens()
 	if slices.ContainsFunc(tokens, func(old JoinToken) bool { return old.ID == t.ID }) { // it may have been revoked
-		return r.refuse(todo.OK)
+		return r.result(todo.OK)
 	}
 	slices.SortStableFunc(tokens, func(a, b JoinToken) int { return cmp.Compare(a.End, b.End) })
 	for i, old := range tokens {
@@ -52,7 +52,7 @@ func (r *Replica) applyToken(t JoinToken) Result {
 	}
 	t.End += r.meta.Time
 	r.storeToken(t)
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func (r *Replica) storeToken(t JoinToken) {

@@ -149,5 +149,6 @@ func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 		return item, false
 	}
 	item = t.Follow(todo.Move, movedRows{v.rows})
-	return item, v.as.showItem(&item)
+	ok = v.as.showItem(&item)
+	return item, ok
 }

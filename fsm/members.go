@@ -44,23 +44,23 @@ func (r *Replica) applyMember(m Member) Result {
 	old, known := r.rows().member(m.ID)
 	replaces := known && old.Status == Removed && old.Folder != m.Folder && m.Token != ""
 	if known && !replaces && (old.Folder != m.Folder || old.Status == Removed && m.Status == Known) {
-		return r.refuse(MemberKnown)
+		return r.result(MemberKnown)
 	}
 	if owner := r.rows().Get(textKey(tabFolder, m.Folder)); owner != nil && string(owner) != m.ID {
-		return r.refuse(MemberKnown)
+		return r.result(MemberKnown)
 	}
 	switch {
 	case known && !replaces:
 		m.Token = old.Token
 	case m.Token != "" && !r.useToken(m, replaces):
-		return r.refuse(TokenOver)
+		return r.result(TokenOver)
 	}
 	if ses := r.nodeSession(m.ID); ses != nil && m.Status == Removed {
 		r.closeSession(ses)
 	}
 	s.Put(textKey(tabMember, m.ID), m.append(boltstore.NewRow(64)))
 	s.Put(textKey(tabFolder, m.Folder), append(boltstore.NewRow(len(m.ID)), m.ID...))
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func decodeMember(b []byte) Member {

@@ -236,18 +236,18 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 	m, ok := r.rows().message(table, int64(d.Next), d.Number)
 	switch {
 	case again && by.checkOwnSettings() != todo.OK:
-		return r.refuse(by.checkOwnSettings())
+		return r.result(by.checkOwnSettings())
 	case !again && by.id != "":
-		return r.refuse(Forbidden)
+		return r.result(Forbidden)
 	case !ok || again && m.Owner != by.settings():
-		return r.refuse(NoMessage)
+		return r.result(NoMessage)
 	}
 	r.store.Delete(messageKey(table, &m))
 	if again {
 		r.meta.Failed--
 		m.Next, m.Tries, m.Error = r.meta.Time, 0, ""
 		r.addMessage(&m)
-		return r.refuse(todo.OK)
+		return r.result(todo.OK)
 	}
 	r.meta.Outbox--
 	m.Tries++
@@ -268,7 +268,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 			r.storeTarget(&t)
 		}
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func messageKey(table byte, m *Message) string { return numKey(table, uint64(m.Next), m.Number) }

@@ -28,7 +28,7 @@ func preferenceKey(person, name string) string { return textKey(tabPreference, p
 
 func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	if code := by.checkOwnSettings(); code != todo.OK {
-		return r.refuse(code)
+		return r.result(code)
 	}
 	if key := preferenceKey(by.self(), p.Name); p.Value == "" {
 		r.store.Delete(key)
@@ -38,7 +38,7 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	if p.Name == RemindAt {
 		r.meta.Clocks++
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // Preference returns a preference of the view's principal, "" if it was never set. The first person inherits the

@@ -83,23 +83,23 @@ func (r *Replica) storeTarget(t *Target) {
 // reminders.
 func (r *Replica) applyTarget(t Target, by *actor) Result {
 	if code := by.checkOwnSettings(); code != todo.OK {
-		return r.refuse(code)
+		return r.result(code)
 	}
 	t.Owner = by.settings()
 	_, known := r.rows().target(t.Owner, t.ID)
 	switch {
 	case t.Kind == "" && !known:
-		return r.refuse(NoTarget)
+		return r.result(NoTarget)
 	case t.Kind == "":
 		r.store.Delete(targetKey(t.Owner, t.ID))
-		return r.refuse(todo.OK)
+		return r.result(todo.OK)
 	case !known && len(r.rows().targets(t.Owner)) >= MaxTargets:
-		return r.refuse(TargetsFull)
+		return r.result(TargetsFull)
 	}
 	t.Made, t.Off, t.From, t.Sent, t.Last = r.meta.Time, "", 0, 0, 0
 	r.storeTarget(&t)
 	r.addMessage(&Message{ID: messageID(t.ID, nil), Owner: t.Owner, Target: t.ID, Next: r.meta.Time})
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // checkOwnSettings returns todo.OK if the actor may change their own settings.
@@ -135,19 +135,19 @@ func (p Mute) Command(principal string) Command {
 
 func (r *Replica) applyMute(p Mute, by *actor) Result {
 	if code := by.checkOwnSettings(); code != todo.OK {
-		return r.refuse(code)
+		return r.result(code)
 	}
 	stored, may := by.list(p.List)
 	list := r.rows().list(stored)
 	if list.Num == 0 || may == todo.NoRight {
-		return r.refuse(todo.NoList)
+		return r.result(todo.NoList)
 	}
 	if key := muteKey(list.Num, by.settings()); p.On {
 		r.store.Put(key, boltstore.NewRow(0))
 	} else {
 		r.store.Delete(key)
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func muteKey(num uint64, owner string) string { return numKey(tabMute, num) + owner }

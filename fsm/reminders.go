@@ -54,7 +54,7 @@ func (r *Replica) applyFire(f Fire) Result {
 	m := &r.meta
 	list := r.rows().list(f.List)
 	if list.Num != f.Num || f.Num == 0 {
-		return r.refuse(todo.NoList)
+		return r.result(todo.NoList)
 	}
 	var rang []todo.Item
 	for i := range f.Alarms {
@@ -72,7 +72,7 @@ func (r *Replica) applyFire(f Fire) Result {
 		r.storeChange(m.Rev, rang)
 		r.send(&list, rang)
 	}
-	res := r.refuse(todo.OK)
+	res := r.result(todo.OK)
 	res.Value = uint64(len(rang))
 	return res
 }

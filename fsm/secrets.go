@@ -42,17 +42,17 @@ func (r *Replica) applySecret(p SetSecret) Result {
 	old, _ := r.rows().secret(p.Key, now)
 	switch {
 	case p.Compare && old.Value != p.Old:
-		return r.refuse(todo.Precondition)
+		return r.result(todo.Precondition)
 	case p.Value == "":
 		r.store.Delete(textKey(tabSecret, p.Key))
-		return r.refuse(todo.OK)
+		return r.result(todo.OK)
 	}
 	end := int64(0)
 	if p.Lasts > 0 {
 		end = now + p.Lasts
 	}
 	r.store.Put(textKey(tabSecret, p.Key), appendBytes(appendUvarints(boltstore.NewRow(24+len(p.Value)), uint64(now), uint64(end)), p.Value))
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func decodeSecret(key string, b []byte) Secret {

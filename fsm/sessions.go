@@ -144,7 +144,7 @@ func (r *Replica) storeSession(ses *session) {
 func (r *Replica) applySession(p Session) Result {
 	s, m := r.store, &r.meta
 	if known, ok := r.rows().member(p.Node); ok && known.Status == Removed {
-		return r.refuse(MemberKnown)
+		return r.result(MemberKnown)
 	}
 	if old := r.nodeSession(p.Node); old != nil {
 		if old.boot == p.Boot {
@@ -184,7 +184,7 @@ func (r *Replica) closeSession(ses *session) {
 }
 
 func (r *Replica) sessionOpened(num uint64) Result {
-	res := r.refuse(todo.OK)
+	res := r.result(todo.OK)
 	res.Value = num
 	return res
 }

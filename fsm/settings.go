@@ -38,7 +38,7 @@ func (r *Replica) applySettings(s Settings) Result {
 	if s.EventsMiB != 0 {
 		r.meta.EventsMiB = min(s.EventsMiB, todo.MaxEventsMiB)
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // settings returns the settings in force.

@@ -25,7 +25,7 @@ func (r *Replica) applySweep(p Sweep) Result {
 			r.store.Put(garbage, append(boltstore.NewRow(len(last)), last...))
 		}
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 // garbage returns the next keys to sweep for a garbage row, up to the given limit. It resumes where the last sweep

@@ -123,7 +123,7 @@ func (r *Replica) applyPurge(p Purge) Result {
 		}
 		r.dropTrace(key)
 	}
-	return r.refuse(todo.OK)
+	return r.result(todo.OK)
 }
 
 func (m *meta) trashLife() int64 { return int64(m.settings().TrashDays) * dayMS }

@@ -90,7 +90,7 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 		m.Group = v.Group
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder
 	}
-	res := r.refuse(0)
+	res := r.result(0)
 	res.Value = m.Group
 	return res, nil
 }

@@ -66,7 +66,7 @@ func (d *dav) inside(top *davResource, visit func(*davResource) error) (err erro
 	case top.entry != nil:
 		return nil
 	case top.list != nil:
-		return d.entries(top.list, func(res *davResource) error { return visit(res) })
+		return d.entries(top.list, visit)
 	case !top.home:
 		return visit(&davResource{href: d.me, home: true})
 	}

@@ -99,7 +99,8 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 				return worked, opt, err
 			}
 		}
-		return worked, opt, propose.Repeats(&worked, r, req.s.cfg.Now(), reader)
+		err := propose.Repeats(&worked, r, req.s.cfg.Now(), reader)
+		return worked, opt, err
 	}, Again: func(res *fsm.Result) bool {
 		// Do not retry an operation that is pinned to a rev.
 		return res.Code == todo.Outdated && (req.choose != nil || cmd.Ops[res.At].At == 0)

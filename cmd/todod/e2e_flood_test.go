@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -179,8 +178,7 @@ func TestE2EFloodOfThePeerPort(t *testing.T) {
 	cable := newNetwork(t)
 	g := startGroup(t, 3, func(n *node) { cable.plug(n); collecting(n) })
 	begin := string(cable.Opening())
-	// Pick the node whose name appears last in the opening bytes.
-	n := slices.MaxFunc(g.nodes, func(a, b *node) int { return strings.LastIndex(begin, a.ID) - strings.LastIndex(begin, b.ID) })
+	n := g.nodes[0]
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(20)
 	before := n.uses()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"todod/deploy/chaos/history"
@@ -136,7 +137,7 @@ func (r *run) deleteLists() {
 			if i > 0 || len(ids) == 0 {
 				continue
 			}
-			if e, _ := r.add(name, "again"); e.ID <= max(ids[0], uint64(len(ids))) {
+			if e, _ := r.add(name, "again"); e.ID <= slices.Max(ids) {
 				r.find("%s was deleted and created again, and gave id %d again", name, e.ID)
 			}
 		}

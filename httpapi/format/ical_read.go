@@ -81,7 +81,8 @@ func (d *icalDecoder) next() (prop, error) {
 		if err != nil {
 			return p, fault(line, "%s", err)
 		}
-		return p, d.nest(&p)
+		err = d.nest(&p)
+		return p, err
 	}
 }
 

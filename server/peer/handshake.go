@@ -152,7 +152,7 @@ func (p *Port) greet(conn secureConn) (*hello, error) {
 		p.hints.learn(h.from.Node, Told, h.from.Addr)
 	}
 	if refused == nil && h.text != self.Node {
-		refused = refuse(Node, "the node at the address of %s is %s: it has another address now", self.Node, h.text)
+		refused = refuse(Node, "node %s answers at the address of node %s", self.Node, h.text)
 	}
 	if refused == nil && h.kind != streamRaft && h.kind != streamCalls {
 		refused = refuse(Version, "the peer asks for a kind of stream that this node does not know")

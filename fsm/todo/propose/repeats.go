@@ -7,6 +7,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
 )
 
 // Does reports whether a command may complete a to-do, and so needs Repeats.
@@ -108,7 +109,7 @@ func (w *work) next(op *todo.Op, e *state) error {
 		list, _ := w.view.List(op.List)
 		zone = due.ZoneOf(&list)
 	}
-	date, repeat, more, err := next(&after, w.now.In(zone))
+	date, repeat, more, err := recur.Next(&after, w.now.In(zone))
 	if err != nil {
 		return err
 	}
