@@ -74,11 +74,15 @@ func TestMain(m *testing.M) {
 	}())
 }
 
+// unusedFeatures are parts of Chromium's own window, and processes that it starts in advance. They cost more CPU than most tests.
+const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,InitialWebUI,WebUIReloadButton," +
+	"PreloadTopChromeWebUI,SpareRendererForSitePerProcess"
+
 // startBrowser starts a Chromium that keeps its files in a folder.
 func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser context.Context, end func(), err error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.UserDataDir(dir),
 		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
-		chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
+		chromedp.Flag("disable-features", unusedFeatures), chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
 	browser, endBrowser := chromedp.NewContext(allocator)
 	return browser, func() { endBrowser(); cancel() }, chromedp.Do(browser)
