@@ -145,7 +145,10 @@ func TestRemovedBeforeTheLogCame(t *testing.T) {
 		if err := s.leader().RemoveMember(context.Background(), "n9"); err != nil {
 			t.Fatal(err)
 		}
-		s.ends(n, 5*time.Second)
+		time.Sleep(5 * time.Second)
+		if why := n.Err(); why == nil || why.Code != 0 {
+			t.Errorf("it should have ended without an error: %+v", why)
+		}
 	})
 }
 

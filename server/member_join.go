@@ -81,13 +81,19 @@ func (n *Node) waysToJoin(targets []string, req joining.Request) (ways []func(co
 	return ways
 }
 
-// joinAgain repeats the join request of a member that has not received the log yet, to find out whether it was removed.
+// joinAgain repeats the request of a member that has not received the log. Such a node pings nobody, so it would not learn of
+// its removal otherwise.
 func (n *Node) joinAgain() {
 	_, err := n.askToJoin(n.folder.JoinTargets())
 	var refused *nodeerr.Error
-	if errors.As(err, &refused) && refused.Final() {
-		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster no longer accepts node %s: %s", n.id, refused.Detail))
+	if !errors.As(err, &refused) || !refused.Final() {
+		return
 	}
+	if n.askRemovals(); n.removals.Removed(n.ctx, n.identity().Folder, n.removed) {
+		n.onRemoved()
+		return
+	}
+	n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the cluster no longer accepts node %s: %s", n.id, refused.Detail))
 }
 
 // step tells tests which step was reached.
@@ -99,6 +105,7 @@ func (n *Node) step(at string) {
 
 // onJoined makes this node a member of the cluster that accepted it.
 func (n *Node) onJoined(to joining.Joined) {
+	n.joined.Store(true)
 	err := n.folder.Change(func(s *datadir.State) { s.Peers = to.Members })
 	if err == nil {
 		n.learnPeers()

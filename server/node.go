@@ -46,6 +46,7 @@ type Node struct {
 	membership    chan struct{} // serializes changes of this node's own membership
 	clusterID     atomic.Pointer[string]
 	leaving       atomic.Bool            // this node asked to be removed
+	joined        atomic.Bool            // this process has joined its cluster
 	refusal       atomic.Pointer[string] // the reason for the last refused join
 
 	ctx    context.Context

@@ -11,7 +11,11 @@ import (
 )
 
 // onRemoved stops this node after it was removed from its cluster.
-func (n *Node) onRemoved(code int) {
+func (n *Node) onRemoved() {
+	code := nodeerr.ExitFolderRefused
+	if g := n.group(); n.leaving.Load() || n.joined.Load() || g != nil && g.lastContact() >= 0 {
+		code = 0 // it was removed while it ran, which is no failure
+	}
 	n.tasks.Go(func() {
 		n.membership <- struct{}{}
 		defer func() { <-n.membership }()

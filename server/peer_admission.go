@@ -60,6 +60,7 @@ func (n *Node) askRemovals(addrs ...string) {
 	ctx, cancel := context.WithTimeout(n.ctx, confirmTimeout)
 	defer cancel()
 	members := n.otherMembers()
+	members[n.id] = datadir.Peer{Folder: n.identity().Folder}
 	n.removals.Ask(ctx, n.port.Ask, n.clusterName(), members, addrs)
 	for id, m := range members {
 		if n.removals.Removed(ctx, m.Folder, n.removed) {
@@ -108,19 +109,11 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 // onRemovalReport stops this node once a majority of the other voters report its removal. A single voter could be wrong, and
 // removal is permanent. One report is enough if this node asked to be removed or has the removal in its log.
 func (n *Node) onRemovalReport(by string) {
-	if n.leaving.Load() {
-		n.onRemoved(0)
+	if n.leaving.Load() || n.removals.OfThisNode(by, n.otherVoters()) || n.removed(n.identity().Folder) {
+		n.onRemoved()
 		return
 	}
-	if !n.removals.OfThisNode(by, n.otherVoters()) && !n.removed(n.identity().Folder) {
-		n.tasks.Go(func() { n.askRemovals(n.port.Address(by)) }) // the silent voters may have been removed, too
-		return
-	}
-	if g := n.group(); g != nil && g.lastContact() >= 0 { // removal of a running node is not a failure
-		n.onRemoved(0)
-		return
-	}
-	n.onRemoved(nodeerr.ExitFolderRefused)
+	n.tasks.Go(func() { n.askRemovals(n.port.Address(by)) }) // the silent voters may have been removed, too
 }
 
 // otherVoters returns the voters that no member reports as removed. Without any, it returns the other known members: this

@@ -44,7 +44,7 @@ func (r *Removals) Ask(ctx context.Context, ask Asker, cluster string, members m
 	var folders []string
 	one := len(addrs) > 0
 	for _, m := range members {
-		if folders = append(folders, m.Folder); !one {
+		if folders = append(folders, m.Folder); !one && m.Raft != "" {
 			addrs = append(addrs, m.Raft)
 		}
 	}
