@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -99,21 +100,23 @@ func Leader(ctx context.Context, nodes ...*Node) (leader *Node, err error) {
 	return leader, err
 }
 
-// nextPort is a counter that avoids handing out a port twice. Each process starts it at a random value.
-var nextPort = func() *atomic.Uint32 {
-	var next atomic.Uint32
-	next.Store(rand.Uint32N(20000))
-	return &next
-}()
+// claims holds a UDP socket for each port that FreeAddr returned. So no caller in any process gets the port of a stopped node.
+var claims sync.Map
 
 // FreeAddr returns an unused loopback address. The port is below the kernel's ephemeral range, so it is still free when a node
 // restarts.
 func FreeAddr() (string, error) {
 	for range 5000 {
-		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", 12000+nextPort.Add(1)%20000))
-		if err == nil {
-			return l.Addr().String(), l.Close()
+		addr := fmt.Sprintf("127.0.0.1:%d", 12000+rand.IntN(20000))
+		claim, err := net.ListenPacket("udp", addr)
+		if err != nil {
+			continue
 		}
+		if l, err := net.Listen("tcp", addr); err == nil {
+			claims.Store(addr, claim)
+			return addr, l.Close()
+		}
+		claim.Close()
 	}
 	return "", errors.New("no free port found")
 }
