@@ -289,7 +289,7 @@ func TestComposeRuns(t *testing.T) {
 		}
 	}
 	// The health check must fail if no node is running.
-	if err := exec.Command(program(t, "todod"), "status", "--server", freeAddr(t)).Run(); err == nil {
+	if err := exec.Command(program(t, "todod"), "status", "--server", freeAddr(t), "--timeout", "1s").Run(); err == nil {
 		t.Error("the health check of a node that is not there passed")
 	}
 }

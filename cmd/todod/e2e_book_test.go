@@ -61,6 +61,7 @@ func TestE2EBookOnTwoNodes(t *testing.T) {
 
 // With one of two nodes down, writes fail but existing entries can be read.
 func TestE2ETwoNodesLoseOne(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	g := newGroup(t, 2)
 	n1, n2 := g.nodes[0], g.nodes[1]

@@ -186,6 +186,7 @@ func davTodo(uid, title string) string {
 
 // Sync tokens and ETags work on every node, across a failover and a restore. A node without a majority answers 503.
 func TestE2ECalDAVNodes(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	const kind, calendar = "Content-Type", "text/calendar"
 	g := newGroup(t, 3)

@@ -59,6 +59,7 @@ func (g *group) heardOf(n *node) {
 // The cluster rejects a second process on a copy of a live folder, and a folder restored from an old copy. Either could vote
 // twice.
 func TestE2ECopiedFolder(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
 	orig := g.others(g.leader())[0]

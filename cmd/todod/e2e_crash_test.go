@@ -28,6 +28,7 @@ func more(t *testing.T, what string, count *atomic.Int64, n int64) {
 
 // Five nodes survive the loss of two. After a third is lost, they report errors.
 func TestE2EFiveNodes(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	g := newGroup(t, 5)
 	l := startLoad(t, g.nodes, 8)

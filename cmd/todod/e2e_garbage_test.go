@@ -16,6 +16,7 @@ import (
 
 // A node that receives garbage on its peer port keeps serving clients and closes silent connections.
 func TestE2EGarbageOnThePeerPort(t *testing.T) {
+	t.Parallel()
 	g, cable := newCabledGroup(t, 2)
 	n := g.nodes[0]
 	random := rand.NewChaCha8([32]byte{1})

@@ -18,6 +18,7 @@ const told = 8 * time.Second
 
 // Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
 func TestE2EHungNodesAreExplained(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t, 3)
 	leader := g.leader()
 	leader.add("bob", "Milk")

@@ -119,6 +119,7 @@ func rows(all []api.Entry) string {
 // Registers and lists stay linearizable while leaders are killed and paused. Each round uses new entries and lists, so that its
 // unknown outcomes do not slow down the next round's check.
 func TestE2ELinearizable(t *testing.T) {
+	t.Parallel()
 	g := newGroup(t, 3)
 	var regs, adds history.History
 	for round := range 2 { // a kill and a pause; deploy/chaos checks the same for longer

@@ -103,27 +103,20 @@ func floodOfNames() string {
 	return b.String()
 }
 
-// bomb is a gigabyte of zeros, compressed to a megabyte.
-var bomb = sync.OnceValue(func() string {
+// bomb returns a gigabyte of zeros, compressed to a megabyte. A gzip file may have many members (RFC 1952, section 2.2).
+func bomb() string {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
-	zeros := make([]byte, 1<<20)
-	for range 900 {
-		if _, err := w.Write(zeros); err != nil {
-			panic(err) // writes to a buffer cannot fail
-		}
-	}
-	if err := w.Close(); err != nil {
-		panic(err)
-	}
-	return b.String()
-})
+	w.Write(make([]byte, 1<<20)) // writes to a buffer cannot fail
+	w.Close()
+	return strings.Repeat(b.String(), 900)
+}
 
 // All raw requests go to one node of a busy cluster at once. Each gets the expected responses, no smuggled request runs, and the
 // nodes stay up and consistent.
 func TestE2ERawRequests(t *testing.T) {
 	leftOutOfShortRace(t)
-	g := newGroup(t, 3)
+	g := startGroup(t, 3, collecting)
 	n := g.nodes[0]
 	l := startLoad(t, g.nodes, 2)
 	before := n.uses()

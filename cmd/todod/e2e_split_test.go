@@ -89,6 +89,7 @@ func (s *side) check(t *testing.T, n *node, list, prefix string) {
 
 // A split, with 1,000 adds tried on each side. The original lost 1,000 of the 2,000 each time.
 func TestE2ESplit(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	g, c := newCabledGroup(t, 3)
 	adds := rounds(1000, 200)

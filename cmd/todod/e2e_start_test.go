@@ -90,7 +90,7 @@ func TestE2ECannotStart(t *testing.T) {
 	if _, _, code := command(t, "frobnicate"); code != 2 {
 		t.Errorf("an unknown command: exit code %d, want 2", code)
 	}
-	if _, _, code := command(t, "status", "--server", freeAddr(t)); code != 5 {
+	if _, _, code := command(t, "status", "--server", freeAddr(t), "--timeout", "1s"); code != 5 {
 		t.Errorf("a node that is not there: exit code %d, want 5", code)
 	}
 }

@@ -100,6 +100,7 @@ func TestE2EStalledDisks(t *testing.T) {
 
 // Time spent paused does not count as a disk stall, whether the leader is paused in mid-write or all nodes are.
 func TestE2EStoppedIsNotStalled(t *testing.T) {
+	t.Parallel()
 	leftOutOfShortRace(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 4)
