@@ -198,6 +198,10 @@ func (c *trio) list(name, ann string) (rev uint64) {
 		if i == 2 {
 			rev = res.Rev
 		}
+		// changedAt reads at this node, which lags behind if a busy machine has made it a follower.
+		if r, err := c.nodes[0].Read(context.Background(), server.ReadOptions{Level: server.Stale, MinRev: res.Rev, Principal: fsm.Root}); err == nil {
+			r.Close()
+		}
 	}
 	return rev
 }
@@ -406,15 +410,22 @@ func TestRights(t *testing.T) {
 	c.wires[2].cutOff()
 	waitUntil(t, "the last node to have no leader", func() bool { return last.Cluster().Leader == "" })
 	for _, v := range visitors {
-		all.Go(func() {
-			for _, r := range table() {
-				if v.cutOff() { // each request takes a second
-					all.Go(func() { v.check(&r) })
-				} else {
+		if !v.cutOff() {
+			all.Go(func() {
+				for _, r := range table() {
 					v.check(&r)
 				}
+			})
+		}
+	}
+	all.Wait()
+	// Each of these requests takes a second, so they run together. They come last, because so many can starve the leader.
+	for _, v := range visitors {
+		for _, r := range table() {
+			if v.cutOff() {
+				all.Go(func() { v.check(&r) })
 			}
-		})
+		}
 	}
 	all.Wait()
 }
