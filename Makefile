@@ -22,6 +22,9 @@ GOTEST   = go test -timeout 14m -count=1 -vet=off
 PACKAGES = ./cmd/todod ./server ./httpapi/page/browser ./...
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
+# Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
+RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
+           GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
 .PHONY: help run demo test race fuzz golden lint bench chaos soak versus planted client check page pictures build deb man clean
 .DEFAULT_GOAL := help
@@ -52,7 +55,7 @@ test: ## all tests
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
 	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; CGO_ENABLED=1 $(GOTEST) -race $(SHORT) ./server ./cmd/todod $$(go list ./... | grep -Evx '$(NORACE)'); \
+		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod $$(go list ./... | grep -Evx '$(NORACE)'); \
 	else \
 		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
 	fi

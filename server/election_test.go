@@ -149,6 +149,9 @@ func TestFailoverFalseAlarm(t *testing.T) {
 			inBubble(t, size, func(t *testing.T, s *sim) {
 				for range 5 {
 					s.quiet(func(leader string) { s.net.sever(leader+":70", "") })
+					if testing.Short() {
+						break
+					}
 				}
 			})
 		})

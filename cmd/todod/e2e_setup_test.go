@@ -93,7 +93,7 @@ func (m *machine) command(line string) *exec.Cmd {
 		args[0] = program(m.t, args[0])
 	}
 	cmd := exec.Command("ip", append([]string{"netns", "exec", m.name}, args...)...)
-	cmd.Dir, cmd.Env = m.dir, append([]string{"HOME=" + m.dir, "SUDO_USER=ann", "PATH=" + os.Getenv("PATH")}, m.env...)
+	cmd.Dir, cmd.Env = m.dir, append([]string{"HOME=" + m.dir, "SUDO_USER=ann", "PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE")}, m.env...)
 	return cmd
 }
 

@@ -118,7 +118,11 @@ func change(tx *bolt.Tx, r *rand.Rand, round int, want map[string]string) error 
 // Walk finds the same rows as bolt after each transaction, even while later ones are written.
 func TestWalkFindsAll(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	made(t, r, 300, func(tx *bolt.Tx, path string, want map[string]string) {
+	transactions := 300
+	if testing.Short() {
+		transactions = 50
+	}
+	made(t, r, transactions, func(tx *bolt.Tx, path string, want map[string]string) {
 		b, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
