@@ -139,14 +139,14 @@ shows what would happen.`,
 				return err
 			}
 		}
-		list, created := a.resolveShared(ctx, c, args[0]), false
+		created := false
 		if !opt.DryRun {
-			if created, err = a.confirmCreate(ctx, c, cmd, list, yes); err != nil {
+			if created, err = a.confirmCreate(ctx, c, cmd, args[0], yes); err != nil {
 				return err
 			}
 		}
 		opt.TZ = zone(a.now())
-		report, _, err := c.Import(ctx, list, format, from, opt)
+		report, _, err := c.Import(ctx, args[0], format, from, opt)
 		if err != nil {
 			return err
 		}

@@ -170,5 +170,9 @@ func (a *app) resolveShared(ctx context.Context, c *api.Client, list string) str
 	if len(found) != 1 {
 		return list
 	}
+	// A node that lags may not know a list that the user has just created.
+	if _, _, err := c.List(ctx, list, api.ReadOptions{Consistency: "auto"}); !errors.Is(err, api.CodeNotFound) {
+		return list
+	}
 	return found[0]
 }

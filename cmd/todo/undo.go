@@ -78,7 +78,7 @@ func (a *app) undoOrRedo(cmd *cobra.Command, did string, turn func(context.Conte
 	var opt api.WriteOptions
 	cmd.Args, cmd.ValidArgsFunction = cobra.MaximumNArgs(1), a.listNames
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		step, res, err := turn(ctx, c, a.resolveShared(ctx, c, a.namedList(cmd, args...)), opt)
+		step, res, err := turn(ctx, c, a.namedList(cmd, args...), opt)
 		switch {
 		case errors.Is(err, journal.ErrNothing):
 			return &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("nothing to %s: only changes made from this machine in the last 24 hours count", cmd.Name())}
