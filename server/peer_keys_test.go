@@ -253,8 +253,8 @@ func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
 	}
 }
 
-// A single member cannot stop another by reporting its removal.
-func TestOneVoterCannotEndANode(t *testing.T) {
+// One mistaken report of a removal does not end a member, even while the other voter is down.
+func TestOneReportDoesNotEndANode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
