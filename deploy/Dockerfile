@@ -1,4 +1,4 @@
-# todod and todo in an image with nothing else in it. From the top of the repository:
+# An image that contains only todod and todo. From the repository root:
 #
 #   docker build -f deploy/Dockerfile -t todod .
 #   docker run --name todod -p 5454:5454 -v todod:/data todod serve --advertise-http https://localhost:5454
@@ -9,7 +9,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags=-s -o /out/ ./cmd/...
-# A volume takes its owner from the folder it covers, and scratch has no mkdir.
+# A volume inherits the owner of its mount point. Create that folder here, because scratch has no mkdir.
 RUN mkdir /out/data
 
 FROM scratch
@@ -18,7 +18,7 @@ COPY --from=build --chown=65532:65532 /out/data /data
 USER 65532:65532
 VOLUME /data
 EXPOSE 5454 7454
-# Clients need HTTPS and an account. The commands that make one go through the socket.
+# Clients need HTTPS and an account. The commands that create accounts use the admin socket.
 ENV TODOD_DATA=/data TODOD_HTTP=0.0.0.0:5454 TODOD_RAFT=0.0.0.0:7454 TODOD_SOCKET=/data/todod.sock
 ENTRYPOINT ["/todod"]
 CMD ["serve"]

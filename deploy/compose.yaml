@@ -1,10 +1,10 @@
-# Three nodes on one machine, each with a volume of its own. From the top of the repository:
+# Three nodes on one machine, each with its own volume. From the repository root:
 #
 #   bin/todod secret > deploy/todod.secret
 #   docker compose -f deploy/compose.yaml up --build --detach
 #   docker compose -f deploy/compose.yaml exec n1 /todod user add ann    # prints a link for you
 #
-# The nodes let each other in by the secret. Clients use HTTPS, and find the three nodes at ports 5451 to 5453 of this machine.
+# The nodes join with the shared secret. Clients reach them over HTTPS on ports 5451 to 5453 of this machine.
 name: todod
 
 x-node: &node
@@ -12,7 +12,7 @@ x-node: &node
     context: ..
     dockerfile: deploy/Dockerfile
   image: todod
-  environment: # the same on all three: together they create the cluster, once
+  environment: # identical on all three nodes, which create the cluster together on their first start
     TODOD_BOOTSTRAP_EXPECT: "3"
     TODOD_JOIN: n1:5454,n2:5454,n3:5454
     TODOD_SECRET_FILE: /run/secrets/todod
@@ -20,7 +20,7 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 20s
   healthcheck:
-    # There is no shell or curl in the image: the binary asks its own node.
+    # The image has no shell or curl, so todod itself queries the node.
     test: ["CMD", "/todod", "status"]
     interval: 5s
     timeout: 3s

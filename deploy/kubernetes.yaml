@@ -1,15 +1,15 @@
-# Three nodes on Kubernetes. Put the image where your cluster finds it, and its name below. Then:
+# Three nodes on Kubernetes. Push the image to a registry that your cluster can reach, and set its name below. Then:
 #
 #   kubectl create secret generic todod --from-literal=secret="$(bin/todod secret)"
 #   kubectl apply -f deploy/kubernetes.yaml
 #   kubectl exec todod-0 -- /todod user add ann    # prints a link for you
 #   kubectl port-forward service/todod 8443:443    # open the link with localhost:8443 as its host
 #
-# For an ingress, add TODOD_PROXY with the network of its pods, such as 10.0.0.0/8. The nodes speak HTTPS with it.
+# For an ingress, set TODOD_PROXY to the network of its pods, such as 10.0.0.0/8. The ingress connects to the nodes over HTTPS.
 apiVersion: v1
 kind: Service
 metadata:
-  name: todod-nodes # gives each node a name, also before it is ready: the nodes find each other by it
+  name: todod-nodes # gives each node a DNS name, even before it is ready, so that the nodes can find each other
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -52,7 +52,7 @@ spec:
     spec:
       terminationGracePeriodSeconds: 20
       securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
-      topologySpreadConstraints: # one machine must not take two nodes with it
+      topologySpreadConstraints: # a machine failure must not take down two nodes
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname
           whenUnsatisfiable: ScheduleAnyway
