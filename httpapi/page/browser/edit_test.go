@@ -10,7 +10,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// 9: Remote changes appear in every open page without moving the focus.
+// Remote changes appear in every open page without moving the focus.
 func TestLive(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -38,7 +38,7 @@ func TestLive(t *testing.T) {
 	}
 }
 
-// 10: A remote change does not overwrite a title that is being edited. If both changed it, the page asks.
+// A remote change does not overwrite a title that is being edited. If both changed it, the page asks.
 func TestTypingIsSacred(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -63,7 +63,7 @@ func TestTypingIsSacred(t *testing.T) {
 	b.wait(`!document.querySelector(".clash")`)
 }
 
-// 12: Dragging and keys change the order on the node, and undo restores it.
+// Dragging and keys change the order on the node, and undo restores it.
 func TestOrder(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -101,7 +101,7 @@ func TestOrder(t *testing.T) {
 	b.hasRows("Three", "One", "Two")
 }
 
-// 13: ] makes a subtask of the to-do above, five levels deep at most, and [ takes it out again.
+// ] makes a subtask of the to-do above, five levels deep at most, and [ takes it out again.
 func TestSubtasks(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -125,7 +125,7 @@ func TestSubtasks(t *testing.T) {
 	b.wait(`document.querySelector("li.row:nth-child(6)").matches(".in3") && document.querySelector("li.row:nth-child(5)").matches(".in4")`)
 }
 
-// 14: Several to-dos change in one step, and one undo takes it back.
+// Several to-dos change in one step, and one undo takes it back.
 func TestSeveral(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -150,7 +150,7 @@ func TestSeveral(t *testing.T) {
 	waitFor(t, "<nil>|<nil>|<nil>|<nil>", func() string { return stored(t, node, "home", "date") })
 }
 
-// 15: Everything that is overdue moves to today in one step, in all lists.
+// Everything that is overdue moves to today in one step, in all lists.
 func TestMoveAllToToday(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -173,7 +173,7 @@ func TestMoveAllToToday(t *testing.T) {
 	}
 }
 
-// 18: Everything works without a pointer, and people who dictate can switch single keys off.
+// Everything works without a pointer, and people who dictate can switch single keys off.
 func TestKeysOnly(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -229,7 +229,7 @@ func TestKeysOnly(t *testing.T) {
 	}
 }
 
-// 19: Of 10,000 to-dos, only the visible rows are in the document.
+// Of 10,000 to-dos, only the visible rows are in the document.
 func TestManyRows(t *testing.T) {
 	t.Parallel()
 	const n = 10_000

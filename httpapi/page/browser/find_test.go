@@ -18,7 +18,7 @@ func heap(b *tab) float64 {
 	return ask(b, cdpruntime.GetHeapUsage, cdp.Empty{}).UsedSize / 1e6
 }
 
-// 16: Search matches word prefixes, in notes too, and sends one request per pause in typing.
+// Search matches word prefixes, in notes too, and sends one request per pause in typing.
 func TestSearch(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -40,7 +40,7 @@ func TestSearch(t *testing.T) {
 	b.says(".rows", "No to-do has these words")
 }
 
-// 17: An invalid filter is explained, and a matching change appears without a reload.
+// An invalid filter is explained, and a matching change appears without a reload.
 func TestFilter(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -71,7 +71,7 @@ func TestTrash(t *testing.T) {
 	b.hasRows()
 }
 
-// 2: Nothing is loaded from elsewhere, and no screen does what the policy forbids.
+// Nothing is loaded from elsewhere, and no screen does what the policy forbids.
 func TestNothingFromElsewhere(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

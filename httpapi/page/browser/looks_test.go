@@ -67,7 +67,7 @@ const small = `[...document.querySelectorAll("a, button, input, select, summary,
 	.filter(([e, r]) => r.width && r.right > 0 && (Math.min(r.width, r.height) < 24 || e.type === "checkbox" && e.closest(".row") && r.height < 48)).map(([e, r]) => e.outerHTML.slice(0, 80) + Math.round(r.width) + "x" + Math.round(r.height))
 	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
 
-// 20, 30: Every screen fits a phone and has large enough touch targets. axe-core finds no violation of WCAG 2.2 A and AA in any
+// Every screen fits a phone and has large enough touch targets. axe-core finds no violation of WCAG 2.2 A and AA in any
 // size or colour scheme. PICTURES=DIR saves the screenshots.
 func TestScreens(t *testing.T) {
 	t.Parallel()

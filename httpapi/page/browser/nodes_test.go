@@ -69,7 +69,7 @@ func failOver(t testing.TB, first, other *localnode.Node, b *tab, fail func(*loc
 	return want, number(b.eval("window.longest"))
 }
 
-// 21, 22: A page whose node dies or falls silent continues at another one. No to-do is lost or stored twice.
+// A page whose node dies or falls silent continues at another one. No to-do is lost or stored twice.
 func TestNodeFails(t *testing.T) {
 	t.Parallel()
 	for name, fail := range map[string]func(*localnode.Node){
@@ -95,7 +95,7 @@ func number(text string) (n float64) {
 	return n
 }
 
-// 23: Without a majority the lists can be read, and a change waits until it can be stored.
+// Without a majority the lists can be read, and a change waits until it can be stored.
 func TestNoMajority(t *testing.T) {
 	t.Parallel()
 	first, others := leader(t, start(t, 3))
@@ -153,7 +153,7 @@ func trusting(t *testing.T, node *localnode.Node) context.Context {
 	return browser
 }
 
-// 21, 23, 24 with accounts and HTTPS, for somebody who is not an admin: changes made offline are stored, the page moves on from a node that
+// Failures with accounts and HTTPS, for a user who is not an admin. Offline changes are stored, the page fails over when its node
 // dies, and a change waits for a majority.
 func TestFailuresOverHTTPS(t *testing.T) {
 	t.Parallel()

@@ -41,7 +41,7 @@ func (b *tab) setDate(date string) {
 	b.wait(`!document.querySelector("dialog")`)
 }
 
-// 24: Offline changes are sent once and in order when the page is reopened.
+// Offline changes are sent once and in order when the page is reopened.
 func TestOffline(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -82,7 +82,7 @@ func kept(store string) string {
 // keptTitles returns the to-dos that the browser has for a start without a connection.
 var keptTitles = kept("picture") + `.then(([all]) => all?.entries.map(e => e.title))`
 
-// 25: With its node down, the page opens from its cache and accepts a to-do. The next start reads only the changes.
+// With its node down, the page opens from its cache and accepts a to-do. The next start reads only the changes.
 func TestOpenedOffline(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -113,7 +113,7 @@ func TestOpenedOffline(t *testing.T) {
 	}
 }
 
-// 26: Changes to different fields are merged. For the same field the page asks.
+// Changes to different fields are merged. For the same field the page asks.
 func TestConflict(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -148,7 +148,7 @@ func TestConflict(t *testing.T) {
 	}
 }
 
-// 27: The page offers to recover an edit to a to-do that was deleted elsewhere, even after a reload.
+// The page offers to recover an edit to a to-do that was deleted elsewhere, even after a reload.
 func TestDeletedElsewhere(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -186,7 +186,7 @@ func backup(t testing.TB, node *localnode.Node, restore string) string {
 	return string(body)
 }
 
-// 29: After a restore, the page reloads all data and asks about queued changes.
+// After a restore, the page reloads all data and asks about queued changes.
 func TestRestored(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -209,7 +209,7 @@ func TestRestored(t *testing.T) {
 	waitFor(t, "2030-03-15", func() string { return stored(t, node, "home", "date") })
 }
 
-// 28: Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
+// Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
 func TestTabs(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]

@@ -34,7 +34,7 @@ func many(t testing.TB, node *localnode.Node, list string, n int, fields map[str
 	}
 }
 
-// 1: The first list is one small document and costs little CPU, also on a node with 10,000 to-dos.
+// The first list is one small document and costs little CPU, also on a node with 10,000 to-dos.
 func TestFirstList(t *testing.T) {
 	node := start(t, 1)[0]
 	many(t, node, "big", 10_000, nil)
@@ -76,7 +76,7 @@ func TestFirstList(t *testing.T) {
 	t.Logf("%.0f ms of CPU, %d bytes", least*1000, zipped.Len())
 }
 
-// 3, 4: A line is parsed while it is typed, and stored as previewed.
+// A line is parsed while it is typed, and stored as previewed.
 func TestAdd(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -97,7 +97,7 @@ func TestAdd(t *testing.T) {
 	b.hasRows("Dentist")
 }
 
-// 5: Clicking a recognised part returns it to the title.
+// Clicking a recognised part returns it to the title.
 func TestRefuseADate(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -113,7 +113,7 @@ func TestRefuseADate(t *testing.T) {
 	}
 }
 
-// 6: The preview matches the stored to-do for lines of all kinds.
+// The preview matches the stored to-do for lines of all kinds.
 func TestOneParser(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -150,7 +150,7 @@ func TestOneParser(t *testing.T) {
 	}
 }
 
-// 7: A completed to-do is marked at once and stays in place briefly. A click or a key undoes it.
+// A completed to-do is marked at once and stays in place briefly. A click or a key undoes it.
 func TestDoneAndUndo(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -170,7 +170,7 @@ func TestDoneAndUndo(t *testing.T) {
 	}
 }
 
-// 8: A to-do that repeats moves to its next date, and the page says which.
+// A to-do that repeats moves to its next date, and the page says which.
 func TestRepeats(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -185,7 +185,7 @@ func TestRepeats(t *testing.T) {
 	}
 }
 
-// 11: An event may come before the answer to the request that caused it. No to-do is ever shown twice.
+// An event may come before the answer to the request that caused it. No to-do is ever shown twice.
 func TestAddedOnce(t *testing.T) {
 	t.Parallel()
 	const n = 100
