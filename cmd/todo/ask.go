@@ -37,7 +37,7 @@ func ask(cmd *cobra.Command, yes bool, question string) error {
 // confirmPurge is like ask for irreversible changes. Scripts must pass --yes.
 func confirmPurge(cmd *cobra.Command, yes bool, question string) error {
 	if !yes && !interactive(cmd) {
-		return cli.UsageError("this cannot be undone, and there is nobody to ask: confirm it with --yes")
+		return cli.UsageError("this cannot be undone, and there is no terminal for a prompt: confirm it with --yes")
 	}
 	return ask(cmd, yes, question+" This cannot be undone.")
 }

@@ -14,7 +14,7 @@ import (
 func (a *app) doneCommand() *cobra.Command {
 	return a.doneOrNot(true, &cobra.Command{
 		Use: "done [LIST] ID... | done [LIST] WORD...", Short: "mark to-dos as done",
-		Long: `Marks to-dos as done: all of them or, if one cannot be, none. A to-do that repeats moves to its next date and
+		Long: `Marks to-dos as done: either all of them or none. A to-do that repeats moves to its next date and
 stays open. Words of the title will do instead of an id; in a script they must be the whole title.`,
 		Example: "  todo done bob 1\n  todo done bob 1 3-5\n  todo done eggs                # of the default list\n  todo done bob --filter '#shop & today'",
 	})
@@ -53,7 +53,7 @@ func (a *app) doneOrNot(done bool, cmd *cobra.Command) *cobra.Command {
 		case err != nil:
 			return err
 		case len(ids) == 0:
-			return cli.UsageError("say which: give ids, or --filter")
+			return cli.UsageError("no to-dos selected: give ids, or --filter")
 		case len(ids) > 1:
 			return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "patch", EntryPatch: patch}, what, opt)
 		}

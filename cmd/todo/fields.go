@@ -66,7 +66,7 @@ var settable = append([]field{
 		}
 		return v
 	}),
-	{"tz", "Zone", "tz", "`ZONE` that the time is of, like Europe/Berlin; without, it is that of the reader", func(e api.Entry) string { return e.TZ },
+	{"tz", "Zone", "tz", "`ZONE` of the time, like Europe/Berlin (default the viewer's time zone)", func(e api.Entry) string { return e.TZ },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			p.TZ = &v
 			return checkZone(v, os.DirFS(zoneFolder))
@@ -82,7 +82,7 @@ var settable = append([]field{
 		}},
 	{"tags", "Tags", "tag", "`TAG[,TAG...]`", func(e api.Entry) string { return strings.Join(e.Tags, ", ") },
 		func(_ *app, p *api.EntryPatch, v string) error { p.Tags = tags(split(v)); return nil }},
-	{"parent", "Below", "parent", "`ID` of the to-do of which it is a subtask; 0 for none", func(e api.Entry) string { return id(e.Parent) },
+	{"parent", "Below", "parent", "`ID` of the parent to-do; 0 for none", func(e api.Entry) string { return id(e.Parent) },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			n, err := strconv.ParseUint(cmp.Or(v, "0"), 10, 64)
 			if p.Parent = &n; err != nil {
@@ -93,7 +93,7 @@ var settable = append([]field{
 	{"repeat", "Repeat", "repeat", "\"every 2 weeks\", or `RULE` of RFC 5545; \"every! 2 weeks\" counts from when it was done", func(e api.Entry) string { return e.Repeat }, (*app).setRepeat},
 	{"repeat_from", "From", "", "", func(e api.Entry) string { return e.RepeatFrom },
 		func(_ *app, p *api.EntryPatch, v string) error { v = cmp.Or(v, "due"); p.RepeatFrom = &v; return nil }},
-	{"remind", "Remind", "remind", "`WHEN`: 0 is when it is due, 15m, 2h, 1d or 1w so long before, or an instant like 2018-12-19T08:00:00Z", func(e api.Entry) string { return strings.Join(e.Remind, ", ") },
+	{"remind", "Remind", "remind", "`WHEN`: 0 is when it is due, 15m, 2h, 1d or 1w before that, or a timestamp like 2018-12-19T08:00:00Z", func(e api.Entry) string { return strings.Join(e.Remind, ", ") },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			all := split(strings.ReplaceAll(v, " ", ""))
 			for i := range all {

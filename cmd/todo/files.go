@@ -119,7 +119,7 @@ shows what would happen.`,
 		Args:    cobra.ExactArgs(2), ValidArgsFunction: a.listAndFile,
 	}
 	formatFlag(cmd, &format, "recognised from the file")
-	cmd.Flags().StringVar(&opt.Order, "date-order", "", "how the file writes 5 June: `ORDER` dmy (5/6) or mdy (6/5); by default found out from all its dates")
+	cmd.Flags().StringVar(&opt.Order, "date-order", "", "how the file writes 5 June: `ORDER` dmy (5/6) or mdy (6/5); by default inferred from its dates")
 	cmd.Flags().BoolVarP(&opt.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters")
 	yesFlag(cmd, &yes)

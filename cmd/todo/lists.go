@@ -98,7 +98,7 @@ func (a *app) restoreListCommand() *cobra.Command {
 		Example: "  todo lists restore bob\n  todo lists restore bob --as bob-2018",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.Flags().StringVar(&as, "as", "", "new `NAME`, which no list ever had")
+	cmd.Flags().StringVar(&as, "as", "", "new `NAME`, never used by any list before")
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		l, meta, err := c.RestoreList(ctx, args[0], as, opt)
 		if errors.Is(err, api.CodeConflict) && as == "" {
@@ -134,7 +134,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 	f.StringVar(&sort, "sort", "", "`FIELD[,FIELD...]` to sort it by; '' is the order of 'todo order'")
 	f.StringVar(&tz, "tz", "", "time `ZONE` in which its days begin, like Europe/Berlin; a change from another zone sets it again")
 	f.BoolVar(&archive, "archive", false, "hide the list")
-	f.StringVar(&name, "rename", "", "new `NAME`, which no list ever had; ids and history stay")
+	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)
 	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)

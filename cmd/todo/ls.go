@@ -71,7 +71,7 @@ func viewFlag(cmd *cobra.Command, view *string) {
 func (a *app) oneList(args []string, all bool) (string, error) {
 	switch {
 	case all && len(args) > 0:
-		return "", cli.UsageError("--all means all lists: name none")
+		return "", cli.UsageError("--all cannot be combined with a list name")
 	case all:
 		return "", nil
 	case len(args) == 1 && args[0] == "":

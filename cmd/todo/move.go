@@ -16,7 +16,7 @@ func (a *app) mvCommand() *cobra.Command {
 	var many bulk
 	cmd := &cobra.Command{
 		Use: "mv [LIST] ID... TO", Short: "move to-dos to another list",
-		Long: `Moves to-dos to another list, with their subtasks: all of them or, if one cannot be, none. They get new ids
+		Long: `Moves to-dos to another list, with their subtasks: either all of them or none. They get new ids
 there; a command that uses an old id says where the to-do went.`,
 		Example: "  todo mv bob 1 3-5 alice\n  todo mv 2 alice\n  todo mv bob 1 alice --copy\n  todo mv bob alice --filter '#alice'",
 		Args:    cobra.MinimumNArgs(1),

@@ -54,7 +54,7 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 	}
 	fmt.Fprint(cmd.OutOrStdout(), out.text())
 	if code, err := qr.EncodeText(out.Server, qr.Low); err == nil && cli.Terminal(cmd.OutOrStdout()) {
-		fmt.Fprint(cmd.OutOrStdout(), "\nThe server for the camera:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
+		fmt.Fprint(cmd.OutOrStdout(), "\nScan this code for the server address:\n\n"+renderQR(code, cli.Paint(cmd.OutOrStdout(), a.env)))
 	}
 	if who.Person != nil {
 		ends := "when it was not used for 180 days"

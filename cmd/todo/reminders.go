@@ -24,7 +24,7 @@ func (a *app) remindToCommand() *cobra.Command {
 		Long: `Sends your reminders to one more place: a topic of ntfy, which shows them on phones, a mail address, or a webhook. A first
 message goes there at once. Reminders come from all lists that you see, unless you mute one with 'todo reminders mute'.
 
-A URL is a topic of ntfy if its host name begins with ntfy, else a webhook; --kind says otherwise. Webhooks are signed as
+A URL is a topic of ntfy if its host name begins with ntfy, else a webhook; --kind overrides this. Webhooks are signed as
 Standard Webhooks describes it, with the secret that this command prints once.`,
 		Example: `  todo remind-to https://ntfy.sh/todos-of-ann-x7k2
   todo remind-to https://example.org/hook

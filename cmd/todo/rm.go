@@ -20,7 +20,7 @@ func (a *app) rmCommand() *cobra.Command {
 	var many bulk
 	cmd := &cobra.Command{
 		Use: "rm [LIST] ID... | rm LIST --all", Short: "move to-dos to the trash",
-		Long: `Moves to-dos to the trash, with their subtasks: all of them or, if one cannot be, none. 'todo undo' and
+		Long: `Moves to-dos to the trash, with their subtasks: either all of them or none. 'todo undo' and
 'todo restore' bring them back, 'todo lists restore' a whole list. --purge deletes permanently and asks first; a script has to say --yes.`,
 		Example: "  todo rm bob 1\n  todo rm bob 2 4-6\n  todo rm bob --filter done\n  todo rm bob 1 --purge  # permanently, from the trash too\n  todo rm bob --all      # the list with all its to-dos",
 		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
@@ -43,7 +43,7 @@ func (a *app) rmCommand() *cobra.Command {
 		case err != nil:
 			return err
 		case len(ids) == 0:
-			return cli.UsageError("say which: give ids, or --all for the whole list")
+			return cli.UsageError("no to-dos selected: give ids, or --all for the whole list")
 		case len(ids) > 1 && opt.IfMatch != "":
 			return cli.UsageError("--if-match takes one to-do")
 		case purge:

@@ -32,7 +32,7 @@ func (a *app) remember(cmd *cobra.Command, list string, rev uint64, what string)
 // record adds a step to the journal. It reports a failure only with --verbose, because the change itself succeeded.
 func (a *app) record(cmd *cobra.Command, step journal.Step) {
 	if err := a.journal().Add(step); err != nil && a.verbose {
-		fmt.Fprintf(cmd.ErrOrStderr(), "todo: 'todo undo' will not know this change: %s\n", cli.Safe(err.Error()))
+		fmt.Fprintf(cmd.ErrOrStderr(), "todo: 'todo undo' will not be able to undo this change: %s\n", cli.Safe(err.Error()))
 	}
 }
 
@@ -45,7 +45,7 @@ func (a *app) undoCommand() *cobra.Command {
 	var rev uint64
 	cmd := &cobra.Command{
 		Use: "undo [LIST]", Short: "undo your last change, then the one before it",
-		Long: `Undoes the last change that was made from this machine, to a list or to any. Each call goes one step further
+		Long: `Undoes the last change that was made from this machine, in the given list or in any list. Each call goes one step further
 back, for 24 hours; 'todo redo' does a step again. An import is one step. What somebody else changed since stays as it is
 and is named; the rest is undone.
 --rev undoes any other change: 'todo history' shows the revs.`,
@@ -67,7 +67,7 @@ and is named; the rest is undone.
 func (a *app) redoCommand() *cobra.Command {
 	return a.undoOrRedo(&cobra.Command{
 		Use: "redo [LIST]", Short: "do again what 'todo undo' undid",
-		Long: "Does again what 'todo undo' undid last. A new change ends this.", Example: "  todo redo\n  todo redo bob",
+		Long: "Does again what 'todo undo' undid last. A new change clears the redo history.", Example: "  todo redo\n  todo redo bob",
 	}, "did again", func(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (journal.Step, api.BatchResult, error) {
 		return a.journal().Redo(ctx, c, list, opt)
 	})

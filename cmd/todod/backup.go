@@ -87,12 +87,12 @@ func verifyCommand() *cobra.Command {
 	var data, id string
 	cmd := &cobra.Command{
 		Use: "verify [FILE]", Short: "check a backup, or the folder of a stopped node",
-		Long: `verify checks the backup FILE, or standard input for -, and prints what is in it. It ends with 1 if the
+		Long: `verify checks the backup FILE, or standard input for -, and prints what is in it. It exits with 1 if the
 backup is damaged, incomplete, or of a newer todod.
 
-Without FILE it checks the folder of a stopped node: its log and its replica. It changes nothing and ends
-with the exit code that the node would end with: 70 if its data diverged, 73 if the folder would be refused,
-74 if the replica is damaged, 78 if the log is damaged. It ends with 1 if the node runs.`,
+Without FILE it checks the folder of a stopped node: its log and its replica. It changes nothing and exits
+with the code that the node would exit with: 70 if its data diverged, 73 if the folder would be refused,
+74 if the replica is damaged, 78 if the log is damaged. It exits with 1 if the node runs.`,
 		Example: "  todod verify lists.backup\n  zstd -dc lists.backup.zst | todod verify -\n  todod verify --data ./data --id n1",
 		Args:    cobra.MaximumNArgs(1),
 	}

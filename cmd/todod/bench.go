@@ -58,7 +58,7 @@ func benchCommand() *cobra.Command {
 		Use: "bench", Short: "load a cluster and print its speed",
 		Long: `bench loads the cluster at --server, or --nodes that it starts for the purpose. It prints
 operations per second, latencies and the CPU time that the nodes took. Then it reads what is
-stored: every acknowledged write must be there exactly once, else it ends with 1.
+stored: every acknowledged write must be there exactly once, else it exits with 1.
 
 Each of --conns connections has one request in flight. A failed request is repeated at the next
 node for up to 10 s, and that time counts. Writes carry an Idempotency-Key, so that none is applied

@@ -30,7 +30,7 @@ func demoCommand(env func(string) string) *cobra.Command {
 		Use: "demo", Short: "kill the leader of three nodes under load, and count what is left",
 		Long: `demo starts three nodes on this machine, adds to-dos through all of them and kills the leader
 with SIGKILL. It shows for how long no write was acknowledged, starts the dead node again, and
-compares what was acknowledged with what each node has stored. It ends with 0 only if they are equal.
+compares what was acknowledged with what each node has stored. It exits with 0 only if they are equal.
 
 At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and deletes their files.`,
 		Example: "  todod demo\n  todod demo --no-pause",

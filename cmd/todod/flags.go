@@ -49,7 +49,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.cert, "cert", "", "`FILE` with the certificate for HTTPS and those that signed it, in PEM; read again when it changes")
 	fs.StringVar(&f.key, "key", "", "`FILE` with the key of --cert, in PEM")
 	fs.StringVar(&f.acmeURL, "acme-url", "", "`URL` of the ACME directory that signs certificates for public names and addresses (default Let's Encrypt)")
-	fs.StringVar(&f.acmeCA, "acme-ca", "", "`FILE` with the certificate by which that server is trusted, in PEM (default those of the system)")
+	fs.StringVar(&f.acmeCA, "acme-ca", "", "`FILE` with the CA certificate of the ACME server, in PEM (default those of the system)")
 	fs.StringVar(&f.socket, "socket", "", "`FILE` for the socket through which the machine's administrator operates this node (default admin.sock in the node's folder)")
 	fs.StringSliceVar(&f.origins, "cors-origin", nil, "let web pages of `ORIGIN[,ORIGIN...]` (https://todo.example) use the API (default none)")
 	fs.StringSliceVar(&f.hosts, "allow-host", nil, "`NAME[,NAME...]` under which clients reach a proxy on this machine; those of --cors-origin count too")
@@ -57,7 +57,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.Raft, "raft", "127.0.0.1:7454", "`ADDR` for other nodes")
 	fs.StringVar(&c.AdvertiseHTTP, "advertise-http", "", "`ADDR` at which clients and other nodes reach --http (default the same, with the host name for 0.0.0.0)")
 	fs.StringVar(&c.AdvertiseRaft, "advertise-raft", "", "`ADDR` at which other nodes reach --raft (default the same, with the host name for 0.0.0.0)")
-	fs.StringSliceVar(&c.Join, "join", nil, "join the cluster of the nodes at these addresses of their --http, `ADDR[,ADDR...]`, or by a token")
+	fs.StringSliceVar(&c.Join, "join", nil, "join a cluster through its nodes' --http addresses, `ADDR[,ADDR...]`, or with a token")
 	fs.StringVar(&f.secretFile, "secret-file", "", "`FILE` with the secret by which nodes join this cluster, from 'todod secret'")
 	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "create a cluster of `N` nodes with those of --join, which have the same flags")
 	fs.DurationVar(&c.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
@@ -121,7 +121,7 @@ func (f *serveFlags) check() error {
 	case c.BootstrapExpect < 0:
 		return cli.UsageError("--bootstrap-expect must not be negative")
 	case c.BootstrapExpect != 0 && len(c.Join) == 1 && jointoken.Is(c.Join[0]):
-		return cli.UsageError("--bootstrap-expect needs --join with addresses: a token is of a cluster that exists")
+		return cli.UsageError("--bootstrap-expect needs --join with addresses: a token only works for an existing cluster")
 	case c.BootstrapExpect > 1 && len(c.Join) == 0:
 		return cli.UsageError("--bootstrap-expect %d needs --join with the HTTP addresses of those nodes", c.BootstrapExpect)
 	case c.BackupDir == "" && (c.BackupEvery != 0 || c.BackupKeep != 0):

@@ -83,7 +83,7 @@ func wholeBackup(cmd *cobra.Command, name string) (*os.File, error) {
 	defer in.Close() // a pipe
 	f, err := os.CreateTemp("", "todod-restore-*")
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be saved to be read twice: %w", name, err)
+		return nil, fmt.Errorf("%s cannot be copied to a temporary file: %w", name, err)
 	}
 	_, err = io.Copy(f, in)
 	if err == nil {

@@ -112,7 +112,7 @@ func (c *chooser) pin() string {
 	ctx, cancel := context.WithTimeout(context.Background(), lookTimeout)
 	defer cancel()
 	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
-		c.log.Warn("a link says nothing about the cluster's certificate authority, because there is none yet", "err", err)
+		c.log.Warn("the link omits the cluster's certificate authority, which does not exist yet", "err", err)
 	}
 	_, fingerprint := c.certificates.Authority()
 	return fingerprint

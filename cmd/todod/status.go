@@ -25,7 +25,7 @@ The first line is the verdict. "healthy" means that all members are alive, up to
 "degraded" that there is a leader, but a member is down, behind or has a bad disk.
 "can lose" is how many more nodes may fail before writes stop.
 
-Ends with 5 if the node knows no leader, and with --check also with 1 if the cluster is degraded.`, true)
+Exits with 5 if the node knows no leader, and with --check also with 1 if the cluster is degraded.`, true)
 }
 
 func membersCommand(env func(string) string) *cobra.Command {
@@ -47,7 +47,7 @@ cluster's data that its program can read. ` + more,
 	conn.AddAdminFlags(cmd)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "print again every second, until Ctrl-C")
 	if whole {
-		cmd.Flags().BoolVar(&check, "check", false, "end with 0 if the cluster is healthy, 1 if degraded, 5 without a leader")
+		cmd.Flags().BoolVar(&check, "check", false, "exit with 0 if the cluster is healthy, 1 if degraded, 5 without a leader")
 		cmd.MarkFlagsMutuallyExclusive("watch", "check")
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {

@@ -175,7 +175,7 @@ func (p *Port) greet(conn secureConn) (*hello, error) {
 func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, inbound bool) *Refused {
 	switch {
 	case peer.Folder != conn.key():
-		return refuse(Stranger, "the node that calls itself %s has another key than it claims", peer.Node)
+		return refuse(Stranger, "the node that calls itself %s uses a different key than it claims", peer.Node)
 	case self.Group == "":
 		return refuse(NotYet, "node %s belongs to no cluster yet", self.Node)
 	case peer.Group == "":

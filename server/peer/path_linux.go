@@ -12,7 +12,7 @@ import (
 func boundUnacked(conn syscall.Conn, d time.Duration) error {
 	raw, err := conn.SyscallConn()
 	if err != nil {
-		return fmt.Errorf("bound the wait for a peer's kernel: %w", err)
+		return fmt.Errorf("set TCP_USER_TIMEOUT on a peer connection: %w", err)
 	}
 	if e := raw.Control(func(fd uintptr) {
 		err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(d.Milliseconds()))
@@ -20,7 +20,7 @@ func boundUnacked(conn syscall.Conn, d time.Duration) error {
 		err = e
 	}
 	if err != nil {
-		return fmt.Errorf("bound the wait for a peer's kernel: %w", err)
+		return fmt.Errorf("set TCP_USER_TIMEOUT on a peer connection: %w", err)
 	}
 	return nil
 }

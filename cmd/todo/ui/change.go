@@ -186,7 +186,7 @@ func (m *model) nest(in bool) tea.Cmd {
 	if in {
 		above := m.sibling(-1)
 		if above == nil {
-			m.message, m.bad = "there is no to-do above it to put it below", true
+			m.message, m.bad = "there is no to-do above it to become its parent", true
 			return nil
 		}
 		parent = above.ID

@@ -51,10 +51,10 @@ func (c *Courier) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error
 	title, body := texts(m)
 	msg := mail.NewMsg()
 	if err := msg.From(cmp.Or(server.from, server.user, t.Address)); err != nil {
-		return final("the sender is no mail address: add ?from=ADDRESS to the address of the mail server")
+		return final("the sender is not a mail address: add ?from=ADDRESS to the address of the mail server")
 	}
 	if err := msg.To(t.Address); err != nil {
-		return final("%s is no mail address", t.Address)
+		return final("%s is not a mail address", t.Address)
 	}
 	msg.Subject(title)
 	msg.SetMessageIDWithValue(m.ID + "@todod.invalid")

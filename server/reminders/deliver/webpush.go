@@ -36,7 +36,7 @@ func pushKeys(secret string) (browser *ecdh.PublicKey, auth []byte, err error) {
 	point, err1 := base64.RawURLEncoding.DecodeString(first)
 	auth, err2 := base64.RawURLEncoding.DecodeString(last)
 	if err := cmp.Or(err1, err2); err != nil || len(auth) != 16 {
-		return nil, nil, errors.New("these are no keys of a push subscription")
+		return nil, nil, errors.New("the keys of the push subscription are invalid")
 	}
 	browser, err = ecdh.P256().NewPublicKey(point)
 	return browser, auth, err
