@@ -18,8 +18,8 @@ VERSION  ?= 0.1
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
 GOTEST   = go test -timeout 14m -count=1 -vet=off
-# The packages that take longest start first.
-PACKAGES = ./cmd/todod ./server ./httpapi/page/browser ./...
+# These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
+HEAVY    = todod/cmd/todod todod/server todod/httpapi/page/browser
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
@@ -49,7 +49,8 @@ demo: build ## kill the leader of three nodes under load, and count what is left
 	@bin/todod demo
 
 test: ## all tests
-	$(GOTEST) $(PACKAGES)
+	$(GOTEST) $(HEAVY)
+	$(GOTEST) -p 4 $(filter-out $(HEAVY),$(shell go list ./...))
 	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' ./fsm
 
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
