@@ -150,7 +150,7 @@ var glossary = plainWords(openapi.Words{
 	"?priority": {Description: "Only entries of this priority. <, <=, =, !=, >= and > compare. 0 finds those without one.", Examples: []any{"<=3"}},
 	"?q":        {Description: "Only entries with this text in title, notes or tags. Case and accents do not matter.", Examples: []any{"oat milk"}},
 	"?has":      {Description: "Only entries with all of these, separated by commas: date, time, tag, priority, notes, repeat, remind, parent, sub (subtasks), completed, uid.", Examples: []any{"notes,date"}},
-	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are no subtasks.", Examples: []any{"0"}},
+	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
 	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, created, updated, completed, " +
 		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, words and \"texts\". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
 	"?sort":        {Description: "Up to four of id, due, date, priority, title, created, updated, completed and order, separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
@@ -239,7 +239,7 @@ var glossary = plainWords(openapi.Words{
 	"disk_free_bytes":  {Description: "Free bytes on its disk, or 0 if not known."},
 	"addr":             {Description: "The HTTP address of a member of the cluster to join, as HOST:PORT."},
 	"token":            {Description: "A join token from `todod token`."},
-	"nodes":            {Description: "How many nodes the token admits. Default: as many as the cluster lacks to three, at least one."},
+	"nodes":            {Description: "How many nodes the token admits. Default: enough for a cluster of three, at least one."},
 	"replace":          {Description: "The id of a member that the new node replaces. It is removed, and the new node may take its id."},
 	"ends":             {Description: "When the token ends, in UTC."},
 	"to":               {Description: "The id of the new leader, or \"\" for any voter."},

@@ -148,7 +148,7 @@ func (n *testNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Re
 		return nil, g.readErr
 	}
 	if opt.MinRev > 0 && n.replica.WaitRev(ctx, opt.MinRev) != nil {
-		return nil, &nodeerr.Error{Kind: nodeerr.Behind, Leader: "n1", Detail: "this node is behind: try again or at another"}
+		return nil, &nodeerr.Error{Kind: nodeerr.Behind, Leader: "n1", Detail: "this node is behind: try again, or ask another node"}
 	}
 	v, err := n.replica.View()
 	if err != nil {

@@ -63,7 +63,7 @@ var accountRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/people", accept(postPerson), nil, about{
 		id: "addPerson", who: admin, does: "Make an account",
-		more: "The answer has a one-time link, with which that person chooses a password. The first account of a cluster begins the accounts: its person is an admin and gets all lists, and from then on everybody has to sign in.",
+		more: "The answer has a one-time link, with which that person chooses a password. The first account of a cluster turns accounts on: that person is an admin and gets all lists, and from then on everybody has to sign in.",
 		how:  asks, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodPatch, "/v1/people/{id}", accept(patchPerson), nil, about{

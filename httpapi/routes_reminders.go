@@ -28,7 +28,7 @@ var reminderRoutes = []route{
 		id: "deleteTarget", who: person, does: "Get no more reminders at a place", how: asks, words: targetInPath, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
-		id: "retryReminders", who: person, does: "Send the reminders again that did not arrive",
+		id: "retryReminders", who: person, does: "Send failed reminders again",
 		more: "A message is tried for a day, and then kept for 30 days.", how: asks, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/mute", muteList(true), nil, about{
@@ -48,7 +48,7 @@ var reminderWords = openapi.Words{
 	"Reminders.next":        {Description: "The next reminders, at most 20.", MaxItems: nextReminders},
 	"Reminders.failed":      {Description: "Messages that did not arrive within a day, the oldest first. The newest 1,000 of all people are kept, for 30 days."},
 	"muted":                 {Description: "The lists of which you get no reminders."},
-	"utc":                   {Description: "Lists without a time zone. Their reminders ring by UTC until somebody sets `tz` of the list."},
+	"utc":                   {Description: "Lists without a time zone. Their reminders ring in UTC until somebody sets `tz` of the list."},
 	"push_key":              {Description: "The public key with which a browser subscribes to Web Push."},
 	"Target":                {Description: "A place at which somebody gets reminders."},
 	"Target.id":             {Type: openapi.Types{"string"}, Description: "Identifies the target."},

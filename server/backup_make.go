@@ -105,7 +105,7 @@ func unnamedFile(dir string) (*os.File, error) {
 func spoolError(err error) error {
 	switch {
 	case fsm.Exhausted(err):
-		return nodeerr.Refuse(nodeerr.Overloaded, "this node has too many files and connections open: try again or at another")
+		return nodeerr.Refuse(nodeerr.Overloaded, "this node has too many files and connections open: try again, or ask another node")
 	case errors.Is(err, fsm.ErrStorage):
 		return nodeerr.NodeStopping()
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):

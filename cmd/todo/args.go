@@ -114,7 +114,7 @@ func findTitle(ctx context.Context, c *api.Client, list, text string, words bool
 	if n := len(found) - len(names); n > 0 {
 		names = append(names, fmt.Sprintf("%d more", n))
 	}
-	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q fits several to-dos, give the id: %s", text, strings.Join(names, ", "))}
+	return 0, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%q matches several to-dos, give the id: %s", text, strings.Join(names, ", "))}
 }
 
 // isIDs reports whether args look like ids, valid or not.

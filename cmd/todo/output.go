@@ -213,10 +213,10 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 	for _, r := range res.Results {
 		switch {
 		case r.Op == "keep" && r.Entry == nil:
-			kept = append(kept, "changed since, stays: the list "+cli.Safe(r.List))
+			kept = append(kept, "kept, because it changed later: the list "+cli.Safe(r.List))
 		case r.Op == "keep":
 			entries = append(entries, *r.Entry)
-			kept = append(kept, "changed since, stays: "+describe(*r.Entry))
+			kept = append(kept, "kept, because it changed later: "+describe(*r.Entry))
 		case r.ID == 0:
 			lines = append(lines, what+" the list "+cli.Safe(r.List))
 		case r.Entry == nil:

@@ -163,7 +163,7 @@ func (a *app) sayWhereRemindersGo(ctx context.Context, c *api.Client, cmd *cobra
 		return // the to-do is stored, and this is only advice
 	}
 	if slices.Contains(all.UTC, e.List) {
-		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring by UTC: 'todo list %s --tz Europe/Berlin' sets one\n", cli.Safe(e.List), cli.Safe(e.List))
+		fmt.Fprintf(cmd.ErrOrStderr(), "%s has no time zone, so its reminders ring in UTC: 'todo list %s --tz Europe/Berlin' sets one\n", cli.Safe(e.List), cli.Safe(e.List))
 	}
 	for _, list := range all.Muted {
 		if list == e.List {
@@ -206,7 +206,7 @@ func (a *app) failedCommand() *cobra.Command {
 }
 
 func (a *app) retryCommand() *cobra.Command {
-	cmd := &cobra.Command{Use: "retry", Short: "send the reminders again that did not arrive", Example: "  todo reminders retry", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
+	cmd := &cobra.Command{Use: "retry", Short: "send failed reminders again", Example: "  todo reminders retry", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		out, err := c.RetryReminders(ctx)
 		if err == nil {

@@ -146,7 +146,7 @@ func TestE2ERunbook(t *testing.T) {
 	m[2].node.Kill()
 	m[0].replaced("n1")
 	r.run("n1$ sudo todod restore lists.backup", "restored 1 to-do")
-	r.run("n1$ sudo todod setup todo.example.org", "The address for people is https://todo.example.org")
+	r.run("n1$ sudo todod setup todo.example.org", "Users connect at https://todo.example.org")
 	signIn(r.run("n1$ sudo todod user reset ann", "https://"))
 	person.run("todo ls home", "Milk")
 	if len(r.left) > 0 {

@@ -187,7 +187,7 @@ func TestE2EThreeCommands(t *testing.T) {
 	// The addresses that setup chose survive a restart, and a second setup keeps the accounts.
 	m[0].node.Kill()
 	m[0].start("n1")
-	m[0].run("sudo todod setup", "The address for people is https://10.77.0.1")
+	m[0].run("sudo todod setup", "Users connect at https://10.77.0.1")
 	m[2].run("todo ls home --server https://10.77.0.1", "Milk")
 }
 
@@ -211,7 +211,7 @@ func TestE2ESetupElsewhere(t *testing.T) {
 		"todod setup --server 127.0.0.1:5454":    "run 'todod setup' there, as root",
 		"todod setup --proxy caddy todo.example": "must be an IP address or a network",
 		"todod setup https://todo.example":       "must be a host name",
-		"todod join todod1-mfrggzdfmy2tqnrz":     "this is no join token",
+		"todod join todod1-mfrggzdfmy2tqnrz":     "this is not a join token",
 	} {
 		if out, err := m.try(line); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%s: %v, want %q\n%s", line, err, says, out)

@@ -90,7 +90,7 @@ func TestE2EUpgrade(t *testing.T) {
 
 	g.letLead(first)
 	g.wantNotYet(first)
-	if out := wantCommand(t, 0, "status", "--server", first.HTTP); !strings.Contains(out, "version 1, goes up once every member reads more: waits for ") {
+	if out := wantCommand(t, 0, "status", "--server", first.HTTP); !strings.Contains(out, "version 1, rises once all members are upgraded: waiting for ") {
 		t.Errorf("status says\n%s", out)
 	}
 	l.waitAcks(50)

@@ -132,7 +132,7 @@ Anybody who has the token can join, and then read and change everything.`,
 		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default as many as the cluster lacks to three, at least one)")
+	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
 	cmd.Flags().StringVar(&ask.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
 	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
@@ -152,7 +152,7 @@ func secretCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "secret", Short: "print a secret for --secret-file, by which nodes join without a person",
 		Long: `secret prints a new secret. Keep it in a file, and start each node of a cluster with --secret-file FILE: then nodes
-create the cluster and join it without a token. Only nodes that join need the secret. It has no end, but
+create the cluster and join it without a token. Only nodes that join need the secret. It never expires, but
 'todod remove ID --stolen' ends it.`,
 		Example: "  todod secret > secret.txt\n  todod serve --secret-file secret.txt --join n1:5454,n2:5454,n3:5454 --bootstrap-expect 3",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,

@@ -39,7 +39,7 @@ A node ends when its disk reports an error. A leader also ends when its disk doe
 and the disks of a majority work. With less than --disk-reserve free, a leader hands over. When fewer than
 a majority have room, writes are refused with 507.
 
-The nodes compare their data every --mark-interval. A node that differs from the majority ends with 70,
+The nodes compare their data every --mark-interval. A node that differs from the majority exits with 70,
 and its data folder cannot be used again.
 
 With --remove-dead-after, the leader removes nodes that have been dead for that long, one at a time,

@@ -126,7 +126,7 @@ func (d *setupDone) text(in *api.Setup) string {
 	if d.Link != nil {
 		fmt.Fprintf(&b, "%s, open this link before %s and choose a password:\n\n  %s\n\n", cli.Safe(d.Link.Person), d.Link.Ends.Local().Format("2 Jan 15:04"), cli.Safe(d.Link.Link))
 	} else {
-		fmt.Fprintf(&b, "The address for people is %s\n\n", cli.Safe(d.URL))
+		fmt.Fprintf(&b, "Users connect at %s\n\n", cli.Safe(d.URL))
 	}
 	fmt.Fprintf(&b, "Other machines reach this one at %s. To add one, install todod there and run before %s:\n\n  sudo todod join %s\n", cli.Safe(d.Raft), d.Join.Ends.Local().Format("15:04"), d.Join.Token)
 	if _, port, err := net.SplitHostPort(d.Raft); err == nil && d.Closed != "" {

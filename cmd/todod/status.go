@@ -242,7 +242,7 @@ func versionOf(c api.Cluster) string {
 		}
 	}
 	if most > c.GroupVersion && len(old) > 0 {
-		text += ", goes up once every member reads more: waits for " + strings.Join(old, ", ")
+		text += ", rises once all members are upgraded: waiting for " + strings.Join(old, ", ")
 	}
 	return text
 }

@@ -117,9 +117,9 @@ func TestVersionOf(t *testing.T) {
 		{api.Cluster{GroupVersion: 1, Reads: 1, Members: []api.Member{member("n1", 1), member("n2", 0)}}, "1"},
 		{api.Cluster{GroupVersion: 2, Reads: 2, Members: []api.Member{member("n1", 2), member("n2", 2)}}, "2"},
 		{api.Cluster{GroupVersion: 1, Reads: 2, Members: []api.Member{member("n1", 2), member("n2", 1), member("n3", 0)}},
-			"1, goes up once every member reads more: waits for n2, n3"},
+			"1, rises once all members are upgraded: waiting for n2, n3"},
 		{api.Cluster{GroupVersion: 1, Reads: 1, Members: []api.Member{member("n1", 1), member("n2", 3)}},
-			"1, goes up once every member reads more: waits for n1"},
+			"1, rises once all members are upgraded: waiting for n1"},
 	} {
 		if got := versionOf(c.cluster); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)

@@ -15,7 +15,7 @@ func userCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "user", Short: "manage the people who may use the cluster",
 		Long: `user manages accounts. A cluster has none at first, and everybody who reaches it can read and change all lists. The first
-'todod user add' ends that: its person is an admin and gets all lists that exist, and from then on everybody has to sign in.`,
+'todod user add' ends that: that person is an admin and gets all lists that exist, and from then on everybody has to sign in.`,
 		Example: "  todod user add ann\n  todod user reset ann\n  todod user list",
 	}
 	cmd.AddCommand(userAddCommand(), userResetCommand(), userRemoveCommand(), userListCommand())
@@ -117,7 +117,7 @@ func auditCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
 		Use: "audit", Short: "show who changed people, rights and nodes",
-		Long:    "audit shows the newest 100 records, or with --output json the newest 10,000. What became of a to-do is in its history: 'todo history'.",
+		Long:    "audit shows the newest 100 records, or with --output json the newest 10,000. Changes of a to-do are in its history: 'todo history'.",
 		Example: "  todod audit\n  todod audit --output json",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}

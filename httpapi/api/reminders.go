@@ -13,7 +13,7 @@ type Reminders struct {
 	Next    []NextReminder   `json:"next"`
 	Failed  []FailedReminder `json:"failed"`
 	Muted   []string         `json:"muted"`              // lists without reminders
-	UTC     []string         `json:"utc,omitempty"`      // lists without a time zone, whose reminders ring by UTC
+	UTC     []string         `json:"utc,omitempty"`      // lists without a time zone, whose reminders ring in UTC
 	PushKey string           `json:"push_key,omitempty"` // public key for Web Push subscriptions
 }
 

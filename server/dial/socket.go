@@ -25,7 +25,7 @@ func ListenSocket(path string) (net.Listener, error) {
 	case err != nil:
 		return nil, err
 	case info.Mode().Type() != fs.ModeSocket:
-		return nil, errors.New("the file exists and is no socket")
+		return nil, errors.New("the file exists and is not a socket")
 	case Answers(path):
 		return nil, syscall.EADDRINUSE
 	default:

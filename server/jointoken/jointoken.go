@@ -30,7 +30,7 @@ const (
 
 var (
 	encoding = base32.StdEncoding.WithPadding(base32.NoPadding)
-	errBad   = errors.New("this is no join token: copy the whole line that 'todod token' printed")
+	errBad   = errors.New("this is not a join token: copy the whole line that 'todod token' printed")
 )
 
 // New returns a token with a new secret. It names at most maxAddrs of the addresses.

@@ -218,7 +218,7 @@ func (m *model) undoOrRedo(redo bool) tea.Cmd {
 		message += ": " + step.What
 		for _, r := range res.Results {
 			if r.Op == "keep" && r.Entry != nil {
-				message += "  changed since, stays: " + r.Entry.Title
+				message += "  kept, because it changed later: " + r.Entry.Title
 			}
 		}
 		return message, err
