@@ -30,7 +30,7 @@ func entryText(e api.Entry) string {
 // readEntry parses the edited text and returns a patch against before. A missing line leaves its field unchanged.
 func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err error) {
 	text = strings.ReplaceAll(text, "\r\n", "\n")
-	head, notes, hasNotes := strings.Cut(text, notesBelow+"\n")
+	head, notes, hasNotes := strings.Cut("\n"+text+"\n", "\n"+notesBelow+"\n") // so the lines count from 1
 	for n, row := range strings.Split(head, "\n") {
 		if strings.TrimSpace(row) == "" || strings.HasPrefix(row, "#") {
 			continue
@@ -38,14 +38,14 @@ func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err er
 		name, value, ok := strings.Cut(row, ":")
 		i := slices.IndexFunc(settable, func(f field) bool { return ok && f.label != "" && strings.EqualFold(strings.TrimSpace(name), f.label) })
 		if i < 0 {
-			return p, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", n+1)
+			return p, fmt.Errorf("line %d is not a field like \"Title: Milk\"; notes go below the line of dashes", n)
 		}
 		f := settable[i]
 		if value = strings.TrimSpace(value); value == strings.TrimSpace(f.have(before)) {
 			continue
 		}
 		if err := f.setFor(a, &p, value, before.Date); err != nil {
-			return p, fmt.Errorf("line %d: %s: %w", n+1, strings.ToLower(f.label), err)
+			return p, fmt.Errorf("line %d: %s: %w", n, strings.ToLower(f.label), err)
 		}
 	}
 	if notes = strings.TrimRight(notes, "\n"); hasNotes && notes != strings.TrimRight(before.Notes, "\n") {

@@ -126,6 +126,7 @@ func TestEntryText(t *testing.T) {
 
 func FuzzReadEntry(f *testing.F) {
 	f.Add("Title: Milk\nDone: yes\nTags: a, b\n" + notesBelow + "\nnotes\n")
+	f.Add("Title: Milk " + notesBelow)
 	f.Add("Remind: -PT1H,\nBelow: 99999999999999999999\nRepeat: every day\n")
 	a := &app{env: func(string) string { return "" }, now: func() time.Time { return time.Date(2018, 12, 12, 10, 0, 0, 0, time.UTC) }}
 	f.Fuzz(func(t *testing.T, text string) {
