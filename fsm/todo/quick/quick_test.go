@@ -113,6 +113,7 @@ func FuzzParse(f *testing.F) {
 	for _, line := range []string{
 		"Dentist tomorrow 9am #health p1 every 6 months", `"USA Today" today`, "every! 31st until 29 Feb at 24:00", "in 9999 years", "#a #b , ; x",
 		"on the 31st midnight", "every last day of the month 3 times", "p1 p2 p3", "2018-12-19T09:00 2018-12-20",
+		strings.Repeat("x", todo.MaxTitle+1),
 	} {
 		f.Add(line, int64(1544605200))
 	}
@@ -148,7 +149,11 @@ func FuzzParse(f *testing.F) {
 		}
 		// The title contains only typed words, in their original order.
 		rest := strings.FieldsFunc(line, blank)
-		for w := range strings.FieldsSeq(e.Title) {
+		words := strings.Fields(e.Title)
+		if utf8.RuneCountInString(e.Title) == todo.MaxTitle {
+			words = words[:len(words)-1] // a long title is cut, perhaps within a word
+		}
+		for _, w := range words {
 			i := slices.IndexFunc(rest, func(r string) bool {
 				return r == w || strings.Trim(r, ",;:()[]{}!?.") == strings.Trim(w, ",;:()[]{}!?.")
 			})
