@@ -180,7 +180,8 @@ func (c *churn) end() {
 			}
 		}
 	}
-	c.await("a group in which all have a say, and nobody else", func() bool {
+	healed := time.Now()
+	c.await("all members to vote and follow the leader, and all other nodes to end", func() bool {
 		l := c.leader()
 		if l == nil {
 			return false
@@ -188,7 +189,10 @@ func (c *churn) end() {
 		conf := l.group().configuration()
 		for _, id := range c.running() {
 			_, in := find(conf, id)
-			if in != (c.node(id).Err() == nil) {
+			if runs := c.node(id).Err() == nil; in != runs || in && !c.follows(id, l) {
+				if runs && time.Since(healed) > 20*time.Second {
+					c.removeIfStranded(id, l)
+				}
 				return false
 			}
 		}
@@ -210,5 +214,27 @@ func (c *churn) end() {
 		if _, err := c.add(id, "last", WriteOptions{}); err != nil {
 			c.t.Errorf("a write at %s: %v", id, err)
 		}
+	}
+}
+
+// follows reports whether a node is a running member that knows l as its leader.
+func (c *churn) follows(id string, l *Node) bool {
+	_, in := find(l.group().configuration(), id)
+	g := c.engine(id)
+	return in && g != nil && g.leaderID() == l.id
+}
+
+// removeIfStranded does what an operator must do with a node that was away while all members that it knew were replaced. Nobody is
+// left to confirm the keys of the new members.
+func (c *churn) removeIfStranded(id string, l *Node) {
+	known := c.node(id).otherMembers()
+	for other := range known {
+		if c.follows(other, l) {
+			return
+		}
+	}
+	if len(known) > 0 {
+		c.crash(id)
+		c.tell("remove %s, which knows no member: %s", id, problem(l.RemoveMember(context.Background(), id)))
 	}
 }
