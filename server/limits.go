@@ -107,6 +107,8 @@ const (
 	pingAgain = 2 * time.Millisecond
 	// roundPause is the pause between attempts to find or confirm a leader.
 	roundPause = 5 * time.Millisecond
+	// nearTimeout is how long a read waits for the nearest follower before the leader asks all.
+	nearTimeout = 20 * time.Millisecond
 	// promoteEvery is how often the leader checks whether a new member has caught up.
 	promoteEvery = 25 * time.Millisecond
 	// The survivors of a dead leader are asked every pollEvery, for pollTimeout at most, and for pollGrace more once a

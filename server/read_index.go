@@ -143,10 +143,33 @@ func (g *group) confirmLeadership(ctx context.Context, l *leadership) (commitPoi
 	if err != nil {
 		return at, err
 	}
-	if !g.majorityAgrees(ctx, callTerm, nil, func(b []byte) bool { return len(b) == 8 && binary.BigEndian.Uint64(b) == l.term }) {
+	sameTerm := func(b []byte) bool { return len(b) == 8 && binary.BigEndian.Uint64(b) == l.term }
+	if !sameTerm(g.askNearest(ctx)) && !g.majorityAgrees(ctx, callTerm, nil, sameTerm) {
 		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "no majority of the nodes confirms the leader: try again")
 	}
 	return at, nil
+}
+
+// askNearest returns the term of the nearest follower, if that follower and this node are a majority of three voters. That
+// saves a call in each round. It returns nil if no follower is near or the answer is late.
+func (g *group) askNearest(ctx context.Context) []byte {
+	all := voters(g.configuration())
+	if _, votes := find(raft.Configuration{Servers: all}, g.node.id); !votes || len(all) != 3 {
+		return nil
+	}
+	nearest := peerState{roundTrip: nearTimeout / 2}
+	for _, v := range all {
+		if p, alive := g.peers.state(string(v.ID)); alive && p.roundTrip < nearest.roundTrip {
+			nearest = p
+		}
+	}
+	if nearest.client == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, nearTimeout)
+	defer cancel()
+	term, _ := nearest.client.Call(ctx, callTerm, nil) // after an error the caller asks all voters
+	return term
 }
 
 // askLeader gets the commit index from the leader. In a cluster of two or three voters, the leader and this voter are a majority.

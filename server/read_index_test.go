@@ -317,3 +317,22 @@ func TestReadOfANewRev(t *testing.T) {
 		}
 	})
 }
+
+// The leader answers reads with either follower silent, and none when both are.
+func TestReadPassesOverASilentFollower(t *testing.T) {
+	for first := range 2 {
+		inBubble(t, 3, func(t *testing.T, s *sim) {
+			time.Sleep(pingEvery)
+			leader, followers := s.named("leader"), s.followers()
+			s.isolate(followers[first])
+			began := time.Now()
+			if _, err := s.titles(leader, Linearizable); err != nil || time.Since(began) > 2*nearTimeout {
+				t.Errorf("with one follower: %v after %s", err, time.Since(began))
+			}
+			s.isolate(followers[1-first])
+			if _, err := s.titles(leader, Linearizable); err == nil {
+				t.Error("the leader answered without a follower")
+			}
+		})
+	}
+}
