@@ -168,7 +168,7 @@ func (o *Object) Entry(old *Entry) *Entry {
 	}
 	o.keepAlarms(&e)
 	o.keepZones(&e, as)
-	if o.by != "" && !strings.Contains(o.by, "//todod//") {
+	if o.by != "" && clean(o.by) && !strings.Contains(o.by, "//todod//") {
 		e.keepInX(byField, o.by)
 	}
 	rest := map[string]any{}
