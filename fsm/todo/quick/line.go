@@ -34,11 +34,13 @@ const (
 	closing = `"'“”‘’)]}>,;:.!?…`
 )
 
-// split splits a line at spaces and marks the literal words.
+func isBlank(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }
+
+// split splits a line at spaces and control characters, and marks the literal words.
 func split(text string, literal []string) *line {
 	l := &line{text: text}
 	for from := 0; from < len(text); {
-		size := strings.IndexFunc(text[from:], unicode.IsSpace)
+		size := strings.IndexFunc(text[from:], isBlank)
 		if size < 0 {
 			size = len(text) - from
 		}

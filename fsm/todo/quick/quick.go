@@ -76,7 +76,7 @@ const (
 // Parse parses the first line of text as a to-do and treats the other lines as notes. It never fails. Unrecognised text
 // stays in the title. An overlong title is truncated and copied in full to the notes.
 func Parse(text string, o Options) Result {
-	blank := len(text) - len(strings.TrimLeftFunc(text, func(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }))
+	blank := len(text) - len(strings.TrimLeftFunc(text, isBlank))
 	start := strings.LastIndexByte(text[:blank], '\n') + 1
 	line, notes, _ := strings.Cut(text[start:], "\n")
 	res := asTyped(line)
@@ -104,7 +104,7 @@ func clean(text string) string {
 	if !strings.ContainsFunc(text, unicode.IsControl) {
 		return text
 	}
-	return strings.Join(strings.FieldsFunc(text, func(c rune) bool { return unicode.IsControl(c) || unicode.IsSpace(c) }), " ")
+	return strings.Join(strings.FieldsFunc(text, isBlank), " ")
 }
 
 func parseLine(line string, o Options) Result {

@@ -147,21 +147,18 @@ func FuzzParse(f *testing.F) {
 		if e.Repeat != "" && e.Date == "" || e.RepeatFrom != "" && e.Repeat == "" || !slices.IsSorted(e.Tags) || len(e.Tags) > todo.MaxEntryTags {
 			t.Errorf("%q: %+v", line, e)
 		}
-		// The title contains only typed words, in their original order.
-		rest := strings.FieldsFunc(line, blank)
-		words := strings.Fields(e.Title)
-		if utf8.RuneCountInString(e.Title) == todo.MaxTitle {
+		// The title contains only typed words, in their original order. Punctuation may move from a phrase to its neighbour.
+		other := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
+		rest, words := strings.FieldsFunc(line, other), strings.FieldsFunc(e.Title, other)
+		if utf8.RuneCountInString(e.Title) == todo.MaxTitle && len(words) > 0 {
 			words = words[:len(words)-1] // a long title is cut, perhaps within a word
 		}
 		for _, w := range words {
-			i := slices.IndexFunc(rest, func(r string) bool {
-				return r == w || strings.Trim(r, ",;:()[]{}!?.") == strings.Trim(w, ",;:()[]{}!?.")
-			})
-			if i < 0 && strings.Trim(w, "!?.…") != "" {
-				t.Errorf("%q became the title %q", line, e.Title)
-				break
+			i := slices.Index(rest, w)
+			if i < 0 {
+				t.Fatalf("%q became the title %q", line, e.Title)
 			}
-			rest = rest[max(i+1, 0):]
+			rest = rest[i+1:]
 		}
 	})
 }
@@ -240,5 +237,11 @@ func TestOptions(t *testing.T) {
 	}
 	if r := Parse("Milk\n2 litres, fresh\n", Options{At: now}); r.Notes != "2 litres, fresh" {
 		t.Errorf("notes %q", r.Notes)
+	}
+}
+
+func TestControlCharactersSeparateWords(t *testing.T) {
+	if got := Parse("\x01 #shop, Milk", Options{At: now}).Title; got != "Milk" {
+		t.Errorf("the title is %q", got)
 	}
 }
