@@ -301,6 +301,10 @@ func (l *line) title() string {
 			if w.core == "-" && (last < 0 || i+1 < len(l.words) && l.words[i+1].gone()) {
 				continue
 			}
+			if last >= 0 && !l.words[i-1].gone() && !strings.ContainsFunc(l.text[l.words[i-1].to:w.from], isBlank) {
+				out[last] += l.text[l.words[i-1].to:w.to] // add has split this word
+				continue
+			}
 			if comma && last >= 0 && bracket == "" {
 				out[last] += ","
 			}
