@@ -35,7 +35,10 @@ func TestWatchGoesOnAnywhere(t *testing.T) {
 	w := newWorld(t)
 	c, servers := w.nodes(3)
 	const changes = 200
+	written := make(chan struct{})
+	defer func() { <-written }() // the last event can arrive before the answer to its write
 	go func() {
+		defer close(written)
 		for i := range changes {
 			list := "bob"
 			if i%3 == 0 {
