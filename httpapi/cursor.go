@@ -80,10 +80,11 @@ func parseCursor(text string, query uint64) (c cursor, err error) {
 
 // hashQuery hashes the parts of a query. Length prefixes keep the boundaries unambiguous.
 func hashQuery(parts ...string) uint64 {
-	h := fnv.New64a()
+	b := make([]byte, 0, 128)
 	for _, p := range parts {
-		h.Write(binary.AppendUvarint(nil, uint64(len(p))))
-		h.Write([]byte(p))
+		b = append(binary.AppendUvarint(b, uint64(len(p))), p...)
 	}
+	h := fnv.New64a()
+	h.Write(b)
 	return h.Sum64()
 }

@@ -19,7 +19,7 @@ func bookAdd(req *request) error {
 	q := &req.query
 	q.require("list", "date", "title")
 	req.list = param(q, "list", "", req.listName)
-	if _, err := req.writeHere(todo.Op{Kind: todo.Add, Fields: todo.Fields{Date: q.date("date"), Title: q.values["title"]}}); err != nil {
+	if _, err := req.writeHere(todo.Op{Kind: todo.Add, Fields: todo.Fields{Date: q.date("date"), Title: q.text("title")}}); err != nil {
 		return err
 	}
 	return req.send(http.StatusOK, textPlain, bookOK)

@@ -63,7 +63,7 @@ func (req *request) lastEvent() (text string, given bool) {
 	if text = req.r.Header.Get("Last-Event-ID"); text != "" {
 		return text, true
 	}
-	text, given = req.query.values["since"]
+	text, given = req.query.lookup("since")
 	return text, given
 }
 

@@ -181,7 +181,7 @@ func FuzzQuery(f *testing.F) {
 		q := query{known: entryParams}
 		if values, err := url.ParseQuery(raw); q.add(raw, true) == nil && err == nil {
 			for _, name := range entryParams {
-				got, given := q.values[name]
+				got, given := q.lookup(name)
 				if got != values.Get(name) || given != values.Has(name) {
 					t.Fatalf("%q: %s is %q, want %q", raw, name, got, values.Get(name))
 				}

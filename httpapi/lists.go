@@ -178,5 +178,5 @@ func deleteList(req *request) error {
 }
 
 func restoreList(req *request) error {
-	return req.changeList(http.StatusOK, todo.Op{Kind: todo.UntrashList, To: req.query.values["as"]})
+	return req.changeList(http.StatusOK, todo.Op{Kind: todo.UntrashList, To: req.query.text("as")})
 }

@@ -40,7 +40,7 @@ type choice struct {
 
 // hasChoice reports whether one of choiceParams is given.
 func (q *query) hasChoice() bool {
-	return slices.ContainsFunc(choiceParams, func(name string) bool { _, given := q.values[name]; return given })
+	return slices.ContainsFunc(choiceParams, func(name string) bool { _, given := q.lookup(name); return given })
 }
 
 // choice parses the parameters of a query for entries. where identifies the lists and is hashed into the cursor. It is "" for a
@@ -55,7 +55,7 @@ func (req *request) choice(where string) (*choice, error) {
 	if q.err != nil {
 		return nil, q.err
 	}
-	c.hash = hashQuery("choice", where, c.Date, c.From, c.To, flagText(c.Done), c.expr.String(), c.order.String(), q.values["tz"])
+	c.hash = hashQuery("choice", where, c.Date, c.From, c.To, flagText(c.Done), c.expr.String(), c.order.String(), q.text("tz"))
 	at, err := q.cursor(c.hash)
 	if err != nil || at.epoch == 0 {
 		return c, err

@@ -17,8 +17,26 @@ import (
 // helpers that read and write lists check err themselves.
 type query struct {
 	known  []string
-	values map[string]string
+	params []queryParam // a request has few, so a map would be slower
 	err    error
+}
+
+type queryParam struct{ name, value string }
+
+// lookup returns the value of a parameter and whether it was given.
+func (q *query) lookup(name string) (value string, given bool) {
+	for _, p := range q.params {
+		if p.name == name {
+			return p.value, true
+		}
+	}
+	return "", false
+}
+
+// text returns the value of a parameter, or "" if it is absent.
+func (q *query) text(name string) string {
+	value, _ := q.lookup(name)
+	return value
 }
 
 // add reads a query string or a form body. Unknown parameters are refused under /v1. Elsewhere they are ignored, as
@@ -39,24 +57,21 @@ func (q *query) add(raw string, refuseUnknown bool) error {
 			}
 			continue
 		}
-		if _, twice := q.values[name]; twice {
+		if _, twice := q.lookup(name); twice {
 			return &todo.Invalid{Field: name, Reason: "is given twice"}
 		}
 		value, err := url.QueryUnescape(rawValue)
 		if err != nil {
 			return &todo.Invalid{Field: name, Reason: "has a % without two hexadecimal digits after it"}
 		}
-		if q.values == nil {
-			q.values = map[string]string{}
-		}
-		q.values[name] = value
+		q.params = append(q.params, queryParam{name, value})
 	}
 	return nil
 }
 
 // param parses a parameter. It returns usual if the parameter is absent.
 func param[T any](q *query, name string, usual T, parse func(string) (T, error)) T {
-	text, given := q.values[name]
+	text, given := q.lookup(name)
 	if !given {
 		return usual
 	}
@@ -71,7 +86,7 @@ func param[T any](q *query, name string, usual T, parse func(string) (T, error))
 // require records an error if any of the parameters is missing.
 func (q *query) require(names ...string) {
 	for _, name := range names {
-		if _, given := q.values[name]; !given {
+		if _, given := q.lookup(name); !given {
 			q.err = cmp.Or(q.err, error(&todo.Invalid{Field: name, Reason: "is missing: give it as a parameter"}))
 		}
 	}
@@ -123,7 +138,7 @@ func (q *query) is(name string) bool {
 
 // cursor parses the cursor parameter. A missing or empty value gives the zero cursor, which selects the first page.
 func (q *query) cursor(hash uint64) (cursor, error) {
-	text := q.values["cursor"]
+	text := q.text("cursor")
 	if text == "" {
 		return cursor{}, nil
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"strconv"
@@ -53,8 +54,9 @@ func (req *request) read(level server.Level) (*server.Reading, error) {
 }
 
 func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
-	ctx := req.r.Context()
-	if opt.MinRev > 0 || req.r.Header["Prefer"] != nil { // other reads already have a shorter timeout
+	// The node ends a plain read within 1.5 s. Watching for a client that hangs up earlier would slow down every read.
+	ctx := context.Background()
+	if opt.MinRev > 0 || req.r.Header["Prefer"] != nil {
 		bounded, cancel := req.bounded()
 		defer cancel()
 		ctx = bounded

@@ -96,7 +96,7 @@ func (req *request) readPath(res *resource) (err error) {
 		if err != nil {
 			return &todo.Invalid{Field: "list", Reason: "must be escaped as in a URL"}
 		}
-		if owner, given := req.query.values["owner"]; given {
+		if owner, given := req.query.lookup("owner"); given {
 			name = todo.WithOwner(owner, name)
 		}
 		if req.list, err = req.listName(name); err != nil {

@@ -14,7 +14,7 @@ var searchParams = []string{"q", "list", "done", "limit", "consistency"}
 func searchEntries(req *request) error {
 	p := &req.query
 	p.require("q")
-	q := search.Query{Words: fold.Words(p.values["q"]), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
+	q := search.Query{Words: fold.Words(p.text("q")), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
 	if p.err != nil {
 		return p.err
 	}

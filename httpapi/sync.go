@@ -52,7 +52,7 @@ func parseSync(text string) (p syncPoint, epoch uint64, err error) {
 
 // syncList sends what changed in a list since a cursor, for clients that poll.
 func syncList(req *request) error {
-	from, epoch, err := parseSync(req.query.values["cursor"])
+	from, epoch, err := parseSync(req.query.text("cursor"))
 	if err != nil {
 		return err
 	}
