@@ -72,7 +72,7 @@ func (a *answers) ofAccounts() {
 }
 
 // A write and its result are scoped to the writer on every node.
-func TestWritesOfPeople(t *testing.T) {
+func TestWritesAreScopedToTheirAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -113,7 +113,7 @@ func TestWritesOfPeople(t *testing.T) {
 }
 
 // A node that does not know the accounts yet must not reject another person's list as invalid. The client would not retry.
-func TestNewNodeTakesListsOfOthers(t *testing.T) {
+func TestNewNodeAcceptsOwnerQualifiedLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		secret := jointoken.Hash("of all nodes")
@@ -137,7 +137,7 @@ func TestNewNodeTakesListsOfOthers(t *testing.T) {
 }
 
 // With accounts, nobody joins the cluster without a token, not even from the same machine.
-func TestAccountsEndOpenJoins(t *testing.T) {
+func TestAccountsRequireJoinToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)

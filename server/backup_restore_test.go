@@ -96,7 +96,7 @@ func TestRestore(t *testing.T) {
 
 // A node that was down during a restore fetches the backup when it reaches the log entry, or receives a later snapshot. The
 // backup is deleted once no log needs it.
-func TestRestoreWithoutANode(t *testing.T) {
+func TestRestoreWhileNodeIsDown(t *testing.T) {
 	for _, cut := range []bool{false, true} {
 		t.Run(fmt.Sprintf("log cut %v", cut), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -328,7 +328,7 @@ func (s *sim) epoch() uint64 {
 }
 
 // An unused staged backup is deleted. A confirmed backup is deleted as soon as its restore can no longer be proposed.
-func TestStagedIsDropped(t *testing.T) {
+func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.keepLittle()
@@ -390,7 +390,7 @@ func (s *sim) mayDropAt(n *Node, want bool) {
 
 // The log of the last survivor has a restore that its replica has not applied yet. Recovery applies it if the backup is
 // staged in the folder.
-func TestRecoverOverARestore(t *testing.T) {
+func TestRecoverAppliesPendingRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)

@@ -50,7 +50,7 @@ func (n *Node) happened(typ string) (times int) {
 	return times
 }
 
-func TestSchedule(t *testing.T) {
+func TestScheduledBackupsRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		dir := filepath.Join(t.TempDir(), "made", "for it")
@@ -162,7 +162,7 @@ func TestSchedule(t *testing.T) {
 }
 
 // A backup that fails is reported once as an event, counted and tried again. It leaves no file.
-func TestScheduleFails(t *testing.T) {
+func TestFailedScheduledBackupIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		dir := filepath.Join(t.TempDir(), "backups")

@@ -10,7 +10,7 @@ import (
 )
 
 // Nodes that cannot create a cluster log each reason once.
-func TestBootstrapExplains(t *testing.T) {
+func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		var log bytes.Buffer
@@ -34,7 +34,7 @@ func TestBootstrapExplains(t *testing.T) {
 }
 
 // An unreachable member is reported as down. The log shows the address that was tried and the error.
-func TestUnreachableMemberIsExplained(t *testing.T) {
+func TestUnreachableMemberIsLogged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		var log bytes.Buffer

@@ -74,7 +74,7 @@ func FuzzPoint(f *testing.F) {
 }
 
 // A write does not loop if opening a session succeeds but the session never appears.
-func TestNoSessionDoesNotSpin(t *testing.T) {
+func TestAwaitSessionDoesNotSpin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()

@@ -14,7 +14,7 @@ import (
 
 // A leader whose clock jumps two years ahead never stamps a command, even between two checks of the other clocks. One such
 // timestamp would move the time of the cluster permanently.
-func TestAClockThatIsSetNeverStamps(t *testing.T) {
+func TestNoTimestampAfterClockJump(t *testing.T) {
 	const step = 2 * 365 * 24 * time.Hour
 	for phase := time.Duration(0); phase < pingEvery; phase += 30 * time.Millisecond {
 		t.Run(fmt.Sprint(phase), func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestAClockThatIsSetNeverStamps(t *testing.T) {
 }
 
 // Nobody is signed out at a node whose clock jumps two years ahead, also between two checks of the other clocks.
-func TestAClockThatIsSetEndsNoSession(t *testing.T) {
+func TestClockJumpKeepsSessions(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		ctx, eve := context.Background(), fsm.HashSecret("eve")
 		person := s.signIn("n1", "ann")
@@ -68,7 +68,7 @@ func TestAClockThatIsSetEndsNoSession(t *testing.T) {
 }
 
 // A node whose clock is corrected stamps commands again.
-func TestAClockThatIsSetRightStamps(t *testing.T) {
+func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)
@@ -90,7 +90,7 @@ func TestAClockThatIsSetRightStamps(t *testing.T) {
 
 // A leader whose clock was two years ahead for a while keeps everything that expires: answers kept under idempotency keys,
 // the history of changes, and list processes.
-func TestAClockAheadLosesNothing(t *testing.T) {
+func TestClockJumpExpiresNothing(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		ctx := context.Background()
 		ahead := s.named("leader")

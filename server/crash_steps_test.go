@@ -274,7 +274,7 @@ func TestExitAtEveryStep(t *testing.T) {
 }
 
 // The error for a full disk names the cause but no path.
-func TestFullDiskSentence(t *testing.T) {
+func TestFullDiskExitMessage(t *testing.T) {
 	n := &Node{log: newSim(t).log, ended: make(chan struct{})}
 	n.storageFailed(fmt.Errorf("write the log: %w", &os.PathError{Op: "write", Path: "/data/n1/raft.db", Err: syscall.ENOSPC}))
 	want := "the disk is full: free some room, then start the node again (no space left on device)"

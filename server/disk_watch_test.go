@@ -170,7 +170,7 @@ next:
 	return ""
 }
 
-func TestStalledLeaderEnds(t *testing.T) {
+func TestStalledLeaderExits(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			onDisks(t, size, func(d *disks) {
@@ -197,7 +197,7 @@ func TestStalledLeaderEnds(t *testing.T) {
 }
 
 // Three nodes share one disk that stalls. None exits, although the last reports of the others are from before the stall.
-func TestOneStalledDiskEndsNobody(t *testing.T) {
+func TestSharedDiskStallStopsNoNode(t *testing.T) {
 	for _, apart := range []time.Duration{0, 150 * time.Millisecond, 400 * time.Millisecond} {
 		onDisks(t, 3, func(d *disks) {
 			leader := d.leader().id
@@ -307,7 +307,7 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 	})
 }
 
-func TestFailedCanaryEndsAnyNode(t *testing.T) {
+func TestFailedDiskProbeStopsNode(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		broken := d.other(d.leader().id)
 		d.of[broken].fail(syscall.EIO)
@@ -345,7 +345,7 @@ func TestSlowDisk(t *testing.T) {
 }
 
 // A probe also fails without file descriptors or memory. That is not a disk failure.
-func TestExhaustedProcessIsNoBrokenDisk(t *testing.T) {
+func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
 			for _, disk := range d.of {
@@ -361,7 +361,7 @@ func TestExhaustedProcessIsNoBrokenDisk(t *testing.T) {
 	})
 }
 
-func TestFullLeaderHandsOver(t *testing.T) {
+func TestFullDiskTransfersLeadership(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		old := d.leader().id
 		full := d.other(old) // a second node with a full disk
@@ -392,7 +392,7 @@ func TestFullLeaderHandsOver(t *testing.T) {
 }
 
 // All disks are full: the leader keeps leading, everything except writes works, and no node exits.
-func TestAllFull(t *testing.T) {
+func TestAllDisksFull(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		d.mustAdd("n1")
 		leader := d.leader().id
@@ -432,7 +432,7 @@ func (d *disks) leaderNow() *Node {
 }
 
 // A dead node does not count as one with a full disk.
-func TestRoomOfTheDead(t *testing.T) {
+func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		leader := d.leader().id
 		dead := d.other(leader)

@@ -146,7 +146,7 @@ func (s *sim) applied(id string) uint64 {
 
 // A node whose data diverged is found within two marks. It exits with 70, records the difference in its folder, and does not
 // start again. The other nodes keep running.
-func TestPlantedDifferenceIsFenced(t *testing.T) {
+func TestDivergedNodeIsFenced(t *testing.T) {
 	seed, runs := simSeed(t), uint64(15)
 	if testing.Short() { // the race detector takes six times as long
 		runs = 3
@@ -219,7 +219,7 @@ func (s *spoilable) diverged(id string) *Divergence {
 
 // If no majority has the same data, no node is fenced: all report it, and no snapshot is sent. Once there is a majority, it
 // decides.
-func TestDifferenceWithoutMajority(t *testing.T) {
+func TestDivergenceWithoutMajority(t *testing.T) {
 	t.Run("two voters", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSpoilable(t, 2, 5*time.Second)
@@ -294,7 +294,7 @@ func TestDifferenceWithoutMajority(t *testing.T) {
 }
 
 // A node that does not answer counts for no side, and an index that no majority confirms does not count as agreed.
-func TestNoAnswerIsNoPass(t *testing.T) {
+func TestMissingHashIsNotAgreement(t *testing.T) {
 	a, b, c := fsm.Hash{Index: 9, Chain: "a"}, fsm.Hash{Index: 9, Chain: "b"}, fsm.Hash{Index: 9, Chain: "c"}
 	cases := []struct {
 		voters int

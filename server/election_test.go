@@ -160,7 +160,7 @@ func TestFailoverFalseAlarm(t *testing.T) {
 
 // Two nodes start an election at the same moment, with the leader alive or dead. One of them leads soon, and nothing is
 // lost.
-func TestFailoverTwoCampaigns(t *testing.T) {
+func TestFailoverConcurrentElections(t *testing.T) {
 	skipInShort(t)
 	for _, dead := range []bool{false, true} {
 		t.Run(fmt.Sprintf("leader dead: %v", dead), func(t *testing.T) {
@@ -261,7 +261,7 @@ func TestFailoverDisagreement(t *testing.T) {
 }
 
 // The leader is dead, but the other nodes cannot reach each other. None starts an election.
-func TestFailoverSurvivorsApart(t *testing.T) {
+func TestFailoverSurvivorsPartitioned(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		ids, old := s.followers(), s.named("leader")
 		s.net.cutOff(ids[0]+":70", []string{ids[1] + ":70"})

@@ -11,7 +11,7 @@ import (
 )
 
 // Batches whose answers together exceed the frame size between peers are answered, and the stream to the leader stays open.
-func TestALargeAnswerDoesNotBreakTheStream(t *testing.T) {
+func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
 	const entries, batches = 1000, 9
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

@@ -8,7 +8,7 @@ import (
 
 // A leadership that ends just as it becomes usable must not stay published. The node would refuse all writes until it leads
 // again.
-func TestAClosedTermIsNobodys(t *testing.T) {
+func TestEndedLeadershipIsUnpublished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)

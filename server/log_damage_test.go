@@ -91,7 +91,7 @@ func TestReplicaBehindTheLog(t *testing.T) {
 
 // A damaged log entry is found at the start, even if the replica has applied it. Otherwise it would be found only when
 // another node needs it.
-func TestDamagedEntryBelowTheReplica(t *testing.T) {
+func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 	data, dir := logFolder(t, 1, 8)
 	r, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true, Group: "G"})
 	if err != nil {

@@ -37,7 +37,7 @@ func slowReplicas(t *testing.T) (s *sim, away string, stop func()) {
 
 // A node that receives a snapshot also gets the entries after it, however long that takes: the log is not truncated before.
 // Otherwise the node would need the next snapshot, for as long as clients write.
-func TestTheLogWaitsForWhoGetsAReplica(t *testing.T) {
+func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, away, stop := slowReplicas(t)
 		began, at := time.Now(), s.leader().group().raft.LastIndex()
@@ -63,7 +63,7 @@ func TestTheLogWaitsForWhoGetsAReplica(t *testing.T) {
 }
 
 // The log is truncated anyway if it has grown too much, if the disk is full, or if the node has had enough time.
-func TestTheLogDoesNotWaitForEver(t *testing.T) {
+func TestLogHoldIsBounded(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		g := s.leader().group()
 		_, rc, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("replica")

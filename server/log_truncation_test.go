@@ -12,7 +12,7 @@ import (
 
 // A node that restarts every few entries truncates its log too. Raft treats the replica as the last snapshot at each start, so by
 // its own count none would ever be due.
-func TestRestartsDoNotKeepTheLog(t *testing.T) {
+func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		const most = simTrailing + 1000
@@ -49,7 +49,7 @@ func TestRestartsDoNotKeepTheLog(t *testing.T) {
 }
 
 // Large entries are truncated by size: 1,024 of them would take a gigabyte.
-func TestLogOfLongEntriesIsShort(t *testing.T) {
+func TestLogIsTruncatedBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)

@@ -8,7 +8,7 @@ import (
 
 // Members restart at new addresses. A member that reaches one peer finds the rest. They elect a leader within 10 seconds, and the
 // log gets their new addresses.
-func TestMembersMove(t *testing.T) {
+func TestMembersChangeAddresses(t *testing.T) {
 	for name, c := range map[string]struct {
 		to    map[string]string // the new hosts
 		join  []string
@@ -66,7 +66,7 @@ func TestMembersMove(t *testing.T) {
 }
 
 // All nodes but one have new addresses. They find each other through the node that did not move.
-func TestMembersLearnOfEachOther(t *testing.T) {
+func TestMembersLearnAddressesFromPeers(t *testing.T) {
 	inBubble(t, 5, func(t *testing.T, s *sim) {
 		for _, id := range s.ids {
 			s.crash(id)

@@ -52,7 +52,7 @@ var steps = []struct {
 
 // A node is killed at each step of a membership change under load. The change completes, repeated or not, and no
 // acknowledged entry is lost.
-func TestKilledAtAnyStepOfAChange(t *testing.T) {
+func TestCrashDuringMembershipChange(t *testing.T) {
 	skipInShort(t)
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {

@@ -97,7 +97,7 @@ func TestRemoveMember(t *testing.T) {
 
 // A node that is removed exits cleanly, even if the others refuse its connections before the leader notifies it. One report is
 // enough for a node that asked to leave.
-func TestLeaverIsTurnedAway(t *testing.T) {
+func TestRemovedNodeExitsWhenRefused(t *testing.T) {
 	inBubble(t, 5, func(t *testing.T, s *sim) {
 		followers := s.followers()
 		for i, asked := range []bool{true, false} {
@@ -130,7 +130,7 @@ func TestLeaverIsTurnedAway(t *testing.T) {
 
 // A node is removed before it has received its first log entry. It knows the members only from the answer to
 // its request to join.
-func TestRemovedBeforeTheLogCame(t *testing.T) {
+func TestRemovedBeforeFirstLogEntry(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		s.ids = append(s.ids, "n9")
 		s.skew["n9"], s.disks["n9"] = new(atomic.Int64), newFakeDisk()
@@ -153,7 +153,7 @@ func TestRemovedBeforeTheLogCame(t *testing.T) {
 }
 
 // A node that exits during a leadership transfer does not wait for an answer that never comes.
-func TestStopAsLeadershipIsHandedOver(t *testing.T) {
+func TestStopDuringLeadershipTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		var begun chan struct{}
@@ -326,7 +326,7 @@ func resumed(t *testing.T, s *sim) {
 }
 
 // No connections remain to nodes that have left. Raft keeps up to three for each address that it has used.
-func TestNoConnectionToWhoWent(t *testing.T) {
+func TestConnectionsToRemovedNodeAreClosed(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		gone := s.followers()[0]
 		addr := s.node(gone).advertise

@@ -74,7 +74,7 @@ func TestRemoveDeadAfterIsOffByDefault(t *testing.T) {
 }
 
 // The leader logs each removal and reports it as an event.
-func TestDeadMembersAreTold(t *testing.T) {
+func TestDeadMemberRemovalEmitsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.set = func(c *Config) { c.RemoveDeadAfter = time.Minute }

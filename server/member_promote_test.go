@@ -12,7 +12,7 @@ import (
 )
 
 // A member that is being removed gets no vote in between, and one that is recorded as removed never gets one.
-func TestARemovedNodeIsNotPromoted(t *testing.T) {
+func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	inBubble(t, 4, func(t *testing.T, s *sim) {
 		leader := s.leader()
 		g, term := leader.group(), leader.group().leadership.Load()
@@ -53,7 +53,7 @@ func TestARemovedNodeIsNotPromoted(t *testing.T) {
 
 // A machine that lost power counts as alive for two seconds. Meanwhile no member is removed whose vote the majority needs,
 // and the machine gets no vote.
-func TestVanishedIsNotAlive(t *testing.T) {
+func TestMembershipChangeChecksLiveness(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		leader, ids := s.named("leader"), s.followers()
 		s.isolate(ids[0])

@@ -124,7 +124,7 @@ func within[T any](mu sync.Locker, field *T, to T, do func()) {
 
 // This test produces every kind of error that this package creates, with every outcome, and compares each reported outcome with
 // the stored data. It fails for a new error without a case.
-func TestOutcomesAreTrue(t *testing.T) {
+func TestErrorOutcomesMatchStoredData(t *testing.T) {
 	a := &answers{made: map[string]string{}, seen: map[string]bool{}}
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		a.sim = s

@@ -155,7 +155,7 @@ func TestOldCopyAndMovedFolder(t *testing.T) {
 }
 
 // A machine was isolated, and a copy of its folder has replaced it elsewhere. When the machine returns, it is refused.
-func TestTheOriginalComesBack(t *testing.T) {
+func TestOriginalIsRefusedAfterCopyTakesOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)

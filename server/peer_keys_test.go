@@ -51,7 +51,7 @@ func (s *sim) call(to string, key tls.Certificate, claims peer.Identity) peer.Re
 }
 
 // Only the key that the cluster knows for an ID opens a connection under that ID, and only until the node is removed.
-func TestKeysOfMembers(t *testing.T) {
+func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(4)
@@ -101,7 +101,7 @@ func TestKeysOfMembers(t *testing.T) {
 }
 
 // A node that was away for long knows neither the newcomers nor their keys. The members that it knows vouch for them.
-func TestNewcomersLeadWhoWasAway(t *testing.T) {
+func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -129,7 +129,7 @@ func TestNewcomersLeadWhoWasAway(t *testing.T) {
 }
 
 // A cluster that was off for years comes back.
-func TestOffForYears(t *testing.T) {
+func TestClusterRestartsAfterYears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -200,7 +200,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 }
 
 // A node that restarts right after a removal may not have applied it yet. Its log is enough, also without a leader.
-func TestRemovalInTheLogCounts(t *testing.T) {
+func TestUnappliedRemovalIsEnforced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(4)
@@ -227,7 +227,7 @@ func TestRemovalInTheLogCounts(t *testing.T) {
 }
 
 // A removed node exits although most voters that it knows were removed after it, and cannot confirm its removal.
-func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
+func TestRemovedNodeExitsWithoutItsFormerVoters(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
@@ -254,7 +254,7 @@ func TestRemovedNodeEndsWithoutItsFormerVoters(t *testing.T) {
 }
 
 // One mistaken report of a removal does not end a member, even while the other voter is down.
-func TestOneReportDoesNotEndANode(t *testing.T) {
+func TestSingleRemovalReportIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)

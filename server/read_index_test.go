@@ -164,7 +164,7 @@ func (l *locked) n(below int) int {
 
 // A follower learns the leader's commit index early. If its log has another entry at that index, left from its own time as
 // leader, that entry must not count as committed.
-func TestHandCommitDivergentTail(t *testing.T) {
+func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		old := s.named("leader")
 		g := s.node(old).group()
@@ -220,7 +220,7 @@ func TestHandCommitDivergentTail(t *testing.T) {
 }
 
 // An isolated node refuses each read after readTimeout, however many others are waiting.
-func TestReadsWhileCutOff(t *testing.T) {
+func TestReadsTimeOutWhileIsolated(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		for _, id := range []string{s.named("leader"), s.followers()[0]} {
 			s.isolate(id)
@@ -262,7 +262,7 @@ func TestReadWhileStopping(t *testing.T) {
 }
 
 // Under load there is always a newer commit index to wait for. Such a wait must stay as fast as a new one.
-func TestPursuitStaysQuick(t *testing.T) {
+func TestCatchUpStaysFastUnderLoad(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		leader, id := s.leader(), s.followers()[0]
 		g, term := s.node(id).group(), leader.group().raft.CurrentTerm()
@@ -293,7 +293,7 @@ func TestPursuitStaysQuick(t *testing.T) {
 }
 
 // A follower reads a rev that was just acknowledged without waiting for the leader's next heartbeat.
-func TestReadOfANewRev(t *testing.T) {
+func TestMinRevReadDoesNotWaitForHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -319,7 +319,7 @@ func TestReadOfANewRev(t *testing.T) {
 }
 
 // The leader answers reads with either follower silent, and none when both are.
-func TestReadPassesOverASilentFollower(t *testing.T) {
+func TestReadToleratesSilentFollower(t *testing.T) {
 	for first := range 2 {
 		inBubble(t, 3, func(t *testing.T, s *sim) {
 			time.Sleep(pingEvery)

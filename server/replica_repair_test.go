@@ -158,7 +158,7 @@ func damage(t *testing.T, r *rand.Rand, what int, path string) {
 
 // Damage in the file of a running node is found by the next scrub. The node exits with 74, a leader after a transfer. After
 // its restart it downloads another replica.
-func TestDecayIsFound(t *testing.T) {
+func TestScrubDetectsCorruption(t *testing.T) {
 	for _, part := range []string{"follower", "leader"} {
 		t.Run(part, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -191,7 +191,7 @@ func TestDecayIsFound(t *testing.T) {
 
 // A node with a damaged replica has a log entry that a majority acknowledged and that the only other running node lacks. It
 // must download that node's replica, but not let it win an election.
-func TestRepairKeepsWhatWasPromised(t *testing.T) {
+func TestRepairKeepsCommittedEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := decaying(t, 3)
 		leader, behind, holds := s.named("leader"), s.followers()[0], s.followers()[1]
@@ -211,7 +211,7 @@ func TestRepairKeepsWhatWasPromised(t *testing.T) {
 }
 
 // A cluster of one has no other replica. The node leaves its files unchanged and says what to do.
-func TestDamagedAndAlone(t *testing.T) {
+func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := decaying(t, 1)
 		s.crash("n1")

@@ -180,7 +180,7 @@ func addrs(ids []string) (addrs []string) {
 }
 
 // The liveness checks must detect requests that hang, and followers that do not notice the loss of their leader.
-func TestNobodyMissesTheLeader(t *testing.T) {
+func TestLivenessChecksDetectFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		never := make(chan struct{})
 		if ended(func() { <-never }) || !ended(func() {}) {

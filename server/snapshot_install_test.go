@@ -77,7 +77,7 @@ func (s *sim) told(typ, about string) (n int) {
 }
 
 // A node with a diverged log installs a snapshot once.
-func TestReplicaOverADivergentLog(t *testing.T) {
+func TestSnapshotReplacesDivergentLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := cutOffLeader(t)
 		n, err := s.start(old, nil)
@@ -110,7 +110,7 @@ func TestReplicaOverADivergentLog(t *testing.T) {
 
 // A restarted Raft may be needed for the majority. Writes in progress at its node wait for that majority, so the restart
 // must not wait for them.
-func TestRenewedWhileWritesWait(t *testing.T) {
+func TestRaftRestartsWhileWritesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := cutOffLeader(t)
 		for _, id := range s.followers() {
@@ -146,7 +146,7 @@ func TestRenewedWhileWritesWait(t *testing.T) {
 }
 
 // A snapshot that cannot be sent because the node is down does not count as a loop.
-func TestReplicaThatCannotBeSentIsNoLoop(t *testing.T) {
+func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, down := cutOffLeader(t)
 		g := s.leader().group()
@@ -162,7 +162,7 @@ func TestReplicaThatCannotBeSentIsNoLoop(t *testing.T) {
 }
 
 // Without the workaround Raft sends snapshots in a loop. The third within five minutes is reported, once in that time.
-func TestSnapshotLoopIsTold(t *testing.T) {
+func TestSnapshotLoopIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := cutOffLeader(t)
 		if _, err := s.start(old, func(c *Config) { c.keepStuck = true }); err != nil {
@@ -287,7 +287,7 @@ func (r *sentReplica) to(n, from *Node) (success bool) {
 }
 
 // A snapshot that arrives late does not undo entries that were applied since.
-func TestLateReplica(t *testing.T) {
+func TestLateSnapshotIsIgnored(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		add := func(n int) {
 			t.Helper()
@@ -381,7 +381,7 @@ func (h *halting) Write(b []byte) (int, error) {
 }
 
 // A leader vanishes while it sends a snapshot. The follower stops waiting for the rest, and votes.
-func TestLeaderVanishesAsItSendsAReplica(t *testing.T) {
+func TestLeaderLostDuringSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		leader, behind := halfReplica(t, s)
@@ -399,7 +399,7 @@ func TestLeaderVanishesAsItSendsAReplica(t *testing.T) {
 }
 
 // A node that is stopped does not wait for the rest of a snapshot.
-func TestStopInTheMiddleOfAReplica(t *testing.T) {
+func TestStopDuringSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		_, behind := halfReplica(t, s)

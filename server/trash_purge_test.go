@@ -50,7 +50,7 @@ func TestTrashIsPurged(t *testing.T) {
 }
 
 // A cluster refuses a backup of a newer version before proposing anything if one member could not read the result.
-func TestRestoreThatAGroupCannotReadYet(t *testing.T) {
+func TestRestoreRefusesNewerVersion(t *testing.T) {
 	var b []byte
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)

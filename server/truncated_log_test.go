@@ -16,7 +16,7 @@ import (
 
 // A leader whose streams were blocked does not know a follower's progress, and may send a snapshot that is older than the
 // follower's log. The entries after it were acknowledged.
-func TestOlderReplicaTakesNothingAway(t *testing.T) {
+func TestOlderSnapshotKeepsLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -60,7 +60,7 @@ func TestOlderReplicaTakesNothingAway(t *testing.T) {
 
 // The log of an isolated leader was truncated up to its own uncommitted entries. It must replace them by those of the next
 // leader.
-func TestLogCutUpToADivergentEntry(t *testing.T) {
+func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
@@ -94,7 +94,7 @@ func TestLogCutUpToADivergentEntry(t *testing.T) {
 
 // A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of a
 // deposed leader. New entries would leave a gap, which counts as damage.
-func TestReplicaBeforeItsLogIsCleared(t *testing.T) {
+func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": behindTheLog, "another term": cutOffLeader} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -101,7 +101,7 @@ func wantExit(t *testing.T, err error, code int, says string) {
 
 // The programs are replaced one by one. The cluster version rises with the last one. Until then each node can return to the
 // old program, and afterwards none can.
-func TestUpgradeInTurn(t *testing.T) {
+func TestRollingUpgrade(t *testing.T) {
 	inVersions(t, func(v *versions) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
@@ -187,7 +187,7 @@ func TestUpgradeJoin(t *testing.T) {
 
 // The leader raises the version although a member has just returned to an old program. That member exits with an error
 // before it applies anything.
-func TestUpgradeCrossesADowngrade(t *testing.T) {
+func TestUpgradeRacesWithDowngrade(t *testing.T) {
 	inVersions(t, func(v *versions) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)

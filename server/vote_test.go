@@ -11,7 +11,7 @@ import (
 
 // The leader crashes when it has just given a node its vote, and one of the two remaining nodes does not know that yet. They
 // still elect a leader.
-func TestLeaderDiesAsItGivesAVote(t *testing.T) {
+func TestLeaderCrashesDuringPromotion(t *testing.T) {
 	for round := range 20 {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
@@ -33,7 +33,7 @@ func TestLeaderDiesAsItGivesAVote(t *testing.T) {
 }
 
 // A vote depends on the candidate's log alone, not on the configuration.
-func TestVouch(t *testing.T) {
+func TestVoteDependsOnLogOnly(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		for at, id := range s.followers() {
 			g := s.node(id).group()

@@ -31,8 +31,8 @@ type checker struct{ pkg, test string }
 
 var (
 	simulator = checker{"./server", "TestSimulator"}
-	marks     = checker{"./server", "TestNoAnswerIsNoPass"}
-	keys      = checker{"./server", "TestKeysOfMembers"}
+	marks     = checker{"./server", "TestMissingHashIsNotAgreement"}
+	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
 	power     = checker{"./cmd/todod", "TestE2EPowerLoss"}

@@ -40,7 +40,7 @@ func TestPausesGrow(t *testing.T) {
 	}
 }
 
-func TestSuccessStartsAnew(t *testing.T) {
+func TestSuccessResetsFailures(t *testing.T) {
 	var table Table
 	for i := range 100 { // far above a network's failure limit
 		ann := Attempt{Name: "ann", Network: "10.0.0.1"}
@@ -53,7 +53,7 @@ func TestSuccessStartsAnew(t *testing.T) {
 }
 
 // A network may try 30 names an hour, and one every two minutes after that.
-func TestNetwork(t *testing.T) {
+func TestLimitPerNetwork(t *testing.T) {
 	var table Table
 	try := func(after time.Duration, i int) time.Duration {
 		return table.Count(start.Add(after), Attempt{Name: fmt.Sprint("name", i), Network: "2001:db8::/64"})

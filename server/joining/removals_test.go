@@ -9,7 +9,7 @@ import (
 )
 
 // A removed node may lie. Its report is ignored if it has more reports against it than the node it accuses.
-func TestWordsOfRemovedNodes(t *testing.T) {
+func TestReportsFromRemovedNodesAreIgnored(t *testing.T) {
 	r := NewRemovals(map[string]datadir.Peer{"n1": {}, "n2": {}, "n4": {}})
 	for id, removed := range map[string][]string{"n1": {"n4"}, "n2": {"n4"}, "n4": {"n1", "n2"}} {
 		r.note(peer.Identity{Node: id, Folder: id}, removed)

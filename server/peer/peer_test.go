@@ -174,7 +174,7 @@ func TestHandshakeAnswers(t *testing.T) {
 }
 
 // A connection that does not speak the protocol is closed without affecting others.
-func TestStrangers(t *testing.T) {
+func TestMalformedHelloIsRejected(t *testing.T) {
 	b := port(t, named("b"), nil)
 	key, folder := newKey(t)
 	a := named("a")

@@ -51,7 +51,7 @@ func ping(t *testing.T, c *Client) {
 }
 
 // A long reply that trickles in over a slow link counts as activity. Calls that time out behind it do not close the stream.
-func TestASlowReplyIsNoStall(t *testing.T) {
+func TestSlowReplyKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
 		calls := asked(far)
@@ -82,7 +82,7 @@ func TestASlowReplyIsNoStall(t *testing.T) {
 }
 
 // On a silent connection, the first call that times out closes the connection. The other pending calls then fail.
-func TestAStalledStreamIsGivenUp(t *testing.T) {
+func TestStalledStreamIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
 		asked(far)
@@ -99,7 +99,7 @@ func TestAStalledStreamIsGivenUp(t *testing.T) {
 }
 
 // A call with a very short deadline does not close the stream.
-func TestAShortCallEndsNoStream(t *testing.T) {
+func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
 		asked(far)
@@ -117,7 +117,7 @@ func TestAShortCallEndsNoStream(t *testing.T) {
 }
 
 // A Raft write to a vanished machine fails after streamTimeout, whatever its size.
-func TestAStreamThatNobodyReads(t *testing.T) {
+func TestBlockedWriteTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()

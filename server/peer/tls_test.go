@@ -95,7 +95,7 @@ func TestKeysDoNotExpire(t *testing.T) {
 }
 
 // Strangers replace each other, and never a caller from the host of a member.
-func TestStrangersReplaceNoMember(t *testing.T) {
+func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 	p := &Port{hosts: map[string]string{"member": "n1"}}
 	call := func(host string) bool {
 		conn, far := net.Pipe()

@@ -88,7 +88,7 @@ func (b *bench) put(id string, size int, set func(*Request)) *Request {
 }
 
 // Commands that arrive while proposals are in flight are batched, in order, into one entry.
-func TestProposerGathers(t *testing.T) {
+func TestProposerBatches(t *testing.T) {
 	inBench(t, func(b *bench) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)
@@ -178,7 +178,7 @@ func TestProposerOutcomes(t *testing.T) {
 }
 
 // The proposer skips commands that have expired, were abandoned, or cannot be timestamped.
-func TestProposerLeavesOut(t *testing.T) {
+func TestProposerSkipsCommands(t *testing.T) {
 	inBench(t, func(b *bench) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)

@@ -6,7 +6,7 @@ import "github.com/hashicorp/raft"
 // message were compared with the leader's log. Later entries may come from a deposed leader. The thesis bounds the commit index
 // by the last new entry (figure 3.1).
 //
-// Test: TestFit.
+// Test: TestFitEntries.
 
 func boundCommit(req *raft.AppendEntriesRequest) {
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))

@@ -14,7 +14,7 @@ import (
 //
 // LogHold delays log truncation while a follower installs a snapshot and gets the entries after it.
 //
-// Tests: TestTheLogWaitsForWhoGetsAReplica, TestTheLogDoesNotWaitForEver.
+// Tests: TestSnapshotInstallDelaysTruncation, TestLogHoldIsBounded.
 type LogHold struct {
 	mu     sync.Mutex
 	open   int                  // snapshots that are being sent

@@ -14,7 +14,7 @@ import (
 // every closed connection as an error. logger demotes these and Raft's info lines to debug level. The server logs the important
 // events itself, once.
 //
-// Tests: TestWhatRaftRepeatsIsNotLogged, TestHealthyNodesLogNoWarnings.
+// Tests: TestRepeatedRaftMessagesAreSuppressed, TestHealthyNodesLogNoWarnings.
 
 type logger struct {
 	hclog.Logger // a null logger for methods that Raft does not use

@@ -8,7 +8,7 @@ import (
 )
 
 // Raft's repeated messages during the loss of a majority are suppressed. One-time messages are logged.
-func TestWhatRaftRepeatsIsNotLogged(t *testing.T) {
+func TestRepeatedRaftMessagesAreSuppressed(t *testing.T) {
 	var out bytes.Buffer
 	log := NewLogger(slog.New(slog.NewTextHandler(&out, nil)))
 	log.Warn("heartbeat timeout reached, starting election")

@@ -10,7 +10,7 @@ import (
 // A leader whose streams were blocked does not know a follower's progress, and may send one. Such a snapshot is answered without
 // installing it.
 //
-// Test: TestOlderReplicaTakesNothingAway.
+// Test: TestOlderSnapshotKeepsLog.
 
 // skipSnapshot answers a snapshot that need not be installed, and returns false for any other.
 func (t *Transport) skipSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest) bool {

@@ -12,7 +12,7 @@ import (
 // node left could not be elected. So the leader's streams are closed when nothing arrives for Config.SnapshotSilence, or when
 // Config.Context ends.
 //
-// Tests: TestLeaderVanishesAsItSendsAReplica, TestStopInTheMiddleOfAReplica.
+// Tests: TestLeaderLostDuringSnapshotInstall, TestStopDuringSnapshotInstall.
 
 type boundedStream struct {
 	io.Reader

@@ -11,7 +11,7 @@ import (
 // Every later AppendEntries then fails the consistency check, and the leader resends the snapshot forever. The files are correct,
 // so restarting Raft clears the stale state.
 //
-// Tests: TestReplicaOverADivergentLog, TestSnapshotLoopIsTold.
+// Tests: TestSnapshotReplacesDivergentLog, TestSnapshotLoopIsReported.
 
 // installSnapshot passes a snapshot to Raft. It returns false if this Raft must get no more messages.
 func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest) bool {

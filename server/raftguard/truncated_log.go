@@ -17,7 +17,7 @@ import (
 // In the second case, the entry is older, because the leader does not know this node's progress. fitEntries moves the comparison
 // to the replica's last entry. Applied entries are committed, so the leader has the same ones.
 //
-// Tests: TestFit, TestLogCutUpToADivergentEntry, TestReplicaBeforeItsLogIsCleared.
+// Tests: TestFitEntries, TestLogTruncatedUpToDivergentEntry, TestCrashAfterSnapshotDiscardsOldLog.
 
 type logStore struct {
 	*raftlog.Log

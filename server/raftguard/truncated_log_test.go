@@ -15,7 +15,7 @@ func (r fakeReplica) LastEntry() (index, term uint64) { return r.index, r.term }
 func (r fakeReplica) Applied() (index, rev uint64)    { return r.index, r.index }
 
 // A leader's message is compared from where this node's log begins, and commits no more than it covers.
-func TestFit(t *testing.T) {
+func TestFitEntries(t *testing.T) {
 	const first, at, term = 5, 6, 1
 	log, err := raftlog.Open(t.TempDir(), raftlog.Options{NoSync: true})
 	if err != nil {

@@ -50,7 +50,7 @@ func TestLogReportsFaults(t *testing.T) {
 	}
 }
 
-func TestMissingIsNoFault(t *testing.T) {
+func TestMissingEntryIsNotFatal(t *testing.T) {
 	l := openLog(t, t.TempDir())
 	if err := l.GetLog(2, new(raft.Log)); !errors.Is(err, raft.ErrLogNotFound) {
 		t.Errorf("a missing entry: %v", err)
@@ -62,7 +62,7 @@ func TestMissingIsNoFault(t *testing.T) {
 }
 
 // Peers may ask a closed log for entries.
-func TestClosedLogIsNoFault(t *testing.T) {
+func TestClosedLogIsNotFatal(t *testing.T) {
 	l := openLog(t, t.TempDir())
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
@@ -202,7 +202,7 @@ func TestUndamagedLogOpens(t *testing.T) {
 
 // Without a file descriptor for the next segment a write fails, and Raft retries. Raft does not retry a write that replaces
 // deleted entries, so the node must restart in that case.
-func TestNoDescriptorIsNoFault(t *testing.T) {
+func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	var reported []error
 	dir, _ := newLog(t, 1)
 	l, err := Open(dir, Options{NoSync: true, Fatal: func(err error) { reported = append(reported, err) }})

@@ -30,7 +30,7 @@ func (c *cluster) attempts() (all []string) {
 }
 
 // A message that cannot be delivered is retried for a day, always with the same ID, and then abandoned.
-func TestTriesAgain(t *testing.T) {
+func TestFailedDeliveryIsRetried(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.target("t1", "https://example.org/a")
 		c.lead()
@@ -54,7 +54,7 @@ func TestTriesAgain(t *testing.T) {
 	})
 }
 
-func TestAnswersOfTargets(t *testing.T) {
+func TestTargetErrorControlsRetries(t *testing.T) {
 	for what, test := range map[string]struct {
 		err      error
 		attempts int
@@ -86,7 +86,7 @@ func TestAnswersOfTargets(t *testing.T) {
 }
 
 // A target that hangs does not delay the others, and gets two messages at a time.
-func TestTargetThatHangs(t *testing.T) {
+func TestHungTargetDoesNotDelayOthers(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.target("good", "https://good.example")
 		c.target("hangs", "https://hangs.example")

@@ -30,7 +30,7 @@ func TestRingsInTime(t *testing.T) {
 }
 
 // A to-do that is completed, moved or deleted before its alarm does not ring. If it is moved afterwards, it rings once more.
-func TestRingsAsItIsThen(t *testing.T) {
+func TestAlarmsFollowEdits(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		c.lead()
 		c.do(add("bob", "done", "2000-01-01", "08:00"), add("bob", "moves", "2000-01-01", "08:00"), add("bob", "deleted", "2000-01-01", "08:00"),

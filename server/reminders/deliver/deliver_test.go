@@ -103,7 +103,7 @@ func TestTexts(t *testing.T) {
 	}
 }
 
-func TestAnswers(t *testing.T) {
+func TestHTTPStatusErrors(t *testing.T) {
 	for _, c := range []struct {
 		status int
 		header []string
@@ -125,7 +125,7 @@ func TestAnswers(t *testing.T) {
 }
 
 // An error never contains the address, which may be a secret.
-func TestErrorsKeepSecrets(t *testing.T) {
+func TestErrorsOmitAddress(t *testing.T) {
 	s, _ := target(t, 200)
 	s.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

@@ -18,7 +18,7 @@ import (
 
 // A node crashed while it created its cluster, after Raft had stored its first term but no configuration. It creates the
 // cluster after the restart.
-func TestAFolderHalfFounded(t *testing.T) {
+func TestInterruptedBootstrapResumes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		f, err := datadir.Open(filepath.Join(s.dir, "n1"), "n1")
@@ -59,7 +59,7 @@ func TestAFolderHalfFounded(t *testing.T) {
 
 // While a cluster of one looks for the cluster to join, another node joins it. They stay together: the first does not leave
 // the other behind.
-func TestJoinWhileJoined(t *testing.T) {
+func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)
