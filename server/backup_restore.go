@@ -242,7 +242,7 @@ func (l *leadership) confirmStaged(ctx context.Context, hash string) error {
 const yes = "yes"
 
 // stageEverywhere stages a backup at all members at once. It returns once the leader and a majority of the voters have
-// it. It gives the others spreadGrace more, so that they need not wait when the log entry comes.
+// it. It gives the others stagingGrace more, so that they need not wait when the log entry comes.
 func (g *group) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, to route) error {
 	conf := g.configuration()
 	type said struct {
@@ -274,7 +274,7 @@ func (g *group) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, to 
 			return nodeerr.Refuse(nodeerr.Timeout, "the client stopped waiting for the restore: nothing was changed")
 		}
 		if need <= 0 && led && grace == nil {
-			grace = time.After(spreadGrace)
+			grace = time.After(stagingGrace)
 		}
 	}
 	if need > 0 || !led {

@@ -142,7 +142,7 @@ func (s *backupStaging) fetch(ctx context.Context, what fsm.RestoreBackup) error
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(s.g.ctx, cancel)()
-	told := time.Time{}
+	lastWarning := time.Time{}
 	for {
 		var last error
 		for _, from := range s.g.configuration().Servers {
@@ -153,8 +153,8 @@ func (s *backupStaging) fetch(ctx context.Context, what fsm.RestoreBackup) error
 				return nil
 			}
 		}
-		if time.Since(told) > fetchLogEvery && ctx.Err() == nil {
-			told = time.Now()
+		if time.Since(lastWarning) > fetchLogEvery && ctx.Err() == nil {
+			lastWarning = time.Now()
 			s.g.node.log.Warn("cannot download the backup of a restore from any node, trying again", "sha256", what.Hash, "err", last)
 		}
 		if !wait(ctx, fetchPause) {

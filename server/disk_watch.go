@@ -85,7 +85,7 @@ func (d *diskWatch) stopLeading() {
 	}()
 	select {
 	case <-cut:
-	case <-time.After(cutTimeout):
+	case <-time.After(disconnectTimeout):
 	}
 	n.end(nodeerr.Exitf(nodeerr.ExitStorage, "the disk has not responded for %s, so another node takes over: check the disk, then start the node again",
 		time.Duration(d.Health().Oldest)*time.Millisecond))
@@ -148,7 +148,7 @@ func (d *diskWatch) transferLeadership() {
 		if err := g.transferLeadership(g.ctx, to); err != nil {
 			g.node.log.Warn("leadership transfer failed, trying again", "err", err)
 		}
-		wait(g.ctx, handOverPause)
+		wait(g.ctx, transferPause)
 	}) {
 		d.transferring.Store(false)
 	}

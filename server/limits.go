@@ -22,11 +22,11 @@ const (
 	// at 50 ms and 0.037 at 75 ms. Reads do not wait for it; see catchUpTo.
 	commitTimeout = 75 * time.Millisecond
 	// trailingLogs entries stay in the log after a snapshot, so that a node that was away for a moment needs no
-	// snapshot. Long entries are bounded by trailingBytes, down to fewestTrailing entries. See fsm/snapshot.go for why
+	// snapshot. Long entries are bounded by trailingBytes, down to minTrailingLogs entries. See fsm/snapshot.go for why
 	// not 0.
-	trailingLogs   = 1024
-	trailingBytes  = 16 << 20
-	fewestTrailing = 16
+	trailingLogs    = 1024
+	trailingBytes   = 16 << 20
+	minTrailingLogs = 16
 	// snapshotEntries or snapshotBytes of log since the last snapshot trigger a new one.
 	snapshotEntries = 8192
 	snapshotBytes   = 32 << 20
@@ -74,8 +74,8 @@ const (
 	// survives restoreTries leader changes before that.
 	restoreTimeout = 2 * time.Minute
 	restoreTries   = 5
-	// spreadGrace is how long a restore waits for nodes that are slower than a majority.
-	spreadGrace = 5 * time.Second
+	// stagingGrace is how long a restore waits for nodes that are slower than a majority.
+	stagingGrace = 5 * time.Second
 	// unusedBackupFor is how long a staged backup is kept if no leader asks for it.
 	unusedBackupFor = time.Hour
 	// fetchPause is the pause between attempts to download a backup during apply. Failures are logged every fetchLogEvery.
@@ -123,10 +123,10 @@ const (
 	// freshWithin is shorter than the stall threshold by more than the probe and ping intervals. A peer's write that is this
 	// recent therefore began after the local stall.
 	freshWithin = 2 * time.Second
-	// cutTimeout is how long a node whose disk is stalled may take to close its connections.
-	cutTimeout = 100 * time.Millisecond
-	// handOverPause is the pause between attempts to give up leadership.
-	handOverPause = time.Second
+	// disconnectTimeout is how long a node whose disk is stalled may take to close its connections.
+	disconnectTimeout = 100 * time.Millisecond
+	// transferPause is the pause between attempts to give up leadership.
+	transferPause = time.Second
 	// closeTimeout is how long a stopping node waits for its last proposals.
 	closeTimeout = 2 * time.Second
 )

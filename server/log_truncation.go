@@ -34,7 +34,7 @@ func (g *group) truncateLog() {
 // trailingEntries returns how many entries stay in the log after a snapshot, 0 if the log cannot be read.
 func (g *group) trailingEntries(first, last uint64) (n uint64) {
 	size := 0
-	for i := last; i >= first && n < g.node.cfg.TrailingLogs && (size < trailingBytes || n < fewestTrailing); i-- {
+	for i := last; i >= first && n < g.node.cfg.TrailingLogs && (size < trailingBytes || n < minTrailingLogs); i-- {
 		var entry raft.Log
 		if err := g.logs.GetLog(i, &entry); err != nil {
 			return 0

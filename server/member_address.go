@@ -26,7 +26,7 @@ func (g *group) announceAddresses() {
 	n := g.node
 	req := n.joinRequest()
 	req.Boot = n.boot
-	for told, waited := false, false; ; waited = true {
+	for warned, waited := false, false; ; waited = true {
 		m, ok, err := g.replica.Member(n.id)
 		if err != nil {
 			return
@@ -34,7 +34,7 @@ func (g *group) announceAddresses() {
 		pause := joinEvery
 		switch {
 		case ok && m.HTTP == req.HTTP && m.Raft == req.Raft:
-			pause, told = downAfter, false
+			pause, warned = downAfter, false
 		case waited && len(g.configuration().Servers) == 0:
 			n.joinAgain()
 		default:
@@ -43,9 +43,9 @@ func (g *group) announceAddresses() {
 			cancel()
 		}
 		if err != nil && g.ctx.Err() == nil && !nodeerr.As(err).Elsewhere() {
-			if pause = downAfter; !told { // the cause may go away, such as a process that is still stopping
+			if pause = downAfter; !warned { // the cause may go away, such as a process that is still stopping
 				n.log.Warn("the cluster refuses this node's addresses, trying again", "http", req.HTTP, "raft", req.Raft, "err", err)
-				told = true
+				warned = true
 			}
 		}
 		if !wait(g.ctx, pause) {

@@ -23,7 +23,7 @@ func (n *Node) joinCluster(targets []string) {
 	}
 	n.step("join: started")
 	n.log.Info("asking to join a cluster", "peers", joining.Addrs(targets...))
-	for told := false; ; {
+	for warned := false; ; {
 		joined, err := n.askToJoin(targets)
 		var refused *nodeerr.Error
 		switch {
@@ -35,9 +35,9 @@ func (n *Node) joinCluster(targets []string) {
 			n.onRefused(refused)
 			return
 		}
-		if !told && n.ctx.Err() == nil {
+		if !warned && n.ctx.Err() == nil {
 			n.log.Warn("not admitted to a cluster yet, asking again", "peers", joining.Addrs(targets...), "err", err)
-			told = true
+			warned = true
 		}
 		if !wait(n.ctx, joinEvery) {
 			return

@@ -62,7 +62,7 @@ func (n *Node) orRepair(err error) error {
 
 // repair downloads a replica and starts the group.
 func (n *Node) repair() {
-	for told := false; ; {
+	for warned := false; ; {
 		err := n.fetchReplica()
 		if err == nil {
 			if err := n.startGroup(false); err != nil {
@@ -74,9 +74,9 @@ func (n *Node) repair() {
 			n.end(why)
 			return
 		}
-		if !told && n.ctx.Err() == nil {
+		if !warned && n.ctx.Err() == nil {
 			n.log.Warn("could not download a replica yet, trying again", "err", err)
-			told = true
+			warned = true
 		}
 		if !wait(n.ctx, joinEvery) {
 			return

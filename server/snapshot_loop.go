@@ -16,9 +16,9 @@ const (
 
 // snapshotCounter counts the snapshots that this node sent as leader.
 type snapshotCounter struct {
-	mu   sync.Mutex
-	sent map[string][]time.Time
-	told map[string]time.Time // when the loop was last reported
+	mu       sync.Mutex
+	sent     map[string][]time.Time
+	reported map[string]time.Time // when the loop was last reported
 }
 
 // add records a snapshot. It returns the node's number of recent snapshots, and whether to report a loop.
@@ -26,15 +26,15 @@ func (s *snapshotCounter) add(to string) (count int, tell bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.sent == nil {
-		s.sent, s.told = map[string][]time.Time{}, map[string]time.Time{}
+		s.sent, s.reported = map[string][]time.Time{}, map[string]time.Time{}
 	}
 	now := time.Now()
 	s.sent[to] = append(s.recent(to), now)
 	count = len(s.sent[to])
-	if last, before := s.told[to]; count < loopCount || before && now.Sub(last) < loopWithin {
+	if last, before := s.reported[to]; count < loopCount || before && now.Sub(last) < loopWithin {
 		return count, false
 	}
-	s.told[to] = now
+	s.reported[to] = now
 	return count, true
 }
 

@@ -8,12 +8,12 @@ import (
 )
 
 const (
-	free       = 10               // wrong passwords for a name before the first pause
-	firstPause = time.Minute      // doubles with each further failure
-	maxPause   = 15 * time.Minute //
-	forgotten  = 24 * time.Hour   // idle time after which a name's count resets
-	hourly     = 30               // wrong passwords from a network in an hour
-	maxRows    = 10_000           // the names, browsers and networks that are remembered
+	freeAttempts = 10               // wrong passwords for a name before the first pause
+	firstPause   = time.Minute      // doubles with each further failure
+	maxPause     = 15 * time.Minute //
+	resetAfter   = 24 * time.Hour   // idle time after which a name's count resets
+	hourly       = 30               // wrong passwords from a network in an hour
+	maxRows      = 10_000           // the names, browsers and networks that are remembered
 )
 
 // Attempt is a sign-in with a password.
@@ -49,10 +49,10 @@ func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 	defer t.mu.Unlock()
 	who := t.row(a.person())
 	if a.Right {
-		t.takeBack(who, a)
+		t.recordSuccess(who, a)
 		return 0
 	}
-	if now.Sub(who.last) > forgotten {
+	if now.Sub(who.last) > resetAfter {
 		who.failed = 0
 	}
 	if pause = who.until.Sub(now); pause > 0 {
@@ -70,14 +70,14 @@ func (t *Table) Count(now time.Time, a Attempt) (pause time.Duration) {
 		from.spent = spent
 	}
 	who.last = now
-	if who.failed++; who.failed >= free {
-		who.until = now.Add(min(firstPause<<min(who.failed-free, 10), maxPause))
+	if who.failed++; who.failed >= freeAttempts {
+		who.until = now.Add(min(firstPause<<min(who.failed-freeAttempts, 10), maxPause))
 	}
 	return 0
 }
 
-// takeBack uncounts a successful attempt and resets the person's failures.
-func (t *Table) takeBack(who *row, a Attempt) {
+// recordSuccess uncounts a successful attempt and resets the person's failures.
+func (t *Table) recordSuccess(who *row, a Attempt) {
 	who.failed, who.until = 0, time.Time{}
 	if a.Browser == "" {
 		from := t.row("network " + a.Network)

@@ -67,8 +67,8 @@ type Meter struct {
 	late    atomic.Int64 // those of them that took longer than SlowWrite
 	slow    atomic.Bool  // most writes take longer than SlowWrite
 
-	waited uint64 // ticks since the last probe
-	judged uint64 // ticks since slow was last set
+	waited      uint64 // ticks since the last probe
+	windowTicks uint64 // ticks since slow was last set
 }
 
 // New returns a Meter that has measured the free space.
@@ -117,9 +117,9 @@ func (m *Meter) Tick() (was, now Health) {
 		m.waited = 0
 		go m.probe(fresh < probeTicks) // asynchronous, since it may never return
 	}
-	if m.judged++; m.judged >= SlowTicks {
-		m.judged = 0
-		m.judgeSpeed()
+	if m.windowTicks++; m.windowTicks >= SlowTicks {
+		m.windowTicks = 0
+		m.updateSlow()
 	}
 	was = m.Health()
 	return was, m.assess(oldest, fresh)
@@ -143,8 +143,8 @@ func (m *Meter) setFree(free int64) {
 	m.low.Store(free < need)
 }
 
-// judgeSpeed updates slow. A few late writes do not count: the process may have been stopped.
-func (m *Meter) judgeSpeed() {
+// updateSlow updates slow. A few late writes do not count: the process may have been stopped.
+func (m *Meter) updateSlow() {
 	late, all := m.late.Swap(0), m.written.Swap(0)
 	if all == 0 { // stall detection covers this case
 		return

@@ -128,8 +128,8 @@ func readHello(r io.Reader, most int) (*hello, error) {
 	return h, nil
 }
 
-// greet performs the handshake with a caller.
-func (p *Port) greet(conn secureConn) (*hello, error) {
+// serverHandshake performs the handshake with a caller.
+func (p *Port) serverHandshake(conn secureConn) (*hello, error) {
 	ctx, cancel := context.WithTimeout(p.ctx, handshakeTimeout)
 	defer cancel()
 	conn.SetDeadline(time.Now().Add(handshakeTimeout))
@@ -146,7 +146,7 @@ func (p *Port) greet(conn secureConn) (*hello, error) {
 		if !p.enter(conn, h.from) {
 			return nil, net.ErrClosed
 		}
-		refused = p.judge(ctx, conn, self, h.from, true)
+		refused = p.authorize(ctx, conn, self, h.from, true)
 	}
 	if refused == nil {
 		p.hints.learn(h.from.Node, Told, h.from.Addr)
@@ -171,8 +171,8 @@ func (p *Port) greet(conn secureConn) (*hello, error) {
 	return h, watchPath(conn)
 }
 
-// judge decides whether a node may talk to this one.
-func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, inbound bool) *Refused {
+// authorize decides whether a node may talk to this one.
+func (p *Port) authorize(ctx context.Context, conn secureConn, self, peer Identity, inbound bool) *Refused {
 	switch {
 	case peer.Folder != conn.key():
 		return refuse(Stranger, "the node that calls itself %s uses a different key than it claims", peer.Node)
@@ -186,9 +186,9 @@ func (p *Port) judge(ctx context.Context, conn secureConn, self, peer Identity, 
 	return p.cfg.Admit(ctx, peer, inbound)
 }
 
-// introduce performs the caller's side of the handshake. It returns the peer's identity if the peer is a member. It ignores
+// clientHandshake performs the caller's side of the handshake. It returns the peer's identity if the peer is a member. It ignores
 // replies from non-members, including refusals.
-func (p *Port) introduce(ctx context.Context, conn secureConn, kind byte, id string) (Identity, error) {
+func (p *Port) clientHandshake(ctx context.Context, conn secureConn, kind byte, id string) (Identity, error) {
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	self := p.cfg.Self()
@@ -199,7 +199,7 @@ func (p *Port) introduce(ctx context.Context, conn secureConn, kind byte, id str
 	if err != nil {
 		return Identity{}, err
 	}
-	if refused := p.judge(ctx, conn, self, h.from, false); refused != nil {
+	if refused := p.authorize(ctx, conn, self, h.from, false); refused != nil {
 		return Identity{}, refused
 	}
 	if reason := Reason(h.kind); reason != Welcome {

@@ -51,11 +51,11 @@ type Port struct {
 	closed  bool
 	clients map[string]*Client
 	conns   map[net.Conn]Identity // opened by peers; the identity is empty during the handshake
-	greets  []greet               // connections during their handshake, oldest first
+	pending []pendingConn         // connections during their handshake, oldest first
 	hosts   map[string]string     // hosts from which members called -> their node IDs
 	streams map[*tracked]bool     // Raft streams opened by peers
 	raft    *raftLayer            // receives Raft's streams; nil while Raft does not run
-	told    map[string]time.Time  // when each refusal was last logged
+	logged  map[string]time.Time  // when each refusal was last logged
 }
 
 const (
@@ -68,7 +68,7 @@ const (
 // NewPort starts listening.
 func NewPort(cfg Config) *Port {
 	p := &Port{cfg: cfg, tls: tlsConfig(cfg.Key), hints: hints{nodes: map[string]*[sources]string{}}, clients: map[string]*Client{},
-		conns: map[net.Conn]Identity{}, streams: map[*tracked]bool{}, hosts: map[string]string{}, told: map[string]time.Time{}}
+		conns: map[net.Conn]Identity{}, streams: map[*tracked]bool{}, hosts: map[string]string{}, logged: map[string]time.Time{}}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.done.Go(p.listen)
 	return p
@@ -208,15 +208,15 @@ func (p *Port) admit(conn secureConn) {
 		conn.Close()
 		return
 	}
-	p.greets = append(p.greets, greet{conn, host})
+	p.pending = append(p.pending, pendingConn{conn, host})
 	p.conns[conn] = Identity{}
 	p.done.Go(func() {
-		h, err := p.greet(conn)
+		h, err := p.serverHandshake(conn)
 		member := ""
 		if err == nil && h.kind != streamJoin {
 			member = h.from.Node
 		}
-		p.greeted(conn, member)
+		p.endHandshake(conn, member)
 		if err != nil {
 			host, _, _ := net.SplitHostPort(conn.RemoteAddr().String()) // the source port varies
 			p.logRefusal("refused a connection", host, err)
@@ -284,7 +284,7 @@ func (p *Port) reach(ctx context.Context, kind byte, id, addr string) (*stream, 
 		return nil, err
 	}
 	conn := secureConn{tls.Client(raw, p.tls)}
-	peer, err := p.introduce(ctx, conn, kind, id)
+	peer, err := p.clientHandshake(ctx, conn, kind, id)
 	if err == nil {
 		err = watchPath(conn)
 	}
@@ -329,12 +329,12 @@ func (p *Port) logRefusal(msg, addr string, err error) {
 		key += string('0' + rune(refused.Reason))
 	}
 	now := time.Now()
-	quiet := now.Sub(p.told[key]) < logEvery
+	quiet := now.Sub(p.logged[key]) < logEvery
 	if !quiet {
-		if len(p.told) > maxGreets {
-			clear(p.told)
+		if len(p.logged) > maxHandshakes {
+			clear(p.logged)
 		}
-		p.told[key] = now
+		p.logged[key] = now
 	}
 	p.mu.Unlock()
 	if !quiet && p.ctx.Err() == nil {

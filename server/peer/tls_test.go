@@ -102,12 +102,12 @@ func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 		t.Cleanup(func() { far.Close() })
 		ok := p.makeRoom(host)
 		if ok {
-			p.greets = append(p.greets, greet{conn, host})
+			p.pending = append(p.pending, pendingConn{conn, host})
 		}
 		return ok
 	}
 	count := func(host string) (n int) {
-		for _, g := range p.greets {
+		for _, g := range p.pending {
 			if g.host == host {
 				n++
 			}
@@ -121,18 +121,18 @@ func TestUnknownHostsDoNotEvictMembers(t *testing.T) {
 	if got := count("stranger"); got != maxPerHost || count("member") != 2*maxPerHost {
 		t.Errorf("%d handshakes of one stranger and %d of a member", got, count("member"))
 	}
-	for i := range 2 * maxGreets {
+	for i := range 2 * maxHandshakes {
 		call(fmt.Sprint("stranger", i))
 	}
-	if len(p.greets) != maxGreets || count("member") != 2*maxPerHost {
-		t.Errorf("%d handshakes, %d of a member", len(p.greets), count("member"))
+	if len(p.pending) != maxHandshakes || count("member") != 2*maxPerHost {
+		t.Errorf("%d handshakes, %d of a member", len(p.pending), count("member"))
 	}
-	for range maxGreets {
+	for range maxHandshakes {
 		if !call("member") {
 			t.Fatal("strangers keep a member out")
 		}
 	}
-	if call("stranger") || !call("member") || len(p.greets) != maxGreets {
-		t.Errorf("a stranger replaced a member; %d handshakes", len(p.greets))
+	if call("stranger") || !call("member") || len(p.pending) != maxHandshakes {
+		t.Errorf("a stranger replaced a member; %d handshakes", len(p.pending))
 	}
 }

@@ -11,12 +11,12 @@ import (
 //
 // Test: TestSimulator.
 
-// Shutdown stops Raft. Before and after, it waits up to patience for idle to close, which signals that no proposal is pending.
-func Shutdown(r *raft.Raft, idle <-chan struct{}, patience time.Duration) error {
+// Shutdown stops Raft. Before and after, it waits up to timeout for idle to close, which signals that no proposal is pending.
+func Shutdown(r *raft.Raft, idle <-chan struct{}, timeout time.Duration) error {
 	await := func() {
 		select {
 		case <-idle:
-		case <-time.After(patience):
+		case <-time.After(timeout):
 		}
 	}
 	await()

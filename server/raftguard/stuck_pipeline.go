@@ -23,11 +23,11 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddres
 
 type boundedPipeline struct {
 	raft.AppendPipeline
-	patience time.Duration
+	timeout time.Duration
 }
 
 func (p boundedPipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
-	stuck := time.AfterFunc(p.patience, func() { _ = p.Close() })
+	stuck := time.AfterFunc(p.timeout, func() { _ = p.Close() })
 	defer stuck.Stop()
 	return p.AppendPipeline.AppendEntries(req, resp)
 }

@@ -50,8 +50,8 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 // Run fires alarms and delivers messages until the context ends.
 func Run(ctx context.Context, l Leader) {
 	var done sync.WaitGroup
-	done.Go(func() { newRinger(l).run(ctx) })
-	done.Go(func() { newPostman(l).run(ctx) })
+	done.Go(func() { newScheduler(l).run(ctx) })
+	done.Go(func() { newDispatcher(l).run(ctx) })
 	done.Wait()
 }
 

@@ -26,21 +26,21 @@ func (f *Failed) Error() string { return f.Reason }
 const (
 	// maxDelivery is how long one attempt may take.
 	maxDelivery = 10 * time.Second
-	// atOnce is how many messages are sent at a time, and atOnceHost how many of them to one host.
-	atOnce     = 16
-	atOnceHost = 2
+	// maxSends is how many messages are sent at a time, and maxSendsPerHost how many of them to one host.
+	maxSends        = 16
+	maxSendsPerHost = 2
 	// maxAfter is the longest wait that a target may ask for.
 	maxAfter = 24 * time.Hour
 	// maxReason is how many bytes of an error are kept.
 	maxReason = 200
 )
 
-// pauses is the retry schedule. A message is abandoned if the last retry fails.
-var pauses = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour}
+// retryDelays is the retry schedule. A message is abandoned if the last retry fails.
+var retryDelays = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute, 30 * time.Minute, 2 * time.Hour, 6 * time.Hour, 12 * time.Hour}
 
-// postman delivers the messages in the outbox. Each attempt ends with a command that removes the message or schedules a retry.
+// dispatcher delivers the messages in the outbox. Each attempt ends with a command that removes the message or schedules a retry.
 // Until that is applied, the message is not touched.
-type postman struct {
+type dispatcher struct {
 	Leader
 	mu    sync.Mutex
 	busy  map[uint64]bool // numbers of the messages that are being delivered
@@ -49,11 +49,11 @@ type postman struct {
 	done  sync.WaitGroup
 }
 
-func newPostman(l Leader) *postman {
-	return &postman{Leader: l, busy: map[uint64]bool{}, hosts: map[string]int{}, wake: make(chan struct{}, 1)}
+func newDispatcher(l Leader) *dispatcher {
+	return &dispatcher{Leader: l, busy: map[uint64]bool{}, hosts: map[string]int{}, wake: make(chan struct{}, 1)}
 }
 
-func (p *postman) run(ctx context.Context) {
+func (p *dispatcher) run(ctx context.Context) {
 	defer p.done.Wait()
 	for ctx.Err() == nil {
 		state, newer := p.Replica.Reminders()
@@ -73,7 +73,7 @@ type delivery struct {
 }
 
 // deliver starts sending due messages, up to the concurrency limits. It returns how long to wait for the next message.
-func (p *postman) deliver(ctx context.Context) time.Duration {
+func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 	now, err := p.Now()
 	if err != nil {
 		return retryPause
@@ -87,7 +87,7 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 				pause = min(pause, left)
 				return false
 			}
-			if len(p.busy) == atOnce {
+			if len(p.busy) == maxSends {
 				return false
 			}
 			if p.busy[m.Number] {
@@ -95,7 +95,7 @@ func (p *postman) deliver(ctx context.Context) time.Duration {
 			}
 			t, _ := v.Target(m)
 			d := delivery{message: *m, target: t, host: hostOf(&t)}
-			if p.hosts[d.host] < atOnceHost {
+			if p.hosts[d.host] < maxSendsPerHost {
 				p.busy[m.Number] = true
 				p.hosts[d.host]++
 				starts = append(starts, d)
@@ -121,7 +121,7 @@ func hostOf(t *fsm.Target) string {
 }
 
 // attempt delivers a message and records the outcome.
-func (p *postman) attempt(ctx context.Context, d *delivery) {
+func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	defer func() {
 		p.mu.Lock()
 		delete(p.busy, d.message.Number)
@@ -170,17 +170,17 @@ func outcome(m *fsm.Message, err error, now time.Time) fsm.Delivery {
 	switch {
 	case failed.Gone:
 		out.Result = fsm.TargetOff
-	case failed.Final || m.Tries >= uint64(len(pauses)):
+	case failed.Final || m.Tries >= uint64(len(retryDelays)):
 		out.Result = fsm.GivenUp
 	default:
 		out.Result = fsm.Postponed
-		out.Again = now.Add(max(pauses[m.Tries], min(failed.After, maxAfter))).UnixMilli()
+		out.Again = now.Add(max(retryDelays[m.Tries], min(failed.After, maxAfter))).UnixMilli()
 	}
 	return out
 }
 
 // record proposes the outcome of an attempt until it is applied, or until the leadership ends.
-func (p *postman) record(ctx context.Context, d fsm.Delivery) {
+func (p *dispatcher) record(ctx context.Context, d fsm.Delivery) {
 	for ctx.Err() == nil {
 		applied := make(chan error, 1)
 		p.Propose(fsm.TypeDelivery, "", d.Encode(), func(_ fsm.Result, err error) { applied <- err })

@@ -16,25 +16,25 @@ import (
 const (
 	// maxFire is how many alarms one command fires.
 	maxFire = 1000
-	// firesAtOnce bounds such commands in flight, so that thousands of lists that ring at 9:00 do not delay client writes.
-	firesAtOnce = 32
+	// maxFiresInFlight bounds such commands in flight, so that thousands of lists that ring at 9:00 do not delay client writes.
+	maxFiresInFlight = 32
 	// retryPause is the pause before a failed operation is retried.
 	retryPause = time.Second
 	// clockCheck is how often the clock is read while no alarm is due. The clock may jump, or the machine may sleep.
 	clockCheck = 30 * time.Second
-	// maxStep is how far the clock may jump ahead. After a larger step, nothing rings for settle: a time server may set the
+	// maxStep is how far the clock may jump ahead. After a larger step, nothing rings for jumpPause: a time server may set the
 	// clock back.
-	maxStep = time.Hour
-	settle  = time.Minute
-	// changesAtOnce and changesRead limit how many changes, and how many bytes of them, are read at a time.
-	changesAtOnce = 1000
-	changesRead   = 4 << 20
-	never         = int64(1) << 62
+	maxStep   = time.Hour
+	jumpPause = time.Minute
+	// maxChanges and maxChangeBytes limit how many changes, and how many bytes of them, are read at a time.
+	maxChanges     = 1000
+	maxChangeBytes = 4 << 20
+	never          = int64(1) << 62
 )
 
-// ringer fires alarms when they are due. It tracks the earliest possible alarm of each list. At that time it reads the list and
+// scheduler fires alarms when they are due. It tracks the earliest possible alarm of each list. At that time it reads the list and
 // fires the due alarms through the list's process, so a to-do that was completed earlier does not ring.
-type ringer struct {
+type scheduler struct {
 	Leader
 	epoch, rev uint64 // the state up to which the changes were read
 	clocks     uint64 // see fsm.ReminderState
@@ -42,7 +42,7 @@ type ringer struct {
 	queue      queue
 	fires      int // commands in flight
 
-	step    step
+	jumps   jumpDetector
 	mu      sync.Mutex
 	results []result
 	wake    chan struct{} // holds a token while there are results
@@ -54,7 +54,7 @@ type list struct {
 	zone   string
 	next   int64 // no alarm is due before; Unix ms
 	firing bool  // a command is in flight
-	place  int   // in the queue
+	index  int   // in the queue
 }
 
 // result is the outcome of a command that fires alarms.
@@ -66,23 +66,23 @@ type result struct {
 	err  error
 }
 
-func newRinger(l Leader) *ringer {
-	return &ringer{Leader: l, lists: map[string]*list{}, wake: make(chan struct{}, 1)}
+func newScheduler(l Leader) *scheduler {
+	return &scheduler{Leader: l, lists: map[string]*list{}, wake: make(chan struct{}, 1)}
 }
 
-func (r *ringer) run(ctx context.Context) {
+func (r *scheduler) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		state, newer := r.Replica.Reminders()
 		if err := r.update(&state); err != nil {
 			return // the replica is damaged, and the node stops
 		}
-		r.settleResults()
+		r.handleResults()
 		wait(ctx, r.ring(), newer, r.wake)
 	}
 }
 
 // update reads the changes since its last call.
-func (r *ringer) update(state *fsm.ReminderState) error {
+func (r *scheduler) update(state *fsm.ReminderState) error {
 	sameClocks := state.Clocks == r.clocks
 	r.clocks = state.Clocks
 	if state.Epoch == r.epoch && state.MarkRev <= r.rev && sameClocks {
@@ -90,8 +90,8 @@ func (r *ringer) update(state *fsm.ReminderState) error {
 		return nil
 	}
 	return r.Replica.Read(func(v *fsm.View) {
-		for goesOn := r.epoch == v.Epoch() && sameClocks; goesOn; {
-			changes, upto, ok := v.Changes("", r.rev, changesAtOnce, changesRead)
+		for incremental := r.epoch == v.Epoch() && sameClocks; incremental; {
+			changes, upto, ok := v.Changes("", r.rev, maxChanges, maxChangeBytes)
 			if !ok {
 				break
 			}
@@ -109,9 +109,9 @@ func (r *ringer) update(state *fsm.ReminderState) error {
 }
 
 // readAll schedules all lists, at the beginning of a term and after a restore.
-func (r *ringer) readAll(v *fsm.View) {
+func (r *scheduler) readAll(v *fsm.View) {
 	for _, l := range r.lists {
-		r.plan(l, never)
+		r.schedule(l, never)
 	}
 	for last, more := "", true; more; {
 		var page []todo.List
@@ -125,14 +125,14 @@ func (r *ringer) readAll(v *fsm.View) {
 }
 
 // changed updates the schedule after a change of an entry or a list.
-func (r *ringer) changed(v *fsm.View, it *todo.Item) {
+func (r *scheduler) changed(v *fsm.View, it *todo.Item) {
 	if it.Kind == todo.Ring || it.Entry.ID != 0 && !it.Entry.Rings() && r.sameZone(v, it.List) {
 		return
 	}
 	r.readList(v, it.List, it.Entry.ID)
 }
 
-func (r *ringer) sameZone(v *fsm.View, name string) bool {
+func (r *scheduler) sameZone(v *fsm.View, name string) bool {
 	l := r.lists[name]
 	if l == nil {
 		return true // none of its to-dos rings
@@ -142,7 +142,7 @@ func (r *ringer) sameZone(v *fsm.View, name string) bool {
 }
 
 // readList schedules a list's next alarm. It reads the entry id, or all entries if id is 0.
-func (r *ringer) readList(v *fsm.View, name string, id uint64) {
+func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 	stored, ok := v.List(name)
 	l := r.lists[name]
 	if !ok {
@@ -166,21 +166,21 @@ func (r *ringer) readList(v *fsm.View, name string, id uint64) {
 		return
 	}
 	if l == nil {
-		l = &list{name: strings.Clone(name), next: never, place: -1}
+		l = &list{name: strings.Clone(name), next: never, index: -1}
 		r.lists[l.name] = l
 	}
 	l.zone = strings.Clone(stored.More.Get().TZ)
-	r.plan(l, min(next, l.next))
+	r.schedule(l, min(next, l.next))
 }
 
-// plan schedules the next check of a list.
-func (r *ringer) plan(l *list, next int64) {
+// schedule schedules the next check of a list.
+func (r *scheduler) schedule(l *list, next int64) {
 	l.next = next
 	switch {
-	case l.place >= 0 && next == never:
-		heap.Remove(&r.queue, l.place)
-	case l.place >= 0:
-		heap.Fix(&r.queue, l.place)
+	case l.index >= 0 && next == never:
+		heap.Remove(&r.queue, l.index)
+	case l.index >= 0:
+		heap.Fix(&r.queue, l.index)
 	case next != never:
 		heap.Push(&r.queue, l)
 	}
@@ -190,15 +190,15 @@ func (r *ringer) plan(l *list, next int64) {
 }
 
 // ring fires the due alarms, and returns how long to wait for the next alarm.
-func (r *ringer) ring() time.Duration {
+func (r *scheduler) ring() time.Duration {
 	now, err := r.Now()
 	if err != nil {
 		return retryPause
 	}
-	if left := r.step.settles(now); left > 0 {
+	if left := r.jumps.holdOff(now); left > 0 {
 		return left
 	}
-	for len(r.queue) > 0 && r.fires < firesAtOnce {
+	for len(r.queue) > 0 && r.fires < maxFiresInFlight {
 		l := r.queue[0]
 		if left := time.UnixMilli(l.next).Sub(now); left > 0 {
 			return min(left, clockCheck)
@@ -211,7 +211,7 @@ func (r *ringer) ring() time.Duration {
 }
 
 // fire proposes the alarms of a list that are due. The list leaves the queue until there is a result.
-func (r *ringer) fire(l *list, now time.Time) error {
+func (r *scheduler) fire(l *list, now time.Time) error {
 	out := result{list: l, next: never}
 	f := fsm.Fire{List: l.name}
 	err := r.Replica.Read(func(v *fsm.View) {
@@ -236,7 +236,7 @@ func (r *ringer) fire(l *list, now time.Time) error {
 		return err
 	}
 	if len(f.Alarms) == 0 {
-		r.plan(l, out.next)
+		r.schedule(l, out.next)
 		return nil
 	}
 	if len(f.Alarms) >= maxFire {
@@ -244,7 +244,7 @@ func (r *ringer) fire(l *list, now time.Time) error {
 	}
 	l.firing = true
 	r.fires++
-	r.plan(l, never)
+	r.schedule(l, never)
 	out.sent = f.Alarms
 	r.Propose(fsm.TypeFire, l.name, f.Encode(), func(res fsm.Result, err error) {
 		out.res, out.err = res, err
@@ -259,9 +259,9 @@ func (r *ringer) fire(l *list, now time.Time) error {
 	return nil
 }
 
-// settleResults reschedules the lists whose fire commands have finished. It retries alarms that did not ring because their
+// handleResults reschedules the lists whose fire commands have finished. It retries alarms that did not ring because their
 // entries had changed or the cluster was not ready.
-func (r *ringer) settleResults() {
+func (r *scheduler) handleResults() {
 	r.mu.Lock()
 	results := r.results
 	r.results = nil
@@ -285,21 +285,21 @@ func (r *ringer) settleResults() {
 				r.Metrics.Late.Observe(now.Sub(time.UnixMilli(a.At)).Seconds())
 			}
 		}
-		r.plan(out.list, next)
+		r.schedule(out.list, next)
 	}
 }
 
-// step detects a forward clock jump or a suspended machine.
-type step struct {
+// jumpDetector detects a forward clock jump or a suspended machine.
+type jumpDetector struct {
 	wall, at time.Time // the clock, and the monotonic time when it was read
 	until    time.Time // nothing rings before; monotonic
 }
 
-// settles returns how long to wait until the clock can be trusted.
-func (s *step) settles(now time.Time) time.Duration {
+// holdOff returns how long to wait until the clock can be trusted.
+func (s *jumpDetector) holdOff(now time.Time) time.Duration {
 	at := time.Now()
 	if !s.at.IsZero() && now.Round(0).Sub(s.wall)-at.Sub(s.at) > maxStep {
-		s.until = at.Add(settle)
+		s.until = at.Add(jumpPause)
 	}
 	s.wall, s.at = now.Round(0), at
 	return s.until.Sub(at)
@@ -310,15 +310,15 @@ type queue []*list
 
 func (q queue) Len() int           { return len(q) }
 func (q queue) Less(i, j int) bool { return q[i].next < q[j].next }
-func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i]; q[i].place, q[j].place = i, j }
+func (q queue) Swap(i, j int)      { q[i], q[j] = q[j], q[i]; q[i].index, q[j].index = i, j }
 
 // Push implements heap.Interface.
-func (q *queue) Push(x any) { l := x.(*list); l.place = len(*q); *q = append(*q, l) }
+func (q *queue) Push(x any) { l := x.(*list); l.index = len(*q); *q = append(*q, l) }
 
 // Pop implements heap.Interface.
 func (q *queue) Pop() any {
 	last := len(*q) - 1
 	l := (*q)[last]
-	(*q)[last], *q, l.place = nil, (*q)[:last], -1
+	(*q)[last], *q, l.index = nil, (*q)[:last], -1
 	return l
 }

@@ -7,12 +7,12 @@ import (
 
 // Limits on concurrent handshakes, in total and per host. Members' hosts are exempt from maxPerHost.
 const (
-	maxGreets  = 256
-	maxPerHost = 16
+	maxHandshakes = 256
+	maxPerHost    = 16
 )
 
-// greet is a connection during its handshake.
-type greet struct {
+// pendingConn is a connection during its handshake.
+type pendingConn struct {
 	net.Conn
 	host string
 }
@@ -21,7 +21,7 @@ type greet struct {
 // there is no room for host. A stranger never evicts a caller from a member's host.
 func (p *Port) makeRoom(host string) bool {
 	same, stranger, from := -1, -1, 0
-	for i, g := range p.greets {
+	for i, g := range p.pending {
 		if g.host == host {
 			if from++; same < 0 {
 				same = i
@@ -36,7 +36,7 @@ func (p *Port) makeRoom(host string) bool {
 	switch {
 	case !member && from >= maxPerHost:
 		replace = same
-	case len(p.greets) < maxGreets:
+	case len(p.pending) < maxHandshakes:
 		return true
 	case stranger >= 0:
 		replace = stranger
@@ -45,18 +45,18 @@ func (p *Port) makeRoom(host string) bool {
 	default:
 		return false
 	}
-	p.greets[replace].Close()
-	p.greets = slices.Delete(p.greets, replace, replace+1)
+	p.pending[replace].Close()
+	p.pending = slices.Delete(p.pending, replace, replace+1)
 	return true
 }
 
-// greeted ends the handshake of a connection. peer is the member that called, "" for a stranger.
-func (p *Port) greeted(conn net.Conn, peer string) {
+// endHandshake ends the handshake of a connection. peer is the member that called, "" for a stranger.
+func (p *Port) endHandshake(conn net.Conn, peer string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i, g := range p.greets {
+	for i, g := range p.pending {
 		if g.Conn == conn {
-			p.greets = slices.Delete(p.greets, i, i+1)
+			p.pending = slices.Delete(p.pending, i, i+1)
 			if peer != "" {
 				p.hosts[g.host] = peer
 			}

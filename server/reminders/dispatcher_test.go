@@ -135,10 +135,10 @@ func TestNextLeaderSendsAgain(t *testing.T) {
 	})
 }
 
-// Messages wait while atOnce are being sent, however often new ones arrive.
+// Messages wait while maxSends are being sent, however often new ones arrive.
 func TestDeliveriesAreLimited(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		for i := range atOnce/atOnceHost + 1 {
+		for i := range maxSends/maxSendsPerHost + 1 {
 			c.target(fmt.Sprint("t", i), fmt.Sprintf("https://%d.example", i))
 		}
 		c.lead()
@@ -151,8 +151,8 @@ func TestDeliveriesAreLimited(t *testing.T) {
 		})
 		c.do(add("bob", "a", "2000-01-01", "08:00"), add("bob", "b", "2000-01-01", "08:00"), add("bob", "c", "2000-01-01", "08:01"))
 		time.Sleep(8*time.Hour + 2*time.Minute)
-		if n := len(c.attempts()); n != atOnce {
-			t.Errorf("%d messages are being sent, want %d", n, atOnce)
+		if n := len(c.attempts()); n != maxSends {
+			t.Errorf("%d messages are being sent, want %d", n, maxSends)
 		}
 	})
 }
