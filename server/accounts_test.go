@@ -117,9 +117,7 @@ func TestNewNodeAcceptsOwnerQualifiedLists(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		secret := jointoken.Hash("of all nodes")
-		if _, err := s.start("n1", func(c *Config) { c.Secret = secret }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", func(c *Config) { c.Secret = secret })
 		s.await("a leader", func() bool { return s.leader() != nil })
 		s.signIn("n1", "ann")
 		n2, err := s.start("n2", func(c *Config) { c.Secret, c.Join = secret, []string{"n1:80"} })

@@ -19,9 +19,7 @@ func TestBackup(t *testing.T) {
 		s.group(3)
 		for i := range 5 {
 			for _, id := range s.running() {
-				if _, err := s.add(id, "bob", WriteOptions{Key: ""}); err != nil {
-					t.Fatal(err)
-				}
+				s.mustAdd(id, 1)
 			}
 			for _, id := range s.running() {
 				b, err := s.node(id).Backup(context.Background(), ReadOptions{Level: Linearizable})

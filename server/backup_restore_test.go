@@ -78,9 +78,7 @@ func TestRestore(t *testing.T) {
 			s.crash(id)
 		}
 		for _, id := range s.ids {
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
 		s.check()
 		v, err := s.node(s.named("leader")).Read(context.Background(), ReadOptions{Level: Linearizable})
@@ -118,9 +116,7 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 					s.cutLogs()
 					s.mayDrop(false) // a member that is down may still need it
 				}
-				if _, err := s.start(away, nil); err != nil {
-					t.Fatal(err)
-				}
+				s.mustStart(away, nil)
 				s.check()
 				s.adds(3)
 				s.check()
@@ -208,9 +204,7 @@ func TestRestoreRefuses(t *testing.T) {
 		}
 		for _, node := range s.ids {
 			if s.node(node) == nil {
-				if _, err := s.start(node, nil); err != nil {
-					t.Fatal(err)
-				}
+				s.mustStart(node, nil)
 			}
 		}
 		s.check()
@@ -294,9 +288,7 @@ func restoreAndDie(t *testing.T, step, victim string) {
 	time.Sleep(time.Second)
 	for _, id := range s.ids {
 		if s.node(id) == nil {
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
 	}
 	<-done
@@ -436,9 +428,7 @@ func TestRecoverAppliesPendingRestore(t *testing.T) {
 		if _, err := offline.Recover(s.data("n1"), "n1"); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
 		s.check()
 	})
 }

@@ -128,9 +128,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		}
 		// A restart does not make a backup before it is due.
 		s.crash("n1")
-		if _, err := s.start("n1", set); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", set)
 		time.Sleep(2 * time.Second)
 		if again := names(t, dir); fmt.Sprint(again) != fmt.Sprint(now) {
 			t.Errorf("after the restart there are %v, were %v", again, now)
@@ -151,9 +149,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		if err := os.Rename(filepath.Join(dir, newest), filepath.Join(dir, "."+newest+".tmp")); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.start("n1", set); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", set)
 		time.Sleep(2 * time.Second)
 		if again := names(t, dir); len(again) != len(before) || slices.Contains(again, "."+newest+".tmp") {
 			t.Errorf("after the restart there are %v, were %v", again, before)

@@ -16,9 +16,7 @@ func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 		var log bytes.Buffer
 		s.log = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		for i, id := range []string{"n1", "n2"} {
-			if _, err := s.start(id, func(c *Config) { c.Join, c.BootstrapExpect = []string{"n1:80", "n2:80", "n3:80"}, 3-i }); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, func(c *Config) { c.Join, c.BootstrapExpect = []string{"n1:80", "n2:80", "n3:80"}, 3-i })
 		}
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
@@ -39,12 +37,8 @@ func TestUnreachableMemberIsLogged(t *testing.T) {
 		s := newSim(t)
 		var log bytes.Buffer
 		s.log = slog.New(slog.NewTextHandler(&log, nil))
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := s.start("n2", func(c *Config) { c.Join, c.AdvertiseRaft = []string{"n1:80"}, "nat:70" }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
+		s.mustStart("n2", func(c *Config) { c.Join, c.AdvertiseRaft = []string{"n1:80"}, "nat:70" })
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
 		if strings.Count(log.String(), "nat:70") != 1 || !strings.Contains(log.String(), "connection refused") {

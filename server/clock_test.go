@@ -20,9 +20,7 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 		t.Run(fmt.Sprint(phase), func(t *testing.T) {
 			inBubble(t, 3, func(t *testing.T, s *sim) {
 				ahead := s.named("leader")
-				if _, err := s.add(ahead, "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
+				s.mustAdd(ahead, 1)
 				time.Sleep(time.Second + phase)
 				s.skew[ahead].Store(int64(step))
 				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(5 * time.Millisecond) {
@@ -72,9 +70,7 @@ func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)
-		if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd("n1", 1)
 		g := s.node("n1").group()
 		s.skew["n1"].Store(int64(time.Hour))
 		if _, err := g.timestamp(); kindOf(err) != nodeerr.Clock {

@@ -1,8 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -67,33 +69,16 @@ func (d *fakeDisk) fail(err error) {
 }
 
 // disks is a sim in which disks fail.
-type disks struct {
-	*sim
-	of map[string]*fakeDisk
-}
+type disks struct{ *sim }
 
 // onDisks runs a test with a cluster on fake disks in virtual time.
 func onDisks(t *testing.T, size int, tell func(*disks)) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		d := &disks{sim: s, of: s.disks}
-		for i := range size {
-			id := fmt.Sprintf("n%d", i+1)
-			if _, err := d.start(id, func(c *Config) {
-				if i > 0 {
-					c.Join = []string{"n1:80"}
-				}
-			}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		d.await("all vote", func() bool {
-			l := d.leader()
-			return l != nil && len(voters(l.group().configuration())) == size
-		})
+		d := &disks{newSim(t)}
+		d.group(size)
 		time.Sleep(time.Second) // until all nodes know each other's disk state
 		tell(d)
-		for _, disk := range d.of {
+		for _, disk := range d.disks {
 			disk.answer()
 		}
 	})
@@ -130,13 +115,6 @@ func (d *disks) noneEnded() {
 	}
 }
 
-func (d *disks) mustAdd(id string) {
-	d.t.Helper()
-	if _, err := d.add(id, "bob", WriteOptions{}); err != nil {
-		d.t.Fatalf("add at %s: %v", id, err)
-	}
-}
-
 // mustRefuse adds an entry at a node, which must refuse it as not applied.
 func (d *disks) mustRefuse(id string, kind nodeerr.Kind) {
 	d.t.Helper()
@@ -157,14 +135,10 @@ func (d *disks) mustRead(id string, level Level) {
 
 // other returns a node that is not in but.
 func (d *disks) other(but ...string) string {
-next:
 	for _, id := range d.running() {
-		for _, b := range but {
-			if id == b {
-				continue next
-			}
+		if !slices.Contains(but, id) {
+			return id
 		}
-		return id
 	}
 	d.t.Fatal("no other node")
 	return ""
@@ -175,17 +149,17 @@ func TestStalledLeaderExits(t *testing.T) {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			onDisks(t, size, func(d *disks) {
 				old := d.leader()
-				d.mustAdd(old.id)
-				d.of[old.id].hang()
+				d.mustAdd(old.id, 1)
+				d.disks[old.id].hang()
 				began := time.Now()
 				d.await("the leader to end", func() bool { return old.Err() != nil })
 				if old.Err().Code != nodeerr.ExitStorage {
 					t.Errorf("it ended with %d: %s", old.Err().Code, old.Err().Reason)
 				}
-				d.of[old.id].answer()
+				d.disks[old.id].answer()
 				d.crash(old.id)
 				d.await("another leader", func() bool { return d.leader() != nil })
-				d.mustAdd(d.leader().id)
+				d.mustAdd(d.leader().id, 1)
 				if took := time.Since(began); took < 3*time.Second || took > 6*time.Second {
 					t.Errorf("the stall cost %v, want 3 to 6 s", took)
 				}
@@ -201,11 +175,11 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 	for _, apart := range []time.Duration{0, 150 * time.Millisecond, 400 * time.Millisecond} {
 		onDisks(t, 3, func(d *disks) {
 			leader := d.leader().id
-			d.of[leader].hang() // it may notice first
+			d.disks[leader].hang() // it may notice first
 			time.Sleep(apart)
-			for _, disk := range d.of {
+			for _, disk := range d.disks {
 				disk.mu.Lock()
-				disk.hung = cmpOr(disk.hung, make(chan struct{}))
+				disk.hung = cmp.Or(disk.hung, make(chan struct{}))
 				disk.mu.Unlock()
 			}
 			for _, id := range d.running() {
@@ -220,24 +194,17 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 				d.mustRefuse(id, nodeerr.DiskStalled)
 				d.mustRead(id, Stale)
 			}
-			for _, disk := range d.of {
+			for _, disk := range d.disks {
 				disk.answer()
 			}
 			for _, id := range d.running() {
 				d.awaitState(id, diskmeter.OK)
 			}
-			d.mustAdd(leader)
+			d.mustAdd(leader, 1)
 			d.noneEnded()
 			d.check()
 		})
 	}
-}
-
-func cmpOr(a, b chan struct{}) chan struct{} {
-	if a != nil {
-		return a
-	}
-	return b
 }
 
 // In a cluster of two the other node is no majority, so the leader waits.
@@ -245,14 +212,14 @@ func TestStalledLeaderOfTwoWaits(t *testing.T) {
 	for _, size := range []int{1, 2} {
 		onDisks(t, size, func(d *disks) {
 			leader := d.leader()
-			d.of[leader.id].hang()
+			d.disks[leader.id].hang()
 			d.awaitState(leader.id, diskmeter.Stalled)
 			time.Sleep(time.Minute)
 			d.noneEnded()
 			d.mustRefuse(leader.id, nodeerr.DiskStalled)
-			d.of[leader.id].answer()
+			d.disks[leader.id].answer()
 			d.awaitState(leader.id, diskmeter.OK)
-			d.mustAdd(leader.id)
+			d.mustAdd(leader.id, 1)
 			d.check()
 		})
 	}
@@ -264,20 +231,20 @@ func TestStalledFollowerWaits(t *testing.T) {
 		slow := d.other(leader)
 		third := d.other(leader, slow)
 		since := d.node(third).LastEvent()
-		d.of[slow].hang()
+		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
 		d.seen(third, slow, diskmeter.Stalled)
 		d.mustRefuse(slow, nodeerr.DiskStalled)
-		d.mustAdd(third)
+		d.mustAdd(third, 1)
 		if d.node(slow).Ready() == nil || d.node(third).Ready() != nil {
 			t.Error("the wrong node calls itself ready")
 		}
 		time.Sleep(time.Minute)
 		d.noneEnded()
-		d.of[slow].answer()
+		d.disks[slow].answer()
 		d.seen(third, slow, diskmeter.OK)
 		d.awaitState(slow, diskmeter.OK)
-		d.mustAdd(slow)
+		d.mustAdd(slow, 1)
 		got, err := d.node(third).Events(context.Background(), since)
 		if err != nil || len(got) != 2 || got[0].Type != "disk_stalled" || got[1].Type != "disk_ok" || got[0].Node != slow {
 			t.Errorf("events %+v, %v", got, err)
@@ -291,18 +258,18 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		leader := d.leader()
 		slow := d.other(leader.id)
-		d.of[slow].hang()
+		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
-		d.of[leader.id].hang()
+		d.disks[leader.id].hang()
 		d.awaitState(leader.id, diskmeter.Stalled)
 		time.Sleep(time.Minute)
 		d.noneEnded()
-		d.of[slow].answer() // now two disks are healthy
+		d.disks[slow].answer() // now two disks are healthy
 		d.await("the leader to end", func() bool { return leader.Err() != nil })
-		d.of[leader.id].answer()
+		d.disks[leader.id].answer()
 		d.crash(leader.id)
 		d.await("another leader", func() bool { return d.leader() != nil })
-		d.mustAdd(slow)
+		d.mustAdd(slow, 1)
 		d.check()
 	})
 }
@@ -310,7 +277,7 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 func TestFailedDiskProbeStopsNode(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		broken := d.other(d.leader().id)
-		d.of[broken].fail(syscall.EIO)
+		d.disks[broken].fail(syscall.EIO)
 		d.await("the node to end", func() bool { return d.node(broken).Err() != nil })
 		if code := d.node(broken).Err().Code; code != nodeerr.ExitStorage {
 			t.Errorf("it ended with %d", code)
@@ -324,9 +291,9 @@ func TestSlowDisk(t *testing.T) {
 		leader := d.leader().id
 		slow := d.other(leader)
 		set := func(took time.Duration) {
-			d.of[slow].mu.Lock()
-			defer d.of[slow].mu.Unlock()
-			d.of[slow].slow = took
+			d.disks[slow].mu.Lock()
+			defer d.disks[slow].mu.Unlock()
+			d.disks[slow].slow = took
 		}
 		set(2 * diskmeter.SlowWrite)
 		time.Sleep(2 * diskmeter.SlowWrite)
@@ -337,7 +304,7 @@ func TestSlowDisk(t *testing.T) {
 		}
 		set(2 * diskmeter.SlowWrite)
 		d.seen(leader, slow, diskmeter.Slow)
-		d.mustAdd(slow)
+		d.mustAdd(slow, 1)
 		set(0)
 		d.seen(leader, slow, diskmeter.OK)
 		d.noneEnded()
@@ -348,16 +315,16 @@ func TestSlowDisk(t *testing.T) {
 func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
 		for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
-			for _, disk := range d.of {
+			for _, disk := range d.disks {
 				disk.fail(err)
 			}
 			time.Sleep(2 * diskmeter.StallTicks * diskmeter.TickEvery)
-			for id := range d.of {
+			for id := range d.disks {
 				d.awaitState(id, diskmeter.OK)
 			}
 		}
 		d.noneEnded()
-		d.mustAdd("n1")
+		d.mustAdd("n1", 1)
 	})
 }
 
@@ -366,10 +333,10 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 		old := d.leader().id
 		full := d.other(old) // a second node with a full disk
 		roomy := d.other(old, full)
-		d.of[full].free.Store(1 << 20)
+		d.disks[full].free.Store(1 << 20)
 		d.seen(old, full, diskmeter.Low)
-		d.mustAdd(old) // two of three have room
-		d.of[old].free.Store(1 << 20)
+		d.mustAdd(old, 1) // two of three have room
+		d.disks[old].free.Store(1 << 20)
 		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
 		d.seen(roomy, old, diskmeter.Low)
 		d.await("the leader to know that too few have room", func() bool { return d.leader().group().disk.full.Load() })
@@ -380,9 +347,9 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 				t.Errorf("%s is not ready: %v", id, err)
 			}
 		}
-		d.of[full].free.Store(plenty)
+		d.disks[full].free.Store(plenty)
 		d.await("writes to be back", func() bool { _, err := d.add(roomy, "bob", WriteOptions{}); return err == nil })
-		d.mustAdd(old)
+		d.mustAdd(old, 1)
 		if l := d.leader().id; l != roomy {
 			t.Errorf("%s leads, which has no room", l)
 		}
@@ -394,9 +361,9 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 // All disks are full: the leader keeps leading, everything except writes works, and no node exits.
 func TestAllDisksFull(t *testing.T) {
 	onDisks(t, 3, func(d *disks) {
-		d.mustAdd("n1")
+		d.mustAdd("n1", 1)
 		leader := d.leader().id
-		for _, disk := range d.of {
+		for _, disk := range d.disks {
 			disk.free.Store(0)
 		}
 		d.await("writes to be refused", func() bool { return d.leader() != nil && d.leader().group().disk.full.Load() })
@@ -413,22 +380,16 @@ func TestAllDisksFull(t *testing.T) {
 		if err := d.node(leader).Transfer(context.Background(), d.other(d.leader().id)); err != nil {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
-		if err := d.leaderNow().group().raft.Snapshot().Error(); err != nil {
+		if err := d.node(d.named("leader")).group().raft.Snapshot().Error(); err != nil {
 			t.Errorf("the log could not be cut: %v", err)
 		}
-		for _, disk := range d.of {
+		for _, disk := range d.disks {
 			disk.free.Store(plenty)
 		}
 		d.await("writes to be back", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
 		d.noneEnded()
 		d.check()
 	})
-}
-
-func (d *disks) leaderNow() *Node {
-	d.t.Helper()
-	d.await("a leader", func() bool { return d.leader() != nil })
-	return d.leader()
 }
 
 // A dead node does not count as one with a full disk.
@@ -440,8 +401,8 @@ func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 		d.crash(dead)
 		d.await("the leader to know", func() bool { p, _ := d.node(leader).group().peers.state(dead); return p.down })
 		d.seen(leader, dead, "")
-		d.mustAdd(last)
-		d.of[last].free.Store(0)
+		d.mustAdd(last, 1)
+		d.disks[last].free.Store(0)
 		d.await("writes to be refused", func() bool { return d.node(leader).group().disk.full.Load() })
 		d.mustRefuse(last, nodeerr.DiskFull)
 		d.crash(last)
@@ -450,10 +411,8 @@ func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 			t.Errorf("without a majority: %v", err)
 		}
 		for _, id := range []string{dead, last} {
-			d.of[id].free.Store(plenty)
-			if _, err := d.start(id, func(c *Config) { c.disk = d.of[id] }); err != nil {
-				t.Fatal(err)
-			}
+			d.disks[id].free.Store(plenty)
+			d.mustStart(id, nil)
 		}
 		d.await("writes to be back", func() bool { _, err := d.add(leader, "bob", WriteOptions{}); return err == nil })
 		d.check()

@@ -99,10 +99,7 @@ func newSpoilable(t *testing.T, size int, every time.Duration) *spoilable {
 	for i := range size {
 		s.begin(fmt.Sprintf("n%d", i+1))
 	}
-	s.await("all vote", func() bool {
-		l := s.leader()
-		return l != nil && len(voters(l.group().configuration())) == size && l.group().unchanging()
-	})
+	s.awaitVoters(size)
 	return s
 }
 
@@ -156,11 +153,7 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+run, 2))
 			every := time.Duration(1+r.IntN(30)) * time.Second
 			s := newSpoilable(t, 3+2*r.IntN(2), every)
-			for range r.IntN(10) {
-				if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			s.fill(r.IntN(10))
 			s.agreedAfter("n1", 0)
 			wrong := fmt.Sprintf("n%d", 1+r.IntN(len(s.ids)))
 			kind := r.IntN(len(wrongs))

@@ -127,9 +127,7 @@ func TestFailoverTime(t *testing.T) {
 						s.crash(old)
 						longest = max(longest, s.acknowledged(s.running()[0]))
 						time.Sleep(50 * time.Millisecond)
-						if _, err := s.start(old, nil); err != nil {
-							t.Fatal(err)
-						}
+						s.mustStart(old, nil)
 						s.await("the old leader follows", func() bool { return s.node(old).Ready() == nil })
 						time.Sleep(2 * pingEvery)
 					}
@@ -187,9 +185,7 @@ func TestFailoverConcurrentElections(t *testing.T) {
 						t.Errorf("a write took %s", took)
 					}
 					if dead {
-						if _, err := s.start(old, nil); err != nil {
-							t.Fatal(err)
-						}
+						s.mustStart(old, nil)
 					}
 					time.Sleep(2 * pingEvery)
 				}
@@ -211,9 +207,7 @@ func TestFailoverLeaderRestarted(t *testing.T) {
 					old := s.named("leader")
 					at := s.followers()[0]
 					s.crash(old)
-					if _, err := s.start(old, nil); err != nil {
-						t.Fatal(err)
-					}
+					s.mustStart(old, nil)
 					if took := s.acknowledged(at); took > 2*rankPause {
 						t.Errorf("a write took %s after the leader was restarted", took)
 					}
@@ -238,9 +232,7 @@ func TestFailoverListenerGone(t *testing.T) {
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l.id != old })
 		stop()
 		s.crash(old) // nobody reaches it
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 	})
 }
 
@@ -274,9 +266,7 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 			t.Errorf("%s leads alone", s.leader().id)
 		}
 		s.net.heal()
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 	})
 }
 
@@ -297,16 +287,12 @@ func TestFailoverThreeOfFive(t *testing.T) {
 		if s.leader() != nil {
 			t.Errorf("%s leads two of five", s.leader().id)
 		}
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 		if took := s.acknowledged(ids[3]); took > 5*time.Second {
 			t.Errorf("with three of five alive again a write took %s", took)
 		}
 		for _, id := range ids[:2] {
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
 	})
 }
@@ -326,9 +312,7 @@ func TestFailoverFollowerDead(t *testing.T) {
 				t.Errorf("%s saw go down: %q", id, down)
 			}
 		}
-		if _, err := s.start(dead, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(dead, nil)
 	})
 }
 
@@ -337,7 +321,10 @@ func TestFailoverNonvoter(t *testing.T) {
 	inBubble(t, 4, func(t *testing.T, s *sim) {
 		s.await("n1 leads", func() bool {
 			l := s.leader()
-			return l != nil && (l.id == "n1" || l.Transfer(context.Background(), "n1") == nil && false)
+			if l != nil && l.id != "n1" {
+				_ = l.Transfer(context.Background(), "n1") // retried until it works
+			}
+			return l != nil && l.id == "n1"
 		})
 		leader, plain := s.node("n1").group(), s.node("n4").group()
 		isPlain := func() bool {
@@ -359,9 +346,7 @@ func TestFailoverNonvoter(t *testing.T) {
 		if took := s.acknowledged("n4"); took > 2*rankPause {
 			t.Errorf("a write took %s", took)
 		}
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
 	})
 }
 

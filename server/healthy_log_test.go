@@ -31,9 +31,7 @@ func TestHealthyNodesLogNoWarnings(t *testing.T) {
 			}
 			s.group(size)
 			for _, id := range s.ids {
-				if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
+				s.mustAdd(id, 1)
 			}
 			s.settle()
 			for _, id := range s.ids { // as SIGTERM does, one after the other

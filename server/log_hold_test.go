@@ -26,11 +26,7 @@ func slowReplicas(t *testing.T) (s *sim, away string, stop func()) {
 	s.group(3)
 	away = s.followers()[0]
 	s.crash(away)
-	for range 500 {
-		if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.fill(500)
 	s.await("the log to be cut", func() bool { return first(s.leader().group().logs.FirstIndex()) > 300 })
 	return s, away, s.load(4)
 }

@@ -20,15 +20,9 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 		s.set = func(c *Config) { c.SnapshotEntries = most - simTrailing }
 		s.keepLittle()
 		for round := range most/each + 5 {
-			if _, err := s.start("n1", nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart("n1", nil)
 			s.acknowledged("n1")
-			for range each {
-				if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			s.mustAdd("n1", each)
 			time.Sleep(2 * compactEvery)
 			logs := s.node("n1").group().logs
 			first, _ := logs.FirstIndex()
@@ -41,9 +35,7 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 			}
 			s.crash("n1")
 		}
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
 		s.check()
 	})
 }

@@ -73,9 +73,7 @@ func TestMembersLearnAddressesFromPeers(t *testing.T) {
 		}
 		s.move(map[string]string{"n2": "x2", "n3": "x3", "n4": "x4", "n5": "x5"})
 		for _, id := range s.ids {
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
 		s.await("each to reach all others", func() bool {
 			return !slices.ContainsFunc(s.ids, func(id string) bool {

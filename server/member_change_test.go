@@ -183,9 +183,7 @@ func TestStopDuringLeadershipTransfer(t *testing.T) {
 			case <-time.After(time.Minute):
 				t.Fatal("a transfer has no end")
 			}
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
 		s.check()
 	})
@@ -201,20 +199,13 @@ func TestBootstrapExpect(t *testing.T) {
 			t.Run(fmt.Sprint(i, " ", how), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s := newSim(t)
-					start := func(id string, set func(*Config)) {
-						if _, err := s.start(id, set); err != nil {
-							t.Fatal(err)
-						}
-					}
 					if how == "has a group" {
-						start(order[0], nil)
-						if _, err := s.add(order[0], "bob", WriteOptions{}); err != nil {
-							t.Fatal(err)
-						}
+						s.mustStart(order[0], nil)
+						s.mustAdd(order[0], 1)
 						s.crash(order[0])
 					}
 					for _, id := range order[:2] {
-						start(id, expect)
+						s.mustStart(id, expect)
 						time.Sleep(300 * time.Millisecond)
 					}
 					if how != "has a group" && slices.ContainsFunc(order[:2], func(id string) bool { return s.node(id).group() != nil }) {
@@ -222,16 +213,13 @@ func TestBootstrapExpect(t *testing.T) {
 					}
 					if how == "restarted" {
 						s.crash(order[1])
-						start(order[2], expect)
+						s.mustStart(order[2], expect)
 						time.Sleep(time.Second)
-						start(order[1], expect)
+						s.mustStart(order[1], expect)
 					} else {
-						start(order[2], expect)
+						s.mustStart(order[2], expect)
 					}
-					s.await("three voters", func() bool {
-						l := s.leader()
-						return l != nil && len(voters(l.group().configuration())) == 3
-					})
+					s.awaitVoters(3)
 					for _, id := range s.ids {
 						s.await(id+" in the group", func() bool { return s.node(id).clusterName() == s.leader().clusterName() })
 						if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
@@ -252,9 +240,7 @@ func TestJoinGroup(t *testing.T) {
 		s := newSim(t)
 		ctx := context.Background()
 		for _, id := range []string{"n1", "n2", "n3", "n4"} {
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 			s.await("a group of one", func() bool { return s.node(id).Ready() == nil && s.node(id).group().leadership.Load() != nil })
 		}
 		for id, addr := range map[string]string{"n1": "n1:80", "n2": "n9:80"} {
@@ -274,9 +260,7 @@ func TestJoinGroup(t *testing.T) {
 		}
 		refused(t, s)
 		resumed(t, s)
-		if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd("n1", 1)
 		s.check()
 	})
 }

@@ -44,9 +44,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 		if err := f.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
 		if took := s.acknowledged("n1"); took > time.Second {
 			t.Errorf("a write took %s", took)
 		}
@@ -82,9 +80,7 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 		joined := make(chan error)
 		go func() { joined <- s.node("n2").JoinGroup(context.Background(), "n1:80") }()
 		<-asked
-		if _, err := s.start("n3", func(c *Config) { c.Join = []string{"n2:80"} }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n3", func(c *Config) { c.Join = []string{"n2:80"} })
 		s.await("n3 is in", func() bool { return s.node("n3").clusterName() != "" })
 		close(answer)
 		if err := <-joined; kindOf(err) != nodeerr.Conflict {

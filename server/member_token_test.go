@@ -52,7 +52,7 @@ func TestJoinByToken(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		s.await("three voters", func() bool { l := s.leader(); return l != nil && len(voters(l.group().configuration())) == 3 })
+		s.awaitVoters(3)
 		s.mustAdd("n3", 3)
 		s.settle()
 		n4 := s.alone("n4")
@@ -108,7 +108,7 @@ func TestReplaceByToken(t *testing.T) {
 		if err := fresh.JoinGroup(t.Context(), token); err != nil {
 			t.Fatal(err)
 		}
-		s.await("three voters", func() bool { l := s.leader(); return l != nil && len(voters(l.group().configuration())) == 3 })
+		s.awaitVoters(3)
 		s.mustAdd("n3", 3)
 		s.check()
 

@@ -274,9 +274,7 @@ func (a *answers) atAFollower() {
 func (a *answers) restart(id string) {
 	a.t.Helper()
 	a.crash(id)
-	if _, err := a.start(id, nil); err != nil {
-		a.t.Fatal(err)
-	}
+	a.mustStart(id, nil)
 	a.await(id+" is ready", func() bool { return a.node(id).Ready() == nil })
 }
 
@@ -329,9 +327,7 @@ func (a *answers) ofTheGroup() {
 	<-term.changing
 	a.await("it ends", func() bool { return a.node(out).Err() != nil })
 	a.crash(out)
-	if _, err := a.start("n9", func(c *Config) { c.Join = []string{leader.id + ":80"} }); err != nil {
-		a.t.Fatal(err)
-	}
+	a.mustStart("n9", func(c *Config) { c.Join = []string{leader.id + ":80"} })
 	a.write("n9", nodeerr.Joining, nodeerr.NotApplied, "belongs to no cluster yet")
 	a.await("three voters", func() bool { return len(voters(a.leader().group().configuration())) == 3 })
 	n8, err := a.start("n8", nil) // a cluster of one

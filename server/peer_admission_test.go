@@ -37,15 +37,6 @@ func (s *sim) startCopy(id, data string) *Node {
 	return n
 }
 
-func (s *sim) mustAdd(id string, times int) {
-	s.t.Helper()
-	for range times {
-		if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-			s.t.Fatalf("a write at %s: %v", id, err)
-		}
-	}
-}
-
 // ends waits until a node has exited because its folder is refused.
 func (s *sim) ends(n *Node, within time.Duration) {
 	s.t.Helper()
@@ -102,14 +93,10 @@ func TestCopyDoesNotVote(t *testing.T) {
 		if l := s.leader(); l != nil || n.group().leadership.Load() != nil {
 			t.Error("a node and its copy elected a leader")
 		}
-		if _, err := s.start(ids[1], nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(ids[1], nil)
 		s.ends(n, 2*duplicateFor)
 		s.mustAdd(ids[1], 3)
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 		s.check()
 	})
 }
@@ -125,9 +112,7 @@ func TestOldCopyAndMovedFolder(t *testing.T) {
 		s.settle()
 		s.crash(id)
 		old := s.copyOf(id)
-		if _, err := s.start(id, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(id, nil)
 		s.mustAdd(id, 20)
 		s.settle()
 		time.Sleep(time.Second)
@@ -197,9 +182,7 @@ func TestCopyRightAfterARestart(t *testing.T) {
 			s.crash(id)
 			data := s.copyOf(id)
 			time.Sleep(pingEvery + 10*time.Millisecond) // the next ping is not due soon
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 			time.Sleep(time.Duration(round) * 20 * time.Millisecond)
 			n := s.startCopy(id, data)
 			s.ends(n, 3*duplicateFor)

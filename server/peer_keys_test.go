@@ -107,18 +107,14 @@ func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 		s.group(3)
 		s.crash("n3")
 		for _, id := range []string{"n4", "n5"} {
-			if _, err := s.start(id, func(c *Config) { c.Join = []string{"n1:80"} }); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, func(c *Config) { c.Join = []string{"n1:80"} })
 		}
 		s.await("n5 to vote", func() bool { return len(voters(s.leader().group().configuration())) == 5 })
 		if err := s.leader().Transfer(t.Context(), "n5"); err != nil {
 			t.Fatal(err)
 		}
 		s.mustAdd("n4", 3)
-		if _, err := s.start("n3", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n3", nil)
 		began := time.Now()
 		s.await("n3 to follow n5", func() bool { return s.engine("n3").leaderID() == "n5" })
 		if took := time.Since(began); took > time.Second {
@@ -140,9 +136,7 @@ func TestClusterRestartsAfterYears(t *testing.T) {
 			}
 			time.Sleep(400 * 24 * time.Hour)
 			for _, id := range []string{"n1", "n2", "n3"} {
-				if _, err := s.start(id, nil); err != nil {
-					t.Fatal(err)
-				}
+				s.mustStart(id, nil)
 			}
 			s.await("a leader", func() bool { return s.leader() != nil })
 			s.mustAdd("n2", 1)
@@ -176,9 +170,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 			if alone {
 				s.net.cutOff(away+":70", others)
 			}
-			if _, err := s.start(away, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(away, nil)
 			if alone {
 				if got := s.call(away, key, self); got != peer.Welcome {
 					t.Errorf("without the others: reason %d", got)
@@ -214,9 +206,7 @@ func TestUnappliedRemovalIsEnforced(t *testing.T) {
 		for _, id := range s.running() {
 			s.crash(id)
 		}
-		if _, err := s.start(leader, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(leader, nil)
 		if m, _, err := s.engine(leader).replica.Member(gone); err != nil || m.Status == fsm.Removed {
 			t.Fatalf("it has applied the removal: %+v, %v", m, err)
 		}
@@ -243,9 +233,7 @@ func TestRemovedNodeExitsWithoutItsFormerVoters(t *testing.T) {
 			s.crash(other)
 			if restart {
 				s.crash(away)
-				if _, err := s.start(away, nil); err != nil {
-					t.Fatal(err)
-				}
+				s.mustStart(away, nil)
 			}
 			s.net.heal()
 			s.await(away+" to end", func() bool { return s.node(away).Err() != nil })

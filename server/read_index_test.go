@@ -175,11 +175,7 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 		}
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l.id != old })
 		fresh := s.leader()
-		for range 20 {
-			if _, err := s.add(fresh.id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		s.mustAdd(fresh.id, 20)
 		stuck.Wait()
 		s.await("the old leader steps down", func() bool { return g.raft.State() != raft.Leader })
 		last, committed := g.raft.LastIndex(), g.raft.CommitIndex()
@@ -267,9 +263,7 @@ func TestCatchUpStaysFastUnderLoad(t *testing.T) {
 		leader, id := s.leader(), s.followers()[0]
 		g, term := s.node(id).group(), leader.group().raft.CurrentTerm()
 		write := func() {
-			if _, err := s.add(leader.id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAdd(leader.id, 1)
 		}
 		write()
 		for range 20 {

@@ -29,11 +29,7 @@ func survivors(t *testing.T) (s *sim, best string) {
 	s = newSim(t)
 	s.group(3)
 	for _, id := range s.ids {
-		for range 20 {
-			if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		s.mustAdd(id, 20)
 	}
 	s.settle()
 	best = s.named("leader")
@@ -103,14 +99,9 @@ func TestRecover(t *testing.T) {
 			if done, err := offline.RecoverJoin(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
 				t.Fatalf("%+v, %v", done, err)
 			}
-			if _, err := s.start(id, nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart(id, nil)
 		}
-		s.await("three voters", func() bool {
-			l := s.leader()
-			return l != nil && len(voters(l.group().configuration())) == 3
-		})
+		s.awaitVoters(3)
 		for _, id := range s.ids {
 			s.acknowledged(id)
 		}
@@ -122,9 +113,7 @@ func TestRecover(t *testing.T) {
 func oldGroupComesBack(t *testing.T, s *sim, best, old string) {
 	rest := s.others(best)
 	for _, id := range rest {
-		if _, err := s.start(id, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(id, nil)
 	}
 	theirs := func() *Node {
 		for _, id := range rest {
@@ -216,9 +205,7 @@ func TestRecoverRefusals(t *testing.T) {
 				t.Errorf("%s: before\n%s\nafter\n%s", c.name, before, after)
 			}
 		}
-		if _, err := s.start(best, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(best, nil)
 		for _, call := range []func() error{
 			func() error { _, err := offline.Inspect(s.data(best), best); return err },
 			func() error { _, err := offline.Recover(s.data(best), best); return err },
@@ -418,9 +405,7 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		copyTree(t, s.data(id), data)
 		if target != "" { // it joins a cluster that does not have its data
 			s.acked = nil
-			if _, err := s.start("n9", nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart("n9", nil)
 			s.acknowledged("n9")
 		}
 		n, err := s.start(id, nil)

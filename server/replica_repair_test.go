@@ -3,7 +3,6 @@ package server
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -20,19 +19,8 @@ import (
 func decaying(t *testing.T, size int) *sim {
 	s := newSim(t)
 	s.scan = 2 * time.Second
-	for i := range size {
-		if _, err := s.start(fmt.Sprintf("n%d", i+1), shortLog(func(c *Config) {
-			if i > 0 {
-				c.Join = []string{"n1:80"}
-			}
-		})); err != nil {
-			t.Fatal(err)
-		}
-	}
-	s.await("all vote", func() bool {
-		l := s.leader()
-		return l != nil && len(voters(l.group().configuration())) == size && l.group().unchanging()
-	})
+	s.set = func(c *Config) { c.SnapshotEntries, c.TrailingLogs = 20, 10 }
+	s.group(size)
 	s.fill(60)
 	for _, id := range s.ids {
 		s.await("the log of "+id+" to be cut", func() bool { return first(s.node(id).group().logs.FirstIndex()) > 1 })
@@ -41,22 +29,11 @@ func decaying(t *testing.T, size int) *sim {
 	return s
 }
 
-func shortLog(set func(*Config)) func(*Config) {
-	return func(c *Config) {
-		c.SnapshotEntries, c.TrailingLogs = 20, 10
-		if set != nil {
-			set(c)
-		}
-	}
-}
-
 // fill adds entries until n are acknowledged.
 func (s *sim) fill(n int) {
 	s.t.Helper()
 	for range n {
-		if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-			s.t.Fatal(err)
-		}
+		s.mustAdd(s.named("leader"), 1)
 	}
 }
 
@@ -106,13 +83,11 @@ func TestDamagedReplicaIsReplaced(t *testing.T) {
 			what := r.IntN(4)
 			damage(t, r, what, s.replicaOf(id))
 			for range r.IntN(3) {
-				if _, err := s.start(id, shortLog(nil)); err != nil {
-					t.Fatal(err)
-				}
+				s.mustStart(id, nil)
 				time.Sleep(time.Duration(r.IntN(5000)) * time.Microsecond)
 				s.crash(id)
 			}
-			n, err := s.start(id, shortLog(nil))
+			n, err := s.start(id, nil)
 			if err != nil {
 				t.Fatalf("seed %d, damage %d: %v", seed+run, what, err)
 			}
@@ -175,7 +150,7 @@ func TestScrubDetectsCorruption(t *testing.T) {
 				}
 				s.crash(id)
 				s.fill(5)
-				n, err := s.start(id, shortLog(nil))
+				n, err := s.start(id, nil)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -202,9 +177,7 @@ func TestRepairKeepsCommittedEntries(t *testing.T) {
 		s.crash(holds)
 		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaOf(holds))
 		s.net.heal()
-		if _, err := s.start(holds, shortLog(nil)); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(holds, nil)
 		s.await("a leader", func() bool { return s.leader() != nil })
 		s.check()
 	})

@@ -158,5 +158,3 @@ func (w *world) late(id string) {
 	}
 	w.settleWrite(8, call, floor, id, cmd.Ops, got.res, got.err)
 }
-
-// fail makes all writes to the replica of a node fail. The node must exit, and restarts with a good disk.

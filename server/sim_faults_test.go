@@ -260,6 +260,7 @@ func (w *world) split() {
 	}
 }
 
+// fail makes all writes to the replica of a node fail. The node must exit, and restarts with a good disk.
 func (w *world) fail(id string) {
 	n := w.node(id)
 	if n == nil || n.group() == nil || w.broken[id] {

@@ -150,6 +150,14 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 	return n, nil
 }
 
+// mustStart starts or restarts a node, and fails the test if it cannot.
+func (s *sim) mustStart(id string, set func(*Config)) {
+	s.t.Helper()
+	if _, err := s.start(id, set); err != nil {
+		s.t.Fatalf("start %s: %v", id, err)
+	}
+}
+
 func (s *sim) dialFrom(from string) func(context.Context, string) (net.Conn, error) {
 	return func(ctx context.Context, addr string) (net.Conn, error) { return s.net.dial(ctx, from, addr) }
 }
@@ -179,9 +187,15 @@ func (s *sim) group(size int) {
 			s.t.Fatal(err)
 		}
 	}
-	s.await("all vote", func() bool {
+	s.awaitVoters(size)
+}
+
+// awaitVoters waits until the leader has a committed configuration with n voters.
+func (s *sim) awaitVoters(n int) {
+	s.t.Helper()
+	s.await(fmt.Sprint(n, " voters"), func() bool {
 		l := s.leader()
-		return l != nil && len(voters(l.group().configuration())) == size && l.group().unchanging()
+		return l != nil && len(voters(l.group().configuration())) == n && l.group().unchanging()
 	})
 }
 
@@ -317,6 +331,16 @@ func (s *sim) add(id, list string, opt WriteOptions) (fsm.Result, error) {
 		s.unknown = append(s.unknown, title)
 	}
 	return res, err
+}
+
+// mustAdd adds entries at a node, and fails the test on an error.
+func (s *sim) mustAdd(id string, times int) {
+	s.t.Helper()
+	for range times {
+		if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
+			s.t.Fatalf("add at %s: %v", id, err)
+		}
+	}
 }
 
 func addCommand(list, title string) todo.Command {

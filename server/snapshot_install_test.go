@@ -50,11 +50,7 @@ func (s *sim) cutOffLeader() (old string) {
 		t.Fatal(err)
 	}
 	at := s.named("leader")
-	for range simTrailing + 50 {
-		if _, err := s.add(at, "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.mustAdd(at, simTrailing+50)
 	if err := s.node(at).group().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
@@ -87,11 +83,7 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 		g := n.group()
 		s.await("another engine", func() bool { return n.group() != nil && n.group() != g })
 		s.check()
-		for range 50 {
-			if _, err := s.add(old, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		s.mustAdd(old, 50)
 		time.Sleep(10 * time.Second)
 		s.check()
 		if count := s.leader().group().snapshotsSent.count(old); count < 1 || count > 2 {
@@ -101,9 +93,7 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 			t.Error("that is no loop")
 		}
 		s.crash(old) // its files must be intact too
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 		s.check()
 	})
 }
@@ -154,9 +144,7 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 		if count := g.snapshotsSent.count(down); count != 0 || s.told(events.SnapshotLoop, down) != 0 {
 			t.Errorf("%d replicas count as sent", count)
 		}
-		if _, err := s.start(down, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(down, nil)
 		s.check()
 	})
 }
@@ -165,9 +153,7 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 func TestSnapshotLoopIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, old := cutOffLeader(t)
-		if _, err := s.start(old, func(c *Config) { c.keepStuck = true }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		g := s.leader().group()
 		s.await("the loop to be told", func() bool { return s.told(events.SnapshotLoop, old) > 0 })
 		s.await("the loop to continue", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
@@ -178,9 +164,7 @@ func TestSnapshotLoopIsReported(t *testing.T) {
 			t.Errorf("told %d times within %s", told, loopWithin)
 		}
 		s.crash(old) // a restart ends the loop
-		if _, err := s.start(old, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, nil)
 		s.check()
 		for _, id := range s.running() {
 			s.crash(id)
@@ -210,16 +194,12 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 			}
 		}
 		old = s.cutOffLeader()
-		if _, err := s.start(old, func(c *Config) { c.keepStuck = true }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		n := s.leader()
 		sendings := &n.group().snapshotsSent
 		s.await("the loop", func() bool {
 			began := time.Now()
-			if _, err := s.add(n.id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAdd(n.id, 1)
 			if took := time.Since(began); took >= loopPause {
 				t.Errorf("a write waited for %v", took)
 			}
@@ -291,11 +271,7 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		add := func(n int) {
 			t.Helper()
-			for range n {
-				if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			s.fill(n)
 			s.settle()
 		}
 		add(50)
@@ -346,19 +322,13 @@ func halfReplica(t *testing.T, s *sim) (leader, behind string) {
 	leader = s.named("leader")
 	behind = s.followers()[0]
 	s.crash(behind)
-	for range trailingLogs + 300 {
-		if _, err := s.add(leader, "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.mustAdd(leader, trailingLogs+300)
 	s.settle()
 	if err := s.node(leader).group().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
 	armed.Store(true)
-	if _, err := s.start(behind, nil); err != nil {
-		t.Fatal(err)
-	}
+	s.mustStart(behind, nil)
 	<-cut
 	return leader, behind
 }
@@ -415,9 +385,7 @@ func TestStopDuringSnapshotInstall(t *testing.T) {
 			t.Errorf("it took %s to end", took)
 		}
 		s.net.heal()
-		if _, err := s.start(behind, nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart(behind, nil)
 		s.check()
 	})
 }

@@ -16,9 +16,7 @@ func TestTrashIsPurged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.group(1)
-		if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd("n1", 1)
 		s.acked = nil // the entry gets deleted
 		remove := todo.Command{Ops: []todo.Op{{Kind: todo.Delete, List: "bob", ID: 1}}}
 		if res, err := s.node("n1").Write(context.Background(), remove, WriteOptions{}); err != nil || res.Code != todo.OK {
@@ -36,9 +34,7 @@ func TestTrashIsPurged(t *testing.T) {
 		for _, c := range []struct{ day, kept int }{{29, 1}, {31, 0}} {
 			s.crash("n1") // a running node distrusts a clock jump
 			s.skew["n1"].Store(int64(c.day) * int64(24*time.Hour))
-			if _, err := s.start("n1", nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart("n1", nil)
 			s.acknowledged("n1")
 			time.Sleep(time.Second)
 			if got := trash(); got != c.kept {
@@ -54,9 +50,7 @@ func TestRestoreRefusesNewerVersion(t *testing.T) {
 	var b []byte
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		if _, err := s.start("n1", func(c *Config) { c.reads = 2 }); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", func(c *Config) { c.reads = 2 })
 		s.await("the version is raised", func() bool { return s.node("n1").group().replica.GroupVersion() >= 2 })
 		s.adds(1)
 		b = s.backup("n1")

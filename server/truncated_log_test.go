@@ -22,9 +22,7 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		s.group(3)
 		leader, follower := s.node(s.named("leader")).group(), s.node(s.named("follower")).group()
 		add := func() {
-			if _, err := s.add(leader.node.id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAdd(leader.node.id, 1)
 		}
 		add()
 		if err := leader.raft.Snapshot().Error(); err != nil {
@@ -65,9 +63,7 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		s := newSim(t)
 		s.group(3)
 		old := s.node(s.named("leader"))
-		if _, err := s.add(old.id, "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd(old.id, 1)
 		s.settle()
 		r := old.group().raft
 		s.isolate(old.id)
@@ -83,9 +79,7 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 			t.Fatalf("the log begins at %d and not with what is not committed, %v", first, err)
 		}
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l != old })
-		if _, err := s.add(s.leader().id, "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd(s.leader().id, 1)
 		s.net.heal()
 		tried.Wait()
 		s.check()
@@ -110,9 +104,7 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 				if first, err := n.group().logs.FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
 					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, r.req.LastLogIndex, err)
 				}
-				if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
+				s.mustAdd(s.named("leader"), 1)
 				s.check()
 				s.crash(id)
 				if _, err := offline.Verify(s.data(id), id); err != nil {
@@ -131,11 +123,7 @@ func behindTheLog(t *testing.T) (s *sim, behind string) {
 	s.settle()
 	behind = s.named("follower")
 	s.crash(behind)
-	for range simTrailing + 50 {
-		if _, err := s.add(s.named("leader"), "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	s.fill(simTrailing + 50)
 	if err := s.leader().group().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}

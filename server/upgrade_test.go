@@ -28,10 +28,7 @@ func inVersions(t *testing.T, test func(v *versions)) {
 				t.Fatal(err)
 			}
 		}
-		v.await("all vote", func() bool {
-			l := v.leader()
-			return l != nil && len(voters(l.group().configuration())) == 3 && l.group().unchanging()
-		})
+		v.awaitVoters(3)
 		test(v)
 	})
 }

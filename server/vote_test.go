@@ -24,9 +24,7 @@ func TestLeaderCrashesDuringPromotion(t *testing.T) {
 			if took := s.acknowledged("n2"); took > 5*time.Second {
 				t.Errorf("a write took %s", took)
 			}
-			if _, err := s.start("n1", nil); err != nil {
-				t.Fatal(err)
-			}
+			s.mustStart("n1", nil)
 			s.check()
 		})
 	}

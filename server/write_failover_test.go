@@ -12,9 +12,7 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 	inBubble(t, 3, func(t *testing.T, s *sim) {
 		old, ids := s.named("leader"), s.followers()
 		for _, id := range ids { // each has a session, and a stream to the leader
-			if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
+			s.mustAdd(id, 1)
 		}
 		s.await("both have all of the log", func() bool { // else one of them cannot win
 			end := s.node(old).group().raft.LastIndex()

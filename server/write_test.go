@@ -11,11 +11,7 @@ func TestOneNode(t *testing.T) {
 		s := newSim(t)
 		began := time.Now()
 		s.group(1)
-		for range 10 {
-			if _, err := s.add("n1", "bob", WriteOptions{}); err != nil {
-				t.Fatal(err)
-			}
-		}
+		s.mustAdd("n1", 10)
 		t.Log("up and written after", time.Since(began))
 		titles, err := s.titles("n1", Linearizable)
 		if err != nil || len(titles) != 10 {
@@ -32,11 +28,7 @@ func TestThreeNodes(t *testing.T) {
 		s.group(3)
 		t.Log("three vote after", time.Since(began))
 		for _, id := range s.ids {
-			for range 10 {
-				if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
-					t.Fatal(err)
-				}
-			}
+			s.mustAdd(id, 10)
 			titles, err := s.titles(id, Linearizable)
 			if err != nil || len(titles) != len(s.acked) {
 				t.Fatal(titles, err)
@@ -44,13 +36,9 @@ func TestThreeNodes(t *testing.T) {
 		}
 		s.crash("n1")
 		began = time.Now()
-		if _, err := s.add("n2", "bob", WriteOptions{}); err != nil {
-			t.Fatal(err)
-		}
+		s.mustAdd("n2", 1)
 		t.Log("written after a crash in", time.Since(began))
-		if _, err := s.start("n1", nil); err != nil {
-			t.Fatal(err)
-		}
+		s.mustStart("n1", nil)
 		s.check()
 	})
 }
