@@ -80,7 +80,7 @@ type trio struct {
 
 	mu    sync.Mutex
 	acked []string
-	stop  chan struct{}
+	stop  context.CancelFunc // stops the writers
 	done  sync.WaitGroup
 }
 
@@ -112,8 +112,8 @@ func newTrio(t *testing.T) *trio {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tr := &trio{t: t, dir: t.TempDir(), live: map[string]*Node{}, addr: l.Addr().String(), stop: make(chan struct{})}
-	l.Close()
+	tr := &trio{t: t, dir: t.TempDir(), live: map[string]*Node{}, addr: l.Addr().String()}
+	defer l.Close()
 	t.Cleanup(func() {
 		for id, n := range tr.live {
 			if err := n.Close(); err != nil {
@@ -124,11 +124,16 @@ func newTrio(t *testing.T) *trio {
 	tr.start("n1", "127.0.0.1:0")
 	first := tr.live["n1"].advertise
 	tr.start("n2", "127.0.0.1:0", first)
+	l.Close() // only now, so that n1 and n2 cannot get its port
 	tr.start("n3", tr.addr, first)
 	waitUntil(t, "three voters", func() bool { return len(voters(tr.live["n1"].group().configuration())) == 3 })
 	tr.close("n3")
+	ctx, stop := context.WithCancel(t.Context())
+	tr.stop = stop
+	t.Cleanup(tr.done.Wait)
 	for w := range 8 {
-		tr.done.Go(func() { tr.write(w) })
+		n := tr.live[fmt.Sprintf("n%d", 1+w%2)]
+		tr.done.Go(func() { tr.write(ctx, n, w) })
 	}
 	return tr
 }
@@ -141,15 +146,9 @@ func (tr *trio) close(id string) {
 	delete(tr.live, id)
 }
 
-// write adds entries through the first two nodes until the test ends.
-func (tr *trio) write(w int) {
-	n := tr.live[fmt.Sprintf("n%d", 1+w%2)]
-	for i := 0; ; i++ {
-		select {
-		case <-tr.stop:
-			return
-		case <-time.After(5 * time.Millisecond): // without fsync the lists would grow faster than they can be sent
-		}
+// write adds entries through n until ctx ends.
+func (tr *trio) write(ctx context.Context, n *Node, w int) {
+	for i := 0; wait(ctx, 5*time.Millisecond); i++ { // without fsync the lists would grow faster than they can be sent
 		title := fmt.Sprintf("w%d-%d", w, i)
 		res, err := n.Write(context.Background(), addCommand("bob", title), WriteOptions{})
 		if err == nil && res.Code == todo.OK {
@@ -246,7 +245,7 @@ func TestExitAtEveryStep(t *testing.T) {
 	for _, step := range installSteps {
 		try("install", step)
 	}
-	close(tr.stop)
+	tr.stop()
 	tr.done.Wait()
 	n3 := tr.start("n3", tr.addr)
 	waitUntil(t, "equal replicas", func() bool {

@@ -240,6 +240,9 @@ func (s *sim) leader() (leader *Node) {
 	var newest uint64
 	for _, id := range s.running() {
 		n := s.node(id)
+		if n == nil { // another goroutine has just crashed it
+			continue
+		}
 		g := n.group()
 		if g == nil {
 			continue

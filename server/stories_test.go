@@ -34,8 +34,8 @@ func TestStories(t *testing.T) {
 				return
 			}
 			synctest.Test(t, func(t *testing.T) {
-				st := &story{sim: newSim(t), named: map[string]string{}}
-				defer st.load.Wait()
+				st := &story{sim: newSim(t), named: map[string]string{}, stop: func() {}}
+				defer func() { st.stop(); st.load.Wait() }() // also if the story fails under load
 				datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 					return st.tell(t, d)
 				})
@@ -49,7 +49,7 @@ type story struct {
 	*sim
 	named map[string]string // nodes that the story gave a name
 	load  sync.WaitGroup
-	stop  chan struct{}
+	stop  context.CancelFunc // stops the load
 }
 
 func (st *story) tell(t *testing.T, d *datadriven.TestData) string {
@@ -113,7 +113,7 @@ func (st *story) do(w []string) string {
 	case "load":
 		st.startLoad(num(1))
 	case "rest":
-		close(st.stop)
+		st.stop()
 		st.load.Wait()
 	case "isolate":
 		st.isolate(st.who(arg(1)))
@@ -267,16 +267,12 @@ func (st *story) read(id string, level Level) string {
 
 // startLoad starts writers at every node until rest.
 func (st *story) startLoad(writers int) {
-	st.stop = make(chan struct{})
+	ctx, stop := context.WithCancel(context.Background())
+	st.stop = stop
 	ids := append([]string(nil), st.ids...)
 	for i := range writers {
 		st.load.Go(func() {
-			for n := 0; ; n++ {
-				select {
-				case <-st.stop:
-					return
-				case <-time.After(time.Millisecond):
-				}
+			for n := 0; wait(ctx, time.Millisecond); n++ {
 				_, _ = st.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // sim.add records the outcome
 			}
 		})

@@ -42,7 +42,11 @@ func TestSecret(t *testing.T) {
 	if other, _ := ParseSecret(NewSecret()); other == hash {
 		t.Error("two secrets are equal")
 	}
-	for _, bad := range []string{"", "x", text[:len(text)-1], text + "a", strings.Replace(text, text[20:22], "zz", 1), "password"} {
+	typo := text[:20] + "z" + text[21:]
+	if typo == text {
+		typo = text[:20] + "y" + text[21:]
+	}
+	for _, bad := range []string{"", "x", text[:len(text)-1], text + "a", typo, "password"} {
 		if hash, err := ParseSecret(bad); err == nil {
 			t.Errorf("%q has the hash %s", bad, hash)
 		}
