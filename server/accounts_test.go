@@ -40,14 +40,14 @@ func signIn(n *Node, name string) (person string, err error) {
 	return person, nil
 }
 
-// ofAccounts produces the errors of a cluster with accounts.
-func (a *answers) ofAccounts() {
+// accountErrors produces the errors of a cluster with accounts.
+func (a *outcomeSim) accountErrors() {
 	ctx, n := context.Background(), a.node("n1")
 	ann := a.signIn("n1", "ann")
 	a.signIn("n1", "bob")
 	_, err := n.Read(ctx, ReadOptions{Level: Stale})
-	a.is(err, nodeerr.SignedOut, nodeerr.NotApplied, "sign in first")
-	a.is(n.SetSettings(ctx, fsm.Settings{TrashDays: 1}, "nobody"), nodeerr.SignedOut, nodeerr.NotApplied, "sign in first")
+	a.wantError(err, nodeerr.SignedOut, nodeerr.NotApplied, "sign in first")
+	a.wantError(n.SetSettings(ctx, fsm.Settings{TrashDays: 1}, "nobody"), nodeerr.SignedOut, nodeerr.NotApplied, "sign in first")
 	for _, not := range []func(principal string) error{
 		func(by string) error { return n.SetSettings(ctx, fsm.Settings{TrashDays: 1}, by) },
 		func(by string) error {
@@ -58,7 +58,7 @@ func (a *answers) ofAccounts() {
 			return err
 		},
 	} {
-		a.is(not(fsm.HashSecret("bob")), nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
+		a.wantError(not(fsm.HashSecret("bob")), nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
 		if err := not(fsm.HashSecret("ann")); err != nil {
 			a.t.Error(err)
 		}
@@ -68,14 +68,14 @@ func (a *answers) ofAccounts() {
 		a.t.Fatalf("a token: code %d, %v", res.Code, err)
 	}
 	_, err = n.Backup(ctx, ReadOptions{Level: Stale, Principal: fsm.HashSecret("reads")})
-	a.is(err, nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
+	a.wantError(err, nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
 }
 
 // A write and its result are scoped to the writer on every node.
 func TestWritesAreScopedToTheirAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.signIn("n1", "ann")
 		s.signIn("n2", "bob")
 		by := func(name string) WriteOptions { return WriteOptions{Principal: fsm.HashSecret(name)} }
@@ -138,14 +138,14 @@ func TestNewNodeAcceptsOwnerQualifiedLists(t *testing.T) {
 func TestAccountsRequireJoinToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.signIn("n1", "ann")
 		for _, id := range s.running() {
 			n, err := s.start("new-"+id, func(c *Config) { c.Join = []string{id + ":80"} })
 			if err != nil {
 				t.Fatal(err)
 			}
-			s.ends(n, 5*time.Second)
+			s.awaitRefusal(n, 5*time.Second)
 			if why := n.Err(); why == nil || !strings.Contains(why.Reason, "needs a token") {
 				t.Errorf("at %s: %v", id, why)
 			}

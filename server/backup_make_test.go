@@ -16,7 +16,7 @@ import (
 func TestBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		for i := range 5 {
 			for _, id := range s.running() {
 				s.mustAdd(id, 1)
@@ -36,7 +36,7 @@ func TestBackup(t *testing.T) {
 		s.check()
 
 		// Without a majority a node can only back up its own state, if the caller accepts a stale backup.
-		id := s.named("follower")
+		id := s.resolve("follower")
 		s.isolate(id)
 		if _, err := s.node(id).Backup(context.Background(), ReadOptions{Level: Linearizable}); err == nil || nodeerr.As(err).Kind != nodeerr.NoLeader {
 			t.Errorf("a node that is cut off: %v", err)
@@ -53,18 +53,18 @@ func TestBackup(t *testing.T) {
 func TestBackupsAreBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		n := s.node("n1")
-		make := func() (*Backup, error) { return n.Backup(context.Background(), ReadOptions{Level: Linearizable}) }
+		backup := func() (*Backup, error) { return n.Backup(context.Background(), ReadOptions{Level: Linearizable}) }
 		var held []*Backup
 		for range maxBackups {
-			b, err := make()
+			b, err := backup()
 			if err != nil {
 				t.Fatal(err)
 			}
 			held = append(held, b)
 		}
-		if _, err := make(); nodeerr.As(err).Kind != nodeerr.Overloaded {
+		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.Overloaded {
 			t.Errorf("one too many: %v", err)
 		}
 		if _, err := io.Copy(io.Discard, held[0]); err != nil {
@@ -80,17 +80,17 @@ func TestBackupsAreBounded(t *testing.T) {
 			t.Errorf("one that nobody waits for: %v", err)
 		}
 		s.disks["n1"].free.Store(1 << 20)
-		if _, err := make(); nodeerr.As(err).Kind != nodeerr.DiskFull {
+		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.DiskFull {
 			t.Errorf("without room: %v", err)
 		}
 		s.disks["n1"].free.Store(plenty)
-		if b, err := make(); err != nil {
+		if b, err := backup(); err != nil {
 			t.Errorf("after all those: %v", err)
 		} else {
 			b.Close()
 		}
 		n.group().replica.Quarantine(errUndecided)
-		if _, err := make(); nodeerr.As(err).Kind != nodeerr.Conflict {
+		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.Conflict {
 			t.Errorf("of a replica that may be the wrong one: %v", err)
 		}
 		left, err := filepath.Glob(filepath.Join(n.folder.Dir, "*.tmp"))

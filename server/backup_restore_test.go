@@ -39,8 +39,8 @@ func (s *sim) restore(id string, b []byte, foreign bool) (Restored, error) {
 	return s.node(id).Restore(context.Background(), bytes.NewReader(b), RestoreOptions{Size: int64(len(b)), Foreign: foreign})
 }
 
-// adds adds some entries, each through the next node.
-func (s *sim) adds(n int) {
+// addRoundRobin adds some entries, each through the next node.
+func (s *sim) addRoundRobin(n int) {
 	s.t.Helper()
 	ids := s.running()
 	for i := range n {
@@ -53,14 +53,14 @@ func (s *sim) adds(n int) {
 func TestRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
-		s.adds(9)
-		b := s.backup(s.named("follower"))
+		s.startCluster(3)
+		s.addRoundRobin(9)
+		b := s.backup(s.resolve("follower"))
 		had := slices.Clone(s.acked)
 		epoch, rev := uint64(0), uint64(0)
 		for _, at := range []string{"follower", "leader", "n3"} {
-			s.adds(6)
-			res, err := s.restore(s.named(at), b, false)
+			s.addRoundRobin(6)
+			res, err := s.restore(s.resolve(at), b, false)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -70,7 +70,7 @@ func TestRestore(t *testing.T) {
 			epoch, rev = res.Epoch, res.Rev
 			s.acked = slices.Clone(had)
 			s.check()
-			s.adds(3) // each node's session was closed and is reopened
+			s.addRoundRobin(3) // each node's session was closed and is reopened
 			s.check()
 		}
 		// After all nodes have restarted, the log is replayed, restores included.
@@ -81,7 +81,7 @@ func TestRestore(t *testing.T) {
 			s.mustStart(id, nil)
 		}
 		s.check()
-		v, err := s.node(s.named("leader")).Read(context.Background(), ReadOptions{Level: Linearizable})
+		v, err := s.node(s.resolve("leader")).Read(context.Background(), ReadOptions{Level: Linearizable})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -99,33 +99,33 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 		t.Run(fmt.Sprintf("log cut %v", cut), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSim(t)
-				s.keepLittle()
-				s.group(3)
-				s.adds(6)
+				s.keepShortLogs()
+				s.startCluster(3)
+				s.addRoundRobin(6)
 				b := s.backup("n1")
 				had := slices.Clone(s.acked)
-				away := s.named("follower")
+				away := s.resolve("follower")
 				s.crash(away)
-				s.adds(3)
-				if _, err := s.restore(s.named("leader"), b, false); err != nil {
+				s.addRoundRobin(3)
+				if _, err := s.restore(s.resolve("leader"), b, false); err != nil {
 					t.Fatal(err)
 				}
 				s.acked = slices.Clone(had)
-				s.adds(3)
+				s.addRoundRobin(3)
 				if cut {
-					s.cutLogs()
-					s.mayDrop(false) // a member that is down may still need it
+					s.truncateLogs()
+					s.wantStagedDeleted(false) // a member that is down may still need it
 				}
 				s.mustStart(away, nil)
 				s.check()
-				s.adds(3)
+				s.addRoundRobin(3)
 				s.check()
 				staged := len(s.node(away).group().replica.StagedBackups())
 				if staged != map[bool]int{false: 1, true: 0}[cut] {
 					t.Errorf("%d backups are staged at the node that came back", staged)
 				}
-				s.cutLogs()
-				s.mayDrop(true)
+				s.truncateLogs()
+				s.wantStagedDeleted(true)
 				for _, id := range s.running() {
 					if left, _ := filepath.Glob(filepath.Join(s.node(id).folder.Dir, "re*-*")); len(left) > 0 {
 						t.Errorf("left: %v", left)
@@ -136,11 +136,11 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 	}
 }
 
-// cutLogs truncates the log of each running node completely.
-func (s *sim) cutLogs() {
+// truncateLogs truncates the log of each running node completely.
+func (s *sim) truncateLogs() {
 	s.t.Helper()
 	for range simTrailing + 10 {
-		if _, err := s.node(s.named("leader")).group().leadership.Load().propose(context.Background(), fsm.TypeSweep, fsm.Sweep{Rows: 1}.Encode()); err != nil {
+		if _, err := s.node(s.resolve("leader")).group().leadership.Load().propose(context.Background(), fsm.TypeSweep, fsm.Sweep{Rows: 1}.Encode()); err != nil {
 			s.t.Fatal(err)
 		}
 	}
@@ -152,8 +152,8 @@ func (s *sim) cutLogs() {
 	}
 }
 
-// mayDrop checks whether the running nodes delete their staged backups within some seconds.
-func (s *sim) mayDrop(want bool) {
+// wantStagedDeleted checks whether the running nodes delete their staged backups within some seconds.
+func (s *sim) wantStagedDeleted(want bool) {
 	s.t.Helper()
 	time.Sleep(5 * time.Second)
 	for _, id := range s.running() {
@@ -167,16 +167,16 @@ func (s *sim) mayDrop(want bool) {
 func TestRestoreRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		other := newSim(t)
-		other.group(1)
-		other.adds(3)
+		other.startCluster(1)
+		other.addRoundRobin(3)
 		foreign := other.backup("n1")
 		s := newSim(t)
-		s.group(3)
-		s.adds(3)
+		s.startCluster(3)
+		s.addRoundRobin(3)
 		own := s.backup("n1")
 		damaged := bytes.Clone(own)
 		damaged[len(damaged)/2] ^= 1
-		id := s.named("follower")
+		id := s.resolve("follower")
 		for what, try := range map[string]struct {
 			file []byte
 			kind nodeerr.Kind
@@ -210,7 +210,7 @@ func TestRestoreRefuses(t *testing.T) {
 		s.check()
 		// An empty cluster accepts any backup. Other clusters need the Foreign option.
 		empty := newSim(t)
-		empty.group(1)
+		empty.startCluster(1)
 		if _, err := empty.restore("n1", foreign, false); err != nil {
 			t.Error(err)
 		}
@@ -238,7 +238,7 @@ func TestRestoreWhileNodesDie(t *testing.T) {
 
 func restoreAndDie(t *testing.T, step, victim string) {
 	s := newSim(t)
-	came, goOn, reached := make(chan struct{}), make(chan struct{}), atomic.Bool{}
+	came, resume, reached := make(chan struct{}), make(chan struct{}), atomic.Bool{}
 	s.set = func(c *Config) {
 		c.step = func(ctx context.Context, at string) {
 			if at != step || !reached.CompareAndSwap(false, true) {
@@ -246,17 +246,17 @@ func restoreAndDie(t *testing.T, step, victim string) {
 			}
 			close(came)
 			select {
-			case <-goOn:
+			case <-resume:
 			case <-ctx.Done(): // this node is the one that crashes
 			}
 		}
 	}
-	s.group(3)
-	s.adds(30)
+	s.startCluster(3)
+	s.addRoundRobin(30)
 	b := s.backup("n1")
 	had := slices.Clone(s.acked)
-	was, leader := s.epoch(), s.named("leader")
-	asked := s.named("follower")
+	was, leader := s.epoch(), s.resolve("leader")
+	asked := s.resolve("follower")
 	stop := make(chan struct{})
 	var load sync.WaitGroup
 	for i, id := range s.running() {
@@ -284,7 +284,7 @@ func restoreAndDie(t *testing.T, step, victim string) {
 		dies = asked
 	}
 	s.crash(dies)
-	close(goOn)
+	close(resume)
 	time.Sleep(time.Second)
 	for _, id := range s.ids {
 		if s.node(id) == nil {
@@ -305,13 +305,13 @@ func restoreAndDie(t *testing.T, step, victim string) {
 		t.Errorf("%v, epoch %d, was %d", err, now, was)
 	}
 	s.acked, s.unknown = had, append(s.acked, s.unknown...)
-	s.adds(6)
+	s.addRoundRobin(6)
 	s.check()
 }
 
 func (s *sim) epoch() uint64 {
 	s.t.Helper()
-	v, err := s.node(s.named("leader")).Read(context.Background(), ReadOptions{Level: Linearizable})
+	v, err := s.node(s.resolve("leader")).Read(context.Background(), ReadOptions{Level: Linearizable})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -323,9 +323,9 @@ func (s *sim) epoch() uint64 {
 func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.keepLittle()
-		s.group(3)
-		s.adds(3)
+		s.keepShortLogs()
+		s.startCluster(3)
+		s.addRoundRobin(3)
 		b := s.backup("n1")
 		n := s.node("n1")
 		if _, err := n.group().replica.StageBackup(bytes.NewReader(b), true); err != nil {
@@ -353,26 +353,26 @@ func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 			t.Error("it does not vow")
 		}
 		age(unusedBackupFor)
-		s.cutLogs()
-		s.mayDropAt(n, false) // its entry may come in this term
+		s.truncateLogs()
+		s.wantStagedDeletedAt(n, false) // its entry may come in this term
 		if err := n.Transfer(context.Background(), ""); err != nil {
 			t.Fatal(err)
 		}
-		s.adds(3)
-		s.mayDropAt(n, true)
+		s.addRoundRobin(3)
+		s.wantStagedDeletedAt(n, true)
 		if _, err := n.group().replica.StageBackup(bytes.NewReader(b), true); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
 		age(unusedBackupFor)
-		s.mayDropAt(n, true)
+		s.wantStagedDeletedAt(n, true)
 		if _, err := os.Stat(filepath.Join(n.folder.Dir, "restore-"+hash+".backup")); err == nil {
 			t.Error("the file is still there")
 		}
 	})
 }
 
-func (s *sim) mayDropAt(n *Node, want bool) {
+func (s *sim) wantStagedDeletedAt(n *Node, want bool) {
 	s.t.Helper()
 	time.Sleep(5 * time.Second)
 	if staged := n.group().replica.StagedBackups(); (len(staged) == 0) != want {
@@ -385,11 +385,11 @@ func (s *sim) mayDropAt(n *Node, want bool) {
 func TestRecoverAppliesPendingRestore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
-		s.adds(6)
+		s.startCluster(3)
+		s.addRoundRobin(6)
 		b := s.backup("n1")
 		had := slices.Clone(s.acked)
-		s.adds(3)
+		s.addRoundRobin(3)
 		replica := s.node("n1").group().replica
 		if err := replica.Flush(); err != nil {
 			t.Fatal(err)
@@ -402,7 +402,7 @@ func TestRecoverAppliesPendingRestore(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.acked = had
-		s.adds(3)
+		s.addRoundRobin(3)
 		s.settle()
 		dir := s.node("n1").folder.Dir
 		for _, id := range s.ids {

@@ -15,8 +15,8 @@ import (
 	"todod/server/events"
 )
 
-// scheduled starts a cluster of one node with scheduled backups.
-func scheduled(s *sim, dir string) (*Node, func(*Config)) {
+// startWithSchedule starts a cluster of one node with scheduled backups.
+func startWithSchedule(s *sim, dir string) (*Node, func(*Config)) {
 	s.t.Helper()
 	set := func(c *Config) { c.BackupDir, c.BackupEvery, c.BackupKeep = dir, 10*time.Second, 3 }
 	n, err := s.start("n1", set)
@@ -39,8 +39,8 @@ func names(t *testing.T, dir string) (names []string) {
 	return names
 }
 
-// happened counts the events of a type.
-func (n *Node) happened(typ string) (times int) {
+// countEvents counts the events of a type.
+func (n *Node) countEvents(typ string) (times int) {
 	got, _ := n.events.Since(0)
 	for _, e := range got {
 		if e.Type == typ {
@@ -54,8 +54,8 @@ func TestScheduledBackupsRotate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		dir := filepath.Join(t.TempDir(), "made", "for it")
-		n, set := scheduled(s, dir)
-		s.adds(3)
+		n, set := startWithSchedule(s, dir)
+		s.addRoundRobin(3)
 		time.Sleep(time.Second)
 		first := names(t, dir)
 		if len(first) != 1 {
@@ -96,7 +96,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 			}
 		}
 		time.Sleep(55 * time.Second)
-		s.adds(1)
+		s.addRoundRobin(1)
 		for name, age := range headless {
 			if _, err := os.Stat(filepath.Join(dir, name)); os.IsNotExist(err) != (age > 0) {
 				t.Errorf("%s, last written %s ago: %v", name, age, err)
@@ -123,7 +123,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 				t.Errorf("%s: %+v, %v", name, about, err)
 			}
 		}
-		if made := n.happened(events.BackupMade); made != 6 || n.happened(events.BackupFailed) != 0 {
+		if made := n.countEvents(events.BackupMade); made != 6 || n.countEvents(events.BackupFailed) != 0 {
 			t.Errorf("%d were made", made)
 		}
 		// A restart does not make a backup before it is due.
@@ -162,8 +162,8 @@ func TestFailedScheduledBackupIsRetried(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		dir := filepath.Join(t.TempDir(), "backups")
-		n, _ := scheduled(s, dir)
-		s.adds(3)
+		n, _ := startWithSchedule(s, dir)
+		s.addRoundRobin(3)
 		time.Sleep(time.Second)
 		before := names(t, dir)
 		if err := os.Rename(dir, dir+".away"); err != nil {
@@ -173,8 +173,8 @@ func TestFailedScheduledBackupIsRetried(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(45 * time.Second)
-		if failed, told := n.schedule.Failures(), n.happened(events.BackupFailed); failed < 3 || told != 1 {
-			t.Errorf("it failed %d times and was told %d times", failed, told)
+		if failed, reported := n.schedule.Failures(), n.countEvents(events.BackupFailed); failed < 3 || reported != 1 {
+			t.Errorf("it failed %d times and was told %d times", failed, reported)
 		}
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// benchGroup starts a cluster of real nodes with sockets, files and fsync.
-func benchGroup(b *testing.B, size int) []*Node {
+// benchCluster starts a cluster of real nodes with sockets, files and fsync.
+func benchCluster(b *testing.B, size int) []*Node {
 	b.Helper()
 	nodes := make([]*Node, size)
 	for i := range nodes {
@@ -42,7 +42,7 @@ func benchGroup(b *testing.B, size int) []*Node {
 func BenchmarkWrite(b *testing.B) {
 	for _, callers := range []int{1, 64, 256} {
 		b.Run(fmt.Sprintf("callers=%d", callers), func(b *testing.B) {
-			nodes := benchGroup(b, 3)
+			nodes := benchCluster(b, 3)
 			title := fmt.Sprintf("%0100d", 1)
 			drive(b, callers, func(n int, r *rand.Rand) error {
 				_, err := nodes[n%3].Write(context.Background(), addCommand(fmt.Sprintf("l%d", r.IntN(1000)), title), WriteOptions{})
@@ -54,7 +54,7 @@ func BenchmarkWrite(b *testing.B) {
 
 // BenchmarkWriteAs is BenchmarkWrite with accounts. The writer owns the lists and is not the first person.
 func BenchmarkWriteAs(b *testing.B) {
-	nodes := benchGroup(b, 3)
+	nodes := benchCluster(b, 3)
 	if _, err := signIn(nodes[0], "ann"); err != nil {
 		b.Fatal(err)
 	}
@@ -76,7 +76,7 @@ func BenchmarkRead(b *testing.B) {
 	for _, level := range []Level{Linearizable, Stale} {
 		for _, callers := range []int{1, 64, 256} {
 			b.Run(fmt.Sprintf("%s/callers=%d", level, callers), func(b *testing.B) {
-				nodes := benchGroup(b, 3)
+				nodes := benchCluster(b, 3)
 				for range 5 {
 					if _, err := nodes[0].Write(context.Background(), addCommand("bob", "Dentist"), WriteOptions{}); err != nil {
 						b.Fatal(err)
@@ -104,7 +104,7 @@ func BenchmarkIdle(b *testing.B) {
 		b.Run(fmt.Sprintf("groups=%d", groups), func(b *testing.B) {
 			before := heap()
 			for range groups {
-				nodes := benchGroup(b, 3)
+				nodes := benchCluster(b, 3)
 				if _, err := nodes[0].Write(context.Background(), addCommand("bob", "Dentist"), WriteOptions{}); err != nil {
 					b.Fatal(err)
 				}

@@ -18,8 +18,8 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 	const step = 2 * 365 * 24 * time.Hour
 	for phase := time.Duration(0); phase < pingEvery; phase += 30 * time.Millisecond {
 		t.Run(fmt.Sprint(phase), func(t *testing.T) {
-			inBubble(t, 3, func(t *testing.T, s *sim) {
-				ahead := s.named("leader")
+			withCluster(t, 3, func(t *testing.T, s *sim) {
+				ahead := s.resolve("leader")
 				s.mustAdd(ahead, 1)
 				time.Sleep(time.Second + phase)
 				s.skew[ahead].Store(int64(step))
@@ -29,10 +29,10 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 						t.Fatalf("%s after its clock was set it stamps", time.Since(began))
 					}
 				}
-				if took := s.acknowledged(ahead); took > time.Second {
+				if took := s.awaitWrite(ahead); took > time.Second {
 					t.Errorf("a write took %s", took)
 				}
-				if l := s.named("leader"); l == ahead {
+				if l := s.resolve("leader"); l == ahead {
 					t.Error("it still leads")
 				}
 				for _, id := range s.running() {
@@ -47,7 +47,7 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 
 // Nobody is signed out at a node whose clock jumps two years ahead, also between two checks of the other clocks.
 func TestClockJumpKeepsSessions(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		ctx, eve := context.Background(), fsm.HashSecret("eve")
 		person := s.signIn("n1", "ann")
 		month := fsm.Credential{Hash: eve, Person: person, Idle: 30 * 24 * time.Hour.Milliseconds()}
@@ -69,7 +69,7 @@ func TestClockJumpKeepsSessions(t *testing.T) {
 func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		s.mustAdd("n1", 1)
 		g := s.node("n1").group()
 		s.skew["n1"].Store(int64(time.Hour))
@@ -77,7 +77,7 @@ func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 			t.Errorf("right after its clock was set a node alone stamps: %v", err)
 		}
 		s.skew["n1"].Store(0)
-		if took := s.acknowledged("n1"); took > time.Second {
+		if took := s.awaitWrite("n1"); took > time.Second {
 			t.Errorf("a write took %s", took)
 		}
 		s.check()
@@ -87,9 +87,9 @@ func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 // A leader whose clock was two years ahead for a while keeps everything that expires: answers kept under idempotency keys,
 // the history of changes, and list processes.
 func TestClockJumpExpiresNothing(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		ctx := context.Background()
-		ahead := s.named("leader")
+		ahead := s.resolve("leader")
 		const key = "a key of the year before"
 		keyed := func(id string) (todo.Code, bool, error) {
 			res, err := s.node(id).Write(ctx, addCommand("bob", "kept"), WriteOptions{Key: key})
@@ -100,7 +100,7 @@ func TestClockJumpExpiresNothing(t *testing.T) {
 		}
 		s.acked = append(s.acked, "kept") // no other goroutine is running
 		s.skew[ahead].Store(int64(2 * 365 * 24 * time.Hour))
-		s.await("another leads", func() bool { return s.named("leader") != ahead })
+		s.await("another leads", func() bool { return s.resolve("leader") != ahead })
 		for range 5 { // at the skewed node and at the others
 			for _, id := range s.running() {
 				if code, replayed, err := keyed(id); err != nil || code != todo.OK || !replayed {
@@ -109,13 +109,13 @@ func TestClockJumpExpiresNothing(t *testing.T) {
 			}
 			time.Sleep(time.Second)
 		}
-		other := s.named("leader")
+		other := s.resolve("leader")
 		lives := func(id string) bool { return s.node(id).group().leadership.Load().registry.Alive("bob") }
 		if !lives(other) {
 			t.Error("the list has no process at the new leader")
 		}
 		s.skew[ahead].Store(0)
-		s.await("the clock is right again", func() bool { return s.node(other).Transfer(ctx, ahead) == nil && s.named("leader") == ahead })
+		s.await("the clock is right again", func() bool { return s.node(other).Transfer(ctx, ahead) == nil && s.resolve("leader") == ahead })
 		if code, replayed, err := keyed(ahead); err != nil || code != todo.OK || !replayed {
 			t.Errorf("sent again at the old leader: %v, replayed %v, %v", code, replayed, err)
 		}

@@ -36,7 +36,7 @@ const exitEnv = "TODOD_TEST_EXIT"
 // writes.
 const fewTrailing = 16
 
-func cutShort(g *group) error {
+func keepShortLog(g *group) error {
 	conf := g.raft.ReloadableConfig()
 	conf.TrailingLogs = fewTrailing
 	return g.raft.ReloadConfig(conf)
@@ -44,12 +44,12 @@ func cutShort(g *group) error {
 
 // TestExitChild runs in the child process.
 func TestExitChild(t *testing.T) {
-	told := strings.Split(os.Getenv(exitEnv), "|")
-	if len(told) != 5 {
+	params := strings.Split(os.Getenv(exitEnv), "|")
+	if len(params) != 5 {
 		t.Skip("it is started by TestExitAtEveryStep")
 	}
-	n, err := Open(Config{Data: told[0], ID: told[1], Raft: told[2], AdvertiseHTTP: told[1] + ":80", step: func(_ context.Context, step string) {
-		if step == told[4] {
+	n, err := Open(Config{Data: params[0], ID: params[1], Raft: params[2], AdvertiseHTTP: params[1] + ":80", step: func(_ context.Context, step string) {
+		if step == params[4] {
 			os.Exit(137)
 		}
 	}})
@@ -57,22 +57,22 @@ func TestExitChild(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := n.group()
-	if err := cutShort(g); err != nil {
+	if err := keepShortLog(g); err != nil {
 		t.Fatal(err)
 	}
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); {
-		if told[3] == "snapshot" {
+		if params[3] == "snapshot" {
 			_ = g.raft.Snapshot().Error() // there may be nothing new yet
 		}
 		waitTick()
 	}
-	t.Fatalf("did not come to %q in 30 s", told[4])
+	t.Fatalf("did not come to %q in 30 s", params[4])
 }
 
 func waitTick() { time.Sleep(20 * time.Millisecond) }
 
-// trio is a cluster of three nodes with real ports and files. The third runs in a separate process when it is about to crash.
-type trio struct {
+// realCluster is a cluster of three nodes with real ports and files. The third runs in a separate process when it is about to crash.
+type realCluster struct {
 	t    *testing.T
 	dir  string
 	live map[string]*Node
@@ -84,7 +84,7 @@ type trio struct {
 	done  sync.WaitGroup
 }
 
-func (tr *trio) start(id, addr string, join ...string) *Node {
+func (tr *realCluster) start(id, addr string, join ...string) *Node {
 	tr.t.Helper()
 	n, err := Open(Config{Data: tr.dir, ID: id, Raft: addr, AdvertiseHTTP: id + ":80", Join: join, NoSync: true})
 	if err != nil {
@@ -92,7 +92,7 @@ func (tr *trio) start(id, addr string, join ...string) *Node {
 	}
 	tr.live[id] = n
 	waitUntil(tr.t, id+" to be ready", func() bool { return n.Ready() == nil })
-	if err := cutShort(n.group()); err != nil {
+	if err := keepShortLog(n.group()); err != nil {
 		tr.t.Fatal(err)
 	}
 	return n
@@ -107,12 +107,12 @@ func waitUntil(t *testing.T, what string, holds func() bool) {
 	}
 }
 
-func newTrio(t *testing.T) *trio {
+func newRealCluster(t *testing.T) *realCluster {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	tr := &trio{t: t, dir: t.TempDir(), live: map[string]*Node{}, addr: l.Addr().String()}
+	tr := &realCluster{t: t, dir: t.TempDir(), live: map[string]*Node{}, addr: l.Addr().String()}
 	defer l.Close()
 	t.Cleanup(func() {
 		for id, n := range tr.live {
@@ -138,7 +138,7 @@ func newTrio(t *testing.T) *trio {
 	return tr
 }
 
-func (tr *trio) close(id string) {
+func (tr *realCluster) close(id string) {
 	tr.t.Helper()
 	if err := tr.live[id].Close(); err != nil {
 		tr.t.Fatal(err)
@@ -147,7 +147,7 @@ func (tr *trio) close(id string) {
 }
 
 // write adds entries through n until ctx ends.
-func (tr *trio) write(ctx context.Context, n *Node, w int) {
+func (tr *realCluster) write(ctx context.Context, n *Node, w int) {
 	for i := 0; wait(ctx, 5*time.Millisecond); i++ { // without fsync the lists would grow faster than they can be sent
 		title := fmt.Sprintf("w%d-%d", w, i)
 		res, err := n.Write(context.Background(), addCommand("bob", title), WriteOptions{})
@@ -159,13 +159,13 @@ func (tr *trio) write(ctx context.Context, n *Node, w int) {
 	}
 }
 
-func (tr *trio) acks() int {
+func (tr *realCluster) acks() int {
 	tr.mu.Lock()
 	defer tr.mu.Unlock()
 	return len(tr.acked)
 }
 
-func (tr *trio) leader() (leader *group) {
+func (tr *realCluster) leader() (leader *group) {
 	tr.t.Helper()
 	waitUntil(tr.t, "a leader", func() bool {
 		for _, n := range tr.live {
@@ -179,7 +179,7 @@ func (tr *trio) leader() (leader *group) {
 }
 
 // leaveBehind writes and truncates the log until the third node needs a snapshot.
-func (tr *trio) leaveBehind() {
+func (tr *realCluster) leaveBehind() {
 	tr.t.Helper()
 	at := tr.leader().raft.LastIndex()
 	waitUntil(tr.t, "a log that begins later", func() bool {
@@ -199,8 +199,8 @@ func (tr *trio) leaveBehind() {
 	}
 }
 
-// dies runs the third node in a process that exits at a step.
-func (tr *trio) dies(kind, step string) {
+// crashAt runs the third node in a process that exits at a step.
+func (tr *realCluster) crashAt(kind, step string) {
 	tr.t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -221,13 +221,13 @@ func TestExitAtEveryStep(t *testing.T) {
 	if testing.Short() {
 		t.Skip("15 processes and their catching up take a minute and more")
 	}
-	tr := newTrio(t)
+	tr := newRealCluster(t)
 	try := func(kind, step string) {
 		t.Helper()
 		if kind == "install" {
 			tr.leaveBehind()
 		}
-		tr.dies(kind, step)
+		tr.crashAt(kind, step)
 		n := tr.start("n3", tr.addr)
 		goal := tr.leader().raft.CommitIndex()
 		waitUntil(t, "n3 to catch up after it died at "+step, func() bool {

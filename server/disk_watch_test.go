@@ -53,7 +53,7 @@ func (d *fakeDisk) hang() {
 	d.hung = make(chan struct{})
 }
 
-func (d *fakeDisk) answer() {
+func (d *fakeDisk) resume() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.hung != nil {
@@ -68,32 +68,32 @@ func (d *fakeDisk) fail(err error) {
 	d.err = err
 }
 
-// disks is a sim in which disks fail.
-type disks struct{ *sim }
+// diskSim is a sim in which disks fail.
+type diskSim struct{ *sim }
 
-// onDisks runs a test with a cluster on fake disks in virtual time.
-func onDisks(t *testing.T, size int, tell func(*disks)) {
+// withDisks runs a test with a cluster on fake disks in virtual time.
+func withDisks(t *testing.T, size int, test func(*diskSim)) {
 	synctest.Test(t, func(t *testing.T) {
-		d := &disks{newSim(t)}
-		d.group(size)
+		d := &diskSim{newSim(t)}
+		d.startCluster(size)
 		time.Sleep(time.Second) // until all nodes know each other's disk state
-		tell(d)
+		test(d)
 		for _, disk := range d.disks {
-			disk.answer()
+			disk.resume()
 		}
 	})
 }
 
 // state returns what a node reports about its disk.
-func (d *disks) state(id string) diskmeter.State { return d.node(id).group().disk.Health().State }
+func (d *diskSim) state(id string) diskmeter.State { return d.node(id).group().disk.Health().State }
 
-func (d *disks) awaitState(id string, want diskmeter.State) {
+func (d *diskSim) awaitState(id string, want diskmeter.State) {
 	d.t.Helper()
 	d.await(id+"'s disk to be "+string(want), func() bool { return d.state(id) == want })
 }
 
-// seen waits until a node shows the disk of another one as want.
-func (d *disks) seen(at, about string, want diskmeter.State) {
+// awaitSeen waits until a node shows the disk of another one as want.
+func (d *diskSim) awaitSeen(at, about string, want diskmeter.State) {
 	d.t.Helper()
 	d.await(at+" to show the disk of "+about+" as "+string(want), func() bool {
 		for _, m := range d.node(at).Cluster().Members {
@@ -105,8 +105,8 @@ func (d *disks) seen(at, about string, want diskmeter.State) {
 	})
 }
 
-// noneEnded fails the test if a node has exited.
-func (d *disks) noneEnded() {
+// wantNoExit fails the test if a node has exited.
+func (d *diskSim) wantNoExit() {
 	d.t.Helper()
 	for _, id := range d.running() {
 		if why := d.node(id).Err(); why != nil {
@@ -116,7 +116,7 @@ func (d *disks) noneEnded() {
 }
 
 // mustRefuse adds an entry at a node, which must refuse it as not applied.
-func (d *disks) mustRefuse(id string, kind nodeerr.Kind) {
+func (d *diskSim) mustRefuse(id string, kind nodeerr.Kind) {
 	d.t.Helper()
 	_, err := d.add(id, "bob", WriteOptions{})
 	if e := nodeerr.As(err); err == nil || e.Kind != kind || e.Outcome != nodeerr.NotApplied {
@@ -124,7 +124,7 @@ func (d *disks) mustRefuse(id string, kind nodeerr.Kind) {
 	}
 }
 
-func (d *disks) mustRead(id string, level Level) {
+func (d *diskSim) mustRead(id string, level Level) {
 	d.t.Helper()
 	v, err := d.node(id).Read(context.Background(), ReadOptions{Level: level})
 	if err != nil {
@@ -134,7 +134,7 @@ func (d *disks) mustRead(id string, level Level) {
 }
 
 // other returns a node that is not in but.
-func (d *disks) other(but ...string) string {
+func (d *diskSim) other(but ...string) string {
 	for _, id := range d.running() {
 		if !slices.Contains(but, id) {
 			return id
@@ -147,7 +147,7 @@ func (d *disks) other(but ...string) string {
 func TestStalledLeaderExits(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			onDisks(t, size, func(d *disks) {
+			withDisks(t, size, func(d *diskSim) {
 				old := d.leader()
 				d.mustAdd(old.id, 1)
 				d.disks[old.id].hang()
@@ -156,14 +156,14 @@ func TestStalledLeaderExits(t *testing.T) {
 				if old.Err().Code != nodeerr.ExitStorage {
 					t.Errorf("it ended with %d: %s", old.Err().Code, old.Err().Reason)
 				}
-				d.disks[old.id].answer()
+				d.disks[old.id].resume()
 				d.crash(old.id)
 				d.await("another leader", func() bool { return d.leader() != nil })
 				d.mustAdd(d.leader().id, 1)
 				if took := time.Since(began); took < 3*time.Second || took > 6*time.Second {
 					t.Errorf("the stall cost %v, want 3 to 6 s", took)
 				}
-				d.noneEnded()
+				d.wantNoExit()
 				d.check()
 			})
 		})
@@ -173,7 +173,7 @@ func TestStalledLeaderExits(t *testing.T) {
 // Three nodes share one disk that stalls. None exits, although the last reports of the others are from before the stall.
 func TestSharedDiskStallStopsNoNode(t *testing.T) {
 	for _, apart := range []time.Duration{0, 150 * time.Millisecond, 400 * time.Millisecond} {
-		onDisks(t, 3, func(d *disks) {
+		withDisks(t, 3, func(d *diskSim) {
 			leader := d.leader().id
 			d.disks[leader].hang() // it may notice first
 			time.Sleep(apart)
@@ -186,7 +186,7 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 				d.awaitState(id, diskmeter.Stalled)
 			}
 			time.Sleep(time.Minute)
-			d.noneEnded()
+			d.wantNoExit()
 			for _, id := range d.running() {
 				if e := nodeerr.As(d.node(id).Ready()); e.Kind != nodeerr.DiskStalled {
 					t.Errorf("%s says of itself: %v", id, e)
@@ -195,13 +195,13 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 				d.mustRead(id, Stale)
 			}
 			for _, disk := range d.disks {
-				disk.answer()
+				disk.resume()
 			}
 			for _, id := range d.running() {
 				d.awaitState(id, diskmeter.OK)
 			}
 			d.mustAdd(leader, 1)
-			d.noneEnded()
+			d.wantNoExit()
 			d.check()
 		})
 	}
@@ -210,14 +210,14 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 // In a cluster of two the other node is no majority, so the leader waits.
 func TestStalledLeaderOfTwoWaits(t *testing.T) {
 	for _, size := range []int{1, 2} {
-		onDisks(t, size, func(d *disks) {
+		withDisks(t, size, func(d *diskSim) {
 			leader := d.leader()
 			d.disks[leader.id].hang()
 			d.awaitState(leader.id, diskmeter.Stalled)
 			time.Sleep(time.Minute)
-			d.noneEnded()
+			d.wantNoExit()
 			d.mustRefuse(leader.id, nodeerr.DiskStalled)
-			d.disks[leader.id].answer()
+			d.disks[leader.id].resume()
 			d.awaitState(leader.id, diskmeter.OK)
 			d.mustAdd(leader.id, 1)
 			d.check()
@@ -226,23 +226,23 @@ func TestStalledLeaderOfTwoWaits(t *testing.T) {
 }
 
 func TestStalledFollowerWaits(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		slow := d.other(leader)
 		third := d.other(leader, slow)
 		since := d.node(third).LastEvent()
 		d.disks[slow].hang()
 		d.awaitState(slow, diskmeter.Stalled)
-		d.seen(third, slow, diskmeter.Stalled)
+		d.awaitSeen(third, slow, diskmeter.Stalled)
 		d.mustRefuse(slow, nodeerr.DiskStalled)
 		d.mustAdd(third, 1)
 		if d.node(slow).Ready() == nil || d.node(third).Ready() != nil {
 			t.Error("the wrong node calls itself ready")
 		}
 		time.Sleep(time.Minute)
-		d.noneEnded()
-		d.disks[slow].answer()
-		d.seen(third, slow, diskmeter.OK)
+		d.wantNoExit()
+		d.disks[slow].resume()
+		d.awaitSeen(third, slow, diskmeter.OK)
 		d.awaitState(slow, diskmeter.OK)
 		d.mustAdd(slow, 1)
 		got, err := d.node(third).Events(context.Background(), since)
@@ -255,7 +255,7 @@ func TestStalledFollowerWaits(t *testing.T) {
 
 // A follower whose disk is known to hang does not count for the majority that lets a leader exit.
 func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader()
 		slow := d.other(leader.id)
 		d.disks[slow].hang()
@@ -263,10 +263,10 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 		d.disks[leader.id].hang()
 		d.awaitState(leader.id, diskmeter.Stalled)
 		time.Sleep(time.Minute)
-		d.noneEnded()
-		d.disks[slow].answer() // now two disks are healthy
+		d.wantNoExit()
+		d.disks[slow].resume() // now two disks are healthy
 		d.await("the leader to end", func() bool { return leader.Err() != nil })
-		d.disks[leader.id].answer()
+		d.disks[leader.id].resume()
 		d.crash(leader.id)
 		d.await("another leader", func() bool { return d.leader() != nil })
 		d.mustAdd(slow, 1)
@@ -275,7 +275,7 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 }
 
 func TestFailedDiskProbeStopsNode(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		broken := d.other(d.leader().id)
 		d.disks[broken].fail(syscall.EIO)
 		d.await("the node to end", func() bool { return d.node(broken).Err() != nil })
@@ -287,7 +287,7 @@ func TestFailedDiskProbeStopsNode(t *testing.T) {
 
 // A slow disk is reported before it stalls. One or two slow writes are not enough.
 func TestSlowDisk(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		slow := d.other(leader)
 		set := func(took time.Duration) {
@@ -303,17 +303,17 @@ func TestSlowDisk(t *testing.T) {
 			t.Errorf("after one late write the disk is %s", got)
 		}
 		set(2 * diskmeter.SlowWrite)
-		d.seen(leader, slow, diskmeter.Slow)
+		d.awaitSeen(leader, slow, diskmeter.Slow)
 		d.mustAdd(slow, 1)
 		set(0)
-		d.seen(leader, slow, diskmeter.OK)
-		d.noneEnded()
+		d.awaitSeen(leader, slow, diskmeter.OK)
+		d.wantNoExit()
 	})
 }
 
 // A probe also fails without file descriptors or memory. That is not a disk failure.
 func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		for _, err := range []error{syscall.EMFILE, syscall.ENFILE, syscall.ENOMEM} {
 			for _, disk := range d.disks {
 				disk.fail(err)
@@ -323,22 +323,22 @@ func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 				d.awaitState(id, diskmeter.OK)
 			}
 		}
-		d.noneEnded()
+		d.wantNoExit()
 		d.mustAdd("n1", 1)
 	})
 }
 
 func TestFullDiskTransfersLeadership(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		old := d.leader().id
 		full := d.other(old) // a second node with a full disk
 		roomy := d.other(old, full)
 		d.disks[full].free.Store(1 << 20)
-		d.seen(old, full, diskmeter.Low)
+		d.awaitSeen(old, full, diskmeter.Low)
 		d.mustAdd(old, 1) // two of three have room
 		d.disks[old].free.Store(1 << 20)
 		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
-		d.seen(roomy, old, diskmeter.Low)
+		d.awaitSeen(roomy, old, diskmeter.Low)
 		d.await("the leader to know that too few have room", func() bool { return d.leader().group().disk.full.Load() })
 		for _, id := range d.running() {
 			d.mustRefuse(id, nodeerr.DiskFull)
@@ -353,14 +353,14 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 		if l := d.leader().id; l != roomy {
 			t.Errorf("%s leads, which has no room", l)
 		}
-		d.noneEnded()
+		d.wantNoExit()
 		d.check()
 	})
 }
 
 // All disks are full: the leader keeps leading, everything except writes works, and no node exits.
 func TestAllDisksFull(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		d.mustAdd("n1", 1)
 		leader := d.leader().id
 		for _, disk := range d.disks {
@@ -380,27 +380,27 @@ func TestAllDisksFull(t *testing.T) {
 		if err := d.node(leader).Transfer(context.Background(), d.other(d.leader().id)); err != nil {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
-		if err := d.node(d.named("leader")).group().raft.Snapshot().Error(); err != nil {
+		if err := d.node(d.resolve("leader")).group().raft.Snapshot().Error(); err != nil {
 			t.Errorf("the log could not be cut: %v", err)
 		}
 		for _, disk := range d.disks {
 			disk.free.Store(plenty)
 		}
 		d.await("writes to be back", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
-		d.noneEnded()
+		d.wantNoExit()
 		d.check()
 	})
 }
 
 // A dead node does not count as one with a full disk.
 func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
-	onDisks(t, 3, func(d *disks) {
+	withDisks(t, 3, func(d *diskSim) {
 		leader := d.leader().id
 		dead := d.other(leader)
 		last := d.other(leader, dead)
 		d.crash(dead)
 		d.await("the leader to know", func() bool { p, _ := d.node(leader).group().peers.state(dead); return p.down })
-		d.seen(leader, dead, "")
+		d.awaitSeen(leader, dead, "")
 		d.mustAdd(last, 1)
 		d.disks[last].free.Store(0)
 		d.await("writes to be refused", func() bool { return d.node(leader).group().disk.full.Load() })

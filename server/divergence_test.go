@@ -21,26 +21,26 @@ import (
 	"todod/server/nodeerr"
 )
 
-// planted is a state machine that can be made to apply an entry of the log wrongly, once.
-type planted struct {
+// faultyFSM is a state machine that can be made to apply an entry of the log wrongly, once.
+type faultyFSM struct {
 	raft.BatchingFSM
 	mu    sync.Mutex
-	wrong func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
+	fault func(*fsm.EntryHeader, *fsm.Command) bool // reports whether it changed something; nil for no fault
 	at    uint64                                    // index of the changed entry
 }
 
-func (p *planted) ApplyBatch(logs []*raft.Log) []any {
+func (p *faultyFSM) ApplyBatch(logs []*raft.Log) []any {
 	logs = slices.Clone(logs)
 	for i, log := range logs {
-		logs[i] = p.spoil(log)
+		logs[i] = p.corrupt(log)
 	}
 	return p.BatchingFSM.ApplyBatch(logs)
 }
 
-func (p *planted) spoil(log *raft.Log) *raft.Log {
+func (p *faultyFSM) corrupt(log *raft.Log) *raft.Log {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.wrong == nil || log.Type != raft.LogCommand {
+	if p.fault == nil || log.Type != raft.LogCommand {
 		return log
 	}
 	stamp, cmds, err := fsm.DecodeLogEntry(log.Data)
@@ -49,8 +49,8 @@ func (p *planted) spoil(log *raft.Log) *raft.Log {
 	}
 	var all []*fsm.Command
 	for i := range cmds {
-		if p.wrong != nil && cmds[i].Type == fsm.TypeTodo && p.wrong(&stamp, &cmds[i]) {
-			p.wrong, p.at = nil, log.Index
+		if p.fault != nil && cmds[i].Type == fsm.TypeTodo && p.fault(&stamp, &cmds[i]) {
+			p.fault, p.at = nil, log.Index
 		}
 		all = append(all, &cmds[i])
 	}
@@ -59,21 +59,21 @@ func (p *planted) spoil(log *raft.Log) *raft.Log {
 	return &other
 }
 
-func (p *planted) plant(wrong func(*fsm.EntryHeader, *fsm.Command) bool) {
+func (p *faultyFSM) inject(wrong func(*fsm.EntryHeader, *fsm.Command) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.wrong = wrong
+	p.fault = wrong
 }
 
-// where returns the index of the entry that was applied wrongly, or 0.
-func (p *planted) where() uint64 {
+// faultIndex returns the index of the entry that was applied wrongly, or 0.
+func (p *faultyFSM) faultIndex() uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.at
 }
 
-// wrongs are the faults that can be injected into a state machine.
-var wrongs = []func(*fsm.EntryHeader, *fsm.Command) bool{
+// applyFaults are the faults that can be injected into a state machine.
+var applyFaults = []func(*fsm.EntryHeader, *fsm.Command) bool{
 	func(_ *fsm.EntryHeader, c *fsm.Command) bool { // another title
 		spoiled := bytes.Replace(c.Payload, []byte("t"), []byte("T"), 1)
 		changed := !bytes.Equal(spoiled, c.Payload)
@@ -87,26 +87,26 @@ var wrongs = []func(*fsm.EntryHeader, *fsm.Command) bool{
 	},
 }
 
-// spoilable is a cluster whose nodes can be made to apply entries wrongly.
-type spoilable struct {
+// faultySim is a cluster whose nodes can be made to apply entries wrongly.
+type faultySim struct {
 	*sim
-	machines map[string]*planted
+	machines map[string]*faultyFSM
 }
 
-func newSpoilable(t *testing.T, size int, every time.Duration) *spoilable {
-	s := &spoilable{sim: newSim(t), machines: map[string]*planted{}}
-	s.mark = every
+func newFaultySim(t *testing.T, size int, every time.Duration) *faultySim {
+	s := &faultySim{sim: newSim(t), machines: map[string]*faultyFSM{}}
+	s.markEvery = every
 	for i := range size {
-		s.begin(fmt.Sprintf("n%d", i+1))
+		s.startNode(fmt.Sprintf("n%d", i+1))
 	}
 	s.awaitVoters(size)
 	return s
 }
 
-// begin starts or restarts a node.
-func (s *spoilable) begin(id string) {
+// startNode starts or restarts a node.
+func (s *faultySim) startNode(id string) {
 	s.t.Helper()
-	p := &planted{}
+	p := &faultyFSM{}
 	s.machines[id] = p
 	if _, err := s.start(id, func(c *Config) {
 		c.machine = func(real raft.BatchingFSM) raft.BatchingFSM { p.BatchingFSM = real; return p }
@@ -118,20 +118,20 @@ func (s *spoilable) begin(id string) {
 	}
 }
 
-// spoil makes some nodes apply the next write wrongly in the same way, and waits until they have.
-func (s *spoilable) spoil(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids ...string) {
+// diverge makes some nodes apply the next write wrongly in the same way, and waits until they have.
+func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids ...string) {
 	s.t.Helper()
 	for _, id := range ids {
-		s.machines[id].plant(wrong)
+		s.machines[id].inject(wrong)
 	}
-	_, _ = s.add(s.named("leader"), "bob", WriteOptions{}) // a faulty leader may return an error
+	_, _ = s.add(s.resolve("leader"), "bob", WriteOptions{}) // a faulty leader may return an error
 	for _, id := range ids {
-		s.await(id+" to go wrong", func() bool { return s.machines[id].where() > 0 })
+		s.await(id+" to go wrong", func() bool { return s.machines[id].faultIndex() > 0 })
 	}
 }
 
-// agreedAfter waits until a node has agreed with a majority at a mark after a log entry.
-func (s *sim) agreedAfter(id string, index uint64) {
+// awaitAgreement waits until a node has agreed with a majority at a mark after a log entry.
+func (s *sim) awaitAgreement(id string, index uint64) {
 	s.t.Helper()
 	s.await(id+" to be like a majority", func() bool { return s.node(id).group().divergence.agreed.Load() > index })
 }
@@ -152,13 +152,13 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+run, 2))
 			every := time.Duration(1+r.IntN(30)) * time.Second
-			s := newSpoilable(t, 3+2*r.IntN(2), every)
-			s.fill(r.IntN(10))
-			s.agreedAfter("n1", 0)
+			s := newFaultySim(t, 3+2*r.IntN(2), every)
+			s.addAtLeader(r.IntN(10))
+			s.awaitAgreement("n1", 0)
 			wrong := fmt.Sprintf("n%d", 1+r.IntN(len(s.ids)))
-			kind := r.IntN(len(wrongs))
+			kind := r.IntN(len(applyFaults))
 			began := time.Now()
-			s.spoil(wrongs[kind], wrong)
+			s.diverge(applyFaults[kind], wrong)
 			s.await(wrong+" to end", func() bool { return s.node(wrong).Err() != nil })
 			took := time.Since(began)
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
@@ -171,17 +171,17 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 				t.Errorf("%s still serves", wrong)
 			}
 			report := s.report(wrong)
-			if report.Index < s.machines[wrong].where() || report.Agreed >= s.machines[wrong].where() || !report.History || report.Node != wrong {
-				t.Errorf("seed %d: wrong at %d, kind %d, reported as %+v", seed+run, s.machines[wrong].where(), kind, report)
+			if report.Index < s.machines[wrong].faultIndex() || report.Agreed >= s.machines[wrong].faultIndex() || !report.History || report.Node != wrong {
+				t.Errorf("seed %d: wrong at %d, kind %d, reported as %+v", seed+run, s.machines[wrong].faultIndex(), kind, report)
 			}
 			s.crash(wrong)
 			var why *nodeerr.Exit
 			if _, err := s.start(wrong, nil); !errors.As(err, &why) || why.Code != nodeerr.ExitFenced {
 				t.Errorf("started again: %v", err)
 			}
-			now := s.applied(s.named("leader"))
+			now := s.applied(s.resolve("leader"))
 			for _, id := range s.running() {
-				s.agreedAfter(id, now)
+				s.awaitAgreement(id, now)
 				if why := s.node(id).Err(); why != nil {
 					t.Errorf("%s ended: %s", id, why)
 				}
@@ -191,7 +191,7 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 	}
 }
 
-func (s *spoilable) report(id string) (r fenceReport) {
+func (s *faultySim) report(id string) (r fenceReport) {
 	s.t.Helper()
 	b, err := os.ReadFile(filepath.Join(s.dir, id, id, datadir.FenceFile))
 	if err == nil {
@@ -203,8 +203,8 @@ func (s *spoilable) report(id string) (r fenceReport) {
 	return r
 }
 
-// diverged waits until a node reports diverged data, and returns the report.
-func (s *spoilable) diverged(id string) *Divergence {
+// awaitDivergence waits until a node reports diverged data, and returns the report.
+func (s *faultySim) awaitDivergence(id string) *Divergence {
 	s.t.Helper()
 	s.await(id+" to tell of the difference", func() bool { return s.node(id).Cluster().Diverged != nil })
 	return s.node(id).Cluster().Diverged
@@ -215,11 +215,11 @@ func (s *spoilable) diverged(id string) *Divergence {
 func TestDivergenceWithoutMajority(t *testing.T) {
 	t.Run("two voters", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := newSpoilable(t, 2, 5*time.Second)
-			s.agreedAfter("n1", 0)
-			s.spoil(wrongs[0], "n2")
+			s := newFaultySim(t, 2, 5*time.Second)
+			s.awaitAgreement("n1", 0)
+			s.diverge(applyFaults[0], "n2")
 			for _, id := range s.ids {
-				d := s.diverged(id)
+				d := s.awaitDivergence(id)
 				if len(d.Hashes) != 2 || d.Hashes["n1"] == d.Hashes["n2"] || d.Agreed == 0 {
 					t.Errorf("%s tells %+v", id, d)
 				}
@@ -246,10 +246,10 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 	})
 	t.Run("2-2-1", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := newSpoilable(t, 5, 5*time.Second)
-			s.spoil(wrongs[0], "n1", "n2")
-			s.spoil(wrongs[1], "n3")
-			now := s.applied(s.named("leader"))
+			s := newFaultySim(t, 5, 5*time.Second)
+			s.diverge(applyFaults[0], "n1", "n2")
+			s.diverge(applyFaults[1], "n3")
+			now := s.applied(s.resolve("leader"))
 			for _, id := range s.ids {
 				s.await(id+" to know of all", func() bool {
 					d := s.node(id).Cluster().Diverged
@@ -265,21 +265,21 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 	})
 	t.Run("one is away", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := newSpoilable(t, 3, 5*time.Second)
-			s.named("leader")
+			s := newFaultySim(t, 3, 5*time.Second)
+			s.resolve("leader")
 			away, wrong := s.followers()[0], s.followers()[1]
 			s.crash(away)
-			s.spoil(wrongs[2], wrong)
-			s.diverged(s.leader().id)
-			s.diverged(wrong)
-			s.begin(away)
+			s.diverge(applyFaults[2], wrong)
+			s.awaitDivergence(s.leader().id)
+			s.awaitDivergence(wrong)
+			s.startNode(away)
 			s.await(wrong+" to end", func() bool { return s.node(wrong).Err() != nil })
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
 				t.Error(why)
 			}
 			for _, id := range []string{s.leader().id, away} {
 				s.await(id+" to be sure", func() bool {
-					return s.node(id).Cluster().Diverged == nil && s.node(id).group().divergence.agreed.Load() > s.machines[wrong].where()
+					return s.node(id).Cluster().Diverged == nil && s.node(id).group().divergence.agreed.Load() > s.machines[wrong].faultIndex()
 				})
 			}
 		})
@@ -325,7 +325,7 @@ func TestMissingHashIsNotAgreement(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {
-		s := newSpoilable(t, 3, time.Hour)
+		s := newFaultySim(t, 3, time.Hour)
 		d := s.leader().group().divergence
 		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, false)
 		if d.agreed.Load() != 0 || d.undecided.Load() != nil {

@@ -16,8 +16,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// total returns the sum of a counter of a node.
-func (s *sim) total(id, name string) (sum float64) {
+// counter returns the sum of a counter of a node.
+func (s *sim) counter(id, name string) (sum float64) {
 	s.t.Helper()
 	families, err := s.node(id).cfg.Metrics.(prometheus.Gatherer).Gather()
 	if err != nil {
@@ -33,28 +33,28 @@ func (s *sim) total(id, name string) (sum float64) {
 	return sum
 }
 
-// campaigns returns how many elections the running nodes have started.
-func (s *sim) campaigns() (sum float64) {
+// elections returns how many elections the running nodes have started.
+func (s *sim) elections() (sum float64) {
 	for _, id := range s.running() {
-		sum += s.total(id, "todod_campaigns_total")
+		sum += s.counter(id, "todod_campaigns_total")
 	}
 	return sum
 }
 
-// quiet does something under load that must not cause an election.
-func (s *sim) quiet(disturb func(leader string)) {
+// wantNoElection does something under load that must not cause an election.
+func (s *sim) wantNoElection(disturb func(leader string)) {
 	s.t.Helper()
 	stop := s.load(4)
 	defer stop()
 	leader := s.leader()
-	term, before := leader.group().raft.CurrentTerm(), s.campaigns()
+	term, before := leader.group().raft.CurrentTerm(), s.elections()
 	disturb(leader.id)
 	time.Sleep(4 * electionTimeout)
 	now := s.leader()
 	if now != leader || now.group().raft.CurrentTerm() != term {
-		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.named("leader"), s.leader().group().raft.CurrentTerm())
+		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft.CurrentTerm())
 	}
-	if n := s.campaigns() - before; n != 0 {
+	if n := s.elections() - before; n != 0 {
 		s.t.Errorf("%v campaigns", n)
 	}
 }
@@ -74,8 +74,8 @@ func (s *sim) load(writers int) (stop func()) {
 	return func() { cancel(); all.Wait() }
 }
 
-// acknowledged returns how long a node takes to acknowledge a write.
-func (s *sim) acknowledged(id string) time.Duration {
+// awaitWrite returns how long a node takes to acknowledge a write.
+func (s *sim) awaitWrite(id string) time.Duration {
 	s.t.Helper()
 	began := time.Now()
 	for {
@@ -91,7 +91,7 @@ func (s *sim) acknowledged(id string) time.Duration {
 // followers returns the running nodes that do not lead.
 func (s *sim) followers() (ids []string) {
 	s.t.Helper()
-	leader := s.named("leader")
+	leader := s.resolve("leader")
 	for _, id := range s.running() {
 		if id != leader {
 			ids = append(ids, id)
@@ -100,11 +100,11 @@ func (s *sim) followers() (ids []string) {
 	return ids
 }
 
-func inBubble(t *testing.T, size int, f func(t *testing.T, s *sim)) {
+func withCluster(t *testing.T, size int, f func(t *testing.T, s *sim)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(size)
+		s.startCluster(size)
 		time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 		f(t, s)
 		s.net.heal()
@@ -118,14 +118,14 @@ func TestFailoverTime(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		for _, writers := range []int{0, 16} {
 			t.Run(fmt.Sprintf("%d nodes, %d writers", size, writers), func(t *testing.T) {
-				inBubble(t, size, func(t *testing.T, s *sim) {
+				withCluster(t, size, func(t *testing.T, s *sim) {
 					stop := s.load(writers)
 					defer stop()
 					var longest time.Duration
 					for range 5 {
-						old := s.named("leader")
+						old := s.resolve("leader")
 						s.crash(old)
-						longest = max(longest, s.acknowledged(s.running()[0]))
+						longest = max(longest, s.awaitWrite(s.running()[0]))
 						time.Sleep(50 * time.Millisecond)
 						s.mustStart(old, nil)
 						s.await("the old leader follows", func() bool { return s.node(old).Ready() == nil })
@@ -144,9 +144,9 @@ func TestFailoverTime(t *testing.T) {
 func TestFailoverFalseAlarm(t *testing.T) {
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			inBubble(t, size, func(t *testing.T, s *sim) {
+			withCluster(t, size, func(t *testing.T, s *sim) {
 				for range 5 {
-					s.quiet(func(leader string) { s.net.sever(leader+":70", "") })
+					s.wantNoElection(func(leader string) { s.net.sever(leader+":70", "") })
 					if testing.Short() {
 						break
 					}
@@ -162,11 +162,11 @@ func TestFailoverConcurrentElections(t *testing.T) {
 	skipInShort(t)
 	for _, dead := range []bool{false, true} {
 		t.Run(fmt.Sprintf("leader dead: %v", dead), func(t *testing.T) {
-			inBubble(t, 5, func(t *testing.T, s *sim) {
+			withCluster(t, 5, func(t *testing.T, s *sim) {
 				stop := s.load(8)
 				defer stop()
 				for range 5 {
-					old := s.named("leader")
+					old := s.resolve("leader")
 					ids := s.followers()
 					term := s.node(ids[0]).group().raft.CurrentTerm()
 					if dead {
@@ -181,7 +181,7 @@ func TestFailoverConcurrentElections(t *testing.T) {
 						l := s.leader()
 						return l != nil && l.group().raft.CurrentTerm() > term
 					})
-					if took := s.acknowledged(ids[0]); took > 3*time.Second {
+					if took := s.awaitWrite(ids[0]); took > 3*time.Second {
 						t.Errorf("a write took %s", took)
 					}
 					if dead {
@@ -200,15 +200,15 @@ func TestFailoverLeaderRestarted(t *testing.T) {
 	skipInShort(t)
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			inBubble(t, size, func(t *testing.T, s *sim) {
+			withCluster(t, size, func(t *testing.T, s *sim) {
 				stop := s.load(4)
 				defer stop()
 				for range 5 {
-					old := s.named("leader")
+					old := s.resolve("leader")
 					at := s.followers()[0]
 					s.crash(old)
 					s.mustStart(old, nil)
-					if took := s.acknowledged(at); took > 2*rankPause {
+					if took := s.awaitWrite(at); took > 2*rankPause {
 						t.Errorf("a write took %s after the leader was restarted", took)
 					}
 					time.Sleep(2 * pingEvery)
@@ -219,13 +219,13 @@ func TestFailoverLeaderRestarted(t *testing.T) {
 }
 
 func TestFailoverListenerGone(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		s.quiet(func(leader string) { s.net.deafen(leader + ":70") })
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.wantNoElection(func(leader string) { s.net.closeListener(leader + ":70") })
 		// One follower loses its stream and is refused. The other still has its own, so there is no majority.
-		s.quiet(func(leader string) { s.net.sever(s.followers()[0]+":70", leader+":70") })
+		s.wantNoElection(func(leader string) { s.net.sever(s.followers()[0]+":70", leader+":70") })
 		// All followers are refused. A majority considers the leader dead, and the leader steps down. That is one election, and
 		// nothing is lost.
-		old := s.named("leader")
+		old := s.resolve("leader")
 		stop := s.load(4)
 		defer stop()
 		s.net.sever(old+":70", "")
@@ -240,10 +240,10 @@ func TestFailoverListenerGone(t *testing.T) {
 func TestFailoverDisagreement(t *testing.T) {
 	for size, blind := range map[int]int{3: 1, 5: 2} {
 		t.Run(fmt.Sprintf("%d of %d", blind, size), func(t *testing.T) {
-			inBubble(t, size, func(t *testing.T, s *sim) {
-				s.quiet(func(leader string) {
+			withCluster(t, size, func(t *testing.T, s *sim) {
+				s.wantNoElection(func(leader string) {
 					for _, id := range s.followers()[:blind] {
-						s.net.refused(id+":70", leader+":70")
+						s.net.refuseDials(id+":70", leader+":70")
 						s.net.sever(id+":70", leader+":70")
 					}
 				})
@@ -254,12 +254,12 @@ func TestFailoverDisagreement(t *testing.T) {
 
 // The leader is dead, but the other nodes cannot reach each other. None starts an election.
 func TestFailoverSurvivorsPartitioned(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		ids, old := s.followers(), s.named("leader")
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		ids, old := s.followers(), s.resolve("leader")
 		s.net.cutOff(ids[0]+":70", []string{ids[1] + ":70"})
 		s.crash(old)
 		time.Sleep(3 * time.Second)
-		if n := s.campaigns(); n > 1 { // the first node started one when it created the cluster
+		if n := s.elections(); n > 1 { // the first node started one when it created the cluster
 			t.Errorf("%v campaigns", n)
 		}
 		if s.leader() != nil {
@@ -271,8 +271,8 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 }
 
 func TestFailoverThreeOfFive(t *testing.T) {
-	inBubble(t, 5, func(t *testing.T, s *sim) {
-		old, ids := s.named("leader"), s.followers()
+	withCluster(t, 5, func(t *testing.T, s *sim) {
+		old, ids := s.resolve("leader"), s.followers()
 		s.crash(ids[0])
 		s.crash(ids[1])
 		s.crash(old)
@@ -288,7 +288,7 @@ func TestFailoverThreeOfFive(t *testing.T) {
 			t.Errorf("%s leads two of five", s.leader().id)
 		}
 		s.mustStart(old, nil)
-		if took := s.acknowledged(ids[3]); took > 5*time.Second {
+		if took := s.awaitWrite(ids[3]); took > 5*time.Second {
 			t.Errorf("with three of five alive again a write took %s", took)
 		}
 		for _, id := range ids[:2] {
@@ -298,9 +298,9 @@ func TestFailoverThreeOfFive(t *testing.T) {
 }
 
 func TestFailoverFollowerDead(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		dead := s.followers()[0]
-		s.quiet(func(string) { s.crash(dead) })
+		s.wantNoElection(func(string) { s.crash(dead) })
 		for _, id := range s.running() {
 			var down []string
 			for _, e := range first(s.node(id).events.Since(0)) {
@@ -318,7 +318,7 @@ func TestFailoverFollowerDead(t *testing.T) {
 
 // A member without a vote sees that the leader is dead, but starts no election.
 func TestFailoverNonvoter(t *testing.T) {
-	inBubble(t, 4, func(t *testing.T, s *sim) {
+	withCluster(t, 4, func(t *testing.T, s *sim) {
 		s.await("n1 leads", func() bool {
 			l := s.leader()
 			if l != nil && l.id != "n1" {
@@ -326,24 +326,24 @@ func TestFailoverNonvoter(t *testing.T) {
 			}
 			return l != nil && l.id == "n1"
 		})
-		leader, plain := s.node("n1").group(), s.node("n4").group()
-		isPlain := func() bool {
-			server, _ := find(plain.configuration(), "n4")
+		leader, nonvoter := s.node("n1").group(), s.node("n4").group()
+		isNonvoter := func() bool {
+			server, _ := find(nonvoter.configuration(), "n4")
 			return server.Suffrage == raft.Nonvoter
 		}
 		s.await("n4 has no vote", func() bool { // the leader soon promotes it again
-			return leader.raft.DemoteVoter("n4", 0, 0).Error() == nil && isPlain()
+			return leader.raft.DemoteVoter("n4", 0, 0).Error() == nil && isNonvoter()
 		})
-		term := plain.raft.CurrentTerm()
+		term := nonvoter.raft.CurrentTerm()
 		s.crash("n1")
-		if plain.peers.mayReplaceLeader("n1", term) {
+		if nonvoter.peers.mayReplaceLeader("n1", term) {
 			t.Error("a member without a vote may stand for election")
 		}
 		s.await("another leader", func() bool { return s.leader() != nil })
-		if n := s.total("n4", "todod_campaigns_total"); n != 0 {
+		if n := s.counter("n4", "todod_campaigns_total"); n != 0 {
 			t.Errorf("a member without a vote began %v elections", n)
 		}
-		if took := s.acknowledged("n4"); took > 2*rankPause {
+		if took := s.awaitWrite("n4"); took > 2*rankPause {
 			t.Errorf("a write took %s", took)
 		}
 		s.mustStart("n1", nil)
@@ -352,8 +352,8 @@ func TestFailoverNonvoter(t *testing.T) {
 
 // The conditions are checked again just before an election starts.
 func TestFailoverGuards(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		leader, ids := s.named("leader"), s.followers()
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		leader, ids := s.resolve("leader"), s.followers()
 		h := s.node(ids[0]).group().peers
 		term := h.g.raft.CurrentTerm()
 		cases := []struct {
@@ -378,10 +378,10 @@ func TestFailoverGuards(t *testing.T) {
 		p := h.nodes[leader]
 		p.exitedBoot, p.replacedBoot = p.boot, p.boot
 		h.mu.Unlock()
-		before := s.campaigns()
+		before := s.elections()
 		h.onPeerExit(p)
 		time.Sleep(time.Second)
-		if s.campaigns() != before {
+		if s.elections() != before {
 			t.Error("a second attempt for one incarnation")
 		}
 	})

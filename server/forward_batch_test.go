@@ -15,8 +15,8 @@ func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
 	const entries, batches = 1000, 9
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
-		leader, id := s.named("leader"), s.followers()[0]
+		s.startCluster(3)
+		leader, id := s.resolve("leader"), s.followers()[0]
 		write := func(at string, ops []todo.Op) {
 			res, err := s.node(at).Write(context.Background(), todo.Command{Ops: ops, Batch: true}, WriteOptions{})
 			if err != nil || res.Code != todo.OK || len(res.Items) != len(ops) {

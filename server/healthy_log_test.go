@@ -29,7 +29,7 @@ func TestHealthyNodesLogNoWarnings(t *testing.T) {
 			s.set = func(c *Config) {
 				c.Logger = slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", c.ID)
 			}
-			s.group(size)
+			s.startCluster(size)
 			for _, id := range s.ids {
 				s.mustAdd(id, 1)
 			}

@@ -11,16 +11,16 @@ import (
 // A heartbeat of a newer leader arrives just as a node becomes leader. Until its Raft has processed it, the node appends
 // entries in its own term. Otherwise they would count as entries of the other leader.
 func TestHeartbeatOfANewerTerm(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		next := s.named("follower")
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		next := s.resolve("follower")
 		g := s.node(next).group()
 		var once sync.Once
-		leads, goOn := make(chan struct{}), make(chan struct{})
+		leads, resume := make(chan struct{}), make(chan struct{})
 		hold := raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 			if _, ok := o.Data.(raft.PeerObservation); ok {
 				once.Do(func() {
 					close(leads)
-					<-goOn // Raft's main goroutine leads now, and has appended nothing yet
+					<-resume // Raft's main goroutine leads now, and has appended nothing yet
 				})
 			}
 			return false
@@ -40,7 +40,7 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 			<-answer
 		})
 		synctest.Wait() // the heartbeat is handled or queued
-		close(goOn)
+		close(resume)
 		others.Wait()
 		if g.raft.CurrentTerm() <= term {
 			t.Errorf("still in term %d", term)

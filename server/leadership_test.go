@@ -11,7 +11,7 @@ import (
 func TestEndedLeadershipIsUnpublished(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		g := s.node("n1").group()
 		led := g.leadership.Load()
 		defer g.leadership.Store(led)

@@ -10,9 +10,9 @@ import (
 	"todod/server/raftguard"
 )
 
-// slowReplicas returns a cluster of three that truncates its logs often and sends snapshots slowly, after a node was away
+// withSlowSnapshots returns a cluster of three that truncates its logs often and sends snapshots slowly, after a node was away
 // for too long. Writers run until stop is called.
-func slowReplicas(t *testing.T) (s *sim, away string, stop func()) {
+func withSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 	t.Helper()
 	s = newSim(t)
 	s.set = func(c *Config) {
@@ -20,13 +20,13 @@ func slowReplicas(t *testing.T) (s *sim, away string, stop func()) {
 		dial := c.Dial
 		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			conn, err := dial(ctx, addr)
-			return &halting{Conn: conn, large: func() { time.Sleep(snapshotSilence / 2) }}, err
+			return &hookConn{Conn: conn, onLargeWrite: func() { time.Sleep(snapshotSilence / 2) }}, err
 		}
 	}
-	s.group(3)
+	s.startCluster(3)
 	away = s.followers()[0]
 	s.crash(away)
-	s.fill(500)
+	s.addAtLeader(500)
 	s.await("the log to be cut", func() bool { return first(s.leader().group().logs.FirstIndex()) > 300 })
 	return s, away, s.load(4)
 }
@@ -35,7 +35,7 @@ func slowReplicas(t *testing.T) (s *sim, away string, stop func()) {
 // Otherwise the node would need the next snapshot, for as long as clients write.
 func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, away, stop := slowReplicas(t)
+		s, away, stop := withSlowSnapshots(t)
 		began, at := time.Now(), s.leader().group().raft.LastIndex()
 		n, err := s.start(away, nil)
 		if err != nil {
@@ -60,7 +60,7 @@ func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 
 // The log is truncated anyway if it has grown too much, if the disk is full, or if the node has had enough time.
 func TestLogHoldIsBounded(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.leader().group()
 		_, rc, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("replica")
 		if err != nil {

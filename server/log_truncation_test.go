@@ -18,10 +18,10 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 		const most = simTrailing + 1000
 		const each = 100
 		s.set = func(c *Config) { c.SnapshotEntries = most - simTrailing }
-		s.keepLittle()
+		s.keepShortLogs()
 		for round := range most/each + 5 {
 			s.mustStart("n1", nil)
-			s.acknowledged("n1")
+			s.awaitWrite("n1")
 			s.mustAdd("n1", each)
 			time.Sleep(2 * compactEvery)
 			logs := s.node("n1").group().logs
@@ -44,7 +44,7 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 func TestLogIsTruncatedBySize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		var long todo.Command
 		for range 1000 {
 			long.Ops = append(long.Ops, todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: strings.Repeat("x", 900)}})

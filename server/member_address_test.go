@@ -23,7 +23,7 @@ func TestMembersChangeAddresses(t *testing.T) {
 		"all, to a mix of old and new places": {to: map[string]string{"n1": "n3", "n2": "x2", "n3": "x3"}, join: []string{"n3:80"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			inBubble(t, 3, func(t *testing.T, s *sim) {
+			withCluster(t, 3, func(t *testing.T, s *sim) {
 				s.mustAdd("n1", 3)
 				for id := range c.to {
 					s.crash(id)
@@ -33,7 +33,7 @@ func TestMembersChangeAddresses(t *testing.T) {
 					for id, host := range c.to {
 						s.net.names[id+":70"] = []string{"gone:70", host + ":70"}
 					}
-					s.net.lead("gone:70", "")
+					s.net.reroute("gone:70", "")
 				}
 				for id := range c.to {
 					if _, err := s.start(id, func(cfg *Config) {
@@ -67,7 +67,7 @@ func TestMembersChangeAddresses(t *testing.T) {
 
 // All nodes but one have new addresses. They find each other through the node that did not move.
 func TestMembersLearnAddressesFromPeers(t *testing.T) {
-	inBubble(t, 5, func(t *testing.T, s *sim) {
+	withCluster(t, 5, func(t *testing.T, s *sim) {
 		for _, id := range s.ids {
 			s.crash(id)
 		}

@@ -57,16 +57,16 @@ func TestCrashDuringMembershipChange(t *testing.T) {
 	for i, st := range steps {
 		t.Run(st.change+"/"+st.at, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &killing{sim: newSim(t), at: st.at, joiner: st.joiner}
-				c.group(3 + 2*(i%2))
+				c := &crashSim{sim: newSim(t), at: st.at, joiner: st.joiner}
+				c.startCluster(3 + 2*(i%2))
 				c.run(st.change)
 			})
 		})
 	}
 }
 
-// killing is a sim that kills one node when it reaches a step.
-type killing struct {
+// crashSim is a sim that kills one node when it reaches a step.
+type crashSim struct {
 	*sim
 	at     string
 	joiner bool
@@ -76,15 +76,15 @@ type killing struct {
 	load   sync.WaitGroup
 }
 
-// group is sim.group with nodes that can be killed at a step.
-func (c *killing) group(size int) {
+// startCluster is sim.group with nodes that can be killed at a step.
+func (c *crashSim) startCluster(size int) {
 	for i := 1; i <= size; i++ {
 		c.startNode(fmt.Sprintf("n%d", i), i > 1)
 	}
-	c.await("all vote", func() bool { return c.voters() == size && c.leader().group().unchanging() })
+	c.await("all vote", func() bool { return c.voters() == size && c.leader().group().configCommitted() })
 }
 
-func (c *killing) startNode(id string, joins bool) {
+func (c *crashSim) startNode(id string, joins bool) {
 	c.t.Helper()
 	_, err := c.start(id, func(cfg *Config) {
 		if joins {
@@ -98,7 +98,7 @@ func (c *killing) startNode(id string, joins bool) {
 }
 
 // reached kills a node. The goroutine that reached the step does not continue.
-func (c *killing) reached(id, at string) {
+func (c *crashSim) reached(id, at string) {
 	if at != c.at || c.joiner != (id == "n9") || !c.armed.CompareAndSwap(true, false) {
 		return
 	}
@@ -114,7 +114,7 @@ func (c *killing) reached(id, at string) {
 	runtime.Goexit()
 }
 
-func (c *killing) voters() int {
+func (c *crashSim) voters() int {
 	l := c.leader()
 	if l == nil {
 		return 0
@@ -122,8 +122,8 @@ func (c *killing) voters() int {
 	return len(voters(l.group().configuration()))
 }
 
-// ask requests a change until it succeeds, at any running node, as an operator would.
-func (c *killing) ask(do func(n *Node) error) {
+// retryChange requests a change until it succeeds, at any running node, as an operator would.
+func (c *crashSim) retryChange(do func(n *Node) error) {
 	c.t.Helper()
 	c.await("the change", func() bool {
 		for _, id := range c.running() {
@@ -145,7 +145,7 @@ func (c *killing) ask(do func(n *Node) error) {
 }
 
 // run makes a change under load. The node that is killed on the way is started again.
-func (c *killing) run(change string) {
+func (c *crashSim) run(change string) {
 	ctx, stop := context.WithCancel(context.Background())
 	defer c.load.Wait()
 	defer stop()
@@ -163,7 +163,7 @@ func (c *killing) run(change string) {
 		return len(c.acked) > 30
 	})
 	size := c.voters()
-	old := c.named("leader")
+	old := c.resolve("leader")
 	c.armed.Store(true)
 	gone := map[string]bool{}
 	switch change {
@@ -171,38 +171,38 @@ func (c *killing) run(change string) {
 		c.startNode("n9", true)
 		size++
 	case "command", "refusal":
-		c.byCommand(change == "refusal")
+		c.joinByCommand(change == "refusal")
 		if change == "command" {
 			size++
 		}
 	case "remove":
 		out := c.followers()[0]
-		c.ask(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
 		gone[out] = true
 		size--
 	case "remove leader":
-		c.ask(func(n *Node) error { return n.RemoveMember(context.Background(), old) })
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), old) })
 		gone[old] = true
 		size--
 	case "transfer":
-		c.ask(func(n *Node) error { return n.Transfer(context.Background(), "") })
+		c.retryChange(func(n *Node) error { return n.Transfer(context.Background(), "") })
 	case "replace":
 		out := c.followers()[0]
 		c.crash(out)
 		c.startNode("n9", true)
-		c.ask(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
+		c.retryChange(func(n *Node) error { return n.RemoveMember(context.Background(), out) })
 		gone[out] = true
 	}
 	c.await("the kill at "+c.at, c.hit.Load)
 	c.killed.Wait()
-	c.settled(size, gone)
+	c.checkMembers(size, gone)
 	stop()
 	c.load.Wait()
 	c.check()
 }
 
-// byCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
-func (c *killing) byCommand(refused bool) {
+// joinByCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
+func (c *crashSim) joinByCommand(refused bool) {
 	c.startNode("n9", false)
 	c.await("a group of one", func() bool { return c.node("n9").Ready() == nil })
 	if refused {
@@ -225,8 +225,8 @@ func (c *killing) byCommand(refused bool) {
 	c.t.Log("the join by command:", err)
 }
 
-// settled restarts the killed node and checks the members.
-func (c *killing) settled(size int, gone map[string]bool) {
+// checkMembers restarts the killed node and checks the members.
+func (c *crashSim) checkMembers(size int, gone map[string]bool) {
 	c.t.Helper()
 	for _, id := range c.ids {
 		if n := c.node(id); n != nil && n.Err() != nil {

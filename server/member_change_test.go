@@ -16,7 +16,7 @@ import (
 )
 
 func TestAddMemberRefusals(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		folder := s.node("n2").identity().Folder
 		good := joining.Request{ID: "n9", HTTP: "n9:80", Raft: "n9:70", Folder: "F9"}
 		cases := []struct {
@@ -36,7 +36,7 @@ func TestAddMemberRefusals(t *testing.T) {
 			{"a raft address in use", func(r *joining.Request) { r.Raft = "n1:70" }, nodeerr.Conflict},
 		}
 		for _, c := range cases {
-			for _, at := range []string{s.named("leader"), s.followers()[0]} {
+			for _, at := range []string{s.resolve("leader"), s.followers()[0]} {
 				req := good
 				c.set(&req)
 				if _, err := s.node(at).AddMember(context.Background(), req); kindOf(err) != c.kind || nodeerr.As(err).Outcome != nodeerr.NotApplied {
@@ -52,10 +52,10 @@ func TestAddMemberRefusals(t *testing.T) {
 
 // The nodes that remain must have a majority. A removed node is notified, and its folder cannot join again.
 func TestRemoveMember(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		ctx := context.Background()
 		ids := s.followers()
-		remove := func(id string) error { return s.node(s.named("leader")).RemoveMember(ctx, id) }
+		remove := func(id string) error { return s.node(s.resolve("leader")).RemoveMember(ctx, id) }
 		if err := remove("n9"); kindOf(err) != nodeerr.NotFound {
 			t.Errorf("a node nobody knows: %v", err)
 		}
@@ -89,7 +89,7 @@ func TestRemoveMember(t *testing.T) {
 		if why := s.node(ids[1]).Err(); why.Code != 0 {
 			t.Errorf("a node that was told ended with %+v", why)
 		}
-		if err := remove(s.named("leader")); kindOf(err) != nodeerr.Conflict {
+		if err := remove(s.resolve("leader")); kindOf(err) != nodeerr.Conflict {
 			t.Errorf("the last voter: %v", err)
 		}
 	})
@@ -98,7 +98,7 @@ func TestRemoveMember(t *testing.T) {
 // A node that is removed exits cleanly, even if the others refuse its connections before the leader notifies it. One report is
 // enough for a node that asked to leave.
 func TestRemovedNodeExitsWhenRefused(t *testing.T) {
-	inBubble(t, 5, func(t *testing.T, s *sim) {
+	withCluster(t, 5, func(t *testing.T, s *sim) {
 		followers := s.followers()
 		for i, asked := range []bool{true, false} {
 			n := s.node(followers[i])
@@ -131,11 +131,11 @@ func TestRemovedNodeExitsWhenRefused(t *testing.T) {
 // A node is removed before it has received its first log entry. It knows the members only from the answer to
 // its request to join.
 func TestRemovedBeforeFirstLogEntry(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		s.ids = append(s.ids, "n9")
 		s.skew["n9"], s.disks["n9"] = new(atomic.Int64), newFakeDisk()
 		for _, id := range s.running() {
-			s.net.refused(id+":70", "n9:70")
+			s.net.refuseDials(id+":70", "n9:70")
 		}
 		n, err := s.start("n9", func(c *Config) { c.Join = []string{"n1:80", "n2:80"} })
 		if err != nil {
@@ -166,11 +166,11 @@ func TestStopDuringLeadershipTransfer(t *testing.T) {
 				}
 			}
 		}
-		s.group(3)
+		s.startCluster(3)
 		for range 10 { // during shutdown Raft may accept or refuse a request
 			time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 			begun = make(chan struct{})
-			id := s.named("leader")
+			id := s.resolve("leader")
 			answered := make(chan error, 1)
 			go func() { answered <- s.node(id).Transfer(context.Background(), "") }()
 			<-begun
@@ -258,15 +258,15 @@ func TestJoinGroup(t *testing.T) {
 		if err := s.node("n2").JoinGroup(ctx, "n3:80"); kindOf(err) != nodeerr.Conflict {
 			t.Errorf("a member of two: %v", err)
 		}
-		refused(t, s)
-		resumed(t, s)
+		checkRefusedJoin(t, s)
+		checkResumedJoin(t, s)
 		s.mustAdd("n1", 1)
 		s.check()
 	})
 }
 
-// refused makes n3 join with an address that is in use.
-func refused(t *testing.T, s *sim) {
+// checkRefusedJoin makes n3 join with an address that is in use.
+func checkRefusedJoin(t *testing.T, s *sim) {
 	n := s.node("n3")
 	former := n.clusterName()
 	n.cfg.AdvertiseHTTP = "n2:80"
@@ -286,8 +286,8 @@ func refused(t *testing.T, s *sim) {
 	s.crash("n3") // still a cluster of one
 }
 
-// resumed makes n4 ask a cluster that cannot answer, and crash meanwhile.
-func resumed(t *testing.T, s *sim) {
+// checkResumedJoin makes n4 ask a cluster that cannot answer, and crash meanwhile.
+func checkResumedJoin(t *testing.T, s *sim) {
 	s.net.cutOff("n1:70", []string{"n2:70"}) // one of two is not a majority
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
@@ -311,17 +311,17 @@ func resumed(t *testing.T, s *sim) {
 
 // No connections remain to nodes that have left. Raft keeps up to three for each address that it has used.
 func TestConnectionsToRemovedNodeAreClosed(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		gone := s.followers()[0]
 		addr := s.node(gone).advertise
 		// Each node has been leader and has requested votes.
 		for _, id := range s.running() {
-			if err := s.node(s.named("leader")).Transfer(context.Background(), id); err != nil && s.leader().id != id {
+			if err := s.node(s.resolve("leader")).Transfer(context.Background(), id); err != nil && s.leader().id != id {
 				t.Fatal(err)
 			}
 			s.await(id+" leads", func() bool { l := s.leader(); return l != nil && l.id == id })
 		}
-		if err := s.node(s.named("leader")).RemoveMember(context.Background(), gone); err != nil {
+		if err := s.node(s.resolve("leader")).RemoveMember(context.Background(), gone); err != nil {
 			t.Fatal(err)
 		}
 		s.await("nobody is connected with "+gone, func() bool {

@@ -28,13 +28,13 @@ func TestChurn(t *testing.T) {
 	for run := range uint64(runs) {
 		t.Run(fmt.Sprint(seed+run), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c := &churn{sim: newSim(t), locked: &locked{r: rand.New(rand.NewPCG(seed+run, 2))}, gone: map[string]bool{}}
+				c := &churn{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(seed+run, 2))}, gone: map[string]bool{}}
 				defer func() {
 					if t.Failed() {
-						t.Log(strings.Join(c.told, "\n"))
+						t.Log(strings.Join(c.trace, "\n"))
 					}
 				}()
-				c.live()
+				c.run()
 			})
 		})
 	}
@@ -54,26 +54,26 @@ func churnSetting(t *testing.T, name string, otherwise int) int {
 
 type churn struct {
 	*sim
-	*locked
+	*lockedRand
 	record sync.Mutex
-	told   []string
+	trace  []string
 	gone   map[string]bool // nodes that may have been removed or refused
 	fresh  int
 }
 
-func (c *churn) tell(format string, args ...any) {
+func (c *churn) tracef(format string, args ...any) {
 	c.record.Lock()
 	defer c.record.Unlock()
-	c.told = append(c.told, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
+	c.trace = append(c.trace, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
 }
 
-func (c *churn) any() string {
+func (c *churn) randomNode() string {
 	running := c.running()
-	return running[c.n(len(running))]
+	return running[c.intN(len(running))]
 }
 
-func (c *churn) live() {
-	c.group(1 + 2*c.n(3))
+func (c *churn) run() {
+	c.startCluster(1 + 2*c.intN(3))
 	c.fresh = len(c.ids)
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
@@ -81,8 +81,8 @@ func (c *churn) live() {
 	defer cancel()
 	for i := range 3 {
 		all.Go(func() {
-			for wait(ctx, time.Duration(5+c.n(20))*time.Millisecond) {
-				_, _ = c.add(c.any(), fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
+			for wait(ctx, time.Duration(5+c.intN(20))*time.Millisecond) {
+				_, _ = c.add(c.randomNode(), fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
 		})
 	}
@@ -91,13 +91,13 @@ func (c *churn) live() {
 		operators.Go(func() {
 			for range 12 {
 				c.change()
-				time.Sleep(time.Duration(c.n(300)) * time.Millisecond)
+				time.Sleep(time.Duration(c.intN(300)) * time.Millisecond)
 			}
 		})
 	}
 	trouble, calm := context.WithCancel(ctx)
 	operators.Go(func() {
-		for wait(trouble, time.Duration(100+c.n(700))*time.Millisecond) {
+		for wait(trouble, time.Duration(100+c.intN(700))*time.Millisecond) {
 			c.fault()
 		}
 	})
@@ -113,13 +113,13 @@ func (c *churn) live() {
 
 // change makes a random request of an operator at a random node.
 func (c *churn) change() {
-	at := c.any()
+	at := c.randomNode()
 	n := c.node(at)
 	if n == nil {
 		return
 	}
 	ctx := context.Background()
-	switch c.n(4) {
+	switch c.intN(4) {
 	case 0, 1:
 		c.record.Lock()
 		c.fresh++
@@ -128,7 +128,7 @@ func (c *churn) change() {
 		if most {
 			return
 		}
-		c.tell("%s joins", id)
+		c.tracef("%s joins", id)
 		if _, err := c.start(id, func(cfg *Config) {
 			for i := 1; i <= 9; i++ { // any remaining member
 				cfg.Join = append(cfg.Join, fmt.Sprintf("n%d:80", i))
@@ -137,42 +137,42 @@ func (c *churn) change() {
 			c.t.Error(err)
 		}
 	case 2:
-		out := c.any()
+		out := c.randomNode()
 		err := n.RemoveMember(ctx, out)
-		c.tell("remove %s, asked at %s: %s", out, at, problem(err))
+		c.tracef("remove %s, asked at %s: %s", out, at, errorDetail(err))
 		if err == nil || nodeerr.As(err).Outcome == nodeerr.Unknown {
 			c.record.Lock()
 			c.gone[out] = true
 			c.record.Unlock()
 		}
 	case 3:
-		c.tell("transfer, asked at %s: %s", at, problem(n.Transfer(ctx, "")))
+		c.tracef("transfer, asked at %s: %s", at, errorDetail(n.Transfer(ctx, "")))
 	}
 }
 
 // fault crashes and restarts a node, or isolates it for a while.
 func (c *churn) fault() {
 	running := c.running()
-	id := running[c.n(len(running))]
+	id := running[c.intN(len(running))]
 	switch {
-	case c.n(3) == 0:
-		c.tell("cut off %s", id)
+	case c.intN(3) == 0:
+		c.tracef("cut off %s", id)
 		c.isolate(id)
-		time.Sleep(time.Duration(c.n(1500)) * time.Millisecond)
-		c.tell("heal")
+		time.Sleep(time.Duration(c.intN(1500)) * time.Millisecond)
+		c.tracef("heal")
 		c.net.heal()
 	case len(running) > 1:
-		c.tell("crash %s", id)
+		c.tracef("crash %s", id)
 		c.crash(id)
-		time.Sleep(time.Duration(c.n(800)) * time.Millisecond)
+		time.Sleep(time.Duration(c.intN(800)) * time.Millisecond)
 		_, err := c.start(id, nil)
-		c.tell("start %s: %v", id, err)
+		c.tracef("start %s: %v", id, err)
 	}
 }
 
 // end starts all stopped nodes. Members serve requests; all others know that they are not members.
 func (c *churn) end() {
-	c.tell("all is well again")
+	c.tracef("all is well again")
 	for _, id := range c.ids {
 		if c.node(id) == nil {
 			if _, err := c.start(id, nil); err != nil && !c.gone[id] {
@@ -196,7 +196,7 @@ func (c *churn) end() {
 				return false
 			}
 		}
-		return len(voters(conf)) == len(conf.Servers) && l.group().unchanging()
+		return len(voters(conf)) == len(conf.Servers) && l.group().configCommitted()
 	})
 	view, err := c.leader().group().replica.View()
 	if err != nil {
@@ -220,7 +220,7 @@ func (c *churn) end() {
 // follows reports whether a node is a running member that knows l as its leader.
 func (c *churn) follows(id string, l *Node) bool {
 	_, in := find(l.group().configuration(), id)
-	g := c.engine(id)
+	g := c.groupOf(id)
 	return in && g != nil && g.leaderID() == l.id
 }
 
@@ -235,6 +235,6 @@ func (c *churn) removeIfStranded(id string, l *Node) {
 	}
 	if len(known) > 0 {
 		c.crash(id)
-		c.tell("remove %s, which knows no member: %s", id, problem(l.RemoveMember(context.Background(), id)))
+		c.tracef("remove %s, which knows no member: %s", id, errorDetail(l.RemoveMember(context.Background(), id)))
 	}
 }

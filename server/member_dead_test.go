@@ -17,7 +17,7 @@ func TestDeadMember(t *testing.T) {
 		}
 		return all
 	}
-	guests := func(all []memberSilence, silent ...time.Duration) []memberSilence {
+	nonvoters := func(all []memberSilence, silent ...time.Duration) []memberSilence {
 		for i, s := range silent {
 			all = append(all, memberSilence{id: "g" + string(rune('1'+i)), silent: s})
 		}
@@ -44,11 +44,11 @@ func TestDeadMember(t *testing.T) {
 		{"two of five: one of them not yet", group(alive, alive, alive, old, young), old, time.Hour, "n4"},
 		{"three of five", group(alive, alive, old, old, old), old, time.Hour, ""},
 		{"three of seven", group(alive, alive, alive, alive, old, old, old), old, time.Hour, "n5"},
-		{"a guest of a group of one", guests(group(alive), old), old, time.Hour, "g1"},
-		{"a guest of two, one of them dead", guests(group(alive, old), old), old, time.Hour, ""},
-		{"guests are no voters", guests(group(alive, alive, old), alive, alive), old, time.Hour, "n3"},
-		{"guests do not make a majority", guests(group(alive, old), alive, alive, alive), old, time.Hour, ""},
-		{"a guest that is alive", guests(group(alive, alive), alive), old, time.Hour, ""},
+		{"a guest of a group of one", nonvoters(group(alive), old), old, time.Hour, "g1"},
+		{"a guest of two, one of them dead", nonvoters(group(alive, old), old), old, time.Hour, ""},
+		{"guests are no voters", nonvoters(group(alive, alive, old), alive, alive), old, time.Hour, "n3"},
+		{"guests do not make a majority", nonvoters(group(alive, old), alive, alive, alive), old, time.Hour, ""},
+		{"a guest that is alive", nonvoters(group(alive, alive), alive), old, time.Hour, ""},
 	} {
 		if got := deadMember(c.all, c.leads, c.after); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
@@ -58,7 +58,7 @@ func TestDeadMember(t *testing.T) {
 
 // --remove-dead-after is off by default, and rejects a duration that is too short for a restart.
 func TestRemoveDeadAfterIsOffByDefault(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		id := s.followers()[0]
 		s.crash(id)
 		time.Sleep(5 * time.Minute)
@@ -78,19 +78,19 @@ func TestDeadMemberRemovalEmitsEvents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.set = func(c *Config) { c.RemoveDeadAfter = time.Minute }
-		s.group(3)
+		s.startCluster(3)
 		id := s.followers()[0]
 		s.crash(id)
 		time.Sleep(65 * time.Second)
-		var told []string
+		var got []string
 		all, _ := s.leader().events.Since(0)
 		for _, e := range all {
 			if e.Node == id && (e.Type == events.NodeDown || e.Type == events.NodeDead || e.Type == events.MemberRemoved) {
-				told = append(told, e.Type)
+				got = append(got, e.Type)
 			}
 		}
-		if len(told) != 3 || told[0] != events.NodeDown || told[1] != events.NodeDead || told[2] != events.MemberRemoved {
-			t.Errorf("told of %v", told)
+		if len(got) != 3 || got[0] != events.NodeDown || got[1] != events.NodeDead || got[2] != events.MemberRemoved {
+			t.Errorf("told of %v", got)
 		}
 		s.check()
 	})

@@ -45,7 +45,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.mustStart("n1", nil)
-		if took := s.acknowledged("n1"); took > time.Second {
+		if took := s.awaitWrite("n1"); took > time.Second {
 			t.Errorf("a write took %s", took)
 		}
 		if got := s.node("n1").clusterName(); got != "G" {
@@ -60,7 +60,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		asked, answer := make(chan struct{}), make(chan struct{})
 		if _, err := s.start("n2", func(c *Config) {
 			dial, first := c.Dial, sync.OnceFunc(func() {
@@ -86,7 +86,7 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 		if err := <-joined; kindOf(err) != nodeerr.Conflict {
 			t.Errorf("a node that another has just joined was let go: %v", err)
 		}
-		if took := s.acknowledged("n3"); took > 5*time.Second {
+		if took := s.awaitWrite("n3"); took > 5*time.Second {
 			t.Errorf("a write at n3 took %s", took)
 		}
 		if a, b := s.node("n2").clusterName(), s.node("n3").clusterName(); a != b {

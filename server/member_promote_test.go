@@ -13,7 +13,7 @@ import (
 
 // A member that is being removed gets no vote in between, and one that is recorded as removed never gets one.
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
-	inBubble(t, 4, func(t *testing.T, s *sim) {
+	withCluster(t, 4, func(t *testing.T, s *sim) {
 		leader := s.leader()
 		g, term := leader.group(), leader.group().leadership.Load()
 		out := s.followers()[0]
@@ -54,8 +54,8 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 // A machine that lost power counts as alive for two seconds. Meanwhile no member is removed whose vote the majority needs,
 // and the machine gets no vote.
 func TestMembershipChangeChecksLiveness(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		leader, ids := s.named("leader"), s.followers()
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		leader, ids := s.resolve("leader"), s.followers()
 		s.isolate(ids[0])
 		if _, alive := s.node(leader).group().peers.state(ids[0]); !alive {
 			t.Fatal("it is known already that it vanished")
@@ -65,15 +65,15 @@ func TestMembershipChangeChecksLiveness(t *testing.T) {
 		}
 		s.mustAdd(ids[1], 3)
 	})
-	inBubble(t, 2, func(t *testing.T, s *sim) {
-		leader, guest := s.leader(), s.followers()[0]
+	withCluster(t, 2, func(t *testing.T, s *sim) {
+		leader, nonvoter := s.leader(), s.followers()[0]
 		g, term := leader.group(), leader.group().leadership.Load()
 		term.changing <- struct{}{}
-		if err := g.raft.DemoteVoter(raft.ServerID(guest), 0, 0).Error(); err != nil {
+		if err := g.raft.DemoteVoter(raft.ServerID(nonvoter), 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * pingEvery)
-		s.isolate(guest)
+		s.isolate(nonvoter)
 		<-term.changing
 		for range 30 {
 			time.Sleep(100 * time.Millisecond)

@@ -11,8 +11,8 @@ import (
 	"todod/server/nodeerr"
 )
 
-// alone starts a node that may join another cluster, and returns when it is ready.
-func (s *sim) alone(id string) *Node {
+// startAlone starts a node that may join another cluster, and returns when it is ready.
+func (s *sim) startAlone(id string) *Node {
 	s.t.Helper()
 	n, err := s.start(id, nil)
 	if err != nil {
@@ -36,7 +36,7 @@ func TestJoinByToken(t *testing.T) {
 	skipInShort(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.alone("n1")
+		s.startAlone("n1")
 		refused := func(n *Node, token, why string) {
 			t.Helper()
 			if err := n.JoinGroup(t.Context(), token); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), why) {
@@ -48,14 +48,14 @@ func TestJoinByToken(t *testing.T) {
 		time.Sleep(tokenLifetime + time.Minute) // an hour is cheaper to simulate while n1 is alone
 		token := s.token("n1", 0, "")           // two nodes short of three
 		for _, id := range []string{"n2", "n3"} {
-			if err := s.alone(id).JoinGroup(t.Context(), token); err != nil {
+			if err := s.startAlone(id).JoinGroup(t.Context(), token); err != nil {
 				t.Fatal(err)
 			}
 		}
 		s.awaitVoters(3)
 		s.mustAdd("n3", 3)
 		s.settle()
-		n4 := s.alone("n4")
+		n4 := s.startAlone("n4")
 		refused(n4, token, "used up")
 
 		guess, err := jointoken.Parse(s.token("n2", 1, ""))
@@ -77,9 +77,9 @@ func TestJoinByToken(t *testing.T) {
 func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.alone("n1")
-		n2 := s.alone("n2")
-		s.net.refused("n1:70", "n2:70")
+		s.startAlone("n1")
+		n2 := s.startAlone("n2")
+		s.net.refuseDials("n1:70", "n2:70")
 		err := n2.JoinGroup(t.Context(), s.token("n1", 1, ""))
 		if kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "node n2 does not answer at n2:70 from node n1: open that port") {
 			t.Errorf("%v", err)
@@ -94,7 +94,7 @@ func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 func TestReplaceByToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.mustAdd("n1", 3)
 		old := s.copyOf("n3")
 		s.crash("n3")

@@ -23,16 +23,16 @@ import (
 	"todod/server/pipeline"
 )
 
-// answers tracks every error of this package: where the source creates it, and which tests have produced it and checked the
+// outcomeSim tracks every error of this package: where the source creates it, and which tests have produced it and checked the
 // store.
-type answers struct {
+type outcomeSim struct {
 	*sim
 	made map[string]string // kind and outcome -> an example message
 	seen map[string]bool
 }
 
 // collect finds all calls of nodeerr.New and nodeerr.Refuse in this package and in pipeline.
-func (a *answers) collect() {
+func (a *outcomeSim) collect() {
 	here, err1 := filepath.Glob("*.go")
 	there, err2 := filepath.Glob("pipeline/*.go")
 	if err := errors.Join(err1, err2); err != nil {
@@ -54,7 +54,7 @@ func (a *answers) collect() {
 }
 
 // note records a call that creates an error.
-func (a *answers) note(n ast.Node) bool {
+func (a *outcomeSim) note(n ast.Node) bool {
 	call, ok := n.(*ast.CallExpr)
 	if !ok || len(call.Args) < 2 {
 		return true
@@ -88,8 +88,8 @@ var kindNames = map[nodeerr.Kind]string{nodeerr.NoLeader: "NoLeader", nodeerr.Ov
 
 var outcomeNames = map[nodeerr.Outcome]string{nodeerr.NotApplied: "NotApplied", nodeerr.Applied: "Applied", nodeerr.Unknown: "Unknown"}
 
-// is checks the text of an error and records it as seen.
-func (a *answers) is(err error, kind nodeerr.Kind, outcome nodeerr.Outcome, says string) {
+// wantError checks the text of an error and records it as seen.
+func (a *outcomeSim) wantError(err error, kind nodeerr.Kind, outcome nodeerr.Outcome, says string) {
 	a.t.Helper()
 	var e *nodeerr.Error
 	if !errors.As(err, &e) {
@@ -103,14 +103,14 @@ func (a *answers) is(err error, kind nodeerr.Kind, outcome nodeerr.Outcome, says
 }
 
 // write adds an entry at a node and expects an error. sim.check compares the outcome with the stores of all nodes.
-func (a *answers) write(id string, kind nodeerr.Kind, outcome nodeerr.Outcome, says string) {
+func (a *outcomeSim) write(id string, kind nodeerr.Kind, outcome nodeerr.Outcome, says string) {
 	a.t.Helper()
 	_, err := a.add(id, "bob", WriteOptions{})
-	a.is(err, kind, outcome, says)
+	a.wantError(err, kind, outcome, says)
 }
 
-// within sets a field of a node, which a lock protects, to a value that causes an error, and restores it.
-func within[T any](mu sync.Locker, field *T, to T, do func()) {
+// withField sets a field of a node, which a lock protects, to a value that causes an error, and restores it.
+func withField[T any](mu sync.Locker, field *T, to T, do func()) {
 	swap := func(to T) (was T) {
 		mu.Lock()
 		defer mu.Unlock()
@@ -125,24 +125,24 @@ func within[T any](mu sync.Locker, field *T, to T, do func()) {
 // This test produces every kind of error that this package creates, with every outcome, and compares each reported outcome with
 // the stored data. It fails for a new error without a case.
 func TestErrorOutcomesMatchStoredData(t *testing.T) {
-	a := &answers{made: map[string]string{}, seen: map[string]bool{}}
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	a := &outcomeSim{made: map[string]string{}, seen: map[string]bool{}}
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		a.sim = s
 		a.collect()
 		a.mustAdd("n1", 3)
 		for _, id := range s.ids {
 			a.mustAdd(id, 3) // each has a session
 		}
-		a.atTheLeader()
-		a.atAFollower()
-		a.onTheWay()
-		a.ofTheGroup()
-		a.withoutAMajority()
+		a.leaderErrors()
+		a.followerErrors()
+		a.inFlightErrors()
+		a.membershipErrors()
+		a.noQuorumErrors()
 		a.settle()
 	})
-	inBubble(t, 1, func(t *testing.T, s *sim) {
+	withCluster(t, 1, func(t *testing.T, s *sim) {
 		a.sim = s
-		a.ofAccounts()
+		a.accountErrors()
 	})
 	for pair, text := range a.made {
 		if !a.seen[pair] {
@@ -151,7 +151,7 @@ func TestErrorOutcomesMatchStoredData(t *testing.T) {
 	}
 }
 
-func (a *answers) atTheLeader() {
+func (a *outcomeSim) leaderErrors() {
 	leader := a.leader()
 	id, g, term := leader.id, leader.group(), leader.group().leadership.Load()
 	leader.writeGate.Close(context.Background())
@@ -163,14 +163,14 @@ func (a *answers) atTheLeader() {
 	a.await("a stall", func() bool { return g.disk.stalled() != nil })
 	a.write(id, nodeerr.DiskStalled, nodeerr.NotApplied, "does not respond")
 	for _, disk := range a.disks {
-		disk.answer()
+		disk.resume()
 	}
 	a.await("the disk to answer", func() bool { return g.disk.stalled() == nil })
 	g.disk.full.Store(true)
 	a.write(id, nodeerr.DiskFull, nodeerr.NotApplied, "the disks are full")
 	g.disk.full.Store(false)
-	a.whileBusy(id, term)
-	a.is(g.checkVersion(&fsm.Command{Type: 99, Version: 1}), nodeerr.Version, nodeerr.NotApplied, "on every node of the cluster first")
+	a.overloadErrors(id, term)
+	a.wantError(g.checkVersion(&fsm.Command{Type: 99, Version: 1}), nodeerr.Version, nodeerr.NotApplied, "on every node of the cluster first")
 	good := g.peers.clock.Load()
 	for _, c := range []struct {
 		clock clocks.Comparison
@@ -181,26 +181,26 @@ func (a *answers) atTheLeader() {
 		{clocks.Comparison{Known: true, Offset: time.Hour, Wall: good.Wall, At: good.At}, "differs from the other nodes"},
 	} {
 		g.peers.clock.Store(&c.clock)
-		a.is(g.clockError(), nodeerr.Clock, nodeerr.NotApplied, c.says)
+		a.wantError(g.clockError(), nodeerr.Clock, nodeerr.NotApplied, c.says)
 	}
 	g.peers.clock.Store(good)
 
 	late := make(chan error, 1)
 	cmd := addCommand("bob", "late")
 	term.proposer.Submit(&pipeline.Request{Cmd: fsmCommand(&cmd), Expires: time.Now().Add(-time.Second), Done: func(_ fsm.Result, err error) { late <- err }})
-	a.is(<-late, nodeerr.Timeout, nodeerr.NotApplied, "the deadline passed")
+	a.wantError(<-late, nodeerr.Timeout, nodeerr.NotApplied, "the deadline passed")
 	closed := pipeline.NewProposer(g.raft, term.term, g.timestamp, leader.metrics.pipeline)
 	closed.Close()
 	closed.Submit(&pipeline.Request{Done: func(_ fsm.Result, err error) { late <- err }})
-	a.is(<-late, nodeerr.NoLeader, nodeerr.NotApplied, "no longer the leader")
+	a.wantError(<-late, nodeerr.NoLeader, nodeerr.NotApplied, "no longer the leader")
 	gone, cancel := context.WithCancel(context.Background())
 	cancel()
 	_, err := term.propose(gone, fsm.TypeSweep, fsm.Sweep{}.Encode())
-	a.is(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
+	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
 }
 
-// whileBusy writes at a leader that is overloaded.
-func (a *answers) whileBusy(id string, term *leadership) {
+// overloadErrors writes at a leader that is overloaded.
+func (a *outcomeSim) overloadErrors(id string, term *leadership) {
 	request := func(size int) *pipeline.Request { // which is never proposed
 		return &pipeline.Request{List: "bob", Cmd: fsm.Command{Payload: make([]byte, size)}, Expires: time.Now().Add(-time.Second), Done: func(fsm.Result, error) {}}
 	}
@@ -237,17 +237,17 @@ func (a *answers) whileBusy(id string, term *leadership) {
 	intercept(next)
 }
 
-func (a *answers) atAFollower() {
+func (a *outcomeSim) followerErrors() {
 	id := a.followers()[0]
 	g := a.node(id).group()
-	within(&g.forwarder.mu, &g.forwarder.bytes, pipeline.MaxWaitingBytes, func() { a.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
+	withField(&g.forwarder.mu, &g.forwarder.bytes, pipeline.MaxWaitingBytes, func() { a.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
 	for range maxForwards { // nothing is sent
 		g.forwarder.slots <- struct{}{}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
 	defer cancel()
 	_, err := a.node(id).Write(ctx, addCommand("bob", "not begun"), WriteOptions{})
-	a.is(err, nodeerr.Timeout, nodeerr.NotApplied, "did not start in time")
+	a.wantError(err, nodeerr.Timeout, nodeerr.NotApplied, "did not start in time")
 	for range maxForwards {
 		<-g.forwarder.slots
 	}
@@ -255,12 +255,12 @@ func (a *answers) atAFollower() {
 
 	to, _ := g.leader()
 	other := route{id: a.followers()[1]}
-	a.is(g.call(context.Background(), other, callAdmin, clusterChange{Transfer: new(string)}, nil), nodeerr.NoLeader, nodeerr.NotApplied, "is not the leader")
-	a.is(g.call(context.Background(), to, 99, nil, nil), nodeerr.NoLeader, nodeerr.Unknown, "is stopping")
-	a.is(g.call(context.Background(), to, callTerm, nil, nil), nodeerr.Internal, nodeerr.Unknown, "could not be read")
-	a.is(g.call(context.Background(), route{id: "n8"}, callAdmin, nil, nil), nodeerr.NoLeader, nodeerr.NotApplied, "cannot be reached")
+	a.wantError(g.call(context.Background(), other, callAdmin, clusterChange{Transfer: new(string)}, nil), nodeerr.NoLeader, nodeerr.NotApplied, "is not the leader")
+	a.wantError(g.call(context.Background(), to, 99, nil, nil), nodeerr.NoLeader, nodeerr.Unknown, "is stopping")
+	a.wantError(g.call(context.Background(), to, callTerm, nil, nil), nodeerr.Internal, nodeerr.Unknown, "could not be read")
+	a.wantError(g.call(context.Background(), route{id: "n8"}, callAdmin, nil, nil), nodeerr.NoLeader, nodeerr.NotApplied, "cannot be reached")
 	_, err = a.leader().group().handleForLeader(callAdmin, []byte("{"))
-	a.is(err, nodeerr.Invalid, nodeerr.NotApplied, "malformed")
+	a.wantError(err, nodeerr.Invalid, nodeerr.NotApplied, "malformed")
 
 	// The cluster has closed this number, so this node does not know whether the first copy was applied.
 	session, number, _ := g.session.Next()
@@ -271,46 +271,46 @@ func (a *answers) atAFollower() {
 	a.restart(id) // its sequence numbers restart
 }
 
-func (a *answers) restart(id string) {
+func (a *outcomeSim) restart(id string) {
 	a.t.Helper()
 	a.crash(id)
 	a.mustStart(id, nil)
 	a.await(id+" is ready", func() bool { return a.node(id).Ready() == nil })
 }
 
-// onTheWay produces the errors of commands that were proposed or sent.
-func (a *answers) onTheWay() {
-	a.is(callError(&peer.Refused{Detail: "why"}), nodeerr.NoLeader, nodeerr.NotApplied, "refused this node: why")
-	a.is(callError(fmt.Errorf("call: %w", peer.ErrBroken)), nodeerr.Timeout, nodeerr.Unknown, "broke")
-	a.is(callError(context.DeadlineExceeded), nodeerr.Timeout, nodeerr.Unknown, "broke")
+// inFlightErrors produces the errors of commands that were proposed or sent.
+func (a *outcomeSim) inFlightErrors() {
+	a.wantError(callError(&peer.Refused{Detail: "why"}), nodeerr.NoLeader, nodeerr.NotApplied, "refused this node: why")
+	a.wantError(callError(fmt.Errorf("call: %w", peer.ErrBroken)), nodeerr.Timeout, nodeerr.Unknown, "broke")
+	a.wantError(callError(context.DeadlineExceeded), nodeerr.Timeout, nodeerr.Unknown, "broke")
 	_, err := decodeAnswers([]byte{9}, 1)
-	a.is(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
+	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
 	once := write{sent: true}
-	a.is(once.withOutcome(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
-	a.is(nodeerr.HalfDone(nodeerr.Refuse(nodeerr.Conflict, "the second try")), nodeerr.Conflict, nodeerr.Unknown, "the second try")
+	a.wantError(once.withOutcome(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
+	a.wantError(nodeerr.HalfDone(nodeerr.Refuse(nodeerr.Conflict, "the second try")), nodeerr.Conflict, nodeerr.Unknown, "the second try")
 	for err, outcome := range map[error]nodeerr.Outcome{raft.ErrNotLeader: nodeerr.Unknown, raft.ErrLeadershipLost: nodeerr.Unknown} {
-		a.is(configError(err), nodeerr.NoLeader, outcome, "during the change")
+		a.wantError(configError(err), nodeerr.NoLeader, outcome, "during the change")
 	}
-	a.is(configError(raft.ErrEnqueueTimeout), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
-	a.is(configError(errors.New("another")), nodeerr.Timeout, nodeerr.Unknown, "could not be changed")
+	a.wantError(configError(raft.ErrEnqueueTimeout), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
+	a.wantError(configError(errors.New("another")), nodeerr.Timeout, nodeerr.Unknown, "could not be changed")
 }
 
-// ofTheGroup produces the errors of membership changes. TestAddMemberRefusals covers joins.
-func (a *answers) ofTheGroup() {
+// membershipErrors produces the errors of membership changes. TestAddMemberRefusals covers joins.
+func (a *outcomeSim) membershipErrors() {
 	ctx := context.Background()
 	leader := a.leader()
 	term := leader.group().leadership.Load()
-	a.is(leader.RemoveMember(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no node n8")
-	a.is(leader.Transfer(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no voter n8")
-	a.is(term.changeCluster(ctx, clusterChange{}), nodeerr.Invalid, nodeerr.NotApplied, "does not know")
+	a.wantError(leader.RemoveMember(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no node n8")
+	a.wantError(leader.Transfer(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no voter n8")
+	a.wantError(term.changeCluster(ctx, clusterChange{}), nodeerr.Invalid, nodeerr.NotApplied, "does not know")
 	short, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer cancel()
 	term.changing <- struct{}{}
-	a.is(term.changeCluster(short, clusterChange{Remove: "n8"}), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
+	a.wantError(term.changeCluster(short, clusterChange{Remove: "n8"}), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
 	<-term.changing
-	a.is(leader.JoinGroup(ctx, "n2:80"), nodeerr.Conflict, nodeerr.NotApplied, "in a cluster of 3 nodes")
+	a.wantError(leader.JoinGroup(ctx, "n2:80"), nodeerr.Conflict, nodeerr.NotApplied, "in a cluster of 3 nodes")
 	_, err := leader.Read(ctx, ReadOptions{Level: Stale, MinRev: 1 << 40})
-	a.is(err, nodeerr.Behind, nodeerr.NotApplied, "has applied rev")
+	a.wantError(err, nodeerr.Behind, nodeerr.NotApplied, "has applied rev")
 
 	// A node that is recorded as removed gets no session: its write is refused, and the cluster continues.
 	out := a.followers()[0]
@@ -335,7 +335,7 @@ func (a *answers) ofTheGroup() {
 		a.t.Fatal(err)
 	}
 	a.await("its group of one", func() bool { return n8.group().leadership.Load() != nil })
-	a.is(n8.JoinGroup(ctx, "n7:80"), nodeerr.NoLeader, nodeerr.NotApplied, "no node answers")
+	a.wantError(n8.JoinGroup(ctx, "n7:80"), nodeerr.NoLeader, nodeerr.NotApplied, "no node answers")
 	short, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	var members []string
@@ -347,7 +347,7 @@ func (a *answers) ofTheGroup() {
 	for i, addr := range members { // each answers, and none can let it join
 		a.net.cutOff(addr, members[i+1:])
 	}
-	a.is(n8.JoinGroup(short, leader.id+":80"), nodeerr.Timeout, nodeerr.Unknown, "keeps trying")
+	a.wantError(n8.JoinGroup(short, leader.id+":80"), nodeerr.Timeout, nodeerr.Unknown, "keeps trying")
 	a.crash("n8")
 	n7, err := a.start("n7", nil) // it stops while it asks
 	if err != nil {
@@ -358,13 +358,13 @@ func (a *answers) ofTheGroup() {
 	go func() { stopped <- n7.JoinGroup(ctx, leader.id+":80") }()
 	a.await("it asks", func() bool { return n7.Cluster().State == StateJoining })
 	a.crash("n7")
-	a.is(<-stopped, nodeerr.Stopping, nodeerr.Unknown, "before the cluster answered")
+	a.wantError(<-stopped, nodeerr.Stopping, nodeerr.Unknown, "before the cluster answered")
 	a.net.heal()
 }
 
-// withoutAMajority ends with a write that may have been applied, or may still be.
-func (a *answers) withoutAMajority() {
-	old := a.named("leader")
+// noQuorumErrors ends with a write that may have been applied, or may still be.
+func (a *outcomeSim) noQuorumErrors() {
+	old := a.resolve("leader")
 	id := a.followers()[0]
 	for _, other := range a.followers() {
 		a.isolate(other)
@@ -373,7 +373,7 @@ func (a *answers) withoutAMajority() {
 	defer cancel()
 	title := "of unknown outcome"
 	_, err := a.node(old).Write(ctx, addCommand("bob", title), WriteOptions{})
-	a.is(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
+	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
 	a.unknown = append(a.unknown, title)
 	a.await("no leader", func() bool { return a.node(id).group().leaderID() == "" && a.node(old).group().leaderID() == "" })
 	a.write(id, nodeerr.NoLeader, nodeerr.NotApplied, "has no leader")

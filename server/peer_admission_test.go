@@ -37,8 +37,8 @@ func (s *sim) startCopy(id, data string) *Node {
 	return n
 }
 
-// ends waits until a node has exited because its folder is refused.
-func (s *sim) ends(n *Node, within time.Duration) {
+// awaitRefusal waits until a node has exited because its folder is refused.
+func (s *sim) awaitRefusal(n *Node, within time.Duration) {
 	s.t.Helper()
 	began := time.Now()
 	select {
@@ -56,12 +56,12 @@ func (s *sim) ends(n *Node, within time.Duration) {
 func TestCopyOfARunningFolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.mustAdd("n1", 20)
-		for _, id := range []string{s.followers()[0], s.named("leader")} {
+		for _, id := range []string{s.followers()[0], s.resolve("leader")} {
 			s.settle()
 			n := s.startCopy(id, s.copyOf(id))
-			s.ends(n, 2*duplicateFor)
+			s.awaitRefusal(n, 2*duplicateFor)
 			if s.node(id).Err() != nil {
 				t.Errorf("%s ended because of its copy: %v", id, s.node(id).Err())
 			}
@@ -82,10 +82,10 @@ func TestCopyOfARunningFolder(t *testing.T) {
 func TestCopyDoesNotVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.mustAdd("n1", 20)
 		s.settle()
-		ids, old := s.followers(), s.named("leader")
+		ids, old := s.followers(), s.resolve("leader")
 		n := s.startCopy(ids[0], s.copyOf(ids[0]))
 		s.crash(old)
 		s.crash(ids[1])
@@ -94,7 +94,7 @@ func TestCopyDoesNotVote(t *testing.T) {
 			t.Error("a node and its copy elected a leader")
 		}
 		s.mustStart(ids[1], nil)
-		s.ends(n, 2*duplicateFor)
+		s.awaitRefusal(n, 2*duplicateFor)
 		s.mustAdd(ids[1], 3)
 		s.mustStart(old, nil)
 		s.check()
@@ -106,7 +106,7 @@ func TestCopyDoesNotVote(t *testing.T) {
 func TestOldCopyAndMovedFolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		id := s.followers()[0]
 		s.mustAdd(id, 20)
 		s.settle()
@@ -117,7 +117,7 @@ func TestOldCopyAndMovedFolder(t *testing.T) {
 		s.settle()
 		time.Sleep(time.Second)
 		s.crash(id)
-		s.ends(s.startCopy(id, old), duplicateFor)
+		s.awaitRefusal(s.startCopy(id, old), duplicateFor)
 
 		n := s.startCopy(id, s.copyOf(id))
 		s.await("the moved node is found", func() bool {
@@ -143,7 +143,7 @@ func TestOldCopyAndMovedFolder(t *testing.T) {
 func TestOriginalIsRefusedAfterCopyTakesOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		id := s.followers()[0]
 		s.mustAdd(id, 20)
 		s.settle()
@@ -160,12 +160,12 @@ func TestOriginalIsRefusedAfterCopyTakesOver(t *testing.T) {
 			return false
 		})
 		s.net.heal()
-		s.ends(s.node(id), 3*duplicateFor)
+		s.awaitRefusal(s.node(id), 3*duplicateFor)
 		if why := n.Err(); why != nil {
 			t.Errorf("the copy ended: %v", why)
 		}
 		s.crash(id)
-		s.mustAdd(s.named("leader"), 5)
+		s.mustAdd(s.resolve("leader"), 5)
 	})
 }
 
@@ -175,7 +175,7 @@ func TestCopyRightAfterARestart(t *testing.T) {
 	for round := range 6 {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
-			s.group(3)
+			s.startCluster(3)
 			s.mustAdd("n1", 5)
 			s.settle()
 			id := s.followers()[0]
@@ -185,7 +185,7 @@ func TestCopyRightAfterARestart(t *testing.T) {
 			s.mustStart(id, nil)
 			time.Sleep(time.Duration(round) * 20 * time.Millisecond)
 			n := s.startCopy(id, data)
-			s.ends(n, 3*duplicateFor)
+			s.awaitRefusal(n, 3*duplicateFor)
 			if why := s.node(id).Err(); why != nil {
 				t.Errorf("the original ended: %v", why)
 			}

@@ -27,15 +27,15 @@ func newKey(t *testing.T) (key tls.Certificate, folder string) {
 	return key, folder
 }
 
-// call pings a node with the given key and claimed identity, and returns the reason for the refusal.
-func (s *sim) call(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
+// pingAs pings a node with the given key and claimed identity, and returns the reason for the refusal.
+func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.Reason {
 	s.t.Helper()
 	const at = "stranger:70"
 	p := peer.NewPort(peer.Config{Listener: s.net.listen(at), Lookup: s.net.lookup, Dial: s.dialFrom(at), Key: key,
 		Log:  slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Self: func() peer.Identity { return claims }, Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil }})
 	defer p.Close()
-	p.Learn(to, peer.Logged, s.at(to)+":70")
+	p.Learn(to, peer.Logged, s.hostOf(to)+":70")
 	err := peer.ErrBroken // the node has just learned that this one was removed
 	for errors.Is(err, peer.ErrBroken) || errors.Is(err, io.EOF) {
 		_, err = p.Client(to).Call(context.Background(), callPing, nil)
@@ -54,7 +54,7 @@ func (s *sim) call(to string, key tls.Certificate, claims peer.Identity) peer.Re
 func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(4)
+		s.startCluster(4)
 		s.settle()
 		n4 := s.node("n4")
 		key, self := n4.folder.Key, n4.identity()
@@ -76,7 +76,7 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 				"a new key for a new node":        {newcomer, claims("n9", folder), peer.Stranger},
 				"a new key with a member's claim": {newcomer, self, peer.Stranger},
 			} {
-				if got := s.call(to, c.key, c.claims); got != c.want {
+				if got := s.pingAs(to, c.key, c.claims); got != c.want {
 					t.Errorf("%s at %s: reason %d, want %d", name, to, got, c.want)
 				}
 			}
@@ -87,13 +87,13 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 		s.await("n4 to end", func() bool { return n4.Err() != nil })
 		s.settle()
 		for _, to := range []string{"n1", "n2"} {
-			if got := s.call(to, key, self); got != peer.Removed {
+			if got := s.pingAs(to, key, self); got != peer.Removed {
 				t.Errorf("a removed node at %s: reason %d", to, got)
 			}
-			if got := s.call(to, newcomer, claims("n4", folder)); got != peer.Folder {
+			if got := s.pingAs(to, newcomer, claims("n4", folder)); got != peer.Folder {
 				t.Errorf("a removed node with another key at %s: reason %d", to, got)
 			}
-			if got := s.call(to, key, claims("n9", self.Folder)); got != peer.Stranger {
+			if got := s.pingAs(to, key, claims("n9", self.Folder)); got != peer.Stranger {
 				t.Errorf("a removed node under another name at %s: reason %d", to, got)
 			}
 		}
@@ -104,7 +104,7 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.crash("n3")
 		for _, id := range []string{"n4", "n5"} {
 			s.mustStart(id, func(c *Config) { c.Join = []string{"n1:80"} })
@@ -116,7 +116,7 @@ func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 		s.mustAdd("n4", 3)
 		s.mustStart("n3", nil)
 		began := time.Now()
-		s.await("n3 to follow n5", func() bool { return s.engine("n3").leaderID() == "n5" })
+		s.await("n3 to follow n5", func() bool { return s.groupOf("n3").leaderID() == "n5" })
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("it took %s", took)
 		}
@@ -128,7 +128,7 @@ func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 func TestClusterRestartsAfterYears(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.mustAdd("n1", 3)
 		for range 3 {
 			for _, id := range []string{"n1", "n2", "n3"} {
@@ -151,7 +151,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 	for _, alone := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
-			s.group(4)
+			s.startCluster(4)
 			s.settle()
 			time.Sleep(pingEvery) // until the nodes have stored the members
 			away, gone := s.followers()[0], s.followers()[1]
@@ -172,18 +172,18 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 			}
 			s.mustStart(away, nil)
 			if alone {
-				if got := s.call(away, key, self); got != peer.Welcome {
+				if got := s.pingAs(away, key, self); got != peer.Welcome {
 					t.Errorf("without the others: reason %d", got)
 				}
 				s.net.heal()
 				began := time.Now()
-				s.await("the removed node to be refused", func() bool { return s.call(away, key, self) != peer.Welcome })
+				s.await("the removed node to be refused", func() bool { return s.pingAs(away, key, self) != peer.Welcome })
 				if took := time.Since(began); took > time.Second {
 					t.Errorf("it was refused after %s", took)
 				}
 			} else if m, _, err := s.node(away).lookUpMember(gone); err != nil || m.Status != fsm.Known {
 				t.Fatalf("it knows already: %+v, %v", m, err)
-			} else if got := s.call(away, key, self); got != peer.Stranger {
+			} else if got := s.pingAs(away, key, self); got != peer.Stranger {
 				t.Errorf("reason %d", got)
 			}
 			s.check()
@@ -195,9 +195,9 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 func TestUnappliedRemovalIsEnforced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(4)
+		s.startCluster(4)
 		s.settle()
-		leader, gone := s.named("leader"), s.followers()[0]
+		leader, gone := s.resolve("leader"), s.followers()[0]
 		n := s.node(gone)
 		key, self := n.folder.Key, n.identity()
 		if err := s.node(leader).RemoveMember(t.Context(), gone); err != nil {
@@ -207,10 +207,10 @@ func TestUnappliedRemovalIsEnforced(t *testing.T) {
 			s.crash(id)
 		}
 		s.mustStart(leader, nil)
-		if m, _, err := s.engine(leader).replica.Member(gone); err != nil || m.Status == fsm.Removed {
+		if m, _, err := s.groupOf(leader).replica.Member(gone); err != nil || m.Status == fsm.Removed {
 			t.Fatalf("it has applied the removal: %+v, %v", m, err)
 		}
-		if got := s.call(leader, key, self); got != peer.Removed {
+		if got := s.pingAs(leader, key, self); got != peer.Removed {
 			t.Errorf("reason %d", got)
 		}
 	})
@@ -221,9 +221,9 @@ func TestRemovedNodeExitsWithoutItsFormerVoters(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
-			s.group(3)
+			s.startCluster(3)
 			s.settle()
-			leader, away, other := s.named("leader"), s.followers()[0], s.followers()[1]
+			leader, away, other := s.resolve("leader"), s.followers()[0], s.followers()[1]
 			s.isolate(away)
 			for _, id := range []string{away, other} {
 				if err := s.node(leader).RemoveMember(t.Context(), id); err != nil {
@@ -245,7 +245,7 @@ func TestRemovedNodeExitsWithoutItsFormerVoters(t *testing.T) {
 func TestSingleRemovalReportIsIgnored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		s.settle()
 		s.crash("n3")
 		if _, err := s.node("n1").port.Client("n2").Call(t.Context(), callRemoved, nil); err != nil {

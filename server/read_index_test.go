@@ -15,15 +15,15 @@ import (
 	"todod/server/nodeerr"
 )
 
-// watch compares linearizable reads with what was acknowledged before each of them began.
-type watch struct {
+// readChecker compares linearizable reads with what was acknowledged before each of them began.
+type readChecker struct {
 	*sim
 	newest atomic.Uint64 // rev of the newest acknowledged write
 	reads  sync.Map      // node -> *atomic.Int64: reads that were answered
 }
 
 // write adds an entry at a node and records it once it is acknowledged.
-func (w *watch) write(id string) error {
+func (w *readChecker) write(id string) error {
 	res, err := w.add(id, "bob", WriteOptions{})
 	for err == nil {
 		old := w.newest.Load()
@@ -35,7 +35,7 @@ func (w *watch) write(id string) error {
 }
 
 // read reads at a node. It fails the test if a write is missing that was acknowledged before.
-func (w *watch) read(ctx context.Context, id string) error {
+func (w *readChecker) read(ctx context.Context, id string) error {
 	n := w.node(id)
 	acked := w.newest.Load()
 	v, err := n.Read(ctx, ReadOptions{Level: Linearizable})
@@ -51,7 +51,7 @@ func (w *watch) read(ctx context.Context, id string) error {
 	return nil
 }
 
-func (w *watch) answered(id string) int64 {
+func (w *readChecker) answered(id string) int64 {
 	if count, ok := w.reads.Load(id); ok {
 		return count.(*atomic.Int64).Load()
 	}
@@ -59,7 +59,7 @@ func (w *watch) answered(id string) int64 {
 }
 
 // startReads makes every node read and write until stop is called.
-func (w *watch) startReads(pause func() time.Duration) (stop func()) {
+func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
 	for _, id := range w.ids {
@@ -80,13 +80,13 @@ func (w *watch) startReads(pause func() time.Duration) (stop func()) {
 }
 
 // freeze isolates a node as a pause of its process would, or in one direction only.
-func (w *watch) freeze(id string, way int) {
+func (w *readChecker) freeze(id string, way int) {
 	for _, o := range w.ids {
 		if o != id && way != 1 {
-			w.net.cutWay(o+":70", id+":70")
+			w.net.cutOneWay(o+":70", id+":70")
 		}
 		if o != id && way != 2 {
-			w.net.cutWay(id+":70", o+":70")
+			w.net.cutOneWay(id+":70", o+":70")
 		}
 	}
 }
@@ -99,27 +99,27 @@ func TestReadsAcrossElections(t *testing.T) {
 		t.Run(fmt.Sprint(c.size), func(t *testing.T) {
 			seed := simSeed(t)
 			synctest.Test(t, func(t *testing.T) {
-				w := &watch{sim: newSim(t)}
-				w.group(c.size)
+				w := &readChecker{sim: newSim(t)}
+				w.startCluster(c.size)
 				time.Sleep(2 * pingEvery) // until all nodes have pinged each other
-				dice := &locked{r: rand.New(rand.NewPCG(seed, uint64(c.size)))}
-				stop := w.startReads(func() time.Duration { return time.Duration(1+dice.n(20)) * time.Millisecond })
+				rng := &lockedRand{r: rand.New(rand.NewPCG(seed, uint64(c.size)))}
+				stop := w.startReads(func() time.Duration { return time.Duration(1+rng.intN(20)) * time.Millisecond })
 				defer func() { stop() }()
 				for elections := 0; elections < c.elections; {
-					old := w.named("leader")
+					old := w.resolve("leader")
 					term := w.node(old).group().raft.CurrentTerm()
 					before := w.answered(old)
-					w.freeze(old, dice.n(3))
-					if dice.n(8) == 0 { // back before anyone noticed
-						time.Sleep(time.Duration(dice.n(500)) * time.Millisecond)
+					w.freeze(old, rng.intN(3))
+					if rng.intN(8) == 0 { // back before anyone noticed
+						time.Sleep(time.Duration(rng.intN(500)) * time.Millisecond)
 						w.net.heal()
 						continue
 					}
-					if dice.n(3) > 0 { // while the old leader still holds its lease, as after a false alarm or a pause
+					if rng.intN(3) > 0 { // while the old leader still holds its lease, as after a false alarm or a pause
 						w.node(w.followers()[0]).group().startElection("a test says so")
 					}
 					w.await("another leader", func() bool { l := w.leader(); return l != nil && l.id != old })
-					fresh := w.named("leader")
+					fresh := w.resolve("leader")
 					var after sync.WaitGroup
 					for _, id := range w.ids {
 						after.Go(func() {
@@ -127,12 +127,12 @@ func TestReadsAcrossElections(t *testing.T) {
 							}
 						})
 					}
-					for range 1 + dice.n(3) {
+					for range 1 + rng.intN(3) {
 						if err := w.write(fresh); err != nil {
 							t.Errorf("the new leader: %v", err)
 						}
 					}
-					time.Sleep(time.Duration(dice.n(30)) * time.Millisecond)
+					time.Sleep(time.Duration(rng.intN(30)) * time.Millisecond)
 					w.net.heal()
 					after.Wait()
 					if w.answered(old) == before {
@@ -150,13 +150,13 @@ func TestReadsAcrossElections(t *testing.T) {
 	}
 }
 
-// locked is a source of random numbers for many goroutines.
-type locked struct {
+// lockedRand is a source of random numbers for many goroutines.
+type lockedRand struct {
 	mu sync.Mutex
 	r  *rand.Rand
 }
 
-func (l *locked) n(below int) int {
+func (l *lockedRand) intN(below int) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.r.IntN(below)
@@ -165,8 +165,8 @@ func (l *locked) n(below int) int {
 // A follower learns the leader's commit index early. If its log has another entry at that index, left from its own time as
 // leader, that entry must not count as committed.
 func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		old := s.named("leader")
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		old := s.resolve("leader")
 		g := s.node(old).group()
 		s.isolate(old)
 		var stuck sync.WaitGroup
@@ -217,8 +217,8 @@ func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
 
 // An isolated node refuses each read after readTimeout, however many others are waiting.
 func TestReadsTimeOutWhileIsolated(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		for _, id := range []string{s.named("leader"), s.followers()[0]} {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		for _, id := range []string{s.resolve("leader"), s.followers()[0]} {
 			s.isolate(id)
 			var reads sync.WaitGroup
 			for range 100 {
@@ -246,7 +246,7 @@ func TestReadsTimeOutWhileIsolated(t *testing.T) {
 func TestReadWhileStopping(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		g := s.node("n1").group()
 		g.cancel()
 		g.tasks.Close()
@@ -259,7 +259,7 @@ func TestReadWhileStopping(t *testing.T) {
 
 // Under load there is always a newer commit index to wait for. Such a wait must stay as fast as a new one.
 func TestCatchUpStaysFastUnderLoad(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		leader, id := s.leader(), s.followers()[0]
 		g, term := s.node(id).group(), leader.group().raft.CurrentTerm()
 		write := func() {
@@ -290,7 +290,7 @@ func TestCatchUpStaysFastUnderLoad(t *testing.T) {
 func TestMinRevReadDoesNotWaitForHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
+		s.startCluster(3)
 		time.Sleep(2 * pingEvery) // until all nodes have pinged each other
 		for range 20 {
 			for _, id := range s.ids {
@@ -315,9 +315,9 @@ func TestMinRevReadDoesNotWaitForHeartbeat(t *testing.T) {
 // The leader answers reads with either follower silent, and none when both are.
 func TestReadToleratesSilentFollower(t *testing.T) {
 	for first := range 2 {
-		inBubble(t, 3, func(t *testing.T, s *sim) {
+		withCluster(t, 3, func(t *testing.T, s *sim) {
 			time.Sleep(pingEvery)
-			leader, followers := s.named("leader"), s.followers()
+			leader, followers := s.resolve("leader"), s.followers()
 			s.isolate(followers[first])
 			began := time.Now()
 			if _, err := s.titles(leader, Linearizable); err != nil || time.Since(began) > 2*nearTimeout {

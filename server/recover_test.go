@@ -27,13 +27,13 @@ import (
 // entries, and nobody acknowledged them.
 func survivors(t *testing.T) (s *sim, best string) {
 	s = newSim(t)
-	s.group(3)
+	s.startCluster(3)
 	for _, id := range s.ids {
 		s.mustAdd(id, 20)
 	}
 	s.settle()
-	best = s.named("leader")
-	st := &story{sim: s, named: map[string]string{}}
+	best = s.resolve("leader")
+	st := &story{sim: s, aliases: map[string]string{}}
 	for _, id := range s.others(best) {
 		s.crash(id)
 	}
@@ -54,20 +54,20 @@ func TestRecover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, best := survivors(t)
 		rest := s.others(best)
-		look, err := offline.Inspect(s.data(best), "")
+		inspected, err := offline.Inspect(s.data(best), "")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range rest {
-			if other, err := offline.Inspect(s.data(id), id); err != nil || cmp.Or(cmp.Compare(look.LastTerm, other.LastTerm), cmp.Compare(look.LastIndex, other.LastIndex)) <= 0 || len(other.Servers) != 3 {
-				t.Errorf("%s: %+v, %v; the best: %+v", id, other, err, look)
+			if other, err := offline.Inspect(s.data(id), id); err != nil || cmp.Or(cmp.Compare(inspected.LastTerm, other.LastTerm), cmp.Compare(inspected.LastIndex, other.LastIndex)) <= 0 || len(other.Servers) != 3 {
+				t.Errorf("%s: %+v, %v; the best: %+v", id, other, err, inspected)
 			}
 		}
 		done, err := offline.Recover(s.data(best), best)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if done.Group == look.Group || done.Group == "" || done.Aside != "before-recover-1" {
+		if done.Group == inspected.Group || done.Group == "" || done.Aside != "before-recover-1" {
 			t.Errorf("%+v", done)
 		}
 		for _, name := range []string{datadir.LogFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
@@ -79,13 +79,13 @@ func TestRecover(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.acknowledged(best)
+		s.awaitWrite(best)
 		v, err := n.Read(t.Context(), ReadOptions{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if v.Epoch() == look.Replica.Epoch || v.Rev() <= look.Replica.Rev {
-			t.Errorf("at %d.%d, was at %d.%d", v.Epoch(), v.Rev(), look.Replica.Epoch, look.Replica.Rev)
+		if v.Epoch() == inspected.Replica.Epoch || v.Rev() <= inspected.Replica.Rev {
+			t.Errorf("at %d.%d, was at %d.%d", v.Epoch(), v.Rev(), inspected.Replica.Epoch, inspected.Replica.Rev)
 		}
 		v.Close()
 		titles, err := s.titles(best, Stale)
@@ -93,7 +93,7 @@ func TestRecover(t *testing.T) {
 			t.Errorf("%d entries, %v: the uncommitted ones are gone", len(titles), err)
 		}
 		s.check()
-		oldGroupComesBack(t, s, best, look.Group)
+		restartOldCluster(t, s, best, inspected.Group)
 
 		for _, id := range rest {
 			if done, err := offline.RecoverJoin(s.data(id), id, []string{best + ":80"}); err != nil || done.Aside != "before-recover-1" {
@@ -103,14 +103,14 @@ func TestRecover(t *testing.T) {
 		}
 		s.awaitVoters(3)
 		for _, id := range s.ids {
-			s.acknowledged(id)
+			s.awaitWrite(id)
 		}
 		s.check()
 	})
 }
 
-// oldGroupComesBack starts the lost nodes, a majority of the old cluster, beside the new one.
-func oldGroupComesBack(t *testing.T, s *sim, best, old string) {
+// restartOldCluster starts the lost nodes, a majority of the old cluster, beside the new one.
+func restartOldCluster(t *testing.T, s *sim, best, old string) {
 	rest := s.others(best)
 	for _, id := range rest {
 		s.mustStart(id, nil)
@@ -128,7 +128,7 @@ func oldGroupComesBack(t *testing.T, s *sim, best, old string) {
 		t.Error(err)
 	}
 	for range 20 {
-		s.acknowledged(best)
+		s.awaitWrite(best)
 		time.Sleep(500 * time.Millisecond)
 	}
 	for _, id := range rest {
@@ -289,20 +289,20 @@ const recoverEnv = "TODOD_TEST_RECOVER"
 
 // TestRecoverChild runs in the child process.
 func TestRecoverChild(t *testing.T) {
-	told := strings.Split(os.Getenv(recoverEnv), "|")
-	if len(told) != 4 {
+	params := strings.Split(os.Getenv(recoverEnv), "|")
+	if len(params) != 4 {
 		t.Skip("it is started by TestRecoverAtEveryStep")
 	}
 	r := &offline.Recovery{Step: func(step string) {
-		if step == told[3] {
+		if step == params[3] {
 			os.Exit(137)
 		}
 	}}
 	var targets []string
-	if told[2] != "" {
-		targets = []string{told[2]}
+	if params[2] != "" {
+		targets = []string{params[2]}
 	}
-	if _, err := r.Do(told[0], told[1], targets); err != nil {
+	if _, err := r.Do(params[0], params[1], targets); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -406,14 +406,14 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		if target != "" { // it joins a cluster that does not have its data
 			s.acked = nil
 			s.mustStart("n9", nil)
-			s.acknowledged("n9")
+			s.awaitWrite("n9")
 		}
 		n, err := s.start(id, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
 		s.await("it serves", func() bool { return n.Ready() == nil })
-		s.acknowledged(id)
+		s.awaitWrite(id)
 		s.check()
 	})
 }

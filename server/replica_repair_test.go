@@ -15,13 +15,13 @@ import (
 	"todod/server/nodeerr"
 )
 
-// decaying is a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from them.
-func decaying(t *testing.T, size int) *sim {
+// withTruncatedLogs is a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from them.
+func withTruncatedLogs(t *testing.T, size int) *sim {
 	s := newSim(t)
-	s.scan = 2 * time.Second
+	s.scrubEvery = 2 * time.Second
 	s.set = func(c *Config) { c.SnapshotEntries, c.TrailingLogs = 20, 10 }
-	s.group(size)
-	s.fill(60)
+	s.startCluster(size)
+	s.addAtLeader(60)
 	for _, id := range s.ids {
 		s.await("the log of "+id+" to be cut", func() bool { return first(s.node(id).group().logs.FirstIndex()) > 1 })
 		s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == size-1 })
@@ -29,24 +29,24 @@ func decaying(t *testing.T, size int) *sim {
 	return s
 }
 
-// fill adds entries until n are acknowledged.
-func (s *sim) fill(n int) {
+// addAtLeader adds entries until n are acknowledged.
+func (s *sim) addAtLeader(n int) {
 	s.t.Helper()
 	for range n {
-		s.mustAdd(s.named("leader"), 1)
+		s.mustAdd(s.resolve("leader"), 1)
 	}
 }
 
-func (s *sim) replicaOf(id string) string { return filepath.Join(s.dir, id, id, datadir.ReplicaFile) }
+func (s *sim) replicaPath(id string) string { return filepath.Join(s.dir, id, id, datadir.ReplicaFile) }
 
-// spoilFile changes the first letters of all titles in the file of a node.
-func (s *sim) spoilFile(id string) {
+// corruptTitles changes the first letters of all titles in the file of a node.
+func (s *sim) corruptTitles(id string) {
 	s.t.Helper()
-	b, err := os.ReadFile(s.replicaOf(id))
+	b, err := os.ReadFile(s.replicaPath(id))
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	f, err := os.OpenFile(s.replicaOf(id), os.O_WRONLY, 0)
+	f, err := os.OpenFile(s.replicaPath(id), os.O_WRONLY, 0)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -75,13 +75,13 @@ func TestDamagedReplicaIsReplaced(t *testing.T) {
 	for run := range uint64(30) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+run, 3))
-			s := decaying(t, 3)
+			s := withTruncatedLogs(t, 3)
 			id := s.ids[r.IntN(3)]
 			lastIndex, lastTerm := s.node(id).group().lastLog()
 			s.crash(id)
-			s.fill(r.IntN(50))
+			s.addAtLeader(r.IntN(50))
 			what := r.IntN(4)
-			damage(t, r, what, s.replicaOf(id))
+			damage(t, r, what, s.replicaPath(id))
 			for range r.IntN(3) {
 				s.mustStart(id, nil)
 				time.Sleep(time.Duration(r.IntN(5000)) * time.Microsecond)
@@ -95,7 +95,7 @@ func TestDamagedReplicaIsReplaced(t *testing.T) {
 			if index, term := n.group().lastLog(); index < lastIndex || term < lastTerm {
 				t.Errorf("seed %d: its log ended at %d of term %d, and ends at %d of %d", seed+run, lastIndex, lastTerm, index, term)
 			}
-			s.fill(5)
+			s.addAtLeader(5)
 			s.check()
 			if why := n.Err(); why != nil {
 				t.Error(why)
@@ -137,10 +137,10 @@ func TestScrubDetectsCorruption(t *testing.T) {
 	for _, part := range []string{"follower", "leader"} {
 		t.Run(part, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := decaying(t, 3)
+				s := withTruncatedLogs(t, 3)
 				time.Sleep(2 * time.Second) // until everything is flushed
-				id := s.named(part)
-				s.spoilFile(id)
+				id := s.resolve(part)
+				s.corruptTitles(id)
 				s.await(id+" to end", func() bool { return s.node(id).Err() != nil })
 				if why := s.node(id).Err(); why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "start this node again") {
 					t.Errorf("%s ended with %d: %s", id, why.Code, why.Reason)
@@ -149,7 +149,7 @@ func TestScrubDetectsCorruption(t *testing.T) {
 					t.Error("it did not hand over")
 				}
 				s.crash(id)
-				s.fill(5)
+				s.addAtLeader(5)
 				n, err := s.start(id, nil)
 				if err != nil {
 					t.Fatal(err)
@@ -168,14 +168,14 @@ func TestScrubDetectsCorruption(t *testing.T) {
 // must download that node's replica, but not let it win an election.
 func TestRepairKeepsCommittedEntries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := decaying(t, 3)
-		leader, behind, holds := s.named("leader"), s.followers()[0], s.followers()[1]
+		s := withTruncatedLogs(t, 3)
+		leader, behind, holds := s.resolve("leader"), s.followers()[0], s.followers()[1]
 		s.settle()
 		s.isolate(behind)
-		s.fill(3)
+		s.addAtLeader(3)
 		s.crash(leader)
 		s.crash(holds)
-		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaOf(holds))
+		damage(t, rand.New(rand.NewPCG(1, 1)), 2, s.replicaPath(holds))
 		s.net.heal()
 		s.mustStart(holds, nil)
 		s.await("a leader", func() bool { return s.leader() != nil })
@@ -186,10 +186,10 @@ func TestRepairKeepsCommittedEntries(t *testing.T) {
 // A cluster of one has no other replica. The node leaves its files unchanged and says what to do.
 func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := decaying(t, 1)
+		s := withTruncatedLogs(t, 1)
 		s.crash("n1")
-		damage(t, rand.New(rand.NewPCG(1, 1)), 0, s.replicaOf("n1"))
-		before, err := os.ReadFile(s.replicaOf("n1"))
+		damage(t, rand.New(rand.NewPCG(1, 1)), 0, s.replicaPath("n1"))
+		before, err := os.ReadFile(s.replicaPath("n1"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -197,7 +197,7 @@ func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 		if _, err := s.start("n1", nil); !errors.As(err, &why) || why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "todod restore") {
 			t.Errorf("it came to %v", err)
 		}
-		if after, err := os.ReadFile(s.replicaOf("n1")); err != nil || !bytes.Equal(before, after) {
+		if after, err := os.ReadFile(s.replicaPath("n1")); err != nil || !bytes.Equal(before, after) {
 			t.Error("the damaged file was changed", err)
 		}
 	})

@@ -38,7 +38,7 @@ func (s *sim) writeAllTables() {
 		{Kind: todo.Delete, List: "bob", ID: 4},
 		{Kind: todo.DeleteList, List: "eve"},
 	} {
-		res, err := s.node(s.named("leader")).Write(s.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{Key: fmt.Sprintf("a key of the test %d", i)})
+		res, err := s.node(s.resolve("leader")).Write(s.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{Key: fmt.Sprintf("a key of the test %d", i)})
 		if err != nil || res.Code != todo.OK {
 			s.t.Fatalf("operation %d came to %+v, %v", i, res, err)
 		}
@@ -52,7 +52,7 @@ type storedRow struct{ key, value []byte }
 // storedRows reads the rows of the file of a replica, by table.
 func (s *sim) storedRows(id string) map[byte][]storedRow {
 	s.t.Helper()
-	b, err := os.ReadFile(s.replicaOf(id))
+	b, err := os.ReadFile(s.replicaPath(id))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -69,9 +69,9 @@ func (s *sim) storedRows(id string) map[byte][]storedRow {
 	return tables
 }
 
-// another returns a row that differs in one bit, in its payload or in its key. Its checksum is the old one, or a matching
+// flipBit returns a row that differs in one bit, in its payload or in its key. Its checksum is the old one, or a matching
 // one as if a program had written the row.
-func (w storedRow) another(r *rand.Rand, sealed bool) storedRow {
+func (w storedRow) flipBit(r *rand.Rand, sealed bool) storedRow {
 	a := storedRow{bytes.Clone(w.key), bytes.Clone(w.value)}
 	end := len(a.value) - crc32.Size
 	if end > 1 {
@@ -86,16 +86,16 @@ func (w storedRow) another(r *rand.Rand, sealed bool) storedRow {
 	return a
 }
 
-// plantRow replaces a row in the file of a running node.
-func (s *sim) plantRow(id string, old, planted storedRow) {
+// overwriteRow replaces a row in the file of a running node.
+func (s *sim) overwriteRow(id string, old, planted storedRow) {
 	s.t.Helper()
 	synctest.Wait()
-	f, err := os.OpenFile(s.replicaOf(id), os.O_RDWR, 0)
+	f, err := os.OpenFile(s.replicaPath(id), os.O_RDWR, 0)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	defer f.Close()
-	b, err := os.ReadFile(s.replicaOf(id))
+	b, err := os.ReadFile(s.replicaPath(id))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -122,14 +122,14 @@ func TestCorruptRowIsDetected(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed+uint64(run), 4))
 			s := newSim(t)
-			s.mark, s.scan = time.Duration(1+r.IntN(10))*time.Second, time.Duration(1+r.IntN(10))*time.Second
-			s.group(3 + 2*r.IntN(2))
+			s.markEvery, s.scrubEvery = time.Duration(1+r.IntN(10))*time.Second, time.Duration(1+r.IntN(10))*time.Second
+			s.startCluster(3 + 2*r.IntN(2))
 			s.writeAllTables()
 			for _, id := range s.ids {
 				s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == len(s.ids)-1 })
 			}
 			time.Sleep(time.Duration(2000+r.IntN(5000)) * time.Millisecond) // until everything is flushed
-			wrong := s.named("leader")
+			wrong := s.resolve("leader")
 			if r.IntN(2) == 1 {
 				wrong = s.followers()[r.IntN(len(s.ids)-1)]
 			}
@@ -141,35 +141,35 @@ func TestCorruptRowIsDetected(t *testing.T) {
 			tried[table]++
 			what := fmt.Sprintf("seed %d: table %c of %s, sealed %v, under load %v", seed+uint64(run), table, wrong, sealed, loaded)
 
-			s.plantRow(wrong, old, old.another(r, sealed))
+			s.overwriteRow(wrong, old, old.flipBit(r, sealed))
 			began := time.Now()
 			stop := func() {}
 			if loaded && !slices.Contains([]byte("sbr"), table) { // except tables whose row would soon be overwritten unread
 				stop = s.writeElsewhere()
 			}
 			s.await(what+" to be found", func() bool { return s.node(wrong).Err() != nil })
-			if took := time.Since(began); took > s.scan+2*s.mark {
-				t.Errorf("%s: found after %v, with a rescan every %v and a mark every %v", what, took, s.scan, s.mark)
+			if took := time.Since(began); took > s.scrubEvery+2*s.markEvery {
+				t.Errorf("%s: found after %v, with a rescan every %v and a mark every %v", what, took, s.scrubEvery, s.markEvery)
 			}
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitStorage {
 				t.Errorf("%s: it ended with %d: %s", what, why.Code, why)
 			}
 			stop()
 			s.crash(wrong)
-			now := s.applied(s.named("leader"))
+			now := s.applied(s.resolve("leader"))
 			if _, err := s.start(wrong, nil); err != nil {
 				t.Fatalf("%s: %v", what, err)
 			}
 			s.await(what+": to be back", func() bool { return s.node(wrong).group() != nil && s.node(wrong).Ready() == nil })
 			back := time.Now()
 			for _, id := range s.ids {
-				s.agreedAfter(id, now)
+				s.awaitAgreement(id, now)
 				if why := s.node(id).Err(); why != nil {
 					t.Errorf("%s: %s ended: %s", what, id, why)
 				}
 			}
-			if took := time.Since(back); took > 2*s.mark+markTimeout {
-				t.Errorf("%s: all agree after %v, with a mark every %v", what, took, s.mark)
+			if took := time.Since(back); took > 2*s.markEvery+markTimeout {
+				t.Errorf("%s: all agree after %v, with a mark every %v", what, took, s.markEvery)
 			}
 			s.check()
 		})

@@ -26,36 +26,36 @@ type guests struct {
 	person string // ID
 	token  atomic.Int64
 
-	mu      sync.Mutex
-	ends    map[int64]int64  // expiry by token, Unix ms
-	revoked map[int64]uint64 // by token: the newest rev when it was revoked
-	shut    [][2]uint64      // the list was not shared after the first rev of each pair and up to the second
-	acked   map[string]bool  // titles
+	mu       sync.Mutex
+	ends     map[int64]int64  // expiry by token, Unix ms
+	revoked  map[int64]uint64 // by token: the newest rev when it was revoked
+	unshared [][2]uint64      // the list was not shared after the first rev of each pair and up to the second
+	acked    map[string]bool  // titles
 }
 
-// people creates the accounts of a story.
-func (w *world) people() {
+// createAccounts creates the accounts of a story.
+func (w *world) createAccounts() {
 	w.signIn("n1", owner)
 	w.guests = guests{person: w.signIn("n1", guest), ends: map[int64]int64{}, revoked: map[int64]uint64{}, acked: map[string]bool{}}
 }
 
-func (w *world) hostGuest() {
+func (w *world) runGuest() {
 	var writers sync.WaitGroup
 	defer writers.Wait()
 	for i := range 2 {
 		writers.Go(func() {
-			for n := 0; wait(w.ctx, time.Duration(w.n(60))*time.Millisecond); n++ {
+			for n := 0; wait(w.ctx, time.Duration(w.intN(60))*time.Millisecond); n++ {
 				w.writeAsGuest(fmt.Sprintf("%d.%d", i, n))
 			}
 		})
 	}
 	for w.newToken() && w.share(todo.Write) && w.pause() {
-		switch w.n(3) {
+		switch w.intN(3) {
 		case 0: // the token may expire
 			w.pause()
 		case 1:
 			token := w.guests.token.Load()
-			res, ok := w.sure(func(n *Node) (fsm.Result, error) {
+			res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 				return n.ChangeAccounts(context.Background(), fsm.SignOut{Hash: fsm.HashSecret(secretOf(token))}, fsm.HashSecret(owner))
 			})
 			if !ok {
@@ -72,18 +72,18 @@ func (w *world) hostGuest() {
 	}
 }
 
-func (w *world) pause() bool { return wait(w.ctx, time.Duration(w.n(700))*time.Millisecond) }
+func (w *world) pause() bool { return wait(w.ctx, time.Duration(w.intN(700))*time.Millisecond) }
 
 func secretOf(token int64) string { return fmt.Sprint("token ", token) }
 
-// sure repeats a request until its outcome is known.
-func (w *world) sure(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
-	for wait(w.ctx, time.Duration(w.n(30))*time.Millisecond) {
+// retryUntilKnown repeats a request until its outcome is known.
+func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
+	for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 		ids := w.running()
 		if len(ids) == 0 {
 			continue
 		}
-		n := w.node(w.any(ids))
+		n := w.node(w.pick(ids))
 		if n == nil {
 			continue
 		}
@@ -95,7 +95,7 @@ func (w *world) sure(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok boo
 			w.errorf("a change of accounts came to %d", res.Code)
 			return res, false
 		}
-		w.raise(res.Rev)
+		w.observeRev(res.Rev)
 		return res, true
 	}
 	return res, false
@@ -103,9 +103,9 @@ func (w *world) sure(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok boo
 
 // newToken makes a token for the guest that expires soon.
 func (w *world) newToken() bool {
-	token, lasts := w.guests.token.Load()+1, int64(200+w.n(1500))
+	token, lasts := w.guests.token.Load()+1, int64(200+w.intN(1500))
 	cmd := fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(secretOf(token)), Person: w.guests.person, Token: true, End: lasts}, Password: passwordHash}
-	res, ok := w.sure(func(n *Node) (fsm.Result, error) { return n.ChangeAccounts(context.Background(), cmd, "") })
+	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) { return n.ChangeAccounts(context.Background(), cmd, "") })
 	if !ok {
 		return false
 	}
@@ -120,17 +120,17 @@ func (w *world) newToken() bool {
 func (w *world) share(may todo.Right) bool {
 	before := w.rev.Load()
 	op := todo.Op{Kind: todo.Share, List: guestList, To: guest, May: may}
-	res, ok := w.sure(func(n *Node) (fsm.Result, error) {
+	res, ok := w.retryUntilKnown(func(n *Node) (fsm.Result, error) {
 		return n.Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, asOwner(""))
 	})
 	w.guests.mu.Lock()
 	defer w.guests.mu.Unlock()
-	last := len(w.guests.shut) - 1
+	last := len(w.guests.unshared) - 1
 	switch {
 	case may == todo.NoRight && ok:
-		w.guests.shut = append(w.guests.shut, [2]uint64{res.Rev, 1 << 60})
+		w.guests.unshared = append(w.guests.unshared, [2]uint64{res.Rev, 1 << 60})
 	case may != todo.NoRight && last >= 0: // also if it failed: it may have been applied
-		w.guests.shut[last][1] = min(w.guests.shut[last][1], before)
+		w.guests.unshared[last][1] = min(w.guests.unshared[last][1], before)
 	}
 	return ok
 }
@@ -147,7 +147,7 @@ func (w *world) writeAsGuest(title string) {
 	if len(ids) == 0 || token == 0 {
 		return
 	}
-	n := w.node(w.any(ids))
+	n := w.node(w.pick(ids))
 	if n == nil {
 		return
 	}
@@ -181,7 +181,7 @@ func (w *world) checkGuest(v *fsm.View) {
 		if rev, ok := w.guests.revoked[token]; ok && e.Rev > rev {
 			w.errorf("%s took rev %d after its token was revoked at %d", e.Title, e.Rev, rev)
 		}
-		for _, shut := range w.guests.shut {
+		for _, shut := range w.guests.unshared {
 			if e.Rev > shut[0] && e.Rev <= shut[1] {
 				w.errorf("%s took rev %d while the list was not shared, from %d to %d", e.Title, e.Rev, shut[0], shut[1])
 			}

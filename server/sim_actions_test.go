@@ -13,8 +13,8 @@ import (
 
 // The actions of the simulator's stories that take some time.
 
-// doBeside starts an action in a goroutine.
-func (w *world) doBeside(word, id string) {
+// doAsync starts an action in a goroutine.
+func (w *world) doAsync(word, id string) {
 	l := w.sim.leader()
 	switch word {
 	case "usurp":
@@ -22,23 +22,23 @@ func (w *world) doBeside(word, id string) {
 	case "join":
 		w.join()
 	case "remove":
-		at := w.node(w.any(append(w.running(), id)))
+		at := w.node(w.pick(append(w.running(), id)))
 		if at != nil && len(w.gone)+len(w.wiped) == 0 { // at most once per story
 			w.gone[id] = true
-			w.deeds.Go(func() { w.tellOf("remove: %s", problem(at.RemoveMember(context.Background(), id))) })
+			w.background.Go(func() { w.tracef("remove: %s", errorDetail(at.RemoveMember(context.Background(), id))) })
 		}
 	case "transfer":
 		if l != nil {
-			w.deeds.Go(func() { w.tellOf("transfer: %s", problem(l.Transfer(context.Background(), ""))) })
+			w.background.Go(func() { w.tracef("transfer: %s", errorDetail(l.Transfer(context.Background(), ""))) })
 		}
 	case "snapshot":
-		w.deeds.Go(func() { w.snapshot(id) })
+		w.background.Go(func() { w.snapshot(id) })
 	case "session":
 		if l != nil {
-			w.deeds.Go(func() { w.loseSession(l, id) })
+			w.background.Go(func() { w.loseSession(l, id) })
 		}
 	case "late":
-		w.deeds.Go(func() { w.late(id) })
+		w.background.Go(func() { w.forwardDuplicates(id) })
 	default:
 		w.t.Fatalf("a story says %q, which nobody knows", word)
 	}
@@ -60,7 +60,7 @@ func (w *world) usurp(id string) {
 		return
 	}
 	w.isolate(l.id)
-	w.deeds.Go(func() { n.group().startElection("a story says so") })
+	w.background.Go(func() { n.group().startElection("a story says so") })
 }
 
 func (w *world) join() {
@@ -68,8 +68,8 @@ func (w *world) join() {
 	if len(w.ids) > w.size {
 		return
 	}
-	w.hands <- struct{}{}
-	defer func() { <-w.hands }()
+	w.lifecycle <- struct{}{}
+	defer func() { <-w.lifecycle }()
 	if _, err := w.start(fresh, w.joins); err != nil {
 		w.errorf("%s does not start: %v", fresh, err)
 	}
@@ -77,13 +77,13 @@ func (w *world) join() {
 
 func (w *world) joins(c *Config) {
 	for _, id := range w.ids {
-		c.Join = append(c.Join, w.at(id)+":80")
+		c.Join = append(c.Join, w.hostOf(id)+":80")
 	}
 }
 
 // snapshot makes a node take a snapshot and truncate its log completely.
 func (w *world) snapshot(id string) {
-	g := w.engine(id)
+	g := w.groupOf(id)
 	if g == nil {
 		return
 	}
@@ -93,7 +93,7 @@ func (w *world) snapshot(id string) {
 		w.errorf("%v", err)
 	}
 	if err := g.raft.Snapshot().Error(); err != nil {
-		w.tellOf("snapshot of %s: %v", id, err)
+		w.tracef("snapshot of %s: %v", id, err)
 	}
 }
 
@@ -106,12 +106,12 @@ func (w *world) loseSession(leader *Node, id string) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_, err := l.propose(ctx, fsm.TypeSession, fsm.Session{Node: id, Boot: "another"}.Encode())
-	w.tellOf("session of %s: %s", id, problem(err))
+	w.tracef("session of %s: %s", id, errorDetail(err))
 }
 
-// late forwards one add three times: twice at about the same time, and again when its number is closed.
-func (w *world) late(id string) {
-	g := w.engine(id)
+// forwardDuplicates forwards one add three times: twice at about the same time, and again when its number is closed.
+func (w *world) forwardDuplicates(id string) {
+	g := w.groupOf(id)
 	if g == nil {
 		return
 	}
@@ -127,7 +127,7 @@ func (w *world) late(id string) {
 	c := &pipeline.Request{List: op.List, Ops: 1, Cmd: fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Session: session, Number: number,
 		Low: g.session.Lowest(), Payload: fsm.EncodeTodo(&cmd)}}
 	forward := func(within int) answer {
-		time.Sleep(time.Duration(w.n(within)) * time.Millisecond)
+		time.Sleep(time.Duration(w.intN(within)) * time.Millisecond)
 		to, ok := g.leader()
 		if !ok || to.own != nil {
 			return answer{err: nodeerr.Refuse(nodeerr.NoLeader, "not a follower")}
@@ -156,5 +156,5 @@ func (w *world) late(id string) {
 			w.errorf("one number was answered with %+v and with %+v", got.res, a.res)
 		}
 	}
-	w.settleWrite(8, call, floor, id, cmd.Ops, got.res, got.err)
+	w.recordWrite(8, call, floor, id, cmd.Ops, got.res, got.err)
 }

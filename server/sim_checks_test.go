@@ -20,24 +20,24 @@ import (
 
 // The invariants checked after each story of the simulator.
 
-// look records the leader of each term: there is one registry in each.
-func (w *world) look() {
+// observeLeaders records the leader of each term: there is one registry in each.
+func (w *world) observeLeaders() {
 	for _, id := range w.running() {
 		n := w.node(id)
 		if n == nil || n.group() == nil {
 			continue
 		}
 		if l := n.group().leadership.Load(); l != nil {
-			w.leads(l.term, id)
+			w.recordLeader(l.term, id)
 		}
 	}
 }
 
-func (w *world) leads(term uint64, id string) {
-	w.watch.Lock()
+func (w *world) recordLeader(term uint64, id string) {
+	w.traceMu.Lock()
 	other, known := w.terms[term]
 	w.terms[term] = id
-	w.watch.Unlock()
+	w.traceMu.Unlock()
 	if known && other != id {
 		w.errorf("%s and %s led term %d", other, id, term)
 	}
@@ -45,7 +45,7 @@ func (w *world) leads(term uint64, id string) {
 
 // members returns the running nodes of the cluster.
 func (w *world) members() (ids []string) {
-	conf := w.node(w.named("leader")).group().configuration()
+	conf := w.node(w.resolve("leader")).group().configuration()
 	for _, id := range w.running() {
 		if _, in := find(conf, id); in {
 			ids = append(ids, id)
@@ -61,7 +61,7 @@ func (w *world) check() {
 	for _, id := range w.members() {
 		w.read(9, id)
 	}
-	v, err := w.node(w.named("leader")).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root})
+	v, err := w.node(w.resolve("leader")).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func (w *world) describe() {
 			last, term := g.lastLog()
 			first, _ := g.logs.FirstIndex()
 			end, _ := g.logs.LastIndex()
-			w.tellOf("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v", id, g.replica.Hash(), g.raft.CurrentTerm(),
+			w.tracef("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v", id, g.replica.Hash(), g.raft.CurrentTerm(),
 				g.raft.CommitIndex(), first, end, g.raft.LastIndex(), last, term, g.leaderID(), g.configuration())
 		}
 	}
@@ -98,36 +98,36 @@ func (w *world) checkList(v *fsm.View, list string) {
 	}
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
-	told := map[string]bool{}
+	submitted := map[string]bool{}
 	removed := map[string]bool{}
-	w.of[list] = slices.DeleteFunc(w.of[list], func(o porcupine.Operation) bool {
-		in := o.Input.(act)
-		if in.kind == todo.Delete && o.Return == open && stored[in.title] != 0 {
+	w.byList[list] = slices.DeleteFunc(w.byList[list], func(o porcupine.Operation) bool {
+		in := o.Input.(opInput)
+		if in.kind == todo.Delete && o.Return == noReturn && stored[in.title] != 0 {
 			return true // never applied
 		}
 		removed[in.title] = removed[in.title] || in.kind == todo.Delete
 		return false
 	})
-	ops := w.of[list][:0]
-	for _, o := range w.of[list] {
-		in := o.Input.(act)
+	ops := w.byList[list][:0]
+	for _, o := range w.byList[list] {
+		in := o.Input.(opInput)
 		if in.kind == todo.Add {
-			told[in.title] = true
+			submitted[in.title] = true
 			id := stored[in.title]
 			switch {
-			case o.Return == open && id == 0:
+			case o.Return == noReturn && id == 0:
 				continue // never applied
-			case o.Return == open:
-				o.Output = seen{id: id}
+			case o.Return == noReturn:
+				o.Output = opOutput{id: id}
 			case id == 0 && !removed[in.title]:
 				w.errorf("%s lost %s, which was acknowledged", list, in.title)
 			}
 		}
 		ops = append(ops, o)
 	}
-	w.of[list] = ops
+	w.byList[list] = ops
 	for title := range stored {
-		if !told[title] {
+		if !submitted[title] {
 			w.errorf("%s holds %s, which was refused", list, title)
 		}
 	}
@@ -168,15 +168,15 @@ func (w *world) checkTerm(l *raft.Log) {
 	}
 	for _, c := range cmds {
 		if c.Type == fsm.TypeTerm && len(c.Payload) > 0 {
-			w.leads(l.Term, string(c.Payload[1:1+c.Payload[0]]))
+			w.recordLeader(l.Term, string(c.Payload[1:1+c.Payload[0]]))
 		}
 	}
 }
 
-// compare makes all members reach another mark, at which they must agree. A node with a false alarm before that would have
+// checkHashes makes all members reach another mark, at which they must agree. A node with a false alarm before that would have
 // exited or reported it.
-func (w *world) compare() {
-	index, _ := w.node(w.named("leader")).group().replica.Applied()
+func (w *world) checkHashes() {
+	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
 		w.await(id+" to be like a majority", func() bool { return w.node(id).group().divergence.agreed.Load() > index })
 	}
@@ -198,7 +198,7 @@ func (w *world) checkWiped() {
 			if state := n.Cluster().State; state == StateMember {
 				w.errorf("%s was let in again after it had lost its folder", id)
 			}
-			w.end(id, "")
+			w.kill(id, "")
 			delete(w.dead, id)
 		}
 	}
@@ -220,8 +220,8 @@ func (w *world) checkFolders() {
 	}
 }
 
-// newer appends a log entry of a newer program. Every node must exit with that reason.
-func (w *world) newer() {
+// checkUnknownEntry appends a log entry of a newer program. Every node must exit with that reason.
+func (w *world) checkUnknownEntry() {
 	l := w.sim.leader()
 	cmd := &fsm.Command{Type: 250, Version: 1}
 	l.group().raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{}, []*fsm.Command{cmd}), time.Second)

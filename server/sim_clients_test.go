@@ -24,7 +24,7 @@ const register = "reg"
 
 var simLists = []string{"ann", "bob", "cat"}
 
-const losing = "cat"
+const deleteList = "cat"
 
 // history has the operations of the clients and their answers.
 type history struct {
@@ -34,26 +34,26 @@ type history struct {
 	rev      atomic.Uint64 // the newest rev that any client saw
 	titles   atomic.Int64
 
-	mu    sync.Mutex
-	of    map[string][]porcupine.Operation // by list
-	revs  map[uint64]string                // the write that got each rev
-	mine  []todo.Op                        // entries that may be deleted, in the list with deletes
-	found []string
+	mu        sync.Mutex
+	byList    map[string][]porcupine.Operation // by list
+	revs      map[uint64]string                // the write that got each rev
+	deletable []todo.Op                        // entries that may be deleted, in the list with deletes
+	findings  []string
 }
 
 func newHistory(errorf func(string, ...any)) *history {
-	return &history{errorf: errorf, of: map[string][]porcupine.Operation{}, revs: map[uint64]string{}}
+	return &history{errorf: errorf, byList: map[string][]porcupine.Operation{}, revs: map[uint64]string{}}
 }
 
-// act is the input of an operation, for the model.
-type act struct {
+// opInput is the input of an operation, for the model.
+type opInput struct {
 	kind  todo.Kind // 0 for a read
 	title string
 	id    uint64
 }
 
-// seen is the output of an operation: the id of an add, or all of the list for a read.
-type seen struct {
+// opOutput is the output of an operation: the id of an add, or all of the list for a read.
+type opOutput struct {
 	id    uint64
 	state listState
 }
@@ -75,7 +75,7 @@ func entryHash(id uint64, title string) uint64 {
 var listModel = porcupine.Model{
 	Init: func() any { return listState{} },
 	Step: func(state, input, output any) (bool, any) {
-		s, in, out := state.(listState), input.(act), output.(seen)
+		s, in, out := state.(listState), input.(opInput), output.(opOutput)
 		switch in.kind {
 		case todo.Add:
 			s.last++
@@ -107,20 +107,20 @@ func (h *history) title(client int) string { return fmt.Sprintf("%d.%d", client,
 func (h *history) removal() []todo.Op {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.mine) == 0 {
+	if len(h.deletable) == 0 {
 		return nil
 	}
-	op := h.mine[0]
-	h.mine = h.mine[1:]
+	op := h.deletable[0]
+	h.deletable = h.deletable[1:]
 	return []todo.Op{op}
 }
 
-// begin creates the lists of a story.
-func (w *world) begin() {
+// createLists creates the lists of a story.
+func (w *world) createLists() {
 	if err := w.write(9, "n1", "", []todo.Op{w.addOf(9, register)}); err != nil {
 		w.t.Fatal(err)
 	}
-	w.of[register] = nil // the register begins with the first put
+	w.byList[register] = nil // the register begins with the first put
 	if err := w.write(9, "n1", "", w.putOf(9)); err != nil {
 		w.t.Fatal(err)
 	}
@@ -132,14 +132,14 @@ func (w *world) request(client int) {
 	if len(ids) == 0 {
 		return
 	}
-	id := w.any(ids)
+	id := w.pick(ids)
 	var ops []todo.Op
 	key := ""
-	switch w.n(20) {
+	switch w.intN(20) {
 	case 0, 1, 2, 3:
-		ops = []todo.Op{w.addOf(client, w.any(simLists))}
+		ops = []todo.Op{w.addOf(client, w.pick(simLists))}
 	case 4, 5, 6:
-		ops, key = []todo.Op{w.addOf(client, w.any(simLists))}, fmt.Sprintf("a key for %12d", w.clock.Add(1))
+		ops, key = []todo.Op{w.addOf(client, w.pick(simLists))}, fmt.Sprintf("a key for %12d", w.clock.Add(1))
 	case 7, 8: // a batch: all or nothing
 		ops = []todo.Op{w.addOf(client, simLists[0]), w.addOf(client, simLists[1]), w.addOf(client, simLists[1])}
 	case 9:
@@ -176,19 +176,19 @@ func (w *world) write(client int, id, key string, ops []todo.Op) error {
 		if ids := w.running(); key == "" || tries == 3 || len(ids) == 0 {
 			break
 		} else {
-			id = w.any(ids)
+			id = w.pick(ids)
 		}
-		time.Sleep(time.Duration(w.n(50)) * time.Millisecond)
+		time.Sleep(time.Duration(w.intN(50)) * time.Millisecond)
 	}
 	if err != nil && !unknown {
 		return err
 	}
-	w.settleWrite(client, call, floor, id, ops, res, err)
+	w.recordWrite(client, call, floor, id, ops, res, err)
 	return err
 }
 
-// settleWrite records the result of a write. After an error it is not known.
-func (h *history) settleWrite(client int, call int64, floor uint64, id string, ops []todo.Op, res fsm.Result, err error) {
+// recordWrite records the result of a write. After an error it is not known.
+func (h *history) recordWrite(client int, call int64, floor uint64, id string, ops []todo.Op, res fsm.Result, err error) {
 	back := h.clock.Add(1)
 	if err == nil {
 		h.answered.Add(1)
@@ -196,30 +196,30 @@ func (h *history) settleWrite(client int, call int64, floor uint64, id string, o
 			h.errorf("%s answered %s with %+v", id, ops[0].Fields.Title, res)
 			return
 		}
-		h.told(floor, res.Rev, fmt.Sprint(ops[0]), res.Replayed)
+		h.recordRev(floor, res.Rev, fmt.Sprint(ops[0]), res.Replayed)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i, op := range ops {
-		o := porcupine.Operation{ClientId: client, Input: act{op.Kind, op.Fields.Title, op.ID}, Call: call, Output: seen{}, Return: back}
+		o := porcupine.Operation{ClientId: client, Input: opInput{op.Kind, op.Fields.Title, op.ID}, Call: call, Output: opOutput{}, Return: back}
 		if err != nil {
-			o.Return = open
+			o.Return = noReturn
 		} else if op.Kind == todo.Add {
 			e := res.Items[i].Entry
-			o.Output = seen{id: e.ID}
-			if op.List == losing {
-				h.mine = append(h.mine, todo.Op{Kind: todo.Delete, List: losing, ID: e.ID, Fields: todo.Fields{Title: e.Title}})
+			o.Output = opOutput{id: e.ID}
+			if op.List == deleteList {
+				h.deletable = append(h.deletable, todo.Op{Kind: todo.Delete, List: deleteList, ID: e.ID, Fields: todo.Fields{Title: e.Title}})
 			}
 		}
-		h.of[op.List] = append(h.of[op.List], o)
+		h.byList[op.List] = append(h.byList[op.List], o)
 	}
 }
 
-// open is the end of an operation whose outcome is not known.
-const open = 1 << 60
+// noReturn is the end of an operation whose outcome is not known.
+const noReturn = 1 << 60
 
-// told records the newest rev that a client saw, and which write has which rev.
-func (h *history) told(floor, rev uint64, who string, again bool) {
+// recordRev records the newest rev that a client saw, and which write has which rev.
+func (h *history) recordRev(floor, rev uint64, who string, again bool) {
 	h.mu.Lock()
 	if old, taken := h.revs[rev]; taken && old != who {
 		h.errorf("rev %d was taken by %s and by %s", rev, old, who)
@@ -229,10 +229,10 @@ func (h *history) told(floor, rev uint64, who string, again bool) {
 	if rev <= floor && !again {
 		h.errorf("%s took rev %d after somebody was told of %d", who, rev, floor)
 	}
-	h.raise(rev)
+	h.observeRev(rev)
 }
 
-func (h *history) raise(rev uint64) {
+func (h *history) observeRev(rev uint64) {
 	for now := h.rev.Load(); rev > now && !h.rev.CompareAndSwap(now, rev); now = h.rev.Load() {
 	}
 }
@@ -253,7 +253,7 @@ func (w *world) read(client int, id string) {
 	if v.Rev() < floor {
 		w.errorf("a read at %s saw rev %d after somebody was told of %d", id, v.Rev(), floor)
 	}
-	w.raise(v.Rev())
+	w.observeRev(v.Rev())
 	states := map[string]listState{}
 	for _, list := range simLists {
 		states[list] = listOf(v.View, list)
@@ -264,7 +264,7 @@ func (w *world) read(client int, id string) {
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
 	for list, s := range states {
-		w.of[list] = append(w.of[list], porcupine.Operation{ClientId: client, Input: act{}, Call: call, Output: seen{state: s}, Return: back})
+		w.byList[list] = append(w.byList[list], porcupine.Operation{ClientId: client, Input: opInput{}, Call: call, Output: opOutput{state: s}, Return: back})
 	}
 }
 
@@ -279,16 +279,16 @@ func listOf(v *fsm.View, list string) listState {
 	return s
 }
 
-// linearizable checks the history of each list against its model.
-func (w *world) linearizable(t *testing.T) {
+// checkLinearizable checks the history of each list against its model.
+func (w *world) checkLinearizable(t *testing.T) {
 	w.history.mu.Lock()
 	defer w.history.mu.Unlock()
-	for list, ops := range w.of {
+	for list, ops := range w.byList {
 		switch got := porcupine.CheckOperationsTimeout(listModel, ops, 20*time.Second); got {
 		case porcupine.Ok:
 		default:
 			what := fmt.Sprintf("no order explains the %d operations on %s: %s", len(ops), list, got)
-			w.found = append(w.found, what)
+			w.findings = append(w.findings, what)
 			t.Error(what)
 		}
 	}

@@ -35,44 +35,44 @@ func (w *world) do(words []string) {
 	}
 	id, arg := "", ""
 	if len(words) > 1 {
-		id, arg = w.who(words[1]), words[len(words)-1]
+		id, arg = w.nodeID(words[1]), words[len(words)-1]
 	}
-	w.tellOf("%s (%s)", strings.Join(words, " "), id)
+	w.tracef("%s (%s)", strings.Join(words, " "), id)
 	if len(words) > 1 && w.node(id) == nil && words[0] != "slow" {
 		return
 	}
 	switch words[0] {
 	case "crash":
-		w.end(id, "")
+		w.kill(id, "")
 	case "kill": // kill leader at flush 3: crash at the third step of a flush
 		n, _ := strconv.Atoi(arg)
 		if words[3] != "send" {
 			n = 1 + n%3
 		}
-		w.watch.Lock()
+		w.traceMu.Lock()
 		w.traps[id] = &trap{step: words[3], left: n}
-		w.watch.Unlock()
+		w.traceMu.Unlock()
 	case "revive":
 		w.revive()
 	case "restart":
 		for _, id := range w.running() {
-			w.end(id, "")
+			w.kill(id, "")
 		}
 		w.revive()
 	case "rotate": // all nodes restart at each other's addresses
 		for _, id := range w.running() {
-			w.end(id, "")
+			w.kill(id, "")
 		}
 		hosts := map[string]string{}
 		for i, id := range w.ids {
-			hosts[id] = w.at(w.ids[(i+1)%len(w.ids)])
+			hosts[id] = w.hostOf(w.ids[(i+1)%len(w.ids)])
 		}
 		w.move(hosts)
 		w.revive()
 	case "isolate":
 		w.isolate(id)
 	case "cut":
-		w.net.cutWay(id+":70", w.who(arg)+":70")
+		w.net.cutOneWay(id+":70", w.nodeID(arg)+":70")
 	case "split":
 		w.split()
 	case "heal":
@@ -86,7 +86,7 @@ func (w *world) do(words []string) {
 		if err != nil {
 			w.t.Fatal(err)
 		}
-		w.net.slow(func() time.Duration { return time.Duration(w.n(int(most))) })
+		w.net.slow(func() time.Duration { return time.Duration(w.intN(int(most))) })
 	case "clock":
 		d, err := time.ParseDuration(arg)
 		if err != nil {
@@ -94,16 +94,16 @@ func (w *world) do(words []string) {
 		}
 		w.skew[id].Store(int64(d - 12*time.Second))
 	case "fail":
-		w.fail(id)
+		w.failDisk(id)
 	case "wipe":
 		w.wipe(id)
 	default:
-		w.doBeside(words[0], id)
+		w.doAsync(words[0], id)
 	}
 }
 
-// who returns the running node that a word names.
-func (w *world) who(word string) string {
+// nodeID returns the running node that a word names.
+func (w *world) nodeID(word string) string {
 	l := w.sim.leader()
 	switch {
 	case word == "leader" && l != nil:
@@ -118,10 +118,10 @@ func (w *world) who(word string) string {
 	return word
 }
 
-// end kills a node as kill -9 would, at most once. If an image of its folder was taken, the folder becomes that image.
-func (w *world) end(id, image string) {
-	w.hands <- struct{}{}
-	defer func() { <-w.hands }()
+// kill kills a node as kill -9 would, at most once. If an image of its folder was taken, the folder becomes that image.
+func (w *world) kill(id, image string) {
+	w.lifecycle <- struct{}{}
+	defer func() { <-w.lifecycle }()
 	if w.node(id) == nil {
 		return
 	}
@@ -140,8 +140,8 @@ func (w *world) end(id, image string) {
 
 // revive starts all stopped nodes.
 func (w *world) revive() {
-	w.hands <- struct{}{}
-	defer func() { <-w.hands }()
+	w.lifecycle <- struct{}{}
+	defer func() { <-w.lifecycle }()
 	for id := range w.dead {
 		delete(w.dead, id)
 		if w.wiped[id] { // refused earlier, and killed since
@@ -164,28 +164,28 @@ type trap struct {
 // step is called at every step of a node at which a crash matters: before it sends something that relies on its disk, and
 // between the steps of a flush and a restore.
 func (w *world) step(id, step string) {
-	w.watch.Lock()
+	w.traceMu.Lock()
 	t := w.traps[id]
 	if t == nil || !strings.HasPrefix(step, t.step) {
-		w.watch.Unlock()
+		w.traceMu.Unlock()
 		return
 	}
 	if t.left--; t.left > 0 {
-		w.watch.Unlock()
+		w.traceMu.Unlock()
 		return
 	}
 	delete(w.traps, id)
-	w.deeds.Add(1) // under the lock, so that calm cannot miss this crash
-	w.watch.Unlock()
+	w.background.Add(1) // under the lock, so that calm cannot miss this crash
+	w.traceMu.Unlock()
 	w.net.kill(id + ":70") // the node is silent from here on
 	image, err := w.image(id, step)
 	if err != nil { // without an image, the folder keeps all writes until the kill
-		w.tellOf("%s: %v", id, err)
+		w.tracef("%s: %v", id, err)
 	}
-	w.tellOf("%s is killed at %q", id, step)
+	w.tracef("%s is killed at %q", id, step)
 	go func() {
-		defer w.deeds.Done()
-		w.end(id, image)
+		defer w.background.Done()
+		w.kill(id, image)
 	}()
 }
 
@@ -247,7 +247,7 @@ func copyReplica(r *fsm.Replica, to string) error {
 }
 
 func (w *world) split() {
-	ids, left := w.running(), 1+w.n(2)
+	ids, left := w.running(), 1+w.intN(2)
 	for i, id := range ids {
 		if i >= left {
 			break
@@ -260,8 +260,8 @@ func (w *world) split() {
 	}
 }
 
-// fail makes all writes to the replica of a node fail. The node must exit, and restarts with a good disk.
-func (w *world) fail(id string) {
+// failDisk makes all writes to the replica of a node fail. The node must exit, and restarts with a good disk.
+func (w *world) failDisk(id string) {
 	n := w.node(id)
 	if n == nil || n.group() == nil || w.broken[id] {
 		return
@@ -272,7 +272,7 @@ func (w *world) fail(id string) {
 		return
 	}
 	w.broken[id] = true
-	w.deeds.Go(func() {
+	w.background.Go(func() {
 		before, _ := g.replica.Applied()
 		select {
 		case <-n.Done():
@@ -287,7 +287,7 @@ func (w *world) fail(id string) {
 		case why == nil && err == nil && durable < before && n.ctx.Err() == nil:
 			w.errorf("%s continues with a disk that fails: it holds entry %d of %d", id, durable, before)
 		}
-		w.end(id, "")
+		w.kill(id, "")
 	})
 }
 
@@ -322,9 +322,9 @@ func (w *world) wipe(id string) {
 	if len(w.gone)+len(w.wiped) > 0 || len(w.running()) < 3 {
 		return
 	}
-	w.end(id, "")
-	w.hands <- struct{}{}
-	defer func() { <-w.hands }()
+	w.kill(id, "")
+	w.lifecycle <- struct{}{}
+	defer func() { <-w.lifecycle }()
 	if w.node(id) != nil || !w.dead[id] {
 		return
 	}
@@ -346,7 +346,7 @@ func (w *world) reap() {
 			continue
 		}
 		why := n.Err()
-		w.tellOf("%s ended: %s", id, why)
+		w.tracef("%s ended: %s", id, why)
 		refused := why.Code == 0 || why.Code == nodeerr.ExitFolderRefused
 		switch {
 		case w.broken[id]: // fail checks this case
@@ -355,6 +355,6 @@ func (w *world) reap() {
 		default:
 			w.errorf("%s ended with %d: %s", id, why.Code, why)
 		}
-		w.end(id, "")
+		w.kill(id, "")
 	}
 }

@@ -13,18 +13,18 @@ import (
 
 // Liveness checks. A connected majority of healthy nodes must elect a leader and acknowledge writes within a time limit.
 
-// simAlive is the virtual time limit for that: twice the longest time of 3,000 stories.
-const simAlive = 5 * time.Second
+// livenessTimeout is the virtual time limit for that: twice the longest time of 3,000 stories.
+const livenessTimeout = 5 * time.Second
 
-// alive waits until some nodes acknowledge a write each. It returns a diagnosis if that takes too long.
-func (w *world) alive(many int, among []string) (wrong string) {
+// checkLiveness waits until some nodes acknowledge a write each. It returns a diagnosis if that takes too long.
+func (w *world) checkLiveness(many int, among []string) (wrong string) {
 	began := time.Now()
 	var mu sync.Mutex
 	did := 0 // nodes that acknowledged in time
 	enough := func(more int) bool {
 		mu.Lock()
 		defer mu.Unlock()
-		if time.Since(began) <= simAlive {
+		if time.Since(began) <= livenessTimeout {
 			did += more
 		}
 		return did >= many
@@ -32,7 +32,7 @@ func (w *world) alive(many int, among []string) (wrong string) {
 	var writers sync.WaitGroup
 	for _, id := range among {
 		writers.Go(func() {
-			for !enough(0) && time.Since(began) <= simAlive {
+			for !enough(0) && time.Since(began) <= livenessTimeout {
 				if w.write(9, id, "", w.putOf(9)) == nil {
 					enough(1)
 					return
@@ -42,9 +42,9 @@ func (w *world) alive(many int, among []string) (wrong string) {
 		})
 	}
 	writers.Wait()
-	w.tellOf("%d of %v acknowledged a write within %s", did, among, time.Since(began))
+	w.tracef("%d of %v acknowledged a write within %s", did, among, time.Since(began))
 	if !enough(0) {
-		return fmt.Sprintf("%d of %v acknowledged a write within %s, and %d had to", did, among, simAlive, many)
+		return fmt.Sprintf("%d of %v acknowledged a write within %s, and %d had to", did, among, livenessTimeout, many)
 	}
 	return ""
 }
@@ -59,9 +59,9 @@ func (w *world) healthy() (ids []string) {
 	return ids
 }
 
-// quorate reports whether nodes are a majority of the voters in the configuration of every running node, even if all pending
+// isQuorum reports whether nodes are a majority of the voters in the configuration of every running node, even if all pending
 // promotions took effect. A leader without answers may still have sent the entry that makes a node a voter.
-func (w *world) quorate(ids []string) bool {
+func (w *world) isQuorum(ids []string) bool {
 	for _, at := range w.running() {
 		g := w.node(at).group()
 		if g == nil {
@@ -87,23 +87,23 @@ func (w *world) quorate(ids []string) bool {
 	return true
 }
 
-// calm disables all traps and waits for crashes in progress.
-func (w *world) calm() {
-	w.watch.Lock()
+// disarmTraps disables all traps and waits for crashes in progress.
+func (w *world) disarmTraps() {
+	w.traceMu.Lock()
 	clear(w.traps)
-	w.watch.Unlock()
-	w.ends("deeds", w.deeds.Wait)
+	w.traceMu.Unlock()
+	w.mustFinish("deeds", w.background.Wait)
 }
 
-// ends waits until each request is answered, at the latest when its node has exited.
-func (w *world) ends(what string, wait func()) {
-	if !ended(wait) {
+// mustFinish waits until each request is answered, at the latest when its node has exited.
+func (w *world) mustFinish(what string, wait func()) {
+	if !finishes(wait) {
 		w.errorf("some %s have no end", what)
 		w.t.FailNow()
 	}
 }
 
-func ended(wait func()) bool {
+func finishes(wait func()) bool {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
@@ -117,9 +117,9 @@ func ended(wait func()) bool {
 	}
 }
 
-// mend repairs nodes and clocks, except for permanent losses. The network stays as it is.
-func (w *world) mend() {
-	w.calm()
+// repairNodes repairs nodes and clocks, except for permanent losses. The network stays as it is.
+func (w *world) repairNodes() {
+	w.disarmTraps()
 	for _, s := range w.skew {
 		s.Store(0)
 	}
@@ -131,22 +131,22 @@ func (w *world) mend() {
 // minority repairs everything except a minority, which stays isolated: in one or both directions, or from all nodes but one.
 // The others must have a leader and accept writes, and so must a node of the minority that hears the leader.
 func (w *world) minority(who, way string) {
-	w.mend()
-	id := w.who(who)
+	w.repairNodes()
+	id := w.nodeID(who)
 	rest := slices.DeleteFunc(w.healthy(), func(o string) bool {
-		return o == id || w.engine(o) == nil // a joining node may ask an isolated member
+		return o == id || w.groupOf(o) == nil // a joining node may ask an isolated member
 	})
-	if w.node(id) == nil || w.gone[id] || w.wiped[id] || !w.quorate(rest) {
+	if w.node(id) == nil || w.gone[id] || w.wiped[id] || !w.isQuorum(rest) {
 		return
 	}
 	off := []string{id}
 	for _, o := range slices.Clone(rest) {
 		less := slices.DeleteFunc(slices.Clone(rest), func(r string) bool { return r == o })
-		if w.n(2) == 0 && w.quorate(less) {
+		if w.intN(2) == 0 && w.isQuorum(less) {
 			off, rest = append(off, o), less
 		}
 	}
-	w.tellOf("minority %s %s: all is well but for %v", who, way, off)
+	w.tracef("minority %s %s: all is well but for %v", who, way, off)
 	w.net.heal()
 	many := len(rest)
 	for _, o := range off {
@@ -159,14 +159,14 @@ func (w *world) minority(who, way string) {
 				if way == "in" {
 					from, to = r, o
 				}
-				w.net.cutWay(from+":70", to+":70")
+				w.net.cutOneWay(from+":70", to+":70")
 			}
 		case "one":
 			many = 1
 			w.net.cutOff(o+":70", addrs(rest[1:]))
 		}
 	}
-	if wrong := w.alive(many, rest); wrong != "" {
+	if wrong := w.checkLiveness(many, rest); wrong != "" {
 		w.errorf("%v cut off (%s): %s", off, way, wrong)
 		w.describe()
 	}
@@ -183,7 +183,7 @@ func addrs(ids []string) (addrs []string) {
 func TestLivenessChecksDetectFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		never := make(chan struct{})
-		if ended(func() { <-never }) || !ended(func() {}) {
+		if finishes(func() { <-never }) || !finishes(func() {}) {
 			t.Error("what has an end is not told from what has none")
 		}
 		close(never)
@@ -191,10 +191,10 @@ func TestLivenessChecksDetectFaults(t *testing.T) {
 	for _, planted := range []bool{false, true} {
 		t.Run(fmt.Sprint(planted), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				w := newWorld(t, &plot{size: 3})
-				w.group(w.size)
-				w.begin()
-				if wrong := w.alive(3, w.healthy()); wrong != "" {
+				w := newWorld(t, &scenario{size: 3})
+				w.startCluster(w.size)
+				w.createLists()
+				if wrong := w.checkLiveness(3, w.healthy()); wrong != "" {
 					t.Error(wrong)
 				}
 				rest := w.followers()
@@ -209,8 +209,8 @@ func TestLivenessChecksDetectFaults(t *testing.T) {
 					}
 				}
 				time.Sleep(electionTimeout) // let a running timer expire first
-				w.isolate(w.named("leader"))
-				if wrong := w.alive(2, rest); (wrong != "") != planted {
+				w.isolate(w.resolve("leader"))
+				if wrong := w.checkLiveness(2, rest); (wrong != "") != planted {
 					t.Errorf("found %q", wrong)
 				}
 			})

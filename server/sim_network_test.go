@@ -17,18 +17,18 @@ import (
 // simNet is a network in memory for tests in virtual time. A failed link behaves as a real one: sent data waits, and nobody
 // is notified until the kernel gives the connection up.
 type simNet struct {
-	mu        sync.Mutex
-	changed   *sync.Cond          // signals changes of listeners and links; each connection end has its own Cond
-	names     map[string][]string // the results of lookup
-	moved     map[string]string   // address -> the node that now answers there, "" for none
-	listeners map[string]*simListener
-	dead      map[string]bool    // addresses that cannot dial until they listen again
-	cut       map[[2]string]bool // from, to: one direction
-	refuse    map[[2]string]bool // from, to: dials are refused
-	conns     map[*simConn]bool
-	healed    int                  // number of heals
-	late      func() time.Duration // the current latency; nil for none
-	leaving   func(addr string)    // called before an address sends; optional
+	mu         sync.Mutex
+	changed    *sync.Cond          // signals changes of listeners and links; each connection end has its own Cond
+	names      map[string][]string // the results of lookup
+	moved      map[string]string   // address -> the node that now answers there, "" for none
+	listeners  map[string]*simListener
+	dead       map[string]bool    // addresses that cannot dial until they listen again
+	cut        map[[2]string]bool // from, to: one direction
+	refuse     map[[2]string]bool // from, to: dials are refused
+	conns      map[*simConn]bool
+	healed     int                  // number of heals
+	latency    func() time.Duration // the current latency; nil for none
+	beforeSend func(addr string)    // called before an address sends; optional
 }
 
 func newSimNet() *simNet {
@@ -98,8 +98,8 @@ func (n *simNet) lookup(ctx context.Context, addr string) ([]string, error) {
 	return []string{addr}, nil
 }
 
-// lead routes an address to another node. With "", dials to it get no response.
-func (n *simNet) lead(addr, to string) {
+// reroute routes an address to another node. With "", dials to it get no response.
+func (n *simNet) reroute(addr, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.moved[addr] = to
@@ -141,8 +141,8 @@ func (n *simNet) conn(local, remote string) *simConn {
 	return &simConn{net: n, local: local, remote: remote, changed: sync.NewCond(&n.mu)}
 }
 
-// tellAll wakes all waiting goroutines. The caller holds mu.
-func (n *simNet) tellAll() {
+// wakeAll wakes all waiting goroutines. The caller holds mu.
+func (n *simNet) wakeAll() {
 	n.changed.Broadcast()
 	for c := range n.conns {
 		c.changed.Broadcast()
@@ -156,24 +156,24 @@ func (n *simNet) cutOff(addr string, others []string) {
 	for _, o := range others {
 		n.cut[[2]string{addr, o}], n.cut[[2]string{o, addr}] = true, true
 	}
-	n.forsake()
+	n.timeOutCutConns()
 }
 
-// cutWay fails a link in one direction.
-func (n *simNet) cutWay(from, to string) {
+// cutOneWay fails a link in one direction.
+func (n *simNet) cutOneWay(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.cut[[2]string{from, to}] = true
-	n.forsake()
+	n.timeOutCutConns()
 }
 
-// forsake closes the connections over failed links after the kernel's timeout, unless the links are repaired before. The
+// timeOutCutConns closes the connections over failed links after the kernel's timeout, unless the links are repaired before. The
 // caller holds mu.
-func (n *simNet) forsake() {
+func (n *simNet) timeOutCutConns() {
 	healed := n.healed
 	for c := range n.conns {
-		if c.patience > 0 && (n.cut[[2]string{c.local, c.remote}] || n.cut[[2]string{c.remote, c.local}]) {
-			time.AfterFunc(c.patience, func() {
+		if c.deadAfter > 0 && (n.cut[[2]string{c.local, c.remote}] || n.cut[[2]string{c.remote, c.local}]) {
+			time.AfterFunc(c.deadAfter, func() {
 				n.mu.Lock()
 				defer n.mu.Unlock()
 				if n.healed == healed {
@@ -201,8 +201,8 @@ func (n *simNet) stall() {
 	defer n.mu.Unlock()
 	for c := range n.conns {
 		c.stalled = true
-		if c.patience > 0 {
-			time.AfterFunc(c.patience, func() {
+		if c.deadAfter > 0 {
+			time.AfterFunc(c.deadAfter, func() {
 				n.mu.Lock()
 				defer n.mu.Unlock()
 				c.reset()
@@ -211,22 +211,22 @@ func (n *simNet) stall() {
 	}
 }
 
-// refused makes dials from one address to another fail, as if nobody listened.
-func (n *simNet) refused(from, to string) {
+// refuseDials makes dials from one address to another fail, as if nobody listened.
+func (n *simNet) refuseDials(from, to string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.refuse[[2]string{from, to}] = true
 }
 
 // slow sets the latency of all data sent from now on.
-func (n *simNet) slow(late func() time.Duration) {
+func (n *simNet) slow(latency func() time.Duration) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.late = late
+	n.latency = latency
 }
 
-// deafen closes the listener of an address. Its connections stay open.
-func (n *simNet) deafen(addr string) {
+// closeListener closes the listener of an address. Its connections stay open.
+func (n *simNet) closeListener(addr string) {
 	n.mu.Lock()
 	l := n.listeners[addr]
 	n.mu.Unlock()
@@ -238,9 +238,9 @@ func (n *simNet) heal() {
 	defer n.mu.Unlock()
 	clear(n.cut)
 	clear(n.refuse)
-	n.late = nil
+	n.latency = nil
 	n.healed++
-	n.tellAll()
+	n.wakeAll()
 }
 
 // kill closes everything that an address has open, as the end of its process would.
@@ -255,7 +255,7 @@ func (n *simNet) kill(addr string) {
 	for c := range n.conns {
 		if c.local == addr {
 			c.closed = true
-			c.tell()
+			c.wake()
 			delete(n.conns, c)
 		}
 	}
@@ -271,51 +271,51 @@ type simConn struct {
 
 	// guarded by net.mu
 	buf           []byte
-	coming        []parcel // in flight to this end
+	inFlight      []packet // in flight to this end
 	closed        bool
 	broken        bool          // reset by the network
 	stalled       bool          // silently delivers nothing
-	patience      time.Duration // the kernel's timeout for a dead path; 0 for none
+	deadAfter     time.Duration // the kernel's timeout for a dead path; 0 for none
 	readBy, wrBy  time.Time
 	readT, writeT *time.Timer
 	changed       *sync.Cond
 }
 
-// parcel is the data of one Write.
-type parcel struct {
+// packet is the data of one Write.
+type packet struct {
 	at   time.Time
 	data []byte
 }
 
-// carry delivers data to this end, in order, once its delay is over. The caller holds net.mu.
-func (c *simConn) carry() {
-	for len(c.coming) > 0 && !time.Now().Before(c.coming[0].at) {
-		c.buf = append(c.buf, c.coming[0].data...)
-		c.coming = c.coming[1:]
+// deliver delivers data to this end, in order, once its delay is over. The caller holds net.mu.
+func (c *simConn) deliver() {
+	for len(c.inFlight) > 0 && !time.Now().Before(c.inFlight[0].at) {
+		c.buf = append(c.buf, c.inFlight[0].data...)
+		c.inFlight = c.inFlight[1:]
 	}
 }
 
 // receive is called when the other end sends data. The caller holds net.mu.
 func (c *simConn) receive(b []byte) {
-	var late time.Duration
-	if c.net.late != nil {
-		late = c.net.late()
+	var latency time.Duration
+	if c.net.latency != nil {
+		latency = c.net.latency()
 	}
-	if late == 0 && len(c.coming) == 0 {
+	if latency == 0 && len(c.inFlight) == 0 {
 		c.buf = append(c.buf, b...)
-		c.tell()
+		c.wake()
 		return
 	}
-	at := time.Now().Add(late)
-	if n := len(c.coming); n > 0 && at.Before(c.coming[n-1].at) {
-		at = c.coming[n-1].at
+	at := time.Now().Add(latency)
+	if n := len(c.inFlight); n > 0 && at.Before(c.inFlight[n-1].at) {
+		at = c.inFlight[n-1].at
 	}
-	c.coming = append(c.coming, parcel{at, slices.Clone(b)})
+	c.inFlight = append(c.inFlight, packet{at, slices.Clone(b)})
 	time.AfterFunc(time.Until(at), func() {
 		c.net.mu.Lock()
 		defer c.net.mu.Unlock()
-		c.carry()
-		c.tell()
+		c.deliver()
+		c.wake()
 	})
 }
 
@@ -323,18 +323,18 @@ func (c *simConn) receive(b []byte) {
 func (c *simConn) SetKeepAliveConfig(k net.KeepAliveConfig) error {
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
-	c.patience = k.Idle + time.Duration(k.Count)*k.Interval
+	c.deadAfter = k.Idle + time.Duration(k.Count)*k.Interval
 	return nil
 }
 
 // reset closes both ends. The caller holds net.mu.
 func (c *simConn) reset() {
 	c.broken, c.peer.broken = true, true
-	c.tell()
+	c.wake()
 }
 
-// tell wakes both ends. The caller holds net.mu.
-func (c *simConn) tell() {
+// wake wakes both ends. The caller holds net.mu.
+func (c *simConn) wake() {
 	c.changed.Broadcast()
 	c.peer.changed.Broadcast()
 }
@@ -354,9 +354,9 @@ func (c *simConn) Read(b []byte) (int, error) {
 		case link && len(c.buf) > 0:
 			n := copy(b, c.buf)
 			c.buf = c.buf[n:]
-			c.tell()
+			c.wake()
 			return n, nil
-		case link && c.peer.closed && len(c.coming) == 0:
+		case link && c.peer.closed && len(c.inFlight) == 0:
 			return 0, io.EOF
 		}
 		c.changed.Wait()
@@ -367,8 +367,8 @@ func (c *simConn) Read(b []byte) (int, error) {
 const simBuffer = 1 << 20
 
 func (c *simConn) Write(b []byte) (int, error) {
-	if leaving := c.net.leaving; leaving != nil {
-		leaving(c.local)
+	if hook := c.net.beforeSend; hook != nil {
+		hook(c.local)
 	}
 	c.net.mu.Lock()
 	defer c.net.mu.Unlock()
@@ -404,7 +404,7 @@ func (c *simConn) Close() error {
 			t.Stop()
 		}
 	}
-	c.tell()
+	c.wake()
 	return nil
 }
 
@@ -437,8 +437,8 @@ func (c *simConn) setDeadline(at *time.Time, timer **time.Timer, t time.Time) {
 		*timer = time.AfterFunc(time.Until(t), func() {
 			c.net.mu.Lock()
 			defer c.net.mu.Unlock()
-			c.tell()
+			c.wake()
 		})
 	}
-	c.tell()
+	c.wake()
 }

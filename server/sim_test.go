@@ -23,19 +23,19 @@ import (
 
 // sim is a cluster of real nodes in one process with a network in memory, for tests in virtual time.
 type sim struct {
-	t     *testing.T
-	net   *simNet
-	dir   string
-	log   *slog.Logger
-	mu    sync.Mutex
-	ids   []string
-	live  map[string]*Node
-	host  map[string]string        // node -> host, if it differs from the node's name
-	set   func(*Config)            // applied to all nodes, in addition to the argument of start
-	skew  map[string]*atomic.Int64 // of each node's clock, ns
-	disks map[string]*fakeDisk
-	mark  time.Duration // Config.MarkInterval
-	scan  time.Duration // Config.ScrubInterval
+	t          *testing.T
+	net        *simNet
+	dir        string
+	log        *slog.Logger
+	mu         sync.Mutex
+	ids        []string
+	live       map[string]*Node
+	host       map[string]string        // node -> host, if it differs from the node's name
+	set        func(*Config)            // applied to all nodes, in addition to the argument of start
+	skew       map[string]*atomic.Int64 // of each node's clock, ns
+	disks      map[string]*fakeDisk
+	markEvery  time.Duration // Config.MarkInterval
+	scrubEvery time.Duration // Config.ScrubInterval
 
 	acked   []string // titles of acknowledged adds
 	unknown []string // titles of adds whose outcome is not known
@@ -79,16 +79,16 @@ func (s *sim) node(id string) *Node {
 	return s.live[id]
 }
 
-// engine returns the group of a node, or nil if the node is down.
-func (s *sim) engine(id string) *group {
+// groupOf returns the group of a node, or nil if the node is down.
+func (s *sim) groupOf(id string) *group {
 	if n := s.node(id); n != nil {
 		return n.group()
 	}
 	return nil
 }
 
-// at returns the host whose addresses a node has.
-func (s *sim) at(id string) string {
+// hostOf returns the host whose addresses a node has.
+func (s *sim) hostOf(id string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return cmp.Or(s.host[id], id)
@@ -97,13 +97,13 @@ func (s *sim) at(id string) string {
 // move gives stopped nodes the addresses of other hosts. Their old addresses stop answering.
 func (s *sim) move(hosts map[string]string) {
 	for id := range hosts {
-		s.net.lead(s.at(id)+":70", "")
+		s.net.reroute(s.hostOf(id)+":70", "")
 	}
 	s.mu.Lock()
 	maps.Copy(s.host, hosts)
 	s.mu.Unlock()
 	for id, host := range hosts {
-		s.net.lead(host+":70", id+":70")
+		s.net.reroute(host+":70", id+":70")
 	}
 }
 
@@ -124,10 +124,10 @@ func (s *sim) start(id string, set func(*Config)) (*Node, error) {
 	}
 	skew, disk := s.skew[id], s.disks[id]
 	s.mu.Unlock()
-	at := s.at(id)
+	at := s.hostOf(id)
 	cfg := Config{
 		ID: id, Data: filepath.Join(s.dir, id), AdvertiseHTTP: at + ":80", AdvertiseRaft: at + ":70",
-		Insecure: true, Logger: s.log, NoSync: true, Version: "test", MarkInterval: s.mark, ScrubInterval: s.scan,
+		Insecure: true, Logger: s.log, NoSync: true, Version: "test", MarkInterval: s.markEvery, ScrubInterval: s.scrubEvery,
 		disk:     disk,
 		Listener: s.net.listen(id + ":70"),
 		Lookup:   s.net.lookup,
@@ -165,8 +165,8 @@ func (s *sim) dialFrom(from string) func(context.Context, string) (net.Conn, err
 // simTrailing is how many log entries a snapshot leaves after keepLittle.
 const simTrailing = 128
 
-// keepLittle makes snapshots leave few log entries, so that nodes fall behind sooner than with the usual 1,024.
-func (s *sim) keepLittle() {
+// keepShortLogs makes snapshots leave few log entries, so that nodes fall behind sooner than with the usual 1,024.
+func (s *sim) keepShortLogs() {
 	set := s.set
 	s.set = func(c *Config) {
 		if c.TrailingLogs = simTrailing; set != nil {
@@ -175,8 +175,8 @@ func (s *sim) keepLittle() {
 	}
 }
 
-// group starts a cluster and waits until all nodes vote.
-func (s *sim) group(size int) {
+// startCluster starts a cluster and waits until all nodes vote.
+func (s *sim) startCluster(size int) {
 	s.t.Helper()
 	for i := 1; i <= size; i++ {
 		if _, err := s.start(fmt.Sprintf("n%d", i), func(c *Config) {
@@ -195,7 +195,7 @@ func (s *sim) awaitVoters(n int) {
 	s.t.Helper()
 	s.await(fmt.Sprint(n, " voters"), func() bool {
 		l := s.leader()
-		return l != nil && len(voters(l.group().configuration())) == n && l.group().unchanging()
+		return l != nil && len(voters(l.group().configuration())) == n && l.group().configCommitted()
 	})
 }
 
@@ -229,8 +229,8 @@ func (s *sim) describe() (text string) {
 	return text
 }
 
-// unchanging reports whether the leader's newest configuration is committed.
-func (g *group) unchanging() bool {
+// configCommitted reports whether the leader's newest configuration is committed.
+func (g *group) configCommitted() bool {
 	l := g.leadership.Load()
 	return l != nil && len(l.changing) == 0
 }
@@ -254,8 +254,8 @@ func (s *sim) leader() (leader *Node) {
 	return leader
 }
 
-// named returns the node that a word of a story names: leader, follower, dead, or the name of a node.
-func (s *sim) named(word string) string {
+// resolve returns the node that a word of a story names: leader, follower, dead, or the name of a node.
+func (s *sim) resolve(word string) string {
 	s.t.Helper()
 	switch word {
 	case "leader":

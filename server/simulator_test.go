@@ -31,7 +31,7 @@ func TestSimulator(t *testing.T) {
 	seed := simSeed(t)
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	began := time.Now()
-	var told, answered, next atomic.Int64
+	var finished, answered, next atomic.Int64
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
@@ -40,17 +40,17 @@ func TestSimulator(t *testing.T) {
 				if n > runs {
 					return
 				}
-				s := newPlot(seed + uint64(n-1))
-				t.Run(fmt.Sprint(s.seed), func(t *testing.T) { answered.Add(s.tell(t)) })
-				told.Add(1)
+				s := newScenario(seed + uint64(n-1))
+				t.Run(fmt.Sprint(s.seed), func(t *testing.T) { answered.Add(s.simulate(t)) })
+				finished.Add(1)
 			}
 		})
 	}
 	workers.Wait()
-	t.Logf("%d stories in %s, %.0f a minute; %d requests were answered", told.Load(), time.Since(began).Round(time.Millisecond),
-		float64(told.Load())/time.Since(began).Minutes(), answered.Load())
-	if !t.Failed() && told.Load() > 10 && answered.Load() < 20*told.Load() {
-		t.Errorf("only %d requests were answered in %d stories", answered.Load(), told.Load())
+	t.Logf("%d stories in %s, %.0f a minute; %d requests were answered", finished.Load(), time.Since(began).Round(time.Millisecond),
+		float64(finished.Load())/time.Since(began).Minutes(), answered.Load())
+	if !t.Failed() && finished.Load() > 10 && answered.Load() < 20*finished.Load() {
+		t.Errorf("only %d requests were answered in %d stories", answered.Load(), finished.Load())
 	}
 }
 
@@ -79,16 +79,16 @@ func simBudget(t *testing.T) (runs int64, until time.Time) {
 	return runs, until
 }
 
-// plot is a random story.
-type plot struct {
+// scenario is a random story.
+type scenario struct {
 	seed  uint64
 	size  int
 	lines []string
 }
 
-// deeds are the possible actions with their weights. WHO is the leader, a follower or any node. sim_faults_test.go
+// simActions are the possible actions with their weights. WHO is the leader, a follower or any node. sim_faults_test.go
 // implements them.
-var deeds = []struct {
+var simActions = []struct {
 	share int
 	line  string
 }{
@@ -98,22 +98,22 @@ var deeds = []struct {
 	{6, "snapshot WHO"}, {2, "session WHO"}, {2, "late WHO"}, {1, "fail WHO"}, {1, "wipe WHO"},
 }
 
-func newPlot(seed uint64) *plot {
+func newScenario(seed uint64) *scenario {
 	r := rand.New(rand.NewPCG(seed, 1))
-	s := &plot{seed: seed, size: 3}
+	s := &scenario{seed: seed, size: 3}
 	if r.IntN(6) == 0 {
 		s.size = 5
 	}
 	shares := 0
-	for _, d := range deeds {
+	for _, d := range simActions {
 		shares += d.share
 	}
 	for range 3 + r.IntN(5) {
 		i, at := 0, r.IntN(shares)
-		for ; at >= deeds[i].share; i++ {
-			at -= deeds[i].share
+		for ; at >= simActions[i].share; i++ {
+			at -= simActions[i].share
 		}
-		line := deeds[i].line
+		line := simActions[i].line
 		for strings.Contains(line, "WHO") {
 			line = strings.Replace(line, "WHO", []string{"leader", "leader", "follower", "follower", fmt.Sprint("n", 1+r.IntN(s.size))}[r.IntN(5)], 1)
 		}
@@ -138,38 +138,38 @@ func newPlot(seed uint64) *plot {
 	return s
 }
 
-// tell runs the story and keeps it if a check fails. It returns how many requests were answered.
-func (s *plot) tell(t *testing.T) int64 {
+// simulate runs the story and keeps it if a check fails. It returns how many requests were answered.
+func (s *scenario) simulate(t *testing.T) int64 {
 	var w *world
 	defer func() { // also when the story ended early
 		if w == nil || !t.Failed() {
 			return
 		}
-		t.Logf("what happened:\n%s", strings.Join(w.told, "\n"))
-		if err := s.keep(w.found); err != nil {
+		t.Logf("what happened:\n%s", strings.Join(w.trace, "\n"))
+		if err := s.save(w.findings); err != nil {
 			t.Error(err)
 		}
 	}()
 	watchdog := time.AfterFunc(storyTimeout, func() { // in real time, because a busy loop stops virtual time
 		const finding = "the story does not end"
-		_ = s.keep([]string{finding})
+		_ = s.save([]string{finding})
 		panic(fmt.Sprintf("%s (seed %d)", finding, s.seed))
 	})
 	defer watchdog.Stop()
 	synctest.Test(t, func(t *testing.T) {
 		w = newWorld(t, s)
-		w.live()
+		w.run()
 	})
-	w.linearizable(t)
+	w.checkLinearizable(t)
 	return w.answered.Load()
 }
 
 // String returns the story in the form that TestStories reads.
-func (s *plot) String() string {
+func (s *scenario) String() string {
 	return fmt.Sprintf("simulate %d %d\n%s\n----\nok\n", s.size, s.seed, strings.Join(s.lines, "\n"))
 }
 
-func (s *plot) keep(found []string) error {
+func (s *scenario) save(found []string) error {
 	head := fmt.Sprintf("# The simulator found with seed %d:\n", s.seed)
 	for _, f := range found {
 		head += "# " + strings.ReplaceAll(f, "\n", " ") + "\n"
@@ -179,14 +179,14 @@ func (s *plot) keep(found []string) error {
 
 // simulate runs a story of the simulator that was kept.
 func simulate(t *testing.T, d *datadriven.TestData) string {
-	s := &plot{lines: strings.Split(strings.TrimSpace(d.Input), "\n")}
+	s := &scenario{lines: strings.Split(strings.TrimSpace(d.Input), "\n")}
 	var err1, err2 error
 	s.size, err1 = strconv.Atoi(d.CmdArgs[0].Key)
 	s.seed, err2 = strconv.ParseUint(d.CmdArgs[1].Key, 10, 64)
 	if err1 != nil || err2 != nil {
 		d.Fatalf(t, "simulate takes a size and a seed")
 	}
-	t.Run("simulate", func(t *testing.T) { s.tell(t) })
+	t.Run("simulate", func(t *testing.T) { s.simulate(t) })
 	if t.Failed() {
 		return "failed\n"
 	}
@@ -196,25 +196,25 @@ func simulate(t *testing.T, d *datadriven.TestData) string {
 // world is the cluster of a story with its clients.
 type world struct {
 	*sim
-	*locked
-	*plot
+	*lockedRand
+	*scenario
 	*history
-	told   []string
-	deeds  sync.WaitGroup    // actions that run concurrently with the story
-	hands  chan struct{}     // held while starting or killing nodes
-	dead   map[string]bool   // to be started again
-	gone   map[string]bool   // removed permanently
-	wiped  map[string]bool   // came back with an empty folder
-	broken map[string]bool   // its disk fails
-	traps  map[string]*trap  // nodes that will be killed at a step
-	terms  map[uint64]string // the leader of each term
-	watch  sync.Mutex        // guards traps and terms, and told
-	ctx    context.Context   // ends with the clients
-	guests guests
+	trace      []string
+	background sync.WaitGroup    // actions that run concurrently with the story
+	lifecycle  chan struct{}     // held while starting or killing nodes
+	dead       map[string]bool   // to be started again
+	gone       map[string]bool   // removed permanently
+	wiped      map[string]bool   // came back with an empty folder
+	broken     map[string]bool   // its disk fails
+	traps      map[string]*trap  // nodes that will be killed at a step
+	terms      map[uint64]string // the leader of each term
+	traceMu    sync.Mutex        // guards traps and terms, and told
+	ctx        context.Context   // ends with the clients
+	guests     guests
 }
 
-// memory returns a folder in memory if there is one. The nodes of a simulator do not sync anyway.
-func memory(t *testing.T) string {
+// memoryDir returns a folder in memory if there is one. The nodes of a simulator do not sync anyway.
+func memoryDir(t *testing.T) string {
 	dir, err := os.MkdirTemp("/dev/shm", "todod-sim-")
 	if err != nil {
 		return t.TempDir()
@@ -223,14 +223,14 @@ func memory(t *testing.T) string {
 	return dir
 }
 
-func newWorld(t *testing.T, s *plot) *world {
-	dir := memory(t) // removed after its nodes have stopped
-	w := &world{sim: newSim(t), locked: &locked{r: rand.New(rand.NewPCG(s.seed, 2))}, plot: s,
-		hands: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
+func newWorld(t *testing.T, s *scenario) *world {
+	dir := memoryDir(t) // removed after its nodes have stopped
+	w := &world{sim: newSim(t), lockedRand: &lockedRand{r: rand.New(rand.NewPCG(s.seed, 2))}, scenario: s,
+		lifecycle: make(chan struct{}, 1), dead: map[string]bool{}, gone: map[string]bool{}, wiped: map[string]bool{},
 		broken: map[string]bool{}, traps: map[string]*trap{}, terms: map[uint64]string{}}
 	w.history = newHistory(w.errorf)
-	w.dir, w.mark, w.scan = dir, time.Second, 3*time.Second
-	w.net.leaving = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
+	w.dir, w.markEvery, w.scrubEvery = dir, time.Second, 3*time.Second
+	w.net.beforeSend = func(addr string) { w.step(strings.TrimSuffix(addr, ":70"), "send") }
 	w.set = func(c *Config) {
 		id := c.ID
 		c.Secret = jointoken.Hash("a secret") // without one a cluster with accounts admits nobody
@@ -241,38 +241,38 @@ func newWorld(t *testing.T, s *plot) *world {
 
 // errorf records a finding.
 func (w *world) errorf(format string, args ...any) {
-	w.watch.Lock()
-	w.history.found = append(w.history.found, fmt.Sprintf(format, args...))
-	w.watch.Unlock()
+	w.traceMu.Lock()
+	w.history.findings = append(w.history.findings, fmt.Sprintf(format, args...))
+	w.traceMu.Unlock()
 	w.t.Errorf(format, args...)
 }
 
-func (w *world) tellOf(format string, args ...any) {
-	w.watch.Lock()
-	defer w.watch.Unlock()
-	w.told = append(w.told, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
+func (w *world) tracef(format string, args ...any) {
+	w.traceMu.Lock()
+	defer w.traceMu.Unlock()
+	w.trace = append(w.trace, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
 }
 
-func (w *world) any(of []string) string { return of[w.n(len(of))] }
+func (w *world) pick(of []string) string { return of[w.intN(len(of))] }
 
-func (w *world) live() {
-	w.group(w.size)
+func (w *world) run() {
+	w.startCluster(w.size)
 	var cancel context.CancelFunc
 	w.ctx, cancel = context.WithCancel(context.Background())
 	var clients sync.WaitGroup
 	defer func() { // also when the story ends early
 		cancel()
-		w.ends("clients", clients.Wait)
-		w.calm()
+		w.mustFinish("clients", clients.Wait)
+		w.disarmTraps()
 	}()
-	w.people()
-	w.begin()
-	clients.Go(w.hostGuest)
+	w.createAccounts()
+	w.createLists()
+	clients.Go(w.runGuest)
 	for i := range 3 {
 		clients.Go(func() {
-			for wait(w.ctx, time.Duration(w.n(30))*time.Millisecond) {
+			for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 				w.request(i)
-				w.look()
+				w.observeLeaders()
 			}
 		})
 	}
@@ -283,27 +283,27 @@ func (w *world) live() {
 			w.do(strings.Fields(line))
 		}
 	}
-	w.calm()
-	w.recover()
+	w.disarmTraps()
+	w.repairAll()
 	cancel()
-	w.ends("clients", clients.Wait)
+	w.mustFinish("clients", clients.Wait)
 	w.check()
-	w.compare()
+	w.checkHashes()
 	if newer {
-		w.newer()
+		w.checkUnknownEntry()
 		return
 	}
 	w.close()
 	w.checkFolders()
 }
 
-// recover repairs everything.
-func (w *world) recover() {
-	w.tellOf("all is well again")
+// repairAll repairs everything.
+func (w *world) repairAll() {
+	w.tracef("all is well again")
 	w.net.heal()
-	w.mend()
+	w.repairNodes()
 	well := w.healthy()
-	if wrong := w.alive(len(well), well); wrong != "" {
+	if wrong := w.checkLiveness(len(well), well); wrong != "" {
 		w.errorf("all is well: %s", wrong)
 		w.describe()
 	}

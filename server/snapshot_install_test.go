@@ -19,20 +19,20 @@ import (
 	"todod/server/events"
 )
 
-// cutOffLeader creates a cluster of three whose first leader, n1, crashed after it had appended entries alone for a long
+// withDivergentLog creates a cluster of three whose first leader, n1, crashed after it had appended entries alone for a long
 // time. Its log differs from the others' from the same index on, and reaches beyond the beginning of theirs.
-func cutOffLeader(t *testing.T) (s *sim, old string) {
+func withDivergentLog(t *testing.T) (s *sim, old string) {
 	s = newSim(t)
-	return s, s.cutOffLeader()
+	return s, s.divergeLeader()
 }
 
-func (s *sim) cutOffLeader() (old string) {
+func (s *sim) divergeLeader() (old string) {
 	t := s.t
 	t.Helper()
-	s.keepLittle()
-	s.group(3)
+	s.keepShortLogs()
+	s.startCluster(3)
 	s.settle()
-	old = s.named("leader")
+	old = s.resolve("leader")
 	term := s.node(old).group().raft.CurrentTerm()
 	s.crash(old)
 	logs := openLog(t, filepath.Join(s.data(old), old))
@@ -49,7 +49,7 @@ func (s *sim) cutOffLeader() (old string) {
 	if err := logs.Close(); err != nil {
 		t.Fatal(err)
 	}
-	at := s.named("leader")
+	at := s.resolve("leader")
 	s.mustAdd(at, simTrailing+50)
 	if err := s.node(at).group().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func (s *sim) cutOffLeader() (old string) {
 	return old
 }
 
-func (s *sim) told(typ, about string) (n int) {
+func (s *sim) countEventsAbout(typ, about string) (n int) {
 	for _, id := range s.running() {
 		got, _ := s.node(id).events.Since(0)
 		for _, ev := range got {
@@ -75,7 +75,7 @@ func (s *sim) told(typ, about string) (n int) {
 // A node with a diverged log installs a snapshot once.
 func TestSnapshotReplacesDivergentLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, old := cutOffLeader(t)
+		s, old := withDivergentLog(t)
 		n, err := s.start(old, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -89,7 +89,7 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 		if count := s.leader().group().snapshotsSent.count(old); count < 1 || count > 2 {
 			t.Errorf("the replica was sent %d times", count)
 		}
-		if s.told(events.SnapshotLoop, old) > 0 {
+		if s.countEventsAbout(events.SnapshotLoop, old) > 0 {
 			t.Error("that is no loop")
 		}
 		s.crash(old) // its files must be intact too
@@ -102,7 +102,7 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 // must not wait for them.
 func TestRaftRestartsWhileWritesWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, old := cutOffLeader(t)
+		s, old := withDivergentLog(t)
 		for _, id := range s.followers() {
 			s.crash(id)
 		}
@@ -138,10 +138,10 @@ func TestRaftRestartsWhileWritesWait(t *testing.T) {
 // A snapshot that cannot be sent because the node is down does not count as a loop.
 func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, down := cutOffLeader(t)
+		s, down := withDivergentLog(t)
 		g := s.leader().group()
 		time.Sleep(time.Minute) // Raft keeps retrying
-		if count := g.snapshotsSent.count(down); count != 0 || s.told(events.SnapshotLoop, down) != 0 {
+		if count := g.snapshotsSent.count(down); count != 0 || s.countEventsAbout(events.SnapshotLoop, down) != 0 {
 			t.Errorf("%d replicas count as sent", count)
 		}
 		s.mustStart(down, nil)
@@ -152,16 +152,16 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 // Without the workaround Raft sends snapshots in a loop. The third within five minutes is reported, once in that time.
 func TestSnapshotLoopIsReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, old := cutOffLeader(t)
+		s, old := withDivergentLog(t)
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		g := s.leader().group()
-		s.await("the loop to be told", func() bool { return s.told(events.SnapshotLoop, old) > 0 })
+		s.await("the loop to be told", func() bool { return s.countEventsAbout(events.SnapshotLoop, old) > 0 })
 		s.await("the loop to continue", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
 		if n := g.snapshotsSent.loops(); n != 1 {
 			t.Errorf("%d loops", n)
 		}
-		if told := s.told(events.SnapshotLoop, old); told != 1 {
-			t.Errorf("told %d times within %s", told, loopWithin)
+		if got := s.countEventsAbout(events.SnapshotLoop, old); got != 1 {
+			t.Errorf("told %d times within %s", got, loopWithin)
 		}
 		s.crash(old) // a restart ends the loop
 		s.mustStart(old, nil)
@@ -186,28 +186,28 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 			dial := c.Dial
 			c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 				conn, err := dial(ctx, addr)
-				return &halting{Conn: conn, large: func() {
+				return &hookConn{Conn: conn, onLargeWrite: func() {
 					if pieces.Add(1) == 30 { // without a pause, the loop would spin forever in virtual time
 						s.isolate(old)
 					}
 				}}, err
 			}
 		}
-		old = s.cutOffLeader()
+		old = s.divergeLeader()
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		n := s.leader()
-		sendings := &n.group().snapshotsSent
+		counter := &n.group().snapshotsSent
 		s.await("the loop", func() bool {
 			began := time.Now()
 			s.mustAdd(n.id, 1)
 			if took := time.Since(began); took >= loopPause {
 				t.Errorf("a write waited for %v", took)
 			}
-			return sendings.count(old) > 2*loopCount
+			return counter.count(old) > 2*loopCount
 		})
-		sendings.mu.Lock()
-		sent := slices.Clone(sendings.sent[old])
-		sendings.mu.Unlock()
+		counter.mu.Lock()
+		sent := slices.Clone(counter.sent[old])
+		counter.mu.Unlock()
 		for i, at := range sent[1:] {
 			if gap := at.Sub(sent[i]); (gap >= loopPause) != (i+1 >= loopCount) {
 				t.Errorf("replica %d came %v after the one before", i+2, gap)
@@ -232,13 +232,13 @@ func (s *snapshotCounter) count(to string) int {
 	return len(s.recent(to))
 }
 
-// sentReplica is a snapshot as a leader sends it.
-type sentReplica struct {
+// sentSnapshot is a snapshot as a leader sends it.
+type sentSnapshot struct {
 	req  raft.InstallSnapshotRequest
 	data []byte
 }
 
-func (s *sim) replica(t *testing.T) sentReplica {
+func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 	t.Helper()
 	g := s.leader().group()
 	if err := g.replica.Flush(); err != nil {
@@ -253,14 +253,14 @@ func (s *sim) replica(t *testing.T) sentReplica {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return sentReplica{data: data, req: raft.InstallSnapshotRequest{
+	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
 		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertise)},
 		SnapshotVersion: meta.Version, Term: g.raft.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
 }
 
-// to sends the snapshot to n as from would.
-func (r *sentReplica) to(n, from *Node) (success bool) {
+// sendTo sends the snapshot to n as from would.
+func (r *sentSnapshot) sendTo(n, from *Node) (success bool) {
 	var resp raft.InstallSnapshotResponse
 	err := from.group().trans.InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))
 	return err == nil && resp.Success
@@ -268,18 +268,18 @@ func (r *sentReplica) to(n, from *Node) (success bool) {
 
 // A snapshot that arrives late does not undo entries that were applied since.
 func TestLateSnapshotIsIgnored(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		add := func(n int) {
 			t.Helper()
-			s.fill(n)
+			s.addAtLeader(n)
 			s.settle()
 		}
 		add(50)
-		r := s.replica(t)
+		r := s.leaderSnapshot(t)
 		add(50)
 		n := s.node(s.followers()[0])
 		before := n.group().replica.Hash()
-		if !r.to(n, s.leader()) {
+		if !r.sendTo(n, s.leader()) {
 			t.Error("a replica whose end the log still holds was refused: the leader could not continue")
 		}
 		if after := n.group().replica.Hash(); after != before {
@@ -290,7 +290,7 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 			t.Fatal(err)
 		}
 		before = n.group().replica.Hash()
-		if r.to(n, s.leader()) {
+		if r.sendTo(n, s.leader()) {
 			t.Error("a replica from before the log began was taken")
 		}
 		if after := n.group().replica.Hash(); after != before {
@@ -300,9 +300,9 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 	})
 }
 
-// halfReplica stops the next snapshot in the middle, as when the leader's machine loses power. It returns the isolated
+// interruptSnapshot stops the next snapshot in the middle, as when the leader's machine loses power. It returns the isolated
 // leader and the follower that waits for the rest.
-func halfReplica(t *testing.T, s *sim) (leader, behind string) {
+func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	t.Helper()
 	var armed atomic.Bool
 	cut := make(chan struct{})
@@ -310,7 +310,7 @@ func halfReplica(t *testing.T, s *sim) (leader, behind string) {
 		dial := c.Dial
 		c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			conn, err := dial(ctx, addr)
-			return &halting{Conn: conn, large: func() {
+			return &hookConn{Conn: conn, onLargeWrite: func() {
 				if armed.Swap(false) {
 					s.isolate(leader)
 					close(cut)
@@ -318,8 +318,8 @@ func halfReplica(t *testing.T, s *sim) (leader, behind string) {
 			}}, err
 		}
 	}
-	s.group(3)
-	leader = s.named("leader")
+	s.startCluster(3)
+	leader = s.resolve("leader")
 	behind = s.followers()[0]
 	s.crash(behind)
 	s.mustAdd(leader, trailingLogs+300)
@@ -333,19 +333,19 @@ func halfReplica(t *testing.T, s *sim) (leader, behind string) {
 	return leader, behind
 }
 
-// halting is called before a large write. Only snapshots have large writes here. Raft writes 256 KiB at a time, and TLS makes
+// hookConn is called before a large write. Only snapshots have large writes here. Raft writes 256 KiB at a time, and TLS makes
 // 16 records of that.
-type halting struct {
+type hookConn struct {
 	net.Conn
-	large func()
-	full  int // records since the last small one
+	onLargeWrite func()
+	full         int // records since the last small one
 }
 
-func (h *halting) Write(b []byte) (int, error) {
+func (h *hookConn) Write(b []byte) (int, error) {
 	if len(b) <= 16<<10 {
 		h.full = 0
 	} else if h.full++; h.full%16 == 4 {
-		h.large()
+		h.onLargeWrite()
 	}
 	return h.Conn.Write(b)
 }
@@ -354,7 +354,7 @@ func (h *halting) Write(b []byte) (int, error) {
 func TestLeaderLostDuringSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		leader, behind := halfReplica(t, s)
+		leader, behind := interruptSnapshot(t, s)
 		began := time.Now()
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l.id != leader })
 		if took := time.Since(began); took > snapshotSilence+3*time.Second {
@@ -372,7 +372,7 @@ func TestLeaderLostDuringSnapshotInstall(t *testing.T) {
 func TestStopDuringSnapshotInstall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		_, behind := halfReplica(t, s)
+		_, behind := interruptSnapshot(t, s)
 		began := time.Now()
 		n := s.node(behind)
 		s.mu.Lock()

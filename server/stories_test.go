@@ -34,10 +34,10 @@ func TestStories(t *testing.T) {
 				return
 			}
 			synctest.Test(t, func(t *testing.T) {
-				st := &story{sim: newSim(t), named: map[string]string{}, stop: func() {}}
+				st := &story{sim: newSim(t), aliases: map[string]string{}, stop: func() {}}
 				defer func() { st.stop(); st.load.Wait() }() // also if the story fails under load
 				datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
-					return st.tell(t, d)
+					return st.run(t, d)
 				})
 			})
 		})
@@ -47,12 +47,12 @@ func TestStories(t *testing.T) {
 // story is a sim that runs a story line by line.
 type story struct {
 	*sim
-	named map[string]string // nodes that the story gave a name
-	load  sync.WaitGroup
-	stop  context.CancelFunc // stops the load
+	aliases map[string]string // nodes that the story gave a name
+	load    sync.WaitGroup
+	stop    context.CancelFunc // stops the load
 }
 
-func (st *story) tell(t *testing.T, d *datadriven.TestData) string {
+func (st *story) run(t *testing.T, d *datadriven.TestData) string {
 	st.t = t
 	var out strings.Builder
 	for _, line := range append([]string{strings.Join(append([]string{d.Cmd}, args(d)...), " ")}, strings.Split(d.Input, "\n")...) {
@@ -75,12 +75,12 @@ func args(d *datadriven.TestData) (words []string) {
 	return words
 }
 
-// who returns the node that a word names: one that the story named, or as sim.named.
-func (st *story) who(word string) string {
-	if id, ok := st.named[word]; ok {
+// nodeID returns the node that a word names: one that the story named, or as sim.named.
+func (st *story) nodeID(word string) string {
+	if id, ok := st.aliases[word]; ok {
 		return id
 	}
-	return st.sim.named(word)
+	return st.sim.resolve(word)
 }
 
 func (st *story) do(w []string) string {
@@ -99,32 +99,32 @@ func (st *story) do(w []string) string {
 		}
 		st.set = func(c *Config) { c.RemoveDeadAfter = d }
 	case "group":
-		st.group(num(1))
+		st.startCluster(num(1))
 	case "members":
 		return st.members()
 	case "call": // call leader old
-		st.named[arg(2)] = st.who(arg(1))
+		st.aliases[arg(2)] = st.nodeID(arg(1))
 	case "add": // add leader bob [times]
-		return st.addSome(st.who(arg(1)), arg(2), max(1, num(3)))
+		return st.addSome(st.nodeID(arg(1)), arg(2), max(1, num(3)))
 	case "try": // try follower bob 1000: without waiting for each
-		return st.tryMany(st.who(arg(1)), arg(2), num(3))
+		return st.tryMany(st.nodeID(arg(1)), arg(2), num(3))
 	case "read": // read leader linearizable
-		return st.read(st.who(arg(1)), Level(arg(2)))
+		return st.read(st.nodeID(arg(1)), Level(arg(2)))
 	case "load":
 		st.startLoad(num(1))
 	case "rest":
 		st.stop()
 		st.load.Wait()
 	case "isolate":
-		st.isolate(st.who(arg(1)))
+		st.isolate(st.nodeID(arg(1)))
 	case "split": // split a b | c d e
 		st.split(w[1:])
 	case "heal":
 		st.net.heal()
 	case "crash":
-		st.crash(st.who(arg(1)))
+		st.crash(st.nodeID(arg(1)))
 	case "stop":
-		id := st.who(arg(1))
+		id := st.nodeID(arg(1))
 		n := st.node(id)
 		n.HandOver(context.Background())
 		st.mu.Lock()
@@ -134,24 +134,24 @@ func (st *story) do(w []string) string {
 			return err.Error()
 		}
 	case "start":
-		if _, err := st.start(st.who(arg(1)), nil); err != nil {
+		if _, err := st.start(st.nodeID(arg(1)), nil); err != nil {
 			return err.Error()
 		}
 	case "join": // join n4 through n1
-		if _, err := st.start(arg(1), func(c *Config) { c.Join = []string{st.who(arg(3)) + ":80"} }); err != nil {
+		if _, err := st.start(arg(1), func(c *Config) { c.Join = []string{st.nodeID(arg(3)) + ":80"} }); err != nil {
 			return err.Error()
 		}
 	case "remove": // remove leader at follower
-		id := st.who(arg(1))
-		return problem(st.node(st.who(arg(3))).RemoveMember(context.Background(), id))
+		id := st.nodeID(arg(1))
+		return errorDetail(st.node(st.nodeID(arg(3))).RemoveMember(context.Background(), id))
 	case "transfer":
 		to := "" // transfer leader [to n2]
 		if arg(3) != "" {
-			to = st.who(arg(3))
+			to = st.nodeID(arg(3))
 		}
-		return problem(st.node(st.who(arg(1))).Transfer(context.Background(), to))
+		return errorDetail(st.node(st.nodeID(arg(1))).Transfer(context.Background(), to))
 	case "snapshot":
-		if err := st.node(st.who(arg(1))).group().raft.Snapshot().Error(); err != nil {
+		if err := st.node(st.nodeID(arg(1))).group().raft.Snapshot().Error(); err != nil {
 			return err.Error()
 		}
 	case "clock": // clock leader +17520h
@@ -159,7 +159,7 @@ func (st *story) do(w []string) string {
 		if err != nil {
 			st.t.Fatal(err)
 		}
-		st.skew[st.who(arg(1))].Store(int64(d))
+		st.skew[st.nodeID(arg(1))].Store(int64(d))
 	case "within": // within 1s add leader bob
 		return st.within(w[1], w[2:])
 	case "stall":
@@ -175,7 +175,7 @@ func (st *story) do(w []string) string {
 	case "panic": // panic bob: the next command of a list kills its process
 		breakNext(st.leader().group().leadership.Load().registry, arg(1))
 	case "duplicate": // duplicate follower bob: one forward that arrives three times, the last time late
-		return st.duplicate(st.who(arg(1)), arg(2))
+		return st.duplicate(st.nodeID(arg(1)), arg(2))
 	case "check":
 		st.check()
 		return "every acknowledged entry is on every node once"
@@ -210,7 +210,7 @@ func (st *story) within(limit string, w []string) string {
 	return said
 }
 
-func problem(err error) string {
+func errorDetail(err error) string {
 	if err == nil {
 		return ""
 	}
@@ -287,7 +287,7 @@ func (st *story) split(words []string) {
 			side = &right
 			continue
 		}
-		*side = append(*side, st.who(w)+":70")
+		*side = append(*side, st.nodeID(w)+":70")
 	}
 	for _, l := range left {
 		st.net.cutOff(l, right)
@@ -299,7 +299,7 @@ func (st *story) awaitWord(w []string) {
 	case "leader":
 		st.await("a leader", func() bool { return st.leader() != nil })
 	case "another": // await another than old
-		old := st.who(w[2])
+		old := st.nodeID(w[2])
 		st.await("another leader", func() bool { l := st.leader(); return l != nil && l.id != old })
 	case "voters":
 		n, _ := strconv.Atoi(w[1])
@@ -308,7 +308,7 @@ func (st *story) awaitWord(w []string) {
 			return l != nil && len(voters(l.group().configuration())) == n
 		})
 	case "ended": // await ended n1
-		id := st.who(w[1])
+		id := st.nodeID(w[1])
 		st.await(id+" to end", func() bool {
 			select {
 			case <-st.node(id).Done():

@@ -15,7 +15,7 @@ import (
 func TestTrashIsPurged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(1)
+		s.startCluster(1)
 		s.mustAdd("n1", 1)
 		s.acked = nil // the entry gets deleted
 		remove := todo.Command{Ops: []todo.Op{{Kind: todo.Delete, List: "bob", ID: 1}}}
@@ -35,7 +35,7 @@ func TestTrashIsPurged(t *testing.T) {
 			s.crash("n1") // a running node distrusts a clock jump
 			s.skew["n1"].Store(int64(c.day) * int64(24*time.Hour))
 			s.mustStart("n1", nil)
-			s.acknowledged("n1")
+			s.awaitWrite("n1")
 			time.Sleep(time.Second)
 			if got := trash(); got != c.kept {
 				t.Errorf("day %d: %d in the trash, want %d", c.day, got, c.kept)
@@ -52,11 +52,11 @@ func TestRestoreRefusesNewerVersion(t *testing.T) {
 		s := newSim(t)
 		s.mustStart("n1", func(c *Config) { c.reads = 2 })
 		s.await("the version is raised", func() bool { return s.node("n1").group().replica.GroupVersion() >= 2 })
-		s.adds(1)
+		s.addRoundRobin(1)
 		b = s.backup("n1")
 	})
-	inVersions(t, func(v *versions) {
-		v.sim.adds(1)
+	withVersions(t, func(v *versionSim) {
+		v.sim.addRoundRobin(1)
 		before := v.node("n1").group().replica.Hash().Set
 		if _, err := v.restore("n1", b, true); kindOf(err) != nodeerr.Version || nodeerr.As(err).Outcome != nodeerr.NotApplied {
 			t.Errorf("it came to %v", err)
@@ -76,9 +76,9 @@ func TestRestoreRefusesNewerVersion(t *testing.T) {
 
 // Any node forwards a setting to the leader.
 func TestSettings(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		ctx, days := context.Background(), fsm.Settings{TrashDays: 7, EventsMiB: 256}
-		if err := v.node(v.named("follower")).SetSettings(ctx, days, ""); err != nil {
+		if err := v.node(v.resolve("follower")).SetSettings(ctx, days, ""); err != nil {
 			t.Fatal(err)
 		}
 		for _, id := range v.running() {

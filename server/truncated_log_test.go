@@ -19,8 +19,8 @@ import (
 func TestOlderSnapshotKeepsLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
-		leader, follower := s.node(s.named("leader")).group(), s.node(s.named("follower")).group()
+		s.startCluster(3)
+		leader, follower := s.node(s.resolve("leader")).group(), s.node(s.resolve("follower")).group()
 		add := func() {
 			s.mustAdd(leader.node.id, 1)
 		}
@@ -61,8 +61,8 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.group(3)
-		old := s.node(s.named("leader"))
+		s.startCluster(3)
+		old := s.node(s.resolve("leader"))
 		s.mustAdd(old.id, 1)
 		s.settle()
 		r := old.group().raft
@@ -89,11 +89,11 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 // A node crashed after it received a snapshot and before it cleared its log. It discards that log, which may have entries of a
 // deposed leader. New entries would leave a gap, which counts as damage.
 func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
-	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": behindTheLog, "another term": cutOffLeader} {
+	for name, prepare := range map[string]func(*testing.T) (*sim, string){"behind": withLaggingFollower, "another term": withDivergentLog} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s, id := prepare(t)
-				r := s.replica(t)
+				r := s.leaderSnapshot(t)
 				if err := os.WriteFile(filepath.Join(s.data(id), id, datadir.ReplicaFile), r.data, 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -104,7 +104,7 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 				if first, err := n.group().logs.FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
 					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, r.req.LastLogIndex, err)
 				}
-				s.mustAdd(s.named("leader"), 1)
+				s.mustAdd(s.resolve("leader"), 1)
 				s.check()
 				s.crash(id)
 				if _, err := offline.Verify(s.data(id), id); err != nil {
@@ -115,15 +115,15 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 	}
 }
 
-// behindTheLog creates a cluster of three in which one node was away while the others truncated their logs beyond its own.
-func behindTheLog(t *testing.T) (s *sim, behind string) {
+// withLaggingFollower creates a cluster of three in which one node was away while the others truncated their logs beyond its own.
+func withLaggingFollower(t *testing.T) (s *sim, behind string) {
 	s = newSim(t)
-	s.keepLittle()
-	s.group(3)
+	s.keepShortLogs()
+	s.startCluster(3)
 	s.settle()
-	behind = s.named("follower")
+	behind = s.resolve("follower")
 	s.crash(behind)
-	s.fill(simTrailing + 50)
+	s.addAtLeader(simTrailing + 50)
 	if err := s.leader().group().raft.Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}

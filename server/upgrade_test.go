@@ -13,16 +13,16 @@ import (
 	"todod/server/nodeerr"
 )
 
-// versions is a sim whose nodes are programs that support different cluster versions.
-type versions struct {
+// versionSim is a sim whose nodes are programs that support different cluster versions.
+type versionSim struct {
 	*sim
 	program map[string]uint64
 }
 
-// inVersions runs a test with a cluster of three old programs.
-func inVersions(t *testing.T, test func(v *versions)) {
+// withVersions runs a test with a cluster of three old programs.
+func withVersions(t *testing.T, test func(v *versionSim)) {
 	synctest.Test(t, func(t *testing.T) {
-		v := &versions{newSim(t), map[string]uint64{}}
+		v := &versionSim{newSim(t), map[string]uint64{}}
 		for i := 1; i <= 3; i++ {
 			if err := v.run(fmt.Sprintf("n%d", i), 1); err != nil {
 				t.Fatal(err)
@@ -34,7 +34,7 @@ func inVersions(t *testing.T, test func(v *versions)) {
 }
 
 // run starts a node with a program.
-func (v *versions) run(id string, reads uint64) error {
+func (v *versionSim) run(id string, reads uint64) error {
 	v.program[id] = reads
 	_, err := v.start(id, func(c *Config) {
 		if c.reads = reads; id != "n1" {
@@ -45,7 +45,7 @@ func (v *versions) run(id string, reads uint64) error {
 }
 
 // replace restarts a node with another program.
-func (v *versions) replace(id string, reads uint64) {
+func (v *versionSim) replace(id string, reads uint64) {
 	v.t.Helper()
 	v.crash(id)
 	if err := v.run(id, reads); err != nil {
@@ -53,14 +53,14 @@ func (v *versions) replace(id string, reads uint64) {
 	}
 }
 
-func (v *versions) version() uint64 {
+func (v *versionSim) version() uint64 {
 	v.t.Helper()
 	v.settle()
 	return v.leader().Cluster().GroupVersion
 }
 
 // remains checks that the cluster version stays the same for a while.
-func (v *versions) remains(version uint64, why string) {
+func (v *versionSim) remains(version uint64, why string) {
 	v.t.Helper()
 	time.Sleep(15 * time.Second)
 	if got := v.version(); got != version {
@@ -68,7 +68,7 @@ func (v *versions) remains(version uint64, why string) {
 	}
 }
 
-func (v *versions) becomes(version uint64) {
+func (v *versionSim) becomes(version uint64) {
 	v.t.Helper()
 	v.await(fmt.Sprint("version ", version), func() bool {
 		l := v.leader()
@@ -79,7 +79,7 @@ func (v *versions) becomes(version uint64) {
 	}
 }
 
-func (v *versions) adds(ids ...string) {
+func (v *versionSim) adds(ids ...string) {
 	v.t.Helper()
 	for _, id := range ids {
 		if _, err := v.add(id, "bob", WriteOptions{}); err != nil {
@@ -99,7 +99,7 @@ func wantExit(t *testing.T, err error, code int, says string) {
 // The programs are replaced one by one. The cluster version rises with the last one. Until then each node can return to the
 // old program, and afterwards none can.
 func TestRollingUpgrade(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
 		v.adds("n1", "n2", "n3")
@@ -129,7 +129,7 @@ func TestRollingUpgrade(t *testing.T) {
 
 // A member that does not answer keeps the cluster version down, whatever it reported before.
 func TestUpgradeWaitsForEveryMember(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
 		v.crash("n3")
@@ -150,7 +150,7 @@ func TestUpgradeWaitsForEveryMember(t *testing.T) {
 
 // When old members are removed, the cluster version can rise.
 func TestUpgradeWithoutARemovedMember(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
 		v.crash("n3")
@@ -164,7 +164,7 @@ func TestUpgradeWithoutARemovedMember(t *testing.T) {
 
 // A node that does not support the cluster version is refused. A newer one is accepted.
 func TestUpgradeJoin(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		for _, id := range []string{"n1", "n2", "n3"} {
 			v.replace(id, 2)
 		}
@@ -185,7 +185,7 @@ func TestUpgradeJoin(t *testing.T) {
 // The leader raises the version although a member has just returned to an old program. That member exits with an error
 // before it applies anything.
 func TestUpgradeRacesWithDowngrade(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
 		v.await("another than n3 to lead", func() bool {
@@ -233,7 +233,7 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 // The leader refuses an unknown command before it is proposed, wherever it comes from, so no node exits because of it (Nomad
 // #26425; rqlite continues without it).
 func TestUnknownCommandIsNotProposed(t *testing.T) {
-	inVersions(t, func(v *versions) {
+	withVersions(t, func(v *versionSim) {
 		add := addCommand("bob", "x")
 		for _, id := range []string{v.leader().id, v.followers()[0]} {
 			n := v.node(id)

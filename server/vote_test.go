@@ -15,13 +15,13 @@ func TestLeaderCrashesDuringPromotion(t *testing.T) {
 	for round := range 20 {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
-			s.group(3)
+			s.startCluster(3)
 			leader := s.node("n1").group()
 			index := leader.raft.GetConfiguration().Index()
 			s.await("the third vote is committed", func() bool { return leader.raft.CommitIndex() >= index })
 			time.Sleep(time.Duration(round%4) * time.Millisecond)
 			s.crash("n1")
-			if took := s.acknowledged("n2"); took > 5*time.Second {
+			if took := s.awaitWrite("n2"); took > 5*time.Second {
 				t.Errorf("a write took %s", took)
 			}
 			s.mustStart("n1", nil)
@@ -32,7 +32,7 @@ func TestLeaderCrashesDuringPromotion(t *testing.T) {
 
 // A vote depends on the candidate's log alone, not on the configuration.
 func TestVoteDependsOnLogOnly(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
 		for at, id := range s.followers() {
 			g := s.node(id).group()
 			index, term := g.lastLog()

@@ -9,8 +9,8 @@ import (
 // The leader is paused while it has a follower's write, and another one is elected within milliseconds. The write goes to
 // the new leader without waiting for the old one.
 func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
-	inBubble(t, 3, func(t *testing.T, s *sim) {
-		old, ids := s.named("leader"), s.followers()
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		old, ids := s.resolve("leader"), s.followers()
 		for _, id := range ids { // each has a session, and a stream to the leader
 			s.mustAdd(id, 1)
 		}

@@ -10,7 +10,7 @@ func TestOneNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		began := time.Now()
-		s.group(1)
+		s.startCluster(1)
 		s.mustAdd("n1", 10)
 		t.Log("up and written after", time.Since(began))
 		titles, err := s.titles("n1", Linearizable)
@@ -25,7 +25,7 @@ func TestThreeNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		began := time.Now()
-		s.group(3)
+		s.startCluster(3)
 		t.Log("three vote after", time.Since(began))
 		for _, id := range s.ids {
 			s.mustAdd(id, 10)

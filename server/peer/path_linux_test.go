@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// forget attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.
-func forget(t *testing.T, conn net.Conn) {
+// dropPackets attaches a socket filter that drops all incoming packets, like a firewall that has lost the connection's state.
+func dropPackets(t *testing.T, conn net.Conn) {
 	t.Helper()
 	raw, err := conn.(*net.TCPConn).SyscallConn()
 	if err != nil {
@@ -53,7 +53,7 @@ func TestDeadPath(t *testing.T) {
 				t.Fatal(err)
 			}
 			if c.dies {
-				forget(t, there)
+				dropPackets(t, there)
 			}
 			if c.sends {
 				if _, err := io.WriteString(here, "x"); err != nil {

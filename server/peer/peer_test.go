@@ -93,8 +93,8 @@ func TestHandshake(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			b := port(t, c.called, func(cfg *Config) { cfg.Admit = func(context.Context, Identity, bool) *Refused { return c.admit } })
-			told := make(chan *Refused, 1)
-			a := port(t, c.caller, func(cfg *Config) { cfg.Refused = func(r *Refused) { told <- r } })
+			refusals := make(chan *Refused, 1)
+			a := port(t, c.caller, func(cfg *Config) { cfg.Refused = func(r *Refused) { refusals <- r } })
 			got, err := client(a, c.want, b).Call(t.Context(), 7, []byte("x"))
 			if c.reason == Welcome {
 				if err != nil || string(got) != "\x07x" {
@@ -107,12 +107,12 @@ func TestHandshake(t *testing.T) {
 				t.Fatalf("%+v, sent %v", err, Sent(err))
 			}
 			if c.caller.Group != c.called.Group { // a non-member's refusal is ignored
-				if len(told) > 0 {
-					t.Errorf("told of %+v", <-told)
+				if len(refusals) > 0 {
+					t.Errorf("told of %+v", <-refusals)
 				}
 				return
 			}
-			if r := <-told; r.Reason != c.reason || r.By != b.cfg.Self() {
+			if r := <-refusals; r.Reason != c.reason || r.By != b.cfg.Self() {
 				t.Errorf("told of %+v", r)
 			}
 		})

@@ -19,8 +19,8 @@ func connected(t *testing.T) (c *Client, far net.Conn) {
 	return &Client{conn: conn, closed: true}, far // closed prevents a redial
 }
 
-// asked reads calls until the connection ends and puts their numbers into a channel.
-func asked(far net.Conn) <-chan uint64 {
+// readCalls reads calls until the connection ends and puts their numbers into a channel.
+func readCalls(far net.Conn) <-chan uint64 {
 	calls := make(chan uint64, 100)
 	go func() {
 		defer close(calls)
@@ -54,7 +54,7 @@ func ping(t *testing.T, c *Client) {
 func TestSlowReplyKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
-		calls := asked(far)
+		calls := readCalls(far)
 		got := make(chan error, 1)
 		go func() {
 			b, err := c.Call(context.Background(), 1, nil)
@@ -85,7 +85,7 @@ func TestSlowReplyKeepsStreamOpen(t *testing.T) {
 func TestStalledStreamIsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
-		asked(far)
+		readCalls(far)
 		time.Sleep(time.Millisecond) // connecting also counts as activity
 		ping(t, c)
 		began := time.Now()
@@ -102,7 +102,7 @@ func TestStalledStreamIsClosed(t *testing.T) {
 func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, far := connected(t)
-		asked(far)
+		readCalls(far)
 		for range 100 {
 			ctx, cancel := context.WithTimeout(context.Background(), stallTimeout/2)
 			if _, err := c.Call(ctx, 1, nil); !errors.Is(err, context.DeadlineExceeded) {

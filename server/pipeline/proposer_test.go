@@ -16,10 +16,10 @@ import (
 
 // fakeLog replaces Raft below a proposer. Entries block until the test releases them.
 type fakeLog struct {
-	mu      sync.Mutex
-	entries [][]fsm.Command
-	sizes   []int
-	goes    chan error // one for each entry: its outcome
+	mu       sync.Mutex
+	entries  [][]fsm.Command
+	sizes    []int
+	outcomes chan error // one for each entry: its outcome
 }
 
 type fakeFuture struct {
@@ -42,25 +42,25 @@ func (l *fakeLog) Apply(data []byte, _ time.Duration) raft.ApplyFuture {
 }
 
 func (f *fakeFuture) Error() error {
-	f.err = <-f.log.goes
+	f.err = <-f.log.outcomes
 	return f.err
 }
 
 func (f *fakeFuture) Response() any { return make([]fsm.Result, f.n) }
 
-type bench struct {
+type testProposer struct {
 	*Proposer
 	log      *fakeLog
 	stampErr error
 	mu       sync.Mutex
-	told     map[string]error
+	results  map[string]error
 	done     sync.WaitGroup
 }
 
-func inBench(t *testing.T, f func(b *bench)) {
+func withProposer(t *testing.T, f func(b *testProposer)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		b := &bench{log: &fakeLog{goes: make(chan error, 1000)}, told: map[string]error{}}
+		b := &testProposer{log: &fakeLog{outcomes: make(chan error, 1000)}, results: map[string]error{}}
 		b.Proposer = NewProposer(b.log, 7, func() (int64, error) { return 1, b.stampErr }, testMetrics())
 		f(b)
 		b.Close()
@@ -68,16 +68,16 @@ func inBench(t *testing.T, f func(b *bench)) {
 	})
 }
 
-func (b *bench) put(id string, size int, set func(*Request)) *Request {
+func (b *testProposer) put(id string, size int, set func(*Request)) *Request {
 	c := &Request{Cmd: fsm.Command{Type: fsm.TypeTodo, Version: 1, Key: id, Payload: make([]byte, size)}}
 	b.done.Add(1)
 	c.Done = func(_ fsm.Result, err error) {
 		b.mu.Lock()
 		defer b.mu.Unlock()
-		if _, twice := b.told[id]; twice {
+		if _, twice := b.results[id]; twice {
 			panic(id + " was told twice")
 		}
-		b.told[id] = err
+		b.results[id] = err
 		b.done.Done()
 	}
 	if set != nil {
@@ -89,7 +89,7 @@ func (b *bench) put(id string, size int, set func(*Request)) *Request {
 
 // Commands that arrive while proposals are in flight are batched, in order, into one entry.
 func TestProposerBatches(t *testing.T) {
-	inBench(t, func(b *bench) {
+	withProposer(t, func(b *testProposer) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)
 			synctest.Wait()
@@ -101,7 +101,7 @@ func TestProposerBatches(t *testing.T) {
 		if len(b.log.entries) != maxProposals {
 			t.Fatalf("%d entries under way", len(b.log.entries))
 		}
-		b.log.goes <- nil
+		b.log.outcomes <- nil
 		synctest.Wait()
 		last := b.log.entries[len(b.log.entries)-1]
 		if len(b.log.entries) != maxProposals+1 || len(last) != 100 {
@@ -113,17 +113,17 @@ func TestProposerBatches(t *testing.T) {
 			}
 		}
 		for range maxProposals {
-			b.log.goes <- nil
+			b.log.outcomes <- nil
 		}
 		synctest.Wait()
-		if len(b.told) != 100+maxProposals {
-			t.Errorf("%d were told", len(b.told))
+		if len(b.results) != 100+maxProposals {
+			t.Errorf("%d were told", len(b.results))
 		}
 	})
 }
 
 func TestProposerByteCap(t *testing.T) {
-	inBench(t, func(b *bench) {
+	withProposer(t, func(b *testProposer) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)
 			synctest.Wait()
@@ -133,7 +133,7 @@ func TestProposerByteCap(t *testing.T) {
 		}
 		b.put("large", 3*maxEntryBytes, nil) // gets its own entry
 		for range 20 {
-			b.log.goes <- nil
+			b.log.outcomes <- nil
 		}
 		synctest.Wait()
 		var commands []int
@@ -165,11 +165,11 @@ func TestProposerOutcomes(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.err.Error(), func(t *testing.T) {
-			inBench(t, func(b *bench) {
+			withProposer(t, func(b *testProposer) {
 				b.put("x", 10, nil)
-				b.log.goes <- c.err
+				b.log.outcomes <- c.err
 				synctest.Wait()
-				if e := nodeerr.As(b.told["x"]); e.Kind != c.kind || e.Outcome != c.outcome {
+				if e := nodeerr.As(b.results["x"]); e.Kind != c.kind || e.Outcome != c.outcome {
 					t.Errorf("%+v", e)
 				}
 			})
@@ -179,7 +179,7 @@ func TestProposerOutcomes(t *testing.T) {
 
 // The proposer skips commands that have expired, were abandoned, or cannot be timestamped.
 func TestProposerSkipsCommands(t *testing.T) {
-	inBench(t, func(b *bench) {
+	withProposer(t, func(b *testProposer) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)
 			synctest.Wait()
@@ -192,32 +192,32 @@ func TestProposerSkipsCommands(t *testing.T) {
 		}
 		gone.Fail(errors.New("by its caller"))
 		time.Sleep(2 * time.Second)
-		b.log.goes <- nil
+		b.log.outcomes <- nil
 		synctest.Wait()
 		if last := b.log.entries[len(b.log.entries)-1]; len(last) != 1 || last[0].Key != "in time" {
 			t.Errorf("proposed: %+v", last)
 		}
-		if e := nodeerr.As(b.told["expired"]); e.Kind != nodeerr.Timeout || e.Outcome != nodeerr.NotApplied {
+		if e := nodeerr.As(b.results["expired"]); e.Kind != nodeerr.Timeout || e.Outcome != nodeerr.NotApplied {
 			t.Errorf("expired: %+v", e)
 		}
 		for range maxProposals {
-			b.log.goes <- nil
+			b.log.outcomes <- nil
 		}
 		synctest.Wait()
 		b.stampErr = nodeerr.Refuse(nodeerr.Clock, "off")
 		b.put("not stamped", 10, nil)
 		b.put("of the node itself", 10, func(c *Request) { c.Cmd.Type = fsm.TypeSession })
-		b.log.goes <- nil
+		b.log.outcomes <- nil
 		synctest.Wait()
-		if nodeerr.As(b.told["not stamped"]).Kind != nodeerr.Clock || b.told["of the node itself"] != nil {
-			t.Errorf("%v, %v", b.told["not stamped"], b.told["of the node itself"])
+		if nodeerr.As(b.results["not stamped"]).Kind != nodeerr.Clock || b.results["of the node itself"] != nil {
+			t.Errorf("%v, %v", b.results["not stamped"], b.results["of the node itself"])
 		}
 	})
 }
 
 // At the end of a term, queued commands are refused. Commands in flight get their real outcome.
 func TestProposerClose(t *testing.T) {
-	inBench(t, func(b *bench) {
+	withProposer(t, func(b *testProposer) {
 		for i := range maxProposals {
 			b.put(fmt.Sprint("first", i), 10, nil)
 			synctest.Wait()
@@ -227,16 +227,16 @@ func TestProposerClose(t *testing.T) {
 		synctest.Wait()
 		b.put("late", 10, nil)
 		for range maxProposals {
-			b.log.goes <- nil
+			b.log.outcomes <- nil
 		}
 		synctest.Wait()
 		for _, id := range []string{"waits", "late"} {
-			if e := nodeerr.As(b.told[id]); b.told[id] == nil || e.Kind != nodeerr.NoLeader || e.Outcome != nodeerr.NotApplied {
-				t.Errorf("%s: %v", id, b.told[id])
+			if e := nodeerr.As(b.results[id]); b.results[id] == nil || e.Kind != nodeerr.NoLeader || e.Outcome != nodeerr.NotApplied {
+				t.Errorf("%s: %v", id, b.results[id])
 			}
 		}
-		if len(b.log.entries) != maxProposals || b.told["first0"] != nil {
-			t.Errorf("%d entries, %v", len(b.log.entries), b.told["first0"])
+		if len(b.log.entries) != maxProposals || b.results["first0"] != nil {
+			t.Errorf("%d entries, %v", len(b.log.entries), b.results["first0"])
 		}
 	})
 }

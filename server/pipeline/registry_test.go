@@ -17,37 +17,37 @@ import (
 	"todod/server/nodeerr"
 )
 
-// desk is a registry whose commands end in a slice instead of a proposer.
-type desk struct {
+// testRegistry is a registry whose commands end in a slice instead of a proposer.
+type testRegistry struct {
 	*Registry
 	mu     sync.Mutex
-	handed []string      // ids, in order
+	passed []string      // ids, in order
 	failed []error       // the errors of refused commands
 	hold   chan struct{} // if not nil, a process waits for a token before it passes a command on
-	deadly map[string]int
+	panics map[string]int
 }
 
-func newDesk(expiry time.Duration) *desk {
-	d := &desk{deadly: map[string]int{}}
+func newTestRegistry(expiry time.Duration) *testRegistry {
+	d := &testRegistry{panics: map[string]int{}}
 	quiet := slog.New(slog.NewTextHandler(io.Discard, nil))
 	d.Registry = NewRegistry(d.take, expiry, quiet, testMetrics())
 	return d
 }
 
-func (d *desk) take(c *Request) {
+func (d *testRegistry) take(c *Request) {
 	if d.hold != nil {
 		<-d.hold
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.deadly[c.Cmd.Key] > 0 {
-		d.deadly[c.Cmd.Key]--
+	if d.panics[c.Cmd.Key] > 0 {
+		d.panics[c.Cmd.Key]--
 		panic("a test says so")
 	}
-	d.handed = append(d.handed, c.Cmd.Key)
+	d.passed = append(d.passed, c.Cmd.Key)
 }
 
-func (d *desk) put(list, id string) error {
+func (d *testRegistry) put(list, id string) error {
 	return d.Send(&Request{List: list, Cmd: fsm.Command{Key: id}, Done: func(_ fsm.Result, err error) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
@@ -55,7 +55,7 @@ func (d *desk) put(list, id string) error {
 	}})
 }
 
-func (d *desk) lists() (names []string) {
+func (d *testRegistry) lists() (names []string) {
 	for _, p := range d.Processes() {
 		names = append(names, p.List)
 	}
@@ -70,10 +70,10 @@ func kindOf(err error) nodeerr.Kind {
 	return 0
 }
 
-func inDesk(t *testing.T, expiry time.Duration, f func(d *desk)) {
+func withRegistry(t *testing.T, expiry time.Duration, f func(d *testRegistry)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		d := newDesk(expiry)
+		d := newTestRegistry(expiry)
 		f(d)
 		d.Close()
 		if n := len(d.Processes()); n != 0 {
@@ -83,7 +83,7 @@ func inDesk(t *testing.T, expiry time.Duration, f func(d *desk)) {
 }
 
 func TestProcessLifetime(t *testing.T) {
-	inDesk(t, time.Minute, func(d *desk) {
+	withRegistry(t, time.Minute, func(d *testRegistry) {
 		if d.Alive("bob") {
 			t.Error("a process before the first write")
 		}
@@ -93,8 +93,8 @@ func TestProcessLifetime(t *testing.T) {
 			}
 		}
 		synctest.Wait()
-		if p := d.Processes(); len(p) != 1 || p[0].Handled != 3 || p[0].Waiting != 0 || !slices.Equal(d.handed, []string{"0", "1", "2"}) {
-			t.Fatalf("%+v, handed %v", p, d.handed)
+		if p := d.Processes(); len(p) != 1 || p[0].Handled != 3 || p[0].Waiting != 0 || !slices.Equal(d.passed, []string{"0", "1", "2"}) {
+			t.Fatalf("%+v, handed %v", p, d.passed)
 		}
 		time.Sleep(50 * time.Second)
 		_ = d.put("bob", "4") // resets the idle timeout of one minute
@@ -116,7 +116,7 @@ func TestProcessLifetime(t *testing.T) {
 
 // At the limit, the longest-idle process is evicted. If none is idle, the command is refused.
 func TestProcessCap(t *testing.T) {
-	inDesk(t, time.Hour, func(d *desk) {
+	withRegistry(t, time.Hour, func(d *testRegistry) {
 		d.max = 3
 		for _, list := range []string{"a", "b", "c", "a"} {
 			_ = d.put(list, list)
@@ -140,7 +140,7 @@ func TestProcessCap(t *testing.T) {
 }
 
 func TestMailboxFull(t *testing.T) {
-	inDesk(t, time.Hour, func(d *desk) {
+	withRegistry(t, time.Hour, func(d *testRegistry) {
 		d.hold = make(chan struct{})
 		_ = d.put("bob", "first") // is being passed on
 		synctest.Wait()
@@ -157,8 +157,8 @@ func TestMailboxFull(t *testing.T) {
 		}
 		close(d.hold)
 		synctest.Wait()
-		if len(d.handed) != MaxMailbox+2 {
-			t.Errorf("%d were handed on", len(d.handed))
+		if len(d.passed) != MaxMailbox+2 {
+			t.Errorf("%d were handed on", len(d.passed))
 		}
 	})
 }
@@ -167,16 +167,16 @@ func TestMailboxFull(t *testing.T) {
 func TestProcessPanics(t *testing.T) {
 	for times, want := range map[int][]string{1: {"0", "1", "2", "3", "4"}, 2: {"0", "1", "3", "4"}} {
 		t.Run(fmt.Sprint(times), func(t *testing.T) {
-			inDesk(t, time.Hour, func(d *desk) {
-				d.deadly["2"] = times
+			withRegistry(t, time.Hour, func(d *testRegistry) {
+				d.panics["2"] = times
 				for i := range 5 {
 					_ = d.put("bob", fmt.Sprint(i))
 				}
 				_ = d.put("ann", "a")
 				synctest.Wait()
-				got := slices.DeleteFunc(slices.Clone(d.handed), func(id string) bool { return id == "a" })
-				if !slices.Equal(got, want) || len(d.handed) != len(want)+1 || len(d.failed) != times-1 {
-					t.Errorf("handed %v, failed %v", d.handed, d.failed)
+				got := slices.DeleteFunc(slices.Clone(d.passed), func(id string) bool { return id == "a" })
+				if !slices.Equal(got, want) || len(d.passed) != len(want)+1 || len(d.failed) != times-1 {
+					t.Errorf("handed %v, failed %v", d.passed, d.failed)
 				}
 				if times == 2 && (kindOf(d.failed[0]) != nodeerr.Internal || nodeerr.As(d.failed[0]).Outcome != nodeerr.NotApplied) {
 					t.Errorf("refused with %v", d.failed[0])
@@ -192,7 +192,7 @@ func TestProcessPanics(t *testing.T) {
 // Close refuses queued and later commands. No command is both passed on and refused.
 func TestRegistryClose(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		d := newDesk(time.Hour)
+		d := newTestRegistry(time.Hour)
 		d.hold = make(chan struct{})
 		_ = d.put("bob", "under way")
 		synctest.Wait()
@@ -207,8 +207,8 @@ func TestRegistryClose(t *testing.T) {
 		}
 		close(d.hold)
 		<-closed
-		if len(d.handed)+len(d.failed) != 11 {
-			t.Errorf("handed %v, failed %v", d.handed, d.failed)
+		if len(d.passed)+len(d.failed) != 11 {
+			t.Errorf("handed %v, failed %v", d.passed, d.failed)
 		}
 		for _, err := range d.failed {
 			if kindOf(err) != nodeerr.NoLeader || nodeerr.As(err).Outcome != nodeerr.NotApplied {

@@ -86,12 +86,12 @@ func (c *cluster) lead() {
 	done := make(chan struct{})
 	l := Leader{Replica: c.replica, Log: slog.New(slog.NewTextHandler(io.Discard, nil)),
 		Now: func() (time.Time, error) { return c.now(), nil },
-		Propose: func(typ fsm.Type, _ string, payload []byte, told func(fsm.Result, error)) {
+		Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
 			if c.refuse.Load() {
-				told(fsm.Result{}, errors.New("overloaded"))
+				reply(fsm.Result{}, errors.New("overloaded"))
 				return
 			}
-			go func() { told(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil) }()
+			go func() { reply(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil) }()
 		},
 		Send: func(_ context.Context, t *fsm.Target, m *fsm.Message) error {
 			c.mu.Lock()
