@@ -34,7 +34,7 @@ func signIn(n *Node, name string) (person string, err error) {
 		fsm.SignIn{Credential: fsm.Credential{Hash: fsm.HashSecret(name)}, Link: fsm.HashSecret("link of " + name), Password: passwordHash},
 	} {
 		if res, err := n.ChangeAccounts(context.Background(), cmd, fsm.Root); err != nil || res.Code != todo.OK {
-			return "", fmt.Errorf("%T for %s came to %d, %v", cmd, name, res.Code, err)
+			return "", fmt.Errorf("%T for %s: got code %d, %v", cmd, name, res.Code, err)
 		}
 	}
 	return person, nil

@@ -65,7 +65,7 @@ func TestBackupsAreBounded(t *testing.T) {
 			held = append(held, b)
 		}
 		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.Overloaded {
-			t.Errorf("one too many: %v", err)
+			t.Errorf("backup above the limit: got %v, want Overloaded", err)
 		}
 		if _, err := io.Copy(io.Discard, held[0]); err != nil {
 			t.Error(err)
@@ -77,25 +77,25 @@ func TestBackupsAreBounded(t *testing.T) {
 		gone, cancel := context.WithCancel(context.Background())
 		cancel()
 		if _, err := n.Backup(gone, ReadOptions{Level: Stale}); nodeerr.As(err).Kind != nodeerr.Timeout {
-			t.Errorf("one that nobody waits for: %v", err)
+			t.Errorf("canceled backup: got %v, want Timeout", err)
 		}
 		s.disks["n1"].free.Store(1 << 20)
 		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.DiskFull {
-			t.Errorf("without room: %v", err)
+			t.Errorf("backup on a full disk: got %v, want DiskFull", err)
 		}
 		s.disks["n1"].free.Store(plenty)
 		if b, err := backup(); err != nil {
-			t.Errorf("after all those: %v", err)
+			t.Errorf("backup after the refusals: %v", err)
 		} else {
 			b.Close()
 		}
 		n.group().replica.Quarantine(errUndecided)
 		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.Conflict {
-			t.Errorf("of a replica that may be the wrong one: %v", err)
+			t.Errorf("backup of a quarantined replica: got %v, want Conflict", err)
 		}
 		left, err := filepath.Glob(filepath.Join(n.folder.Dir, "*.tmp"))
 		if err != nil || len(left) > 0 {
-			t.Errorf("left: %v, %v", left, err)
+			t.Errorf("leftover files: %v, %v", left, err)
 		}
 		if _, err := os.Stat(n.group().replica.Path()); err != nil {
 			t.Error(err)

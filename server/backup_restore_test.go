@@ -128,7 +128,7 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 				s.wantStagedDeleted(true)
 				for _, id := range s.running() {
 					if left, _ := filepath.Glob(filepath.Join(s.node(id).folder.Dir, "re*-*")); len(left) > 0 {
-						t.Errorf("left: %v", left)
+						t.Errorf("leftover files: %v", left)
 					}
 				}
 			})
@@ -300,7 +300,7 @@ func restoreAndDie(t *testing.T, step, victim string) {
 	case err == nil && now != res.Epoch:
 		t.Errorf("restored into epoch %d, it is %d", res.Epoch, now)
 	case err != nil && nodeerr.As(err).Outcome == nodeerr.NotApplied && now != was:
-		t.Errorf("%v, but the epoch is another one", err)
+		t.Errorf("%v, but the epoch changed", err)
 	case err == nil && dies == asked, step == "applied" && now == was:
 		t.Errorf("%v, epoch %d, was %d", err, now, was)
 	}
@@ -334,7 +334,7 @@ func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 		hash := n.group().replica.StagedBackups()[0].Hash
 		term := n.group().raft.CurrentTerm()
 		if n.group().staging.hasBackup(stagedQuery{term + 1, hash}) || n.group().staging.hasBackup(stagedQuery{term, "another"}) {
-			t.Error("it vows what it cannot hold")
+			t.Error("hasBackup confirmed a wrong term or hash")
 		}
 		age := func(by time.Duration) { // hours of virtual time take seconds
 			n.group().staging.mu.Lock()
@@ -350,7 +350,7 @@ func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 			t.Error("dropped too early")
 		}
 		if !n.group().staging.hasBackup(stagedQuery{term, hash}) {
-			t.Error("it does not vow")
+			t.Error("hasBackup denied a staged backup")
 		}
 		age(unusedBackupFor)
 		s.truncateLogs()

@@ -124,7 +124,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 			}
 		}
 		if made := n.countEvents(events.BackupMade); made != 6 || n.countEvents(events.BackupFailed) != 0 {
-			t.Errorf("%d were made", made)
+			t.Errorf("got %d backups, want 6 and no failure", made)
 		}
 		// A restart does not make a backup before it is due.
 		s.crash("n1")
@@ -174,7 +174,7 @@ func TestFailedScheduledBackupIsRetried(t *testing.T) {
 		}
 		time.Sleep(45 * time.Second)
 		if failed, reported := n.schedule.Failures(), n.countEvents(events.BackupFailed); failed < 3 || reported != 1 {
-			t.Errorf("it failed %d times and was told %d times", failed, reported)
+			t.Errorf("got %d failures and %d events, want at least 3 and exactly 1", failed, reported)
 		}
 		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)

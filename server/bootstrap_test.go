@@ -26,7 +26,7 @@ func TestBootstrapLogsEachObstacleOnce(t *testing.T) {
 			}
 		}
 		if strings.Count(log.String(), "addr=n3:80") != 2 {
-			t.Errorf("not once by each that n3 does not answer:\n%s", &log)
+			t.Errorf("want one warning about n3 from each node:\n%s", &log)
 		}
 	})
 }

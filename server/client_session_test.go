@@ -35,7 +35,7 @@ func FuzzForward(f *testing.F) {
 		}
 		for i := range batch {
 			if again[i].List != batch[i].List || again[i].Cmd.Number != batch[i].Cmd.Number {
-				t.Errorf("command %d became another", i)
+				t.Errorf("command %d changed in a round trip", i)
 			}
 		}
 	})

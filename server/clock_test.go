@@ -26,18 +26,18 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(5 * time.Millisecond) {
 					// The leader stamps a command whenever it proposes one.
 					if stamp, err := s.node(ahead).group().timestamp(); err == nil && stamp > time.Now().Add(maxClockOffset).UnixMilli() {
-						t.Fatalf("%s after its clock was set it stamps", time.Since(began))
+						t.Fatalf("got a future timestamp %s after the clock jump", time.Since(began))
 					}
 				}
 				if took := s.awaitWrite(ahead); took > time.Second {
 					t.Errorf("a write took %s", took)
 				}
 				if l := s.resolve("leader"); l == ahead {
-					t.Error("it still leads")
+					t.Error("the node with the wrong clock still leads")
 				}
 				for _, id := range s.running() {
 					if d := time.Until(time.UnixMilli(s.node(id).group().replica.Time())); d > maxClockOffset {
-						t.Errorf("the group's time at %s is %s ahead", id, d)
+						t.Errorf("the cluster time at %s is %s ahead", id, d)
 					}
 				}
 			})
@@ -74,7 +74,7 @@ func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
 		g := s.node("n1").group()
 		s.skew["n1"].Store(int64(time.Hour))
 		if _, err := g.timestamp(); kindOf(err) != nodeerr.Clock {
-			t.Errorf("right after its clock was set a node alone stamps: %v", err)
+			t.Errorf("timestamp after a clock jump: got %v, want a Clock error", err)
 		}
 		s.skew["n1"].Store(0)
 		if took := s.awaitWrite("n1"); took > time.Second {
@@ -133,7 +133,7 @@ func TestClockJumpExpiresNothing(t *testing.T) {
 			}
 			v.Close()
 			if d := time.Until(time.UnixMilli(s.node(id).group().replica.Time())); d > maxClockOffset {
-				t.Errorf("the group's time at %s is %s ahead", id, d)
+				t.Errorf("the cluster time at %s is %s ahead", id, d)
 			}
 		}
 	})

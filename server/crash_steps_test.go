@@ -66,7 +66,7 @@ func TestExitChild(t *testing.T) {
 		}
 		waitTick()
 	}
-	t.Fatalf("did not come to %q in 30 s", params[4])
+	t.Fatalf("did not reach step %q in 30 s", params[4])
 }
 
 func waitTick() { time.Sleep(20 * time.Millisecond) }
@@ -102,7 +102,7 @@ func waitUntil(t *testing.T, what string, holds func() bool) {
 	t.Helper()
 	for end := time.Now().Add(40 * time.Second); !holds(); waitTick() {
 		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }
@@ -235,7 +235,7 @@ func TestExitAtEveryStep(t *testing.T) {
 			return applied >= goal
 		})
 		if left, _ := filepath.Glob(filepath.Join(tr.dir, "n3", "*.tmp")); len(left) > 0 {
-			t.Errorf("after %q there is left %q", step, left)
+			t.Errorf("after %q files are left: %q", step, left)
 		}
 		tr.close("n3")
 	}
@@ -269,7 +269,7 @@ func TestExitAtEveryStep(t *testing.T) {
 			t.Errorf("%s was acknowledged and is not there", title)
 		}
 	}
-	t.Logf("%d deaths, %d entries acknowledged", len(snapshotSteps)+len(installSteps), tr.acks())
+	t.Logf("%d crashes, %d entries acknowledged", len(snapshotSteps)+len(installSteps), tr.acks())
 }
 
 // The error for a full disk names the cause but no path.

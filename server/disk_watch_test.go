@@ -110,7 +110,7 @@ func (d *diskSim) wantNoExit() {
 	d.t.Helper()
 	for _, id := range d.running() {
 		if why := d.node(id).Err(); why != nil {
-			d.t.Errorf("%s ended with %d: %s", id, why.Code, why.Reason)
+			d.t.Errorf("%s exited with %d: %s", id, why.Code, why.Reason)
 		}
 	}
 }
@@ -152,9 +152,9 @@ func TestStalledLeaderExits(t *testing.T) {
 				d.mustAdd(old.id, 1)
 				d.disks[old.id].hang()
 				began := time.Now()
-				d.await("the leader to end", func() bool { return old.Err() != nil })
+				d.await("the leader to exit", func() bool { return old.Err() != nil })
 				if old.Err().Code != nodeerr.ExitStorage {
-					t.Errorf("it ended with %d: %s", old.Err().Code, old.Err().Reason)
+					t.Errorf("the node exited with %d: %s", old.Err().Code, old.Err().Reason)
 				}
 				d.disks[old.id].resume()
 				d.crash(old.id)
@@ -189,7 +189,7 @@ func TestSharedDiskStallStopsNoNode(t *testing.T) {
 			d.wantNoExit()
 			for _, id := range d.running() {
 				if e := nodeerr.As(d.node(id).Ready()); e.Kind != nodeerr.DiskStalled {
-					t.Errorf("%s says of itself: %v", id, e)
+					t.Errorf("%s: Ready returned %v, want DiskStalled", id, e)
 				}
 				d.mustRefuse(id, nodeerr.DiskStalled)
 				d.mustRead(id, Stale)
@@ -237,7 +237,7 @@ func TestStalledFollowerWaits(t *testing.T) {
 		d.mustRefuse(slow, nodeerr.DiskStalled)
 		d.mustAdd(third, 1)
 		if d.node(slow).Ready() == nil || d.node(third).Ready() != nil {
-			t.Error("the wrong node calls itself ready")
+			t.Error("want only the stalled node to be unready")
 		}
 		time.Sleep(time.Minute)
 		d.wantNoExit()
@@ -265,7 +265,7 @@ func TestStalledLeaderNeedsHealthyMajority(t *testing.T) {
 		time.Sleep(time.Minute)
 		d.wantNoExit()
 		d.disks[slow].resume() // now two disks are healthy
-		d.await("the leader to end", func() bool { return leader.Err() != nil })
+		d.await("the leader to exit", func() bool { return leader.Err() != nil })
 		d.disks[leader.id].resume()
 		d.crash(leader.id)
 		d.await("another leader", func() bool { return d.leader() != nil })
@@ -278,9 +278,9 @@ func TestFailedDiskProbeStopsNode(t *testing.T) {
 	withDisks(t, 3, func(d *diskSim) {
 		broken := d.other(d.leader().id)
 		d.disks[broken].fail(syscall.EIO)
-		d.await("the node to end", func() bool { return d.node(broken).Err() != nil })
+		d.await("the node to exit", func() bool { return d.node(broken).Err() != nil })
 		if code := d.node(broken).Err().Code; code != nodeerr.ExitStorage {
-			t.Errorf("it ended with %d", code)
+			t.Errorf("the node exited with %d", code)
 		}
 	})
 }
@@ -348,7 +348,7 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 			}
 		}
 		d.disks[full].free.Store(plenty)
-		d.await("writes to be back", func() bool { _, err := d.add(roomy, "bob", WriteOptions{}); return err == nil })
+		d.await("writes to resume", func() bool { _, err := d.add(roomy, "bob", WriteOptions{}); return err == nil })
 		d.mustAdd(old, 1)
 		if l := d.leader().id; l != roomy {
 			t.Errorf("%s leads, which has no room", l)
@@ -381,12 +381,12 @@ func TestAllDisksFull(t *testing.T) {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
 		if err := d.node(d.resolve("leader")).group().raft.Snapshot().Error(); err != nil {
-			t.Errorf("the log could not be cut: %v", err)
+			t.Errorf("the log could not be truncated: %v", err)
 		}
 		for _, disk := range d.disks {
 			disk.free.Store(plenty)
 		}
-		d.await("writes to be back", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
+		d.await("writes to resume", func() bool { _, err := d.add("n1", "bob", WriteOptions{}); return err == nil })
 		d.wantNoExit()
 		d.check()
 	})
@@ -414,7 +414,7 @@ func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 			d.disks[id].free.Store(plenty)
 			d.mustStart(id, nil)
 		}
-		d.await("writes to be back", func() bool { _, err := d.add(leader, "bob", WriteOptions{}); return err == nil })
+		d.await("writes to resume", func() bool { _, err := d.add(leader, "bob", WriteOptions{}); return err == nil })
 		d.check()
 	})
 }

@@ -126,14 +126,14 @@ func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids
 	}
 	_, _ = s.add(s.resolve("leader"), "bob", WriteOptions{}) // a faulty leader may return an error
 	for _, id := range ids {
-		s.await(id+" to go wrong", func() bool { return s.machines[id].faultIndex() > 0 })
+		s.await(id+" to apply the fault", func() bool { return s.machines[id].faultIndex() > 0 })
 	}
 }
 
 // awaitAgreement waits until a node has agreed with a majority at a mark after a log entry.
 func (s *sim) awaitAgreement(id string, index uint64) {
 	s.t.Helper()
-	s.await(id+" to be like a majority", func() bool { return s.node(id).group().divergence.agreed.Load() > index })
+	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().divergence.agreed.Load() > index })
 }
 
 func (s *sim) applied(id string) uint64 {
@@ -159,10 +159,10 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 			kind := r.IntN(len(applyFaults))
 			began := time.Now()
 			s.diverge(applyFaults[kind], wrong)
-			s.await(wrong+" to end", func() bool { return s.node(wrong).Err() != nil })
+			s.await(wrong+" to exit", func() bool { return s.node(wrong).Err() != nil })
 			took := time.Since(began)
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
-				t.Fatalf("seed %d: %s ended with %d: %s", seed+run, wrong, why.Code, why)
+				t.Fatalf("seed %d: %s exited with %d: %s", seed+run, wrong, why.Code, why)
 			}
 			if took > 2*every+markTimeout {
 				t.Errorf("seed %d: found after %v, with a mark every %v", seed+run, took, every)
@@ -183,7 +183,7 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 			for _, id := range s.running() {
 				s.awaitAgreement(id, now)
 				if why := s.node(id).Err(); why != nil {
-					t.Errorf("%s ended: %s", id, why)
+					t.Errorf("%s exited: %s", id, why)
 				}
 			}
 			s.settle()
@@ -206,7 +206,7 @@ func (s *faultySim) report(id string) (r fenceReport) {
 // awaitDivergence waits until a node reports diverged data, and returns the report.
 func (s *faultySim) awaitDivergence(id string) *Divergence {
 	s.t.Helper()
-	s.await(id+" to tell of the difference", func() bool { return s.node(id).Cluster().Diverged != nil })
+	s.await(id+" to report the divergence", func() bool { return s.node(id).Cluster().Diverged != nil })
 	return s.node(id).Cluster().Diverged
 }
 
@@ -221,10 +221,10 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 			for _, id := range s.ids {
 				d := s.awaitDivergence(id)
 				if len(d.Hashes) != 2 || d.Hashes["n1"] == d.Hashes["n2"] || d.Agreed == 0 {
-					t.Errorf("%s tells %+v", id, d)
+					t.Errorf("%s reports %+v", id, d)
 				}
 				if _, _, err := s.node(id).group().replica.Snapshots().Open("replica"); !errors.Is(err, errUndecided) {
-					t.Errorf("%s gives its replica away: %v", id, err)
+					t.Errorf("%s opening a snapshot: got %v, want errUndecided", id, err)
 				}
 				if _, err := s.node(id).Backup(t.Context(), ReadOptions{Level: Stale}); err == nil || nodeerr.As(err).Kind != nodeerr.Conflict {
 					t.Errorf("%s makes a backup: %v", id, err)
@@ -236,7 +236,7 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 			if err := s.node("n1").RemoveMember(t.Context(), "n2"); err != nil {
 				t.Fatal(err)
 			}
-			s.await("n1 to be sure again", func() bool { return s.node("n1").Cluster().Diverged == nil })
+			s.await("n1 to clear the divergence", func() bool { return s.node("n1").Cluster().Diverged == nil })
 			if _, rc, err := s.node("n1").group().replica.Snapshots().Open("replica"); err != nil {
 				t.Error(err)
 			} else {
@@ -251,14 +251,14 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 			s.diverge(applyFaults[1], "n3")
 			now := s.applied(s.resolve("leader"))
 			for _, id := range s.ids {
-				s.await(id+" to know of all", func() bool {
+				s.await(id+" to have all five hashes", func() bool {
 					d := s.node(id).Cluster().Diverged
 					return d != nil && d.Index > now && len(d.Hashes) == 5
 				})
 			}
 			for _, id := range s.ids {
 				if why := s.node(id).Err(); why != nil {
-					t.Errorf("%s ended: %s", id, why)
+					t.Errorf("%s exited: %s", id, why)
 				}
 			}
 		})
@@ -273,12 +273,12 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 			s.awaitDivergence(s.leader().id)
 			s.awaitDivergence(wrong)
 			s.startNode(away)
-			s.await(wrong+" to end", func() bool { return s.node(wrong).Err() != nil })
+			s.await(wrong+" to exit", func() bool { return s.node(wrong).Err() != nil })
 			if why := s.node(wrong).Err(); why.Code != nodeerr.ExitFenced {
 				t.Error(why)
 			}
 			for _, id := range []string{s.leader().id, away} {
-				s.await(id+" to be sure", func() bool {
+				s.await(id+" to clear the divergence", func() bool {
 					return s.node(id).Cluster().Diverged == nil && s.node(id).group().divergence.agreed.Load() > s.machines[wrong].faultIndex()
 				})
 			}
@@ -329,7 +329,7 @@ func TestMissingHashIsNotAgreement(t *testing.T) {
 		d := s.leader().group().divergence
 		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, false)
 		if d.agreed.Load() != 0 || d.undecided.Load() != nil {
-			t.Error("silence counts")
+			t.Error("a mark without answers counted as agreed or diverged")
 		}
 	})
 }

@@ -55,7 +55,7 @@ func (s *sim) wantNoElection(disturb func(leader string)) {
 		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft.CurrentTerm())
 	}
 	if n := s.elections() - before; n != 0 {
-		s.t.Errorf("%v campaigns", n)
+		s.t.Errorf("got %v unexpected elections", n)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestFailoverConcurrentElections(t *testing.T) {
 					}
 					var both sync.WaitGroup
 					for _, id := range ids[:2] {
-						both.Go(func() { s.node(id).group().startElection("a test says so") })
+						both.Go(func() { s.node(id).group().startElection("forced by the test") })
 					}
 					both.Wait()
 					s.await("a leader of a newer term", func() bool {
@@ -260,7 +260,7 @@ func TestFailoverSurvivorsPartitioned(t *testing.T) {
 		s.crash(old)
 		time.Sleep(3 * time.Second)
 		if n := s.elections(); n > 1 { // the first node started one when it created the cluster
-			t.Errorf("%v campaigns", n)
+			t.Errorf("got %v unexpected elections", n)
 		}
 		if s.leader() != nil {
 			t.Errorf("%s leads alone", s.leader().id)
@@ -309,7 +309,7 @@ func TestFailoverFollowerDead(t *testing.T) {
 				}
 			}
 			if strings.Join(down, " ") != dead {
-				t.Errorf("%s saw go down: %q", id, down)
+				t.Errorf("%s reported as down: %q", id, down)
 			}
 		}
 		s.mustStart(dead, nil)
@@ -382,7 +382,7 @@ func TestFailoverGuards(t *testing.T) {
 		h.onPeerExit(p)
 		time.Sleep(time.Second)
 		if s.elections() != before {
-			t.Error("a second attempt for one incarnation")
+			t.Error("a second election started for the same boot ID")
 		}
 	})
 }

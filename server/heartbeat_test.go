@@ -45,10 +45,10 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 		if g.raft.CurrentTerm() <= term {
 			t.Errorf("still in term %d", term)
 		}
-		s.await("the entry that a leader begins with", func() bool { return first(g.termOf(g.raft.LastIndex())) >= term })
+		s.await("the first entry of the term", func() bool { return first(g.termOf(g.raft.LastIndex())) >= term })
 		for index := first(g.logs.FirstIndex()); index <= g.raft.LastIndex(); index++ {
 			if first(g.termOf(index)) == term+100 {
-				t.Errorf("entry %d is of a term that nobody led in", index)
+				t.Errorf("entry %d has the heartbeat's term", index)
 			}
 		}
 	})

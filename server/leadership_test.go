@@ -25,7 +25,7 @@ func TestEndedLeadershipIsUnpublished(t *testing.T) {
 		})
 		g.endLeadership(lost)
 		if g.leadership.Load() == lost {
-			t.Error("a closed term is the node's term")
+			t.Error("the ended leadership is still published")
 		}
 	})
 }

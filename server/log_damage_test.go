@@ -44,7 +44,7 @@ func logFolder(t *testing.T, first, last uint64) (data, dir string) {
 
 func openLog(t *testing.T, dir string) *raftlog.Log {
 	t.Helper()
-	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true, Fatal: func(err error) { t.Errorf("the log ended its node: %v", err) }})
+	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true, Fatal: func(err error) { t.Errorf("fatal log error: %v", err) }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,15 +71,15 @@ func TestReplicaBehindTheLog(t *testing.T) {
 		name        string
 		first, last uint64
 	}{
-		{"the log was cut", 5, 8},
-		{"the log is empty: a received replica cleared it", 1, 0},
+		{"the log was truncated", 5, 8},
+		{"the log is empty: a snapshot cleared it", 1, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			data, _ := logFolder(t, c.first, c.last)
 			wantRefused(t, data, nodeerr.ExitStorage, "replica is damaged")
 		})
 	}
-	t.Run("an old one was put back", func(t *testing.T) {
+	t.Run("an old replica was restored", func(t *testing.T) {
 		data, _ := logFolder(t, 5, 8)
 		r, err := fsm.Open(fsm.Config{Dir: filepath.Join(data, "n1"), NoSync: true})
 		if err := errors.Join(err, r.Close()); err != nil {

@@ -27,7 +27,7 @@ func withSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 	away = s.followers()[0]
 	s.crash(away)
 	s.addAtLeader(500)
-	s.await("the log to be cut", func() bool { return first(s.leader().group().logs.FirstIndex()) > 300 })
+	s.await("the log to be truncated", func() bool { return first(s.leader().group().logs.FirstIndex()) > 300 })
 	return s, away, s.load(4)
 }
 
@@ -47,12 +47,12 @@ func TestSnapshotInstallDelaysTruncation(t *testing.T) {
 			return applied > at && applied+32 > g.raft.LastIndex()
 		})
 		if took, count := time.Since(began), g.snapshotsSent.count(away); count != 1 {
-			t.Errorf("it took %s and %d replicas", took, count)
+			t.Errorf("catching up took %s and %d snapshots, want 1 snapshot", took, count)
 		}
 		if g.raft.LastIndex() < at+200 {
-			t.Error("nothing was written meanwhile that the log would have been cut of")
+			t.Error("too few writes during the snapshot to trigger a truncation")
 		}
-		s.await("the log to be cut again", func() bool { return first(g.logs.FirstIndex()) > at+16 })
+		s.await("the log to be truncated again", func() bool { return first(g.logs.FirstIndex()) > at+16 })
 		stop()
 		s.check()
 	})
@@ -72,9 +72,9 @@ func TestLogHoldIsBounded(t *testing.T) {
 				t.Errorf("%s: kept %v", why, got)
 			}
 		}
-		keeps(true, "a replica is on its way")
+		keeps(true, "a snapshot is being sent")
 		g.logs.Snapshotted(-maxHeldLog)
-		keeps(false, "it grew by as much as it may")
+		keeps(false, "the log reached maxHeldLog")
 		g.logs.Snapshotted(maxHeldLog)
 		s.fillDisks(0)
 		keeps(false, "the disk is full")
@@ -85,15 +85,15 @@ func TestLogHoldIsBounded(t *testing.T) {
 			t.Error(err)
 		}
 		time.Sleep(raftguard.HoldFor - time.Second)
-		keeps(true, "a node that got it is behind")
+		keeps(true, "the follower is still behind")
 		time.Sleep(time.Second)
-		keeps(false, "that node had its time")
+		keeps(false, "the hold expired")
 		g.logHold.Installed("n9")
-		keeps(true, "that node got another")
+		keeps(true, "the follower installed another snapshot")
 		g.logHold.CaughtUp("n9")
-		keeps(false, "it has what it needs")
+		keeps(false, "the follower caught up")
 		if _, _, err := g.logHold.Snapshots(g.replica.Snapshots()).Open("received"); err == nil {
-			t.Error("there is a received replica")
+			t.Error("opened a snapshot that does not exist")
 		}
 		keeps(false, "nothing was opened")
 	})

@@ -76,7 +76,7 @@ type crashSim struct {
 	load   sync.WaitGroup
 }
 
-// startCluster is sim.group with nodes that can be killed at a step.
+// startCluster is sim.startCluster with nodes that can be killed at a step.
 func (c *crashSim) startCluster(size int) {
 	for i := 1; i <= size; i++ {
 		c.startNode(fmt.Sprintf("n%d", i), i > 1)
@@ -109,7 +109,7 @@ func (c *crashSim) reached(id, at string) {
 		c.crash(id)
 		c.hit.Store(true)
 		time.Sleep(700 * time.Millisecond) // another node leads by now
-		_, _ = c.start(id, nil)            // two of three must be alive; settled checks that it runs
+		_, _ = c.start(id, nil)            // two of three must be alive; checkMembers checks that it runs
 	})
 	runtime.Goexit()
 }
@@ -204,7 +204,7 @@ func (c *crashSim) run(change string) {
 // joinByCommand makes n9, a cluster of one, join by command. To be refused it uses an address of another node.
 func (c *crashSim) joinByCommand(refused bool) {
 	c.startNode("n9", false)
-	c.await("a group of one", func() bool { return c.node("n9").Ready() == nil })
+	c.await("a cluster of one", func() bool { return c.node("n9").Ready() == nil })
 	if refused {
 		c.node("n9").cfg.AdvertiseHTTP = "n2:80"
 	}
@@ -246,12 +246,12 @@ func (c *crashSim) checkMembers(size int, gone map[string]bool) {
 	conf := c.leader().group().configuration()
 	for id := range gone {
 		if _, in := find(conf, id); in {
-			c.t.Errorf("%s was removed and is in the group", id)
+			c.t.Errorf("%s was removed and is in the cluster", id)
 		}
 		if n := c.node(id); n != nil { // it learns of the removal now or after its restart
 			<-n.Done()
 			if code := n.Err().Code; code != 0 && code != nodeerr.ExitFolderRefused {
-				c.t.Errorf("%s ended with %+v", id, n.Err())
+				c.t.Errorf("%s exited with %+v", id, n.Err())
 			}
 			c.crash(id)
 		}

@@ -29,7 +29,7 @@ func TestAddMemberRefusals(t *testing.T) {
 			{"no port", func(r *joining.Request) { r.Raft = "n9" }, nodeerr.Invalid},
 			{"no host", func(r *joining.Request) { r.HTTP = ":80" }, nodeerr.Invalid},
 			{"no folder", func(r *joining.Request) { r.Folder = "" }, nodeerr.Invalid},
-			{"another group's folder", func(r *joining.Request) { r.Group = "other" }, nodeerr.Conflict},
+			{"another cluster's folder", func(r *joining.Request) { r.Group = "other" }, nodeerr.Conflict},
 			{"an id in use", func(r *joining.Request) { r.ID = "n2" }, nodeerr.Conflict},
 			{"a folder in use", func(r *joining.Request) { r.Folder = folder }, nodeerr.Conflict},
 			{"an http address in use", func(r *joining.Request) { r.HTTP = "n2:80" }, nodeerr.Conflict},
@@ -57,7 +57,7 @@ func TestRemoveMember(t *testing.T) {
 		ids := s.followers()
 		remove := func(id string) error { return s.node(s.resolve("leader")).RemoveMember(ctx, id) }
 		if err := remove("n9"); kindOf(err) != nodeerr.NotFound {
-			t.Errorf("a node nobody knows: %v", err)
+			t.Errorf("removing an unknown node: got %v, want NotFound", err)
 		}
 		s.crash(ids[0])
 		time.Sleep(3 * time.Second)
@@ -65,7 +65,7 @@ func TestRemoveMember(t *testing.T) {
 			t.Errorf("one of two voters left would be dead: %v", err)
 		}
 		if err := remove(ids[0]); err != nil { // the dead node may be removed
-			t.Errorf("the dead one: %v", err)
+			t.Errorf("removing the dead node: %v", err)
 		}
 		if err := remove(ids[0]); err != nil {
 			t.Errorf("again: %v", err)
@@ -76,7 +76,7 @@ func TestRemoveMember(t *testing.T) {
 		}
 		<-n.Done()
 		if why := n.Err(); why.Code != nodeerr.ExitFolderRefused {
-			t.Errorf("ended with %+v", why)
+			t.Errorf("exited with %+v", why)
 		}
 		s.crash(ids[0])
 		if _, err := s.start(ids[0], nil); err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused {
@@ -87,7 +87,7 @@ func TestRemoveMember(t *testing.T) {
 		}
 		<-s.node(ids[1]).Done()
 		if why := s.node(ids[1]).Err(); why.Code != 0 {
-			t.Errorf("a node that was told ended with %+v", why)
+			t.Errorf("notified node: got exit %+v, want code 0", why)
 		}
 		if err := remove(s.resolve("leader")); kindOf(err) != nodeerr.Conflict {
 			t.Errorf("the last voter: %v", err)
@@ -108,12 +108,12 @@ func TestRemovedNodeExitsWhenRefused(t *testing.T) {
 			n.onRefusedBy(&peer.Refused{Reason: peer.Removed, By: peer.Identity{Group: "another"}})
 			n.onRefusedBy(&peer.Refused{Reason: peer.Group, By: n.identity()})
 			if n.Err() != nil {
-				t.Errorf("turned away for another reason, it ended with %+v", n.Err())
+				t.Errorf("an unrelated refusal caused exit %+v", n.Err())
 			}
 			by := n.identity()
 			for i, other := range n.otherVoters() {
 				if n.Err() != nil && !asked {
-					t.Errorf("ended by the word of %d of 4", i)
+					t.Errorf("exited after reports from only %d of 4 voters", i)
 				}
 				if by.Node = other; i < 3 {
 					n.onRefusedBy(&peer.Refused{Reason: peer.Removed, By: by})
@@ -121,7 +121,7 @@ func TestRemovedNodeExitsWhenRefused(t *testing.T) {
 			}
 			<-n.Done()
 			if why := n.Err(); why.Code != 0 {
-				t.Errorf("ended with %+v", why)
+				t.Errorf("exited with %+v", why)
 			}
 			s.crash(followers[i])
 		}
@@ -141,7 +141,7 @@ func TestRemovedBeforeFirstLogEntry(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.await("let in", func() bool { _, in := find(s.leader().group().configuration(), "n9"); return in && n.group() != nil })
+		s.await("n9 to be admitted", func() bool { _, in := find(s.leader().group().configuration(), "n9"); return in && n.group() != nil })
 		if err := s.leader().RemoveMember(context.Background(), "n9"); err != nil {
 			t.Fatal(err)
 		}
@@ -178,10 +178,10 @@ func TestStopDuringLeadershipTransfer(t *testing.T) {
 			select {
 			case err := <-answered:
 				if err == nil {
-					t.Error("it was handed over by a node that had ended")
+					t.Error("Transfer succeeded on a stopped node")
 				}
 			case <-time.After(time.Minute):
-				t.Fatal("a transfer has no end")
+				t.Fatal("Transfer did not return")
 			}
 			s.mustStart(id, nil)
 		}
@@ -195,11 +195,11 @@ func TestBootstrapExpect(t *testing.T) {
 	all := []string{"n1:80", "n2:80", "n3:80"}
 	expect := func(c *Config) { c.Join, c.BootstrapExpect = all, 3 }
 	for i, order := range [][]string{{"n1", "n2", "n3"}, {"n3", "n2", "n1"}, {"n2", "n1", "n3"}} {
-		for _, how := range []string{"plain", "restarted", "has a group"} {
+		for _, how := range []string{"plain", "restarted", "has a cluster"} {
 			t.Run(fmt.Sprint(i, " ", how), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s := newSim(t)
-					if how == "has a group" {
+					if how == "has a cluster" {
 						s.mustStart(order[0], nil)
 						s.mustAdd(order[0], 1)
 						s.crash(order[0])
@@ -208,8 +208,8 @@ func TestBootstrapExpect(t *testing.T) {
 						s.mustStart(id, expect)
 						time.Sleep(300 * time.Millisecond)
 					}
-					if how != "has a group" && slices.ContainsFunc(order[:2], func(id string) bool { return s.node(id).group() != nil }) {
-						t.Error("two of three founded a group")
+					if how != "has a cluster" && slices.ContainsFunc(order[:2], func(id string) bool { return s.node(id).group() != nil }) {
+						t.Error("two of three created a cluster")
 					}
 					if how == "restarted" {
 						s.crash(order[1])
@@ -221,7 +221,7 @@ func TestBootstrapExpect(t *testing.T) {
 					}
 					s.awaitVoters(3)
 					for _, id := range s.ids {
-						s.await(id+" in the group", func() bool { return s.node(id).clusterName() == s.leader().clusterName() })
+						s.await(id+" in the cluster", func() bool { return s.node(id).clusterName() == s.leader().clusterName() })
 						if _, err := s.add(id, "bob", WriteOptions{}); err != nil {
 							t.Errorf("a write at %s: %v", id, err)
 						}
@@ -241,7 +241,7 @@ func TestJoinGroup(t *testing.T) {
 		ctx := context.Background()
 		for _, id := range []string{"n1", "n2", "n3", "n4"} {
 			s.mustStart(id, nil)
-			s.await("a group of one", func() bool { return s.node(id).Ready() == nil && s.node(id).group().leadership.Load() != nil })
+			s.await("a cluster of one", func() bool { return s.node(id).Ready() == nil && s.node(id).group().leadership.Load() != nil })
 		}
 		for id, addr := range map[string]string{"n1": "n1:80", "n2": "n9:80"} {
 			if err := s.node(id).JoinGroup(ctx, addr); err == nil {
@@ -252,7 +252,7 @@ func TestJoinGroup(t *testing.T) {
 			t.Fatal(err)
 		}
 		if s.node("n2").clusterName() != s.node("n1").clusterName() {
-			t.Error("joined, and of another group")
+			t.Error("the cluster IDs differ after the join")
 		}
 		s.await("n2 knows of two voters", func() bool { return len(voters(s.node("n2").group().configuration())) == 2 })
 		if err := s.node("n2").JoinGroup(ctx, "n3:80"); kindOf(err) != nodeerr.Conflict {
@@ -273,9 +273,9 @@ func checkRefusedJoin(t *testing.T, s *sim) {
 	if err := n.JoinGroup(context.Background(), "n1:80"); kindOf(err) != nodeerr.Conflict {
 		t.Errorf("an address in use: %v", err)
 	}
-	s.await("a group of one again", func() bool { return n.Ready() == nil })
+	s.await("a cluster of one again", func() bool { return n.Ready() == nil })
 	if n.clusterName() != former {
-		t.Errorf("of group %s, was of %s", n.clusterName(), former)
+		t.Errorf("got cluster %s, want %s", n.clusterName(), former)
 	}
 	if _, err := n.Write(context.Background(), addCommand("x", "y"), WriteOptions{}); err != nil {
 		t.Errorf("a write: %v", err)

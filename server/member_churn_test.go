@@ -172,7 +172,7 @@ func (c *churn) fault() {
 
 // end starts all stopped nodes. Members serve requests; all others know that they are not members.
 func (c *churn) end() {
-	c.tracef("all is well again")
+	c.tracef("all faults repaired")
 	for _, id := range c.ids {
 		if c.node(id) == nil {
 			if _, err := c.start(id, nil); err != nil && !c.gone[id] {
@@ -181,7 +181,7 @@ func (c *churn) end() {
 		}
 	}
 	healed := time.Now()
-	c.await("all members to vote and follow the leader, and all other nodes to end", func() bool {
+	c.await("all members to vote and follow the leader, and all other nodes to exit", func() bool {
 		l := c.leader()
 		if l == nil {
 			return false
@@ -206,7 +206,7 @@ func (c *churn) end() {
 	for _, id := range c.running() {
 		if why := c.node(id).Err(); why != nil {
 			if m, known := view.Member(id); why.Code != 0 && why.Code != nodeerr.ExitFolderRefused || known && m.Status != fsm.Removed || !c.gone[id] {
-				c.t.Errorf("%s ended, and nobody took it out: %v", id, why)
+				c.t.Errorf("%s exited without being removed: %v", id, why)
 			}
 			c.crash(id)
 			continue

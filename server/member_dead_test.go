@@ -32,10 +32,10 @@ func TestDeadMember(t *testing.T) {
 		{"off by default", group(alive, alive, old), old, 0, ""},
 		{"one of three is dead", group(alive, alive, old), old, time.Hour, "n3"},
 		{"not yet", group(alive, alive, young), old, time.Hour, ""},
-		{"to the moment", group(alive, alive, time.Hour), old, time.Hour, "n3"},
+		{"exactly at the limit", group(alive, alive, time.Hour), old, time.Hour, "n3"},
 		{"the leader is new", group(alive, alive, old), young, time.Hour, ""},
 		{"all are alive", group(alive, alive, alive), old, time.Hour, ""},
-		{"a group of one", group(alive), old, time.Hour, ""},
+		{"a cluster of one", group(alive), old, time.Hour, ""},
 		{"one of two", group(alive, old), old, time.Hour, ""},
 		{"two of three", group(alive, old, old), old, time.Hour, ""},
 		{"two of four", group(alive, alive, old, old), old, time.Hour, ""},
@@ -44,11 +44,11 @@ func TestDeadMember(t *testing.T) {
 		{"two of five: one of them not yet", group(alive, alive, alive, old, young), old, time.Hour, "n4"},
 		{"three of five", group(alive, alive, old, old, old), old, time.Hour, ""},
 		{"three of seven", group(alive, alive, alive, alive, old, old, old), old, time.Hour, "n5"},
-		{"a guest of a group of one", nonvoters(group(alive), old), old, time.Hour, "g1"},
-		{"a guest of two, one of them dead", nonvoters(group(alive, old), old), old, time.Hour, ""},
-		{"guests are no voters", nonvoters(group(alive, alive, old), alive, alive), old, time.Hour, "n3"},
-		{"guests do not make a majority", nonvoters(group(alive, old), alive, alive, alive), old, time.Hour, ""},
-		{"a guest that is alive", nonvoters(group(alive, alive), alive), old, time.Hour, ""},
+		{"a non-voter of a cluster of one", nonvoters(group(alive), old), old, time.Hour, "g1"},
+		{"a non-voter of two, one of them dead", nonvoters(group(alive, old), old), old, time.Hour, ""},
+		{"non-voters are not counted", nonvoters(group(alive, alive, old), alive, alive), old, time.Hour, "n3"},
+		{"non-voters do not make a majority", nonvoters(group(alive, old), alive, alive, alive), old, time.Hour, ""},
+		{"a non-voter that is alive", nonvoters(group(alive, alive), alive), old, time.Hour, ""},
 	} {
 		if got := deadMember(c.all, c.leads, c.after); got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)
@@ -90,7 +90,7 @@ func TestDeadMemberRemovalEmitsEvents(t *testing.T) {
 			}
 		}
 		if len(got) != 3 || got[0] != events.NodeDown || got[1] != events.NodeDead || got[2] != events.MemberRemoved {
-			t.Errorf("told of %v", got)
+			t.Errorf("got events %v, want down, dead, removed", got)
 		}
 		s.check()
 	})

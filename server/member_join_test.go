@@ -36,7 +36,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if has, err := raft.HasExistingState(logs, logs, raft.NewInmemSnapshotStore()); err != nil || !has {
-			t.Fatal("Raft does not take the term for a state: the case is none", err)
+			t.Fatal("setup: Raft does not count a stored term as existing state", err)
 		}
 		if err := logs.Close(); err != nil {
 			t.Fatal(err)
@@ -49,7 +49,7 @@ func TestInterruptedBootstrapResumes(t *testing.T) {
 			t.Errorf("a write took %s", took)
 		}
 		if got := s.node("n1").clusterName(); got != "G" {
-			t.Errorf("the group is %s now", got)
+			t.Errorf("got cluster %s, want G", got)
 		}
 		s.check()
 	})
@@ -76,7 +76,7 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		s.await("a group of one", func() bool { return s.node("n2").Ready() == nil })
+		s.await("a cluster of one", func() bool { return s.node("n2").Ready() == nil })
 		joined := make(chan error)
 		go func() { joined <- s.node("n2").JoinGroup(context.Background(), "n1:80") }()
 		<-asked
@@ -84,13 +84,13 @@ func TestJoinIsRefusedAfterGainingMember(t *testing.T) {
 		s.await("n3 is in", func() bool { return s.node("n3").clusterName() != "" })
 		close(answer)
 		if err := <-joined; kindOf(err) != nodeerr.Conflict {
-			t.Errorf("a node that another has just joined was let go: %v", err)
+			t.Errorf("JoinGroup after gaining a member: got %v, want Conflict", err)
 		}
 		if took := s.awaitWrite("n3"); took > 5*time.Second {
 			t.Errorf("a write at n3 took %s", took)
 		}
 		if a, b := s.node("n2").clusterName(), s.node("n3").clusterName(); a != b {
-			t.Errorf("n2 is of group %s, n3 of %s", a, b)
+			t.Errorf("n2 is in cluster %s, n3 of %s", a, b)
 		}
 	})
 }

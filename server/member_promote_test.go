@@ -27,7 +27,7 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		}
 		for range 100 {
 			if time.Sleep(promoteEvery); votes() {
-				t.Fatal("given a vote during another change")
+				t.Fatal("promoted during another change")
 			}
 		}
 		m, _, err := term.knownMember(out)
@@ -41,10 +41,10 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 		<-term.changing // as if the leader had died before changing the configuration
 		for range 100 {
 			if time.Sleep(promoteEvery); votes() {
-				t.Fatal("recorded as removed, and given a vote")
+				t.Fatal("recorded as removed, and promoted")
 			}
 		}
-		s.await("it ends", func() bool { return s.node(out).Err() != nil })
+		s.await("the removed node to exit", func() bool { return s.node(out).Err() != nil })
 		if _, in := find(g.configuration(), out); in {
 			t.Error("recorded as removed, ended, and in the configuration")
 		}
@@ -58,10 +58,10 @@ func TestMembershipChangeChecksLiveness(t *testing.T) {
 		leader, ids := s.resolve("leader"), s.followers()
 		s.isolate(ids[0])
 		if _, alive := s.node(leader).group().peers.state(ids[0]); !alive {
-			t.Fatal("it is known already that it vanished")
+			t.Fatal("setup: the isolated node already counts as down")
 		}
 		if err := s.node(leader).RemoveMember(context.Background(), ids[1]); kindOf(err) != nodeerr.Conflict {
-			t.Errorf("the one that the majority hangs on: %v", err)
+			t.Errorf("removing a voter needed for the majority: got %v, want Conflict", err)
 		}
 		s.mustAdd(ids[1], 3)
 	})
@@ -78,7 +78,7 @@ func TestMembershipChangeChecksLiveness(t *testing.T) {
 		for range 30 {
 			time.Sleep(100 * time.Millisecond)
 			if v := voters(g.configuration()); len(v) != 1 {
-				t.Fatal("a node that vanished was given a vote")
+				t.Fatal("a node that vanished was promoted")
 			}
 		}
 		s.mustAdd(leader.id, 3)

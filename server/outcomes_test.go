@@ -232,7 +232,7 @@ func (a *outcomeSim) overloadErrors(id string, term *leadership) {
 	a.write(id, nodeerr.MailboxFull, nodeerr.NotApplied, "too many commands waiting")
 	close(hold)
 	synctest.Wait()
-	intercept(func(*pipeline.Request) { panic("a test says so") })
+	intercept(func(*pipeline.Request) { panic("forced by the test") })
 	a.write(id, nodeerr.Internal, nodeerr.NotApplied, "could not be handled")
 	intercept(next)
 }
@@ -325,7 +325,7 @@ func (a *outcomeSim) membershipErrors() {
 	}
 	a.write(out, nodeerr.Stopping, nodeerr.NotApplied, "was removed from its cluster")
 	<-term.changing
-	a.await("it ends", func() bool { return a.node(out).Err() != nil })
+	a.await("the removed node to exit", func() bool { return a.node(out).Err() != nil })
 	a.crash(out)
 	a.mustStart("n9", func(c *Config) { c.Join = []string{leader.id + ":80"} })
 	a.write("n9", nodeerr.Joining, nodeerr.NotApplied, "belongs to no cluster yet")
@@ -334,7 +334,7 @@ func (a *outcomeSim) membershipErrors() {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.await("its group of one", func() bool { return n8.group().leadership.Load() != nil })
+	a.await("its cluster of one", func() bool { return n8.group().leadership.Load() != nil })
 	a.wantError(n8.JoinGroup(ctx, "n7:80"), nodeerr.NoLeader, nodeerr.NotApplied, "no node answers")
 	short, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -353,10 +353,10 @@ func (a *outcomeSim) membershipErrors() {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.await("its group of one", func() bool { return n7.group().leadership.Load() != nil })
+	a.await("its cluster of one", func() bool { return n7.group().leadership.Load() != nil })
 	stopped := make(chan error, 1)
 	go func() { stopped <- n7.JoinGroup(ctx, leader.id+":80") }()
-	a.await("it asks", func() bool { return n7.Cluster().State == StateJoining })
+	a.await("n7 to start joining", func() bool { return n7.Cluster().State == StateJoining })
 	a.crash("n7")
 	a.wantError(<-stopped, nodeerr.Stopping, nodeerr.Unknown, "before the cluster answered")
 	a.net.heal()

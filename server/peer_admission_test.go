@@ -44,7 +44,7 @@ func (s *sim) awaitRefusal(n *Node, within time.Duration) {
 	select {
 	case <-n.Done():
 	case <-time.After(time.Minute):
-		s.t.Fatal("it goes on")
+		s.t.Fatal("the node did not exit")
 	}
 	if took := time.Since(began); n.Err().Code != nodeerr.ExitFolderRefused || took > within {
 		s.t.Errorf("ended after %s with %+v", took, n.Err())
@@ -71,7 +71,7 @@ func TestCopyOfARunningFolder(t *testing.T) {
 		}
 		for _, m := range s.leader().Cluster().Members {
 			if m.Raft != m.ID+":70" {
-				t.Errorf("%s is looked for at %s", m.ID, m.Raft)
+				t.Errorf("the address of %s changed to %s", m.ID, m.Raft)
 			}
 		}
 		s.check()
@@ -191,7 +191,7 @@ func TestCopyRightAfterARestart(t *testing.T) {
 			}
 			for _, m := range s.leader().Cluster().Members {
 				if m.Raft != m.ID+":70" {
-					t.Errorf("%s is looked for at %s", m.ID, m.Raft)
+					t.Errorf("the address of %s changed to %s", m.ID, m.Raft)
 				}
 			}
 			s.mustAdd(id, 3)

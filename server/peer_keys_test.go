@@ -84,7 +84,7 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 		if err := s.leader().RemoveMember(t.Context(), "n4"); err != nil {
 			t.Fatal(err)
 		}
-		s.await("n4 to end", func() bool { return n4.Err() != nil })
+		s.await("n4 to exit", func() bool { return n4.Err() != nil })
 		s.settle()
 		for _, to := range []string{"n1", "n2"} {
 			if got := s.pingAs(to, key, self); got != peer.Removed {
@@ -161,7 +161,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 			if err := s.leader().RemoveMember(t.Context(), gone); err != nil {
 				t.Fatal(err)
 			}
-			s.await(gone+" to end", func() bool { return n.Err() != nil })
+			s.await(gone+" to exit", func() bool { return n.Err() != nil })
 			s.crash(gone)
 			var others []string
 			for _, id := range s.running() {
@@ -182,7 +182,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 					t.Errorf("it was refused after %s", took)
 				}
 			} else if m, _, err := s.node(away).lookUpMember(gone); err != nil || m.Status != fsm.Known {
-				t.Fatalf("it knows already: %+v, %v", m, err)
+				t.Fatalf("setup: the node already knows of the removal: %+v, %v", m, err)
 			} else if got := s.pingAs(away, key, self); got != peer.Stranger {
 				t.Errorf("reason %d", got)
 			}
@@ -236,7 +236,7 @@ func TestRemovedNodeExitsWithoutItsFormerVoters(t *testing.T) {
 				s.mustStart(away, nil)
 			}
 			s.net.heal()
-			s.await(away+" to end", func() bool { return s.node(away).Err() != nil })
+			s.await(away+" to exit", func() bool { return s.node(away).Err() != nil })
 		})
 	}
 }

@@ -116,7 +116,7 @@ func TestReadsAcrossElections(t *testing.T) {
 						continue
 					}
 					if rng.intN(3) > 0 { // while the old leader still holds its lease, as after a false alarm or a pause
-						w.node(w.followers()[0]).group().startElection("a test says so")
+						w.node(w.followers()[0]).group().startElection("forced by the test")
 					}
 					w.await("another leader", func() bool { l := w.leader(); return l != nil && l.id != old })
 					fresh := w.resolve("leader")

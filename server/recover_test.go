@@ -123,7 +123,7 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 		}
 		return nil
 	}
-	s.await("a leader of the old group", func() bool { return theirs() != nil })
+	s.await("a leader of the old cluster", func() bool { return theirs() != nil })
 	if _, err := theirs().Write(t.Context(), addCommand("theirs", "x"), WriteOptions{}); err != nil {
 		t.Error(err)
 	}
@@ -133,13 +133,13 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 	}
 	for _, id := range rest {
 		if got := s.node(id).clusterName(); got != old {
-			t.Errorf("%s is of group %s", id, got)
+			t.Errorf("%s is in cluster %s", id, got)
 		}
 		s.crash(id)
 	}
 	titles, err := s.titles(best, Stale)
 	if err != nil || slices.Contains(titles, "x") {
-		t.Errorf("the new group has an entry of the old one's: %v", err)
+		t.Errorf("the new cluster has a write of the old cluster: %v", err)
 	}
 	if m := s.node(best).Cluster().Members; len(m) != 1 {
 		t.Errorf("members %+v", m)
@@ -354,7 +354,7 @@ func TestRecoverAtEveryStep(t *testing.T) {
 		var steps []string
 		again(fresh(), func(step string) { steps = append(steps, step) })
 		if want := map[string]int{"": 13, "n9:80": 7}[target]; len(steps) != want {
-			t.Errorf("%d steps, there should be %d: %q", len(steps), want, steps)
+			t.Errorf("%d steps, want %d: %q", len(steps), want, steps)
 		}
 		written := slices.Index(steps, "recover: swap recorded")
 		for i, step := range steps {
@@ -396,7 +396,7 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		t.Errorf("kept aside: %q, %v", kept, err)
 	}
 	if left, _ := filepath.Glob(filepath.Join(data, id, "*.tmp")); len(left) > 0 {
-		t.Errorf("left: %q", left)
+		t.Errorf("leftover files: %q", left)
 	}
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -412,7 +412,7 @@ func checkRecovered(t *testing.T, from *sim, data, id, target string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.await("it serves", func() bool { return n.Ready() == nil })
+		s.await("the node to be ready", func() bool { return n.Ready() == nil })
 		s.awaitWrite(id)
 		s.check()
 	})

@@ -15,7 +15,7 @@ import (
 	"todod/server/nodeerr"
 )
 
-// withTruncatedLogs is a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from them.
+// withTruncatedLogs starts a cluster that truncates its logs early, so that a lost replica cannot be rebuilt from them.
 func withTruncatedLogs(t *testing.T, size int) *sim {
 	s := newSim(t)
 	s.scrubEvery = 2 * time.Second
@@ -23,7 +23,7 @@ func withTruncatedLogs(t *testing.T, size int) *sim {
 	s.startCluster(size)
 	s.addAtLeader(60)
 	for _, id := range s.ids {
-		s.await("the log of "+id+" to be cut", func() bool { return first(s.node(id).group().logs.FirstIndex()) > 1 })
+		s.await("the log of "+id+" to be truncated", func() bool { return first(s.node(id).group().logs.FirstIndex()) > 1 })
 		s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == size-1 })
 	}
 	return s
@@ -141,12 +141,12 @@ func TestScrubDetectsCorruption(t *testing.T) {
 				time.Sleep(2 * time.Second) // until everything is flushed
 				id := s.resolve(part)
 				s.corruptTitles(id)
-				s.await(id+" to end", func() bool { return s.node(id).Err() != nil })
+				s.await(id+" to exit", func() bool { return s.node(id).Err() != nil })
 				if why := s.node(id).Err(); why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "start this node again") {
-					t.Errorf("%s ended with %d: %s", id, why.Code, why.Reason)
+					t.Errorf("%s exited with %d: %s", id, why.Code, why.Reason)
 				}
 				if s.node(id).group().leaderID() == id {
-					t.Error("it did not hand over")
+					t.Error("the node did not transfer leadership")
 				}
 				s.crash(id)
 				s.addAtLeader(5)
@@ -195,7 +195,7 @@ func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 		}
 		var why *nodeerr.Exit
 		if _, err := s.start("n1", nil); !errors.As(err, &why) || why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "todod restore") {
-			t.Errorf("it came to %v", err)
+			t.Errorf("unexpected result: %v", err)
 		}
 		if after, err := os.ReadFile(s.replicaPath("n1")); err != nil || !bytes.Equal(before, after) {
 			t.Error("the damaged file was changed", err)

@@ -40,7 +40,7 @@ func (s *sim) writeAllTables() {
 	} {
 		res, err := s.node(s.resolve("leader")).Write(s.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{Key: fmt.Sprintf("a key of the test %d", i)})
 		if err != nil || res.Code != todo.OK {
-			s.t.Fatalf("operation %d came to %+v, %v", i, res, err)
+			s.t.Fatalf("operation %d: got %+v, %v", i, res, err)
 		}
 	}
 	s.acked = append(s.acked, "renamed", "below", "known elsewhere")
@@ -165,7 +165,7 @@ func TestCorruptRowIsDetected(t *testing.T) {
 			for _, id := range s.ids {
 				s.awaitAgreement(id, now)
 				if why := s.node(id).Err(); why != nil {
-					t.Errorf("%s: %s ended: %s", what, id, why)
+					t.Errorf("%s: %s exited: %s", what, id, why)
 				}
 			}
 			if took := time.Since(back); took > 2*s.markEvery+markTimeout {
@@ -176,7 +176,7 @@ func TestCorruptRowIsDetected(t *testing.T) {
 	}
 	for _, table := range []byte("lendcptqhisokmf") {
 		if tried[table] == 0 && !testing.Short() {
-			t.Errorf("no row of table %c was planted: %v", table, tried)
+			t.Errorf("no row of table %c was corrupted: %v", table, tried)
 		}
 	}
 }

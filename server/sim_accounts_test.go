@@ -92,7 +92,7 @@ func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Res
 			continue
 		}
 		if res.Code != todo.OK {
-			w.errorf("a change of accounts came to %d", res.Code)
+			w.errorf("account change: got code %d, want OK", res.Code)
 			return res, false
 		}
 		w.observeRev(res.Rev)
@@ -160,7 +160,7 @@ func (w *world) writeAsGuest(title string) {
 		w.guests.acked[title] = true
 		w.guests.mu.Unlock()
 	case res.Code != todo.NoList && res.Code != fsm.SignedOut:
-		w.errorf("the guest's write came to %+v", res)
+		w.errorf("guest write: got %+v, want OK, NoList or SignedOut", res)
 	}
 }
 
@@ -176,7 +176,7 @@ func (w *world) checkGuest(v *fsm.View) {
 		}
 		delete(w.guests.acked, e.Title)
 		if end, ok := w.guests.ends[token]; ok && e.Created >= end {
-			w.errorf("%s was written %d ms after the end of its token", e.Title, e.Created-end)
+			w.errorf("%s was written %d ms after its token expired", e.Title, e.Created-end)
 		}
 		if rev, ok := w.guests.revoked[token]; ok && e.Rev > rev {
 			w.errorf("%s took rev %d after its token was revoked at %d", e.Title, e.Rev, rev)

@@ -40,7 +40,7 @@ func (w *world) doAsync(word, id string) {
 	case "late":
 		w.background.Go(func() { w.forwardDuplicates(id) })
 	default:
-		w.t.Fatalf("a story says %q, which nobody knows", word)
+		w.t.Fatalf("unknown story action %q", word)
 	}
 }
 
@@ -60,7 +60,7 @@ func (w *world) usurp(id string) {
 		return
 	}
 	w.isolate(l.id)
-	w.background.Go(func() { n.group().startElection("a story says so") })
+	w.background.Go(func() { n.group().startElection("forced by the story") })
 }
 
 func (w *world) join() {

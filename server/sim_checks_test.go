@@ -34,10 +34,10 @@ func (w *world) observeLeaders() {
 }
 
 func (w *world) recordLeader(term uint64, id string) {
-	w.traceMu.Lock()
+	w.stateMu.Lock()
 	other, known := w.terms[term]
 	w.terms[term] = id
-	w.traceMu.Unlock()
+	w.stateMu.Unlock()
 	if known && other != id {
 		w.errorf("%s and %s led term %d", other, id, term)
 	}
@@ -178,14 +178,14 @@ func (w *world) checkTerm(l *raft.Log) {
 func (w *world) checkHashes() {
 	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
-		w.await(id+" to be like a majority", func() bool { return w.node(id).group().divergence.agreed.Load() > index })
+		w.await(id+" to agree with a majority", func() bool { return w.node(id).group().divergence.agreed.Load() > index })
 	}
 	w.reap()
 	for _, id := range w.running() {
 		seen, _ := w.node(id).events.Since(0)
 		for _, e := range seen {
 			if e.Type == events.Diverged {
-				w.errorf("%s told that the data of %q differ", id, e.Node)
+				w.errorf("%s reported that %q diverged", id, e.Node)
 			}
 		}
 	}
@@ -196,7 +196,7 @@ func (w *world) checkWiped() {
 	for id := range w.wiped {
 		if n := w.node(id); n != nil {
 			if state := n.Cluster().State; state == StateMember {
-				w.errorf("%s was let in again after it had lost its folder", id)
+				w.errorf("%s was readmitted after it had lost its folder", id)
 			}
 			w.kill(id, "")
 			delete(w.dead, id)
@@ -215,7 +215,7 @@ func (w *world) checkFolders() {
 			w.errorf("the folder of %s: %v", id, err)
 		}
 		if _, err := os.Stat(filepath.Join(w.path(id), asideName)); !errors.Is(err, fs.ErrNotExist) {
-			w.errorf("%s took its replica for damaged and got another one", id)
+			w.errorf("%s replaced its replica, although no fault damaged it", id)
 		}
 	}
 }
@@ -232,7 +232,7 @@ func (w *world) checkUnknownEntry() {
 			continue
 		}
 		if why := n.Err(); why == nil || why.Code != nodeerr.ExitUnknownEntry {
-			w.errorf("%s came to an entry that it does not know, and: %v", id, why)
+			w.errorf("%s: got exit %v, want ExitUnknownEntry", id, why)
 		}
 		w.crash(id)
 	}

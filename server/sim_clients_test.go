@@ -126,7 +126,7 @@ func (w *world) createLists() {
 	}
 }
 
-// request returns the next operation of a client.
+// request runs the next operation of a client.
 func (w *world) request(client int) {
 	ids := w.running()
 	if len(ids) == 0 {
@@ -227,7 +227,7 @@ func (h *history) recordRev(floor, rev uint64, who string, again bool) {
 	h.revs[rev] = who
 	h.mu.Unlock()
 	if rev <= floor && !again {
-		h.errorf("%s took rev %d after somebody was told of %d", who, rev, floor)
+		h.errorf("%s took rev %d after a client saw rev %d", who, rev, floor)
 	}
 	h.observeRev(rev)
 }
@@ -251,7 +251,7 @@ func (w *world) read(client int, id string) {
 	defer v.Close()
 	w.answered.Add(1)
 	if v.Rev() < floor {
-		w.errorf("a read at %s saw rev %d after somebody was told of %d", id, v.Rev(), floor)
+		w.errorf("a read at %s saw rev %d after a client saw rev %d", id, v.Rev(), floor)
 	}
 	w.observeRev(v.Rev())
 	states := map[string]listState{}
@@ -287,7 +287,7 @@ func (w *world) checkLinearizable(t *testing.T) {
 		switch got := porcupine.CheckOperationsTimeout(listModel, ops, 20*time.Second); got {
 		case porcupine.Ok:
 		default:
-			what := fmt.Sprintf("no order explains the %d operations on %s: %s", len(ops), list, got)
+			what := fmt.Sprintf("the %d operations on %s are not linearizable: %s", len(ops), list, got)
 			w.findings = append(w.findings, what)
 			t.Error(what)
 		}

@@ -49,9 +49,9 @@ func (w *world) do(words []string) {
 		if words[3] != "send" {
 			n = 1 + n%3
 		}
-		w.traceMu.Lock()
+		w.stateMu.Lock()
 		w.traps[id] = &trap{step: words[3], left: n}
-		w.traceMu.Unlock()
+		w.stateMu.Unlock()
 	case "revive":
 		w.revive()
 	case "restart":
@@ -164,19 +164,19 @@ type trap struct {
 // step is called at every step of a node at which a crash matters: before it sends something that relies on its disk, and
 // between the steps of a flush and a restore.
 func (w *world) step(id, step string) {
-	w.traceMu.Lock()
+	w.stateMu.Lock()
 	t := w.traps[id]
 	if t == nil || !strings.HasPrefix(step, t.step) {
-		w.traceMu.Unlock()
+		w.stateMu.Unlock()
 		return
 	}
 	if t.left--; t.left > 0 {
-		w.traceMu.Unlock()
+		w.stateMu.Unlock()
 		return
 	}
 	delete(w.traps, id)
-	w.background.Add(1) // under the lock, so that calm cannot miss this crash
-	w.traceMu.Unlock()
+	w.background.Add(1) // under the lock, so that disarmTraps cannot miss this crash
+	w.stateMu.Unlock()
 	w.net.kill(id + ":70") // the node is silent from here on
 	image, err := w.image(id, step)
 	if err != nil { // without an image, the folder keeps all writes until the kill
@@ -283,7 +283,7 @@ func (w *world) failDisk(id string) {
 		durable, _, err := g.replica.Durable()
 		switch {
 		case why != nil && why.Code != nodeerr.ExitStorage && why.Code != 0 && why.Code != nodeerr.ExitFolderRefused: // it may be removed meanwhile
-			w.errorf("%s ended with %d and not %d when its disk failed: %s", id, why.Code, nodeerr.ExitStorage, why)
+			w.errorf("%s exited with %d and not %d when its disk failed: %s", id, why.Code, nodeerr.ExitStorage, why)
 		case why == nil && err == nil && durable < before && n.ctx.Err() == nil:
 			w.errorf("%s continues with a disk that fails: it holds entry %d of %d", id, durable, before)
 		}
@@ -346,14 +346,14 @@ func (w *world) reap() {
 			continue
 		}
 		why := n.Err()
-		w.tracef("%s ended: %s", id, why)
+		w.tracef("%s exited: %s", id, why)
 		refused := why.Code == 0 || why.Code == nodeerr.ExitFolderRefused
 		switch {
-		case w.broken[id]: // fail checks this case
+		case w.broken[id]: // failDisk checks this case
 			continue
 		case refused && (w.gone[id] || w.wiped[id]):
 		default:
-			w.errorf("%s ended with %d: %s", id, why.Code, why)
+			w.errorf("%s exited with %d: %s", id, why.Code, why)
 		}
 		w.kill(id, "")
 	}

@@ -44,7 +44,7 @@ func (w *world) checkLiveness(many int, among []string) (wrong string) {
 	writers.Wait()
 	w.tracef("%d of %v acknowledged a write within %s", did, among, time.Since(began))
 	if !enough(0) {
-		return fmt.Sprintf("%d of %v acknowledged a write within %s, and %d had to", did, among, livenessTimeout, many)
+		return fmt.Sprintf("%d of %v acknowledged a write within %s, want %d", did, among, livenessTimeout, many)
 	}
 	return ""
 }
@@ -89,16 +89,16 @@ func (w *world) isQuorum(ids []string) bool {
 
 // disarmTraps disables all traps and waits for crashes in progress.
 func (w *world) disarmTraps() {
-	w.traceMu.Lock()
+	w.stateMu.Lock()
 	clear(w.traps)
-	w.traceMu.Unlock()
-	w.mustFinish("deeds", w.background.Wait)
+	w.stateMu.Unlock()
+	w.mustFinish("background actions", w.background.Wait)
 }
 
 // mustFinish waits until each request is answered, at the latest when its node has exited.
 func (w *world) mustFinish(what string, wait func()) {
 	if !finishes(wait) {
-		w.errorf("some %s have no end", what)
+		w.errorf("some %s did not finish", what)
 		w.t.FailNow()
 	}
 }
@@ -146,7 +146,7 @@ func (w *world) minority(who, way string) {
 			off, rest = append(off, o), less
 		}
 	}
-	w.tracef("minority %s %s: all is well but for %v", who, way, off)
+	w.tracef("minority %s %s: all repaired except %v", who, way, off)
 	w.net.heal()
 	many := len(rest)
 	for _, o := range off {
@@ -184,7 +184,7 @@ func TestLivenessChecksDetectFaults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		never := make(chan struct{})
 		if finishes(func() { <-never }) || !finishes(func() {}) {
-			t.Error("what has an end is not told from what has none")
+			t.Error("finishes does not distinguish a blocked function from a finished one")
 		}
 		close(never)
 	})

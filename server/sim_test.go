@@ -162,7 +162,7 @@ func (s *sim) dialFrom(from string) func(context.Context, string) (net.Conn, err
 	return func(ctx context.Context, addr string) (net.Conn, error) { return s.net.dial(ctx, from, addr) }
 }
 
-// simTrailing is how many log entries a snapshot leaves after keepLittle.
+// simTrailing is how many log entries a snapshot leaves after keepShortLogs.
 const simTrailing = 128
 
 // keepShortLogs makes snapshots leave few log entries, so that nodes fall behind sooner than with the usual 1,024.

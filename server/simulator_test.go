@@ -208,7 +208,7 @@ type world struct {
 	broken     map[string]bool   // its disk fails
 	traps      map[string]*trap  // nodes that will be killed at a step
 	terms      map[uint64]string // the leader of each term
-	traceMu    sync.Mutex        // guards traps and terms, and told
+	stateMu    sync.Mutex        // guards traps, terms and trace
 	ctx        context.Context   // ends with the clients
 	guests     guests
 }
@@ -241,15 +241,15 @@ func newWorld(t *testing.T, s *scenario) *world {
 
 // errorf records a finding.
 func (w *world) errorf(format string, args ...any) {
-	w.traceMu.Lock()
+	w.stateMu.Lock()
 	w.history.findings = append(w.history.findings, fmt.Sprintf(format, args...))
-	w.traceMu.Unlock()
+	w.stateMu.Unlock()
 	w.t.Errorf(format, args...)
 }
 
 func (w *world) tracef(format string, args ...any) {
-	w.traceMu.Lock()
-	defer w.traceMu.Unlock()
+	w.stateMu.Lock()
+	defer w.stateMu.Unlock()
 	w.trace = append(w.trace, fmt.Sprintf("%s %s", time.Since(time.Unix(946684800, 0)), fmt.Sprintf(format, args...)))
 }
 
@@ -299,12 +299,12 @@ func (w *world) run() {
 
 // repairAll repairs everything.
 func (w *world) repairAll() {
-	w.tracef("all is well again")
+	w.tracef("all faults repaired")
 	w.net.heal()
 	w.repairNodes()
 	well := w.healthy()
 	if wrong := w.checkLiveness(len(well), well); wrong != "" {
-		w.errorf("all is well: %s", wrong)
+		w.errorf("after all repairs: %s", wrong)
 		w.describe()
 	}
 }

@@ -81,16 +81,16 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		g := n.group()
-		s.await("another engine", func() bool { return n.group() != nil && n.group() != g })
+		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != g })
 		s.check()
 		s.mustAdd(old, 50)
 		time.Sleep(10 * time.Second)
 		s.check()
 		if count := s.leader().group().snapshotsSent.count(old); count < 1 || count > 2 {
-			t.Errorf("the replica was sent %d times", count)
+			t.Errorf("got %d snapshots, want 1 or 2", count)
 		}
 		if s.countEventsAbout(events.SnapshotLoop, old) > 0 {
-			t.Error("that is no loop")
+			t.Error("got a snapshot loop event, want none")
 		}
 		s.crash(old) // its files must be intact too
 		s.mustStart(old, nil)
@@ -122,7 +122,7 @@ func TestRaftRestartsWhileWritesWait(t *testing.T) {
 				}
 			})
 		}
-		s.await("another engine", func() bool { return n.group() != nil && n.group() != g })
+		s.await("Raft to restart", func() bool { return n.group() != nil && n.group() != g })
 		s.await("a write", func() bool {
 			_, err := s.add(old, "bob", WriteOptions{})
 			return err == nil
@@ -142,7 +142,7 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 		g := s.leader().group()
 		time.Sleep(time.Minute) // Raft keeps retrying
 		if count := g.snapshotsSent.count(down); count != 0 || s.countEventsAbout(events.SnapshotLoop, down) != 0 {
-			t.Errorf("%d replicas count as sent", count)
+			t.Errorf("got %d sent snapshots, want 0 and no loop event", count)
 		}
 		s.mustStart(down, nil)
 		s.check()
@@ -155,13 +155,13 @@ func TestSnapshotLoopIsReported(t *testing.T) {
 		s, old := withDivergentLog(t)
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		g := s.leader().group()
-		s.await("the loop to be told", func() bool { return s.countEventsAbout(events.SnapshotLoop, old) > 0 })
+		s.await("the loop to be reported", func() bool { return s.countEventsAbout(events.SnapshotLoop, old) > 0 })
 		s.await("the loop to continue", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
 		if n := g.snapshotsSent.loops(); n != 1 {
 			t.Errorf("%d loops", n)
 		}
 		if got := s.countEventsAbout(events.SnapshotLoop, old); got != 1 {
-			t.Errorf("told %d times within %s", got, loopWithin)
+			t.Errorf("got %d loop events within %s, want 1", got, loopWithin)
 		}
 		s.crash(old) // a restart ends the loop
 		s.mustStart(old, nil)
@@ -210,7 +210,7 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 		counter.mu.Unlock()
 		for i, at := range sent[1:] {
 			if gap := at.Sub(sent[i]); (gap >= loopPause) != (i+1 >= loopCount) {
-				t.Errorf("replica %d came %v after the one before", i+2, gap)
+				t.Errorf("snapshot %d came %v after the one before", i+2, gap)
 			}
 		}
 		began := time.Now() // in the middle of a pause
@@ -221,7 +221,7 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 			t.Error(err)
 		}
 		if took := time.Since(began); took >= loopPause {
-			t.Errorf("it took %v to end", took)
+			t.Errorf("it took %v to exit", took)
 		}
 	})
 }
@@ -280,10 +280,10 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 		n := s.node(s.followers()[0])
 		before := n.group().replica.Hash()
 		if !r.sendTo(n, s.leader()) {
-			t.Error("a replica whose end the log still holds was refused: the leader could not continue")
+			t.Error("a snapshot whose end the log still holds was refused: the leader could not continue")
 		}
 		if after := n.group().replica.Hash(); after != before {
-			t.Errorf("it was at %+v and is at %+v", before, after)
+			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
 		add(trailingLogs + 50)
 		if err := n.group().raft.Snapshot().Error(); err != nil {
@@ -291,10 +291,10 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 		}
 		before = n.group().replica.Hash()
 		if r.sendTo(n, s.leader()) {
-			t.Error("a replica from before the log began was taken")
+			t.Error("a snapshot older than the log was accepted")
 		}
 		if after := n.group().replica.Hash(); after != before {
-			t.Errorf("it was at %+v and is at %+v", before, after)
+			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
 		s.check()
 	})
@@ -333,7 +333,7 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	return leader, behind
 }
 
-// hookConn is called before a large write. Only snapshots have large writes here. Raft writes 256 KiB at a time, and TLS makes
+// hookConn calls onLargeWrite before a large write. Only snapshots have large writes here. Raft writes 256 KiB at a time, and TLS makes
 // 16 records of that.
 type hookConn struct {
 	net.Conn
@@ -382,7 +382,7 @@ func TestStopDuringSnapshotInstall(t *testing.T) {
 			t.Error(err)
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("it took %s to end", took)
+			t.Errorf("it took %s to exit", took)
 		}
 		s.net.heal()
 		s.mustStart(behind, nil)

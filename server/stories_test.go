@@ -75,7 +75,7 @@ func args(d *datadriven.TestData) (words []string) {
 	return words
 }
 
-// nodeID returns the node that a word names: one that the story named, or as sim.named.
+// nodeID returns the node that a word names: one that the story named, or as sim.resolve.
 func (st *story) nodeID(word string) string {
 	if id, ok := st.aliases[word]; ok {
 		return id
@@ -180,7 +180,7 @@ func (st *story) do(w []string) string {
 		st.check()
 		return "every acknowledged entry is on every node once"
 	default:
-		st.t.Fatalf("a story says %q, which nobody knows", w[0])
+		st.t.Fatalf("unknown story action %q", w[0])
 	}
 	return ""
 }
@@ -309,7 +309,7 @@ func (st *story) awaitWord(w []string) {
 		})
 	case "ended": // await ended n1
 		id := st.nodeID(w[1])
-		st.await(id+" to end", func() bool {
+		st.await(id+" to exit", func() bool {
 			select {
 			case <-st.node(id).Done():
 				return true
@@ -331,7 +331,7 @@ func breakNext(r *pipeline.Registry, list string) {
 	r.Intercept(func(next func(*pipeline.Request)) func(*pipeline.Request) {
 		return func(c *pipeline.Request) {
 			if c.List == list && armed.CompareAndSwap(true, false) {
-				panic("a story says so")
+				panic("forced by the story")
 			}
 			next(c)
 		}

@@ -59,10 +59,10 @@ func TestRestoreRefusesNewerVersion(t *testing.T) {
 		v.sim.addRoundRobin(1)
 		before := v.node("n1").group().replica.Hash().Set
 		if _, err := v.restore("n1", b, true); kindOf(err) != nodeerr.Version || nodeerr.As(err).Outcome != nodeerr.NotApplied {
-			t.Errorf("it came to %v", err)
+			t.Errorf("unexpected result: %v", err)
 		}
 		if v.node("n1").group().replica.Hash().Set != before {
-			t.Error("it changed something")
+			t.Error("the refused restore changed the data")
 		}
 		for _, id := range []string{"n1", "n2", "n3"} {
 			v.replace(id, 2)

@@ -46,7 +46,7 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !resp.Success {
-			t.Error("the follower refused what it has: the leader would send it again and again")
+			t.Error("the follower refused a snapshot that its log covers: the leader would send it again and again")
 		}
 		if last, err := follower.logs.LastIndex(); err != nil || last != leader.raft.LastIndex() {
 			t.Errorf("the follower's log ends at %d of %d, %v", last, leader.raft.LastIndex(), err)
@@ -76,7 +76,7 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 			t.Fatal(err)
 		}
 		if first, err := old.group().logs.FirstIndex(); err != nil || first != r.CommitIndex()+1 {
-			t.Fatalf("the log begins at %d and not with what is not committed, %v", first, err)
+			t.Fatalf("the log begins at %d, want the first uncommitted entry, %v", first, err)
 		}
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l != old })
 		s.mustAdd(s.leader().id, 1)

@@ -113,7 +113,7 @@ func TestRollingUpgrade(t *testing.T) {
 		v.adds("n1", "n2", "n3")
 		for _, m := range v.leader().Cluster().Members {
 			if m.Reads != v.program[m.ID] {
-				v.t.Errorf("%s reads %d by its members' word, is a program that reads %d", m.ID, m.Reads, v.program[m.ID])
+				v.t.Errorf("%s: got supported version %d, want %d", m.ID, m.Reads, v.program[m.ID])
 			}
 		}
 		for _, id := range []string{"n1", "n2", "n3"} {
@@ -172,7 +172,7 @@ func TestUpgradeJoin(t *testing.T) {
 		if err := v.run("n4", 1); err != nil {
 			v.t.Fatal(err)
 		}
-		v.await("n4 to end", func() bool { return v.node("n4").Err() != nil })
+		v.await("n4 to exit", func() bool { return v.node("n4").Err() != nil })
 		wantExit(v.t, v.node("n4").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and the todod of node n4 reads up to 1: start the node with a newer todod")
 		if err := v.run("n5", 3); err != nil {
 			v.t.Fatal(err)
@@ -188,7 +188,7 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		v.replace("n1", 2)
 		v.replace("n2", 2)
-		v.await("another than n3 to lead", func() bool {
+		v.await("a node other than n3 to lead", func() bool {
 			l := v.leader()
 			if l != nil && l.id == "n3" {
 				_ = l.Transfer(context.Background(), "") // tried until it works
@@ -200,7 +200,7 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 		term := g.leadership.Load()
 		term.changing <- struct{}{} // another change of the cluster keeps the version from being raised
 		v.replace("n3", 2)
-		v.await("n3 to say what it reads", func() bool { return g.sharedVersion() == 2 })
+		v.await("n3 to report its version", func() bool { return g.sharedVersion() == 2 })
 		v.isolate("n3") // silent, not refusing: the leader does not know
 		v.crash("n3")
 		if err := v.run("n3", 1); err != nil {
@@ -212,7 +212,7 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 			return l != nil && l.Cluster().GroupVersion == 2
 		})
 		v.net.heal()
-		v.await("n3 to end", func() bool { return v.node("n3").Err() != nil })
+		v.await("n3 to exit", func() bool { return v.node("n3").Err() != nil })
 		wantExit(v.t, v.node("n3").Err(), nodeerr.ExitFolderRefused, "the cluster is at version 2 and this todod reads up to 1")
 		v.adds("n1", "n2")
 		v.crash("n3")
@@ -259,7 +259,7 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 		v.check()
 		for _, id := range v.running() {
 			if err := v.node(id).Err(); err != nil {
-				v.t.Errorf("%s ended: %v", id, err)
+				v.t.Errorf("%s exited: %v", id, err)
 			}
 		}
 	})

@@ -38,7 +38,7 @@ func TestVoteDependsOnLogOnly(t *testing.T) {
 			index, term := g.lastLog()
 			for _, candidate := range []string{"n1", "n2", "n3", "n9"} {
 				for _, behind := range []uint64{1, 0} {
-					name := fmt.Sprintf("%s judges %s, which is %d behind", id, candidate, behind)
+					name := fmt.Sprintf("%s votes on %s, which is %d behind", id, candidate, behind)
 					next := g.raft.CurrentTerm() + uint64(at) + 1
 					req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
 						ID: []byte(candidate), Addr: []byte(candidate + ":70")}, Term: next, LastLogTerm: term,

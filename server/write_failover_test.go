@@ -30,7 +30,7 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 			})
 		}
 		time.Sleep(10 * time.Millisecond)
-		s.node(ids[1]).group().startElection("a test says so")
+		s.node(ids[1]).group().startElection("forced by the test")
 		all.Wait()
 	})
 }

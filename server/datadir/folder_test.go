@@ -34,7 +34,7 @@ func TestFolderRefusals(t *testing.T) {
 		code int
 		says string
 	}{
-		{"as it should be", state(""), LogFile, 0, ""},
+		{"valid", state(""), LogFile, 0, ""},
 		{"new", "", "", 0, ""},
 		{"identity lost, log there", "", LogFile, nodeerr.ExitFolderRefused, "node.json is missing"},
 		{"identity lost, replica there", "", ReplicaFile, nodeerr.ExitFolderRefused, "node.json is missing"},
@@ -45,7 +45,7 @@ func TestFolderRefusals(t *testing.T) {
 		{"written before format 1", `{"version":1,"id":"n1","folder":"F","group":"G","phase":"member"}`, LogFile, nodeerr.ExitFolderRefused, "has format 0, but this todod reads format 1"},
 		{"in no phase", state(`,"phase":""`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
 		{"in an unknown phase", state(`,"phase":"dreaming"`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
-		{"a member of no group", state(`,"group":""`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
+		{"a member of no cluster", state(`,"group":""`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
 		{"empty, log there", state(`,"phase":"empty"`), LogFile, nodeerr.ExitFolderRefused, "older than"},
 		{"empty, replica there", state(`,"phase":"empty"`), ReplicaFile, nodeerr.ExitFolderRefused, "older than"},
 		{"log lost", state(""), "", nodeerr.ExitFolderRefused, "is missing or empty"},
@@ -116,7 +116,7 @@ func TestFolderName(t *testing.T) {
 	}
 	for _, id := range []string{".x", "a/b", "a b", strings.Repeat("a", 65), "ü"} {
 		if _, err := open(id); err == nil {
-			t.Errorf("the id %q was taken", id)
+			t.Errorf("the id %q was accepted", id)
 		}
 	}
 	file := filepath.Join(t.TempDir(), "file")

@@ -9,7 +9,7 @@ import (
 func TestEventsRing(t *testing.T) {
 	e := New()
 	if got, more := e.Since(0); got != nil || more == nil {
-		t.Fatal("events before there were any", got)
+		t.Fatal("an empty ring returned events", got)
 	}
 	_, more := e.Since(0)
 	for i := range uint64(2*maxEvents + 1) {
@@ -18,7 +18,7 @@ func TestEventsRing(t *testing.T) {
 	select {
 	case <-more:
 	default:
-		t.Error("who waited was not told")
+		t.Error("the waiter was not woken")
 	}
 	kept, _ := e.Since(0)
 	if len(kept) > maxEvents || len(kept) < maxEvents/2 || kept[len(kept)-1].Seq != 2*maxEvents+1 {

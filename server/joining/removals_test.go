@@ -23,6 +23,6 @@ func TestReportsFromRemovedNodesAreIgnored(t *testing.T) {
 	}
 	r.note(peer.Identity{Node: "n5", Folder: "n5"}, []string{"n3"})
 	if !r.Removed(context.Background(), "n3", nothing) || r.Removed(context.Background(), "n3", func(by string) bool { return by == "n5" }) {
-		t.Error("the word of one member does not count, or that of one that is known to be removed does")
+		t.Error("want a member's report to count and a removed node's report to be ignored")
 	}
 }

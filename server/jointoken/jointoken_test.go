@@ -28,7 +28,7 @@ func TestToken(t *testing.T) {
 	}
 	for _, bad := range []string{"", Prefix, text[:len(text)-1], text + "a", "10.0.0.1:5454"} {
 		if _, err := Parse(bad); err == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted", bad)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestProof(t *testing.T) {
 	}
 	if Proves(proof, hash, Member, []byte("this connection")) || Proves(proof, hash, Newcomer, []byte("another one")) ||
 		Proves(proof, Hash("guess"), Newcomer, []byte("this connection")) || Proves(nil, hash, Newcomer, []byte("this connection")) {
-		t.Error("a wrong proof is taken")
+		t.Error("a wrong proof is accepted")
 	}
 }
 

@@ -36,7 +36,7 @@ func TestDeadPath(t *testing.T) {
 	}
 	defer l.Close()
 	for name, c := range map[string]struct{ sends, dies bool }{
-		"sends": {true, true}, "waits": {false, true}, "sends to one that does not read": {true, false},
+		"sends": {true, true}, "waits": {false, true}, "sends to a peer that does not read": {true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			here, err := net.Dial("tcp", l.Addr().String())

@@ -82,8 +82,8 @@ func TestHandshake(t *testing.T) {
 		reason Reason
 	}{
 		{"welcome", named("a"), named("b"), nil, "b", Welcome},
-		{"another group", Identity{Group: "h", Node: "a"}, named("b"), nil, "b", Group},
-		{"no group yet", named("a"), Identity{Node: "b"}, nil, "b", NotYet},
+		{"another cluster", Identity{Group: "h", Node: "a"}, named("b"), nil, "b", Group},
+		{"no cluster yet", named("a"), Identity{Node: "b"}, nil, "b", NotYet},
 		{"the caller has none", Identity{Node: "a"}, named("b"), nil, "b", NotYet},
 		{"another node at the address", named("a"), named("b"), nil, "c", Node},
 		{"another folder", named("a"), named("b"), refuse(Folder, "known with another folder"), "b", Folder},
@@ -108,12 +108,12 @@ func TestHandshake(t *testing.T) {
 			}
 			if c.caller.Group != c.called.Group { // a non-member's refusal is ignored
 				if len(refusals) > 0 {
-					t.Errorf("told of %+v", <-refusals)
+					t.Errorf("unexpected refusal %+v", <-refusals)
 				}
 				return
 			}
 			if r := <-refusals; r.Reason != c.reason || r.By != b.cfg.Self() {
-				t.Errorf("told of %+v", r)
+				t.Errorf("unexpected refusal %+v", r)
 			}
 		})
 	}
@@ -140,8 +140,8 @@ func TestHandshakeAnswers(t *testing.T) {
 	}{
 		"another node":    {other.encode(), Node},
 		"another key":     {impostor.encode(), Stranger},
-		"a lie":           {removed.encode(), Stranger},
-		"another group":   {stranger.encode(), Group},
+		"forged removal":  {removed.encode(), Stranger},
+		"another cluster": {stranger.encode(), Group},
 		"another version": {newer, Version},
 		"garbage":         {[]byte("HTTP/1.1 400 Bad Request\r\n\r\n"), 0},
 		"nothing":         {nil, 0},

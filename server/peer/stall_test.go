@@ -93,7 +93,7 @@ func TestStalledStreamIsClosed(t *testing.T) {
 			t.Errorf("%v, sent %v", err, Sent(err))
 		}
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("given up after %s", took)
+			t.Errorf("closed after %s", took)
 		}
 	})
 }
@@ -111,7 +111,7 @@ func TestShortDeadlineKeepsStreamOpen(t *testing.T) {
 			cancel()
 		}
 		if !c.conn.alive() {
-			t.Error("the stream was given up")
+			t.Error("the stream was closed")
 		}
 	})
 }
@@ -137,13 +137,13 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 		}
 		began := time.Now()
 		if n, err := d.Write([]byte{1}); err == nil {
-			t.Errorf("%d bytes are taken", n)
+			t.Errorf("wrote %d bytes, want a timeout", n)
 		}
 		if took := time.Since(began); took != streamTimeout {
-			t.Errorf("given up after %s", took)
+			t.Errorf("closed after %s", took)
 		}
 		if _, err := far.Read(make([]byte, 1)); err == nil {
-			t.Error("the stream lives")
+			t.Error("the stream is still open")
 		}
 	})
 }

@@ -75,7 +75,7 @@ func (b *testProposer) put(id string, size int, set func(*Request)) *Request {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		if _, twice := b.results[id]; twice {
-			panic(id + " was told twice")
+			panic(id + " was answered twice")
 		}
 		b.results[id] = err
 		b.done.Done()
@@ -99,7 +99,7 @@ func TestProposerBatches(t *testing.T) {
 		}
 		synctest.Wait()
 		if len(b.log.entries) != maxProposals {
-			t.Fatalf("%d entries under way", len(b.log.entries))
+			t.Fatalf("%d entries in flight", len(b.log.entries))
 		}
 		b.log.outcomes <- nil
 		synctest.Wait()
@@ -117,7 +117,7 @@ func TestProposerBatches(t *testing.T) {
 		}
 		synctest.Wait()
 		if len(b.results) != 100+maxProposals {
-			t.Errorf("%d were told", len(b.results))
+			t.Errorf("only %d commands were answered", len(b.results))
 		}
 	})
 }
@@ -144,7 +144,7 @@ func TestProposerByteCap(t *testing.T) {
 			}
 		}
 		if got := fmt.Sprint(commands[maxProposals:]); got != "[2 2 2 1]" {
-			t.Errorf("commands an entry: %s", got)
+			t.Errorf("commands per entry: got %s, want [2 2 2 1]", got)
 		}
 	})
 }

@@ -42,7 +42,7 @@ func (d *testRegistry) take(c *Request) {
 	defer d.mu.Unlock()
 	if d.panics[c.Cmd.Key] > 0 {
 		d.panics[c.Cmd.Key]--
-		panic("a test says so")
+		panic("forced by the test")
 	}
 	d.passed = append(d.passed, c.Cmd.Key)
 }
@@ -94,22 +94,22 @@ func TestProcessLifetime(t *testing.T) {
 		}
 		synctest.Wait()
 		if p := d.Processes(); len(p) != 1 || p[0].Handled != 3 || p[0].Waiting != 0 || !slices.Equal(d.passed, []string{"0", "1", "2"}) {
-			t.Fatalf("%+v, handed %v", p, d.passed)
+			t.Fatalf("%+v, passed %v", p, d.passed)
 		}
 		time.Sleep(50 * time.Second)
 		_ = d.put("bob", "4") // resets the idle timeout of one minute
 		time.Sleep(59 * time.Second)
 		synctest.Wait()
 		if !d.Alive("bob") {
-			t.Error("gone before its time")
+			t.Error("the process expired early")
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
 		if d.Alive("bob") {
-			t.Error("still there after its time")
+			t.Error("the process did not expire")
 		}
 		if err := d.put("bob", "5"); err != nil || !d.Alive("bob") {
-			t.Errorf("begun anew: %v", err)
+			t.Errorf("restarting the process: %v", err)
 		}
 	})
 }
@@ -158,7 +158,7 @@ func TestMailboxFull(t *testing.T) {
 		close(d.hold)
 		synctest.Wait()
 		if len(d.passed) != MaxMailbox+2 {
-			t.Errorf("%d were handed on", len(d.passed))
+			t.Errorf("%d commands were passed on", len(d.passed))
 		}
 	})
 }
@@ -176,7 +176,7 @@ func TestProcessPanics(t *testing.T) {
 				synctest.Wait()
 				got := slices.DeleteFunc(slices.Clone(d.passed), func(id string) bool { return id == "a" })
 				if !slices.Equal(got, want) || len(d.passed) != len(want)+1 || len(d.failed) != times-1 {
-					t.Errorf("handed %v, failed %v", d.passed, d.failed)
+					t.Errorf("passed %v, failed %v", d.passed, d.failed)
 				}
 				if times == 2 && (kindOf(d.failed[0]) != nodeerr.Internal || nodeerr.As(d.failed[0]).Outcome != nodeerr.NotApplied) {
 					t.Errorf("refused with %v", d.failed[0])
@@ -208,7 +208,7 @@ func TestRegistryClose(t *testing.T) {
 		close(d.hold)
 		<-closed
 		if len(d.passed)+len(d.failed) != 11 {
-			t.Errorf("handed %v, failed %v", d.passed, d.failed)
+			t.Errorf("passed %v, failed %v", d.passed, d.failed)
 		}
 		for _, err := range d.failed {
 			if kindOf(err) != nodeerr.NoLeader || nodeerr.As(err).Outcome != nodeerr.NotApplied {

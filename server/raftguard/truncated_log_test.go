@@ -46,9 +46,9 @@ func TestFitEntries(t *testing.T) {
 	}{
 		{"a heartbeat", 0, 0, 0, 0, 7, 0, 0},
 		{"entries that follow", at, at + 3, at + 9, at, 7, at + 1, at + 3},
-		{"what the log can be compared with", first - 1, at + 1, at, first - 1, 7, first, at},
-		{"some were cut off", first - 2, at + 2, at + 9, at, term, at + 1, at + 2},
-		{"all were cut off", 0, first - 1, at + 9, at, term, 0, at},
+		{"entries from the start of the log", first - 1, at + 1, at, first - 1, 7, first, at},
+		{"some were truncated", first - 2, at + 2, at + 9, at, term, at + 1, at + 2},
+		{"all were truncated", 0, first - 1, at + 9, at, term, 0, at},
 	} {
 		got := trans.fitEntries(&raft.AppendEntriesRequest{PrevLogEntry: c.prev, PrevLogTerm: 7, Entries: entries(c.prev+1, c.to), LeaderCommitIndex: c.committed})
 		var left uint64

@@ -83,7 +83,7 @@ func TestFlippedBitInHardState(t *testing.T) {
 	for _, meta := range []int{0, 4096} {
 		before := refused
 		if flip(meta+16+48, 1); refused == before { // the transaction ID
-			t.Error("a damaged meta page was taken for a transaction that never was")
+			t.Error("a damaged meta page was mistaken for an unfinished transaction")
 		}
 	}
 	before := refused

@@ -13,7 +13,7 @@ import (
 // openLog opens the log in dir, or creates it. The test fails if the log reports a disk error.
 func openLog(t *testing.T, dir string) *Log {
 	t.Helper()
-	l, err := Open(dir, Options{NoSync: true, Fatal: func(err error) { t.Errorf("the log ended its node: %v", err) }})
+	l, err := Open(dir, Options{NoSync: true, Fatal: func(err error) { t.Errorf("fatal log error: %v", err) }})
 	if err == nil {
 		err = l.Claim("F", "G", true)
 	}

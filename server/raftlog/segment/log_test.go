@@ -195,7 +195,7 @@ func TestPowerCutDuringWrite(t *testing.T) {
 		_ = l.Close()
 		l = open(t, dir, Options{Size: 1 << 16})
 		if again := content(t, l); !equal(again, append(got, more...)) {
-			t.Fatal("what was written after the crash is not there")
+			t.Fatal("entries written after the crash are missing")
 		}
 		_ = l.Close()
 	}
@@ -226,7 +226,7 @@ func TestFlippedBit(t *testing.T) {
 				t.Fatalf("the flipped bit at %d of %d was not found", at, used)
 			case err == nil:
 				if got := content(t, l); len(got) < 12 {
-					t.Fatalf("the flipped bit at %d took earlier writes along: %d entries are left", at, len(got))
+					t.Fatalf("the flipped bit at %d lost earlier writes: %d entries are left", at, len(got))
 				}
 				_ = l.Close()
 				write(t, path, bad)
@@ -354,7 +354,7 @@ func TestStoreLogsWithoutRoom(t *testing.T) {
 		t.Errorf("%d entries after a refused write, want %d", len(got), next-1)
 	}
 	if err := l.StoreLogs(entries(next+5, 1, 1)); err == nil {
-		t.Error("an entry was taken that does not follow")
+		t.Error("an entry after a gap was accepted")
 	}
 }
 

@@ -184,7 +184,7 @@ func TestEncrypt(t *testing.T) {
 	}
 	for _, bad := range [][2]string{{"", ""}, {"BCVx", "BTBZMqHH6r4Tts7J_aSIgg"}, {strings.Fields(secret)[0], "AA"}} {
 		if _, ok := PushSecret(bad[0], bad[1]); ok {
-			t.Errorf("%q are keys", bad)
+			t.Errorf("invalid keys %q were accepted", bad)
 		}
 	}
 }
