@@ -79,9 +79,10 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 		return retryPause
 	}
 	pause, starts := clockCheck, []delivery(nil)
+	// Lock before opening the view. An attempt that finished in between would still be in the view, but no longer busy.
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	err = p.Replica.Read(func(v *fsm.View) {
-		p.mu.Lock()
-		defer p.mu.Unlock()
 		v.Outbox(func(m *fsm.Message) bool {
 			if left := time.UnixMilli(m.Next).Sub(now); left > 0 {
 				pause = min(pause, left)

@@ -1,9 +1,11 @@
 package reminders
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -153,6 +155,31 @@ func TestDeliveriesAreLimited(t *testing.T) {
 		time.Sleep(8*time.Hour + 2*time.Minute)
 		if n := len(c.attempts()); n != maxSends {
 			t.Errorf("%d messages are being sent, want %d", n, maxSends)
+		}
+	})
+}
+
+// A delivery that finishes while the outbox is being read is not started again.
+func TestDeliveredMessageIsNotResent(t *testing.T) {
+	const messages = 500
+	inCluster(t, func(c *cluster) {
+		var sent atomic.Int64
+		p := newDispatcher(Leader{Replica: c.replica,
+			Now:  func() (time.Time, error) { return c.now(), nil },
+			Send: func(context.Context, *fsm.Target, *fsm.Message) error { sent.Add(1); return nil },
+			Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
+				reply(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil)
+			},
+		})
+		for i := range messages {
+			c.target("t1", fmt.Sprint("https://example.org/", i)) // queues a first message
+			for state, _ := c.replica.Reminders(); state.Outbox > 0; state, _ = c.replica.Reminders() {
+				p.deliver(context.Background())
+			}
+			p.done.Wait()
+		}
+		if got := sent.Load(); got != messages {
+			t.Errorf("got %d deliveries, want %d", got, messages)
 		}
 	})
 }
