@@ -221,12 +221,17 @@ func (b *builder) renamePerson(cluster rows, id string) (was string, err error) 
 	return was, b.putPerson(&p)
 }
 
+// addAudit appends records to the audit log, and deletes the oldest beyond the limit.
 func (b *builder) addAudit(cluster rows, log []AuditRecord) error {
 	seq := cluster.lastAudit()
 	var err error
 	for i := range log {
+		seq++
 		log[i].Time = b.m.Time
-		err = errors.Join(err, b.Insert(numKey(tabAudit, seq+1+uint64(i)), appendAudit(boltstore.NewRow(96), &log[i])))
+		err = errors.Join(err, b.Insert(numKey(tabAudit, seq), appendAudit(boltstore.NewRow(96), &log[i])))
+		if err == nil && seq > maxAudit {
+			err = b.Delete(numKey(tabAudit, seq-maxAudit))
+		}
 	}
 	return err
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"testing"
 
 	"todod/fsm/todo"
@@ -160,4 +161,25 @@ func TestRestoreRenamesPeople(t *testing.T) {
 		t.Errorf("the audit ends with %+v", log)
 	}
 	n.sound()
+}
+
+// The records that a restore adds to a full audit log replace the oldest ones.
+func TestRestoreKeepsAuditLogBounded(t *testing.T) {
+	n := newNode(t)
+	namesake := addPerson("ann", Admin) // makes the restore add a second record, for the rename
+	namesake.ID = idOf("zoe")
+	n.account("", namesake)
+	note := Note{AuditBackup, ""}.Command(Root)
+	n.do(slices.Repeat([]*Command{&note}, maxAudit)...)
+	if code := n.restore(Root, household(t).backup()); code != todo.OK {
+		t.Fatalf("restore: got code %d, want OK", code)
+	}
+	n.do(&note)
+	n.sound()
+	v := n.view()
+	defer v.Close()
+	log, _ := v.Audit(0, 2*maxAudit)
+	if newest, oldest := log[0].Seq, log[len(log)-1].Seq; len(log) != maxAudit || newest-oldest != maxAudit-1 {
+		t.Errorf("got %d audit records from %d to %d, want the newest %d", len(log), oldest, newest, maxAudit)
+	}
 }
