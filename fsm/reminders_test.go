@@ -380,3 +380,27 @@ func TestRemindersOfPeople(t *testing.T) {
 		t.Errorf("joe sends it again: %d", code)
 	}
 }
+
+// ReminderState.Clocks is local to a node. Replicas agree even if a snapshot install has reset it on one of them.
+func TestRemindAtSurvivesSnapshotInstall(t *testing.T) {
+	leader, follower := newNode(t), newNode(t)
+	leader.account("", Preference{RemindAt, "07:00"})
+	leader.sound()
+	if err := send(leader, follower); err != nil {
+		t.Fatal(err)
+	}
+	follower.log = slices.Clone(leader.log)
+	for _, n := range []*node{leader, follower} {
+		v := n.view()
+		if got := v.RemindAt("bob"); got != "07:00" {
+			t.Errorf("RemindAt: got %q, want 07:00", got)
+		}
+		v.Close()
+		before, _ := n.r.Reminders()
+		n.account("", Preference{RemindAt, "08:00"})
+		if after, _ := n.r.Reminders(); after.Clocks == before.Clocks {
+			t.Error("setting RemindAt did not change Clocks")
+		}
+	}
+	sameState(t, leader, follower)
+}
