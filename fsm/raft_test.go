@@ -105,7 +105,8 @@ func TestCatchUpUnderRaft(t *testing.T) {
 		t.Fatalf("the log begins at %d: it was not cut", first)
 	}
 	two.start(t)
-	wait(t, one.raft.AddVoter("two", two.trans.LocalAddr(), 0, 5*time.Second))
+	// As a voter, a node that restarts slowly would cost the leader its quorum.
+	wait(t, one.raft.AddNonvoter("two", two.trans.LocalAddr(), 0, 5*time.Second))
 	last := one.propose(t, addCommand("bob", "last"))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
