@@ -129,9 +129,9 @@ func (r *Replica) applyNumbered(c *Command) (Result, error) {
 		return Result{}, err
 	}
 	row := AppendResult(boltstore.NewRow(64+len(c.Payload)), &res)
-	r.meta.link(c.Payload, row[1:])
+	r.meta.extendChain(c.Payload, row[1:])
 	if ses != nil && r.sessions[c.Session] == ses { // unless the command closed it
-		r.keep(ses, c, row)
+		r.recordResult(ses, c, row)
 	}
 	return res, nil
 }
@@ -157,7 +157,7 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	if c.Type == TypeTodo {
 		return r.applyKeyed(c, by)
 	}
-	if !c.Type.open() && (by.cred.Token && c.Type != TypeNote || !by.isAdmin()) {
+	if !c.Type.allowsNonAdmins() && (by.cred.Token && c.Type != TypeNote || !by.isAdmin()) {
 		return r.result(Forbidden), nil
 	}
 	in := &reader{b: c.Payload}

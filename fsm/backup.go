@@ -167,12 +167,12 @@ func (w *backupWriter) rows(in rows, m *meta) (err error) {
 		w.key(key[1:], at, in.Get(key))
 		return w.err == nil
 	})
-	w.counted("idempotency keys", w.about.Keys, m.Keys)
+	w.checkCount("idempotency keys", w.about.Keys, m.Keys)
 	return nil
 }
 
-// counted panics if a table's row count differs from its stored counter.
-func (w *backupWriter) counted(what string, has, want uint64) {
+// checkCount panics if a table's row count differs from its stored counter.
+func (w *backupWriter) checkCount(what string, has, want uint64) {
 	if w.err == nil && has != want {
 		boltstore.PanicCorrupt(fmt.Errorf("there are %d %s, not %d as counted", has, what, want))
 	}
@@ -211,7 +211,7 @@ func (w *backupWriter) list(in rows, l todo.List) {
 		w.record(recEntry, payload)
 		return w.err == nil
 	})
-	w.counted("entries in a list", entries, l.Entries)
+	w.checkCount("entries in a list", entries, l.Entries)
 	w.about.count(&l, entries)
 	w.trash(in, l.Num)
 	w.traces(in, l.Num)
@@ -231,7 +231,7 @@ func (w *backupWriter) trash(in rows, num uint64) {
 		w.record(recTrash, payload)
 		return w.err == nil
 	})
-	w.counted("entries in the trash of a list", w.about.Trash-before, in.trashCount(num))
+	w.checkCount("entries in the trash of a list", w.about.Trash-before, in.trashCount(num))
 }
 
 // traces writes the histories of a list's entries, except those waiting to be swept.

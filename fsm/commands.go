@@ -38,8 +38,8 @@ const (
 	TypePreference Type = 24 // sets a person's preference
 )
 
-// open reports whether non-admins may send commands of this type. Their apply functions check the rights.
-func (t Type) open() bool {
+// allowsNonAdmins reports whether non-admins may send commands of this type. Their apply functions check the rights.
+func (t Type) allowsNonAdmins() bool {
 	return t == TypeTodo || t >= TypePerson && t <= TypeSeen || t >= TypeDelivery && t <= TypePreference
 }
 

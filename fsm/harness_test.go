@@ -53,7 +53,7 @@ func (n *node) open() {
 	if err != nil {
 		n.tb.Fatal(err)
 	}
-	r.end() // the test triggers all flushes
+	r.stopFlushLoop() // the test triggers all flushes
 	if n.r = r; n.limit != nil {
 		r.limits = *n.limit
 	}

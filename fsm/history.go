@@ -109,8 +109,8 @@ func (r *Replica) dropTrace(key string) {
 	r.store.Delete(numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:])))
 }
 
-// forget schedules the history of a permanently deleted entry for sweeping.
-func (r *Replica) forget(num, id uint64) {
+// discardHistory schedules the history of a permanently deleted entry for sweeping.
+func (r *Replica) discardHistory(num, id uint64) {
 	if r.rows().newestTrace(num, id) == "" {
 		return
 	}

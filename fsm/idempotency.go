@@ -28,7 +28,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	}
 	print := ""
 	if c.Key != "" {
-		print = fingerprint(asked(c.Payload, &cmd)) // before authorize, which changes the names
+		print = fingerprint(requestPayload(c.Payload, &cmd)) // before authorize, which changes the names
 	}
 	if code, at := by.authorize(&cmd); code != todo.OK {
 		res := r.result(code)
@@ -56,8 +56,8 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	return res, nil
 }
 
-// asked returns the payload of the command as the client requested it.
-func asked(payload []byte, cmd *todo.Command) []byte {
+// requestPayload returns the payload of the command as the client requested it.
+func requestPayload(payload []byte, cmd *todo.Command) []byte {
 	if was, less := cmd.Asked(); less {
 		return EncodeTodo(&was)
 	}

@@ -82,8 +82,8 @@ func (m *meta) Decode(payload []byte) error {
 	return in.end()
 }
 
-// link extends the hash chain with a command and its result.
-func (m *meta) link(payload, result []byte) {
+// extendChain extends the hash chain with a command and its result.
+func (m *meta) extendChain(payload, result []byte) {
 	var head [24]byte
 	binary.BigEndian.PutUint64(head[0:], m.Chain)
 	binary.BigEndian.PutUint64(head[8:], m.Rev)

@@ -59,8 +59,8 @@ func messageID(target string, first []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// send queues messages about a list's alarms for everybody who can read the list and has not muted it.
-func (r *Replica) send(list *todo.List, rang []todo.Item) {
+// queueMessages queues messages about a list's alarms for everybody who can read the list and has not muted it.
+func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 	var reminders []Reminder
 	for i := range rang {
 		it := &rang[i]
@@ -68,7 +68,7 @@ func (r *Replica) send(list *todo.List, rang []todo.Item) {
 			continue
 		}
 		e, m := &it.Entry, it.Entry.More.Get()
-		reminders = append(reminders, Reminder{ID: e.ID, Title: cut(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
+		reminders = append(reminders, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
 	}
 	if len(reminders) == 0 {
 		return
@@ -102,8 +102,8 @@ func (r *Replica) readers(list *todo.List) (people []actor) {
 	return people
 }
 
-// cut truncates a title to maxReminderTitle bytes and adds an ellipsis.
-func cut(title string) string {
+// truncateTitle truncates a title to maxReminderTitle bytes and adds an ellipsis.
+func truncateTitle(title string) string {
 	if len(title) <= maxReminderTitle {
 		return title
 	}

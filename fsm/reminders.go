@@ -70,7 +70,7 @@ func (r *Replica) applyFire(f Fire) Result {
 	if len(rang) > 0 {
 		m.Rev++
 		r.storeChange(m.Rev, rang)
-		r.send(&list, rang)
+		r.queueMessages(&list, rang)
 	}
 	res := r.result(todo.OK)
 	res.Value = uint64(len(rang))

@@ -99,7 +99,7 @@ func Open(cfg Config) (*Replica, error) {
 		return nil, err
 	}
 	r.store, err = boltstore.Open(boltstore.Options{Path: path, NoSync: cfg.NoSync, Meta: &r.meta,
-		Loaded: r.loaded, BeforeFlush: r.storeResults, OnFail: r.fatal, Step: cfg.Step})
+		Loaded: r.onLoad, BeforeFlush: r.storeResults, OnFail: r.fatal, Step: cfg.Step})
 	if err != nil {
 		return nil, err
 	}
@@ -112,17 +112,17 @@ func Open(cfg Config) (*Replica, error) {
 
 // Close flushes and closes the file.
 func (r *Replica) Close() error {
-	r.end()
+	r.stopFlushLoop()
 	return errors.Join(r.store.Flush(nil), r.store.Close())
 }
 
 // Abandon closes the file without a flush, as if the process had died.
 func (r *Replica) Abandon() error {
-	r.end()
+	r.stopFlushLoop()
 	return r.store.Close()
 }
 
-func (r *Replica) end() {
+func (r *Replica) stopFlushLoop() {
 	r.once.Do(func() { close(r.stop) })
 	r.done.Wait()
 }

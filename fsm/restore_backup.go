@@ -124,7 +124,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 	if err := b.adopt(rows{in}); err != nil {
 		return m, err
 	}
-	s.place(&b.m, state.(*meta))
+	s.setMeta(&b.m, state.(*meta))
 	if err := b.adoptAccounts(rows{in}, state.(*meta), s.who); err != nil {
 		return m, err
 	}
@@ -176,9 +176,9 @@ func (b *builder) adoptList(was todo.List) error {
 	return b.Put(listKey(&l), appendList(boltstore.NewRow(32), &l))
 }
 
-// place sets the metadata of the restored replica. Its applied index is that of the restoring log entry, and its rev is
+// setMeta sets the metadata of the restored replica. Its applied index is that of the restoring log entry, and its rev is
 // above both the cluster's and the backup's. It has no open sessions and no change rows.
-func (s *backupRestore) place(m, cluster *meta) {
+func (s *backupRestore) setMeta(m, cluster *meta) {
 	m.Group, m.ConfIndex, m.Conf = cluster.Group, cluster.ConfIndex, cluster.Conf
 	m.Index, m.Term = s.log.Index, s.log.Term
 	m.Rev = max(m.Rev, cluster.Rev) + 1
@@ -190,5 +190,5 @@ func (s *backupRestore) place(m, cluster *meta) {
 	m.FirstChange = m.Rev + 1
 	m.Chain = cluster.Chain
 	res := s.result(*m)
-	m.link(s.payload, AppendResult(nil, &res))
+	m.extendChain(s.payload, AppendResult(nil, &res))
 }

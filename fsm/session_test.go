@@ -124,7 +124,7 @@ func TestSessionReopens(t *testing.T) {
 // The results of closed numbers leave no rows, which would slow down later commands.
 func TestClosedResultsLeaveNothing(t *testing.T) {
 	l := newLoad(t, 10, false)
-	l.r.end() // disables background flushes
+	l.r.stopFlushLoop() // disables background flushes
 	for _, log := range l.entries(5000, 100) {
 		l.r.Apply(log)
 	}

@@ -27,8 +27,8 @@ type sessionResult struct {
 	stored bool // the row is in the file, or being flushed
 }
 
-// loaded resets the caches and loads the sessions whenever the store opens a file.
-func (r *Replica) loaded(in boltstore.Rows) {
+// onLoad resets the caches and loads the sessions whenever the store opens a file.
+func (r *Replica) onLoad(in boltstore.Rows) {
 	r.marks.clear()
 	r.oldest, r.oldestChange, r.firstTrace = oldestKey{}, oldestChange{}, 0
 	r.credentials = map[string]Credential{}
@@ -79,8 +79,8 @@ func (ses *session) replay(number uint64) (res Result, ok bool) {
 	return res, true
 }
 
-// keep records a command's result in its session and drops the results of closed numbers.
-func (r *Replica) keep(ses *session, c *Command, row []byte) {
+// recordResult records a command's result in its session and drops the results of closed numbers.
+func (r *Replica) recordResult(ses *session, c *Command, row []byte) {
 	key := numKey(tabResult, ses.num, c.Number)
 	row = boltstore.Seal(key, row)
 	res := &sessionResult{row: row, hash: boltstore.Hash(key, row)}

@@ -30,7 +30,7 @@ func (r *Replica) storeTrash() {
 		}
 		switch {
 		case t.Purged:
-			r.forget(t.Num, id)
+			r.discardHistory(t.Num, id)
 		case !t.Gone:
 			r.addTrash(t.Num, &t.Now)
 		}
@@ -95,7 +95,7 @@ func (r *Replica) purgeTrash(num, id uint64) {
 		boltstore.PanicCorrupt(errors.New("the trash by age names a missing entry"))
 	}
 	r.dropTrash(num, &t)
-	r.forget(num, id)
+	r.discardHistory(num, id)
 }
 
 // applyPurge deletes trash and history that is too old by the time in the log: the oldest first, and a limited number of rows.

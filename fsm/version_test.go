@@ -21,7 +21,7 @@ func newReads(t *testing.T, reads uint64) *node {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.end()
+	r.stopFlushLoop()
 	n.r = r
 	t.Cleanup(func() { n.r.Abandon() })
 	return n

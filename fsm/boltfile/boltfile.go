@@ -252,7 +252,7 @@ func (w *walker) branch(b []byte, depth int, bucket *string, first, below []byte
 		}
 		var err error
 		if id := u64(b, headSize+i*elemSize+8); isLeaf && w.visits != nil && id < w.pages {
-			err = w.later(id, bucket, key, next) // all pages at a depth are of one kind
+			err = w.queueLeaf(id, bucket, key, next) // all pages at a depth are of one kind
 		} else {
 			isLeaf, err = w.page(id, depth+1, bucket, key, next)
 		}

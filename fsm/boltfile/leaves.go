@@ -37,8 +37,8 @@ func (c *chunk) pages(id uint64, size, pageSize int64) []byte {
 	return c.data[from : from+size : from+size]
 }
 
-// later queues a leaf for readLeaves. It retains the key slices.
-func (w *walker) later(id uint64, bucket *string, first, below []byte) error {
+// queueLeaf queues a leaf for readLeaves. It retains the key slices.
+func (w *walker) queueLeaf(id uint64, bucket *string, first, below []byte) error {
 	w.leaves = append(w.leaves, leaf{id, bucket, first, below})
 	if len(w.leaves) < maxLeaves {
 		return nil

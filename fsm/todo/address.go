@@ -47,7 +47,7 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 	if address != "" && tx.hasAddress(address) {
 		return Item{}, AddressTaken
 	}
-	tx.begin(&list)
+	tx.createIfMissing(&list)
 	more := op.ListFields.set(ListMore{Address: list.More.Get().Address})
 	if address == op.List {
 		more.Address = ""

@@ -214,9 +214,9 @@ func resolve(op Op, items []Item) Op {
 func (c *Command) checkRefs(i int) error {
 	op := &c.Ops[i]
 	switch {
-	case op.IDOf != 0 && !c.makes(op.IDOf, i, op.List):
+	case op.IDOf != 0 && !c.createsEntry(op.IDOf, i, op.List):
 		return invalid("id_of", "must name a command before this one that makes an entry of the same list")
-	case op.ParentOf != 0 && !c.makes(op.ParentOf, i, op.List):
+	case op.ParentOf != 0 && !c.createsEntry(op.ParentOf, i, op.List):
 		return invalid("parent_of", "must name a command before this one that makes an entry of the same list")
 	case op.IDOf != 0 && op.ID != 0:
 		return invalid("id_of", "must not be given with an id")
@@ -226,8 +226,8 @@ func (c *Command) checkRefs(i int) error {
 	return nil
 }
 
-// makes reports whether ref names an operation before i that creates an entry of the list.
-func (c *Command) makes(ref uint64, i int, list string) bool {
+// createsEntry reports whether ref names an operation before i that creates an entry of the list.
+func (c *Command) createsEntry(ref uint64, i int, list string) bool {
 	if ref > uint64(i) {
 		return false
 	}

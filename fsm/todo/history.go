@@ -77,8 +77,8 @@ func (t *Trace) stillIn(e *Entry) bool {
 		to.differs(now)&set == 0 && (t.From.More.Get().Place == to.Place || now.Place == to.Place)
 }
 
-// undone returns e with the old values of the fields that changed.
-func (t *Trace) undone(e Entry) Entry {
+// revert returns e with the old values of the fields that changed.
+func (t *Trace) revert(e Entry) Entry {
 	set := t.Changed()
 	if set&FieldTitle != 0 {
 		e.Title = t.From.Title

@@ -153,8 +153,8 @@ func (f *ListFields) set(m ListMore) ListMore {
 	return m
 }
 
-// begin gives a list its number, its mark and its address if it does not exist yet.
-func (tx *Txn) begin(list *List) {
+// createIfMissing gives a list its number, its mark and its address if it does not exist yet.
+func (tx *Txn) createIfMissing(list *List) {
 	if list.Num != 0 {
 		return
 	}

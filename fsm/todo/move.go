@@ -14,7 +14,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 	if to.Entries+uint64(len(found))+1 > MaxEntries {
 		return is, ListFull
 	}
-	tx.begin(&to)
+	tx.createIfMissing(&to)
 	ids := map[uint64]uint64{} // from old to new. The parent of the entry itself is not among them
 	for i, e := range append([]Entry{old}, found...) {
 		to.LastID++

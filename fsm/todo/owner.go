@@ -120,7 +120,7 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 	if list.Num != 0 && tx.view.Shared(list.Num, op.To) == op.May {
 		return is, OK
 	}
-	tx.begin(&list)
+	tx.createIfMissing(&list)
 	list.Rev = rev
 	tx.setList(list)
 	tx.Sharing = &Sharing{list.Num, op.To, op.May}

@@ -26,7 +26,7 @@ func (e Entry) nextOccurrence(next *Next) Entry {
 
 // shifted returns a to-do with its dates moved by some days, and its absolute reminders by some seconds.
 func (e Entry) shifted(days int, seconds int64) Entry {
-	e.Date = later(e.Date, days)
+	e.Date = addDays(e.Date, days)
 	if e.More == nil {
 		return e
 	}
@@ -34,7 +34,7 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 	for _, f := range Plain() {
 		if f.Day {
 			value := f.Of(&m).(*string)
-			*value = later(*value, days)
+			*value = addDays(*value, days)
 		}
 	}
 	m.Remind = slices.Clone(m.Remind)
@@ -49,9 +49,9 @@ func (e Entry) shifted(days int, seconds int64) Entry {
 	return e
 }
 
-// later adds days to a date. It returns the date unchanged if it is invalid or if the result would be after the year
+// addDays adds days to a date. It returns the date unchanged if it is invalid or if the result would be after the year
 // 9999.
-func later(date string, days int) string {
+func addDays(date string, days int) string {
 	t, err := time.Parse(time.DateOnly, date)
 	if t = t.AddDate(0, 0, days); err != nil || t.Year() > 9999 {
 		return date

@@ -113,9 +113,9 @@ func (tx *Txn) children(num, parent uint64, most int) (ids []uint64) {
 	return ids[:min(len(ids), most)]
 }
 
-// link resolves an entry's pending parent UID (More.Above) to an ID, if the parent is in the list. It returns the
+// resolveParent resolves an entry's pending parent UID (More.Above) to an ID, if the parent is in the list. It returns the
 // resolved UID, or "" if it changed nothing.
-func (tx *Txn) link(list *List, e *Entry) string {
+func (tx *Txn) resolveParent(list *List, e *Entry) string {
 	above := e.More.Get().Above
 	if above == "" {
 		return ""
@@ -130,9 +130,9 @@ func (tx *Txn) link(list *List, e *Entry) string {
 	return above
 }
 
-// checkLinked is checkEntry for an entry after link. If the parent is not allowed, the entry goes to the top level and
-// keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
-func (tx *Txn) checkLinked(list *List, e, old *Entry, above string) Code {
+// checkResolvedParent is checkEntry for an entry after resolveParent. If the parent is not allowed, the entry goes to the
+// top level and keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
+func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, above string) Code {
 	code := tx.checkEntry(list, e, old)
 	if above == "" || code != Cycle && code != TooDeep && code != Crowded && code != TooMany {
 		return code
@@ -152,7 +152,7 @@ func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
 			continue
 		}
 		e := old
-		if above := tx.link(list, &e); above == "" || tx.checkEntry(list, &e, &old) != OK {
+		if above := tx.resolveParent(list, &e); above == "" || tx.checkEntry(list, &e, &old) != OK {
 			continue
 		}
 		e.Rev, e.Updated = rev, now

@@ -92,8 +92,8 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	list.Rev = rev
 	for _, id := range append([]uint64{op.ID}, with...) {
 		t, _ := tx.trashed(list.Num, id)
-		item := Item{Kind: Untrash, List: op.List, Entry: back(&t, now, rev), Changed: true}
-		if item, code = tx.settle(&list, item); code != OK {
+		item := Item{Kind: Untrash, List: op.List, Entry: restoredEntry(&t, now, rev), Changed: true}
+		if item, code = tx.checkRestored(&list, item); code != OK {
 			return item, code
 		}
 		tx.fromTrash(&list, t, item.Entry)
@@ -105,8 +105,8 @@ func (tx *Txn) untrash(op *Op, now int64, rev uint64) (Item, Code) {
 	return is, OK
 }
 
-// back returns a trashed entry with a new rev and update time.
-func back(t *Trashed, now int64, rev uint64) Entry {
+// restoredEntry returns a trashed entry with a new rev and update time.
+func restoredEntry(t *Trashed, now int64, rev uint64) Entry {
 	e := t.Entry
 	e.Rev, e.Updated = rev, now
 	return e
@@ -133,9 +133,9 @@ func (tx *Txn) fromTrash(list *List, t Trashed, e Entry) {
 	tx.staged(list.Num, e.ID).Back = t.Rev
 }
 
-// settle checks a restored entry against its list. If its parent is no longer valid, it goes to the top level. If its
-// UID is taken, settle returns the entry that has the UID.
-func (tx *Txn) settle(list *List, item Item) (Item, Code) {
+// checkRestored checks a restored entry against its list. If its parent is no longer valid, it goes to the top level. If its
+// UID is taken, it returns the entry that has the UID.
+func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 	e := &item.Entry
 	code := tx.checkEntry(list, e, nil)
 	if code == NoParent || code == Cycle || code == TooDeep || code == Crowded {

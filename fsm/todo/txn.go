@@ -210,7 +210,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	if list.Entries >= MaxEntries {
 		return Item{}, ListFull
 	}
-	tx.begin(&list)
+	tx.createIfMissing(&list)
 	list.LastID++
 	list.Entries++
 	if !op.Fields.Done {
@@ -218,8 +218,8 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	list.Rev = rev
 	e := Added(Entry{ID: list.LastID, Done: op.Fields.Done, Rev: rev, Created: now, Updated: now}, &op.Fields)
-	above := tx.link(&list, &e)
-	if code := tx.checkLinked(&list, &e, nil, above); code != OK {
+	above := tx.resolveParent(&list, &e)
+	if code := tx.checkResolvedParent(&list, &e, nil, above); code != OK {
 		return Item{}, code
 	}
 	tx.setList(list)
@@ -255,11 +255,11 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 		}
 		e = e.nextOccurrence(op.Next)
 	}
-	above := tx.link(&list, &e)
+	above := tx.resolveParent(&list, &e)
 	if e.Same(&old) {
 		return is, OK
 	}
-	if code := tx.checkLinked(&list, &e, &old, above); code != OK {
+	if code := tx.checkResolvedParent(&list, &e, &old, above); code != OK {
 		return is, code
 	}
 	if list.UID(&e) != list.UID(&old) {

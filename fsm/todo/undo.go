@@ -2,8 +2,8 @@ package todo
 
 import "cmp"
 
-// net is the net effect of a rev on one entry.
-type net struct {
+// netChange is the net effect of a rev on one entry.
+type netChange struct {
 	list    string
 	id      uint64
 	was, is bool    // whether it was in the list before and after the rev
@@ -17,15 +17,15 @@ type net struct {
 	other Item // with stays: the entry in conflict, if there is one
 }
 
-// nets returns the net effect of a rev on each entry, in the order of their first changes, and the index of each entry.
-func nets(items []Item) (all []net, at map[Ref]int, code Code) {
+// netChanges returns the net effect of a rev on each entry, in the order of their first changes, and the index of each entry.
+func netChanges(items []Item) (all []netChange, at map[Ref]int, code Code) {
 	at = map[Ref]int{}
-	met := func(entry Ref, was, is bool) *net {
+	met := func(entry Ref, was, is bool) *netChange {
 		n, ok := at[entry]
 		if !ok {
 			n = len(all)
 			at[entry] = n
-			all = append(all, net{list: entry.List, id: entry.ID, was: was})
+			all = append(all, netChange{list: entry.List, id: entry.ID, was: was})
 		}
 		all[n].is = is
 		return &all[n]
@@ -75,7 +75,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		}
 		items[i].List, items[i].Origin.List = tx.currentName(items[i].List), tx.currentName(items[i].Origin.List)
 	}
-	all, at, code := nets(items)
+	all, at, code := netChanges(items)
 	if code != OK {
 		return Item{}, code
 	}
@@ -87,14 +87,14 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		tx.reset()
 		kept := tx.undoLists(items, rev)
 		if tx.undoEntries(all, now, rev) {
-			return tx.undone(all, kept)
+			return tx.undoOutcome(all, kept)
 		}
 	}
 	return Item{}, Overtaken
 }
 
-// undone returns the outcome of an undo. kept are lists whose fields were changed since.
-func (tx *Txn) undone(all []net, kept []Item) (Item, Code) {
+// undoOutcome returns the outcome of an undo. kept are lists whose fields were changed since.
+func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 	changed, code := len(tx.also) > 0, OK
 	if len(kept) > 0 {
 		code = Overtaken
@@ -125,8 +125,8 @@ func (tx *Txn) undone(all []net, kept []Item) (Item, Code) {
 }
 
 // keepTogether skips a moved entry if its original cannot be restored, or if its moved parent is skipped.
-func (tx *Txn) keepTogether(all []net, at map[Ref]int) {
-	stay := func(n, with *net) {
+func (tx *Txn) keepTogether(all []netChange, at map[Ref]int) {
+	stay := func(n, with *netChange) {
 		if n.stays == OK && with.stays != OK {
 			n.stays, n.other = with.stays, with.other
 		}
@@ -190,7 +190,7 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 
 // checkUndo checks that an entry is still as the rev left it, and that the data for the undo still exists. Changes of
 // other fields do not matter.
-func (tx *Txn) checkUndo(n *net, rev uint64) (Item, Code) {
+func (tx *Txn) checkUndo(n *netChange, rev uint64) (Item, Code) {
 	num := tx.list(n.list).Num
 	e, live := tx.entry(num, n.id)
 	is := Item{}
@@ -198,7 +198,7 @@ func (tx *Txn) checkUndo(n *net, rev uint64) (Item, Code) {
 		is = Item{Kind: Undo, List: n.list, Entry: e}
 	}
 	trace, traced := tx.view.Trace(num, n.id, rev)
-	n.trace, n.exact = trace, !n.is || live && tx.isAsLeft(num, n.id, e.Rev, rev)
+	n.trace, n.exact = trace, !n.is || live && tx.unchangedSince(num, n.id, e.Rev, rev)
 	if n.is != live || !n.exact && !(n.was && traced && trace.stillIn(&e)) {
 		return is, Overtaken
 	}
@@ -209,16 +209,16 @@ func (tx *Txn) checkUndo(n *net, rev uint64) (Item, Code) {
 		return is, OK
 	}
 	t, ok := tx.trashed(num, n.id)
-	if !ok || !tx.isAsLeft(num, n.id, t.Rev, rev) {
+	if !ok || !tx.unchangedSince(num, n.id, t.Rev, rev) {
 		return is, Forgotten
 	}
 	n.trashed = t
 	return is, OK
 }
 
-// isAsLeft reports whether an entry, last changed by the rev last, is in the state in which rev left it. That is so if
+// unchangedSince reports whether an entry, last changed by the rev last, is in the state in which rev left it. That is so if
 // all later changes were undone.
-func (tx *Txn) isAsLeft(num, id, last, rev uint64) bool {
+func (tx *Txn) unchangedSince(num, id, last, rev uint64) bool {
 	for range MaxTraces {
 		if last <= rev {
 			break
@@ -230,7 +230,7 @@ func (tx *Txn) isAsLeft(num, id, last, rev uint64) bool {
 }
 
 // undoEntries reverses the changes to all entries that are not skipped. It returns false if it finds more to skip.
-func (tx *Txn) undoEntries(all []net, now int64, rev uint64) (done bool) {
+func (tx *Txn) undoEntries(all []netChange, now int64, rev uint64) (done bool) {
 	for i := range all {
 		all[i].change = -1
 		tx.undoDelete(&all[i], now, rev)
@@ -252,7 +252,7 @@ func (tx *Txn) undoEntries(all []net, now int64, rev uint64) (done bool) {
 }
 
 // report records an undone entry among the command's changes.
-func (tx *Txn) report(n *net, kind Kind, e Entry) {
+func (tx *Txn) report(n *netChange, kind Kind, e Entry) {
 	if n.exact {
 		tx.staged(tx.list(n.list).Num, n.id).As = n.trace.Was
 	}
@@ -261,7 +261,7 @@ func (tx *Txn) report(n *net, kind Kind, e Entry) {
 }
 
 // undoDelete takes an entry that the rev deleted out of the trash, with its values from before the rev.
-func (tx *Txn) undoDelete(n *net, now int64, rev uint64) {
+func (tx *Txn) undoDelete(n *netChange, now int64, rev uint64) {
 	if n.stays != OK || !n.was || n.is {
 		return
 	}
@@ -271,20 +271,20 @@ func (tx *Txn) undoDelete(n *net, now int64, rev uint64) {
 		return
 	}
 	list.Rev = rev
-	e := n.trace.undone(back(&n.trashed, now, rev))
+	e := n.trace.revert(restoredEntry(&n.trashed, now, rev))
 	tx.fromTrash(&list, n.trashed, e)
 	tx.setList(list)
 	tx.report(n, Untrash, e)
 }
 
 // undoFields restores the old values of an entry.
-func (tx *Txn) undoFields(n *net, now int64, rev uint64) {
+func (tx *Txn) undoFields(n *netChange, now int64, rev uint64) {
 	if n.stays != OK || !n.was || !n.is {
 		return
 	}
 	list := tx.list(n.list)
 	old, _ := tx.entry(list.Num, n.id)
-	e := n.trace.undone(old)
+	e := n.trace.revert(old)
 	if e.Same(&old) {
 		return
 	}
@@ -297,7 +297,7 @@ func (tx *Txn) undoFields(n *net, now int64, rev uint64) {
 }
 
 // undoAdd moves an entry into the trash if the rev added it or restored it.
-func (tx *Txn) undoAdd(n *net, now int64, rev uint64) {
+func (tx *Txn) undoAdd(n *netChange, now int64, rev uint64) {
 	if n.stays != OK || n.was || !n.is {
 		return
 	}
@@ -315,7 +315,7 @@ func (tx *Txn) undoAdd(n *net, now int64, rev uint64) {
 
 // checkUndone checks an entry against its list after the undo. An entry with subtasks cannot be removed, because they
 // would be deleted too. A restored entry may move to the top level.
-func (tx *Txn) checkUndone(n *net) (Item, Code) {
+func (tx *Txn) checkUndone(n *netChange) (Item, Code) {
 	list := tx.list(n.list)
 	if !n.was {
 		if n.is && len(tx.children(list.Num, n.id, 1)) > 0 {
@@ -330,7 +330,7 @@ func (tx *Txn) checkUndone(n *net) (Item, Code) {
 	item, code := &tx.also[n.change], OK
 	fits := *item
 	if item.Kind == Untrash {
-		fits, code = tx.settle(&list, fits)
+		fits, code = tx.checkRestored(&list, fits)
 	} else {
 		code = tx.checkEntry(&list, &fits.Entry, &Entry{}) // checks the UID and the parent as if they were new
 	}

@@ -260,7 +260,7 @@ func TestTraceHasAllFields(t *testing.T) {
 			if reflect.DeepEqual(trace.From, trace.To) {
 				t.Errorf("%s is not told of", name)
 			}
-			if back := trace.undone(states[1]); !back.Same(&states[0]) {
+			if back := trace.revert(states[1]); !back.Same(&states[0]) {
 				t.Errorf("%s is not undone: %+v", name, back.More)
 			}
 			if settable := name != "Completed" && name != "Place"; (trace.Changed() != 0) != settable {

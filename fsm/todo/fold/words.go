@@ -29,21 +29,21 @@ func EachWord(folded []byte, visit func(word []byte, at int)) {
 		case in && begin < 0:
 			begin = i
 		case !in && begin >= 0:
-			visit(cut(folded[begin:i]), begin)
+			visit(truncate(folded[begin:i]), begin)
 			begin = -1
 		}
 		i += size
 	}
 	if begin >= 0 {
-		visit(cut(folded[begin:]), begin)
+		visit(truncate(folded[begin:]), begin)
 	}
 }
 
 // InWord reports whether a character belongs to a word.
 func InWord(c rune) bool { return unicode.IsLetter(c) || unicode.IsDigit(c) || unicode.IsMark(c) }
 
-// cut truncates a word to at most MaxWord bytes, at a character boundary.
-func cut(word []byte) []byte {
+// truncate truncates a word to at most MaxWord bytes, at a character boundary.
+func truncate(word []byte) []byte {
 	if len(word) <= MaxWord {
 		return word
 	}

@@ -26,9 +26,9 @@ type View interface {
 // else the reader's, else (if reader is nil) the list's. An operation that already names a different rev is left
 // unchanged. Repeats fails with a *todo.Invalid for a rule that this program cannot parse.
 func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) error {
-	w := work{c: c, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
+	p := planner{c: c, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
 	for i := range c.Ops {
-		if err := w.op(i); err != nil {
+		if err := p.op(i); err != nil {
 			if inv, ok := err.(*todo.Invalid); ok && c.Batch {
 				inv.Field = fmt.Sprintf("commands[%d].%s", i, inv.Field)
 			}
@@ -38,8 +38,8 @@ func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) e
 	return nil
 }
 
-// work is the state of Repeats.
-type work struct {
+// planner is the state of Repeats.
+type planner struct {
 	c      *todo.Command
 	view   View
 	now    time.Time
@@ -58,44 +58,44 @@ type state struct {
 	of     uint64   // the rev of the original
 }
 
-func (w *work) op(i int) error {
-	op := &w.c.Ops[i]
+func (p *planner) op(i int) error {
+	op := &p.c.Ops[i]
 	switch op.Kind {
 	case todo.Add:
 		e := todo.Added(todo.Entry{Done: op.Fields.Done}, &op.Fields)
-		w.made[i] = &state{Entry: e}
+		p.made[i] = &state{Entry: e}
 	case todo.Move, todo.Copy:
-		if e := w.about(op); e != nil {
-			w.made[i] = &state{Entry: e.Entry, from: op, of: e.before}
+		if e := p.target(op); e != nil {
+			p.made[i] = &state{Entry: e.Entry, from: op, of: e.before}
 		}
 	case todo.Put, todo.Patch:
-		if e := w.about(op); e != nil && (op.At == 0 || op.At == e.before) {
-			return w.next(op, e)
+		if e := p.target(op); e != nil && (op.At == 0 || op.At == e.before) {
+			return p.next(op, e)
 		}
 	}
 	return nil
 }
 
-// about returns the to-do that an operation names, nil if there is none.
-func (w *work) about(op *todo.Op) *state {
-	if i := op.IDOf; i > 0 && i <= uint64(len(w.made)) {
-		return w.made[i-1]
+// target returns the to-do that an operation names, nil if there is none.
+func (p *planner) target(op *todo.Op) *state {
+	if i := op.IDOf; i > 0 && i <= uint64(len(p.made)) {
+		return p.made[i-1]
 	}
 	name := todo.Ref{List: op.List, ID: op.ID}
-	if e := w.seen[name]; e != nil {
+	if e := p.seen[name]; e != nil {
 		return e
 	}
-	e, ok := w.view.Entry(op.List, op.ID)
+	e, ok := p.view.Entry(op.List, op.ID)
 	if !ok {
 		return nil
 	}
-	w.seen[name] = &state{Entry: e, before: e.Rev}
-	return w.seen[name]
+	p.seen[name] = &state{Entry: e, before: e.Rev}
+	return p.seen[name]
 }
 
 // next computes one operation and applies it to e.
-func (w *work) next(op *todo.Op, e *state) error {
-	after := todo.Changed(op, &e.Entry, w.now.UnixMilli())
+func (p *planner) next(op *todo.Op, e *state) error {
+	after := todo.Changed(op, &e.Entry, p.now.UnixMilli())
 	doing := after.Done && !e.Done && after.More.Get().Repeat != ""
 	e.Entry = after
 	if !doing || after.Date == "" { // Apply refuses a repeat without a date
@@ -103,13 +103,13 @@ func (w *work) next(op *todo.Op, e *state) error {
 	}
 	zone, err := due.Zone(after.More.TZ)
 	if err != nil {
-		zone = w.reader
+		zone = p.reader
 	}
 	if zone == nil {
-		list, _ := w.view.List(op.List)
+		list, _ := p.view.List(op.List)
 		zone = due.ZoneOf(&list)
 	}
-	date, repeat, more, err := recur.Next(&after, w.now.In(zone))
+	date, repeat, more, err := recur.Next(&after, p.now.In(zone))
 	if err != nil {
 		return err
 	}

@@ -54,7 +54,7 @@ func (l *line) find(o Options) []run {
 	var runs []run
 	w := l.cores()
 	for i := 0; i < len(w); i++ {
-		if digit(w[i]) && i > 0 && counts[w[i-1]] && months[at(w, i+1)] == 0 || !opens(w[i:]) {
+		if digit(w[i]) && i > 0 && counts[w[i-1]] && months[at(w, i+1)] == 0 || !startsPhrase(w[i:]) {
 			continue
 		}
 		r, n := reading{in: &o}.longest(w[i:])
@@ -70,8 +70,8 @@ func (l *line) find(o Options) []run {
 	return runs
 }
 
-// opens reports whether a phrase can begin with w. It is a fast check that rejects most title words.
-func opens(w []string) bool {
+// startsPhrase reports whether a phrase can begin with w. It is a fast check that rejects most title words.
+func startsPhrase(w []string) bool {
 	for i := 0; i < len(w) && i < 5; i++ {
 		word := w[i]
 		if digit(word) {

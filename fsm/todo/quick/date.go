@@ -10,8 +10,8 @@ var weekdays = map[string]time.Weekday{
 	"friday": 5, "fri": 5, "saturday": 6, "sat": 6, "sunday": 0, "sun": 0,
 }
 
-// alsoWords are the weekday abbreviations that are also ordinary words.
-var alsoWords = set("sat sun wed")
+// ambiguousWeekdays are the weekday abbreviations that are also ordinary words.
+var ambiguousWeekdays = set("sat sun wed")
 
 // names lists the fixed phrases for relative days.
 var names = []struct {
@@ -154,7 +154,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 		return 0
 	}
 	r.sure += 2
-	if n == 0 && !said && alsoWords[w[0]] {
+	if n == 0 && !said && ambiguousWeekdays[w[0]] {
 		r.sure--
 	}
 	return n + 1 + later
@@ -238,7 +238,7 @@ func (r *reading) readSpan(w []string, said bool) int {
 	}
 	r.sure += 2
 	if n := begins(w, "in half an hour"); n > 0 {
-		return r.later(30*time.Minute, n)
+		return r.setFromNow(30*time.Minute, n)
 	}
 	i := begins(w, "in")
 	n, ok := count(at(w, i))
@@ -269,7 +269,7 @@ func (r *reading) readSpan(w []string, said bool) int {
 	}
 	if span.minutes > 0 {
 		more, words := minutes(w[next:])
-		return r.later(time.Duration(n*span.minutes+more)*time.Minute, next+words)
+		return r.setFromNow(time.Duration(n*span.minutes+more)*time.Minute, next+words)
 	}
 	last := firstOf(from, n*span.months+1).AddDate(0, 0, -1) // a month after 31 January is the last of February
 	day := firstOf(from, n*span.months).AddDate(0, 0, min(from.Day(), last.Day())-1+n*span.days)
@@ -296,8 +296,8 @@ func minutes(w []string) (n, words int) {
 	return 0, 0
 }
 
-// later sets the date and time to d after the time of typing. It returns n, or 0 on a conflict.
-func (r *reading) later(d time.Duration, n int) int {
+// setFromNow sets the date and time to d after the time of typing. It returns n, or 0 on a conflict.
+func (r *reading) setFromNow(d time.Duration, n int) int {
 	t := r.in.At.Add(d)
 	y, m, day := t.Date()
 	if r.hasClock || !r.setDay(time.Date(y, m, day, 0, 0, 0, 0, time.UTC), false) {

@@ -99,7 +99,7 @@ func (r Rule) next(from, passed time.Time, excluded map[int]bool) (date time.Tim
 	after := max(start.n, int(passed.Unix()/secondsADay))
 	r = r.implied(start)
 	var found []int
-	for first := r.periodOf(start); first.n <= after+horizon && first.year <= lastYear; first = r.later(first) {
+	for first := r.periodOf(start); first.n <= after+horizon && first.year <= lastYear; first = r.nextPeriod(first) {
 		found = r.matches(found[:0], first)
 		for _, n := range found {
 			if n <= start.n || n > lastDay {
@@ -126,7 +126,7 @@ func (r Rule) everMatches() bool {
 	}
 	start := dayOf(10957) // 2000-01-01; any 400 years will do
 	var found []int
-	for first := r.periodOf(start); first.n <= start.n+horizon; first = r.later(first) {
+	for first := r.periodOf(start); first.n <= start.n+horizon; first = r.nextPeriod(first) {
 		if found = r.matches(found[:0], first); len(found) > 0 {
 			return true
 		}
@@ -164,8 +164,8 @@ func (r *Rule) periodOf(d day) day {
 	return d
 }
 
-// later returns the first day of the period that is INTERVAL after the one that begins at first.
-func (r *Rule) later(first day) day {
+// nextPeriod returns the first day of the period that is INTERVAL after the one that begins at first.
+func (r *Rule) nextPeriod(first day) day {
 	switch r.freq {
 	case weekly:
 		return dayOf(first.n + 7*r.interval)

@@ -79,17 +79,17 @@ func (r Rule) String() string {
 	if r.until.form != "" {
 		b.WriteString(";UNTIL=" + r.until.at.Format(r.until.form))
 	}
-	list(&b, "BYMONTH", set(uint32(r.months)))
-	list(&b, "BYWEEKNO", r.weeks)
-	list(&b, "BYYEARDAY", r.yearDays)
-	fromEnd := set(r.monthDays[1])
+	writeList(&b, "BYMONTH", setBits(uint32(r.months)))
+	writeList(&b, "BYWEEKNO", r.weeks)
+	writeList(&b, "BYYEARDAY", r.yearDays)
+	fromEnd := setBits(r.monthDays[1])
 	slices.Reverse(fromEnd)
 	for i := range fromEnd {
 		fromEnd[i] = -fromEnd[i]
 	}
-	list(&b, "BYMONTHDAY", append(fromEnd, set(r.monthDays[0])...))
-	list(&b, "BYDAY", r.days)
-	list(&b, "BYSETPOS", r.places)
+	writeList(&b, "BYMONTHDAY", append(fromEnd, setBits(r.monthDays[0])...))
+	writeList(&b, "BYDAY", r.days)
+	writeList(&b, "BYSETPOS", r.places)
 	if r.weekStart != time.Monday {
 		b.WriteString(";WKST=" + dayNames[r.weekStart])
 	}
@@ -103,8 +103,8 @@ func (d nthDay) String() string {
 	return strconv.Itoa(d.n) + dayNames[d.day]
 }
 
-// set returns the positions of the bits that are set.
-func set(bitSet uint32) []int {
+// setBits returns the positions of the bits that are set.
+func setBits(bitSet uint32) []int {
 	out := make([]int, 0, bits.OnesCount32(bitSet))
 	for ; bitSet != 0; bitSet &= bitSet - 1 {
 		out = append(out, bits.TrailingZeros32(bitSet))
@@ -112,7 +112,7 @@ func set(bitSet uint32) []int {
 	return out
 }
 
-func list[T any](b *strings.Builder, name string, values []T) {
+func writeList[T any](b *strings.Builder, name string, values []T) {
 	for i, v := range values {
 		if i == 0 {
 			b.WriteString(";" + name + "=")
