@@ -27,8 +27,8 @@ func (n *node) account(principal string, cmds ...AccountCommand) (code todo.Code
 	return code
 }
 
-// people gives the node accounts with sessions. The first one is an admin.
-func (n *node) people(names ...string) {
+// addPeople gives the node accounts with sessions. The first one is an admin.
+func (n *node) addPeople(names ...string) {
 	n.tb.Helper()
 	for _, name := range names {
 		if code := n.account(Root, addPerson(name, 0)); code != todo.OK {
@@ -51,12 +51,12 @@ func shareOp(list, with string, may todo.Right) todo.Op {
 	return todo.Op{Kind: todo.Share, List: list, To: with, May: may}
 }
 
-// see returns the titles of a list as a person sees it, "-" if they do not see the list.
-func (n *node) see(name, list string) string {
+// titlesFor returns the titles of a list as a person sees it, "-" if they do not see the list.
+func (n *node) titlesFor(name, list string) string {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
-	if !v.As(hashOf(name), testTime+n.later) {
+	if !v.As(hashOf(name), testTime+n.elapsed) {
 		return "signed out"
 	}
 	if _, ok := v.List(list); !ok {
@@ -70,12 +70,12 @@ func (n *node) see(name, list string) string {
 	return strings.Join(titles, " ")
 }
 
-// lists returns the lists that a person sees, in pages of one.
-func (n *node) lists(name, prefix string) string {
+// listsFor returns the lists that a person sees, in pages of one.
+func (n *node) listsFor(name, prefix string) string {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
-	v.As(hashOf(name), testTime+n.later)
+	v.As(hashOf(name), testTime+n.elapsed)
 	var names []string
 	for last, more := "", true; more; {
 		var page []todo.List
@@ -92,7 +92,7 @@ func (n *node) lists(name, prefix string) string {
 func TestRights(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("shopping", "old"), addCommand("diary", "secret"))
-	n.people("ann", "bob", "eve", "dan") // ann owns the existing lists
+	n.addPeople("ann", "bob", "eve", "dan") // ann owns the existing lists
 	n.do(as("ann", shareOp("shopping", "bob", todo.Write)), as("ann", shareOp("shopping", "eve", todo.Read)), as("ann", shareOp("party", "eve", todo.Read)))
 	n.do(as("bob", addOp("shopping", "of bob")))
 	rev := n.do(as("ann", addOp("diary", "more"), addOp("shopping", "more")))[0].Rev
@@ -100,9 +100,9 @@ func TestRights(t *testing.T) {
 	entry := func(kind todo.Kind, list string) todo.Op { return todo.Op{Kind: kind, List: list, ID: 1} }
 	const no, ok = todo.NoList, todo.OK
 	for _, c := range []struct {
-		name                string
-		op                  func(of string) todo.Op // of: the prefix of Ann's list names
-		ann, bob, eve, dan_ todo.Code
+		name               string
+		op                 func(of string) todo.Op // of: the prefix of Ann's list names
+		ann, bob, eve, dan todo.Code
 	}{
 		{"patch", func(of string) todo.Op { return patchDone(of+"shopping", 1) }, ok, ok, Forbidden, no},
 		{"arrange", func(of string) todo.Op {
@@ -128,7 +128,7 @@ func TestRights(t *testing.T) {
 		for _, who := range []struct {
 			name, of string
 			want     todo.Code
-		}{{"ann", "", c.ann}, {"bob", "ann/", c.bob}, {"eve", "ann/", c.eve}, {"dan", "ann/", c.dan_}} {
+		}{{"ann", "", c.ann}, {"bob", "ann/", c.bob}, {"eve", "ann/", c.eve}, {"dan", "ann/", c.dan}} {
 			other := openNode(t, t.TempDir(), nil) // each on a copy of the state
 			for _, log := range n.log {
 				other.log = append(other.log, log)
@@ -145,18 +145,18 @@ func TestRights(t *testing.T) {
 			if who.want != ok && len(res.Items) > 0 {
 				t.Errorf("%s by %s shows %+v", c.name, who.name, res.Items)
 			}
-			other.sound()
+			other.flushAndCheck()
 		}
 	}
 }
 
 // An idempotency key belongs to a person, not to one of their sessions.
-func TestKeysOfPeople(t *testing.T) {
+func TestIdempotencyKeysArePerPerson(t *testing.T) {
 	n := newNode(t)
 	if res := n.do(keyed(as("a cookie of long ago", addOp("a", "x")), "key"), keyed(addCommand("a", "x"), "key")); !res[1].Replayed {
 		t.Errorf("without accounts: %+v", res)
 	}
-	n.people("ann", "bob")
+	n.addPeople("ann", "bob")
 	n.signInAgain("ann")
 	again := SignIn{Credential: Credential{Hash: hashOf("phone"), Person: idOf("ann")}, Password: "password of ann"}
 	n.account("", again)
@@ -172,20 +172,20 @@ func TestKeysOfPeople(t *testing.T) {
 	if res := n.do(keyed(as("bob", addOp("ann/c", "x")), "key 3"))[0]; res.Code != todo.NoList || len(res.Items) > 0 {
 		t.Errorf("a replay shows what one may no longer read: %+v", res)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Each person sees their own lists and those that others share with them.
-func TestWhatPeopleSee(t *testing.T) {
+func TestListVisibility(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("a", "of ann"))
-	n.people("ann", "bob", "eve")
+	n.addPeople("ann", "bob", "eve")
 	n.do(as("bob", addOp("a", "of bob")), as("bob", addOp("c", "of bob")), as("ann", addOp("b", "of ann")))
 	n.do(as("ann", shareOp("a", "bob", todo.Read)), as("bob", shareOp("c", "ann", todo.Write)), as("bob", shareOp("d", "ann", todo.Read)))
 	for _, c := range []struct{ who, prefix, want string }{
 		{"ann", "", "a b bob/c bob/d"}, {"bob", "", "a ann/a c d"}, {"eve", "", ""}, {"ann", "c", "bob/c"}, {"ann", "bob/", "bob/c bob/d"}, {"bob", "eve/", ""},
 	} {
-		if got := n.lists(c.who, c.prefix); got != c.want {
+		if got := n.listsFor(c.who, c.prefix); got != c.want {
 			t.Errorf("%s sees %q below %q, want %q", c.who, got, c.prefix, c.want)
 		}
 	}
@@ -193,26 +193,26 @@ func TestWhatPeopleSee(t *testing.T) {
 		{"ann", "a", "of ann"}, {"bob", "a", "of bob"}, {"bob", "ann/a", "of ann"}, {"bob", "ann/b", "-"}, {"eve", "ann/a", "-"}, {"eve", "a", "-"},
 		{"ann", "ann/a", "of ann"}, {"ann", "bob/d", ""}, {"ann", ownedPrefix + idOf("bob") + "/a", "-"}, {"dan", "a", "signed out"},
 	} {
-		if got := n.see(c.who, c.list); got != c.want {
+		if got := n.titlesFor(c.who, c.list); got != c.want {
 			t.Errorf("%s sees %q in %q, want %q", c.who, got, c.list, c.want)
 		}
 	}
 	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "a", To: "z"}), as("bob", todo.Op{Kind: todo.DeleteList, List: "c"}))
-	if got := n.lists("bob", "") + "; " + n.lists("ann", ""); got != "a d ann/z; b bob/d z" {
+	if got := n.listsFor("bob", "") + "; " + n.listsFor("ann", ""); got != "a d ann/z; b bob/d z" {
 		t.Errorf("after a rename and a delete they see %s", got)
 	}
 	n.do(as("bob", todo.Op{Kind: todo.UntrashList, List: "c", To: "e"}), as("ann", shareOp("z", "bob", todo.NoRight)))
-	if got := n.lists("bob", "") + "; " + n.lists("ann", ""); got != "a d e; b bob/d bob/e z" {
+	if got := n.listsFor("bob", "") + "; " + n.listsFor("ann", ""); got != "a d e; b bob/d bob/e z" {
 		t.Errorf("after a restore and a revocation they see %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The first person keeps the preferences from the time before there were accounts.
-func TestPreferencesOfTheFirstPerson(t *testing.T) {
+func TestFirstPersonInheritsPreferences(t *testing.T) {
 	n := newNode(t)
 	n.account("", Preference{"lists", "a"})
-	n.people("ann", "eve")
+	n.addPeople("ann", "eve")
 	if code := n.account(hashOf("eve"), Preference{"lists", "b"}); code != todo.OK {
 		t.Fatal(code)
 	}
@@ -225,7 +225,7 @@ func TestPreferencesOfTheFirstPerson(t *testing.T) {
 	}
 
 	// The list owner's preference decides when to-dos without a time ring, whoever reads the list.
-	n.do(as("ann", reminding("home", "a")), as("eve", reminding("home", "a")), as("eve", shareOp("home", "ann", todo.Read)))
+	n.do(as("ann", addReminderOp("home", "a")), as("eve", addReminderOp("home", "a")), as("eve", shareOp("home", "ann", todo.Read)))
 	for who, at := range map[string]string{"ann": "07:00", "eve": "08:00"} {
 		n.account(hashOf(who), Preference{RemindAt, at})
 	}

@@ -23,15 +23,15 @@ func (n *node) restore(principal string, file []byte) todo.Code {
 	if _, err := n.r.StageBackup(bytes.NewReader(file), true); err != nil {
 		n.tb.Fatal(err)
 	}
-	c := toRestore(file, 9)
+	c := restoreCommand(file, 9)
 	c.Principal = principal
 	return n.do(c)[0].Code
 }
 
-// household is a node with the lists of three people.
-func household(t *testing.T) *node {
+// nodeWithAccounts is a node with the lists of three people.
+func nodeWithAccounts(t *testing.T) *node {
 	n := newNode(t)
-	n.people("ann", "bob", "eve")
+	n.addPeople("ann", "bob", "eve")
 	n.do(as("ann", addOp("shopping", "milk")), as("bob", addOp("shopping", "beer")), as("eve", addOp("diary", "secret")), as("eve", addOp("gone", "x")))
 	n.do(as("ann", shareOp("shopping", "bob", todo.Write)), as("eve", shareOp("gone", "ann", todo.Read)))
 	n.do(as("eve", todo.Op{Kind: todo.DeleteList, List: "gone"}))
@@ -48,8 +48,8 @@ func (n *node) settings(name, list string) string {
 	return fmt.Sprint(v.Preference("lists"), " ", v.Muted(list))
 }
 
-// everyPerson returns the names, roles and passwords of all people.
-func (n *node) everyPerson() (all string) {
+// describePeople returns the names, roles and passwords of all people.
+func (n *node) describePeople() (all string) {
 	v := n.view()
 	defer v.Close()
 	for _, p := range v.People() {
@@ -65,7 +65,7 @@ func (n *node) signInAgain(name string) todo.Code {
 
 // A backup alone is enough to build a cluster with the same people on new machines.
 func TestRestoreAccountsInNewCluster(t *testing.T) {
-	file := household(t).backup()
+	file := nodeWithAccounts(t).backup()
 	for _, secret := range []string{hashOf("ann"), hashOf("link of ann")} {
 		if bytes.Contains(file, []byte(secret)) {
 			t.Error("the backup holds a session or a link")
@@ -75,10 +75,10 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 	if code := n.restore("", file); code != todo.OK {
 		t.Fatal(code)
 	}
-	if got, want := n.everyPerson(), "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
+	if got, want := n.describePeople(), "ann:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
 		t.Errorf("people are %q", got)
 	}
-	if n.see("ann", "shopping") != "signed out" {
+	if n.titlesFor("ann", "shopping") != "signed out" {
 		t.Error("the old session is valid")
 	}
 	for _, name := range []string{"ann", "bob", "eve"} {
@@ -91,47 +91,47 @@ func TestRestoreAccountsInNewCluster(t *testing.T) {
 	}
 	n.do(as("eve", todo.Op{Kind: todo.UntrashList, List: "gone"}))
 	for _, c := range [][3]string{{"ann", "shopping", "milk"}, {"bob", "shopping", "beer"}, {"bob", "ann/shopping", "milk"}, {"eve", "diary", "secret"}, {"ann", "eve/gone", "x"}, {"ann", "eve/diary", "-"}} {
-		if got := n.see(c[0], c[1]); got != c[2] {
+		if got := n.titlesFor(c[0], c[1]); got != c[2] {
 			t.Errorf("%s sees %q in %s", c[0], got, c[1])
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A restore does not bring back old passwords, nor anybody who was dismissed. It brings back preferences, and deletes none.
 func TestRestoreKeepsAccounts(t *testing.T) {
-	n := household(t)
+	n := nodeWithAccounts(t)
 	file := n.backup()
 	n.account(hashOf("bob"), SetPerson{Person{ID: idOf("bob"), Password: "new"}})
 	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
 	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("bob"), Name: "rob"}}, SetPerson{Person{ID: idOf("ann"), Name: "bob"}})
-	n.people("dan")
+	n.addPeople("dan")
 	n.do(as("dan", addOp("new", "x")))
 	n.account(hashOf("dan"), Preference{"lists", "of dan"})
 	n.account(hashOf("bob"), Preference{"lists", "changed"})
-	before := n.everyPerson()
+	before := n.describePeople()
 	for who, want := range map[string]todo.Code{"nobody": SignedOut, "bob": Forbidden, "ann": todo.OK} {
 		if code := n.restore(hashOf(who), file); code != want {
 			t.Errorf("a restore by %s came to %d, want %d", who, code, want)
 		}
 	}
-	if got := n.everyPerson(); got != before {
+	if got := n.describePeople(); got != before {
 		t.Errorf("people were %q and are %q", before, got)
 	}
 	if got := n.settings("dan", "new") + ", " + n.settings("bob", "bob/shopping"); got != "of dan false, of bob true" {
 		t.Errorf("their settings are %q", got)
 	}
 	for _, c := range [][3]string{{"ann", "shopping", "milk"}, {"bob", "bob/shopping", "milk"}, {"ann", "eve/diary", "secret"}, {"eve", "diary", "signed out"}, {"dan", "new", "-"}} {
-		if got := n.see(c[0], c[1]); got != c[2] {
+		if got := n.titlesFor(c[0], c[1]); got != c[2] {
 			t.Errorf("%s sees %q in %s", c[0], got, c[1])
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Two people with one name stay two people.
 func TestRestoreRenamesPeople(t *testing.T) {
-	file := household(t).backup()
+	file := nodeWithAccounts(t).backup()
 	n := newNode(t)
 	add := addPerson("ann", Admin)
 	add.ID = idOf("zoe")
@@ -140,15 +140,15 @@ func TestRestoreRenamesPeople(t *testing.T) {
 	if code := n.restore(hashOf("other ann"), file); code != todo.OK {
 		t.Fatal(code)
 	}
-	if got, want := n.everyPerson(), "ann:admin:of the other ann ann-2:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
+	if got, want := n.describePeople(), "ann:admin:of the other ann ann-2:admin:password of ann bob:member:password of bob eve:member:password of eve "; got != want {
 		t.Errorf("people are %q", got)
 	}
 	n.signInAgain("ann")
-	if got := n.see("ann", "shopping") + n.see("other ann", "shopping") + n.see("other ann", "ann-2/shopping"); got != "milk--" {
+	if got := n.titlesFor("ann", "shopping") + n.titlesFor("other ann", "shopping") + n.titlesFor("other ann", "ann-2/shopping"); got != "milk--" {
 		t.Errorf("they see %q", got)
 	}
 	n.do(as("other ann", addOp("shopping", "her own")))
-	if got := n.see("ann", "shopping") + ", " + n.see("other ann", "shopping"); got != "milk, her own" {
+	if got := n.titlesFor("ann", "shopping") + ", " + n.titlesFor("other ann", "shopping"); got != "milk, her own" {
 		t.Errorf("they see %q", got)
 	}
 	v := n.view()
@@ -160,7 +160,7 @@ func TestRestoreRenamesPeople(t *testing.T) {
 	if log, _ := v.Audit(0, 2); log[0].Action != AuditRename || log[0].Person != "ann-2" || log[0].Of != "ann" || log[1].Action != AuditRestore || log[1].Who != "ann" {
 		t.Errorf("the audit ends with %+v", log)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The records that a restore adds to a full audit log replace the oldest ones.
@@ -171,11 +171,11 @@ func TestRestoreKeepsAuditLogBounded(t *testing.T) {
 	n.account("", namesake)
 	note := Note{AuditBackup, ""}.Command(Root)
 	n.do(slices.Repeat([]*Command{&note}, maxAudit)...)
-	if code := n.restore(Root, household(t).backup()); code != todo.OK {
+	if code := n.restore(Root, nodeWithAccounts(t).backup()); code != todo.OK {
 		t.Fatalf("restore: got code %d, want OK", code)
 	}
 	n.do(&note)
-	n.sound()
+	n.flushAndCheck()
 	v := n.view()
 	defer v.Close()
 	log, _ := v.Audit(0, 2*maxAudit)

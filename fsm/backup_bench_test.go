@@ -83,5 +83,5 @@ func BenchmarkBackup(b *testing.B) {
 			n.do(&Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{what.Hash, what.Size, epoch}.Encode()})
 		}
 	})
-	n.sound()
+	n.flushAndCheck()
 }

@@ -19,10 +19,10 @@ import (
 	"todod/fsm/todo"
 )
 
-// lived returns a node with every kind of row that a backup may hold or leave out.
-func lived(t testing.TB) *node {
+// populatedNode returns a node with every kind of row that a backup may hold or leave out.
+func populatedNode(t testing.TB) *node {
 	n := newNode(t)
-	history(n, 0, 50)
+	applyWorkload(n, 0, 50)
 	n.do(todoCommand(addOp("list0", "x"), patchDone("list0", 1)), todoCommand(todo.Op{Kind: todo.Delete, List: "list1", ID: 1}))
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list2"}), addCommand("\u00fcber", "undated and more"))
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list3"}), addCommand("list3", "anew"))
@@ -44,9 +44,9 @@ func backup(t testing.TB, n *node) []byte {
 }
 
 func TestBackup(t *testing.T) {
-	n, other := lived(t), lived(t)
+	n, other := populatedNode(t), populatedNode(t)
 	b := backup(t, n)
-	other.sound() // another flush changes nothing
+	other.flushAndCheck() // another flush changes nothing
 	if !bytes.Equal(b, backup(t, other)) {
 		t.Error("two nodes with the same state made different backups")
 	}
@@ -75,7 +75,7 @@ func TestBackup(t *testing.T) {
 
 // A damaged backup is refused.
 func TestDamagedBackup(t *testing.T) {
-	b := backup(t, lived(t))
+	b := backup(t, populatedNode(t))
 	for at := range b {
 		damaged := bytes.Clone(b)
 		damaged[at] ^= 1 << (at % 8)
@@ -108,7 +108,7 @@ func isBackupError(err error) bool {
 }
 
 // A backup with a valid hash is refused if its records contradict each other.
-func TestBackupMustMakeSense(t *testing.T) {
+func TestInconsistentBackupIsRefused(t *testing.T) {
 	list := todo.List{Name: "bob", Num: 1, LastID: 2, Entries: 2, Open: 1, Rev: 3}
 	open := todo.Entry{ID: 1, Title: "one", Date: "2018-12-19", Rev: 2}
 	done := todo.Entry{ID: 2, Title: "two", Done: true, Rev: 3}
@@ -146,17 +146,20 @@ func TestBackupMustMakeSense(t *testing.T) {
 		}
 	}
 	for what, change := range map[string]func(w *backupWriter){
-		"an entry too many":          entry(todo.Entry{ID: 3, Title: "three"}),
-		"an entry again":             entry(done),
-		"lists out of order":         another("ann", 1),
-		"a list twice":               another("bob", 1),
-		"a name that none can have":  another("bob/x", 1),
-		"a name not in NFC":          another("u\u0308", 1),
-		"a count that is wrong":      func(w *backupWriter) { w.about.Keys++ },
-		"an unknown record":          func(w *backupWriter) { w.record('q', nil) },
-		"half a key":                 func(w *backupWriter) { w.record(recKey, make([]byte, keyHashSize)); w.about.Keys++ },
-		"a result that is none":      func(w *backupWriter) { (&keyRecord{result: []byte{1}}).to(w) },
-		"a list after a key":         func(w *backupWriter) { (&keyRecord{result: AppendResult(nil, &Result{})}).to(w); another("carl", 1)(w) },
+		"an entry too many":         entry(todo.Entry{ID: 3, Title: "three"}),
+		"an entry again":            entry(done),
+		"lists out of order":        another("ann", 1),
+		"a list twice":              another("bob", 1),
+		"a name that none can have": another("bob/x", 1),
+		"a name not in NFC":         another("u\u0308", 1),
+		"a count that is wrong":     func(w *backupWriter) { w.about.Keys++ },
+		"an unknown record":         func(w *backupWriter) { w.record('q', nil) },
+		"half a key":                func(w *backupWriter) { w.record(recKey, make([]byte, keyHashSize)); w.about.Keys++ },
+		"a result that is none":     func(w *backupWriter) { (&keyRecord{result: []byte{1}}).writeTo(w) },
+		"a list after a key": func(w *backupWriter) {
+			(&keyRecord{result: AppendResult(nil, &Result{})}).writeTo(w)
+			another("carl", 1)(w)
+		},
 		"a record of a newer kind":   func(w *backupWriter) { w.write([]byte{recList, 2, 0}) },
 		"a record without a version": func(w *backupWriter) { w.write([]byte{recList, 0, 0}) },
 		"a record of all memory":     func(w *backupWriter) { w.write([]byte{recList, 1, 0xff, 0xff, 0xff, 0xff, 0x7f}) },
@@ -190,7 +193,7 @@ func TestBackupMustMakeSense(t *testing.T) {
 // keyRecord writes the record of an idempotency key.
 type keyRecord struct{ result []byte }
 
-func (k *keyRecord) to(w *backupWriter) {
+func (k *keyRecord) writeTo(w *backupWriter) {
 	w.record(recKey, appendBytes(appendBytes(appendUvarints(make([]byte, keyHashSize), 1), "print"), k.result))
 	w.about.Keys++
 }
@@ -198,14 +201,14 @@ func (k *keyRecord) to(w *backupWriter) {
 // A damaged replica makes no backup, even if only the set hash shows the damage.
 func TestDamagedReplicaMakesNoBackup(t *testing.T) {
 	for what, damage := range map[string]func(b *bolt.Bucket) error{
-		"a changed entry": flip(numKey(tabEntry, 1, 1)),
-		"a changed date":  flip(dateKey(1, "2018-12-19", 1)), // which no backup holds
+		"a changed entry": flipBit(numKey(tabEntry, 1, 1)),
+		"a changed date":  flipBit(dateKey(1, "2018-12-19", 1)), // which no backup holds
 		"a lost entry":    func(b *bolt.Bucket) error { return b.Delete([]byte(numKey(tabEntry, 1, 1))) },
 		"a lost list":     func(b *bolt.Bucket) error { return b.Delete([]byte(textKey(tabList, "list1"))) },
 	} {
 		n := newNode(t)
-		history(n, 0, 20)
-		n.sound()
+		applyWorkload(n, 0, 20)
+		n.flushAndCheck()
 		if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return damage(tx.Bucket(rowsBucket)) }); err != nil {
 			t.Fatal(err)
 		}
@@ -221,8 +224,8 @@ type brokenWriter struct{}
 
 func (brokenWriter) Write([]byte) (int, error) { return 0, io.ErrClosedPipe }
 
-func TestBackupThatCannotBeWritten(t *testing.T) {
-	n := lived(t)
+func TestBackupWriteErrorIsNotFatal(t *testing.T) {
+	n := populatedNode(t)
 	if _, err := n.r.Backup(brokenWriter{}, BackupInfo{}); !errors.Is(err, io.ErrClosedPipe) || len(n.fatal) > 0 {
 		t.Errorf("%v, Fatal %v", err, n.fatal)
 	}
@@ -235,7 +238,7 @@ func TestGoldenBackups(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		path := filepath.Join(dir, "lists.backup")
 		if _, err := os.Stat(path); err != nil && os.Getenv("GOLDEN") == filepath.Base(dir) {
-			if err := os.WriteFile(path, backup(t, lived(t)), 0o644); err != nil {
+			if err := os.WriteFile(path, backup(t, populatedNode(t)), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -252,22 +255,22 @@ func TestGoldenBackups(t *testing.T) {
 		index, _ := n.r.Applied()
 		n.log = []*raft.Log{{Index: index}}
 		stage(t, n, b)
-		n.do(toRestore(b, 9))
-		n.sound()
+		n.do(restoreCommand(b, 9))
+		n.flushAndCheck()
 		path = filepath.Join(dir, "restored.txt")
 		if _, err := os.Stat(path); err != nil && os.Getenv("GOLDEN") == filepath.Base(dir) {
-			if err := os.WriteFile(path, []byte(state(n)+"\n"), 0o644); err != nil {
+			if err := os.WriteFile(path, []byte(revAndHashes(n)+"\n"), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if want, err := os.ReadFile(path); err != nil || string(want) != state(n)+"\n" {
-			t.Errorf("restored it is %q, was %q, %v", state(n), want, err)
+		if want, err := os.ReadFile(path); err != nil || string(want) != revAndHashes(n)+"\n" {
+			t.Errorf("restored it is %q, was %q, %v", revAndHashes(n), want, err)
 		}
 	})
 }
 
 func FuzzBackup(f *testing.F) {
-	b := backup(f, lived(f))
+	b := backup(f, populatedNode(f))
 	f.Add(b[:len(b)-sha256.Size])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data) // the fuzzer cannot guess the hash
@@ -281,8 +284,8 @@ func FuzzBackup(f *testing.F) {
 			}
 			n := newNode(t) // an accepted backup must be restorable
 			stage(t, n, data)
-			n.do(toRestore(data, 9))
-			n.sound()
+			n.do(restoreCommand(data, 9))
+			n.flushAndCheck()
 			n.r.Abandon()
 		}
 	})

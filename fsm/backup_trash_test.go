@@ -8,8 +8,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// littered returns a node with everything that trash and history may hold.
-func littered(t *testing.T) *node {
+// nodeWithTrash returns a node with everything that trash and history may hold.
+func nodeWithTrash(t *testing.T) *node {
 	n := newNode(t)
 	under := addOp("bob", "below")
 	under.Fields.More = &todo.More{Parent: 1}
@@ -25,7 +25,7 @@ func littered(t *testing.T) *node {
 
 // A backup restores trash and history, which then continue. Permanently deleted entries stay deleted.
 func TestBackupOfTrashAndHistory(t *testing.T) {
-	n := littered(t)
+	n := nodeWithTrash(t)
 	b := backup(t, n)
 	if !bytes.HasPrefix(b, []byte("todod backup 1\n")) {
 		t.Errorf("it begins with %q", b[:20])
@@ -41,8 +41,8 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 	other.do(todoCommand(addOp("bob", "another")), todoCommand(deleteOp("bob", 1)))
 	for _, n := range []*node{n, other} {
 		stage(t, n, b)
-		n.do(toRestore(b, 9))
-		n.sound()
+		n.do(restoreCommand(b, 9))
+		n.flushAndCheck()
 		if got := trashOf(n, "bob") + "|" + trashOf(n, "eve"); got != "1 2|" {
 			t.Errorf("the trash holds %s", got)
 		}
@@ -65,15 +65,15 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 		for n.r.Garbage() > 0 {
 			n.do(sweepCommand(2))
 		}
-		if got := left(n, listTables...); got != "" || n.r.meta.HistoryBytes != 0 {
+		if got := nonEmptyTables(n, listTables...); got != "" || n.r.meta.HistoryBytes != 0 {
 			t.Errorf("rows are left in %s, %d bytes of history", got, n.r.meta.HistoryBytes)
 		}
-		n.sound()
+		n.flushAndCheck()
 	}
 }
 
 func TestDamagedBackupOfTrash(t *testing.T) {
-	b := backup(t, littered(t))
+	b := backup(t, nodeWithTrash(t))
 	for at := range b {
 		damaged := bytes.Clone(b)
 		damaged[at] ^= 1 << (at % 8)
@@ -84,7 +84,7 @@ func TestDamagedBackupOfTrash(t *testing.T) {
 }
 
 // A backup is refused if the records of its trash and history contradict each other.
-func TestTrashInBackupMustMakeSense(t *testing.T) {
+func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 	list := todo.List{Name: "bob", Num: 1, LastID: 3, Entries: 1, Open: 1, Rev: 3}
 	entry := func(id uint64) todo.Entry { return todo.Entry{ID: id, Title: "one", Rev: 2} }
 	trash := func(id uint64) func(*backupWriter) {

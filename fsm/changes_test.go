@@ -14,7 +14,7 @@ import (
 )
 
 // The limits of size and age decide which changes are kept. A node that was restarted in between keeps the same ones.
-func TestWindowOfChanges(t *testing.T) {
+func TestChangeRetention(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
@@ -81,7 +81,7 @@ func TestTrimIsBounded(t *testing.T) {
 			t.Errorf("the first change is %d, want %d", first, want)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A cluster that is set to keep fewer changes deletes them in steps, identically on all nodes.
@@ -113,14 +113,14 @@ func TestEventsMiB(t *testing.T) {
 	if kept := n.r.meta.ChangeBytes; steps < 3 || kept < 1<<20-1000 {
 		t.Errorf("%d bytes are kept after %d commands", kept, steps)
 	}
-	n.sound()
+	n.flushAndCheck()
 	n.crash()
 	n.r.limits.changeFew = 10
 	n.do(addCommand("bob", "x"))
 	if kept := n.r.meta.ChangeBytes; kept > 1<<20 || kept < 1<<20-1000 {
 		t.Errorf("%d bytes are kept after a crash", kept)
 	}
-	if err := errors.Join(n.r.Flush(), send(n, other)); err != nil {
+	if err := errors.Join(n.r.Flush(), installSnapshot(n, other)); err != nil {
 		t.Fatal(err)
 	}
 	other.log = slices.Clone(n.log)
@@ -135,7 +135,7 @@ func TestEventsMiB(t *testing.T) {
 		t.Error("the nodes differ")
 	}
 	stage(t, n, b)
-	n.do(toRestore(b, 9))
+	n.do(restoreCommand(b, 9))
 	n.do(sized(2000))
 	v := n.view()
 	defer v.Close()
@@ -166,7 +166,7 @@ func TestDeltas(t *testing.T) {
 			n.do(todoCommand(ops...))
 		}
 		n.do(addCommand("bob", "a"))
-		take := func() (told []uint64, more bool) {
+		take := func() (ids []uint64, more bool) {
 			v := n.view()
 			defer v.Close()
 			d, ok := v.Delta("bob", since, rapid.IntRange(1, 4).Draw(rt, "limit"), rapid.SampledFrom([]int{1, 100, 1 << 20}).Draw(rt, "size"))
@@ -174,14 +174,14 @@ func TestDeltas(t *testing.T) {
 				rt.Fatalf("%+v, %v", d, ok)
 			}
 			for _, e := range d.Entries {
-				has[e.ID], told = entryText(e), append(told, e.ID)
+				has[e.ID], ids = entryText(e), append(ids, e.ID)
 			}
 			for _, id := range d.Gone {
 				delete(has, id)
-				told = append(told, id)
+				ids = append(ids, id)
 			}
 			since = d.Upto
-			return told, since < v.Rev()
+			return ids, since < v.Rev()
 		}
 		for range rapid.IntRange(1, 40).Draw(rt, "steps") {
 			if write(); rapid.Bool().Draw(rt, "take") {
@@ -190,11 +190,11 @@ func TestDeltas(t *testing.T) {
 		}
 		seen := map[uint64]bool{}
 		for more := true; more; {
-			var told []uint64
-			told, more = take()
-			for _, id := range told {
+			var ids []uint64
+			ids, more = take()
+			for _, id := range ids {
 				if seen[id] && has[id] != "" {
-					rt.Fatalf("told of %d twice", id)
+					rt.Fatalf("got entry %d twice", id)
 				}
 				seen[id] = true
 			}
@@ -212,7 +212,7 @@ func TestDeltas(t *testing.T) {
 	})
 }
 
-func TestDeltaOfAnotherList(t *testing.T) {
+func TestDeltaOfRecreatedList(t *testing.T) {
 	n := newNode(t)
 	small := defaultLimits
 	small.changeBytes, small.changeMost = 200, 200

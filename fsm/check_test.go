@@ -43,7 +43,7 @@ func (n *node) overwrite(find, put []byte) {
 	}
 }
 
-func (n *node) damaged(err error) {
+func (n *node) wantCorrupt(err error) {
 	n.tb.Helper()
 	if !errors.Is(err, ErrCorrupt) || len(n.fatal) != 1 || !errors.Is(n.fatal[0], ErrCorrupt) {
 		n.tb.Fatalf("it came to %v, Fatal was told %v", err, n.fatal)
@@ -54,9 +54,9 @@ func (n *node) damaged(err error) {
 func TestRescan(t *testing.T) {
 	stored := func(t *testing.T) (n *node, row []byte) {
 		n = newNode(t)
-		history(n, 0, 30)
+		applyWorkload(n, 0, 30)
 		n.do(addCommand("decay", "findme"))
-		n.sound()
+		n.flushAndCheck()
 		if err := n.r.Rescan(t.Context()); err != nil || len(n.fatal) > 0 {
 			t.Fatal(err, n.fatal)
 		}
@@ -70,7 +70,7 @@ func TestRescan(t *testing.T) {
 		n, row := stored(t)
 		other := bytes.Replace(row, []byte("findme"), []byte("Findme"), 1)
 		n.overwrite(row, other)
-		n.damaged(n.r.Rescan(t.Context()))
+		n.wantCorrupt(n.r.Rescan(t.Context()))
 	})
 	t.Run("another row", func(t *testing.T) {
 		n, row := stored(t)
@@ -82,12 +82,12 @@ func TestRescan(t *testing.T) {
 		if got := n.titles("decay"); got != "Findme" {
 			t.Fatalf("titles %q: the row is not sound in itself", got)
 		}
-		n.damaged(n.r.Rescan(t.Context()))
+		n.wantCorrupt(n.r.Rescan(t.Context()))
 	})
 	t.Run("none goes out", func(t *testing.T) {
 		n, row := stored(t)
 		n.overwrite(row, append([]byte{row[0] + 64}, row[1:]...))
-		n.damaged(send(n, newNode(t)))
+		n.wantCorrupt(installSnapshot(n, newNode(t)))
 	})
 	t.Run("it is given up", func(t *testing.T) {
 		n, _ := stored(t)
@@ -98,7 +98,7 @@ func TestRescan(t *testing.T) {
 			}
 			n.do(cmds...)
 		}
-		n.sound()
+		n.flushAndCheck()
 		if err := n.r.Close(); err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +121,7 @@ func TestRescan(t *testing.T) {
 func TestDamagedFlushCount(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
-	n.sound()
+	n.flushAndCheck()
 	err := n.r.store.DB().Update(func(tx *bolt.Tx) error {
 		row := bytes.Clone(tx.Bucket(rowsBucket).Get(metaKey))
 		row[3] ^= 4
@@ -131,18 +131,18 @@ func TestDamagedFlushCount(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = n.r.View()
-	n.damaged(err)
+	n.wantCorrupt(err)
 }
 
 // A flipped bit anywhere in a file that is not in use is detected or harmless. A harmless flip is in an unused page, or
 // reverts to the previous flush.
 func TestFlippedBitsAtRest(t *testing.T) {
 	n := newNode(t)
-	history(n, 0, 40)
-	n.sound()
+	applyWorkload(n, 0, 40)
+	n.flushAndCheck()
 	before := n.r.Hash()
-	history(n, 40, 60)
-	n.sound()
+	applyWorkload(n, 40, 60)
+	n.flushAndCheck()
 	after := n.r.Hash()
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)

@@ -10,12 +10,12 @@ import (
 	"todod/fsm/todo"
 )
 
-// whole has every field set.
-var whole = todo.More{Notes: "upper left\nbring the card", Time: "09:30", TZ: "Europe/Berlin", Priority: 1, Tags: []string{"family", "health"}, Parent: 7,
+// allFields has every field set.
+var allFields = todo.More{Notes: "upper left\nbring the card", Time: "09:30", TZ: "Europe/Berlin", Priority: 1, Tags: []string{"family", "health"}, Parent: 7,
 	Repeat: "FREQ=MONTHLY;INTERVAL=6", RepeatFrom: todo.FromDone, Remind: []string{"-PT15M"}, UID: "a@example", File: "a file", Above: "b@example", Completed: testTime, X: `{"a":1}`, Place: todo.Place{Hi: 1, Lo: 2}}
 
 func drawMore(t *rapid.T) *todo.More {
-	m, all := todo.More{}, whole
+	m, all := todo.More{}, allFields
 	for i := range reflect.TypeFor[todo.More]().NumField() {
 		if rapid.Bool().Draw(t, "set") {
 			reflect.ValueOf(&m).Elem().Field(i).Set(reflect.ValueOf(all).Field(i))
@@ -66,7 +66,7 @@ func TestEntryBuffer(t *testing.T) {
 		for i := range row {
 			row[i] = 'x'
 		}
-		buf.decode(appendEntry(nil, &todo.Entry{Title: "another", More: &whole}))
+		buf.decode(appendEntry(nil, &todo.Entry{Title: "another", More: &allFields}))
 		if !reflect.DeepEqual(kept, e) {
 			t.Fatalf("%+v became %+v with its row", e, kept)
 		}
@@ -74,11 +74,11 @@ func TestEntryBuffer(t *testing.T) {
 }
 
 // The fields of a list survive a renaming, a snapshot and a backup.
-func TestFieldsOfLists(t *testing.T) {
+func TestListFieldsSurviveRename(t *testing.T) {
 	n := newNode(t)
 	patch := todo.Op{Kind: todo.PatchList, List: "bob", To: "robert", ListFields: &todo.ListFields{Set: 3, ListMore: todo.ListMore{Title: "t", Colour: "#3366cc"}}}
 	n.do(addCommand("bob", "a"), todoCommand(patch))
-	n.sound()
+	n.flushAndCheck()
 	v := n.view()
 	l, ok := v.List("robert")
 	_, old := v.List("bob")
@@ -97,9 +97,9 @@ func TestFieldsOfLists(t *testing.T) {
 }
 
 // An entry with all fields survives a flush, a restart and a snapshot. It is found by UID and parent until it is deleted.
-func TestWholeEntryIsKept(t *testing.T) {
+func TestEntryWithAllFieldsIsStored(t *testing.T) {
 	n := newNode(t)
-	more := whole
+	more := allFields
 	more.Completed, more.Place, more.Parent = 0, todo.Place{}, 0
 	add := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "Dentist", Date: "2018-12-19", More: &more}}
 	res := n.do(todoCommand(add))[0]
@@ -117,12 +117,12 @@ func TestWholeEntryIsKept(t *testing.T) {
 	if res := n.do(todoCommand(done))[0]; res.Items[0].Entry.More.Completed != res.Time {
 		t.Errorf("done: %+v", res.Items[0].Entry.More)
 	}
-	n.sound()
+	n.flushAndCheck()
 	n.do(todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 1}))
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.OK {
 		t.Errorf("once it is gone: %d", res.Code)
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
 	n.do(&Command{Type: TypeSweep, Version: 1, Payload: Sweep{Rows: 100}.Encode()})
-	n.sound()
+	n.flushAndCheck()
 }

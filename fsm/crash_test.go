@@ -15,8 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// crashes copies a node's folder at every step at which the process may be killed, with the log that Raft has then.
-type crashes struct {
+// crashRecorder copies a node's folder at every step at which the process may be killed, with the log that Raft has then.
+type crashRecorder struct {
 	n      *node
 	images []crashImage
 }
@@ -27,17 +27,17 @@ type crashImage struct {
 	fetch     []byte // a backup that other nodes have
 }
 
-func (c *crashes) at(step string) {
+func (c *crashRecorder) at(step string) {
 	c.images = append(c.images, crashImage{step, copyDir(c.n.tb.(testing.TB), c.n.dir), c.n.log, nil})
 }
 
-func (c *crashes) watch(n *node) {
+func (c *crashRecorder) watch(n *node) {
 	c.n = n
 	n.r.store.Step = c.at
 }
 
 // check starts every copy, replays the log and expects the state of a node without crashes.
-func (c *crashes) check(t *testing.T, want *node, steps ...string) {
+func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 	t.Helper()
 	seen := map[string]bool{}
 	for i, img := range c.images {
@@ -54,8 +54,8 @@ func (c *crashes) check(t *testing.T, want *node, steps ...string) {
 					n.r.Apply(log)
 				}
 			}
-			sameState(t, want, n)
-			n.sound()
+			wantSameState(t, want, n)
+			n.flushAndCheck()
 			left, err := filepath.Glob(filepath.Join(img.dir, "*.tmp"))
 			if err != nil || len(left) > 0 {
 				t.Errorf("left after the start: %v, %v", left, err)
@@ -69,8 +69,8 @@ func (c *crashes) check(t *testing.T, want *node, steps ...string) {
 	}
 }
 
-// history applies a log that writes to every table.
-func history(n *node, from, to int) {
+// applyWorkload applies a log that writes to every table.
+func applyWorkload(n *node, from, to int) {
 	for i := from; i < to; i++ {
 		switch {
 		case i == 0:
@@ -96,18 +96,18 @@ func history(n *node, from, to int) {
 
 func TestCrashInFlush(t *testing.T) {
 	n, want := newNode(t), newNode(t)
-	history2(want, 0, 80)
-	holdsAll(t, want, 80)
-	var c crashes
+	applyTrashWorkload(want, 0, 80)
+	wantRowsInAllTables(t, want, 80)
+	var c crashRecorder
 	c.watch(n)
 	for i := range 8 {
-		history2(n, 10*i, 10*i+10)
+		applyTrashWorkload(n, 10*i, 10*i+10)
 		c.at("applied")
 		if err := n.r.Flush(); err != nil {
 			t.Fatal(err)
 		}
 	}
-	sameState(t, want, n)
+	wantSameState(t, want, n)
 	c.check(t, want, "applied", "flush: the rows are frozen", "flush: the rows are in the file")
 }
 
@@ -115,11 +115,11 @@ func TestCrashInFlush(t *testing.T) {
 // machine never sees.
 func TestCrashInSnapshot(t *testing.T) {
 	n, want := newNode(t), newNode(t)
-	history2(want, 0, 80)
-	var c crashes
+	applyTrashWorkload(want, 0, 80)
+	var c crashRecorder
 	c.watch(n)
 	for i := range 8 {
-		history2(n, 10*i, 10*i+10)
+		applyTrashWorkload(n, 10*i, 10*i+10)
 		c.at("applied")
 		last := n.log[len(n.log)-1].Index
 		if err := n.snapshot(last); err != nil {
@@ -148,26 +148,26 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 	}
 }
 
-func TestCrashInRestore(t *testing.T) {
+func TestCrashInSnapshotInstall(t *testing.T) {
 	leader := newNode(t)
-	history2(leader, 0, 80)
+	applyTrashWorkload(leader, 0, 80)
 	if err := leader.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	n := newNode(t)
-	history2(n, 0, 25)
+	applyTrashWorkload(n, 0, 25)
 	if err := n.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	history2(n, 25, 45) // applied and not flushed when the replica arrives
+	applyTrashWorkload(n, 25, 45) // applied and not flushed when the replica arrives
 	n.log = leader.log
-	var c crashes
+	var c crashRecorder
 	c.watch(n)
-	if err := send(leader, n); err != nil {
+	if err := installSnapshot(leader, n); err != nil {
 		t.Fatal(err)
 	}
 	c.at("restored")
-	sameState(t, leader, n)
+	wantSameState(t, leader, n)
 	if conf, want := n.r.meta.snapshot(), leader.r.meta.snapshot(); conf.ConfigurationIndex != want.ConfigurationIndex ||
 		fmt.Sprint(conf.Configuration) != fmt.Sprint(want.Configuration) || conf.Index != want.Index || conf.Term != want.Term {
 		t.Errorf("restored %+v, sent %+v", conf, want)
@@ -183,13 +183,13 @@ func TestCrashInCreate(t *testing.T) {
 	}
 	n := openNode(t, dir, nil)
 	n.do(addCommand("bob", "one"))
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Index and configuration of a received replica are those that Raft gives, not those in the file.
-func TestReceivedIndexIsRafts(t *testing.T) {
+func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
-	history(leader, 0, 9)
+	applyWorkload(leader, 0, 9)
 	if err := leader.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
@@ -227,9 +227,9 @@ func TestReceivedIndexIsRafts(t *testing.T) {
 	}
 }
 
-func TestReceivedDamageChangesNothing(t *testing.T) {
+func TestDamagedSnapshotIsRefused(t *testing.T) {
 	leader := newNode(t)
-	history(leader, 0, 40)
+	applyWorkload(leader, 0, 40)
 	if err := leader.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
@@ -251,7 +251,7 @@ func TestReceivedDamageChangesNothing(t *testing.T) {
 		files[fmt.Sprint("bit at ", at)] = damaged
 	}
 	n := newNode(t)
-	history(n, 0, 5)
+	applyWorkload(n, 0, 5)
 	before := n.r.Hash()
 	taken := 0
 	for name, file := range files {
@@ -283,9 +283,9 @@ func TestReceivedDamageChangesNothing(t *testing.T) {
 
 // A node that must install a snapshot stops sending its own replica. Otherwise all reads would wait for a connection
 // that may be dead.
-func TestRestoreStopsSending(t *testing.T) {
+func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
-	history(leader, 0, 30)
+	applyWorkload(leader, 0, 30)
 	for _, log := range leader.log[:20] {
 		n.r.Apply(log)
 	}
@@ -297,7 +297,7 @@ func TestRestoreStopsSending(t *testing.T) {
 		t.Fatal(err)
 	}
 	restored := make(chan error, 1)
-	go func() { restored <- send(leader, n) }()
+	go func() { restored <- installSnapshot(leader, n) }()
 	select {
 	case err := <-restored:
 		if err != nil {
@@ -314,19 +314,19 @@ func TestRestoreStopsSending(t *testing.T) {
 		t.Error(err)
 	}
 	n.log = leader.log
-	sameState(t, leader, n)
-	n.sound()
+	wantSameState(t, leader, n)
+	n.flushAndCheck()
 }
 
 // A snapshot fails if another replica is installed before its Persist: raising the new replica to the old one's index
 // would skip log entries.
-func TestRestoreDuringSnapshot(t *testing.T) {
+func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
-	history(leader, 0, 20)
+	applyWorkload(leader, 0, 20)
 	if err := leader.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	history(leader, 20, 30)
+	applyWorkload(leader, 20, 30)
 	for _, log := range leader.log {
 		n.r.Apply(log)
 	}
@@ -339,7 +339,7 @@ func TestRestoreDuringSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := send(leader, n); err != nil { // of an older state
+	if err := installSnapshot(leader, n); err != nil { // of an older state
 		t.Fatal(err)
 	}
 	if err := snap.Persist(own); err == nil {
@@ -347,19 +347,19 @@ func TestRestoreDuringSnapshot(t *testing.T) {
 	}
 	n.log = leader.log
 	n.crash()
-	sameState(t, leader, n)
-	n.sound()
+	wantSameState(t, leader, n)
+	n.flushAndCheck()
 }
 
-func TestTwoSnapshots(t *testing.T) {
+func TestOverlappingSnapshots(t *testing.T) {
 	n := newNode(t)
-	history(n, 0, 12)
+	applyWorkload(n, 0, 12)
 	index, _ := n.r.Applied()
 	one, err := n.r.Snapshot()
 	if err != nil {
 		t.Fatal(err)
 	}
-	history(n, 12, 15)
+	applyWorkload(n, 12, 15)
 	if err := n.snapshot(index + 2); err != nil {
 		t.Fatal(err)
 	}
@@ -377,16 +377,16 @@ func TestTwoSnapshots(t *testing.T) {
 	if durable, _, err := n.r.Durable(); err != nil || durable != now {
 		t.Errorf("durable is %d of %d, %v", durable, now, err)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Log entries that the file holds are skipped if they are applied again.
 func TestReplayedEntriesAreSkipped(t *testing.T) {
 	n := newNode(t)
-	history(n, 0, 40)
+	applyWorkload(n, 0, 40)
 	n.do(addCommand("bob", "one"))
 	before := n.r.Hash()
-	n.sound()
+	n.flushAndCheck()
 	n.crash()
 	for i, res := range n.r.ApplyBatch(n.log) {
 		if results, ok := res.([]Result); !ok || len(results) != 0 {
@@ -396,5 +396,5 @@ func TestReplayedEntriesAreSkipped(t *testing.T) {
 	if n.r.Hash() != before {
 		t.Error("the state changed")
 	}
-	n.sound()
+	n.flushAndCheck()
 }

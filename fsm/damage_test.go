@@ -33,8 +33,8 @@ func emptyBolt(t *testing.T) []byte {
 	return b
 }
 
-// edit changes the rows of a node's file while it is stopped.
-func edit(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
+// editRows changes the rows of a node's file while it is stopped.
+func editRows(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	t.Helper()
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)
@@ -49,7 +49,7 @@ func edit(t *testing.T, n *node, change func(b *bolt.Bucket) error) {
 	}
 }
 
-func flip(key string) func(b *bolt.Bucket) error {
+func flipBit(key string) func(b *bolt.Bucket) error {
 	return func(b *bolt.Bucket) error {
 		row := append([]byte(nil), b.Get([]byte(key))...)
 		row[len(row)/2] ^= 1
@@ -57,8 +57,8 @@ func flip(key string) func(b *bolt.Bucket) error {
 	}
 }
 
-// reads calls f and returns the error that a View method panicked with.
-func reads(f func()) (err error) {
+// recoverError calls f and returns the error that a View method panicked with.
+func recoverError(f func()) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = p.(error)
@@ -98,8 +98,8 @@ func TestDamagedRows(t *testing.T) {
 			n := newNode(t)
 			n.do(keyed(addCommand("bob", "one"), "k1"), joinToken("t1", time.Hour, 1, ""),
 				&Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n1", Folder: "f1", Status: Known}.Encode()})
-			n.sound()
-			if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flip(c.key)(tx.Bucket(rowsBucket)) }); err != nil {
+			n.flushAndCheck()
+			if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(c.key)(tx.Bucket(rowsBucket)) }); err != nil {
 				t.Fatal(err)
 			}
 			return n
@@ -130,7 +130,7 @@ func TestDamagedRows(t *testing.T) {
 			t.Run(name+" read", func(t *testing.T) {
 				n := damaged(t)
 				v := n.view()
-				err := reads(func() { c.read(v) })
+				err := recoverError(func() { c.read(v) })
 				v.Close()
 				if !errors.Is(err, ErrStorage) {
 					t.Errorf("the read came to %v", err)
@@ -160,19 +160,19 @@ func TestDamagedFile(t *testing.T) {
 		change func(b *bolt.Bucket) error
 		want   error
 	}{
-		"meta row":             {flip(string(metaKey)), ErrCorrupt},
+		"meta row":             {flipBit(string(metaKey)), ErrCorrupt},
 		"no meta row":          {func(b *bolt.Bucket) error { return b.Delete(metaKey) }, ErrCorrupt},
 		"a newer version":      {newer, ErrUnknown},
-		"session row":          {flip(numKey(tabSession, 1)), ErrCorrupt},
-		"result row":           {flip(numKey(tabResult, 1, 1)), ErrCorrupt},
-		"entry row":            {flip(numKey(tabEntry, 1, 1)), ErrCorrupt},
+		"session row":          {flipBit(numKey(tabSession, 1)), ErrCorrupt},
+		"result row":           {flipBit(numKey(tabResult, 1, 1)), ErrCorrupt},
+		"entry row":            {flipBit(numKey(tabEntry, 1, 1)), ErrCorrupt},
 		"result of no session": {func(b *bolt.Bucket) error { return b.Delete([]byte(numKey(tabSession, 1))) }, ErrCorrupt},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			n := newNode(t)
 			n.do(openSession("n1", "boot"), numbered(addCommand("bob", "one"), 1, 1, 1))
-			edit(t, n, c.change)
+			editRows(t, n, c.change)
 			r, err := Open(Config{Dir: n.dir})
 			if !errors.Is(err, c.want) {
 				t.Errorf("Open came to %v, want %v", err, c.want)
@@ -188,14 +188,14 @@ func TestDamagedFile(t *testing.T) {
 	t.Run("a row gone", func(t *testing.T) {
 		n := newNode(t)
 		n.do(addCommand("bob", "one"))
-		edit(t, n, func(b *bolt.Bucket) error { return b.Delete([]byte(numKey(tabEntry, 1, 1))) })
+		editRows(t, n, func(b *bolt.Bucket) error { return b.Delete([]byte(numKey(tabEntry, 1, 1))) })
 		if err := Check(n.dir); !errors.Is(err, ErrCorrupt) {
 			t.Errorf("Check came to %v", err)
 		}
 	})
 	t.Run("sound", func(t *testing.T) {
 		n := newNode(t)
-		history(n, 0, 30)
+		applyWorkload(n, 0, 30)
 		if err := errors.Join(n.r.Close(), Check(n.dir)); err != nil {
 			t.Error(err)
 		}
@@ -223,7 +223,7 @@ func TestTruncatedFile(t *testing.T) {
 	for range 200 {
 		n.do(addCommand("bob", strings.Repeat("x", 500)))
 	}
-	n.sound()
+	n.flushAndCheck()
 	if err := os.Truncate(filepath.Join(n.dir, FileName), 2*4096); err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +256,7 @@ func TestBadEntriesHalt(t *testing.T) {
 		"garbage":             {[]byte(strings.Repeat("x", 64)), ErrDamaged},
 		"flipped bit":         {flipped, ErrDamaged},
 		"cut":                 {good[:len(good)-1], ErrDamaged},
-		"a newer log entry":   {resum(version), ErrUnknown},
+		"a newer log entry":   {appendChecksum(version), ErrUnknown},
 		"an unknown type":     {one(&Command{Type: 99, Version: 1}), ErrUnknown},
 		"a newer command":     {one(&Command{Type: TypeTodo, Version: 9, Payload: addCommand("bob", "x").Payload}), ErrUnknown},
 		"an unknown flag":     {one(&Command{Type: TypeTodo, Version: 1, Flags: 1, Payload: addCommand("bob", "x").Payload}), ErrUnknown},
@@ -298,7 +298,7 @@ func TestBadEntriesHalt(t *testing.T) {
 			if n.r.Hash() != before {
 				t.Error("the state after a restart is another one")
 			}
-			n.sound()
+			n.flushAndCheck()
 		})
 	}
 }
@@ -351,18 +351,18 @@ func TestForeignReplica(t *testing.T) {
 }
 
 // Read returns an error for damage, and lets other panics through.
-func TestRead(t *testing.T) {
+func TestReadReturnsStorageErrors(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
-	n.sound()
+	n.flushAndCheck()
 	title := ""
 	if err := n.r.Read(func(v *View) { e, _ := v.Entry("bob", 1); title = e.Title }); err != nil || title != "one" {
 		t.Errorf("it sees %q, %v", title, err)
 	}
-	if err := reads(func() { _ = n.r.Read(func(*View) { panic(errors.ErrUnsupported) }) }); err != errors.ErrUnsupported {
+	if err := recoverError(func() { _ = n.r.Read(func(*View) { panic(errors.ErrUnsupported) }) }); err != errors.ErrUnsupported {
 		t.Errorf("a defect came to %v", err)
 	}
-	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flip(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
+	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
 		t.Fatal(err)
 	}
 	n.do(addCommand("bob", "two"))

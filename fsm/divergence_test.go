@@ -6,14 +6,14 @@ import (
 	"testing"
 )
 
-func mark() *Command { return &Command{Type: TypeMark, Version: 1} }
+func markCommand() *Command { return &Command{Type: TypeMark, Version: 1} }
 
 // Every node has the same hashes at a mark: those after its log entry. A replica that replaces another one has no
 // marks.
-func TestMarks(t *testing.T) {
+func TestHashesAgreeAtMarks(t *testing.T) {
 	a, b := newNode(t), newNode(t)
 	for i := range maxMarks + 3 {
-		a.do(addCommand("bob", "one"), mark(), addCommand("bob", "two"))
+		a.do(addCommand("bob", "one"), markCommand(), addCommand("bob", "two"))
 		h, err := a.r.NextHash(t.Context(), uint64(i))
 		if err != nil || h != a.r.Hash() {
 			t.Fatalf("mark %+v, state %+v, %v", h, a.r.Hash(), err)
@@ -35,7 +35,7 @@ func TestMarks(t *testing.T) {
 	}
 	b.log = append(b.log, a.log...)
 	b.do(addCommand("bob", "three"))
-	if err := errors.Join(b.r.Flush(), send(b, a)); err != nil {
+	if err := errors.Join(b.r.Flush(), installSnapshot(b, a)); err != nil {
 		t.Fatal(err)
 	}
 	if h, ok := a.r.HashAt(last); ok {
@@ -53,13 +53,13 @@ func TestQuarantine(t *testing.T) {
 	why := errors.New("nobody knows")
 	for _, n := range []*node{a, b} {
 		n.r.Quarantine(why)
-		if err := send(a, b); !errors.Is(err, why) {
+		if err := installSnapshot(a, b); !errors.Is(err, why) {
 			t.Errorf("sent: %v", err)
 		}
 		n.r.Quarantine(nil)
 	}
-	if err := send(a, b); err != nil || a.r.Quarantined() != nil {
+	if err := installSnapshot(a, b); err != nil || a.r.Quarantined() != nil {
 		t.Error(err)
 	}
-	sameState(t, a, b)
+	wantSameState(t, a, b)
 }

@@ -40,7 +40,7 @@ func FuzzEnvelope(f *testing.F) {
 	f.Add(EncodeLogEntry(EntryHeader{Time: 0}, nil))
 	f.Add(EncodeLogEntry(EntryHeader{Time: testTime}, seedCommands()))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		for _, data := range [][]byte{data, resum(data)} { // the fuzzer cannot guess the checksum
+		for _, data := range [][]byte{data, appendChecksum(data)} { // the fuzzer cannot guess the checksum
 			stamp, cmds, err := DecodeLogEntry(data)
 			if err != nil {
 				if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
@@ -64,7 +64,7 @@ func FuzzEnvelope(f *testing.F) {
 }
 
 func FuzzTodoPayload(f *testing.F) {
-	f.Add(todoCommand(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, At: 2, Fields: todo.Fields{Set: todo.FieldNotes | todo.FieldX, More: &whole}}).Payload)
+	f.Add(todoCommand(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, At: 2, Fields: todo.Fields{Set: todo.FieldNotes | todo.FieldX, More: &allFields}}).Payload)
 	f.Add(todoCommand(todo.Op{Kind: todo.Undo, Rev: 300}).Payload)
 	f.Add(todoCommand(deleteOp("bob", 1), restoreOp("bob", 1), deleteOp("bob", 1), purgeOp("bob", 1)).Payload)
 	for _, c := range seedCommands()[:2] {
@@ -111,7 +111,7 @@ func FuzzRow(f *testing.F) {
 	f.Add("t1", appendTrashed(boltstore.NewRow(0), &todo.Trashed{Kind: todo.Deleted, Rev: 5, At: testTime, Entry: e, With: []uint64{2, 3}}))
 	f.Add("t2", appendTrashed(boltstore.NewRow(0), &todo.Trashed{Kind: todo.MovedAway, Rev: 5, At: testTime, Entry: e, List: "eve", ID: 4, Num: 2}))
 	f.Add("w1", appendNames(boltstore.NewRow(0), &Names{since: 3, now: "eve", was: []formerName{{"ann", 5}, {"bob", 7}}}))
-	f.Add("h1", appendTrace(boltstore.NewRow(0), &todo.Trace{Rev: 5, At: testTime, Who: "ann", Kind: todo.Patch, From: todo.Fields{Title: "a"}, To: todo.Fields{Done: true, More: &whole}}))
+	f.Add("h1", appendTrace(boltstore.NewRow(0), &todo.Trace{Rev: 5, At: testTime, Who: "ann", Kind: todo.Patch, From: todo.Fields{Title: "a"}, To: todo.Fields{Done: true, More: &allFields}}))
 	m := newMeta()
 	f.Add(string(metaKey), m.Append(boltstore.NewRow(0)))
 	m.HistoryBytes, m.TrashDays, m.EventsMiB = 300, 7, 9
@@ -171,7 +171,7 @@ func FuzzCommand(f *testing.F) {
 	f.Add(byte(TypePurge), uint64(0), uint64(0), uint64(0), "", Purge{1 << 63}.Encode())
 	n := newNode(f)
 	n.do(openSession("n1", "boot"), addCommand("bob", "x"), addCommand("bob", "y"), todoCommand(deleteOp("bob", 2)))
-	n.sound()
+	n.flushAndCheck()
 	index := uint64(2)
 	f.Fuzz(func(t *testing.T, typ byte, session, number, low uint64, key string, payload []byte) {
 		n.tb = t

@@ -85,7 +85,7 @@ func TestGoldenReplicas(t *testing.T) {
 			t.Fatalf("the replica is at entry %d", from)
 		}
 		other := newNode(t)
-		if err := send(n, other); err != nil {
+		if err := installSnapshot(n, other); err != nil {
 			t.Fatal(err)
 		}
 		applyGolden(t, dir, n, from)
@@ -124,8 +124,8 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 			if index < after {
 				continue
 			}
-			if states++; rest != state(n) {
-				t.Fatalf("after entry %d the state is %q, was %q", index, state(n), rest)
+			if states++; rest != revAndHashes(n) {
+				t.Fatalf("after entry %d the state is %q, was %q", index, revAndHashes(n), rest)
 			}
 			continue
 		}
@@ -147,10 +147,10 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 	if err := lines.Err(); err != nil || states < 2 {
 		t.Fatalf("%d states, %v", states, err)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
-func state(n *node) string {
+func revAndHashes(n *node) string {
 	h := n.r.Hash()
 	_, rev := n.r.Applied()
 	return fmt.Sprint(rev, " ", h.Chain, " ", h.Set)
@@ -175,7 +175,7 @@ func writeGolden(t *testing.T, dir string) {
 		}
 		fmt.Fprintln(out, kind, hex.EncodeToString(log.Data))
 		if replay.r.Apply(log); i%10 == 9 || i == len(n.log)-1 {
-			fmt.Fprintln(out, "state", state(replay))
+			fmt.Fprintln(out, "state", revAndHashes(replay))
 		}
 		if i+1 == half {
 			if err := replay.r.Flush(); err != nil {
@@ -192,8 +192,8 @@ func writeGolden(t *testing.T, dir string) {
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {
 	n.do(&Command{Type: TypeVersion, Version: 1, Payload: Version{MaxVersion}.Encode()})
-	history(n, 0, 50)
-	n.do(mark())
+	applyWorkload(n, 0, 50)
+	n.do(markCommand())
 	n.do(todoCommand(addOp("list0", "x"), todo.Op{Kind: todo.Put, List: "list0", ID: 1, Fields: todo.Fields{Title: "y", Done: true}},
 		todo.Op{Kind: todo.Patch, List: "list0", ID: 2, Fields: todo.Fields{Set: todo.FieldDate}}, todo.Op{Kind: todo.Delete, List: "list1", ID: 1}))
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list2"}), addCommand("list2", "anew"), todoCommand(todo.Op{Kind: todo.Delete, List: "none", ID: 1}))
@@ -214,11 +214,11 @@ func goldenHistory(n *node) {
 
 // goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
 func goldenReminders(n *node) {
-	n.do(todoCommand(reminding("rings", "a", "-PT15M"), reminding("rings", "b"), reminding("rings", "c")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
+	n.do(todoCommand(addReminderOp("rings", "a", "-PT15M"), addReminderOp("rings", "b"), addReminderOp("rings", "c")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "s"}))
 	n.do(deliveryCommand(&n.outbox()[0], Delivered, 0))
-	n.later += 1000
-	n.fire(n.later, "rings", 1, 2)
-	n.do(deliveryCommand(&n.outbox()[0], Postponed, testTime+n.later+10))
+	n.elapsed += 1000
+	n.fire(n.elapsed, "rings", 1, 2)
+	n.do(deliveryCommand(&n.outbox()[0], Postponed, testTime+n.elapsed+10))
 	n.do(deliveryCommand(&n.outbox()[0], GivenUp, 0))
 	v := n.view()
 	failed := v.Undelivered()
@@ -232,7 +232,7 @@ func goldenReminders(n *node) {
 func TestGoldenHistory(t *testing.T) {
 	n := newNode(t)
 	goldenHistory(n)
-	n.sound()
+	n.flushAndCheck()
 	logged := map[todo.Kind]bool{}
 	for _, log := range n.log {
 		_, cmds, err := DecodeLogEntry(log.Data)
@@ -267,7 +267,7 @@ func TestGoldenHistory(t *testing.T) {
 
 // goldenLists applies every kind of operation with every operand.
 func goldenLists(n *node) {
-	more := whole
+	more := allFields
 	more.Completed, more.Place, more.Parent = 0, todo.Place{}, 0
 	add := todo.Op{Kind: todo.Add, List: "whole", Fields: todo.Fields{Title: "Dentist", Date: "2018-12-19", More: &more}}
 	below := todo.Op{Kind: todo.Add, List: "whole", ParentOf: 1, Fields: todo.Fields{Title: "bring the card"}}

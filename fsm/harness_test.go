@@ -26,14 +26,14 @@ type tester interface {
 
 // node is a replica with the log that Raft would keep for it.
 type node struct {
-	tb    tester
-	dir   string
-	r     *Replica
-	log   []*raft.Log
-	later int64 // ms after testTime at which the next entry is logged
-	fatal []error
-	limit *limits                                             // instead of the default ones
-	fetch func(ctx context.Context, what RestoreBackup) error // of the replica's Config
+	tb      tester
+	dir     string
+	r       *Replica
+	log     []*raft.Log
+	elapsed int64 // ms after testTime at which the next entry is logged
+	fatal   []error
+	limit   *limits                                             // instead of the default ones
+	fetch   func(ctx context.Context, what RestoreBackup) error // of the replica's Config
 }
 
 func newNode(tb testing.TB) *node { return openNode(tb, tb.TempDir(), nil) }
@@ -49,7 +49,7 @@ func openNode(tb testing.TB, dir string, log []*raft.Log) *node {
 func (n *node) open() {
 	n.tb.Helper()
 	n.fatal = nil
-	r, err := Open(Config{Dir: n.dir, NoSync: true, Fetch: n.fetched, Fatal: func(err error) { n.fatal = append(n.fatal, err) }})
+	r, err := Open(Config{Dir: n.dir, NoSync: true, Fetch: n.fetchBackup, Fatal: func(err error) { n.fatal = append(n.fatal, err) }})
 	if err != nil {
 		n.tb.Fatal(err)
 	}
@@ -59,7 +59,7 @@ func (n *node) open() {
 	}
 }
 
-func (n *node) fetched(ctx context.Context, what RestoreBackup) error {
+func (n *node) fetchBackup(ctx context.Context, what RestoreBackup) error {
 	if n.fetch == nil {
 		return errors.New("nobody has it")
 	}
@@ -101,7 +101,7 @@ func (n *node) append(cmds ...*Command) *raft.Log {
 	if len(n.log) > 0 {
 		last = n.log[len(n.log)-1].Index
 	}
-	log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogCommand, Data: EncodeLogEntry(EntryHeader{Time: testTime + n.later}, cmds)}
+	log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogCommand, Data: EncodeLogEntry(EntryHeader{Time: testTime + n.elapsed}, cmds)}
 	n.log = append(n.log, log)
 	return log
 }
@@ -148,8 +148,8 @@ func (n *node) titles(list string) string {
 	return strings.Join(titles, " ")
 }
 
-// sound flushes the store and checks its counts and hashes.
-func (n *node) sound() {
+// flushAndCheck flushes the store and checks its counts and hashes.
+func (n *node) flushAndCheck() {
 	n.tb.Helper()
 	bytes := 0
 	counted := n.r.store.Waiting(func(key string, row []byte) bool {
@@ -172,7 +172,7 @@ func (n *node) sound() {
 	}
 }
 
-func sameState(tb tester, a, b *node) {
+func wantSameState(tb tester, a, b *node) {
 	tb.Helper()
 	ha, hb := a.r.Hash(), b.r.Hash()
 	_, ra := a.r.Applied()
@@ -182,9 +182,9 @@ func sameState(tb tester, a, b *node) {
 	}
 }
 
-// send installs a snapshot of one node on another, as Raft does.
-func send(from, to *node) error {
-	sink, err := receive(from, to)
+// installSnapshot installs a snapshot of one node on another, as Raft does.
+func installSnapshot(from, to *node) error {
+	sink, err := receiveSnapshot(from, to)
 	if err != nil {
 		return err
 	}
@@ -195,8 +195,8 @@ func send(from, to *node) error {
 	return to.r.Restore(rc)
 }
 
-// receive is send without the last step: the snapshot is received and not installed.
-func receive(from, to *node) (raft.SnapshotSink, error) {
+// receiveSnapshot is installSnapshot without the last step: the snapshot is received and not installed.
+func receiveSnapshot(from, to *node) (raft.SnapshotSink, error) {
 	meta, rc, err := from.r.Snapshots().Open(replicaID)
 	if err != nil {
 		return nil, err
@@ -275,8 +275,8 @@ func patchDone(list string, id uint64) todo.Op {
 	return todo.Op{Kind: todo.Patch, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldDone, Done: true}}
 }
 
-// resum appends the right checksum to a changed log entry.
-func resum(body []byte) []byte {
+// appendChecksum appends the right checksum to a changed log entry.
+func appendChecksum(body []byte) []byte {
 	return binary.BigEndian.AppendUint32(body, crc32.Checksum(body, castagnoli))
 }
 

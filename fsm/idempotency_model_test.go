@@ -13,8 +13,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// keptKey is an idempotency key as the contract describes it.
-type keptKey struct {
+// modelKey is an idempotency key as the contract describes it.
+type modelKey struct {
 	key, request string
 	time         int64
 	first        Result
@@ -24,7 +24,7 @@ type keptKey struct {
 type keyTable struct {
 	n    *node
 	now  int64
-	kept []keptKey // in arrival order
+	kept []modelKey // in arrival order
 }
 
 // rows returns the keys of the replica, in arrival order.
@@ -46,7 +46,7 @@ func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 	before := k.n.r.meta
 	res := k.n.doAt(k.now, keyed(c, key))
 	m := k.n.r.meta
-	at := slices.IndexFunc(k.kept, func(e keptKey) bool { return e.key == key })
+	at := slices.IndexFunc(k.kept, func(e modelKey) bool { return e.key == key })
 	young := at >= 0 && k.now-k.kept[at].time < limits.keyLife
 	switch {
 	case young && k.kept[at].request == request:
@@ -71,7 +71,7 @@ func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 	if at >= 0 {
 		k.kept = slices.Delete(k.kept, at, at+1)
 	}
-	k.evicted(t)
+	k.checkEvictions(t)
 	if res.Code == KeysFull {
 		full := m.Keys >= limits.keys || m.KeyBytes >= limits.keyBytes
 		if !full || m.Rev != before.Rev {
@@ -79,11 +79,11 @@ func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 		}
 		return
 	}
-	k.kept = append(k.kept, keptKey{key, request, k.now, res})
+	k.kept = append(k.kept, modelKey{key, request, k.now, res})
 }
 
-// evicted checks which keys were deleted: the oldest, two at most, and none before its time.
-func (k *keyTable) evicted(t *rapid.T) {
+// checkEvictions checks which keys were deleted: the oldest, two at most, and none before its time.
+func (k *keyTable) checkEvictions(t *rapid.T) {
 	limits := k.n.r.limits
 	rows := k.rows()
 	gone := 0
@@ -107,7 +107,7 @@ func (k *keyTable) evicted(t *rapid.T) {
 }
 
 // The table of keys follows the contract and its limits, for any sequence and timing of requests.
-func TestKeyTable(t *testing.T) {
+func TestIdempotencyKeyModel(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		n := rapidNode(t, dir)
@@ -137,7 +137,7 @@ func TestKeyTable(t *testing.T) {
 				k.send(t, key, string(todoCommand(op).Payload), todoCommand(op))
 			},
 			"time":  func(t *rapid.T) { k.now += rapid.SampledFrom([]int64{1, 40, 100, 999, 1000}).Draw(t, "ms") },
-			"flush": func(*rapid.T) { n.sound() },
+			"flush": func(*rapid.T) { n.flushAndCheck() },
 			"crash": func(*rapid.T) { n.crash() },
 			"": func(t *rapid.T) {
 				m := n.r.meta
@@ -146,7 +146,7 @@ func TestKeyTable(t *testing.T) {
 				}
 			},
 		})
-		n.sound()
+		n.flushAndCheck()
 		if err := os.RemoveAll(n.dir); err != nil {
 			t.Fatal(err)
 		}

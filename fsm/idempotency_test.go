@@ -19,7 +19,7 @@ func (n *node) doAt(ms int64, c *Command) Result {
 	return n.r.Apply(log).([]Result)[0]
 }
 
-func smallKeys(n *node, keys, bytes uint64) {
+func limitKeys(n *node, keys, bytes uint64) {
 	l := defaultLimits
 	l.keys, l.keyBytes = keys, bytes
 	n.limit, n.r.limits = &l, l
@@ -60,13 +60,13 @@ func TestKeyReplay(t *testing.T) {
 		if got := n.do(other)[0].Code; got != KeyReused {
 			t.Errorf("another request under the key came to %d", got)
 		}
-		n.sound()
+		n.flushAndCheck()
 	}
 	if err := n.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	restored := newNode(t)
-	if err := send(n, restored); err != nil {
+	if err := installSnapshot(n, restored); err != nil {
 		t.Fatal(err)
 	}
 	restored.log = []*raft.Log{{Index: 100}}
@@ -96,12 +96,12 @@ func TestKeysExpire(t *testing.T) {
 	if m := n.r.meta; m.Keys != 2 || n.titles("bob") != "one two one three" {
 		t.Errorf("%d keys, bob has %q", m.Keys, n.titles("bob"))
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 func TestKeysFull(t *testing.T) {
 	n := newNode(t)
-	smallKeys(n, 10, 1<<20)
+	limitKeys(n, 10, 1<<20)
 	for i := range 10 {
 		n.doAt(int64(i), keyed(addCommand("bob", "x"), fmt.Sprint("k", i)))
 	}
@@ -132,14 +132,14 @@ func TestKeysFull(t *testing.T) {
 			t.Errorf("%d keys became %d", before, after)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 	n.crash()
-	n.sound()
+	n.flushAndCheck()
 }
 
-func TestKeyBodies(t *testing.T) {
+func TestKeyResultBytesAreBounded(t *testing.T) {
 	n := newNode(t)
-	smallKeys(n, 1000, 2000)
+	limitKeys(n, 1000, 2000)
 	n.do(addCommand("bob", "x"))
 	long := strings.Repeat("x", 400)
 	stored := 0
@@ -156,7 +156,7 @@ func TestKeyBodies(t *testing.T) {
 	if stored == 0 || stored > 6 {
 		t.Errorf("%d bodies of 400 bytes were kept in 2,000", stored)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A request with a key stays the same request when its command is computed again. Outdated is not kept as its result.

@@ -49,7 +49,7 @@ func TestJoinTokens(t *testing.T) {
 			t.Errorf("step %d came to %d, want %d", i, got, s.want)
 		}
 	}
-	n.later += 1000
+	n.elapsed += 1000
 	if got := n.do(join("n8", "f8", "t3"))[0].Code; got != TokenOver {
 		t.Errorf("after its end: %d", got)
 	}
@@ -61,7 +61,7 @@ func TestJoinTokens(t *testing.T) {
 	for i := range maxTokens + 5 {
 		n.do(joinToken(fmt.Sprint("many", i), time.Hour, 1, ""))
 	}
-	n.later += (keepTokens + 2*time.Hour).Milliseconds()
+	n.elapsed += (keepTokens + 2*time.Hour).Milliseconds()
 	v = n.view()
 	if got := len(v.rows.joinTokens()); got != maxTokens {
 		t.Errorf("%d tokens are kept", got)
@@ -73,5 +73,5 @@ func TestJoinTokens(t *testing.T) {
 	if got := v.rows.joinTokens(); len(got) != 1 {
 		t.Errorf("%d tokens are left", len(got))
 	}
-	n.sound()
+	n.flushAndCheck()
 }

@@ -29,16 +29,16 @@ func TestChangesAreServedAndBounded(t *testing.T) {
 	for i := range 100 {
 		n.do(addCommand("bob", long))
 		if i%30 == 0 {
-			n.sound()
+			n.flushAndCheck()
 		}
 	}
 	m := n.r.meta
 	if m.ChangeBytes > small.changeBytes || m.ChangeBytes < small.changeBytes-300 || m.FirstChange < 80 {
 		t.Errorf("%d bytes of changes are kept, from rev %d on", m.ChangeBytes, m.FirstChange)
 	}
-	n.sound()
+	n.flushAndCheck()
 	restored := newNode(t)
-	if err := send(n, restored); err != nil {
+	if err := installSnapshot(n, restored); err != nil {
 		t.Fatal(err)
 	}
 	v = restored.view()
@@ -72,11 +72,11 @@ func TestDeleteOfALargeList(t *testing.T) {
 	for range 10 {
 		n.do(addCommand("small", "x"))
 	}
-	n.sound()
+	n.flushAndCheck()
 	rows := func(list string) int {
-		before := n.waiting()
+		before := n.unflushedRows()
 		n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: list}))
-		return n.waiting() - before
+		return n.unflushedRows() - before
 	}
 	if small, large := rows("small"), rows("large"); small != large || large > 5 {
 		t.Errorf("the delete changed %d rows for 10 entries and %d for 200,000", small, large)
@@ -107,13 +107,13 @@ func TestDeleteOfALargeList(t *testing.T) {
 		t.Errorf("%d sweeps of %d rows", sweeps, maxSweep)
 	}
 	t.Logf("the longest of %d sweeps took %v", sweeps, longest)
-	n.sound()
+	n.flushAndCheck()
 	if got := n.titles("large"); got != "anew" {
 		t.Errorf("large has %q", got)
 	}
 }
 
-func (n *node) waiting() (rows int) {
+func (n *node) unflushedRows() (rows int) {
 	n.r.store.Waiting(func(string, []byte) bool {
 		rows++
 		return true
@@ -148,14 +148,14 @@ func TestBackpressure(t *testing.T) {
 	if err != nil || durable < 40 {
 		t.Errorf("durable is %d of 64, %v: no flush came on the way", durable, err)
 	}
-	n.sound()
-	if rows := n.waiting(); rows != 0 {
+	n.flushAndCheck()
+	if rows := n.unflushedRows(); rows != 0 {
 		t.Errorf("%d rows wait after a flush", rows)
 	}
 	for range 100 { // a replaced row is not counted twice
 		n.do(todoCommand(patchTitle("list1", 1, "a"), patchTitle("list1", 1, "b")))
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 func patchTitle(list string, id uint64, title string) todo.Op {
@@ -198,7 +198,7 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-func TestTermAndTime(t *testing.T) {
+func TestEpochIsSetOnceAndTimeIsMonotonic(t *testing.T) {
 	n := newNode(t)
 	for _, epoch := range []uint64{7, 8} { // only the first term of a cluster sets its epoch
 		if got := n.do(&Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", epoch}.Encode()})[0]; got.Epoch != 7 || got.Rev != 0 {
@@ -253,7 +253,7 @@ func TestListPages(t *testing.T) {
 }
 
 // The pages of the file are well filled, though rows are added at the ends of many lists.
-func TestPagesAreFull(t *testing.T) {
+func TestBoltPageFillRatio(t *testing.T) {
 	l := newLoad(t, 100, false)
 	for range 10 {
 		l.r.ApplyBatch(l.entries(2000, 200))

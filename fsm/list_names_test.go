@@ -20,14 +20,14 @@ type namedList struct {
 	renamed []uint64
 }
 
-// namesModel is what TestNames expects.
+// namesModel is what TestChangesFollowRenamedLists expects.
 type namesModel struct {
-	lists map[string]*namedList // by current name
-	told  map[string][]uint64   // revs by the names in them
-	home  string                // current name of the list that is followed throughout
+	lists      map[string]*namedList // by current name
+	revsByName map[string][]uint64   // revs by the names in them
+	home       string                // current name of the list that is followed throughout
 }
 
-func with(revs []uint64, rev uint64) []uint64 {
+func appendUnique(revs []uint64, rev uint64) []uint64 {
 	if slices.Contains(revs, rev) {
 		return revs
 	}
@@ -38,10 +38,10 @@ func (m *namesModel) touch(rev uint64, names ...string) {
 	for _, name := range names {
 		l := m.lists[name]
 		if l == nil {
-			l = &namedList{revs: slices.Clone(m.told[name])}
+			l = &namedList{revs: slices.Clone(m.revsByName[name])}
 			m.lists[name] = l
 		}
-		l.revs, m.told[name] = with(l.revs, rev), with(m.told[name], rev)
+		l.revs, m.revsByName[name] = appendUnique(l.revs, rev), appendUnique(m.revsByName[name], rev)
 	}
 }
 
@@ -51,7 +51,7 @@ func (m *namesModel) rename(rev uint64, from, to string) {
 	l.renamed = append(l.renamed, rev)
 	delete(m.lists, from)
 	m.lists[to] = l
-	m.told[to] = with(m.told[to], rev)
+	m.revsByName[to] = appendUnique(m.revsByName[to], rev)
 	if m.home == from {
 		m.home = to
 	}
@@ -59,7 +59,7 @@ func (m *namesModel) rename(rev uint64, from, to string) {
 
 // A client that follows a list gets all of its changes and no others, however lists are renamed. The changes add up to
 // the list.
-func TestNames(t *testing.T) {
+func TestChangesFollowRenamedLists(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)
 		n.tb = rt
@@ -154,12 +154,12 @@ func TestNames(t *testing.T) {
 				}
 			}
 		}
-		n.sound()
+		n.flushAndCheck()
 	})
 }
 
 // Only the newest names of a list are kept.
-func TestNamesAreBounded(t *testing.T) {
+func TestFormerNamesAreBounded(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("a", "x"))
 	for range maxNames {
@@ -180,25 +180,25 @@ func TestNamesAreBounded(t *testing.T) {
 	if size := len(v.rows.Get(numKey(tabNames, 1))); size > 8*maxNames {
 		t.Errorf("the names take %d bytes", size)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The names of a deleted list are swept.
-func TestNamesAreSwept(t *testing.T) {
+func TestFormerNamesAreSwept(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "x"), todoCommand(renameOp("bob", "rob")))
-	if got := left(n, tabNames); got == "" {
+	if got := nonEmptyTables(n, tabNames); got == "" {
 		t.Error("no name is kept")
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: "rob"}), sweepCommand(100))
-	if got := left(n, append(listTables, tabNames)...); got != "" {
+	if got := nonEmptyTables(n, append(listTables, tabNames)...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The new place of a moved entry is found after a restore, even if its list is renamed later.
-func TestMovesAreRestored(t *testing.T) {
+func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"), addCommand("zoe", "z"))
 	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "mid", ID: 1, To: "ann"}, todo.Op{Kind: todo.Move, List: "mid", ID: 2, To: "zoe"},
@@ -208,8 +208,8 @@ func TestMovesAreRestored(t *testing.T) {
 	other := newNode(t)
 	for _, n := range []*node{n, other} {
 		stage(t, n, b)
-		n.do(toRestore(b, 9))
-		n.sound()
+		n.do(restoreCommand(b, 9))
+		n.flushAndCheck()
 		where := func(id uint64) string {
 			v := n.view()
 			defer v.Close()
@@ -242,7 +242,7 @@ func TestMovesAreRestored(t *testing.T) {
 }
 
 // Former names are stored apart from lists, so they do not slow down a scan of all lists.
-func TestFormerNamesAreApart(t *testing.T) {
+func TestFormerNamesAreStoredSeparately(t *testing.T) {
 	n := newNode(t)
 	stored := func() string {
 		v := n.view()
@@ -258,12 +258,12 @@ func TestFormerNamesAreApart(t *testing.T) {
 	if got := stored(); got != "lann ldora jbob jcarl" {
 		t.Errorf("stored %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 	if res := n.do(addCommand("bob", "anew"))[0]; res.Items[0].Entry.ID != 2 {
 		t.Errorf("the list begun anew gives the ID %d", res.Items[0].Entry.ID)
 	}
 	if got := stored(); got != "lann lbob ldora jcarl" {
 		t.Errorf("stored %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }

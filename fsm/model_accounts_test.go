@@ -13,11 +13,11 @@ import (
 	"todod/fsm/todo"
 )
 
-// households is a simple implementation of lists that belong to people.
-type households struct {
-	lists  map[string]*ownedList   // by OWNER/NAME
-	trash  map[string][]*ownedList // the last to be deleted comes last
-	signed map[string]bool
+// accountsModel is a simple implementation of lists that belong to people.
+type accountsModel struct {
+	lists    map[string]*ownedList   // by OWNER/NAME
+	trash    map[string][]*ownedList // the last to be deleted comes last
+	signedIn map[string]bool
 }
 
 type ownedList struct {
@@ -27,8 +27,8 @@ type ownedList struct {
 
 var family = []string{"ann", "bob", "eve"}
 
-func (h *households) clone() *households {
-	c := &households{map[string]*ownedList{}, map[string][]*ownedList{}, maps.Clone(h.signed)}
+func (h *accountsModel) clone() *accountsModel {
+	c := &accountsModel{map[string]*ownedList{}, map[string][]*ownedList{}, maps.Clone(h.signedIn)}
 	copied := func(l *ownedList) *ownedList { return &ownedList{slices.Clone(l.titles), maps.Clone(l.shared)} }
 	for name, l := range h.lists {
 		c.lists[name] = copied(l)
@@ -42,7 +42,7 @@ func (h *households) clone() *households {
 }
 
 // may returns the list that a person means by a name, and their right to it.
-func (h *households) may(who, called string) (name string, l *ownedList, right todo.Right) {
+func (h *accountsModel) may(who, called string) (name string, l *ownedList, right todo.Right) {
 	owner, bare := todo.CutOwner(called)
 	if owner == "" {
 		owner = who
@@ -58,8 +58,8 @@ func (h *households) may(who, called string) (name string, l *ownedList, right t
 }
 
 // do applies a person's operation to the model and returns the expected code.
-func (h *households) do(who string, op *todo.Op) todo.Code {
-	if !h.signed[who] {
+func (h *accountsModel) do(who string, op *todo.Op) todo.Code {
+	if !h.signedIn[who] {
 		return SignedOut
 	}
 	name, l, right := h.may(who, op.List)
@@ -111,9 +111,9 @@ func (h *households) do(who string, op *todo.Op) todo.Code {
 	return todo.OK
 }
 
-// seen returns what a person sees.
-func (h *households) seen(who string) string {
-	if !h.signed[who] {
+// visibleTo returns what a person sees.
+func (h *accountsModel) visibleTo(who string) string {
+	if !h.signedIn[who] {
 		return "signed out"
 	}
 	var all []string
@@ -127,8 +127,8 @@ func (h *households) seen(who string) string {
 	return strings.Join(all, " ")
 }
 
-// sees is like seen, but reads a node.
-func (n *node) sees(who string) string {
+// visibleTo is like accountsModel.visibleTo, but reads a node.
+func (n *node) visibleTo(who string) string {
 	v := n.view()
 	defer v.Close()
 	if !v.As(hashOf(who), testTime) {
@@ -158,11 +158,11 @@ func TestAccountsModel(t *testing.T) {
 			plain.r.Abandon()
 			packed.r.Abandon()
 		}()
-		h := &households{map[string]*ownedList{}, map[string][]*ownedList{}, map[string]bool{}}
+		h := &accountsModel{map[string]*ownedList{}, map[string][]*ownedList{}, map[string]bool{}}
 		for _, name := range family {
-			plain.people(name)
-			packed.people(name)
-			h.signed[name] = true
+			plain.addPeople(name)
+			packed.addPeople(name)
+			h.signedIn[name] = true
 		}
 		var waiting []*Command
 		apply := func(c *Command) todo.Code {
@@ -176,7 +176,7 @@ func TestAccountsModel(t *testing.T) {
 			}
 		}
 		renamed := 0
-		var saved *households
+		var saved *accountsModel
 		var file []byte
 		t.Repeat(map[string]func(*rapid.T){
 			"lists": func(t *rapid.T) {
@@ -190,13 +190,13 @@ func TestAccountsModel(t *testing.T) {
 					case todo.Share:
 						op.To, op.May = rapid.SampledFrom(family).Draw(t, "with"), todo.Right(rapid.IntRange(0, 2).Draw(t, "may"))
 						if op.To == who && op.May == todo.NoRight {
-							continue // leaving a list: TestWhatPeopleSee
+							continue // leaving a list: TestListVisibility
 						}
 					case todo.PatchList:
 						renamed++
 						op.To = fmt.Sprint("r", renamed)
 					}
-					before := h.seen(who)
+					before := h.visibleTo(who)
 					if got, want := apply(as(who, op)), h.do(who, &op); got != want {
 						t.Fatalf("%s: %+v came to %d, want %d; they saw %s", who, op, got, want, before)
 					}
@@ -206,21 +206,21 @@ func TestAccountsModel(t *testing.T) {
 				who := rapid.SampledFrom(family).Draw(t, "who")
 				c := SignOut{Hash: hashOf(who)}.Command(Root)
 				apply(&c)
-				h.signed[who] = false
+				h.signedIn[who] = false
 			},
 			"sign in": func(t *rapid.T) {
 				who := rapid.SampledFrom(family).Draw(t, "who")
 				c := SignIn{Credential: Credential{Hash: hashOf(who), Person: idOf(who)}, Password: "password of " + who}.Command("")
 				apply(&c)
-				h.signed[who] = true
+				h.signedIn[who] = true
 			},
 			"pack":  func(*rapid.T) { pack() },
-			"flush": func(*rapid.T) { packed.sound() },
+			"flush": func(*rapid.T) { packed.flushAndCheck() },
 			"crash": func(*rapid.T) { packed.crash() },
 			"receive": func(t *rapid.T) {
-				packed.sound()
+				packed.flushAndCheck()
 				other := rapidNode(t, dir)
-				if err := send(packed, other); err != nil {
+				if err := installSnapshot(packed, other); err != nil {
 					t.Fatal(err)
 				}
 				packed.r.Abandon()
@@ -241,21 +241,21 @@ func TestAccountsModel(t *testing.T) {
 						t.Fatal(code)
 					}
 				}
-				signed := h.signed
+				signed := h.signedIn
 				h = saved.clone()
-				h.signed = signed
+				h.signedIn = signed
 			},
 			"": func(t *rapid.T) {
 				for _, who := range family {
-					if got, want := plain.sees(who), h.seen(who); got != want {
+					if got, want := plain.visibleTo(who), h.visibleTo(who); got != want {
 						t.Fatalf("%s sees\n%s, want\n%s", who, got, want)
 					}
 				}
 			},
 		})
 		pack()
-		plain.sound()
-		packed.sound()
-		sameState(t, plain, packed)
+		plain.flushAndCheck()
+		packed.flushAndCheck()
+		wantSameState(t, plain, packed)
 	})
 }

@@ -204,7 +204,7 @@ func TestModel(t *testing.T) {
 				}
 			},
 			"pack":  func(*rapid.T) { pack() },
-			"flush": func(*rapid.T) { packed.sound() },
+			"flush": func(*rapid.T) { packed.flushAndCheck() },
 			"crash": func(*rapid.T) { packed.crash() },
 			"sweep": func(t *rapid.T) {
 				c := &Command{Type: TypeSweep, Version: 1, Payload: Sweep{rapid.Uint64Range(1, 5).Draw(t, "rows")}.Encode()}
@@ -218,9 +218,9 @@ func TestModel(t *testing.T) {
 				}
 			},
 			"receive": func(t *rapid.T) {
-				packed.sound()
+				packed.flushAndCheck()
 				other := rapidNode(t, dir)
-				if err := send(packed, other); err != nil {
+				if err := installSnapshot(packed, other); err != nil {
 					t.Fatal(err)
 				}
 				packed.r.Abandon()
@@ -244,7 +244,7 @@ func TestModel(t *testing.T) {
 					if _, err := n.r.StageBackup(bytes.NewReader(file.Bytes()), true); err != nil {
 						t.Fatal(err)
 					}
-					n.do(toRestore(file.Bytes(), 7))
+					n.do(restoreCommand(file.Bytes(), 7))
 				}
 				m = m.restored(saved)
 			},
@@ -252,15 +252,15 @@ func TestModel(t *testing.T) {
 		})
 		pack()
 		m.compare(t, packed)
-		plain.sound()
-		packed.sound()
-		sameState(t, plain, packed)
-		emptied(t, packed, m)
+		plain.flushAndCheck()
+		packed.flushAndCheck()
+		wantSameState(t, plain, packed)
+		checkDeleteAll(t, packed, m)
 	})
 }
 
-// emptied deletes all lists and sweeps. Only their names may be left.
-func emptied(t *rapid.T, n *node, m *model) {
+// checkDeleteAll deletes all lists and sweeps. Only their names may be left.
+func checkDeleteAll(t *rapid.T, n *node, m *model) {
 	for name := range m.lists {
 		n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: name}))
 	}
@@ -381,14 +381,14 @@ func TestBatchingIndependence(t *testing.T) {
 			for i, batch := range slices.Collect(slices.Chunk(n.log[before:], together)) {
 				n.r.ApplyBatch(batch)
 				if i%3 == 1 {
-					n.sound()
+					n.flushAndCheck()
 				}
 			}
-			n.sound()
+			n.flushAndCheck()
 			if first == nil {
 				first = n
 			}
-			sameState(t, first, n)
+			wantSameState(t, first, n)
 		}
 	}
 	if _, rev := first.r.Applied(); rev == 0 || rev >= 600 {

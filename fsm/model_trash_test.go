@@ -15,41 +15,41 @@ import (
 
 // trashModel models lists and their trash. It implements undo with full copies of each rev's changes instead of a history.
 type trashModel struct {
-	live, trash map[todo.Ref]modelEntry
-	lists       map[string]bool
-	ids         map[string]uint64
-	rev         uint64
-	revs        map[uint64]modelRev
-	as          map[modelLeft]uint64 // after an undo: the rev whose state was restored
-	gone        []modelGone          // deleted lists, the oldest first
+	live, trash  map[todo.Ref]modelEntry
+	lists        map[string]bool
+	ids          map[string]uint64
+	rev          uint64
+	revs         map[uint64]modelRev
+	revertedTo   map[entryAtRev]uint64 // after an undo: the rev whose state was restored
+	deletedLists []modelDeletedList    // deleted lists, the oldest first
 }
 
-// modelGone is a deleted list with everything in it.
-type modelGone struct {
+// modelDeletedList is a deleted list with everything in it.
+type modelDeletedList struct {
 	name        string
 	rev, lastID uint64
 	live, trash map[todo.Ref]modelEntry
 }
 
 type modelEntry struct {
-	title  string
-	done   bool
-	parent uint64
-	rev    uint64 // of its last change
-	went   uint64 // of the command that put it into the trash
-	root   uint64
+	title      string
+	done       bool
+	parent     uint64
+	rev        uint64 // of its last change
+	deletedRev uint64 // of the command that put it into the trash
+	root       uint64
 }
 
-// modelLeft is an entry as a rev left it.
-type modelLeft struct {
+// entryAtRev is an entry as a rev left it.
+type entryAtRev struct {
 	todo.Ref
 	rev uint64
 }
 
-// isAsLeft reports whether an entry is as a rev left it, given the rev that changed it last.
-func (m *trashModel) isAsLeft(ref todo.Ref, last, rev uint64) bool {
+// unchangedSince reports whether an entry is as a rev left it, given the rev that changed it last.
+func (m *trashModel) unchangedSince(ref todo.Ref, last, rev uint64) bool {
 	for last > rev {
-		last = m.as[modelLeft{ref, last}]
+		last = m.revertedTo[entryAtRev{ref, last}]
 	}
 	return last == rev
 }
@@ -59,17 +59,17 @@ type modelRev struct {
 	before, after map[todo.Ref]modelEntry
 	touched       []todo.Ref
 	prior         map[todo.Ref]uint64 // the rev that produced an entry's previous state, in the list or in the trash
-	lasting       bool                // it deleted a list, or something permanently
+	permanent     bool                // it deleted a list, or something permanently
 	deleted       string              // the list that it deleted, if it did nothing else
 	restored      bool                // it restored a list
 }
 
 func newTrashModel() *trashModel {
-	return &trashModel{map[todo.Ref]modelEntry{}, map[todo.Ref]modelEntry{}, map[string]bool{}, map[string]uint64{}, 0, map[uint64]modelRev{}, map[modelLeft]uint64{}, nil}
+	return &trashModel{map[todo.Ref]modelEntry{}, map[todo.Ref]modelEntry{}, map[string]bool{}, map[string]uint64{}, 0, map[uint64]modelRev{}, map[entryAtRev]uint64{}, nil}
 }
 
 func (m *trashModel) clone() *trashModel {
-	return &trashModel{maps.Clone(m.live), maps.Clone(m.trash), maps.Clone(m.lists), maps.Clone(m.ids), m.rev, maps.Clone(m.revs), maps.Clone(m.as), slices.Clone(m.gone)}
+	return &trashModel{maps.Clone(m.live), maps.Clone(m.trash), maps.Clone(m.lists), maps.Clone(m.ids), m.rev, maps.Clone(m.revs), maps.Clone(m.revertedTo), slices.Clone(m.deletedLists)}
 }
 
 // do returns the result of a command. An undo may be refused with one of several codes, which the model does not tell
@@ -77,7 +77,7 @@ func (m *trashModel) clone() *trashModel {
 func (m *trashModel) do(ops []todo.Op) (next *trashModel, code todo.Code) {
 	next = m.clone()
 	next.rev++
-	lasting := false
+	permanent := false
 	var changing []*todo.Op // an operation that changes nothing leaves no trace in the rev
 	for i := range ops {
 		if ops[i].Kind == todo.Undo {
@@ -93,18 +93,18 @@ func (m *trashModel) do(ops []todo.Op) (next *trashModel, code todo.Code) {
 		if ops[i].Kind == todo.DeleteList || next.String() != before {
 			changing = append(changing, &ops[i])
 		}
-		lasting = lasting || ops[i].Kind == todo.DeleteList || ops[i].Kind == todo.Purge || ops[i].Kind == todo.PurgeList
+		permanent = permanent || ops[i].Kind == todo.DeleteList || ops[i].Kind == todo.Purge || ops[i].Kind == todo.PurgeList
 	}
-	r := modelRev{restored: len(next.gone) < len(m.gone) && !lasting, prior: map[todo.Ref]uint64{}, before: map[todo.Ref]modelEntry{}, after: map[todo.Ref]modelEntry{}, lasting: lasting}
+	r := modelRev{restored: len(next.deletedLists) < len(m.deletedLists) && !permanent, prior: map[todo.Ref]uint64{}, before: map[todo.Ref]modelEntry{}, after: map[todo.Ref]modelEntry{}, permanent: permanent}
 	for _, all := range []map[todo.Ref]modelEntry{m.live, next.live, next.trash} {
 		for ref := range all {
 			was, had := m.live[ref]
 			is, has := next.live[ref]
-			if slices.Contains(r.touched, ref) || was == is && had == has && next.trash[ref].went != next.rev {
+			if slices.Contains(r.touched, ref) || was == is && had == has && next.trash[ref].deletedRev != next.rev {
 				continue
 			}
 			r.touched = append(r.touched, ref)
-			r.prior[ref] = m.trash[ref].went
+			r.prior[ref] = m.trash[ref].deletedRev
 			if had {
 				r.before[ref], r.prior[ref] = was, was.rev
 			}
@@ -113,7 +113,7 @@ func (m *trashModel) do(ops []todo.Op) (next *trashModel, code todo.Code) {
 			}
 		}
 	}
-	if len(r.touched) == 0 && !lasting && !r.restored {
+	if len(r.touched) == 0 && !permanent && !r.restored {
 		return m, todo.OK
 	}
 	if len(changing) == 1 && changing[0].Kind == todo.DeleteList {
@@ -137,26 +137,26 @@ func (m *trashModel) op(op *todo.Op) todo.Code {
 	case op.Kind == todo.UntrashList:
 		return m.untrashList(op.List, cmp.Or(op.To, op.List))
 	case op.Kind == todo.PurgeList && !m.lists[op.List]:
-		i := m.newestGone(op.List)
+		i := m.newestDeleted(op.List)
 		if i < 0 {
 			return todo.NoList
 		}
-		m.gone = slices.Delete(m.gone, i, i+1)
+		m.deletedLists = slices.Delete(m.deletedLists, i, i+1)
 		return todo.OK
 	case !m.lists[op.List]:
 		return todo.NoList
 	case op.Kind == todo.DeleteList || op.Kind == todo.PurgeList:
 		delete(m.lists, op.List)
-		g := modelGone{op.List, m.rev, m.ids[op.List], takeList(m.live, op.List, op.List), takeList(m.trash, op.List, op.List)}
+		g := modelDeletedList{op.List, m.rev, m.ids[op.List], takeList(m.live, op.List, op.List), takeList(m.trash, op.List, op.List)}
 		if op.Kind == todo.DeleteList {
-			m.gone = append(m.gone, g)
+			m.deletedLists = append(m.deletedLists, g)
 		}
 		return todo.OK
 	case op.Kind == todo.Untrash || op.Kind == todo.Purge:
 		if !trashed {
 			return todo.NotInTrash
 		}
-		m.takeOut(m.wentWith(ref, t), op.Kind == todo.Untrash)
+		m.takeOut(m.deletedWith(ref, t), op.Kind == todo.Untrash)
 		return todo.OK
 	case !live:
 		return todo.NoEntry
@@ -197,10 +197,10 @@ func takeList(from map[todo.Ref]modelEntry, list, to string) map[todo.Ref]modelE
 	return taken
 }
 
-// newestGone returns the index of the most recently deleted list with the name, -1 if there is none.
-func (m *trashModel) newestGone(name string) int {
-	for i := len(m.gone) - 1; i >= 0; i-- {
-		if m.gone[i].name == name {
+// newestDeleted returns the index of the most recently deleted list with the name, -1 if there is none.
+func (m *trashModel) newestDeleted(name string) int {
+	for i := len(m.deletedLists) - 1; i >= 0; i-- {
+		if m.deletedLists[i].name == name {
 			return i
 		}
 	}
@@ -208,15 +208,15 @@ func (m *trashModel) newestGone(name string) int {
 }
 
 func (m *trashModel) untrashList(name, to string) todo.Code {
-	i := m.newestGone(name)
+	i := m.newestDeleted(name)
 	if i < 0 {
 		return todo.NoTrashedList
 	}
 	if m.lists[to] || to != name && m.ids[to] != 0 {
 		return todo.NameTaken
 	}
-	g := m.gone[i]
-	m.gone = slices.Delete(m.gone, i, i+1)
+	g := m.deletedLists[i]
+	m.deletedLists = slices.Delete(m.deletedLists, i, i+1)
 	m.lists[to], m.ids[to] = true, max(m.ids[to], g.lastID)
 	maps.Copy(m.live, takeList(maps.Clone(g.live), name, to))
 	maps.Copy(m.trash, takeList(maps.Clone(g.trash), name, to))
@@ -225,16 +225,16 @@ func (m *trashModel) untrashList(name, to string) todo.Code {
 
 func (m *trashModel) discard(ref todo.Ref, root uint64) {
 	e := m.live[ref]
-	e.went, e.root = m.rev, root
+	e.deletedRev, e.root = m.rev, root
 	delete(m.live, ref)
 	m.trash[ref] = e
 }
 
-// wentWith returns an entry in the trash and the subtasks that were deleted with it and are still there.
-func (m *trashModel) wentWith(ref todo.Ref, t modelEntry) []todo.Ref {
+// deletedWith returns an entry in the trash and the subtasks that were deleted with it and are still there.
+func (m *trashModel) deletedWith(ref todo.Ref, t modelEntry) []todo.Ref {
 	refs := []todo.Ref{ref}
 	for other, o := range m.trash {
-		if other.List == ref.List && o.root == ref.ID && o.went == t.went {
+		if other.List == ref.List && o.root == ref.ID && o.deletedRev == t.deletedRev {
 			refs = append(refs, other)
 		}
 	}
@@ -245,7 +245,7 @@ func (m *trashModel) takeOut(refs []todo.Ref, back bool) {
 	for _, ref := range refs {
 		e := m.trash[ref]
 		delete(m.trash, ref)
-		if e.rev, e.went, e.root = m.rev, 0, 0; back {
+		if e.rev, e.deletedRev, e.root = m.rev, 0, 0; back {
 			m.live[ref] = e
 		}
 	}
@@ -275,7 +275,7 @@ func (m *trashModel) String() string {
 		all = append(all, fmt.Sprint(ref.List, ref.ID, " ", e.title, e.done, e.parent, e.rev))
 	}
 	for ref, e := range m.trash {
-		all = append(all, fmt.Sprint(ref.List, ref.ID, " gone ", e.title, e.done, e.parent, e.went, e.root))
+		all = append(all, fmt.Sprint(ref.List, ref.ID, " gone ", e.title, e.done, e.parent, e.deletedRev, e.root))
 	}
 	slices.Sort(all)
 	return strings.Join(all, "\n")
@@ -376,7 +376,7 @@ func TestTrashModel(t *testing.T) {
 				}
 			},
 			"pack":  func(*rapid.T) { pack() },
-			"flush": func(*rapid.T) { packed.sound() },
+			"flush": func(*rapid.T) { packed.flushAndCheck() },
 			"crash": func(*rapid.T) { packed.crash() },
 			"sweep": func(*rapid.T) {
 				plain.do(sweepCommand(3))
@@ -386,9 +386,9 @@ func TestTrashModel(t *testing.T) {
 				if rapid.IntRange(0, 3).Draw(t, "rarely") > 0 {
 					t.Skip("it is slow")
 				}
-				packed.sound()
+				packed.flushAndCheck()
 				other := rapidNode(t, dir)
-				if err := send(packed, other); err != nil {
+				if err := installSnapshot(packed, other); err != nil {
 					t.Fatal(err)
 				}
 				packed.r.Abandon()
@@ -402,16 +402,16 @@ func TestTrashModel(t *testing.T) {
 			},
 		})
 		pack()
-		plain.sound()
-		packed.sound()
-		sameState(t, plain, packed)
+		plain.flushAndCheck()
+		packed.flushAndCheck()
+		wantSameState(t, plain, packed)
 		for name := range m.ids {
 			purgeLists(packed, name)
 		}
 		for packed.r.Garbage() > 0 {
 			packed.do(sweepCommand(3))
 		}
-		if got := left(packed, listTables...); got != "" || packed.r.meta.HistoryBytes != 0 {
+		if got := nonEmptyTables(packed, listTables...); got != "" || packed.r.meta.HistoryBytes != 0 {
 			t.Fatalf("rows are left in %s, %d bytes of history", got, packed.r.meta.HistoryBytes)
 		}
 	})

@@ -10,10 +10,10 @@ import (
 // undo resets what a rev changed, except entries that were changed since. It fails if nothing is left.
 func (m *trashModel) undo(rev uint64) bool {
 	r, known := m.revs[rev]
-	if i := m.newestGone(r.deleted); i >= 0 && m.gone[i].rev == rev {
+	if i := m.newestDeleted(r.deleted); i >= 0 && m.deletedLists[i].rev == rev {
 		return m.untrashList(r.deleted, r.deleted) == todo.OK
 	}
-	if !known || r.lasting {
+	if !known || r.permanent {
 		return false
 	}
 	stays := map[todo.Ref]bool{}
@@ -23,16 +23,16 @@ func (m *trashModel) undo(rev uint64) bool {
 		now, live := m.live[ref]
 		shows := was && is && (before.title == after.title || now.title == after.title) && (before.done == after.done || now.done == after.done) &&
 			(before.parent == after.parent || now.parent == after.parent)
-		stays[ref] = is != live || is && !shows && !m.isAsLeft(ref, now.rev, rev) || was && !is && !m.isAsLeft(ref, m.trash[ref].went, rev)
+		stays[ref] = is != live || is && !shows && !m.unchangedSince(ref, now.rev, rev) || was && !is && !m.unchangedSince(ref, m.trash[ref].deletedRev, rev)
 	}
 	for {
 		next := m.clone()
 		changed := false
 		for _, ref := range r.touched {
-			changed = !stays[ref] && next.undoOne(ref, &r, m.isAsLeft(ref, m.live[ref].rev, rev)) || changed
+			changed = !stays[ref] && next.undoOne(ref, &r, m.unchangedSince(ref, m.live[ref].rev, rev)) || changed
 		}
 		found := false
-		for _, ref := range next.torn(&r) {
+		for _, ref := range next.conflicts(&r) {
 			found = found || !stays[ref]
 			stays[ref] = true
 		}
@@ -75,14 +75,14 @@ func (m *trashModel) undoOne(ref todo.Ref, r *modelRev, exact bool) bool {
 		return false
 	}
 	if exact {
-		m.as[modelLeft{ref, m.rev}] = r.prior[ref]
+		m.revertedTo[entryAtRev{ref, m.rev}] = r.prior[ref]
 	}
 	return true
 }
 
-// torn returns the entries that an undo must skip because they have subtasks or their parent is gone. A restored entry
+// conflicts returns the entries that an undo must skip because they have subtasks or their parent is gone. A restored entry
 // moves to the top level instead.
-func (m *trashModel) torn(r *modelRev) (refs []todo.Ref) {
+func (m *trashModel) conflicts(r *modelRev) (refs []todo.Ref) {
 	for ref, e := range m.live {
 		above := todo.Ref{List: ref.List, ID: e.parent}
 		if _, there := m.live[above]; e.parent == 0 || there {
@@ -93,7 +93,7 @@ func (m *trashModel) torn(r *modelRev) (refs []todo.Ref) {
 		case was && !is:
 			e.parent = 0
 			m.live[ref] = e
-			delete(m.as, modelLeft{ref, m.rev})
+			delete(m.revertedTo, entryAtRev{ref, m.rev})
 		case was && r.before[ref].parent == e.parent && r.after[ref].parent != e.parent:
 			refs = append(refs, ref)
 		default:

@@ -14,7 +14,7 @@ import (
 // A replica that starts a new cluster keeps its data, but not its sessions and members.
 func TestForceNewCluster(t *testing.T) {
 	n := newNode(t)
-	history(n, 0, 60)
+	applyWorkload(n, 0, 60)
 	n.do(openSession("n2", "other boot"))
 	for _, id := range []string{"n1", "n2"} {
 		n.do(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: id, Folder: "F" + id, HTTP: id + ":80", Status: Known}.Encode()})
@@ -45,7 +45,7 @@ func TestForceNewCluster(t *testing.T) {
 	if err := n.r.ForceNewCluster(NewCluster{Node: "n1", Index: index + 1, Term: 9, Conf: conf, Epoch: epoch + 1}); err != nil {
 		t.Fatal(err)
 	}
-	n.sound()
+	n.flushAndCheck()
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -81,13 +81,13 @@ func TestForceNewCluster(t *testing.T) {
 	if res := n.do(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n2", Folder: "another", Status: Known}.Encode()})[0]; res.Code != todo.OK {
 		t.Errorf("a node of the old group, as a new one: %v", res.Code)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Inspect changes nothing, even if there is no replica.
 func TestInspect(t *testing.T) {
 	n := newNode(t)
-	history(n, 0, 20)
+	applyWorkload(n, 0, 20)
 	if err := n.r.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -99,7 +99,7 @@ func TestFullyOrderedList(t *testing.T) {
 	if len(got) != size || got[0] != 1 || got[1] != size/2 || got[size-1] != size {
 		t.Errorf("%d entries, %v ... %v", len(got), got[:3], got[size-2:])
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // An entry moves to another list with its subtasks.
@@ -145,5 +145,5 @@ func TestMoveAndCopy(t *testing.T) {
 	if !ok || len(changes) != 1 || len(changes[0].Items) != 2 || changes[0].Items[1].Entry.Title != "c" {
 		t.Errorf("the change of the move is %+v", changes)
 	}
-	n.sound()
+	n.flushAndCheck()
 }

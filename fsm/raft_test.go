@@ -58,7 +58,7 @@ func (m *member) propose(t *testing.T, c *Command) Result {
 	return f.Response().([]Result)[0]
 }
 
-func (m *member) lead(t *testing.T) {
+func (m *member) waitForLeadership(t *testing.T) {
 	t.Helper()
 	for {
 		select {
@@ -87,7 +87,7 @@ func TestCatchUpUnderRaft(t *testing.T) {
 	two.trans.Connect(one.trans.LocalAddr(), one.trans)
 	one.start(t)
 	wait(t, one.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: "one", Address: one.trans.LocalAddr()}}}))
-	one.lead(t)
+	one.waitForLeadership(t)
 	for i := range 30 {
 		one.propose(t, addCommand("bob", fmt.Sprint(i)))
 		if i%10 == 9 {
@@ -116,8 +116,8 @@ func TestCatchUpUnderRaft(t *testing.T) {
 	if v := two.raft.GetConfiguration().Configuration().Servers; len(v) != 2 {
 		t.Errorf("the configuration that came with it is %v", v)
 	}
-	sameState(t, one.node, two.node)
-	two.sound()
+	wantSameState(t, one.node, two.node)
+	two.flushAndCheck()
 
 	for round := range 3 { // restarts lose nothing, flushed or not
 		two.stop(t)
@@ -128,7 +128,7 @@ func TestCatchUpUnderRaft(t *testing.T) {
 		if err := two.r.WaitRev(ctx, last.Rev); err != nil {
 			t.Fatal(err)
 		}
-		sameState(t, one.node, two.node)
+		wantSameState(t, one.node, two.node)
 	}
 	v := two.view()
 	defer v.Close()

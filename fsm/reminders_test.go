@@ -9,7 +9,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func reminding(list, title string, minutesBefore ...string) todo.Op {
+func addReminderOp(list, title string, minutesBefore ...string) todo.Op {
 	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title, Date: "2023-11-15", More: &todo.More{Remind: append([]string{"PT0S"}, minutesBefore...)}}}
 }
 
@@ -64,8 +64,8 @@ func (n *node) outbox() (all []Message) {
 
 func TestAlarmsRingOnce(t *testing.T) {
 	n := newNode(t)
-	n.do(todoCommand(reminding("bob", "a"), reminding("bob", "b"), reminding("bob", "c"), addOp("bob", "silent")))
-	n.later = 1000
+	n.do(todoCommand(addReminderOp("bob", "a"), addReminderOp("bob", "b"), addReminderOp("bob", "c"), addOp("bob", "silent")))
+	n.elapsed = 1000
 	before := n.view()
 	rev, list := before.Rev(), first(before.List("bob"))
 	before.Close()
@@ -101,15 +101,15 @@ func TestAlarmsRingOnce(t *testing.T) {
 	if res := n.do(fireCommand(Fire{List: "bob", Num: list.Num + 1}))[0]; res.Code != todo.NoList {
 		t.Errorf("another list: %+v", res)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Alarms that are already past when they are set stay silent. Other changes do not silence any.
-func TestSilentAlarms(t *testing.T) {
+func TestPastAlarmsStaySilent(t *testing.T) {
 	n := newNode(t)
 	step := func(want string, ops ...todo.Op) {
 		t.Helper()
-		n.later += 10
+		n.elapsed += 10
 		if res := n.do(todoCommand(ops...))[0]; res.Code != todo.OK {
 			t.Fatalf("%+v", res)
 		}
@@ -120,7 +120,7 @@ func TestSilentAlarms(t *testing.T) {
 	set := func(id uint64, f todo.Fields) todo.Op {
 		return todo.Op{Kind: todo.Patch, List: "bob", ID: id, Fields: f}
 	}
-	step("a 10, b 10", reminding("bob", "a"), reminding("bob", "b"), addOp("bob", "c"))
+	step("a 10, b 10", addReminderOp("bob", "a"), addReminderOp("bob", "b"), addOp("bob", "c"))
 	step("A 10, b 10", titleOp("bob", 1, "A"))
 	step("A 30, b 10", set(1, todo.Fields{Set: todo.FieldDate, Date: "2023-11-16"}))
 	step("A 30, b 40", set(2, todo.Fields{Set: todo.FieldRemind, More: &todo.More{Remind: []string{"-PT5M"}}}))
@@ -128,7 +128,7 @@ func TestSilentAlarms(t *testing.T) {
 	step("A 60, b 40", set(1, todo.Fields{Set: todo.FieldDone}))
 	step("b 40", deleteOp("bob", 1))
 	step("A 80, b 40", restoreOp("bob", 1))
-	n.later += 10
+	n.elapsed += 10
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
 	step("A 100, b 100", todo.Op{Kind: todo.UntrashList, List: "bob"})
 	step("A 100", todo.Op{Kind: todo.Move, List: "bob", ID: 2, To: "eve"})
@@ -143,25 +143,25 @@ func TestSilentAlarms(t *testing.T) {
 	for n.r.Garbage() > 0 {
 		n.do(sweepCommand(1))
 	}
-	if got := left(n, tabMark); got != "" {
+	if got := nonEmptyTables(n, tabMark); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A restore of a backup silences earlier alarms and empties the outbox. Targets stay.
-func TestMarksAreRestored(t *testing.T) {
+func TestRestoreSilencesEarlierAlarms(t *testing.T) {
 	n := newNode(t)
-	n.do(todoCommand(reminding("bob", "a")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "hidden"}))
+	n.do(todoCommand(addReminderOp("bob", "a")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "hidden"}))
 	b := backup(t, n)
 	if strings.Contains(string(b), "hidden") {
 		t.Error("the backup has the secret of a target")
 	}
-	n.later = 500
+	n.elapsed = 500
 	n.fire(500, "bob", 1)
 	stage(t, n, b)
-	n.later = 900
-	n.do(toRestore(b, 9))
+	n.elapsed = 900
+	n.do(restoreCommand(b, 9))
 	if got := n.marks("bob"); got != "a 900" {
 		t.Errorf("restored: %s", got)
 	}
@@ -173,11 +173,11 @@ func TestMarksAreRestored(t *testing.T) {
 	if waits, targets := n.outbox(), v.Targets(); len(waits) != 0 || len(targets) != 1 || targets[0].Secret != "hidden" {
 		t.Errorf("%+v, %+v", waits, targets)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
-// texts returns the titles in each message, with the time at which it is due in ms after testTime.
-func texts(all []Message) string {
+// describeMessages returns the titles in each message, with the time at which it is due in ms after testTime.
+func describeMessages(all []Message) string {
 	var out []string
 	for _, m := range all {
 		var titles []string
@@ -190,31 +190,31 @@ func texts(all []Message) string {
 }
 
 // A target gets at most five messages a minute, then a digest. Many simultaneous reminders share one message.
-func TestMessagesOfAMinute(t *testing.T) {
+func TestMessagesAreRateLimited(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}))
 	var ops []todo.Op
 	for i := range 9 {
-		ops = append(ops, reminding("bob", fmt.Sprint(i+1)))
+		ops = append(ops, addReminderOp("bob", fmt.Sprint(i+1)))
 	}
-	n.do(todoCommand(ops...), todoCommand(reminding("eve", "x")))
-	n.later = 1000
+	n.do(todoCommand(ops...), todoCommand(addReminderOp("eve", "x")))
+	n.elapsed = 1000
 	n.fire(1000, "bob", 1, 2)
 	n.fire(1000, "bob", 3, 4)
 	n.fire(1000, "eve", 1)
 	n.fire(1000, "bob", 5)
-	n.later = 60_999
+	n.elapsed = 60_999
 	n.fire(2000, "bob", 6, 7)
-	if got, want := texts(n.outbox()), "0: 1000:1 1000:2 1000:3 1000:4 1000:x 62000:5+6+7"; got != want {
+	if got, want := describeMessages(n.outbox()), "0: 1000:1 1000:2 1000:3 1000:4 1000:x 62000:5+6+7"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	n.later = 61_000
+	n.elapsed = 61_000
 	n.fire(61_000, "bob", 1, 2, 3, 4, 5, 6, 7, 8, 9)
 	n.fire(61_000, "eve", 1)
-	if got, want := texts(n.outbox()[7:]), "61000:x 62000:5+6+7"; got != want {
+	if got, want := describeMessages(n.outbox()[7:]), "61000:x 62000:5+6+7"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
-	if got, want := texts(n.outbox()[6:7]), "61000:1+2+3+4+5+6+7+8+9"; got != want {
+	if got, want := describeMessages(n.outbox()[6:7]), "61000:1+2+3+4+5+6+7+8+9"; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 	ids := map[string]bool{}
@@ -225,28 +225,28 @@ func TestMessagesOfAMinute(t *testing.T) {
 		t.Errorf("%d different IDs", len(ids))
 	}
 	n.account("", Mute{List: "eve", On: true})
-	n.later = 200_000
+	n.elapsed = 200_000
 	n.fire(200_000, "eve", 1)
-	n.later += 2 * dayMS
+	n.elapsed += 2 * dayMS
 	n.fire(200_000, "bob", 1) // rings two days late
 	if all := n.outbox(); len(all) != 9 {
-		t.Errorf("a muted list, or a late alarm, made a message: %s", texts(all))
+		t.Errorf("a muted list, or a late alarm, made a message: %s", describeMessages(all))
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 func TestDeliveries(t *testing.T) {
 	n := newNode(t)
-	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}), todoCommand(reminding("bob", "a"), reminding("bob", "b"), reminding("bob", "c")))
+	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}), todoCommand(addReminderOp("bob", "a"), addReminderOp("bob", "b"), addReminderOp("bob", "c")))
 	greeting := n.outbox()[0]
-	n.later = 10
+	n.elapsed = 10
 	n.fire(10, "bob", 1, 2)
-	if n.do(deliveryCommand(&greeting, Delivered, 0)); texts(n.outbox()) != "10:a 10:b" {
-		t.Errorf("delivered: %s", texts(n.outbox()))
+	if n.do(deliveryCommand(&greeting, Delivered, 0)); describeMessages(n.outbox()) != "10:a 10:b" {
+		t.Errorf("delivered: %s", describeMessages(n.outbox()))
 	}
 	a := n.outbox()[0]
 	n.do(deliveryCommand(&a, Postponed, testTime+500))
-	if all := n.outbox(); texts(all) != "10:b 500:a" || all[1].ID != a.ID || all[1].Tries != 1 || all[1].Error != "no answer" {
+	if all := n.outbox(); describeMessages(all) != "10:b 500:a" || all[1].ID != a.ID || all[1].Tries != 1 || all[1].Error != "no answer" {
 		t.Errorf("postponed: %+v", all)
 	}
 	if res := n.do(deliveryCommand(&a, Delivered, 0))[0]; res.Code != NoMessage {
@@ -255,7 +255,7 @@ func TestDeliveries(t *testing.T) {
 	b := n.outbox()[0]
 	n.do(deliveryCommand(&b, TargetOff, 0))
 	n.fire(10, "bob", 3)
-	if got := texts(n.outbox()); got != "500:a" {
+	if got := describeMessages(n.outbox()); got != "500:a" {
 		t.Errorf("after the target is off: %s", got)
 	}
 	v := n.view()
@@ -264,32 +264,32 @@ func TestDeliveries(t *testing.T) {
 	if len(failed) != 1 || failed[0].ID != b.ID || v.Targets()[0].Off != "no answer" {
 		t.Fatalf("%+v, %+v", failed, v.Targets())
 	}
-	n.later = 2000
+	n.elapsed = 2000
 	n.do(deliveryCommand(&failed[0], SendAgain, 0))
-	if all := n.outbox(); texts(all) != "500:a 2000:b" || all[1].ID != b.ID || all[1].Tries != 0 {
+	if all := n.outbox(); describeMessages(all) != "500:a 2000:b" || all[1].ID != b.ID || all[1].Tries != 0 {
 		t.Errorf("sent again: %+v", all)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Reminders that join a message while it is being sent go into a new message.
-func TestLateJoiners(t *testing.T) {
+func TestReminderAddedDuringDeliveryGetsNewMessage(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org"}))
 	var ops []todo.Op
 	for i := range 7 {
-		ops = append(ops, reminding("bob", fmt.Sprint(i+1)))
+		ops = append(ops, addReminderOp("bob", fmt.Sprint(i+1)))
 	}
 	n.do(todoCommand(ops...))
-	n.later = 10
+	n.elapsed = 10
 	for id := range uint64(6) {
 		n.fire(10, "bob", id+1)
 	}
 	last := n.outbox()[6]
 	n.fire(10, "bob", 7)
 	n.do(deliveryCommand(&last, Delivered, 0))
-	if all := n.outbox(); len(all) != 7 || texts(all[6:]) != "10:7" || all[6].ID == last.ID {
-		t.Errorf("%s", texts(all))
+	if all := n.outbox(); len(all) != 7 || describeMessages(all[6:]) != "10:7" || all[6].ID == last.ID {
+		t.Errorf("%s", describeMessages(all))
 	}
 }
 
@@ -315,14 +315,14 @@ func TestTargetsAreLimited(t *testing.T) {
 	if state, _ := n.r.Reminders(); state.Failed != maxFailed || failed.Number < maxFailed {
 		t.Errorf("%d messages are kept that failed", state.Failed)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A reminder goes to everybody who sees the list and has not muted it. Each gets it under the name that they use.
-func TestRemindersOfPeople(t *testing.T) {
+func TestRemindersReachReadersOfList(t *testing.T) {
 	n := newNode(t)
 	n.do(targetCommand(Target{ID: "t of ann", Kind: "ntfy", Address: "https://example.org"})) // before there are accounts
-	n.people("ann", "eve", "joe", "may")
+	n.addPeople("ann", "eve", "joe", "may")
 	for _, name := range []string{"eve", "joe", "may"} {
 		if code := n.account(hashOf(name), Target{ID: "t of " + name, Kind: "ntfy", Address: "https://example.org"}); code != todo.OK {
 			t.Fatalf("%s: %d", name, code)
@@ -331,8 +331,8 @@ func TestRemindersOfPeople(t *testing.T) {
 	for _, m := range n.outbox() {
 		n.do(deliveryCommand(&m, Delivered, 0))
 	}
-	n.do(as("eve", reminding("home", "a")), as("eve", shareOp("home", "ann", todo.Read)), as("eve", shareOp("home", "joe", todo.Write)))
-	told := func() (all []string) {
+	n.do(as("eve", addReminderOp("home", "a")), as("eve", shareOp("home", "ann", todo.Read)), as("eve", shareOp("home", "joe", todo.Write)))
+	recipients := func() (all []string) {
 		for _, m := range n.outbox() {
 			all = append(all, m.Target+" "+m.Reminders[0].List)
 			n.do(deliveryCommand(&m, GivenUp, 0))
@@ -341,18 +341,18 @@ func TestRemindersOfPeople(t *testing.T) {
 		return all
 	}
 	stored := ownedPrefix + idOf("eve") + "/home"
-	n.later = 10
+	n.elapsed = 10
 	n.fire(10, stored, 1)
-	if got := told(); !slices.Equal(got, []string{"t of ann eve/home", "t of eve home", "t of joe eve/home"}) {
+	if got := recipients(); !slices.Equal(got, []string{"t of ann eve/home", "t of eve home", "t of joe eve/home"}) {
 		t.Errorf("%q", got)
 	}
 	if code := n.account(hashOf("ann"), Mute{List: "eve/home", On: true}); code != todo.OK {
 		t.Errorf("muted: %d", code)
 	}
 	n.do(as("eve", shareOp("home", "joe", todo.NoRight)))
-	n.later = 20
+	n.elapsed = 20
 	n.fire(20, stored, 1)
-	if got := told(); !slices.Equal(got, []string{"t of eve home"}) {
+	if got := recipients(); !slices.Equal(got, []string{"t of eve home"}) {
 		t.Errorf("after one muted it and another lost it: %q", got)
 	}
 	v := n.view()
@@ -385,8 +385,8 @@ func TestRemindersOfPeople(t *testing.T) {
 func TestRemindAtSurvivesSnapshotInstall(t *testing.T) {
 	leader, follower := newNode(t), newNode(t)
 	leader.account("", Preference{RemindAt, "07:00"})
-	leader.sound()
-	if err := send(leader, follower); err != nil {
+	leader.flushAndCheck()
+	if err := installSnapshot(leader, follower); err != nil {
 		t.Fatal(err)
 	}
 	follower.log = slices.Clone(leader.log)
@@ -402,5 +402,5 @@ func TestRemindAtSurvivesSnapshotInstall(t *testing.T) {
 			t.Error("setting RemindAt did not change Clocks")
 		}
 	}
-	sameState(t, leader, follower)
+	wantSameState(t, leader, follower)
 }

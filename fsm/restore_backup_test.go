@@ -18,8 +18,8 @@ import (
 	"todod/fsm/todo"
 )
 
-// toRestore returns the command that restores a backup with a new epoch.
-func toRestore(b []byte, epoch uint64) *Command {
+// restoreCommand returns the command that restores a backup with a new epoch.
+func restoreCommand(b []byte, epoch uint64) *Command {
 	about, err := CheckBackup(bytes.NewReader(b))
 	if err != nil {
 		panic(err)
@@ -34,9 +34,9 @@ func stage(t testing.TB, n *node, b []byte) {
 	}
 }
 
-// older returns a backup, and a node whose cluster continued after it.
-func older(t testing.TB) (b []byte, n *node) {
-	n = lived(t)
+// backupThenWrite returns a backup, and a node whose cluster continued after it.
+func backupThenWrite(t testing.TB) (b []byte, n *node) {
+	n = populatedNode(t)
 	b = backup(t, n)
 	n.do(addCommand("list0", "later"), addCommand("new", "later"), addCommand("new", "later"))
 	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list1"}))
@@ -44,17 +44,17 @@ func older(t testing.TB) (b []byte, n *node) {
 }
 
 func TestRestoreBackup(t *testing.T) {
-	b, n := older(t)
+	b, n := backupThenWrite(t)
 	was := n.view()
 	rev, list0 := was.Rev(), first(was.List("list0"))
 	members, conf := was.Members(), n.r.meta.Conf
 	was.Close()
 	stage(t, n, b)
-	res := n.do(toRestore(b, 9))[0]
+	res := n.do(restoreCommand(b, 9))[0]
 	if res.Code != todo.OK || res.Epoch != 9 || res.Rev != rev+1 {
 		t.Fatalf("it came to %+v at rev %d", res, rev)
 	}
-	n.sound()
+	n.flushAndCheck()
 	v := n.view()
 	defer v.Close()
 	if v.Rev() != rev+1 || v.Epoch() != 9 || len(v.Members()) != len(members) || len(members) == 0 || !bytes.Equal(n.r.meta.Conf, conf) {
@@ -99,7 +99,7 @@ func TestRestoreBackup(t *testing.T) {
 	if res := n.do(old)[0]; res.Code != todo.Precondition {
 		t.Errorf("an ETag of the epoch before: %+v", res)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // records returns the records of a backup, but not the highest ids of some lists.
@@ -134,9 +134,9 @@ func records(t *testing.T, b []byte, but ...string) (all []byte) {
 func first[A, B any](a A, _ B) A { return a }
 
 // All nodes have the same state after a restore, however they got the backup and whatever was flushed before.
-func TestRestoreIsTheSameEverywhere(t *testing.T) {
-	b, n := older(t)
-	cmd := toRestore(b, 9)
+func TestRestoreIsDeterministic(t *testing.T) {
+	b, n := backupThenWrite(t)
+	cmd := restoreCommand(b, 9)
 	n.append(cmd)
 	n.append(addCommand("bob", "after"))
 	n.append(keyed(addCommand("list0", "after"), "a new key"))
@@ -163,7 +163,7 @@ func TestRestoreIsTheSameEverywhere(t *testing.T) {
 			if err := nodes["flushed"].r.Flush(); err != nil {
 				t.Fatal(err)
 			}
-			if err := send(nodes["flushed"], m); err != nil {
+			if err := installSnapshot(nodes["flushed"], m); err != nil {
 				t.Fatal(err)
 			}
 		case "one batch":
@@ -176,13 +176,13 @@ func TestRestoreIsTheSameEverywhere(t *testing.T) {
 			for i, log := range m.log {
 				m.r.Apply(log)
 				if name == "flushed" && i%3 == 0 {
-					m.sound()
+					m.flushAndCheck()
 				}
 			}
 		}
-		m.sound()
+		m.flushAndCheck()
 		nodes[name] = m
-		sameState(t, nodes["staged"], m)
+		wantSameState(t, nodes["staged"], m)
 	}
 	if got := nodes["staged"].titles("bob"); got != "after" {
 		t.Errorf("bob has %q", got)
@@ -191,7 +191,7 @@ func TestRestoreIsTheSameEverywhere(t *testing.T) {
 
 // The process may end at any step of staging and restoring. The log entry is replayed unless the file has it.
 func TestCrashInRestoreOfBackup(t *testing.T) {
-	for version, older := range map[string]func(testing.TB) ([]byte, *node){"1": older, "2": older2} {
+	for version, older := range map[string]func(testing.TB) ([]byte, *node){"1": backupThenWrite, "2": backupThenWriteTrash} {
 		t.Run("version "+version, func(t *testing.T) {
 			b, n := older(t)
 			crashInRestoreOfBackup(t, b, n)
@@ -210,13 +210,13 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 		want.r.Apply(log)
 	}
 	want.log = n.log[:len(n.log):len(n.log)]
-	var c crashes
+	var c crashRecorder
 	c.watch(n)
 	c.at("before")
 	stage(t, n, b)
 	stage(t, want, b)
 	c.at("staged")
-	for _, cmd := range []*Command{toRestore(b, 9), addCommand("bob", "after"), addCommand("list0", "after")} {
+	for _, cmd := range []*Command{restoreCommand(b, 9), addCommand("bob", "after"), addCommand("list0", "after")} {
 		want.do(cmd)
 	}
 	log := want.log[len(want.log)-3]
@@ -232,7 +232,7 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	}
 	n.truncate(last - 1)
 	c.at("cut")
-	sameState(t, want, n)
+	wantSameState(t, want, n)
 	for i := range c.images { // each finds the backup staged, or gets it from another node
 		c.images[i].fetch = b
 	}
@@ -242,10 +242,10 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 
 // A node without the backup waits. It applies no later entry, and takes no snapshot beyond it.
 func TestRestoreWaitsForBackup(t *testing.T) {
-	b, n := older(t)
+	b, n := backupThenWrite(t)
 	n.do(addCommand("bob", "before"))
 	before := n.r.Hash()
-	for _, log := range []*raft.Log{n.append(toRestore(b, 9)), n.append(addCommand("bob", "after"))} {
+	for _, log := range []*raft.Log{n.append(restoreCommand(b, 9)), n.append(addCommand("bob", "after"))} {
 		if err, ok := n.r.Apply(log).(error); !ok || !strings.Contains(err.Error(), "nobody has it") {
 			t.Fatalf("it came to %v", err)
 		}
@@ -268,18 +268,18 @@ func TestRestoreWaitsForBackup(t *testing.T) {
 	if got := n.titles("bob"); got != "after" {
 		t.Errorf("bob has %q", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Receiving a newer replica ends the wait for a backup, which perhaps no node has any more.
-func TestReceivedReplicaEndsTheWait(t *testing.T) {
-	b, leader := older(t)
+func TestReceivedSnapshotCancelsBackupFetch(t *testing.T) {
+	b, leader := backupThenWrite(t)
 	n := newNode(t)
 	for _, log := range leader.log {
 		n.r.Apply(log)
 	}
 	stage(t, leader, b)
-	leader.do(toRestore(b, 9))
+	leader.do(restoreCommand(b, 9))
 	leader.do(addCommand("bob", "after"))
 	if err := leader.r.Flush(); err != nil {
 		t.Fatal(err)
@@ -296,7 +296,7 @@ func TestReceivedReplicaEndsTheWait(t *testing.T) {
 		came <- err
 	}()
 	<-waits
-	sink, err := receive(leader, n)
+	sink, err := receiveSnapshot(leader, n)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,18 +310,18 @@ func TestReceivedReplicaEndsTheWait(t *testing.T) {
 	if err := n.r.Restore(rc); err != nil {
 		t.Fatal(err)
 	}
-	sameState(t, leader, n)
+	wantSameState(t, leader, n)
 	n.log = leader.log
 	n.do(addCommand("bob", "goes on"))
 	if got := n.titles("bob"); got != "after goes on" {
 		t.Errorf("bob has %q", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A staged backup that was corrupted is fetched again. After a restart a staged backup is prepared again.
-func TestStagedBackupDecays(t *testing.T) {
-	b, n := older(t)
+func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
+	b, n := backupThenWrite(t)
 	stage(t, n, b)
 	hash := n.r.StagedBackups()[0].Hash
 	path := filepath.Join(n.dir, "restore-"+hash+".backup")
@@ -340,7 +340,7 @@ func TestStagedBackupDecays(t *testing.T) {
 		_, err := n.r.StageBackup(bytes.NewReader(b), false)
 		return err
 	}
-	if res := n.do(toRestore(b, 9))[0]; res.Code != todo.OK || !fetched {
+	if res := n.do(restoreCommand(b, 9))[0]; res.Code != todo.OK || !fetched {
 		t.Errorf("it came to %+v, fetched %v", res, fetched)
 	}
 	if all := n.r.StagedBackups(); all[0].Applied != n.log[len(n.log)-1].Index {
@@ -350,10 +350,10 @@ func TestStagedBackupDecays(t *testing.T) {
 	if ok, err := n.r.PrepareBackup(hash); !ok || err != nil || n.r.StagedBackups()[0].Applied != 0 {
 		t.Errorf("prepare: %v, %v, %+v", ok, err, n.r.StagedBackups())
 	}
-	if res := n.do(toRestore(b, 11))[0]; res.Epoch != 11 {
+	if res := n.do(restoreCommand(b, 11))[0]; res.Epoch != 11 {
 		t.Errorf("again it came to %+v", res)
 	}
-	n.sound()
+	n.flushAndCheck()
 	n.r.DropStaged(hash)
 	if ok, err := n.r.PrepareBackup(hash); ok || err != nil || n.r.HasStaged(hash) {
 		t.Errorf("prepare of what was dropped: %v, %v", ok, err)
@@ -365,8 +365,8 @@ func TestStagedBackupDecays(t *testing.T) {
 }
 
 // A refused backup leaves no files.
-func TestStageRefuses(t *testing.T) {
-	b, n := older(t)
+func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
+	b, n := backupThenWrite(t)
 	odd := bytes.Clone(b)
 	odd[len(odd)-1] ^= 1
 	for what, bad := range map[string][]byte{"a wrong hash": odd, "half": b[:len(b)/2], "something else": []byte("{}")} {
@@ -379,9 +379,9 @@ func TestStageRefuses(t *testing.T) {
 		t.Errorf("left: %v, %v", left, err)
 	}
 	for what, c := range map[string]*Command{
-		"beside another": toRestore(b, 9), "of epoch 0": toRestore(b, 0), "numbered": numbered(toRestore(b, 9), 1, 1, 1),
+		"beside another": restoreCommand(b, 9), "of epoch 0": restoreCommand(b, 0), "numbered": numbered(restoreCommand(b, 9), 1, 1, 1),
 		"without a hash": {Type: TypeRestore, Version: 1, Payload: RestoreBackup{"x", 1, 9}.Encode()},
-		"cut":            {Type: TypeRestore, Version: 1, Payload: toRestore(b, 9).Payload[:9]},
+		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, 9).Payload[:9]},
 	} {
 		n := newNode(t)
 		cmds := []*Command{c}
@@ -398,23 +398,23 @@ func TestStageRefuses(t *testing.T) {
 func TestRestoreEmpty(t *testing.T) {
 	empty := newNode(t)
 	nothing := backup(t, empty)
-	b, n := older(t)
+	b, n := backupThenWrite(t)
 	stage(t, n, nothing)
-	n.do(toRestore(nothing, 9))
-	n.sound()
+	n.do(restoreCommand(nothing, 9))
+	n.flushAndCheck()
 	v := n.view()
 	if lists, _ := v.Lists("", "", 5); len(lists) != 0 || v.Empty() {
 		t.Errorf("lists are %+v", lists)
 	}
 	v.Close()
 	stage(t, empty, b)
-	empty.do(toRestore(b, 9))
-	empty.sound()
+	empty.do(restoreCommand(b, 9))
+	empty.flushAndCheck()
 	if !bytes.Equal(records(t, backup(t, empty)), records(t, b)) {
 		t.Error("an empty group is not what the backup was")
 	}
 	// Damage is also detected in a replica built from a backup.
-	if err := empty.r.store.DB().Update(func(tx *bolt.Tx) error { return flip(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
+	if err := empty.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
 		t.Fatal(err)
 	}
 	if err := empty.r.Rescan(t.Context()); !errors.Is(err, ErrCorrupt) {

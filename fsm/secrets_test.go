@@ -18,7 +18,7 @@ func (n *node) setSecret(p SetSecret) todo.Code {
 func (n *node) secret(key string) string {
 	v := n.view()
 	defer v.Close()
-	s, _ := v.Secret(key, testTime+n.later)
+	s, _ := v.Secret(key, testTime+n.elapsed)
 	return s.Value
 }
 
@@ -43,7 +43,7 @@ func TestSecrets(t *testing.T) {
 		{0, SetSecret{Key: "lock/a", Compare: true, Old: "n1"}, todo.Precondition, "n2"},
 		{0, SetSecret{Key: "lock/a", Compare: true, Old: "n2"}, todo.OK, ""},
 	} {
-		n.later += s.later
+		n.elapsed += s.later
 		if got := n.setSecret(s.set); got != s.want {
 			t.Errorf("step %d came to %d, want %d", i, got, s.want)
 		}
@@ -51,11 +51,11 @@ func TestSecrets(t *testing.T) {
 			t.Errorf("after step %d: %q, want %q", i, got, s.value)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Secrets survive a restore, but no backup has them.
-func TestSecretsStayHere(t *testing.T) {
+func TestSecretsAreNotBackedUp(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
 	for _, key := range []string{"ca/key", "ca/old", "cb"} {
@@ -74,9 +74,9 @@ func TestSecretsStayHere(t *testing.T) {
 }
 
 // Signing everybody out, as after the theft of a machine, also deletes the cluster's secrets.
-func TestSecretsEndWithAllSessions(t *testing.T) {
+func TestGlobalSignOutDeletesSecrets(t *testing.T) {
 	n := newNode(t)
-	n.people("ann")
+	n.addPeople("ann")
 	for _, key := range []string{"acme/key", "ca", SecretNames} {
 		n.setSecret(SetSecret{Key: key, Value: "x"})
 	}

@@ -17,7 +17,7 @@ func codes(res []Result) (codes []todo.Code) {
 	return codes
 }
 
-func TestNumberAppliesOnce(t *testing.T) {
+func TestDuplicateCommandAppliesOnce(t *testing.T) {
 	n := newNode(t)
 	ses := n.do(openSession("n1", "boot1"))[0].Value
 	first := n.do(numbered(addCommand("bob", "one"), ses, 1, 1))[0]
@@ -43,17 +43,17 @@ func TestNumberAppliesOnce(t *testing.T) {
 	if err := n.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if err := send(n, other); err != nil {
+	if err := installSnapshot(n, other); err != nil {
 		t.Fatal(err)
 	}
-	sameState(t, n, other)
+	wantSameState(t, n, other)
 	n = other
 	n.log = []*raft.Log{{Index: 100}}
 	check("at a node that received the replica")
-	n.sound()
+	n.flushAndCheck()
 }
 
-func TestNumbers(t *testing.T) {
+func TestClosedSequenceNumbersAreRefused(t *testing.T) {
 	n := newNode(t)
 	ses := n.do(openSession("n1", "boot1"))[0].Value
 	res := n.do(
@@ -78,7 +78,7 @@ func TestNumbers(t *testing.T) {
 	if kept := len(n.r.sessions[ses].results); kept != 1 {
 		t.Errorf("%d results are kept, want that of 10 alone", kept)
 	}
-	n.sound()
+	n.flushAndCheck()
 	n.crash()
 	if kept := len(n.r.sessions[ses].results); kept != 1 {
 		t.Errorf("%d results are kept after a crash", kept)
@@ -86,7 +86,7 @@ func TestNumbers(t *testing.T) {
 	if late := n.do(numbered(addCommand("bob", "three"), ses, 3, 2))[0]; late.Code != NumberClosed {
 		t.Errorf("after a crash a late number came to %+v", late)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 func TestSessionReopens(t *testing.T) {
@@ -110,19 +110,19 @@ func TestSessionReopens(t *testing.T) {
 	if got := n.titles("bob"); res[0].Code != todo.OK || got != "a b c d" {
 		t.Errorf("bob has %q", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 	back := newNode(t)
-	if err := send(n, back); err != nil {
+	if err := installSnapshot(n, back); err != nil {
 		t.Fatal(err)
 	}
 	if len(back.r.sessions) != 2 || len(back.r.sessions[two].results) != 1 {
 		t.Errorf("sessions received: %+v", back.r.sessions)
 	}
-	sameState(t, n, back)
+	wantSameState(t, n, back)
 }
 
 // The results of closed numbers leave no rows, which would slow down later commands.
-func TestClosedResultsLeaveNothing(t *testing.T) {
+func TestClosedResultsAreDeleted(t *testing.T) {
 	l := newLoad(t, 10, false)
 	l.r.stopFlushLoop() // disables background flushes
 	for _, log := range l.entries(5000, 100) {
@@ -177,7 +177,7 @@ func TestRemovedNodesLeaveNoSession(t *testing.T) {
 		if s, b, r := rows(tabSession), rows(tabNode), rows(tabResult); s != 1 || b != 1 || r > 1 || len(n.r.sessions) != 1 {
 			t.Errorf("%d sessions, of %d nodes, with %d results, and %d in memory are left of 51 nodes", s, b, r, len(n.r.sessions))
 		}
-		n.sound()
+		n.flushAndCheck()
 		n.crash()
 	}
 }

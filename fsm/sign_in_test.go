@@ -14,7 +14,7 @@ func token(name string, c Credential) SignIn {
 }
 
 // A sequence of steps checks the rights to change accounts.
-func TestChangeAccounts(t *testing.T) {
+func TestAccountCommandPermissions(t *testing.T) {
 	n := newNode(t)
 	const ok = todo.OK
 	self := func(name string) Person { return Person{ID: idOf(name)} }
@@ -89,18 +89,18 @@ func TestChangeAccounts(t *testing.T) {
 			t.Errorf("step %d, %T by %q, came to %d, want %d", i, s.cmd, s.by, got, s.want)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Sessions, tokens and links expire by the time in the log, and for readers by the clock too.
-func TestEnds(t *testing.T) {
+func TestCredentialsAndLinksExpire(t *testing.T) {
 	n := newNode(t)
-	n.people("ann")
+	n.addPeople("ann")
 	n.account(hashOf("ann"), token("an hour", Credential{Person: "ann", End: 3600_000}), token("idle", Credential{Person: "ann", Idle: 180 * dayMS}), addPerson("bob", 0))
 	valid := func(name string) bool {
 		v := n.view()
 		defer v.Close()
-		reads := v.As(hashOf(name), testTime+n.later)
+		reads := v.As(hashOf(name), testTime+n.elapsed)
 		code := n.do(as(name, addOp("x", "y")))[0].Code
 		if reads != (code == todo.OK) {
 			t.Errorf("%s reads: %t, writes with %d", name, reads, code)
@@ -109,11 +109,11 @@ func TestEnds(t *testing.T) {
 	}
 	got := ""
 	for _, at := range []int64{999, 1000, 3599_999, 3600_000, 180*dayMS - 1, 359 * dayMS, 539 * dayMS} {
-		if n.later = at; at == 180*dayMS-1 {
+		if n.elapsed = at; at == 180*dayMS-1 {
 			n.account(hashOf("idle"), Seen{})
 		}
 		v := n.view()
-		v.As(Root, testTime+n.later)
+		v.As(Root, testTime+n.elapsed)
 		_, link := v.Linked(hashOf("link of bob"))
 		v.Close()
 		got += fmt.Sprintln(at, link, valid("an hour"), valid("idle"), valid("ann"))
@@ -132,27 +132,27 @@ func TestEnds(t *testing.T) {
 }
 
 // Writes count as uses of a token, so they keep it from expiring.
-func TestWritesKeepTokens(t *testing.T) {
+func TestWritesRenewTokens(t *testing.T) {
 	n := newNode(t)
-	n.people("ann")
+	n.addPeople("ann")
 	n.account(hashOf("ann"), token("phone", Credential{Person: "ann", Idle: 2 * dayMS}))
 	for day := range 5 {
-		n.later = int64(day) * dayMS * 3 / 2
+		n.elapsed = int64(day) * dayMS * 3 / 2
 		if code := n.do(as("phone", addOp("a", "x")))[0].Code; code != todo.OK {
 			t.Errorf("after %d days: %d", day*3/2, code)
 		}
 	}
-	n.later += 2 * dayMS
+	n.elapsed += 2 * dayMS
 	if code := n.do(as("phone", addOp("a", "x")))[0].Code; code != SignedOut {
 		t.Errorf("after its end: %d", code)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A token has the rights of its owner, limited to its scope.
-func TestScopes(t *testing.T) {
+func TestTokenScopes(t *testing.T) {
 	n := newNode(t)
-	n.people("ann", "bob")
+	n.addPeople("ann", "bob")
 	n.do(as("ann", addOp("a", "1")), as("ann", addOp("b", "2")), as("bob", addOp("c", "3")), as("bob", shareOp("c", "ann", todo.Write)))
 	n.account(hashOf("ann"), token("reads", Credential{Person: "ann", ReadOnly: true}), token("some", Credential{Person: "ann", Lists: []string{"a", "bob/c"}}))
 	for _, c := range []struct {
@@ -177,20 +177,20 @@ func TestScopes(t *testing.T) {
 		t.Errorf("the tokens are %s", all)
 	}
 	v.Close()
-	if got := n.lists("reads", "") + "; " + n.lists("some", ""); got != "a b bob/c z; bob/c z" {
+	if got := n.listsFor("reads", "") + "; " + n.listsFor("some", ""); got != "a b bob/c z; bob/c z" {
 		t.Errorf("they see %s", got)
 	}
 	n.do(as("bob", shareOp("c", "ann", todo.NoRight)))
-	if got := n.lists("reads", "") + "; " + n.lists("some", ""); got != "a b z; z" {
+	if got := n.listsFor("reads", "") + "; " + n.listsFor("some", ""); got != "a b z; z" {
 		t.Errorf("after the end of a share they see %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Changes, results and history reveal nothing that the principal may not read.
-func TestWhatChangesShow(t *testing.T) {
+func TestChangesHideUnreadableLists(t *testing.T) {
 	n := newNode(t)
-	n.people("ann", "bob")
+	n.addPeople("ann", "bob")
 	n.do(as("ann", shareOp("open", "bob", todo.Write)), as("ann", addOp("open", "a"), addOp("diary", "secret")), as("ann", todo.Op{Kind: todo.Move, List: "open", ID: 1, To: "diary"}),
 		as("ann", todo.Op{Kind: todo.Copy, List: "diary", ID: 2, To: "open"}), as("bob", patchDone("ann/open", 2)), as("ann", shareOp("open", "bob", todo.Read)))
 	if res := n.do(as("bob", patchDone("ann/open", 1)))[0]; res.Code != Forbidden {
@@ -231,15 +231,15 @@ func TestWhatChangesShow(t *testing.T) {
 	if got := v.Shares("open"); len(got) != 1 || got[0] != (Share{"bob", todo.Read}) {
 		t.Errorf("it is shared with %+v", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The history ends with the person who added the to-do, even after others changed or moved it.
-func TestWhoAdded(t *testing.T) {
+func TestHistoryRecordsCreator(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(addOp("a", "before there were accounts")))
-	n.later = 1
-	n.people("ann", "bob", "eve")
+	n.elapsed = 1
+	n.addPeople("ann", "bob", "eve")
 	move := func(kind todo.Kind, from string, id uint64, to string) todo.Op {
 		return todo.Op{Kind: kind, List: from, ID: id, To: to}
 	}
@@ -255,7 +255,7 @@ func TestWhoAdded(t *testing.T) {
 	n.crash()
 	v := n.view()
 	defer v.Close()
-	v.As(hashOf("bob"), testTime+n.later)
+	v.As(hashOf("bob"), testTime+n.elapsed)
 	for _, c := range []struct {
 		list string
 		id   uint64
@@ -266,5 +266,5 @@ func TestWhoAdded(t *testing.T) {
 			t.Errorf("%s %d, which was added by %q: %+v", c.list, c.id, c.want, h)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }

@@ -15,8 +15,8 @@ func untrashListOp(list, to string) todo.Op {
 // code applies an operation and returns its code.
 func (n *node) code(op todo.Op) todo.Code { return n.do(todoCommand(op))[0].Code }
 
-// trashedLists returns a node with two deleted lists of one name. The older one has settings, trash and history.
-func trashedLists(t *testing.T) *node {
+// nodeWithDeletedLists returns a node with two deleted lists of one name. The older one has settings, trash and history.
+func nodeWithDeletedLists(t *testing.T) *node {
 	n := newNode(t)
 	title := todo.Op{Kind: todo.PatchList, List: "bob", ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: "Bob's"}}}
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b"), addOp("bob", "c")), todoCommand(titleOp("bob", 1, "a2")), todoCommand(title, deleteOp("bob", 3)))
@@ -25,13 +25,13 @@ func trashedLists(t *testing.T) *node {
 }
 
 // Deleted lists come back after a crash, a snapshot and a restored backup, the newest first, with all their contents.
-func TestDeletedListsComeBack(t *testing.T) {
+func TestUntrashList(t *testing.T) {
 	for name, reach := range map[string]func(t *testing.T, n *node) *node{
 		"at once":       func(_ *testing.T, n *node) *node { return n },
-		"after a crash": func(_ *testing.T, n *node) *node { n.sound(); n.crash(); return n },
+		"after a crash": func(_ *testing.T, n *node) *node { n.flushAndCheck(); n.crash(); return n },
 		"after a snapshot": func(t *testing.T, n *node) *node {
 			other := newNode(t)
-			if err := send(n, other); err != nil {
+			if err := installSnapshot(n, other); err != nil {
 				t.Fatal(err)
 			}
 			other.log = n.log
@@ -41,13 +41,13 @@ func TestDeletedListsComeBack(t *testing.T) {
 			b, other := backup(t, n), newNode(t)
 			other.do(addCommand("bob", "x"), todoCommand(deleteListOp("bob")))
 			stage(t, other, b)
-			other.do(toRestore(b, 9))
+			other.do(restoreCommand(b, 9))
 			return other
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			n := trashedLists(t)
-			n.sound()
+			n := nodeWithDeletedLists(t)
+			n.flushAndCheck()
 			n = reach(t, n)
 			v := n.view()
 			if lists, _ := v.Lists("", "", 10); len(lists) != 0 {
@@ -71,14 +71,14 @@ func TestDeletedListsComeBack(t *testing.T) {
 			if code := n.code(untrashListOp("bob", "")); code != todo.NoTrashedList {
 				t.Errorf("when none is left: code %d", code)
 			}
-			n.sound()
+			n.flushAndCheck()
 		})
 	}
 }
 
 // A deleted list is purged after the days in the settings. Until then nothing of it is swept.
 func TestDeletedListsExpire(t *testing.T) {
-	n := trashedLists(t)
+	n := nodeWithDeletedLists(t)
 	n.doAt(29*dayMS, purgeCommand(100))
 	n.do(sweepCommand(100))
 	if code := n.code(untrashListOp("bob", "")); code != todo.OK || n.titles("bob") != "d" {
@@ -92,10 +92,10 @@ func TestDeletedListsExpire(t *testing.T) {
 	for n.r.Garbage() > 0 {
 		n.do(sweepCommand(2))
 	}
-	if got := left(n, listTables...); got != "" {
+	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // An undo restores a deleted list, and an undo of that deletes it again, unless the list has changed.
@@ -119,7 +119,7 @@ func TestUndoOfDeletedList(t *testing.T) {
 }
 
 // A client that follows a list reads all of it again after it was restored.
-func TestRestoredListIsReadAgain(t *testing.T) {
+func TestUntrashedListNeedsFullSync(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "a"), todoCommand(deleteListOp("bob")), addCommand("bob", "b"), todoCommand(todo.Op{Kind: todo.PurgeList, List: "bob"}))
 	n.do(todoCommand(untrashListOp("bob", "new")))

@@ -78,8 +78,8 @@ func historyOf(n *node, list string, id uint64) string {
 	}
 }
 
-// left returns the letters of the tables that have rows.
-func left(n *node, tables ...byte) string {
+// nonEmptyTables returns the letters of the tables that have rows.
+func nonEmptyTables(n *node, tables ...byte) string {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
@@ -115,7 +115,7 @@ func TestTrashIsKept(t *testing.T) {
 		}
 	}
 	check(n)
-	n.sound()
+	n.flushAndCheck()
 	check(n)
 	n.crash()
 	check(n)
@@ -123,7 +123,7 @@ func TestTrashIsKept(t *testing.T) {
 	if err := n.snapshot(uint64(len(n.log))); err != nil {
 		t.Fatal(err)
 	}
-	if err := send(n, other); err != nil {
+	if err := installSnapshot(n, other); err != nil {
 		t.Fatal(err)
 	}
 	check(other)
@@ -135,13 +135,13 @@ func TestTrashIsKept(t *testing.T) {
 	for n.r.Garbage() > 0 {
 		n.do(sweepCommand(1))
 	}
-	if got := left(n, listTables...); got != "" {
+	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
 	if bytes := n.r.meta.HistoryBytes; bytes != 0 {
 		t.Errorf("%d bytes of history count", bytes)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // A purged entry leaves nothing, not even history.
@@ -158,14 +158,14 @@ func TestPurgeLeavesNothing(t *testing.T) {
 	if got := historyOf(n, "bob", 1); got != "none" {
 		t.Error(got)
 	}
-	n.sound()
+	n.flushAndCheck()
 	for n.r.Garbage() > 0 {
 		n.do(sweepCommand(1))
 	}
-	if got := left(n, listTables...); got != "" {
+	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Trash is kept for 30 days and history for 90, by the time in the log. A purge deletes the oldest first, and no more
@@ -200,15 +200,15 @@ func TestPurgeByAge(t *testing.T) {
 		if c.day < 90 && n.r.HasExpired(testTime+c.day*dayMS) != c.behind {
 			t.Errorf("day %d: it says that there is more to do: %t", c.day, !c.behind)
 		}
-		n.sound()
+		n.flushAndCheck()
 	}
 	for n.r.Garbage() > 0 { // the purge has already deleted some of these rows
 		n.doAt(90*dayMS, sweepCommand(1))
 	}
-	if got := left(n, tabHistory, tabTraces, tabQueue, tabTrash, tabGarbage); got != "" {
+	if got := nonEmptyTables(n, tabHistory, tabTraces, tabQueue, tabTrash, tabGarbage); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The setting for how long trash is kept survives restarts, snapshots and restores.
@@ -217,7 +217,7 @@ func TestTrashDays(t *testing.T) {
 	b := backup(t, n)
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b")), todoCommand(deleteOp("bob", 1)))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7}.Encode()})
-	n.sound()
+	n.flushAndCheck()
 	n.crash()
 	n.doAt(6*dayMS, purgeCommand(10))
 	if got := trashOf(n, "bob"); got != "1" || n.r.HasExpired(testTime+6*dayMS) {
@@ -231,7 +231,7 @@ func TestTrashDays(t *testing.T) {
 		t.Errorf("after 7 days: %s", got)
 	}
 	stage(t, n, b)
-	n.do(toRestore(b, 9))
+	n.do(restoreCommand(b, 9))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{}.Encode()})
 	v := n.view()
 	defer v.Close()
@@ -241,7 +241,7 @@ func TestTrashDays(t *testing.T) {
 }
 
 // A full trash evicts the entries of an undone import before older entries.
-func TestUndoneImportLeavesTheTrashFirst(t *testing.T) {
+func TestFullTrashEvictsUndoneImportFirst(t *testing.T) {
 	n := newNode(t)
 	n.r.limits.trash = 2
 	n.do(todoCommand(addOp("bob", "old")))
@@ -251,7 +251,7 @@ func TestUndoneImportLeavesTheTrashFirst(t *testing.T) {
 	if got := trashOf(n, "bob"); got != "1 4" {
 		t.Errorf("the trash holds %s", got)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // The limits delete the oldest trash of a list, the oldest changes of an entry, and the oldest of all changes.
@@ -281,7 +281,7 @@ func TestTrashAndHistoryAreBounded(t *testing.T) {
 	if bytes := n.r.meta.HistoryBytes; bytes > 500 {
 		t.Errorf("%d bytes of history", bytes)
 	}
-	n.sound()
+	n.flushAndCheck()
 }
 
 // Undo works after a restart, and its result is kept under an idempotency key.
@@ -307,5 +307,5 @@ func TestUndoWithKey(t *testing.T) {
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.Forgotten {
 		t.Errorf("what is no longer kept: %+v", res)
 	}
-	n.sound()
+	n.flushAndCheck()
 }

@@ -19,12 +19,12 @@ func TestNextFormat(t *testing.T) {
 	if err := n.r.CanPropose(&add); err == nil || !strings.Contains(err.Error(), "version 2 of the cluster, which is at 1") {
 		t.Error(err)
 	}
-	n.do(raise(2))
+	n.do(versionCommand(2))
 	if err := n.r.CanPropose(&add); err != nil {
 		t.Error(err)
 	}
 	if n.do(&add); n.titles("bob") != "next: x" {
 		t.Error(n.titles("bob"))
 	}
-	n.sound()
+	n.flushAndCheck()
 }

@@ -9,15 +9,15 @@ import (
 	"todod/fsm/todo"
 )
 
-// openReads opens a replica as a release that supports cluster versions up to reads.
-func openReads(n *node, reads uint64) (*Replica, error) {
-	return Open(Config{Dir: n.dir, NoSync: true, MaxVersion: reads, Fatal: func(err error) { n.fatal = append(n.fatal, err) }})
+// openWithMaxVersion opens a replica as a release that supports cluster versions up to maxVersion.
+func openWithMaxVersion(n *node, maxVersion uint64) (*Replica, error) {
+	return Open(Config{Dir: n.dir, NoSync: true, MaxVersion: maxVersion, Fatal: func(err error) { n.fatal = append(n.fatal, err) }})
 }
 
-func newReads(t *testing.T, reads uint64) *node {
+func nodeWithMaxVersion(t *testing.T, maxVersion uint64) *node {
 	t.Helper()
 	n := &node{tb: t, dir: t.TempDir()}
-	r, err := openReads(n, reads)
+	r, err := openWithMaxVersion(n, maxVersion)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +27,7 @@ func newReads(t *testing.T, reads uint64) *node {
 	return n
 }
 
-func raise(group uint64) *Command {
+func versionCommand(group uint64) *Command {
 	return &Command{Type: TypeVersion, Version: 1, Payload: Version{group}.Encode()}
 }
 
@@ -63,27 +63,27 @@ func TestUnknownOperations(t *testing.T) {
 }
 
 func TestGroupVersion(t *testing.T) {
-	n := newReads(t, 3)
+	n := nodeWithMaxVersion(t, 3)
 	if n.r.GroupVersion() != 1 {
 		t.Fatal(n.r.GroupVersion())
 	}
 	before := n.r.Hash()
-	if res := n.do(raise(2))[0]; res.Code != todo.OK || res.Value != 2 || res.Rev != 0 {
+	if res := n.do(versionCommand(2))[0]; res.Code != todo.OK || res.Value != 2 || res.Rev != 0 {
 		t.Errorf("%+v", res)
 	}
 	if n.r.Hash().Chain == before.Chain {
 		t.Error("the chain does not tell that the version was raised")
 	}
 	// A late command of an older leader does not lower the version.
-	if res := n.do(raise(1))[0]; res.Value != 2 || n.r.GroupVersion() != 2 {
+	if res := n.do(versionCommand(1))[0]; res.Value != 2 || n.r.GroupVersion() != 2 {
 		t.Errorf("%+v, version %d", res, n.r.GroupVersion())
 	}
 	// The version is in the file and in a snapshot.
-	other := newReads(t, 2)
+	other := nodeWithMaxVersion(t, 2)
 	if err := n.snapshot(2); err != nil {
 		t.Fatal(err)
 	}
-	if err := send(n, other); err != nil {
+	if err := installSnapshot(n, other); err != nil {
 		t.Fatal(err)
 	}
 	if other.r.GroupVersion() != 2 {
@@ -102,14 +102,14 @@ func wantTooNew(t *testing.T, err error) {
 // A program that cannot read the cluster's version stops before it changes anything, whether it finds the version in
 // its file, in the log, or in a received replica.
 func TestOlderProgramStops(t *testing.T) {
-	newer := newReads(t, 2)
+	newer := nodeWithMaxVersion(t, 2)
 	newer.do(addCommand("bob", "x"))
 	if err := newer.snapshot(1); err != nil {
 		t.Fatal(err)
 	}
 	t.Run("before the version is raised it goes on", func(t *testing.T) {
-		older := newReads(t, 1)
-		if err := send(newer, older); err != nil {
+		older := nodeWithMaxVersion(t, 1)
+		if err := installSnapshot(newer, older); err != nil {
 			t.Error(err)
 		}
 		older.tb = t
@@ -118,17 +118,17 @@ func TestOlderProgramStops(t *testing.T) {
 		}
 	})
 
-	newer.do(raise(2)) // it is in the file at once
+	newer.do(versionCommand(2)) // it is in the file at once
 	t.Run("its own file", func(t *testing.T) {
 		older := &node{tb: t, dir: copyDir(t, newer.dir)}
-		r, err := openReads(older, 1)
+		r, err := openWithMaxVersion(older, 1)
 		if err == nil {
 			r.Abandon()
 		}
 		wantTooNew(t, err)
 	})
 	t.Run("the log", func(t *testing.T) {
-		older := newReads(t, 1)
+		older := nodeWithMaxVersion(t, 1)
 		older.tb = t
 		older.r.Apply(newer.log[0])
 		err, _ := older.r.Apply(newer.log[1]).(error)
@@ -139,9 +139,9 @@ func TestOlderProgramStops(t *testing.T) {
 		wantTooNew(t, older.fatal[0])
 	})
 	t.Run("another node's replica", func(t *testing.T) {
-		older := newReads(t, 1)
+		older := nodeWithMaxVersion(t, 1)
 		older.tb = t
-		wantTooNew(t, send(newer, older))
+		wantTooNew(t, installSnapshot(newer, older))
 		if len(older.fatal) != 1 { // else the leader would send the same file for ever
 			t.Errorf("Fatal was told %v", older.fatal)
 		}
@@ -153,13 +153,13 @@ func TestOlderProgramStops(t *testing.T) {
 
 // A command that needs a higher cluster version must not be proposed.
 func TestCanPropose(t *testing.T) {
-	n := newReads(t, 2)
+	n := nodeWithMaxVersion(t, 2)
 	formats := []struct {
 		c    Command
 		says string // "" for readable
 	}{
 		{*addCommand("bob", "x"), ""},
-		{*raise(2), ""},
+		{*versionCommand(2), ""},
 		{Command{Type: TypeTodo, Version: 9}, "does not know"},
 		{Command{Type: TypeTodo, Version: 0}, "does not know"},
 		{Command{Type: 99, Version: 1}, "does not know"},

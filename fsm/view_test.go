@@ -7,7 +7,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func (n *node) transactions(t *testing.T, when string, open int) {
+func (n *node) wantOpenTransactions(t *testing.T, when string, open int) {
 	t.Helper()
 	if got := n.r.store.DB().Stats().OpenTxN; got != open {
 		t.Errorf("%s: %d transactions are open, want %d", when, got, open)
@@ -19,43 +19,43 @@ func (n *node) transactions(t *testing.T, when string, open int) {
 func TestViewsReuseTransactions(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
-	n.sound()
+	n.flushAndCheck()
 	one, two := n.view(), n.view()
-	n.transactions(t, "two views", 2)
+	n.wantOpenTransactions(t, "two views", 2)
 	one.Close()
 	one.Close()
 	two.Close()
-	n.transactions(t, "they ended", 2)
+	n.wantOpenTransactions(t, "they ended", 2)
 	n.do(addCommand("bob", "two"))
 	if got := n.titles("bob"); got != "one two" {
 		t.Errorf("a view on a transaction of before has %q", got)
 	}
-	n.transactions(t, "a third one ended", 2)
+	n.wantOpenTransactions(t, "a third one ended", 2)
 
 	over := n.view()
 	n.r.store.Step = func(step string) {
 		if !strings.HasPrefix(step, "flush: ") {
 			return
 		}
-		n.transactions(t, step, 1)
+		n.wantOpenTransactions(t, step, 1)
 		if got := n.titles("bob"); got != "one two" {
 			t.Errorf("%s: a view has %q", step, got)
 		}
-		n.transactions(t, step+", and a view", 1)
+		n.wantOpenTransactions(t, step+", and a view", 1)
 	}
 	if err := n.r.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	over.Close()
-	n.transactions(t, "after the flush", 0)
+	n.wantOpenTransactions(t, "after the flush", 0)
 	if got := n.titles("bob"); got != "one two" {
 		t.Errorf("after the flush a view has %q", got)
 	}
-	n.transactions(t, "and a view", 1)
+	n.wantOpenTransactions(t, "and a view", 1)
 }
 
 // The pool of transactions is bounded and does not block Close.
-func TestFewTransactionsWait(t *testing.T) {
+func TestTransactionPoolIsBounded(t *testing.T) {
 	n := newNode(t)
 	views := make([]*View, 100)
 	for i := range views {
@@ -64,7 +64,7 @@ func TestFewTransactionsWait(t *testing.T) {
 	for _, v := range views {
 		v.Close()
 	}
-	n.transactions(t, "all ended", 64)
+	n.wantOpenTransactions(t, "all ended", 64)
 	if err := n.r.Close(); err != nil {
 		t.Error(err)
 	}
@@ -74,7 +74,7 @@ func TestFewTransactionsWait(t *testing.T) {
 func TestNestedScans(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"), addCommand("bob", "two"), addCommand("bob", "three"))
-	n.sound()
+	n.flushAndCheck()
 	v := n.view()
 	defer v.Close()
 	for range 2 { // first with new cursors, then with reused ones
@@ -116,10 +116,10 @@ func TestEntriesOfADayWithGaps(t *testing.T) {
 		}
 	}
 	see("1 2 4 5 6 7")
-	n.sound()
+	n.flushAndCheck()
 	see("1 2 4 5 6 7")
 	n.do(todoCommand(patchTitle("bob", 2, "two")), todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 5}), on("8", day))
 	see("1 two 4 6 7 8")
-	n.sound()
+	n.flushAndCheck()
 	see("1 two 4 6 7 8")
 }

@@ -23,7 +23,7 @@ func value(key string, n int) []byte {
 	return fmt.Appendf(b, "%08x", crc32.ChecksumIEEE(append([]byte(key), b...)))
 }
 
-func sound(key, value []byte) bool {
+func validChecksum(key, value []byte) bool {
 	body, sum := value[:max(len(value)-8, 0)], value[max(len(value)-8, 0):]
 	return fmt.Sprintf("%08x", crc32.ChecksumIEEE(append(bytes.Clone(key), body...))) == string(sum)
 }
@@ -34,7 +34,7 @@ func read(b []byte, tx uint64) (map[string]string, bool, error) {
 	visit := func(found map[string]string) Visit {
 		return func(bucket string, row []byte, keySize int) error {
 			k, v := row[:keySize], row[keySize:]
-			if !sound(k, v) || bucket != "small" && bucket != "large" {
+			if !validChecksum(k, v) || bucket != "small" && bucket != "large" {
 				return errSum
 			}
 			found[bucket+"/"+string(k)] = string(v)
@@ -46,8 +46,8 @@ func read(b []byte, tx uint64) (map[string]string, bool, error) {
 	return found, whole, err
 }
 
-// made returns a bolt file with a large and a small bucket after many changes.
-func made(t testing.TB, r *rand.Rand, rounds int, each func(tx *bolt.Tx, path string, want map[string]string)) (file []byte, want map[string]string) {
+// buildFile returns a bolt file with a large and a small bucket after many changes.
+func buildFile(t testing.TB, r *rand.Rand, rounds int, each func(tx *bolt.Tx, path string, want map[string]string)) (file []byte, want map[string]string) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "bolt")
 	db, err := bolt.Open(path, 0o600, &bolt.Options{NoFreelistSync: true, FreelistType: bolt.FreelistMapType, NoSync: true})
@@ -122,7 +122,7 @@ func TestWalkFindsAll(t *testing.T) {
 	if testing.Short() {
 		transactions = 50
 	}
-	made(t, r, transactions, func(tx *bolt.Tx, path string, want map[string]string) {
+	buildFile(t, r, transactions, func(tx *bolt.Tx, path string, want map[string]string) {
 		b, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -144,7 +144,7 @@ func TestWalkFindsAll(t *testing.T) {
 func TestFlippedBits(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	var states []map[string]string // after each transaction
-	file, want := made(t, r, 60, func(_ *bolt.Tx, _ string, want map[string]string) { states = append(states, maps.Clone(want)) })
+	file, want := buildFile(t, r, 60, func(_ *bolt.Tx, _ string, want map[string]string) { states = append(states, maps.Clone(want)) })
 	earlier := func(found map[string]string) bool {
 		return slices.ContainsFunc(states, func(s map[string]string) bool { return maps.Equal(s, found) })
 	}
@@ -189,8 +189,8 @@ func TestFlippedBits(t *testing.T) {
 }
 
 // An element count flipped to zero is detected, both in a page and in an inline bucket.
-func TestCountOfZero(t *testing.T) {
-	file, _ := made(t, rand.New(rand.NewPCG(7, 8)), 60, nil)
+func TestZeroElementCountIsDetected(t *testing.T) {
+	file, _ := buildFile(t, rand.New(rand.NewPCG(7, 8)), 60, nil)
 	m, _, err := newest(bytes.NewReader(file), 0)
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestCountOfZero(t *testing.T) {
 
 // Walk reads any file without a panic.
 func FuzzWalk(f *testing.F) {
-	file, _ := made(f, rand.New(rand.NewPCG(5, 6)), 3, nil)
+	file, _ := buildFile(f, rand.New(rand.NewPCG(5, 6)), 3, nil)
 	f.Add(file)
 	f.Add(file[:9000])
 	f.Add([]byte{})

@@ -122,7 +122,7 @@ func TestScans(t *testing.T) {
 }
 
 // A rescan stops when its file is replaced.
-func TestRescanMakesWay(t *testing.T) {
+func TestRescanStopsWhenFileIsReplaced(t *testing.T) {
 	s, m := newStore(t)
 	change(t, s, m, func() {
 		for i := range 2 * scanRows {

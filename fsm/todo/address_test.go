@@ -85,7 +85,7 @@ func withFile(uid, file string) Op {
 }
 
 // No two entries of a list have the same file name, whether it is custom or derived from the UID.
-func TestFilesAreUnique(t *testing.T) {
+func TestFileNamesAreUnique(t *testing.T) {
 	for name, c := range map[string]struct {
 		ops  []Op
 		code Code
@@ -118,7 +118,7 @@ func TestFilesAreUnique(t *testing.T) {
 	}
 }
 
-func waiting(uid, above string) Op {
+func addWithParentUID(uid, above string) Op {
 	return Op{Kind: Add, List: "bob", Fields: Fields{Title: uid, More: &More{UID: uid, Above: above}}}
 }
 
@@ -129,12 +129,12 @@ func TestChildrenBeforeTheirParent(t *testing.T) {
 		return e.More.Get().Parent, e.More.Get().Above
 	}
 	m := newMemory()
-	m.must(t, waiting("child", "top"))
-	m.must(t, waiting("grandchild", "child"))
+	m.must(t, addWithParentUID("child", "top"))
+	m.must(t, addWithParentUID("grandchild", "child"))
 	if id, above := parent(m, 2); id != 1 || above != "" {
 		t.Errorf("the parent that is there: %d, waiting for %q", id, above)
 	}
-	m.must(t, waiting("top", ""))
+	m.must(t, addWithParentUID("top", ""))
 	if id, above := parent(m, 1); id != 3 || above != "" {
 		t.Errorf("the parent that came later: %d, waiting for %q", id, above)
 	}
@@ -143,7 +143,7 @@ func TestChildrenBeforeTheirParent(t *testing.T) {
 		t.Errorf("a cycle: below %d, waiting for %q", id, above)
 	}
 	m.must(t, remove("bob", 3))
-	m.must(t, waiting("orphan", "gone"))
+	m.must(t, addWithParentUID("orphan", "gone"))
 	m.must(t, patch("bob", 4, Fields{Set: FieldParent}))
 	if id, above := parent(m, 4); id != 0 || above != "" {
 		t.Errorf("put at the top level: below %d, waiting for %q", id, above)

@@ -26,8 +26,8 @@ func arrange(id uint64, rel Rel, neighbor uint64) Op {
 	return Op{Kind: Arrange, List: "bob", ID: id, Where: Where{rel, neighbor}}
 }
 
-// putInto does with a slice what Arrange does with a list.
-func putInto(ids []uint64, id uint64, w Where) []uint64 {
+// arrangeSlice does with a slice what Arrange does with a list.
+func arrangeSlice(ids []uint64, id uint64, w Where) []uint64 {
 	ids = slices.DeleteFunc(slices.Clone(ids), func(i uint64) bool { return i == id })
 	at := len(ids)
 	switch w.Rel {
@@ -72,7 +72,7 @@ func TestOrder(t *testing.T) {
 					id := rapid.SampledFrom(ids).Draw(t, "id")
 					w := drawWhere(t, ids, id)
 					ops = append(ops, Op{Kind: Arrange, List: "bob", ID: id, Where: w})
-					ids = putInto(ids, id, w)
+					ids = arrangeSlice(ids, id, w)
 				}
 			}
 			if out := m.do(command(ops...)); out.Code != OK {
@@ -95,7 +95,7 @@ func countAdds(ops []Op) (n int) {
 }
 
 // Putting many entries at one place shifts few others, about five on average, and changes the rev of none.
-func TestSpread(t *testing.T) {
+func TestArrangeShiftsFewEntries(t *testing.T) {
 	m := newMemory()
 	for range 400 {
 		m.do(command(addUnder(0)))

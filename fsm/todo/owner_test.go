@@ -21,7 +21,7 @@ func TestPersonName(t *testing.T) {
 }
 
 // OWNER/NAME is valid only with accounts, and never as a new name.
-func TestListsOfOthers(t *testing.T) {
+func TestOwnerQualifiedListNames(t *testing.T) {
 	for _, c := range []struct {
 		op       Op
 		accounts bool

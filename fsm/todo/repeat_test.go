@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// chore is a list with a repeating entry, at rev 1.
-func chore(t *testing.T) *memory {
+// listWithRepeat is a list with a repeating entry, at rev 1.
+func listWithRepeat(t *testing.T) *memory {
 	t.Helper()
 	m := newMemory()
 	op := add("bob", "Bins", "2026-11-28")
@@ -17,15 +17,15 @@ func chore(t *testing.T) *memory {
 	return m
 }
 
-func doIt(at uint64, next *Next) Op {
+func complete(at uint64, next *Next) Op {
 	op := patch("bob", 1, Fields{Set: FieldDone, Done: true})
 	op.At, op.Next = at, next
 	return op
 }
 
 func TestCompleteRepeating(t *testing.T) {
-	m := chore(t)
-	out := m.do(Command{Ops: []Op{doIt(1, &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"})}})
+	m := listWithRepeat(t)
+	out := m.do(Command{Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"})}})
 	want := Entry{ID: 1, Title: "Bins", Date: "2026-12-05", Rev: 2, Created: 1000, Updated: 1001,
 		More: &More{Time: "07:00", Repeat: "FREQ=WEEKLY;COUNT=1", Completed: 1001}}
 	if out.Code != OK || !reflect.DeepEqual(out.Items[0].Entry, want) {
@@ -35,7 +35,7 @@ func TestCompleteRepeating(t *testing.T) {
 		t.Errorf("it stays open: %+v", l)
 	}
 
-	out = m.do(Command{Ops: []Op{doIt(2, &Next{})}})
+	out = m.do(Command{Ops: []Op{complete(2, &Next{})}})
 	want.Done, want.Rev, want.Updated = true, 3, 1002
 	want.More = &More{Time: "07:00", Repeat: "FREQ=WEEKLY;COUNT=1", Completed: 1002}
 	if out.Code != OK || !reflect.DeepEqual(out.Items[0].Entry, want) {
@@ -45,22 +45,22 @@ func TestCompleteRepeating(t *testing.T) {
 		t.Errorf("it is open: %+v", l)
 	}
 
-	out = m.do(Command{Ops: []Op{doIt(0, nil)}})
+	out = m.do(Command{Ops: []Op{complete(0, nil)}})
 	if out.Code != OK || out.Changed() {
 		t.Errorf("done already: %+v", out)
 	}
 }
 
 // An operation computed from another rev of the entry, or without its Next, is refused with the current entry.
-func TestOutdated(t *testing.T) {
+func TestOutdatedCompletionIsRefused(t *testing.T) {
 	next := &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"}
 	for name, op := range map[string]Op{
-		"not worked out":           doIt(0, nil),
-		"from a rev, but not what": doIt(1, nil),
-		"from another rev":         doIt(7, next),
-		"from none":                doIt(0, next),
+		"not worked out":           complete(0, nil),
+		"from a rev, but not what": complete(1, nil),
+		"from another rev":         complete(7, next),
+		"from none":                complete(0, next),
 	} {
-		m := chore(t)
+		m := listWithRepeat(t)
 		out := m.do(Command{Ops: []Op{op}})
 		if out.Code != Outdated || len(out.Items) != 1 || out.Items[0].Entry.Rev != 1 || out.Items[0].Changed {
 			t.Errorf("%s: %d, %+v", name, out.Code, out.Items)
@@ -100,7 +100,7 @@ func TestDependentFields(t *testing.T) {
 
 // A patch that completes the entry and removes its repeat ends it.
 func TestCompleteAndRemoveRepeat(t *testing.T) {
-	m := chore(t)
+	m := listWithRepeat(t)
 	out := m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: FieldDone | FieldRepeat, Done: true})}})
 	if e := out.Items[0].Entry; out.Code != OK || !e.Done || e.Date != "2026-11-28" || e.More.Repeat != "" {
 		t.Errorf("%d, %+v, %+v", out.Code, e, e.More)
@@ -109,8 +109,8 @@ func TestCompleteAndRemoveRepeat(t *testing.T) {
 
 // Removing the repeat of an open entry also removes the time when it was last done.
 func TestRemoveRepeat(t *testing.T) {
-	m := chore(t)
-	m.do(Command{Ops: []Op{doIt(1, &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"})}})
+	m := listWithRepeat(t)
+	m.do(Command{Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"})}})
 	out := m.do(Command{Ops: []Op{patch("bob", 1, Fields{Set: FieldTitle, Title: "Bin"})}})
 	if e := out.Items[0].Entry; e.More.Completed != 1001 {
 		t.Errorf("%+v", e.More)
@@ -123,11 +123,11 @@ func TestRemoveRepeat(t *testing.T) {
 
 // In a batch, later operations are computed from the result of earlier ones, but name the rev before the batch.
 func TestCompleteRepeatingInBatch(t *testing.T) {
-	m := chore(t)
+	m := listWithRepeat(t)
 	out := m.do(Command{Batch: true, Ops: []Op{
 		patch("bob", 1, Fields{Set: FieldDate, Date: "2026-12-01"}),
-		doIt(1, &Next{Date: "2026-12-08", Repeat: "FREQ=WEEKLY;COUNT=1"}),
-		doIt(1, &Next{}),
+		complete(1, &Next{Date: "2026-12-08", Repeat: "FREQ=WEEKLY;COUNT=1"}),
+		complete(1, &Next{}),
 		patch("bob", 1, Fields{Set: FieldDone}),
 	}})
 	if out.Code != OK {
@@ -136,15 +136,15 @@ func TestCompleteRepeatingInBatch(t *testing.T) {
 	if e := out.Items[3].Entry; e.Done || e.Date != "2026-12-08" || e.More.Repeat != "FREQ=WEEKLY;COUNT=1" || e.More.Completed != 0 {
 		t.Errorf("%+v, %+v", e, e.More)
 	}
-	out = m.do(Command{Batch: true, Ops: []Op{patch("bob", 1, Fields{Set: FieldTitle, Title: "x"}), doIt(1, &Next{})}})
+	out = m.do(Command{Batch: true, Ops: []Op{patch("bob", 1, Fields{Set: FieldTitle, Title: "x"}), complete(1, &Next{})}})
 	if out.Code != Outdated || out.At != 1 {
 		t.Errorf("from an older rev: %d at %d", out.Code, out.At)
 	}
 }
 
-func TestAsked(t *testing.T) {
-	asked := Command{Batch: true, Ops: []Op{doIt(0, nil), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
-	worked := Command{Batch: true, Ops: []Op{doIt(1, &Next{Date: "2026-12-05", Repeat: ""}), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
+func TestAskedStripsComputedFields(t *testing.T) {
+	asked := Command{Batch: true, Ops: []Op{complete(0, nil), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
+	worked := Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: ""}), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
 	worked.Ops[1].At = 3
 	if got, less := worked.Asked(); !less || !reflect.DeepEqual(got, asked) {
 		t.Errorf("%+v, %v", got, less)
@@ -175,7 +175,7 @@ func TestSubtasksOfRepeating(t *testing.T) {
 		}
 	}
 	// Daylight saving time begins in that week, so absolute reminders move by an hour less than the dates.
-	out := m.do(Command{Batch: true, Ops: []Op{doIt(1, &Next{Date: "2030-01-14", Repeat: "FREQ=WEEKLY", Shift: 7*86400 - 3600}),
+	out := m.do(Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2030-01-14", Repeat: "FREQ=WEEKLY", Shift: 7*86400 - 3600}),
 		patch("bob", 2, Fields{Set: FieldDone, Done: true})}})
 	if out.Code != OK || len(out.Changes) != 5 {
 		t.Fatalf("%d, %+v", out.Code, out.Changes)
@@ -205,7 +205,7 @@ func TestSubtasksOfRepeating(t *testing.T) {
 }
 
 // Completing a repeating to-do with MaxBelow subtasks changes all of them in one command.
-func TestMaxBelow(t *testing.T) {
+func TestSubtaskLimit(t *testing.T) {
 	m := newMemory()
 	m.do(Command{Ops: []Op{add("bob", "Project", ""), add("bob", "Other", "")}, Batch: true})
 	under := func(parent uint64) Op {

@@ -45,8 +45,8 @@ func shapeOf(e *Entry) string {
 	return text
 }
 
-// counted fails if the counts of a list are wrong.
-func (m *memory) counted(t *testing.T) {
+// checkCounts fails if the counts of a list are wrong.
+func (m *memory) checkCounts(t *testing.T) {
 	t.Helper()
 	for name, l := range m.lists {
 		var entries, open uint64
@@ -104,7 +104,7 @@ func TestTrash(t *testing.T) {
 			if out := m.do(command(c.ops...)); out.Code != c.code || m.shape() != c.want {
 				t.Errorf("in one command: code %d, %s, want %d, %s", out.Code, m.shape(), c.code, c.want)
 			}
-			m.counted(t)
+			m.checkCounts(t)
 			if c.code != OK {
 				return
 			}
@@ -117,7 +117,7 @@ func TestTrash(t *testing.T) {
 				if out := m.do(command(op)); out.Code != OK {
 					t.Fatalf("one by one: code %d", out.Code)
 				}
-				m.counted(t)
+				m.checkCounts(t)
 			}
 			if m.shape() != c.want {
 				t.Errorf("one by one: %s, want %s", m.shape(), c.want)
@@ -142,7 +142,7 @@ func TestUntrashTakenUID(t *testing.T) {
 }
 
 // A command never changes more than MaxBatch entries, including subtasks.
-func TestTrashAtMostABatch(t *testing.T) {
+func TestTrashRespectsMaxBatch(t *testing.T) {
 	m := newMemory()
 	m.do(command(addUnder(0), addUnder(0)))
 	ops := make([]Op, 999)
@@ -156,14 +156,14 @@ func TestTrashAtMostABatch(t *testing.T) {
 	if out := m.do(command(remove("bob", 1))); out.Code != OK || len(out.Changes) != 1000 || len(out.Items) != 1 {
 		t.Errorf("1,000 of them: %d", out.Code)
 	}
-	m.counted(t)
+	m.checkCounts(t)
 	if out := m.do(command(remove("bob", 2), restore(1))); out.Code != TooMany || out.At != 1 {
 		t.Errorf("1,001 of them back: %d at %d", out.Code, out.At)
 	}
 	if out := m.do(command(restore(1))); out.Code != OK || len(m.trash) != 0 {
 		t.Errorf("back: %d, %d left", out.Code, len(m.trash))
 	}
-	m.counted(t)
+	m.checkCounts(t)
 }
 
 // An operation on an entry that was moved away returns where it is now.

@@ -20,7 +20,7 @@ func (m *memory) must(t *testing.T, ops ...Op) {
 	}
 }
 
-func TestUIDForLife(t *testing.T) {
+func TestUIDIsStable(t *testing.T) {
 	put := Op{Kind: Put, List: "bob", ID: 1, Fields: Fields{Title: "y"}}
 	for name, c := range map[string]struct {
 		ops  []Op

@@ -10,8 +10,8 @@ import (
 
 func undo(rev uint64) Op { return Op{Kind: Undo, Rev: rev} }
 
-// alike reports whether two states are equal except for revs and times.
-func (m *memory) alike(o *memory) bool {
+// sameEntries reports whether two states are equal except for revs and times.
+func (m *memory) sameEntries(o *memory) bool {
 	plain := func(entries map[entryKey]Entry) map[entryKey]Entry {
 		entries = maps.Clone(entries)
 		for key, e := range entries {
@@ -38,7 +38,7 @@ func setUID(id uint64, uid string) Op {
 }
 
 // Every case starts with this list: 1, 2 below 1, 3 below 2, 4 (uid a), 5 (uid b).
-func undoGround() *memory {
+func undoFixture() *memory {
 	m := newMemory()
 	m.do(command(addUnder(0), addUnder(1), addUnder(2), withUID("a"), withUID("b")))
 	return m
@@ -75,31 +75,31 @@ func TestUndo(t *testing.T) {
 		"a tree added":                        {addUnder(0), addUnder(6), addUnder(7)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := undoGround()
+			m := undoFixture()
 			before := m.clone()
 			if out := m.do(command(ops...)); out.Code != OK {
 				t.Fatalf("it came to %d at %d", out.Code, out.At)
 			}
 			after := m.clone()
 			out := m.do(command(undo(m.rev)))
-			if out.Code != OK || !m.alike(before) {
+			if out.Code != OK || !m.sameEntries(before) {
 				t.Fatalf("code %d, %s, want %s", out.Code, m.shape(), before.shape())
 			}
-			m.counted(t)
-			if m.rev == after.rev && !after.alike(before) {
+			m.checkCounts(t)
+			if m.rev == after.rev && !after.sameEntries(before) {
 				t.Error("the undoing took no rev")
 			}
-			if out := m.do(command(undo(m.rev))); out.Code != OK || !m.alike(after) {
+			if out := m.do(command(undo(m.rev))); out.Code != OK || !m.sameEntries(after) {
 				t.Fatalf("undone again: code %d, %s, want %s", out.Code, m.shape(), after.shape())
 			}
-			m.counted(t)
+			m.checkCounts(t)
 		})
 	}
 }
 
 // Undoing a batch that adds and deletes the same entry changes nothing.
-func TestUndoOfNothing(t *testing.T) {
-	m := undoGround()
+func TestUndoWithoutNetChange(t *testing.T) {
+	m := undoFixture()
 	m.do(command(add("bob", "x", ""), remove("bob", 6)))
 	if out := m.do(command(undo(m.rev))); out.Code != OK || out.Changed() || m.rev != 2 {
 		t.Errorf("%+v", out)
@@ -128,7 +128,7 @@ func TestUndoIsRefused(t *testing.T) {
 		"its list deleted since":      {[]Op{done}, []Op{{Kind: DeleteList, List: "bob"}}, Overtaken, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := undoGround()
+			m := undoFixture()
 			m.do(command(c.first...))
 			first := m.rev
 			if out := m.do(command(c.then...)); out.Code != OK {
@@ -144,7 +144,7 @@ func TestUndoIsRefused(t *testing.T) {
 			}
 		})
 	}
-	m := undoGround()
+	m := undoFixture()
 	if out := m.do(command(undo(2))); out.Code != NoRev {
 		t.Errorf("a rev to come: %d", out.Code)
 	}
@@ -155,7 +155,7 @@ func TestUndoIsRefused(t *testing.T) {
 }
 
 // An undo skips and reports entries that were changed since. It undoes the rest.
-func TestUndoTheRest(t *testing.T) {
+func TestUndoSkipsConflictingEntries(t *testing.T) {
 	title := func(id uint64, text string) Op { return patch("bob", id, Fields{Set: FieldTitle, Title: text}) }
 	done := func(id uint64) Op { return patch("bob", id, Fields{Set: FieldDone, Done: true}) }
 	for name, c := range map[string]struct {
@@ -178,7 +178,7 @@ func TestUndoTheRest(t *testing.T) {
 		"a list and its entry":             {[]Op{patchList("bob", ListColour|ListSort, ListMore{Colour: "#000000", Sort: "due"}), done(4)}, []Op{patchList("bob", ListSort, ListMore{Sort: "title"})}, "bob(title): 1 2<1 3<2 4 5", []Ref{{"bob", 0}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := undoGround()
+			m := undoFixture()
 			m.must(t, c.first...)
 			rev := m.rev
 			m.must(t, c.then...)
@@ -186,7 +186,7 @@ func TestUndoTheRest(t *testing.T) {
 			if out.Code != OK || m.text() != c.want {
 				t.Fatalf("code %d, %s, want %s", out.Code, m.text(), c.want)
 			}
-			m.counted(t)
+			m.checkCounts(t)
 			var stays []Ref
 			for _, item := range out.Changes {
 				if !item.Changed {
@@ -232,7 +232,7 @@ func (m *memory) text() string {
 
 // A deleted entry comes back at the top level if its parent is gone.
 func TestUndoDeleteWithoutParent(t *testing.T) {
-	m := undoGround()
+	m := undoFixture()
 	m.do(command(remove("bob", 3)))
 	m.do(command(remove("bob", 1)))
 	if out := m.do(command(undo(2))); out.Code != OK || m.shape() != "3 4 5|1 2<1" {
@@ -272,7 +272,7 @@ func TestTraceHasAllFields(t *testing.T) {
 
 // An undo finds lists that were renamed after the rev.
 func TestUndoAfterARename(t *testing.T) {
-	m := undoGround()
+	m := undoFixture()
 	m.do(command(add("ann", "x", "")))
 	before := m.clone()
 	m.do(command(patch("bob", 4, Fields{Set: FieldDone, Done: true}), remove("bob", 1), add("bob", "y", ""), move("bob", 5, "ann")))
@@ -281,7 +281,7 @@ func TestUndoAfterARename(t *testing.T) {
 		m.do(command(ops...))
 		is := m.clone()
 		out := is.do(command(undo(rev)))
-		if out.Code != OK || !is.alike(before) {
+		if out.Code != OK || !is.sameEntries(before) {
 			t.Errorf("code %d, %s, want %s", out.Code, is.shape(), before.shape())
 		}
 		if len(out.Changes) != 7 {
@@ -299,8 +299,8 @@ func TestUndoAfterARename(t *testing.T) {
 	}
 }
 
-// unaddressed returns m without the address.
-func (m ListMore) unaddressed() ListMore {
+// withoutAddress returns m without the address.
+func (m ListMore) withoutAddress() ListMore {
 	m.Address = ""
 	return m
 }
@@ -310,7 +310,7 @@ func patchList(list string, set ListSet, m ListMore) Op {
 }
 
 // An undo also restores the fields of a list that the rev changed, but no others.
-func TestUndoOfAList(t *testing.T) {
+func TestUndoListFields(t *testing.T) {
 	all := ListMore{Title: "Bob's", Colour: "#3366cc", Archived: true, Sort: "due"}
 	const every = ListTitle | ListColour | ListArchived | ListSort
 	for name, c := range map[string]struct {
@@ -332,7 +332,7 @@ func TestUndoOfAList(t *testing.T) {
 		"an entry overtaken": {[]Op{patchList("bob", ListColour, ListMore{}), remove("bob", 4)}, []Op{restore(4)}, OK, ListMore{Colour: "#000000"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			m := undoGround()
+			m := undoFixture()
 			m.do(command(patchList("bob", ListColour, ListMore{Colour: "#000000"})))
 			before := m.clone()
 			if out := m.do(command(c.first...)); out.Code != OK {
@@ -345,19 +345,19 @@ func TestUndoOfAList(t *testing.T) {
 			if out.Code != c.code {
 				t.Fatalf("code %d, want %d", out.Code, c.code)
 			}
-			if l := m.List("bob"); l.Num != 0 && l.More.Get().unaddressed() != c.is {
+			if l := m.List("bob"); l.Num != 0 && l.More.Get().withoutAddress() != c.is {
 				t.Errorf("it is %+v, want %+v", l.More.Get(), c.is)
 			}
-			if l := m.List("rob"); c.code == OK && l.Num != 0 && (l.More.Get().unaddressed() != ListMore{Colour: "#000000"} || out.Items[0].List != "rob") {
+			if l := m.List("rob"); c.code == OK && l.Num != 0 && (l.More.Get().withoutAddress() != ListMore{Colour: "#000000"} || out.Items[0].List != "rob") {
 				t.Errorf("under its new name it is %+v, and %+v is told", l.More.Get(), out.Items[0])
 			}
 			if c.code != OK {
 				return
 			}
-			if c.then == nil && !m.alike(before) {
+			if c.then == nil && !m.sameEntries(before) {
 				t.Errorf("%s, want %s", m.shape(), before.shape())
 			}
-			if out := m.do(command(undo(m.rev))); out.Code != OK || !m.alike(after) {
+			if out := m.do(command(undo(m.rev))); out.Code != OK || !m.sameEntries(after) {
 				t.Errorf("undone again: code %d, %s, want %s", out.Code, m.shape(), after.shape())
 			}
 			for _, list := range []string{"bob", "rob"} {

@@ -87,7 +87,7 @@ func TestAtAndDay(t *testing.T) {
 }
 
 // The table was made by another library; see instants.py beside it.
-func TestInstantsLikePython(t *testing.T) {
+func TestInstantsMatchPython(t *testing.T) {
 	f, err := os.Open("testdata/instants.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestErrorsAreNotShared(t *testing.T) {
 	}
 }
 
-func TestZonesByMany(t *testing.T) {
+func TestZoneConcurrently(t *testing.T) {
 	var all sync.WaitGroup
 	for range 8 {
 		all.Go(func() {

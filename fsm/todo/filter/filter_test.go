@@ -22,7 +22,7 @@ func zone(tb testing.TB, name string) *time.Location {
 	return z
 }
 
-func moment(tb testing.TB, text string) time.Time {
+func parseTime(tb testing.TB, text string) time.Time {
 	tb.Helper()
 	t, err := time.Parse(time.RFC3339, text)
 	if err != nil {
@@ -31,10 +31,10 @@ func moment(tb testing.TB, text string) time.Time {
 	return t
 }
 
-func ms(tb testing.TB, text string) int64 { return moment(tb, text).UnixMilli() }
+func ms(tb testing.TB, text string) int64 { return parseTime(tb, text).UnixMilli() }
 
-// home is a list on Saturday, 2026-11-28, half past three in Berlin.
-func home(tb testing.TB) ([]todo.Entry, Context) {
+// sampleList is a list on Saturday, 2026-11-28, half past three in Berlin.
+func sampleList(tb testing.TB) ([]todo.Entry, Context) {
 	old := ms(tb, "2026-10-01T08:00:00Z")
 	list := []todo.Entry{
 		{ID: 1, Title: "Buy milk", Created: old, Updated: old},
@@ -50,12 +50,12 @@ func home(tb testing.TB) ([]todo.Entry, Context) {
 	for i := range list {
 		list[i].Created, list[i].Updated = max(list[i].Created, old), max(list[i].Updated, old)
 	}
-	return list, Context{Now: moment(tb, "2026-11-28T14:30:00Z"), Zone: zone(tb, "Europe/Berlin"), HasSub: func(id uint64) bool { return id == 1 }}
+	return list, Context{Now: parseTime(tb, "2026-11-28T14:30:00Z"), Zone: zone(tb, "Europe/Berlin"), HasSub: func(id uint64) bool { return id == 1 }}
 }
 
-func chosen(tb testing.TB, e *Expr) string {
+func matchingIDs(tb testing.TB, e *Expr) string {
 	tb.Helper()
-	list, c := home(tb)
+	list, c := sampleList(tb)
 	m := e.Bind(c)
 	ids := ""
 	for i := range list {
@@ -172,7 +172,7 @@ func TestFilters(t *testing.T) {
 		if again, err := Parse(e.String()); err != nil || !reflect.DeepEqual(again, e) {
 			t.Errorf("%s is parsed to another filter than %s, %v", e, try.filter, err)
 		}
-		if got := chosen(t, e); got != try.ids {
+		if got := matchingIDs(t, e); got != try.ids {
 			t.Errorf("%s chooses %q, want %q", try.filter, got, try.ids)
 		}
 	}

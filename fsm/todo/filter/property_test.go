@@ -24,31 +24,31 @@ var someTerms = []string{"done", "open", "overdue", "today", "due<today+7", "due
 	"updated>today-3", "completed!=today", "p1", "p<=3", "priority>2", "#home", `#"next week"`, "has:date", "no:notes", "has:sub", "parent:1", "parent!=0", "id<3",
 	"milk", `"a \"b\" & c"`, "title:Café", "notes!=x", "done:false", `"p1"`}
 
-func aFilter() *rapid.Generator[string] {
-	return rapid.Custom(func(t *rapid.T) string { return text(t, 4) })
+func genFilter() *rapid.Generator[string] {
+	return rapid.Custom(func(t *rapid.T) string { return drawFilter(t, 4) })
 }
 
-// text generates a filter with random spaces and parentheses.
-func text(t *rapid.T, depth int) string {
+// drawFilter generates a filter with random spaces and parentheses.
+func drawFilter(t *rapid.T, depth int) string {
 	if depth == 0 || rapid.IntRange(0, 3).Draw(t, "leaf") == 0 {
 		return rapid.SampledFrom(someTerms).Draw(t, "term")
 	}
 	space := rapid.SampledFrom([]string{"", " ", "  "}).Draw(t, "space")
 	switch rapid.IntRange(0, 3).Draw(t, "operator") {
 	case 0:
-		return "!" + space + "(" + text(t, depth-1) + ")"
+		return "!" + space + "(" + drawFilter(t, depth-1) + ")"
 	case 1:
-		return text(t, depth-1) + space + "&" + space + text(t, depth-1)
+		return drawFilter(t, depth-1) + space + "&" + space + drawFilter(t, depth-1)
 	case 2:
-		return text(t, depth-1) + space + "|" + space + text(t, depth-1)
+		return drawFilter(t, depth-1) + space + "|" + space + drawFilter(t, depth-1)
 	default:
-		return "(" + space + text(t, depth-1) + ") " + text(t, depth-1)
+		return "(" + space + drawFilter(t, depth-1) + ") " + drawFilter(t, depth-1)
 	}
 }
 
 var someZones = []string{"", "UTC", "Europe/Berlin", "Pacific/Apia", "America/St_Johns", "No/Such"}
 
-func anEntry() *rapid.Generator[todo.Entry] {
+func genEntry() *rapid.Generator[todo.Entry] {
 	dates := []string{"", "2026-11-20", "2026-11-26", "2026-11-27", "2026-11-28", "2026-11-29", "2026-12-05", "0001-01-01", "9999-12-31"}
 	texts := []string{strings.Repeat("Ämilk", 50), "milk", "Buy MILK", "café", "x", `a "b" & c`, "p1"}
 	return rapid.Custom(func(t *rapid.T) todo.Entry {
@@ -69,7 +69,7 @@ func anEntry() *rapid.Generator[todo.Entry] {
 	})
 }
 
-func aContext(t *rapid.T) Context {
+func drawContext(t *rapid.T) Context {
 	z, err := due.Zone(rapid.SampledFrom(someZones[1:5]).Draw(t, "zone"))
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func aContext(t *rapid.T) Context {
 }
 
 // A filter and its canonical spelling are equal, and operators obey Boolean logic.
-func TestFiltersHaveOneSpellingAndObeyLogic(t *testing.T) {
+func TestCanonicalFormAndBooleanLogic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		parse := func(text string) *Expr {
 			e, err := Parse(text)
@@ -88,12 +88,12 @@ func TestFiltersHaveOneSpellingAndObeyLogic(t *testing.T) {
 			}
 			return e
 		}
-		a, b := aFilter().Draw(t, "a"), aFilter().Draw(t, "b")
+		a, b := genFilter().Draw(t, "a"), genFilter().Draw(t, "b")
 		if e := parse(a); !reflect.DeepEqual(parse(e.String()), e) {
 			t.Fatalf("%s is spelled %s, which is another filter", a, e)
 		}
-		c := aContext(t)
-		for _, e := range rapid.SliceOfN(anEntry(), 1, 5).Draw(t, "entries") {
+		c := drawContext(t)
+		for _, e := range rapid.SliceOfN(genEntry(), 1, 5).Draw(t, "entries") {
 			holds := func(text string) bool { return parse(text).Bind(c).Match(&e) }
 			inA, inB := holds(a), holds(b)
 			for text, want := range map[string]bool{
@@ -173,7 +173,7 @@ func value(s *Sorter, f field, e *todo.Entry) []string {
 }
 
 // The order of the keys is the order of the entries.
-func TestKeysSortAsEntriesDo(t *testing.T) {
+func TestSortKeysMatchEntryOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		names := rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"id", "due", "date", "priority", "title", "created", "updated", "completed", "order"}), 1, 4,
 			func(s string) string { return s }).Draw(t, "names")
@@ -184,8 +184,8 @@ func TestKeysSortAsEntriesDo(t *testing.T) {
 		if err != nil || o.String() != strings.Join(names, ",") {
 			t.Fatalf("%s: %s, %v", names, o, err)
 		}
-		s := o.Bind(aContext(t))
-		a, b := anEntry().Draw(t, "a"), anEntry().Draw(t, "b")
+		s := o.Bind(drawContext(t))
+		a, b := genEntry().Draw(t, "a"), genEntry().Draw(t, "b")
 		if n := len(s.Append(nil, strings.Repeat("l", todo.MaxListName), &a)); n > MaxKey {
 			t.Fatalf("the key of %+v %+v by %s has %d bytes", a, a.More, o, n)
 		}
@@ -198,7 +198,7 @@ func TestKeysSortAsEntriesDo(t *testing.T) {
 	})
 }
 
-func TestOrdersThatAreNone(t *testing.T) {
+func TestInvalidSortOrders(t *testing.T) {
 	for text, says := range map[string]string{
 		"": "must be names", "colour": "must be names", "due,": "must be names", "-": "must be names", "--due": "must be names", "Due": "must be names", "due, id": "must be names",
 		"due,-due": "must name due once", "id,due,date,title,created": "at most 4", strings.Repeat("id,", 100_000): "at most 4", "due\x00": "must be names",
@@ -210,7 +210,7 @@ func TestOrdersThatAreNone(t *testing.T) {
 }
 
 // Days begin at the first moment that has their date, even if the zone skipped midnight or the date.
-func TestDaysBegin(t *testing.T) {
+func TestStartOfDay(t *testing.T) {
 	for _, try := range []struct{ date, zone, want string }{
 		{"2026-11-28", "UTC", "2026-11-28T00:00:00Z"},
 		{"2026-11-28", "Europe/Berlin", "2026-11-27T23:00:00Z"},
@@ -235,7 +235,7 @@ func FuzzParse(f *testing.F) {
 	for _, s := range []string{"due<today+7 & #home & !done | p1", "((a)", `"\`, "!!(!a)", "due<today 7w", "p<=3|p0", "title!=\u0301e", "#a:b", "\xff", "\u202ea:b", "a&&b||c"} {
 		f.Add(s)
 	}
-	list, c := home(f)
+	list, c := sampleList(f)
 	f.Fuzz(func(t *testing.T, text string) {
 		for _, name := range []string{"q", "tag", "due", "priority", "parent", "has"} {
 			if e, err := Param(name, text); err == nil {
@@ -284,7 +284,7 @@ func BenchmarkMatch(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			_, c := home(b)
+			_, c := sampleList(b)
 			m := e.Bind(c)
 			b.ReportAllocs()
 			for b.Loop() {

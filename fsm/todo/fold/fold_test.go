@@ -39,7 +39,7 @@ func TestFold(t *testing.T) {
 }
 
 // All Unicode forms of a text fold to the same result, and folding is idempotent.
-func TestFoldedOnceAndForAll(t *testing.T) {
+func TestFoldIsIdempotent(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := rapid.String().Draw(t, "text")
 		f := String(s)

@@ -8,7 +8,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func TestCheckPutsFieldsIntoTheirForm(t *testing.T) {
+func TestCheckNormalisesFields(t *testing.T) {
 	shared := &todo.More{Time: "09:30", TZ: "Europe/Berlin", Repeat: "byday=th,mo;freq=weekly", Remind: []string{"PT0M", "-PT90M"}}
 	before := *shared
 	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "a", Date: "2026-11-28", More: shared}}}}

@@ -12,10 +12,10 @@ func patch(id uint64, f todo.Fields) todo.Op {
 	return todo.Op{Kind: todo.Patch, List: "bob", ID: id, Fields: f}
 }
 
-func doing(id uint64) todo.Op { return patch(id, todo.Fields{Set: todo.FieldDone, Done: true}) }
+func complete(id uint64) todo.Op { return patch(id, todo.Fields{Set: todo.FieldDone, Done: true}) }
 
-// worked runs Repeats on a command. Each entry has the rev 10 plus its ID.
-func worked(t *testing.T, entries []todo.Entry, now string, zone *time.Location, ops ...todo.Op) []todo.Op {
+// runRepeats runs Repeats on a command. Each entry has the rev 10 plus its ID.
+func runRepeats(t *testing.T, entries []todo.Entry, now string, zone *time.Location, ops ...todo.Op) []todo.Op {
 	t.Helper()
 	at, err := time.Parse(time.RFC3339, now)
 	if err != nil {
@@ -53,7 +53,7 @@ func weekly() todo.Entry {
 	return todo.Entry{Title: "Bins", Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=WEEKLY;COUNT=9"}}
 }
 
-func TestRepeatsOfOne(t *testing.T) {
+func TestRepeatsInSingleOperation(t *testing.T) {
 	fromDone := func(tz string) todo.Entry {
 		e := todo.Entry{Title: "Water", Date: "2026-11-20", More: &todo.More{Repeat: "FREQ=DAILY", RepeatFrom: todo.FromDone, TZ: tz}}
 		if tz != "" {
@@ -65,11 +65,11 @@ func TestRepeatsOfOne(t *testing.T) {
 	done.Done = true
 	plain := todo.Entry{Title: "Dentist", Date: "2026-11-28"}
 	noDate := patch(1, todo.Fields{Set: todo.FieldDone | todo.FieldDate, Done: true})
-	elsewhere := doing(1)
+	elsewhere := complete(1)
 	elsewhere.List = "eve"
-	stale := doing(1)
+	stale := complete(1)
 	stale.At = 7
-	fresh := doing(1)
+	fresh := complete(1)
 	fresh.At = 11
 	tokyo := time.FixedZone("Tokyo", 9*3600)
 	for _, c := range []struct {
@@ -80,37 +80,37 @@ func TestRepeatsOfOne(t *testing.T) {
 		at    uint64
 		next  *todo.Next
 	}{
-		{"a week on", weekly(), doing(1), time.UTC, 11, &todo.Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=8"}},
+		{"a week on", weekly(), complete(1), time.UTC, 11, &todo.Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=8"}},
 		{"from the date that comes with it", weekly(), patch(1, todo.Fields{Set: todo.FieldDone | todo.FieldDate, Done: true, Date: "2026-12-01"}),
 			time.UTC, 11, &todo.Next{Date: "2026-12-08", Repeat: "FREQ=WEEKLY;COUNT=8"}},
 		{"by the repeat that comes with it", weekly(), patch(1, todo.Fields{Set: todo.FieldDone | todo.FieldRepeat, Done: true,
 			More: &todo.More{Repeat: "FREQ=DAILY"}}), time.UTC, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
 		{"by a put", plain, todo.Op{Kind: todo.Put, List: "bob", ID: 1, Fields: todo.Fields{Title: "x", Date: "2026-11-28", Done: true,
 			More: &todo.More{Repeat: "FREQ=DAILY"}}}, time.UTC, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
-		{"the last time", todo.Entry{Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=DAILY;UNTIL=20261128"}}, doing(1), time.UTC, 11, &todo.Next{}},
-		{"from today in UTC", fromDone(""), doing(1), time.UTC, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
-		{"from today where the reader is", fromDone(""), doing(1), tokyo, 11, &todo.Next{Date: "2026-11-30", Repeat: "FREQ=DAILY"}},
-		{"from today where the list is", fromDone(""), doing(1), nil, 11, &todo.Next{Date: "2026-11-30", Repeat: "FREQ=DAILY"}},
-		{"from today where the entry is", fromDone("Pacific/Honolulu"), doing(1), tokyo, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
-		{"late: after today, in its rhythm", todo.Entry{Date: "2026-11-01", More: &todo.More{Repeat: "FREQ=WEEKLY;COUNT=9"}}, doing(1), time.UTC, 11,
+		{"the last time", todo.Entry{Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=DAILY;UNTIL=20261128"}}, complete(1), time.UTC, 11, &todo.Next{}},
+		{"from today in UTC", fromDone(""), complete(1), time.UTC, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
+		{"from today where the reader is", fromDone(""), complete(1), tokyo, 11, &todo.Next{Date: "2026-11-30", Repeat: "FREQ=DAILY"}},
+		{"from today where the list is", fromDone(""), complete(1), nil, 11, &todo.Next{Date: "2026-11-30", Repeat: "FREQ=DAILY"}},
+		{"from today where the entry is", fromDone("Pacific/Honolulu"), complete(1), tokyo, 11, &todo.Next{Date: "2026-11-29", Repeat: "FREQ=DAILY"}},
+		{"late: after today, in its rhythm", todo.Entry{Date: "2026-11-01", More: &todo.More{Repeat: "FREQ=WEEKLY;COUNT=9"}}, complete(1), time.UTC, 11,
 			&todo.Next{Date: "2026-11-29", Repeat: "FREQ=WEEKLY;COUNT=5"}},
-		{"late: today is over in Tokyo", todo.Entry{Date: "2026-11-01", More: &todo.More{Repeat: "FREQ=DAILY"}}, doing(1), tokyo, 11,
+		{"late: today is over in Tokyo", todo.Entry{Date: "2026-11-01", More: &todo.More{Repeat: "FREQ=DAILY"}}, complete(1), tokyo, 11,
 			&todo.Next{Date: "2026-11-30", Repeat: "FREQ=DAILY"}},
-		{"late: later today", todo.Entry{Date: "2026-11-01", More: &todo.More{Time: "21:00", Repeat: "FREQ=DAILY"}}, doing(1), time.UTC, 11,
+		{"late: later today", todo.Entry{Date: "2026-11-01", More: &todo.More{Time: "21:00", Repeat: "FREQ=DAILY"}}, complete(1), time.UTC, 11,
 			&todo.Next{Date: "2026-11-28", Repeat: "FREQ=DAILY"}},
 		{"from the rev that was named", weekly(), fresh, time.UTC, 11, &todo.Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=8"}},
 		{"not from another", weekly(), stale, time.UTC, 7, nil},
-		{"it does not repeat", plain, doing(1), time.UTC, 0, nil},
-		{"it is done", done, doing(1), time.UTC, 0, nil},
+		{"it does not repeat", plain, complete(1), time.UTC, 0, nil},
+		{"it is done", done, complete(1), time.UTC, 0, nil},
 		{"it repeats no longer", weekly(), patch(1, todo.Fields{Set: todo.FieldDone | todo.FieldRepeat, Done: true}), time.UTC, 0, nil},
 		{"nothing to count from", weekly(), noDate, time.UTC, 0, nil},
 		{"it is not done by this", weekly(), patch(1, todo.Fields{Set: todo.FieldTitle, Title: "x", Done: true}), time.UTC, 0, nil},
-		{"it is not there", weekly(), doing(2), time.UTC, 0, nil},
+		{"it is not there", weekly(), complete(2), time.UTC, 0, nil},
 		{"nor is the list", weekly(), elsewhere, time.UTC, 0, nil},
 		{"an add of what was done", weekly(), todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "x", Date: "2026-11-28", Done: true,
 			More: &todo.More{Repeat: "FREQ=DAILY"}}}, time.UTC, 0, nil},
 	} {
-		got := worked(t, []todo.Entry{c.entry}, "2026-11-28T20:00:00Z", c.zone, c.op)[0]
+		got := runRepeats(t, []todo.Entry{c.entry}, "2026-11-28T20:00:00Z", c.zone, c.op)[0]
 		if got.At != c.at || !reflect.DeepEqual(got.Next, c.next) {
 			t.Errorf("%s: at %d, %+v", c.name, got.At, got.Next)
 		}
@@ -119,9 +119,9 @@ func TestRepeatsOfOne(t *testing.T) {
 
 func TestRepeatsInABatch(t *testing.T) {
 	entries := []todo.Entry{weekly(), weekly()}
-	ops := worked(t, entries, "2026-11-28T20:00:00Z", time.UTC,
-		patch(1, todo.Fields{Set: todo.FieldDate, Date: "2026-12-01"}), doing(1), doing(2), doing(1),
-		patch(2, todo.Fields{Set: todo.FieldRepeat}), doing(2))
+	ops := runRepeats(t, entries, "2026-11-28T20:00:00Z", time.UTC,
+		patch(1, todo.Fields{Set: todo.FieldDate, Date: "2026-12-01"}), complete(1), complete(2), complete(1),
+		patch(2, todo.Fields{Set: todo.FieldRepeat}), complete(2))
 	want := []*todo.Next{nil, {Date: "2026-12-08", Repeat: "FREQ=WEEKLY;COUNT=8"}, {Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=8"},
 		{Date: "2026-12-15", Repeat: "FREQ=WEEKLY;COUNT=7"}, nil, nil}
 	for i, rev := range []uint64{0, 11, 12, 11, 0, 0} {
@@ -132,13 +132,13 @@ func TestRepeatsInABatch(t *testing.T) {
 }
 
 // An entry that a batch creates has no earlier rev. For a moved entry, the rev of the original is recorded.
-func TestRepeatsOfWhatABatchMakes(t *testing.T) {
+func TestRepeatsOfEntriesCreatedInBatch(t *testing.T) {
 	add := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "Bins", Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=WEEKLY"}}}
 	move := todo.Op{Kind: todo.Move, List: "bob", ID: 1, To: "eve"}
 	of := func(i uint64, list string) todo.Op {
-		return todo.Op{Kind: todo.Patch, List: list, IDOf: i, Fields: doing(0).Fields}
+		return todo.Op{Kind: todo.Patch, List: list, IDOf: i, Fields: complete(0).Fields}
 	}
-	ops := worked(t, []todo.Entry{weekly()}, "2026-11-28T20:00:00Z", time.UTC, add, of(1, "bob"), move, of(3, "eve"), of(3, "eve"))
+	ops := runRepeats(t, []todo.Entry{weekly()}, "2026-11-28T20:00:00Z", time.UTC, add, of(1, "bob"), move, of(3, "eve"), of(3, "eve"))
 	want := []*todo.Next{nil, {Date: "2026-12-05", Repeat: "FREQ=WEEKLY"}, nil, {Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=8"},
 		{Date: "2026-12-12", Repeat: "FREQ=WEEKLY;COUNT=7"}}
 	for i, rev := range []uint64{0, 0, 11, 0, 0} {
@@ -146,15 +146,15 @@ func TestRepeatsOfWhatABatchMakes(t *testing.T) {
 			t.Errorf("command %d: at %d, %+v", i, ops[i].At, ops[i].Next)
 		}
 	}
-	ops = worked(t, nil, "2026-11-28T20:00:00Z", time.UTC, move, of(1, "eve"))
+	ops = runRepeats(t, nil, "2026-11-28T20:00:00Z", time.UTC, move, of(1, "eve"))
 	if ops[0].At != 0 || ops[1].Next != nil {
 		t.Errorf("of an entry that is not there: %+v", ops)
 	}
 }
 
-func TestRepeatsThatCannotBeRead(t *testing.T) {
+func TestRepeatsRejectsInvalidRule(t *testing.T) {
 	newer := []todo.Entry{{Date: "2026-11-28", More: &todo.More{Repeat: "FREQ=DECADELY"}}}
-	c := todo.Command{Batch: true, Ops: []todo.Op{patch(1, todo.Fields{Set: todo.FieldTitle, Title: "x"}), doing(1)}}
+	c := todo.Command{Batch: true, Ops: []todo.Op{patch(1, todo.Fields{Set: todo.FieldTitle, Title: "x"}), complete(1)}}
 	if err := Repeats(&c, replica(newer), time.Unix(0, 0), time.UTC); err == nil || err.(*todo.Invalid).Field != "commands[1].repeat" {
 		t.Error(err)
 	}
@@ -168,7 +168,7 @@ func TestShift(t *testing.T) {
 	now := time.Date(2026, 3, 28, 20, 0, 0, 0, time.UTC)
 	for zone, want := range map[string]int64{"UTC": 86400, "Europe/Berlin": 86400 - 3600} {
 		e := todo.Entry{Date: "2026-03-28", More: &todo.More{Time: "20:00", TZ: zone, Repeat: "FREQ=DAILY"}}
-		c := todo.Command{Ops: []todo.Op{doing(1)}}
+		c := todo.Command{Ops: []todo.Op{complete(1)}}
 		if err := Repeats(&c, replica{e}, now, time.UTC); err != nil || c.Ops[0].Next.Shift != want {
 			t.Errorf("%s: %+v, %v", zone, c.Ops[0].Next, err)
 		}

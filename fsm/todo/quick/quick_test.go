@@ -82,7 +82,7 @@ func TestPhrases(t *testing.T) {
 }
 
 // Days are calendar days in the user's zone, regardless of clock changes.
-func TestDaysOfAZone(t *testing.T) {
+func TestDatesFollowLocalCalendar(t *testing.T) {
 	berlin, err := time.LoadLocation("Europe/Berlin")
 	if err != nil {
 		t.Skip("no zone data here")
@@ -176,7 +176,7 @@ func BenchmarkParse(b *testing.B) {
 }
 
 // Dates, times and repeats can be parsed alone, as values of flags.
-func TestParts(t *testing.T) {
+func TestParseDateTimeAndRepeat(t *testing.T) {
 	for _, try := range []struct{ text, day, clock, repeat string }{
 		{"tomorrow", "2018-12-13 ", "", ""},
 		{"2018-12-19", "2018-12-19 ", "", ""},

@@ -49,7 +49,7 @@ func TestWords(t *testing.T) {
 }
 
 // A typed repeat round-trips: Words describes its rule in words that parse to the same rule.
-func TestWordsReadBack(t *testing.T) {
+func TestWordsRoundTrip(t *testing.T) {
 	weekday := rapid.SampledFrom([]string{"monday", "tue", "Wednesday", "thu", "friday", "sat", "sunday"})
 	place := rapid.SampledFrom([]string{"1st", "2nd", "3rd", "4th", "last", "first"})
 	rapid.Check(t, func(t *rapid.T) {

@@ -20,7 +20,7 @@ func repeating(date, repeat string) *todo.Entry {
 
 // The table was made by another library; see occurrences.py beside it. Each date is computed from the previous date and
 // rule.
-func TestOccurrencesLikeDateutil(t *testing.T) {
+func TestOccurrencesMatchDateutil(t *testing.T) {
 	f, err := os.Open("testdata/occurrences.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func moment(t testing.TB, text, zone string) time.Time {
 	return at
 }
 
-func TestNextOfWhatCannotBe(t *testing.T) {
+func TestNextWithInvalidInput(t *testing.T) {
 	if _, _, ok, err := Next(&todo.Entry{Date: "2026-11-28"}, early); ok || err != nil {
 		t.Errorf("no repeat: %v, %v", ok, err)
 	}
@@ -140,7 +140,7 @@ func TestNextOfWhatCannotBe(t *testing.T) {
 	}
 }
 
-func day0(t testing.TB, text string) time.Time {
+func mustParseDate(t testing.TB, text string) time.Time {
 	t.Helper()
 	d, err := time.Parse(time.DateOnly, text)
 	if err != nil {
@@ -151,7 +151,7 @@ func day0(t testing.TB, text string) time.Time {
 
 // ISO 8601 week numbers agree with the standard library.
 func TestWeeks(t *testing.T) {
-	d := dayOf(int(day0(t, "1895-01-01").Unix() / secondsADay))
+	d := dayOf(int(mustParseDate(t, "1895-01-01").Unix() / secondsADay))
 	for range 366 * 250 {
 		at := time.Unix(int64(d.n)*secondsADay, 0).UTC()
 		_, want := at.ISOWeek()

@@ -7,7 +7,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func TestSpelling(t *testing.T) {
+func TestCanonicalForm(t *testing.T) {
 	for in, want := range map[string]string{
 		"FREQ=DAILY":                             "FREQ=DAILY",
 		"freq=daily":                             "FREQ=DAILY",

@@ -40,7 +40,7 @@ func TestConcurrency(t *testing.T) {
 			if err := leader.snapshot(index); err != nil {
 				t.Error(err)
 			}
-			if err := send(leader, follower); err != nil {
+			if err := installSnapshot(leader, follower); err != nil {
 				t.Error(err)
 			}
 		}
@@ -69,12 +69,12 @@ func TestConcurrency(t *testing.T) {
 	stop.Store(true)
 	readers.Wait()
 	others.Wait()
-	leader.sound()
-	if err := send(leader, follower); err != nil {
+	leader.flushAndCheck()
+	if err := installSnapshot(leader, follower); err != nil {
 		t.Fatal(err)
 	}
-	sameState(t, leader, follower)
-	follower.sound()
+	wantSameState(t, leader, follower)
+	follower.flushAndCheck()
 }
 
 // readPairs reads until it is stopped. Set forward if no restore takes the replica back.
@@ -134,7 +134,7 @@ func TestFlushLoop(t *testing.T) {
 	}
 }
 
-func TestWait(t *testing.T) {
+func TestWaitRevAndWaitIndex(t *testing.T) {
 	n := newNode(t)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error)
@@ -160,7 +160,7 @@ func TestViewIsFrozen(t *testing.T) {
 	n := newNode(t)
 	n.do(addCommand("bob", "one"))
 	views := []*View{n.view()}
-	n.sound()
+	n.flushAndCheck()
 	views = append(views, n.view())
 	n.do(addCommand("bob", "two"), todoCommand(patchTitle("bob", 1, "uno")))
 	n.r.store.Step = func(step string) {
@@ -171,7 +171,7 @@ func TestViewIsFrozen(t *testing.T) {
 			v.Close()
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 	for i, v := range views {
 		page, _ := v.Entries("bob", Query{Limit: 9})
 		if e, ok := v.Entry("bob", 1); v.Rev() != 1 || len(page) != 1 || !ok || e.Title != "one" || page[0] != e {

@@ -8,16 +8,16 @@ import (
 	"todod/fsm/todo"
 )
 
-// history2 applies a log with a day between its steps. It begins with the steps of history; later ones use what exists
+// applyTrashWorkload applies a log with a day between its steps. It begins with the steps of applyWorkload; later ones use what exists
 // by then.
-func history2(n *node, from, to int) {
+func applyTrashWorkload(n *node, from, to int) {
 	n.tb.Helper()
 	for i := from; i < to; i++ {
 		switch {
 		case i < 10:
-			history(n, i, i+1)
+			applyWorkload(n, i, i+1)
 		default:
-			for _, c := range steps2[(i-10)%len(steps2)](n, i) {
+			for _, c := range trashSteps[(i-10)%len(trashSteps)](n, i) {
 				number := n.log[len(n.log)-1].Index + 1000
 				if res := n.doAt(int64(i)*dayMS, numbered(c, 1, number, number-3)); res.Code != todo.OK {
 					n.tb.Fatalf("step %d: %v came to code %d", i, c.Type, res.Code)
@@ -27,35 +27,35 @@ func history2(n *node, from, to int) {
 	}
 }
 
-// steps2 are the steps of history2, in order. Some depend on the previous step.
-var steps2 = []func(n *node, i int) []*Command{
+// trashSteps are the steps of applyTrashWorkload, in order. Some depend on the previous step.
+var trashSteps = []func(n *node, i int) []*Command{
 	func(_ *node, i int) []*Command { // a tree, and an entry with a UID
 		below := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "below", More: &todo.More{Notes: "n"}}, ParentOf: 1}
 		known := todo.Op{Kind: todo.Add, List: "a", Fields: todo.Fields{Title: "known", More: &todo.More{UID: fmt.Sprint("uid", i), Tags: []string{"home"}}}}
 		return []*Command{todoCommand(addOp("a", "to stay"), below, known, addOp("a", "to go")), todoCommand(addOp("a", fmt.Sprint("above ", i)), below), todoCommand(addOp("b", "to stay"))}
 	},
 	func(n *node, i int) []*Command {
-		return []*Command{todoCommand(titleOp("a", last(n, "a"), fmt.Sprint("title ", i)))}
+		return []*Command{todoCommand(titleOp("a", newestID(n, "a"), fmt.Sprint("title ", i)))}
 	},
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", parent(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(restoreOp("a", trashed(n, "a")))} },
+	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", newestParentID(n, "a")))} },
+	func(n *node, _ int) []*Command { return []*Command{todoCommand(restoreOp("a", lastTrashedID(n, "a")))} },
 	func(n *node, _ int) []*Command { return []*Command{undoLast(n)} }, // the restore: both are in the trash again
 	func(n *node, _ int) []*Command {
-		first := slices.Min(ids(n, "a", func(*todo.Entry) bool { return true }))
+		first := slices.Min(matchingIDs(n, "a", func(*todo.Entry) bool { return true }))
 		return []*Command{todoCommand(todo.Op{Kind: todo.Arrange, List: "a", ID: first, Where: todo.Where{Rel: todo.Last}})}
 	},
 	func(n *node, _ int) []*Command {
-		return []*Command{todoCommand(todo.Op{Kind: todo.Copy, List: "a", ID: last(n, "a"), To: "b"})}
+		return []*Command{todoCommand(todo.Op{Kind: todo.Copy, List: "a", ID: newestID(n, "a"), To: "b"})}
 	},
 	func(n *node, _ int) []*Command {
-		return []*Command{todoCommand(todo.Op{Kind: todo.Move, List: "b", ID: last(n, "b"), To: "c"})}
+		return []*Command{todoCommand(todo.Op{Kind: todo.Move, List: "b", ID: newestID(n, "b"), To: "c"})}
 	},
 	func(n *node, _ int) []*Command { return []*Command{undoLast(n)} }, // the move
 	func(_ *node, i int) []*Command {
 		return []*Command{{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: uint64(25 + i%5)}.Encode()}}
 	},
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", last(n, "a")))} },
-	func(n *node, _ int) []*Command { return []*Command{todoCommand(purgeOp("a", trashed(n, "a")))} },
+	func(n *node, _ int) []*Command { return []*Command{todoCommand(deleteOp("a", newestID(n, "a")))} },
+	func(n *node, _ int) []*Command { return []*Command{todoCommand(purgeOp("a", lastTrashedID(n, "a")))} },
 	func(*node, int) []*Command { return []*Command{purgeCommand(2), purgeCommand(1000), sweepCommand(2)} },
 	func(_ *node, i int) []*Command {
 		named := todo.Op{Kind: todo.PatchList, List: "a", ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: fmt.Sprint("A ", i)}}}
@@ -63,7 +63,7 @@ var steps2 = []func(n *node, i int) []*Command{
 	},
 }
 
-func ids(n *node, list string, good func(e *todo.Entry) bool) (ids []uint64) {
+func matchingIDs(n *node, list string, good func(e *todo.Entry) bool) (ids []uint64) {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
@@ -79,24 +79,24 @@ func ids(n *node, list string, good func(e *todo.Entry) bool) (ids []uint64) {
 	return ids
 }
 
-// last returns the newest entry of a list.
-func last(n *node, list string) uint64 {
-	return slices.Max(ids(n, list, func(*todo.Entry) bool { return true }))
+// newestID returns the newest entry of a list.
+func newestID(n *node, list string) uint64 {
+	return slices.Max(matchingIDs(n, list, func(*todo.Entry) bool { return true }))
 }
 
-// parent returns the newest entry of a list that has subtasks.
-func parent(n *node, list string) (id uint64) {
+// newestParentID returns the newest entry of a list that has subtasks.
+func newestParentID(n *node, list string) (id uint64) {
 	v := n.view()
 	defer v.Close()
-	for _, child := range ids(n, list, func(e *todo.Entry) bool { return e.More.Get().Parent != 0 }) {
+	for _, child := range matchingIDs(n, list, func(e *todo.Entry) bool { return e.More.Get().Parent != 0 }) {
 		e, _ := v.Entry(list, child)
 		id = max(id, e.More.Get().Parent)
 	}
 	return id
 }
 
-// trashed returns the entry that was deleted last from a list, not its subtasks.
-func trashed(n *node, list string) (id uint64) {
+// lastTrashedID returns the entry that was deleted last from a list, not its subtasks.
+func lastTrashedID(n *node, list string) (id uint64) {
 	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
@@ -119,20 +119,20 @@ func undoLast(n *node) *Command {
 	return todoCommand(todo.Op{Kind: todo.Undo, Rev: v.Rev()})
 }
 
-// older2 is older with the steps of history2.
-func older2(t testing.TB) (b []byte, n *node) {
+// backupThenWriteTrash is backupThenWrite with the steps of applyTrashWorkload.
+func backupThenWriteTrash(t testing.TB) (b []byte, n *node) {
 	n = newNode(t)
-	history2(n, 0, 60)
+	applyTrashWorkload(n, 0, 60)
 	b = backup(t, n)
-	history2(n, 60, 70)
+	applyTrashWorkload(n, 60, 70)
 	return b, n
 }
 
-// holdsAll expects a row in each table of lists after a number of steps, and no trash that is too old.
-func holdsAll(t *testing.T, n *node, to int) {
+// wantRowsInAllTables expects a row in each table of lists after a number of steps, and no trash that is too old.
+func wantRowsInAllTables(t *testing.T, n *node, to int) {
 	t.Helper()
 	all := append(slices.Clone(listTables), tabPlace)
-	if got := left(n, all...); got != string(all) {
+	if got := nonEmptyTables(n, all...); got != string(all) {
 		t.Errorf("rows are in %q only, of %q", got, all)
 	}
 	v := n.view()
@@ -142,7 +142,7 @@ func holdsAll(t *testing.T, n *node, to int) {
 	}
 	page, _ := v.Trash("a", 0, todo.MaxPage)
 	for i := range page {
-		if day := (page[i].At - testTime) / dayMS; day+30+int64(len(steps2)) < int64(to) {
+		if day := (page[i].At - testTime) / dayMS; day+30+int64(len(trashSteps)) < int64(to) {
 			t.Errorf("the trash has what went on day %d", day)
 		}
 	}

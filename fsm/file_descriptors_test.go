@@ -10,8 +10,8 @@ import (
 )
 
 // Running out of file descriptors fails the operation, but not the replica, because the disk is fine.
-func TestNoDescriptors(t *testing.T) {
-	b, n := older(t)
+func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
+	b, n := backupThenWrite(t)
 	stage(t, n, b)
 	hash := n.r.StagedBackups()[0].Hash
 	if _, _, ok, err := n.r.staged.take(hash); !ok || err != nil {
@@ -64,5 +64,5 @@ func TestNoDescriptors(t *testing.T) {
 			t.Errorf("%s afterwards: %v", what, err)
 		}
 	}
-	n.sound()
+	n.flushAndCheck()
 }
