@@ -197,7 +197,7 @@ func TestListVisibility(t *testing.T) {
 			t.Errorf("%s sees %q in %q, want %q", c.who, got, c.list, c.want)
 		}
 	}
-	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "a", To: "z"}), as("bob", todo.Op{Kind: todo.DeleteList, List: "c"}))
+	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "a", To: "z"}), as("bob", deleteListOp("c")))
 	if got := n.listsFor("bob", "") + "; " + n.listsFor("ann", ""); got != "a d ann/z; b bob/d z" {
 		t.Errorf("after a rename and a delete they see %s", got)
 	}

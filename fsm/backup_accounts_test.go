@@ -9,20 +9,9 @@ import (
 	"todod/fsm/todo"
 )
 
-func (n *node) backup() []byte {
-	n.tb.Helper()
-	var file bytes.Buffer
-	if _, err := n.r.Backup(&file, BackupInfo{}); err != nil {
-		n.tb.Fatal(err)
-	}
-	return file.Bytes()
-}
-
 func (n *node) restore(principal string, file []byte) todo.Code {
 	n.tb.Helper()
-	if _, err := n.r.StageBackup(bytes.NewReader(file), true); err != nil {
-		n.tb.Fatal(err)
-	}
+	n.stage(file)
 	c := restoreCommand(file, 9)
 	c.Principal = principal
 	return n.do(c)[0].Code
@@ -34,7 +23,7 @@ func nodeWithAccounts(t *testing.T) *node {
 	n.addPeople("ann", "bob", "eve")
 	n.do(as("ann", addOp("shopping", "milk")), as("bob", addOp("shopping", "beer")), as("eve", addOp("diary", "secret")), as("eve", addOp("gone", "x")))
 	n.do(as("ann", shareOp("shopping", "bob", todo.Write)), as("eve", shareOp("gone", "ann", todo.Read)))
-	n.do(as("eve", todo.Op{Kind: todo.DeleteList, List: "gone"}))
+	n.do(as("eve", deleteListOp("gone")))
 	n.account(hashOf("ann"), Mute{"shopping", true})
 	n.account(hashOf("bob"), Mute{"ann/shopping", true}, Preference{"lists", "of bob"})
 	return n

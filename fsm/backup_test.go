@@ -23,31 +23,31 @@ import (
 func populatedNode(t testing.TB) *node {
 	n := newNode(t)
 	applyWorkload(n, 0, 50)
-	n.do(todoCommand(addOp("list0", "x"), patchDone("list0", 1)), todoCommand(todo.Op{Kind: todo.Delete, List: "list1", ID: 1}))
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list2"}), addCommand("\u00fcber", "undated and more"))
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list3"}), addCommand("list3", "anew"))
+	n.do(todoCommand(addOp("list0", "x"), patchDone("list0", 1)), todoCommand(deleteOp("list1", 1)))
+	n.do(todoCommand(deleteListOp("list2")), addCommand("\u00fcber", "undated and more"))
+	n.do(todoCommand(deleteListOp("list3")), addCommand("list3", "anew"))
 	n.account("", Mute{"list0", true}, Preference{"lists", `["list0"]`})
 	return n
 }
 
-func backup(t testing.TB, n *node) []byte {
-	t.Helper()
+func (n *node) backup() []byte {
+	n.tb.Helper()
 	var b bytes.Buffer
 	about, err := n.r.Backup(&b, BackupInfo{Group: "g1", Node: "n1", Program: "test", Made: testTime})
 	if err != nil {
-		t.Fatal(err)
+		n.tb.Fatal(err)
 	}
 	if about.Size != int64(b.Len()) || about.Hash != hex.EncodeToString(b.Bytes()[b.Len()-sha256.Size:]) {
-		t.Fatalf("it says %d bytes and hash %s of %d bytes", about.Size, about.Hash, b.Len())
+		n.tb.Fatalf("it says %d bytes and hash %s of %d bytes", about.Size, about.Hash, b.Len())
 	}
 	return b.Bytes()
 }
 
 func TestBackup(t *testing.T) {
 	n, other := populatedNode(t), populatedNode(t)
-	b := backup(t, n)
+	b := n.backup()
 	other.flushAndCheck() // another flush changes nothing
-	if !bytes.Equal(b, backup(t, other)) {
+	if !bytes.Equal(b, other.backup()) {
 		t.Error("two nodes with the same state made different backups")
 	}
 	about, err := CheckBackup(iotest.OneByteReader(bytes.NewReader(b)))
@@ -75,7 +75,7 @@ func TestBackup(t *testing.T) {
 
 // A damaged backup is refused.
 func TestDamagedBackup(t *testing.T) {
-	b := backup(t, populatedNode(t))
+	b := populatedNode(t).backup()
 	for at := range b {
 		damaged := bytes.Clone(b)
 		damaged[at] ^= 1 << (at % 8)
@@ -229,7 +229,7 @@ func TestBackupWriteErrorIsNotFatal(t *testing.T) {
 	if _, err := n.r.Backup(brokenWriter{}, BackupInfo{}); !errors.Is(err, io.ErrClosedPipe) || len(n.fatal) > 0 {
 		t.Errorf("%v, Fatal %v", err, n.fatal)
 	}
-	backup(t, n)
+	n.backup()
 }
 
 // TestGoldenBackups reads and restores the backup of each release. Never break this test: a change of the format needs
@@ -238,7 +238,7 @@ func TestGoldenBackups(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		path := filepath.Join(dir, "lists.backup")
 		if _, err := os.Stat(path); err != nil && os.Getenv("GOLDEN") == filepath.Base(dir) {
-			if err := os.WriteFile(path, backup(t, populatedNode(t)), 0o644); err != nil {
+			if err := os.WriteFile(path, populatedNode(t).backup(), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -254,7 +254,7 @@ func TestGoldenBackups(t *testing.T) {
 		applyGolden(t, dir, n, 0)
 		index, _ := n.r.Applied()
 		n.log = []*raft.Log{{Index: index}}
-		stage(t, n, b)
+		n.stage(b)
 		n.do(restoreCommand(b, 9))
 		n.flushAndCheck()
 		path = filepath.Join(dir, "restored.txt")
@@ -270,7 +270,7 @@ func TestGoldenBackups(t *testing.T) {
 }
 
 func FuzzBackup(f *testing.F) {
-	b := backup(f, populatedNode(f))
+	b := populatedNode(f).backup()
 	f.Add(b[:len(b)-sha256.Size])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data) // the fuzzer cannot guess the hash
@@ -283,7 +283,7 @@ func FuzzBackup(f *testing.F) {
 				continue
 			}
 			n := newNode(t) // an accepted backup must be restorable
-			stage(t, n, data)
+			n.stage(data)
 			n.do(restoreCommand(data, 9))
 			n.flushAndCheck()
 			n.r.Abandon()

@@ -19,14 +19,14 @@ func nodeWithTrash(t *testing.T) *node {
 	n.do(todoCommand(deleteOp("bob", 1)))
 	n.do(todoCommand(deleteOp("eve", 1), purgeOp("eve", 1)))
 	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "bob", ID: 4, To: "eve"}))
-	n.do(todoCommand(addOp("gone", "g")), todoCommand(deleteOp("gone", 1)), todoCommand(todo.Op{Kind: todo.DeleteList, List: "gone"}))
+	n.do(todoCommand(addOp("gone", "g")), todoCommand(deleteOp("gone", 1)), todoCommand(deleteListOp("gone")))
 	return n
 }
 
 // A backup restores trash and history, which then continue. Permanently deleted entries stay deleted.
 func TestBackupOfTrashAndHistory(t *testing.T) {
 	n := nodeWithTrash(t)
-	b := backup(t, n)
+	b := n.backup()
 	if !bytes.HasPrefix(b, []byte("todod backup 1\n")) {
 		t.Errorf("it begins with %q", b[:20])
 	}
@@ -40,7 +40,7 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 	other := newNode(t)
 	other.do(todoCommand(addOp("bob", "another")), todoCommand(deleteOp("bob", 1)))
 	for _, n := range []*node{n, other} {
-		stage(t, n, b)
+		n.stage(b)
 		n.do(restoreCommand(b, 9))
 		n.flushAndCheck()
 		if got := trashOf(n, "bob") + "|" + trashOf(n, "eve"); got != "1 2|" {
@@ -62,9 +62,7 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 			t.Errorf("%d, %s", res.Code, n.titles("bob"))
 		}
 		purgeLists(n, "bob", "eve", "gone")
-		for n.r.Garbage() > 0 {
-			n.do(sweepCommand(2))
-		}
+		n.sweepAll(2)
 		if got := nonEmptyTables(n, listTables...); got != "" || n.r.meta.HistoryBytes != 0 {
 			t.Errorf("rows are left in %s, %d bytes of history", got, n.r.meta.HistoryBytes)
 		}
@@ -73,7 +71,7 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 }
 
 func TestDamagedBackupOfTrash(t *testing.T) {
-	b := backup(t, nodeWithTrash(t))
+	b := nodeWithTrash(t).backup()
 	for at := range b {
 		damaged := bytes.Clone(b)
 		damaged[at] ^= 1 << (at % 8)

@@ -96,7 +96,7 @@ func TestEventsMiB(t *testing.T) {
 	for i := range cmds {
 		cmds[i] = addCommand("bob", strings.Repeat("x", 200))
 	}
-	b := backup(t, n)
+	b := n.backup()
 	n.do(cmds...)
 	n.do(sized(1))
 	if got := n.r.meta.FirstChange; got != 1 {
@@ -134,7 +134,7 @@ func TestEventsMiB(t *testing.T) {
 	if n.r.Hash() != other.r.Hash() {
 		t.Error("the nodes differ")
 	}
-	stage(t, n, b)
+	n.stage(b)
 	n.do(restoreCommand(b, 9))
 	n.do(sized(2000))
 	v := n.view()
@@ -218,7 +218,7 @@ func TestDeltaOfRecreatedList(t *testing.T) {
 	small.changeBytes, small.changeMost = 200, 200
 	n.limit, n.r.limits = &small, small
 	n.do(addCommand("bob", "a"))
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
+	n.do(todoCommand(deleteListOp("bob")))
 	n.do(addCommand("bob", "b"))
 	v := n.view()
 	if d, ok := v.Delta("bob", 1, 10, 1<<20); !ok || !d.Replaced || d.Upto != 2 {

@@ -106,9 +106,7 @@ func TestEntryWithAllFieldsIsStored(t *testing.T) {
 	if res.Code != todo.OK {
 		t.Fatal(res.Code)
 	}
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.UIDTaken {
 		t.Errorf("a second entry with the uid: %d", res.Code)
 	}
@@ -118,11 +116,11 @@ func TestEntryWithAllFieldsIsStored(t *testing.T) {
 		t.Errorf("done: %+v", res.Items[0].Entry.More)
 	}
 	n.flushAndCheck()
-	n.do(todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 1}))
+	n.do(todoCommand(deleteOp("bob", 1)))
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.OK {
 		t.Errorf("once it is gone: %d", res.Code)
 	}
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
-	n.do(&Command{Type: TypeSweep, Version: 1, Payload: Sweep{Rows: 100}.Encode()})
+	n.do(todoCommand(deleteListOp("bob")))
+	n.do(sweepCommand(100))
 	n.flushAndCheck()
 }

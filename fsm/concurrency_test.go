@@ -162,7 +162,7 @@ func TestViewIsFrozen(t *testing.T) {
 	views := []*View{n.view()}
 	n.flushAndCheck()
 	views = append(views, n.view())
-	n.do(addCommand("bob", "two"), todoCommand(patchTitle("bob", 1, "uno")))
+	n.do(addCommand("bob", "two"), todoCommand(titleOp("bob", 1, "uno")))
 	n.r.store.Step = func(step string) {
 		if v := n.view(); step == "flush: the rows are frozen" || step == "flush: the rows are in the file" {
 			if page, _ := v.Entries("bob", Query{Limit: 9}); len(page) != 2 || page[0].Title != "uno" {

@@ -69,31 +69,6 @@ func (c *crashRecorder) check(t *testing.T, want *node, steps ...string) {
 	}
 }
 
-// applyWorkload applies a log that writes to every table.
-func applyWorkload(n *node, from, to int) {
-	for i := from; i < to; i++ {
-		switch {
-		case i == 0:
-			n.do(openSession("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
-		case i%10 == 7:
-			conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: raft.ServerAddress(fmt.Sprint("host:", i))}}}
-			last := n.log[len(n.log)-1].Index
-			log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
-			n.log = append(n.log, log)
-			n.r.Apply(log)
-		case i%10 == 9:
-			n.do(&Command{Type: TypeSweep, Version: 1, Payload: Sweep{3}.Encode()})
-		default:
-			number := uint64(i)
-			name := fmt.Sprint("list", i%4)
-			n.do(numbered(keyed(addCommand(name, fmt.Sprint("t", i)), fmt.Sprint("key", i/2)), 1, number, max(1, number-3)))
-			if i%10 == 6 {
-				n.do(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: fmt.Sprint("n", i), Folder: fmt.Sprint("f", i), Status: Known}.Encode()})
-			}
-		}
-	}
-}
-
 func TestCrashInFlush(t *testing.T) {
 	n, want := newNode(t), newNode(t)
 	applyTrashWorkload(want, 0, 80)
@@ -103,9 +78,7 @@ func TestCrashInFlush(t *testing.T) {
 	for i := range 8 {
 		applyTrashWorkload(n, 10*i, 10*i+10)
 		c.at("applied")
-		if err := n.r.Flush(); err != nil {
-			t.Fatal(err)
-		}
+		n.flush()
 	}
 	wantSameState(t, want, n)
 	c.check(t, want, "applied", "flush: the rows are frozen", "flush: the rows are in the file")
@@ -151,14 +124,10 @@ func TestSnapshotCountsBarriers(t *testing.T) {
 func TestCrashInSnapshotInstall(t *testing.T) {
 	leader := newNode(t)
 	applyTrashWorkload(leader, 0, 80)
-	if err := leader.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	leader.flush()
 	n := newNode(t)
 	applyTrashWorkload(n, 0, 25)
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	applyTrashWorkload(n, 25, 45) // applied and not flushed when the replica arrives
 	n.log = leader.log
 	var c crashRecorder
@@ -190,9 +159,7 @@ func TestCrashInCreate(t *testing.T) {
 func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
 	applyWorkload(leader, 0, 9)
-	if err := leader.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	leader.flush()
 	_, rc, err := leader.r.Snapshots().Open(replicaID)
 	if err != nil {
 		t.Fatal(err)
@@ -230,9 +197,7 @@ func TestInstalledSnapshotUsesRaftMetadata(t *testing.T) {
 func TestDamagedSnapshotIsRefused(t *testing.T) {
 	leader := newNode(t)
 	applyWorkload(leader, 0, 40)
-	if err := leader.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	leader.flush()
 	path := filepath.Join(leader.dir, FileName)
 	whole, err := os.ReadFile(path)
 	if err != nil {
@@ -323,9 +288,7 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 	leader, n := newNode(t), newNode(t)
 	applyWorkload(leader, 0, 20)
-	if err := leader.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	leader.flush()
 	applyWorkload(leader, 20, 30)
 	for _, log := range leader.log {
 		n.r.Apply(log)

@@ -13,7 +13,6 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"todod/fsm/boltstore"
-	"todod/fsm/todo"
 )
 
 func emptyBolt(t *testing.T) []byte {
@@ -81,14 +80,14 @@ func TestDamagedRows(t *testing.T) {
 		"list in a page":  {textKey(tabList, "bob"), func(v *View) { v.Lists("", "", 5) }, nil},
 		"date":            {dateKey(1, "2018-12-19", 1), func(v *View) { v.Entries("bob", Query{Date: "2018-12-19", Limit: 5}) }, nil},
 		"date that a command takes away": {dateKey(1, "2018-12-19", 1), nil,
-			func() *Command { return todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 1}) }},
+			func() *Command { return todoCommand(deleteOp("bob", 1)) }},
 		"change": {numKey(tabChange, 1), func(v *View) { v.Changes("", 0, 5, 1<<20) }, nil},
 		"member": {textKey(tabMember, "n1"), func(v *View) { v.Members() }, nil},
 		"one member": {textKey(tabMember, "n1"), func(v *View) { v.Member("n1") }, func() *Command {
-			return &Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n1", Folder: "f1", Status: Known}.Encode()}
+			return memberCommand(Member{ID: "n1", Folder: "f1", Status: Known})
 		}},
 		"folder": {textKey(tabFolder, "f1"), nil, func() *Command {
-			return &Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n1", Folder: "f1", Status: Known}.Encode()}
+			return memberCommand(Member{ID: "n1", Folder: "f1", Status: Known})
 		}},
 		"token": {textKey(tabToken, "t1"), func(v *View) { v.JoinToken("t1") }, func() *Command { return joinToken("t2", time.Hour, 1, "") }},
 		"key":   {keyHash("", "k1"), nil, func() *Command { return keyed(addCommand("bob", "one"), "k1") }},
@@ -97,7 +96,7 @@ func TestDamagedRows(t *testing.T) {
 		damaged := func(t *testing.T) *node {
 			n := newNode(t)
 			n.do(keyed(addCommand("bob", "one"), "k1"), joinToken("t1", time.Hour, 1, ""),
-				&Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n1", Folder: "f1", Status: Known}.Encode()})
+				memberCommand(Member{ID: "n1", Folder: "f1", Status: Known}))
 			n.flushAndCheck()
 			if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(c.key)(tx.Bucket(rowsBucket)) }); err != nil {
 				t.Fatal(err)
@@ -265,7 +264,7 @@ func TestBadEntriesHalt(t *testing.T) {
 		"a damaged session":   {one(&Command{Type: TypeSession, Version: 1, Payload: []byte{200}}), ErrDamaged},
 		"a damaged term":      {one(&Command{Type: TypeTerm, Version: 1}), ErrDamaged},
 		"a damaged member":    {one(&Command{Type: TypeMember, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
-		"an unknown status":   {one(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: "a", Folder: "b", Status: 3}.Encode()}), ErrUnknown},
+		"an unknown status":   {one(memberCommand(Member{ID: "a", Folder: "b", Status: 3})), ErrUnknown},
 		"a cut version":       {one(&Command{Type: TypeVersion, Version: 1}), ErrDamaged},
 		"trailing in a sweep": {one(&Command{Type: TypeSweep, Version: 1, Payload: []byte{1, 1}}), ErrDamaged},
 	}
@@ -366,9 +365,7 @@ func TestReadReturnsStorageErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.do(addCommand("bob", "two"))
-	if err := n.r.Flush(); err != nil { // ends the transactions that would not see the damage
-		t.Fatal(err)
-	}
+	n.flush() // ends the transactions that would not see the damage
 	for range 2 {
 		if err := n.r.Read(func(v *View) { v.Entry("bob", 1) }); !errors.Is(err, ErrStorage) || len(n.fatal) != 1 {
 			t.Errorf("a damaged row: %v, told %v", err, n.fatal)

@@ -47,9 +47,7 @@ func TestHashesAgreeAtMarks(t *testing.T) {
 func TestQuarantine(t *testing.T) {
 	a, b := newNode(t), newNode(t)
 	a.do(addCommand("bob", "one"))
-	if err := a.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	a.flush()
 	why := errors.New("nobody knows")
 	for _, n := range []*node{a, b} {
 		n.r.Quarantine(why)

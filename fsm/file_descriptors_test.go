@@ -12,7 +12,7 @@ import (
 // Running out of file descriptors fails the operation, but not the replica, because the disk is fine.
 func TestDescriptorExhaustionIsNotFatal(t *testing.T) {
 	b, n := backupThenWrite(t)
-	stage(t, n, b)
+	n.stage(b)
 	hash := n.r.StagedBackups()[0].Hash
 	if _, _, ok, err := n.r.staged.take(hash); !ok || err != nil {
 		t.Fatal(ok, err)

@@ -178,9 +178,7 @@ func writeGolden(t *testing.T, dir string) {
 			fmt.Fprintln(out, "state", revAndHashes(replay))
 		}
 		if i+1 == half {
-			if err := replay.r.Flush(); err != nil {
-				t.Fatal(err)
-			}
+			replay.flush()
 			zip(t, replay.r.Path(), filepath.Join(dir, "replica.db.gz"))
 		}
 	}
@@ -195,18 +193,18 @@ func goldenHistory(n *node) {
 	applyWorkload(n, 0, 50)
 	n.do(markCommand())
 	n.do(todoCommand(addOp("list0", "x"), todo.Op{Kind: todo.Put, List: "list0", ID: 1, Fields: todo.Fields{Title: "y", Done: true}},
-		todo.Op{Kind: todo.Patch, List: "list0", ID: 2, Fields: todo.Fields{Set: todo.FieldDate}}, todo.Op{Kind: todo.Delete, List: "list1", ID: 1}))
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list2"}), addCommand("list2", "anew"), todoCommand(todo.Op{Kind: todo.Delete, List: "none", ID: 1}))
+		todo.Op{Kind: todo.Patch, List: "list0", ID: 2, Fields: todo.Fields{Set: todo.FieldDate}}, deleteOp("list1", 1)))
+	n.do(todoCommand(deleteListOp("list2")), addCommand("list2", "anew"), todoCommand(deleteOp("none", 1)))
 	n.do(todoCommand(todo.Op{Kind: todo.UntrashList, List: "list2", To: "back"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "list2"}),
-		todoCommand(todo.Op{Kind: todo.DeleteList, List: "back"}))
+		todoCommand(deleteListOp("back")))
 	goldenLists(n)
 	n.do(seedCommands()[4], openSession("n1", "another boot"), openSession("n2", "boot"))
-	n.do(todoCommand(todo.Op{Kind: todo.Delete, List: "list0", ID: 1}), todoCommand(todo.Op{Kind: todo.Untrash, List: "list0", ID: 1}), todoCommand(patchDone("list0", 2)))
+	n.do(todoCommand(deleteOp("list0", 1)), todoCommand(todo.Op{Kind: todo.Untrash, List: "list0", ID: 1}), todoCommand(patchDone("list0", 2)))
 	_, rev := n.r.Applied()
-	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(todo.Op{Kind: todo.Delete, List: "list0", ID: 2}, todo.Op{Kind: todo.Purge, List: "list0", ID: 2}))
+	n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: rev}), todoCommand(deleteOp("list0", 2), todo.Op{Kind: todo.Purge, List: "list0", ID: 2}))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{7, 9}.Encode()})
-	n.do(joinToken("t1", time.Hour, 2, ""), &Command{Type: TypeMember, Version: 1, Payload: Member{"n7", "f7", "http7", "raft7", Known, "t1"}.Encode()})
-	n.do(&Command{Type: TypePurge, Version: 1, Payload: Purge{10}.Encode()}, &Command{Type: TypeSweep, Version: 1, Payload: Sweep{10}.Encode()})
+	n.do(joinToken("t1", time.Hour, 2, ""), memberCommand(Member{"n7", "f7", "http7", "raft7", Known, "t1"}))
+	n.do(&Command{Type: TypePurge, Version: 1, Payload: Purge{10}.Encode()}, sweepCommand(10))
 	goldenReminders(n)
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
 	goldenAccounts(n)
@@ -291,7 +289,7 @@ func goldenLists(n *node) {
 		Ops: []todo.Op{{Kind: todo.Patch, List: "renamed", ID: 2, Fields: todo.Fields{Set: todo.FieldTags, More: &todo.More{Tags: []string{"a"}}}}}})}
 	again := *choice
 	n.do(choice, &again)
-	n.do(todoCommand(todo.Op{Kind: todo.Delete, List: "whole", ID: 1}), todoCommand(todo.Op{Kind: todo.Purge, List: "whole", ID: 1}), todoCommand(todo.Op{Kind: todo.Delete, List: "renamed", ID: 2}))
+	n.do(todoCommand(deleteOp("whole", 1)), todoCommand(todo.Op{Kind: todo.Purge, List: "whole", ID: 1}), todoCommand(deleteOp("renamed", 2)))
 }
 
 // goldenAccounts applies every command on accounts. They come last: afterwards the others need a principal.

@@ -148,6 +148,21 @@ func (n *node) titles(list string) string {
 	return strings.Join(titles, " ")
 }
 
+func (n *node) flush() {
+	n.tb.Helper()
+	if err := n.r.Flush(); err != nil {
+		n.tb.Fatal(err)
+	}
+}
+
+// sweepAll sweeps until no garbage is left, with the given number of rows in each command.
+func (n *node) sweepAll(rows uint64) {
+	n.tb.Helper()
+	for n.r.Garbage() > 0 {
+		n.do(sweepCommand(rows))
+	}
+}
+
 // flushAndCheck flushes the store and checks its counts and hashes.
 func (n *node) flushAndCheck() {
 	n.tb.Helper()
@@ -159,9 +174,7 @@ func (n *node) flushAndCheck() {
 	if counted != bytes {
 		n.tb.Fatalf("%d bytes count as waiting, there are %d", counted, bytes)
 	}
-	if err := n.r.Flush(); err != nil {
-		n.tb.Fatal(err)
-	}
+	n.flush()
 	if tx, _, err := n.r.store.BeginChecked(); err != nil {
 		n.tb.Fatal(err)
 	} else if err := tx.Rollback(); err != nil {
@@ -259,6 +272,10 @@ func addCommand(list, title string) *Command { return todoCommand(addOp(list, ti
 
 func openSession(node, boot string) *Command {
 	return &Command{Type: TypeSession, Version: 1, Payload: Session{node, boot}.Encode()}
+}
+
+func memberCommand(m Member) *Command {
+	return &Command{Type: TypeMember, Version: 1, Payload: m.Encode()}
 }
 
 func numbered(c *Command, session, number, low uint64) *Command {

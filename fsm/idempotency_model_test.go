@@ -130,7 +130,7 @@ func TestIdempotencyKeyModel(t *testing.T) {
 				case "patch":
 					op = todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: title}}
 				case "missing":
-					op = todo.Op{Kind: todo.Delete, List: "bob", ID: 9999}
+					op = deleteOp("bob", 9999)
 				case "condition":
 					op = todo.Op{Kind: todo.Delete, List: "bob", ID: 1, If: todo.Condition{Match: []todo.ETag{{Epoch: 9, Rev: 9}}}}
 				}

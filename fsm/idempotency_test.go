@@ -30,7 +30,7 @@ func TestKeyReplay(t *testing.T) {
 	long := strings.Repeat("x", 900)
 	requests := map[string]*Command{
 		"add":                 addCommand("bob", "one"),
-		"refused":             todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 99}),
+		"refused":             todoCommand(deleteOp("bob", 99)),
 		"precondition":        todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 1, If: todo.Condition{Match: []todo.ETag{{Epoch: 9, Rev: 9}}}}),
 		"patch":               todoCommand(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldDone, Done: true}}),
 		"batch":               todoCommand(addOp("bob", "x"), addOp("bob", "y")),
@@ -41,7 +41,7 @@ func TestKeyReplay(t *testing.T) {
 		first[name] = n.do(keyed(requests[name], "key of "+name))[0]
 	}
 	_, rev := n.r.Applied()
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"})) // a replay still returns the original result
+	n.do(todoCommand(deleteListOp("bob"))) // a replay still returns the original result
 	check := func(t *testing.T, n *node) {
 		for name, c := range requests {
 			got, want := n.do(c)[0], first[name]
@@ -62,9 +62,7 @@ func TestKeyReplay(t *testing.T) {
 		}
 		n.flushAndCheck()
 	}
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	restored := newNode(t)
 	if err := installSnapshot(n, restored); err != nil {
 		t.Fatal(err)

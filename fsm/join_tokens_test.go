@@ -16,10 +16,10 @@ func joinToken(id string, lasts time.Duration, nodes uint64, replace string) *Co
 func TestJoinTokens(t *testing.T) {
 	n := newNode(t)
 	join := func(id, folder, token string) *Command {
-		return &Command{Type: TypeMember, Version: 1, Payload: Member{ID: id, Folder: folder, Status: Known, Token: token}.Encode()}
+		return memberCommand(Member{ID: id, Folder: folder, Status: Known, Token: token})
 	}
 	remove := func(id, folder string) *Command {
-		return &Command{Type: TypeMember, Version: 1, Payload: Member{ID: id, Folder: folder, Status: Removed}.Encode()}
+		return memberCommand(Member{ID: id, Folder: folder, Status: Removed})
 	}
 	for i, s := range []struct {
 		cmd  *Command

@@ -75,7 +75,7 @@ func TestDeleteOfALargeList(t *testing.T) {
 	n.flushAndCheck()
 	rows := func(list string) int {
 		before := n.unflushedRows()
-		n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: list}))
+		n.do(todoCommand(deleteListOp(list)))
 		return n.unflushedRows() - before
 	}
 	if small, large := rows("small"), rows("large"); small != large || large > 5 {
@@ -96,7 +96,7 @@ func TestDeleteOfALargeList(t *testing.T) {
 	}
 	v.Close()
 	n.doAt(30*dayMS, purgeCommand(2))
-	sweep := &Command{Type: TypeSweep, Version: 1, Payload: Sweep{1 << 40}.Encode()}
+	sweep := sweepCommand(1 << 40)
 	longest, sweeps := time.Duration(0), 0
 	for ; n.r.Garbage() > 0; sweeps++ {
 		begin := time.Now()
@@ -153,13 +153,9 @@ func TestBackpressure(t *testing.T) {
 		t.Errorf("%d rows wait after a flush", rows)
 	}
 	for range 100 { // a replaced row is not counted twice
-		n.do(todoCommand(patchTitle("list1", 1, "a"), patchTitle("list1", 1, "b")))
+		n.do(todoCommand(titleOp("list1", 1, "a"), titleOp("list1", 1, "b")))
 	}
 	n.flushAndCheck()
-}
-
-func patchTitle(list string, id uint64, title string) todo.Op {
-	return todo.Op{Kind: todo.Patch, List: list, ID: id, Fields: todo.Fields{Set: todo.FieldTitle, Title: title}}
 }
 
 func TestMembers(t *testing.T) {
@@ -180,7 +176,7 @@ func TestMembers(t *testing.T) {
 		{Member{"n3", "f1", "http9", "raft9", Known, ""}, MemberKnown},
 	}
 	for i, s := range steps {
-		if got := n.do(&Command{Type: TypeMember, Version: 1, Payload: s.m.Encode()})[0].Code; got != s.code {
+		if got := n.do(memberCommand(s.m))[0].Code; got != s.code {
 			t.Errorf("step %d, %+v, came to %d, want %d", i, s.m, got, s.code)
 		}
 	}
@@ -220,7 +216,7 @@ func TestListPages(t *testing.T) {
 	for _, name := range []string{"b", "a", "ab", "abc", "c", "\u00fc", "\U0010ffff", "gone"} {
 		n.do(addCommand(name, "x"))
 	}
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "gone"}))
+	n.do(todoCommand(deleteListOp("gone")))
 	v := n.view()
 	defer v.Close()
 	cases := []struct {

@@ -203,11 +203,11 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"), addCommand("zoe", "z"))
 	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "mid", ID: 1, To: "ann"}, todo.Op{Kind: todo.Move, List: "mid", ID: 2, To: "zoe"},
 		todo.Op{Kind: todo.Move, List: "mid", ID: 3, To: "gone"}, todo.Op{Kind: todo.Move, List: "ann", ID: 1, To: "zoe"}))
-	n.do(todoCommand(renameOp("zoe", "zack"), todo.Op{Kind: todo.DeleteList, List: "gone"}))
-	b := backup(t, n)
+	n.do(todoCommand(renameOp("zoe", "zack"), deleteListOp("gone")))
+	b := n.backup()
 	other := newNode(t)
 	for _, n := range []*node{n, other} {
-		stage(t, n, b)
+		n.stage(b)
 		n.do(restoreCommand(b, 9))
 		n.flushAndCheck()
 		where := func(id uint64) string {
@@ -253,7 +253,7 @@ func TestFormerNamesAreStoredSeparately(t *testing.T) {
 	for _, name := range []string{"ann", "bob", "carl"} {
 		n.do(addCommand(name, "x"))
 	}
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
+	n.do(todoCommand(deleteListOp("bob")))
 	n.do(todoCommand(renameOp("carl", "dora")))
 	if got := stored(); got != "lann ldora jbob jcarl" {
 		t.Errorf("stored %s", got)

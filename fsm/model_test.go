@@ -207,7 +207,7 @@ func TestModel(t *testing.T) {
 			"flush": func(*rapid.T) { packed.flushAndCheck() },
 			"crash": func(*rapid.T) { packed.crash() },
 			"sweep": func(t *rapid.T) {
-				c := &Command{Type: TypeSweep, Version: 1, Payload: Sweep{rapid.Uint64Range(1, 5).Draw(t, "rows")}.Encode()}
+				c := sweepCommand(rapid.Uint64Range(1, 5).Draw(t, "rows"))
 				plain.do(c)
 				waiting = append(waiting, c)
 			},
@@ -241,9 +241,7 @@ func TestModel(t *testing.T) {
 				}
 				pack()
 				for _, n := range []*node{plain, packed} {
-					if _, err := n.r.StageBackup(bytes.NewReader(file.Bytes()), true); err != nil {
-						t.Fatal(err)
-					}
+					n.stage(file.Bytes())
 					n.do(restoreCommand(file.Bytes(), 7))
 				}
 				m = m.restored(saved)
@@ -262,12 +260,10 @@ func TestModel(t *testing.T) {
 // checkDeleteAll deletes all lists and sweeps. Only their names may be left.
 func checkDeleteAll(t *rapid.T, n *node, m *model) {
 	for name := range m.lists {
-		n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: name}))
+		n.do(todoCommand(deleteListOp(name)))
 	}
 	n.doAt(30*dayMS, purgeCommand(1000))
-	for n.r.Garbage() > 0 {
-		n.do(&Command{Type: TypeSweep, Version: 1, Payload: Sweep{3}.Encode()})
-	}
+	n.sweepAll(3)
 	v := n.view()
 	defer v.Close()
 	for _, table := range []byte{tabEntry, tabDate, tabGarbage} {

@@ -408,9 +408,7 @@ func TestTrashModel(t *testing.T) {
 		for name := range m.ids {
 			purgeLists(packed, name)
 		}
-		for packed.r.Garbage() > 0 {
-			packed.do(sweepCommand(3))
-		}
+		packed.sweepAll(3)
 		if got := nonEmptyTables(packed, listTables...); got != "" || packed.r.meta.HistoryBytes != 0 {
 			t.Fatalf("rows are left in %s, %d bytes of history", got, packed.r.meta.HistoryBytes)
 		}

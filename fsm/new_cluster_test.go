@@ -17,14 +17,12 @@ func TestForceNewCluster(t *testing.T) {
 	applyWorkload(n, 0, 60)
 	n.do(openSession("n2", "other boot"))
 	for _, id := range []string{"n1", "n2"} {
-		n.do(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: id, Folder: "F" + id, HTTP: id + ":80", Status: Known}.Encode()})
+		n.do(memberCommand(Member{ID: id, Folder: "F" + id, HTTP: id + ":80", Status: Known}))
 	}
 	late := numbered(addCommand("bob", "late"), 1, 900, 899)
 	again := keyed(addCommand("bob", "once"), "a key of a client")
 	first := n.do(again)[0]
-	if err := n.r.Flush(); err != nil { // some sessions and results are rows of the file, others are not
-		t.Fatal(err)
-	}
+	n.flush() // some sessions and results are rows of the file, others are not
 	n.do(numbered(addCommand("bob", "two"), 1, 898, 890))
 
 	v := n.view()
@@ -78,7 +76,7 @@ func TestForceNewCluster(t *testing.T) {
 	if res := n.do(addCommand("bob", "three"))[0]; res.Rev != rev+1 || res.Epoch != epoch+1 {
 		t.Errorf("the next change is %d.%d, the last of the old group %d.%d", res.Epoch, res.Rev, epoch, rev)
 	}
-	if res := n.do(&Command{Type: TypeMember, Version: 1, Payload: Member{ID: "n2", Folder: "another", Status: Known}.Encode()})[0]; res.Code != todo.OK {
+	if res := n.do(memberCommand(Member{ID: "n2", Folder: "another", Status: Known}))[0]; res.Code != todo.OK {
 		t.Errorf("a node of the old group, as a new one: %v", res.Code)
 	}
 	n.flushAndCheck()

@@ -26,12 +26,10 @@ func TestManualOrder(tt *testing.T) {
 				ids = append(ids, last)
 			case kind == 3:
 				id := rapid.SampledFrom(ids).Draw(t, "id")
-				n.do(todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: id}))
+				n.do(todoCommand(deleteOp("bob", id)))
 				ids = slices.DeleteFunc(ids, func(i uint64) bool { return i == id })
 			case kind == 4:
-				if err := n.r.Flush(); err != nil {
-					t.Fatal(err)
-				}
+				n.flush()
 			default:
 				id := rapid.SampledFrom(ids).Draw(t, "id")
 				others := slices.DeleteFunc(slices.Clone(ids), func(i uint64) bool { return i == id })

@@ -129,7 +129,7 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 	step("b 40", deleteOp("bob", 1))
 	step("A 80, b 40", restoreOp("bob", 1))
 	n.elapsed += 10
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}))
+	n.do(todoCommand(deleteListOp("bob")))
 	step("A 100, b 100", todo.Op{Kind: todo.UntrashList, List: "bob"})
 	step("A 100", todo.Op{Kind: todo.Move, List: "bob", ID: 2, To: "eve"})
 	if got := n.marks("eve"); got != "b 110" {
@@ -140,9 +140,7 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 		t.Errorf("after a crash: %s", got)
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: "bob"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "eve"}))
-	for n.r.Garbage() > 0 {
-		n.do(sweepCommand(1))
-	}
+	n.sweepAll(1)
 	if got := nonEmptyTables(n, tabMark); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -153,13 +151,13 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 func TestRestoreSilencesEarlierAlarms(t *testing.T) {
 	n := newNode(t)
 	n.do(todoCommand(addReminderOp("bob", "a")), targetCommand(Target{ID: "t1", Kind: "webhook", Address: "https://example.org", Secret: "hidden"}))
-	b := backup(t, n)
+	b := n.backup()
 	if strings.Contains(string(b), "hidden") {
 		t.Error("the backup has the secret of a target")
 	}
 	n.elapsed = 500
 	n.fire(500, "bob", 1)
-	stage(t, n, b)
+	n.stage(b)
 	n.elapsed = 900
 	n.do(restoreCommand(b, 9))
 	if got := n.marks("bob"); got != "a 900" {

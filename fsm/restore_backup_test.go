@@ -27,19 +27,19 @@ func restoreCommand(b []byte, epoch uint64) *Command {
 	return &Command{Type: TypeRestore, Version: 1, Payload: RestoreBackup{about.Hash, about.Size, epoch}.Encode()}
 }
 
-func stage(t testing.TB, n *node, b []byte) {
-	t.Helper()
+func (n *node) stage(b []byte) {
+	n.tb.Helper()
 	if _, err := n.r.StageBackup(bytes.NewReader(b), true); err != nil {
-		t.Fatal(err)
+		n.tb.Fatal(err)
 	}
 }
 
 // backupThenWrite returns a backup, and a node whose cluster continued after it.
 func backupThenWrite(t testing.TB) (b []byte, n *node) {
 	n = populatedNode(t)
-	b = backup(t, n)
+	b = n.backup()
 	n.do(addCommand("list0", "later"), addCommand("new", "later"), addCommand("new", "later"))
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "list1"}))
+	n.do(todoCommand(deleteListOp("list1")))
 	return b, n
 }
 
@@ -49,7 +49,7 @@ func TestRestoreBackup(t *testing.T) {
 	rev, list0 := was.Rev(), first(was.List("list0"))
 	members, conf := was.Members(), n.r.meta.Conf
 	was.Close()
-	stage(t, n, b)
+	n.stage(b)
 	res := n.do(restoreCommand(b, 9))[0]
 	if res.Code != todo.OK || res.Epoch != 9 || res.Rev != rev+1 {
 		t.Fatalf("it came to %+v at rev %d", res, rev)
@@ -67,7 +67,7 @@ func TestRestoreBackup(t *testing.T) {
 		t.Error("no changes after the restore")
 	}
 	// All lists match the backup, so a new backup differs only in its description.
-	if again := backup(t, n); !bytes.Equal(records(t, again, "new", "list0"), records(t, b, "new", "list0")) {
+	if again := n.backup(); !bytes.Equal(records(t, again, "new", "list0"), records(t, b, "new", "list0")) {
 		t.Error("the lists are not those of the backup")
 	}
 	if got := first(v.List("list0")); got.LastID != list0.LastID || got.Entries != list0.Entries-1 {
@@ -140,13 +140,13 @@ func TestRestoreIsDeterministic(t *testing.T) {
 	n.append(cmd)
 	n.append(addCommand("bob", "after"))
 	n.append(keyed(addCommand("list0", "after"), "a new key"))
-	n.append(&Command{Type: TypeSweep, Version: 1, Payload: Sweep{3}.Encode()})
+	n.append(sweepCommand(3))
 	nodes := map[string]*node{}
 	for _, name := range []string{"staged", "flushed", "one batch", "fetched", "restarted", "by snapshot"} {
 		m := newNode(t)
 		m.log = n.log
 		if name != "fetched" {
-			stage(t, m, b)
+			m.stage(b)
 		}
 		m.fetch = func(_ context.Context, what RestoreBackup) error {
 			if name != "fetched" && name != "by snapshot" {
@@ -160,9 +160,7 @@ func TestRestoreIsDeterministic(t *testing.T) {
 		}
 		switch name {
 		case "by snapshot":
-			if err := nodes["flushed"].r.Flush(); err != nil {
-				t.Fatal(err)
-			}
+			nodes["flushed"].flush()
 			if err := installSnapshot(nodes["flushed"], m); err != nil {
 				t.Fatal(err)
 			}
@@ -201,9 +199,7 @@ func TestCrashInRestoreOfBackup(t *testing.T) {
 
 func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	t.Helper()
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	n.do(addCommand("bob", "not flushed"))
 	want := newNode(t)
 	for _, log := range n.log {
@@ -213,8 +209,8 @@ func crashInRestoreOfBackup(t *testing.T, b []byte, n *node) {
 	var c crashRecorder
 	c.watch(n)
 	c.at("before")
-	stage(t, n, b)
-	stage(t, want, b)
+	n.stage(b)
+	want.stage(b)
 	c.at("staged")
 	for _, cmd := range []*Command{restoreCommand(b, 9), addCommand("bob", "after"), addCommand("list0", "after")} {
 		want.do(cmd)
@@ -278,12 +274,10 @@ func TestReceivedSnapshotCancelsBackupFetch(t *testing.T) {
 	for _, log := range leader.log {
 		n.r.Apply(log)
 	}
-	stage(t, leader, b)
+	leader.stage(b)
 	leader.do(restoreCommand(b, 9))
 	leader.do(addCommand("bob", "after"))
-	if err := leader.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	leader.flush()
 	waits, came := make(chan struct{}), make(chan error)
 	n.fetch = func(ctx context.Context, _ RestoreBackup) error {
 		close(waits)
@@ -322,7 +316,7 @@ func TestReceivedSnapshotCancelsBackupFetch(t *testing.T) {
 // A staged backup that was corrupted is fetched again. After a restart a staged backup is prepared again.
 func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
 	b, n := backupThenWrite(t)
-	stage(t, n, b)
+	n.stage(b)
 	hash := n.r.StagedBackups()[0].Hash
 	path := filepath.Join(n.dir, "restore-"+hash+".backup")
 	damaged := bytes.Clone(b)
@@ -397,9 +391,9 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 // An empty backup can be restored, and an empty cluster can restore any backup.
 func TestRestoreEmpty(t *testing.T) {
 	empty := newNode(t)
-	nothing := backup(t, empty)
+	nothing := empty.backup()
 	b, n := backupThenWrite(t)
-	stage(t, n, nothing)
+	n.stage(nothing)
 	n.do(restoreCommand(nothing, 9))
 	n.flushAndCheck()
 	v := n.view()
@@ -407,10 +401,10 @@ func TestRestoreEmpty(t *testing.T) {
 		t.Errorf("lists are %+v", lists)
 	}
 	v.Close()
-	stage(t, empty, b)
+	empty.stage(b)
 	empty.do(restoreCommand(b, 9))
 	empty.flushAndCheck()
-	if !bytes.Equal(records(t, backup(t, empty)), records(t, b)) {
+	if !bytes.Equal(records(t, empty.backup()), records(t, b)) {
 		t.Error("an empty group is not what the backup was")
 	}
 	// Damage is also detected in a replica built from a backup.

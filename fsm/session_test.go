@@ -33,16 +33,12 @@ func TestDuplicateCommandAppliesOnce(t *testing.T) {
 	}
 	check("at once")
 	check("twice")
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	check("after a flush")
 	n.crash()
 	check("after a crash")
 	other := newNode(t)
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	if err := installSnapshot(n, other); err != nil {
 		t.Fatal(err)
 	}
@@ -94,9 +90,7 @@ func TestSessionReopens(t *testing.T) {
 	one := n.do(openSession("n1", "boot1"))[0].Value
 	other := n.do(openSession("n2", "boot1"))[0].Value
 	n.do(numbered(addCommand("bob", "a"), one, 1, 1), numbered(addCommand("bob", "b"), other, 1, 1))
-	if err := n.r.Flush(); err != nil { // their results are rows now
-		t.Fatal(err)
-	}
+	n.flush() // their results are rows now
 	n.do(numbered(addCommand("bob", "c"), one, 2, 1))
 	if again := n.do(openSession("n1", "boot1"))[0].Value; again != one {
 		t.Errorf("the same boot got session %d, had %d", again, one)
@@ -145,7 +139,7 @@ func TestClosedResultsAreDeleted(t *testing.T) {
 func TestRemovedNodesLeaveNoSession(t *testing.T) {
 	n := newNode(t)
 	member := func(id string, status Status) *Command {
-		return &Command{Type: TypeMember, Version: 1, Payload: Member{ID: id, Folder: "F" + id, Status: status}.Encode()}
+		return memberCommand(Member{ID: id, Folder: "F" + id, Status: status})
 	}
 	rows := func(table byte) int {
 		v := n.view()
@@ -159,9 +153,7 @@ func TestRemovedNodesLeaveNoSession(t *testing.T) {
 		ses := n.do(member(id, Known), openSession(id, "boot1"))[1].Value
 		n.do(numbered(addCommand("bob", "x"), ses, 1, 1), numbered(addCommand("bob", "x"), ses, 3, 1))
 		if i%2 == 0 {
-			if err := n.r.Flush(); err != nil { // their results are rows now
-				t.Fatal(err)
-			}
+			n.flush() // their results are rows now
 		}
 		res := n.do(member(id, Removed), numbered(addCommand("bob", "x"), ses, 1, 1), numbered(addCommand("bob", "x"), ses, 4, 1),
 			openSession(id, "boot1"), openSession(id, "boot2"), member(id, Removed))

@@ -38,9 +38,9 @@ func TestUntrashList(t *testing.T) {
 			return other
 		},
 		"from a backup": func(t *testing.T, n *node) *node {
-			b, other := backup(t, n), newNode(t)
+			b, other := n.backup(), newNode(t)
 			other.do(addCommand("bob", "x"), todoCommand(deleteListOp("bob")))
-			stage(t, other, b)
+			other.stage(b)
 			other.do(restoreCommand(b, 9))
 			return other
 		},
@@ -89,9 +89,7 @@ func TestDeletedListsExpire(t *testing.T) {
 		t.Errorf("on day 30: code %d, %s", code, n.titles("bob"))
 	}
 	purgeLists(n, "bob")
-	for n.r.Garbage() > 0 {
-		n.do(sweepCommand(2))
-	}
+	n.sweepAll(2)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}

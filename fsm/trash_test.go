@@ -127,14 +127,12 @@ func TestTrashIsKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(other)
-	n.do(todoCommand(todo.Op{Kind: todo.DeleteList, List: "bob"}), addCommand("bob", "anew"))
+	n.do(todoCommand(deleteListOp("bob")), addCommand("bob", "anew"))
 	if got := trashOf(n, "bob"); got != "" {
 		t.Errorf("the list that was begun anew has %s in its trash", got)
 	}
 	purgeLists(n, "bob")
-	for n.r.Garbage() > 0 {
-		n.do(sweepCommand(1))
-	}
+	n.sweepAll(1)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -159,9 +157,7 @@ func TestPurgeLeavesNothing(t *testing.T) {
 		t.Error(got)
 	}
 	n.flushAndCheck()
-	for n.r.Garbage() > 0 {
-		n.do(sweepCommand(1))
-	}
+	n.sweepAll(1)
 	if got := nonEmptyTables(n, listTables...); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
@@ -214,7 +210,7 @@ func TestPurgeByAge(t *testing.T) {
 // The setting for how long trash is kept survives restarts, snapshots and restores.
 func TestTrashDays(t *testing.T) {
 	n := newNode(t)
-	b := backup(t, n)
+	b := n.backup()
 	n.do(todoCommand(addOp("bob", "a"), addOp("bob", "b")), todoCommand(deleteOp("bob", 1)))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{TrashDays: 7}.Encode()})
 	n.flushAndCheck()
@@ -230,7 +226,7 @@ func TestTrashDays(t *testing.T) {
 	if got := trashOf(n, "bob"); got != "" {
 		t.Errorf("after 7 days: %s", got)
 	}
-	stage(t, n, b)
+	n.stage(b)
 	n.do(restoreCommand(b, 9))
 	n.do(&Command{Type: TypeSettings, Version: 1, Payload: Settings{}.Encode()})
 	v := n.view()

@@ -112,7 +112,6 @@ func TestOlderProgramStops(t *testing.T) {
 		if err := installSnapshot(newer, older); err != nil {
 			t.Error(err)
 		}
-		older.tb = t
 		if got := older.titles("bob"); got != "x" {
 			t.Error(got)
 		}
@@ -129,7 +128,6 @@ func TestOlderProgramStops(t *testing.T) {
 	})
 	t.Run("the log", func(t *testing.T) {
 		older := nodeWithMaxVersion(t, 1)
-		older.tb = t
 		older.r.Apply(newer.log[0])
 		err, _ := older.r.Apply(newer.log[1]).(error)
 		wantTooNew(t, err)
@@ -140,7 +138,6 @@ func TestOlderProgramStops(t *testing.T) {
 	})
 	t.Run("another node's replica", func(t *testing.T) {
 		older := nodeWithMaxVersion(t, 1)
-		older.tb = t
 		wantTooNew(t, installSnapshot(newer, older))
 		if len(older.fatal) != 1 { // else the leader would send the same file for ever
 			t.Errorf("Fatal was told %v", older.fatal)

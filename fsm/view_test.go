@@ -43,9 +43,7 @@ func TestViewsReuseTransactions(t *testing.T) {
 		}
 		n.wantOpenTransactions(t, step+", and a view", 1)
 	}
-	if err := n.r.Flush(); err != nil {
-		t.Fatal(err)
-	}
+	n.flush()
 	over.Close()
 	n.wantOpenTransactions(t, "after the flush", 0)
 	if got := n.titles("bob"); got != "one two" {
@@ -118,7 +116,7 @@ func TestEntriesOfADayWithGaps(t *testing.T) {
 	see("1 2 4 5 6 7")
 	n.flushAndCheck()
 	see("1 2 4 5 6 7")
-	n.do(todoCommand(patchTitle("bob", 2, "two")), todoCommand(todo.Op{Kind: todo.Delete, List: "bob", ID: 5}), on("8", day))
+	n.do(todoCommand(titleOp("bob", 2, "two")), todoCommand(deleteOp("bob", 5)), on("8", day))
 	see("1 two 4 6 7 8")
 	n.flushAndCheck()
 	see("1 two 4 6 7 8")

@@ -5,8 +5,35 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/hashicorp/raft"
+
 	"todod/fsm/todo"
 )
+
+// applyWorkload applies a log that writes to every table.
+func applyWorkload(n *node, from, to int) {
+	for i := from; i < to; i++ {
+		switch {
+		case i == 0:
+			n.do(openSession("n1", "boot"), &Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", 7}.Encode()})
+		case i%10 == 7:
+			conf := raft.Configuration{Servers: []raft.Server{{ID: "n1", Address: raft.ServerAddress(fmt.Sprint("host:", i))}}}
+			last := n.log[len(n.log)-1].Index
+			log := &raft.Log{Index: last + 1, Term: 1, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(conf)}
+			n.log = append(n.log, log)
+			n.r.Apply(log)
+		case i%10 == 9:
+			n.do(sweepCommand(3))
+		default:
+			number := uint64(i)
+			name := fmt.Sprint("list", i%4)
+			n.do(numbered(keyed(addCommand(name, fmt.Sprint("t", i)), fmt.Sprint("key", i/2)), 1, number, max(1, number-3)))
+			if i%10 == 6 {
+				n.do(memberCommand(Member{ID: fmt.Sprint("n", i), Folder: fmt.Sprint("f", i), Status: Known}))
+			}
+		}
+	}
+}
 
 // applyTrashWorkload applies a log with a day between its steps. It begins with the steps of applyWorkload; later ones use what exists
 // by then.
@@ -59,7 +86,7 @@ var trashSteps = []func(n *node, i int) []*Command{
 	func(*node, int) []*Command { return []*Command{purgeCommand(2), purgeCommand(1000), sweepCommand(2)} },
 	func(_ *node, i int) []*Command {
 		named := todo.Op{Kind: todo.PatchList, List: "a", ListFields: &todo.ListFields{Set: todo.ListTitle, ListMore: todo.ListMore{Title: fmt.Sprint("A ", i)}}}
-		return []*Command{todoCommand(named), todoCommand(addOp("gone", "x"), todo.Op{Kind: todo.DeleteList, List: "gone"})}
+		return []*Command{todoCommand(named), todoCommand(addOp("gone", "x"), deleteListOp("gone"))}
 	},
 }
 
@@ -123,7 +150,7 @@ func undoLast(n *node) *Command {
 func backupThenWriteTrash(t testing.TB) (b []byte, n *node) {
 	n = newNode(t)
 	applyTrashWorkload(n, 0, 60)
-	b = backup(t, n)
+	b = n.backup()
 	applyTrashWorkload(n, 60, 70)
 	return b, n
 }

@@ -111,9 +111,6 @@ func TestTrash(t *testing.T) {
 			m = newMemory()
 			m.do(command(tree...))
 			for _, op := range c.ops {
-				if op.If.Match != nil && op.If.Match[0].Rev != 1 {
-					return
-				}
 				if out := m.do(command(op)); out.Code != OK {
 					t.Fatalf("one by one: code %d", out.Code)
 				}

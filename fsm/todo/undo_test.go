@@ -376,9 +376,6 @@ func TestUndoStepByStep(t *testing.T) {
 	steps := []Op{add("bob", "a", ""), patch("bob", 1, Fields{Set: FieldTitle, Title: "b"}), remove("bob", 1), restore(1),
 		patch("bob", 1, Fields{Set: FieldDone, Done: true}), patch("bob", 1, Fields{Set: FieldDate, Date: "2026-12-20"})}
 	for i, op := range steps {
-		if op.List == "" {
-			op.List = "bob"
-		}
 		if out := m.do(command(op)); out.Code != OK {
 			t.Fatalf("step %d: %d", i+1, out.Code)
 		}
