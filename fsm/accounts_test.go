@@ -32,10 +32,10 @@ func (n *node) addPeople(names ...string) {
 	n.tb.Helper()
 	for _, name := range names {
 		if code := n.account(Root, addPerson(name, 0)); code != todo.OK {
-			n.tb.Fatalf("%s came to %d", name, code)
+			n.tb.Fatalf("add %s: got code %d, want OK", name, code)
 		}
 		if code := n.account("", SignIn{Credential: Credential{Hash: hashOf(name)}, Link: hashOf("link of " + name), Password: "password of " + name}); code != todo.OK {
-			n.tb.Fatalf("the link of %s came to %d", name, code)
+			n.tb.Fatalf("sign in with the link of %s: got code %d, want OK", name, code)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestRights(t *testing.T) {
 		}, ok, ok, Forbidden, no},
 		{"add", func(of string) todo.Op { return addOp(of+"shopping", "x") }, ok, ok, Forbidden, no},
 		{"add to a private list", func(of string) todo.Op { return addOp(of+"diary", "x") }, ok, no, no, no},
-		{"begin a list", func(of string) todo.Op { return addOp(of+"new", "x") }, ok, no, no, no},
+		{"create a list", func(of string) todo.Op { return addOp(of+"new", "x") }, ok, no, no, no},
 		{"copy to an own list", func(of string) todo.Op { return todo.Op{Kind: todo.Copy, List: of + "shopping", ID: 1, To: "mine"} }, ok, ok, ok, no},
 		{"move to an own list", func(of string) todo.Op { return todo.Op{Kind: todo.Move, List: of + "shopping", ID: 2, To: "mine"} }, ok, ok, Forbidden, no},
 		{"copy to a private list", func(of string) todo.Op {
@@ -137,7 +137,7 @@ func TestRights(t *testing.T) {
 			before := other.r.Hash().Set
 			res := other.do(as(who.name, c.op(who.of)))[0]
 			if res.Code != who.want {
-				t.Errorf("%s by %s came to %d, want %d", c.name, who.name, res.Code, who.want)
+				t.Errorf("%s by %s: got %d, want %d", c.name, who.name, res.Code, who.want)
 			}
 			if changed := other.r.Hash().Set != before; changed != (who.want == ok) || changed != (res.Rev > rev) {
 				t.Errorf("%s by %s: changed %t, %+v", c.name, who.name, changed, res)
@@ -153,7 +153,7 @@ func TestRights(t *testing.T) {
 // An idempotency key belongs to a person, not to one of their sessions.
 func TestIdempotencyKeysArePerPerson(t *testing.T) {
 	n := newNode(t)
-	if res := n.do(keyed(as("a cookie of long ago", addOp("a", "x")), "key"), keyed(addCommand("a", "x"), "key")); !res[1].Replayed {
+	if res := n.do(keyed(as("stale cookie", addOp("a", "x")), "key"), keyed(addCommand("a", "x"), "key")); !res[1].Replayed {
 		t.Errorf("without accounts: %+v", res)
 	}
 	n.addPeople("ann", "bob")
@@ -165,12 +165,12 @@ func TestIdempotencyKeysArePerPerson(t *testing.T) {
 		replayed bool
 	}{{"ann", false}, {"phone", true}, {"bob", false}, {"bob", true}} {
 		if res := n.do(keyed(as(want.who, addOp("b", "x")), "key 2"))[0]; res.Replayed != want.replayed || res.Items[0].List != "b" {
-			t.Errorf("request %d came to %+v", i, res)
+			t.Errorf("request %d: got %+v", i, res)
 		}
 	}
 	n.do(as("ann", shareOp("c", "bob", todo.Write)), keyed(as("bob", addOp("ann/c", "x")), "key 3"), as("ann", shareOp("c", "bob", todo.NoRight)))
 	if res := n.do(keyed(as("bob", addOp("ann/c", "x")), "key 3"))[0]; res.Code != todo.NoList || len(res.Items) > 0 {
-		t.Errorf("a replay shows what one may no longer read: %+v", res)
+		t.Errorf("replay after the share was revoked: got %+v, want NoList and no items", res)
 	}
 	n.flushAndCheck()
 }

@@ -101,7 +101,7 @@ func TestRestoreKeepsAccounts(t *testing.T) {
 	before := n.describePeople()
 	for who, want := range map[string]todo.Code{"nobody": SignedOut, "bob": Forbidden, "ann": todo.OK} {
 		if code := n.restore(hashOf(who), file); code != want {
-			t.Errorf("a restore by %s came to %d, want %d", who, code, want)
+			t.Errorf("a restore by %s: got %d, want %d", who, code, want)
 		}
 	}
 	if got := n.describePeople(); got != before {

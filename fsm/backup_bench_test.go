@@ -12,7 +12,7 @@ import (
 	"todod/fsm/todo"
 )
 
-// BenchmarkBackup makes a backup of 1,000,000 entries in 1,000 lists, stages it and restores it. switch-ms is how long
+// BenchmarkBackup makes a backup of 1,000,000 entries in 1,000 lists, stages it and restores it. The switch is how long
 // log entries wait for the restore.
 func BenchmarkBackup(b *testing.B) {
 	n := newNode(b)

@@ -38,7 +38,7 @@ func (n *node) backup() []byte {
 		n.tb.Fatal(err)
 	}
 	if about.Size != int64(b.Len()) || about.Hash != hex.EncodeToString(b.Bytes()[b.Len()-sha256.Size:]) {
-		n.tb.Fatalf("it says %d bytes and hash %s of %d bytes", about.Size, about.Hash, b.Len())
+		n.tb.Fatalf("got size %d and hash %s, want size %d and the hash at the end of the file", about.Size, about.Hash, b.Len())
 	}
 	return b.Bytes()
 }
@@ -66,10 +66,10 @@ func TestBackup(t *testing.T) {
 		Chain: h.Chain, Set: h.Set, backupCounts: backupCounts{Lists: uint64(len(lists)), Entries: entries, Deleted: 1, Keys: n.r.meta.Keys, Trash: 13, Traces: 2},
 		Size: int64(len(b)), Hash: hex.EncodeToString(b[len(b)-sha256.Size:])}
 	if about != want || about.Keys < 10 || about.Lists != 4 {
-		t.Errorf("it is %+v, want %+v", about, want)
+		t.Errorf("got %+v, want %+v", about, want)
 	}
 	if !bytes.HasPrefix(b, []byte("todod backup 1\n{\"group\":\"g1\"")) {
-		t.Errorf("it begins with %q", b[:60])
+		t.Errorf("wrong backup header %q", b[:60])
 	}
 }
 
@@ -87,7 +87,7 @@ func TestDamagedBackup(t *testing.T) {
 		}
 	}
 	if _, err := CheckBackup(io.MultiReader(bytes.NewReader(b), strings.NewReader("x"))); !errors.Is(err, ErrDamaged) {
-		t.Errorf("with something behind it: %v", err)
+		t.Errorf("trailing data: got %v, want ErrDamaged", err)
 	}
 	newer := append([]byte("todod backup 3\n"), b[len("todod backup 1\n"):]...)
 	if _, err := CheckBackup(bytes.NewReader(newer)); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "version 3") {
@@ -146,23 +146,23 @@ func TestInconsistentBackupIsRefused(t *testing.T) {
 		}
 	}
 	for what, change := range map[string]func(w *backupWriter){
-		"an entry too many":         entry(todo.Entry{ID: 3, Title: "three"}),
-		"an entry again":            entry(done),
-		"lists out of order":        another("ann", 1),
-		"a list twice":              another("bob", 1),
-		"a name that none can have": another("bob/x", 1),
-		"a name not in NFC":         another("u\u0308", 1),
-		"a count that is wrong":     func(w *backupWriter) { w.about.Keys++ },
-		"an unknown record":         func(w *backupWriter) { w.record('q', nil) },
-		"half a key":                func(w *backupWriter) { w.record(recKey, make([]byte, keyHashSize)); w.about.Keys++ },
-		"a result that is none":     func(w *backupWriter) { (&keyRecord{result: []byte{1}}).writeTo(w) },
+		"an entry too many":  entry(todo.Entry{ID: 3, Title: "three"}),
+		"an entry again":     entry(done),
+		"lists out of order": another("ann", 1),
+		"a list twice":       another("bob", 1),
+		"an invalid name":    another("bob/x", 1),
+		"a name not in NFC":  another("u\u0308", 1),
+		"a wrong count":      func(w *backupWriter) { w.about.Keys++ },
+		"an unknown record":  func(w *backupWriter) { w.record('q', nil) },
+		"half a key":         func(w *backupWriter) { w.record(recKey, make([]byte, keyHashSize)); w.about.Keys++ },
+		"an invalid result":  func(w *backupWriter) { (&keyRecord{result: []byte{1}}).writeTo(w) },
 		"a list after a key": func(w *backupWriter) {
 			(&keyRecord{result: AppendResult(nil, &Result{})}).writeTo(w)
 			another("carl", 1)(w)
 		},
 		"a record of a newer kind":   func(w *backupWriter) { w.write([]byte{recList, 2, 0}) },
 		"a record without a version": func(w *backupWriter) { w.write([]byte{recList, 0, 0}) },
-		"a record of all memory":     func(w *backupWriter) { w.write([]byte{recList, 1, 0xff, 0xff, 0xff, 0xff, 0x7f}) },
+		"an oversized record":        func(w *backupWriter) { w.write([]byte{recList, 1, 0xff, 0xff, 0xff, 0xff, 0x7f}) },
 	} {
 		_, err := CheckBackup(bytes.NewReader(made(func(w *backupWriter) { whole(w); change(w) })))
 		if !isBackupError(err) || errors.Is(err, ErrUnknown) != (what == "a record of a newer kind") {
@@ -170,16 +170,16 @@ func TestInconsistentBackupIsRefused(t *testing.T) {
 		}
 	}
 	for what, change := range map[string]func(l *todo.List, e *todo.Entry){
-		"fewer entries":         func(l *todo.List, _ *todo.Entry) { l.Entries, l.LastID = 3, 3 },
-		"fewer open ones":       func(l *todo.List, _ *todo.Entry) { l.Open = 2 },
-		"more open ones":        func(l *todo.List, _ *todo.Entry) { l.Open = 0 },
-		"an id that is to come": func(_ *todo.List, e *todo.Entry) { e.ID = 3 },
-		"ids out of order":      func(_ *todo.List, e *todo.Entry) { e.ID = 1 },
-		"a rev that is to come": func(_ *todo.List, e *todo.Entry) { e.Rev = 4 },
-		"a list's rev":          func(l *todo.List, _ *todo.Entry) { l.Rev = 4 },
-		"half a tag":            func(_ *todo.List, e *todo.Entry) { e.More = &todo.More{Tags: []string{"a,b"}} },
-		"no title":              func(_ *todo.List, e *todo.Entry) { e.Title = "" },
-		"no date":               func(_ *todo.List, e *todo.Entry) { e.Date = "2018-02-30" },
+		"fewer entries":     func(l *todo.List, _ *todo.Entry) { l.Entries, l.LastID = 3, 3 },
+		"fewer open ones":   func(l *todo.List, _ *todo.Entry) { l.Open = 2 },
+		"more open ones":    func(l *todo.List, _ *todo.Entry) { l.Open = 0 },
+		"an unassigned id":  func(_ *todo.List, e *todo.Entry) { e.ID = 3 },
+		"ids out of order":  func(_ *todo.List, e *todo.Entry) { e.ID = 1 },
+		"a future rev":      func(_ *todo.List, e *todo.Entry) { e.Rev = 4 },
+		"a future list rev": func(l *todo.List, _ *todo.Entry) { l.Rev = 4 },
+		"a comma in a tag":  func(_ *todo.List, e *todo.Entry) { e.More = &todo.More{Tags: []string{"a,b"}} },
+		"no title":          func(_ *todo.List, e *todo.Entry) { e.Title = "" },
+		"no date":           func(_ *todo.List, e *todo.Entry) { e.Date = "2018-02-30" },
 	} {
 		wasList, wasDone := list, done
 		change(&list, &done)
@@ -264,7 +264,7 @@ func TestGoldenBackups(t *testing.T) {
 			}
 		}
 		if want, err := os.ReadFile(path); err != nil || string(want) != revAndHashes(n)+"\n" {
-			t.Errorf("restored it is %q, was %q, %v", revAndHashes(n), want, err)
+			t.Errorf("restored state: got %q, want %q, %v", revAndHashes(n), want, err)
 		}
 	})
 }

@@ -28,14 +28,14 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 	n := nodeWithTrash(t)
 	b := n.backup()
 	if !bytes.HasPrefix(b, []byte("todod backup 1\n")) {
-		t.Errorf("it begins with %q", b[:20])
+		t.Errorf("wrong backup header %q", b[:20])
 	}
 	if bytes.Contains(b, []byte("secret")) {
-		t.Error("it has what was deleted permanently")
+		t.Error("the backup contains a purged entry")
 	}
 	about, err := CheckBackup(bytes.NewReader(b))
 	if err != nil || about.Needs != 0 || about.Trash != 4 || about.Traces != 7 {
-		t.Errorf("it is %+v, %v", about, err)
+		t.Errorf("CheckBackup: got %+v, %v, want 4 trashed entries and 7 traces", about, err)
 	}
 	other := newNode(t)
 	other.do(todoCommand(addOp("bob", "another")), todoCommand(deleteOp("bob", 1)))
@@ -56,7 +56,7 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 			t.Errorf("the entry that moved: %d", res.Code)
 		}
 		if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.Forgotten {
-			t.Errorf("a change of before the backup is undone: %d", res.Code)
+			t.Errorf("undo of a rev before the backup: got code %d, want Forgotten", res.Code)
 		}
 		if res := n.do(todoCommand(restoreOp("bob", 1)))[0]; res.Code != todo.OK || n.titles("bob") != "a b c3" {
 			t.Errorf("%d, %s", res.Code, n.titles("bob"))
@@ -118,16 +118,16 @@ func TestInconsistentTrashInBackupIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, b := range map[string][]byte{
-		"twice in the trash":       made(trash(2), trash(2)),
-		"out of order":             made(trash(3), trash(2)),
-		"an id never given":        made(trash(4)),
-		"in the trash and not":     made(trash(1)),
-		"trash behind a history":   made(trace(1, 1, todo.Trace{}), trash(2)),
-		"a change of a later rev":  made(trace(1, 1, todo.Trace{Rev: 4})),
-		"changes out of order":     made(trace(1, 1, todo.Trace{}), trace(1, 2, todo.Trace{})),
-		"the history of no entry":  made(trace(0, 1, todo.Trace{})),
-		"a title that none can be": made(trace(1, 1, todo.Trace{From: todo.Fields{Title: "a\x07"}})),
-		"a count that is wrong":    made(func(w *backupWriter) { w.about.Trash++ }),
+		"twice in the trash":      made(trash(2), trash(2)),
+		"out of order":            made(trash(3), trash(2)),
+		"an unassigned id":        made(trash(4)),
+		"both live and trashed":   made(trash(1)),
+		"trash after history":     made(trace(1, 1, todo.Trace{}), trash(2)),
+		"a change of a later rev": made(trace(1, 1, todo.Trace{Rev: 4})),
+		"changes out of order":    made(trace(1, 1, todo.Trace{}), trace(1, 2, todo.Trace{})),
+		"the history of no entry": made(trace(0, 1, todo.Trace{})),
+		"an invalid title":        made(trace(1, 1, todo.Trace{From: todo.Fields{Title: "a\x07"}})),
+		"a wrong count":           made(func(w *backupWriter) { w.about.Trash++ }),
 	} {
 		if _, err := n.r.StageBackup(bytes.NewReader(b), true); !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrUnknown) {
 			t.Errorf("%s: %v", what, err)

@@ -100,14 +100,14 @@ func TestEventsMiB(t *testing.T) {
 	n.do(cmds...)
 	n.do(sized(1))
 	if got := n.r.meta.FirstChange; got != 1 {
-		t.Errorf("with the setting itself the changes up to %d went", got-1)
+		t.Errorf("the settings command trimmed %d changes, want none", got-1)
 	}
 	steps := 0
 	for ; n.r.meta.ChangeBytes > 1<<20; steps++ {
 		first := n.r.meta.FirstChange
 		n.do(addCommand("bob", "x"))
 		if went := n.r.meta.FirstChange - first; went == 0 || went > maxTrim {
-			t.Fatalf("a command let %d changes go", went)
+			t.Fatalf("a command trimmed %d changes, want 1 to maxTrim", went)
 		}
 	}
 	if kept := n.r.meta.ChangeBytes; steps < 3 || kept < 1<<20-1000 {
@@ -128,7 +128,7 @@ func TestEventsMiB(t *testing.T) {
 		n.do(sized(2), addCommand("bob", "y"), sized(0))
 		n.do(cmds[:2*maxTrim]...)
 		if m := n.r.meta; m.EventsMiB != 2 || m.ChangeBytes < 2<<20-1000 || m.ChangeBytes > 2<<20 {
-			t.Errorf("of 2 MiB %d bytes are kept", m.ChangeBytes)
+			t.Errorf("got %d bytes of changes, want just under 2 MiB", m.ChangeBytes)
 		}
 	}
 	if n.r.Hash() != other.r.Hash() {
@@ -207,7 +207,7 @@ func TestDeltas(t *testing.T) {
 			want[e.ID] = entryText(e)
 		}
 		if !maps.Equal(has, want) {
-			rt.Fatalf("came to %v, the list is %v", has, want)
+			rt.Fatalf("after all deltas: got %v, want %v", has, want)
 		}
 	})
 }

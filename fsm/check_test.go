@@ -46,7 +46,7 @@ func (n *node) overwrite(find, put []byte) {
 func (n *node) wantCorrupt(err error) {
 	n.tb.Helper()
 	if !errors.Is(err, ErrCorrupt) || len(n.fatal) != 1 || !errors.Is(n.fatal[0], ErrCorrupt) {
-		n.tb.Fatalf("it came to %v, Fatal was told %v", err, n.fatal)
+		n.tb.Fatalf("got %v and fatal errors %v, want ErrCorrupt in both", err, n.fatal)
 	}
 }
 
@@ -66,13 +66,13 @@ func TestRescan(t *testing.T) {
 		v.Close()
 		return n, row
 	}
-	t.Run("another byte", func(t *testing.T) {
+	t.Run("changed byte", func(t *testing.T) {
 		n, row := stored(t)
 		other := bytes.Replace(row, []byte("findme"), []byte("Findme"), 1)
 		n.overwrite(row, other)
 		n.wantCorrupt(n.r.Rescan(t.Context()))
 	})
-	t.Run("another row", func(t *testing.T) {
+	t.Run("changed row with a valid checksum", func(t *testing.T) {
 		n, row := stored(t)
 		v := n.view()
 		key := numKey(tabEntry, v.rows.list("decay").Num, 1)
@@ -80,16 +80,16 @@ func TestRescan(t *testing.T) {
 		other := bytes.Replace(row, []byte("findme"), []byte("Findme"), 1)
 		n.overwrite(row, boltstore.Seal(key, other[:len(other)-crcSize]))
 		if got := n.titles("decay"); got != "Findme" {
-			t.Fatalf("titles %q: the row is not sound in itself", got)
+			t.Fatalf("got titles %q, want Findme from the resealed row", got)
 		}
 		n.wantCorrupt(n.r.Rescan(t.Context()))
 	})
-	t.Run("none goes out", func(t *testing.T) {
+	t.Run("damaged snapshot is not sent", func(t *testing.T) {
 		n, row := stored(t)
 		n.overwrite(row, append([]byte{row[0] + 64}, row[1:]...))
 		n.wantCorrupt(installSnapshot(n, newNode(t)))
 	})
-	t.Run("it is given up", func(t *testing.T) {
+	t.Run("cancelled", func(t *testing.T) {
 		n, _ := stored(t)
 		for i := range 60 {
 			var cmds []*Command
@@ -109,7 +109,7 @@ func TestRescan(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if err := r.Rescan(ctx); !errors.Is(err, context.Canceled) {
-			t.Errorf("given up: %v", err)
+			t.Errorf("Rescan: got %v, want context.Canceled", err)
 		}
 		if err := r.Close(); err != nil {
 			t.Error(err)
@@ -176,6 +176,6 @@ func TestFlippedBitsAtRest(t *testing.T) {
 	}
 	t.Logf("%d found, %d changed nothing", found, harmless)
 	if found < 50 {
-		t.Error("too few were anywhere that counts")
+		t.Error("too few flipped bits were detected")
 	}
 }

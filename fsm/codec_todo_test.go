@@ -118,7 +118,7 @@ func TestEntryWithAllFieldsIsStored(t *testing.T) {
 	n.flushAndCheck()
 	n.do(todoCommand(deleteOp("bob", 1)))
 	if res := n.do(todoCommand(add))[0]; res.Code != todo.OK {
-		t.Errorf("once it is gone: %d", res.Code)
+		t.Errorf("reusing the UID of a deleted entry: got code %d, want OK", res.Code)
 	}
 	n.do(todoCommand(deleteListOp("bob")))
 	n.do(sweepCommand(100))

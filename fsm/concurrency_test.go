@@ -146,7 +146,7 @@ func TestWaitRevAndWaitIndex(t *testing.T) {
 	go func() { done <- n.r.WaitIndex(ctx, 99) }()
 	cancel()
 	if err := <-done; err != context.Canceled {
-		t.Errorf("a cancelled wait came to %v", err)
+		t.Errorf("cancelled wait: got %v, want context.Canceled", err)
 	}
 	go func() { done <- n.r.WaitIndex(context.Background(), 99) }()
 	n.r.Apply(&raft.Log{Index: 2, Data: []byte("garbage")})

@@ -228,7 +228,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 		if sink.Close() == nil && len(file) > 0 {
 			taken++ // the bit was in a page that is not in use
 			if !strings.HasPrefix(name, "bit") {
-				t.Errorf("%s was taken", name)
+				t.Errorf("%s was accepted", name)
 			}
 			if _, err := os.Stat(n.r.received.path); err != nil {
 				t.Error(err)
@@ -242,7 +242,7 @@ func TestDamagedSnapshotIsRefused(t *testing.T) {
 		t.Errorf("the node changed: %v", n.fatal)
 	}
 	if left, _ := filepath.Glob(filepath.Join(n.dir, "*.tmp")); len(left) > 1 {
-		t.Errorf("%d files are left, at most the last received one may be", len(left))
+		t.Errorf("got %d temporary files, want at most 1", len(left))
 	}
 }
 
@@ -273,7 +273,7 @@ func TestSnapshotInstallAbortsOutgoingStream(t *testing.T) {
 		t.Fatal("the restore waits for the stream")
 	}
 	if _, err := io.Copy(io.Discard, stream); err == nil {
-		t.Error("the stream ended as if it were whole")
+		t.Error("the aborted stream ended without an error")
 	}
 	if err := stream.Close(); err != nil {
 		t.Error(err)
@@ -306,7 +306,7 @@ func TestPersistFailsAfterSnapshotInstall(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := snap.Persist(own); err == nil {
-		t.Error("the snapshot of the replica before was taken for one of the new")
+		t.Error("Persist succeeded after the replica was replaced")
 	}
 	n.log = leader.log
 	n.crash()
@@ -334,7 +334,7 @@ func TestOverlappingSnapshots(t *testing.T) {
 		t.Fatal(err)
 	}
 	if sink.ID() != replicaID {
-		t.Errorf("the snapshot's id is %q: raft opens it by that", sink.ID())
+		t.Errorf("got snapshot ID %q, want replicaID", sink.ID())
 	}
 	now, _ := n.r.Applied()
 	if durable, _, err := n.r.Durable(); err != nil || durable != now {
@@ -353,7 +353,7 @@ func TestReplayedEntriesAreSkipped(t *testing.T) {
 	n.crash()
 	for i, res := range n.r.ApplyBatch(n.log) {
 		if results, ok := res.([]Result); !ok || len(results) != 0 {
-			t.Fatalf("entry %d came to %v again", i, res)
+			t.Fatalf("replayed entry %d: got %v, want no results", i, res)
 		}
 	}
 	if n.r.Hash() != before {

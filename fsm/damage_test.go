@@ -79,7 +79,7 @@ func TestDamagedRows(t *testing.T) {
 		"list":            {textKey(tabList, "bob"), func(v *View) { v.List("bob") }, func() *Command { return addCommand("bob", "x") }},
 		"list in a page":  {textKey(tabList, "bob"), func(v *View) { v.Lists("", "", 5) }, nil},
 		"date":            {dateKey(1, "2018-12-19", 1), func(v *View) { v.Entries("bob", Query{Date: "2018-12-19", Limit: 5}) }, nil},
-		"date that a command takes away": {dateKey(1, "2018-12-19", 1), nil,
+		"date index of a deleted entry": {dateKey(1, "2018-12-19", 1), nil,
 			func() *Command { return todoCommand(deleteOp("bob", 1)) }},
 		"change": {numKey(tabChange, 1), func(v *View) { v.Changes("", 0, 5, 1<<20) }, nil},
 		"member": {textKey(tabMember, "n1"), func(v *View) { v.Members() }, nil},
@@ -106,19 +106,19 @@ func TestDamagedRows(t *testing.T) {
 		ended := func(t *testing.T, n *node) {
 			t.Helper()
 			if len(n.fatal) != 1 || !errors.Is(n.fatal[0], ErrCorrupt) || !errors.Is(n.fatal[0], ErrStorage) || errors.Is(n.fatal[0], ErrDamaged) || errors.Is(n.fatal[0], ErrUnknown) {
-				t.Errorf("Fatal was told %v", n.fatal)
+				t.Errorf("got fatal errors %v, want exactly one of the expected kind", n.fatal)
 			}
 			if _, err := n.r.View(); !errors.Is(err, ErrStorage) {
-				t.Errorf("a view after it: %v", err)
+				t.Errorf("View after the failure: got %v, want ErrStorage", err)
 			}
 			if _, ok := n.r.Apply(n.append(addCommand("ann", "x"))).(error); !ok {
-				t.Error("a command was applied after it")
+				t.Error("a command was applied after the failure")
 			}
 			if _, err := n.r.Snapshots().List(); err == nil {
-				t.Error("a snapshot was listed after it")
+				t.Error("a snapshot was listed after the failure")
 			}
 			if err := n.r.WaitIndex(context.Background(), 1<<40); !errors.Is(err, ErrStorage) {
-				t.Errorf("a wait after it: %v", err)
+				t.Errorf("WaitIndex after the failure: got %v, want ErrStorage", err)
 			}
 			n.r.Close()
 			if _, ok := n.r.Apply(n.log[0]).(error); !ok || len(n.fatal) != 1 {
@@ -132,7 +132,7 @@ func TestDamagedRows(t *testing.T) {
 				err := recoverError(func() { c.read(v) })
 				v.Close()
 				if !errors.Is(err, ErrStorage) {
-					t.Errorf("the read came to %v", err)
+					t.Errorf("read: got %v, want ErrStorage", err)
 				}
 				ended(t, n)
 			})
@@ -141,7 +141,7 @@ func TestDamagedRows(t *testing.T) {
 			t.Run(name+" command", func(t *testing.T) {
 				n := damaged(t)
 				if err, ok := n.r.Apply(n.append(c.cmd())).(error); !ok || !errors.Is(err, ErrStorage) {
-					t.Errorf("the command came to %v", err)
+					t.Errorf("Apply: got %v, want ErrStorage", err)
 				}
 				ended(t, n)
 			})
@@ -174,7 +174,7 @@ func TestDamagedFile(t *testing.T) {
 			editRows(t, n, c.change)
 			r, err := Open(Config{Dir: n.dir})
 			if !errors.Is(err, c.want) {
-				t.Errorf("Open came to %v, want %v", err, c.want)
+				t.Errorf("Open: got %v, want %v", err, c.want)
 			}
 			if err == nil {
 				r.Abandon()
@@ -184,15 +184,15 @@ func TestDamagedFile(t *testing.T) {
 			}
 		})
 	}
-	t.Run("a row gone", func(t *testing.T) {
+	t.Run("missing row", func(t *testing.T) {
 		n := newNode(t)
 		n.do(addCommand("bob", "one"))
 		editRows(t, n, func(b *bolt.Bucket) error { return b.Delete([]byte(numKey(tabEntry, 1, 1))) })
 		if err := Check(n.dir); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("Check came to %v", err)
+			t.Errorf("Check: got %v, want ErrCorrupt", err)
 		}
 	})
-	t.Run("sound", func(t *testing.T) {
+	t.Run("intact", func(t *testing.T) {
 		n := newNode(t)
 		applyWorkload(n, 0, 30)
 		if err := errors.Join(n.r.Close(), Check(n.dir)); err != nil {
@@ -205,13 +205,13 @@ func TestDamagedFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := Open(Config{Dir: dir}); !errors.Is(err, ErrCorrupt) {
-			t.Errorf("Open came to %v", err)
+			t.Errorf("Open: got %v, want ErrCorrupt", err)
 		}
 	})
 	t.Run("in use", func(t *testing.T) {
 		n := newNode(t)
 		if _, err := Open(Config{Dir: n.dir}); err == nil || errors.Is(err, ErrStorage) {
-			t.Errorf("a second Open came to %v", err)
+			t.Errorf("second Open: got %v, want an error other than ErrStorage", err)
 		}
 	})
 }
@@ -231,7 +231,7 @@ func TestTruncatedFile(t *testing.T) {
 		t.Fatal("a view of a file without pages was opened")
 	}
 	if len(n.fatal) != 1 || !errors.Is(n.fatal[0], ErrStorage) {
-		t.Errorf("Fatal was told %v, the view %v", n.fatal, err)
+		t.Errorf("got fatal errors %v, want one ErrStorage; View returned %v", n.fatal, err)
 	}
 }
 
@@ -281,7 +281,7 @@ func TestBadEntriesHalt(t *testing.T) {
 				}
 			}
 			if len(n.fatal) != 1 || !errors.Is(n.fatal[0], c.want) {
-				t.Errorf("Fatal was told %v", n.fatal)
+				t.Errorf("got fatal errors %v, want exactly one of the expected kind", n.fatal)
 			}
 			if n.r.Hash() != before {
 				t.Error("the state changed")
@@ -295,7 +295,7 @@ func TestBadEntriesHalt(t *testing.T) {
 			n.open()
 			n.replay()
 			if n.r.Hash() != before {
-				t.Error("the state after a restart is another one")
+				t.Error("the state differs after a restart")
 			}
 			n.flushAndCheck()
 		})
@@ -356,10 +356,10 @@ func TestReadReturnsStorageErrors(t *testing.T) {
 	n.flushAndCheck()
 	title := ""
 	if err := n.r.Read(func(v *View) { e, _ := v.Entry("bob", 1); title = e.Title }); err != nil || title != "one" {
-		t.Errorf("it sees %q, %v", title, err)
+		t.Errorf("Read: got %q, %v, want the title one", title, err)
 	}
 	if err := recoverError(func() { _ = n.r.Read(func(*View) { panic(errors.ErrUnsupported) }) }); err != errors.ErrUnsupported {
-		t.Errorf("a defect came to %v", err)
+		t.Errorf("got panic %v, want ErrUnsupported", err)
 	}
 	if err := n.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {
 		t.Fatal(err)
@@ -368,7 +368,7 @@ func TestReadReturnsStorageErrors(t *testing.T) {
 	n.flush() // ends the transactions that would not see the damage
 	for range 2 {
 		if err := n.r.Read(func(v *View) { v.Entry("bob", 1) }); !errors.Is(err, ErrStorage) || len(n.fatal) != 1 {
-			t.Errorf("a damaged row: %v, told %v", err, n.fatal)
+			t.Errorf("damaged row: got %v and fatal errors %v, want ErrStorage and one fatal error", err, n.fatal)
 		}
 	}
 }

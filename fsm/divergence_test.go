@@ -39,7 +39,7 @@ func TestHashesAgreeAtMarks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h, ok := a.r.HashAt(last); ok {
-		t.Errorf("the replica received knows of %+v", h)
+		t.Errorf("got mark %+v after a snapshot install, want none", h)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestQuarantine(t *testing.T) {
 	a, b := newNode(t), newNode(t)
 	a.do(addCommand("bob", "one"))
 	a.flush()
-	why := errors.New("nobody knows")
+	why := errors.New("hashes differ")
 	for _, n := range []*node{a, b} {
 		n.r.Quarantine(why)
 		if err := installSnapshot(a, b); !errors.Is(err, why) {

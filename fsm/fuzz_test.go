@@ -251,7 +251,7 @@ func FuzzReceived(f *testing.F) {
 		now := before
 		if err := s.Close(); err == nil {
 			if err := r.Restore(io.NopCloser(bytes.NewReader(nil))); err != nil {
-				t.Fatalf("checked, and then %v", err)
+				t.Fatalf("Restore of an accepted snapshot: %v", err)
 			}
 			now = want
 		}

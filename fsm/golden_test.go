@@ -125,7 +125,7 @@ func applyGolden(t *testing.T, dir string, n *node, after uint64) {
 				continue
 			}
 			if states++; rest != revAndHashes(n) {
-				t.Fatalf("after entry %d the state is %q, was %q", index, revAndHashes(n), rest)
+				t.Fatalf("state after entry %d: got %q, want %q", index, revAndHashes(n), rest)
 			}
 			continue
 		}
@@ -256,10 +256,10 @@ func TestGoldenHistory(t *testing.T) {
 		}
 	}
 	if got := n.titles("whole"); got != "done" {
-		t.Errorf("left of the whole entries: %q", got)
+		t.Errorf("list whole: got %q, want done", got)
 	}
 	if got := n.titles("renamed"); got != "Dentist" {
-		t.Errorf("left of what moved: %q", got)
+		t.Errorf("list renamed: got %q, want Dentist", got)
 	}
 }
 

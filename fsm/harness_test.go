@@ -61,7 +61,7 @@ func (n *node) open() {
 
 func (n *node) fetchBackup(ctx context.Context, what RestoreBackup) error {
 	if n.fetch == nil {
-		return errors.New("nobody has it")
+		return errors.New("backup not found")
 	}
 	return n.fetch(ctx, what)
 }
@@ -121,7 +121,7 @@ func (n *node) do(cmds ...*Command) []Result {
 	n.tb.Helper()
 	res, ok := n.r.Apply(n.append(cmds...)).([]Result)
 	if !ok || len(res) != len(cmds) {
-		n.tb.Fatalf("entry %d came to %v, %v", len(n.log), res, n.fatal)
+		n.tb.Fatalf("entry %d: got %v, want one result per command; fatal errors: %v", len(n.log), res, n.fatal)
 	}
 	return res
 }
@@ -172,7 +172,7 @@ func (n *node) flushAndCheck() {
 		return true
 	})
 	if counted != bytes {
-		n.tb.Fatalf("%d bytes count as waiting, there are %d", counted, bytes)
+		n.tb.Fatalf("unflushed bytes: got %d, want %d", counted, bytes)
 	}
 	n.flush()
 	if tx, _, err := n.r.store.BeginChecked(); err != nil {

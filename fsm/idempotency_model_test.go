@@ -53,14 +53,14 @@ func (k *keyTable) send(t *rapid.T, key, request string, c *Command) {
 		want := k.kept[at].first
 		want.Replayed = true
 		if !reflect.DeepEqual(res, want) {
-			t.Fatalf("a replay came to %+v, first to %+v", res, want)
+			t.Fatalf("replay: got %+v, want %+v", res, want)
 		}
 	case young:
 		if res.Code != KeyReused {
-			t.Fatalf("another request came to %+v", res)
+			t.Fatalf("different request with the same key: got %+v, want KeyReused", res)
 		}
 	case res.Replayed || res.Code == KeyReused:
-		t.Fatalf("a key that is new or past its life came to %+v", res)
+		t.Fatalf("new or expired key: got %+v, want a fresh result", res)
 	}
 	if young && (m.Rev != before.Rev || m.Keys != before.Keys || m.Set != before.Set) {
 		t.Fatal("a replay, or another request under the key, changed something")
@@ -91,17 +91,17 @@ func (k *keyTable) checkEvictions(t *rapid.T) {
 		e := k.kept[gone]
 		full := uint64(len(k.kept)-gone) >= limits.keys || limits.keyBytes < 1<<20
 		if age := k.now - e.time; age < limits.keyMinLife || age < limits.keyLife && !full {
-			t.Fatalf("%s went after %d ms, with %d keys there", e.key, age, len(k.kept)-gone)
+			t.Fatalf("%s was evicted early, after %d ms and with %d keys stored", e.key, age, len(k.kept)-gone)
 		}
 		gone++
 	}
 	if gone > 2 {
-		t.Fatalf("%d keys went with one command", gone)
+		t.Fatalf("one command evicted %d keys, want at most 2", gone)
 	}
 	k.kept = k.kept[gone:]
 	for _, e := range k.kept {
 		if !slices.Contains(rows, keyHash("", e.key)) {
-			t.Fatalf("%s went, which was not the oldest", e.key)
+			t.Fatalf("%s was evicted before an older key", e.key)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func TestKeyReplay(t *testing.T) {
 				want.Elided, want.Items = true, nil
 			}
 			if !reflect.DeepEqual(got, want) {
-				t.Errorf("%s came to %+v, want %+v", name, got, want)
+				t.Errorf("%s: got %+v, want %+v", name, got, want)
 			}
 		}
 		if _, now := n.r.Applied(); now != rev+1 {
@@ -58,7 +58,7 @@ func TestKeyReplay(t *testing.T) {
 		}
 		other := keyed(addCommand("bob", "another"), "key of add")
 		if got := n.do(other)[0].Code; got != KeyReused {
-			t.Errorf("another request under the key came to %d", got)
+			t.Errorf("different request with the same key: got code %d, want KeyReused", got)
 		}
 		n.flushAndCheck()
 	}
@@ -79,13 +79,13 @@ func TestKeysExpire(t *testing.T) {
 	n.doAt(0, keyed(addCommand("bob", "one"), "k1"))
 	n.doAt(5, keyed(addCommand("bob", "two"), "k2"))
 	if got := n.doAt(day-1, keyed(addCommand("bob", "one"), "k1")); !got.Replayed {
-		t.Errorf("before its end the key came to %+v", got)
+		t.Errorf("key before its expiry: got %+v, want a replay", got)
 	}
 	if got := n.doAt(day, keyed(addCommand("bob", "one"), "k1")); got.Replayed || got.Code != todo.OK {
-		t.Errorf("after its end the key came to %+v", got)
+		t.Errorf("expired key: got %+v, want a fresh result", got)
 	}
 	if got := n.doAt(day+1, keyed(addCommand("bob", "one"), "k1")); !got.Replayed {
-		t.Errorf("used again the key came to %+v", got)
+		t.Errorf("key reused after its expiry: got %+v, want a replay", got)
 	}
 	if got := n.doAt(0, keyed(addCommand("bob", "one"), "k1")); !got.Replayed {
 		t.Errorf("time ran backwards: %+v", got)
@@ -106,7 +106,7 @@ func TestKeysFull(t *testing.T) {
 	_, rev := n.r.Applied()
 	young := defaultLimits.keyMinLife - 1
 	if got := n.doAt(young, keyed(addCommand("bob", "x"), "new")); got.Code != KeysFull {
-		t.Errorf("a full table of young keys came to %+v", got)
+		t.Errorf("table full of recent keys: got %+v, want KeysFull", got)
 	}
 	if _, now := n.r.Applied(); now != rev {
 		t.Error("a refused command took a rev")
@@ -121,7 +121,7 @@ func TestKeysFull(t *testing.T) {
 		t.Errorf("when the oldest is 60 s old: %+v", got)
 	}
 	if m := n.r.meta; m.Keys != 10 || m.FirstKey != 2 {
-		t.Errorf("%d keys from %d on, want 10 from 2: one went", m.Keys, m.FirstKey)
+		t.Errorf("got %d keys from %d on, want 10 from 2 on", m.Keys, m.FirstKey)
 	}
 	for i := range 20 { // each evicts at most two keys, and no more than necessary
 		before := n.r.meta.Keys

@@ -46,12 +46,12 @@ func TestJoinTokens(t *testing.T) {
 		{joinToken("t3", 0, 9, ""), todo.OK},
 	} {
 		if got := n.do(s.cmd)[0].Code; got != s.want {
-			t.Errorf("step %d came to %d, want %d", i, got, s.want)
+			t.Errorf("step %d: got %d, want %d", i, got, s.want)
 		}
 	}
 	n.elapsed += 1000
 	if got := n.do(join("n8", "f8", "t3"))[0].Code; got != TokenOver {
-		t.Errorf("after its end: %d", got)
+		t.Errorf("expired token: got code %d, want a refusal", got)
 	}
 	v := n.view()
 	if m, _ := v.Member("n3"); m.Folder != "f5" || m.Token != "t2" {

@@ -146,7 +146,7 @@ func TestBackpressure(t *testing.T) {
 	}
 	durable, _, err := n.r.Durable()
 	if err != nil || durable < 40 {
-		t.Errorf("durable is %d of 64, %v: no flush came on the way", durable, err)
+		t.Errorf("got durable index %d, %v, want at least 40 of 64", durable, err)
 	}
 	n.flushAndCheck()
 	if rows := n.unflushedRows(); rows != 0 {
@@ -177,7 +177,7 @@ func TestMembers(t *testing.T) {
 	}
 	for i, s := range steps {
 		if got := n.do(memberCommand(s.m))[0].Code; got != s.code {
-			t.Errorf("step %d, %+v, came to %d, want %d", i, s.m, got, s.code)
+			t.Errorf("step %d, %+v: got %d, want %d", i, s.m, got, s.code)
 		}
 	}
 	v := n.view()
@@ -198,7 +198,7 @@ func TestEpochIsSetOnceAndTimeIsMonotonic(t *testing.T) {
 	n := newNode(t)
 	for _, epoch := range []uint64{7, 8} { // only the first term of a cluster sets its epoch
 		if got := n.do(&Command{Type: TypeTerm, Version: 1, Payload: Term{"n1", epoch}.Encode()})[0]; got.Epoch != 7 || got.Rev != 0 {
-			t.Errorf("term with epoch %d came to %+v", epoch, got)
+			t.Errorf("term with epoch %d: got %+v, want epoch 7 and rev 0", epoch, got)
 		}
 	}
 	first := n.doAt(1000, addCommand("bob", "x"))

@@ -137,7 +137,7 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 			want[e.ID] = entryText(e)
 		}
 		if !maps.Equal(has, want) {
-			rt.Fatalf("came to %v, the list is %v", has, want)
+			rt.Fatalf("after all deltas: got %v, want %v", has, want)
 		}
 		for name, l := range m.lists {
 			for since := range v.Rev() + 1 {
@@ -145,12 +145,12 @@ func TestChangesFollowRenamedLists(t *testing.T) {
 				want := slices.DeleteFunc(slices.Clone(l.revs), func(rev uint64) bool { return rev <= since })
 				if dropped := len(l.renamed) - maxNames; dropped > 0 && since < l.renamed[dropped-1] {
 					if ok {
-						rt.Fatalf("%s after %d: the changes are told, though its name then is not known", name, since)
+						rt.Fatalf("%s after %d: got changes from before its oldest stored name", name, since)
 					}
 					continue
 				}
 				if got := revsOf(changes); !ok || got != fmt.Sprint(want)[1:len(fmt.Sprint(want))-1] {
-					rt.Fatalf("%s after %d: told of %s, %v, want %v", name, since, got, ok, want)
+					rt.Fatalf("%s after %d: got revs %s, %v, want %v", name, since, got, ok, want)
 				}
 			}
 		}
@@ -233,7 +233,7 @@ func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
 			}
 		}
 		if got := where(4); got != " 0  false" {
-			t.Errorf("one that did not move is at %s", got)
+			t.Errorf("unmoved entry: got location %s, want none", got)
 		}
 	}
 	if n.r.Hash().Set != other.r.Hash().Set {
@@ -260,7 +260,7 @@ func TestFormerNamesAreStoredSeparately(t *testing.T) {
 	}
 	n.flushAndCheck()
 	if res := n.do(addCommand("bob", "anew"))[0]; res.Items[0].Entry.ID != 2 {
-		t.Errorf("the list begun anew gives the ID %d", res.Items[0].Entry.ID)
+		t.Errorf("recreated list: got ID %d, want 2", res.Items[0].Entry.ID)
 	}
 	if got := stored(); got != "lann lbob ldora jcarl" {
 		t.Errorf("stored %s", got)

@@ -198,7 +198,7 @@ func TestAccountsModel(t *testing.T) {
 					}
 					before := h.visibleTo(who)
 					if got, want := apply(as(who, op)), h.do(who, &op); got != want {
-						t.Fatalf("%s: %+v came to %d, want %d; they saw %s", who, op, got, want, before)
+						t.Fatalf("%s: %+v: got %d, want %d; they saw %s", who, op, got, want, before)
 					}
 				}
 			},

@@ -199,7 +199,7 @@ func TestModel(t *testing.T) {
 					res := plain.do(c)[0]
 					next, code, at := m.do(&cmd, testTime)
 					if m = next; res.Code != code || res.At != at || res.Rev != m.rev {
-						t.Fatalf("came to %+v, the model says code %d at %d, rev %d", res, code, at, m.rev)
+						t.Fatalf("got %+v, want code %d at %d, rev %d", res, code, at, m.rev)
 					}
 				}
 			},
@@ -306,7 +306,7 @@ func (m *model) compare(t *rapid.T, n *node) {
 		for _, q := range []Query{{}, {Date: "2018-12-19"}, {From: "2018-12-19"}, {To: "2018-12-18"}, {From: "2018-12-18", To: "2018-12-19"},
 			{Done: &done}, {Date: "2018-12-19", Done: &done}, {Date: "2018-12-19", From: "2019-01-01"}} {
 			if got := pages(t, v, l.Name, q); !slices.EqualFunc(got, selectEntries(want, q), sameEntry) {
-				t.Fatalf("%q %+v came to %+v, want %+v", l.Name, q, got, selectEntries(want, q))
+				t.Fatalf("%q %+v: got %+v, want %+v", l.Name, q, got, selectEntries(want, q))
 			}
 		}
 		for _, e := range want {

@@ -370,7 +370,7 @@ func TestTrashModel(t *testing.T) {
 					res := plain.do(c)[0]
 					next, code := m.do(ops)
 					if ops[0].Kind == todo.Undo && (res.Code == todo.OK) != (code == todo.OK) || ops[0].Kind != todo.Undo && res.Code != code || res.Rev != next.rev {
-						t.Fatalf("%+v came to code %d at %d and rev %d, the model says %d and %d", ops, res.Code, res.At, res.Rev, code, next.rev)
+						t.Fatalf("%+v: got code %d at %d and rev %d, want code %d and rev %d", ops, res.Code, res.At, res.Rev, code, next.rev)
 					}
 					m = next
 				}
@@ -397,7 +397,7 @@ func TestTrashModel(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				if got := stateOf(plain); got != m.String() {
-					t.Fatalf("there is\n%s\nthe model has\n%s", got, m)
+					t.Fatalf("got\n%s\nwant\n%s", got, m)
 				}
 			},
 		})

@@ -37,7 +37,7 @@ func TestForceNewCluster(t *testing.T) {
 			defer func() { n.r.meta = m }()
 			return n.r.forceNewCluster(&bad)
 		}() == nil {
-			t.Errorf("%+v was taken", bad)
+			t.Errorf("%+v was accepted", bad)
 		}
 	}
 	if err := n.r.ForceNewCluster(NewCluster{Node: "n1", Index: index + 1, Term: 9, Conf: conf, Epoch: epoch + 1}); err != nil {
@@ -65,19 +65,19 @@ func TestForceNewCluster(t *testing.T) {
 	}
 	n.log = []*raft.Log{{Index: index + 1}}
 	if res := n.do(late)[0]; res.Code != SessionClosed {
-		t.Errorf("a late command of the old group came to %v", res.Code)
+		t.Errorf("late command of the old cluster: got code %v, want SessionClosed", res.Code)
 	}
 	if res := n.do(again)[0]; !res.Replayed || res.Rev != first.Rev {
-		t.Errorf("a client that asks again with its key gets %+v, had %+v", res, first)
+		t.Errorf("retry with an idempotency key: got %+v, want a replay of %+v", res, first)
 	}
 	if res := n.do(openSession("n1", "boot"))[0]; res.Value <= 2 {
-		t.Errorf("the next session has number %d, which the old group gave too", res.Value)
+		t.Errorf("session number %d of the old cluster was reused", res.Value)
 	}
 	if res := n.do(addCommand("bob", "three"))[0]; res.Rev != rev+1 || res.Epoch != epoch+1 {
-		t.Errorf("the next change is %d.%d, the last of the old group %d.%d", res.Epoch, res.Rev, epoch, rev)
+		t.Errorf("the next change is %d.%d, the last of the old cluster %d.%d", res.Epoch, res.Rev, epoch, rev)
 	}
 	if res := n.do(memberCommand(Member{ID: "n2", Folder: "another", Status: Known}))[0]; res.Code != todo.OK {
-		t.Errorf("a node of the old group, as a new one: %v", res.Code)
+		t.Errorf("adding a node of the old cluster: got code %v, want OK", res.Code)
 	}
 	n.flushAndCheck()
 }

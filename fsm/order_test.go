@@ -57,7 +57,7 @@ func TestManualOrder(tt *testing.T) {
 			e, _ := v.Entry("bob", ids[len(ids)/2])
 			v.Close()
 			if got := inOrder(n, "bob", e.Position()); !slices.Equal(got, ids[len(ids)/2+1:]) {
-				t.Fatalf("behind the middle %v, want %v", got, ids[len(ids)/2+1:])
+				t.Fatalf("after the middle entry: got %v, want %v", got, ids[len(ids)/2+1:])
 			}
 		}
 	})
@@ -125,14 +125,14 @@ func TestMoveAndCopy(t *testing.T) {
 	list, _ := v.List("bob")
 	v.Close()
 	if c.Title != "c" || c.More.Get().Parent != 1 || list.Entries != 2 || list.Open != 2 || n.titles("bob") != "a d" || n.titles("new") != "b c" {
-		t.Errorf("below it %+v, left %q, there %q, %+v", c, n.titles("bob"), n.titles("new"), list)
+		t.Errorf("after the move: subtask %+v, source %q, destination %q, source list %+v", c, n.titles("bob"), n.titles("new"), list)
 	}
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Move, List: "bob", ID: 1, To: "bob"}))[0]; res.Code != todo.OK || res.Items[0].Changed {
-		t.Errorf("to where it is: %+v", res)
+		t.Errorf("move to the same list: got %+v, want no change", res)
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "new", Fields: todo.Fields{Title: "x", More: &todo.More{UID: "u"}}}))
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Move, List: "bob", ID: 1, To: "new"}))[0]; res.Code != todo.UIDTaken {
-		t.Errorf("where its uid is taken: %+v", res)
+		t.Errorf("move to a list with the same UID: got %+v, want UIDTaken", res)
 	}
 	changes, ok := func() ([]Change, bool) {
 		v := n.view()

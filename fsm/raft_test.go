@@ -102,7 +102,7 @@ func TestCatchUpUnderRaft(t *testing.T) {
 		}
 	}
 	if first, _ := one.store.FirstIndex(); first < 20 {
-		t.Fatalf("the log begins at %d: it was not cut", first)
+		t.Fatalf("first log index: got %d, want at least 20", first)
 	}
 	two.start(t)
 	// As a voter, a node that restarts slowly would cost the leader its quorum.
@@ -114,7 +114,7 @@ func TestCatchUpUnderRaft(t *testing.T) {
 		t.Fatal(err)
 	}
 	if v := two.raft.GetConfiguration().Configuration().Servers; len(v) != 2 {
-		t.Errorf("the configuration that came with it is %v", v)
+		t.Errorf("got configuration %v, want 2 servers", v)
 	}
 	wantSameState(t, one.node, two.node)
 	two.flushAndCheck()

@@ -57,7 +57,7 @@ func (n *node) outbox() (all []Message) {
 	defer v.Close()
 	v.Outbox(func(m *Message) bool { all = append(all, *m); return true })
 	if state, _ := n.r.Reminders(); state.Outbox != uint64(len(all)) {
-		n.tb.Fatalf("%d messages count, there are %d", state.Outbox, len(all))
+		n.tb.Fatalf("outbox counter: got %d, want %d", state.Outbox, len(all))
 	}
 	return all
 }
@@ -164,7 +164,7 @@ func TestRestoreSilencesEarlierAlarms(t *testing.T) {
 		t.Errorf("restored: %s", got)
 	}
 	if res := n.fire(800, "bob", 1); res.Value != 0 {
-		t.Errorf("it rang: %+v", res)
+		t.Errorf("an alarm from before the restore rang: %+v", res)
 	}
 	v := n.view()
 	defer v.Close()
@@ -311,7 +311,7 @@ func TestTargetsAreLimited(t *testing.T) {
 		n.do(targetCommand(Target{ID: "1", Kind: "ntfy", Address: "https://example.org"}))
 	}
 	if state, _ := n.r.Reminders(); state.Failed != maxFailed || failed.Number < maxFailed {
-		t.Errorf("%d messages are kept that failed", state.Failed)
+		t.Errorf("got %d failed messages, want maxFailed", state.Failed)
 	}
 	n.flushAndCheck()
 }
@@ -351,7 +351,7 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	n.elapsed = 20
 	n.fire(20, stored, 1)
 	if got := recipients(); !slices.Equal(got, []string{"t of eve home"}) {
-		t.Errorf("after one muted it and another lost it: %q", got)
+		t.Errorf("after a mute and a revoked share: got recipients %q, want only eve", got)
 	}
 	v := n.view()
 	defer v.Close()
@@ -369,10 +369,10 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	stolen := again
 	stolen.Result = Delivered
 	if code := n.account(hashOf("joe"), stolen); code != Forbidden {
-		t.Errorf("joe says that it was delivered: %d", code)
+		t.Errorf("delivery reported by a person: got code %d, want Forbidden", code)
 	}
 	if code := n.account(hashOf("may"), Mute{List: "eve/home", On: true}); code != todo.NoList {
-		t.Errorf("may mutes what she does not see: %d", code)
+		t.Errorf("muting an unreadable list: got code %d, want NoList", code)
 	}
 	if code := n.account(hashOf("joe"), again); code != todo.OK || len(n.outbox()) != 1 {
 		t.Errorf("joe sends it again: %d", code)

@@ -52,7 +52,7 @@ func TestRestoreBackup(t *testing.T) {
 	n.stage(b)
 	res := n.do(restoreCommand(b, 9))[0]
 	if res.Code != todo.OK || res.Epoch != 9 || res.Rev != rev+1 {
-		t.Fatalf("it came to %+v at rev %d", res, rev)
+		t.Fatalf("restore: got %+v, want OK, epoch 9 and the rev after %d", res, rev)
 	}
 	n.flushAndCheck()
 	v := n.view()
@@ -167,7 +167,7 @@ func TestRestoreIsDeterministic(t *testing.T) {
 		case "one batch":
 			for i, res := range m.r.ApplyBatch(m.log) {
 				if results, ok := res.([]Result); !ok && m.log[i].Type == raft.LogCommand || ok && len(results) == 0 && m.log[i].Type == raft.LogCommand {
-					t.Fatalf("entry %d came to %v", i, res)
+					t.Fatalf("entry %d: got %v, want results", i, res)
 				}
 			}
 		default:
@@ -189,9 +189,9 @@ func TestRestoreIsDeterministic(t *testing.T) {
 
 // The process may end at any step of staging and restoring. The log entry is replayed unless the file has it.
 func TestCrashInRestoreOfBackup(t *testing.T) {
-	for version, older := range map[string]func(testing.TB) ([]byte, *node){"1": backupThenWrite, "2": backupThenWriteTrash} {
-		t.Run("version "+version, func(t *testing.T) {
-			b, n := older(t)
+	for name, setup := range map[string]func(testing.TB) ([]byte, *node){"plain": backupThenWrite, "with trash": backupThenWriteTrash} {
+		t.Run(name, func(t *testing.T) {
+			b, n := setup(t)
 			crashInRestoreOfBackup(t, b, n)
 		})
 	}
@@ -242,18 +242,18 @@ func TestRestoreWaitsForBackup(t *testing.T) {
 	n.do(addCommand("bob", "before"))
 	before := n.r.Hash()
 	for _, log := range []*raft.Log{n.append(restoreCommand(b, 9)), n.append(addCommand("bob", "after"))} {
-		if err, ok := n.r.Apply(log).(error); !ok || !strings.Contains(err.Error(), "nobody has it") {
-			t.Fatalf("it came to %v", err)
+		if err, ok := n.r.Apply(log).(error); !ok || !strings.Contains(err.Error(), "backup not found") {
+			t.Fatalf("Apply: got %v, want the error of the fetch", err)
 		}
 	}
 	if n.r.Hash() != before || len(n.fatal) > 0 {
 		t.Error("the state changed", n.fatal)
 	}
 	if _, err := n.r.Snapshot(); err == nil {
-		t.Error("a snapshot was taken of what was not applied")
+		t.Error("a halted replica took a snapshot")
 	}
 	if n.titles("bob") != "before" {
-		t.Error("it is not read any more")
+		t.Error("the halted replica does not serve reads")
 	}
 	// After a restart the node resumes the restore.
 	n.fetch = func(context.Context, RestoreBackup) error {
@@ -326,7 +326,7 @@ func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
 	}
 	n.crash() // the replica built from it is gone
 	if all := n.r.StagedBackups(); len(all) != 1 || all[0] != (StagedBackup{Hash: hash, Size: int64(len(b))}) {
-		t.Fatalf("staged are %+v", all)
+		t.Fatalf("wrong staged backups: %+v", all)
 	}
 	fetched := false
 	n.fetch = func(context.Context, RestoreBackup) error {
@@ -335,22 +335,22 @@ func TestCorruptStagedBackupIsFetchedAgain(t *testing.T) {
 		return err
 	}
 	if res := n.do(restoreCommand(b, 9))[0]; res.Code != todo.OK || !fetched {
-		t.Errorf("it came to %+v, fetched %v", res, fetched)
+		t.Errorf("restore: got %+v, fetched %v, want OK after a fetch", res, fetched)
 	}
 	if all := n.r.StagedBackups(); all[0].Applied != n.log[len(n.log)-1].Index {
-		t.Errorf("staged are %+v", all)
+		t.Errorf("wrong staged backups: %+v", all)
 	}
 	// Prepare the same backup again.
 	if ok, err := n.r.PrepareBackup(hash); !ok || err != nil || n.r.StagedBackups()[0].Applied != 0 {
 		t.Errorf("prepare: %v, %v, %+v", ok, err, n.r.StagedBackups())
 	}
 	if res := n.do(restoreCommand(b, 11))[0]; res.Epoch != 11 {
-		t.Errorf("again it came to %+v", res)
+		t.Errorf("second restore: got %+v, want epoch 11", res)
 	}
 	n.flushAndCheck()
 	n.r.DropStaged(hash)
 	if ok, err := n.r.PrepareBackup(hash); ok || err != nil || n.r.HasStaged(hash) {
-		t.Errorf("prepare of what was dropped: %v, %v", ok, err)
+		t.Errorf("PrepareBackup after DropStaged: got %v, %v, want false, nil", ok, err)
 	}
 	left, err := filepath.Glob(filepath.Join(n.dir, "re*-*"))
 	if err != nil || len(left) > 0 {
@@ -373,13 +373,13 @@ func TestInvalidBackupOrRestoreIsRefused(t *testing.T) {
 		t.Errorf("left: %v, %v", left, err)
 	}
 	for what, c := range map[string]*Command{
-		"beside another": restoreCommand(b, 9), "of epoch 0": restoreCommand(b, 0), "numbered": numbered(restoreCommand(b, 9), 1, 1, 1),
+		"batched": restoreCommand(b, 9), "of epoch 0": restoreCommand(b, 0), "numbered": numbered(restoreCommand(b, 9), 1, 1, 1),
 		"without a hash": {Type: TypeRestore, Version: 1, Payload: RestoreBackup{"x", 1, 9}.Encode()},
 		"cut":            {Type: TypeRestore, Version: 1, Payload: restoreCommand(b, 9).Payload[:9]},
 	} {
 		n := newNode(t)
 		cmds := []*Command{c}
-		if what == "beside another" {
+		if what == "batched" {
 			cmds = append(cmds, addCommand("bob", "x"))
 		}
 		if err, ok := n.r.Apply(n.append(cmds...)).(error); !ok || !errors.Is(err, ErrDamaged) || len(n.fatal) != 1 {
@@ -405,7 +405,7 @@ func TestRestoreEmpty(t *testing.T) {
 	empty.do(restoreCommand(b, 9))
 	empty.flushAndCheck()
 	if !bytes.Equal(records(t, empty.backup()), records(t, b)) {
-		t.Error("an empty group is not what the backup was")
+		t.Error("the restored cluster differs from the backup")
 	}
 	// Damage is also detected in a replica built from a backup.
 	if err := empty.r.store.DB().Update(func(tx *bolt.Tx) error { return flipBit(numKey(tabEntry, 1, 1))(tx.Bucket(rowsBucket)) }); err != nil {

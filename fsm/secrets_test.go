@@ -45,7 +45,7 @@ func TestSecrets(t *testing.T) {
 	} {
 		n.elapsed += s.later
 		if got := n.setSecret(s.set); got != s.want {
-			t.Errorf("step %d came to %d, want %d", i, got, s.want)
+			t.Errorf("step %d: got %d, want %d", i, got, s.want)
 		}
 		if got := n.secret(s.set.Key); got != s.value {
 			t.Errorf("after step %d: %q, want %q", i, got, s.value)

@@ -25,7 +25,7 @@ func TestDuplicateCommandAppliesOnce(t *testing.T) {
 		t.Helper()
 		again := n.do(numbered(addCommand("bob", "one"), ses, 1, 1))[0]
 		if !reflect.DeepEqual(again, first) {
-			t.Errorf("%s: the same number came to %+v, first to %+v", when, again, first)
+			t.Errorf("%s: duplicate command: got %+v, want %+v", when, again, first)
 		}
 		if got := n.titles("bob"); got != "one" {
 			t.Errorf("%s: bob has %q", when, got)
@@ -80,7 +80,7 @@ func TestClosedSequenceNumbersAreRefused(t *testing.T) {
 		t.Errorf("%d results are kept after a crash", kept)
 	}
 	if late := n.do(numbered(addCommand("bob", "three"), ses, 3, 2))[0]; late.Code != NumberClosed {
-		t.Errorf("after a crash a late number came to %+v", late)
+		t.Errorf("late command after a crash: got %+v, want NumberClosed", late)
 	}
 	n.flushAndCheck()
 }
@@ -158,12 +158,12 @@ func TestRemovedNodesLeaveNoSession(t *testing.T) {
 		res := n.do(member(id, Removed), numbered(addCommand("bob", "x"), ses, 1, 1), numbered(addCommand("bob", "x"), ses, 4, 1),
 			openSession(id, "boot1"), openSession(id, "boot2"), member(id, Removed))
 		if got, want := codes(res), []todo.Code{0, SessionClosed, SessionClosed, MemberKnown, MemberKnown, 0}; !reflect.DeepEqual(got, want) {
-			t.Fatalf("%s came to %v, want %v", id, got, want)
+			t.Fatalf("%s: got %v, want %v", id, got, want)
 		}
 	}
 	again := n.do(numbered(addCommand("bob", "s"), stays, 1, 1))[0]
 	if again.Code != todo.OK || again.Rev != 1 {
-		t.Errorf("the session of a member that stays answers %+v", again)
+		t.Errorf("duplicate from a remaining member: got %+v, want OK at rev 1", again)
 	}
 	for range 2 {
 		if s, b, r := rows(tabSession), rows(tabNode), rows(tabResult); s != 1 || b != 1 || r > 1 || len(n.r.sessions) != 1 {

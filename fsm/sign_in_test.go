@@ -86,7 +86,7 @@ func TestAccountCommandPermissions(t *testing.T) {
 			by = hashOf(by)
 		}
 		if got := n.account(by, s.cmd); got != s.want {
-			t.Errorf("step %d, %T by %q, came to %d, want %d", i, s.cmd, s.by, got, s.want)
+			t.Errorf("step %d, %T by %q: got %d, want %d", i, s.cmd, s.by, got, s.want)
 		}
 	}
 	n.flushAndCheck()
@@ -127,7 +127,7 @@ func TestCredentialsAndLinksExpire(t *testing.T) {
 46569600000 false false false true
 `
 	if got != want {
-		t.Errorf("valid were\n%swant\n%s", got, want)
+		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestWritesRenewTokens(t *testing.T) {
 	}
 	n.elapsed += 2 * dayMS
 	if code := n.do(as("phone", addOp("a", "x")))[0].Code; code != SignedOut {
-		t.Errorf("after its end: %d", code)
+		t.Errorf("expired token: got code %d, want a refusal", code)
 	}
 	n.flushAndCheck()
 }
@@ -165,7 +165,7 @@ func TestTokenScopes(t *testing.T) {
 		{"some", todo.Op{Kind: todo.Move, List: "a", ID: 1, To: "b"}, todo.NoList}, {"some", todo.Op{Kind: todo.PatchList, List: "a", To: "b2"}, Forbidden},
 	} {
 		if got := n.do(as(c.who, c.op))[0].Code; got != c.want {
-			t.Errorf("%s: operation %d on %s came to %d, want %d", c.who, c.op.Kind, c.op.List, got, c.want)
+			t.Errorf("%s: operation %d on %s: got %d, want %d", c.who, c.op.Kind, c.op.List, got, c.want)
 		}
 	}
 	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "a", To: "z"}), as("ann", addOp("a", "another")))

@@ -105,7 +105,7 @@ func TestTrashIsKept(t *testing.T) {
 	check := func(n *node) {
 		t.Helper()
 		if got := n.titles("bob") + "|" + trashOf(n, "bob"); got != "a c|2" {
-			t.Errorf("there is %s", got)
+			t.Errorf("wrong entries or trash: %s", got)
 		}
 		if got := historyOf(n, "bob", 1); got != "4:6 > 3:4 >" {
 			t.Errorf("1 was changed: %s", got)
@@ -129,7 +129,7 @@ func TestTrashIsKept(t *testing.T) {
 	check(other)
 	n.do(todoCommand(deleteListOp("bob")), addCommand("bob", "anew"))
 	if got := trashOf(n, "bob"); got != "" {
-		t.Errorf("the list that was begun anew has %s in its trash", got)
+		t.Errorf("recreated list: got trash %s, want none", got)
 	}
 	purgeLists(n, "bob")
 	n.sweepAll(1)
@@ -137,7 +137,7 @@ func TestTrashIsKept(t *testing.T) {
 		t.Errorf("rows are left in %s", got)
 	}
 	if bytes := n.r.meta.HistoryBytes; bytes != 0 {
-		t.Errorf("%d bytes of history count", bytes)
+		t.Errorf("got %d bytes of history, want 0", bytes)
 	}
 	n.flushAndCheck()
 }
@@ -194,7 +194,7 @@ func TestPurgeByAge(t *testing.T) {
 			t.Errorf("day %d: the history is %q, want %q", c.day, got, c.kept)
 		}
 		if c.day < 90 && n.r.HasExpired(testTime+c.day*dayMS) != c.behind {
-			t.Errorf("day %d: it says that there is more to do: %t", c.day, !c.behind)
+			t.Errorf("day %d: HasExpired wrongly returned %t", c.day, !c.behind)
 		}
 		n.flushAndCheck()
 	}
@@ -220,7 +220,7 @@ func TestTrashDays(t *testing.T) {
 		t.Errorf("after 6 days: %s", got)
 	}
 	if !n.r.HasExpired(testTime + 7*dayMS) {
-		t.Error("after 7 days it is not to be purged")
+		t.Error("HasExpired after 7 days: got false, want true")
 	}
 	n.doAt(7*dayMS, purgeCommand(10))
 	if got := trashOf(n, "bob"); got != "" {
@@ -272,7 +272,7 @@ func TestTrashAndHistoryAreBounded(t *testing.T) {
 		t.Errorf("the history is %s", got)
 	}
 	if got := historyOf(n, "bob", 1); got != "" {
-		t.Errorf("the oldest of all is kept: %s", got)
+		t.Errorf("oldest history: got %s, want it evicted", got)
 	}
 	if bytes := n.r.meta.HistoryBytes; bytes > 500 {
 		t.Errorf("%d bytes of history", bytes)
@@ -289,7 +289,7 @@ func TestUndoWithKey(t *testing.T) {
 	undo := keyed(todoCommand(todo.Op{Kind: todo.Undo, Rev: 2}), "undo it, and once only")
 	res := n.do(undo, undo)
 	if res[0].Code != todo.OK || len(res[0].Items) != 2 || res[0].Rev != 3 {
-		t.Errorf("it came to %+v", res[0])
+		t.Errorf("undo: got %+v, want 2 items at rev 3", res[0])
 	}
 	if !res[1].Replayed || res[1].Rev != 3 || len(res[1].Items) != 2 {
 		t.Errorf("again: %+v", res[1])
@@ -301,7 +301,7 @@ func TestUndoWithKey(t *testing.T) {
 	n.do(todoCommand(titleOp("bob", 2, "d")))
 	n.do(todoCommand(titleOp("bob", 2, "e")))
 	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.Forgotten {
-		t.Errorf("what is no longer kept: %+v", res)
+		t.Errorf("undo of a trimmed change: got %+v, want Forgotten", res)
 	}
 	n.flushAndCheck()
 }

@@ -72,7 +72,7 @@ func TestGroupVersion(t *testing.T) {
 		t.Errorf("%+v", res)
 	}
 	if n.r.Hash().Chain == before.Chain {
-		t.Error("the chain does not tell that the version was raised")
+		t.Error("raising the version did not change the hash chain")
 	}
 	// A late command of an older leader does not lower the version.
 	if res := n.do(versionCommand(1))[0]; res.Value != 2 || n.r.GroupVersion() != 2 {
@@ -107,7 +107,7 @@ func TestOlderProgramStops(t *testing.T) {
 	if err := newer.snapshot(1); err != nil {
 		t.Fatal(err)
 	}
-	t.Run("before the version is raised it goes on", func(t *testing.T) {
+	t.Run("works before the version is raised", func(t *testing.T) {
 		older := nodeWithMaxVersion(t, 1)
 		if err := installSnapshot(newer, older); err != nil {
 			t.Error(err)
@@ -132,7 +132,7 @@ func TestOlderProgramStops(t *testing.T) {
 		err, _ := older.r.Apply(newer.log[1]).(error)
 		wantTooNew(t, err)
 		if len(older.fatal) != 1 {
-			t.Fatalf("Fatal was told %v", older.fatal)
+			t.Fatalf("got fatal errors %v, want exactly one of the expected kind", older.fatal)
 		}
 		wantTooNew(t, older.fatal[0])
 	})
@@ -140,7 +140,7 @@ func TestOlderProgramStops(t *testing.T) {
 		older := nodeWithMaxVersion(t, 1)
 		wantTooNew(t, installSnapshot(newer, older))
 		if len(older.fatal) != 1 { // else the leader would send the same file for ever
-			t.Errorf("Fatal was told %v", older.fatal)
+			t.Errorf("got fatal errors %v, want exactly one of the expected kind", older.fatal)
 		}
 		if index, _ := older.r.Applied(); index != 0 {
 			t.Errorf("it applied up to %d", index)

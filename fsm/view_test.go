@@ -25,12 +25,12 @@ func TestViewsReuseTransactions(t *testing.T) {
 	one.Close()
 	one.Close()
 	two.Close()
-	n.wantOpenTransactions(t, "they ended", 2)
+	n.wantOpenTransactions(t, "both views closed", 2)
 	n.do(addCommand("bob", "two"))
 	if got := n.titles("bob"); got != "one two" {
-		t.Errorf("a view on a transaction of before has %q", got)
+		t.Errorf("view on a pooled transaction: got %q, want both entries", got)
 	}
-	n.wantOpenTransactions(t, "a third one ended", 2)
+	n.wantOpenTransactions(t, "third view closed", 2)
 
 	over := n.view()
 	n.r.store.Step = func(step string) {
@@ -62,7 +62,7 @@ func TestTransactionPoolIsBounded(t *testing.T) {
 	for _, v := range views {
 		v.Close()
 	}
-	n.wantOpenTransactions(t, "all ended", 64)
+	n.wantOpenTransactions(t, "all views closed", 64)
 	if err := n.r.Close(); err != nil {
 		t.Error(err)
 	}
@@ -110,7 +110,7 @@ func TestEntriesOfADayWithGaps(t *testing.T) {
 			titles = append(titles, e.Title)
 		}
 		if got := strings.Join(titles, " "); got != want {
-			t.Errorf("of the day are %q, want %q", got, want)
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 	see("1 2 4 5 6 7")

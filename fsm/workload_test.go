@@ -47,7 +47,7 @@ func applyTrashWorkload(n *node, from, to int) {
 			for _, c := range trashSteps[(i-10)%len(trashSteps)](n, i) {
 				number := n.log[len(n.log)-1].Index + 1000
 				if res := n.doAt(int64(i)*dayMS, numbered(c, 1, number, number-3)); res.Code != todo.OK {
-					n.tb.Fatalf("step %d: %v came to code %d", i, c.Type, res.Code)
+					n.tb.Fatalf("step %d, command type %v: got code %d, want OK", i, c.Type, res.Code)
 				}
 			}
 		}
@@ -160,7 +160,7 @@ func wantRowsInAllTables(t *testing.T, n *node, to int) {
 	t.Helper()
 	all := append(slices.Clone(listTables), tabPlace)
 	if got := nonEmptyTables(n, all...); got != string(all) {
-		t.Errorf("rows are in %q only, of %q", got, all)
+		t.Errorf("got rows in tables %q, want %q", got, all)
 	}
 	v := n.view()
 	defer v.Close()
@@ -170,7 +170,7 @@ func wantRowsInAllTables(t *testing.T, n *node, to int) {
 	page, _ := v.Trash("a", 0, todo.MaxPage)
 	for i := range page {
 		if day := (page[i].At - testTime) / dayMS; day+30+int64(len(trashSteps)) < int64(to) {
-			t.Errorf("the trash has what went on day %d", day)
+			t.Errorf("the trash holds an expired entry of day %d", day)
 		}
 	}
 }

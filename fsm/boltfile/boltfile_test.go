@@ -16,7 +16,7 @@ import (
 )
 
 // errSum reports a row with a wrong checksum or in an unknown bucket.
-var errSum = errors.New("a row with another sum")
+var errSum = errors.New("checksum mismatch")
 
 func value(key string, n int) []byte {
 	b := bytes.Repeat([]byte{byte(n)}, n)
@@ -134,7 +134,7 @@ func TestWalkFindsAll(t *testing.T) {
 			}
 		}
 		if _, _, err := read(b, uint64(tx.ID())+1); !errors.Is(err, ErrGone) {
-			t.Errorf("a transaction to come: %v", err)
+			t.Errorf("future transaction: got %v, want ErrGone", err)
 		}
 	})
 }
@@ -178,13 +178,13 @@ func TestFlippedBits(t *testing.T) {
 		case !maps.Equal(found, want) && written(found):
 			old++
 		case !maps.Equal(found, want):
-			t.Fatalf("byte %d, bit %08b: not found out", at, bit)
+			t.Fatalf("byte %d, bit %08b: damage not detected", at, bit)
 		}
 		file[at] ^= bit
 	}
 	t.Logf("%d of %d found in pages, %d in meta pages, %d led to earlier pages", damaged, flips, metas, old)
 	if damaged < flips/20 || old > flips/500 || metas == 0 && flips == 5_000 {
-		t.Error("too few were anywhere that counts")
+		t.Error("too few flipped bits were detected")
 	}
 }
 

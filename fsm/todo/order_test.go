@@ -129,12 +129,12 @@ func TestArrangeShiftsFewEntries(t *testing.T) {
 func TestInvalidPlaces(t *testing.T) {
 	m := newMemory()
 	m.do(command(addUnder(0), addUnder(0), Op{Kind: Delete, List: "bob", ID: 2}))
-	for name, w := range map[string]Where{"itself": {Before, 1}, "one that is gone": {After, 2}, "one that never was": {After, 9}} {
+	for name, w := range map[string]Where{"itself": {Before, 1}, "a deleted entry": {After, 2}, "an unknown entry": {After, 9}} {
 		if out := m.do(command(arrange(1, w.Rel, w.Neighbor))); out.Code != NoNeighbor {
 			t.Errorf("beside %s: code %d", name, out.Code)
 		}
 	}
 	if out := m.do(command(arrange(1, First, 0))); out.Code != OK || out.Changed() {
-		t.Errorf("where it is: %+v", out)
+		t.Errorf("arranging to the current place: got %+v, want no change", out)
 	}
 }

@@ -12,10 +12,10 @@ func TestPersonName(t *testing.T) {
 	} {
 		got, err := PersonName(name)
 		if got != want || (err == nil) != (want != "") {
-			t.Errorf("%q came to %q, %v", name, got, err)
+			t.Errorf("%q: got %q, %v", name, got, err)
 		}
 		if again, err := PersonName(got); want != "" && (again != got || err != nil) {
-			t.Errorf("%q came to %q again, %v", got, again, err)
+			t.Errorf("%q: got %q, %v, want it unchanged", got, again, err)
 		}
 	}
 }
@@ -36,7 +36,7 @@ func TestOwnerQualifiedListNames(t *testing.T) {
 		cmd := Command{Ops: []Op{c.op}, Accounts: c.accounts}
 		err := cmd.Check()
 		if got := cmd.Ops[0].List + " " + cmd.Ops[0].To; err == nil && got != c.want || (err == nil) != (c.want != "") {
-			t.Errorf("%+v came to %q, %v", c.op, got, err)
+			t.Errorf("%+v: got %q, %v", c.op, got, err)
 		}
 	}
 }

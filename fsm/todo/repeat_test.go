@@ -32,7 +32,7 @@ func TestCompleteRepeating(t *testing.T) {
 		t.Fatalf("done once: %d, %+v, %+v", out.Code, out.Items, out.Items[0].Entry.More)
 	}
 	if l := m.List("bob"); l.Open != 1 || l.Entries != 1 || l.Rev != 2 {
-		t.Errorf("it stays open: %+v", l)
+		t.Errorf("got list %+v, want 1 open entry at rev 2", l)
 	}
 
 	out = m.do(Command{Ops: []Op{complete(2, &Next{})}})
@@ -42,7 +42,7 @@ func TestCompleteRepeating(t *testing.T) {
 		t.Fatalf("done permanently: %d, %+v, %+v", out.Code, out.Items, out.Items[0].Entry.More)
 	}
 	if l := m.List("bob"); l.Open != 0 {
-		t.Errorf("it is open: %+v", l)
+		t.Errorf("got list %+v, want no open entry", l)
 	}
 
 	out = m.do(Command{Ops: []Op{complete(0, nil)}})
@@ -55,10 +55,10 @@ func TestCompleteRepeating(t *testing.T) {
 func TestOutdatedCompletionIsRefused(t *testing.T) {
 	next := &Next{Date: "2026-12-05", Repeat: "FREQ=WEEKLY;COUNT=1"}
 	for name, op := range map[string]Op{
-		"not worked out":           complete(0, nil),
-		"from a rev, but not what": complete(1, nil),
-		"from another rev":         complete(7, next),
-		"from none":                complete(0, next),
+		"without At and Next": complete(0, nil),
+		"without Next":        complete(1, nil),
+		"from another rev":    complete(7, next),
+		"without At":          complete(0, next),
 	} {
 		m := listWithRepeat(t)
 		out := m.do(Command{Ops: []Op{op}})
@@ -81,11 +81,11 @@ func TestDependentFields(t *testing.T) {
 		code Code
 		want More
 	}{
-		"a time takes its zone along":           {FieldTime, More{}, OK, More{Repeat: "FREQ=DAILY", RepeatFrom: FromDone}},
-		"a repeat takes along from when":        {FieldRepeat, More{}, OK, More{Time: "07:00", TZ: "UTC"}},
+		"removing the time removes the zone":    {FieldTime, More{}, OK, More{Repeat: "FREQ=DAILY", RepeatFrom: FromDone}},
+		"removing the repeat resets RepeatFrom": {FieldRepeat, More{}, OK, More{Time: "07:00", TZ: "UTC"}},
 		"another time leaves the zone":          {FieldTime, More{Time: "08:00"}, OK, More{Time: "08:00", TZ: "UTC", Repeat: "FREQ=DAILY", RepeatFrom: FromDone}},
-		"a zone that is named needs its time":   {FieldTime | FieldTZ, More{TZ: "Europe/Berlin"}, Unfit, More{}},
-		"from when, if named, needs its repeat": {FieldRepeat | FieldRepeatFrom, More{RepeatFrom: FromDone}, Unfit, More{}},
+		"a zone needs a time":                   {FieldTime | FieldTZ, More{TZ: "Europe/Berlin"}, Unfit, More{}},
+		"RepeatFrom needs a repeat":             {FieldRepeat | FieldRepeatFrom, More{RepeatFrom: FromDone}, Unfit, More{}},
 	} {
 		m := newMemory()
 		op := add("bob", "Bins", "2026-11-28")
@@ -221,12 +221,12 @@ func TestSubtaskLimit(t *testing.T) {
 	if out := m.do(Command{Ops: ops, Batch: true}); out.Code != OK {
 		t.Fatalf("%d of them: %d", MaxBelow, out.Code)
 	}
-	for name, op := range map[string]Op{"another": under(1), "below one of them": under(3), "what was elsewhere": patch("bob", 2, Fields{Set: FieldParent, More: &More{Parent: 1}})} {
+	for name, op := range map[string]Op{"another": under(1), "below one of them": under(3), "an existing entry": patch("bob", 2, Fields{Set: FieldParent, More: &More{Parent: 1}})} {
 		if out := m.do(Command{Ops: []Op{op}}); out.Code != Crowded {
 			t.Errorf("%s: %d", name, out.Code)
 		}
 	}
 	if out := m.do(Command{Ops: []Op{patch("bob", 4, Fields{Set: FieldParent, More: &More{Parent: 3}})}}); out.Code != OK {
-		t.Errorf("moving one about: %d", out.Code)
+		t.Errorf("moving a subtask within the tree: got code %d, want OK", out.Code)
 	}
 }

@@ -25,8 +25,8 @@ func TestParents(t *testing.T) {
 		want Code
 		at   int
 	}{
-		"below one that is there":          {[]Op{addUnder(0), addUnder(1)}, OK, 0},
-		"below none":                       {[]Op{addUnder(7)}, NoParent, 0},
+		"below an existing entry":          {[]Op{addUnder(0), addUnder(1)}, OK, 0},
+		"below a missing entry":            {[]Op{addUnder(7)}, NoParent, 0},
 		"below itself":                     {[]Op{addUnder(0), moveUnder(1, 1)}, Cycle, 1},
 		"below its child":                  {[]Op{addUnder(0), addUnder(1), moveUnder(1, 2)}, Cycle, 2},
 		"below a child's child":            {[]Op{addUnder(0), addUnder(1), addUnder(2), moveUnder(1, 3)}, Cycle, 3},
@@ -35,7 +35,7 @@ func TestParents(t *testing.T) {
 		"a tree that becomes too deep":     {[]Op{addUnder(0), addUnder(1), addUnder(2), addUnder(0), addUnder(4), addUnder(5), moveUnder(4, 3)}, TooDeep, 6},
 		"a tree that fits":                 {[]Op{addUnder(0), addUnder(1), addUnder(2), addUnder(0), addUnder(4), moveUnder(4, 3)}, OK, 0},
 		"a tree whose depth was cut first": {[]Op{addUnder(0), addUnder(1), addUnder(2), addUnder(0), addUnder(4), addUnder(5), moveUnder(6, 0), moveUnder(4, 3)}, OK, 0},
-		"below one that is taken away":     {[]Op{addUnder(0), {Kind: Delete, List: "bob", ID: 1}, addUnder(1)}, NoParent, 2},
+		"below a deleted entry":            {[]Op{addUnder(0), {Kind: Delete, List: "bob", ID: 1}, addUnder(1)}, NoParent, 2},
 		"to the top":                       {[]Op{addUnder(0), addUnder(1), moveUnder(2, 0), moveUnder(1, 2)}, OK, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -72,31 +72,31 @@ func TestTrash(t *testing.T) {
 		code Code
 		want string
 	}{
-		"what is deleted":                          {[]Op{remove("bob", 4)}, OK, "1 2<1 3<2|4"},
-		"a parent takes all below it along":        {[]Op{remove("bob", 1)}, OK, "4|1 2<1 3<2"},
-		"and back":                                 {[]Op{remove("bob", 1), restore(1)}, OK, "1 2<1 3<2 4|"},
-		"a child comes back under its parent":      {[]Op{remove("bob", 2), restore(2)}, OK, "1 2<1 3<2 4|"},
-		"a child alone":                            {[]Op{remove("bob", 1), restore(3)}, OK, "3 4|1 2<1"},
-		"and then the rest":                        {[]Op{remove("bob", 1), restore(3), restore(1)}, OK, "1 2<1 3 4|"},
-		"without a parent that went later":         {[]Op{remove("bob", 2), remove("bob", 1), restore(2)}, OK, "2 3<2 4|1"},
-		"what was deleted on its own":              {[]Op{remove("bob", 3), remove("bob", 1), restore(1)}, OK, "1 2<1 4|3<2"},
-		"deleted, restored, deleted":               {[]Op{remove("bob", 4), restore(4), remove("bob", 4)}, OK, "1 2<1 3<2|4"},
-		"what is not there":                        {[]Op{restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
-		"twice":                                    {[]Op{remove("bob", 4), restore(4), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
-		"permanently":                              {[]Op{remove("bob", 4), purge(4)}, OK, "1 2<1 3<2|"},
-		"a tree permanently":                       {[]Op{remove("bob", 1), purge(1)}, OK, "4|"},
-		"a child permanently, the rest comes back": {[]Op{remove("bob", 1), purge(2), restore(1)}, OK, "1 3 4|"},
-		"what is in the list is not purged":        {[]Op{purge(4)}, NotInTrash, "1 2<1 3<2 4|"},
-		"what is gone permanently":                 {[]Op{remove("bob", 4), purge(4), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
-		"no list":                                  {[]Op{{Kind: Untrash, List: "ann", ID: 1}}, NoList, "1 2<1 3<2 4|"},
-		"no list to purge":                         {[]Op{{Kind: Purge, List: "ann", ID: 1}}, NoList, "1 2<1 3<2 4|"},
-		"the trash goes with its list":             {[]Op{remove("bob", 4), {Kind: DeleteList, List: "bob"}, addUnder(0), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
-		"if-match of what is in the trash":         {[]Op{remove("bob", 4), match(restore(4), 1)}, OK, "1 2<1 3<2 4|"},
-		"if-match of another":                      {[]Op{remove("bob", 4), match(restore(4), 3)}, Precondition, "1 2<1 3<2 4|"},
-		"below one that is too deep now":           {[]Op{remove("bob", 3), addUnder(4), addUnder(5), moveUnder(1, 6), restore(3)}, OK, "1<6 2<1 3 4 5<4 6<5|"},
-		"a tree that is too deep now: what does not fit is at the top": {[]Op{remove("bob", 2), addUnder(4), addUnder(5), moveUnder(1, 6), restore(2)}, OK, "1<6 2<1 3 4 5<4 6<5|"},
-		"a uid that is free":  {[]Op{withUID("a"), remove("bob", 5), restore(5)}, OK, "1 2<1 3<2 4 5|"},
-		"a uid that is taken": {[]Op{withUID("a"), remove("bob", 5), withUID("a"), restore(5)}, UIDTaken, "1 2<1 3<2 4|"},
+		"delete":                                {[]Op{remove("bob", 4)}, OK, "1 2<1 3<2|4"},
+		"delete a tree":                         {[]Op{remove("bob", 1)}, OK, "4|1 2<1 3<2"},
+		"restore a tree":                        {[]Op{remove("bob", 1), restore(1)}, OK, "1 2<1 3<2 4|"},
+		"a child comes back under its parent":   {[]Op{remove("bob", 2), restore(2)}, OK, "1 2<1 3<2 4|"},
+		"restore only a child":                  {[]Op{remove("bob", 1), restore(3)}, OK, "3 4|1 2<1"},
+		"restore a child, then its tree":        {[]Op{remove("bob", 1), restore(3), restore(1)}, OK, "1 2<1 3 4|"},
+		"restore a child of a deleted parent":   {[]Op{remove("bob", 2), remove("bob", 1), restore(2)}, OK, "2 3<2 4|1"},
+		"a child deleted earlier stays deleted": {[]Op{remove("bob", 3), remove("bob", 1), restore(1)}, OK, "1 2<1 4|3<2"},
+		"deleted, restored, deleted":            {[]Op{remove("bob", 4), restore(4), remove("bob", 4)}, OK, "1 2<1 3<2|4"},
+		"restore a live entry":                  {[]Op{restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
+		"twice":                                 {[]Op{remove("bob", 4), restore(4), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
+		"purge":                                 {[]Op{remove("bob", 4), purge(4)}, OK, "1 2<1 3<2|"},
+		"purge a tree":                          {[]Op{remove("bob", 1), purge(1)}, OK, "4|"},
+		"purge a child, restore the rest":       {[]Op{remove("bob", 1), purge(2), restore(1)}, OK, "1 3 4|"},
+		"purge a live entry":                    {[]Op{purge(4)}, NotInTrash, "1 2<1 3<2 4|"},
+		"restore a purged entry":                {[]Op{remove("bob", 4), purge(4), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
+		"no list":                               {[]Op{{Kind: Untrash, List: "ann", ID: 1}}, NoList, "1 2<1 3<2 4|"},
+		"no list to purge":                      {[]Op{{Kind: Purge, List: "ann", ID: 1}}, NoList, "1 2<1 3<2 4|"},
+		"the trash goes with its list":          {[]Op{remove("bob", 4), {Kind: DeleteList, List: "bob"}, addUnder(0), restore(4)}, NotInTrash, "1 2<1 3<2 4|"},
+		"if-match of a trashed entry":           {[]Op{remove("bob", 4), match(restore(4), 1)}, OK, "1 2<1 3<2 4|"},
+		"if-match of another":                   {[]Op{remove("bob", 4), match(restore(4), 3)}, Precondition, "1 2<1 3<2 4|"},
+		"restore beyond the depth limit":        {[]Op{remove("bob", 3), addUnder(4), addUnder(5), moveUnder(1, 6), restore(3)}, OK, "1<6 2<1 3 4 5<4 6<5|"},
+		"restore a tree beyond the depth limit": {[]Op{remove("bob", 2), addUnder(4), addUnder(5), moveUnder(1, 6), restore(2)}, OK, "1<6 2<1 3 4 5<4 6<5|"},
+		"a uid that is free":                    {[]Op{withUID("a"), remove("bob", 5), restore(5)}, OK, "1 2<1 3<2 4 5|"},
+		"a uid that is taken":                   {[]Op{withUID("a"), remove("bob", 5), withUID("a"), restore(5)}, UIDTaken, "1 2<1 3<2 4|"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMemory()
@@ -176,7 +176,7 @@ func TestFindMovedEntry(t *testing.T) {
 		}
 	}
 	if out := m.do(command(restore(1))); out.Code != NotInTrash {
-		t.Errorf("it is restored where it was: %d", out.Code)
+		t.Errorf("restoring a moved entry: got code %d, want NotInTrash", out.Code)
 	}
 }
 

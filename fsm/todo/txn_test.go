@@ -206,9 +206,9 @@ func TestTxn(t *testing.T) {
 		{"delete twice", []Op{remove("bob", 2), remove("bob", 2)}, NoEntry, 1, List{LastID: 2, Entries: 2, Open: 2, Rev: 2}},
 		{"id after a delete", []Op{remove("bob", 2), add("bob", "x", "")}, OK, 0, List{LastID: 3, Entries: 2, Open: 2, Rev: 3}},
 		{"delete list", []Op{{Kind: DeleteList, List: "bob"}}, OK, 0, List{LastID: 2}},
-		{"begin a list anew", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, OK, 0, List{LastID: 3, Entries: 1, Open: 1, Rev: 3}},
-		{"begin it anew and delete it", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", ""), {Kind: DeleteList, List: "bob"}}, OK, 0, List{LastID: 3}},
-		{"an entry of the list before", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", ""), remove("bob", 1)}, NoEntry, 2, List{LastID: 2, Entries: 2, Open: 2, Rev: 2}},
+		{"recreate a list", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, OK, 0, List{LastID: 3, Entries: 1, Open: 1, Rev: 3}},
+		{"recreate a list and delete it", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", ""), {Kind: DeleteList, List: "bob"}}, OK, 0, List{LastID: 3}},
+		{"an entry of the deleted list", []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", ""), remove("bob", 1)}, NoEntry, 2, List{LastID: 2, Entries: 2, Open: 2, Rev: 2}},
 		{"add and delete it", []Op{add("bob", "x", ""), remove("bob", 3)}, OK, 0, List{LastID: 3, Entries: 2, Open: 2, Rev: 3}},
 		{"no list", []Op{remove("ann", 1)}, NoList, 0, List{LastID: 2, Entries: 2, Open: 2, Rev: 2}},
 		{"no list to delete", []Op{{Kind: DeleteList, List: "ann"}}, NoList, 0, List{LastID: 2, Entries: 2, Open: 2, Rev: 2}},
@@ -289,7 +289,7 @@ func TestListFull(t *testing.T) {
 	l.Entries = MaxEntries - 1
 	m.lists["bob"] = l
 	if out := m.do(Command{Ops: []Op{add("bob", "x", ""), add("bob", "y", "")}}); out.Code != ListFull || out.At != 1 {
-		t.Errorf("the add beyond the limit came to %+v", out)
+		t.Errorf("add beyond the limit: got %+v, want ListFull at 1", out)
 	}
 	if out := m.do(Command{Ops: []Op{add("bob", "x", ""), remove("bob", 1), add("bob", "y", "")}}); out.Code != OK {
 		t.Errorf("a delete within the batch made no room: %+v", out)
@@ -309,7 +309,7 @@ func TestListName(t *testing.T) {
 		strings.Repeat("\u00fc", 65), strings.Repeat("x", 1<<20), "\u2003x"}
 	for _, name := range bad {
 		if got, err := ListName(name); err == nil {
-			t.Errorf("%.40q was taken as %q", name, got)
+			t.Errorf("%.40q was accepted as %q", name, got)
 		}
 	}
 }
@@ -322,7 +322,7 @@ func TestTitleAndDate(t *testing.T) {
 	}
 	for _, title := range []string{"", " ", "\u2003", "a\nb", "\t", "a\u009fb", "\xc3", strings.Repeat("x", MaxTitle+1)} {
 		if Title(title) == nil {
-			t.Errorf("title %.20q was taken", title)
+			t.Errorf("title %.20q was accepted", title)
 		}
 	}
 	for _, date := range []string{"2018-12-19", "2020-02-29", "0001-01-01", "9999-12-31"} {
@@ -332,7 +332,7 @@ func TestTitleAndDate(t *testing.T) {
 	}
 	for _, date := range []string{"", "2018-02-29", "2018-13-01", "2018-1-1", "0000-01-01", "2018-12-19T", "18-12-19", "2018/12/19", " 018-12-19", "+018-12-19"} {
 		if Date(date) == nil {
-			t.Errorf("date %q was taken", date)
+			t.Errorf("date %q was accepted", date)
 		}
 	}
 }

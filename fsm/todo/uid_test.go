@@ -58,16 +58,16 @@ func TestUIDsAreUnique(t *testing.T) {
 	m.must(t, add("bob", "a", ""))
 	uid := m.uidOf(t, "bob", 1)
 	if out := m.do(command(withUID(uid))); out.Code != UIDTaken {
-		t.Errorf("another entry takes it: %d", out.Code)
+		t.Errorf("duplicate UID: got code %d, want UIDTaken", out.Code)
 	}
 	m.must(t, Op{Kind: Copy, List: "bob", ID: 1, To: "bob"})
 	if m.uidOf(t, "bob", 2) == uid {
-		t.Error("a copy has it too")
+		t.Error("a copy has the UID of its original")
 	}
 	m.must(t, remove("bob", 1))
 	m.must(t, withUID(uid)) // an import of an old file
 	if out := m.do(command(restore(1))); out.Code != UIDTaken || out.Items[0].Entry.ID != 3 {
-		t.Errorf("restored beside it: %+v", out)
+		t.Errorf("restore with a taken UID: got %+v, want UIDTaken by entry 3", out)
 	}
 	if MadeFor(uid) != 1 || MadeFor("1@todod") != 0 || MadeFor("a@example") != 0 {
 		t.Error("MadeFor is wrong")

@@ -78,7 +78,7 @@ func TestUndo(t *testing.T) {
 			m := undoFixture()
 			before := m.clone()
 			if out := m.do(command(ops...)); out.Code != OK {
-				t.Fatalf("it came to %d at %d", out.Code, out.At)
+				t.Fatalf("got code %d at %d, want OK", out.Code, out.At)
 			}
 			after := m.clone()
 			out := m.do(command(undo(m.rev)))
@@ -146,7 +146,7 @@ func TestUndoIsRefused(t *testing.T) {
 	}
 	m := undoFixture()
 	if out := m.do(command(undo(2))); out.Code != NoRev {
-		t.Errorf("a rev to come: %d", out.Code)
+		t.Errorf("future rev: got code %d, want NoRev", out.Code)
 	}
 	delete(m.changes, 1)
 	if out := m.do(command(undo(1))); out.Code != Forgotten {
@@ -194,7 +194,7 @@ func TestUndoSkipsConflictingEntries(t *testing.T) {
 				}
 			}
 			if !reflect.DeepEqual(stays, c.stays) {
-				t.Errorf("%v stay, want %v", stays, c.stays)
+				t.Errorf("skipped entries: got %v, want %v", stays, c.stays)
 			}
 		})
 	}
@@ -258,7 +258,7 @@ func TestTraceHasAllFields(t *testing.T) {
 			var trace Trace
 			trace.From, trace.To = differ(&states[0], &states[1])
 			if reflect.DeepEqual(trace.From, trace.To) {
-				t.Errorf("%s is not told of", name)
+				t.Errorf("%s is missing from the trace", name)
 			}
 			if back := trace.revert(states[1]); !back.Same(&states[0]) {
 				t.Errorf("%s is not undone: %+v", name, back.More)
@@ -285,11 +285,11 @@ func TestUndoAfterARename(t *testing.T) {
 			t.Errorf("code %d, %s, want %s", out.Code, is.shape(), before.shape())
 		}
 		if len(out.Changes) != 7 {
-			t.Errorf("it tells of %d", len(out.Changes))
+			t.Errorf("got %d changes, want 7", len(out.Changes))
 		}
 		for _, item := range out.Changes {
 			if l := is.lists[item.List]; l.Num == 0 {
-				t.Errorf("it tells of %+v", item)
+				t.Errorf("a change names a missing list: %+v", item)
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func TestUndoListFields(t *testing.T) {
 		code        Code
 		is          ListMore // of the list bob after the undo
 	}{
-		"all of it":          {[]Op{patchList("bob", every, all)}, nil, OK, ListMore{Colour: "#000000"}},
+		"all fields":         {[]Op{patchList("bob", every, all)}, nil, OK, ListMore{Colour: "#000000"}},
 		"with an entry":      {[]Op{patchList("bob", every, all), add("bob", "x", ""), remove("bob", 1)}, nil, OK, ListMore{Colour: "#000000"}},
 		"twice in a rev":     {[]Op{patchList("bob", ListTitle, ListMore{Title: "a"}), patchList("bob", ListTitle, ListMore{Title: "b"})}, nil, OK, ListMore{Colour: "#000000"}},
 		"another field":      {[]Op{patchList("bob", ListTitle, all)}, []Op{patchList("bob", ListColour, ListMore{})}, OK, ListMore{}},
@@ -328,7 +328,7 @@ func TestUndoListFields(t *testing.T) {
 		"renamed since":      {[]Op{patchList("bob", ListTitle, all)}, []Op{rename("bob", "rob")}, OK, ListMore{}},
 		"renamed there":      {[]Op{{Kind: PatchList, List: "bob", To: "rob", ListFields: &ListFields{Set: ListTitle, ListMore: all}}}, nil, Renames, ListMore{}},
 		"deleted since":      {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}}, Overtaken, ListMore{}},
-		"begun anew since":   {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, Overtaken, ListMore{}},
+		"recreated since":    {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, Overtaken, ListMore{}},
 		"an entry overtaken": {[]Op{patchList("bob", ListColour, ListMore{}), remove("bob", 4)}, []Op{restore(4)}, OK, ListMore{Colour: "#000000"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -346,10 +346,10 @@ func TestUndoListFields(t *testing.T) {
 				t.Fatalf("code %d, want %d", out.Code, c.code)
 			}
 			if l := m.List("bob"); l.Num != 0 && l.More.Get().withoutAddress() != c.is {
-				t.Errorf("it is %+v, want %+v", l.More.Get(), c.is)
+				t.Errorf("got %+v, want %+v", l.More.Get(), c.is)
 			}
 			if l := m.List("rob"); c.code == OK && l.Num != 0 && (l.More.Get().withoutAddress() != ListMore{Colour: "#000000"} || out.Items[0].List != "rob") {
-				t.Errorf("under its new name it is %+v, and %+v is told", l.More.Get(), out.Items[0])
+				t.Errorf("renamed list: got %+v and item %+v, want the old fields and the name rob", l.More.Get(), out.Items[0])
 			}
 			if c.code != OK {
 				return

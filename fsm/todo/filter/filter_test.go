@@ -167,13 +167,13 @@ func TestFilters(t *testing.T) {
 			continue
 		}
 		if got := e.String(); got != try.canonical {
-			t.Errorf("%s is spelled %s, want %s", try.filter, got, try.canonical)
+			t.Errorf("%s: got canonical form %s, want %s", try.filter, got, try.canonical)
 		}
 		if again, err := Parse(e.String()); err != nil || !reflect.DeepEqual(again, e) {
 			t.Errorf("%s is parsed to another filter than %s, %v", e, try.filter, err)
 		}
 		if got := matchingIDs(t, e); got != try.ids {
-			t.Errorf("%s chooses %q, want %q", try.filter, got, try.ids)
+			t.Errorf("%s: got IDs %q, want %q", try.filter, got, try.ids)
 		}
 	}
 }
@@ -265,7 +265,7 @@ func TestErrorsPointAtTheColumn(t *testing.T) {
 		}
 		inv, ok := errors.AsType[*todo.Invalid](err)
 		if !ok || inv.Error() != err.Error() || !strings.HasPrefix(err.Error(), fmt.Sprintf("filter, column %d: ", try.column)) {
-			t.Errorf("%.60q: %q is no *todo.Invalid of the same words: %v", try.filter, err, inv)
+			t.Errorf("%.60q: got %q, want a *todo.Invalid with the same text: %v", try.filter, err, inv)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestFold(t *testing.T) {
 		}
 	}
 	if got := string(Append([]byte("É: "), "É")); got != "É: e" {
-		t.Errorf("what was there became %q", got)
+		t.Errorf("Append: got %q, want the prefix unchanged", got)
 	}
 }
 

@@ -20,7 +20,7 @@ func TestCheckNormalisesFields(t *testing.T) {
 		t.Errorf("%+v", *got)
 	}
 	if !reflect.DeepEqual(*shared, before) {
-		t.Errorf("what was given was changed: %+v", *shared)
+		t.Errorf("Check modified its input: %+v", *shared)
 	}
 	if err := Check(&cmd); err != nil || !reflect.DeepEqual(*cmd.Ops[0].Fields.More, want) {
 		t.Errorf("checked again: %+v, %v", *cmd.Ops[0].Fields.More, err)
