@@ -34,16 +34,16 @@ type about struct {
 type trait uint16
 
 const (
-	reads   trait = 1 << iota // reads the replica, with a consistency level
-	writes                    // writes through the log, with an idempotency key and an outcome
-	asks                      // calls another node, so it may time out or find no leader
-	matches                   // checks If-Match and If-None-Match
-	tagged                    // matches, and sends an ETag
-	located                   // sends a Location
-	indexed                   // sends a Todod-Index, as all reads and writes do
-	fixed                     // never changes while the program runs: sends an ETag and checks If-None-Match
-	follows                   // a stream of changes that can start after an event id
-	webDAV                    // a WebDAV route, omitted from the OpenAPI description
+	reads     trait = 1 << iota // reads the replica, with a consistency level
+	writes                      // writes through the log, with an idempotency key and an outcome
+	forwarded                   // calls another node, so it may time out or find no leader
+	matches                     // checks If-Match and If-None-Match
+	tagged                      // matches, and sends an ETag
+	located                     // sends a Location
+	indexed                     // sends a Todod-Index, as all reads and writes do
+	fixed                       // never changes while the program runs: sends an ETag and checks If-None-Match
+	follows                     // a stream of changes that can start after an event id
+	webDAV                      // a WebDAV route, omitted from the OpenAPI description
 )
 
 // text is a body of plain text.
@@ -57,9 +57,9 @@ type stream struct{ of any }
 
 // patch is a JSON merge patch (RFC 7396) of a type. It gets a separate schema name.
 type patch struct {
-	name string
-	of   any
-	like any // the example
+	name    string
+	of      any
+	example any // the example
 }
 
 // form is a form body. Its parameters may be in the query as well.
@@ -72,8 +72,8 @@ type deprecation struct {
 	instead string    // the operation ID of the replacement
 }
 
-// notice is the minimum time from deprecation to removal. Many clients are updated only once a year.
-const notice = 365 * 24 * time.Hour
+// noticePeriod is the minimum time from deprecation to removal. Many clients are updated only once a year.
+const noticePeriod = 365 * 24 * time.Hour
 
 // setHeaders sets the headers Deprecation (RFC 9745), Sunset (RFC 8594) and Link.
 func (e *deprecation) setHeaders(h http.Header) {

@@ -40,7 +40,7 @@ func postBulk(req *request) error {
 		return err
 	}
 	if b.DryRun {
-		return b.answerDry(req)
+		return b.sendDryRun(req)
 	}
 	choice, err := fingerprint(b.list, b.zone.String(), b.Bulk)
 	if err != nil {
@@ -189,8 +189,8 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 	}), nil
 }
 
-// answerDry responds with the entries that would change.
-func (b *bulk) answerDry(req *request) error {
+// sendDryRun responds with the entries that would change.
+func (b *bulk) sendDryRun(req *request) error {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})

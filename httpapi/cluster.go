@@ -16,7 +16,7 @@ import (
 func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	c := req.s.node.Cluster()
 	if !req.admin {
-		return clusterForPeople(&c), nil
+		return clusterForNonAdmins(&c), nil
 	}
 	out := api.Cluster{ID: c.ID, Leader: c.Leader, Term: c.Term, Commit: c.Commit, Applied: c.Applied, Snapshot: c.Snapshot,
 		State: string(c.State), Group: c.Group, Folder: c.Folder, Version: c.Version, Reads: c.Reads, GroupVersion: c.GroupVersion,
@@ -38,8 +38,8 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	return out, nil
 }
 
-// clusterForPeople returns the status for non-admins: just enough for the web page to fail over to another node.
-func clusterForPeople(c *server.Cluster) api.Cluster {
+// clusterForNonAdmins returns the status for non-admins: just enough for the web page to fail over to another node.
+func clusterForNonAdmins(c *server.Cluster) api.Cluster {
 	out := api.Cluster{ID: c.ID, Leader: c.Leader, State: string(c.State), Version: c.Version, Members: make([]api.Member, len(c.Members))}
 	for i, m := range c.Members {
 		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Voter: m.Voter, Alive: m.Alive, LastContactMS: millis(m.Contact)}

@@ -130,7 +130,7 @@ func (c *contract) response(x *exchange, op *openapi.Operation, method string) e
 		r, at = c.doc.Components.Responses.Get(ref), []string{"components", "responses", ref}
 	}
 	for name := range x.header {
-		known := strings.HasPrefix(name, "Todod-") || slices.ContainsFunc(answerHeaders, func(p openapi.Parameter) bool { return http.CanonicalHeaderKey(p.Name) == name })
+		known := strings.HasPrefix(name, "Todod-") || slices.ContainsFunc(responseHeaders, func(p openapi.Parameter) bool { return http.CanonicalHeaderKey(p.Name) == name })
 		if known && x.status < 300 && !slices.ContainsFunc(r.Headers, func(m openapi.Member[*openapi.Header]) bool { return http.CanonicalHeaderKey(m.Name) == name }) {
 			return fmt.Errorf("its header %s is not described", name)
 		}

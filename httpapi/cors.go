@@ -63,7 +63,7 @@ func CheckOrigin(origin string) error {
 var (
 	varyOrigin     = []string{"Origin"}
 	allowHeaders   = []string{names(requestHeaders, "Content-Type", "Authorization")}
-	exposedHeaders = []string{names(answerHeaders, "Allow", "Content-Disposition")}
+	exposedHeaders = []string{names(responseHeaders, "Allow", "Content-Disposition")}
 	maxAge         = []string{"7200"} // in seconds, the longest that browsers cache a preflight answer
 )
 
@@ -74,14 +74,14 @@ func names(of []openapi.Parameter, more ...string) string {
 	return strings.Join(more, ", ")
 }
 
-// varies reports whether the response needs Vary: Origin.
-func (c *cors) varies(r *http.Request) bool { return c.named != nil || r.Header["Origin"] != nil }
+// needsVary reports whether the response needs Vary: Origin.
+func (c *cors) needsVary(r *http.Request) bool { return c.named != nil || r.Header["Origin"] != nil }
 
-// share adds the headers that let the page read the answer, if its origin is allowed. It answers a preflight request
+// handle adds the headers that let the page read the answer, if its origin is allowed. It answers a preflight request
 // completely and then returns true.
-func (c *cors) share(req *request, res *resource) bool {
+func (c *cors) handle(req *request, res *resource) bool {
 	h, given := req.w.Header(), req.r.Header["Origin"]
-	if c.varies(req.r) {
+	if c.needsVary(req.r) {
 		h["Vary"] = varyOrigin
 	}
 	if len(given) != 1 || !c.allows(given[0]) {

@@ -39,7 +39,7 @@ func (c cursor) String() string {
 }
 
 var errCursor = &todo.Invalid{Field: "cursor", Reason: "must be one that this query returned as next"}
-var errRelease = fail(api.CodeGone, "the cursor is of another version of todod: start again without one")
+var errCursorVersion = fail(api.CodeGone, "the cursor is of another version of todod: start again without one")
 
 var (
 	errEpoch = fail(api.CodeGone, "the cursor is from before a restore: start again at the first page")
@@ -55,7 +55,7 @@ func (c cursor) stale(epoch, list uint64) bool {
 func parseCursor(text string, query uint64) (c cursor, err error) {
 	b, err := base64.RawURLEncoding.Strict().DecodeString(text)
 	if err == nil && len(b) > 1 && b[0] != cursorVersion && b[0] > 0 && b[0] <= cursorVersions {
-		return c, errRelease
+		return c, errCursorVersion
 	}
 	if err != nil || len(b) == 0 || b[0] != cursorVersion || len(b) > 1+10+8+10+10+maxCursorText {
 		return c, errCursor

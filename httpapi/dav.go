@@ -148,8 +148,8 @@ func (d *dav) checkHome(r *server.Reading) error {
 	return nil
 }
 
-// theList returns the list in the path.
-func (d *dav) theList(r *server.Reading) (todo.List, error) {
+// pathList returns the list in the path.
+func (d *dav) pathList(r *server.Reading) (todo.List, error) {
 	l, ok := r.Address(d.address)
 	if !ok {
 		return l, fail(api.CodeNotFound, "there is no list at this address")
@@ -227,7 +227,7 @@ func getDAV(d *dav) error {
 	if err := d.open(); err != nil {
 		return err
 	}
-	l, err := d.theList(d.view)
+	l, err := d.pathList(d.view)
 	if err != nil {
 		return err
 	}

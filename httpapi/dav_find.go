@@ -29,7 +29,7 @@ func propfind(d *dav) error {
 	ask := newPropRequest(body)
 	ask.answer(&out, top)
 	if depth == "1" {
-		if err := d.inside(top, func(res *davResource) error {
+		if err := d.eachChild(top, func(res *davResource) error {
 			ask.answer(&out, res)
 			return out.flush()
 		}); err != nil {
@@ -45,7 +45,7 @@ func (d *dav) resource() (*davResource, error) {
 	if d.address == "" {
 		return res, nil
 	}
-	l, err := d.theList(d.view)
+	l, err := d.pathList(d.view)
 	if err != nil {
 		return nil, err
 	}
@@ -60,8 +60,8 @@ func (d *dav) resource() (*davResource, error) {
 	return res, nil
 }
 
-// inside calls visit for each direct child of top.
-func (d *dav) inside(top *davResource, visit func(*davResource) error) (err error) {
+// eachChild calls visit for each direct child of top.
+func (d *dav) eachChild(top *davResource, visit func(*davResource) error) (err error) {
 	switch {
 	case top.entry != nil:
 		return nil

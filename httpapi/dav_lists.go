@@ -40,7 +40,7 @@ func makeList(d *dav) error {
 	}
 	_, err = d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
 		if _, ok := r.Address(d.address); ok {
-			return cmd, errListThere
+			return cmd, errListExists
 		}
 		fields := set.fields()
 		name := d.freeName(r, set.name)
@@ -57,7 +57,7 @@ func makeList(d *dav) error {
 	return d.sendStatus(http.StatusCreated)
 }
 
-var errListThere = &failure{code: api.CodeMethod, detail: "there is a list at this address already", allow: davMethods}
+var errListExists = &failure{code: api.CodeMethod, detail: "there is a list at this address already", allow: davMethods}
 
 // freeName picks a name for a new list. It uses the display name if no list has ever had it. Otherwise it uses the address, and
 // appends a number if that name is taken.
@@ -94,7 +94,7 @@ func patchListProps(d *dav) error {
 		names = names[:0]
 		var l todo.List
 		if d.address != "" {
-			if l, err = d.theList(r); err != nil {
+			if l, err = d.pathList(r); err != nil {
 				return cmd, err
 			}
 		}

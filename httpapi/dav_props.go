@@ -30,7 +30,7 @@ var davProps = map[xml.Name]func(*dav, *davResource) (string, bool){
 	davName(caldav.DAV, "displayname"):                displayName,
 	davName(caldav.DAV, "current-user-principal"):     me,
 	davName(caldav.DAV, "principal-URL"):              func(d *dav, res *davResource) (string, bool) { return caldav.Href(d.me), res.home },
-	davName(caldav.DAV, "principal-collection-set"):   always(caldav.Href(davRoot)),
+	davName(caldav.DAV, "principal-collection-set"):   constantProp(caldav.Href(davRoot)),
 	davName(caldav.DAV, "owner"):                      me,
 	davName(caldav.DAV, "current-user-privilege-set"): privileges,
 	davName(caldav.DAV, "supported-report-set"):       reports,
@@ -44,10 +44,10 @@ var davProps = map[xml.Name]func(*dav, *davResource) (string, bool){
 	davName(caldav.Server, "getctag"):                       token,
 	davName(caldav.Cal, "calendar-home-set"):                func(d *dav, res *davResource) (string, bool) { return caldav.Href(d.me), res.list == nil },
 	davName(caldav.Cal, "calendar-user-address-set"):        func(d *dav, res *davResource) (string, bool) { return caldav.Href(d.me), res.home },
-	davName(caldav.Cal, "supported-calendar-component-set"): ofLists(`<C:comp name="VTODO"/>`),
-	davName(caldav.Cal, "supported-calendar-data"):          ofLists(`<C:calendar-data content-type="text/calendar" version="2.0"/>`),
-	davName(caldav.Cal, "supported-collation-set"):          ofLists("<C:supported-collation>i;ascii-casemap</C:supported-collation><C:supported-collation>i;octet</C:supported-collation><C:supported-collation>i;unicode-casemap</C:supported-collation>"),
-	davName(caldav.Cal, "max-resource-size"):                ofLists(strconv.Itoa(maxObject)),
+	davName(caldav.Cal, "supported-calendar-component-set"): constantListProp(`<C:comp name="VTODO"/>`),
+	davName(caldav.Cal, "supported-calendar-data"):          constantListProp(`<C:calendar-data content-type="text/calendar" version="2.0"/>`),
+	davName(caldav.Cal, "supported-collation-set"):          constantListProp("<C:supported-collation>i;ascii-casemap</C:supported-collation><C:supported-collation>i;octet</C:supported-collation><C:supported-collation>i;unicode-casemap</C:supported-collation>"),
+	davName(caldav.Cal, "max-resource-size"):                constantListProp(strconv.Itoa(maxObject)),
 	davName(caldav.Cal, "calendar-data"): func(d *dav, res *davResource) (string, bool) {
 		return caldav.Escape(string(res.object(d))), res.entry != nil
 	},
@@ -58,13 +58,13 @@ func davName(space, local string) xml.Name { return xml.Name{Space: space, Local
 
 func me(d *dav, _ *davResource) (string, bool) { return caldav.Href(d.me), true }
 
-// always returns a constant property of every resource.
-func always(value string) func(*dav, *davResource) (string, bool) {
+// constantProp returns a constant property of every resource.
+func constantProp(value string) func(*dav, *davResource) (string, bool) {
 	return func(*dav, *davResource) (string, bool) { return value, true }
 }
 
-// ofLists returns a constant property of every list.
-func ofLists(value string) func(*dav, *davResource) (string, bool) {
+// constantListProp returns a constant property of every list.
+func constantListProp(value string) func(*dav, *davResource) (string, bool) {
 	return func(_ *dav, res *davResource) (string, bool) { return value, res.list != nil && res.entry == nil }
 }
 

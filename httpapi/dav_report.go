@@ -29,7 +29,7 @@ func reportDAV(d *dav) error {
 	case d.address == "" || d.file != "":
 		return davFail(http.StatusForbidden, caldav.DAV, "supported-report")
 	}
-	l, err := d.theList(d.view)
+	l, err := d.pathList(d.view)
 	if err != nil {
 		return err
 	}

@@ -241,7 +241,7 @@ func deleteDAV(d *dav) error {
 		return fail(api.CodeForbidden, "only lists and to-dos can be deleted")
 	}
 	_, err := d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
-		l, err := d.theList(r)
+		l, err := d.pathList(r)
 		if err != nil {
 			return cmd, err
 		}
@@ -278,7 +278,7 @@ func moveDAV(d *dav) error {
 	}
 	replaces := false
 	_, err = d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
-		l, err := d.theList(r)
+		l, err := d.pathList(r)
 		if err != nil {
 			return cmd, err
 		}

@@ -12,7 +12,7 @@ import (
 // Both the responses and the description mark a deprecated route.
 func TestADeprecatedRoute(t *testing.T) {
 	since := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
-	end := &deprecation{since: since, until: since.Add(notice), instead: "getCluster"}
+	end := &deprecation{since: since, until: since.Add(noticePeriod), instead: "getCluster"}
 	rows := table()
 	for i := range rows {
 		if rows[i].id == "getHash" {
@@ -33,14 +33,14 @@ func TestADeprecatedRoute(t *testing.T) {
 		}
 	}
 
-	doc, missing := describing(rows)
+	doc, missing := describeAndCheck(rows)
 	op := doc.Paths.Get("/v1/hash").Get("get")
 	if len(missing) > 0 || !op.Deprecated || op.Responses.Get("200").Headers.Get("Sunset") == nil ||
 		!strings.HasPrefix(op.Description, "Deprecated since 2030-01-02, and removed no earlier than 2031-01-02: use `getCluster` instead.") {
 		t.Errorf("the description says %+v, and lacks %q", op, missing)
 	}
-	end.until = since.Add(notice - 1)
-	if _, missing := describing(rows); len(missing) != 1 || !strings.Contains(missing[0], "sooner than a year") {
+	end.until = since.Add(noticePeriod - 1)
+	if _, missing := describeAndCheck(rows); len(missing) != 1 || !strings.Contains(missing[0], "sooner than a year") {
 		t.Errorf("an end that comes too soon: %q", missing)
 	}
 }

@@ -16,7 +16,7 @@ import (
 
 // describe makes the OpenAPI document of the routes.
 func describe(table []route) *openapi.Document {
-	doc, _ := describing(table)
+	doc, _ := describeAndCheck(table)
 	return doc
 }
 
@@ -28,8 +28,8 @@ type describer struct {
 	asked   []*openapi.Schema
 }
 
-// describing makes the document and lists the descriptions that are missing.
-func describing(table []route) (*openapi.Document, []string) {
+// describeAndCheck makes the document and lists the descriptions that are missing.
+func describeAndCheck(table []route) (*openapi.Document, []string) {
 	d := &describer{doc: &openapi.Document{OpenAPI: openapi.Version, Info: info, Servers: []openapi.Server{{URL: "/"}}, Tags: chapters},
 		schemas: openapi.Schemas{Words: glossary}}
 	d.components()
@@ -42,12 +42,12 @@ func describing(table []route) (*openapi.Document, []string) {
 	}
 	d.doc.Components.Schemas = d.schemas.Made
 	for _, name := range d.schemas.Missing {
-		d.lack("the glossary has no word for the field %s", name)
+		d.noteMissing("the glossary has no word for the field %s", name)
 	}
 	return d.doc, d.missing
 }
 
-func (d *describer) lack(format string, args ...any) {
+func (d *describer) noteMissing(format string, args ...any) {
 	d.missing = append(d.missing, fail("", format, args...).detail)
 }
 
@@ -57,16 +57,16 @@ func (d *describer) components() {
 	for _, p := range requestHeaders {
 		c.Parameters.Put(p.Name, &p)
 	}
-	for _, h := range answerHeaders {
+	for _, h := range responseHeaders {
 		c.Headers.Put(h.Name, &openapi.Header{Description: h.Description, Schema: h.Schema})
 	}
 	d.schemas.Part(reflect.TypeFor[api.Entry](), "EntryPart") // the glossary refers to it
 	problem := d.schemas.Of(reflect.TypeFor[api.Problem]())
 	for _, status := range slices.Sorted(maps.Values(api.Statuses)) {
 		var says []string
-		for _, code := range slices.Sorted(maps.Keys(codeSays)) {
+		for _, code := range slices.Sorted(maps.Keys(codeDescriptions)) {
 			if api.Statuses[code] == status {
-				says = append(says, "`"+string(code)+"`: "+codeSays[code])
+				says = append(says, "`"+string(code)+"`: "+codeDescriptions[code])
 			}
 		}
 		r := &openapi.Response{Description: strings.Join(says, "\n\n"), Status: status}
@@ -80,8 +80,8 @@ func (d *describer) components() {
 		c.Responses.Put(failureName(status, false), &plain)
 	}
 	for _, code := range slices.Sorted(maps.Keys(api.Statuses)) {
-		if codeSays[code] == "" {
-			d.lack("codeSays has no sentence for the error code %s", code)
+		if codeDescriptions[code] == "" {
+			d.noteMissing("codeDescriptions has no sentence for the error code %s", code)
 		}
 	}
 }
@@ -99,7 +99,7 @@ func failureName(status int, problem bool) string {
 func (d *describer) route(r *route) {
 	where := r.method + " " + r.path
 	if r.id == "" || r.does == "" {
-		d.lack("%s has no description: give its row in routes_*.go an about{id, does, ...}, as its neighbours have", where)
+		d.noteMissing("%s has no description: give its row in routes_*.go an about{id, does, ...}, as its neighbours have", where)
 	}
 	if r.how&webDAV != 0 {
 		return
@@ -107,8 +107,8 @@ func (d *describer) route(r *route) {
 	op := &openapi.Operation{ID: r.id, Tags: []string{r.chapter()}, Summary: r.does, Description: r.more, Parameters: d.parameters(r, where)}
 	if r.ends != nil {
 		op.Deprecated, op.Description = true, strings.TrimSpace(r.ends.text()+"\n\n"+r.more)
-		if r.ends.until.Sub(r.ends.since) < notice {
-			d.lack("%s ends sooner than a year after it was deprecated", where)
+		if r.ends.until.Sub(r.ends.since) < noticePeriod {
+			d.noteMissing("%s ends sooner than a year after it was deprecated", where)
 		}
 	}
 	if r.body != nil {
@@ -178,13 +178,13 @@ func (d *describer) content(like any, words openapi.Words) (out openapi.Map[*ope
 		}
 	case stream:
 		out.Put("text/event-stream", &openapi.MediaType{Schema: &openapi.Schema{Type: str},
-			Event: d.schemas.Of(reflect.TypeOf(like.of)), Example: "retry: 1000\n\n" + eventLike(like.of)})
+			Event: d.schemas.Of(reflect.TypeOf(like.of)), Example: "retry: 1000\n\n" + exampleEvent(like.of)})
 	case form:
 		out.Put("application/x-www-form-urlencoded", d.form(like, words))
 	case patch:
 		schema := d.schemas.Patch(reflect.TypeOf(like.of), like.name)
-		out.Put("application/merge-patch+json", &openapi.MediaType{Schema: schema, Example: like.like})
-		out.Put("application/json", &openapi.MediaType{Schema: schema, Example: like.like})
+		out.Put("application/merge-patch+json", &openapi.MediaType{Schema: schema, Example: like.example})
+		out.Put("application/json", &openapi.MediaType{Schema: schema, Example: like.example})
 	case api.AddEntry: // title or quick is required, which the schema leaves out
 		out.Put("application/json", &openapi.MediaType{Schema: d.schemas.Part(reflect.TypeOf(like), "AddEntry"), Example: like})
 	default:
@@ -203,7 +203,7 @@ func (d *describer) parameters(r *route, where string) (out []*openapi.Parameter
 	for _, name := range r.params {
 		out = append(out, d.parameter(name, "query", slices.Contains(r.needs, name), r, where))
 	}
-	for _, name := range r.asks() {
+	for _, name := range r.acceptedHeaders() {
 		out = append(out, &openapi.Parameter{Ref: "#/components/parameters/" + name})
 	}
 	return out
@@ -215,7 +215,7 @@ func (d *describer) parameter(name, in string, required bool, r *route, where st
 		word, ok = glossary.Find("?"+name, name)
 	}
 	if !ok {
-		d.lack("the glossary has no word for the parameter %s of %s", name, where)
+		d.noteMissing("the glossary has no word for the parameter %s of %s", name, where)
 	}
 	schema := word
 	if schema.Type == nil {
@@ -245,8 +245,8 @@ func (d *describer) form(names form, words openapi.Words) *openapi.MediaType {
 	return &openapi.MediaType{Schema: schema}
 }
 
-// eventLike returns an example event.
-func eventLike(of any) string {
+// exampleEvent returns an example event.
+func exampleEvent(of any) string {
 	data, err := json.Marshal(of)
 	if err != nil {
 		return ""

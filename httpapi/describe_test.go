@@ -17,7 +17,7 @@ import (
 
 // Every route, parameter, field and error code has a description.
 func TestAllIsDescribed(t *testing.T) {
-	doc, missing := describing(table())
+	doc, missing := describeAndCheck(table())
 	for _, what := range missing {
 		t.Error(what)
 	}
@@ -42,7 +42,7 @@ func TestAllIsDescribed(t *testing.T) {
 
 // Every missing description is reported.
 func TestWhatLacksADescriptionIsNamed(t *testing.T) {
-	_, missing := describing([]route{
+	_, missing := describeAndCheck([]route{
 		{"POST", "/v1/lists/{list}/undo", getList, []string{"why"}, about{}},
 		{"POST", "/v1/undo", getList, nil, about{id: "undo", does: "Undo", body: struct {
 			Reason string `json:"reason"`

@@ -34,7 +34,7 @@ func (r *route) codes() []api.Code {
 	for _, t := range []struct {
 		has   trait
 		codes []api.Code
-	}{{reads, readCodes}, {writes, writeCodes}, {asks | follows, askCodes}, {follows, []api.Code{api.CodeGone}}, {matches | tagged, []api.Code{api.CodePrecondition}}} {
+	}{{reads, readCodes}, {writes, writeCodes}, {forwarded | follows, askCodes}, {follows, []api.Code{api.CodeGone}}, {matches | tagged, []api.Code{api.CodePrecondition}}} {
 		if r.how&t.has != 0 {
 			codes = append(codes, t.codes...)
 		}
@@ -44,8 +44,8 @@ func (r *route) codes() []api.Code {
 	return slices.Compact(codes)
 }
 
-// asks returns the request headers that a route reads.
-func (r *route) asks() (names []string) {
+// acceptedHeaders returns the request headers that a route reads.
+func (r *route) acceptedHeaders() (names []string) {
 	if r.how&(matches|tagged) != 0 {
 		names = append(names, "If-Match", "If-None-Match")
 	}
@@ -58,7 +58,7 @@ func (r *route) asks() (names []string) {
 	if r.how&reads != 0 {
 		names = append(names, "Todod-Min-Index")
 	}
-	if r.how&(reads|writes|asks|follows) != 0 {
+	if r.how&(reads|writes|forwarded|follows) != 0 {
 		names = append(names, "Prefer")
 	}
 	if _, ok := r.gives.(stream); ok {
@@ -135,8 +135,8 @@ var requestHeaders = []openapi.Parameter{
 	{Name: "Last-Event-ID", In: "header", Schema: str(), Description: "The id of the last event that you received. The stream continues after it."},
 }
 
-// answerHeaders describes the headers that the API sends.
-var answerHeaders = []openapi.Parameter{
+// responseHeaders describes the headers that the API sends.
+var responseHeaders = []openapi.Parameter{
 	{Name: "ETag", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{`"7.42"`}}, Description: "The entity tag of what was read or written. It is opaque."},
 	{Name: "Location", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"/v1/lists/bob/entries/1"}}, Description: "The path of the new entry."},
 	{Name: "Todod-Index", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)}, Description: "The revision that the answer reflects."},

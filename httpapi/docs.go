@@ -16,16 +16,16 @@ import (
 	"todod/httpapi/page"
 )
 
-// fixtures are answers that never change while the program runs. Each is made on first use.
-type fixtures struct {
-	description func() fixture
-	docs        func() fixture
+// staticResponses are answers that never change while the program runs. Each is made on first use.
+type staticResponses struct {
+	description func() staticResponse
+	docs        func() staticResponse
 	app         func() (*page.Page, error) // the web page
 	signIn      func() signInPages
 }
 
-// fixture is a precomputed response.
-type fixture struct {
+// staticResponse is a precomputed response.
+type staticResponse struct {
 	body   []byte
 	zipped []byte // with the best compression, because it is done once
 	tag    string // the ETag without its quotes
@@ -33,23 +33,23 @@ type fixture struct {
 	err    error
 }
 
-func newFixture(body []byte, err error) fixture {
+func newStaticResponse(body []byte, err error) staticResponse {
 	sum := sha256.Sum256(body)
 	var buf bytes.Buffer
 	z, _ := gzip.NewWriterLevel(&buf, gzip.BestCompression)
 	_, werr := z.Write(body)
 	cerr := z.Close()
-	return fixture{body: body, zipped: buf.Bytes(), tag: hex.EncodeToString(sum[:8]), err: errors.Join(err, werr, cerr)}
+	return staticResponse{body: body, zipped: buf.Bytes(), tag: hex.EncodeToString(sum[:8]), err: errors.Join(err, werr, cerr)}
 }
 
-func newFixtures(table []route) fixtures {
-	return fixtures{
-		description: sync.OnceValue(func() fixture { return newFixture(json.Marshal(describe(table))) }),
+func newStaticResponses(table []route) staticResponses {
+	return staticResponses{
+		description: sync.OnceValue(func() staticResponse { return newStaticResponse(json.Marshal(describe(table))) }),
 		app:         sync.OnceValues(page.Load),
 		signIn:      sync.OnceValue(loadSignInPages),
-		docs: sync.OnceValue(func() fixture {
+		docs: sync.OnceValue(func() staticResponse {
 			html, policy, err := openapi.Page(describe(table))
-			f := newFixture(html, err)
+			f := newStaticResponse(html, err)
 			f.policy = []string{policy}
 			return f
 		}),
@@ -58,7 +58,7 @@ func newFixtures(table []route) fixtures {
 
 // getDescription sends the OpenAPI document.
 func getDescription(req *request) error {
-	return req.sendFixture(req.s.fixed.description(), applicationJSON)
+	return req.sendStatic(req.s.fixed.description(), applicationJSON)
 }
 
 // getDocs sends the documentation as a page. Its policy allows no scripts and nothing from other sites.
@@ -67,11 +67,11 @@ func getDocs(req *request) error {
 	h := req.w.Header()
 	h["Content-Security-Policy"] = docs.policy
 	h["Referrer-Policy"] = noReferrer
-	return req.sendFixture(docs, textHTML)
+	return req.sendStatic(docs, textHTML)
 }
 
-// sendFixture sends a fixture, or 304 if the client has it.
-func (req *request) sendFixture(f fixture, kind []string) error {
+// sendStatic sends a static response, or 304 if the client has it.
+func (req *request) sendStatic(f staticResponse, kind []string) error {
 	if f.err != nil {
 		return &failure{code: api.CodeInternal, cause: f.err}
 	}

@@ -11,8 +11,8 @@ import (
 
 // This file reproduces the two routes of the book Elixir in Action, byte for byte.
 
-// bookAdd is POST /add_entry.
-func bookAdd(req *request) error {
+// elixirAddEntry is POST /add_entry.
+func elixirAddEntry(req *request) error {
 	if err := req.form(); err != nil {
 		return err
 	}
@@ -22,11 +22,11 @@ func bookAdd(req *request) error {
 	if _, err := req.writeHere(todo.Op{Kind: todo.Add, Fields: todo.Fields{Date: q.date("date"), Title: q.text("title")}}); err != nil {
 		return err
 	}
-	return req.send(http.StatusOK, textPlain, bookOK)
+	return req.send(http.StatusOK, textPlain, plainOK)
 }
 
-// bookEntries is GET /entries: one line for each entry, in the order in which they were added.
-func bookEntries(req *request) error {
+// elixirEntries is GET /entries: one line for each entry, in the order in which they were added.
+func elixirEntries(req *request) error {
 	if err := req.form(); err != nil {
 		return err
 	}

@@ -172,9 +172,9 @@ func asFailure(err error) *failure {
 	return f
 }
 
-// settle makes the code consistent with the outcome of a write. 504 means that the outcome is unknown. 429 and 503 mean that
+// alignWithOutcome makes the code consistent with the outcome of a write. 504 means that the outcome is unknown. 429 and 503 mean that
 // nothing was applied.
-func (f *failure) settle() {
+func (f *failure) alignWithOutcome() {
 	status := api.Statuses[f.code]
 	busy := status == http.StatusServiceUnavailable || status == http.StatusTooManyRequests
 	switch {
@@ -195,7 +195,7 @@ func (req *request) fail(err error) {
 		if req.applied {
 			f.outcome = nodeerr.Applied
 		}
-		f.settle()
+		f.alignWithOutcome()
 	}
 	if f.code == api.CodeInternal {
 		req.s.log.Error("request failed", "method", req.r.Method, "route", req.route, "err", f.cause)

@@ -202,15 +202,15 @@ func (f *follower) run() {
 func (f *follower) wait(w *wake, beat *time.Timer) bool {
 	select {
 	case <-w.fired:
-		f.at = f.feed.waited(w, f.wakes, f.at)
+		f.at = f.feed.endWait(w, f.wakes, f.at)
 		return true
 	case <-beat.C:
-		f.at = f.feed.waited(w, f.wakes, f.at)
+		f.at = f.feed.endWait(w, f.wakes, f.at)
 		return f.write(func(b []byte) []byte { return f.appendID(append(b, ": still here\n"...)) })
 	case <-f.done:
 	case <-f.req.s.ctx.Done():
 	}
-	f.feed.waited(w, f.wakes, f.at)
+	f.feed.endWait(w, f.wakes, f.at)
 	return false
 }
 

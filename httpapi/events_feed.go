@@ -88,7 +88,7 @@ func (f *feed) run(ctx context.Context) {
 		if err != nil || now.Epoch != f.epoch || !now.Has(at) {
 			return
 		}
-		f.fire(ctx, f.publish(changes))
+		f.wakeAll(ctx, f.publish(changes))
 		if at == upto {
 			if _, err = f.s.node.Window(ctx, now); err != nil {
 				return
@@ -98,9 +98,9 @@ func (f *feed) run(ctx context.Context) {
 	}
 }
 
-// fire wakes the followers in groups. Waking all at once would occupy every processor until the last has written. Changes that
+// wakeAll wakes the followers in groups. Waking all at once would occupy every processor until the last has written. Changes that
 // arrive in the meantime go into the same write.
-func (f *feed) fire(ctx context.Context, due []*wake) {
+func (f *feed) wakeAll(ctx context.Context, due []*wake) {
 	woken := 0
 	for _, w := range due {
 		if woken >= wakeAtOnce && ctx.Err() == nil {
@@ -217,8 +217,8 @@ func (f *feed) await(list string) *wake {
 	return w
 }
 
-// waited ends a wait for w and returns the follower's new position.
-func (f *feed) waited(w *wake, list string, rev uint64) uint64 {
+// endWait ends a wait for w and returns the follower's new position.
+func (f *feed) endWait(w *wake, list string, rev uint64) uint64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if w.due || f.ended {

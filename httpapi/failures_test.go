@@ -108,7 +108,7 @@ func TestRefusalsOfTheLists(t *testing.T) {
 			t.Errorf("code %d: %s, %s", code, f.code, f.outcome)
 		}
 		before := *f
-		if f.settle(); *f != before {
+		if f.alignWithOutcome(); *f != before {
 			t.Errorf("code %d: outcome and code disagree", code)
 		}
 	}

@@ -18,8 +18,8 @@ var (
 	object = openapi.Types{"object"}
 )
 
-// somePart is the schema of an entry from which fields may be missing.
-const somePart = "#/components/schemas/EntryPart"
+// partialEntry is the schema of an entry from which fields may be missing.
+const partialEntry = "#/components/schemas/EntryPart"
 
 var glossary = plainWords(openapi.Words{
 	// Entries.
@@ -178,8 +178,8 @@ var glossary = plainWords(openapi.Words{
 	"Command.date": {Description: "A day, as 2006-01-02. In a patch \"\" removes it.", Pattern: `^([0-9]{4}-[0-9]{2}-[0-9]{2})?$`},
 
 	// Pages of entries.
-	"Entries.entries":      {Description: "A page of entries.", Items: &openapi.Schema{Ref: somePart}},
-	"FoundEntries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: somePart}},
+	"Entries.entries":      {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
+	"FoundEntries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
 	"EntryPart":            {Description: "One to-do. Fields without a value are absent, and so are those that the parameter fields does not name."},
 
 	// Lists.
@@ -286,8 +286,8 @@ func plainWords(words openapi.Words) openapi.Words {
 	return words
 }
 
-// codeSays has a sentence for each error code.
-var codeSays = map[api.Code]string{
+// codeDescriptions has a sentence for each error code.
+var codeDescriptions = map[api.Code]string{
 	api.CodeInvalid:      "something in the request is wrong; detail names the field.",
 	api.CodeSignedOut:    "nobody is signed in, or the session or token has ended.",
 	api.CodeForbidden:    "you may not do that, or a web page of another site tried to.",

@@ -87,7 +87,7 @@ func (req *request) encoded() {
 
 // vary tells caches that the answer depends on Accept-Encoding.
 func (req *request) vary() {
-	if req.s.cors.varies(req.r) {
+	if req.s.cors.needsVary(req.r) {
 		req.w.Header()["Vary"] = varyBoth
 		return
 	}

@@ -132,13 +132,13 @@ func (im *importer) run(from io.Reader) error {
 		}
 		size += 200 + len(e.Title) + len(e.Notes) + len(e.X)
 		if part = append(part, it); len(part) == todo.MaxBatch || size >= partBytes {
-			if err := im.take(part); err != nil {
+			if err := im.importPart(part); err != nil {
 				return err
 			}
 			part, size = nil, 0
 		}
 	}
-	if err := im.take(part); err != nil {
+	if err := im.importPart(part); err != nil {
 		return err
 	}
 	if err := im.adopt(); err != nil {

@@ -124,8 +124,8 @@ func (im *importer) item(e *format.Entry) (*item, error) {
 	return it, nil
 }
 
-// take imports a part. It leaves out entries that the list refuses.
-func (im *importer) take(part []*item) error {
+// importPart imports a part. It leaves out entries that the list refuses.
+func (im *importer) importPart(part []*item) error {
 	for len(part) > 0 {
 		var p *plan
 		res, err := im.propose(func(r *server.Reading) []todo.Op {
@@ -137,7 +137,7 @@ func (im *importer) take(part []*item) error {
 		}
 		switch res.Code {
 		case todo.OK:
-			im.settle(p, &res)
+			im.recordOutcome(p, &res)
 			return nil
 		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.Crowded, todo.Unfit:
 			at := p.item[res.At]
@@ -278,8 +278,8 @@ func sameJSON(a, b string) bool {
 	return reflect.DeepEqual(v, w)
 }
 
-// settle records the outcome of a part.
-func (im *importer) settle(p *plan, res *fsm.Result) {
+// recordOutcome records the outcome of a part.
+func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
 	im.report.recordRev(res)
 	for n := range res.Items {
 		p.ids[p.item[n]] = res.Items[n].Entry.ID

@@ -146,11 +146,11 @@ func isSignedOut(err error) bool { return err != nil && nodeerr.As(err).Kind == 
 
 // needsSignIn reports whether a validation error should become a 401. Names like OWNER/NAME are valid only after signing in.
 func (req *request) needsSignIn(err error) bool {
-	return req.principal == "" && !req.started() && asFailure(err).code == api.CodeInvalid && req.isStranger()
+	return req.principal == "" && !req.started() && asFailure(err).code == api.CodeInvalid && req.isAnonymous()
 }
 
-// isStranger reports whether the cluster has accounts and the request has no valid credentials.
-func (req *request) isStranger() bool {
+// isAnonymous reports whether the cluster has accounts and the request has no valid credentials.
+func (req *request) isAnonymous() bool {
 	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale})
 	if err == nil {
 		r.Close()

@@ -67,7 +67,7 @@ func (r *route) refusal(who *role) int {
 		return http.StatusNotFound
 	case who.may < needs:
 		return http.StatusForbidden
-	case who.token.ReadOnly && changes && r.how&(writes|asks) != 0 && r.id != "signOut" && r.id != "retryReminders": // a token may end itself, and no reminder failed
+	case who.token.ReadOnly && changes && r.how&(writes|forwarded) != 0 && r.id != "signOut" && r.id != "retryReminders": // a token may end itself, and no reminder failed
 		return http.StatusForbidden
 	}
 	return 0

@@ -26,15 +26,15 @@ var accountRoutes = []route{
 	{http.MethodPost, "/v1/session", accept(postSession), nil, about{
 		id: "signIn", who: anyone, does: "Sign in with name and password",
 		more: "The answer has a cookie. After 10 wrong passwords there are pauses, which get longer.",
-		how:  asks, body: api.SignIn{Name: "ann", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann},
+		how:  forwarded, body: api.SignIn{Name: "ann", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann},
 		fails: []api.Code{api.CodeSignedOut, api.CodeLocked, api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/session", accept(deleteSession), nil, about{
-		id: "signOut", who: person, does: "End the session or token of this request", how: asks,
+		id: "signOut", who: person, does: "End the session or token of this request", how: forwarded,
 	}},
 	{http.MethodPut, "/v1/session/password", accept(putPassword), nil, about{
 		id: "changePassword", who: self, does: "Change your password", more: "Your other sessions end. Tokens stay valid.",
-		how: asks, body: api.NewPassword{Old: "correct horse battery staple", New: "four other words here"}, fails: []api.Code{api.CodeLocked, api.CodeConflict},
+		how: forwarded, body: api.NewPassword{Old: "correct horse battery staple", New: "four other words here"}, fails: []api.Code{api.CodeLocked, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/session/token", accept(postPageToken), nil, about{
 		id: "makePageToken", who: session, does: "Make a token with which the web page continues at another node",
@@ -44,7 +44,7 @@ var accountRoutes = []route{
 	{http.MethodPost, "/v1/welcome", accept(postWelcome), nil, about{
 		id: "useLink", who: anyone, does: "Choose a password with a one-time link, and sign in",
 		more: "Without a password the answer only says whose link it is.",
-		how:  asks, body: api.Welcome{Code: "mfrggzdfmy2tqnrzgezdgnbvgy", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann}, fails: []api.Code{api.CodeGone},
+		how:  forwarded, body: api.Welcome{Code: "mfrggzdfmy2tqnrzgezdgnbvgy", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann}, fails: []api.Code{api.CodeGone},
 	}},
 	{http.MethodGet, "/v1/tokens", getTokens, readParams, about{
 		id: "listTokens", who: self, does: "Read your sessions and tokens", how: reads, gives: api.Credentials{Tokens: []api.Credential{phone}},
@@ -52,11 +52,11 @@ var accountRoutes = []route{
 	{http.MethodPost, "/v1/tokens", accept(postCredential), nil, about{
 		id: "newToken", who: self, does: "Make a token for a program",
 		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.",
-		how:  asks, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
+		how:  forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
 		fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/tokens/{id}", accept(deleteCredential), nil, about{
-		id: "endToken", who: self, does: "End one of your sessions or tokens", how: asks, words: tokenInPath, fails: []api.Code{api.CodeNotFound},
+		id: "endToken", who: self, does: "End one of your sessions or tokens", how: forwarded, words: tokenInPath, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/people", getPeople, readParams, about{
 		id: "listPeople", who: person, does: "Read who has an account", how: reads, gives: api.People{People: []api.Person{ann}},
@@ -64,19 +64,19 @@ var accountRoutes = []route{
 	{http.MethodPost, "/v1/people", accept(postPerson), nil, about{
 		id: "addPerson", who: admin, does: "Make an account",
 		more: "The answer has a one-time link, with which that person chooses a password. The first account of a cluster turns accounts on: that person is an admin and gets all lists, and from then on everybody has to sign in.",
-		how:  asks, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict},
+		how:  forwarded, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodPatch, "/v1/people/{id}", accept(patchPerson), nil, about{
-		id: "patchPerson", who: admin, does: "Rename a person or change the role", how: asks, words: personInPath,
+		id: "patchPerson", who: admin, does: "Rename a person or change the role", how: forwarded, words: personInPath,
 		body: patch{"PersonPatch", api.PersonPatch{}, map[string]any{"role": "admin"}}, gives: ann, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/people/{id}", accept(deletePerson), nil, about{
 		id: "dismissPerson", who: admin, does: "End an account", more: "The name stays taken. Admins own the lists of that person from then on.",
-		how: asks, words: personInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+		how: forwarded, words: personInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/people/{id}/reset", accept(resetPerson), nil, about{
 		id: "resetPerson", who: admin, does: "Make a new one-time link for a person who lost the password", more: "The old password, all sessions and all tokens of that person end at once.",
-		how: asks, words: personInPath, gives: annLink, fails: []api.Code{api.CodeNotFound},
+		how: forwarded, words: personInPath, gives: annLink, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/audit", getAudit, pageParams, about{
 		id: "audit", who: admin, does: "Read who changed people, rights and nodes, newest first", more: "The newest 10,000 records are kept.",

@@ -13,8 +13,8 @@ var (
 	added       = api.Change{Rev: 42, Time: then, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}}}
 )
 
-// howToFollow describes every stream of changes.
-const howToFollow = "An event id is EPOCH.REV. After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
+// streamDoc describes every stream of changes.
+const streamDoc = "An event id is EPOCH.REV. After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
 	"Changes are kept for 24 hours and up to 128 MiB (the setting `events_mib`), but always the last 1,000. An older id, or one from before a restore, is answered with 410: " +
 	"read the lists again, and follow from the Todod-Index of that answer.\n\n" +
 	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. Then an id that does not exist is answered with 400, and a missing leader with 503. " +
@@ -22,11 +22,11 @@ const howToFollow = "An event id is EPOCH.REV. After a lost connection continue 
 
 var changeRoutes = []route{
 	{http.MethodGet, "/v1/events", allChanges, eventParams, about{
-		id: "followAll", who: person, does: "Follow the changes of all lists", more: howToFollow, how: follows | indexed, gives: stream{added},
+		id: "followAll", who: person, does: "Follow the changes of all lists", more: streamDoc, how: follows | indexed, gives: stream{added},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/events", listChanges, eventParams, about{
 		id: "followList", who: person, does: "Follow the changes of a list",
-		more: howToFollow + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
+		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
 	}},
 	{http.MethodGet, "/v1/lists/{list}/sync", syncList, syncParams, about{
 		id: "syncList", who: reader, does: "Read what changed in a list since the last call",

@@ -13,17 +13,17 @@ var nodeID = openapi.Words{"id": {Description: "The id of a node: 1 to 64 of A-Z
 
 var n1 = api.Member{ID: "n1", HTTP: "10.0.0.1:5454", Raft: "10.0.0.1:7454", Voter: true, Applied: 105, Version: "1.0.0", Reads: 2, Disk: "ok", DiskFree: 20 << 30}
 
-var groupRoutes = []route{
+var clusterRoutes = []route{
 	{http.MethodGet, "/v1/cluster", accept(getCluster), nil, about{
 		id: "getCluster", who: person, does: "Read the state of the cluster as this node sees it",
 		gives: api.Cluster{ID: "n1", Leader: "n1", Term: 3, Commit: 105, Applied: 105, State: "member", Group: "k4x7", Folder: "42955d5f", Version: "1.0.0", Reads: 2, GroupVersion: 2, Members: []api.Member{n1}},
 	}},
 	{http.MethodDelete, "/v1/cluster/members/{id}", accept(deleteMember), []string{"stolen"}, about{
-		id: "removeMember", who: admin, does: "Remove a node from the cluster permanently", how: asks, words: nodeID, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
+		id: "removeMember", who: admin, does: "Remove a node from the cluster permanently", how: forwarded, words: nodeID, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/cluster/join", accept(postJoin), nil, about{
 		id: "joinGroup", who: admin, does: "Make this node, which must be empty, join another cluster",
-		how: asks, body: api.JoinAddr{Addr: "10.0.0.1:5454"}, fails: []api.Code{api.CodeConflict},
+		how: forwarded, body: api.JoinAddr{Addr: "10.0.0.1:5454"}, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodPost, "/v1/cluster/setup", accept(postSetup), nil, about{
 		id: "setup", who: admin, does: "Let other machines use this node", more: "`todod setup` and `todod join` call this. It works through the node's admin socket alone. The node starts again if its addresses change.",
@@ -31,17 +31,17 @@ var groupRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/cluster/tokens", accept(postToken), nil, about{
 		id: "makeToken", who: admin, does: "Make a token with which new nodes join the cluster", more: "It ends after an hour. The secret in it is shown only once.",
-		how: asks, body: api.MakeToken{Nodes: 2}, gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)}, fails: []api.Code{api.CodeNotFound},
+		how: forwarded, body: api.MakeToken{Nodes: 2}, gives: api.JoinToken{Token: "todod1-mfrggzdfmy2tqnrz", Nodes: 2, Ends: time.Date(2026, 12, 18, 10, 0, 0, 0, time.UTC)}, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/cluster/transfer", accept(postTransfer), nil, about{
-		id: "transferLeadership", who: admin, does: "Transfer leadership to another node", how: asks, body: api.Transfer{To: "n2"}, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
+		id: "transferLeadership", who: admin, does: "Transfer leadership to another node", how: forwarded, body: api.Transfer{To: "n2"}, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodGet, "/v1/cluster/settings", getSettings, readParams, about{
 		id: "getSettings", who: admin, does: "Read the settings of the cluster", how: reads, gives: api.Settings{TrashDays: 30, EventsMiB: 128},
 	}},
 	{http.MethodPatch, "/v1/cluster/settings", accept(patchSettings), nil, about{
 		id: "patchSettings", who: admin, does: "Change the settings of the cluster", more: "Settings that you leave out stay as they are.",
-		how: asks, body: patch{"SettingsPatch", api.Settings{}, map[string]any{"trash_days": 90}}, gives: api.Settings{TrashDays: 90, EventsMiB: 128}, fails: []api.Code{api.CodeVersion, api.CodeClock, api.CodeStorage},
+		how: forwarded, body: patch{"SettingsPatch", api.Settings{}, map[string]any{"trash_days": 90}}, gives: api.Settings{TrashDays: 90, EventsMiB: 128}, fails: []api.Code{api.CodeVersion, api.CodeClock, api.CodeStorage},
 	}},
 	{http.MethodGet, "/v1/cluster/events", clusterEvents, nil, about{
 		id: "clusterEvents", who: person, does: "Follow what happens in the cluster, as this node sees it",
@@ -50,7 +50,7 @@ var groupRoutes = []route{
 	}},
 	{http.MethodGet, "/v1/registry", accept(getRegistry), nil, about{
 		id: "getRegistry", who: admin, does: "Read the list processes that run on the leader",
-		how: asks, gives: api.Registry{Leader: "n1", Processes: []api.Process{{List: "bob", Started: then, Handled: 12}}},
+		how: forwarded, gives: api.Registry{Leader: "n1", Processes: []api.Process{{List: "bob", Started: then, Handled: 12}}},
 	}},
 	{http.MethodGet, "/v1/registry/{list}", accept(getWhere), nil, about{
 		id: "whereIs", who: admin, does: "Find the node on which the process of a list runs", more: "The answer is what this node knows, without asking another.",
@@ -61,7 +61,7 @@ var groupRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/restore", postRestore, []string{"foreign"}, about{
 		id: "restore", who: admin, does: "Replace all lists with those of a backup", more: "A restore begins a new epoch: older entity tags and cursors are refused.",
-		how: asks | indexed, body: formats{"application/octet-stream": ""}, gives: api.Restored{Epoch: 8, Rev: 42, Lists: 1, Entries: 1, Group: "k4x7", Made: then},
+		how: forwarded | indexed, body: formats{"application/octet-stream": ""}, gives: api.Restored{Epoch: 8, Rev: 42, Lists: 1, Entries: 1, Group: "k4x7", Made: then},
 		fails: []api.Code{api.CodeConflict, api.CodeStorage, api.CodeVersion},
 	}},
 	{http.MethodGet, "/v1/hash", accept(getHash), nil, about{

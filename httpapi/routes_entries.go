@@ -26,10 +26,10 @@ var (
 // table returns all routes with their descriptions. The busiest come first, because mux tries them in order.
 //
 // A new route is one row: method, path, handler, parameters and an about. Describe new parameters and fields in the
-// glossary and new error codes in codeSays. TestAllIsDescribed names what is missing.
+// glossary and new error codes in codeDescriptions. TestAllIsDescribed names what is missing.
 func table() []route {
 	var all []route
-	for _, part := range [][]route{entryRoutes, trashRoutes, listRoutes, preferenceRoutes, transferRoutes, changeRoutes, reminderRoutes, accountRoutes, groupRoutes, nodeRoutes, pageRoutes, davRoutes} {
+	for _, part := range [][]route{entryRoutes, trashRoutes, listRoutes, preferenceRoutes, transferRoutes, changeRoutes, reminderRoutes, accountRoutes, clusterRoutes, nodeRoutes, pageRoutes, davRoutes} {
 		all = append(all, part...)
 	}
 	for i := range all {
@@ -48,15 +48,15 @@ var (
 	hash    = api.Hash{Index: 105, Chain: "9f86d081884c7d65", Set: "2c26b46b68ffc68f"}
 )
 
-// ofPages describes pages of entries.
-const ofPages = `A page looks at no more than 20,000 entries. It can be short or even empty and still have a next one. A page with sort looks at all entries that the dates allow, at most 1,000,000.
+// pagingDoc describes pages of entries.
+const pagingDoc = `A page looks at no more than 20,000 entries. It can be short or even empty and still have a next one. A page with sort looks at all entries that the dates allow, at most 1,000,000.
 
 An answer that depends on the clock, such as one with overdue or today, has no ETag.`
 
 var entryRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/entries", getEntries, entryParams, about{
 		id: "listEntries", who: reader, does: "Read a page of the entries of a list",
-		more: "A list that does not exist has no entries and rev 0.\n\n" + ofPages,
+		more: "A list that does not exist has no entries and rev 0.\n\n" + pagingDoc,
 		how:  reads | tagged, gives: api.Entries{List: "bob", Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries", addEntry, doParams, about{
@@ -71,11 +71,11 @@ var entryRoutes = []route{
 		gives: api.QuickResult{Entry: api.NewEntry{Title: "Dentist", Date: "2018-12-21", More: api.More{Time: "09:00"}},
 			Parts: []api.QuickPart{{Text: "Dentist "}, {Text: "21/12", As: "date"}, {Text: " "}, {Text: "9am", As: "time"}}},
 	}},
-	{http.MethodPost, "/add_entry", bookAdd, bookAdding, about{
+	{http.MethodPost, "/add_entry", elixirAddEntry, bookAdding, about{
 		id: "bookAddEntry", who: writer, does: "Add an entry, as in the book",
 		how: writes | matches, body: form{"list", "date", "title"}, gives: text("OK"),
 	}},
-	{http.MethodGet, "/entries", bookEntries, bookReading, about{
+	{http.MethodGet, "/entries", elixirEntries, bookReading, about{
 		id: "bookEntries", who: reader, does: "Read the entries of a day, as in the book: one a line, in the order in which they were added",
 		how: reads, gives: text("2018-12-19 Dentist\n2018-12-19 Shopping"), needs: []string{"list", "date"}, fails: []api.Code{api.CodeTooLarge},
 	}},
@@ -84,7 +84,7 @@ var entryRoutes = []route{
 	}},
 	{http.MethodGet, "/v1/entries", findEntries, findParams, about{
 		id: "findEntries", who: lists, does: "Read a page of the entries of all lists",
-		more: "They are ordered by the name of the list, unless sort says otherwise.\n\n" + ofPages,
+		more: "They are ordered by the name of the list, unless sort says otherwise.\n\n" + pagingDoc,
 		how:  reads | tagged, gives: api.FoundEntries{Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}", putEntry, doParams, about{

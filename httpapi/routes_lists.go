@@ -47,7 +47,7 @@ var preferenceRoutes = []route{
 	}},
 	{http.MethodPatch, "/v1/preferences", accept(patchPreferences), nil, about{
 		id: "patchPreferences", who: person, does: "Change what you have set for all your devices", more: "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
-		how: asks, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences,
+		how: forwarded, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences,
 	}},
 }
 

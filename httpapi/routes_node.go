@@ -33,7 +33,7 @@ var webPage = formats{"text/html": ""}
 
 var nodeRoutes = []route{
 	{http.MethodGet, "/livez", live, nil, about{id: "live", who: anyone, does: "Check that the process responds", gives: text("OK")}},
-	{http.MethodGet, "/readyz", ready, nil, about{id: "ready", who: anyone, does: "Check that the node can serve requests", how: asks, gives: text("OK")}},
+	{http.MethodGet, "/readyz", ready, nil, about{id: "ready", who: anyone, does: "Check that the node can serve requests", how: forwarded, gives: text("OK")}},
 	{http.MethodGet, "/ca.pem", getAuthority, nil, about{
 		id: "getAuthority", who: anyone, does: "Read the certificate of the cluster's own authority", more: "Devices that trust it trust this cluster at its private names and addresses, and nothing else that it signs.",
 		gives: formats{"application/x-x509-ca-cert": ""}, fails: []api.Code{api.CodeNotFound},
@@ -47,11 +47,11 @@ var nodeRoutes = []route{
 	{http.MethodGet, "/metrics", serveMetrics, nil, about{id: "metrics", who: admin, does: "Read the metrics for Prometheus", gives: text("")}},
 }
 
-// bookOK is the plain-text body of a successful response.
-var bookOK = []byte("OK")
+// plainOK is the plain-text body of a successful response.
+var plainOK = []byte("OK")
 
 // live serves the liveness probe.
-func live(req *request) error { return req.send(http.StatusOK, textPlain, bookOK) }
+func live(req *request) error { return req.send(http.StatusOK, textPlain, plainOK) }
 
 // ready serves the readiness probe.
 func ready(req *request) error {
@@ -62,7 +62,7 @@ func ready(req *request) error {
 		}
 		return &f
 	}
-	return req.send(http.StatusOK, textPlain, bookOK)
+	return req.send(http.StatusOK, textPlain, plainOK)
 }
 
 // getAuthority sends the certificate. Browsers and phones offer to install it because of its type.

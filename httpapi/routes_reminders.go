@@ -22,20 +22,20 @@ var reminderRoutes = []route{
 	{http.MethodPost, "/v1/reminders/targets", accept(postTarget), nil, about{
 		id: "addTarget", who: person, does: "Get reminders at one more place",
 		more: "A first message goes there at once. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
-		how:  asks, body: api.NewTarget{Kind: "ntfy", Address: topic.Address}, gives: api.MadeTarget{Target: topic}, fails: []api.Code{api.CodeConflict},
+		how:  forwarded, body: api.NewTarget{Kind: "ntfy", Address: topic.Address}, gives: api.MadeTarget{Target: topic}, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
-		id: "deleteTarget", who: person, does: "Get no more reminders at a place", how: asks, words: targetInPath, fails: []api.Code{api.CodeNotFound},
+		id: "deleteTarget", who: person, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
 		id: "retryReminders", who: person, does: "Send failed reminders again",
-		more: "A message is tried for a day, and then kept for 30 days.", how: asks, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
+		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/mute", muteList(true), nil, about{
-		id: "muteList", who: reader, does: "Get no reminders of a list", more: "Others who see the list still get theirs.", how: asks, fails: []api.Code{api.CodeNotFound},
+		id: "muteList", who: reader, does: "Get no reminders of a list", more: "Others who see the list still get theirs.", how: forwarded, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/mute", muteList(false), nil, about{
-		id: "unmuteList", who: reader, does: "Get the reminders of a list again", how: asks, fails: []api.Code{api.CodeNotFound},
+		id: "unmuteList", who: reader, does: "Get the reminders of a list again", how: forwarded, fails: []api.Code{api.CodeNotFound},
 	}},
 }
 

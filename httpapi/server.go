@@ -93,7 +93,7 @@ type Server struct {
 	boot    string // identifies this process in event ids
 	buffers sync.Pool
 	gzips   gzips
-	fixed   fixtures
+	fixed   staticResponses
 	clients *connlimit.Limiter
 	slots   chan struct{} // one token for each scanSlot
 
@@ -122,7 +122,7 @@ func New(cfg Config) *Server {
 	s.clients = connlimit.New(cfg.maxConnections, cfg.Metrics, s.log)
 	s.transfers = make(transfers, maxTransfers)
 	s.routes = newRoutes(table(), s.metrics)
-	s.fixed = newFixtures(s.routes.table)
+	s.fixed = newStaticResponses(s.routes.table)
 	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.passwords = signin.NewPasswords()
 	s.feedBytes, s.catchUps = feedBytes, make(chan struct{}, maxCatchUps)
@@ -190,7 +190,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) serve(req *request, res *resource, me *method) error {
-	if s.cors.share(req, res) {
+	if s.cors.handle(req, res) {
 		return nil
 	}
 	if me == nil {
@@ -205,7 +205,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 	}
 	req.identify()
 	if err := req.readPath(res); err != nil {
-		if me.who == anyone && req.isStranger() {
+		if me.who == anyone && req.isAnonymous() {
 			return getSignIn(req) // the address may be that of a shared list
 		}
 		return err

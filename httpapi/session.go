@@ -27,8 +27,8 @@ const (
 // errNoAccounts answers requests about accounts in a cluster that has none.
 var errNoAccounts = fail(api.CodeConflict, "this cluster has no accounts: 'todod user add NAME' makes the first one")
 
-// errWrong does not reveal whether the person exists.
-var errWrong = fail(api.CodeSignedOut, "name or password is wrong")
+// errBadCredentials does not reveal whether the person exists.
+var errBadCredentials = fail(api.CodeSignedOut, "name or password is wrong")
 
 // cookieName returns the name of a cookie of this node. Over HTTPS the prefix __Host- makes browsers refuse cookies that another
 // host or an unencrypted page has set. Browsers do not tell the ports of a host apart, so on a loopback address, where several
@@ -90,7 +90,7 @@ func (req *request) checkPassword(name string, who *fsm.Person, password string)
 	if !right {
 		req.s.metrics.signIns.WithLabelValues("wrong").Inc()
 		req.s.log.Warn("refused a wrong name or password", "from", attempt.Network) // the name may be a password typed into the wrong field
-		return errWrong
+		return errBadCredentials
 	}
 	attempt.Right = true
 	return req.countSignIn(attempt)
@@ -117,7 +117,7 @@ func putPassword(req *request, in *api.NewPassword) (none nothing, err error) {
 		return none, err
 	}
 	if err := req.checkPassword(who.Name, &who, in.Old); err != nil {
-		if err == errWrong {
+		if err == errBadCredentials {
 			err = &todo.Invalid{Field: "old", Reason: "is not your password"}
 		}
 		return none, err

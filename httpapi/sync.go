@@ -33,7 +33,7 @@ func parseSync(text string) (p syncPoint, epoch uint64, err error) {
 		return p, 0, nil
 	}
 	c, err := parseCursor(text, syncQuery)
-	if err == errRelease {
+	if err == errCursorVersion {
 		return p, 0, err
 	}
 	num, rev, _ := strings.Cut(c.text, ".")

@@ -46,8 +46,8 @@ func getPage(req *request) error {
 		return req.sendPage(pageData{}, true)
 	}
 	defer r.Close()
-	about := req.aboutReader(r)
-	about.rows = appendFirst(nil, r, req.list, req.s.cfg.Now().UTC().AddDate(0, 0, 1).Format("2006-01-02"))
+	about := req.signedInPerson(r)
+	about.rows = appendInitialData(nil, r, req.list, req.s.cfg.Now().UTC().AddDate(0, 0, 1).Format("2006-01-02"))
 	return req.sendPage(about, true)
 }
 
@@ -58,7 +58,7 @@ func getShell(req *request) error {
 		return req.sendPage(pageData{}, !isSignedOut(err))
 	}
 	defer r.Close()
-	about := req.aboutReader(r)
+	about := req.signedInPerson(r)
 	about.Token = "" // it would expire in the cache
 	return req.sendPage(about, true)
 }
@@ -79,8 +79,8 @@ type pagePerson struct {
 	Name string `json:"name"`
 }
 
-// aboutReader returns the signed-in person and a page token that is valid at any node.
-func (req *request) aboutReader(r *server.Reading) (about pageData) {
+// signedInPerson returns the signed-in person and a page token that is valid at any node.
+func (req *request) signedInPerson(r *server.Reading) (about pageData) {
 	who, by := r.Who()
 	if who.ID == "" || by.Token {
 		return about
@@ -116,9 +116,9 @@ func (req *request) sendPage(about pageData, members bool) error {
 	return req.send(http.StatusOK, textHTML, doc.Document(append(append(bytes.TrimSuffix(data, []byte("}")), about.rows...), '}')))
 }
 
-// appendFirst appends the lists and the first rows. The rows are the open to-dos of list in manual order or, if list is "", the
+// appendInitialData appends the lists and the first rows. The rows are the open to-dos of list in manual order or, if list is "", the
 // open to-dos due by day.
-func appendFirst(b []byte, r *server.Reading, list, day string) []byte {
+func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
 	b = append(appendTagText(b, r.Epoch(), r.Rev()), `","lists":`...)
 	all, _ := r.Lists("", "", firstLists)
@@ -177,6 +177,6 @@ func getPhoneCode(req *request) error {
 
 // pageFile returns a handler for a file of the page.
 func pageFile(name, kind string) handler {
-	file := newFixture(page.File(name))
-	return func(req *request) error { return req.sendFixture(file, []string{kind}) }
+	file := newStaticResponse(page.File(name))
+	return func(req *request) error { return req.sendStatic(file, []string{kind}) }
 }

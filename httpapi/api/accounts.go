@@ -158,7 +158,7 @@ func (c *Client) DismissPerson(ctx context.Context, name string) error {
 
 // Audit returns a page of audit records.
 func (c *Client) Audit(ctx context.Context, cursor string) (out Audit, err error) {
-	_, err = c.do(ctx, call{method: http.MethodGet, path: "/v1/audit", query: url.Values{"cursor": {cursor}}, again: true}, &out)
+	_, err = c.do(ctx, call{method: http.MethodGet, path: "/v1/audit", query: url.Values{"cursor": {cursor}}, idempotent: true}, &out)
 	return out, err
 }
 
@@ -227,7 +227,7 @@ func (c *Client) Shares(ctx context.Context, list string) (Shares, error) {
 
 // Share lets a person read or write a list. It creates the list if it does not exist.
 func (c *Client) Share(ctx context.Context, list, person, may string) error {
-	_, err := c.do(ctx, call{method: http.MethodPut, path: listPath(list) + "/shares/" + url.PathEscape(person), in: May{may}, again: true}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPut, path: listPath(list) + "/shares/" + url.PathEscape(person), in: May{may}, idempotent: true}, nil)
 	return err
 }
 

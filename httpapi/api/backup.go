@@ -17,7 +17,7 @@ type Download struct {
 	Meta
 	Size int64 // in bytes
 	body io.ReadCloser
-	idle *idle
+	idle *stallTimer
 }
 
 // Backup downloads a backup of all lists. With consistency "" or linearizable it includes every acknowledged write. With stale it
@@ -32,14 +32,14 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 	defer cancel()
 	d := &Download{}
 	meta, err := c.each(patience, r, func(node string) (Meta, *Error) {
-		if err := c.reach(patience, node); err != nil {
+		if err := c.checkReachable(patience, node); err != nil {
 			return Meta{}, err
 		}
-		idle := newIdle(ctx)
+		idle := newStallTimer(ctx)
 		resp, err := c.send(idle.ctx, node, r, nil, 0)
 		if err != nil {
 			idle.stop()
-			return Meta{}, broken(node, idle.why(err))
+			return Meta{}, transportError(node, idle.cause(err))
 		}
 		if resp.StatusCode != http.StatusOK {
 			defer idle.stop()
@@ -61,7 +61,7 @@ func (d *Download) Read(b []byte) (int, error) {
 	d.idle.timer.Reset(stallTimeout)
 	n, err := d.body.Read(b)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = broken(d.Addr, d.idle.why(err))
+		err = transportError(d.Addr, d.idle.cause(err))
 	}
 	return n, err
 }
@@ -72,31 +72,31 @@ func (d *Download) Close() error {
 	return d.body.Close()
 }
 
-// idle cancels a stream that stalls.
-type idle struct {
+// stallTimer cancels a stream that stalls.
+type stallTimer struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
 }
 
-var errIdle = fmt.Errorf("nothing moved for %s: %w", stallTimeout, os.ErrDeadlineExceeded)
+var errStalled = fmt.Errorf("nothing moved for %s: %w", stallTimeout, os.ErrDeadlineExceeded)
 
 // stallTimeout is how long a transfer may stall. Nodes use the same limit.
 const stallTimeout = 30 * time.Second
 
-func newIdle(ctx context.Context) *idle {
+func newStallTimer(ctx context.Context) *stallTimer {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return &idle{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errIdle) })}
+	return &stallTimer{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errStalled) })}
 }
 
-func (i *idle) stop() {
+func (i *stallTimer) stop() {
 	i.timer.Stop()
 	i.cancel(nil)
 }
 
-// why returns errIdle if the stream stalled, and err otherwise.
-func (i *idle) why(err error) error {
-	if cause := context.Cause(i.ctx); errors.Is(cause, errIdle) {
+// cause returns errStalled if the stream stalled, and err otherwise.
+func (i *stallTimer) cause(err error) error {
+	if cause := context.Cause(i.ctx); errors.Is(cause, errStalled) {
 		return cause
 	}
 	return err
@@ -133,18 +133,18 @@ func (c *Client) upload(ctx context.Context, r call, u upload, size int64, out a
 	patience, cancel := c.bounded(ctx)
 	defer cancel()
 	return c.each(patience, r, func(node string) (Meta, *Error) {
-		if err := c.reach(patience, node); err != nil {
+		if err := c.checkReachable(patience, node); err != nil {
 			return Meta{}, err
 		}
 		if _, err := u.from.Seek(0, io.SeekStart); err != nil {
 			return Meta{}, &Error{Err: err, Problem: Problem{Outcome: NotApplied, Detail: "the file cannot be read: " + err.Error()}}
 		}
-		idle := newIdle(ctx)
+		idle := newStallTimer(ctx)
 		defer idle.stop()
 		u.idle, u.sent = idle, 0
 		resp, err := c.send(idle.ctx, node, r, &u, size)
 		if err != nil {
-			return Meta{}, broken(node, idle.why(err))
+			return Meta{}, transportError(node, idle.cause(err))
 		}
 		return answer(node, resp, out)
 	})
@@ -155,7 +155,7 @@ type upload struct {
 	from     io.ReadSeeker
 	progress func(sent int64) // may be nil
 	sent     int64
-	idle     *idle
+	idle     *stallTimer
 }
 
 func (u *upload) Read(b []byte) (int, error) {

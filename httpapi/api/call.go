@@ -27,8 +27,8 @@ type call struct {
 	query  url.Values
 	header http.Header
 	in     any // the body, nil for none
-	// again allows a retry even if the request may have arrived. It is set for reads and idempotent writes.
-	again bool
+	// idempotent allows a retry even if the request may have arrived. It is set for reads and idempotent writes.
+	idempotent bool
 }
 
 // Meta has the headers of an answer.
@@ -94,7 +94,7 @@ func (c *Client) each(ctx context.Context, r call, attempt func(node string) (Me
 		}
 		unsure = unsure || r.method != http.MethodGet && err.Outcome != NotApplied
 		hopeless := try >= len(c.nodes) && (untrusted(err) || c.opt.NeedLeader && errors.Is(err, CodeNoLeader) && time.Since(began) > electionTime)
-		if hopeless || !err.Retryable() || !r.again && err.Outcome != NotApplied {
+		if hopeless || !err.Retryable() || !r.idempotent && err.Outcome != NotApplied {
 			if unsure && err.Status >= 500 {
 				err.Outcome = Unknown
 			}
@@ -151,14 +151,14 @@ func sleep(ctx context.Context, d time.Duration) bool {
 
 // try sends a call to one node.
 func (c *Client) try(ctx context.Context, node string, r call, body []byte, out any) (Meta, *Error) {
-	if r.again && len(c.nodes) > 1 {
+	if r.idempotent && len(c.nodes) > 1 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, c.opt.PerTry)
 		defer cancel()
 	}
 	resp, err := c.send(ctx, node, r, bytes.NewReader(body), int64(len(body)))
 	if err != nil {
-		return Meta{}, broken(node, err)
+		return Meta{}, transportError(node, err)
 	}
 	return answer(node, resp, out)
 }
@@ -171,10 +171,10 @@ func answer(node string, resp *http.Response, out any) (Meta, *Error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
-		return Meta{}, broken(node, err)
+		return Meta{}, transportError(node, err)
 	}
 	if err := decode(resp, body, out); err != nil {
-		return Meta{}, foreignAnswer(node, err)
+		return Meta{}, foreignResponse(node, err)
 	}
 	meta := readMeta(node, resp.Header)
 	meta.session = sessionCookie(resp.Cookies())
@@ -213,9 +213,9 @@ func (c *Client) send(ctx context.Context, node string, r call, body io.Reader, 
 	return resp, err
 }
 
-// reach checks that a node responds before a transfer without a deadline begins. It uses the normal timeout per try.
-func (c *Client) reach(ctx context.Context, node string) *Error {
-	_, err := c.try(ctx, node, call{method: http.MethodHead, path: "/livez", again: true}, nil, nil)
+// checkReachable checks that a node responds before a transfer without a deadline begins. It uses the normal timeout per try.
+func (c *Client) checkReachable(ctx context.Context, node string) *Error {
+	_, err := c.try(ctx, node, call{method: http.MethodHead, path: "/livez", idempotent: true}, nil, nil)
 	if err == nil || err.Status != 0 {
 		return nil
 	}
@@ -223,13 +223,13 @@ func (c *Client) reach(ctx context.Context, node string) *Error {
 	return err
 }
 
-// replaced matches the escape that json.Marshal writes for invalid UTF-8. A real U+FFFD is not escaped.
-var replaced = regexp.MustCompile(`(?:^|[^\\])(?:\\\\)*\\ufffd`)
+// invalidUTF8Escape matches the escape that json.Marshal writes for invalid UTF-8. A real U+FFFD is not escaped.
+var invalidUTF8Escape = regexp.MustCompile(`(?:^|[^\\])(?:\\\\)*\\ufffd`)
 
 // encode returns the JSON of a request. It refuses invalid UTF-8, which would be stored as replacement characters.
 func encode(in any) ([]byte, error) {
 	body, err := json.Marshal(in)
-	if err == nil && replaced.Match(body) {
+	if err == nil && invalidUTF8Escape.Match(body) {
 		err = &Error{Problem: Problem{Status: http.StatusBadRequest, Code: string(CodeInvalid), Outcome: NotApplied,
 			Detail: "the text is not valid UTF-8: check the character encoding of the terminal or the file it comes from"}}
 	}
@@ -261,8 +261,8 @@ func decode(resp *http.Response, body []byte, out any) error {
 	return nil
 }
 
-// foreignAnswer returns the error for a response that is not from todod.
-func foreignAnswer(node string, err error) *Error {
+// foreignResponse returns the error for a response that is not from todod.
+func foreignResponse(node string, err error) *Error {
 	return &Error{Addr: node, Err: err, Problem: Problem{
 		Code: string(CodeInternal), Outcome: Unknown,
 		Detail: "the node at " + node + " " + err.Error() + ": check that a todod of a fitting version listens there",

@@ -36,7 +36,7 @@ func (c *Client) Live(ctx context.Context) error { return c.probe(ctx, "/livez")
 func (c *Client) probe(ctx context.Context, path string) error {
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
-	if _, err := c.try(ctx, c.nodes[c.prefer.Load()], call{method: http.MethodGet, path: path, again: true}, nil, nil); err != nil {
+	if _, err := c.try(ctx, c.nodes[c.prefer.Load()], call{method: http.MethodGet, path: path, idempotent: true}, nil, nil); err != nil {
 		return err
 	}
 	return nil
@@ -84,13 +84,13 @@ func (c *Client) SetSettings(ctx context.Context, s Settings) (out Settings, err
 			patch[name] = value
 		}
 	}
-	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/cluster/settings", in: patch, again: true}, &out)
+	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/cluster/settings", in: patch, idempotent: true}, &out)
 	return out, err
 }
 
 func get[T any](ctx context.Context, c *Client, path string) (T, error) {
 	var out T
-	_, err := c.do(ctx, call{method: http.MethodGet, path: path, again: true}, &out)
+	_, err := c.do(ctx, call{method: http.MethodGet, path: path, idempotent: true}, &out)
 	return out, err
 }
 

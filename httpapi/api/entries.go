@@ -250,7 +250,7 @@ func reading(path string, q url.Values, opt ReadOptions) call {
 		set(h, "Todod-Min-Index", strconv.FormatUint(opt.MinIndex, 10))
 	}
 	set(q, "consistency", opt.Consistency)
-	return call{method: http.MethodGet, path: path, query: q, header: h, again: true}
+	return call{method: http.MethodGet, path: path, query: q, header: h, idempotent: true}
 }
 
 // write sends a write with an idempotency key, so that it can be retried.
@@ -259,7 +259,7 @@ func write[T any](ctx context.Context, c *Client, method, path string, in any, o
 	set(h, "If-Match", opt.IfMatch)
 	set(h, "If-None-Match", opt.IfNoneMatch)
 	set(q, "tz", opt.TZ)
-	meta, err = c.do(ctx, call{method: method, path: path, query: q, header: h, in: in, again: true}, &out)
+	meta, err = c.do(ctx, call{method: method, path: path, query: q, header: h, in: in, idempotent: true}, &out)
 	return out, meta, err
 }
 

@@ -77,8 +77,8 @@ func (e *Error) Retryable() bool {
 	return false
 }
 
-// broken returns the error of a try without an answer.
-func broken(addr string, err error) *Error {
+// transportError returns the error of a try without an answer.
+func transportError(addr string, err error) *Error {
 	e := &Error{Addr: addr, Err: err, Problem: Problem{Code: string(CodeUnreachable), Outcome: Unknown}}
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" || untrusted(err) {
 		e.Outcome = NotApplied // nothing was sent
@@ -86,7 +86,7 @@ func broken(addr string, err error) *Error {
 	if addr == socketNode {
 		addr = "the admin socket"
 	}
-	e.Detail = "the node at " + addr + " " + whyBroken(err)
+	e.Detail = "the node at " + addr + " " + transportReason(err)
 	return e
 }
 
@@ -96,7 +96,7 @@ func untrusted(err error) bool {
 	return unknown || errors.Is(err, errOtherAuthority)
 }
 
-func whyBroken(err error) string {
+func transportReason(err error) string {
 	var errno syscall.Errno
 	var dns *net.DNSError
 	var timeout interface{ Timeout() bool }

@@ -27,7 +27,7 @@ const (
 // Each node numbers its own events, so events during the move to another node are missed.
 func (c *Client) ClusterEvents(ctx context.Context) iter.Seq2[Event, error] {
 	return func(yield func(Event, error) bool) {
-		err := c.follow(ctx, following{path: "/v1/cluster/events"}, func(f frame) bool {
+		err := c.follow(ctx, subscription{path: "/v1/cluster/events"}, func(f frame) bool {
 			var e Event
 			if json.Unmarshal(f.data, &e) != nil {
 				return true // an event of a newer todod
@@ -46,10 +46,10 @@ type frame struct {
 	data []byte
 }
 
-var errEnough = errors.New("the reader wants no more")
+var errStopped = errors.New("the reader wants no more")
 
-// following identifies the stream to follow.
-type following struct {
+// subscription identifies the stream to follow.
+type subscription struct {
 	path   string
 	since  string // the id after which to start, or ""
 	shared bool   // ids are the same on all nodes; else each node has its own
@@ -57,7 +57,7 @@ type following struct {
 
 // follow reads a stream of events. If it breaks, it reconnects with the id of the last event. It returns nil when
 // take returns false or ctx ends.
-func (c *Client) follow(ctx context.Context, what following, take func(frame) bool) error {
+func (c *Client) follow(ctx context.Context, what subscription, take func(frame) bool) error {
 	last := map[string]string{} // by node, or under "" for all
 	key := func(node string) string {
 		if what.shared {
@@ -88,7 +88,7 @@ func (c *Client) follow(ctx context.Context, what following, take func(frame) bo
 			e.Outcome = NotApplied
 		}
 		switch {
-		case ctx.Err() != nil, errors.Is(err, errEnough):
+		case ctx.Err() != nil, errors.Is(err, errStopped):
 			return nil
 		case e != nil && e.Status == http.StatusGone && !what.shared:
 			delete(last, node) // the node restarted and numbers its events from 1 again
@@ -120,22 +120,22 @@ func (c *Client) stream(ctx context.Context, node, path, lastID string, take fun
 	}
 	resp, err := c.send(ctx, node, call{method: http.MethodGet, path: path, header: h}, nil, 0)
 	if err != nil {
-		return broken(node, err)
+		return transportError(node, err)
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
 		return problem(node, resp)
 	}
 	if kind, _, _ := mime.ParseMediaType(resp.Header.Get("Content-Type")); kind != "text/event-stream" {
-		return foreignAnswer(node, errors.New("answered with something that is not a stream of events"))
+		return foreignResponse(node, errors.New("answered with something that is not a stream of events"))
 	}
 	idle.Reset(streamIdle)
 	take(frame{}) // connected
 	err = readFrames(resp.Body, func() { idle.Reset(streamIdle) }, take)
-	if errors.Is(err, errEnough) {
+	if errors.Is(err, errStopped) {
 		return err
 	}
-	return broken(node, err)
+	return transportError(node, err)
 }
 
 // readFrames reads text/event-stream (HTML standard, section 9.2.6). It calls alive for every line.
@@ -150,7 +150,7 @@ func readFrames(r io.Reader, alive func(), take func(frame) bool) error {
 		if line == "" {
 			f.data = []byte(strings.Join(data, "\n"))
 			if (len(data) > 0 || f.id != "") && !take(f) { // an id alone moves the position
-				return errEnough
+				return errStopped
 			}
 			f, data = frame{}, nil
 			continue

@@ -15,8 +15,8 @@ const (
 	lastSilence  = 1700 * time.Millisecond
 )
 
-// answered is one node's response to a read.
-type answered struct {
+// nodeResponse is one node's response to a read.
+type nodeResponse struct {
 	node string
 	meta Meta
 	err  *Error
@@ -26,14 +26,14 @@ type answered struct {
 // hedged returns a function that sends a read to one node. It reports a silent node as an error, but still accepts a late
 // response while the next node is tried.
 func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) (Meta, *Error) {
-	answers := make(chan answered, len(c.nodes))
+	answers := make(chan nodeResponse, len(c.nodes))
 	asked, patience := map[string]bool{}, firstSilence
 	return func(node string) (Meta, *Error) {
 		var silent <-chan time.Time
 		if !asked[node] {
 			asked[node] = true
 			go func() {
-				a := answered{node: node, out: reflect.New(reflect.TypeOf(out).Elem())}
+				a := nodeResponse{node: node, out: reflect.New(reflect.TypeOf(out).Elem())}
 				a.meta, a.err = c.try(ctx, node, r, nil, a.out.Interface())
 				answers <- a
 			}()
@@ -51,7 +51,7 @@ func (c *Client) hedged(ctx context.Context, r call, out any) func(node string) 
 			}
 			return a.meta, a.err
 		case <-silent:
-			return Meta{}, broken(node, context.DeadlineExceeded)
+			return Meta{}, transportError(node, context.DeadlineExceeded)
 		}
 	}
 }

@@ -91,7 +91,7 @@ func (c *Client) RetryReminders(ctx context.Context) (out Retried, err error) {
 
 // RemindAt sets the time of day, as 15:04, at which to-dos with only a date remind the caller. "" is 9:00.
 func (c *Client) RemindAt(ctx context.Context, at string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{RemindAt: &at}, again: true}, nil)
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{RemindAt: &at}, idempotent: true}, nil)
 	return err
 }
 

@@ -36,7 +36,7 @@ func (c *Client) Import(ctx context.Context, list, format string, from io.ReadSe
 	if err != nil {
 		return out, Meta{}, err
 	}
-	r := call{method: http.MethodPost, path: listPath(list) + "/import", query: url.Values{}, again: true,
+	r := call{method: http.MethodPost, path: listPath(list) + "/import", query: url.Values{}, idempotent: true,
 		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {cmp.Or(opt.Key, NewKey())}}}
 	set(r.query, "format", format)
 	set(r.query, "date_order", opt.Order)

@@ -26,7 +26,7 @@ func (c *Client) Watch(ctx context.Context, list, since string) iter.Seq2[Change
 			return
 		}
 		var damaged error
-		err := c.follow(ctx, following{path: path, since: since, shared: true}, func(f frame) bool {
+		err := c.follow(ctx, subscription{path: path, since: since, shared: true}, func(f frame) bool {
 			change := Change{ID: f.id}
 			if err := json.Unmarshal(f.data, &change); err != nil {
 				damaged = fmt.Errorf("the change %s cannot be read: %w", f.id, err)

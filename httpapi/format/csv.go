@@ -190,7 +190,7 @@ func (c *csvEncoder) Close() error { return nil }
 
 // guard puts a ' before a text that a spreadsheet would change.
 func guard(cell string) string {
-	if misread(cell) {
+	if spreadsheetConverts(cell) {
 		return "'" + cell
 	}
 	return cell
@@ -198,15 +198,15 @@ func guard(cell string) string {
 
 // unguard removes the ' that guard added. Any other leading ' belongs to the text.
 func unguard(cell string) string {
-	if len(cell) > 1 && cell[0] == '\'' && misread(cell[1:]) {
+	if len(cell) > 1 && cell[0] == '\'' && spreadsheetConverts(cell[1:]) {
 		return cell[1:]
 	}
 	return cell
 }
 
-// misread reports whether a spreadsheet would take a text for a formula, a number, a date or a boolean: "=1+1", "007",
+// spreadsheetConverts reports whether a spreadsheet would take a text for a formula, a number, a date or a boolean: "=1+1", "007",
 // "1/2", "May 5", "true".
-func misread(cell string) bool {
+func spreadsheetConverts(cell string) bool {
 	if cell == "" {
 		return false
 	}

@@ -22,7 +22,7 @@ type csvDecoder struct {
 	lacks   todo.FieldSet
 }
 
-func decodeCSV(r *source, opt Options, take taker) error {
+func decodeCSV(r *source, opt Options, take yieldFunc) error {
 	d := &csvDecoder{r: csvReader{source: r, line: 1}, order: orderNames[opt.DateOrder], now: opt.Now}
 	unknown, err := d.readHeader()
 	if err != nil {
@@ -66,15 +66,15 @@ func (d *csvDecoder) readHeader() (unknown, err error) {
 			}
 		}
 		if odd != nil {
-			unknown = leftOut(line, "columns that have no place here were left out: %.500s", strings.Join(odd, ", "))
+			unknown = skippedFault(line, "columns that have no place here were left out: %.500s", strings.Join(odd, ", "))
 		}
 		return unknown, d.findOrder()
 	}
 	return nil, fatalFault(1, "the first line must name the columns, and one of them must be title")
 }
 
-// evidence collects clues about the order of day and month in a file.
-type evidence struct {
+// dateOrderClues collects clues about the order of day and month in a file.
+type dateOrderClues struct {
 	seen     orders // the orders of unambiguous dates
 	weekdays orders // the orders that the weekday column confirms
 	date     string // the first ambiguous date
@@ -93,7 +93,7 @@ func (d *csvDecoder) findOrder() error {
 		return err
 	}
 	ahead := csvReader{source: &source{Reader: bufio.NewReader(io.TeeReader(d.r.Reader, pack))}, line: d.r.line, comma: d.r.comma}
-	var found evidence
+	var found dateOrderClues
 	for kept.Len() < maxAhead {
 		cells, line, err := ahead.record()
 		if _, isFault := err.(*Fault); isFault || err == io.EOF {
@@ -119,7 +119,7 @@ func (d *csvDecoder) findOrder() error {
 	return nil
 }
 
-func (v *evidence) add(columns []*column, cells []string, line int) {
+func (v *dateOrderClues) add(columns []*column, cells []string, line int) {
 	weekday := ""
 	for i, c := range columns {
 		if c != nil && c.name == "weekday" && i < len(cells) {

@@ -11,8 +11,8 @@ import (
 	"todod/fsm/todo/fold"
 )
 
-// wall is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
-type wall struct{ date, time, tz string }
+// wallTime is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
+type wallTime struct{ date, time, tz string }
 
 // orders is the set of possible readings of a date such as 5/6/2026.
 type orders uint8
@@ -31,8 +31,8 @@ var months = [12]string{
 	" jul july juli juil juillet ", " aug august aout ", " sep sept september septembre ", " oct october okt oktober octobre ", " nov november novembre ", " dec december dez dezember decembre ",
 }
 
-// noise lists the folded words that are ignored in a date.
-const noise = " monday tuesday wednesday thursday friday saturday sunday mon tue wed thu fri sat sun montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag " +
+// ignoredWords lists the folded words that are ignored in a date.
+const ignoredWords = " monday tuesday wednesday thursday friday saturday sunday mon tue wed thu fri sat sun montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag " +
 	"mo di mi do fr sa so lundi mardi mercredi jeudi vendredi samedi dimanche lun mer jeu ven sam dim st nd rd th er the of at um a le "
 
 // monthOf returns the month that a folded word names, 0 for none.
@@ -92,7 +92,7 @@ func cutClock(text string) (before, clock, offset string) {
 // parseWall parses a date with an optional time, as spreadsheets and people write it in English, German and French. The result
 // can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
 // selects one.
-func parseWall(text string, in orders) (w wall, can orders, ok bool) {
+func parseWall(text string, in orders) (w wallTime, can orders, ok bool) {
 	if len(text) > 100 {
 		return w, 0, false
 	}
@@ -106,18 +106,18 @@ func parseWall(text string, in orders) (w wall, can orders, ok bool) {
 			n = append(n, value)
 		case m != 0 && month == 0:
 			month = m
-		case !strings.Contains(noise, " "+word+" "):
+		case !strings.Contains(ignoredWords, " "+word+" "):
 			return w, 0, false
 		}
 	}
 	day, can, ok := dayOf(n, month, strings.ContainsRune(date, '.'), in)
-	w = wall{date: day.Format(time.DateOnly), time: clock}
+	w = wallTime{date: day.Format(time.DateOnly), time: clock}
 	if offset == "z" {
 		offset = "+0000"
 	}
 	if at, err := time.Parse("2006-01-02 15:04 -0700", w.date+" "+w.time+" "+strings.ReplaceAll(offset, ":", "")); err == nil {
 		at = at.UTC()
-		w = wall{at.Format(time.DateOnly), at.Format("15:04"), "UTC"}
+		w = wallTime{at.Format(time.DateOnly), at.Format("15:04"), "UTC"}
 	}
 	return w, can, ok
 }

@@ -90,8 +90,8 @@ func fatalFault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true}
 }
 
-// leftOut returns the notice for a skipped item that is not a to-do.
-func leftOut(line int, format string, args ...any) error {
+// skippedFault returns the notice for a skipped item that is not a to-do.
+func skippedFault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), Extra: true}
 }
 
@@ -137,7 +137,7 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 		f = found
 	}
 	return f, func(yield func(*Entry, error) bool) {
-		(&reading{src: src, yield: yield, last: map[string]*Entry{}}).run(f.decode, opt)
+		(&decodeRun{src: src, yield: yield, last: map[string]*Entry{}}).run(f.decode, opt)
 	}, nil
 }
 

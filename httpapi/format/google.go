@@ -55,7 +55,7 @@ type googleSchedule struct {
 }
 
 // decodeGoogle reads the entire file into memory. Such files are small.
-func decodeGoogle(r *source, opt Options, take taker) error {
+func decodeGoogle(r *source, opt Options, take yieldFunc) error {
 	raw, err := io.ReadAll(io.LimitReader(r, maxWhole+1))
 	if err != nil {
 		return err

@@ -65,8 +65,8 @@ func (c *icalEncoder) line(name, value string) {
 	}
 }
 
-// own adds an X-TODOD- property.
-func (c *icalEncoder) own(name, value string) {
+// addTododProp adds an X-TODOD- property.
+func (c *icalEncoder) addTododProp(name, value string) {
 	if !c.dav && c.plain == nil {
 		c.line(ownPrefix+name+":", escapeText(value))
 	}
@@ -124,7 +124,7 @@ func (c *icalEncoder) Encode(e *Entry) error {
 			}
 		}
 	}
-	c.own("X", x.rest)
+	c.addTododProp("X", x.rest)
 	for _, r := range e.Remind {
 		trigger := "TRIGGER;RELATED=END:" + r
 		if at, err := time.Parse(time.RFC3339, r); err == nil {
@@ -132,7 +132,7 @@ func (c *icalEncoder) Encode(e *Entry) error {
 		}
 		alarms := x.Remind[r]
 		if len(alarms) == 0 {
-			alarms = [][]string{usualAlarm(e)}
+			alarms = [][]string{defaultAlarm(e)}
 		}
 		for _, lines := range alarms {
 			c.alarm(append(slices.Clip(lines), trigger))
@@ -145,8 +145,8 @@ func (c *icalEncoder) Encode(e *Entry) error {
 	return c.flush()
 }
 
-// usualAlarm returns the lines of the default VALARM, without the trigger.
-func usualAlarm(e *Entry) []string {
+// defaultAlarm returns the lines of the default VALARM, without the trigger.
+func defaultAlarm(e *Entry) []string {
 	return []string{"ACTION:DISPLAY", "DESCRIPTION:" + escapeText(e.Title)}
 }
 
@@ -204,14 +204,14 @@ func (c *icalEncoder) when(e *Entry, start, clock string) {
 	c.addGroup("DUE", isDue)
 	c.addGroup("DTSTART", starts)
 	if e.Date != "" && e.Start >= e.Date { // DTSTART cannot express this
-		c.own("START", e.Start)
+		c.addTododProp("START", e.Start)
 	}
 	rule := fitUntil(e)
 	c.addGroup("RRULE", with("RRULE:", rule))
 	if rule != e.Repeat {
-		c.own("REPEAT", e.Repeat)
+		c.addTododProp("REPEAT", e.Repeat)
 	}
-	c.own("REPEAT-FROM", e.RepeatFrom)
+	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
 }
 
 // startOf returns the day and time of DTSTART. The day is "" if there is none. It is the start date of the to-do, or else the due
@@ -302,7 +302,7 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	if len(raw) == 0 || json.Unmarshal(raw, &fields) != nil {
 		return x
 	}
-	odd := func(l string) bool { return !foreign(l) }
+	odd := func(l string) bool { return !safeToExport(l) }
 	if json.Unmarshal(fields[icalField], &x.Lines) != nil || len(x.Lines) == 0 || slices.ContainsFunc(x.Lines, odd) {
 		x.Lines = nil
 	} else {
@@ -324,11 +324,11 @@ func icalXOf(raw json.RawMessage) (x icalX) {
 	return x
 }
 
-// foreign reports whether a line from x is safe to export. It stops clients from injecting END:VTODO or a property that todod
+// safeToExport reports whether a line from x is safe to export. It stops clients from injecting END:VTODO or a property that todod
 // writes.
-func foreign(line string) bool {
+func safeToExport(line string) bool {
 	p, err := parseProp(line)
-	return err == nil && clean(line) && (!ours(&p) || slices.Contains(davOnly, p.name))
+	return err == nil && clean(line) && (!isGeneratedProp(&p) || slices.Contains(davOnly, p.name))
 }
 
 // inAlarm reports whether a line is allowed in a VALARM.

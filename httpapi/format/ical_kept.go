@@ -25,7 +25,7 @@ var davOnly = []string{"SEQUENCE"}
 
 // groupOf returns the group of a property, "" for none.
 func groupOf(p *prop) string {
-	if p.name == "RELATED-TO" && !ours(p) {
+	if p.name == "RELATED-TO" && !isGeneratedProp(p) {
 		return ""
 	}
 	return groups[p.name]

@@ -46,8 +46,8 @@ type Object struct {
 // unclean is the placeholder for a line with control characters. No line of its group is preserved.
 const unclean = ""
 
-// whenGroups are the groups that change when a to-do moves to its next date.
-var whenGroups = []string{"DUE", "DTSTART", "RRULE"}
+// dateGroups are the groups that change when a to-do moves to its next date.
+var dateGroups = []string{"DUE", "DTSTART", "RRULE"}
 
 // objectOccurrence is a VTODO with a RECURRENCE-ID.
 type objectOccurrence struct {
@@ -157,7 +157,7 @@ func (o *Object) Entry(old *Entry) *Entry {
 			continue
 		}
 		words := o.groups[group]
-		if o.moved && slices.Contains(whenGroups, group) || slices.Contains(words, unclean) || slices.Equal(slices.Sorted(slices.Values(lines)), slices.Sorted(slices.Values(words))) {
+		if o.moved && slices.Contains(dateGroups, group) || slices.Contains(words, unclean) || slices.Equal(slices.Sorted(slices.Values(lines)), slices.Sorted(slices.Values(words))) {
 			continue
 		}
 		as[group] = append([]string{hashOf(lines)}, words...)
@@ -213,7 +213,7 @@ func (o *Object) keepUnchanged(e, old *Entry) {
 	}
 	x := icalXOf(old.X)
 	for group, lines := range plainLines(old) {
-		if o.moved && slices.Contains(whenGroups, group) || !o.alike(x.clientLines(group, lines), o.groups[group]) {
+		if o.moved && slices.Contains(dateGroups, group) || !o.equivalent(x.clientLines(group, lines), o.groups[group]) {
 			continue
 		}
 		switch group {
@@ -253,8 +253,8 @@ func plainLines(e *Entry) map[string][]string {
 	return c.plain
 }
 
-// alike reports whether two sets of lines are equivalent.
-func (o *Object) alike(a, b []string) bool { return slices.Equal(o.canonical(a), o.canonical(b)) }
+// equivalent reports whether two sets of lines are equivalent.
+func (o *Object) equivalent(a, b []string) bool { return slices.Equal(o.canonical(a), o.canonical(b)) }
 
 // canonical normalises and sorts lines. It drops empty and default values.
 func (o *Object) canonical(lines []string) (all []string) {
@@ -312,7 +312,7 @@ func (o *Object) keepAlarms(e *Entry) {
 			p, _ := parseProp(line)
 			return p.name == "TRIGGER"
 		})
-		if !slices.Equal(slices.Sorted(slices.Values(lines)), usualAlarm(e)) || len(reminders[one[0]]) > 0 {
+		if !slices.Equal(slices.Sorted(slices.Values(lines)), defaultAlarm(e)) || len(reminders[one[0]]) > 0 {
 			reminders[one[0]] = append(reminders[one[0]], lines)
 		}
 	}

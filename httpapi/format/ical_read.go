@@ -30,7 +30,7 @@ type icalDecoder struct {
 	object *Object // collects extra data for a CalDAV client; nil for an import
 }
 
-func decodeICal(r *source, _ Options, take taker) error {
+func decodeICal(r *source, _ Options, take yieldFunc) error {
 	d := &icalDecoder{r: lineReader{source: r}, zones: map[string]string{}}
 	late := delay{take: take} // finished occurrences may follow a to-do
 	for more := true; more; {
@@ -49,7 +49,7 @@ func decodeICal(r *source, _ Options, take taker) error {
 				late.held.exclude(day)
 			}
 		default:
-			more = take(nil, leftOut(e.Line, "a finished occurrence was left out: it does not stand behind its to-do"))
+			more = take(nil, skippedFault(e.Line, "a finished occurrence was left out: it does not stand behind its to-do"))
 		}
 	}
 	return io.EOF
@@ -131,7 +131,7 @@ func (d *icalDecoder) component() (*Entry, error) {
 	if err := d.each(func(*prop) {}, nil); err != nil {
 		return nil, err
 	}
-	return nil, leftOut(p.line, "the component %.64q is no to-do and was left out", p.value)
+	return nil, skippedFault(p.line, "the component %.64q is no to-do and was left out", p.value)
 }
 
 // each calls take for every remaining line of the current component. It passes non-fatal errors to odd.

@@ -203,7 +203,7 @@ func TestICalLinesFit(t *testing.T) {
 // Clients cannot use x to end a to-do, begin a component or override a property that todod writes.
 func TestICalLinesOfXAreHarmless(t *testing.T) {
 	for _, line := range []string{"END:VTODO", "begin:VEVENT", "SUMMARY:no", "LOCATION:a\r\nEND:VTODO", "no colon", "X-TODOD-X:{}", "LOCATION:\x1b[31m", "UID;A=b:c"} {
-		if foreign(line) {
+		if safeToExport(line) {
 			t.Errorf("%q would be written", line)
 		}
 		e := &Entry{}

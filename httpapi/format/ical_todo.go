@@ -30,8 +30,8 @@ type vtodo struct {
 var icalOnce = []string{"UID", "CREATED", "LAST-MODIFIED", "COMPLETED", "SUMMARY", "DESCRIPTION", "DTSTART", "DUE", "DURATION", "STATUS", "PRIORITY", "RRULE", "RECURRENCE-ID", "DTSTAMP",
 	"SEQUENCE", ownPrefix + "START", ownPrefix + "REPEAT", ownPrefix + "REPEAT-FROM", ownPrefix + "X"}
 
-// ours reports whether todod generates a property itself. Other properties are preserved verbatim.
-func ours(p *prop) bool {
+// isGeneratedProp reports whether todod generates a property itself. Other properties are preserved verbatim.
+func isGeneratedProp(p *prop) bool {
 	switch p.name {
 	case "BEGIN", "END", "CATEGORIES":
 		return true
@@ -58,7 +58,7 @@ func (v *vtodo) take(p *prop) {
 		}
 	case p.name == "EXDATE":
 		v.excluded = append(v.excluded, p)
-	case !ours(p):
+	case !isGeneratedProp(p):
 		v.foreign = v.kept(v.foreign, p)
 	case strings.TrimSpace(p.value) == "" && p.name != "DESCRIPTION":
 	case p.name == "RELATED-TO":
@@ -86,7 +86,7 @@ func (v *vtodo) keepGroup(p *prop) bool {
 	} else if group != "" {
 		v.groups[group] = append(v.groups[group], unclean)
 	}
-	return group != "" && !ours(p)
+	return group != "" && !isGeneratedProp(p)
 }
 
 func (v *vtodo) lost(p *prop, why string) {
@@ -149,7 +149,7 @@ func (v *vtodo) finish() (*Entry, error) {
 			return e, nil
 		}
 		if !e.Done || !ok {
-			return nil, leftOut(e.Line, "a changed occurrence of a repeated to-do was left out")
+			return nil, skippedFault(e.Line, "a changed occurrence of a repeated to-do was left out")
 		}
 		*e = Entry{Line: e.Line, finished: true, excluded: map[string]bool{at.date(): true}}
 		e.UID = v.text("UID")

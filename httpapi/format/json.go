@@ -67,10 +67,10 @@ func (j *jsonEncoder) Close() error {
 	return err
 }
 
-func decodeJSON(r *source, _ Options, take taker) error { return decodeValues(r, take, jsonEntry) }
+func decodeJSON(r *source, _ Options, take yieldFunc) error { return decodeValues(r, take, jsonEntry) }
 
 // decodeValues reads a bare array, or the array in a todod document. read converts each element to a to-do.
-func decodeValues(r *source, take taker, read func(raw []byte) (*Entry, error)) error {
+func decodeValues(r *source, take yieldFunc, read func(raw []byte) (*Entry, error)) error {
 	j := &jsonReader{source: r, line: 1}
 	c, err := j.space()
 	switch {
@@ -95,7 +95,7 @@ func decodeValues(r *source, take taker, read func(raw []byte) (*Entry, error)) 
 }
 
 // document reads an object with the to-dos in its field entries.
-func (j *jsonReader) document(take taker, read func(raw []byte) (*Entry, error)) error {
+func (j *jsonReader) document(take yieldFunc, read func(raw []byte) (*Entry, error)) error {
 	found := false
 	for more := true; more; {
 		name, err := j.name()
@@ -123,7 +123,7 @@ func (j *jsonReader) document(take taker, read func(raw []byte) (*Entry, error))
 }
 
 // entries reads the elements of an array whose opening bracket has been consumed.
-func (j *jsonReader) entries(take taker, read func(raw []byte) (*Entry, error)) error {
+func (j *jsonReader) entries(take yieldFunc, read func(raw []byte) (*Entry, error)) error {
 	c, err := j.space()
 	if err != nil || c == ']' {
 		return err

@@ -82,7 +82,7 @@ func (e *Entry) repairTime() {
 		w, can, ok := parseWall(e.Date, 0)
 		if !ok || can != 0 {
 			e.lost("the date", e.Date, err)
-			w = wall{}
+			w = wallTime{}
 		}
 		e.Date = w.date
 		if e.Time == "" && w.time != "00:00" {
@@ -93,7 +93,7 @@ func (e *Entry) repairTime() {
 		w, can, ok := parseWall(e.Start, 0)
 		if !ok || can != 0 {
 			e.lost("the start", e.Start, err)
-			w = wall{}
+			w = wallTime{}
 		}
 		e.Start = w.date
 	}
@@ -221,7 +221,7 @@ func (e *Entry) repairReminders() {
 // fitUID replaces an invalid UID with its hash. References to that UID get the same hash, so they still match.
 func fitUID(uid string) string {
 	if uid = strings.TrimSpace(uid); todo.UID(uid) != nil {
-		return digest(uid) + ofTodod
+		return digest(uid) + uidSuffix
 	}
 	return uid
 }

@@ -15,18 +15,18 @@ import (
 )
 
 // decoder reads a file and passes each to-do to take. It returns io.EOF on success.
-type decoder func(r *source, opt Options, take taker) error
+type decoder func(r *source, opt Options, take yieldFunc) error
 
-// taker receives the next to-do or a non-fatal fault. It returns false to stop decoding.
-type taker func(e *Entry, err error) bool
+// yieldFunc receives the next to-do or a non-fatal fault. It returns false to stop decoding.
+type yieldFunc func(e *Entry, err error) bool
 
-// reading runs a decoder and applies the limits and repairs that all formats share.
+// decodeRun runs a decoder and applies the limits and repairs that all formats share.
 //
 // Some programs write a task for each occurrence of a series. Only the last open task keeps its repeat rule. Otherwise the
 // earlier tasks would produce duplicates.
-type reading struct {
+type decodeRun struct {
 	src     *source
-	yield   taker
+	yield   yieldFunc
 	stopped bool              // yield returned false
 	told    bool              // the remark about Windows-1252 has been added
 	last    map[string]*Entry // the last open to-do of each series so far
@@ -34,7 +34,7 @@ type reading struct {
 	full    error // the file has too many to-dos
 }
 
-func (r *reading) run(decode decoder, opt Options) {
+func (r *decodeRun) run(decode decoder, opt Options) {
 	err := decode(r.src, opt, r.take)
 	for _, e := range slices.SortedFunc(maps.Values(r.last), func(a, b *Entry) int { return cmp.Compare(a.Line, b.Line) }) {
 		r.pass(e, nil)
@@ -44,12 +44,12 @@ func (r *reading) run(decode decoder, opt Options) {
 	}
 }
 
-func (r *reading) pass(e *Entry, err error) bool {
+func (r *decodeRun) pass(e *Entry, err error) bool {
 	r.stopped = r.stopped || !r.yield(e, err)
 	return !r.stopped
 }
 
-func (r *reading) take(e *Entry, err error) bool {
+func (r *decodeRun) take(e *Entry, err error) bool {
 	if err != nil {
 		return r.pass(nil, err)
 	}
@@ -73,7 +73,7 @@ func (r *reading) take(e *Entry, err error) bool {
 		return true
 	}
 	if held.template {
-		return r.pass(nil, leftOut(held.Line, "the template of a recurring task was left out: the tasks that it made are taken"))
+		return r.pass(nil, skippedFault(held.Line, "the template of a recurring task was left out: the tasks that it made are taken"))
 	}
 	held.Repeat, held.RepeatFrom = "", ""
 	return r.pass(held, nil)
@@ -81,7 +81,7 @@ func (r *reading) take(e *Entry, err error) bool {
 
 // delay holds back a to-do until the next one begins, because the records in between may belong to it.
 type delay struct {
-	take taker
+	take yieldFunc
 	held *Entry
 }
 

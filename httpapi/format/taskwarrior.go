@@ -124,7 +124,7 @@ func (t *taskEncoder) Encode(e *Entry) error {
 
 // taskOf converts a to-do to a task.
 func taskOf(e *Entry, zone *time.Location) *task {
-	as := &task{UUID: uuidOf(e.UID), Status: "pending", Description: e.Title, Due: taskDue(e.Date, e, zone), Wait: taskDue(e.Start, &Entry{}, zone), Entry: stampOrNot(e.Created), Modified: stampOrNot(e.Updated)}
+	as := &task{UUID: uuidOf(e.UID), Status: "pending", Description: e.Title, Due: taskDue(e.Date, e, zone), Wait: taskDue(e.Start, &Entry{}, zone), Entry: optionalStamp(e.Created), Modified: optionalStamp(e.Updated)}
 	if e.Done {
 		as.Status = "completed"
 		as.End = as.Modified
@@ -158,7 +158,7 @@ func taskOf(e *Entry, zone *time.Location) *task {
 	return as
 }
 
-func stampOrNot(t time.Time) string {
+func optionalStamp(t time.Time) string {
 	if t.IsZero() {
 		return ""
 	}
@@ -196,7 +196,7 @@ func uuidOf(uid string) string {
 
 type taskDecoder struct{ zone *time.Location }
 
-func decodeTask(r *source, opt Options, take taker) error {
+func decodeTask(r *source, opt Options, take yieldFunc) error {
 	return decodeValues(r, take, taskDecoder{opt.Zone}.entry)
 }
 
@@ -208,7 +208,7 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 		return nil, err
 	}
 	if as.Status == "deleted" {
-		return nil, leftOut(0, "a deleted task was left out")
+		return nil, skippedFault(0, "a deleted task was left out")
 	}
 	e := &Entry{}
 	for _, name := range taskRead {
@@ -269,7 +269,7 @@ func (t taskDecoder) take(e *Entry, as *task) {
 		}
 	}
 	if as.Own != "" {
-		t.own(e, as)
+		t.restoreTododFields(e, as)
 	}
 }
 
@@ -314,8 +314,8 @@ func recurrence(text string) string {
 	return ""
 }
 
-// own restores from the attribute todod the fields that were not edited in Taskwarrior.
-func (t taskDecoder) own(e *Entry, as *task) {
+// restoreTododFields restores from the attribute todod the fields that were not edited in Taskwarrior.
+func (t taskDecoder) restoreTododFields(e *Entry, as *task) {
 	was := &Entry{}
 	var own taskEntry
 	if json.Unmarshal([]byte(as.Own), &own) != nil {

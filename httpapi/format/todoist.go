@@ -110,7 +110,7 @@ type todoistDecoder struct {
 	late    delay // notes may follow a task
 }
 
-func decodeTodoist(r *source, opt Options, take taker) error {
+func decodeTodoist(r *source, opt Options, take yieldFunc) error {
 	t := &todoistDecoder{opt: opt, late: delay{take: take}}
 	rows := csvReader{source: r, line: 1}
 	for more := true; more; {
@@ -167,7 +167,7 @@ func (t *todoistDecoder) row(cells []string, line int) (*Entry, error) {
 		t.section, t.above = cell("CONTENT"), nil
 	case "note":
 		if t.late.held == nil {
-			return nil, leftOut(line, "a note that belongs to no task was left out")
+			return nil, skippedFault(line, "a note that belongs to no task was left out")
 		}
 		if len(t.late.held.Notes) < maxRecord {
 			t.late.held.Notes = strings.TrimPrefix(t.late.held.Notes+"\n"+cell("CONTENT"), "\n")
@@ -176,7 +176,7 @@ func (t *todoistDecoder) row(cells []string, line int) (*Entry, error) {
 	case "task":
 		return t.task(cell, line), nil
 	default:
-		return nil, leftOut(line, "a row of type %.64q is no task and was left out", kind)
+		return nil, skippedFault(line, "a row of type %.64q is no task and was left out", kind)
 	}
 	return nil, nil
 }

@@ -207,7 +207,7 @@ func (e *Entry) key(w string) bool {
 	return ok && i >= 0 && value != "" && todoKeys[i].in(e, keyUnescaper.Replace(value))
 }
 
-func decodeTodo(r *source, _ Options, take taker) error {
+func decodeTodo(r *source, _ Options, take yieldFunc) error {
 	lines := lineReader{source: r}
 	for more := true; more; {
 		raw, err := lines.next()

@@ -6,10 +6,10 @@ import (
 	"strconv"
 )
 
-// ofTodod is the suffix of generated UIDs. An import matches to-dos by UID, which makes it idempotent, so it generates a UID for
+// uidSuffix is the suffix of generated UIDs. An import matches to-dos by UID, which makes it idempotent, so it generates a UID for
 // each to-do without one.
 
-const ofTodod = "@todod"
+const uidSuffix = "@todod"
 
 // Namer assigns UIDs to the to-dos of one file. It keeps state only for duplicates.
 type Namer struct {
@@ -30,7 +30,7 @@ func (n *Namer) UID(e *Entry) string {
 	}
 	sum := digest(e.Title, when, e.Above)
 	for i := max(1, n.next[sum]); ; i++ {
-		uid := "c" + strconv.Itoa(i) + "-" + sum + ofTodod
+		uid := "c" + strconv.Itoa(i) + "-" + sum + uidSuffix
 		if n.Taken(uid) {
 			continue
 		}

@@ -46,19 +46,19 @@ type orders struct {
 	retries map[string]*retry // by host
 
 	mu     sync.Mutex
-	found  map[string]found
+	found  map[string]storedCert
 	failed map[string]string // why a host has no new certificate
 }
 
-// found is a certificate from the replica.
-type found struct {
+// storedCert is a certificate from the replica.
+type storedCert struct {
 	chain string // as it is stored
 	cert  *tls.Certificate
 }
 
 // newOrders connects certmagic to the secrets of the cluster.
 func newOrders(c *Certificates, node Node, port int) *orders {
-	o := &orders{c: c, storage: newStorage(node), found: map[string]found{}, failed: map[string]string{}, retries: map[string]*retry{}}
+	o := &orders{c: c, storage: newStorage(node), found: map[string]storedCert{}, failed: map[string]string{}, retries: map[string]*retry{}}
 	template := certmagic.ACMEIssuer{CA: cmp.Or(c.cfg.ACME, certmagic.LetsEncryptProductionCA), TrustedRoots: c.roots, Agreed: true, DisableHTTPChallenge: true,
 		AltTLSALPNPort: port, Logger: zap.NewNop()}
 	var cache *certmagic.Cache
@@ -73,17 +73,17 @@ func newOrders(c *Certificates, node Node, port int) *orders {
 		cfg := certmagic.New(cache, certmagic.Config{Storage: o.storage, Logger: zap.NewNop(), OCSP: certmagic.OCSPConfig{DisableStapling: true}})
 		template.Profile = to.profile
 		issuer := certmagic.NewACMEIssuer(cfg, template)
-		cfg.Issuers = []certmagic.Issuer{silent{issuer}}
+		cfg.Issuers = []certmagic.Issuer{nonInteractiveIssuer{issuer}}
 		*to.cfg, o.issuer = cfg, issuer.IssuerKey()
 	}
 	return o
 }
 
-// silent is an issuer that never asks for an e-mail address on standard input.
-type silent struct{ *certmagic.ACMEIssuer }
+// nonInteractiveIssuer is an issuer that never asks for an e-mail address on standard input.
+type nonInteractiveIssuer struct{ *certmagic.ACMEIssuer }
 
 // PreCheck implements certmagic.PreChecker.
-func (s silent) PreCheck(ctx context.Context, names []string, _ bool) error {
+func (s nonInteractiveIssuer) PreCheck(ctx context.Context, names []string, _ bool) error {
 	return s.ACMEIssuer.PreCheck(ctx, names, false)
 }
 
@@ -236,7 +236,7 @@ func (o *orders) find(host string) *tls.Certificate {
 	if err != nil { // only one of chain and key has been updated so far
 		return old.cert
 	}
-	o.found[host] = found{strings.Clone(chain.Value), &pair}
+	o.found[host] = storedCert{strings.Clone(chain.Value), &pair}
 	return &pair
 }
 

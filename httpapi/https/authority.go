@@ -214,9 +214,9 @@ func (c *Certificates) AddName(ctx context.Context, name string) error {
 // Names returns the names and addresses that people use for the cluster, as far as this node knows.
 func (c *Certificates) Names() []string { return c.shared().names }
 
-// own returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
+// fromClusterCA returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
 // Private and public names get separate certificates, because a public name violates the CA's name constraints.
-func (c *Certificates) own(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s := c.shared()
 	if s.authority == nil {
 		return c.selfSigned()

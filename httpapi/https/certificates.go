@@ -149,7 +149,7 @@ func (c *Certificates) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error)
 		c.reload()
 		return c.fromFile, nil
 	}
-	return c.own(hello)
+	return c.fromClusterCA(hello)
 }
 
 // reload rereads the files if either has changed. If certificate and key do not match, it keeps the old pair, because one file is

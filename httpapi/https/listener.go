@@ -55,12 +55,12 @@ func Listen(l net.Listener, config *tls.Config, other Protocol) net.Listener {
 		}
 		return nil, nil
 	}
-	s := &listener{Listener: l, config: config, other: other, most: mostSilent(), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
+	s := &listener{Listener: l, config: config, other: other, most: silentLimit(), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
 	go s.accept()
 	return s
 }
 
-func mostSilent() int {
+func silentLimit() int {
 	var files syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files); err != nil {
 		return maxSilent

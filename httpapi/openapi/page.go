@@ -146,9 +146,9 @@ func curl(path, method string, op *Operation) string {
 	for _, p := range op.Parameters {
 		switch {
 		case p.In == "path":
-			path = strings.ReplaceAll(path, "{"+p.Name+"}", like(p))
+			path = strings.ReplaceAll(path, "{"+p.Name+"}", exampleValue(p))
 		case p.In == "query" && p.Required:
-			query = append(query, p.Name+"="+like(p))
+			query = append(query, p.Name+"="+exampleValue(p))
 		}
 	}
 	body := ""
@@ -169,8 +169,8 @@ func curl(path, method string, op *Operation) string {
 	return b.String() + body + " 'http://127.0.0.1:5454" + path + "'"
 }
 
-// like returns an example value of a parameter.
-func like(p *Parameter) string {
+// exampleValue returns an example value of a parameter.
+func exampleValue(p *Parameter) string {
 	if p.Schema != nil && len(p.Schema.Examples) > 0 {
 		return fmt.Sprint(p.Schema.Examples[0])
 	}
