@@ -32,29 +32,29 @@ func TestBackup(t *testing.T) {
 	w.do("GET", "/v1/backup?consistency=some", "").problem(api.CodeInvalid, "", "consistency")
 	w.do("GET", "/v1/backup?limit=1", "").problem(api.CodeInvalid, "", "limit")
 	w.do("PUT", "/v1/backup", "").problem(api.CodeMethod, "not_applied")
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.readErr = &nodeerr.Error{Kind: nodeerr.DiskFull, Detail: "no room"}
 	})
 	w.do("GET", "/v1/backup", "").problem(api.CodeStorage, "", "no room")
 }
 
-// endless is an infinite backup that signals when it is closed.
-type endless struct {
+// endlessBackup is an infinite backup that signals when it is closed.
+type endlessBackup struct {
 	closed chan struct{}
 	once   sync.Once
 }
 
-func (*endless) Read(b []byte) (int, error) { return len(b), nil }
-func (e *endless) Close() error {
+func (*endlessBackup) Read(b []byte) (int, error) { return len(b), nil }
+func (e *endlessBackup) Close() error {
 	e.once.Do(func() { close(e.closed) })
 	return nil
 }
 
 // A stalled reader is disconnected. A reader that makes progress is not.
-func TestBackupStandsStill(t *testing.T) {
+func TestBackupDisconnectsStalledReader(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout = 300 * time.Millisecond })
-	b := &endless{closed: make(chan struct{})}
-	w.node.set(func(g *group) { g.backup = b })
+	b := &endlessBackup{closed: make(chan struct{})}
+	w.node.set(func(g *groupState) { g.backup = b })
 	resp, err := http.Get("http://" + w.addr + "/v1/backup")
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func TestRestore(t *testing.T) {
 	}
 
 	w.do("POST", "/v1/restore?foreign=true", b).want(http.StatusOK, "")
-	if got := w.node.look().asked; len(got) != 2 || got[1] != (server.RestoreOptions{Size: int64(len(b)), Foreign: true}) {
+	if got := w.node.state().calls; len(got) != 2 || got[1] != (server.RestoreOptions{Size: int64(len(b)), Foreign: true}) {
 		t.Errorf("the node was asked for %v", got)
 	}
 	w.do("POST", "/v1/restore?foreign=yes", b).problem(api.CodeInvalid, "not_applied", "foreign")
@@ -110,14 +110,14 @@ func TestRestore(t *testing.T) {
 	w.do("POST", "/v1/restore", strings.Repeat("no backup ", 1<<18)).problem(api.CodeInvalid, "not_applied", "not a backup")
 	w.do("POST", "/v1/restore", "", "Sec-Fetch-Site: cross-site").problem(api.CodeForbidden, "not_applied")
 	w.do("GET", "/v1/restore", "").problem(api.CodeMethod, "")
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.groupErr = &nodeerr.Error{Kind: nodeerr.Timeout, Outcome: nodeerr.Unknown, Detail: "not known"}
 	})
 	w.do("POST", "/v1/restore", b).problem(api.CodeTimeout, "unknown")
 }
 
 // A stalled sender is disconnected, and nothing changes.
-func TestRestoreStandsStill(t *testing.T) {
+func TestRestoreDisconnectsStalledSender(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout, c.BodyTimeout = 200*time.Millisecond, 100*time.Millisecond })
 	w.add("bob", "one", "")
 	b := w.do("GET", "/v1/backup", "").want(http.StatusOK, "").body

@@ -82,7 +82,7 @@ func TestBadBodies(t *testing.T) {
 	}
 }
 
-func TestBodiesThatAreNotJSONOrTooLarge(t *testing.T) {
+func TestBodyMediaTypeAndSize(t *testing.T) {
 	w := newWorld(t)
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
 	for _, kind := range []string{"text/plain", "application/x-www-form-urlencoded", "application/jsonp", "application/merge-patch+json",
@@ -213,7 +213,7 @@ func TestCheckHost(t *testing.T) {
 	}
 }
 
-func TestBadChoices(t *testing.T) {
+func TestBadFilterParameters(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "2018-12-19")
 	deep := func(open, shut string, n int) string { return strings.Repeat(open, n) + "a" + strings.Repeat(shut, n) }
@@ -287,7 +287,7 @@ func TestBadChoices(t *testing.T) {
 }
 
 // Common beginners' mistakes get clear error messages.
-func TestWhatStrangersGetWrong(t *testing.T) {
+func TestCommonMistakesGetClearErrors(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	w.add("bob", "y", "")
@@ -312,7 +312,7 @@ func TestWhatStrangersGetWrong(t *testing.T) {
 	w.do("GET", "/v1/lists/bob/sync?cursor=x", "").problem(api.CodeInvalid, "", "cursor must be from the previous answer")
 
 	// The error suggests a stale read only on routes that support it.
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader was confirmed"}
 	})
 	w.do("GET", list, "").problem(api.CodeNoLeader, "", "no leader was confirmed, or read at consistency=stale")

@@ -91,7 +91,7 @@ func TestBulk(t *testing.T) {
 }
 
 // A bulk change that exceeds the limit of a command is refused entirely.
-func TestBulkOfTooMany(t *testing.T) {
+func TestBulkOverLimitIsRefused(t *testing.T) {
 	w := newWorld(t)
 	thousand := strings.TrimSuffix(strings.Repeat(`{"op":"add","list":"bob","title":"x"},`, 1000), ",")
 	w.do("POST", "/v1/batch", `{"commands":[`+thousand+`]}`).want(200, "")

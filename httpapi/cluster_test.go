@@ -17,11 +17,11 @@ import (
 	"todod/server/pipeline"
 )
 
-func TestTheGroup(t *testing.T) {
+func TestClusterRoutes(t *testing.T) {
 	w := newWorld(t)
 	w.do("GET", "/v1/cluster", "").want(200, `{"id":"","leader":"","term":0,"commit":0,"applied":0,"snapshot":0,"state":"member","group":"","folder":"","version":"","reads":0,"members":[],"group_version":0}`)
 	yes := true
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.cluster = server.Cluster{ID: "n1", State: server.StateMember, Group: "g", Leader: "n2", Term: 3, Commit: 9, Applied: 8, Snapshot: 5, Version: "1.0", Folder: "f", Reads: 2, GroupVersion: 1,
 			Members: []server.Member{{ID: "n1", HTTP: "127.0.0.1:1", Raft: "127.0.0.1:2", Voter: true, Contact: -1, Disk: diskmeter.Stalled, Free: 7},
 				{ID: "n2", HTTP: "127.0.0.1:3", Raft: "127.0.0.1:4", Alive: &yes, Contact: 1500 * time.Microsecond, Applied: 8, Version: "1.1", Reads: 2}}}
@@ -30,7 +30,7 @@ func TestTheGroup(t *testing.T) {
 		`{"id":"n1","http":"127.0.0.1:1","raft":"127.0.0.1:2","voter":true,"alive":null,"last_contact_ms":-1,"applied":0,"version":"","reads":0,"disk":"stalled","disk_free_bytes":7},`+
 		`{"id":"n2","http":"127.0.0.1:3","raft":"127.0.0.1:4","voter":false,"alive":true,"last_contact_ms":1,"applied":8,"version":"1.1","reads":2,"disk":"","disk_free_bytes":0}],"group_version":1}`).lacks("Todod-Index")
 
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.cluster = server.Cluster{ID: "n1", State: server.StateMember, Diverged: &server.Divergence{Index: 9, Agreed: 7, Hashes: map[string]fsm.Hash{"n1": {Index: 9, Chain: "a", Set: "b"}}}}
 	})
 	w.do("GET", "/v1/cluster", "").want(200, `{"id":"n1","leader":"","term":0,"commit":0,"applied":0,"snapshot":0,"state":"member","group":"","folder":"","version":"","reads":0,"members":[],"group_version":0,`+
@@ -45,7 +45,7 @@ func TestTheGroup(t *testing.T) {
 	w.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`).want(204, "")
 	w.do("POST", "/v1/cluster/transfer", `{}`).want(204, "")
 	want := []any{"remove n3", "remove stolen n4", "join 127.0.0.1:7", "token 2n3", "transfer n2", "transfer "}
-	if got := w.node.look().asked; !reflect.DeepEqual(got, want) {
+	if got := w.node.state().calls; !reflect.DeepEqual(got, want) {
 		t.Errorf("asked %v, want %v", got, want)
 	}
 
@@ -60,9 +60,9 @@ func TestTheGroup(t *testing.T) {
 		method, path, _ := strings.Cut(c.to, " ")
 		w.do(method, "/v1/cluster/"+path, c.body).problem(api.CodeInvalid, "not_applied", c.says)
 	}
-	w.odd.Store(true)
+	w.impossibleErrors.Store(true)
 	for kind, code := range map[nodeerr.Kind]api.Code{nodeerr.Conflict: api.CodeConflict, nodeerr.NotFound: api.CodeNotFound, nodeerr.NoLeader: api.CodeNoLeader} {
-		w.node.set(func(g *group) { g.groupErr = &nodeerr.Error{Kind: kind, Detail: "it says why", Leader: "n2"} })
+		w.node.set(func(g *groupState) { g.groupErr = &nodeerr.Error{Kind: kind, Detail: "it says why", Leader: "n2"} })
 		w.do("DELETE", "/v1/cluster/members/n3", "").problem(code, "not_applied", "it says why")
 		w.do("POST", "/v1/cluster/join", `{"addr":"127.0.0.1:7"}`).problem(code, "not_applied", "it says why")
 		w.do("POST", "/v1/cluster/transfer", `{"to":"n2"}`).problem(code, "not_applied", "it says why")
@@ -70,16 +70,16 @@ func TestTheGroup(t *testing.T) {
 	}
 }
 
-func TestTheRegistryAndTheRest(t *testing.T) {
+func TestRegistryHashAndProbes(t *testing.T) {
 	w := newWorld(t)
 	w.do("GET", "/v1/registry", "").want(200, `{"leader":"","processes":[]}`)
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.registry = server.Registry{Leader: "n1", Processes: []pipeline.Process{{List: "bob", Started: time.UnixMilli(1_545_217_200_000), Handled: 3, Waiting: 1}}}
 	})
 	w.do("GET", "/v1/registry", "").want(200, `{"leader":"n1","processes":[{"list":"bob","started":"2018-12-19T11:00:00Z","handled":3,"waiting":1}]}`)
 	w.do("GET", "/v1/registry/bob", "").want(200, `{"list":"bob","node":"n1","alive":null}`)
 	no := false
-	w.node.set(func(g *group) { g.alive = &no })
+	w.node.set(func(g *groupState) { g.alive = &no })
 	w.do("GET", "/v1/registry/Zoe%CC%88", "").want(200, `{"list":"Zoë","node":"n1","alive":false}`)
 	w.do("GET", "/v1/registry/a%2Fb", "").problem(api.CodeInvalid, "", "list must not contain /")
 
@@ -90,11 +90,11 @@ func TestTheRegistryAndTheRest(t *testing.T) {
 	}
 	w.do("GET", "/livez", "").want(200, "OK")
 	w.do("GET", "/readyz?verbose", "").want(200, "OK")
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.readyErr = &nodeerr.Error{Kind: nodeerr.Joining, Detail: "on its way into a group"}
 	})
 	w.do("GET", "/readyz", "").line(503, "on its way").has("Retry-After", "1")
-	w.node.set(func(g *group) { g.readyErr = &nodeerr.Error{Kind: nodeerr.DiskFull, Detail: "the disk stalls"} })
+	w.node.set(func(g *groupState) { g.readyErr = &nodeerr.Error{Kind: nodeerr.DiskFull, Detail: "the disk stalls"} })
 	w.do("GET", "/readyz", "").line(503, "the disk stalls")
 	w.do("GET", "/livez", "").want(200, "OK")
 }
@@ -106,9 +106,9 @@ func TestMetrics(t *testing.T) {
 	w.do("GET", "/v1/lists/eve/entries?limit=0", "")
 	w.do("BREW", "/v1/lists/bob", "")
 	w.do("GET", "/favicon.ico", "")
-	w.node.set(func(g *group) { g.panics = "boom" })
+	w.node.set(func(g *groupState) { g.panics = "boom" })
 	w.do("GET", "/v1/lists", "").want(500, "")
-	w.node.set(func(g *group) { g.panics = nil })
+	w.node.set(func(g *groupState) { g.panics = nil })
 	text := w.do("GET", "/metrics", "").want(200, "").body
 	for _, line := range []string{
 		`todod_http_requests_total{class="2xx",method="POST",route="/v1/lists/{list}/entries"} 1`,
@@ -162,8 +162,8 @@ func (w *world) streamOf(path, lastID string, header ...string) *bufio.Scanner {
 	return bufio.NewScanner(resp.Body)
 }
 
-// next returns the lines up to an empty one.
-func next(t *testing.T, s *bufio.Scanner) (lines []string) {
+// nextEvent returns the lines up to an empty one.
+func nextEvent(t *testing.T, s *bufio.Scanner) (lines []string) {
 	t.Helper()
 	for s.Scan() {
 		if s.Text() == "" {
@@ -175,31 +175,31 @@ func next(t *testing.T, s *bufio.Scanner) (lines []string) {
 	return nil
 }
 
-func TestEventsOfTheGroup(t *testing.T) {
+func TestClusterEventStream(t *testing.T) {
 	w := newWorld(t)
-	w.node.happen("node_up", "n2")
+	w.node.emitEvent("node_up", "n2")
 	s := w.stream("")
-	if got := next(t, s); got[0] != "retry: 1000" {
+	if got := nextEvent(t, s); got[0] != "retry: 1000" {
 		t.Errorf("begins with %q", got)
 	}
-	w.node.happen("leader_changed", "n2")
+	w.node.emitEvent("leader_changed", "n2")
 	id := w.srv.boot + "."
 	want := []string{"id: " + id + "2", "event: leader_changed", `data: {"type":"leader_changed","node":"n2","term":2,"time":"2018-12-19T11:00:00.001Z"}`}
-	if got := next(t, s); !reflect.DeepEqual(got, want) {
+	if got := nextEvent(t, s); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	w.node.happen("node_down", "n3")
+	w.node.emitEvent("node_down", "n3")
 	for last, first := range map[string]string{id + "1": "2", id + "2": "3", "elsewhere.2": "1", "x": "1", id + "x": "1", id: "1"} {
 		s := w.stream(last)
-		next(t, s)
-		if got := next(t, s); got[0] != "id: "+id+first {
+		nextEvent(t, s)
+		if got := nextEvent(t, s); got[0] != "id: "+id+first {
 			t.Errorf("after %q: %q, want %s first", last, got, first)
 		}
 	}
 	s = w.stream(id + "999") // a future id starts the stream at the present
-	next(t, s)
-	w.node.happen("node_up", "n3")
-	if got := next(t, s); got[0] != "id: "+id+"4" {
+	nextEvent(t, s)
+	w.node.emitEvent("node_up", "n3")
+	if got := nextEvent(t, s); got[0] != "id: "+id+"4" {
 		t.Errorf("got %q", got)
 	}
 }
@@ -210,14 +210,14 @@ func TestStreamsOutliveTimeouts(t *testing.T) {
 		c.Heartbeat, c.BodyTimeout, c.IdleTimeout = 20*time.Millisecond, 50*time.Millisecond, 50*time.Millisecond
 	})
 	s := w.stream("")
-	next(t, s)
+	nextEvent(t, s)
 	for begin := time.Now(); time.Since(begin) < 300*time.Millisecond; {
-		if got := next(t, s); len(got) != 1 || !strings.HasPrefix(got[0], ":") {
+		if got := nextEvent(t, s); len(got) != 1 || !strings.HasPrefix(got[0], ":") {
 			t.Fatalf("got %q", got)
 		}
 	}
-	w.node.happen("node_up", "n2")
-	for got := next(t, s); ; got = next(t, s) {
+	w.node.emitEvent("node_up", "n2")
+	for got := nextEvent(t, s); ; got = nextEvent(t, s) {
 		if strings.HasPrefix(got[0], "id: ") {
 			break
 		}
@@ -227,7 +227,7 @@ func TestStreamsOutliveTimeouts(t *testing.T) {
 func TestStreamsEndWithTheServer(t *testing.T) {
 	w := newWorld(t)
 	s := w.stream("")
-	next(t, s)
+	nextEvent(t, s)
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	if err := w.http.Shutdown(ctx); err != nil {

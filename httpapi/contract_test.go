@@ -28,10 +28,10 @@ type contract struct {
 	mu      sync.Mutex // guards the compiler
 }
 
-const described = "http://todod/openapi.json"
+const descriptionURL = "http://todod/openapi.json"
 
-// theContract is shared by all tests of the package.
-var theContract = sync.OnceValue(func() *contract {
+// sharedContract is shared by all tests of the package.
+var sharedContract = sync.OnceValue(func() *contract {
 	c := &contract{doc: describe(table()), schemas: jsonschema.NewCompiler()}
 	data, err := json.Marshal(c.doc)
 	if err != nil {
@@ -50,7 +50,7 @@ var theContract = sync.OnceValue(func() *contract {
 	}
 	c.schemas.DefaultDraft(jsonschema.Draft2020)
 	c.schemas.AssertFormat()
-	if err := c.schemas.AddResource(described, doc); err != nil {
+	if err := c.schemas.AddResource(descriptionURL, doc); err != nil {
 		panic(err)
 	}
 	return c
@@ -65,7 +65,7 @@ func (c *contract) at(pointer ...string) (*jsonschema.Schema, error) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.schemas.Compile(described + "#" + path)
+	return c.schemas.Compile(descriptionURL + "#" + path)
 }
 
 // valid validates JSON against the schema at a JSON pointer.
@@ -232,38 +232,38 @@ func (c *contract) request(x *exchange, op *openapi.Operation, method string) er
 	return nil
 }
 
-// witness records an exchange.
-type witness struct {
+// recordingWriter records an exchange.
+type recordingWriter struct {
 	http.ResponseWriter
 	status int
 	body   bytes.Buffer
 }
 
-// mostWitnessed is the largest body that is validated. Larger bodies are slow to check and add no coverage.
-const mostWitnessed = 128 << 10
+// maxValidatedBody is the largest body that is validated. Larger bodies are slow to check and add no coverage.
+const maxValidatedBody = 128 << 10
 
-func (w *witness) WriteHeader(status int) {
+func (w *recordingWriter) WriteHeader(status int) {
 	if w.status == 0 {
 		w.status = status
 	}
 	w.ResponseWriter.WriteHeader(status)
 }
 
-func (w *witness) Write(b []byte) (int, error) {
+func (w *recordingWriter) Write(b []byte) (int, error) {
 	if w.status == 0 {
 		w.status = http.StatusOK
 	}
-	if w.body.Len() < mostWitnessed {
+	if w.body.Len() < maxValidatedBody {
 		w.body.Write(b)
 	}
 	return w.ResponseWriter.Write(b)
 }
 
-func (w *witness) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+func (w *recordingWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
-// witnessed returns a handler that validates every exchange against the description. A violation fails the test at its end.
-func witnessed(of *world) http.Handler {
-	c, t, s := theContract(), of.t, of.srv
+// validatingHandler returns a handler that validates every exchange against the description. A violation fails the test at its end.
+func validatingHandler(of *world) http.Handler {
+	c, t, s := sharedContract(), of.t, of.srv
 	var mu sync.Mutex
 	var wrong []string
 	t.Cleanup(func() {
@@ -274,7 +274,7 @@ func witnessed(of *world) http.Handler {
 		}
 	})
 	return http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
-		w := &witness{ResponseWriter: rw}
+		w := &recordingWriter{ResponseWriter: rw}
 		var sent bytes.Buffer
 		r.Body = struct {
 			io.Reader
@@ -283,7 +283,7 @@ func witnessed(of *world) http.Handler {
 		s.ServeHTTP(w, r) // a response aborted by a panic is not checked
 		res, _ := s.routes.find(r)
 		x := &exchange{path: res.path, r: r, body: sent.Bytes(), status: w.status, header: w.Header(), answer: w.body.Bytes()}
-		if w.body.Len() >= mostWitnessed || sent.Len() >= mostWitnessed || w.status >= 400 && of.odd.Load() {
+		if w.body.Len() >= maxValidatedBody || sent.Len() >= maxValidatedBody || w.status >= 400 && of.impossibleErrors.Load() {
 			return
 		}
 		if err := c.check(x); err != nil {

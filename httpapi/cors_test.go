@@ -10,32 +10,32 @@ import (
 	"todod/server"
 )
 
-const itsPage = "https://todo.example"
+const pageOrigin = "https://todo.example"
 
 // Without the flag a node sends no CORS headers, so browsers block other sites.
-func TestNoOriginIsNamed(t *testing.T) {
+func TestCORSIsOffByDefault(t *testing.T) {
 	w := newWorld(t)
 	for _, a := range []*answer{
-		w.do("GET", "/v1/lists", "", "Origin: "+itsPage).want(200, ""),
-		w.do("OPTIONS", "/v1/lists", "", "Origin: "+itsPage, "Access-Control-Request-Method: GET").problem(api.CodeMethod, "not_applied"),
+		w.do("GET", "/v1/lists", "", "Origin: "+pageOrigin).want(200, ""),
+		w.do("OPTIONS", "/v1/lists", "", "Origin: "+pageOrigin, "Access-Control-Request-Method: GET").problem(api.CodeMethod, "not_applied"),
 	} {
 		a.lacks("Access-Control-Allow-Origin").lacks("Access-Control-Allow-Methods").has("Vary", "Origin")
 	}
 }
 
 // A page of an allowed origin passes the preflight, writes, reads and sees the headers that it needs.
-func TestANamedOrigin(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Origins = []string{itsPage, "http://localhost:3000"} })
-	asks := []string{"Origin: " + itsPage, "Access-Control-Request-Method: PATCH", "Access-Control-Request-Headers: content-type,if-match"}
-	a := w.do("OPTIONS", "/v1/lists/bob/entries/1", "", asks...).want(204, "").has("Access-Control-Allow-Origin", itsPage).
+func TestCORSAllowsConfiguredOrigin(t *testing.T) {
+	w := newWorld(t, func(c *Config) { c.Origins = []string{pageOrigin, "http://localhost:3000"} })
+	asks := []string{"Origin: " + pageOrigin, "Access-Control-Request-Method: PATCH", "Access-Control-Request-Headers: content-type,if-match"}
+	a := w.do("OPTIONS", "/v1/lists/bob/entries/1", "", asks...).want(204, "").has("Access-Control-Allow-Origin", pageOrigin).
 		has("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, PUT").has("Access-Control-Max-Age", "7200").has("Vary", "Origin").lacks("Access-Control-Allow-Credentials")
 	for _, name := range []string{"Content-Type", "If-Match", "If-None-Match", "Idempotency-Key", "Prefer", "Todod-Min-Index", "Last-Event-ID"} {
 		if !strings.Contains(a.header.Get("Access-Control-Allow-Headers"), name) {
 			t.Errorf("a page may not send %s", name)
 		}
 	}
-	browser := []string{"Origin: " + itsPage, "Sec-Fetch-Site: cross-site"}
-	a = w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, browser...).want(201, "").has("Access-Control-Allow-Origin", itsPage)
+	browser := []string{"Origin: " + pageOrigin, "Sec-Fetch-Site: cross-site"}
+	a = w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, browser...).want(201, "").has("Access-Control-Allow-Origin", pageOrigin)
 	for _, name := range []string{"ETag", "Location", "Retry-After", "Todod-Index", "Todod-Rev", "Todod-Consistency", "Idempotency-Replayed"} {
 		if !strings.Contains(a.header.Get("Access-Control-Expose-Headers"), name) {
 			t.Errorf("a page does not see %s", name)
@@ -43,16 +43,16 @@ func TestANamedOrigin(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists/bob", "", "Origin: http://localhost:3000").want(200, "").has("Access-Control-Allow-Origin", "http://localhost:3000")
 	// The page can read errors too.
-	w.do("GET", "/v1/lists/nobody", "", browser...).problem(api.CodeNotFound, "").has("Access-Control-Allow-Origin", itsPage)
-	w.do("OPTIONS", "/v1/lists", "", "Origin: "+itsPage).problem(api.CodeMethod, "not_applied").has("Access-Control-Allow-Origin", itsPage)
+	w.do("GET", "/v1/lists/nobody", "", browser...).problem(api.CodeNotFound, "").has("Access-Control-Allow-Origin", pageOrigin)
+	w.do("OPTIONS", "/v1/lists", "", "Origin: "+pageOrigin).problem(api.CodeMethod, "not_applied").has("Access-Control-Allow-Origin", pageOrigin)
 	w.do("OPTIONS", "/nothing", "", asks...).line(404, "not found").lacks("Access-Control-Allow-Methods")
-	w.do("HEAD", "/v1/cluster/events", "", browser...).want(200, "").has("Access-Control-Allow-Origin", itsPage)
+	w.do("HEAD", "/v1/cluster/events", "", browser...).want(200, "").has("Access-Control-Allow-Origin", pageOrigin)
 	// A response to a request without an Origin needs Vary too.
 	w.do("GET", "/v1/lists", "").want(200, "").has("Vary", "Origin").lacks("Access-Control-Allow-Origin")
 }
 
 // A host name of the cluster may resolve to any node, so all nodes allow its origin.
-func TestOriginsOfNames(t *testing.T) {
+func TestCORSAllowsClusterHostNames(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Names = func() []string { return []string{"todo.example.org"} } })
 	for origin, status := range map[string]int{"https://todo.example.org": 201, "http://todo.example.org": 403, "https://todo.example.org:8443": 403, "https://example.org": 403} {
 		w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Origin: "+origin, "Sec-Fetch-Site: cross-site").want(status, "")
@@ -60,14 +60,14 @@ func TestOriginsOfNames(t *testing.T) {
 }
 
 // The page of one member can fail over to another. Its origin is allowed only while it is a member.
-func TestOriginsOfMembers(t *testing.T) {
+func TestCORSAllowsMembers(t *testing.T) {
 	w := newWorld(t)
 	const other = "http://10.0.0.2:5454"
 	change := func(origin string) *answer {
 		return w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Origin: "+origin, "Sec-Fetch-Site: cross-site")
 	}
 	members := func(addrs ...string) {
-		w.node.set(func(g *group) {
+		w.node.set(func(g *groupState) {
 			g.cluster.Members = nil
 			for _, addr := range addrs {
 				g.cluster.Members = append(g.cluster.Members, server.Member{HTTP: addr})
@@ -87,8 +87,8 @@ func TestOriginsOfMembers(t *testing.T) {
 }
 
 // Other origins are refused, however similar they look.
-func TestOtherOriginsStayOut(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.Origins = []string{itsPage} })
+func TestCORSRefusesOtherOrigins(t *testing.T) {
+	w := newWorld(t, func(c *Config) { c.Origins = []string{pageOrigin} })
 	for _, origin := range []string{"https://evil.example", "null", "http://todo.example", "https://todo.example.evil", "https://todo.example:444",
 		"https://TODO.example", "https://todo.example/", "https://todo.example, https://todo.example", "*", ""} {
 		h := "Origin: " + origin
@@ -96,15 +96,15 @@ func TestOtherOriginsStayOut(t *testing.T) {
 		w.do("GET", "/v1/lists", "", h).want(200, "").lacks("Access-Control-Allow-Origin").has("Vary", "Origin")
 		w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, h, "Sec-Fetch-Site: cross-site").problem(api.CodeForbidden, "not_applied")
 	}
-	w.do("GET", "/v1/lists", "", "Origin: "+itsPage, "Origin: "+itsPage).want(200, "").lacks("Access-Control-Allow-Origin")
-	w.do("GET", "/v1/lists", "", "Origin: "+itsPage, "Host: evil.example").problem(api.CodeMisdirected, "")
+	w.do("GET", "/v1/lists", "", "Origin: "+pageOrigin, "Origin: "+pageOrigin).want(200, "").lacks("Access-Control-Allow-Origin")
+	w.do("GET", "/v1/lists", "", "Origin: "+pageOrigin, "Host: evil.example").problem(api.CodeMisdirected, "")
 	if n := w.node.writes.Load(); n != 0 {
 		t.Errorf("%d writes were applied", n)
 	}
 }
 
 func TestCheckOrigin(t *testing.T) {
-	for _, good := range []string{itsPage, "http://localhost:3000", "http://127.0.0.1:8080", "http://[::1]:8080", "capacitor://localhost", "https://xn--bcher-kva.example"} {
+	for _, good := range []string{pageOrigin, "http://localhost:3000", "http://127.0.0.1:8080", "http://[::1]:8080", "capacitor://localhost", "https://xn--bcher-kva.example"} {
 		if err := CheckOrigin(good); err != nil {
 			t.Errorf("%s: %v", good, err)
 		}
@@ -120,7 +120,7 @@ func TestCheckOrigin(t *testing.T) {
 
 // An accepted origin is in canonical form, and valid for both net/url and the cross-origin guard.
 func FuzzCheckOrigin(f *testing.F) {
-	for _, seed := range []string{itsPage, "http://[::1]:8080", "*", "null", "https://todo.example:443", "https://todo.example/", "a://b%00"} {
+	for _, seed := range []string{pageOrigin, "http://[::1]:8080", "*", "null", "https://todo.example:443", "https://todo.example/", "a://b%00"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, origin string) {

@@ -32,8 +32,8 @@ type davResponse struct {
 	lacks  []string                   // with status 404
 }
 
-// multi reads a multistatus and returns its sync token.
-func (a *answer) multi() (all []davResponse, token string) {
+// multistatus reads a multistatus and returns its sync token.
+func (a *answer) multistatus() (all []davResponse, token string) {
 	a.t.Helper()
 	a.want(207, "").has("Content-Type", "application/xml; charset=utf-8")
 	root, err := caldav.Parse([]byte(a.body))
@@ -64,14 +64,14 @@ func (a *answer) multi() (all []davResponse, token string) {
 	return all, token
 }
 
-func find(names ...string) string {
+func propfindBody(names ...string) string {
 	return `<D:propfind xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav" xmlns:CS="http://calendarserver.org/ns/" xmlns:A="http://apple.com/ns/ical/"><D:prop><` +
 		strings.Join(names, "/><") + `/></D:prop></D:propfind>`
 }
 
 func (w *world) davSync(list, token string) (changed map[string]string, gone []string, next string) {
 	w.t.Helper()
-	all, next := w.do("REPORT", list, `<D:sync-collection xmlns:D="DAV:"><D:sync-token>`+token+`</D:sync-token><D:sync-level>1</D:sync-level><D:prop><D:getetag/></D:prop></D:sync-collection>`).multi()
+	all, next := w.do("REPORT", list, `<D:sync-collection xmlns:D="DAV:"><D:sync-token>`+token+`</D:sync-token><D:sync-level>1</D:sync-level><D:prop><D:getetag/></D:prop></D:sync-collection>`).multistatus()
 	changed = map[string]string{}
 	for _, r := range all {
 		if r.status == 404 {
@@ -95,7 +95,7 @@ func TestDAVDiscovery(t *testing.T) {
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
 	w.do("PROPFIND", "/.well-known/caldav", "").want(301, "").has("Location", "/dav/")
 	for _, path := range []string{"/", "/dav", "/dav/", "/dav/me/", "/dav/bob/", "/dav/me/home/", "/dav/me/home"} {
-		all, _ := w.do("PROPFIND", path, find("D:resourcetype", "D:current-user-principal"), "Depth: 1").multi()
+		all, _ := w.do("PROPFIND", path, propfindBody("D:resourcetype", "D:current-user-principal"), "Depth: 1").multistatus()
 		for i, r := range all {
 			if r.props["resourcetype"] == nil || i == 0 && r.href != path {
 				t.Errorf("%s: %+v", path, r)
@@ -106,8 +106,8 @@ func TestDAVDiscovery(t *testing.T) {
 			t.Errorf("OPTIONS %s: DAV is %q", path, dav)
 		}
 	}
-	all, _ := w.do("PROPFIND", "/dav/me/", find("D:displayname", "C:supported-calendar-component-set", "D:sync-token", "CS:getctag"), "Depth: 1",
-		"Authorization: Basic eDp5").multi() // without accounts any name and password will do
+	all, _ := w.do("PROPFIND", "/dav/me/", propfindBody("D:displayname", "C:supported-calendar-component-set", "D:sync-token", "CS:getctag"), "Depth: 1",
+		"Authorization: Basic eDp5").multistatus() // without accounts any name and password will do
 	if len(all) != 2 || all[1].href != "/dav/me/home/" || all[1].props["displayname"].Value() != "home" || all[1].props["sync-token"].Value() != all[1].props["getctag"].Value() ||
 		all[1].props["supported-calendar-component-set"].Children[0].Attribute("name") != "VTODO" {
 		t.Errorf("%+v", all)
@@ -118,20 +118,20 @@ func TestDAVDiscovery(t *testing.T) {
 }
 
 // Missing properties are reported with 404, and addresses are escaped.
-func TestDAVPropertiesThatAreNotThere(t *testing.T) {
+func TestDAVMissingProperties(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/ann@caf%C3%A9/entries", `{"title":"Milk"}`).want(201, "")
 	names := []string{"D:add-member", "D:quota-used-bytes", "C:calendar-timezone", "CS:checksum-versions", "A:calendar-order", "CS:push-transports", "D:owner", "D:getetag"}
-	all, _ := w.do("PROPFIND", "/dav/me/", find(names...), "Depth: 1").multi()
+	all, _ := w.do("PROPFIND", "/dav/me/", propfindBody(names...), "Depth: 1").multistatus()
 	if len(all) != 2 || all[1].href != "/dav/me/ann%40caf%C3%A9/" || len(all[1].lacks)+len(all[1].props) != len(names) || all[1].props["owner"] == nil {
 		t.Errorf("%+v", all)
 	}
 	// Without property names, clients get the basic WebDAV properties but no large or expensive ones.
-	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", "").multi()
+	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", "").multistatus()
 	if all[0].props["displayname"] == nil || all[0].props["resourcetype"] == nil || all[0].props["sync-token"] != nil || len(all[0].lacks) > 0 {
 		t.Errorf("%+v", all)
 	}
-	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", `<propfind xmlns="DAV:"><propname/></propfind>`).multi()
+	all, _ = w.do("PROPFIND", "/dav/me/ann@caf%C3%A9/", `<propfind xmlns="DAV:"><propname/></propfind>`).multistatus()
 	if all[0].props["sync-token"] == nil || all[0].props["sync-token"].Value() != "" {
 		t.Errorf("%+v", all)
 	}
@@ -148,7 +148,7 @@ func TestDAVMakeLists(t *testing.T) {
 	w.do("MKCALENDAR", "/dav/me/3C/", make).want(201, "") // the name is taken
 	w.do("GET", "/v1/lists/3C", "").want(200, `{"name":"3C","entries":0,"open":0,"rev":2,"title":"Einkauf","colour":"#ff2968"}`)
 	w.do("MKCOL", "/dav/me/plain", `<mkcol xmlns="DAV:"><set><prop><resourcetype><collection/><calendar xmlns="urn:ietf:params:xml:ns:caldav"/></resourcetype></prop></set></mkcol>`).want(201, "")
-	all, _ := w.do("PROPFIND", "/dav/me/", find("D:displayname", "A:calendar-color", "A:calendar-order"), "Depth: 1").multi()
+	all, _ := w.do("PROPFIND", "/dav/me/", propfindBody("D:displayname", "A:calendar-color", "A:calendar-order"), "Depth: 1").multistatus()
 	var got []string
 	for _, r := range all[1:] {
 		got = append(got, r.href+" "+r.props["displayname"].Value()+" "+r.props["calendar-color"].Value()+" "+r.props["calendar-order"].Value())
@@ -171,13 +171,13 @@ func TestDAVMakeLists(t *testing.T) {
 	patch := func(props string) string {
 		return `<D:propertyupdate xmlns:D="DAV:" xmlns:A="http://apple.com/ns/ical/"><D:set><D:prop>` + props + `</D:prop></D:set></D:propertyupdate>`
 	}
-	all, _ = w.do("PROPPATCH", "/dav/me/2F8A/", patch("<D:displayname>Food</D:displayname><D:getetag>x</D:getetag>")).multi()
+	all, _ = w.do("PROPPATCH", "/dav/me/2F8A/", patch("<D:displayname>Food</D:displayname><D:getetag>x</D:getetag>")).multistatus()
 	if w.do("GET", "/v1/lists/Food", "").status != 404 || len(all[0].props) != 0 {
 		t.Errorf("all or none: %+v", all)
 	}
 	w.do("PROPPATCH", "/dav/me/2F8A/", patch("<D:displayname>Food</D:displayname><A:calendar-color>#112233</A:calendar-color>")).want(207, "")
 	w.do("GET", "/v1/lists/Food", "").want(200, "")
-	all, _ = w.do("PROPFIND", "/dav/me/2F8A/", find("D:displayname", "A:calendar-order")).multi()
+	all, _ = w.do("PROPFIND", "/dav/me/2F8A/", propfindBody("D:displayname", "A:calendar-order")).multistatus()
 	if all[0].props["displayname"].Value() != "Food" || all[0].props["calendar-order"].Value() != "7" {
 		t.Errorf("%+v", all)
 	}
@@ -205,7 +205,7 @@ func TestDAVPut(t *testing.T) {
 	w.do("PUT", "/dav/me/home/a%20file", vtodo("UID:u2", "SUMMARY:Another"), calendarType).want(409, "")
 
 	get := `<C:calendar-multiget xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav"><D:prop><D:getetag/><C:calendar-data/></D:prop><D:href>/dav/me/home/a%20file</D:href><D:href>/dav/me/home/no.ics</D:href><D:href>/dav/me/eve/a%20file</D:href></C:calendar-multiget>`
-	all, _ := w.do("REPORT", "/dav/me/home/", get).multi()
+	all, _ := w.do("REPORT", "/dav/me/home/", get).multistatus()
 	if len(all) != 3 || !strings.Contains(all[0].props["calendar-data"].Text, "SUMMARY:Bread") || all[1].status != 404 || all[2].status != 404 {
 		t.Errorf("%+v", all)
 	}
@@ -223,7 +223,7 @@ func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Dentist","date":"2030-07-01","time":"09:00","tz":"Europe/Berlin"}`).want(201, "")
 	_, _, before := w.davSync("/dav/me/home/", "")
 	e := w.do("GET", "/v1/lists/home/entries/1", "").want(200, "")
-	all, _ := w.do("PROPFIND", "/dav/me/home/", find("D:getetag"), "Depth: 1").multi()
+	all, _ := w.do("PROPFIND", "/dav/me/home/", propfindBody("D:getetag"), "Depth: 1").multistatus()
 	a := w.do("GET", all[1].href, "").want(200, "")
 	tag := a.header.Get("ETag")
 	other := regexp.MustCompile(`(?m)^RDATE:.*\r\n`).ReplaceAllString(a.body, "")
@@ -239,7 +239,7 @@ func TestDAVTimeZoneOfAnotherNode(t *testing.T) {
 }
 
 // Editing a title elsewhere leaves the rest of the object unchanged.
-func TestDAVEditElsewhere(t *testing.T) {
+func TestDAVObjectSurvivesAPIEdit(t *testing.T) {
 	w := newWorld(t)
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
 	files, err := filepath.Glob("format/testdata/caldav/*.ics")
@@ -334,7 +334,7 @@ func TestDAVMove(t *testing.T) {
 }
 
 // A repeating to-do advances, however a client completes it.
-func TestDAVDoneRepeats(t *testing.T) {
+func TestDAVCompletionAdvancesRepeat(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return time.Date(2027, 1, 4, 9, 0, 0, 0, time.UTC) } })
 	w.do("MKCALENDAR", "/dav/me/home/", "").want(201, "")
 	series := []string{"UID:s", "SUMMARY:Bins", "DTSTART;VALUE=DATE:20270104", "DUE;VALUE=DATE:20270104", "RRULE:FREQ=WEEKLY;COUNT=3"}
@@ -399,7 +399,7 @@ func TestDAVTreesAndTrash(t *testing.T) {
 func TestDAVWithoutALeader(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Milk"}`).want(201, "")
-	w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "there is no leader"} })
+	w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "there is no leader"} })
 	for _, method := range []string{"PROPFIND", "GET", "DELETE"} {
 		w.do(method, "/dav/me/home/x", "").want(503, "").has("Retry-After", "1")
 	}
@@ -454,7 +454,7 @@ func TestDAVBadInput(t *testing.T) {
 }
 
 // Whatever is done to a list, two to-dos with the same ETag have the same bytes.
-func TestDAVTagsAreOfBytes(t *testing.T) {
+func TestDAVETagsAreStrong(t *testing.T) {
 	w := newWorld(t)
 	bodies, lists := map[string]string{}, 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -485,7 +485,7 @@ func TestDAVTagsAreOfBytes(t *testing.T) {
 			case 8:
 				w.do("PATCH", "/v1/lists/"+list, `{"colour":"#112233"}`)
 			}
-			all, _ := w.do("REPORT", "/dav/me/"+list+"/", `<C:calendar-query xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav"><D:prop><D:getetag/><C:calendar-data/></D:prop><C:filter><C:comp-filter name="VCALENDAR"/></C:filter></C:calendar-query>`).multi()
+			all, _ := w.do("REPORT", "/dav/me/"+list+"/", `<C:calendar-query xmlns:D="DAV:" xmlns:C="urn:ietf:params:xml:ns:caldav"><D:prop><D:getetag/><C:calendar-data/></D:prop><C:filter><C:comp-filter name="VCALENDAR"/></C:filter></C:calendar-query>`).multistatus()
 			for _, r := range all {
 				tag, body := r.props["getetag"].Value(), r.href+r.props["calendar-data"].Text
 				if was, known := bodies[tag]; known && was != body {

@@ -10,7 +10,7 @@ import (
 )
 
 // Both the responses and the description mark a deprecated route.
-func TestADeprecatedRoute(t *testing.T) {
+func TestDeprecatedRoute(t *testing.T) {
 	since := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
 	end := &deprecation{since: since, until: since.Add(noticePeriod), instead: "getCluster"}
 	rows := table()

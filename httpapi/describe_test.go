@@ -41,7 +41,7 @@ func TestAllIsDescribed(t *testing.T) {
 }
 
 // Every missing description is reported.
-func TestWhatLacksADescriptionIsNamed(t *testing.T) {
+func TestMissingDescriptionsAreReported(t *testing.T) {
 	_, missing := describeAndCheck([]route{
 		{"POST", "/v1/lists/{list}/undo", getList, []string{"why"}, about{}},
 		{"POST", "/v1/undo", getList, nil, about{id: "undo", does: "Undo", body: struct {
@@ -60,7 +60,7 @@ func TestWhatLacksADescriptionIsNamed(t *testing.T) {
 }
 
 // The description omits a field that is always refused, even if the Go type has it.
-func TestWhatIsAlwaysRefusedIsNotDescribed(t *testing.T) {
+func TestDescriptionOmitsRefusedFields(t *testing.T) {
 	doc := describe(table())
 	for schema, there := range map[string]bool{"Bulk": false, "Command": true, "EntryPatch": true} {
 		s := doc.Components.Schemas.Get(schema)
@@ -100,7 +100,7 @@ func TestDescriptionIsOpenAPI(t *testing.T) {
 		t.Errorf("%#v", err)
 	}
 	refs(doc, func(ref string) {
-		if _, err := theContract().at(strings.Split(strings.TrimPrefix(ref, "#/"), "/")...); err != nil && strings.Contains(ref, "/schemas/") {
+		if _, err := sharedContract().at(strings.Split(strings.TrimPrefix(ref, "#/"), "/")...); err != nil && strings.Contains(ref, "/schemas/") {
 			t.Errorf("%s: %v", ref, err)
 		}
 	})
@@ -125,7 +125,7 @@ func refs(v any, do func(string)) {
 
 // Each example is valid against its schema and would be accepted as a body.
 func TestExamplesAreValid(t *testing.T) {
-	c, n := theContract(), 0
+	c, n := sharedContract(), 0
 	check := func(content openapi.Map[*openapi.MediaType], at ...string) {
 		for _, m := range content {
 			if m.Value.Example == nil {
@@ -158,7 +158,7 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 // The contract check detects invalid responses.
-func TestTheContractIsHeld(t *testing.T) {
+func TestContractDetectsViolations(t *testing.T) {
 	const path = "/v1/lists/{list}"
 	entry := `{"name":"bob","entries":1,"open":1,"rev":42}`
 	for _, try := range []struct {
@@ -182,7 +182,7 @@ func TestTheContractIsHeld(t *testing.T) {
 		x := &exchange{path: path, r: httptest.NewRequest("GET", "/v1/lists/bob", nil), status: 200, answer: []byte(entry),
 			header: http.Header{"Content-Type": {"application/json"}, "Todod-Index": {"42"}}}
 		try.change(x)
-		err := theContract().check(x)
+		err := sharedContract().check(x)
 		if try.says == "" && err != nil || try.says != "" && (err == nil || !strings.Contains(err.Error(), try.says)) {
 			t.Errorf("want %q, got %v", try.says, err)
 		}

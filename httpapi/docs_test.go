@@ -15,7 +15,7 @@ import (
 )
 
 // The complete description is served at the usual path, with support for conditional requests.
-func TestTheDescriptionIsServed(t *testing.T) {
+func TestOpenAPIDocumentIsServed(t *testing.T) {
 	w := newWorld(t)
 	a := w.do("GET", "/openapi.json", "").want(200, "").has("Content-Type", "application/json")
 	var doc struct {
@@ -44,11 +44,11 @@ func TestTheDescriptionIsServed(t *testing.T) {
 }
 
 // The page shows all of the description, under a policy that lets nothing run or be fetched.
-func TestThePageForPeople(t *testing.T) {
+func TestDocsPage(t *testing.T) {
 	w := newWorld(t)
 	a := w.do("GET", "/docs", "").want(200, "").has("Content-Type", "text/html; charset=utf-8").has("Referrer-Policy", "no-referrer").has("X-Content-Type-Options", "nosniff")
 	w.do("GET", "/docs", "", "If-None-Match: "+a.header.Get("ETag")).want(304, "")
-	if plain := w.do("GET", "/docs", "", takesGzip).unzip(); plain != a.body {
+	if plain := w.do("GET", "/docs", "", acceptGzip).unzip(); plain != a.body {
 		t.Error("it is another page when compressed")
 	}
 	policy := a.header.Get("Content-Security-Policy")

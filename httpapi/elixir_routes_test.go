@@ -11,12 +11,12 @@ import (
 	"todod/server/nodeerr"
 )
 
-const bookKind = "text/plain; charset=utf-8"
+const plainTextType = "text/plain; charset=utf-8"
 
-func TestTheBooksLines(t *testing.T) {
+func TestElixirRoutes(t *testing.T) {
 	w := newWorld(t)
-	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=Dentist", "").want(200, "OK").has("Content-Type", bookKind)
-	if got := w.do("GET", "/entries?list=bob&date=2018-12-19", "").want(200, "").has("Content-Type", bookKind).body; got != "2018-12-19 Dentist" {
+	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=Dentist", "").want(200, "OK").has("Content-Type", plainTextType)
+	if got := w.do("GET", "/entries?list=bob&date=2018-12-19", "").want(200, "").has("Content-Type", plainTextType).body; got != "2018-12-19 Dentist" {
 		t.Fatalf("body %q", got)
 	}
 	form := "Content-Type: application/x-www-form-urlencoded"
@@ -39,7 +39,7 @@ func TestTheBooksLines(t *testing.T) {
 	}
 }
 
-func TestTheBooksRoutesSayWhatIsWrong(t *testing.T) {
+func TestElixirRouteErrors(t *testing.T) {
 	w := newWorld(t)
 	long := strings.Repeat("x", 1001)
 	for _, c := range []struct{ path, says string }{
@@ -79,29 +79,29 @@ func TestTheBooksRoutesSayWhatIsWrong(t *testing.T) {
 	if n := w.node.writes.Load(); n != 0 {
 		t.Errorf("%d writes were applied", n)
 	}
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.writeErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader is known: try again"}
 		g.readErr = g.writeErr
 	})
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=a", "").line(503, "no leader").has("Retry-After", "1")
 	w.do("GET", "/entries?list=bob&date=2018-12-19", "").line(503, "no leader").has("Retry-After", "1")
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.writeErr = &nodeerr.Error{Kind: nodeerr.Timeout, Outcome: nodeerr.Unknown, Detail: "not\nknown"}
 	})
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=a", "").line(504, "not known")
 }
 
-func TestOutsideV1WhatIsNotThereIsNotFound(t *testing.T) {
+func TestUnknownRoutesOutsideV1Are404(t *testing.T) {
 	w := newWorld(t)
 	for _, c := range []string{"GET /add_entry", "POST /entries", "DELETE /entries", "POST /", "GET //entries", "GET /entries/", "GET /v1x",
 		"GET /v2/lists", "POST /livez", "GET /./entries", "BREW /entries", "OPTIONS /entries", "GET /index.html", "GET /ENTRIES"} {
 		method, path, _ := strings.Cut(c, " ")
-		w.do(method, path, "").want(404, "not found").has("Content-Type", bookKind).lacks("Location")
+		w.do(method, path, "").want(404, "not found").has("Content-Type", plainTextType).lacks("Location")
 	}
 }
 
 // A day with more than one page of entries is returned in full and in order.
-func TestTheBooksEntriesHaveNoPages(t *testing.T) {
+func TestElixirEntriesAreNotPaged(t *testing.T) {
 	w := newWorld(t)
 	title := strings.Repeat("é", 400)
 	var want []string
@@ -118,7 +118,7 @@ func TestTheBooksEntriesHaveNoPages(t *testing.T) {
 	}
 }
 
-func TestAListHasOneNameHoweverItIsSpelled(t *testing.T) {
+func TestListNamesAreNormalised(t *testing.T) {
 	w := newWorld(t)
 	composed, decomposed := "Zo\u00eb", "Zoe\u0308"
 	w.do("POST", "/add_entry?date=2018-12-19&title=a&list="+url.QueryEscape(decomposed), "").want(200, "OK")

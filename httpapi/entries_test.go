@@ -14,7 +14,7 @@ import (
 
 const entryOne = `{"list":"bob","id":1,"title":"Dentist","date":"2018-12-19","done":false,"rev":1,"etag":"7.1","created":"2018-12-19T11:00:00.002Z","updated":"2018-12-19T11:00:00.002Z","due":"2018-12-19"}`
 
-func TestTheLifeOfAnEntry(t *testing.T) {
+func TestEntryLifecycle(t *testing.T) {
 	w := newWorld(t)
 	const path = "/v1/lists/bob/entries/1"
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Dentist","date":"2018-12-19"}`).want(201, entryOne).
@@ -50,7 +50,7 @@ func TestTheLifeOfAnEntry(t *testing.T) {
 	w.add("bob", "again", "").has("Location", "/v1/lists/bob/entries/2") // an id is never used again
 }
 
-func TestTheLifeOfAList(t *testing.T) {
+func TestListLifecycle(t *testing.T) {
 	w := newWorld(t)
 	w.do("GET", "/v1/lists/bob/entries", "").want(200, `{"list":"bob","rev":0,"entries":[]}`)
 	w.do("GET", "/v1/lists/bob", "").problem(api.CodeNotFound, "")
@@ -67,7 +67,7 @@ func TestTheLifeOfAList(t *testing.T) {
 }
 
 // List names are escaped in paths. %2F decodes to a slash, which no name may contain.
-func TestNamesOfListsInPaths(t *testing.T) {
+func TestListNamesInPaths(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"bob's list", "50%", "a?b#c", "日本", "a;b", "x+y", "....", "entries", `"<>"`} {
 		w.add(url.PathEscape(name), "a", "").has("Location", "/v1/lists/"+url.PathEscape(name)+"/entries/1")
@@ -139,8 +139,8 @@ func TestConditions(t *testing.T) {
 	w.do("DELETE", entry, "", `If-Match: , "7.3" ,`).want(204, "")
 }
 
-// pages follows next until there is none and returns the ids of all entries.
-func (w *world) pages(path string) (ids []uint64) {
+// pagedIDs follows next until there is none and returns the ids of all entries.
+func (w *world) pagedIDs(path string) (ids []uint64) {
 	w.t.Helper()
 	for cursor := ""; ; {
 		var page api.Entries
@@ -174,14 +174,14 @@ func TestFiltersAndPages(t *testing.T) {
 		"date=2018-12-19&to=2018-12-18": nil,
 	} {
 		for _, limit := range []string{"limit=1", "limit=2", "limit=3", "limit=1000"} {
-			if got := w.pages("/v1/lists/bob/entries?" + limit + "&" + query); !reflect.DeepEqual(got, want) {
+			if got := w.pagedIDs("/v1/lists/bob/entries?" + limit + "&" + query); !reflect.DeepEqual(got, want) {
 				t.Errorf("%q %s: %v, want %v", query, limit, got, want)
 			}
 		}
 	}
 }
 
-func TestListsComeInPages(t *testing.T) {
+func TestListsArePaged(t *testing.T) {
 	w := newWorld(t)
 	for _, name := range []string{"b", "a", "ab", "a%20c", "%C3%A9"} {
 		w.add(name, "x", "")
@@ -256,7 +256,7 @@ func TestIdempotencyKeys(t *testing.T) {
 }
 
 // A response that is too large to store with its key is replayed without a body.
-func TestAReplayWithoutItsBody(t *testing.T) {
+func TestLargeResponseIsReplayedWithoutBody(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	key := "Idempotency-Key: 0123456789abcde"
@@ -336,7 +336,7 @@ func TestBatches(t *testing.T) {
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"delete","list":"bob","id":1}]}`, "If-Match: *").problem(api.CodeInvalid, "not_applied", "If-Match")
 }
 
-func TestMethodsAreNamed(t *testing.T) {
+func TestAllowHeader(t *testing.T) {
 	w := newWorld(t)
 	for path, allow := range map[string]string{
 		"/v1/lists": "GET, HEAD, POST", "/v1/lists/bob": "DELETE, GET, HEAD, PATCH", "/v1/lists/bob/entries": "GET, HEAD, POST",

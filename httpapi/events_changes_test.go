@@ -29,10 +29,10 @@ import (
 func (w *world) events(path, lastID string) func() []string {
 	w.t.Helper()
 	s := w.streamOf(path, lastID)
-	if got := next(w.t.(*testing.T), s); got[0] != "retry: 1000" || len(got) != 2 || !strings.HasPrefix(got[1], "id: 7.") {
+	if got := nextEvent(w.t.(*testing.T), s); got[0] != "retry: 1000" || len(got) != 2 || !strings.HasPrefix(got[1], "id: 7.") {
 		w.t.Errorf("begins with %q", got)
 	}
-	return func() []string { return next(w.t.(*testing.T), s) }
+	return func() []string { return nextEvent(w.t.(*testing.T), s) }
 }
 
 func wantEvent(t *testing.T, got []string, rev int, kind, items string) {
@@ -45,7 +45,7 @@ func wantEvent(t *testing.T, got []string, rev int, kind, items string) {
 	}
 }
 
-func TestChangesAreFollowed(t *testing.T) {
+func TestChangeStream(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "before", "")
 	all, bob := w.events("/v1/events", ""), w.events("/v1/lists/bob/events", "")
@@ -74,7 +74,7 @@ func TestChangesAreFollowed(t *testing.T) {
 }
 
 // A stream starts after the requested id, or fails with a clear error.
-func TestWhereAStreamBegins(t *testing.T) {
+func TestStreamStartPosition(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
 		w.add("bob", "x", "")
@@ -107,20 +107,20 @@ func TestWhereAStreamBegins(t *testing.T) {
 	w.do("GET", "/v1/lists/%2F/events", "").problem(api.CodeInvalid, "")
 
 	// A node needs a leader to decide whether an id has a future rev or epoch.
-	w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
+	w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
 	w.do("GET", "/v1/events?since=4", "").problem(api.CodeNoLeader, "")
 	w.do("GET", "/v1/events?since=8.1", "").problem(api.CodeNoLeader, "")
 }
 
 // Once a restore has begun another epoch, streams end, and their ids are gone.
-func TestARestoreEndsStreams(t *testing.T) {
+func TestRestoreEndsStreams(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	backup := w.do("GET", "/v1/backup", "").want(200, "").body
 	all, bob := w.streamOf("/v1/events?since=0", ""), w.streamOf("/v1/lists/bob/events", "")
-	next(t, all)
-	next(t, bob)
-	if got := next(t, all); got[0] != "id: 7.1" {
+	nextEvent(t, all)
+	nextEvent(t, bob)
+	if got := nextEvent(t, all); got[0] != "id: 7.1" {
 		t.Error(got)
 	}
 	w.do("POST", "/v1/restore?foreign=true", backup, "Content-Type: application/octet-stream").want(200, "")
@@ -133,13 +133,13 @@ func TestARestoreEndsStreams(t *testing.T) {
 	w.do("GET", "/v1/events?since=1", "").problem(api.CodeGone, "", "no longer kept")
 	rev := w.do("GET", "/v1/lists/bob", "").want(200, "").header.Get("Todod-Index")
 	s := w.streamOf("/v1/events?since="+rev, "")
-	if got := next(t, s); got[1] != "id: 8."+rev {
+	if got := nextEvent(t, s); got[1] != "id: 8."+rev {
 		t.Error(got)
 	}
 }
 
 // A follower of a quiet list receives the current position and can resume from it.
-func TestQuietListsGoOn(t *testing.T) {
+func TestHeartbeatCarriesPosition(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.Heartbeat = 20 * time.Millisecond })
 	bob := w.events("/v1/lists/bob/events", "")
 	w.add("ann", "x", "")
@@ -158,16 +158,16 @@ func TestQuietListsGoOn(t *testing.T) {
 	}
 }
 
-// tail follows changes over connections that keep breaking, and records the revs that it receives.
-type tail struct {
+// streamReader follows changes over connections that keep breaking, and records the revs that it receives.
+type streamReader struct {
 	path, id string
 	last     uint64 // the rev to end with; 0 for none
 	revs     []uint64
-	took     chan struct{} // signalled for each event, if not nil
+	received chan struct{} // signalled for each event, if not nil
 }
 
 // read reads up to most events, or up to the last rev. It fails on an invalid event.
-func (l *tail) read(ctx context.Context, addr string, most int) error {
+func (l *streamReader) read(ctx context.Context, addr string, most int) error {
 	req, err := http.NewRequestWithContext(ctx, "GET", "http://"+addr+l.path, nil)
 	if err != nil {
 		return err
@@ -194,8 +194,8 @@ func (l *tail) read(ctx context.Context, addr string, most int) error {
 			if most--; c.Rev == l.last {
 				most = 0
 			}
-			if l.took != nil {
-				l.took <- struct{}{}
+			if l.received != nil {
+				l.received <- struct{}{}
 			}
 		} else if lines.Text() == "" {
 			l.id = id
@@ -238,9 +238,9 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 		})
 	}
 	last := uint64(writers*writes + 1) // one final write to all lists
-	tails := []*tail{{path: "/v1/events?since=0", last: last}, {path: "/v1/events?since=7.0", last: last}}
+	tails := []*streamReader{{path: "/v1/events?since=0", last: last}, {path: "/v1/events?since=7.0", last: last}}
 	for _, list := range lists {
-		tails = append(tails, &tail{path: "/v1/lists/" + list + "/events?since=0", last: last})
+		tails = append(tails, &streamReader{path: "/v1/lists/" + list + "/events?since=0", last: last})
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -293,7 +293,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 	w := newWorld(t)
 	for round := 1; round <= 3; round++ {
 		ctx, cancel := context.WithCancel(t.Context())
-		l := &tail{path: "/v1/events?since=0"}
+		l := &streamReader{path: "/v1/events?since=0"}
 		w.add("bob", "x", "")
 		if err := l.read(ctx, w.addr, round); err != nil || len(l.revs) != round {
 			t.Fatalf("%v: %v", l.revs, err)
@@ -313,7 +313,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 }
 
 // The hand-written encoder of changes matches encoding/json.
-func TestChangeEqualsTheLibrarys(t *testing.T) {
+func TestChangeEncoderMatchesEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := fsm.Change{Rev: rapid.Uint64().Draw(t, "rev"), Time: rapid.Int64Range(0, 253402300799999).Draw(t, "time")}
 		want := api.Change{Rev: c.Rev, Time: time.UnixMilli(c.Time).UTC(), Items: []api.BatchChange{}}

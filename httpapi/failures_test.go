@@ -16,9 +16,9 @@ import (
 )
 
 // Every kind of node failure has a code, and a write reports the node's outcome.
-func TestFailuresOfTheNode(t *testing.T) {
+func TestNodeErrorCodes(t *testing.T) {
 	w := newWorld(t)
-	w.odd.Store(true)
+	w.impossibleErrors.Store(true)
 	const no, unknown, applied = nodeerr.NotApplied, nodeerr.Unknown, nodeerr.Applied
 	for _, c := range []struct {
 		kind    nodeerr.Kind
@@ -47,7 +47,7 @@ func TestFailuresOfTheNode(t *testing.T) {
 		{nodeerr.Stopping, unknown, api.CodeStopping, api.CodeTimeout},
 		{nodeerr.Invalid, no, api.CodeInvalid, api.CodeInvalid},
 	} {
-		w.node.set(func(g *group) {
+		w.node.set(func(g *groupState) {
 			g.writeErr = fmt.Errorf("wrapped: %w", &nodeerr.Error{Kind: c.kind, Outcome: c.outcome, Leader: "n2", Detail: "what happened"})
 			g.readErr = g.writeErr
 		})
@@ -61,9 +61,9 @@ func TestFailuresOfTheNode(t *testing.T) {
 }
 
 // A damaged row stops the node. The client is referred to another node instead of getting an internal error.
-func TestDamageSendsToAnotherNode(t *testing.T) {
+func TestCorruptionRefersToAnotherNode(t *testing.T) {
 	w := newWorld(t)
-	w.node.set(func(g *group) { g.panics = fmt.Errorf("a row with a wrong sum: %w", fsm.ErrCorrupt) })
+	w.node.set(func(g *groupState) { g.panics = fmt.Errorf("a row with a wrong sum: %w", fsm.ErrCorrupt) })
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).problem(api.CodeTimeout, "unknown", "damaged")
 	w.do("GET", "/v1/lists", "").problem(api.CodeStopping, "", "damaged")
 	w.do("GET", "/entries?list=bob&date=2018-12-19", "").line(503, "use another node")
@@ -73,14 +73,14 @@ func TestDamageSendsToAnotherNode(t *testing.T) {
 }
 
 // The details of an internal error go to the log, not to the client.
-func TestDefectsAreNotShown(t *testing.T) {
+func TestInternalErrorsAreHidden(t *testing.T) {
 	w := newWorld(t)
 	secret := errors.New("open /var/lib/todod/n1/replica.db: boom")
-	w.node.set(func(g *group) { g.writeErr, g.readErr = secret, secret })
+	w.node.set(func(g *groupState) { g.writeErr, g.readErr = secret, secret })
 	a := w.do("PUT", "/v1/lists/bob/entries/1", `{"title":"a"}`).problem(api.CodeInternal, "unknown")
 	b := w.do("GET", "/v1/lists", "").problem(api.CodeInternal, "")
 	c := w.do("GET", "/entries?list=bob&date=2018-12-19", "").line(500, "wrong in the node")
-	w.node.set(func(g *group) { g.panics = secret })
+	w.node.set(func(g *groupState) { g.panics = secret })
 	d := w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).problem(api.CodeInternal, "unknown")
 	e := w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=a", "").line(500, "wrong in the node")
 	for _, answer := range []*answer{a, b, c, d, e} {
@@ -91,12 +91,12 @@ func TestDefectsAreNotShown(t *testing.T) {
 	if log := w.logs.String(); strings.Count(log, "boom") < 5 || !strings.Contains(log, "stack=") {
 		t.Errorf("the log says %q", log)
 	}
-	w.node.set(func(g *group) { *g = group{} })
+	w.node.set(func(g *groupState) { *g = groupState{} })
 	w.add("bob", "still up", "")
 }
 
 // Every refusal code maps to an API error. A new code needs a mapping.
-func TestRefusalsOfTheLists(t *testing.T) {
+func TestRefusalsMapToErrorCodes(t *testing.T) {
 	for code, want := range map[todo.Code]api.Code{
 		todo.NoList: api.CodeNotFound, todo.NoEntry: api.CodeNotFound, todo.Precondition: api.CodePrecondition, todo.ListFull: api.CodeConflict,
 		fsm.KeyReused: api.CodeKeyReused, fsm.KeysFull: api.CodeKeysFull, fsm.SessionClosed: api.CodeOverloaded, fsm.NumberClosed: api.CodeTimeout,
@@ -119,7 +119,7 @@ func TestRefusalsOfTheLists(t *testing.T) {
 	}
 }
 
-func TestLevelsOfReading(t *testing.T) {
+func TestConsistencyLevels(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "2018-12-19")
 	const v1, book = "/v1/lists/bob/entries?", "/entries?list=bob&date=2018-12-19&"
@@ -132,9 +132,9 @@ func TestLevelsOfReading(t *testing.T) {
 	w.do("GET", v1+"consistency=", "").problem(api.CodeInvalid, "", "consistency")
 	w.do("GET", v1+"consistency=Stale", "").problem(api.CodeInvalid, "", "consistency")
 
-	w.node.set(func(g *group) { g.level, g.contact = server.Stale, 1234*time.Millisecond })
+	w.node.set(func(g *groupState) { g.level, g.contact = server.Stale, 1234*time.Millisecond })
 	w.do("GET", book, "").want(200, "2018-12-19 a").has("Todod-Consistency", "stale").has("Todod-Last-Contact", "1234")
-	w.node.set(func(g *group) { g.contact = -1 })
+	w.node.set(func(g *groupState) { g.contact = -1 })
 	w.do("GET", book, "").has("Todod-Last-Contact", "-1")
 }
 
@@ -150,14 +150,14 @@ func TestReadYourWrites(t *testing.T) {
 	w.do("GET", "/v1/lists", "", "Todod-Min-Index: 1", "Todod-Min-Index: 1").problem(api.CodeInvalid, "", "Todod-Min-Index")
 }
 
-func TestTheCallerMayAskForLessTime(t *testing.T) {
+func TestPreferWaitShortensDeadline(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.RequestTimeout = time.Minute })
 	for prefer, want := range map[string]time.Duration{
 		"wait=7": 7 * time.Second, "respond-async, Wait = \"8\"; x=y": 8 * time.Second, "wait=600": time.Minute,
 		"wait=0": time.Minute, "wait=x, wait=3": time.Minute, "wait=-3": time.Minute, "handling=lenient": time.Minute,
 	} {
 		w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Prefer: "+prefer).want(201, "")
-		if left := w.node.look().left; left > want || left < want-5*time.Second {
+		if left := w.node.state().timeLeft; left > want || left < want-5*time.Second {
 			t.Errorf("Prefer: %s left %s, want %s", prefer, left, want)
 		}
 	}
@@ -182,7 +182,7 @@ func TestManyClients(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if n := w.entries(); n != clients*each {
+	if n := w.countEntries(); n != clients*each {
 		t.Errorf("%d entries, want %d", n, clients*each)
 	}
 }

@@ -96,7 +96,7 @@ func wantSame(t *testing.T, name string, want, got reflect.Value) {
 	}
 }
 
-func (a *answer) holds(text string) *answer {
+func (a *answer) contains(text string) *answer {
 	a.t.Helper()
 	if !strings.Contains(a.body, text) {
 		a.t.Errorf("%s lacks %s", a.body, text)
@@ -104,7 +104,7 @@ func (a *answer) holds(text string) *answer {
 	return a
 }
 
-func (a *answer) holdsNo(text string) {
+func (a *answer) omits(text string) {
 	a.t.Helper()
 	if strings.Contains(a.body, text) {
 		a.t.Errorf("%s has %s", a.body, text)
@@ -120,12 +120,12 @@ func TestPlainFields(t *testing.T) {
 			value, later = "2026-12-20", "2026-12-24"
 		}
 		set := func(value string) string { return `"` + f.Name + `":"` + value + `"` }
-		w.do("POST", "/v1/lists/bob/entries", `{"title":"a",`+set(value)+`}`).want(201, "").holds(set(value))
-		w.do("POST", "/v1/lists/bob/entries", `{"title":"b"}`).want(201, "").holdsNo(f.Name)
-		w.do("PATCH", "/v1/lists/bob/entries/2", "{"+set(later)+"}").want(200, "").holds(set(later))
+		w.do("POST", "/v1/lists/bob/entries", `{"title":"a",`+set(value)+`}`).want(201, "").contains(set(value))
+		w.do("POST", "/v1/lists/bob/entries", `{"title":"b"}`).want(201, "").omits(f.Name)
+		w.do("PATCH", "/v1/lists/bob/entries/2", "{"+set(later)+"}").want(200, "").contains(set(later))
 		ids := func(query, want string) {
 			t.Helper()
-			w.do("GET", "/v1/lists/bob/entries?fields=id&"+query, "").want(200, "").holds(`"entries":[` + want + "]")
+			w.do("GET", "/v1/lists/bob/entries?fields=id&"+query, "").want(200, "").contains(`"entries":[` + want + "]")
 		}
 		ids("has="+f.Name, `{"id":1},{"id":2}`)
 		if f.Day {
@@ -133,14 +133,14 @@ func TestPlainFields(t *testing.T) {
 			ids("sort=-"+f.Name, `{"id":2},{"id":1}`)
 			w.do("PATCH", "/v1/lists/bob/entries/2", "{"+set("2026-02-30")+"}").problem(api.CodeInvalid, "not_applied", f.Name+" must be a real date")
 		}
-		w.do("GET", "/v1/lists/bob/entries/2/history", "").want(200, "").holds(`"` + f.Name + `":{"from":null,"to":"` + later + `"}`)
+		w.do("GET", "/v1/lists/bob/entries/2/history", "").want(200, "").contains(`"` + f.Name + `":{"from":null,"to":"` + later + `"}`)
 		for _, format := range []string{"json", "csv"} {
 			file := w.do("GET", "/v1/lists/bob/export?format="+format, "").want(200, "").body
 			w.do("POST", "/v1/lists/"+format+"/import?format="+format, file).want(200, "")
-			w.do("GET", "/v1/lists/"+format+"/entries", "").want(200, "").holds(set(value)).holds(set(later))
+			w.do("GET", "/v1/lists/"+format+"/entries", "").want(200, "").contains(set(value)).contains(set(later))
 		}
 		w.do("POST", "/v1/undo", `{"rev":3}`).want(200, "")
 		ids("has="+f.Name, `{"id":1}`)
-		w.do("PATCH", "/v1/lists/bob/entries/1", `{"`+f.Name+`":null}`).want(200, "").holdsNo(f.Name)
+		w.do("PATCH", "/v1/lists/bob/entries/1", `{"`+f.Name+`":null}`).want(200, "").omits(f.Name)
 	}
 }

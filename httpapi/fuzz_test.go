@@ -23,7 +23,7 @@ import (
 )
 
 // The hand-written encoder of entries matches encoding/json.
-func TestEncodingEqualsTheLibrarys(t *testing.T) {
+func TestEntryEncoderMatchesEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		text := rapid.OneOf(rapid.String(), rapid.StringN(0, 20, -1), rapid.Custom(func(t *rapid.T) string {
 			return string(rapid.SliceOf(rapid.Byte()).Draw(t, "bytes"))
@@ -31,7 +31,7 @@ func TestEncodingEqualsTheLibrarys(t *testing.T) {
 		list, next := text.Draw(t, "list"), text.Draw(t, "next")
 		entries := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) todo.Entry {
 			return todo.Entry{ID: rapid.Uint64().Draw(t, "id"), Title: text.Draw(t, "title"), Date: text.Draw(t, "date"), Done: rapid.Bool().Draw(t, "done"),
-				More: moreDrawn(t), Rev: rapid.Uint64().Draw(t, "rev"), Created: rapid.Int64Range(0, 253402300799999).Draw(t, "created"), Updated: rapid.Int64Range(0, 253402300799999).Draw(t, "updated")}
+				More: drawTodoMore(t), Rev: rapid.Uint64().Draw(t, "rev"), Created: rapid.Int64Range(0, 253402300799999).Draw(t, "created"), Updated: rapid.Int64Range(0, 253402300799999).Draw(t, "updated")}
 		}), 0, 4).Draw(t, "entries")
 		epoch := rapid.Uint64Range(0, 3).Draw(t, "epoch")
 		page := api.Entries{List: list, Rev: 7, Entries: []api.Entry{}, Next: next}
@@ -58,7 +58,7 @@ func TestEncodingEqualsTheLibrarys(t *testing.T) {
 	})
 }
 
-func moreDrawn(t *rapid.T) *todo.More {
+func drawTodoMore(t *rapid.T) *todo.More {
 	drawn := drawMore(t)
 	m := *fieldsOf(&api.NewEntry{More: drawn}).More.Get()
 	m.Completed = rapid.Int64Range(0, 253402300799999).Draw(t, "completed")
@@ -74,17 +74,17 @@ func FuzzBody(f *testing.F) {
 		f.Add([]byte(body))
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		same[api.NewEntry](t, body)
-		same[api.Batch](t, body)
-		same[api.MakeToken](t, body)
-		same[api.JoinAddr](t, body)
-		same[api.Transfer](t, body)
-		same[api.EntryPatch](t, body)
+		checkStrictDecoding[api.NewEntry](t, body)
+		checkStrictDecoding[api.Batch](t, body)
+		checkStrictDecoding[api.MakeToken](t, body)
+		checkStrictDecoding[api.JoinAddr](t, body)
+		checkStrictDecoding[api.Transfer](t, body)
+		checkStrictDecoding[api.EntryPatch](t, body)
 	})
 }
 
-// same compares strict decoding with encoding/json.
-func same[T any](t *testing.T, body []byte) {
+// checkStrictDecoding compares strict decoding with encoding/json.
+func checkStrictDecoding[T any](t *testing.T, body []byte) {
 	t.Helper()
 	var got, want T
 	err := strict.Unmarshal(body, &got)
@@ -107,13 +107,13 @@ func same[T any](t *testing.T, body []byte) {
 	if bytes.Contains(body, []byte("null")) || regexp.MustCompile(`"(x|\\u0078)"`).Match(body) {
 		return
 	}
-	if !reflect.DeepEqual(normal(t, got), normal(t, want)) {
+	if !reflect.DeepEqual(normalJSON(t, got), normalJSON(t, want)) {
 		t.Fatalf("%q is %+v, want %+v", body, got, want)
 	}
 }
 
-// normal encodes v so that nil and empty slices compare equal.
-func normal(t rapid.TB, v any) string {
+// normalJSON encodes v so that nil and empty slices compare equal.
+func normalJSON(t rapid.TB, v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
 		t.Fatal(err)
@@ -134,7 +134,7 @@ func drawMore(t *rapid.T) api.More {
 }
 
 // The strict decoder accepts everything that encoding/json writes.
-func TestWhatTheLibraryWritesIsRead(t *testing.T) {
+func TestStrictDecoderReadsEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		e := api.NewEntry{Title: rapid.String().Draw(t, "title"), Date: rapid.String().Draw(t, "date"), Done: rapid.Bool().Draw(t, "done"), More: drawMore(t)}
 		body, err := json.MarshalIndent(e, "\r\n", "\t ")
@@ -142,7 +142,7 @@ func TestWhatTheLibraryWritesIsRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		var got api.NewEntry
-		if err := strict.Unmarshal(body, &got); err != nil || normal(t, got) != normal(t, e) {
+		if err := strict.Unmarshal(body, &got); err != nil || normalJSON(t, got) != normalJSON(t, e) {
 			t.Fatalf("%s: %+v, %v", body, got, err)
 		}
 	})

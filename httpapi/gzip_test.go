@@ -18,7 +18,7 @@ import (
 	"todod/server"
 )
 
-const takesGzip = "Accept-Encoding: gzip"
+const acceptGzip = "Accept-Encoding: gzip"
 
 // unzip returns the decompressed body.
 func (a *answer) unzip() string {
@@ -42,35 +42,35 @@ func (w *world) fill() {
 	}
 }
 
-func TestLargeAnswersAreCompressed(t *testing.T) {
+func TestLargeResponsesAreCompressed(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	for _, path := range []string{"/v1/lists/bob/entries", "/openapi.json"} {
 		plain := w.do("GET", path, "").want(200, "").lacks("Content-Encoding").has("Vary", "Accept-Encoding")
-		zipped := w.do("GET", path, "", takesGzip).want(200, "")
+		zipped := w.do("GET", path, "", acceptGzip).want(200, "")
 		if got := zipped.unzip(); got != plain.body || len(zipped.body) > len(plain.body)/2 {
 			t.Errorf("%s: %d bytes became %d and then %d", path, len(plain.body), len(zipped.body), len(got))
 		}
 		zipped.has("Content-Length", strconv.Itoa(len(zipped.body)))
-		w.do("HEAD", path, "", takesGzip).want(200, "").has("Content-Length", strconv.Itoa(len(zipped.body))).has("ETag", zipped.header.Get("ETag"))
+		w.do("HEAD", path, "", acceptGzip).want(200, "").has("Content-Length", strconv.Itoa(len(zipped.body))).has("ETag", zipped.header.Get("ETag"))
 	}
 	// Small responses, plain text and one-line errors are not compressed.
 	for _, path := range []string{"/v1/lists/bob", "/v1/lists", "/v1/lists/bob/entries?limit=10", "/entries?list=bob&date=2018-12-19", "/nothing", "/livez"} {
-		w.do("GET", path, "", takesGzip).lacks("Content-Encoding").lacks("Vary")
+		w.do("GET", path, "", acceptGzip).lacks("Content-Encoding").lacks("Vary")
 	}
-	w.do("HEAD", "/v1/cluster/events", "", takesGzip).lacks("Content-Encoding")
-	w.do("GET", "/v1/backup", "", takesGzip).want(200, "").lacks("Content-Encoding")
+	w.do("HEAD", "/v1/cluster/events", "", acceptGzip).lacks("Content-Encoding")
+	w.do("GET", "/v1/backup", "", acceptGzip).want(200, "").lacks("Content-Encoding")
 }
 
 // A compressed response has a separate strong ETag. Conditions accept either tag.
-func TestTagsOfCompressedAnswers(t *testing.T) {
+func TestCompressedResponseETags(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	const path = "/v1/lists/bob/entries"
 	plain, zipped := `"7.50"`, `"7.50-gzip"`
 	w.do("GET", path, "").has("ETag", plain)
-	w.do("GET", path, "", takesGzip).has("ETag", zipped)
-	for _, accept := range []string{takesGzip, "Accept-Encoding: identity"} {
+	w.do("GET", path, "", acceptGzip).has("ETag", zipped)
+	for _, accept := range []string{acceptGzip, "Accept-Encoding: identity"} {
 		w.do("GET", path, "", accept, "If-None-Match: "+zipped).want(304, "").has("ETag", zipped).has("Vary", "Accept-Encoding")
 		w.do("GET", path, "", accept, "If-None-Match: "+plain).want(304, "").has("ETag", plain)
 		w.do("GET", path, "", accept, `If-None-Match: "7.49-gzip"`).want(200, "")
@@ -87,13 +87,13 @@ func TestTagsOfCompressedAnswers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := w.do("POST", path, string(big), takesGzip).want(201, "").has("ETag", `"7.53"`)
+	a := w.do("POST", path, string(big), acceptGzip).want(201, "").has("ETag", `"7.53"`)
 	a.unzip()
 	w.do("PATCH", a.header.Get("Location"), `{"done":true}`, `If-Match: "7.53"`).want(200, "")
 }
 
 // A page of lists has an ETag that changes whenever any list changes.
-func TestListsAreNotSentTwice(t *testing.T) {
+func TestListsPageETag(t *testing.T) {
 	w := newWorld(t)
 	w.add("alice", "a", "")
 	tag := w.do("GET", "/v1/lists", "").want(200, "").has("ETag", `"7.1"`).header.Get("ETag")
@@ -107,18 +107,18 @@ func TestListsAreNotSentTwice(t *testing.T) {
 }
 
 // If all compressors are busy, the response is sent at once without compression.
-func TestNobodyWaitsForACompressor(t *testing.T) {
+func TestBusyCompressorsAreSkipped(t *testing.T) {
 	w := newWorld(t)
 	w.fill()
 	var taken []*gzip.Writer
 	for range cap(w.srv.gzips) {
 		taken = append(taken, <-w.srv.gzips)
 	}
-	w.do("GET", "/v1/lists/bob/entries", "", takesGzip).want(200, "").lacks("Content-Encoding").has("ETag", `"7.50"`)
+	w.do("GET", "/v1/lists/bob/entries", "", acceptGzip).want(200, "").lacks("Content-Encoding").has("ETag", `"7.50"`)
 	for _, z := range taken {
 		w.srv.gzips <- z
 	}
-	w.do("GET", "/v1/lists/bob/entries", "", takesGzip).unzip()
+	w.do("GET", "/v1/lists/bob/entries", "", acceptGzip).unzip()
 }
 
 func TestAcceptEncoding(t *testing.T) {

@@ -20,13 +20,13 @@ import (
 
 // world is a test node behind a real HTTP server on a real socket.
 type world struct {
-	t    testing.TB
-	node *testNode
-	srv  *Server
-	http *http.Server
-	addr string
-	logs *logBuffer
-	odd  atomic.Bool // the node fails in impossible ways, which the contract check ignores
+	t                testing.TB
+	node             *testNode
+	srv              *Server
+	http             *http.Server
+	addr             string
+	logs             *logBuffer
+	impossibleErrors atomic.Bool // the node fails in impossible ways, which the contract check ignores
 }
 
 // logBuffer is a log that may be read while it is written.
@@ -61,7 +61,7 @@ func newWorld(t testing.TB, change ...func(*Config)) *world {
 	}
 	w.addr = l.Addr().String()
 	w.http = w.srv.HTTPServer()
-	w.http.Handler = witnessed(w)
+	w.http.Handler = validatingHandler(w)
 	if cfg.Heartbeat != 0 { // a test of streams: they must outlive this
 		w.http.WriteTimeout = 10 * cfg.Heartbeat
 	}
@@ -78,8 +78,8 @@ func newWorld(t testing.TB, change ...func(*Config)) *world {
 	return w
 }
 
-// asIs does not add Accept-Encoding, unlike Go's default transport.
-var asIs = &http.Transport{DisableCompression: true}
+// rawTransport does not add Accept-Encoding, unlike Go's default transport.
+var rawTransport = &http.Transport{DisableCompression: true}
 
 // answer is a response whose body has been read.
 type answer struct {
@@ -118,7 +118,7 @@ func (w *world) do(method, path, body string, header ...string) *answer {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second) // an answer that hangs fails
 	defer cancel()
-	resp, err := asIs.RoundTrip(req.WithContext(ctx))
+	resp, err := rawTransport.RoundTrip(req.WithContext(ctx))
 	if err != nil {
 		w.t.Fatalf("%s %s: %v", method, path, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"todod/httpapi/api"
 )
 
-func TestListsHaveFields(t *testing.T) {
+func TestPatchListFields(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","uid":"u"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob", `{"title":"Bob's","colour":"#3366cc","archived":true,"sort":"-priority,due"}`).
@@ -25,7 +25,7 @@ func TestListsHaveFields(t *testing.T) {
 	}
 }
 
-func TestAnEmptyListIsCreated(t *testing.T) {
+func TestCreateEmptyList(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists", `{"name":"b o","colour":"#3366CC"}`).want(201, `{"name":"b o","entries":0,"open":0,"rev":1,"colour":"#3366cc"}`).has("Location", "/v1/lists/b%20o").has("ETag", `"7.1"`)
 	w.do("POST", "/v1/lists", `{"name":"b o"}`).problem(api.CodeConflict, "not_applied", "another list")
@@ -39,7 +39,7 @@ func TestAnEmptyListIsCreated(t *testing.T) {
 }
 
 // A renamed list keeps its entries, ids and indexes. Its old name stays reserved until a new list takes it.
-func TestAListGetsAnotherName(t *testing.T) {
+func TestRenameList(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a","uid":"u","date":"2018-12-19"}`).want(201, "")
 	w.do("POST", "/v1/lists/eve/entries", `{"title":"b"}`).want(201, "")

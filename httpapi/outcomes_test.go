@@ -41,14 +41,14 @@ func (o *outcomes) check(code api.Code, outcome string, changes bool, method, pa
 // Every error code reports the true outcome of the write, on every path that produces it. A code without a case fails the test.
 func TestOutcomesAreTrue(t *testing.T) {
 	o := &outcomes{newWorld(t), map[api.Code]map[string]bool{}}
-	o.odd.Store(true)
+	o.impossibleErrors.Store(true)
 	for i := range 20 {
 		o.add("bob", fmt.Sprint("entry ", i), "")
 	}
-	o.ownRefusals()
-	o.refusalsOfTheLists()
-	o.failuresOfTheNode()
-	o.defects()
+	o.handlerRefusals()
+	o.applyRefusals()
+	o.nodeFailures()
+	o.internalErrors()
 	o.reads()
 	o.signIns()
 	for code := range api.Statuses {
@@ -60,7 +60,7 @@ func TestOutcomesAreTrue(t *testing.T) {
 
 // signIns checks refused sign-ins. They need a separate world with accounts.
 func (o *outcomes) signIns() {
-	in := &outcomes{newWorld(o.t, atItsTime), o.seen}
+	in := &outcomes{newWorld(o.t, withNodeClock), o.seen}
 	in.do("POST", "/v1/people", `{"name":"ann"}`).want(200, "")
 	in.check(api.CodeSignedOut, api.NotApplied, false, "POST", "/v1/lists/bob/entries", `{"title":"a"}`)
 	for range 10 {
@@ -69,8 +69,8 @@ func (o *outcomes) signIns() {
 	in.check(api.CodeLocked, api.NotApplied, false, "POST", "/v1/session", signInBody("ann", "wrong"))
 }
 
-// ownRefusals checks the requests that this package refuses before it calls the node.
-func (o *outcomes) ownRefusals() {
+// handlerRefusals checks the requests that this package refuses before it calls the node.
+func (o *outcomes) handlerRefusals() {
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
 	for _, c := range []struct {
 		code               api.Code
@@ -104,8 +104,8 @@ func (o *outcomes) ownRefusals() {
 	}
 }
 
-// refusalsOfTheLists checks refusals by Apply, without and with an idempotency key. The key stores only the response.
-func (o *outcomes) refusalsOfTheLists() {
+// applyRefusals checks refusals by Apply, without and with an idempotency key. The key stores only the response.
+func (o *outcomes) applyRefusals() {
 	o.add("bob", "entry that moved", "")
 	o.do("POST", "/v1/lists/bob/entries/21/move", `{"to":"eve"}`).want(200, "")
 	o.do("PATCH", "/v1/lists/eve/entries/1", `{"title":"and changed"}`).want(200, "")
@@ -155,15 +155,15 @@ func (o *outcomes) refusalsOfTheLists() {
 	}
 	// Package fsm tests the cases that need a million keys or entries. This checks only the response.
 	for code, want := range map[todo.Code]api.Code{todo.ListFull: api.CodeConflict, todo.Moved: api.CodeMoved, fsm.KeysFull: api.CodeKeysFull} {
-		o.node.set(func(g *group) { g.answers = &fsm.Result{Code: code} })
+		o.node.set(func(g *groupState) { g.result = &fsm.Result{Code: code} })
 		o.check(want, api.NotApplied, false, "POST", "/v1/lists/bob/entries", `{"title":"a"}`)
 	}
-	o.node.set(func(g *group) { *g = group{} })
+	o.node.set(func(g *groupState) { *g = groupState{} })
 }
 
-// failuresOfTheNode checks every kind of failure with every outcome on every write route. With an unknown outcome, the write may
+// nodeFailures checks every kind of failure with every outcome on every write route. With an unknown outcome, the write may
 // or may not have been applied.
-func (o *outcomes) failuresOfTheNode() {
+func (o *outcomes) nodeFailures() {
 	id := 0
 	for kind := nodeerr.NoLeader; int(kind) < len(kindCodes); kind++ {
 		for _, outcome := range []nodeerr.Outcome{nodeerr.NotApplied, nodeerr.Applied, nodeerr.Unknown} {
@@ -182,18 +182,18 @@ func (o *outcomes) failuresOfTheNode() {
 					{"DELETE", "/v1/lists/gone", ""},
 				} {
 					if c.path == "/v1/lists/gone" {
-						o.node.set(func(g *group) { *g = group{} })
+						o.node.set(func(g *groupState) { *g = groupState{} })
 						o.add("gone", "a", "")
 					}
-					o.node.set(func(g *group) {
-						g.writeErr, g.late = &nodeerr.Error{Kind: kind, Outcome: outcome, Detail: "what happened"}, late
+					o.node.set(func(g *groupState) {
+						g.writeErr, g.failAfterApply = &nodeerr.Error{Kind: kind, Outcome: outcome, Detail: "what happened"}, late
 					})
 					o.check(wantCode(kind, outcome), outcome.String(), late, c.method, c.path, c.body)
 				}
 			}
 		}
 	}
-	o.node.set(func(g *group) { *g = group{} })
+	o.node.set(func(g *groupState) { *g = groupState{} })
 }
 
 // wantCode returns the code of a failed write. 429 and 503 mean not applied, and 504 means unknown.
@@ -209,20 +209,20 @@ func wantCode(kind nodeerr.Kind, outcome nodeerr.Outcome) api.Code {
 	return code
 }
 
-// defects checks unexpected failures before, during and after a write.
-func (o *outcomes) defects() {
+// internalErrors checks unexpected failures before, during and after a write.
+func (o *outcomes) internalErrors() {
 	const path, body = "/v1/lists/bob/entries", `{"title":"a"}`
 	for _, late := range []bool{false, true} {
-		o.node.set(func(g *group) { g.writeErr, g.late = fmt.Errorf("unforeseen"), late })
+		o.node.set(func(g *groupState) { g.writeErr, g.failAfterApply = fmt.Errorf("unforeseen"), late })
 		o.check(api.CodeInternal, api.Unknown, late, "POST", path, body)
 	}
-	o.node.set(func(g *group) { *g = group{panics: "unforeseen"} })
+	o.node.set(func(g *groupState) { *g = groupState{panics: "unforeseen"} })
 	o.check(api.CodeInternal, api.Unknown, false, "POST", path, body)
-	o.node.set(func(g *group) { *g = group{answers: &fsm.Result{Code: 200}} })
+	o.node.set(func(g *groupState) { *g = groupState{result: &fsm.Result{Code: 200}} })
 	o.check(api.CodeInternal, api.NotApplied, false, "POST", path, body)
-	o.node.set(func(g *group) { *g = group{answers: &fsm.Result{}} }) // applied, and its answer panics
+	o.node.set(func(g *groupState) { *g = groupState{result: &fsm.Result{}} }) // applied, and its answer panics
 	o.check(api.CodeInternal, api.Applied, true, "POST", path, body)
-	o.node.set(func(g *group) { *g = group{} })
+	o.node.set(func(g *groupState) { *g = groupState{} })
 }
 
 // reads checks the codes that only reads return. Reads have no outcome.

@@ -10,7 +10,7 @@ import (
 )
 
 // Each combination of address, protocol and proxy is accepted or refused as documented.
-func TestArrivals(t *testing.T) {
+func TestTLSAndProxyRequirements(t *testing.T) {
 	const https, setup, proxy = "speaks HTTPS: use https://", "run 'todod setup'", "--proxy 192.0.2.9"
 	for _, c := range []struct {
 		name               string

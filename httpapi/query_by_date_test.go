@@ -23,9 +23,9 @@ import (
 
 // Pages sorted by date equal the result of a full scan. That holds for undated entries and for entries due on another day in the
 // caller's zone, whether or not the date index was enough.
-func TestAnAgendaIsWhatSortingAllGives(t *testing.T) {
+func TestDateIndexMatchesFullScan(t *testing.T) {
 	node := newTestNode(t)
-	s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return aSaturday }})
+	s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return filterNow }})
 	try := 0
 	rapid.Check(t, func(t *rapid.T) {
 		try++
@@ -93,7 +93,7 @@ func sortedAll(t *rapid.T, node *testNode, prefix, sort, text, zone, dates strin
 		t.Fatal(err)
 	}
 	defer v.Close()
-	match, sorter := expr.Bind(filter.Context{Now: aSaturday, Zone: at}), order.Bind(filter.Context{Now: aSaturday, Zone: at})
+	match, sorter := expr.Bind(filter.Context{Now: filterNow, Zone: at}), order.Bind(filter.Context{Now: filterNow, Zone: at})
 	keys := map[string]string{}
 	for _, list := range []string{prefix + "a", prefix + "b"} {
 		v.Scan(list, &fsm.Query{}, func(e *todo.Entry) bool {

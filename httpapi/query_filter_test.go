@@ -22,10 +22,10 @@ import (
 	"todod/server"
 )
 
-// aSaturday is the current time in the filter tests: 15:30 in Berlin, and already Sunday in Auckland.
-var aSaturday = time.Date(2018, 12, 22, 14, 30, 0, 0, time.UTC)
+// filterNow is the current time in the filter tests: 15:30 in Berlin, and already Sunday in Auckland.
+var filterNow = time.Date(2018, 12, 22, 14, 30, 0, 0, time.UTC)
 
-func onSaturday(c *Config) { c.Now = func() time.Time { return aSaturday } }
+func withFilterClock(c *Config) { c.Now = func() time.Time { return filterNow } }
 
 // post adds entries, given as the JSON of bodies.
 func (w *world) post(list string, bodies ...string) {
@@ -35,8 +35,8 @@ func (w *world) post(list string, bodies ...string) {
 	}
 }
 
-func atHome(t testing.TB) *world {
-	w := newWorld(t, onSaturday)
+func newFilterWorld(t testing.TB) *world {
+	w := newWorld(t, withFilterClock)
 	w.post("bob",
 		`{"title":"Buy milk"}`,
 		`{"title":"Dentist","date":"2018-12-21","priority":1,"tags":["health"]}`,
@@ -49,8 +49,8 @@ func atHome(t testing.TB) *world {
 	return w
 }
 
-func TestChoices(t *testing.T) {
-	w := atHome(t)
+func TestFilterAndSort(t *testing.T) {
+	w := newFilterWorld(t)
 	for _, try := range []struct{ query, ids string }{
 		{"overdue=true", "[2]"},
 		{"overdue=true&tz=Europe/Berlin", "[2 4]"},
@@ -89,7 +89,7 @@ func TestChoices(t *testing.T) {
 		{"sort=due&to=2018-12-21&filter=due%3C2018-12-22", "[2 3]"},
 	} {
 		for _, limit := range []string{"", "&limit=1", "&limit=2", "&limit=3"} {
-			if got := fmt.Sprint(w.pages("/v1/lists/bob/entries?" + try.query + limit)); got != try.ids {
+			if got := fmt.Sprint(w.pagedIDs("/v1/lists/bob/entries?" + try.query + limit)); got != try.ids {
 				t.Errorf("%s%s: %s, want %s", try.query, limit, got, try.ids)
 			}
 		}
@@ -97,8 +97,8 @@ func TestChoices(t *testing.T) {
 	w.do("GET", "/v1/lists/nobody/entries?sort=due&filter=overdue", "").want(200, `{"list":"nobody","rev":0,"entries":[]}`)
 }
 
-// where names the entries of a page by list and id.
-func (w *world) where(path string) (names []string, pages int) {
+// pagedNames names the entries of a page by list and id.
+func (w *world) pagedNames(path string) (names []string, pages int) {
 	w.t.Helper()
 	for cursor := ""; ; pages++ {
 		var page api.FoundEntries
@@ -114,7 +114,7 @@ func (w *world) where(path string) (names []string, pages int) {
 }
 
 func TestEntriesOfAllLists(t *testing.T) {
-	w := atHome(t)
+	w := newFilterWorld(t)
 	w.post("alice", `{"title":"milk","date":"2018-12-20"}`, `{"title":"x","done":true}`)
 	w.post("gone", `{"title":"milk","date":"2018-12-20"}`)
 	w.post("zoe", `{"title":"Milk again","date":"2018-12-22"}`)
@@ -135,7 +135,7 @@ func TestEntriesOfAllLists(t *testing.T) {
 		"tz=Pacific/Auckland&filter=tomorrow": "[]",
 	} {
 		for _, limit := range []string{"&limit=1", "&limit=2", "&limit=3", ""} {
-			if got, _ := w.where("/v1/entries?" + query + limit); fmt.Sprint(got) != want {
+			if got, _ := w.pagedNames("/v1/entries?" + query + limit); fmt.Sprint(got) != want {
 				t.Errorf("%s%s: %v, want %s", query, limit, got, want)
 			}
 		}
@@ -145,8 +145,8 @@ func TestEntriesOfAllLists(t *testing.T) {
 	w.do("POST", "/v1/entries", `{"title":"x"}`).problem(api.CodeMethod, "not_applied")
 }
 
-func TestFieldsAreCut(t *testing.T) {
-	w := atHome(t)
+func TestFieldSelection(t *testing.T) {
+	w := newFilterWorld(t)
 	w.do("GET", "/v1/lists/bob/entries?fields=title,id&limit=1", "").want(200, "")
 	w.do("GET", "/v1/lists/bob/entries?fields=tags,title,id&filter=p1", "").want(200, `{"list":"bob","rev":8,"entries":[{"id":2,"title":"Dentist","tags":["health"]}]}`)
 	w.do("GET", "/v1/lists/bob/entries?fields=notes&q=milk", "").want(200, `{"list":"bob","rev":8,"entries":[{},{"notes":"about the milk"}]}`)
@@ -160,8 +160,8 @@ func TestFieldsAreCut(t *testing.T) {
 }
 
 // A result that depends on the clock has no ETag.
-func TestTagsOfChoices(t *testing.T) {
-	w := atHome(t)
+func TestFilterETags(t *testing.T) {
+	w := newFilterWorld(t)
 	const list = "/v1/lists/bob/entries?"
 	for _, query := range []string{"filter=p1", "sort=due", "q=milk", "tz=Europe/Berlin", "fields=id"} {
 		w.do("GET", list+query, "", `If-None-Match: "7.8"`).want(304, "")
@@ -175,13 +175,13 @@ func TestTagsOfChoices(t *testing.T) {
 
 // All pages of a query use the time of the first page, even across midnight.
 func TestAllPagesHaveTheSameToday(t *testing.T) {
-	now := aSaturday
+	now := filterNow
 	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return now } })
 	for range 3 {
 		w.post("bob", `{"title":"a","date":"2018-12-22"}`, `{"title":"b","date":"2018-12-23"}`)
 	}
 	for _, sort := range []string{"", "&sort=-id"} {
-		now = aSaturday
+		now = filterNow
 		var page api.Entries
 		w.do("GET", "/v1/lists/bob/entries?filter=today&limit=1"+sort, "").want(200, "").decode(&page)
 		now = now.Add(24 * time.Hour)
@@ -199,8 +199,8 @@ func TestAllPagesHaveTheSameToday(t *testing.T) {
 	}
 }
 
-func TestCursorsOfChoices(t *testing.T) {
-	w := atHome(t)
+func TestFilterCursors(t *testing.T) {
+	w := newFilterWorld(t)
 	next := func(query string) string {
 		var page api.Entries
 		w.do("GET", query, "").want(200, "").decode(&page)
@@ -245,7 +245,7 @@ func TestCursorsOfChoices(t *testing.T) {
 }
 
 // Unchanged entries appear once and in order, despite writes between the pages.
-func TestPagesStayRightWhileOthersWrite(t *testing.T) {
+func TestPagingDuringWrites(t *testing.T) {
 	orders := map[string]func(a, b *api.Entry) int{
 		"":                func(a, b *api.Entry) int { return cmp.Or(strings.Compare(a.List, b.List), cmp.Compare(a.ID, b.ID)) },
 		"&sort=title":     func(a, b *api.Entry) int { return strings.Compare(a.Title, b.Title) },
@@ -327,9 +327,9 @@ func TestPagesStayRightWhileOthersWrite(t *testing.T) {
 }
 
 // A page scans at most maxScan rows, however few match. All pages together contain every match.
-func TestPagesOfAFilterThatFindsLittle(t *testing.T) {
+func TestPageScanIsBounded(t *testing.T) {
 	const maxScan = 200
-	w := newWorld(t, onSaturday, func(c *Config) { c.maxScan, c.maxSort = maxScan, 500 })
+	w := newWorld(t, withFilterClock, func(c *Config) { c.maxScan, c.maxSort = maxScan, 500 })
 	w.node.fill(t, "bob", maxScan-1)
 	w.post("bob", `{"title":"needle"}`, `{"title":"needle"}`)
 	w.node.fill(t, "bob", maxScan)
@@ -342,7 +342,7 @@ func TestPagesOfAFilterThatFindsLittle(t *testing.T) {
 		"/v1/entries?q=nowhere":                      "[] in 3",
 		"/v1/entries?q=nowhere&sort=due":             "[] in 1",
 	} {
-		if names, pages := w.where(path); fmt.Sprintf("%v in %d", names, pages) != want {
+		if names, pages := w.pagedNames(path); fmt.Sprintf("%v in %d", names, pages) != want {
 			t.Errorf("%s: %v in %d pages, want %s", path, names, pages, want)
 		}
 	}
@@ -353,8 +353,8 @@ func TestPagesOfAFilterThatFindsLittle(t *testing.T) {
 }
 
 // The manual order has an index, so a page does not scan the whole list. The pages are in order.
-func TestPagesInOrderOfLargeList(t *testing.T) {
-	w := newWorld(t, onSaturday, func(c *Config) { c.maxScan, c.maxSort = 200, 200 })
+func TestManualOrderUsesIndex(t *testing.T) {
+	w := newWorld(t, withFilterClock, func(c *Config) { c.maxScan, c.maxSort = 200, 200 })
 	w.node.fill(t, "bob", 600)
 	w.do("POST", "/v1/lists/bob/entries/600/place", `{"before":1}`).want(200, "")
 	w.do("POST", "/v1/lists/bob/entries/2/place", `{"before":300}`).want(200, "")
@@ -384,8 +384,8 @@ func TestPagesInOrderOfLargeList(t *testing.T) {
 }
 
 // A large scan waits for a slot until its deadline. A small scan does not wait.
-func TestManyRowsWaitForASeat(t *testing.T) {
-	w := newWorld(t, onSaturday)
+func TestLargeScanWaitsForSlot(t *testing.T) {
+	w := newWorld(t, withFilterClock)
 	w.node.fill(t, "bob", slotRows)
 	for _, query := range []string{"filter=nowhere", "sort=title"} {
 		w.do("GET", "/v1/lists/bob/entries?"+query, "").want(200, "")
@@ -393,7 +393,7 @@ func TestManyRowsWaitForASeat(t *testing.T) {
 	if n := len(w.srv.slots); n != 0 {
 		t.Errorf("%d slots are still taken", n)
 	}
-	w = newWorld(t, onSaturday, func(c *Config) { c.RequestTimeout = 50 * time.Millisecond })
+	w = newWorld(t, withFilterClock, func(c *Config) { c.RequestTimeout = 50 * time.Millisecond })
 	w.node.fill(t, "bob", slotRows)
 	w.post("eve", `{"title":"a"}`)
 	for range cap(w.srv.slots) {

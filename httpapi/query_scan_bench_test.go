@@ -47,7 +47,7 @@ func BenchmarkFind(b *testing.B) {
 			continue
 		}
 		node := newTestNode(b)
-		s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return aSaturday }, RequestTimeout: time.Minute})
+		s := New(Config{Insecure: true, Node: node, Now: func() time.Time { return filterNow }, RequestTimeout: time.Minute})
 		node.fill(b, "bob", size)
 		for _, query := range []struct{ name, of string }{
 			{"plain", ""},

@@ -12,8 +12,8 @@ import (
 	"todod/httpapi/api"
 )
 
-func TestQuickSaysWhatALineMeans(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestQuickPreview(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	w.do("POST", "/v1/quick", `{"text":"Dentist 21/12 9am","tz":"Europe/Berlin","date_order":"dmy"}`).
 		want(200, `{"entry":{"title":"Dentist","date":"2026-12-21","time":"09:00"},"parts":[{"text":"Dentist "},{"text":"21/12","as":"date"},{"text":" "},{"text":"9am","as":"time"}]}`)
 	var unclear api.QuickResult
@@ -24,8 +24,8 @@ func TestQuickSaysWhatALineMeans(t *testing.T) {
 	w.do("GET", "/v1/lists/bob", "").problem(api.CodeNotFound, "")
 }
 
-func TestAddingATypedLine(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestQuickAdd(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const path = "/v1/lists/bob/entries"
 	for _, c := range []struct {
 		body string
@@ -40,7 +40,7 @@ func TestAddingATypedLine(t *testing.T) {
 	} {
 		var got api.Entry
 		w.do("POST", path, c.body).want(201, "").decode(&got)
-		if normal(t, api.NewEntry{Title: got.Title, Date: got.Date, More: got.More}) != normal(t, c.want) {
+		if normalJSON(t, api.NewEntry{Title: got.Title, Date: got.Date, More: got.More}) != normalJSON(t, c.want) {
 			t.Errorf("%s is stored as %+v", c.body, got)
 		}
 	}
@@ -95,7 +95,7 @@ func TestTimeZoneOfAList(t *testing.T) {
 }
 
 // The key covers the line as it was sent. What the line means at the time of the retry does not matter.
-func TestATypedLineIsRetriedAfterMidnight(t *testing.T) {
+func TestQuickAddRetryAfterMidnight(t *testing.T) {
 	var days atomic.Int64
 	w := newWorld(t, func(c *Config) {
 		c.Now = func() time.Time {
@@ -110,8 +110,8 @@ func TestATypedLineIsRetriedAfterMidnight(t *testing.T) {
 }
 
 // Adding a typed line stores the entry that /v1/quick predicts.
-func TestQuickIsWhatIsStored(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestQuickPreviewMatchesStoredEntry(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	file, err := os.ReadFile("../fsm/todo/quick/testdata/phrases.txt")
 	if err != nil {
 		t.Fatal(err)
@@ -134,8 +134,8 @@ func TestQuickIsWhatIsStored(t *testing.T) {
 		lines++
 		var got api.Entry
 		w.do("POST", "/v1/lists/bob/entries", fmt.Sprintf(`{"quick":%s,"tz":"Europe/Berlin"}`, text)).want(201, "").decode(&got)
-		if stored := normal(t, api.NewEntry{Title: got.Title, Date: got.Date, More: got.More}); stored != normal(t, read.Entry) {
-			t.Errorf("%s is read as %s and stored as %s", line, normal(t, read.Entry), stored)
+		if stored := normalJSON(t, api.NewEntry{Title: got.Title, Date: got.Date, More: got.More}); stored != normalJSON(t, read.Entry) {
+			t.Errorf("%s is read as %s and stored as %s", line, normalJSON(t, read.Entry), stored)
 		}
 	}
 	if lines < 150 {

@@ -10,7 +10,7 @@ import (
 
 // The API manages targets, lists upcoming reminders and refuses invalid requests.
 func TestReminders(t *testing.T) {
-	w := newWorld(t, atItsTime)
+	w := newWorld(t, withNodeClock)
 	w.do("GET", "/v1/reminders", "").want(200, `{"targets":[],"next":[],"failed":[],"muted":[]}`)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Dentist","date":"2030-12-19","time":"09:00","tz":"Europe/Berlin","remind":["-PT15M","PT0S"]}`).want(201, "")
 	w.do("POST", "/v1/lists/eve/entries", `{"title":"Pill","date":"2030-01-01","remind":["PT0S"],"repeat":"FREQ=DAILY"}`).want(201, "").has("Todod-Note", "the list has no time zone, so its reminders ring in UTC: set tz with PATCH /v1/lists/eve")

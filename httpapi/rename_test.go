@@ -30,7 +30,7 @@ func (w *world) batch(ops ...todo.Op) {
 }
 
 // Every kind of paging continues under the new name of a list. A request with the old name reports the rename.
-func TestPagesGoOnAfterARename(t *testing.T) {
+func TestPagingContinuesAfterRename(t *testing.T) {
 	const n = 9
 	for what, of := range map[string]struct{ path, member string }{
 		"entries":                     {"entries?limit=2", "entries"},
@@ -92,7 +92,7 @@ func TestPagesGoOnAfterARename(t *testing.T) {
 }
 
 // After a rename, a sync under the new name returns only the changes.
-func TestSyncGoesOnAfterARename(t *testing.T) {
+func TestSyncContinuesAfterRename(t *testing.T) {
 	w := newWorld(t)
 	for range 3 {
 		w.add("bob", "x", "")
@@ -131,7 +131,7 @@ func TestSyncGoesOnAfterARename(t *testing.T) {
 }
 
 // A follower that reconnects under the new name misses no event and gets none from another list.
-func TestEventsGoOnAfterARename(t *testing.T) {
+func TestEventsContinueAfterRename(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "rev 1", "")
 	next := w.events("/v1/lists/bob/events", "7.0")
@@ -170,7 +170,7 @@ func TestEventsGoOnAfterARename(t *testing.T) {
 }
 
 // The name history of a list is limited. A node that does not know a name yet retries with a linearizable read.
-func TestEventsOfNamesThatAreNotKnown(t *testing.T) {
+func TestEventsOfUnknownListNames(t *testing.T) {
 	w := newWorld(t)
 	w.add("a", "x", "")
 	for range 20 {
@@ -181,12 +181,12 @@ func TestEventsOfNamesThatAreNotKnown(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 	w.do("HEAD", "/v1/lists/nobody/events", "").want(200, "")
-	w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
+	w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
 	w.do("GET", "/v1/lists/nobody/events?since=20", "").problem(api.CodeNoLeader, "")
 }
 
 // The answer for an entry that moved names the list as it is called now, through any number of moves.
-func TestSignpostsFollowRenames(t *testing.T) {
+func TestMovedEntryLocationFollowsRenames(t *testing.T) {
 	w := newWorld(t)
 	w.add("ann", "x", "")
 	w.do("POST", "/v1/lists/ann/entries/1/move", `{"to":"bob"}`).want(200, "")
@@ -213,7 +213,7 @@ func TestSignpostsFollowRenames(t *testing.T) {
 }
 
 // A request for a former name reports the new name, until the list is deleted or another list takes the name.
-func TestOldNamesAreExplained(t *testing.T) {
+func TestOldListNameReportsNewName(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	w.do("PATCH", "/v1/lists/bob", `{"name":"e\u0301mile"}`).want(200, "")

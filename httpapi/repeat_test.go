@@ -14,8 +14,8 @@ import (
 	"todod/server"
 )
 
-// saturday sets the clock to a Saturday evening in UTC, when it is Sunday in Tokyo.
-func saturday(c *Config) {
+// withSaturdayClock sets the clock to a Saturday evening in UTC, when it is Sunday in Tokyo.
+func withSaturdayClock(c *Config) {
 	c.Now = func() time.Time { return time.Date(2026, 11, 28, 20, 0, 0, 0, time.UTC) }
 }
 
@@ -26,8 +26,8 @@ func (w *world) entry(path string) (e api.Entry) {
 }
 
 // Completing a repeating entry advances it until the series ends.
-func TestDoingWhatRepeats(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestCompletionAdvancesRepeat(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const path, did = "/v1/lists/bob/entries/1", `{"done":true}`
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2027-01-31","time":"07:00","tz":"Europe/Berlin","repeat":"COUNT=3;FREQ=MONTHLY"}`).want(201, "")
 	var e api.Entry
@@ -59,8 +59,8 @@ func TestDoingWhatRepeats(t *testing.T) {
 	}
 }
 
-func TestWhatDayItIsDoneOn(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestCompletionDayDependsOnZone(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	for i, c := range []struct{ fields, query, want string }{
 		{`"repeat_from":"due"`, "", "2026-11-29"},
 		{`"repeat_from":"due"`, "?tz=Asia/Tokyo", "2026-11-30"},
@@ -78,8 +78,8 @@ func TestWhatDayItIsDoneOn(t *testing.T) {
 	w.do("PATCH", "/v1/lists/bob/entries/1?tz=Mars", `{"done":true}`).problem(api.CodeInvalid, "not_applied", "tz must be the name of a time zone")
 }
 
-func TestDoingWhatRepeatsInABatchAndByPut(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestBatchAndPutAdvanceRepeat(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	w.do("POST", "/v1/lists/caf%C3%A9/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=WEEKLY"}`).want(201, "")
 	const list = "cafe\u0301" // the same name in another form
 	w.do("POST", "/v1/batch", `{"commands":[{"op":"patch","list":"`+list+`","id":1,"done":true},{"op":"patch","list":"`+list+`","id":1,"title":"Bin"},`+
@@ -99,8 +99,8 @@ func TestDoingWhatRepeatsInABatchAndByPut(t *testing.T) {
 }
 
 // A retry with the same key advances the entry only once, although it would compute a different date.
-func TestDoingWhatRepeatsOnce(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestRetriedCompletionAdvancesOnce(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const path, key = "/v1/lists/bob/entries/1", "Idempotency-Key: 0123456789abcdef"
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=WEEKLY"}`).want(201, "")
 	first := w.do("PATCH", path, `{"done":true}`, key).want(200, "").lacks("Idempotency-Replayed")
@@ -111,15 +111,15 @@ func TestDoingWhatRepeatsOnce(t *testing.T) {
 	}
 }
 
-// overtaken injects a competing change to an entry before each of the first writes.
-type overtaken struct {
+// conflictingNode injects a competing change to an entry before each of the first writes.
+type conflictingNode struct {
 	*testNode
 	mu    sync.Mutex
 	times int
 	tries int
 }
 
-func (n *overtaken) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+func (n *conflictingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if cmd.Ops[0].Does() {
@@ -133,10 +133,10 @@ func (n *overtaken) Write(ctx context.Context, cmd todo.Command, opt server.Writ
 	return n.testNode.Write(ctx, cmd, opt)
 }
 
-func TestDoingIsWorkedOutAnew(t *testing.T) {
+func TestCompletionRetriesOnConflict(t *testing.T) {
 	for times, want := range map[int]api.Code{0: "", 1: "", server.MaxTries - 1: "", server.MaxTries: api.CodeOverloaded} {
-		n := &overtaken{times: times}
-		w := newWorld(t, saturday, func(c *Config) {
+		n := &conflictingNode{times: times}
+		w := newWorld(t, withSaturdayClock, func(c *Config) {
 			n.testNode = c.Node.(*testNode)
 			c.Node = n
 		})
@@ -159,11 +159,11 @@ func TestDoingIsWorkedOutAnew(t *testing.T) {
 }
 
 // Apply detects a repeat that was added between the read and the write.
-func TestARepeatThatComesMeanwhile(t *testing.T) {
-	n := &overtaken{times: 1}
-	w := newWorld(t, saturday, func(c *Config) {
+func TestCompletionSeesConcurrentlyAddedRepeat(t *testing.T) {
+	n := &conflictingNode{times: 1}
+	w := newWorld(t, withSaturdayClock, func(c *Config) {
 		n.testNode = c.Node.(*testNode)
-		c.Node = &repeater{n}
+		c.Node = &repeatAddingNode{n}
 	})
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2026-11-28"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`).want(200, "")
@@ -172,10 +172,10 @@ func TestARepeatThatComesMeanwhile(t *testing.T) {
 	}
 }
 
-// repeater adds a daily repeat to an entry just before the first write that completes it.
-type repeater struct{ *overtaken }
+// repeatAddingNode adds a daily repeat to an entry just before the first write that completes it.
+type repeatAddingNode struct{ *conflictingNode }
 
-func (n *repeater) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+func (n *repeatAddingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	if cmd.Ops[0].Does() && n.tries == 0 {
 		n.tries++
 		other := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldRepeat, More: &todo.More{Repeat: "FREQ=DAILY"}}}
@@ -187,8 +187,8 @@ func (n *repeater) Write(ctx context.Context, cmd todo.Command, opt server.Write
 }
 
 // Two clients keep completing the same entry. Each completion counts exactly once.
-func TestTwoDoTheSame(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestConcurrentCompletionsCountOnce(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const times = 20
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=DAILY;COUNT=1000"}`).want(201, "")
 	var both sync.WaitGroup
@@ -216,8 +216,8 @@ func TestTwoDoTheSame(t *testing.T) {
 }
 
 // An import sets state. A repeating entry that is done in the file becomes done and does not advance.
-func TestAFileThatHasARepeatDone(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestImportDoesNotAdvanceRepeat(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const list = "/v1/lists/bob"
 	w.do("POST", list+"/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=DAILY","uid":"a@example"}`).want(201, "")
 	file := w.do("GET", list+"/export?format=json", "").want(200, "").body
@@ -232,8 +232,8 @@ func TestAFileThatHasARepeatDone(t *testing.T) {
 	}
 }
 
-func TestDoingAllThatAFilterChooses(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestBulkCompletionAdvancesRepeats(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	for _, fields := range []string{`"date":"2026-11-20","repeat":"FREQ=WEEKLY;COUNT=3"`, `"date":"2026-11-21"`, `"date":"2026-11-22","repeat":"FREQ=DAILY;COUNT=1"`} {
 		w.do("POST", "/v1/lists/bob/entries", `{"title":"a","tags":["x"],`+fields+`}`).want(201, "")
 	}
@@ -245,8 +245,8 @@ func TestDoingAllThatAFilterChooses(t *testing.T) {
 }
 
 // Undoing a completion restores the date and the remaining count.
-func TestUndoingWhatRepeats(t *testing.T) {
-	w := newWorld(t, saturday)
+func TestUndoRestoresRepeat(t *testing.T) {
+	w := newWorld(t, withSaturdayClock)
 	const path = "/v1/lists/bob/entries/1"
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2026-11-28","repeat":"FREQ=WEEKLY;COUNT=2"}`).want(201, "")
 	w.do("PATCH", path, `{"done":true}`).want(200, "")

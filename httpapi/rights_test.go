@@ -73,15 +73,15 @@ func (r *route) refusal(who *role) int {
 	return 0
 }
 
-// wire is the network of a node. It can be cut.
-type wire struct {
+// nodeNetwork is the network of a node. It can be cut.
+type nodeNetwork struct {
 	net.Listener
 	mu   sync.Mutex
 	cut  bool
 	open []net.Conn
 }
 
-func (w *wire) add(conn net.Conn) error {
+func (w *nodeNetwork) add(conn net.Conn) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.cut {
@@ -92,7 +92,7 @@ func (w *wire) add(conn net.Conn) error {
 	return nil
 }
 
-func (w *wire) Accept() (net.Conn, error) {
+func (w *nodeNetwork) Accept() (net.Conn, error) {
 	for {
 		conn, err := w.Listener.Accept()
 		if err != nil || w.add(conn) == nil {
@@ -101,7 +101,7 @@ func (w *wire) Accept() (net.Conn, error) {
 	}
 }
 
-func (w *wire) dial(ctx context.Context, addr string) (net.Conn, error) {
+func (w *nodeNetwork) dial(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 	if err == nil {
 		err = w.add(conn)
@@ -109,7 +109,7 @@ func (w *wire) dial(ctx context.Context, addr string) (net.Conn, error) {
 	return conn, err
 }
 
-func (w *wire) cutOff() {
+func (w *nodeNetwork) cutOff() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.cut = true
@@ -118,26 +118,26 @@ func (w *wire) cutOff() {
 	}
 }
 
-// trio is a cluster of three real nodes in this process: a leader, a follower, and one that will be cut off.
-type trio struct {
-	t     *testing.T
-	nodes [3]*server.Node
-	webs  [3]*Server
-	wires [3]*wire
-	ids   map[string]string // of people
+// testCluster is a cluster of three real nodes in this process: a leader, a follower, and one that will be cut off.
+type testCluster struct {
+	t        *testing.T
+	nodes    [3]*server.Node
+	servers  [3]*Server
+	networks [3]*nodeNetwork
+	ids      map[string]string // of people
 }
 
-func newTrio(t *testing.T) *trio {
+func newTestCluster(t *testing.T) *testCluster {
 	t.Helper()
-	c := &trio{t: t, ids: map[string]string{}}
+	c := &testCluster{t: t, ids: map[string]string{}}
 	for i := range c.nodes {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.wires[i] = &wire{Listener: l}
+		c.networks[i] = &nodeNetwork{Listener: l}
 		cfg := server.Config{ID: fmt.Sprint("n", i+1), Data: t.TempDir(), Raft: l.Addr().String(), AdvertiseHTTP: fmt.Sprint("127.0.0.1:", i+1),
-			Listener: c.wires[i], Dial: c.wires[i].dial, NoSync: true, Version: "test"}
+			Listener: c.networks[i], Dial: c.networks[i].dial, NoSync: true, Version: "test"}
 		if i > 0 {
 			cfg.Join = []string{c.nodes[0].Address()}
 		}
@@ -145,8 +145,8 @@ func newTrio(t *testing.T) *trio {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { c.nodes[i].Close() })
-		c.webs[i] = New(Config{Node: c.nodes[i]})
-		t.Cleanup(c.webs[i].stop)
+		c.servers[i] = New(Config{Node: c.nodes[i]})
+		t.Cleanup(c.servers[i].stop)
 	}
 	for _, n := range c.nodes {
 		waitUntil(t, "three voters", func() bool {
@@ -157,14 +157,14 @@ func newTrio(t *testing.T) *trio {
 	return c
 }
 
-func (c *trio) change(cmd fsm.AccountCommand, principal string) {
+func (c *testCluster) change(cmd fsm.AccountCommand, principal string) {
 	if res, err := c.nodes[0].ChangeAccounts(context.Background(), cmd, principal); err != nil || res.Code != todo.OK {
 		c.t.Errorf("%T: code %d, %v", cmd, res.Code, err)
 	}
 }
 
 // signIn returns a new secret for a role.
-func (c *trio) signIn(who *role) string {
+func (c *testCluster) signIn(who *role) string {
 	if who.person == "" {
 		return ""
 	}
@@ -185,7 +185,7 @@ func (c *trio) signIn(who *role) string {
 
 // list makes a list of Ann with to-dos 1 to 3, and 4 in the trash. A list that had the name before is in the trash too. It returns the
 // rev that added the to-dos.
-func (c *trio) list(name, ann string) (rev uint64) {
+func (c *testCluster) list(name, ann string) (rev uint64) {
 	add := todo.Op{Kind: todo.Add, List: name, Fields: todo.Fields{Title: "a secret of " + name}}
 	for i, ops := range [][]todo.Op{
 		{{Kind: todo.AddList, List: name}}, {{Kind: todo.DeleteList, List: name}}, {add, add, add, add}, {{Kind: todo.Delete, List: name, ID: 4}},
@@ -264,18 +264,18 @@ func newExample(r *route, list string, rev uint64) example {
 	return e
 }
 
-// firstPart ends a request at its first flush, because event streams have no end.
-type firstPart struct {
+// cancelOnFlush ends a request at its first flush, because event streams have no end.
+type cancelOnFlush struct {
 	*httptest.ResponseRecorder
 	end context.CancelFunc
 }
 
-func (w firstPart) Flush() { w.end() }
+func (w cancelOnFlush) Flush() { w.end() }
 
 // visitor sends the requests of a role to one node.
 type visitor struct {
 	*role
-	c      *trio
+	c      *testCluster
 	node   int
 	secret string
 	list   string
@@ -284,7 +284,7 @@ type visitor struct {
 	lists  int
 }
 
-func (c *trio) visitor(who *role, node int) *visitor {
+func (c *testCluster) visitor(who *role, node int) *visitor {
 	v := &visitor{role: who, c: c, node: node, secret: c.signIn(who), ann: c.signIn(&roles[1])}
 	v.newList()
 	return v
@@ -296,8 +296,8 @@ func (v *visitor) newList() {
 	v.rev = v.c.list(v.list, v.ann)
 }
 
-// ask sends the example of a route. If it needs no list and the role may use it, the request is one that has no effect.
-func (v *visitor) ask(r *route) (status int, body string) {
+// send sends the example of a route. If it needs no list and the role may use it, the request is one that has no effect.
+func (v *visitor) send(r *route) (status int, body string) {
 	list := v.list
 	if v.person != "ann" && r.who != lists {
 		list = "ann/" + list
@@ -323,8 +323,8 @@ func (v *visitor) ask(r *route) (status int, body string) {
 	if v.secret != "" {
 		req.Header.Set("Authorization", "Bearer "+v.secret)
 	}
-	w := firstPart{httptest.NewRecorder(), cancel}
-	v.c.webs[v.node].ServeHTTP(w, req)
+	w := cancelOnFlush{httptest.NewRecorder(), cancel}
+	v.c.servers[v.node].ServeHTTP(w, req)
 	return w.Code, w.Body.String()
 }
 
@@ -335,16 +335,16 @@ func (r *route) isOfLists() bool {
 // check compares the answer to a request with the right that the table states for the route.
 func (v *visitor) check(r *route) {
 	want, before := r.refusal(v.role), v.c.changedAt(v.list)
-	status, body := v.ask(r)
+	status, body := v.send(r)
 	for range 20 { // a busy machine may elect a leader, and a refused request can be repeated
 		if v.cutOff() || status != http.StatusServiceUnavailable && (status != http.StatusGatewayTimeout || want == 0) {
 			break
 		}
-		status, body = v.ask(r)
+		status, body = v.send(r)
 	}
 	good := status == want
 	switch {
-	case r.how&webDAV != 0: // the examples are not valid WebDAV; see TestDAVOfPeople
+	case r.how&webDAV != 0: // the examples are not valid WebDAV; see TestDAVWithAccounts
 		good = want == 0 || status >= 400
 	case want == http.StatusNotFound && r.method == http.MethodGet: // a list that does not exist may look empty
 		good = status == want || status == http.StatusOK
@@ -371,7 +371,7 @@ func (v *visitor) check(r *route) {
 }
 
 // changedAt returns the rev that last changed a list of Ann.
-func (c *trio) changedAt(list string) uint64 {
+func (c *testCluster) changedAt(list string) uint64 {
 	r, err := c.nodes[0].Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	if err != nil {
 		c.t.Error(err)
@@ -386,7 +386,7 @@ func (v *visitor) cutOff() bool { return v.node == 2 }
 
 // Every role tries every route at the leader, at a follower and at a partitioned node.
 func TestRights(t *testing.T) {
-	c := newTrio(t)
+	c := newTestCluster(t)
 	for _, name := range []string{"ada", "ann", "will", "rita", "sam", "eve"} {
 		c.ids[name] = fsm.NewID()
 		c.change(fsm.SetPerson{Person: fsm.Person{ID: c.ids[name], Name: name, Password: name}}, fsm.Root)
@@ -407,7 +407,7 @@ func TestRights(t *testing.T) {
 		}
 		return err == nil
 	})
-	c.wires[2].cutOff()
+	c.networks[2].cutOff()
 	waitUntil(t, "the last node to have no leader", func() bool { return last.Cluster().Leader == "" })
 	for _, v := range visitors {
 		if !v.cutOff() {

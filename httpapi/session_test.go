@@ -16,10 +16,10 @@ import (
 	"todod/server"
 )
 
-const horse = "correct horse battery staple"
+const testPassword = "correct horse battery staple"
 
-// atItsTime gives a server the clock of its test node.
-func atItsTime(cfg *Config) {
+// withNodeClock gives a server the clock of its test node.
+func withNodeClock(cfg *Config) {
 	cfg.Now = func() time.Time { return time.UnixMilli(1_545_217_200_000) }
 }
 
@@ -54,11 +54,11 @@ func (w *world) welcome(code, password string) *answer {
 }
 
 // The life of an account: without accounts everybody may do everything; the first person gets the lists; a link works once.
-func TestAccountsFromTheFirstPersonOn(t *testing.T) {
-	w := newWorld(t, atItsTime)
+func TestAccountLifecycle(t *testing.T) {
+	w := newWorld(t, withNodeClock)
 	w.add("home", "Milk", "")
 	w.do("GET", "/v1/session", "").want(200, `{}`)
-	w.do("POST", "/v1/session", signInBody("ann", horse)).problem(api.CodeConflict, "not_applied", "todod user add")
+	w.do("POST", "/v1/session", signInBody("ann", testPassword)).problem(api.CodeConflict, "not_applied", "todod user add")
 	w.do("POST", "/v1/tokens", `{"name":"phone"}`).problem(api.CodeConflict, "not_applied", "no accounts")
 	w.do("GET", "/v1/lists/home", "", "Cookie: todod-"+port(w)+"=left-from-another-cluster").want(200, "")
 
@@ -72,8 +72,8 @@ func TestAccountsFromTheFirstPersonOn(t *testing.T) {
 
 	w.welcome(code, "short").problem(api.CodeInvalid, "not_applied", "password must have 8")
 	w.welcome(code, "").want(200, "")
-	in := w.welcome(code, horse).want(200, "")
-	w.welcome(code, horse).problem(api.CodeGone, "not_applied", "ask for a new one")
+	in := w.welcome(code, testPassword).want(200, "")
+	w.welcome(code, testPassword).problem(api.CodeGone, "not_applied", "ask for a new one")
 	w.welcome(code, "").problem(api.CodeGone, "not_applied")
 	for _, line := range in.header.Values("Set-Cookie") {
 		if !strings.Contains(line, "; HttpOnly; SameSite=Lax") || !strings.HasPrefix(line, "todod-"+port(w)) {
@@ -85,7 +85,7 @@ func TestAccountsFromTheFirstPersonOn(t *testing.T) {
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Bread"}`, ann).want(201, "")
 	w.do("POST", "/v1/lists/home/entries", `{"title":"Bread"}`, ann, "Sec-Fetch-Site: cross-site").problem(api.CodeForbidden, "not_applied")
 
-	eve := w.welcome(w.do("POST", "/v1/people", `{"name":"eve"}`, ann).code(), horse).cookies()
+	eve := w.welcome(w.do("POST", "/v1/people", `{"name":"eve"}`, ann).code(), testPassword).cookies()
 	w.do("GET", "/v1/lists", "", eve).want(200, `{"lists":[]}`)
 	w.do("POST", "/v1/people", `{"name":"bob"}`, eve).problem(api.CodeForbidden, "not_applied", "only an admin")
 	w.do("DELETE", "/v1/session", "", eve).want(204, "")
@@ -95,9 +95,9 @@ func TestAccountsFromTheFirstPersonOn(t *testing.T) {
 func port(w *world) string { return w.addr[strings.LastIndexByte(w.addr, ':')+1:] }
 
 // A password is for the sign-in page. Programs use tokens, also as the password of Basic.
-func TestSecretsOfPrograms(t *testing.T) {
-	w := newWorld(t, atItsTime)
-	ann := w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), horse).cookies()
+func TestTokenAuthentication(t *testing.T) {
+	w := newWorld(t, withNodeClock)
+	ann := w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), testPassword).cookies()
 	var token api.Token
 	w.do("POST", "/v1/tokens", `{"name":"phone","days":7}`, ann).want(200, "").decode(&token)
 	var page api.PageToken
@@ -113,7 +113,7 @@ func TestSecretsOfPrograms(t *testing.T) {
 		got  int
 		want int
 	}{
-		{"Basic with the password", request("ann", horse), 401},
+		{"Basic with the password", request("ann", testPassword), 401},
 		{"Basic with a token", request("whoever", token.Token), 200},
 		{"Basic with half a token", request("ann", token.Token[:20]), 401},
 		{"Bearer with a token", w.do("GET", "/v1/lists", "", "Authorization: bearer "+token.Token).status, 200},
@@ -135,10 +135,10 @@ func TestSecretsOfPrograms(t *testing.T) {
 	for _, old := range []string{ann, "Authorization: Bearer " + token.Token, "Authorization: Bearer " + page.Token} {
 		w.do("GET", "/v1/lists", "", old).problem(api.CodeSignedOut, "")
 	}
-	w.do("POST", "/v1/session", signInBody("ann", horse)).problem(api.CodeSignedOut, "not_applied")
+	w.do("POST", "/v1/session", signInBody("ann", testPassword)).problem(api.CodeSignedOut, "not_applied")
 }
 
-func TestTokensEnd(t *testing.T) {
+func TestTokenExpiryAndRevocation(t *testing.T) {
 	p := newPeople(t, "ann")
 	p.token("short", "ann", fsm.Credential{End: 1})
 	p.token("phone", "ann", fsm.Credential{})
@@ -158,26 +158,26 @@ func TestTokensEnd(t *testing.T) {
 }
 
 // Guessing gets slower, however the name is written. It locks nobody out of a browser that they used before.
-func TestGuessing(t *testing.T) {
-	w := newWorld(t, atItsTime)
-	w.node.set(func(g *group) { g.clock = time.Now().UnixMilli() })
-	ann := w.welcome(w.do("POST", "/v1/people", `{"name":"zoë"}`).code(), horse).cookies()
+func TestPasswordGuessingIsThrottled(t *testing.T) {
+	w := newWorld(t, withNodeClock)
+	w.node.set(func(g *groupState) { g.clock = time.Now().UnixMilli() })
+	ann := w.welcome(w.do("POST", "/v1/people", `{"name":"zoë"}`).code(), testPassword).cookies()
 	for i := range 10 {
 		w.do("POST", "/v1/session", signInBody([]string{"zoë", "ZOË", " zoe\u0308 "}[i%3], "wrong")).problem(api.CodeSignedOut, "not_applied")
 	}
-	if wait := w.do("POST", "/v1/session", signInBody("Zoë", horse)).problem(api.CodeLocked, "not_applied").header.Get("Retry-After"); wait != "61" {
+	if wait := w.do("POST", "/v1/session", signInBody("Zoë", testPassword)).problem(api.CodeLocked, "not_applied").header.Get("Retry-After"); wait != "61" {
 		t.Errorf("wait for %s s", wait)
 	}
-	w.do("POST", "/v1/session", signInBody("zoë", horse), ann).want(200, "")
-	w.node.set(func(g *group) { g.clock += 61_000 })
-	w.do("POST", "/v1/session", signInBody("zoë", horse)).want(200, "")
+	w.do("POST", "/v1/session", signInBody("zoë", testPassword), ann).want(200, "")
+	w.node.set(func(g *groupState) { g.clock += 61_000 })
+	w.do("POST", "/v1/session", signInBody("zoë", testPassword)).want(200, "")
 	if logs := w.logs.String(); !strings.Contains(logs, "refused a wrong name or password") || strings.Contains(strings.ToLower(logs), "zo") {
 		t.Errorf("log:\n%s", logs)
 	}
 }
 
 // Queries across lists cover only the lists that the person may read.
-func TestEveryListAtOnce(t *testing.T) {
+func TestCrossListQueriesRespectRights(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob", "carl")
 	p.list("plan")
 	p.as("eve", "POST", "/v1/lists/plan/entries", `{"title":"secret of eve"}`).want(201, "")
@@ -201,13 +201,13 @@ func TestEveryListAtOnce(t *testing.T) {
 }
 
 // A stream rechecks the person's rights for each event, and ends with the session.
-func TestEventsOfPeople(t *testing.T) {
+func TestEventsRespectRights(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("plan")
 	follow := func(who, path string) func() []string {
 		s := p.streamOf(path, "", "Authorization: Bearer "+p.secrets[who])
-		next(t, s)
-		return func() []string { return next(t, s) }
+		nextEvent(t, s)
+		return func() []string { return nextEvent(t, s) }
 	}
 	last := p.streamOf("/v1/events", "", "Authorization: Bearer "+p.secrets["eve"])
 	eve, plan, ann := follow("eve", "/v1/events"), follow("eve", "/v1/lists/plan/events?owner=ann"), follow("ann", "/v1/events")
@@ -246,14 +246,14 @@ func TestEventsOfPeople(t *testing.T) {
 }
 
 // Simultaneous sign-ins from one address are not mistaken for password guessing.
-func TestSignInsAtOnce(t *testing.T) {
-	w := newWorld(t, atItsTime)
-	w.node.set(func(g *group) { g.clock = time.Now().UnixMilli() })
-	w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), horse).want(200, "")
+func TestConcurrentSignIns(t *testing.T) {
+	w := newWorld(t, withNodeClock)
+	w.node.set(func(g *groupState) { g.clock = time.Now().UnixMilli() })
+	w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), testPassword).want(200, "")
 	var all sync.WaitGroup
 	for range 32 { // more than may fail from one address
 		all.Go(func() {
-			if a := w.do("POST", "/v1/session", signInBody("ann", horse)); a.status != 200 {
+			if a := w.do("POST", "/v1/session", signInBody("ann", testPassword)); a.status != 200 {
 				t.Errorf("%d %s", a.status, a.body)
 			}
 		})
@@ -263,9 +263,9 @@ func TestSignInsAtOnce(t *testing.T) {
 
 // Somebody who guesses passwords behind a proxy does not lock out the others behind it.
 func TestGuessingBehindAProxy(t *testing.T) {
-	w := newWorld(t, atItsTime, func(cfg *Config) { cfg.Proxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })
-	w.node.set(func(g *group) { g.clock = time.Now().UnixMilli() })
-	w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), horse).want(200, "")
+	w := newWorld(t, withNodeClock, func(cfg *Config) { cfg.Proxies = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")} })
+	w.node.set(func(g *groupState) { g.clock = time.Now().UnixMilli() })
+	w.welcome(w.do("POST", "/v1/people", `{"name":"ann"}`).code(), testPassword).want(200, "")
 	guess := func(i int, from string) *answer {
 		return w.do("POST", "/v1/session", signInBody(fmt.Sprint("name", i), "wrong"), "X-Forwarded-For: "+from)
 	}
@@ -275,14 +275,14 @@ func TestGuessingBehindAProxy(t *testing.T) {
 	for i := range 1000 { // with invented addresses before the real one
 		guess(i, fmt.Sprintf("10.0.%d.%d, 198.51.100.1", i/250, i%250)).problem(api.CodeLocked, "not_applied")
 	}
-	w.do("POST", "/v1/session", signInBody("ann", horse), "X-Forwarded-For: 198.51.100.2").want(200, "")
+	w.do("POST", "/v1/session", signInBody("ann", testPassword), "X-Forwarded-For: 198.51.100.2").want(200, "")
 }
 
 // A signed-out visitor gets the sign-in page at every page URL and learns nothing about the cluster.
-func TestPagesForStrangers(t *testing.T) {
+func TestPagesRequireSignIn(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("plan")
-	p.node.set(func(g *group) { g.cluster.Members = []server.Member{{ID: "n7", HTTP: "10.0.0.7:5454"}} })
+	p.node.set(func(g *groupState) { g.cluster.Members = []server.Member{{ID: "n7", HTTP: "10.0.0.7:5454"}} })
 	for _, r := range pageRoutes {
 		if r.gives.(formats)["text/html"] != "" || strings.HasSuffix(r.path, ".js") || strings.Contains(r.path, ".") {
 			continue

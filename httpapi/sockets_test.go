@@ -31,8 +31,8 @@ func (w *world) dial() net.Conn {
 	return c
 }
 
-// say sends bytes and reads until the server closes the connection.
-func (w *world) say(text string) string {
+// sendRaw sends bytes and reads until the server closes the connection.
+func (w *world) sendRaw(text string) string {
 	w.t.Helper()
 	c := w.dial()
 	go io.WriteString(c, text) // the server may stop reading in the middle
@@ -45,14 +45,14 @@ func (w *world) say(text string) string {
 
 const postLine = "POST /v1/lists/bob/entries HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
 
-// entries is how many entries the list bob has.
-func (w *world) entries() int {
+// countEntries is how many entries the list bob has.
+func (w *world) countEntries() int {
 	w.t.Helper()
-	var ids = w.pages("/v1/lists/bob/entries?limit=1000")
+	var ids = w.pagedIDs("/v1/lists/bob/entries?limit=1000")
 	return len(ids)
 }
 
-func TestWhatNetHTTPRefuses(t *testing.T) {
+func TestMalformedHTTPIsRefused(t *testing.T) {
 	w := newWorld(t)
 	for text, status := range map[string]string{
 		"GARBAGE\r\n\r\n": "400",
@@ -67,7 +67,7 @@ func TestWhatNetHTTPRefuses(t *testing.T) {
 		postLine + "Content-Length: 3\r\nContent-Length: 4\r\n\r\n{}":                                "400",
 		postLine + "Transfer-Encoding: gzip\r\n\r\n{}":                                               "501",
 	} {
-		first, _, _ := strings.Cut(w.say(text), "\r\n")
+		first, _, _ := strings.Cut(w.sendRaw(text), "\r\n")
 		if !strings.HasPrefix(first, "HTTP/1.1 "+status) {
 			t.Errorf("%.60q: %q, want %s", text, first, status)
 		}
@@ -78,14 +78,14 @@ func TestWhatNetHTTPRefuses(t *testing.T) {
 }
 
 // Bytes after a request with ambiguous framing are not treated as another request.
-func TestNothingFollowsADoubtfulEnd(t *testing.T) {
+func TestAmbiguousFramingClosesConnection(t *testing.T) {
 	w := newWorld(t)
 	follows := postLine + "Content-Length: 13\r\n\r\n" + `{"title":"a"}`
 	for _, text := range []string{
 		postLine + "Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n" + follows,
 		strings.Replace(postLine, "1.1", "1.0", 1) + "Connection: keep-alive\r\nTransfer-Encoding: chunked\r\n\r\n" + follows,
 	} {
-		if got := w.say(text); strings.Count(got, "HTTP/1.") != 1 {
+		if got := w.sendRaw(text); strings.Count(got, "HTTP/1.") != 1 {
 			t.Errorf("%.90q: %q", text, got)
 		}
 	}
@@ -96,11 +96,11 @@ func TestNothingFollowsADoubtfulEnd(t *testing.T) {
 
 func TestHTTP10(t *testing.T) {
 	w := newWorld(t)
-	got := w.say("POST /add_entry?list=bob&date=2018-12-19&title=Dentist HTTP/1.0\r\n\r\n")
+	got := w.sendRaw("POST /add_entry?list=bob&date=2018-12-19&title=Dentist HTTP/1.0\r\n\r\n")
 	if !strings.HasPrefix(got, "HTTP/1.0 200 OK\r\n") || !strings.HasSuffix(got, "\r\n\r\nOK") {
 		t.Errorf("got %q", got)
 	}
-	got = w.say("GET /entries?list=bob&date=2018-12-19 HTTP/1.0\r\n\r\n")
+	got = w.sendRaw("GET /entries?list=bob&date=2018-12-19 HTTP/1.0\r\n\r\n")
 	if !strings.HasPrefix(got, "HTTP/1.0 200 OK\r\n") || !strings.HasSuffix(got, "\r\n\r\n2018-12-19 Dentist") {
 		t.Errorf("got %q", got)
 	}
@@ -137,7 +137,7 @@ func TestPipelining(t *testing.T) {
 }
 
 // A client that disconnects in the middle of a body writes nothing, even if the partial body is a valid entry.
-func TestHalfBodies(t *testing.T) {
+func TestTruncatedBodyWritesNothing(t *testing.T) {
 	w := newWorld(t)
 	for _, half := range []string{
 		postLine + "Content-Length: 100\r\n\r\n" + `{"title":"a"}`,
@@ -158,13 +158,13 @@ func TestHalfBodies(t *testing.T) {
 		}
 		c.Close()
 	}
-	if n := w.entries(); n != 0 {
+	if n := w.countEntries(); n != 0 {
 		t.Errorf("%d entries", n)
 	}
 }
 
 // A slow header or body times out, even if no handler reads the body.
-func TestTrickling(t *testing.T) {
+func TestSlowRequestsTimeOut(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout = 100*time.Millisecond, 100*time.Millisecond })
 	for what, begin := range map[string]string{
 		"silence":             "",
@@ -210,7 +210,7 @@ func TestTrickling(t *testing.T) {
 }
 
 // A slow body is accepted if it arrives before the deadline, and the connection stays usable.
-func TestABodyInPieces(t *testing.T) {
+func TestFragmentedBodyIsAccepted(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.BodyTimeout = 5 * time.Second })
 	c := w.dial()
 	r := bufio.NewReader(c)
@@ -239,15 +239,15 @@ func TestABodyInPieces(t *testing.T) {
 }
 
 // The body's deadline does not outlive the body: a write may take longer than it.
-func TestASlowWriteIsNotCutOff(t *testing.T) {
+func TestWriteOutlivesBodyTimeout(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.BodyTimeout = 50 * time.Millisecond })
 	slow := &slowNode{testNode: w.node, hold: 200 * time.Millisecond}
 	w.srv.node = slow
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")
 }
 
-// busy opens a connection whose request is under way. It returns nil if the node closed the connection at once.
-func (w *world) busy() net.Conn {
+// dialBusy opens a connection whose request is under way. It returns nil if the node closed the connection at once.
+func (w *world) dialBusy() net.Conn {
 	w.t.Helper()
 	c := w.dial()
 	_, _ = io.WriteString(c, postLine+"Content-Length: 13\r\nExpect: 100-continue\r\n\r\n") // fails if it was closed
@@ -262,11 +262,11 @@ func (w *world) busy() net.Conn {
 }
 
 // At the limit of connections idle ones go first, then the event stream that was silent longest. Requests are never cut.
-func TestLimitOfConnections(t *testing.T) {
+func TestConnectionLimit(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.maxConnections = 4 })
-	first := w.busy()
+	first := w.dialBusy()
 	bob, ann := w.events("/v1/lists/bob/events", ""), w.streamOf("/v1/lists/ann/events", "")
-	next(t, ann)
+	nextEvent(t, ann)
 	change := func() { // without a connection
 		t.Helper()
 		op := todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: "a"}}
@@ -281,13 +281,13 @@ func TestLimitOfConnections(t *testing.T) {
 	for range 3 { // each evicts the previous one
 		w.dial()
 	}
-	second, third := w.busy(), w.busy()
+	second, third := w.dialBusy(), w.dialBusy()
 	if ann.Scan() {
 		t.Errorf("the silent stream goes on: %q", ann.Text())
 	}
 	change()
-	fourth := w.busy()
-	if w.busy() != nil {
+	fourth := w.dialBusy()
+	if w.dialBusy() != nil {
 		t.Error("a connection was opened beyond the limit")
 	}
 	for _, c := range []net.Conn{first, second, third, fourth} {

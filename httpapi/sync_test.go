@@ -14,13 +14,13 @@ import (
 	"todod/httpapi/api"
 )
 
-// copied is a client's copy of a list.
-type copied struct {
+// listCopy is a client's copy of a list.
+type listCopy struct {
 	entries map[uint64]api.Entry
 	cursor  string
 }
 
-func (c *copied) take(t testing.TB, got api.Synced) {
+func (c *listCopy) apply(t testing.TB, got api.Synced) {
 	if got.Reset {
 		c.entries = map[uint64]api.Entry{}
 	}
@@ -88,27 +88,27 @@ func TestSync(t *testing.T) {
 }
 
 // A lagging node waits until it reaches the cursor, and never returns an older state.
-func TestSyncAtANodeThatIsBehind(t *testing.T) {
+func TestSyncAtLaggingNode(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "a", "")
 	w.do("GET", "/v1/lists/bob/sync?consistency=stale&cursor="+syncPoint{num: 1, rev: 9}.cursor(7), "", "Prefer: wait=1").problem(api.CodeBehind, "")
 }
 
 // The client's copy converges to the list, whatever happens between two calls.
-func TestSyncComesToTheList(t *testing.T) {
+func TestSyncConverges(t *testing.T) {
 	w := newWorld(t)
 	c, _ := w.nodes(2)
 	n := 0
 	rapid.Check(t, func(rt *rapid.T) {
 		n++
 		bob := fmt.Sprint("bob", n)
-		mirror := copied{}
+		mirror := listCopy{}
 		call := func() bool {
 			got, _, err := c.Sync(t.Context(), bob, mirror.cursor, rapid.IntRange(1, 5).Draw(rt, "limit"), api.ReadOptions{})
 			if err != nil {
 				rt.Fatal(err)
 			}
-			mirror.take(t, got)
+			mirror.apply(t, got)
 			return got.More
 		}
 		for range rapid.IntRange(0, 25).Draw(rt, "steps") {
@@ -162,7 +162,7 @@ func TestSyncWhileOthersWrite(t *testing.T) {
 			}
 		}
 	}()
-	mirror := copied{}
+	mirror := listCopy{}
 	for open := true; open; {
 		select {
 		case <-done:
@@ -174,7 +174,7 @@ func TestSyncWhileOthersWrite(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			mirror.take(t, got)
+			mirror.apply(t, got)
 			more = got.More
 		}
 	}

@@ -144,7 +144,7 @@ func TestUndo(t *testing.T) {
 }
 
 // Undo goes back step by step, and an import names all revs that undo it.
-func TestUndoOfSteps(t *testing.T) {
+func TestUndoSeveralSteps(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"title":"b"}`).want(200, "")
@@ -152,7 +152,7 @@ func TestUndoOfSteps(t *testing.T) {
 	for _, rev := range []string{"3", "2"} {
 		w.do("POST", "/v1/undo", `{"rev":`+rev+`}`).want(200, "")
 	}
-	w.do("GET", "/v1/lists/bob/entries/1", "").want(200, "").holds(`"title":"a","done":false`)
+	w.do("GET", "/v1/lists/bob/entries/1", "").want(200, "").contains(`"title":"a","done":false`)
 	var report api.ImportReport
 	w.do("POST", "/v1/lists/bob/import?format=csv", "title\n"+strings.Repeat("x\n", 1500)).want(200, "").decode(&report)
 	if len(report.Revs) < 2 || report.Revs[len(report.Revs)-1] != report.Rev {
@@ -161,11 +161,11 @@ func TestUndoOfSteps(t *testing.T) {
 	for _, rev := range slices.Backward(report.Revs) {
 		w.do("POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, rev)).want(200, "")
 	}
-	w.do("GET", "/v1/lists/bob", "").want(200, "").holds(`"entries":1,`)
+	w.do("GET", "/v1/lists/bob", "").want(200, "").contains(`"entries":1,`)
 }
 
 // A request for a moved entry reports its new location.
-func TestMovedIsTold(t *testing.T) {
+func TestMovedEntryReportsLocation(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")
 	w.do("POST", "/v1/lists/bob/entries/1/move", `{"to":"eve"}`).want(200, "")
@@ -223,11 +223,11 @@ func TestSettings(t *testing.T) {
 	w.do("GET", path, "").want(200, `{"trash_days":90,"events_mib":16}`)
 	// The response needs a linearizable read, because this node may lag.
 	lost := func() {
-		w.node.set(func(g *group) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
+		w.node.set(func(g *groupState) { g.readErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader"} })
 	}
-	w.node.set(func(g *group) { g.before = lost })
+	w.node.set(func(g *groupState) { g.beforeWrite = lost })
 	w.do("PATCH", path, `{"trash_days":60}`).problem(api.CodeNoLeader, "applied")
-	w.node.set(func(g *group) { g.readErr, g.before = nil, nil })
+	w.node.set(func(g *groupState) { g.readErr, g.beforeWrite = nil, nil })
 	w.do("GET", path, "").want(200, `{"trash_days":60,"events_mib":16}`)
 }
 

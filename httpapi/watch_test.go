@@ -31,7 +31,7 @@ func (w *world) nodes(n int) (*api.Client, []*httptest.Server) {
 }
 
 // A watch fails over to another node and delivers each change once.
-func TestWatchGoesOnAnywhere(t *testing.T) {
+func TestWatchFailsOver(t *testing.T) {
 	w := newWorld(t)
 	c, servers := w.nodes(3)
 	const changes = 200
@@ -83,7 +83,7 @@ func TestWatchGoesOnAnywhere(t *testing.T) {
 	}
 }
 
-func TestWatchEndsWhereItMustBeginAnew(t *testing.T) {
+func TestWatchEndsOnPermanentError(t *testing.T) {
 	w := newWorld(t)
 	w.add("bob", "x", "")
 	c, _ := w.nodes(2)

@@ -12,8 +12,8 @@ import (
 
 const asBrowser = "Accept: text/html,application/xhtml+xml,*/*;q=0.8"
 
-// firstData returns the JSON embedded in a document.
-func firstData(t *testing.T, a *answer) (data struct {
+// initialData returns the JSON embedded in a document.
+func initialData(t *testing.T, a *answer) (data struct {
 	Last, Order string
 	Members     []map[string]string
 	Lists       []struct{ Name string }
@@ -31,7 +31,7 @@ func firstData(t *testing.T, a *answer) (data struct {
 // Browsers ask for HTML by name. curl and programs do not, and get text.
 func TestHome(t *testing.T) {
 	w := newWorld(t)
-	firstData(t, w.do("GET", "/", "", asBrowser))
+	initialData(t, w.do("GET", "/", "", asBrowser))
 	for _, accept := range []string{"Accept: */*", "Accept: application/json"} {
 		w.do("GET", "/", "", accept).want(200, strings.TrimSuffix(homeText, "\n")).has("Content-Type", "text/plain; charset=utf-8").has("Vary", "Accept")
 	}
@@ -41,7 +41,7 @@ func TestHome(t *testing.T) {
 }
 
 // The document has the rows that its address shows, so that a browser draws them without a further request.
-func TestFirstRows(t *testing.T) {
+func TestPageEmbedsInitialRows(t *testing.T) {
 	now := time.Date(2018, 12, 19, 12, 0, 0, 0, time.UTC)
 	w := newWorld(t, func(c *Config) { c.Now = func() time.Time { return now } })
 	const evil = "</script><script>alert(1)</script>"
@@ -55,7 +55,7 @@ func TestFirstRows(t *testing.T) {
 	for path, want := range map[string]string{
 		"/": `late|` + evil, "/upcoming": `late|` + evil, "/list/bob": evil + "|later", "/list/ann": "late|undated", "/list/ann/2": "late|undated", "/list/none": "", "/shell": "",
 	} {
-		data := firstData(t, w.do("GET", path, "", asBrowser))
+		data := initialData(t, w.do("GET", path, "", asBrowser))
 		var titles []string
 		for _, e := range data.Entries {
 			titles = append(titles, e.Title)
@@ -72,9 +72,9 @@ func TestFirstRows(t *testing.T) {
 }
 
 // The page may run its own script and connect to the current members.
-func TestPolicyOfThePage(t *testing.T) {
+func TestPageContentSecurityPolicy(t *testing.T) {
 	w := newWorld(t)
-	w.node.set(func(g *group) {
+	w.node.set(func(g *groupState) {
 		g.cluster.Members = []server.Member{{ID: "n1", HTTP: "10.0.0.1:5454"}, {ID: "n2", HTTP: "10.0.0.2:80"}}
 	})
 	a := w.do("GET", "/", "", asBrowser)
@@ -88,7 +88,7 @@ func TestPolicyOfThePage(t *testing.T) {
 	if strings.Contains(policy, "unsafe") {
 		t.Errorf("the policy is %s", policy)
 	}
-	if data := firstData(t, a); fmt.Sprint(data.Members) != "[map[http:10.0.0.1:5454 id:n1] map[http:10.0.0.2:80 id:n2]]" {
+	if data := initialData(t, a); fmt.Sprint(data.Members) != "[map[http:10.0.0.1:5454 id:n1] map[http:10.0.0.2:80 id:n2]]" {
 		t.Errorf("the members are %v", data.Members)
 	}
 	for path, kind := range map[string]string{"/sw.js": "text/javascript", "/icon.svg": "image/svg+xml", "/manifest.webmanifest": "application/manifest+json"} {

@@ -15,15 +15,15 @@ import (
 	"time"
 )
 
-// group is the shared state of several faulty servers: the keys received and the entries stored. Like a real cluster, it stores
+// fakeGroup is the shared state of several faulty servers: the keys received and the entries stored. Like a real cluster, it stores
 // one entry per key.
-type group struct {
+type fakeGroup struct {
 	mu     sync.Mutex
 	keys   []string
 	stored map[string]Entry
 }
 
-func (g *group) add(r *http.Request) Entry {
+func (g *fakeGroup) add(r *http.Request) Entry {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	key := r.Header.Get("Idempotency-Key")
@@ -41,7 +41,7 @@ func (g *group) add(r *http.Request) Entry {
 }
 
 // serve answers the n-th request, from 0, by steps[n], and by the last step from then on. Probes are always answered.
-func (g *group) serve(t *testing.T, steps ...http.HandlerFunc) string {
+func (g *fakeGroup) serve(t *testing.T, steps ...http.HandlerFunc) string {
 	var n atomic.Int32
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodHead {
@@ -53,7 +53,7 @@ func (g *group) serve(t *testing.T, steps ...http.HandlerFunc) string {
 	return s.Listener.Addr().String()
 }
 
-func (g *group) ok(w http.ResponseWriter, r *http.Request) {
+func (g *fakeGroup) ok(w http.ResponseWriter, r *http.Request) {
 	e := g.add(r)
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("ETag", `"1.7"`)
@@ -63,13 +63,13 @@ func (g *group) ok(w http.ResponseWriter, r *http.Request) {
 }
 
 // storedThenCut applies the write and dies before it responds.
-func (g *group) storedThenCut(w http.ResponseWriter, r *http.Request) {
+func (g *fakeGroup) storedThenCut(w http.ResponseWriter, r *http.Request) {
 	g.add(r)
 	panic(http.ErrAbortHandler)
 }
 
 // storedThenTorn dies in the middle of its answer.
-func (g *group) storedThenTorn(w http.ResponseWriter, r *http.Request) {
+func (g *fakeGroup) storedThenTorn(w http.ResponseWriter, r *http.Request) {
 	g.add(r)
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("Content-Length", "500")
@@ -79,13 +79,13 @@ func (g *group) storedThenTorn(w http.ResponseWriter, r *http.Request) {
 	panic(http.ErrAbortHandler)
 }
 
-func (g *group) storedThenHangs(w http.ResponseWriter, r *http.Request) {
+func (g *fakeGroup) storedThenHangs(w http.ResponseWriter, r *http.Request) {
 	g.add(r)
 	<-r.Context().Done()
 }
 
-// says answers with a problem and changes nothing.
-func (g *group) says(code Code, outcome string, retryAfter string) http.HandlerFunc {
+// failsWith answers with a problem and changes nothing.
+func (g *fakeGroup) failsWith(code Code, outcome string, retryAfter string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		g.mu.Lock()
 		g.keys = append(g.keys, r.Header.Get("Idempotency-Key"))
@@ -99,10 +99,10 @@ func (g *group) says(code Code, outcome string, retryAfter string) http.HandlerF
 	}
 }
 
-func newGroup() *group { return &group{stored: map[string]Entry{}} }
+func newFakeGroup() *fakeGroup { return &fakeGroup{stored: map[string]Entry{}} }
 
-// nobody is an address that refuses connections.
-func nobody(t *testing.T) string {
+// refusingAddr is an address that refuses connections.
+func refusingAddr(t *testing.T) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -124,16 +124,16 @@ func client(t *testing.T, opt Options, addrs ...string) *Client {
 // A write that is sent again carries its first key, so it is stored once, however the first
 // try ended.
 func TestRetryKeepsTheKey(t *testing.T) {
-	for name, first := range map[string]func(*group) http.HandlerFunc{
-		"connection cut after the write":  func(g *group) http.HandlerFunc { return g.storedThenCut },
-		"answer torn":                     func(g *group) http.HandlerFunc { return g.storedThenTorn },
-		"node hangs":                      func(g *group) http.HandlerFunc { return g.storedThenHangs },
-		"503 no leader":                   func(g *group) http.HandlerFunc { return g.says(CodeNoLeader, NotApplied, "1") },
-		"504 unknown":                     func(g *group) http.HandlerFunc { return g.says(CodeTimeout, Unknown, "") },
-		"429 full mailbox, retry at once": func(g *group) http.HandlerFunc { return g.says(CodeMailboxFull, NotApplied, "0") },
+	for name, first := range map[string]func(*fakeGroup) http.HandlerFunc{
+		"connection cut after the write":  func(g *fakeGroup) http.HandlerFunc { return g.storedThenCut },
+		"answer torn":                     func(g *fakeGroup) http.HandlerFunc { return g.storedThenTorn },
+		"node hangs":                      func(g *fakeGroup) http.HandlerFunc { return g.storedThenHangs },
+		"503 no leader":                   func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeNoLeader, NotApplied, "1") },
+		"504 unknown":                     func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeTimeout, Unknown, "") },
+		"429 full mailbox, retry at once": func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeMailboxFull, NotApplied, "0") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGroup()
+			g := newFakeGroup()
 			opt := Options{}
 			if name == "node hangs" {
 				opt.PerTry = 200 * time.Millisecond
@@ -162,7 +162,7 @@ func TestRetryKeepsTheKey(t *testing.T) {
 
 // A text that is not UTF-8 is refused, not stored with other characters. The replacement character itself is text.
 func TestRefusesInvalidUTF8(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	c := client(t, Options{}, g.serve(t, g.ok))
 	for title, want := range map[string]bool{"Caf\xe9": false, "\xff": false, `\` + "\xe9": false, "Café \ufffd": true, `\ufffd`: true, `\\ufffd`: true} {
 		_, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: title}, WriteOptions{})
@@ -174,7 +174,7 @@ func TestRefusesInvalidUTF8(t *testing.T) {
 
 // Two writes have two keys, and the caller's own key is used as given.
 func TestKeysDiffer(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	c := client(t, Options{}, g.serve(t, g.ok))
 	for _, key := range []string{"", "", "the-caller's-own-key"} {
 		if _, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "x"}, WriteOptions{Key: key}); err != nil {
@@ -188,7 +188,7 @@ func TestKeysDiffer(t *testing.T) {
 
 // A dead node costs one failed try in total, not one per call.
 func TestStaysWithTheNodeThatAnswered(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	var first atomic.Int32
 	bad := g.serve(t, func(w http.ResponseWriter, r *http.Request) { first.Add(1); panic(http.ErrAbortHandler) })
 	c := client(t, Options{}, bad, g.serve(t, g.ok))
@@ -205,8 +205,8 @@ func TestStaysWithTheNodeThatAnswered(t *testing.T) {
 
 func TestRefusalsAreFinal(t *testing.T) {
 	for _, code := range []Code{CodeInvalid, CodeForbidden, CodeNotFound, CodeConflict, CodePrecondition, CodeKeyReused, CodeStorage} {
-		g := newGroup()
-		c := client(t, Options{}, g.serve(t, g.says(code, NotApplied, "")), g.serve(t, g.ok))
+		g := newFakeGroup()
+		c := client(t, Options{}, g.serve(t, g.failsWith(code, NotApplied, "")), g.serve(t, g.ok))
 		_, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "x"}, WriteOptions{})
 		e := AsError(err)
 		if e == nil || !errors.Is(err, code) || e.Status != Statuses[code] || e.Outcome != NotApplied || e.Leader != "n2" || len(g.keys) != 1 {
@@ -218,19 +218,19 @@ func TestRefusalsAreFinal(t *testing.T) {
 // After a timeout, the outcome of the error covers all tries.
 func TestOutcomeCoversAllTries(t *testing.T) {
 	for name, c := range map[string]struct {
-		first func(*group) http.HandlerFunc
+		first func(*fakeGroup) http.HandlerFunc
 		want  string
 	}{
 		"nothing was sent":            {nil, NotApplied},
-		"no leader":                   {func(g *group) http.HandlerFunc { return g.says(CodeNoLeader, NotApplied, "") }, NotApplied},
-		"cut after the write":         {func(g *group) http.HandlerFunc { return g.storedThenCut }, Unknown},
-		"hangs as long as one waited": {func(g *group) http.HandlerFunc { return g.storedThenHangs }, Unknown},
+		"no leader":                   {func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeNoLeader, NotApplied, "") }, NotApplied},
+		"cut after the write":         {func(g *fakeGroup) http.HandlerFunc { return g.storedThenCut }, Unknown},
+		"hangs as long as one waited": {func(g *fakeGroup) http.HandlerFunc { return g.storedThenHangs }, Unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := newGroup()
-			addr := nobody(t)
+			g := newFakeGroup()
+			addr := refusingAddr(t)
 			if c.first != nil {
-				addr = g.serve(t, c.first(g), g.says(CodeNoLeader, NotApplied, ""))
+				addr = g.serve(t, c.first(g), g.failsWith(CodeNoLeader, NotApplied, ""))
 			}
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
@@ -253,8 +253,8 @@ func TestOutcomeCoversAllTries(t *testing.T) {
 
 // The client does not wait for a Retry-After beyond its deadline.
 func TestRetryAfterBeyondTheDeadline(t *testing.T) {
-	g := newGroup()
-	c := client(t, Options{}, g.serve(t, g.says(CodeKeysFull, NotApplied, "60")))
+	g := newFakeGroup()
+	c := client(t, Options{}, g.serve(t, g.failsWith(CodeKeysFull, NotApplied, "60")))
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	start := time.Now()
@@ -266,8 +266,8 @@ func TestRetryAfterBeyondTheDeadline(t *testing.T) {
 
 // A call that needs a leader ends when all nodes have failed, but not before an election had time to finish.
 func TestNeedLeader(t *testing.T) {
-	g := newGroup()
-	c := client(t, Options{NeedLeader: true, Patience: time.Minute}, nobody(t), g.serve(t, g.says(CodeNoLeader, NotApplied, "")))
+	g := newFakeGroup()
+	c := client(t, Options{NeedLeader: true, Patience: time.Minute}, refusingAddr(t), g.serve(t, g.failsWith(CodeNoLeader, NotApplied, "")))
 	began := time.Now()
 	_, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "a"}, WriteOptions{})
 	if took := time.Since(began); !errors.Is(err, CodeNoLeader) || took < electionTime || took > 30*time.Second {
@@ -276,7 +276,7 @@ func TestNeedLeader(t *testing.T) {
 }
 
 func TestGroupChangesAreNotRepeatedBlindly(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	var n atomic.Int32
 	done := g.serve(t, func(w http.ResponseWriter, r *http.Request) { n.Add(1); w.WriteHeader(http.StatusNoContent) })
 	cut := g.serve(t, func(w http.ResponseWriter, r *http.Request) { panic(http.ErrAbortHandler) })
@@ -284,18 +284,18 @@ func TestGroupChangesAreNotRepeatedBlindly(t *testing.T) {
 	if e := AsError(err); e == nil || e.Outcome != Unknown || n.Load() != 0 {
 		t.Errorf("cut: got %v, %d more tries", err, n.Load())
 	}
-	if err := client(t, Options{}, nobody(t), done).RemoveMember(t.Context(), "n3", false); err != nil || n.Load() != 1 {
+	if err := client(t, Options{}, refusingAddr(t), done).RemoveMember(t.Context(), "n3", false); err != nil || n.Load() != 1 {
 		t.Errorf("refused: got %v, %d tries", err, n.Load())
 	}
-	leaderless := g.serve(t, g.says(CodeNoLeader, NotApplied, ""))
+	leaderless := g.serve(t, g.failsWith(CodeNoLeader, NotApplied, ""))
 	if err := client(t, Options{}, leaderless, done).Transfer(t.Context(), ""); err != nil || n.Load() != 2 {
 		t.Errorf("no leader: got %v, %d tries", err, n.Load())
 	}
 }
 
 // Only a well-formed todod response counts as success.
-func TestStrictAboutSuccess(t *testing.T) {
-	g := newGroup()
+func TestForeignResponsesAreErrors(t *testing.T) {
+	g := newFakeGroup()
 	for name, h := range map[string]http.HandlerFunc{
 		"a page of something else": func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "text/html")
@@ -318,8 +318,8 @@ func TestStrictAboutSuccess(t *testing.T) {
 }
 
 // Error messages contain no Go jargon.
-func TestErrorSentences(t *testing.T) {
-	refused := nobody(t)
+func TestErrorMessagesAndAddresses(t *testing.T) {
+	refused := refusingAddr(t)
 	_, err := client(t, Options{Patience: 50 * time.Millisecond}, refused).Cluster(t.Context())
 	if want := "the node at " + refused + " cannot be reached: connection refused"; err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)

@@ -15,7 +15,7 @@ import (
 
 // A broken stream resumes after the last event that was read.
 func TestEventsResume(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	var resumed []string
 	stream := func(text string, end func(*http.Request)) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
@@ -50,11 +50,11 @@ func TestEventsResume(t *testing.T) {
 }
 
 // An event id is valid at any node, even if it arrived before the first change.
-func TestWatchGoesOnAtTheNextNode(t *testing.T) {
+func TestWatchResumesAtNextNode(t *testing.T) {
 	var mu sync.Mutex
 	var resumed []string
 	serve := func(text string, end func(*http.Request)) string {
-		return newGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
+		return newFakeGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
 			mu.Lock()
 			resumed = append(resumed, r.Header.Get("Last-Event-ID"))
 			mu.Unlock()
@@ -88,10 +88,10 @@ func TestWatchGoesOnAtTheNextNode(t *testing.T) {
 }
 
 // A stream fails over even after being quiet for longer than Options.Patience. Options.Moved reports the node that failed.
-func TestAQuietStreamGoesOn(t *testing.T) {
+func TestQuietStreamFailsOver(t *testing.T) {
 	const patience = 100 * time.Millisecond
 	stream := func(text string, end func(*http.Request)) string {
-		return newGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
+		return newFakeGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("Content-Type", "text/event-stream")
 			io.WriteString(w, text)
 			w.(http.Flusher).Flush()
@@ -121,11 +121,11 @@ func waitLongerThan(patience time.Duration) { time.Sleep(3 * patience) }
 func TestEventsEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, err := range client(t, Options{}, nobody(t)).ClusterEvents(ctx) {
+	for _, err := range client(t, Options{}, refusingAddr(t)).ClusterEvents(ctx) {
 		t.Errorf("a context that ended gave %v", err)
 	}
 	last := errors.New("no error")
-	for _, err := range client(t, Options{Patience: 50 * time.Millisecond}, nobody(t)).ClusterEvents(t.Context()) {
+	for _, err := range client(t, Options{Patience: 50 * time.Millisecond}, refusingAddr(t)).ClusterEvents(t.Context()) {
 		last = err
 	}
 	if e := AsError(last); e == nil || e.Code != string(CodeUnreachable) {
@@ -134,8 +134,8 @@ func TestEventsEnd(t *testing.T) {
 }
 
 // A read changes nothing, so its error does not say that it may have.
-func TestReadsChangeNothing(t *testing.T) {
-	addr := newGroup().serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+func TestFailedReadIsNotApplied(t *testing.T) {
+	addr := newFakeGroup().serve(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	c := client(t, Options{Patience: 50 * time.Millisecond}, addr)
 	_, _, err := c.Entry(t.Context(), "bob", 1, ReadOptions{})
 	var followed error

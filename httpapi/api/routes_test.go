@@ -13,7 +13,7 @@ import (
 // Each method sends the expected request.
 func TestRequests(t *testing.T) {
 	var got string
-	g := newGroup()
+	g := newFakeGroup()
 	addr := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		g.mu.Lock()
@@ -122,8 +122,8 @@ func TestRequests(t *testing.T) {
 }
 
 // A list name cannot redirect a request to another route.
-func TestNamesThatArePaths(t *testing.T) {
-	c := client(t, Options{}, nobody(t))
+func TestDotSegmentNamesAreRefused(t *testing.T) {
+	c := client(t, Options{}, refusingAddr(t))
 	for _, list := range []string{"", ".", ".."} {
 		if _, _, err := c.Entry(t.Context(), list, 1, ReadOptions{}); !errors.Is(err, CodeInvalid) {
 			t.Errorf("%q: %v", list, err)
@@ -135,7 +135,7 @@ func TestNamesThatArePaths(t *testing.T) {
 }
 
 func TestPages(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	addr := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch r.URL.Query().Get("cursor") {

@@ -11,9 +11,9 @@ import (
 )
 
 // If a node dies during an import, the next node gets the entire file with the same key.
-func TestImportGoesOnAtTheNextNode(t *testing.T) {
+func TestImportFailsOver(t *testing.T) {
 	var keys, files []string
-	g := newGroup()
+	g := newFakeGroup()
 	note := func(r *http.Request, n int64) {
 		b, _ := io.ReadAll(io.LimitReader(r.Body, n))
 		g.mu.Lock()
@@ -42,9 +42,9 @@ func TestImportGoesOnAtTheNextNode(t *testing.T) {
 }
 
 // A bad file is not retried at other nodes, and the error reports the progress.
-func TestImportThatBreaksOff(t *testing.T) {
+func TestBadImportIsNotRetried(t *testing.T) {
 	calls := 0
-	g := newGroup()
+	g := newFakeGroup()
 	addr := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		calls++
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -60,7 +60,7 @@ func TestImportThatBreaksOff(t *testing.T) {
 }
 
 func TestExport(t *testing.T) {
-	g := newGroup()
+	g := newFakeGroup()
 	addr := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Todod-Index", "9")
 		io.WriteString(w, r.RequestURI+" "+r.Header.Get("Todod-Min-Index"))
@@ -95,7 +95,7 @@ func TestShortPatiencePassesOverHungNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hung.Close()
-	g := newGroup()
+	g := newFakeGroup()
 	c := client(t, Options{Patience: time.Second}, hung.Addr().String(), g.serve(t, g.ok))
 	if _, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "Dentist"}, WriteOptions{}); err != nil {
 		t.Error(err)
@@ -109,7 +109,7 @@ func TestTransfersPassOverHungNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hung.Close()
-	g := newGroup()
+	g := newFakeGroup()
 	works := g.serve(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPost {
 			w.Header().Set("Content-Type", "application/json")

@@ -12,14 +12,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestCSVLosesNothing(t *testing.T) {
+func TestCSVRoundTrip(t *testing.T) {
 	roundTrip(t, Find(CSV), func(e *Entry) {
 		e.List, e.Rev, e.Above = "", 0, "" // CSV has no columns for these
 	})
 }
 
 // No exported cell begins like a formula, and an import removes only the guard.
-func TestCSVCellsAreNoFormulas(t *testing.T) {
+func TestCSVEscapesFormulas(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		entries := genList().Draw(rt, "entries")
 		file := encode(t, Find(CSV), entries)
@@ -44,7 +44,7 @@ func TestCSVCellsAreNoFormulas(t *testing.T) {
 }
 
 // csvReader agrees with encoding/csv on valid input.
-func TestCSVReadsAsOthersDo(t *testing.T) {
+func TestCSVReaderMatchesEncodingCSV(t *testing.T) {
 	cell := rapid.OneOf(rapid.SampledFrom([]string{"", "a", "a,b", "say \"hi\"", "two\nlines", " ", "é", ";"}), rapid.StringMatching(`[a-z"\n ,]{0,6}`))
 	rapid.Check(t, func(rt *rapid.T) {
 		want := rapid.SliceOfN(rapid.SliceOfN(cell, 2, 4), 1, 5).Draw(rt, "records")
@@ -93,9 +93,9 @@ func TestCSVOfOtherPrograms(t *testing.T) {
 	}
 }
 
-func TestCSVOdd(t *testing.T) {
+func TestCSVEdgeCases(t *testing.T) {
 	const head = "title,done,priority\n"
-	checkOdd(t, Find(CSV), []odd{
+	checkEdgeCases(t, Find(CSV), []edgeCase{
 		{"nothing", "", "! line 1: the first line must name the columns, and one of them must be title"},
 		{"a mark alone", byteOrderMark, "! line 1: the first line must name the columns, and one of them must be title"},
 		{"no title", "a;b\n1;2\n", "! line 1: the first line must name the columns, and one of them must be title"},

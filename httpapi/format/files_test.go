@@ -28,7 +28,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := story(string(file), nil)
+			got := importSummary(string(file), nil)
 			if *update {
 				if err := os.WriteFile(name+".want", []byte(got), 0o600); err != nil {
 					t.Fatal(err)
@@ -42,12 +42,12 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	}
 }
 
-// thursday is when the files are imported.
-var thursday = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
+// importTime is when the files are imported.
+var importTime = time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
 
-// story imports a file and describes the result.
-func story(file string, f *Format, opts ...Options) string {
-	opt := Options{Now: thursday}
+// importSummary imports a file and describes the result.
+func importSummary(file string, f *Format, opts ...Options) string {
+	opt := Options{Now: importTime}
 	if len(opts) > 0 {
 		opt = opts[0]
 	}

@@ -56,7 +56,7 @@ func TestBrokenReaders(t *testing.T) {
 }
 
 // The result does not depend on how the input is split into reads.
-func TestReadersInPieces(t *testing.T) {
+func TestOneByteReads(t *testing.T) {
 	for _, f := range formats {
 		e := &Entry{}
 		e.ID, e.Title, e.Notes, e.Date = 1, "Zahnärztin 😀", "two\nlines", "2026-11-28"
@@ -82,5 +82,5 @@ func FuzzOpen(f *testing.F) {
 		}
 		f.Add(string(file))
 	}
-	f.Fuzz(func(t *testing.T, file string) { story(file, nil) })
+	f.Fuzz(func(t *testing.T, file string) { importSummary(file, nil) })
 }

@@ -202,14 +202,14 @@ func sorted(t testing.TB, x json.RawMessage) json.RawMessage {
 	return x
 }
 
-// odd is an unusual file and its expected story, without the format name and with " / " between the lines.
-type odd struct{ name, file, want string }
+// edgeCase is an unusual file and its expected import summary, without the format name and with " / " between the lines.
+type edgeCase struct{ name, file, want string }
 
-func checkOdd(t *testing.T, f *Format, table []odd) {
+func checkEdgeCases(t *testing.T, f *Format, table []edgeCase) {
 	t.Helper()
 	for _, row := range table {
 		t.Run(row.name, func(t *testing.T) {
-			got := strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(story(row.file, f), f.Name+"\n")), "\n", " / ")
+			got := strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(importSummary(row.file, f), f.Name+"\n")), "\n", " / ")
 			if got != row.want {
 				t.Errorf("got\n%s\nwant\n%s", got, row.want)
 			}

@@ -49,13 +49,13 @@ func TestObjects(t *testing.T) {
 			if err != nil || !bytes.Equal(got, want) {
 				t.Errorf("got\n%s\nwant\n%s", got, want)
 			}
-			unchanged(t, e)
+			checkWriteBack(t, e)
 		})
 	}
 }
 
-// unchanged checks that writing back a fetched object changes nothing.
-func unchanged(t interface{ Fatalf(string, ...any) }, e *Entry) {
+// checkWriteBack checks that writing back a fetched object changes nothing.
+func checkWriteBack(t interface{ Fatalf(string, ...any) }, e *Entry) {
 	text := WriteObject(e)
 	o, err := ReadObject(text)
 	if err != nil {
@@ -70,7 +70,7 @@ func unchanged(t interface{ Fatalf(string, ...any) }, e *Entry) {
 }
 
 // For any combination of lines from real clients, writing back a fetched object changes nothing.
-func TestObjectsOfAnyLines(t *testing.T) {
+func TestObjectWriteBackChangesNothing(t *testing.T) {
 	var lines, alarms []string
 	files, _ := filepath.Glob("testdata/caldav/*.ics")
 	for _, file := range files {
@@ -101,7 +101,7 @@ func TestObjectsOfAnyLines(t *testing.T) {
 		if err != nil {
 			rt.Fatalf("%v: %s", err, text)
 		}
-		unchanged(rt, o.stored(nil))
+		checkWriteBack(rt, o.stored(nil))
 	})
 }
 
@@ -122,6 +122,6 @@ func FuzzObject(f *testing.F) {
 		if err != nil {
 			return
 		}
-		unchanged(t, o.stored(nil))
+		checkWriteBack(t, o.stored(nil))
 	})
 }

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestICalKeepsAllButIDs(t *testing.T) {
+func TestICalRoundTrip(t *testing.T) {
 	roundTrip(t, Find(ICal), func(e *Entry) {
 		e.List, e.ID, e.Rev, e.Parent = "", 0, 0, 0
 		e.Notes = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(e.Notes)
@@ -38,7 +38,7 @@ func TestICalFolds(t *testing.T) {
 }
 
 // An exported to-do has the conventional form.
-func TestICalLooksAsOthersDo(t *testing.T) {
+func TestICalExportLayout(t *testing.T) {
 	at := time.Date(2026, 11, 28, 9, 0, 0, 0, time.UTC)
 	e := &Entry{Above: "u0"}
 	e.Title, e.Notes, e.UID, e.Created, e.Updated, e.Priority = "Dentist, upstairs", "bring card;\nring twice", "u1", at, at, 1
@@ -152,9 +152,9 @@ func TestICalWholeFiles(t *testing.T) {
 	}
 }
 
-func TestICalOdd(t *testing.T) {
+func TestICalEdgeCases(t *testing.T) {
 	nested := strings.Repeat("BEGIN:VTODO\n", 10000)
-	checkOdd(t, Find(ICal), []odd{
+	checkEdgeCases(t, Find(ICal), []edgeCase{
 		{"nothing", "", "! line 1: the file must begin with BEGIN:VCALENDAR"},
 		{"text", "hello\n", "! line 1: the file must begin with BEGIN:VCALENDAR"},
 		{"a to-do alone", "BEGIN:VTODO\nEND:VTODO\n", "! line 1: the file must begin with BEGIN:VCALENDAR"},
@@ -180,7 +180,7 @@ func TestICalOdd(t *testing.T) {
 }
 
 // Preserved lines stay consistent with the export. Their zones get a VTIMEZONE, and EXDATE has the same type as DTSTART.
-func TestICalLinesFit(t *testing.T) {
+func TestICalPreservedLinesMatchExport(t *testing.T) {
 	e := &Entry{}
 	e.Title, e.Date, e.Time, e.TZ, e.Repeat = "a", "2030-01-07", "07:00", "Asia/Tokyo", "FREQ=DAILY"
 	e.X = []byte(`{"dtstart":"06:00","ical":["RDATE;TZID=W. Europe Standard Time:20300109T070000","EXDATE;VALUE=DATE:20300110,20300111"]}`)
@@ -201,7 +201,7 @@ func TestICalLinesFit(t *testing.T) {
 }
 
 // Clients cannot use x to end a to-do, begin a component or override a property that todod writes.
-func TestICalLinesOfXAreHarmless(t *testing.T) {
+func TestICalPreventsLineInjection(t *testing.T) {
 	for _, line := range []string{"END:VTODO", "begin:VEVENT", "SUMMARY:no", "LOCATION:a\r\nEND:VTODO", "no colon", "X-TODOD-X:{}", "LOCATION:\x1b[31m", "UID;A=b:c"} {
 		if safeToExport(line) {
 			t.Errorf("%q would be written", line)

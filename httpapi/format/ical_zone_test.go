@@ -12,7 +12,7 @@ import (
 )
 
 // Each VTIMEZONE is evaluated by RFC 5545, section 3.6.5, and compared with Go's zone data.
-func TestZonesSayWhatClocksShow(t *testing.T) {
+func TestVTimezoneMatchesZoneData(t *testing.T) {
 	for _, name := range []string{"Europe/Berlin", "Europe/Dublin", "Europe/London", "Europe/Moscow", "Europe/Istanbul", "America/New_York", "America/Sao_Paulo",
 		"America/Santiago", "America/Caracas", "America/St_Johns", "Africa/Casablanca", "Africa/Cairo", "Africa/Monrovia", "Asia/Kolkata", "Asia/Tehran", "Asia/Jerusalem",
 		"Asia/Gaza", "Asia/Kathmandu", "Asia/Tokyo", "Asia/Pyongyang", "Australia/Lord_Howe", "Australia/Sydney", "Pacific/Apia", "Pacific/Kiritimati", "Antarctica/Troll", "Etc/GMT+5", "Etc/UTC"} {
@@ -151,7 +151,7 @@ func TestNamesOfZones(t *testing.T) {
 }
 
 // Machines without zone data use the embedded data, which has a rule instead of a transition for each year.
-func TestZoneWithARuleAlone(t *testing.T) {
+func TestZoneWithoutTransitions(t *testing.T) {
 	const head, counts, berlin = "TZif2" + "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00", "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x01\x00\x00\x00\x04", "\x00\x00\x0e\x10\x00\x00CET\x00"
 	zone, err := time.LoadLocationFromTZData("x", []byte(head+counts+berlin+head+counts+berlin+"\nCET-1CEST,M3.5.0,M10.5.0/3\n"))
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestJSONLosesNothing(t *testing.T) {
+func TestJSONRoundTrip(t *testing.T) {
 	roundTrip(t, Find(JSON), func(e *Entry) { e.Above = "" })
 }
 
@@ -34,9 +34,9 @@ func TestJSONIsOneDocument(t *testing.T) {
 	}
 }
 
-func TestJSONOdd(t *testing.T) {
+func TestJSONEdgeCases(t *testing.T) {
 	head := `{"format":"todod","version":1,"entries":[` + "\n"
-	checkOdd(t, Find(JSON), []odd{
+	checkEdgeCases(t, Find(JSON), []edgeCase{
 		{"nothing", "", "! line 1: must be JSON: it ends too early"},
 		{"text", "hello", "! line 1: the file must be JSON: an object with entries, or an array of them"},
 		{"a later version", `{"format":"todod","version":2,"entries":[]}`, `! line 1: version "2" of the format is not known to this program, which reads version 1`},

@@ -116,7 +116,7 @@ func TestDateOrder(t *testing.T) {
 		{"the last of many rows", "title,date\n" + strings.Repeat("a,5/6/2030\n", 100_000) + "b,6/13/2030\n", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(story(c.file, Find(CSV), Options{DateOrder: c.order}), "csv\n")), "\n", " / ")
+			got := strings.ReplaceAll(strings.TrimSpace(strings.TrimPrefix(importSummary(c.file, Find(CSV), Options{DateOrder: c.order}), "csv\n")), "\n", " / ")
 			if c.want == "" {
 				if !strings.HasPrefix(got, "2 a 2030-05-06 / 3 a 2030-05-06") || !strings.HasSuffix(got, " b 2030-06-13") {
 					t.Errorf("%.200s", got)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestTaskwarriorKeepsAllButIDs(t *testing.T) {
+func TestTaskwarriorRoundTrip(t *testing.T) {
 	roundTrip(t, Find(Task), func(e *Entry) {
 		e.List, e.ID, e.Rev, e.Parent = "", 0, 0, 0
 		e.Created, e.Updated = e.Created.Truncate(time.Second), e.Updated.Truncate(time.Second)
@@ -22,7 +22,7 @@ func TestTaskwarriorKeepsAllButIDs(t *testing.T) {
 }
 
 // The real Taskwarrior imports an export and edits it. Its own export is then imported.
-func TestTaskwarriorItself(t *testing.T) {
+func TestTaskwarriorInterop(t *testing.T) {
 	program, err := exec.LookPath("task")
 	if err != nil {
 		t.Skip("task is not here: apt-get install taskwarrior")

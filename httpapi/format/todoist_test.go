@@ -8,7 +8,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func TestTodoistKeepsWhatARowCanHold(t *testing.T) {
+func TestTodoistRoundTrip(t *testing.T) {
 	roundTrip(t, Find(Todoist), func(e *Entry) {
 		e.List, e.Rev, e.UID, e.Above, e.Parent, e.Depth = "", 0, "", "", 0, 0
 		e.Created, e.Updated, e.Remind, e.X = time.Time{}, time.Time{}, nil, nil
@@ -22,7 +22,7 @@ func TestTodoistKeepsWhatARowCanHold(t *testing.T) {
 }
 
 // Completed to-dos are omitted, and their subtasks move up a level.
-func TestTodoistLeavesOutWhatIsDone(t *testing.T) {
+func TestTodoistOmitsCompleted(t *testing.T) {
 	var entries []*Entry
 	for i, e := range []struct {
 		title string

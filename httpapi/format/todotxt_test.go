@@ -12,7 +12,7 @@ import (
 	"todod/fsm/todo"
 )
 
-func TestTodoTxtKeepsWhatALineCanHold(t *testing.T) {
+func TestTodoTxtRoundTrip(t *testing.T) {
 	roundTrip(t, Find(Todo), func(e *Entry) {
 		e.Created = e.Created.Truncate(24 * time.Hour)
 		if e.Completed != nil {
@@ -67,7 +67,7 @@ func TestTodoTxtLines(t *testing.T) {
 }
 
 // An export has the form that other programs expect.
-func TestTodoTxtLooksAsOthersDo(t *testing.T) {
+func TestTodoTxtExportLayout(t *testing.T) {
 	done := time.Date(2026, 11, 28, 9, 0, 0, 0, time.UTC)
 	a, b, c := &Entry{}, &Entry{}, &Entry{}
 	a.Title, a.Tags, a.Priority, a.UID, a.Created, a.Date, a.Time = "Call @mom about dinner", []string{"home", "mom"}, 1, "u1", done, "2026-12-01", "18:30"
@@ -82,8 +82,8 @@ func TestTodoTxtLooksAsOthersDo(t *testing.T) {
 	}
 }
 
-func TestTodoTxtOdd(t *testing.T) {
-	checkOdd(t, Find(Todo), []odd{
+func TestTodoTxtEdgeCases(t *testing.T) {
+	checkEdgeCases(t, Find(Todo), []edgeCase{
 		{"a NUL", "a\nb\x00\nc\n", "1 a / 2 b / 3 c"},
 		{"no UTF-8", "a\n\xff\nc", "1 a / 2 ÿ | the file is not in UTF-8 and was read as Windows-1252 / 3 c"},
 		{"10 MB in a line", "a\n" + strings.Repeat("b ", 5<<20) + "\nc\n", "1 a / ! line 2: it is longer than 512 KiB / 3 c"},
@@ -92,7 +92,7 @@ func TestTodoTxtOdd(t *testing.T) {
 }
 
 // todod reads a file from todo.sh, and todo.sh can edit an export.
-func TestTodoTxtAndTheProgram(t *testing.T) {
+func TestTodoTxtInterop(t *testing.T) {
 	program, err := exec.LookPath("todo-txt")
 	if err != nil {
 		t.Skip("todo-txt is not here: apt-get install todotxt-cli")
@@ -149,7 +149,7 @@ func FuzzTodoTxt(f *testing.F) {
 }
 
 // Tag prefixes and unknown keys survive a round trip.
-func TestTodoTxtComesBack(t *testing.T) {
+func TestTodoTxtPreservesPrefixesAndKeys(t *testing.T) {
 	for _, line := range []string{
 		"(A) 2026-11-01 Ask @ann about +dinner id:17 @phone due:2026-12-01",
 		"x 2026-11-28 2026-11-01 Bread h:1 @home +shop pri:B",

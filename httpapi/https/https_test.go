@@ -102,8 +102,8 @@ func TestOtherProtocol(t *testing.T) {
 	}
 }
 
-// write writes a new pair, and returns the certificate.
-func write(t *testing.T, cert, key string) *x509.Certificate {
+// writeKeyPair writes a new pair, and returns the certificate.
+func writeKeyPair(t *testing.T, cert, key string) *x509.Certificate {
 	t.Helper()
 	pair, err := new(Certificates).selfSigned()
 	if err != nil {
@@ -125,7 +125,7 @@ func write(t *testing.T, cert, key string) *x509.Certificate {
 func TestFiles(t *testing.T) {
 	dir := t.TempDir()
 	cert, key, other := filepath.Join(dir, "cert"), filepath.Join(dir, "key"), filepath.Join(dir, "other")
-	first := write(t, cert, key)
+	first := writeKeyPair(t, cert, key)
 	addr, c := serve(t, Config{CertFile: cert, KeyFile: key})
 	shows := func(want *x509.Certificate) {
 		t.Helper()
@@ -142,7 +142,7 @@ func TestFiles(t *testing.T) {
 		}
 	}
 	shows(first)
-	second := write(t, cert, other)
+	second := writeKeyPair(t, cert, other)
 	touch(t, cert)
 	shows(first)
 	if err := os.Rename(other, key); err != nil {

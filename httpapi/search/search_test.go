@@ -84,7 +84,7 @@ func add(list, title string, more *todo.More) todo.Op {
 	return todo.Op{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title, More: more}}
 }
 
-func TestWhatIsFound(t *testing.T) {
+func TestMatchingAndRanking(t *testing.T) {
 	s := newStore(t)
 	s.do(add("bob", "Buy oat milk", nil), add("bob", "Zahnarzt anrufen", &todo.More{Notes: "wegen der Müllers", Tags: []string{"health"}}),
 		add("eve", "Milky way, a film", nil), add("eve", "CRÈME brûlée", &todo.More{Tags: []string{"milk"}}), add("eve", "牛奶 milk", nil))
@@ -113,7 +113,7 @@ func TestWhatIsFound(t *testing.T) {
 }
 
 // Words are found within text that is written without spaces, and phone numbers however they are spaced.
-func TestTermsThatAreNoWords(t *testing.T) {
+func TestUnspacedTextAndPhoneNumbers(t *testing.T) {
 	s := newStore(t)
 	for _, title := range []string{"牛乳を買う", "明天去上海出差", "iPhone修理", "ซื้อนมพรุ่งนี้", "Call 0171 / 123 45-67", "Ring +49 (30) 901820", "Don’t forget 2 eggs"} {
 		s.do(add("bob", title, nil))

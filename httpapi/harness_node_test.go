@@ -32,28 +32,28 @@ type testNode struct {
 	now   int64 // leader time in Unix ms; each write adds 1
 
 	signIns attempts.Table
-	group
+	groupState
 	events chan struct{} // closed and replaced when an event is added
 	log    []events.Event
 }
 
-// group is the cluster state that a test controls.
-type group struct {
+// groupState is the cluster state that a test controls.
+type groupState struct {
 	writeErr, readErr, groupErr, readyErr error
 	panics                                any         // a write and a read panic with it
-	late                                  bool        // writeErr comes after the write was applied: its answer is lost
-	before                                func()      // is called before the next write
+	failAfterApply                        bool        // writeErr comes after the write was applied: its answer is lost
+	beforeWrite                           func()      // is called before the next write
 	failAfter                             int         // if not 0, writes fail with no leader after this many
-	answers                               *fsm.Result // overrides the result of a write
+	result                                *fsm.Result // overrides the result of a write
 	level                                 server.Level
 	contact                               time.Duration
 	cluster                               server.Cluster
 	registry                              server.Registry
 	alive                                 *bool
 	backup                                io.ReadCloser // overrides the replica's backup
-	asked                                 []any         // recorded cluster calls
+	calls                                 []any         // recorded cluster calls
 	clock                                 int64         // time for counting sign-ins, Unix ms
-	left                                  time.Duration // time until the deadline of the last write or read
+	timeLeft                              time.Duration // time until the deadline of the last write or read
 }
 
 const testEpoch = 7
@@ -77,16 +77,16 @@ func newTestNode(t testing.TB) *testNode {
 	return n
 }
 
-func (n *testNode) set(f func(g *group)) {
+func (n *testNode) set(f func(g *groupState)) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f(&n.group)
+	f(&n.groupState)
 }
 
-func (n *testNode) look() group {
+func (n *testNode) state() groupState {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.group
+	return n.groupState
 }
 
 // apply applies a log entry and returns the result of its first command.
@@ -103,21 +103,21 @@ func (n *testNode) Write(ctx context.Context, cmd todo.Command, opt server.Write
 	if err := propose.Check(&cmd); err != nil {
 		return fsm.Result{}, err
 	}
-	if f := n.look().before; f != nil {
-		n.set(func(g *group) { g.before = nil })
+	if f := n.state().beforeWrite; f != nil {
+		n.set(func(g *groupState) { g.beforeWrite = nil })
 		f()
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.left = remaining(ctx)
+	n.timeLeft = remaining(ctx)
 	if n.panics != nil {
 		panic(n.panics)
 	}
-	if n.writeErr != nil && !n.late {
+	if n.writeErr != nil && !n.failAfterApply {
 		return fsm.Result{}, n.writeErr
 	}
-	if n.answers != nil && n.answers.Code != todo.OK {
-		return *n.answers, nil
+	if n.result != nil && n.result.Code != todo.OK {
+		return *n.result, nil
 	}
 	if n.failAfter != 0 && int(n.writes.Load()) >= n.failAfter {
 		return fsm.Result{}, &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "there is no leader"}
@@ -126,8 +126,8 @@ func (n *testNode) Write(ctx context.Context, cmd todo.Command, opt server.Write
 	c := fsm.TodoCommand(&cmd)
 	c.Key, c.Principal = opt.Key, opt.Principal
 	res := n.apply(&c)
-	if n.answers != nil {
-		return *n.answers, nil
+	if n.result != nil {
+		return *n.result, nil
 	}
 	return res, n.writeErr
 }
@@ -140,7 +140,7 @@ func remaining(ctx context.Context) time.Duration {
 }
 
 func (n *testNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
-	g := n.look()
+	g := n.state()
 	if g.panics != nil {
 		panic(g.panics)
 	}
@@ -195,7 +195,7 @@ func (n *testNode) Changes(list string, since uint64, limit, size int) (changes 
 }
 
 func (n *testNode) Backup(_ context.Context, opt server.ReadOptions) (*server.Backup, error) {
-	if g := n.look(); g.readErr != nil {
+	if g := n.state(); g.readErr != nil {
 		return nil, g.readErr
 	} else if g.backup != nil {
 		return &server.Backup{BackupInfo: fsm.BackupInfo{Size: 1 << 40}, ReadCloser: g.backup}, nil
@@ -210,7 +210,7 @@ func (n *testNode) Restore(_ context.Context, from io.Reader, opt server.Restore
 	if err != nil {
 		return server.Restored{}, &nodeerr.Error{Kind: nodeerr.Invalid, Detail: err.Error()}
 	}
-	if err := n.ask(opt); err != nil {
+	if err := n.recordCall(opt); err != nil {
 		return server.Restored{}, err
 	}
 	n.mu.Lock()
@@ -219,27 +219,29 @@ func (n *testNode) Restore(_ context.Context, from io.Reader, opt server.Restore
 	return server.Restored{Backup: about, Epoch: res.Epoch, Rev: res.Rev}, nil
 }
 
-func (n *testNode) Cluster() server.Cluster { return n.look().cluster }
+func (n *testNode) Cluster() server.Cluster { return n.state().cluster }
 
-func (n *testNode) ask(what any) error {
+func (n *testNode) recordCall(what any) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.asked = append(n.asked, what)
+	n.calls = append(n.calls, what)
 	return n.groupErr
 }
 
 func (n *testNode) CreateToken(_ context.Context, nodes int, replace string) (server.NewToken, error) {
-	return server.NewToken{Token: "todod1-x", Nodes: nodes, Ends: time.Unix(1_800_000_000, 5)}, n.ask(fmt.Sprint("token ", nodes, replace))
+	return server.NewToken{Token: "todod1-x", Nodes: nodes, Ends: time.Unix(1_800_000_000, 5)}, n.recordCall(fmt.Sprint("token ", nodes, replace))
 }
-func (n *testNode) RemoveMember(_ context.Context, id string) error { return n.ask("remove " + id) }
+func (n *testNode) RemoveMember(_ context.Context, id string) error {
+	return n.recordCall("remove " + id)
+}
 func (n *testNode) RemoveStolen(_ context.Context, id, _ string) error {
-	return n.ask("remove stolen " + id)
+	return n.recordCall("remove stolen " + id)
 }
 func (n *testNode) SetSettings(_ context.Context, s fsm.Settings, _ string) error {
 	if err := s.Check(); err != nil {
 		return err
 	}
-	if f := n.look().before; f != nil {
+	if f := n.state().beforeWrite; f != nil {
 		f()
 	}
 	n.mu.Lock()
@@ -256,19 +258,23 @@ func (n *testNode) ChangeAccounts(_ context.Context, cmd fsm.AccountCommand, pri
 	return n.apply(&c), n.writeErr
 }
 func (n *testNode) CountSignIn(_ context.Context, a attempts.Attempt) (time.Duration, error) {
-	return n.signIns.Count(time.UnixMilli(n.look().clock), a), nil
+	return n.signIns.Count(time.UnixMilli(n.state().clock), a), nil
 }
-func (n *testNode) Transfer(_ context.Context, to string) error    { return n.ask("transfer " + to) }
-func (n *testNode) JoinGroup(_ context.Context, addr string) error { return n.ask("join " + addr) }
+func (n *testNode) Transfer(_ context.Context, to string) error {
+	return n.recordCall("transfer " + to)
+}
+func (n *testNode) JoinGroup(_ context.Context, addr string) error {
+	return n.recordCall("join " + addr)
+}
 
 func (n *testNode) Registry(context.Context) (server.Registry, error) {
-	return n.look().registry, n.ask("registry")
+	return n.state().registry, n.recordCall("registry")
 }
 
-func (n *testNode) Where(list string) (string, *bool) { return "n1", n.look().alive }
+func (n *testNode) Where(list string) (string, *bool) { return "n1", n.state().alive }
 
 func (n *testNode) Ready() error {
-	if err := n.look().readyErr; err != nil {
+	if err := n.state().readyErr; err != nil {
 		return err
 	}
 	return nil
@@ -276,7 +282,7 @@ func (n *testNode) Ready() error {
 
 func (n *testNode) Hash() fsm.Hash { return n.replica.Hash() }
 
-func (n *testNode) happen(kind, node string) {
+func (n *testNode) emitEvent(kind, node string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.log = append(n.log, events.Event{Seq: uint64(len(n.log) + 1), Type: kind, Node: node, Term: 2, Time: time.UnixMilli(n.now)})

@@ -46,11 +46,11 @@ func (w *world) dialEvents() *bufio.Reader {
 	return r
 }
 
-// largeEvent is about the size of the events that large makes.
+// largeEvent is about the size of the events that writeLargeChanges makes.
 const largeEvent = 40 * 2500
 
-// large writes n large changes.
-func (w *world) large(n int) {
+// writeLargeChanges writes n large changes.
+func (w *world) writeLargeChanges(n int) {
 	w.t.Helper()
 	cmd := todo.Command{Batch: true}
 	for range 40 {
@@ -69,11 +69,11 @@ func TestSlowFollowersAreCutOff(t *testing.T) {
 	w.srv.feedBytes = 2 * largeEvent
 	slow := w.dialEvents()
 	const batches = 20 // more than the feed and the buffers of a connection hold
-	quick, done := &tail{path: "/v1/events?since=0", took: make(chan struct{})}, make(chan error, 1)
+	quick, done := &streamReader{path: "/v1/events?since=0", received: make(chan struct{})}, make(chan error, 1)
 	go func() { done <- quick.read(t.Context(), w.addr, batches) }()
 	for range batches {
-		w.large(1)
-		<-quick.took
+		w.writeLargeChanges(1)
+		<-quick.received
 	}
 	if err := <-done; err != nil || len(quick.revs) != batches {
 		t.Errorf("the quick one got %d events, %v", len(quick.revs), err)
@@ -91,7 +91,7 @@ func TestSlowFollowersAreCutOff(t *testing.T) {
 func TestSilentFollowersAreCutOff(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout = 500 * time.Millisecond })
 	w.dialEvents()
-	w.large(20)
+	w.writeLargeChanges(20)
 	feed := w.srv.joinFeed()
 	defer feed.leave()
 	waitUntil(t, "the stream to be closed", func() bool {

@@ -9,7 +9,7 @@ import (
 )
 
 // With accounts, each person has a separate home. A shared list appears there under an address that cannot collide.
-func TestDAVOfPeople(t *testing.T) {
+func TestDAVWithAccounts(t *testing.T) {
 	p := newPeople(t, "ann", "eve", "bob")
 	p.list("shopping") // Eve may write it and Bob read it
 	for _, name := range []string{"ann", "eve", "bob"} {
@@ -22,7 +22,7 @@ func TestDAVOfPeople(t *testing.T) {
 	}
 	home := func(name, path string) (all []davResponse) {
 		t.Helper()
-		all, _ = phone(name, "PROPFIND", path, find("D:displayname", "D:current-user-principal", "D:current-user-privilege-set", "D:sync-token"), "Depth: 1").multi()
+		all, _ = phone(name, "PROPFIND", path, propfindBody("D:displayname", "D:current-user-principal", "D:current-user-privilege-set", "D:sync-token"), "Depth: 1").multistatus()
 		return all
 	}
 	for _, method := range []string{"PROPFIND", "GET", "PUT", "DELETE", "REPORT"} {

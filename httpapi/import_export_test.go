@@ -14,12 +14,12 @@ import (
 	"todod/httpapi/format"
 )
 
-const imports = "/v1/lists/bob/import?format="
+const importPath = "/v1/lists/bob/import?format="
 
-// take imports a file and returns the report.
-func (w *world) take(format, file string, header ...string) api.ImportReport {
+// importFile imports a file and returns the report.
+func (w *world) importFile(format, file string, header ...string) api.ImportReport {
 	w.t.Helper()
-	return w.do("POST", imports+format, file, header...).want(http.StatusOK, "").report()
+	return w.do("POST", importPath+format, file, header...).want(http.StatusOK, "").report()
 }
 
 func (a *answer) report() (r api.ImportReport) {
@@ -38,12 +38,12 @@ func tally(r api.ImportReport) string {
 func TestImportAndExport(t *testing.T) {
 	w := newWorld(t)
 	const file = "title,date,tags,parent,id\nDentist,2018-12-19,health,,7\n=ring,,,7,8\nSon of a later one,,,10,9\nLater,,,,10\n"
-	dry := w.take("csv&dry_run=true", file)
+	dry := w.importFile("csv&dry_run=true", file)
 	if tally(dry) != "4 0 0 0 0" || !dry.DryRun || dry.Rev != 0 || len(dry.Lines) != 4 {
 		t.Errorf("%+v", dry)
 	}
 	w.do("GET", "/v1/lists/bob", "").problem(api.CodeNotFound, "")
-	first := w.take("csv", file)
+	first := w.importFile("csv", file)
 	if tally(first) != "4 0 0 0 0" || first.Lines[1].Line != 3 || first.Lines[1].ID != 2 || first.Rev == 0 {
 		t.Errorf("%+v", first)
 	}
@@ -54,20 +54,20 @@ func TestImportAndExport(t *testing.T) {
 			t.Errorf("the parent of %d is %d, want %d", id, e.Parent, parent)
 		}
 	}
-	again := w.take("csv", file)
+	again := w.importFile("csv", file)
 	if tally(again) != "0 0 4 0 0" || again.Rev != 0 {
 		t.Errorf("the same file again: %+v", again)
 	}
-	changed := w.take("csv", strings.Replace(file, ",7\n", ",7\nNew,,,,\n", 1)+"Dentist,2018-12-20,,,\n")
+	changed := w.importFile("csv", strings.Replace(file, ",7\n", ",7\nNew,,,,\n", 1)+"Dentist,2018-12-20,,,\n")
 	if tally(changed) != "2 0 4 0 0" {
 		t.Errorf("a file with two lines more: %+v", changed)
 	}
 }
 
 // An export depends only on its list. The same rev gives the same bytes, as its strong ETag promises.
-func TestAnExportIsOfItsRev(t *testing.T) {
+func TestExportIsDeterministic(t *testing.T) {
 	w := newWorld(t)
-	w.take("csv", "title,date\nDentist,2018-12-19\nBread,\n")
+	w.importFile("csv", "title,date\nDentist,2018-12-19\nBread,\n")
 	for _, f := range format.Names() {
 		path := "/v1/lists/bob/export?format=" + f
 		first := w.do("GET", path, "").want(http.StatusOK, "")
@@ -83,16 +83,16 @@ func TestAnExportIsOfItsRev(t *testing.T) {
 
 // In every format, importing an export leaves the source list unchanged and reproduces it in another list. A second import
 // changes nothing.
-func TestExportsComeIn(t *testing.T) {
+func TestExportImportRoundTrip(t *testing.T) {
 	w := newWorld(t)
-	w.take("json", `[{"id":1,"title":"Dentist, \"upstairs\"","date":"2026-12-19","time":"09:30","tz":"Europe/Berlin","priority":1,"tags":["health","home"],
+	w.importFile("json", `[{"id":1,"title":"Dentist, \"upstairs\"","date":"2026-12-19","time":"09:30","tz":"Europe/Berlin","priority":1,"tags":["health","home"],
 		"notes":"bring\ncard","repeat":"FREQ=YEARLY;UNTIL=20301231","remind":["-PT15M"],"x":{"b":1,"a":{"ical":[]}}},
 		{"id":2,"title":"=1+1 @home due:2026-01-01","parent":3},{"id":3,"title":"x","done":true,"uid":"u 3"},{"id":4,"title":"over","parent":2}]`)
 	w.add("bob", "added by hand", "2018-12-19")
 	for _, f := range []string{"json", "csv", "todotxt", "ical", "taskwarrior"} {
 		file := w.do("GET", "/v1/lists/bob/export?format="+f, "").want(http.StatusOK, "").has("Content-Type", format.Find(f).Type).
 			has("Content-Disposition", `attachment; filename="list`+format.Find(f).Suffix+`"; filename*=UTF-8''bob`+format.Find(f).Suffix).body
-		if r := w.take(f, file); tally(r) != "0 0 5 0 0" {
+		if r := w.importFile(f, file); tally(r) != "0 0 5 0 0" {
 			t.Errorf("%s into its own list: %+v\n%s", f, r, file)
 		}
 		into := "/v1/lists/" + f + "/import?format=" + f
@@ -109,9 +109,9 @@ func TestExportsComeIn(t *testing.T) {
 }
 
 // Todoist derives the parent of a subtask from the preceding rows.
-func TestTodoistComesAsATree(t *testing.T) {
+func TestTodoistHierarchyAndTaskwarriorZone(t *testing.T) {
 	w := newWorld(t)
-	w.take("json", `[{"id":1,"title":"a"},{"id":2,"title":"c"},{"id":3,"title":"b","parent":1},{"id":4,"title":"d","parent":2}]`)
+	w.importFile("json", `[{"id":1,"title":"a"},{"id":2,"title":"c"},{"id":3,"title":"b","parent":1},{"id":4,"title":"d","parent":2}]`)
 	file := w.do("GET", "/v1/lists/bob/export?format=todoist", "").want(http.StatusOK, "").body
 	if r := w.do("POST", "/v1/lists/t/import?format=todoist", file).want(http.StatusOK, "").report(); tally(r) != "4 0 0 0 0" {
 		t.Errorf("%+v", r)
@@ -161,7 +161,7 @@ func (w *world) sameEntries(a, b string) {
 // Errors are reported by line, and everything else is imported.
 func TestImportReports(t *testing.T) {
 	w := newWorld(t)
-	r := w.take("csv", "title,date,time,uid,assignee,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
+	r := w.importFile("csv", "title,date,time,uid,assignee,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
 	if tally(r) != "6 0 0 1 1" {
 		t.Errorf("%+v", r)
 	}
@@ -175,7 +175,7 @@ func TestImportReports(t *testing.T) {
 	}
 	// Fields that the file lacks stay unchanged.
 	w.do("PATCH", "/v1/lists/bob/entries/1", `{"notes":"mine","date":"2026-12-19"}`).want(http.StatusOK, "")
-	if r := w.take("csv", "uid,title\na,Better\n"); tally(r) != "0 1 0 0 0" {
+	if r := w.importFile("csv", "uid,title\na,Better\n"); tally(r) != "0 1 0 0 0" {
 		t.Errorf("%+v", r)
 	}
 	var e api.Entry
@@ -184,30 +184,30 @@ func TestImportReports(t *testing.T) {
 		t.Errorf("%+v", e)
 	}
 	// The list refuses excessive depth and cycles.
-	w.take("json", `[{"id":1,"uid":"1","title":"1"},{"id":2,"uid":"2","title":"2","parent":1},{"id":3,"uid":"3","title":"3","parent":2},{"id":4,"uid":"4","title":"4","parent":3},
+	w.importFile("json", `[{"id":1,"uid":"1","title":"1"},{"id":2,"uid":"2","title":"2","parent":1},{"id":3,"uid":"3","title":"3","parent":2},{"id":4,"uid":"4","title":"4","parent":3},
 		{"id":5,"uid":"5","title":"5","parent":4}]`)
-	if r := w.take("json", `[{"id":1,"uid":"1","title":"1","parent":3},{"id":3,"uid":"3","title":"3","parent":1},{"id":6,"uid":"6","title":"6","parent":7},{"id":7,"uid":"7","title":"7"}]`); r.Refused+r.Added+r.Changed+r.Left != 4 || len(r.Lines) != 4 {
+	if r := w.importFile("json", `[{"id":1,"uid":"1","title":"1","parent":3},{"id":3,"uid":"3","title":"3","parent":1},{"id":6,"uid":"6","title":"6","parent":7},{"id":7,"uid":"7","title":"7"}]`); r.Refused+r.Added+r.Changed+r.Left != 4 || len(r.Lines) != 4 {
 		t.Errorf("%+v", r)
 	}
 }
 
 // After a fatal fault, the preceding entries are imported and the response reports them.
-func TestImportBreaksOff(t *testing.T) {
+func TestImportFatalErrors(t *testing.T) {
 	w := newWorld(t)
-	a := w.do("POST", imports+"json", `[{"title":"a"},{"title":"b"} {`).problem(api.CodeInvalid, "applied", "line 1")
+	a := w.do("POST", importPath+"json", `[{"title":"a"},{"title":"b"} {`).problem(api.CodeInvalid, "applied", "line 1")
 	var p api.Problem
 	a.decode(&p)
 	if p.Import == nil || tally(*p.Import) != "2 0 0 0 0" || !strings.Contains(p.Detail, "2 entries were added") {
 		t.Errorf("%+v", p)
 	}
-	w.do("POST", imports+"json", "hello").problem(api.CodeInvalid, "not_applied", "line 1: the file must be JSON")
+	w.do("POST", importPath+"json", "hello").problem(api.CodeInvalid, "not_applied", "line 1: the file must be JSON")
 	w.do("POST", "/v1/lists/bob/import", "Bread\nMilk\n").problem(api.CodeInvalid, "not_applied", "plain text", "todotxt")
 	w.do("POST", "/v1/lists/bob/import", "%PDF-1.7\n").problem(api.CodeInvalid, "not_applied", "a PDF")
-	w.do("POST", imports+"csv", "title,date\na,5/6/2030\n").problem(api.CodeInvalid, "not_applied", "line 2", "date_order", "--date-order")
-	w.do("POST", imports+"csv&date_order=ymd", "").problem(api.CodeInvalid, "not_applied", "date_order must be dmy or mdy")
-	w.do("POST", imports+"xml", "").problem(api.CodeInvalid, "not_applied", "format must be")
-	w.do("POST", imports+"csv&dry_run=1", "").problem(api.CodeInvalid, "not_applied", "dry_run")
-	w.do("POST", imports+"json", "[]", "Content-Encoding: gzip").problem(api.CodeMediaType, "not_applied")
+	w.do("POST", importPath+"csv", "title,date\na,5/6/2030\n").problem(api.CodeInvalid, "not_applied", "line 2", "date_order", "--date-order")
+	w.do("POST", importPath+"csv&date_order=ymd", "").problem(api.CodeInvalid, "not_applied", "date_order must be dmy or mdy")
+	w.do("POST", importPath+"xml", "").problem(api.CodeInvalid, "not_applied", "format must be")
+	w.do("POST", importPath+"csv&dry_run=1", "").problem(api.CodeInvalid, "not_applied", "dry_run")
+	w.do("POST", importPath+"json", "[]", "Content-Encoding: gzip").problem(api.CodeMediaType, "not_applied")
 	w.do("GET", "/v1/lists/none/export?format=csv", "").problem(api.CodeNotFound, "")
 	w.do("GET", "/v1/lists/bob/export", "").problem(api.CodeInvalid, "", "format")
 	w.do("HEAD", "/v1/lists/bob/export?format=ical", "").want(http.StatusOK, "").has("Content-Type", "text/calendar; charset=utf-8")
@@ -220,15 +220,15 @@ func TestImportInParts(t *testing.T) {
 	for i := range 2500 {
 		fmt.Fprintf(&file, "entry %d\n", i)
 	}
-	w.node.set(func(g *group) { g.failAfter = 1 })
+	w.node.set(func(g *groupState) { g.failAfter = 1 })
 	const key = "Idempotency-Key: 0123456789abcdef"
 	var p api.Problem
-	w.do("POST", imports+"todotxt", file.String(), key).problem(api.CodeNoLeader, "applied").decode(&p)
+	w.do("POST", importPath+"todotxt", file.String(), key).problem(api.CodeNoLeader, "applied").decode(&p)
 	if p.Import == nil || p.Import.Added != 1000 {
 		t.Errorf("%+v", p.Import)
 	}
-	w.node.set(func(g *group) { g.failAfter = 0 })
-	if r := w.take("todotxt", file.String(), key); tally(r) != "1500 0 1000 0 0" || r.Rev != 3 || len(r.Lines) != 2500 {
+	w.node.set(func(g *groupState) { g.failAfter = 0 })
+	if r := w.importFile("todotxt", file.String(), key); tally(r) != "1500 0 1000 0 0" || r.Rev != 3 || len(r.Lines) != 2500 {
 		t.Errorf("%s, rev %d", tally(r), r.Rev)
 	}
 	out := w.do("GET", "/v1/lists/bob/export?format=todotxt", "").want(http.StatusOK, "").body
@@ -239,16 +239,16 @@ func TestImportInParts(t *testing.T) {
 
 // If the list changes between planning and writing, the part is planned again. Nothing is duplicated, and data that the file does
 // not mention is kept.
-func TestImportAmongOthers(t *testing.T) {
+func TestImportDuringConcurrentWrites(t *testing.T) {
 	w := newWorld(t)
-	w.take("csv", "uid,title\na,A\n")
-	w.node.set(func(g *group) {
-		g.before = func() {
+	w.importFile("csv", "uid,title\na,A\n")
+	w.node.set(func(g *groupState) {
+		g.beforeWrite = func() {
 			w.do("PATCH", "/v1/lists/bob/entries/1", `{"notes":"theirs","title":"Theirs"}`).want(http.StatusOK, "")
 			w.do("POST", "/v1/lists/bob/entries", `{"title":"B","uid":"b"}`).want(http.StatusCreated, "")
 		}
 	})
-	if r := w.take("csv", "uid,title\na,Mine\nb,B\nc,C\n"); tally(r) != "1 1 1 0 0" {
+	if r := w.importFile("csv", "uid,title\na,Mine\nb,B\nc,C\n"); tally(r) != "1 1 1 0 0" {
 		t.Errorf("%+v", r)
 	}
 	var page api.Entries
@@ -256,10 +256,10 @@ func TestImportAmongOthers(t *testing.T) {
 	if len(page.Entries) != 3 || page.Entries[0].Title != "Mine" || page.Entries[0].Notes != "theirs" {
 		t.Errorf("%+v", page.Entries)
 	}
-	w.node.set(func(g *group) {
-		g.before = func() { w.do("DELETE", "/v1/lists/bob", "").want(http.StatusNoContent, "") }
+	w.node.set(func(g *groupState) {
+		g.beforeWrite = func() { w.do("DELETE", "/v1/lists/bob", "").want(http.StatusNoContent, "") }
 	})
-	if r := w.take("csv", "uid,title\na,Again\nb,B\nc,C\n"); tally(r) != "3 0 0 0 0" {
+	if r := w.importFile("csv", "uid,title\na,Again\nb,B\nc,C\n"); tally(r) != "3 0 0 0 0" {
 		t.Errorf("into a list that was taken away: %+v", r)
 	}
 }
@@ -278,7 +278,7 @@ func TestImportReportsAreBounded(t *testing.T) {
 }
 
 // An import keeps little state per entry, so a million entries fit in a small container. Duplicates stay separate.
-func TestImportRemembersLittle(t *testing.T) {
+func TestImportMemoryPerEntry(t *testing.T) {
 	im := &importer{req: &request{}, list: "bob", known: map[uint64]target{}, ids: map[uint64]uint64{}, seed: maphash.MakeSeed()}
 	im.names.Taken = im.taken
 	entry := func(line int, title string) *format.Entry {
@@ -317,10 +317,10 @@ func TestTransfersAreBounded(t *testing.T) {
 	for range maxTransfers {
 		w.srv.transfers <- struct{}{}
 	}
-	w.do("POST", imports+"json", "[]").problem(api.CodeOverloaded, "not_applied")
+	w.do("POST", importPath+"json", "[]").problem(api.CodeOverloaded, "not_applied")
 	w.do("GET", "/v1/lists/bob/export?format=json", "").problem(api.CodeOverloaded, "")
 	for range maxTransfers {
 		<-w.srv.transfers
 	}
-	w.do("POST", imports+"json", "[]").want(http.StatusOK, "")
+	w.do("POST", importPath+"json", "[]").want(http.StatusOK, "")
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Every field of an entry can be set, read back and removed.
-func TestTheWholeEntry(t *testing.T) {
+func TestAllEntryFields(t *testing.T) {
 	w := newWorld(t)
 	const path = "/v1/lists/bob/entries/1"
 	const fields = `"time":"09:30","tz":"Europe/Berlin","priority":1,"tags":["family","health"],"notes":"upper left\nbring the card",` +
@@ -47,7 +47,7 @@ func TestTheWholeEntry(t *testing.T) {
 }
 
 // A conflict returns the conflicting entry.
-func TestConflictsCarryTheState(t *testing.T) {
+func TestConflictReturnsCurrentEntry(t *testing.T) {
 	w := newWorld(t)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`).want(201, "")
 	var p api.Problem

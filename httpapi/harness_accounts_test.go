@@ -19,7 +19,7 @@ type people struct {
 
 func newPeople(t testing.TB, names ...string) *people {
 	t.Helper()
-	p := &people{newWorld(t, atItsTime), map[string]string{}, map[string]string{}}
+	p := &people{newWorld(t, withNodeClock), map[string]string{}, map[string]string{}}
 	for _, name := range names {
 		p.ids[name] = fsm.NewID()
 		link := signin.NewSecret()
