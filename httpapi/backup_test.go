@@ -70,10 +70,10 @@ func TestBackupDisconnectsStalledReader(t *testing.T) {
 	select {
 	case <-b.closed:
 	case <-time.After(20 * time.Second):
-		t.Fatal("a reader that stands still is never cut off")
+		t.Fatal("the stalled reader was not disconnected")
 	}
 	if _, err := io.Copy(io.Discard, resp.Body); err == nil {
-		t.Error("what was cut off looks whole")
+		t.Error("reading a truncated backup: got no error")
 	}
 }
 
@@ -97,12 +97,12 @@ func TestRestore(t *testing.T) {
 	w.do("GET", "/v1/lists/bob/entries?limit=1&cursor="+page.Next, "").problem(api.CodeGone, "")
 	w.do("GET", "/v1/lists/bob/entries/2", "", "If-None-Match: "+tag).want(http.StatusOK, "")
 	if e := w.add("bob", "four", ""); !strings.Contains(e.body, `"id":4,`) {
-		t.Errorf("an id was given twice: %s", e.body)
+		t.Errorf("got %s, want the unused id 4", e.body)
 	}
 
 	w.do("POST", "/v1/restore?foreign=true", b).want(http.StatusOK, "")
 	if got := w.node.state().calls; len(got) != 2 || got[1] != (server.RestoreOptions{Size: int64(len(b)), Foreign: true}) {
-		t.Errorf("the node was asked for %v", got)
+		t.Errorf("got calls %v, want two restores, the second with Foreign", got)
 	}
 	w.do("POST", "/v1/restore?foreign=yes", b).problem(api.CodeInvalid, "not_applied", "foreign")
 	w.do("POST", "/v1/restore", b, "Content-Encoding: gzip").problem(api.CodeMediaType, "not_applied")

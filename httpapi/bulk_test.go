@@ -36,7 +36,7 @@ func TestBulk(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/bulk", `{"filter":"done & !#old","op":"patch","add_tags":["old"]}`, key).want(200, "").has("Idempotency-Replayed", "true")
 	w.do("POST", "/v1/lists/bob/bulk", `{"filter":"done","op":"patch","add_tags":["old"]}`, key).problem(api.CodeKeyReused, "not_applied", "")
 	if got := w.bulk(`{"filter":"done & !#old","op":"patch","add_tags":["old"]}`); got.Rev != 2 || len(got.IDs) != 0 {
-		t.Errorf("none is left, %+v", got)
+		t.Errorf("no match: got %+v, want rev 2 and no ids", got)
 	}
 	w.bulk(`{"filter":"#old","op":"patch","remove_tags":["all","none"],"add_tags":["very"],"priority":9}`)
 	var e api.Entry

@@ -125,7 +125,7 @@ func TestMetrics(t *testing.T) {
 		}
 	}
 	if strings.Contains(text, "bob") || strings.Contains(text, "BREW") {
-		t.Error("what clients send must not become a label")
+		t.Error("a metric label contains client input")
 	}
 }
 

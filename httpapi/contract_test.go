@@ -104,7 +104,7 @@ func (c *contract) check(x *exchange) error {
 	if op == nil {
 		webDAV := x.r.Method == "PROPFIND" || x.path == davPath || x.path == wellKnown
 		if x.status < 400 && x.r.Method != http.MethodOptions && !webDAV {
-			return errors.New("it is answered, though the description has no such operation")
+			return errors.New("the request succeeded, but the description has no such operation")
 		}
 		return nil
 	}
@@ -115,7 +115,7 @@ func (c *contract) check(x *exchange) error {
 		return nil
 	}
 	if err := c.request(x, op, method); err != nil {
-		return fmt.Errorf("the request, which was taken: %w", err)
+		return fmt.Errorf("the accepted request: %w", err)
 	}
 	return nil
 }
@@ -289,7 +289,7 @@ func validatingHandler(of *world) http.Handler {
 		if err := c.check(x); err != nil {
 			mu.Lock()
 			defer mu.Unlock()
-			wrong = append(wrong, fmt.Sprintf("%s %s: %d is not as /openapi.json says: %v", r.Method, r.URL, w.status, err))
+			wrong = append(wrong, fmt.Sprintf("%s %s: response %d violates /openapi.json: %v", r.Method, r.URL, w.status, err))
 		}
 	})
 }

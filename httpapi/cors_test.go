@@ -31,14 +31,14 @@ func TestCORSAllowsConfiguredOrigin(t *testing.T) {
 		has("Access-Control-Allow-Methods", "DELETE, GET, HEAD, PATCH, PUT").has("Access-Control-Max-Age", "7200").has("Vary", "Origin").lacks("Access-Control-Allow-Credentials")
 	for _, name := range []string{"Content-Type", "If-Match", "If-None-Match", "Idempotency-Key", "Prefer", "Todod-Min-Index", "Last-Event-ID"} {
 		if !strings.Contains(a.header.Get("Access-Control-Allow-Headers"), name) {
-			t.Errorf("a page may not send %s", name)
+			t.Errorf("Access-Control-Allow-Headers lacks %s", name)
 		}
 	}
 	browser := []string{"Origin: " + pageOrigin, "Sec-Fetch-Site: cross-site"}
 	a = w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, browser...).want(201, "").has("Access-Control-Allow-Origin", pageOrigin)
 	for _, name := range []string{"ETag", "Location", "Retry-After", "Todod-Index", "Todod-Rev", "Todod-Consistency", "Idempotency-Replayed"} {
 		if !strings.Contains(a.header.Get("Access-Control-Expose-Headers"), name) {
-			t.Errorf("a page does not see %s", name)
+			t.Errorf("Access-Control-Expose-Headers lacks %s", name)
 		}
 	}
 	w.do("GET", "/v1/lists/bob", "", "Origin: http://localhost:3000").want(200, "").has("Access-Control-Allow-Origin", "http://localhost:3000")
@@ -113,7 +113,7 @@ func TestCheckOrigin(t *testing.T) {
 		"https://todo.example:443", "http://todo.example:80", "https://u@todo.example", "https://todo.example?x", "https://todo.example#x", "https://*.example",
 		"https://todo.example:", "https://bücher.example", "https://a b", "https://a,b", "//todo.example"} {
 		if CheckOrigin(bad) == nil {
-			t.Errorf("%q was taken", bad)
+			t.Errorf("%q was accepted", bad)
 		}
 	}
 }
@@ -129,7 +129,7 @@ func FuzzCheckOrigin(f *testing.F) {
 		}
 		u, err := url.Parse(origin)
 		if err != nil || u.Host == "" || u.Path != "" || u.User != nil || u.String() != origin || strings.ContainsAny(origin, " ,*\r\n") {
-			t.Errorf("%q was taken", origin)
+			t.Errorf("%q was accepted", origin)
 		}
 		if err := http.NewCrossOriginProtection().AddTrustedOrigin(origin); err != nil {
 			t.Error(err)

@@ -173,7 +173,7 @@ func TestDAVMakeLists(t *testing.T) {
 	}
 	all, _ = w.do("PROPPATCH", "/dav/me/2F8A/", patch("<D:displayname>Food</D:displayname><D:getetag>x</D:getetag>")).multistatus()
 	if w.do("GET", "/v1/lists/Food", "").status != 404 || len(all[0].props) != 0 {
-		t.Errorf("all or none: %+v", all)
+		t.Errorf("a failed PROPPATCH was partly applied: %+v", all)
 	}
 	w.do("PROPPATCH", "/dav/me/2F8A/", patch("<D:displayname>Food</D:displayname><A:calendar-color>#112233</A:calendar-color>")).want(207, "")
 	w.do("GET", "/v1/lists/Food", "").want(200, "")
@@ -489,7 +489,7 @@ func TestDAVETagsAreStrong(t *testing.T) {
 			for _, r := range all {
 				tag, body := r.props["getetag"].Value(), r.href+r.props["calendar-data"].Text
 				if was, known := bodies[tag]; known && was != body {
-					rt.Fatalf("with the tag %s it was\n%s and is\n%s", tag, was, body)
+					rt.Fatalf("ETag %s has two bodies:\n%s and\n%s", tag, was, body)
 				}
 				bodies[tag] = body
 			}

@@ -41,6 +41,6 @@ func TestDeprecatedRoute(t *testing.T) {
 	}
 	end.until = since.Add(noticePeriod - 1)
 	if _, missing := describeAndCheck(rows); len(missing) != 1 || !strings.Contains(missing[0], "sooner than a year") {
-		t.Errorf("an end that comes too soon: %q", missing)
+		t.Errorf("early sunset: got %q, want one complaint about the notice period", missing)
 	}
 }

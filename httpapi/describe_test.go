@@ -54,7 +54,7 @@ func TestMissingDescriptionsAreReported(t *testing.T) {
 		"the glossary has no word for the field .reason",
 	} {
 		if !slices.Contains(missing, want) {
-			t.Errorf("nothing says that %s, only %q", want, missing)
+			t.Errorf("report %q is missing from %q", want, missing)
 		}
 	}
 }

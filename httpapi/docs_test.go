@@ -39,7 +39,7 @@ func TestOpenAPIDocumentIsServed(t *testing.T) {
 	w.do("HEAD", "/openapi.json", "").want(200, "").has("ETag", tag)
 	w.do("POST", "/openapi.json", "").line(404, "not found")
 	if !json.Valid([]byte(a.body)) {
-		t.Error("it is no JSON")
+		t.Error("the document is not valid JSON")
 	}
 }
 
@@ -49,7 +49,7 @@ func TestDocsPage(t *testing.T) {
 	a := w.do("GET", "/docs", "").want(200, "").has("Content-Type", "text/html; charset=utf-8").has("Referrer-Policy", "no-referrer").has("X-Content-Type-Options", "nosniff")
 	w.do("GET", "/docs", "", "If-None-Match: "+a.header.Get("ETag")).want(304, "")
 	if plain := w.do("GET", "/docs", "", acceptGzip).unzip(); plain != a.body {
-		t.Error("it is another page when compressed")
+		t.Error("the compressed page differs from the plain page")
 	}
 	policy := a.header.Get("Content-Security-Policy")
 	style := between(a.body, "<style>", "</style>")
@@ -59,28 +59,28 @@ func TestDocsPage(t *testing.T) {
 	}
 	for _, foreign := range []string{"<script", "<img", "<link", "<iframe", "<form", " src=", " style=", "@import", "url(", " onclick", `href="http`, `href="//`, "ZgotmplZ"} {
 		if strings.Contains(a.body, foreign) {
-			t.Errorf("it has %s", foreign)
+			t.Errorf("the page contains %s", foreign)
 		}
 	}
 	ids := map[string]int{}
 	for _, m := range regexp.MustCompile(` id="([^"]*)"`).FindAllStringSubmatch(a.body, -1) {
 		if ids[m[1]]++; ids[m[1]] > 1 {
-			t.Errorf("two places of it are called %s", m[1])
+			t.Errorf("duplicate element id %s", m[1])
 		}
 	}
 	for _, m := range regexp.MustCompile(` href="#([^"]*)"`).FindAllStringSubmatch(a.body, -1) {
 		if ids[m[1]] == 0 {
-			t.Errorf("it points at %s, which is not there", m[1])
+			t.Errorf("broken link to #%s", m[1])
 		}
 	}
 	for _, r := range table() {
 		if r.how&webDAV == 0 && (ids[r.id] == 0 || !strings.Contains(a.body, html.EscapeString(r.does))) {
-			t.Errorf("it does not show %s", r.id)
+			t.Errorf("the page lacks the route %s", r.id)
 		}
 	}
 	for code := range api.Statuses {
 		if !strings.Contains(a.body, "<code>"+string(code)+"</code>") {
-			t.Errorf("it does not show the code %s", code)
+			t.Errorf("the page lacks the error code %s", code)
 		}
 	}
 }

@@ -34,7 +34,7 @@ func TestEntryLifecycle(t *testing.T) {
 	e = api.Entry{}
 	w.do("PATCH", path, `{"date":null,"title":"Dr. <Müller> \ud83d\ude00","done":null}`, "Content-Type: application/merge-patch+json; charset=UTF-8").want(200, "").decode(&e)
 	if e.Date != "" || e.Title != "Dr. <Müller> 😀" || e.Done || e.Rev != 3 {
-		t.Errorf("after a patch that takes away: %+v", e)
+		t.Errorf("after a patch with nulls: %+v", e)
 	}
 	e = api.Entry{}
 	w.do("PUT", path, `{"title":"Dentist"}`, "Content-Type: application/json; charset=utf-8").want(200, "").has("ETag", `"7.4"`).decode(&e)
@@ -270,7 +270,7 @@ func TestLargeResponseIsReplayedWithoutBody(t *testing.T) {
 
 	w.do("POST", "/v1/lists/bob/entries", long, key+"1").want(201, "")
 	if a := w.do("POST", "/v1/lists/bob/entries", long, key+"1").want(201, ""); !strings.Contains(a.body, "漢漢") {
-		t.Error("an add can be made again from its request") // however long
+		t.Error("the replayed add lacks its entry")
 	}
 	first := w.do("POST", "/v1/batch", batch, key+"2").want(200, "")
 	again := w.do("POST", "/v1/batch", batch, key+"2").want(200, "").has("Idempotency-Replayed", "true").has("Todod-Index", first.header.Get("Todod-Index"))
@@ -279,7 +279,7 @@ func TestLargeResponseIsReplayedWithoutBody(t *testing.T) {
 	}
 	w.do("PUT", "/v1/lists/bob/entries/1", put, key+"3").want(200, "").has("ETag", `"7.4"`)
 	if a := w.do("PUT", "/v1/lists/bob/entries/1", put, key+"3").want(200, "").has("ETag", `"7.4"`); !strings.Contains(a.body, "\U0001F600") {
-		t.Error("one entry is below what is kept") // however long
+		t.Error("the replayed PUT lacks its entry")
 	}
 }
 

@@ -29,7 +29,7 @@ func TestAllEntryFields(t *testing.T) {
 		t.Errorf("after a patch: %+v", e)
 	}
 	if e.Done || e.Date == "2018-12-19" {
-		t.Errorf("it repeats, and was done: %+v", e)
+		t.Errorf("completed repeat: got %+v, want it open at its next date", e)
 	}
 	w.do("PATCH", path, `{"date":null}`).problem(api.CodeConflict, "not_applied", "a time needs a date")
 	w.do("PUT", path, `{"title":"Dentist"}`).want(200, `{"list":"bob","id":1,"title":"Dentist","done":false,"rev":3,"etag":"7.3","created":"2018-12-19T11:00:00.002Z","updated":"2018-12-19T11:00:00.006Z","uid":"a@example"}`)

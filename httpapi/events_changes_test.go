@@ -126,7 +126,7 @@ func TestRestoreEndsStreams(t *testing.T) {
 	w.do("POST", "/v1/restore?foreign=true", backup, "Content-Type: application/octet-stream").want(200, "")
 	for _, s := range []*bufio.Scanner{all, bob} {
 		for s.Scan() {
-			t.Errorf("the stream went on: %q", s.Text())
+			t.Errorf("got %q after the restore, want the end of the stream", s.Text())
 		}
 	}
 	w.do("GET", "/v1/events", "", "Last-Event-ID: 7.1").problem(api.CodeGone, "", "restore")
@@ -283,7 +283,7 @@ func TestStreamsHaveNoGapAndNoRepeat(t *testing.T) {
 			before = rev
 		}
 		if len(l.revs) != len(want) {
-			t.Errorf("%s told of %d changes, there were %d", l.path, len(l.revs), len(want))
+			t.Errorf("%s: got %d changes, want %d", l.path, len(l.revs), len(want))
 		}
 	}
 }
@@ -302,7 +302,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 		w.srv.feeding.Lock()
 		f := w.srv.feeding.feed
 		w.srv.feeding.Unlock()
-		waitUntil(t, "nobody to be counted", func() bool {
+		waitUntil(t, "the feed to end", func() bool {
 			counted := f.enter()
 			if counted {
 				f.leave()

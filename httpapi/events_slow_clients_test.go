@@ -76,11 +76,11 @@ func TestSlowFollowersAreCutOff(t *testing.T) {
 		<-quick.received
 	}
 	if err := <-done; err != nil || len(quick.revs) != batches {
-		t.Errorf("the quick one got %d events, %v", len(quick.revs), err)
+		t.Errorf("the fast client got %d events, %v", len(quick.revs), err)
 	}
 	n, err := io.Copy(io.Discard, slow) // to the end of the connection
 	if n >= batches*largeEvent || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("the slow one was sent %d bytes, %v", n, err)
+		t.Errorf("the slow client got %d bytes, %v, want a disconnect", n, err)
 	}
 	if !strings.Contains(w.logs.String(), "too slow") {
 		t.Errorf("the log says %q", w.logs)
@@ -105,7 +105,7 @@ func waitUntil(t *testing.T, what string, reached func() bool) {
 	t.Helper()
 	for end := time.Now().Add(20 * time.Second); !reached(); time.Sleep(time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("waited in vain for %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }

@@ -98,10 +98,10 @@ func checkStrictDecoding[T any](t *testing.T, body []byte) {
 		return
 	}
 	if !json.Valid(body) || !utf8.Valid(body) {
-		t.Fatalf("took %q", body)
+		t.Fatalf("accepted %q", body)
 	}
 	if err := dec.Decode(&want); err != nil {
-		t.Fatalf("took %q, encoding/json says %v", body, err)
+		t.Fatalf("accepted %q, but encoding/json fails: %v", body, err)
 	}
 	// In a patch null equals an empty value, and the strings in x are normalised.
 	if bytes.Contains(body, []byte("null")) || regexp.MustCompile(`"(x|\\u0078)"`).Match(body) {
@@ -238,7 +238,7 @@ func FuzzCursor(f *testing.F) {
 			t.Fatalf("%+v became %+v, %v", own, c, err)
 		}
 		if _, err := parseCursor(own.String(), query+1); err == nil {
-			t.Fatalf("%+v was taken for another query's", own)
+			t.Fatalf("cursor %+v was accepted for another query", own)
 		}
 	})
 }
@@ -276,7 +276,7 @@ func FuzzPatch(f *testing.F) {
 		}
 		var patch map[string]any
 		if err := json.Unmarshal(body, &patch); err != nil || patch == nil {
-			t.Fatalf("took %q: %v", body, err)
+			t.Fatalf("accepted %q: %v", body, err)
 		}
 		want := before
 		for name, value := range patch {
@@ -288,7 +288,7 @@ func FuzzPatch(f *testing.F) {
 			case "done":
 				want.Done, _ = value.(bool)
 			default:
-				t.Fatalf("took %q", body)
+				t.Fatalf("accepted %q", body)
 			}
 		}
 		got := entry(t, w)
@@ -306,19 +306,19 @@ func FuzzSince(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string, epoch, rev, id uint64) {
 		switch e, r, err := parseSince("since", text); {
 		case err != nil && (e != 0 || r != 0):
-			t.Fatalf("%q is refused, and %d.%d", text, e, r)
+			t.Fatalf("%q: got %d.%d with an error, want 0.0", text, e, r)
 		case err == nil && e == 0 && strconv.FormatUint(r, 10) != text, err == nil && e != 0 && fmt.Sprintf("%d.%d", e, r) != text:
-			t.Fatalf("%q is taken for %d.%d", text, e, r)
+			t.Fatalf("non-canonical %q was parsed as %d.%d", text, e, r)
 		}
 		if p, e, err := parseSync(text); err == nil && text != "" && p.cursor(e) != text {
-			t.Fatalf("%q is taken for %+v of %d", text, p, e)
+			t.Fatalf("non-canonical %q was parsed as %+v, epoch %d", text, p, e)
 		}
 		if epoch == 0 {
 			return
 		}
 		own := strings.TrimPrefix(string(appendEventID(nil, epoch, rev)), "id: ")
 		if e, r, err := parseSince("since", own); err != nil || e != epoch || r != rev {
-			t.Fatalf("%q is taken for %d.%d, %v", own, e, r, err)
+			t.Fatalf("round trip of %q: got %d.%d, %v", own, e, r, err)
 		}
 		mine := syncPoint{num: id, rev: rev, id: id}
 		if p, e, err := parseSync(mine.cursor(epoch)); err != nil || p != mine || e != epoch {

@@ -133,7 +133,7 @@ func TestAcceptEncoding(t *testing.T) {
 		}
 	}
 	if acceptsGzip(nil) || !acceptsGzip([]string{"br", "gzip"}) {
-		t.Error("several headers, or none")
+		t.Error("want false without a header, and true for gzip in a second header")
 	}
 }
 

@@ -62,7 +62,7 @@ func newWorld(t testing.TB, change ...func(*Config)) *world {
 	w.addr = l.Addr().String()
 	w.http = w.srv.HTTPServer()
 	w.http.Handler = validatingHandler(w)
-	if cfg.Heartbeat != 0 { // a test of streams: they must outlive this
+	if cfg.Heartbeat != 0 { // streams must outlive the write timeout
 		w.http.WriteTimeout = 10 * cfg.Heartbeat
 	}
 	done := make(chan struct{})

@@ -260,7 +260,7 @@ func TestImportDuringConcurrentWrites(t *testing.T) {
 		g.beforeWrite = func() { w.do("DELETE", "/v1/lists/bob", "").want(http.StatusNoContent, "") }
 	})
 	if r := w.importFile("csv", "uid,title\na,Again\nb,B\nc,C\n"); tally(r) != "3 0 0 0 0" {
-		t.Errorf("into a list that was taken away: %+v", r)
+		t.Errorf("import into a deleted list: got %+v, want 3 added", r)
 	}
 }
 
@@ -306,7 +306,7 @@ func TestImportMemoryPerEntry(t *testing.T) {
 	for i := range 1000 {
 		it, err := im.item(entry(n+i+1, "the same"))
 		if err != nil || uids[it.uid] {
-			t.Fatalf("number %d that says the same: %v", i, err)
+			t.Fatalf("duplicate %d got no uid of its own: %v", i, err)
 		}
 		uids[it.uid] = true
 	}

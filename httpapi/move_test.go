@@ -31,7 +31,7 @@ func TestMoveCopyAndPlace(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists/Zo%C3%AB/entries/2", "").want(200, "").decode(&e)
 	if e.Title != "b" || e.Parent != 1 {
-		t.Errorf("below it: %+v", e)
+		t.Errorf("moved subtask: got %+v, want b with parent 1", e)
 	}
 	w.do("POST", "/v1/lists/bob/entries/3/copy", `{"to":"bob"}`).want(200, "").has("Location", "/v1/lists/bob/entries/4")
 	w.do("POST", "/v1/lists/bob/entries/4/place", `{"before":3}`).want(200, "").has("ETag", `"7.4"`)

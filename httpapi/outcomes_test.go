@@ -139,7 +139,7 @@ func (o *outcomes) applyRefusals() {
 			}
 		}
 		if _, now := o.node.replica.Applied(); now != rev {
-			o.t.Errorf("%s %s: refused under a key, and took a rev", c.method, c.path)
+			o.t.Errorf("%s %s: a refused request with a key advanced the rev", c.method, c.path)
 		}
 	}
 	key := "Idempotency-Key: 0123456789-key-reused"

@@ -194,7 +194,7 @@ func TestAllPagesHaveTheSameToday(t *testing.T) {
 			}
 		}
 		if page.Next != "" {
-			t.Errorf("%s: there is no next page", sort)
+			t.Errorf("%s: got a cursor on the last page, want none", sort)
 		}
 	}
 }
@@ -319,7 +319,7 @@ func TestPagingDuringWrites(t *testing.T) {
 			}
 			for _, name := range left {
 				if count[name] != 1 {
-					t.Fatalf("by %q %s came %d times", sort, name, count[name])
+					t.Fatalf("sort %q: got %s %d times, want once", sort, name, count[name])
 				}
 			}
 		}

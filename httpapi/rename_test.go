@@ -33,14 +33,14 @@ func (w *world) batch(ops ...todo.Op) {
 func TestPagingContinuesAfterRename(t *testing.T) {
 	const n = 9
 	for what, of := range map[string]struct{ path, member string }{
-		"entries":                     {"entries?limit=2", "entries"},
-		"entries by date":             {"entries?limit=2&from=2018-01-01", "entries"},
-		"a filter":                    {"entries?limit=2&filter=id%3E0", "entries"},
-		"a filter, by date":           {"entries?limit=2&q=e&date=2018-12-19", "entries"},
-		"an order, all alike":         {"entries?limit=2&sort=priority", "entries"},
-		"an order by date, all alike": {"entries?limit=2&sort=due", "entries"},
-		"trash":                       {"trash?limit=2", "trash"},
-		"history":                     {"entries/1/history?limit=2", "changes"},
+		"entries":                    {"entries?limit=2", "entries"},
+		"entries by date":            {"entries?limit=2&from=2018-01-01", "entries"},
+		"a filter":                   {"entries?limit=2&filter=id%3E0", "entries"},
+		"a filter, by date":          {"entries?limit=2&q=e&date=2018-12-19", "entries"},
+		"sorted, equal keys":         {"entries?limit=2&sort=priority", "entries"},
+		"sorted by date, equal keys": {"entries?limit=2&sort=due", "entries"},
+		"trash":                      {"trash?limit=2", "trash"},
+		"history":                    {"entries/1/history?limit=2", "changes"},
 	} {
 		for _, to := range []string{"ann", "zoe"} { // sorts before and after the old name
 			t.Run(what+" "+to, func(t *testing.T) {
@@ -58,13 +58,13 @@ func TestPagingContinuesAfterRename(t *testing.T) {
 					var page map[string]any
 					w.do("GET", "/v1/lists/"+list+"/"+of.path+"&cursor="+cursor, "").want(200, "").decode(&page)
 					if page["list"] != list {
-						t.Errorf("of the list %v", page["list"])
+						t.Errorf("got the wrong list %v", page["list"])
 					}
 					for _, e := range page[of.member].([]any) {
 						e := e.(map[string]any)
 						key := fmt.Sprint(e["id"], e["rev"], e["fields"])
 						if seen[key] {
-							t.Errorf("%s comes twice", key)
+							t.Errorf("got %s twice", key)
 						}
 						seen[key] = true
 					}
@@ -84,7 +84,7 @@ func TestPagingContinuesAfterRename(t *testing.T) {
 					}
 				}
 				if len(seen) != n {
-					t.Errorf("%d came, want %d", len(seen), n)
+					t.Errorf("got %d items, want %d", len(seen), n)
 				}
 			})
 		}
@@ -109,7 +109,7 @@ func TestSyncContinuesAfterRename(t *testing.T) {
 	w.rename("bob", "rob")
 	list = "rob"
 	if got := sync(2); got.Reset || len(got.Entries) != 1 || got.Entries[0].ID != 3 || got.Entries[0].List != "rob" {
-		t.Errorf("the second page of all is %+v", got)
+		t.Errorf("second page of the initial sync: got %+v, want only entry 3 of rob", got)
 	}
 	w.do("PATCH", "/v1/lists/rob/entries/2", `{"title":"y"}`).want(200, "")
 	w.add("rob", "z", "")
@@ -122,11 +122,11 @@ func TestSyncContinuesAfterRename(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	if got := sync(10); got.Reset || len(got.Entries)+len(got.Gone) != 0 {
-		t.Errorf("once more: %+v", got)
+		t.Errorf("repeated sync: got %+v, want no changes", got)
 	}
 	list = "rob" // another list by now
 	if got := sync(10); !got.Reset || len(got.Entries) != 1 {
-		t.Errorf("of the list with the old name: %+v", got)
+		t.Errorf("new list under the old name: got %+v, want a reset and one entry", got)
 	}
 }
 

@@ -47,7 +47,7 @@ func TestCompletionAdvancesRepeat(t *testing.T) {
 	w.do("GET", "/v1/lists/bob/entries?date=2027-01-31", "").want(200, `{"list":"bob","rev":3,"entries":[]}`)
 	w.do("PATCH", path, did).want(200, "").decode(&e)
 	if !e.Done || e.Date != "2027-05-31" || !e.Completed.Equal(e.Updated) {
-		t.Errorf("the last time: %+v", e)
+		t.Errorf("last occurrence: got %+v, want done on 2027-05-31", e)
 	}
 	w.do("PATCH", path, did).want(200, "").has("ETag", `"7.4"`) // it is done
 
@@ -150,10 +150,10 @@ func TestCompletionRetriesOnConflict(t *testing.T) {
 			a.problem(want, "not_applied", "other requests kept changing")
 		}
 		if e := w.entry("/v1/lists/bob/entries/1"); e.Date != date || times > 0 && e.Title != fmt.Sprint("v", times) {
-			t.Errorf("overtaken %d times: %+v", times, e)
+			t.Errorf("after %d conflicts: got %+v", times, e)
 		}
 		if n.tries != min(times+1, server.MaxTries) {
-			t.Errorf("overtaken %d times it was tried %d times", times, n.tries)
+			t.Errorf("after %d conflicts: got %d tries", times, n.tries)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func TestConcurrentCompletionsCountOnce(t *testing.T) {
 				w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`).want(200, "").decode(&e)
 				mu.Lock()
 				if seen[e.Date] {
-					t.Errorf("two were told of %s", e.Date)
+					t.Errorf("two completions returned the date %s", e.Date)
 				}
 				seen[e.Date] = true
 				mu.Unlock()

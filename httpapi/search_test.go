@@ -21,7 +21,7 @@ func TestSearch(t *testing.T) {
 	var got api.Search
 	w.do("GET", "/v1/search?q=bread", "").want(200, "").decode(&got)
 	if len(got.Entries) != 1 || got.Entries[0].Title != "Buy bread" {
-		t.Errorf("what was just written: %+v", got)
+		t.Errorf("search after a patch: got %+v, want Buy bread", got)
 	}
 	for path, says := range map[string]string{"": "q is missing", "?q=": "q must have a word", "?q=%2B-!": "q must have a word", "?q=a&list=a%2Fb": "list must not contain", "?q=a&limit=0": "limit", "?q=a&done=1": "done"} {
 		w.do("GET", "/v1/search"+path, "").problem(api.CodeInvalid, "", says)

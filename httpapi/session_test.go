@@ -166,7 +166,7 @@ func TestPasswordGuessingIsThrottled(t *testing.T) {
 		w.do("POST", "/v1/session", signInBody([]string{"zoë", "ZOË", " zoe\u0308 "}[i%3], "wrong")).problem(api.CodeSignedOut, "not_applied")
 	}
 	if wait := w.do("POST", "/v1/session", signInBody("Zoë", testPassword)).problem(api.CodeLocked, "not_applied").header.Get("Retry-After"); wait != "61" {
-		t.Errorf("wait for %s s", wait)
+		t.Errorf("got Retry-After %s, want 61", wait)
 	}
 	w.do("POST", "/v1/session", signInBody("zoë", testPassword), ann).want(200, "")
 	w.node.set(func(g *groupState) { g.clock += 61_000 })

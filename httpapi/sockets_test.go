@@ -167,13 +167,13 @@ func TestTruncatedBodyWritesNothing(t *testing.T) {
 func TestSlowRequestsTimeOut(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.HeaderTimeout, c.BodyTimeout = 100*time.Millisecond, 100*time.Millisecond })
 	for what, begin := range map[string]string{
-		"silence":             "",
-		"a header":            "GET /entries HTTP/1.1\r\nHost: local",
-		"a body":              postLine + "Content-Length: 1000\r\n\r\n{",
-		"a chunked body":      postLine + "Transfer-Encoding: chunked\r\n\r\n5\r\n{",
-		"a form":              "POST /add_entry HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 900\r\n\r\nli",
-		"an unread body":      "GET /livez HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n",
-		"a body nobody wants": "POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n",
+		"silence":                     "",
+		"a header":                    "GET /entries HTTP/1.1\r\nHost: local",
+		"a body":                      postLine + "Content-Length: 1000\r\n\r\n{",
+		"a chunked body":              postLine + "Transfer-Encoding: chunked\r\n\r\n5\r\n{",
+		"a form":                      "POST /add_entry HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: 900\r\n\r\nli",
+		"an unread body":              "GET /livez HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n",
+		"a body for an unknown route": "POST /nothing HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n",
 	} {
 		t.Run(what, func(t *testing.T) {
 			c := w.dial()
@@ -283,7 +283,7 @@ func TestConnectionLimit(t *testing.T) {
 	}
 	second, third := w.dialBusy(), w.dialBusy()
 	if ann.Scan() {
-		t.Errorf("the silent stream goes on: %q", ann.Text())
+		t.Errorf("got %q, want the idle stream to be closed", ann.Text())
 	}
 	change()
 	fourth := w.dialBusy()
@@ -295,7 +295,7 @@ func TestConnectionLimit(t *testing.T) {
 			t.Fatal(err)
 		}
 		if resp, err := http.ReadResponse(bufio.NewReader(c), nil); err != nil || resp.StatusCode != 201 {
-			t.Errorf("a request under way came to %v, %v", resp, err)
+			t.Errorf("request in flight: got %v, %v, want 201", resp, err)
 		}
 	}
 	// A new connection could come before the node has noticed that the others are idle.

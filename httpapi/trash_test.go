@@ -52,7 +52,7 @@ func TestTrash(t *testing.T) {
 	var p api.Problem
 	w.do("POST", "/v1/lists/bob/trash/1/restore", "").problem(api.CodeConflict, "not_applied", "uid").decode(&p)
 	if p.Current == nil || p.Current.ID != 5 {
-		t.Errorf("in the way is %+v", p.Current)
+		t.Errorf("got the wrong conflicting entry %+v", p.Current)
 	}
 	w.do("DELETE", "/v1/lists/bob/entries/5?purge=true", "").want(204, "")
 	w.do("POST", "/v1/lists/bob/trash/1/restore", "", `If-Match: "7.9"`).problem(api.CodePrecondition, "not_applied", "")
@@ -63,7 +63,7 @@ func TestTrash(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists/bob/entries/2", "").want(200, "").decode(&e)
 	if e.Parent != 1 {
-		t.Errorf("what went along: %+v", e)
+		t.Errorf("restored subtask: got %+v, want parent 1", e)
 	}
 	w.do("DELETE", "/v1/lists/bob/trash/4", "").want(204, "")
 	w.do("DELETE", "/v1/lists/bob/trash/3", "").problem(api.CodeNotFound, "not_applied", "the trash of the list")
@@ -125,7 +125,7 @@ func TestUndo(t *testing.T) {
 	var p api.Problem
 	w.do("POST", "/v1/undo", `{"rev":2}`).problem(api.CodeConflict, "not_applied", "changed again").decode(&p)
 	if p.Current == nil || p.Current.Title != "a" || p.Current.Rev != 3 {
-		t.Errorf("in the way is %+v", p.Current)
+		t.Errorf("got the wrong conflicting entry %+v", p.Current)
 	}
 	w.do("POST", "/v1/undo", `{"rev":3}`).want(200, "").has("Todod-Index", "4")
 	w.do("GET", "/v1/lists/eve/entries/1", "").want(200, "")

@@ -61,7 +61,7 @@ func TestPageEmbedsInitialRows(t *testing.T) {
 			titles = append(titles, e.Title)
 		}
 		if got := strings.Join(titles, "|"); got != want {
-			t.Errorf("%s brings %q, want %q", path, got, want)
+			t.Errorf("%s: got %q, want %q", path, got, want)
 		}
 		if (data.Last != "7.6" || len(data.Lists) != 2) != (path == "/shell") {
 			t.Errorf("%s: %+v", path, data)

@@ -221,10 +221,10 @@ func TestOutcomeCoversAllTries(t *testing.T) {
 		first func(*fakeGroup) http.HandlerFunc
 		want  string
 	}{
-		"nothing was sent":            {nil, NotApplied},
-		"no leader":                   {func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeNoLeader, NotApplied, "") }, NotApplied},
-		"cut after the write":         {func(g *fakeGroup) http.HandlerFunc { return g.storedThenCut }, Unknown},
-		"hangs as long as one waited": {func(g *fakeGroup) http.HandlerFunc { return g.storedThenHangs }, Unknown},
+		"nothing was sent":         {nil, NotApplied},
+		"no leader":                {func(g *fakeGroup) http.HandlerFunc { return g.failsWith(CodeNoLeader, NotApplied, "") }, NotApplied},
+		"cut after the write":      {func(g *fakeGroup) http.HandlerFunc { return g.storedThenCut }, Unknown},
+		"hangs until the deadline": {func(g *fakeGroup) http.HandlerFunc { return g.storedThenHangs }, Unknown},
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newFakeGroup()
@@ -245,7 +245,7 @@ func TestOutcomeCoversAllTries(t *testing.T) {
 				t.Errorf("got %#v, want outcome %s", err, c.want)
 			}
 			if !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("%v does not say that the time is up", err)
+				t.Errorf("got %v, want context.DeadlineExceeded", err)
 			}
 		})
 	}
@@ -326,7 +326,7 @@ func TestErrorMessagesAndAddresses(t *testing.T) {
 	}
 	for _, addr := range []string{"", "host", "https://", "https://h:1/x", "http://h:1/x", "h:1/x", "h:"} {
 		if _, err := NewClient([]string{addr}, Options{}); err == nil {
-			t.Errorf("%q was taken for an address", addr)
+			t.Errorf("the address %q was accepted", addr)
 		}
 	}
 	for addr, want := range map[string]string{"http://h:1/": "h:1", ":80": "127.0.0.1:80", "[::1]:5": "[::1]:5",

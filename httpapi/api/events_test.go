@@ -112,7 +112,7 @@ func TestQuietStreamFailsOver(t *testing.T) {
 		break
 	}
 	if fmt.Sprint(moved) != "["+first+"]" {
-		t.Errorf("moved on from %v, not from %s", moved, first)
+		t.Errorf("got failovers from %v, want %s", moved, first)
 	}
 }
 
@@ -122,14 +122,14 @@ func TestEventsEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	for _, err := range client(t, Options{}, refusingAddr(t)).ClusterEvents(ctx) {
-		t.Errorf("a context that ended gave %v", err)
+		t.Errorf("cancelled context: got %v, want nothing", err)
 	}
 	last := errors.New("no error")
 	for _, err := range client(t, Options{Patience: 50 * time.Millisecond}, refusingAddr(t)).ClusterEvents(t.Context()) {
 		last = err
 	}
 	if e := AsError(last); e == nil || e.Code != string(CodeUnreachable) {
-		t.Errorf("nobody there: %v", last)
+		t.Errorf("got %v, want unreachable", last)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestExport(t *testing.T) {
 	}
 	defer half.Close()
 	if b, err := io.ReadAll(half); err == nil {
-		t.Errorf("%q looks whole", b)
+		t.Errorf("truncated export %q: got no error", b)
 	}
 }
 

@@ -26,7 +26,7 @@ func TestCSVEscapesFormulas(t *testing.T) {
 		r := csv.NewReader(strings.NewReader(strings.TrimPrefix(file, byteOrderMark)))
 		records, err := r.ReadAll()
 		if err != nil {
-			rt.Fatalf("another reader says %v of\n%s", err, file)
+			rt.Fatalf("encoding/csv: %v in\n%s", err, file)
 		}
 		for _, cells := range records[1:] {
 			for _, cell := range cells {
@@ -97,17 +97,17 @@ func TestCSVEdgeCases(t *testing.T) {
 	const head = "title,done,priority\n"
 	checkEdgeCases(t, Find(CSV), []edgeCase{
 		{"nothing", "", "! line 1: the first line must name the columns, and one of them must be title"},
-		{"a mark alone", byteOrderMark, "! line 1: the first line must name the columns, and one of them must be title"},
+		{"only a byte order mark", byteOrderMark, "! line 1: the first line must name the columns, and one of them must be title"},
 		{"no title", "a;b\n1;2\n", "! line 1: the first line must name the columns, and one of them must be title"},
 		{"a column twice", "title,Title\na,b\n", `! line 1: columns that have no place here were left out: "Title" / 2 a`},
 		{"a column that is not known", "title,project\na,b\n", "2 a #b"},
 		{"UTF-16", "\xff\xfet\x00i\x00", "! line 1: the first line must name the columns, and one of them must be title"},
-		{"the code page of a machine", head + "Caf\xe9,,\nb\n", "2 Café | the file is not in UTF-8 and was read as Windows-1252 / 3 b"},
+		{"Windows-1252", head + "Caf\xe9,,\nb\n", "2 Café | the file is not in UTF-8 and was read as Windows-1252 / 3 b"},
 		{"a NUL", head + "a\x00b,,\nb\n", "2 a b / 3 b"},
 		{"a NUL in quotes", head + "\"a\x00\nb\",,\nb\n", "2 a b / 4 b"},
 		{"too many cells", head + "a,,,1\nb\n", `2 a | "1" was left out: it stands in no column / 3 b`},
 		{"10,000 cells", head + strings.Repeat("a,", 10000) + "\nb\n", `2 a | done "a" was left out: it was not understood | priority "a" was left out: it was not understood | "a" was left out: it stands in no column / 3 b`},
-		{"a bad truth", head + "b\n\"a\n\",perhaps,\n", `2 b / 3 a | done "perhaps" was left out: it was not understood`},
+		{"a bad boolean", head + "b\n\"a\n\",perhaps,\n", `2 b / 3 a | done "perhaps" was left out: it was not understood`},
 		{"a bad number", head + "a,,high\nb\n", "2 a (1) / 3 b"},
 		{"a quote in the middle", head + "a\"b,,\nb\n", `2 a"b / 3 b`},
 		{"something after a quote", head + "\"a\"b,,\nb\n", "2 ab / 3 b"},

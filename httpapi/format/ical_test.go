@@ -110,8 +110,8 @@ func TestICalOfOtherPrograms(t *testing.T) {
 		{"two rules", []string{"DUE:20261219T093000", "RRULE:FREQ=DAILY", "RRULE:FREQ=YEARLY"}, `2026-12-19 09:30 FREQ=DAILY | RRULE "FREQ=YEARLY" in line 7 was left out: another line says otherwise`},
 		{"done", []string{"STATUS:COMPLETED", "PERCENT-COMPLETE:100"}, "x"},
 		{"done without a status", []string{"COMPLETED:20261128T090000Z"}, "x"},
-		{"given up", []string{"STATUS:CANCELLED"}, "x | the status CANCELLED became done"},
-		{"begun", []string{"STATUS:IN-PROCESS", "PERCENT-COMPLETE:40"}, `x {"ical":["PERCENT-COMPLETE:40"]} | the status IN-PROCESS became open`},
+		{"cancelled", []string{"STATUS:CANCELLED"}, "x | the status CANCELLED became done"},
+		{"in process", []string{"STATUS:IN-PROCESS", "PERCENT-COMPLETE:40"}, `x {"ical":["PERCENT-COMPLETE:40"]} | the status IN-PROCESS became open`},
 		{"categories", []string{"CATEGORIES:Home improvement,a\\,b", "CATEGORIES:x"}, `#Home-improvement #a-b #x`},
 		{"other properties", []string{"GEO:1;2", "X-FOO;A=\"b:c\",d:e,f", "SEQUENCE:3"}, `x {"ical":["GEO:1;2","X-FOO;A=\"b:c\",d:e,f"]}`},
 		{"other relations", []string{"RELATED-TO;RELTYPE=CHILD:c", "RELATED-TO:p", "RELATED-TO:q"}, `^p x {"ical":["RELATED-TO;RELTYPE=CHILD:c"]} | RELATED-TO "q" in line 7 was left out: a to-do has one parent`},
@@ -123,7 +123,7 @@ func TestICalOfOtherPrograms(t *testing.T) {
 		{"excluded by their start", []string{"DTSTART;VALUE=DATE:20300107", "DUE;VALUE=DATE:20300111", "RRULE:FREQ=WEEKLY", "EXDATE;VALUE=DATE:20300107,20300121"},
 			`2030-01-18 FREQ=WEEKLY start 2030-01-14 x {"ical":["EXDATE;VALUE=DATE:20300125"]}`},
 		{"excluded times elsewhere", []string{"DTSTART;TZID=Asia/Tokyo:20300107T070000", "RRULE:FREQ=DAILY", "EXDATE:20300107T220000Z"}, `2030-01-07 07:00 Asia/Tokyo FREQ=DAILY x {"ical":["EXDATE;VALUE=DATE:20300108"]}`},
-		{"an old phone", []string{"DESCRIPTION;ENCODING=QUOTED-PRINTABLE;CHARSET=UTF-8:M=C3=BCll=0D=0Araus"}, `"Müll\r\nraus"`},
+		{"quoted-printable", []string{"DESCRIPTION;ENCODING=QUOTED-PRINTABLE;CHARSET=UTF-8:M=C3=BCll=0D=0Araus"}, `"Müll\r\nraus"`},
 		{"a rule that another program changed", []string{"DUE;VALUE=DATE:20261219", "RRULE:FREQ=DAILY", "X-TODOD-REPEAT:FREQ=YEARLY"}, "2026-12-19 FREQ=DAILY"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -165,7 +165,7 @@ func TestICalEdgeCases(t *testing.T) {
 		{"an end too many", "BEGIN:VCALENDAR\nEND:VCALENDAR\nEND:VCALENDAR\n", `! line 3: "END:VCALENDAR" ends nothing that is open`},
 		{"nested 10,000 deep", "BEGIN:VCALENDAR\n" + nested, "! line 9: components are nested deeper than 8"},
 		{"a bad date", calendar("DUE:tomorrow"), `3 a | DUE "tomorrow" in line 5 was left out: it is no date or time / 7 b`},
-		{"a date that there is not", calendar("DUE:20260230"), `3 a | DUE "20260230" in line 5 was left out: it is no date or time / 7 b`},
+		{"an impossible date", calendar("DUE:20260230"), `3 a | DUE "20260230" in line 5 was left out: it is no date or time / 7 b`},
 		{"a bad priority", calendar("PRIORITY:10"), "3 a (9) | the priority 10 became 9, the lowest / 7 b"},
 		{"a bad stamp", calendar("CREATED:x"), "3 a / 7 b"},
 		{"a line without a colon", calendar("hello"), "3 a | line 5: a line must be of the form NAME:value / 7 b"},

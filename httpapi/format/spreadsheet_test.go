@@ -106,13 +106,13 @@ func TestDateOrder(t *testing.T) {
 	for _, c := range []struct {
 		name, file, order, want string
 	}{
-		{"one tells for all", "title,date\na,5/6/2030\nb,13/6/2030\n", "", "2 a 2030-06-05 / 3 b 2030-06-13"},
+		{"one unambiguous date", "title,date\na,5/6/2030\nb,13/6/2030\n", "", "2 a 2030-06-05 / 3 b 2030-06-13"},
 		{"months first", "title,due\na,5/6/2030\nb,6/13/2030\n", "", "2 a 2030-05-06 / 3 b 2030-06-13"},
-		{"all fit both", "title,date\nz,\na,5/6/2030\nb,6/7/2030\n", "", `! line 3: the date "5/6/2030" can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)`},
+		{"all ambiguous", "title,date\nz,\na,5/6/2030\nb,6/7/2030\n", "", `! line 3: the date "5/6/2030" can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)`},
 		{"they contradict each other", "title,date\na,5/6/2030\nb,13/6/2030\nc,6/13/2030\n", "", `! line 2: the date "5/6/2030" can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)`},
 		{"named", "title,date\na,5/6/2030\nb,6/13/2030\n", DayFirst, `2 a 2030-06-05 / 3 b 2030-06-13 | the date "6/13/2030" was read as 2030-06-13`},
 		{"dots", "title,date\na,5.6.2030\n", "", "2 a 2030-06-05"},
-		{"no matter", "title,date\na,5/5/2030\n", "", "2 a 2030-05-05"},
+		{"day equals month", "title,date\na,5/5/2030\n", "", "2 a 2030-05-05"},
 		{"the last of many rows", "title,date\n" + strings.Repeat("a,5/6/2030\n", 100_000) + "b,6/13/2030\n", "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -61,7 +61,7 @@ func TestTodoTxtLines(t *testing.T) {
 		got := strings.Join([]string{e.Title, number(uint64(e.Priority)), strings.Join(e.Tags, " "), strings.TrimSpace(strings.Join([]string{e.Date, e.Repeat, e.RepeatFrom}, " ")), done}, "|")
 		got = strings.ReplaceAll(got, "  ", " ")
 		if got != want {
-			t.Errorf("%s\n is %s\nnot %s", line, got, want)
+			t.Errorf("%s\ngot  %s\nwant %s", line, got, want)
 		}
 	}
 }

@@ -31,7 +31,7 @@ func TestRetry(t *testing.T) {
 			r.after(refused)
 		}
 		if got := time.Until(r.next); got != maxRetry {
-			t.Errorf("in the end the pause is %s", got)
+			t.Errorf("got a final backoff of %s, want maxRetry", got)
 		}
 	})
 }

@@ -38,7 +38,7 @@ func TestAuthority(t *testing.T) {
 	addr, c := serve(t, Config{})
 	c.Use(n)
 	if text, fingerprint := c.Authority(); text != "" || fingerprint != "" {
-		t.Errorf("before there is one: %s", text)
+		t.Errorf("before Prepare: got the CA %s, want none", text)
 	}
 	if err := c.Prepare(t.Context()); err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func TestAuthority(t *testing.T) {
 		t.Fatal(err)
 	}
 	if again, _ := c.Authority(); again != text {
-		t.Error("a second authority took the place of the first")
+		t.Error("the second Prepare replaced the CA")
 	}
 	trust := x509.NewCertPool()
 	trust.AppendCertsFromPEM([]byte(text))

@@ -138,7 +138,7 @@ func TestFiles(t *testing.T) {
 		}
 		defer conn.Close()
 		if got := conn.ConnectionState().PeerCertificates[0]; !got.Equal(want) {
-			t.Errorf("it shows the certificate %s, want %s", got.SerialNumber, want.SerialNumber)
+			t.Errorf("got certificate %s, want %s", got.SerialNumber, want.SerialNumber)
 		}
 	}
 	shows(first)

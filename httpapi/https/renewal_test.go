@@ -127,7 +127,7 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	first := shows()
 	server.stop()
 	if s := attempt(); s.Error != "" {
-		t.Errorf("it asked though the certificate is good: %+v", s)
+		t.Errorf("renewal was attempted before it was due: %+v", s)
 	}
 	for !due(first) {
 		time.Sleep(50 * time.Millisecond)
@@ -138,14 +138,14 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 		}
 	}
 	if why := "got no certificate, trying again"; strings.Count(log.String(), why) != 1 {
-		t.Errorf("not once in the log: %q\n%s", why, &log)
+		t.Errorf("want %q exactly once in the log:\n%s", why, &log)
 	}
 	if time.Now().Before(first.NotAfter) && !shows().Equal(first) {
-		t.Error("the old certificate is not used to its end")
+		t.Error("the old certificate was dropped before it expired")
 	}
 	server.start()
 	attempt() // Pebble has forgotten the account, and gets another one
 	if s := attempt(); s.Error != "" || !s.Ends.After(first.NotAfter) || c.Due() != 0 || shows().Equal(first) {
-		t.Errorf("after its return: %+v\n%s", s, &log)
+		t.Errorf("after the ACME server restarted: got %+v, want a new certificate\n%s", s, &log)
 	}
 }

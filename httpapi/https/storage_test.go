@@ -57,7 +57,7 @@ func TestStorage(t *testing.T) {
 	soon, stop := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer stop()
 	if err := other.Lock(soon, "x"); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("two hold a lock: %v", err)
+		t.Errorf("locking a held lock: got %v, want a timeout", err)
 	}
 	if err := errors.Join(other.Unlock(ctx, "x"), s.Unlock(ctx, "x"), other.Lock(ctx, "x")); err != nil {
 		t.Error(err)

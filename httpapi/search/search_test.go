@@ -159,7 +159,7 @@ func TestPage(t *testing.T) {
 	}
 	done := true
 	if got := s.find(Query{Words: q.Words, Done: &done, List: "eve", Limit: 3, Pause: noPause}); !slices.Equal(got, []string{"eve/7"}) {
-		t.Errorf("of those that are done: %v", got)
+		t.Errorf("done entries: got %v, want [eve/7]", got)
 	}
 }
 

@@ -47,7 +47,7 @@ func TestPageToken(t *testing.T) {
 func TestBrowser(t *testing.T) {
 	mark := NewBrowser("hash")
 	if Browser(mark, "hash") == "" {
-		t.Error("a browser is not known again")
+		t.Error("a valid browser mark was not recognised")
 	}
 	for _, bad := range []string{Browser(mark, "other"), Browser(mark, ""), Browser("", "hash"), Browser("x"+mark, "hash")} {
 		if bad != "" {
