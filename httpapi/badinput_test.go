@@ -70,16 +70,12 @@ func TestBadBodies(t *testing.T) {
 		w.do("POST", "/v1/lists/bob/entries", body, "Content-Type: application/json").problem(api.CodeInvalid, "not_applied", "body must be")
 	}
 	for body, says := range map[string]string{
-		`{"title":null}`: "title must not be empty", `{"title":""}`: "title must not be empty", `{"date":""}`: "", `{"done":"x"}`: "done must be",
+		`{"title":null}`: "title must not be empty", `{"title":""}`: "title must not be empty", `{"done":"x"}`: "done must be",
 		`{"rev":1}`: `"rev" is not a known field`, `[]`: "body must be a JSON object",
 	} {
-		if says != "" {
-			w.do("PATCH", "/v1/lists/bob/entries/1", body).problem(api.CodeInvalid, "not_applied", says)
-		}
+		w.do("PATCH", "/v1/lists/bob/entries/1", body).problem(api.CodeInvalid, "not_applied", says)
 	}
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 }
 
 func TestBodyMediaTypeAndSize(t *testing.T) {
@@ -126,9 +122,7 @@ func TestBadParameters(t *testing.T) {
 		w.do("DELETE", "/v1/lists/bob/entries/"+id, "").problem(api.CodeInvalid, "not_applied", "id must be")
 	}
 	w.do("GET", "/v1/lists/bob/entries/18446744073709551615", "").problem(api.CodeNotFound, "")
-	if n := w.node.writes.Load() - before; n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(before)
 }
 
 // A page of another site cannot use a visitor's browser against the node.
@@ -142,9 +136,7 @@ func TestCrossSiteWrites(t *testing.T) {
 		w.do("POST", "/v1/nothing", `{}`, h).problem(api.CodeForbidden, "not_applied")
 		w.do("GET", "/v1/lists", "", h).want(200, "")
 	}
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Sec-Fetch-Site: same-origin").want(201, "")
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Sec-Fetch-Site: none").want(201, "")
 	w.do("POST", "/v1/lists/bob/entries", `{"title":"a"}`, "Origin: http://"+w.addr).want(201, "")

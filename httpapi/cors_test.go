@@ -98,9 +98,7 @@ func TestCORSRefusesOtherOrigins(t *testing.T) {
 	}
 	w.do("GET", "/v1/lists", "", "Origin: "+pageOrigin, "Origin: "+pageOrigin).want(200, "").lacks("Access-Control-Allow-Origin")
 	w.do("GET", "/v1/lists", "", "Origin: "+pageOrigin, "Host: evil.example").problem(api.CodeMisdirected, "")
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 }
 
 func TestCheckOrigin(t *testing.T) {

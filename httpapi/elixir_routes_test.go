@@ -76,9 +76,7 @@ func TestElixirRouteErrors(t *testing.T) {
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19&title=a", "list=bob", form).line(400, "list is given twice")
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19", "title="+strings.Repeat("a", maxBody), form).line(413, "1 MiB")
 	w.do("POST", "/add_entry?list=bob&date=2018-12-19", `{"title":"a"}`).line(400, "title is missing")
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 	w.node.set(func(g *groupState) {
 		g.writeErr = &nodeerr.Error{Kind: nodeerr.NoLeader, Detail: "no leader is known: try again"}
 		g.readErr = g.writeErr

@@ -95,9 +95,7 @@ func TestListNamesInPaths(t *testing.T) {
 	for _, path := range []string{"/v1/lists/a/b/entries", "/v1/lists/bob/entries/", "/v1//lists", "/v1/lists/bob/entries/1/2", "/v1/lists/", "/v1/lists/bob/..", "/v1", "/v1/"} {
 		w.do("POST", path, `{"title":"a"}`).problem(api.CodeNotFound, "not_applied").lacks("Location")
 	}
-	if n := w.node.writes.Load() - before; n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(before)
 }
 
 func TestConditions(t *testing.T) {

@@ -209,5 +209,13 @@ func (w *world) add(list, title, date string) *answer {
 	return w.do("POST", "/v1/lists/"+list+"/entries", string(body)).want(http.StatusCreated, "")
 }
 
+// wantWrites checks how many writes the node has applied.
+func (w *world) wantWrites(want int64) {
+	w.t.Helper()
+	if got := w.node.writes.Load(); got != want {
+		w.t.Errorf("got %d applied writes, want %d", got, want)
+	}
+}
+
 // one is a command of one operation.
 func one(op todo.Op) todo.Command { return todo.Command{Ops: []todo.Op{op}} }

@@ -130,9 +130,8 @@ func (o *outcomes) applyRefusals() {
 	} {
 		o.check(c.code, api.NotApplied, false, c.method, c.path, c.body, c.header...)
 		_, rev := o.node.replica.Applied()
-		keyed := append(c.header, "Idempotency-Key: key for "+strings.ReplaceAll(c.method+c.path, "/", "-"))
+		keyed := append(c.header, "Idempotency-Key: 0123456789-key-for-"+strings.ReplaceAll(c.method+c.path, "/", "-"))
 		for i := range 3 { // the first is stored under its key, the others replay it
-			keyed[len(keyed)-1] = strings.ReplaceAll(keyed[len(keyed)-1], "key for ", "0123456789-key-for-")
 			a := o.do(c.method, c.path, c.body, keyed...).problem(c.code, api.NotApplied)
 			if replayed := a.header.Get("Idempotency-Replayed"); replayed == "true" != (i > 0) {
 				o.t.Errorf("%s %s, time %d: replayed %q", c.method, c.path, i, replayed)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -287,13 +288,7 @@ func TestPagingDuringWrites(t *testing.T) {
 			id   uint64
 		}
 		var others []at
-		for _, sort := range slices.Sorted(func(yield func(string) bool) {
-			for name := range orders {
-				if !yield(name) {
-					return
-				}
-			}
-		}) {
+		for _, sort := range slices.Sorted(maps.Keys(orders)) {
 			var seen []api.Entry
 			for cursor := ""; ; {
 				page := get(t, "/v1/entries?filter=%23left|%23other&limit="+fmt.Sprint(rapid.IntRange(1, 3).Draw(t, "limit"))+"&prefix="+mine+sort+cursor)
@@ -358,18 +353,7 @@ func TestManualOrderUsesIndex(t *testing.T) {
 	w.node.fill(t, "bob", 600)
 	w.do("POST", "/v1/lists/bob/entries/600/place", `{"before":1}`).want(200, "")
 	w.do("POST", "/v1/lists/bob/entries/2/place", `{"before":300}`).want(200, "")
-	var got []uint64
-	for cursor := ""; ; {
-		var page api.Entries
-		w.do("GET", "/v1/lists/bob/entries?sort=order&limit=150"+cursor, "").want(200, "").decode(&page)
-		for _, e := range page.Entries {
-			got = append(got, e.ID)
-		}
-		if page.Next == "" {
-			break
-		}
-		cursor = "&cursor=" + page.Next
-	}
+	got := w.pagedIDs("/v1/lists/bob/entries?sort=order&limit=150")
 	want := []uint64{600, 1}
 	for id := uint64(3); id < 600; id++ {
 		if id == 300 {

@@ -72,9 +72,7 @@ func TestMalformedHTTPIsRefused(t *testing.T) {
 			t.Errorf("%.60q: %q, want %s", text, first, status)
 		}
 	}
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 }
 
 // Bytes after a request with ambiguous framing are not treated as another request.
@@ -89,9 +87,7 @@ func TestAmbiguousFramingClosesConnection(t *testing.T) {
 			t.Errorf("%.90q: %q", text, got)
 		}
 	}
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 }
 
 func TestHTTP10(t *testing.T) {
@@ -204,9 +200,7 @@ func TestSlowRequestsTimeOut(t *testing.T) {
 			}
 		})
 	}
-	if n := w.node.writes.Load(); n != 0 {
-		t.Errorf("%d writes were applied", n)
-	}
+	w.wantWrites(0)
 }
 
 // A slow body is accepted if it arrives before the deadline, and the connection stays usable.

@@ -18,9 +18,10 @@ import (
 // fakeGroup is the shared state of several faulty servers: the keys received and the entries stored. Like a real cluster, it stores
 // one entry per key.
 type fakeGroup struct {
-	mu     sync.Mutex
-	keys   []string
-	stored map[string]Entry
+	mu      sync.Mutex
+	keys    []string
+	stored  map[string]Entry
+	lastIDs []string // the Last-Event-ID of each stream request
 }
 
 func (g *fakeGroup) add(r *http.Request) Entry {

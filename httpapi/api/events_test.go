@@ -8,31 +8,32 @@ import (
 	"io"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 )
 
+// stream returns a handler that records Last-Event-ID, sends text as an event stream and then calls end.
+func (g *fakeGroup) stream(text string, end func(*http.Request)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		g.mu.Lock()
+		g.lastIDs = append(g.lastIDs, r.Header.Get("Last-Event-ID"))
+		g.mu.Unlock()
+		w.Header().Set("Content-Type", "text/event-stream")
+		io.WriteString(w, text)
+		w.(http.Flusher).Flush()
+		end(r)
+	}
+}
+
+func cut(*http.Request)    { panic(http.ErrAbortHandler) }
+func hang(r *http.Request) { <-r.Context().Done() }
+
 // A broken stream resumes after the last event that was read.
 func TestEventsResume(t *testing.T) {
 	g := newFakeGroup()
-	var resumed []string
-	stream := func(text string, end func(*http.Request)) http.HandlerFunc {
-		return func(w http.ResponseWriter, r *http.Request) {
-			g.mu.Lock()
-			resumed = append(resumed, r.Header.Get("Last-Event-ID"))
-			g.mu.Unlock()
-			w.Header().Set("Content-Type", "text/event-stream")
-			io.WriteString(w, text)
-			w.(http.Flusher).Flush()
-			end(r)
-		}
-	}
-	cut := func(*http.Request) { panic(http.ErrAbortHandler) }
-	hang := func(r *http.Request) { <-r.Context().Done() }
 	addr := g.serve(t,
-		stream(": hello\n\nid: 7\nevent: node_down\ndata: {\"type\":\"node_down\",\ndata: \"node\":\"n2\"}\n\n", cut),
-		stream("id: 8\r\nevent: node_up\r\ndata: {\"type\":\"node_up\",\"node\":\"n2\"}\r\n\r\n", hang))
+		g.stream(": hello\n\nid: 7\nevent: node_down\ndata: {\"type\":\"node_down\",\ndata: \"node\":\"n2\"}\n\n", cut),
+		g.stream("id: 8\r\nevent: node_up\r\ndata: {\"type\":\"node_up\",\"node\":\"n2\"}\r\n\r\n", hang))
 	var seen []string
 	for e, err := range client(t, Options{}, addr).ClusterEvents(t.Context()) {
 		if err != nil {
@@ -44,32 +45,18 @@ func TestEventsResume(t *testing.T) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if fmt.Sprint(seen) != "[node_down n2 node_up n2]" || fmt.Sprintf("%q", resumed) != `["" "7"]` {
-		t.Errorf("saw %v, resumed at %q", seen, resumed)
+	if fmt.Sprint(seen) != "[node_down n2 node_up n2]" || fmt.Sprintf("%q", g.lastIDs) != `["" "7"]` {
+		t.Errorf("saw %v, resumed at %q", seen, g.lastIDs)
 	}
 }
 
 // An event id is valid at any node, even if it arrived before the first change.
 func TestWatchResumesAtNextNode(t *testing.T) {
-	var mu sync.Mutex
-	var resumed []string
-	serve := func(text string, end func(*http.Request)) string {
-		return newFakeGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
-			mu.Lock()
-			resumed = append(resumed, r.Header.Get("Last-Event-ID"))
-			mu.Unlock()
-			w.Header().Set("Content-Type", "text/event-stream")
-			io.WriteString(w, text)
-			w.(http.Flusher).Flush()
-			end(r)
-		})
-	}
-	cut := func(*http.Request) { panic(http.ErrAbortHandler) }
-	hang := func(r *http.Request) { <-r.Context().Done() }
+	g := newFakeGroup()
 	addrs := []string{
-		serve("retry: 1000\nid: 7.4\n\n", cut),
-		serve("id: 7.5\nevent: add\ndata: {\"rev\":5,\"items\":[{\"op\":\"add\",\"list\":\"bob\",\"id\":1}]}\n\n: still here\nid: 7.9\n\n", cut),
-		serve("id: 7.12\nevent: delete\ndata: {\"rev\":12}\n\n", hang),
+		g.serve(t, g.stream("retry: 1000\nid: 7.4\n\n", cut)),
+		g.serve(t, g.stream("id: 7.5\nevent: add\ndata: {\"rev\":5,\"items\":[{\"op\":\"add\",\"list\":\"bob\",\"id\":1}]}\n\n: still here\nid: 7.9\n\n", cut)),
+		g.serve(t, g.stream("id: 7.12\nevent: delete\ndata: {\"rev\":12}\n\n", hang)),
 	}
 	var seen []string
 	for c, err := range client(t, Options{}, addrs...).Watch(t.Context(), "bob", "") {
@@ -80,29 +67,22 @@ func TestWatchResumesAtNextNode(t *testing.T) {
 			break
 		}
 	}
-	mu.Lock()
-	defer mu.Unlock()
-	if fmt.Sprint(seen) != "[7.5 5 1 7.12 12 0]" || fmt.Sprintf("%q", resumed) != `["" "7.4" "7.9"]` {
-		t.Errorf("saw %v, resumed at %q", seen, resumed)
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if fmt.Sprint(seen) != "[7.5 5 1 7.12 12 0]" || fmt.Sprintf("%q", g.lastIDs) != `["" "7.4" "7.9"]` {
+		t.Errorf("saw %v, resumed at %q", seen, g.lastIDs)
 	}
 }
 
 // A stream fails over even after being quiet for longer than Options.Patience. Options.Moved reports the node that failed.
 func TestQuietStreamFailsOver(t *testing.T) {
+	g := newFakeGroup()
 	const patience = 100 * time.Millisecond
-	stream := func(text string, end func(*http.Request)) string {
-		return newFakeGroup().serve(t, func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Content-Type", "text/event-stream")
-			io.WriteString(w, text)
-			w.(http.Flusher).Flush()
-			end(r)
-		})
-	}
-	first := stream(": hello\n\n", func(*http.Request) {
+	first := g.serve(t, g.stream(": hello\n\n", func(*http.Request) {
 		waitLongerThan(patience)
 		panic(http.ErrAbortHandler)
-	})
-	second := stream("id: 7.5\ndata: {\"rev\":5}\n\n", func(r *http.Request) { <-r.Context().Done() })
+	}))
+	second := g.serve(t, g.stream("id: 7.5\ndata: {\"rev\":5}\n\n", hang))
 	var moved []string
 	opt := Options{Patience: patience, Moved: func(node string, err error) { moved = append(moved, node) }}
 	for c, err := range client(t, opt, first, second).Watch(t.Context(), "", "") {
