@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -143,7 +145,8 @@ func TestAcceptEncodingByWeight(t *testing.T) {
 		weights := rapid.MapOfN(rapid.SampledFrom([]string{"gzip", "*", "identity", "br"}), rapid.IntRange(0, 1000), 0, 4).Draw(t, "weights")
 		space := rapid.StringMatching(`[ \t]{0,2}`)
 		var elements []string
-		for coding, w := range weights {
+		for _, coding := range rapid.Permutation(slices.Sorted(maps.Keys(weights))).Draw(t, "order") {
+			w := weights[coding]
 			q := fmt.Sprintf("%d.%03d", w/1000, w%1000)
 			if rapid.Bool().Draw(t, "short") {
 				q = strings.TrimRight(q, "0")

@@ -286,11 +286,12 @@ func TestImportMemoryPerEntry(t *testing.T) {
 		e.Title = title
 		return e
 	}
-	heap := func() uint64 {
+	heap := func() int64 {
 		runtime.GC()
+		runtime.GC() // a sync.Pool keeps the buffers of earlier tests for two cycles
 		var m runtime.MemStats
 		runtime.ReadMemStats(&m)
-		return m.HeapAlloc
+		return int64(m.HeapAlloc)
 	}
 	const n, most = 50_000, 60
 	before := heap()

@@ -155,7 +155,7 @@ func TestEventsContinueAfterRename(t *testing.T) {
 	for since, revs := range map[string][]int{"7.0": {1, 2, 3, 5, 6, 7, 9}, "7.1": {2, 3, 5, 6, 7, 9}, "7.3": {5, 6, 7, 9}, "7.5": {6, 7, 9}, "7.6": {7, 9}} {
 		next := w.events("/v1/lists/tom/events", since)
 		for _, rev := range revs {
-			if rev == 9 && since == "7.0" { // which the others find there
+			if rev == 9 && since == "7.0" { // a live event after the replayed ones
 				w.add("tom", "rev 9", "")
 			}
 			if rev == 9 && since != "7.0" {

@@ -198,7 +198,11 @@ func TestConcurrentCompletionsCountOnce(t *testing.T) {
 		both.Go(func() {
 			for range times {
 				var e api.Entry
-				w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`).want(200, "").decode(&e)
+				a := w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`)
+				for lost := server.MaxTries; a.status == 503 && lost <= times; lost += server.MaxTries { // the other client won every try
+					a = w.do("PATCH", "/v1/lists/bob/entries/1", `{"done":true}`)
+				}
+				a.want(200, "").decode(&e)
 				mu.Lock()
 				if seen[e.Date] {
 					t.Errorf("two completions returned the date %s", e.Date)

@@ -151,6 +151,7 @@ func TestSyncWhileOthersWrite(t *testing.T) {
 	w := newWorld(t)
 	c, _ := w.nodes(2)
 	done := make(chan struct{})
+	defer func() { <-done }() // the writer must not outlive a failed test
 	go func() {
 		defer close(done)
 		for i := range 300 {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync"
@@ -102,15 +101,8 @@ func (g *fakeGroup) failsWith(code Code, outcome string, retryAfter string) http
 
 func newFakeGroup() *fakeGroup { return &fakeGroup{stored: map[string]Entry{}} }
 
-// refusingAddr is an address that refuses connections.
-func refusingAddr(t *testing.T) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
+// refusingAddr refuses connections. Its port is outside the ephemeral range, so no other test can be given it.
+const refusingAddr = "127.0.0.1:1"
 
 func client(t *testing.T, opt Options, addrs ...string) *Client {
 	t.Helper()
@@ -229,7 +221,7 @@ func TestOutcomeCoversAllTries(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			g := newFakeGroup()
-			addr := refusingAddr(t)
+			addr := refusingAddr
 			if c.first != nil {
 				addr = g.serve(t, c.first(g), g.failsWith(CodeNoLeader, NotApplied, ""))
 			}
@@ -268,7 +260,7 @@ func TestRetryAfterBeyondTheDeadline(t *testing.T) {
 // A call that needs a leader ends when all nodes have failed, but not before an election had time to finish.
 func TestNeedLeader(t *testing.T) {
 	g := newFakeGroup()
-	c := client(t, Options{NeedLeader: true, Patience: time.Minute}, refusingAddr(t), g.serve(t, g.failsWith(CodeNoLeader, NotApplied, "")))
+	c := client(t, Options{NeedLeader: true, Patience: time.Minute}, refusingAddr, g.serve(t, g.failsWith(CodeNoLeader, NotApplied, "")))
 	began := time.Now()
 	_, _, err := c.AddEntry(t.Context(), "bob", NewEntry{Title: "a"}, WriteOptions{})
 	if took := time.Since(began); !errors.Is(err, CodeNoLeader) || took < electionTime || took > 30*time.Second {
@@ -285,7 +277,7 @@ func TestGroupChangesAreNotRepeatedBlindly(t *testing.T) {
 	if e := AsError(err); e == nil || e.Outcome != Unknown || n.Load() != 0 {
 		t.Errorf("cut: got %v, %d more tries", err, n.Load())
 	}
-	if err := client(t, Options{}, refusingAddr(t), done).RemoveMember(t.Context(), "n3", false); err != nil || n.Load() != 1 {
+	if err := client(t, Options{}, refusingAddr, done).RemoveMember(t.Context(), "n3", false); err != nil || n.Load() != 1 {
 		t.Errorf("refused: got %v, %d tries", err, n.Load())
 	}
 	leaderless := g.serve(t, g.failsWith(CodeNoLeader, NotApplied, ""))
@@ -320,7 +312,7 @@ func TestForeignResponsesAreErrors(t *testing.T) {
 
 // Error messages contain no Go jargon.
 func TestErrorMessagesAndAddresses(t *testing.T) {
-	refused := refusingAddr(t)
+	refused := refusingAddr
 	_, err := client(t, Options{Patience: 50 * time.Millisecond}, refused).Cluster(t.Context())
 	if want := "the node at " + refused + " cannot be reached: connection refused"; err == nil || err.Error() != want {
 		t.Errorf("got  %v\nwant %s", err, want)

@@ -101,11 +101,11 @@ func waitLongerThan(patience time.Duration) { time.Sleep(3 * patience) }
 func TestEventsEnd(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	for _, err := range client(t, Options{}, refusingAddr(t)).ClusterEvents(ctx) {
+	for _, err := range client(t, Options{}, refusingAddr).ClusterEvents(ctx) {
 		t.Errorf("cancelled context: got %v, want nothing", err)
 	}
 	last := errors.New("no error")
-	for _, err := range client(t, Options{Patience: 50 * time.Millisecond}, refusingAddr(t)).ClusterEvents(t.Context()) {
+	for _, err := range client(t, Options{Patience: 50 * time.Millisecond}, refusingAddr).ClusterEvents(t.Context()) {
 		last = err
 	}
 	if e := AsError(last); e == nil || e.Code != string(CodeUnreachable) {

@@ -123,7 +123,7 @@ func TestRequests(t *testing.T) {
 
 // A list name cannot redirect a request to another route.
 func TestDotSegmentNamesAreRefused(t *testing.T) {
-	c := client(t, Options{}, refusingAddr(t))
+	c := client(t, Options{}, refusingAddr)
 	for _, list := range []string{"", ".", ".."} {
 		if _, _, err := c.Entry(t.Context(), list, 1, ReadOptions{}); !errors.Is(err, CodeInvalid) {
 			t.Errorf("%q: %v", list, err)
