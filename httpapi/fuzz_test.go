@@ -246,7 +246,8 @@ func FuzzCursor(f *testing.F) {
 // FuzzPatch checks that an accepted merge patch follows RFC 7396 and that a refused patch changes nothing.
 func FuzzPatch(f *testing.F) {
 	for _, body := range []string{`{}`, `{"title":"b"}`, `{"date":null,"done":null}`, `{"title":null}`, `{"done":true,"date":"2018-12-20"}`, `{"title":""}`,
-		`{"id":2}`, `null`, `[]`, `{"title":{"a":null}}`, `{"done":"true"}`, `{"date":"2018-02-30"}`} {
+		`{"id":2}`, `null`, `[]`, `{"title":{"a":null}}`, `{"done":"true"}`, `{"date":"2018-02-30"}`, `{"notes":"n"}`, `{"parent":9}`,
+		`{"repeat":"FREQ=DAILY","done":true}`} {
 		f.Add([]byte(body))
 	}
 	s := New(Config{Insecure: true, Node: newTestNode(f)})
@@ -269,7 +270,7 @@ func FuzzPatch(f *testing.F) {
 		before := entry(t, send("PUT", path, `{"title":"a","date":"2018-12-19","done":true}`))
 		w := send("PATCH", path, string(body))
 		if after := entry(t, send("GET", path, "")); w.Code != 200 {
-			if w.Code != 400 || !reflect.DeepEqual(after, before) {
+			if w.Code != 400 && w.Code != 409 || !reflect.DeepEqual(after, before) {
 				t.Fatalf("%q: %d, and %+v became %+v", body, w.Code, before, after)
 			}
 			return
@@ -288,7 +289,9 @@ func FuzzPatch(f *testing.F) {
 			case "done":
 				want.Done, _ = value.(bool)
 			default:
-				t.Fatalf("accepted %q", body)
+				if sharedContract().doc.Components.Schemas.Get("EntryPatch").Properties.Get(name) == nil {
+					t.Fatalf("accepted the unknown field %s in %q", name, body)
+				}
 			}
 		}
 		got := entry(t, w)
