@@ -100,8 +100,8 @@ func Leader(ctx context.Context, nodes ...*Node) (leader *Node, err error) {
 	return leader, err
 }
 
-// claims holds a UDP socket for each port that FreeAddr returned. So no caller in any process gets the port of a stopped node.
-var claims sync.Map
+// reservedPorts holds a UDP socket for each port that FreeAddr returned. So no caller in any process gets the port of a stopped node.
+var reservedPorts sync.Map
 
 // FreeAddr returns an unused loopback address. The port is below the kernel's ephemeral range, so it is still free when a node
 // restarts.
@@ -113,7 +113,7 @@ func FreeAddr() (string, error) {
 			continue
 		}
 		if l, err := net.Listen("tcp", addr); err == nil {
-			claims.Store(addr, claim)
+			reservedPorts.Store(addr, claim)
 			return addr, l.Close()
 		}
 		claim.Close()

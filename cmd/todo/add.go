@@ -55,9 +55,9 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	f.BoolVar(&literal, "literal", false, "store the title as typed")
 	f.Bool("done", false, "add it as done")
 	yesFlag(cmd, &yes)
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		named := a.list == "" || cli.Given(cmd.Flag("list")) // the default list is created without confirmation
-		list, line, rest, err := a.typedLine(cmd, args, literal)
+		list, line, rest, err := a.splitAddArgs(cmd, args, literal)
 		if err != nil {
 			return err
 		}
@@ -71,20 +71,20 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 				return err
 			}
 		}
-		said := quick.Parse(line, a.typed()) // for the remarks
+		said := quick.Parse(line, a.quickOptions()) // for the remarks
 		added, meta, err := a.store(ctx, c, list, line, rest, said, p, opt)
 		if err != nil {
 			return err
 		}
-		a.remember(cmd, list, meta.Rev, "add "+added.Title)
-		a.sayCreated(cmd, added.ID == 1, added.List)
+		a.recordRev(cmd, list, meta.Rev, "add "+added.Title)
+		a.printCreated(cmd, added.ID == 1, added.List)
 		if added.ID == 1 && len(args) > 2 && a.list == "" { // perhaps all words were meant as the title
 			fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
 		}
 		for _, remark := range said.Remarks {
 			fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe(remark))
 		}
-		a.sayWhereRemindersGo(ctx, c, cmd, &added)
+		a.warnAboutReminders(ctx, c, cmd, &added)
 		return a.printEntry(cmd, "added", added)
 	})
 }
@@ -97,12 +97,12 @@ func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string,
 		e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
 		return c.AddEntry(ctx, list, apply(e, p), opt)
 	}
-	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.typed().Order, At: a.at}}
+	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at}}
 	return c.AddQuick(ctx, list, in, opt)
 }
 
-// typedLine splits args into the list, the quick-add line to parse, and the literal rest of the title.
-func (a *app) typedLine(cmd *cobra.Command, args []string, literal bool) (list, line, rest string, err error) {
+// splitAddArgs splits args into the list, the quick-add line to parse, and the literal rest of the title.
+func (a *app) splitAddArgs(cmd *cobra.Command, args []string, literal bool) (list, line, rest string, err error) {
 	words := len(args)
 	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 		words = dash

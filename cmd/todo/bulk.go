@@ -25,8 +25,8 @@ func (b *bulk) flags(cmd *cobra.Command) {
 	yesFlag(cmd, &b.yes)
 }
 
-// asked reports whether the flags request a bulk change.
-func (b *bulk) asked() bool { return b.filter != "" || b.dry }
+// requested reports whether the flags request a bulk change.
+func (b *bulk) requested() bool { return b.filter != "" || b.dry }
 
 // bulk applies one atomic change to all to-dos that match a filter. At a terminal, it lists them and asks first.
 func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, b bulk, do api.Bulk, what string, opt api.WriteOptions) error {
@@ -50,8 +50,8 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		return err
 	}
 	if do.DryRun && !b.dry && len(res.IDs) > 0 {
-		question := fmt.Sprintf("%s of %s would be %s: %s. Continue?", cli.Count(len(res.IDs), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), ranges(res.IDs))
-		if err := ask(cmd, b.yes, question); err != nil {
+		question := fmt.Sprintf("%s of %s would be %s: %s. Continue?", cli.Count(len(res.IDs), "to-do", "to-dos"), cli.Safe(list), strings.TrimSuffix(what, ":"), formatRanges(res.IDs))
+		if err := confirm(cmd, b.yes, question); err != nil {
 			return err
 		}
 		do.DryRun = false
@@ -60,7 +60,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		}
 	}
 	if !do.DryRun {
-		a.remember(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))
+		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))
 	}
 	if b.dry {
 		what = "would be " + what
@@ -70,9 +70,9 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 
 // printBulk names the to-dos that were changed, or would be.
 func (a *app) printBulk(cmd *cobra.Command, list, what string, res api.BulkResult) error {
-	var of []gone
+	var of []affected
 	for _, id := range res.IDs {
-		of = append(of, gone{list, id})
+		of = append(of, affected{list, id})
 	}
 	return a.printIDs(cmd, res, of, func(w io.Writer) error {
 		if len(of) == 0 {
@@ -90,8 +90,8 @@ func (a *app) printBulk(cmd *cobra.Command, list, what string, res api.BulkResul
 // maxRanges limits the number of ids and ranges in a message.
 const maxRanges = 12
 
-// ranges formats ids in command-line syntax: 1 3-5.
-func ranges(ids []uint64) string {
+// formatRanges formats ids in command-line syntax: 1 3-5.
+func formatRanges(ids []uint64) string {
 	var parts []string
 	for i := 0; i < len(ids); {
 		last := i

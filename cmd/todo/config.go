@@ -114,7 +114,7 @@ func loadConfig(file string) (config, error) {
 	}
 	lines := bufio.NewScanner(strings.NewReader(string(content)))
 	for n := 1; lines.Scan(); n++ {
-		name, value, err := setting(lines.Text())
+		name, value, err := parseSetting(lines.Text())
 		if err != nil {
 			return c, fmt.Errorf("%s, line %d: %w", file, n, err)
 		}
@@ -125,8 +125,8 @@ func loadConfig(file string) (config, error) {
 	return c, lines.Err()
 }
 
-// setting reads a line of the config file. name is "" for comments and empty lines.
-func setting(line string) (name, value string, err error) {
+// parseSetting reads a line of the config file. name is "" for comments and empty lines.
+func parseSetting(line string) (name, value string, err error) {
 	line = strings.TrimSpace(line)
 	if line == "" || line[0] == '#' {
 		return "", "", nil
@@ -171,7 +171,7 @@ func (c config) set(name, value string, drop bool) error {
 	placed := drop
 	for old := range strings.Lines(string(content)) {
 		old = strings.TrimSuffix(old, "\n")
-		if at, _, err := setting(old); err != nil || at != name {
+		if at, _, err := parseSetting(old); err != nil || at != name {
 			out = append(out, old)
 			continue
 		}

@@ -32,24 +32,24 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 	}
 }
 
-// reads sets up cmd as a read command with the --consistency flag.
-func (a *app) reads(cmd *cobra.Command, opt *api.ReadOptions, do command) *cobra.Command {
+// readCommand sets up cmd as a read command with the --consistency flag.
+func (a *app) readCommand(cmd *cobra.Command, opt *api.ReadOptions, do command) *cobra.Command {
 	cmd.Flags().StringVar(&opt.Consistency, "consistency", "", "`LEVEL`: linearizable (default), auto (stale if there is no leader) or stale")
 	_ = cmd.RegisterFlagCompletionFunc("consistency", cobra.FixedCompletions(levels, cobra.ShellCompDirectiveNoFileComp))
 	cmd.RunE = a.withClient(do)
 	return cmd
 }
 
-// writes sets up cmd as a write command with the --key flag, which lets scripts retry safely.
-func (a *app) writes(cmd *cobra.Command, opt *api.WriteOptions, do command) *cobra.Command {
+// writeCommand sets up cmd as a write command with the --key flag, which lets scripts retry safely.
+func (a *app) writeCommand(cmd *cobra.Command, opt *api.WriteOptions, do command) *cobra.Command {
 	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters: a command repeated with the same key is done once")
 	_ = cmd.RegisterFlagCompletionFunc("key", cobra.NoFileCompletions)
-	cmd.RunE = a.change(do)
+	cmd.RunE = a.withWriteClient(do)
 	return cmd
 }
 
-// change is like withClient for writes. If no node accepted the write, the error starts with "nothing was stored".
-func (a *app) change(do command) func(*cobra.Command, []string) error {
+// withWriteClient is like withClient for writes. If no node accepted the write, the error starts with "nothing was stored".
+func (a *app) withWriteClient(do command) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		stored := true
 		err := a.withClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
@@ -65,11 +65,11 @@ func (a *app) change(do command) func(*cobra.Command, []string) error {
 	}
 }
 
-// grace is how long a node may refuse connections, for example during a restart, before todo reports it.
-const grace = 600 * time.Millisecond
+// dialGrace is how long a node may refuse connections, for example during a restart, before todo reports it.
+const dialGrace = 600 * time.Millisecond
 
-// tellAfter is how long todo asks other nodes before it reports that one has no leader.
-const tellAfter = time.Second
+// reportAfter is how long todo asks other nodes before it reports that one has no leader.
+const reportAfter = time.Second
 
 // While a command waits, todo checks for a leader every leaderCheckEvery, up to leaderChecks times. A node needs a moment to
 // notice that it lost the leader.
@@ -118,7 +118,7 @@ func (t *tries) checkLeader(ctx context.Context, c *api.Client) {
 		if why := lostMajority(ctx, c); why != "" && ctx.Err() == nil {
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			t.tell(why)
+			t.reportDelay(why)
 			return
 		}
 	}
@@ -137,30 +137,30 @@ func (t *tries) failed(node string, err error) {
 		t.silent[node] = true
 	}
 	if errors.Is(err, api.CodeNoLeader) { // this node already waited for a leader; the others may hang
-		time.AfterFunc(tellAfter, func() {
+		time.AfterFunc(reportAfter, func() {
 			t.mu.Lock()
 			defer t.mu.Unlock()
-			t.tell(cli.Safe(err.Error()))
+			t.reportDelay(cli.Safe(err.Error()))
 		})
 	}
 	if t.first.IsZero() {
 		t.first = time.Now()
 	}
-	alone := len(t.app.Servers) == 1 && refused(err)
+	alone := len(t.app.Servers) == 1 && isDialError(err)
 	switch {
-	case t.told || t.answered != nil || len(t.silent) < len(t.app.Servers) || alone && time.Since(t.first) < grace:
+	case t.told || t.answered != nil || len(t.silent) < len(t.app.Servers) || alone && time.Since(t.first) < dialGrace:
 	case !alone:
-		t.tell(fmt.Sprintf("no answer from %s", cli.Safe(strings.Join(t.app.Servers, ", "))))
+		t.reportDelay(fmt.Sprintf("no answer from %s", cli.Safe(strings.Join(t.app.Servers, ", "))))
 	case interactive(t.cmd) && !t.steady:
 		t.told = true
 		t.giveUp()
 	default:
-		t.tell(t.unreachableHint())
+		t.reportDelay(t.unreachableHint())
 	}
 }
 
-// tell prints the reason for the delay, at most once. The caller holds mu.
-func (t *tries) tell(why string) {
+// reportDelay prints the reason for the delay, at most once. The caller holds mu.
+func (t *tries) reportDelay(why string) {
 	if !t.told {
 		t.told = true
 		fmt.Fprintf(t.cmd.ErrOrStderr(), "todo: %s; still trying, for %s at most\n", why, t.app.Timeout)
@@ -179,8 +179,8 @@ func (t *tries) unreachableHint() string {
 	return "nothing answers at " + addr + ": start a node with '" + start + "', or name another one with --server"
 }
 
-// refused reports whether no connection could be made.
-func refused(err error) bool {
+// isDialError reports whether no connection could be made.
+func isDialError(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
 }
@@ -206,7 +206,7 @@ func (t *tries) explain(c *api.Client, err error) error {
 		return fmt.Errorf("%w: 'todo login' does that", err)
 	case !e.Retryable():
 		return err
-	case len(t.app.Servers) == 1 && refused(err):
+	case len(t.app.Servers) == 1 && isDialError(err):
 		return &cli.Error{Code: cli.Retry, Err: errors.New(t.unreachableHint())}
 	case e.Status == 0 && answered != nil:
 		why = cmp.Or(answered.Detail, answered.Title)

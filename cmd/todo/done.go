@@ -12,7 +12,7 @@ import (
 )
 
 func (a *app) doneCommand() *cobra.Command {
-	return a.doneOrNot(true, &cobra.Command{
+	return a.setDoneCommand(true, &cobra.Command{
 		Use: "done [LIST] ID... | done [LIST] WORD...", Short: "mark to-dos as done",
 		Long: `Marks to-dos as done: either all of them or none. A to-do that repeats moves to its next date and
 stays open. Words of the title will do instead of an id; in a script they must be the whole title.`,
@@ -21,24 +21,24 @@ stays open. Words of the title will do instead of an id; in a script they must b
 }
 
 func (a *app) undoneCommand() *cobra.Command {
-	return a.doneOrNot(false, &cobra.Command{
+	return a.setDoneCommand(false, &cobra.Command{
 		Use: "undone [LIST] ID...", Short: "mark to-dos as not done",
 		Example: "  todo undone bob 1\n  todo undone bob 1 3-5",
 	})
 }
 
-func (a *app) doneOrNot(done bool, cmd *cobra.Command) *cobra.Command {
+func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
 	cmd.Args, cmd.ValidArgsFunction = cobra.ArbitraryArgs, a.listAndIDNames
 	many.flags(cmd)
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		what := didNotDone
 		if done {
 			what, opt.TZ = didDone, zone(a.now()) // the next date may be counted from today
 		}
 		patch := api.EntryPatch{Done: &done}
-		if many.asked() {
+		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, what, opt)
 		}
 		var list string
@@ -61,7 +61,7 @@ func (a *app) doneOrNot(done bool, cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		a.remember(cmd, list, meta.Rev, what+" "+e.Title)
+		a.recordRev(cmd, list, meta.Rev, what+" "+e.Title)
 		return a.printEntry(cmd, what, e)
 	})
 }
@@ -77,7 +77,7 @@ func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	if err != nil {
 		return nameTodo(err, ids)
 	}
-	a.remember(cmd, list, meta.Rev, what+" "+ranges(ids))
+	a.recordRev(cmd, list, meta.Rev, what+" "+formatRanges(ids))
 	return a.printBatch(cmd, what, res)
 }
 

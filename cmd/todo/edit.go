@@ -54,7 +54,7 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 	many.flags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("date", "no-date")
 	cmd.MarkFlagsMutuallyExclusive("file", "filter")
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if noDate {
 			clear = append(clear, "date", "time", "tz", "repeat")
 		}
@@ -64,8 +64,8 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 		}
 		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
 		retags := len(do.AddTags)+len(do.RemoveTags) > 0
-		if many.asked() {
-			if empty(p) && !retags {
+		if many.requested() {
+			if isEmptyPatch(p) && !retags {
 				return cli.UsageError("--filter needs a flag that changes a field")
 			}
 			return a.bulk(ctx, c, cmd, args, many, do, "changed", opt)
@@ -100,7 +100,7 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	switch {
 	case len(do.AddTags)+len(do.RemoveTags) > 0:
 		return a.retag(ctx, c, cmd, list, id, do, file, opt)
-	case empty(do.EntryPatch):
+	case isEmptyPatch(do.EntryPatch):
 		return a.editText(ctx, c, cmd, list, id, file, opt)
 	case file != "":
 		return cli.UsageError("--file cannot be combined with flags that change fields")
@@ -110,7 +110,7 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	if err != nil {
 		return err
 	}
-	a.remember(cmd, list, meta.Rev, "edit "+e.Title)
+	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)
 }
 
@@ -131,7 +131,7 @@ func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	case err != nil:
 		return err
 	}
-	a.remember(cmd, list, meta.Rev, "edit "+e.Title)
+	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)
 }
 
@@ -156,12 +156,12 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	p, err := a.readEntry(before, string(text))
 	if err != nil {
-		return cli.UsageError("%w: %s", err, resend(list, id, file))
+		return cli.UsageError("%w: %s", err, resendHint(list, id, file))
 	}
-	if !keep && empty(p) {
+	if !keep && isEmptyPatch(p) {
 		os.Remove(file)
 	}
-	if empty(p) {
+	if isEmptyPatch(p) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "nothing was changed")
 		return nil
 	}
@@ -169,19 +169,19 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)
 	switch {
 	case errors.Is(err, api.CodePrecondition):
-		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("somebody else changed %d meanwhile, so your change was not stored: compare with 'todo show %s %d'; %s", id, list, id, resend(list, id, file))}
+		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("somebody else changed %d meanwhile, so your change was not stored: compare with 'todo show %s %d'; %s", id, list, id, resendHint(list, id, file))}
 	case err != nil:
-		return fmt.Errorf("%w: %s", err, resend(list, id, file))
+		return fmt.Errorf("%w: %s", err, resendHint(list, id, file))
 	}
 	if !keep {
 		os.Remove(file)
 	}
-	a.remember(cmd, list, meta.Rev, "edit "+e.Title)
+	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)
 }
 
-// resend returns instructions for resending a text that was not stored.
-func resend(list string, id uint64, file string) string {
+// resendHint returns instructions for resending a text that was not stored.
+func resendHint(list string, id uint64, file string) string {
 	return fmt.Sprintf("your text is in %s, send it with 'todo edit %s %d --file %s'", file, list, id, file)
 }
 

@@ -54,5 +54,5 @@ func (a *app) readEntry(before api.Entry, text string) (p api.EntryPatch, err er
 	return p, nil
 }
 
-// empty reports whether a patch changes nothing.
-func empty(p api.EntryPatch) bool { return reflect.ValueOf(p).IsZero() }
+// isEmptyPatch reports whether a patch changes nothing.
+func isEmptyPatch(p api.EntryPatch) bool { return reflect.ValueOf(p).IsZero() }

@@ -27,8 +27,8 @@ type field struct {
 	set   func(a *app, p *api.EntryPatch, value string) error // "" removes the field
 }
 
-// text returns a string field. read converts user input to the API format.
-func text(name, label, usage string, read func(a *app, value string) string) field {
+// stringField returns a string field. read converts user input to the API format.
+func stringField(name, label, usage string, read func(a *app, value string) string) field {
 	return field{name, label, name, usage, func(e api.Entry) string { return *api.Field(&e, name).(*string) },
 		func(a *app, p *api.EntryPatch, v string) error {
 			v = read(a, v)
@@ -41,7 +41,7 @@ func asTyped(_ *app, value string) string { return value }
 
 // settable lists the fields in the order in which the editor shows them.
 var settable = append([]field{
-	text("title", "Title", "", asTyped),
+	stringField("title", "Title", "", asTyped),
 	{"done", "Done", "done", "", func(e api.Entry) string { return map[bool]string{true: "yes", false: "no"}[e.Done] },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			done := v == "yes" || v == "true"
@@ -52,7 +52,7 @@ var settable = append([]field{
 		}},
 	{"date", "Date", "date", "`DATE` like 2018-12-19, tomorrow, \"next friday\"", func(e api.Entry) string { return e.Date },
 		func(a *app, p *api.EntryPatch, v string) error {
-			if date, clock, ok := quick.ParseDate(v, a.typed()); ok { // otherwise the node reports the error
+			if date, clock, ok := quick.ParseDate(v, a.quickOptions()); ok { // otherwise the node reports the error
 				if v = date; clock != "" {
 					p.Time = &clock
 				}
@@ -60,8 +60,8 @@ var settable = append([]field{
 			p.Date = &v
 			return nil
 		}},
-	text("time", "Time", "`TIME` like 9am, 21:00", func(a *app, v string) string {
-		if clock, ok := quick.ParseTime(v, a.typed()); ok {
+	stringField("time", "Time", "`TIME` like 9am, 21:00", func(a *app, v string) string {
+		if clock, ok := quick.ParseTime(v, a.quickOptions()); ok {
 			return clock
 		}
 		return v
@@ -102,8 +102,8 @@ var settable = append([]field{
 			p.Remind = &all
 			return nil
 		}},
-	text("uid", "UID", "`UID` for calendars and imports", asTyped),
-	text("notes", "", "`TEXT`; - reads it from standard input", asTyped),
+	stringField("uid", "UID", "`UID` for calendars and imports", asTyped),
+	stringField("notes", "", "`TEXT`; - reads it from standard input", asTyped),
 }, plainFields()...)
 
 // plainFields returns a field for each element of todo.Plain.
@@ -111,9 +111,9 @@ func plainFields() (all []field) {
 	for _, f := range todo.Plain() {
 		kind, read := "`TEXT`: ", asTyped
 		if f.Day {
-			kind, read = "`DATE`: ", (*app).day
+			kind, read = "`DATE`: ", (*app).parseDay
 		}
-		all = append(all, text(f.Name, strings.ToUpper(f.Name[:1])+f.Name[1:], kind+f.About, read))
+		all = append(all, stringField(f.Name, strings.ToUpper(f.Name[:1])+f.Name[1:], kind+f.About, read))
 	}
 	return all
 }
@@ -215,7 +215,7 @@ func (f *field) setFor(a *app, p *api.EntryPatch, value, date string) error {
 
 // setRepeat takes English or an RRULE.
 func (a *app) setRepeat(p *api.EntryPatch, text string) error {
-	typed := a.typed()
+	typed := a.quickOptions()
 	if p.Date != nil {
 		typed.Date = *p.Date
 	}
@@ -269,13 +269,15 @@ func id(n uint64) string {
 	return strconv.FormatUint(n, 10)
 }
 
-// day converts a typed date to the API format. It returns invalid text unchanged, for the node to reject.
-func (a *app) day(text string) string {
-	if date, _, ok := quick.ParseDate(text, a.typed()); ok {
+// parseDay converts a typed date to the API format. It returns invalid text unchanged, for the node to reject.
+func (a *app) parseDay(text string) string {
+	if date, _, ok := quick.ParseDate(text, a.quickOptions()); ok {
 		return date
 	}
 	return text
 }
 
-// typed returns the options for parsing user input: the current time and the date order.
-func (a *app) typed() quick.Options { return quick.Options{At: a.now(), Order: dateOrder(a.env)} }
+// quickOptions returns the options for parsing user input: the current time and the date order.
+func (a *app) quickOptions() quick.Options {
+	return quick.Options{At: a.now(), Order: dateOrder(a.env)}
+}

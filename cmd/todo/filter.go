@@ -59,7 +59,7 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	}
 	sel.q.Tag = strings.TrimPrefix(sel.q.Tag, "#")
 	for _, day := range []*string{&sel.q.Date, &sel.q.From, &sel.q.To} {
-		*day = a.day(*day)
+		*day = a.parseDay(*day)
 	}
 	sel.q.TZ = zone(a.now())
 	return nil
@@ -103,7 +103,7 @@ Case and accents do not matter.`,
 	}
 	a.selectFlags(cmd, &sel)
 	viewFlag(cmd, &layout)
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := a.query(cmd, &sel); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ func (a *app) historyCommand() *cobra.Command {
 		Example: "  todo history bob 1\n  todo undo --rev 42      # undo one of these changes",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, entry, err := a.oneTodo(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -29,7 +29,7 @@ func (a *app) historyCommand() *cobra.Command {
 			}
 			all.Changes = append(all.Changes, change)
 		}
-		table := answer[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
+		table := printable[api.EntryChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "what"}, cells: func(ch api.EntryChange) []string {
 			return []string{cmp.Or(id(ch.Rev), "-"), a.local(ch.Time), cmp.Or(ch.By, "-"), show.Change(ch)}
 		}}
 		table.text = table.columns

@@ -46,7 +46,7 @@ func listTable(w io.Writer, zone *time.Location, lists []api.List) error {
 
 func (a *app) printLists(cmd *cobra.Command, whole any, lists []api.List) error {
 	table := func(w io.Writer) error { return listTable(w, a.now().Location(), lists) }
-	return answer[api.List]{
+	return printable[api.List]{
 		whole: whole, rows: lists, head: listHead, cells: listCells, table: table,
 		text: func(io.Writer) error {
 			if len(lists) == 0 {
@@ -70,7 +70,7 @@ func (a *app) listsCommand() *cobra.Command {
 	cmd.Flags().StringVar(&prefix, "prefix", "", "only names that begin with `TEXT`")
 	cmd.Flags().BoolVar(&archived, "archived", false, "include archived lists")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show the lists in the trash, which 'todo lists restore' brings back")
-	a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, lists := api.Lists{Lists: []api.List{}}, c.AllLists
 		if deleted {
 			lists = c.DeletedLists
@@ -99,7 +99,7 @@ func (a *app) restoreListCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().StringVar(&as, "as", "", "new `NAME`, never used by any list before")
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		l, meta, err := c.RestoreList(ctx, args[0], as, opt)
 		if errors.Is(err, api.CodeConflict) && as == "" {
 			return fmt.Errorf("%w: give one with --as", err)
@@ -107,7 +107,7 @@ func (a *app) restoreListCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		a.remember(cmd, l.Name, meta.Rev, "lists restore "+args[0])
+		a.recordRev(cmd, l.Name, meta.Rev, "lists restore "+args[0])
 		return a.printLists(cmd, l, []api.List{l})
 	})
 }
@@ -136,7 +136,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 	f.BoolVar(&archive, "archive", false, "hide the list")
 	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
 			return err
@@ -173,7 +173,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 		case p.Name != nil:
 			a.recordIrreversible(cmd, l.Name, "renamed the list "+list)
 		default:
-			a.remember(cmd, l.Name, meta.Rev, "list "+l.Name)
+			a.recordRev(cmd, l.Name, meta.Rev, "list "+l.Name)
 		}
 		return a.printLists(cmd, l, []api.List{l})
 	})

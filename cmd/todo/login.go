@@ -37,8 +37,8 @@ shown while you type. Scripts send it on standard input.`,
 		if err != nil {
 			return err
 		}
-		return a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-			in := &asker{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
+		return a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+			in := &prompter{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
 			who, secret, err := api.Session{}, "", error(nil)
 			if code != "" {
 				who, secret, err = in.useLink(ctx, c, code)
@@ -48,7 +48,7 @@ shown while you type. Scripts send it on standard input.`,
 			if err != nil {
 				return err
 			}
-			return a.signedIn(ctx, cmd, c, who.Person.Name, secret, len(args) > 0)
+			return a.saveSession(ctx, cmd, c, who.Person.Name, secret, len(args) > 0)
 		})(cmd, nil)
 	}
 	return cmd
@@ -71,8 +71,8 @@ func (a *app) loginTarget(args []string) (code string, err error) {
 	return "", nil
 }
 
-// signedIn stores the session for all nodes of the cluster. If remember is true, it also saves their addresses as a setting.
-func (a *app) signedIn(ctx context.Context, cmd *cobra.Command, c *api.Client, name, secret string, remember bool) error {
+// saveSession stores the session for all nodes of the cluster. If remember is true, it also saves their addresses as a setting.
+func (a *app) saveSession(ctx context.Context, cmd *cobra.Command, c *api.Client, name, secret string, remember bool) error {
 	secrets := cli.LoadCredentials(a.Credentials)
 	servers := c.Addrs()
 	for _, node := range servers {
@@ -110,13 +110,13 @@ func (a *app) signedIn(ctx context.Context, cmd *cobra.Command, c *api.Client, n
 	return err
 }
 
-// asker asks for names and passwords.
-type asker struct {
+// prompter asks for names and passwords.
+type prompter struct {
 	cmd   *cobra.Command
 	lines *bufio.Reader
 }
 
-func (in *asker) signIn(ctx context.Context, c *api.Client, name string) (who api.Session, secret string, err error) {
+func (in *prompter) signIn(ctx context.Context, c *api.Client, name string) (who api.Session, secret string, err error) {
 	if name == "" {
 		if !interactive(in.cmd) {
 			return who, "", cli.UsageError("name yourself with --name")
@@ -129,10 +129,10 @@ func (in *asker) signIn(ctx context.Context, c *api.Client, name string) (who ap
 	if err != nil {
 		return who, "", err
 	}
-	return c.SignIn(ctx, api.SignIn{Name: name, Password: password, Device: device()})
+	return c.SignIn(ctx, api.SignIn{Name: name, Password: password, Device: deviceName()})
 }
 
-func (in *asker) useLink(ctx context.Context, c *api.Client, code string) (who api.Session, secret string, err error) {
+func (in *prompter) useLink(ctx context.Context, c *api.Client, code string) (who api.Session, secret string, err error) {
 	if who, _, err = c.Welcome(ctx, api.Welcome{Code: code}); err != nil {
 		return who, "", err
 	}
@@ -140,11 +140,11 @@ func (in *asker) useLink(ctx context.Context, c *api.Client, code string) (who a
 	if err != nil {
 		return who, "", err
 	}
-	return c.Welcome(ctx, api.Welcome{Code: code, Password: password, Device: device()})
+	return c.Welcome(ctx, api.Welcome{Code: code, Password: password, Device: deviceName()})
 }
 
 // password reads a password, without echo at a terminal.
-func (in *asker) password(question string) (string, error) {
+func (in *prompter) password(question string) (string, error) {
 	file, ok := in.cmd.InOrStdin().(*os.File)
 	if !ok || !interactive(in.cmd) {
 		return in.line("")
@@ -156,7 +156,7 @@ func (in *asker) password(question string) (string, error) {
 }
 
 // newPassword reads a new password. At a terminal, it asks twice.
-func (in *asker) newPassword(question string) (string, error) {
+func (in *prompter) newPassword(question string) (string, error) {
 	password, err := in.password(question)
 	if err != nil || !interactive(in.cmd) {
 		return password, err
@@ -168,7 +168,7 @@ func (in *asker) newPassword(question string) (string, error) {
 	return password, err
 }
 
-func (in *asker) line(question string) (string, error) {
+func (in *prompter) line(question string) (string, error) {
 	fmt.Fprint(in.cmd.ErrOrStderr(), question)
 	line, err := in.lines.ReadString('\n')
 	if err == io.EOF && line != "" {
@@ -180,8 +180,8 @@ func (in *asker) line(question string) (string, error) {
 	return strings.TrimRight(line, "\r\n"), nil
 }
 
-// device returns the name of this computer for the user's list of sessions.
-func device() string {
+// deviceName returns the name of this computer for the user's list of sessions.
+func deviceName() string {
 	host, _ := os.Hostname()
 	return "todo on " + cmp.Or(host, "a computer")
 }
@@ -193,8 +193,8 @@ func (a *app) passwordCommand() *cobra.Command {
 		Example: "  todo password",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		in := &asker{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+		in := &prompter{cmd: cmd, lines: bufio.NewReader(cmd.InOrStdin())}
 		old, err := in.password("Password until now: ")
 		if err != nil {
 			return err
@@ -218,7 +218,7 @@ func (a *app) logoutCommand() *cobra.Command {
 		Example: "  todo logout",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		secrets, ended := cli.LoadCredentials(a.Credentials), ""
 		for _, node := range c.Addrs() {
 			ended = cmp.Or(ended, secrets[node])

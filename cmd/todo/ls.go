@@ -47,7 +47,7 @@ Elsewhere they are a table in the order of the list; its columns stay the same i
 	f.StringVarP(&sel.q.Filter, "filter", "f", "", "that match `FILTER`, see 'todo filter --help'")
 	f.BoolVarP(&all, "all", "a", false, "all lists")
 	viewFlag(cmd, &view)
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := a.query(cmd, &sel); err != nil {
 			return err
 		}

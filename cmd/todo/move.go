@@ -29,13 +29,13 @@ there; a command that uses an old id says where the to-do went.`,
 	}
 	cmd.Flags().BoolVar(&copies, "copy", false, "copy them instead")
 	many.flags(cmd)
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to := args[len(args)-1]
 		op, what, one := "move", "moved to", c.MoveEntry
 		if copies {
 			op, what, one = "copy", "copied to", c.CopyEntry
 		}
-		if many.asked() {
+		if many.requested() {
 			if !many.dry {
 				if _, err := a.confirmCreate(ctx, c, cmd, to, many.yes); err != nil {
 					return err
@@ -59,12 +59,12 @@ there; a command that uses an old id says where the to-do went.`,
 			if err != nil {
 				return err
 			}
-			a.remember(cmd, list, meta.Rev, op+" "+e.Title)
-			a.sayCreated(cmd, created, e.List)
+			a.recordRev(cmd, list, meta.Rev, op+" "+e.Title)
+			a.printCreated(cmd, created, e.List)
 			return a.printEntry(cmd, what, e)
 		}
 		err = a.batch(ctx, c, cmd, list, ids, api.Command{Op: op, To: to}, what, opt)
-		a.sayCreated(cmd, created && err == nil, to)
+		a.printCreated(cmd, created && err == nil, to)
 		return err
 	})
 }
@@ -84,7 +84,7 @@ func (a *app) orderCommand() *cobra.Command {
 	f.Uint64Var(&p.After, "after", 0, "move them after `ID`")
 	cmd.MarkFlagsMutuallyExclusive("first", "last", "before", "after")
 	cmd.MarkFlagsOneRequired("first", "last", "before", "after")
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -97,7 +97,7 @@ func (a *app) orderCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.remember(cmd, list, meta.Rev, "order "+e.Title)
+			a.recordRev(cmd, list, meta.Rev, "order "+e.Title)
 			return a.printEntry(cmd, "placed", e)
 		}
 		var b api.Batch
@@ -112,7 +112,7 @@ func (a *app) orderCommand() *cobra.Command {
 		if err != nil {
 			return nameTodo(err, ids)
 		}
-		a.remember(cmd, list, meta.Rev, "order "+ranges(ids))
+		a.recordRev(cmd, list, meta.Rev, "order "+formatRanges(ids))
 		return a.printBatch(cmd, "placed", res)
 	})
 }

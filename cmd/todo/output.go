@@ -19,8 +19,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// answer is the output of a command in each format of --output.
-type answer[T any] struct {
+// printable is the output of a command in each format of --output.
+type printable[T any] struct {
 	whole any                     // json
 	rows  []T                     // ndjson: one per line
 	head  []string                // table and csv: the names of columns
@@ -30,7 +30,7 @@ type answer[T any] struct {
 }
 
 // print writes the answer in one of the formats.
-func (a answer[T]) print(cmd *cobra.Command, format string) error {
+func (a printable[T]) print(cmd *cobra.Command, format string) error {
 	w := cmd.OutOrStdout()
 	switch format {
 	case "json":
@@ -66,7 +66,7 @@ func (a answer[T]) print(cmd *cobra.Command, format string) error {
 }
 
 // columns writes the rows as a table with a header.
-func (a answer[T]) columns(w io.Writer) error {
+func (a printable[T]) columns(w io.Writer) error {
 	first := make([]string, len(a.head))
 	for i, name := range a.head {
 		first[i] = strings.ToUpper(name)
@@ -100,7 +100,7 @@ func entryCells(e api.Entry) []string {
 
 // printEntries prints to-dos. whole is the value for --output json.
 func (a *app) printEntries(cmd *cobra.Command, whole any, entries []api.Entry, text func(w io.Writer) error) error {
-	return answer[api.Entry]{
+	return printable[api.Entry]{
 		whole: whole, rows: entries, head: entryHead, cells: entryCells, text: text,
 		table: func(w io.Writer) error { return show.Table(w, entries, a.layout(cmd, entries)) },
 	}.print(cmd, a.Output)
@@ -183,8 +183,8 @@ const (
 	didNotDone = "not done"
 )
 
-// outcome describes a change to a to-do in one line. For a completed repeating to-do, it adds the next date.
-func outcome(what string, e api.Entry) string {
+// describeOutcome describes a change to a to-do in one line. For a completed repeating to-do, it adds the next date.
+func describeOutcome(what string, e api.Entry) string {
 	if what != didDone && what != didNotDone {
 		return what + " " + describe(e)
 	}
@@ -198,7 +198,7 @@ func outcome(what string, e api.Entry) string {
 // printEntry prints the outcome of a change to a to-do.
 func (a *app) printEntry(cmd *cobra.Command, what string, e api.Entry) error {
 	return a.printEntries(cmd, e, []api.Entry{e}, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, outcome(what, e))
+		_, err := fmt.Fprintln(w, describeOutcome(what, e))
 		return err
 	})
 }
@@ -224,7 +224,7 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 			lines = append(lines, fmt.Sprintf("removed %s %d", cli.Safe(r.List), r.ID))
 		default:
 			entries = append(entries, *r.Entry)
-			lines = append(lines, outcome(what, *r.Entry))
+			lines = append(lines, describeOutcome(what, *r.Entry))
 		}
 	}
 	if more := len(lines) - maxLines; more > 1 {

@@ -39,7 +39,7 @@ func TestSetting(t *testing.T) {
 		`list = 'bob'`: "", `list = bob`: "", "list = `bob`": "", `list`: "", `colour = "red"`: "", `list = "bob" x`: "", `list = "a/b/c"`: "", `list = "bob`: "",
 		`timeout = "10s"`: "timeout=10s", `timeout = "0s"`: "", `view = "tree"`: "view=tree", `view = "wide"`: "", `server = "a:1,b:2"`: "server=a:1,b:2", `server = "a"`: "",
 	} {
-		name, value, err := setting(in)
+		name, value, err := parseSetting(in)
 		got := name + "=" + value
 		if err != nil {
 			got = ""
@@ -71,7 +71,7 @@ func FuzzSetting(f *testing.F) {
 		f.Add(line)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		name, value, err := setting(line)
+		name, value, err := parseSetting(line)
 		if err != nil || name == "" || strings.ContainsAny(line, "\n\r") {
 			return
 		}
@@ -97,7 +97,7 @@ func TestEntryText(t *testing.T) {
 		Parent: 7, Repeat: "FREQ=DAILY", RepeatFrom: "done", Remind: []string{"-PT1H", "-PT5M"}, UID: "u", Notes: "one\n# two\n\nTitle: three\n"}}
 	for _, e := range []api.Entry{whole, {ID: 2, Title: "Milk"}} {
 		for _, text := range []string{entryText(e), strings.ReplaceAll(entryText(e), "\n", "\r\n"), "", "\n# a remark\n"} {
-			if p, err := a.readEntry(e, text); err != nil || !empty(p) {
+			if p, err := a.readEntry(e, text); err != nil || !isEmptyPatch(p) {
 				t.Errorf("%q changed %+v: %v", text, p, err)
 			}
 		}
@@ -138,7 +138,7 @@ func FuzzReadEntry(f *testing.F) {
 		// After the patch is applied, the entry's text yields an empty patch.
 		n := apply(api.NewEntry{Title: e.Title, Date: e.Date}, p)
 		after := api.Entry{Title: n.Title, Date: n.Date, Done: n.Done, More: n.More}
-		if again, err := a.readEntry(after, entryText(after)); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !empty(again) && !strings.Contains(n.Notes, "\r") {
+		if again, err := a.readEntry(after, entryText(after)); err != nil && !strings.ContainsAny(text, "\r\n") || err == nil && !isEmptyPatch(again) && !strings.Contains(n.Notes, "\r") {
 			t.Errorf("%q: %+v then %+v, %v", text, p, again, err)
 		}
 	})

@@ -99,15 +99,15 @@ func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 			if code.Module(x, y+1) {
 				half += 2
 			}
-			line += halves[half]
+			line += halfBlocks[half]
 		}
 		b.WriteString(paint("30;107", line) + "\n")
 	}
 	return b.String()
 }
 
-// halves are the block characters: empty, upper half, lower half and full.
-var halves = [4]string{" ", "▀", "▄", "█"}
+// halfBlocks are the block characters: empty, upper half, lower half and full.
+var halfBlocks = [4]string{" ", "▀", "▄", "█"}
 
 // addressForPhones returns the address of a node that phones can most likely use.
 func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {

@@ -21,7 +21,7 @@ func TestPhoneCode(t *testing.T) {
 	seen := image.NewGray(image.Rect(0, 0, scale*len([]rune(lines[0])), scale*2*len(lines)))
 	for y := range seen.Rect.Dy() {
 		for x := range seen.Rect.Dx() {
-			block := slices.Index(halves[:], string([]rune(lines[y/scale/2])[x/scale]))
+			block := slices.Index(halfBlocks[:], string([]rune(lines[y/scale/2])[x/scale]))
 			if block>>(y/scale%2)&1 == 0 {
 				seen.SetGray(x, y, color.Gray{Y: 255})
 			}

@@ -36,7 +36,7 @@ Standard Webhooks describes it, with the secret that this command prints once.`,
 	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
 	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
 	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if t.Address = args[0]; t.Kind == "" {
 			t.Kind = kindOf(t.Address)
 		}
@@ -64,12 +64,12 @@ Standard Webhooks describes it, with the secret that this command prints once.`,
 	return cmd
 }
 
-// before matches a typed reminder: minutes, hours, days or weeks before a to-do is due.
-var before = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
+// reminderOffset matches a typed reminder: minutes, hours, days or weeks before a to-do is due.
+var reminderOffset = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
 
 // reminderOf converts a typed reminder to the API format.
 func reminderOf(text string) string {
-	found := before.FindStringSubmatch(text)
+	found := reminderOffset.FindStringSubmatch(text)
 	switch {
 	case text == "0" || found != nil && strings.Trim(found[1], "0") == "":
 		return "PT0S"
@@ -106,7 +106,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 			return err
 		}
 		text := func(w io.Writer) error { return a.remindersText(w, &all) }
-		return answer[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, text: text, table: text,
+		return printable[api.NextReminder]{whole: all, rows: all.Next, head: []string{"at", "list", "id", "title", "date"}, text: text, table: text,
 			cells: func(r api.NextReminder) []string {
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
@@ -153,8 +153,8 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 // noTargetHint is the message for users who have no reminder target.
 const noTargetHint = "reminders only show in the open web page: 'todo remind-to ADDRESS' sends them to a phone or by mail"
 
-// sayWhereRemindersGo warns if the reminders of e will use UTC, are muted or have no target.
-func (a *app) sayWhereRemindersGo(ctx context.Context, c *api.Client, cmd *cobra.Command, e *api.Entry) {
+// warnAboutReminders warns if the reminders of e will use UTC, are muted or have no target.
+func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.Command, e *api.Entry) {
 	if len(e.Remind) == 0 {
 		return
 	}
@@ -200,14 +200,14 @@ func (a *app) failedCommand() *cobra.Command {
 			}
 			return cli.Table(w, rows)
 		}
-		return answer[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text, text: text}.print(cmd, a.Output)
+		return printable[api.FailedReminder]{whole: all.Failed, rows: all.Failed, head: []string{"given_up", "target", "titles", "error"}, cells: cells, table: text, text: text}.print(cmd, a.Output)
 	})
 	return cmd
 }
 
 func (a *app) retryCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "retry", Short: "send failed reminders again", Example: "  todo reminders retry", Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		out, err := c.RetryReminders(ctx)
 		if err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "sending %d again\n", out.Messages)
@@ -223,7 +223,7 @@ func (a *app) muteCommand(name string, off bool) *cobra.Command {
 		short, says = "get no reminders of a list", "you get no reminders of %s\n"
 	}
 	cmd := &cobra.Command{Use: name + " LIST", Short: short, Example: "  todo reminders " + name + " work", Args: cobra.ExactArgs(1), ValidArgsFunction: a.listNames}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.Mute(ctx, a.resolveShared(ctx, c, args[0]), off)
 		if err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), says, cli.Safe(args[0]))
@@ -237,7 +237,7 @@ func (a *app) remindAtCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "at TIME", Short: "choose when to-dos with only a date remind you",
 		Long:    "Sets the time of day at which to-dos with only a date remind you. It applies to your own lists, also for others who see them.",
 		Example: "  todo reminders at 7:30", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		at, err := time.Parse("15:04", args[0])
 		if err != nil {
 			return cli.UsageError("%q is not a time of day like 7:30", args[0])
@@ -252,7 +252,7 @@ func (a *app) remindAtCommand() *cobra.Command {
 
 func (a *app) removeTargetCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "remove ID", Short: "send no more reminders to a place", Long: "Sends no more reminders to the place with this id, which 'todo reminders' shows.", Example: "  todo reminders remove k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		err := c.DeleteTarget(ctx, args[0])
 		if err == nil {
 			fmt.Fprintln(cmd.OutOrStdout(), "removed")

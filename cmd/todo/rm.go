@@ -31,11 +31,11 @@ func (a *app) rmCommand() *cobra.Command {
 	many.flags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("all", "filter")
 	cmd.MarkFlagsMutuallyExclusive("purge", "filter")
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if all {
 			return a.removeList(ctx, c, cmd, args, purge, many.yes, opt)
 		}
-		if many.asked() {
+		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "delete"}, "removed", opt)
 		}
 		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
@@ -64,8 +64,8 @@ func (a *app) remove(ctx context.Context, c *api.Client, cmd *cobra.Command, lis
 	} else {
 		var meta api.Meta
 		if meta, err = c.DeleteEntry(ctx, list, ids[0], opt); err == nil {
-			a.remember(cmd, list, meta.Rev, "rm "+ranges(ids))
-			err = a.printGone(cmd, fmt.Sprintf("removed %s %d", cli.Safe(list), ids[0]), gone{list, ids[0]})
+			a.recordRev(cmd, list, meta.Rev, "rm "+formatRanges(ids))
+			err = a.printGone(cmd, fmt.Sprintf("removed %s %d", cli.Safe(list), ids[0]), affected{list, ids[0]})
 		}
 	}
 	if err == nil && len(subtasks) > 0 {
@@ -87,11 +87,11 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 		if err != nil {
 			return err
 		}
-		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d permanently", cli.Safe(list), id), gone{list, id}); err != nil {
+		if err := a.printGone(cmd, fmt.Sprintf("deleted %s %d permanently", cli.Safe(list), id), affected{list, id}); err != nil {
 			return err
 		}
 		opt.Key = "" // an idempotency key is valid for one request only
-		a.recordIrreversible(cmd, list, "rm --purge "+ranges(ids))
+		a.recordIrreversible(cmd, list, "rm --purge "+formatRanges(ids))
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return err
 		}
 		a.recordIrreversible(cmd, list, "rm --all --purge")
-		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" permanently", gone{List: list})
+		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" permanently", affected{List: list})
 	}
 	if !yes && interactive(cmd) {
 		known, _, err := c.List(ctx, list, api.ReadOptions{})
@@ -121,7 +121,7 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return err
 		}
 		question := fmt.Sprintf("Delete the list %s with its %s, %d of them open?", cli.Safe(list), cli.Count(known.Entries, "to-do", "to-dos"), known.Open)
-		if err := ask(cmd, yes, question); err != nil {
+		if err := confirm(cmd, yes, question); err != nil {
 			return err
 		}
 	}
@@ -129,23 +129,23 @@ func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	if err != nil {
 		return err
 	}
-	a.remember(cmd, list, meta.Rev, "rm --all")
-	return a.printGone(cmd, "removed the list "+cli.Safe(list), gone{List: list})
+	a.recordRev(cmd, list, meta.Rev, "rm --all")
+	return a.printGone(cmd, "removed the list "+cli.Safe(list), affected{List: list})
 }
 
-// gone identifies a to-do or list that was removed or changed in bulk.
-type gone struct {
+// affected identifies a to-do or list that was removed or changed in bulk.
+type affected struct {
 	List string `json:"list"`
 	ID   uint64 `json:"id,omitempty"`
 }
 
-func (a *app) printGone(cmd *cobra.Command, text string, g gone) error {
-	return a.printIDs(cmd, g, []gone{g}, func(w io.Writer) error { _, err := fmt.Fprintln(w, text); return err })
+func (a *app) printGone(cmd *cobra.Command, text string, g affected) error {
+	return a.printIDs(cmd, g, []affected{g}, func(w io.Writer) error { _, err := fmt.Fprintln(w, text); return err })
 }
 
 // printIDs prints only lists and ids. whole is the value for --output json.
-func (a *app) printIDs(cmd *cobra.Command, whole any, of []gone, text func(w io.Writer) error) error {
-	return answer[gone]{
-		whole: whole, rows: of, head: []string{"list", "id"}, cells: func(g gone) []string { return []string{g.List, id(g.ID)} }, text: text,
+func (a *app) printIDs(cmd *cobra.Command, whole any, of []affected, text func(w io.Writer) error) error {
+	return printable[affected]{
+		whole: whole, rows: of, head: []string{"list", "id"}, cells: func(g affected) []string { return []string{g.List, id(g.ID)} }, text: text,
 	}.print(cmd, a.Output)
 }

@@ -30,7 +30,7 @@ enough; case and accents do not matter. --list searches one list only.`,
 	f.BoolVar(&done, "done", false, "done; --done=false: still open")
 	f.IntVar(&q.Limit, "limit", 100, "show at most `N`, up to 1,000")
 	_ = cmd.RegisterFlagCompletionFunc("limit", cobra.NoFileCompletions)
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if q.Limit < 1 || q.Limit > todo.MaxPage {
 			return cli.UsageError("--limit must be from 1 to %d", todo.MaxPage)
 		}

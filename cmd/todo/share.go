@@ -29,7 +29,7 @@ Without a person it shows who can use the list.`,
 	cmd.Flags().BoolVar(&readOnly, "read-only", false, "they may see the list, but not change it")
 	cmd.Flags().BoolVar(&end, "end", false, "they may no longer use it")
 	cmd.MarkFlagsMutuallyExclusive("read-only", "end")
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list := args[0]
 		if len(args) == 1 {
 			return a.printShares(ctx, c, cmd, list)
@@ -68,7 +68,7 @@ func (a *app) printShares(ctx context.Context, c *api.Client, cmd *cobra.Command
 		}
 		return cli.Table(w, rows)
 	}
-	return answer[api.Share]{whole: shares, rows: shares.Shares, head: []string{"person", "may"},
+	return printable[api.Share]{whole: shares, rows: shares.Shares, head: []string{"person", "may"},
 		cells: func(s api.Share) []string { return []string{s.Person, s.May} }, table: table, text: table}.print(cmd, a.Output)
 }
 
@@ -93,7 +93,7 @@ and tokens.`,
 	f.StringSliceVar(&t.Lists, "only", nil, "`LIST[,LIST...]` that it may use (default all)")
 	f.IntVar(&t.Days, "days", 0, "it ends after so many `DAYS` (default when it was not used for 180)")
 	f.StringVar(&end, "end", "", "end the session or token with this `ID`")
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		switch {
 		case end != "":
 			if err := c.EndToken(ctx, end); err != nil {
@@ -146,7 +146,7 @@ func (a *app) printTokens(ctx context.Context, c *api.Client, cmd *cobra.Command
 		}
 		return cli.Table(w, rows)
 	}
-	return answer[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table, text: table}.print(cmd, a.Output)
+	return printable[api.Credential]{whole: all, rows: all.Tokens, head: []string{"id", "name", "kind", "used"}, cells: cells, table: table, text: table}.print(cmd, a.Output)
 }
 
 // resolveShared expands list to OWNER/LIST if the user has no such list and exactly one other person shares one of that name.

@@ -20,7 +20,7 @@ func (a *app) showCommand() *cobra.Command {
 		Example: "  todo show bob 5\n  todo show 5               # of the default list\n  todo show dentist",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listAndIDNames,
 	}
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, id, err := a.oneTodo(ctx, c, cmd, args)
 		if err != nil {
 			return err

@@ -18,7 +18,7 @@ func (a *app) statsCommand() *cobra.Command {
 		Example: "  todo stats\n  todo stats bob -o json",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		sel := selection{q: api.EntriesQuery{Fields: []string{"id", "list", "done", "date", "time", "tz", "priority", "tags", "completed"}}}
 		_, of, err := a.read(ctx, c, a.resolveShared(ctx, c, a.namedList(cmd, args...)), sel, opt)
 		if err != nil {
@@ -26,7 +26,7 @@ func (a *app) statsCommand() *cobra.Command {
 		}
 		counts := show.Count(of, show.Options{Now: a.now()})
 		rows := counts.Rows()
-		return answer[[]string]{
+		return printable[[]string]{
 			whole: counts, rows: rows, head: []string{"what", "to-dos"}, cells: func(row []string) []string { return row },
 			text: func(w io.Writer) error { return cli.Table(w, rows) },
 		}.print(cmd, a.Output)

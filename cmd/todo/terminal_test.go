@@ -286,7 +286,7 @@ func TestRanges(t *testing.T) {
 		"": nil, "7": {7}, "1-3 7": {1, 2, 3, 7}, "1 3 5 7 9 11 13 15 17 19 21 23-24": {1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 24},
 		"1 3 5 7 9 11 13 15 17 19 21 ... 90": {1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 24, 90},
 	} {
-		if got := ranges(ids); got != want {
+		if got := formatRanges(ids); got != want {
 			t.Errorf("%v: %q, want %q", ids, got, want)
 		}
 	}

@@ -31,7 +31,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
   todo done bob 1
   TODO_SERVER=10.0.0.1:5454,10.0.0.2:5454 todo lists`,
 	}
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		due := selection{q: api.EntriesQuery{Filter: "open & due<today+1", TZ: zone(a.now())}}
 		whole, entries, err := a.read(ctx, c, "", due, opt)
 		if err != nil {

@@ -19,7 +19,7 @@ func (a *app) trashCommand() *cobra.Command {
 		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
 			return err
@@ -32,7 +32,7 @@ func (a *app) trashCommand() *cobra.Command {
 			}
 			all.Trash = append(all.Trash, t)
 		}
-		show := answer[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
+		show := printable[api.Trashed]{whole: all, rows: all.Trash, head: []string{"id", "removed", "with", "title"}, cells: func(t api.Trashed) []string {
 			return []string{id(t.ID), a.local(t.Deleted), cmp.Or(id(t.With), "-"), t.Title}
 		}}
 		show.text = func(w io.Writer) error {
@@ -53,7 +53,7 @@ func (a *app) restoreCommand() *cobra.Command {
 		Example: "  todo restore bob 3\n  todo restore bob 3-5",
 		Args:    cobra.MinimumNArgs(1), ValidArgsFunction: a.listNames,
 	}
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, ids, err := a.listAndIDs(ctx, c, cmd, args)
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (a *app) restoreCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.remember(cmd, list, meta.Rev, "restore "+e.Title)
+			a.recordRev(cmd, list, meta.Rev, "restore "+e.Title)
 			return a.printEntry(cmd, "restored", e)
 		}
 		return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "restore"}, "restored", opt)

@@ -29,7 +29,7 @@ Press ? for the keys.`,
 		}
 		cfg := ui.Config{
 			Dial: dial, List: a.namedList(cmd, args...), Default: a.env("TODO_LIST"),
-			Typed: a.typed, TZ: zone(a.now()), Journal: a.journal(), Color: a.env("NO_COLOR") == "",
+			Typed: a.quickOptions, TZ: zone(a.now()), Journal: a.journal(), Color: a.env("NO_COLOR") == "",
 			Editor: func(file string) *exec.Cmd { return a.editor(cmd, file) },
 		}
 		if err := ui.Run(cmd.Context(), cfg); err != nil && !errors.Is(err, cmd.Context().Err()) {

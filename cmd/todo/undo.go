@@ -22,8 +22,8 @@ func (a *app) journal() journal.Journal {
 	}
 }
 
-// remember records a change for 'todo undo'. It ignores rev 0, which means that nothing changed.
-func (a *app) remember(cmd *cobra.Command, list string, rev uint64, what string) {
+// recordRev records a change for 'todo undo'. It ignores rev 0, which means that nothing changed.
+func (a *app) recordRev(cmd *cobra.Command, list string, rev uint64, what string) {
 	if rev > 0 {
 		a.record(cmd, journal.Step{List: list, Revs: []uint64{rev}, What: what})
 	}
@@ -77,7 +77,7 @@ func (a *app) redoCommand() *cobra.Command {
 func (a *app) undoOrRedo(cmd *cobra.Command, did string, turn func(context.Context, *api.Client, string, api.WriteOptions) (journal.Step, api.BatchResult, error)) *cobra.Command {
 	var opt api.WriteOptions
 	cmd.Args, cmd.ValidArgsFunction = cobra.MaximumNArgs(1), a.listNames
-	return a.writes(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		step, res, err := turn(ctx, c, a.namedList(cmd, args...), opt)
 		switch {
 		case errors.Is(err, journal.ErrNothing):

@@ -11,8 +11,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// followed is a change with the event ID that --since takes.
-type followed struct {
+// watchedChange is a change with the event ID that --since takes.
+type watchedChange struct {
 	ID string `json:"id"`
 	api.Change
 }
@@ -68,7 +68,7 @@ each change appears exactly once. With --output json each line has the ID of its
 func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 	w := cmd.OutOrStdout()
 	if a.Output == "json" || a.Output == "ndjson" {
-		return cli.PrintJSON(w, followed{change.ID, change})
+		return cli.PrintJSON(w, watchedChange{change.ID, change})
 	}
 	paint := cli.Paint(w, a.env)
 	at := change.Time.In(a.now().Location()).Format("15:04:05")

@@ -55,7 +55,7 @@ func similarZones(name string, folder fs.FS) (names []string) {
 		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") || strings.HasPrefix(path, "right/") {
 			return nil
 		}
-		n := min(distance(plain(name), plain(path)), distance(city(name), city(path)))
+		n := min(editDistance(plain(name), plain(path)), editDistance(city(name), city(path)))
 		if n < best {
 			best, names = n, nil
 		}
@@ -67,8 +67,8 @@ func similarZones(name string, folder fs.FS) (names []string) {
 	return names
 }
 
-// distance returns the Levenshtein distance between a and b.
-func distance(a, b string) int {
+// editDistance returns the Levenshtein distance between a and b.
+func editDistance(a, b string) int {
 	row := make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j

@@ -59,7 +59,7 @@ With --consistency stale, the backup has what one node holds. Use it if the clus
 		if err != nil {
 			return err
 		}
-		return say(cmd, &conn, about, "%s: %s", args[0], describeBackup(about))
+		return printResult(cmd, &conn, about, "%s: %s", args[0], describeBackup(about))
 	}
 	return cmd
 }
@@ -152,17 +152,17 @@ func progress(cmd *cobra.Command, size int64) io.Writer {
 	if !cli.Terminal(cmd.ErrOrStderr()) {
 		return io.Discard
 	}
-	return &meter{out: cmd.ErrOrStderr(), size: size}
+	return &progressMeter{out: cmd.ErrOrStderr(), size: size}
 }
 
-// meter is a line at a terminal that shows the progress of a copy.
-type meter struct {
+// progressMeter is a line at a terminal that shows the progress of a copy.
+type progressMeter struct {
 	out        io.Writer
 	size, done int64
 	told       time.Time
 }
 
-func (m *meter) Write(b []byte) (int, error) {
+func (m *progressMeter) Write(b []byte) (int, error) {
 	m.done += int64(len(b))
 	whole := m.done == m.size
 	if time.Since(m.told) > 100*time.Millisecond || whole {

@@ -251,11 +251,11 @@ func (b *bench) deleteLists(lists int) error {
 func (b *bench) measure(ctx context.Context) error {
 	fmt.Fprintf(b.log, "\r\x1b[Kload for %v\n", b.duration+warmUp)
 	r := &b.report
-	r.Version, r.When, r.Nodes, r.What = cli.Version(), time.Now().UTC(), b.servers, b.what()
+	r.Version, r.When, r.Nodes, r.What = cli.Version(), time.Now().UTC(), b.servers, b.description()
 	b.load.start(ctx, b.conns)
 	sleepFor(ctx, warmUp)
 	from, nodes, self := time.Since(b.load.begin), nodesCPU(ctx, b.servers), selfCPU()
-	err := b.inflict(ctx)
+	err := b.injectFaults(ctx)
 	sleepFor(ctx, b.duration-(time.Since(b.load.begin)-from))
 	to := time.Since(b.load.begin)
 	r.LoadCPU = selfCPU() - self
@@ -272,13 +272,13 @@ func (b *bench) measure(ctx context.Context) error {
 		if i+1 < len(r.Faults) {
 			next = time.Duration(r.Faults[i+1].At * float64(time.Second))
 		}
-		r.Faults[i].Pause = chart.Millis(b.load.pause(time.Duration(r.Faults[i].At*float64(time.Second)), next))
+		r.Faults[i].Pause = chart.Millis(b.load.longestPause(time.Duration(r.Faults[i].At*float64(time.Second)), next))
 	}
 	r.Audit, err = b.load.audit(ctx, b.all, api.ReadOptions{Consistency: "linearizable"})
 	return err
 }
 
-func (b *bench) what() string {
+func (b *bench) description() string {
 	pace := "as fast as they are answered"
 	if b.rate > 0 {
 		pace = thousands(int(b.rate)) + " requests due per second"
@@ -296,8 +296,8 @@ type fault struct {
 	Pause float64 `json:"pause_ms"` // longest time without an acknowledged write until the next fault
 }
 
-// inflict injects the faults at even intervals, each into the current leader.
-func (b *bench) inflict(ctx context.Context) error {
+// injectFaults injects the faults at even intervals, each into the current leader.
+func (b *bench) injectFaults(ctx context.Context) error {
 	every := b.duration / time.Duration(len(b.faults)+1)
 	for i, kind := range b.faults {
 		sleepFor(ctx, time.Until(b.load.begin.Add(warmUp+every*time.Duration(i+1))))

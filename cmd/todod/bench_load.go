@@ -95,7 +95,7 @@ func (l *load) start(ctx context.Context, conns int) {
 			retried: map[string]int{}, failed: map[string]int{}}
 		l.workers = append(l.workers, w)
 		l.running.Go(func() {
-			defer w.hangUp()
+			defer w.closeConn()
 			for {
 				due, more := w.next(conns)
 				if !more || ctx.Err() != nil {
@@ -158,7 +158,7 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 			break
 		}
 		w.retried[why]++
-		w.hangUp()
+		w.closeConn()
 		w.at = (w.at + 1) % len(w.nodes)
 		time.Sleep(rand.N(2 * pause))
 	}
@@ -172,7 +172,7 @@ func (w *worker) do(ctx context.Context, due time.Duration) {
 	}
 }
 
-func (w *worker) hangUp() {
+func (w *worker) closeConn() {
 	if w.conn != nil {
 		w.conn.Close()
 		w.conn = nil
@@ -209,9 +209,9 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 	case err != nil:
 		return "closed", true
 	case res.Close:
-		w.hangUp()
+		w.closeConn()
 	}
-	return w.judge(op, res.StatusCode, w.buf.Bytes())
+	return w.classify(op, res.StatusCode, w.buf.Bytes())
 }
 
 // request encodes the operation as an HTTP request.
@@ -231,8 +231,8 @@ func (w *worker) request(op *loadOp) []byte {
 		w.prefix, op.list, host, key, len(body), body)
 }
 
-// judge sets the outcome of op from a response. Its results are those of try.
-func (w *worker) judge(op *loadOp, status int, body []byte) (why string, again bool) {
+// classify sets the outcome of op from a response. Its results are those of try.
+func (w *worker) classify(op *loadOp, status int, body []byte) (why string, again bool) {
 	switch {
 	case status == http.StatusCreated && op.write:
 		_, id, _ := bytes.Cut(body, []byte(`"id":`))
@@ -264,8 +264,8 @@ func (l *load) acknowledged() int {
 	return len(l.acks)
 }
 
-// pause returns the longest gap between acknowledged writes that ended in [from, to).
-func (l *load) pause(from, to time.Duration) (longest time.Duration) {
+// longestPause returns the longest gap between acknowledged writes that ended in [from, to).
+func (l *load) longestPause(from, to time.Duration) (longest time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	slices.Sort(l.acks) // workers may append out of order

@@ -20,10 +20,10 @@ type benchReport struct {
 	Nodes    []string       `json:"nodes"`
 	What     string         `json:"what"`
 	Seconds  float64        `json:"seconds"`
-	All      figures        `json:"all"`
-	Writes   figures        `json:"writes"`
-	Reads    figures        `json:"reads"`
-	Accepted figures        `json:"accepted"` // successful attempts, timed from when they were sent
+	All      opStats        `json:"all"`
+	Writes   opStats        `json:"writes"`
+	Reads    opStats        `json:"reads"`
+	Accepted opStats        `json:"accepted"` // successful attempts, timed from when they were sent
 	Retried  map[string]int `json:"retried"`  // attempts that failed and were retried
 	Failed   map[string]int `json:"failed"`   // operations that failed
 	NodesCPU float64        `json:"nodes_cpu_s"`
@@ -34,8 +34,8 @@ type benchReport struct {
 	Series   []chart.Point  `json:"series"`
 }
 
-// figures holds the throughput and latencies of one kind of operation.
-type figures struct {
+// opStats holds the throughput and latencies of one kind of operation.
+type opStats struct {
 	Ops  int     `json:"ops"`
 	PerS float64 `json:"ops_per_s"`
 	P50  float64 `json:"p50_ms"`
@@ -45,13 +45,13 @@ type figures struct {
 	Max  float64 `json:"max_ms"`
 }
 
-func figuresOf(took []time.Duration, seconds float64) figures {
+func opStatsOf(took []time.Duration, seconds float64) opStats {
 	if len(took) == 0 {
-		return figures{}
+		return opStats{}
 	}
 	slices.Sort(took)
 	at := func(q float64) float64 { return chart.Millis(took[int(q*float64(len(took)-1))]) }
-	return figures{Ops: len(took), PerS: float64(len(took)) / seconds, P50: at(.5), P90: at(.9), P99: at(.99), P999: at(.999), Max: at(1)}
+	return opStats{Ops: len(took), PerS: float64(len(took)) / seconds, P50: at(.5), P90: at(.9), P99: at(.99), P999: at(.999), Max: at(1)}
 }
 
 // count computes the statistics for the operations that ended in [from, to].
@@ -78,8 +78,8 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 			}
 		}
 	}
-	r.Writes, r.Reads, r.Accepted = figuresOf(writes, r.Seconds), figuresOf(reads, r.Seconds), figuresOf(accepted, r.Seconds)
-	r.All = figuresOf(append(writes, reads...), r.Seconds)
+	r.Writes, r.Reads, r.Accepted = opStatsOf(writes, r.Seconds), opStatsOf(reads, r.Seconds), opStatsOf(accepted, r.Seconds)
+	r.All = opStatsOf(append(writes, reads...), r.Seconds)
 	r.Per1000 = r.NodesCPU / max(float64(r.All.Ops), 1) * 1000
 	r.Series = l.tape.Points()
 }
@@ -87,7 +87,7 @@ func (r *benchReport) count(l *load, from, to time.Duration) {
 // table returns the rows of the latency table.
 func (r *benchReport) table() [][]string {
 	rows := [][]string{{"", "OPS/S", "P50", "P90", "P99", "P99.9", "MAX", "OPS"}}
-	add := func(name string, f figures) {
+	add := func(name string, f opStats) {
 		rows = append(rows, []string{name, thousands(int(f.PerS)), ms(f.P50), ms(f.P90), ms(f.P99), ms(f.P999), ms(f.Max), thousands(f.Ops)})
 	}
 	if r.Writes.Ops > 0 {
@@ -102,8 +102,8 @@ func (r *benchReport) table() [][]string {
 	return rows
 }
 
-// facts returns the lines below the table.
-func (r *benchReport) facts() [][]string {
+// summaryLines returns the lines below the table.
+func (r *benchReport) summaryLines() [][]string {
 	facts := [][]string{{"failed", countText(r.Failed)}, {"repeated", countText(r.Retried)}}
 	if r.NodesCPU > 0 {
 		facts = append(facts, []string{"CPU of nodes", fmt.Sprintf("%.2f cores, %.3f s per 1,000 operations", r.NodesCPU/r.Seconds, r.Per1000)})
@@ -122,7 +122,7 @@ func (r *benchReport) writePage(path string) error {
 	}
 	defer file.Close()
 	page := chart.Page{Title: "todod bench", About: []string{r.What, strings.Join(r.Nodes, " "), r.When.Format(time.RFC3339)}, Points: r.Series,
-		Seconds: float64(len(r.Series)) / 10, Tables: []chart.Table{{Title: "Latency", Rows: r.table()}, {Title: "Result", Rows: r.facts()}}}
+		Seconds: float64(len(r.Series)) / 10, Tables: []chart.Table{{Title: "Latency", Rows: r.table()}, {Title: "Result", Rows: r.summaryLines()}}}
 	for _, f := range r.Faults {
 		page.Marks = append(page.Marks, chart.Mark{At: f.At, For: f.Back - f.At, Text: f.Kind + " " + f.Node})
 	}
@@ -136,7 +136,7 @@ func (b *bench) print() error {
 		return err
 	}
 	fmt.Fprintln(b.out)
-	return cli.Table(b.out, r.facts())
+	return cli.Table(b.out, r.summaryLines())
 }
 
 // countText formats a total with its breakdown by kind.

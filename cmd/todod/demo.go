@@ -90,9 +90,9 @@ func (d *demo) run(ctx context.Context) (err error) {
 	return nil
 }
 
-func (d *demo) say(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
+func (d *demo) linef(format string, args ...any) { fmt.Fprintf(d.out, format+"\n", args...) }
 
-func (d *demo) title(text string) { d.say("\n%s", d.paint("1", text)) }
+func (d *demo) title(text string) { d.linef("\n%s", d.paint("1", text)) }
 
 // start creates a cluster of three.
 func (d *demo) start(ctx context.Context, dir string) error {
@@ -106,7 +106,7 @@ func (d *demo) start(ctx context.Context, dir string) error {
 	}
 	d.load = &load{prefix: "demo-", lists: 10, percent: 100, size: 20, rate: demoRate, keys: true}
 	for _, n := range d.nodes {
-		d.say("%s is process %d, http %s", n.ID, n.PID(), n.HTTP)
+		d.linef("%s is process %d, http %s", n.ID, n.PID(), n.HTTP)
 		d.load.nodes = append(d.load.nodes, n.HTTP)
 	}
 	if d.all, err = api.NewClient(d.load.nodes, api.Options{}); err != nil {
@@ -129,7 +129,7 @@ func (d *demo) write(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read at %s what was added at %s: %w", other.ID, n.ID, err)
 		}
-		d.say("add at %s, read at %s: %s %d %s %q", n.ID, other.ID, got.List, got.ID, got.Date, got.Title)
+		d.linef("add at %s, read at %s: %s %d %s %q", n.ID, other.ID, got.List, got.ID, got.Date, got.Title)
 	}
 	return nil
 }
@@ -148,11 +148,11 @@ func (d *demo) processes(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the registry of list processes: %w", err)
 	}
-	d.say("list processes, all at the leader %s:", reg.Leader)
+	d.linef("list processes, all at the leader %s:", reg.Leader)
 	for _, p := range reg.Processes {
-		d.say("  %-8s handled %d", cli.Safe(p.List), p.Handled)
+		d.linef("  %-8s handled %d", cli.Safe(p.List), p.Handled)
 	}
-	d.say("acknowledged so far: %d", d.load.acknowledged())
+	d.linef("acknowledged so far: %d", d.load.acknowledged())
 	return nil
 }
 
@@ -170,8 +170,8 @@ func (d *demo) killLeader(ctx context.Context) error {
 		return err
 	}
 	sleepFor(ctx, 1500*time.Millisecond)
-	pause := d.load.pause(at, time.Since(d.load.begin))
-	d.say("%s leads now; for %s no write was acknowledged", d.paint("1;32", next.ID), d.paint("1", fmt.Sprintf("%d ms", pause.Milliseconds())))
+	pause := d.load.longestPause(at, time.Since(d.load.begin))
+	d.linef("%s leads now; for %s no write was acknowledged", d.paint("1;32", next.ID), d.paint("1", fmt.Sprintf("%d ms", pause.Milliseconds())))
 	d.draw(ctx)
 	return d.processes(ctx)
 }
@@ -187,7 +187,7 @@ func (d *demo) restart(ctx context.Context) error {
 		if err := errors.Join(n.Start(), n.Ready(ctx)); err != nil {
 			return err
 		}
-		d.say("%s is process %d and ready after %d ms", n.ID, n.PID(), time.Since(begin).Milliseconds())
+		d.linef("%s is process %d and ready after %d ms", n.ID, n.PID(), time.Since(begin).Milliseconds())
 	}
 	d.draw(ctx)
 	return nil
@@ -212,9 +212,9 @@ func (d *demo) count(ctx context.Context) error {
 			equal, verdict = false, d.paint("1;31", a.String())
 		}
 		if n == d.nodes[0] {
-			d.say("acknowledged: %d", a.Acknowledged)
+			d.linef("acknowledged: %d", a.Acknowledged)
 		}
-		d.say("stored on %s: %d, %s", n.ID, a.Stored, verdict)
+		d.linef("stored on %s: %d, %s", n.ID, a.Stored, verdict)
 	}
 	if !equal {
 		return errors.New("the acknowledged and the stored to-dos differ")
@@ -243,7 +243,7 @@ func (d *demo) draw(ctx context.Context) {
 			role, sgr = "LEADER", "1;32"
 		}
 		if !d.drawn {
-			d.say("%s  %-8s  http %s  term %s  applied %s", n.ID, role, n.HTTP, term, applied)
+			d.linef("%s  %-8s  http %s  term %s  applied %s", n.ID, role, n.HTTP, term, applied)
 			continue
 		}
 		boxes[0] += d.paint(sgr, "┌"+strings.Repeat("─", boxWidth+2)+"┐") + "  "
@@ -253,7 +253,7 @@ func (d *demo) draw(ctx context.Context) {
 		boxes[5] += d.paint(sgr, "└"+strings.Repeat("─", boxWidth+2)+"┘") + "  "
 	}
 	if d.drawn {
-		d.say("%s", strings.Join(boxes[:], "\n"))
+		d.linef("%s", strings.Join(boxes[:], "\n"))
 	}
 }
 
@@ -276,6 +276,6 @@ func (d *demo) pause(ctx context.Context) {
 	select {
 	case <-pressed:
 	case <-ctx.Done():
-		d.say("")
+		d.linef("")
 	}
 }

@@ -62,7 +62,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.IntVar(&c.BootstrapExpect, "bootstrap-expect", 0, "create a cluster of `N` nodes with those of --join, which have the same flags")
 	fs.DurationVar(&c.Expiry, "expiry", time.Minute, "stop a list process that is idle for this long")
 	fs.DurationVar(&c.RequestTimeout, "request-timeout", 5*time.Second, "time limit for a request")
-	fs.Var(reserve{&c.DiskReserve}, "disk-reserve", "with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
+	fs.Var(reserveFlag{&c.DiskReserve}, "disk-reserve", "with less than `SIZE` free on the disk, a leader hands over (default 64MiB, or 2 % of a small disk; 0 for never)")
 	fs.DurationVar(&c.MarkInterval, "mark-interval", time.Minute, "how often the nodes compare their data")
 	fs.StringVar(&c.BackupDir, "backup-dir", "", "`DIR` on another disk where this node keeps scheduled backups (default no backups)")
 	fs.DurationVar(&c.BackupEvery, "schedule", 0, "time from one scheduled backup to the next (default 24h)")

@@ -38,7 +38,7 @@ func boundHeap() {
 	debug.SetMemoryLimit(set)
 	go func() {
 		for range time.Tick(heapEvery) {
-			if limit := min(heapLimit(used()), most); limit != set {
+			if limit := min(heapLimit(liveBytes()), most); limit != set {
 				debug.SetMemoryLimit(limit)
 				set = limit
 			}
@@ -66,8 +66,8 @@ func containerMemory(root fs.FS) int64 {
 	}
 }
 
-// used returns the bytes that cannot be collected: the heap that survived the last collection, and the stacks.
-func used() int64 {
+// liveBytes returns the bytes that cannot be collected: the heap that survived the last collection, and the stacks.
+func liveBytes() int64 {
 	s := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/memory/classes/heap/stacks:bytes"}}
 	metrics.Read(s)
 	return int64(s[0].Value.Uint64() + s[1].Value.Uint64())

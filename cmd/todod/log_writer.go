@@ -10,10 +10,10 @@ import (
 	"todod/cmd/internal/cli"
 )
 
-// A logWriter buffers up to logLines lines. On exit, the node waits up to logPatience for them to be written.
+// A logWriter buffers up to logLines lines. On exit, the node waits up to logFlushTimeout for them to be written.
 const (
-	logLines    = 4096
-	logPatience = time.Second
+	logLines        = 4096
+	logFlushTimeout = time.Second
 )
 
 // logWriter writes the log in the background, so that a blocked reader cannot stall the node. When the buffer is full, it drops
@@ -54,12 +54,12 @@ func (w *logWriter) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-// say logs the reason why the node exits.
-func (w *logWriter) say(why error) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why.Error())) }
+// logExitReason logs the reason why the node exits.
+func (w *logWriter) logExitReason(why error) { fmt.Fprintf(w, "todod: %s\n", cli.Safe(why.Error())) }
 
-// flush ends the log. It waits for the reader for up to logPatience.
+// flush ends the log. It waits for the reader for up to logFlushTimeout.
 func (w *logWriter) flush() {
-	end := time.After(logPatience)
+	end := time.After(logFlushTimeout)
 	select {
 	case w.lines <- nil:
 	case <-end:

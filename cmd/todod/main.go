@@ -46,8 +46,8 @@ unreachable (try again later), 6 not allowed.`,
 // operation is the body of a command that needs a client.
 type operation func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error
 
-// with returns a RunE function that runs an operation with a client and a timeout.
-func with(conn *cli.Connection, client func() (*api.Client, error), do operation) func(*cobra.Command, []string) error {
+// withClient returns a RunE function that runs an operation with a client and a timeout.
+func withClient(conn *cli.Connection, client func() (*api.Client, error), do operation) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := client()
 		if err != nil {

@@ -52,14 +52,14 @@ func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
 			return nil, err
 		}
 		dial.WarnLoopback(log, port.flag, port.addr, l.Addr())
-		*port.to = https.Listen(l, certificates.TLS(), p.forNodes())
+		*port.to = https.Listen(l, certificates.TLS(), p.joinProtocol())
 		p.all = append(p.all, *port.to)
 	}
 	return p, nil
 }
 
-// forNodes returns the protocol that hands connections from joining peers to the node.
-func (p *ports) forNodes() https.Protocol {
+// joinProtocol returns the protocol that hands connections from joining peers to the node.
+func (p *ports) joinProtocol() https.Protocol {
 	return https.Protocol{Name: peer.Protocol, TLS: func() *tls.Config {
 		if node := p.node.Load(); node != nil {
 			return node.PeerTLS()
@@ -95,8 +95,8 @@ func (p *ports) advertised(f *serveFlags) string {
 	return dial.HTTPS + strings.TrimSuffix(addr, ":443")
 }
 
-// keepCertificates obtains and renews the certificates for the advertised address until ctx ends.
-func (p *ports) keepCertificates(ctx context.Context, addr string) {
+// renewCertificates obtains and renews the certificates for the advertised address until ctx ends.
+func (p *ports) renewCertificates(ctx context.Context, addr string) {
 	if !strings.HasPrefix(addr, dial.HTTPS) {
 		return
 	}

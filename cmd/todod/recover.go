@@ -60,7 +60,7 @@ in the node's folder. If recover is interrupted, run the same command again.`,
 		}
 		switch {
 		case f.show:
-			return f.look(cmd)
+			return f.inspect(cmd)
 		case len(f.join) > 0:
 			return f.rejoin(cmd)
 		}
@@ -69,8 +69,8 @@ in the node's folder. If recover is interrupted, run the same command again.`,
 	return cmd
 }
 
-// surveyText describes a data folder for --output json.
-type surveyText struct {
+// folderJSON describes a data folder for --output json.
+type folderJSON struct {
 	ID        string       `json:"id"`
 	Group     string       `json:"group"`
 	Phase     string       `json:"phase"`
@@ -82,28 +82,28 @@ type surveyText struct {
 	Epoch     uint64       `json:"epoch"`
 	Chain     string       `json:"chain"`
 	Set       string       `json:"set"`
-	Members   []memberText `json:"members"`
+	Members   []memberJSON `json:"members"`
 }
 
-type memberText struct {
+type memberJSON struct {
 	ID    string `json:"id"`
 	HTTP  string `json:"http"`
 	Raft  string `json:"raft"`
 	Voter bool   `json:"voter"`
 }
 
-func textOf(s *offline.Info) surveyText {
-	t := surveyText{ID: s.ID, Group: s.Group, Phase: s.Phase, Term: max(s.Term, s.LastTerm), LastTerm: s.LastTerm, LastIndex: s.LastIndex,
-		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberText{}}
+func folderJSONOf(s *offline.Info) folderJSON {
+	t := folderJSON{ID: s.ID, Group: s.Group, Phase: s.Phase, Term: max(s.Term, s.LastTerm), LastTerm: s.LastTerm, LastIndex: s.LastIndex,
+		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberJSON{}}
 	for _, m := range s.Servers {
 		id := string(m.ID)
-		t.Members = append(t.Members, memberText{ID: id, HTTP: s.Members[id].HTTP, Raft: s.Members[id].Raft, Voter: s.Voter(id)})
+		t.Members = append(t.Members, memberJSON{ID: id, HTTP: s.Members[id].HTTP, Raft: s.Members[id].Raft, Voter: s.Voter(id)})
 	}
 	return t
 }
 
 // table describes the folder for text output.
-func (t *surveyText) table() [][]string {
+func (t *folderJSON) table() [][]string {
 	rows := [][]string{
 		{"node", fmt.Sprintf("%s, %s", t.ID, t.Phase)},
 		{"cluster", t.Group},
@@ -122,12 +122,12 @@ func (t *surveyText) table() [][]string {
 	return rows
 }
 
-func (f *recoverFlags) look(cmd *cobra.Command) error {
+func (f *recoverFlags) inspect(cmd *cobra.Command) error {
 	s, err := offline.Inspect(f.data, f.id)
 	if err != nil {
 		return withExitCode(err)
 	}
-	t := textOf(s)
+	t := folderJSONOf(s)
 	if f.conn.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), t)
 	}
@@ -149,7 +149,7 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 			return err
 		}
 		if !f.yes {
-			if err := f.ask(cmd, s); err != nil {
+			if err := f.confirm(cmd, s); err != nil {
 				return err
 			}
 		}
@@ -158,13 +158,13 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 	if err != nil {
 		return withExitCode(err)
 	}
-	return f.say(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
+	return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
 		done.ID, done.Group, done.Aside)
 }
 
-// ask shows the state of the folder and asks for confirmation.
-func (f *recoverFlags) ask(cmd *cobra.Command, s *offline.Info) error {
-	t, out := textOf(s), cmd.ErrOrStderr()
+// confirm shows the state of the folder and asks for confirmation.
+func (f *recoverFlags) confirm(cmd *cobra.Command, s *offline.Info) error {
+	t, out := folderJSONOf(s), cmd.ErrOrStderr()
 	if err := cli.Table(out, t.table()); err != nil {
 		return err
 	}
@@ -201,22 +201,22 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 		return withExitCode(err)
 	}
 	if done.Aside == "" {
-		return f.say(cmd, done, "%s joins the cluster of %s when you start it", done.ID, addrs[0])
+		return f.printResult(cmd, done, "%s joins the cluster of %s when you start it", done.ID, addrs[0])
 	}
-	return f.say(cmd, done, "%s joins the cluster of %s when you start it; the old files are in %s", done.ID, addrs[0], done.Aside)
+	return f.printResult(cmd, done, "%s joins the cluster of %s when you start it; the old files are in %s", done.ID, addrs[0], done.Aside)
 }
 
-func (f *recoverFlags) say(cmd *cobra.Command, done *offline.Recovered, format string, args ...any) error {
+func (f *recoverFlags) printResult(cmd *cobra.Command, done *offline.Recovered, format string, args ...any) error {
 	fact := map[string]string{"id": done.ID, "group": done.Group, "aside": done.Aside}
-	return say(cmd, &f.conn, fact, format, args...)
+	return printResult(cmd, &f.conn, fact, format, args...)
 }
 
-// lookTimeout limits the requests to other nodes.
-const lookTimeout = 2 * time.Second
+// probeTimeout limits the requests to other nodes.
+const probeTimeout = 2 * time.Second
 
 // checkNoLeader fails if another member knows a leader, because then there is nothing to recover.
 func checkNoLeader(ctx context.Context, s *offline.Info) error {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	leads := make(chan string, len(s.Members))
 	var all sync.WaitGroup
@@ -241,7 +241,7 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 
 // checkOtherCluster checks that a target belongs to a different cluster than this node's files.
 func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	for _, addr := range targets {
 		var who peer.Identity

@@ -39,7 +39,7 @@ terminal, restore asks first.`,
 			return err
 		}
 		defer c.Close()
-		file, err := wholeBackup(cmd, args[0])
+		file, err := seekableBackup(cmd, args[0])
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ terminal, restore asks first.`,
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
 		if !yes {
-			err = ask(cmd, fmt.Sprintf("%s from %s will replace all lists of the cluster at %s.", describeBackup(about), args[0], strings.Join(c.Addrs(), ", ")))
+			err = confirm(cmd, fmt.Sprintf("%s from %s will replace all lists of the cluster at %s.", describeBackup(about), args[0], strings.Join(c.Addrs(), ", ")))
 		}
 		if err != nil {
 			return err
@@ -64,13 +64,13 @@ terminal, restore asks first.`,
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
 			}
 		}
-		return say(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
+		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
 	}
 	return cmd
 }
 
-// wholeBackup returns the backup as a file that can be read more than once.
-func wholeBackup(cmd *cobra.Command, name string) (*os.File, error) {
+// seekableBackup returns the backup as a file that can be read more than once.
+func seekableBackup(cmd *cobra.Command, name string) (*os.File, error) {
 	in, _, err := openBackup(cmd, name)
 	if err != nil {
 		return nil, err
@@ -95,8 +95,8 @@ func wholeBackup(cmd *cobra.Command, name string) (*os.File, error) {
 	return f, nil
 }
 
-// ask asks for confirmation at a terminal. Without a terminal it succeeds.
-func ask(cmd *cobra.Command, what string) error {
+// confirm asks for confirmation at a terminal. Without a terminal it succeeds.
+func confirm(cmd *cobra.Command, what string) error {
 	if !cli.Terminal(cmd.InOrStdin()) || !cli.Terminal(cmd.ErrOrStderr()) {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (s progressFile) Read(b []byte) (int, error) {
 }
 
 func (s progressFile) Seek(to int64, whence int) (int64, error) {
-	if m, ok := s.meter.(*meter); ok {
+	if m, ok := s.meter.(*progressMeter); ok {
 		m.done = 0
 	}
 	return s.File.Seek(to, whence)

@@ -65,24 +65,24 @@ refused, 74 the disk failed, stalled or is full, 78 a log entry is damaged or of
 		if err != nil {
 			return err
 		}
-		if err := f.readChosen(cmd); err != nil {
+		if err := f.readSetupFile(cmd); err != nil {
 			return err
 		}
 		if err := f.check(); err != nil {
 			return err
 		}
 		f.cfg.Fatal = func(why *nodeerr.Exit) { // after a disk error, the node must not answer requests or flush data
-			out.say(why)
+			out.logExitReason(why)
 			out.flush()
 			os.Exit(why.Code)
 		}
 		err = serve(cmd.Context(), &f, log, cli.Terminal(cmd.ErrOrStderr()))
 		if err == errRestart {
 			out.flush()
-			return restart()
+			return reexec()
 		}
 		if code := cli.Code(err); err != nil && code != cli.Usage {
-			out.say(err)
+			out.logExitReason(err)
 			return &cli.Error{Code: code}
 		}
 		return err
@@ -129,8 +129,8 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	ports.certificates.Use(node)
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	ports.keepCertificates(ctx, cfg.AdvertiseHTTP)
-	setup := &chooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, log: log, again: make(chan struct{}, 1)}
+	ports.renewCertificates(ctx, cfg.AdvertiseHTTP)
+	setup := &addressChooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, log: log, again: make(chan struct{}, 1)}
 	web := newHTTPServer(node, cfg, f, log, reg, setup)
 	failed := ports.serve(web)
 	log.Info("serving", "id", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
@@ -139,7 +139,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 
 	select {
 	case <-node.Done():
-		return leave(node, web, log)
+		return cleanUpAfterExit(node, web, log)
 	case err := <-failed:
 		return errors.Join(err, node.Close())
 	case <-setup.again:
@@ -172,8 +172,8 @@ func stop(node *server.Node, web *http.Server) error {
 	return node.Close()
 }
 
-// leave cleans up after the node has stopped by itself. It returns the node's error, if any.
-func leave(node *server.Node, web *http.Server, log *slog.Logger) error {
+// cleanUpAfterExit cleans up after the node has stopped by itself. It returns the node's error, if any.
+func cleanUpAfterExit(node *server.Node, web *http.Server, log *slog.Logger) error {
 	end := node.Err()
 	drain(web) // the request that removed the node still needs its response
 	if err := node.Close(); err != nil {
@@ -226,7 +226,7 @@ func serveProfiles(addr string, log *slog.Logger) error {
 	return nil
 }
 
-func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *chooser) *http.Server {
+func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *addressChooser) *http.Server {
 	return httpapi.New(httpapi.Config{
 		Node:           n,
 		Logger:         log,

@@ -21,7 +21,7 @@ type setting struct {
 	in         func(s *api.Settings) *uint64
 }
 
-var groupSettings = []setting{
+var clusterSettings = []setting{
 	{"trash_days", "days for which deleted to-dos and lists stay in the trash", todo.MaxTrashDays, func(s *api.Settings) *uint64 { return &s.TrashDays }},
 	{"events_mib", "MiB of changes that are kept for clients that follow them", todo.MaxEventsMiB, func(s *api.Settings) *uint64 { return &s.EventsMiB }},
 }
@@ -30,7 +30,7 @@ func settingsCommand() *cobra.Command {
 	var conn cli.Connection
 	var names []string
 	long := "settings prints the settings of the cluster, or changes one for all nodes.\n"
-	for _, s := range groupSettings {
+	for _, s := range clusterSettings {
 		names = append(names, s.name)
 		long += fmt.Sprintf("\n  %-11s %s, 1 to %s", s.name, s.what, strconv.FormatUint(s.most, 10))
 	}
@@ -46,7 +46,7 @@ func settingsCommand() *cobra.Command {
 		},
 	}
 	conn.AddAdminFlags(cmd)
-	run := with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	run := withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		return runSettings(ctx, c, cmd, &conn, args)
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
@@ -60,7 +60,7 @@ func settingsCommand() *cobra.Command {
 
 // runSettings changes the named setting if a value is given. It then prints that setting, or all settings.
 func runSettings(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *cli.Connection, args []string) error {
-	shown := slices.DeleteFunc(slices.Clone(groupSettings), func(s setting) bool { return len(args) > 0 && s.name != args[0] })
+	shown := slices.DeleteFunc(slices.Clone(clusterSettings), func(s setting) bool { return len(args) > 0 && s.name != args[0] })
 	var now api.Settings
 	var err error
 	if len(args) == 2 {

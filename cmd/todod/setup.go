@@ -50,7 +50,7 @@ If Caddy or nginx already serves websites on this machine, name it with --proxy.
 	addSetupFlags(cmd, &in)
 	cmd.Flags().StringVar(&name, "name", "", "`NAME` of the first person (default yours on this machine)")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
-	cmd.RunE = with(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		ctx := cmd.Context() // setup may take longer than --timeout
 		if len(args) > 0 {
 			in.Host = args[0]
@@ -67,7 +67,7 @@ If Caddy or nginx already serves websites on this machine, name it with --proxy.
 			return err
 		}
 		if len(people.People) == 0 && len(before.Members) > 1 && !yes {
-			if err := ask(cmd, strings.Join(memberNames(before), ", ")+" joined without a token. They stay members, so all of them must be yours."); err != nil {
+			if err := confirm(cmd, strings.Join(memberNames(before), ", ")+" joined without a token. They stay members, so all of them must be yours."); err != nil {
 				return err
 			}
 		}
@@ -152,22 +152,22 @@ func setUp(ctx context.Context, c *api.Client, in api.Setup) (api.Addresses, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, restartTimeout)
 	defer cancel()
-	return at, until(ctx, "the node to start again: see its log", func() (bool, error) {
+	return at, pollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
 		now, err := c.Cluster(ctx)
 		if err != nil {
 			return false, nil
 		}
 		for _, m := range now.Members {
 			if m.ID == now.ID && m.HTTP == at.HTTP && m.Raft == at.Raft {
-				return c.Ready(ctx) == nil && now.CA != "" && (in.Token != "" || !slices.ContainsFunc(now.Certificates, awaited)), nil
+				return c.Ready(ctx) == nil && now.CA != "" && (in.Token != "" || !slices.ContainsFunc(now.Certificates, certificatePending)), nil
 			}
 		}
 		return false, nil
 	})
 }
 
-// awaited reports whether a certificate request is still pending.
-func awaited(c api.Certificate) bool { return c.Ends.IsZero() && c.Error == "" }
+// certificatePending reports whether a certificate request is still pending.
+func certificatePending(c api.Certificate) bool { return c.Ends.IsZero() && c.Error == "" }
 
 // awaitClock waits until the clock is past the build time. Certificates and tokens need the correct time.
 func awaitClock(ctx context.Context, now func() time.Time) error {

@@ -28,17 +28,17 @@ import (
 	"todod/server/nodeerr"
 )
 
-// chosenFile stores the flags that 'todod setup' and 'todod join' chose for a node. Explicit flags override them.
-const chosenFile = "setup.json"
+// setupFile stores the flags that 'todod setup' and 'todod join' chose for a node. Explicit flags override them.
+const setupFile = "setup.json"
 
-// readChosen applies chosenFile to the flags of todod serve that the user did not set.
-func (f *serveFlags) readChosen(cmd *cobra.Command) error {
+// readSetupFile applies setupFile to the flags of todod serve that the user did not set.
+func (f *serveFlags) readSetupFile(cmd *cobra.Command) error {
 	f.given = func(name string) bool { return cmd.Flags().Changed(name) && f.chosen[name] == "" }
 	dir := datadir.Find(f.cfg.Data, f.cfg.ID)
 	if dir == "" {
 		return nil
 	}
-	text, err := os.ReadFile(filepath.Join(dir, chosenFile))
+	text, err := os.ReadFile(filepath.Join(dir, setupFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
@@ -46,20 +46,20 @@ func (f *serveFlags) readChosen(cmd *cobra.Command) error {
 		err = json.Unmarshal(text, &f.chosen)
 	}
 	if err != nil {
-		return fmt.Errorf("%s in the data folder cannot be read: delete it and run 'todod setup' again: %w", chosenFile, nodeerr.Cause(err))
+		return fmt.Errorf("%s in the data folder cannot be read: delete it and run 'todod setup' again: %w", setupFile, nodeerr.Cause(err))
 	}
 	for name, value := range f.chosen {
 		if cmd.Flags().Changed(name) {
 			delete(f.chosen, name)
 		} else if err := cmd.Flags().Set(name, value); err != nil {
-			return fmt.Errorf("%s in the data folder has a wrong value for --%s: delete the file and run 'todod setup' again", chosenFile, name)
+			return fmt.Errorf("%s in the data folder has a wrong value for --%s: delete the file and run 'todod setup' again", setupFile, name)
 		}
 	}
 	return nil
 }
 
-// chooser changes the addresses of a running node for 'todod setup' and 'todod join'.
-type chooser struct {
+// addressChooser changes the addresses of a running node for 'todod setup' and 'todod join'.
+type addressChooser struct {
 	f            *serveFlags
 	cfg          server.Config
 	node         *server.Node
@@ -69,7 +69,7 @@ type chooser struct {
 }
 
 // choose picks and stores the addresses at which other machines reach this node.
-func (c *chooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
+func (c *addressChooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
 	now = api.Addresses{HTTP: c.cfg.AdvertiseHTTP, Raft: c.node.Address()}
 	host, port, _ := net.SplitHostPort(c.f.cfg.Raft)
 	var ip string
@@ -94,7 +94,7 @@ func (c *chooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, 
 	}
 	text, err := json.MarshalIndent(chosen, "", "\t")
 	if err == nil {
-		err = datadir.WriteFile(filepath.Join(c.cfg.Data, c.node.ID()), chosenFile, append(text, '\n'))
+		err = datadir.WriteFile(filepath.Join(c.cfg.Data, c.node.ID()), setupFile, append(text, '\n'))
 	}
 	if err != nil {
 		return now, fmt.Errorf("store the addresses: %w", err)
@@ -105,11 +105,11 @@ func (c *chooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, 
 }
 
 // pin returns the CA fingerprint for links to this node, or "" behind a proxy or with a trusted certificate.
-func (c *chooser) pin() string {
+func (c *addressChooser) pin() string {
 	if len(c.f.proxies) > 0 || c.certificates.Trusted() {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lookTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
 	defer cancel()
 	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
 		c.log.Warn("the link omits the cluster's certificate authority, which does not exist yet", "err", err)
@@ -119,7 +119,7 @@ func (c *chooser) pin() string {
 }
 
 // flags returns the serve flags that make this node reachable at ip.
-func (c *chooser) flags(in api.Setup, ip string) (map[string]string, error) {
+func (c *addressChooser) flags(in api.Setup, ip string) (map[string]string, error) {
 	chosen := map[string]string{}
 	listen, port, _ := net.SplitHostPort(c.f.cfg.Raft) // already validated
 	if dial.IsLoopback(listen) || c.f.chosen["raft"] != "" {
@@ -170,7 +170,7 @@ func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil
 
 // ownIP returns the IP address at which peers reach this machine. It uses host if that is an IP address or resolves to this
 // machine, and bestAddr otherwise. closed is a public address of host whose peer port is unreachable.
-func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed string, err error) {
+func (c *addressChooser) ownIP(ctx context.Context, host, port string) (ip, closed string, err error) {
 	if isIP(host) {
 		return host, "", nil
 	}
@@ -190,7 +190,7 @@ func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed stri
 	}
 	for _, ip := range found {
 		if https.IsPublic(ip) && !https.IsPublic(best.String()) {
-			if c.leadsHere(ctx, best.String(), ip, port) {
+			if c.reachesThisNode(ctx, best.String(), ip, port) {
 				return ip, "", nil
 			}
 			closed = ip
@@ -199,9 +199,9 @@ func (c *chooser) ownIP(ctx context.Context, host, port string) (ip, closed stri
 	return best.String(), closed, nil
 }
 
-// leadsHere reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
+// reachesThisNode reports whether ip:port reaches this node even though no local interface has that address. Many cloud machines get
 // their public address through NAT.
-func (c *chooser) leadsHere(ctx context.Context, own, ip, port string) bool {
+func (c *addressChooser) reachesThisNode(ctx context.Context, own, ip, port string) bool {
 	if l, err := net.Listen("tcp", net.JoinHostPort(own, port)); err == nil { // so far the node listens only on loopback
 		defer l.Close()
 		go func() {
@@ -214,14 +214,14 @@ func (c *chooser) leadsHere(ctx context.Context, own, ip, port string) bool {
 			}
 		}()
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	who, _, err := joining.Look(ctx, net.JoinHostPort(ip, port))
 	return err == nil && who.Folder == c.node.Cluster().Folder
 }
 
-// restart re-executes this program with the same flags.
-func restart() error {
+// reexec re-executes this program with the same flags.
+func reexec() error {
 	program, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("start again: %w", err)

@@ -39,10 +39,10 @@ func parseBytes(text string) (int64, error) {
 	return 0, fmt.Errorf("%q is not a size: write it as 64MiB", text)
 }
 
-// reserve is the flag for Config.DiskReserve.
-type reserve struct{ to *int64 }
+// reserveFlag is the flag for Config.DiskReserve.
+type reserveFlag struct{ to *int64 }
 
-func (r reserve) String() string {
+func (r reserveFlag) String() string {
 	if r.to == nil || *r.to == 0 {
 		return ""
 	}
@@ -50,7 +50,7 @@ func (r reserve) String() string {
 }
 
 // Set parses a size. It stores 0 (no reserve) as -1, as Config.DiskReserve expects.
-func (r reserve) Set(text string) error {
+func (r reserveFlag) Set(text string) error {
 	n, err := parseBytes(text)
 	if *r.to = n; n == 0 {
 		*r.to = -1
@@ -58,4 +58,4 @@ func (r reserve) Set(text string) error {
 	return err
 }
 
-func (reserve) Type() string { return "size" }
+func (reserveFlag) Type() string { return "size" }

@@ -84,7 +84,7 @@ func (v *view) show(ctx context.Context) error {
 	if err := v.print(c); err != nil {
 		return err
 	}
-	health, _ := verdict(c, time.Now())
+	health, _ := clusterHealth(c, time.Now())
 	if v.whole && (health == leaderless || v.check && health != healthy) {
 		return &cli.Error{Code: health} // the verdict is already printed
 	}
@@ -159,7 +159,7 @@ func (v *view) print(c api.Cluster) error {
 		if c.Group != "" {
 			group = "cluster " + c.Group
 		}
-		health, why := verdict(c, time.Now())
+		health, why := clusterHealth(c, time.Now())
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
 			cli.Safe(c.ID+", "+c.State+", "+group), leader, c.Term, c.Commit, c.Snapshot, cli.Safe(versionOf(c)))
@@ -226,7 +226,7 @@ func memberRows(c api.Cluster) [][]string {
 		if m.LastContactMS >= 0 && m.Alive != nil {
 			contact = (time.Duration(m.LastContactMS) * time.Millisecond).String()
 		}
-		rows = append(rows, []string{m.ID, role, alive, lag, contact, diskOf(m), m.HTTP, m.Raft, m.Version, readsOf(m)})
+		rows = append(rows, []string{m.ID, role, alive, lag, contact, diskOf(m), m.HTTP, m.Raft, m.Version, maxVersionOf(m)})
 	}
 	return rows
 }
@@ -247,8 +247,8 @@ func versionOf(c api.Cluster) string {
 	return text
 }
 
-// readsOf returns the highest version that a member can read.
-func readsOf(m api.Member) string {
+// maxVersionOf returns the highest version that a member can read.
+func maxVersionOf(m api.Member) string {
 	if m.Reads == 0 {
 		return "?"
 	}

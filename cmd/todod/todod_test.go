@@ -20,11 +20,11 @@ func TestPause(t *testing.T) {
 		l.acks = append(l.acks, time.Duration(at)*time.Millisecond)
 	}
 	for kill, want := range map[int]int{1: 500, 505: 30, 515: 30, 541: 5, 600: 0} {
-		if got := l.pause(time.Duration(kill)*time.Millisecond, time.Second); got != time.Duration(want)*time.Millisecond {
+		if got := l.longestPause(time.Duration(kill)*time.Millisecond, time.Second); got != time.Duration(want)*time.Millisecond {
 			t.Errorf("killed at %d: %v, want %d ms", kill, got, want)
 		}
 	}
-	if got := l.pause(time.Millisecond, 400*time.Millisecond); got != 0 {
+	if got := l.longestPause(time.Millisecond, 400*time.Millisecond); got != 0 {
 		t.Errorf("a pause of %v before the next fault", got)
 	}
 }
@@ -50,12 +50,12 @@ func TestSizes(t *testing.T) {
 func TestReserveFlag(t *testing.T) {
 	for text, want := range map[string]int64{"0": -1, "64MiB": 64 << 20} {
 		var to int64
-		if err := (reserve{&to}).Set(text); err != nil || to != want {
+		if err := (reserveFlag{&to}).Set(text); err != nil || to != want {
 			t.Errorf("%s: %d, %v", text, to, err)
 		}
 	}
 	var to int64
-	if (reserve{&to}).Set("much") == nil {
+	if (reserveFlag{&to}).Set("much") == nil {
 		t.Error("much was taken for a size")
 	}
 }
@@ -63,7 +63,7 @@ func TestReserveFlag(t *testing.T) {
 // The meter shows the progress of a copy and disappears when the copy is complete.
 func TestMeter(t *testing.T) {
 	var out strings.Builder
-	m := &meter{out: &out, size: 3 << 20}
+	m := &progressMeter{out: &out, size: 3 << 20}
 	for range 3 {
 		if n, err := m.Write(make([]byte, 1<<20)); n != 1<<20 || err != nil {
 			t.Fatal(n, err)
@@ -101,7 +101,7 @@ func TestHeapLimit(t *testing.T) {
 			t.Errorf("%d MB in use: a limit of %d MB, want %d", c.used, got, c.limit)
 		}
 	}
-	if u := used(); u < 1<<16 || u > 4<<30 {
+	if u := liveBytes(); u < 1<<16 || u > 4<<30 {
 		t.Errorf("this process uses %d bytes", u)
 	}
 }
@@ -159,7 +159,7 @@ func TestVerdict(t *testing.T) {
 		{"", []api.Member{n1, down, down}, 5, "no leader: 1 of 3 nodes alive"},
 		{"", nil, 5, "no leader"},
 	} {
-		health, why := verdict(api.Cluster{ID: "n1", Leader: c.leader, Commit: 10_000, Members: c.members}, now)
+		health, why := clusterHealth(api.Cluster{ID: "n1", Leader: c.leader, Commit: 10_000, Members: c.members}, now)
 		if health != c.health || why != c.why {
 			t.Errorf("%d, %q; want %d, %q", health, why, c.health, c.why)
 		}

@@ -22,12 +22,12 @@ func userCommand() *cobra.Command {
 	return cmd
 }
 
-// sayLink prints a one-time link to stdout and its explanation to stderr.
-func sayLink(cmd *cobra.Command, conn *cli.Connection, l api.Link) error {
+// printLink prints a one-time link to stdout and its explanation to stderr.
+func printLink(cmd *cobra.Command, conn *cli.Connection, l api.Link) error {
 	if !conn.JSON() {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%s chooses a password with this link, until %s:\n", cli.Safe(l.Person), l.Ends.Local().Format("2 Jan 15:04"))
 	}
-	return say(cmd, conn, l, "%s", l.Link)
+	return printResult(cmd, conn, l, "%s", l.Link)
 }
 
 func userAddCommand() *cobra.Command {
@@ -40,13 +40,13 @@ func userAddCommand() *cobra.Command {
 	}
 	conn.AddAdminFlags(cmd)
 	cmd.Flags().BoolVar(&p.Admin, "admin", false, "they may manage people, settings, nodes and backups (the first person always may)")
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		p.Name = args[0]
 		link, err := c.AddPerson(ctx, p)
 		if err != nil {
 			return err
 		}
-		return sayLink(cmd, &conn, link)
+		return printLink(cmd, &conn, link)
 	})
 	return cmd
 }
@@ -60,12 +60,12 @@ func userResetCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		link, err := c.ResetPerson(ctx, args[0])
 		if err != nil {
 			return err
 		}
-		return sayLink(cmd, &conn, link)
+		return printLink(cmd, &conn, link)
 	})
 	return cmd
 }
@@ -79,11 +79,11 @@ func userRemoveCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := c.DismissPerson(ctx, args[0]); err != nil {
 			return err
 		}
-		return say(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
+		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
 	})
 	return cmd
 }
@@ -96,7 +96,7 @@ func userListCommand() *cobra.Command {
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.People(ctx)
 		if err != nil {
 			return err
@@ -122,7 +122,7 @@ func auditCommand() *cobra.Command {
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		page, err := c.Audit(ctx, "")
 		for next := page.Next; conn.JSON() && err == nil && next != ""; {
 			var more api.Audit

@@ -77,7 +77,7 @@ func (p Program) Run(ctx context.Context, args []string) int {
 	if text := err.Error(); text != "" {
 		text, suggested, _ := strings.Cut(text, "\n")
 		if _, names, ok := strings.Cut(suggested, "Did you mean this?"); ok {
-			text += ", did you mean " + choices(strings.Fields(names)) + "?"
+			text += ", did you mean " + joinOr(strings.Fields(names)) + "?"
 		}
 		if strings.Contains(text, " arg(s), ") {
 			text = "too few or too many arguments: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
@@ -108,7 +108,7 @@ func (p Program) prepare(started *bool) {
 	}
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprint(".FlagUsagesWrapped ", width)))
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return p.FromEnv(cmd) }
-	each(root, func(cmd *cobra.Command) {
+	walkCommands(root, func(cmd *cobra.Command) {
 		cmd.Long = Reflow(cmd.Long, width)
 		run := cmd.RunE
 		if run == nil {
@@ -121,10 +121,10 @@ func (p Program) prepare(started *bool) {
 	})
 }
 
-func each(cmd *cobra.Command, do func(*cobra.Command)) {
+func walkCommands(cmd *cobra.Command, do func(*cobra.Command)) {
 	do(cmd)
 	for _, sub := range cmd.Commands() {
-		each(sub, do)
+		walkCommands(sub, do)
 	}
 }
 
@@ -140,7 +140,7 @@ func (p Program) FromEnv(cmd *cobra.Command) (err error) {
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		name := prefix + strings.ToUpper(strings.ReplaceAll(f.Name, "-", "_"))
 		value := p.Env(name)
-		if f.Name == credentials && value == "" {
+		if f.Name == credentialsFlag && value == "" {
 			value = credentialsFile(p.Env)
 		}
 		if f.Changed || f.Name == "help" || value == "" || err != nil {

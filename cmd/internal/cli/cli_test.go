@@ -49,7 +49,7 @@ func TestPrintJSON(t *testing.T) {
 	if err := json.Unmarshal(out.Bytes(), &back); err != nil || back["x"] != in {
 		t.Errorf("%s reads back as %q, %v", &out, back["x"], err)
 	}
-	if line := strings.TrimSuffix(out.String(), "\n"); strings.ContainsFunc(line, harmful) || !strings.Contains(line, "<&>") {
+	if line := strings.TrimSuffix(out.String(), "\n"); strings.ContainsFunc(line, isControl) || !strings.Contains(line, "<&>") {
 		t.Errorf("printed %q", line)
 	}
 }
@@ -57,11 +57,11 @@ func TestPrintJSON(t *testing.T) {
 func FuzzPrint(f *testing.F) {
 	f.Add("a\x1b[0m\u009b\xff\u202e")
 	f.Fuzz(func(t *testing.T, s string) {
-		if got := Safe(s); strings.ContainsFunc(got, harmful) || strings.ContainsFunc(got, filler) || Safe(got) != got {
+		if got := Safe(s); strings.ContainsFunc(got, isControl) || strings.ContainsFunc(got, isInvisible) || Safe(got) != got {
 			t.Errorf("Safe(%q) = %q", s, got)
 		}
 		var out bytes.Buffer
-		if err := PrintJSON(&out, s); err != nil || !json.Valid(out.Bytes()) || strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), harmful) {
+		if err := PrintJSON(&out, s); err != nil || !json.Valid(out.Bytes()) || strings.ContainsFunc(strings.TrimSuffix(out.String(), "\n"), isControl) {
 			t.Errorf("PrintJSON(%q) = %q, %v", s, &out, err)
 		}
 	})

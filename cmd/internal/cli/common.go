@@ -44,8 +44,8 @@ func (c *Connection) formats() []string {
 	return c.Formats
 }
 
-// choices joins words for a sentence: a, b or c.
-func choices(words []string) string {
+// joinOr joins words for a sentence: a, b or c.
+func joinOr(words []string) string {
 	if len(words) < 2 {
 		return strings.Join(words, "")
 	}
@@ -58,22 +58,22 @@ func (c *Connection) AddFlags(cmd *cobra.Command) {
 	f := cmd.PersistentFlags()
 	f.StringSliceVar(&c.Servers, "server", []string{DefaultServer}, "`ADDR[,ADDR...]` of the cluster's nodes; if one does not answer, the next is tried")
 	f.DurationVar(&c.Timeout, "timeout", 10*time.Second, "how long a request may take")
-	f.StringVar(&c.Credentials, credentials, "", "`FILE` with the sessions of 'todo login'")
-	_ = f.MarkHidden(credentials)
+	f.StringVar(&c.Credentials, credentialsFlag, "", "`FILE` with the sessions of 'todo login'")
+	_ = f.MarkHidden(credentialsFlag)
 	c.AddOutput(cmd)
 	_ = cmd.RegisterFlagCompletionFunc("server", cobra.NoFileCompletions)
 }
 
 // AddOutput adds the flag --output.
 func (c *Connection) AddOutput(cmd *cobra.Command) {
-	cmd.PersistentFlags().StringVarP(&c.Output, "output", "o", c.formats()[0], "`FORMAT`: "+choices(c.formats()))
+	cmd.PersistentFlags().StringVarP(&c.Output, "output", "o", c.formats()[0], "`FORMAT`: "+joinOr(c.formats()))
 	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(c.formats(), cobra.ShellCompDirectiveNoFileComp))
 }
 
 // Check validates the flags.
 func (c *Connection) Check() error {
 	if !slices.Contains(c.formats(), c.Output) {
-		return UsageError("--output must be %s, not %q", choices(c.formats()), c.Output)
+		return UsageError("--output must be %s, not %q", joinOr(c.formats()), c.Output)
 	}
 	if c.Timeout < 0 || c.Servers != nil && c.Timeout == 0 {
 		return UsageError("--timeout must be more than 0")

@@ -13,8 +13,8 @@ import (
 	"todod/server/dial"
 )
 
-// credentials is the name of the hidden flag that names the credentials file.
-const credentials = "credentials"
+// credentialsFlag is the name of the hidden flag that names the credentials file.
+const credentialsFlag = "credentials"
 
 // The credentials file has one line for each node that the user is signed in to: HOST:PORT and the session secret. Each secret is
 // sent only to its node. Only the owner can read the file. A line that begins with AuthorityOf holds the fingerprint of a node's

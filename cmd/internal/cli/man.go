@@ -21,7 +21,7 @@ func manCommand() *cobra.Command {
 			}
 			root := cmd.Root()
 			root.DisableAutoGenTag = true // keeps the output reproducible
-			each(root, func(cmd *cobra.Command) {
+			walkCommands(root, func(cmd *cobra.Command) {
 				cmd.Example = strings.TrimRight(cmd.Example, "\n")
 				// Markdown needs four more spaces for a block.
 				cmd.Long = strings.ReplaceAll("\n"+cmp.Or(cmd.Long, cmd.Short+"."), "\n  ", "\n      ")[1:]

@@ -30,7 +30,7 @@ func Safe(s string) string {
 
 // rewrite replaces each character that is unsafe on a terminal with out(r). Invalid UTF-8 becomes U+FFFD.
 func rewrite(s string, out func(r rune) string) string {
-	if ascii(s) {
+	if isPrintableASCII(s) {
 		return s
 	}
 	var b strings.Builder
@@ -59,8 +59,8 @@ func rewrite(s string, out func(r rune) string) string {
 // maxMarks is how many accents one letter may have: more than any language needs, too few to cover the lines above.
 const maxMarks = 8
 
-// ascii reports whether s is printable ASCII, as most texts are.
-func ascii(s string) bool {
+// isPrintableASCII reports whether s is printable ASCII, as most texts are.
+func isPrintableASCII(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] > '~' {
 			return false
@@ -78,8 +78,8 @@ func SafeLines(s string) string {
 	return strings.Join(lines, "\n")
 }
 
-// harmful reports whether r is a control character, a format character or a line separator. The two joiners are exempt.
-func harmful(r rune) bool {
+// isControl reports whether r is a control character, a format character or a line separator. The two joiners are exempt.
+func isControl(r rune) bool {
 	return !isJoiner(r) && unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp)
 }
 
@@ -89,8 +89,8 @@ func isJoiner(r rune) bool { return r == 0x200c || r == 0x200d }
 // isSelector reports whether r is a variation selector, which changes how the previous character is drawn.
 func isSelector(r rune) bool { return r >= 0xfe00 && r <= 0xfe0f || r >= 0xe0100 && r <= 0xe01ef }
 
-// filler reports whether r is an invisible letter or mark.
-func filler(r rune) bool {
+// isInvisible reports whether r is an invisible letter or mark.
+func isInvisible(r rune) bool {
 	switch r {
 	case 0x034f, 0x115f, 0x1160, 0x17b4, 0x17b5, 0x2800, 0x3164, 0xffa0, 0x180b, 0x180c, 0x180d, 0x180f:
 		return true
@@ -98,7 +98,7 @@ func filler(r rune) bool {
 	return false
 }
 
-func hidden(r rune) bool { return harmful(r) || filler(r) }
+func hidden(r rune) bool { return isControl(r) || isInvisible(r) }
 
 func visible(r rune) bool {
 	return r != utf8.RuneError && !unicode.IsSpace(r) && !hidden(r) && !isJoiner(r)
@@ -106,7 +106,7 @@ func visible(r rune) bool {
 
 // Width returns the display width of an escaped string in columns.
 func Width(s string) int {
-	if ascii(s) {
+	if isPrintableASCII(s) {
 		return len(s)
 	}
 	return uniseg.StringWidth(s)

@@ -21,8 +21,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// patience is how long a session waits for an event.
-const patience = 20 * time.Second
+// waitTimeout is how long a session waits for an event.
+const waitTimeout = 20 * time.Second
 
 // Run builds both programs and runs the sessions in dir. Sessions use the commands of testscript, and
 //
@@ -48,7 +48,7 @@ func Run(t *testing.T, dir string) {
 			env.Setenv("TZ", "UTC")
 			env.Setenv("NOON", localnode.Noon().String())
 			env.Setenv("PATH", bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
-			return addresses(env)
+			return setFreeAddrs(env)
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "until": until, "ready": ready, "terminate": terminate,
@@ -56,7 +56,7 @@ func Run(t *testing.T, dir string) {
 	})
 }
 
-func addresses(env *testscript.Env) error {
+func setFreeAddrs(env *testscript.Env) error {
 	for _, name := range []string{"HTTP1", "HTTP2", "HTTP3", "RAFT1", "RAFT2", "RAFT3"} {
 		addr, err := localnode.FreeAddr()
 		if err != nil {
@@ -89,7 +89,7 @@ func until(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	want, err := regexp.Compile("(?m)" + args[0])
 	ts.Check(err)
-	for end := time.Now().Add(patience); ; {
+	for end := time.Now().Add(waitTimeout); ; {
 		err := ts.Exec(args[1], args[2:]...)
 		if want.MatchString(ts.ReadFile("stdout")) {
 			return
@@ -117,7 +117,7 @@ func ready(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	client, err := api.NewClient(args, api.Options{})
 	ts.Check(err)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := localnode.Until(ctx, func() error { return client.Ready(ctx) }); err != nil {
 		ts.Fatalf("the node at %s is not ready: %v", args[0], err)

@@ -37,7 +37,7 @@ func Groups(entries []api.Entry, opt Options) (groups []Group, done int) {
 	}
 	for _, g := range groups {
 		slices.SortStableFunc(g.items, func(a, b item) int {
-			return cmp.Or(a.at.Compare(b.at), cmp.Compare(rank(a), rank(b)))
+			return cmp.Or(a.at.Compare(b.at), cmp.Compare(priorityRank(a), priorityRank(b)))
 		})
 	}
 	return groups, done

@@ -86,7 +86,7 @@ func (t Whole) Lines(opt Options) []string {
 	if len(t.Tags) > 0 {
 		field("tags", "#"+strings.Join(t.Tags, " #"))
 	}
-	field("reminders", reminders(t.Remind))
+	field("reminders", formatReminders(t.Remind))
 	if t.Parent != 0 {
 		field("below", fmt.Sprint(t.Parent))
 	}
@@ -127,20 +127,20 @@ func Change(ch api.EntryChange) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(ch.Fields)) {
 		f := ch.Fields[name]
-		parts = append(parts, fmt.Sprintf("%s: %s -> %s", name, value(name, f.From), value(name, f.To)))
+		parts = append(parts, fmt.Sprintf("%s: %s -> %s", name, formatValue(name, f.From), formatValue(name, f.To)))
 	}
 	return strings.Join(parts, "; ")
 }
 
-// value formats a field's JSON value for display: text without quotes, reminders and repeats in words, and (none) for null.
-func value(field string, raw json.RawMessage) string {
+// formatValue formats a field's JSON value for display: text without quotes, reminders and repeats in words, and (none) for null.
+func formatValue(field string, raw json.RawMessage) string {
 	var text string
 	var texts []string
 	switch {
 	case len(raw) == 0 || string(raw) == "null":
 		return "(none)"
 	case field == "remind" && json.Unmarshal(raw, &texts) == nil:
-		return reminders(texts)
+		return formatReminders(texts)
 	case field == "repeat" && json.Unmarshal(raw, &text) == nil:
 		return Repeat(text, "")
 	case json.Unmarshal(raw, &text) == nil:

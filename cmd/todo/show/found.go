@@ -38,23 +38,23 @@ func (o Options) noteOf(e *api.Entry) string {
 		}
 		for line := range strings.Lines(e.Notes) {
 			if marks := fold.Marks(line, is); len(marks) > 0 {
-				return cli.Safe(strings.TrimSpace(from(line, marks[0][0])))
+				return cli.Safe(strings.TrimSpace(excerptFrom(line, marks[0][0])))
 			}
 		}
 	}
 	return ""
 }
 
-// before is how many characters of a line are shown before the word.
-const before = 24
+// excerptLead is how many characters of a line are shown before the word.
+const excerptLead = 24
 
-// from trims line to start a few words before the offset at.
-func from(line string, at int) string {
-	if utf8.RuneCountInString(line[:at]) <= before {
+// excerptFrom trims line to start a few words before the offset at.
+func excerptFrom(line string, at int) string {
+	if utf8.RuneCountInString(line[:at]) <= excerptLead {
 		return line
 	}
 	begin := at
-	for range before {
+	for range excerptLead {
 		_, size := utf8.DecodeLastRuneInString(line[:begin])
 		begin -= size
 	}

@@ -10,8 +10,8 @@ var (
 	units        = map[string]string{"W": "week", "D": "day", "H": "hour", "M": "minute", "S": "second"}
 )
 
-// reminders formats reminders in words, such as "15 minutes before" for -PT15M. Timestamps are left unchanged.
-func reminders(all []string) string {
+// formatReminders formats reminders in words, such as "15 minutes before" for -PT15M. Timestamps are left unchanged.
+func formatReminders(all []string) string {
 	out := make([]string, len(all))
 	for i, remind := range all {
 		var words string

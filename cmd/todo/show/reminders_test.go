@@ -10,7 +10,7 @@ func TestValuesInWords(t *testing.T) {
 		{"repeat", `"FREQ=WEEKLY;INTERVAL=2"`, "every 2 weeks"},
 		{"title", `"-PT15M"`, "-PT15M"},
 	} {
-		if got := value(c.field, []byte(c.json)); got != c.want {
+		if got := formatValue(c.field, []byte(c.json)); got != c.want {
 			t.Errorf("%s %s: %q, want %q", c.field, c.json, got, c.want)
 		}
 	}

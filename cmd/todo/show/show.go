@@ -106,8 +106,8 @@ func Table(w io.Writer, entries []api.Entry, opt Options) error {
 	return cli.Table(w, rows)
 }
 
-// rank returns the sort key for a priority. To-dos without a priority come last.
-func rank(it item) int { return int(it.Priority+9) % 10 }
+// priorityRank returns the sort key for a priority. To-dos without a priority come last.
+func priorityRank(it item) int { return int(it.Priority+9) % 10 }
 
 func (o Options) today() time.Time {
 	y, m, d := o.Now.Date()

@@ -17,8 +17,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// wrote is the result of a change.
-type wrote struct {
+// writeResult is the result of a change.
+type writeResult struct {
 	message string
 	err     error
 }
@@ -33,7 +33,7 @@ func (m *model) send(do func(ctx context.Context) (message string, err error)) t
 		if e := api.AsError(err); e != nil && e.Retryable() && e.Outcome == api.NotApplied {
 			err = fmt.Errorf("nothing was stored: %w", err)
 		}
-		return wrote{message, err}
+		return writeResult{message, err}
 	}
 }
 
@@ -158,7 +158,7 @@ func (m *model) shift(by int) tea.Cmd {
 	if to == nil || m.list == "" || m.search != "" {
 		return nil
 	}
-	e, place := *m.chosen(), api.Place{After: to.ID}
+	e, place := *m.selected(), api.Place{After: to.ID}
 	if by < 0 {
 		place = api.Place{Before: to.ID}
 	}
@@ -170,7 +170,7 @@ func (m *model) shift(by int) tea.Cmd {
 
 // sibling returns the next to-do up or down with the same parent, or nil.
 func (m *model) sibling(by int) *api.Entry {
-	e := m.chosen()
+	e := m.selected()
 	for i := m.row + by; e != nil && i >= 0 && i < len(m.rows); i += by {
 		if r := m.rows[i]; r.Entry != nil && r.List == e.List && r.Parent == e.Parent {
 			return r.Entry
@@ -181,7 +181,7 @@ func (m *model) sibling(by int) *api.Entry {
 
 // nest makes the selected to-do a subtask of the one above it, or moves it one level out.
 func (m *model) nest(in bool) tea.Cmd {
-	e := *m.chosen()
+	e := *m.selected()
 	parent := uint64(0)
 	if in {
 		above := m.sibling(-1)
@@ -203,7 +203,7 @@ func (m *model) nest(in bool) tea.Cmd {
 // undoOrRedo undoes or redoes a step once all pending writes have finished.
 func (m *model) undoOrRedo(redo bool) tea.Cmd {
 	if m.writing > 0 {
-		m.turns = append(m.turns, func() tea.Cmd { return m.undoOrRedo(redo) })
+		m.pendingUndos = append(m.pendingUndos, func() tea.Cmd { return m.undoOrRedo(redo) })
 		return nil
 	}
 	return m.send(func(ctx context.Context) (string, error) {
@@ -225,8 +225,8 @@ func (m *model) undoOrRedo(redo bool) tea.Cmd {
 	})
 }
 
-// edited is sent when the editor for the notes exits.
-type edited struct {
+// editorResult is sent when the editor for the notes exits.
+type editorResult struct {
 	e    api.Entry
 	file string
 	err  error
@@ -243,10 +243,10 @@ func (m *model) editNotes(e api.Entry) tea.Cmd {
 		m.message, m.bad = err.Error(), true
 		return nil
 	}
-	return tea.ExecProcess(m.Editor(f.Name()), func(err error) tea.Msg { return edited{e, f.Name(), err} })
+	return tea.ExecProcess(m.Editor(f.Name()), func(err error) tea.Msg { return editorResult{e, f.Name(), err} })
 }
 
-func (m *model) storeNotes(done edited) tea.Cmd {
+func (m *model) storeNotes(done editorResult) tea.Cmd {
 	text, err := os.ReadFile(done.file)
 	if err = cmp.Or(done.err, err); err != nil {
 		m.message, m.bad = "the notes were not changed: "+err.Error(), true

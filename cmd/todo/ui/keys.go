@@ -44,7 +44,7 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 		return tea.Quit
 	}
 	if m.asks != nothing {
-		return m.answer(k)
+		return m.promptKey(k)
 	}
 	m.message, m.bad = "", false
 	if m.help {
@@ -87,15 +87,15 @@ func (m *model) key(k tea.KeyPressMsg) tea.Cmd {
 		if by, ok := map[string]int{"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.height, "pgdown": m.height, "home": -1 << 20, "gg": -1 << 20, "end": 1 << 20, "G": 1 << 20}[name]; ok {
 			return m.step(by)
 		}
-		if e := m.chosen(); e != nil && m.pane == todoPane {
-			return m.act(name, *e)
+		if e := m.selected(); e != nil && m.pane == todoPane {
+			return m.todoKey(name, *e)
 		}
 	}
 	return nil
 }
 
-// act handles a key that changes the selected to-do.
-func (m *model) act(key string, e api.Entry) tea.Cmd {
+// todoKey handles a key that changes the selected to-do.
+func (m *model) todoKey(key string, e api.Entry) tea.Cmd {
 	m.about = e
 	switch key {
 	case "e":
@@ -147,7 +147,7 @@ func (m *model) enter() tea.Cmd {
 	}
 	if m.rows[m.row].fold {
 		m.unfolded = !m.unfolded
-		m.arrange()
+		m.buildRows()
 		return nil
 	}
 	m.open, m.scroll = &show.Whole{Entry: *m.rows[m.row].Entry}, 0 // load fills in the subtasks and changes
@@ -177,12 +177,12 @@ func (m *model) step(by int) tea.Cmd {
 		}
 		return m.show(to)
 	}
-	m.choose(m.row+by, by)
+	m.selectRow(m.row+by, by)
 	return nil
 }
 
-// choose selects a row, skipping headings in the direction of by.
-func (m *model) choose(to, by int) {
+// selectRow selects a row, skipping headings in the direction of by.
+func (m *model) selectRow(to, by int) {
 	to = max(0, min(to, len(m.rows)-1))
 	for to < len(m.rows) && m.rows[to].Entry == nil && !m.rows[to].fold {
 		if to == 0 || by > 0 {
@@ -200,8 +200,8 @@ func (m *model) ask(what question, text string) {
 	m.input.set(text)
 }
 
-// answer handles a key while a prompt is active.
-func (m *model) answer(k tea.KeyPressMsg) tea.Cmd {
+// promptKey handles a key while a prompt is active.
+func (m *model) promptKey(k tea.KeyPressMsg) tea.Cmd {
 	switch k.String() {
 	case "esc":
 		m.asks = nothing
@@ -209,13 +209,13 @@ func (m *model) answer(k tea.KeyPressMsg) tea.Cmd {
 	case "enter":
 		what, text := m.asks, strings.TrimSpace(string(m.input.text))
 		m.asks = nothing
-		return m.answered(what, text)
+		return m.submitPrompt(what, text)
 	}
 	m.input.key(k)
 	return nil
 }
 
-func (m *model) answered(what question, text string) tea.Cmd {
+func (m *model) submitPrompt(what question, text string) tea.Cmd {
 	switch {
 	case what == searchFor:
 		m.search, m.row, m.pane, m.open = text, 0, todoPane, nil
@@ -260,14 +260,14 @@ func (m *model) mouse(msg tea.MouseMsg) tea.Cmd {
 	case e.Button != tea.MouseLeft || !click || line < 0 || line >= m.lines():
 		return nil
 	case in == placePane:
-		if to := m.first(m.place, firstList+len(m.lists)) + line; to < firstList+len(m.lists) {
+		if to := m.scrollOffset(m.place, firstList+len(m.lists)) + line; to < firstList+len(m.lists) {
 			m.pane = in
 			return m.show(to)
 		}
 	case m.open == nil:
 		m.pane = in
-		if to := m.first(m.row, len(m.rows)) + line; to < len(m.rows) {
-			m.choose(to, 1)
+		if to := m.scrollOffset(m.row, len(m.rows)) + line; to < len(m.rows) {
+			m.selectRow(to, 1)
 		}
 	}
 	return nil

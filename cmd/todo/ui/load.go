@@ -22,8 +22,8 @@ const (
 
 var anyNode = api.ReadOptions{Consistency: "auto"}
 
-// loaded is the result of load.
-type loaded struct {
+// loadResult is the result of load.
+type loadResult struct {
 	number  int
 	lists   []api.List
 	list    string // "" for a view over all lists
@@ -34,19 +34,19 @@ type loaded struct {
 	err     error
 }
 
-// unreachable is sent when a node did not answer.
-type unreachable struct{ err error }
+// unreachableMsg is sent when a node did not answer.
+type unreachableMsg struct{ err error }
 
-// retry is sent when it is time to repeat a failed load.
-type retry struct{ number int }
+// retryMsg is sent when it is time to repeat a failed load.
+type retryMsg struct{ number int }
 
-// changed is sent when the data may have changed. live is true while the change stream is connected.
-type changed struct{ live bool }
+// changedMsg is sent when the data may have changed. live is true while the change stream is connected.
+type changedMsg struct{ live bool }
 
 // load fetches the data for the screen.
 func (m *model) load() tea.Cmd {
 	m.loads++
-	l, place := loaded{number: m.loads, list: m.list, of: m.open}, m.place
+	l, place := loadResult{number: m.loads, list: m.list, of: m.open}, m.place
 	q := api.EntriesQuery{TZ: m.TZ, Limit: maxRows, Filter: m.filter, Sort: []string{"order"}}
 	search := m.search
 	return func() tea.Msg {
@@ -90,7 +90,7 @@ func viewFilter(place int, filter string) string {
 }
 
 // readLists reads the unarchived lists and the sort order of the current list.
-func (m *model) readLists(ctx context.Context, l *loaded, q *api.EntriesQuery) error {
+func (m *model) readLists(ctx context.Context, l *loadResult, q *api.EntriesQuery) error {
 	found := false
 	for one, err := range m.client.AllLists(ctx, "", anyNode) {
 		if err != nil {
@@ -128,11 +128,11 @@ func (m *model) reread(ctx context.Context, e api.Entry) *show.Whole {
 func (m *model) follow(send func(tea.Msg)) {
 	for m.ctx.Err() == nil {
 		if since, err := m.rev(); err == nil {
-			send(changed{live: true}) // load once more: changes before since are not reported
+			send(changedMsg{live: true}) // load once more: changes before since are not reported
 			m.watch(since, send)
 		}
 		if m.ctx.Err() == nil {
-			send(changed{})
+			send(changedMsg{})
 			select {
 			case <-time.After(pause):
 			case <-m.ctx.Done():
@@ -160,6 +160,6 @@ func (m *model) watch(since string, send func(tea.Msg)) {
 			time.Sleep(gather)
 		}
 		last = time.Now()
-		send(changed{live: true})
+		send(changedMsg{live: true})
 	}
 }

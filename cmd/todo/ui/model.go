@@ -86,9 +86,9 @@ type model struct {
 	stale   string // why the screen may be out of date; "" if it is not
 	live    bool   // the change stream is connected
 
-	loads   int              // counts loads, so that late answers are dropped
-	writing int              // number of pending writes
-	turns   []func() tea.Cmd // undo and redo requests that wait for the pending writes
+	loads        int              // counts loads, so that late answers are dropped
+	writing      int              // number of pending writes
+	pendingUndos []func() tea.Cmd // undo and redo requests that wait for the pending writes
 }
 
 // Run shows the interface until the user quits.
@@ -98,7 +98,7 @@ func Run(ctx context.Context, cfg Config) error {
 	m := newModel(ctx, cfg)
 	p := tea.NewProgram(m, tea.WithContext(ctx))
 	var err error
-	if m.client, err = cfg.Dial(func(_ string, err error) { p.Send(unreachable{err}) }); err != nil {
+	if m.client, err = cfg.Dial(func(_ string, err error) { p.Send(unreachableMsg{err}) }); err != nil {
 		return err
 	}
 	defer m.client.Close()
@@ -114,8 +114,8 @@ func newModel(ctx context.Context, cfg Config) *model {
 // Init starts the first load.
 func (m *model) Init() tea.Cmd { return m.load() }
 
-// chosen returns the selected to-do, or nil.
-func (m *model) chosen() *api.Entry {
+// selected returns the selected to-do, or nil.
+func (m *model) selected() *api.Entry {
 	switch {
 	case m.open != nil:
 		return &m.open.Entry
@@ -138,45 +138,45 @@ func (m *model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 		}
 	case tea.MouseMsg:
 		return m, m.mouse(msg)
-	case loaded:
+	case loadResult:
 		return m, m.applyLoad(msg)
-	case unreachable:
+	case unreachableMsg:
 		if m.stale == "" { // this load completes as soon as a node is back
 			m.stale = msg.err.Error()
 			return m, m.load()
 		}
-	case retry:
+	case retryMsg:
 		if msg.number == m.loads {
 			return m, m.load()
 		}
-	case changed:
+	case changedMsg:
 		m.live = msg.live
 		return m, m.load()
-	case wrote:
-		return m, m.wrote(msg)
-	case edited:
+	case writeResult:
+		return m, m.applyWrite(msg)
+	case editorResult:
 		return m, m.storeNotes(msg)
 	}
 	return m, nil
 }
 
-// wrote shows the result of a change.
-func (m *model) wrote(w wrote) tea.Cmd {
+// applyWrite shows the result of a change.
+func (m *model) applyWrite(w writeResult) tea.Cmd {
 	m.writing--
 	m.message, m.bad = w.message, w.err != nil
 	if w.err != nil {
 		m.message = w.err.Error()
 	}
-	if m.writing == 0 && len(m.turns) > 0 {
-		turn := m.turns[0]
-		m.turns = m.turns[1:]
+	if m.writing == 0 && len(m.pendingUndos) > 0 {
+		turn := m.pendingUndos[0]
+		m.pendingUndos = m.pendingUndos[1:]
 		return turn()
 	}
 	return m.load()
 }
 
 // applyLoad shows the result of a load. The selected list and to-do stay selected if they still exist.
-func (m *model) applyLoad(l loaded) tea.Cmd {
+func (m *model) applyLoad(l loadResult) tea.Cmd {
 	if l.number != m.loads {
 		return nil
 	}
@@ -185,7 +185,7 @@ func (m *model) applyLoad(l loaded) tea.Cmd {
 		if e := api.AsError(l.err); e != nil && !e.Retryable() {
 			return nil
 		}
-		return tea.Tick(pause, func(time.Time) tea.Msg { return retry{l.number} })
+		return tea.Tick(pause, func(time.Time) tea.Msg { return retryMsg{l.number} })
 	}
 	m.lists, m.entries, m.more, m.list = l.lists, l.entries, l.more, l.list
 	if m.open != nil && l.of != nil && m.open.ID == l.of.ID && m.open.List == l.of.List { // it may have been closed since
@@ -202,12 +202,12 @@ func (m *model) applyLoad(l loaded) tea.Cmd {
 	if m.later = 0; m.search == "" && m.filter == "" {
 		m.entries, m.later = show.Started(m.entries, m.now())
 	}
-	m.arrange()
+	m.buildRows()
 	return nil
 }
 
-// arrange builds the rows from the loaded entries.
-func (m *model) arrange() {
+// buildRows builds the rows from the loaded entries.
+func (m *model) buildRows() {
 	was, at := m.rows, m.row
 	m.rows = nil
 	switch {
@@ -235,7 +235,7 @@ func (m *model) arrange() {
 			}
 		}
 	}
-	m.choose(m.row, 1)
+	m.selectRow(m.row, 1)
 }
 
 // fold builds the rows of a list: a tree of open to-dos, then a collapsible section of done to-dos.

@@ -380,7 +380,7 @@ func TestDetails(t *testing.T) {
 		{api.Entry{}, ""}, {api.Entry{Date: "2018-12-17"}, "31"}, {api.Entry{Date: "2018-12-17", Done: true}, "2"}, {api.Entry{Date: "2018-12-18"}, "33"},
 		{api.Entry{Date: "2018-12-18", More: api.More{Time: "11:00"}}, "31"}, {api.Entry{Date: "2018-12-19"}, ""},
 	} {
-		if got := m.tone(&try.e); got != try.tone {
+		if got := m.titleColour(&try.e); got != try.tone {
 			t.Errorf("%+v: %q, want %q", try.e, got, try.tone)
 		}
 	}
@@ -430,14 +430,14 @@ func TestUndoWaits(t *testing.T) {
 	m := newModel(t.Context(), config())
 	m.list, m.rows = "bob", []row{{Entry: &api.Entry{List: "bob", ID: 1, Title: "x"}}}
 	m.Update(press(' '))
-	if m.Update(press('u')); len(m.turns) != 1 || m.writing != 1 {
-		t.Errorf("%d undos wait for %d changes", len(m.turns), m.writing)
+	if m.Update(press('u')); len(m.pendingUndos) != 1 || m.writing != 1 {
+		t.Errorf("%d undos wait for %d changes", len(m.pendingUndos), m.writing)
 	}
-	if m.Update(wrote{message: "done: x"}); len(m.turns) != 0 || m.writing != 1 {
-		t.Errorf("then %d undos wait for %d changes", len(m.turns), m.writing)
+	if m.Update(writeResult{message: "done: x"}); len(m.pendingUndos) != 0 || m.writing != 1 {
+		t.Errorf("then %d undos wait for %d changes", len(m.pendingUndos), m.writing)
 	}
-	m.Update(wrote{err: errors.New("nothing to undo")})
-	m.Update(loaded{number: m.loads})
+	m.Update(writeResult{err: errors.New("nothing to undo")})
+	m.Update(loadResult{number: m.loads})
 	if view := m.screen(); !strings.Contains(view, "nothing to undo") {
 		t.Errorf("the error is gone: %s", view)
 	}
@@ -455,11 +455,11 @@ func TestWithoutANode(t *testing.T) {
 	term.press("q")
 	term.waitFor("it ended with 0")
 	m := newModel(t.Context(), config())
-	m.Update(loaded{number: m.loads, err: fmt.Errorf("no node answers\x1b[2J")})
+	m.Update(loadResult{number: m.loads, err: fmt.Errorf("no node answers\x1b[2J")})
 	if view := m.screen(); !strings.Contains(view, "no node answers") || strings.Contains(view, "\x1b[2J") {
 		t.Errorf("%q", view)
 	}
-	m.Update(loaded{number: m.loads})
+	m.Update(loadResult{number: m.loads})
 	if view := m.screen(); strings.Contains(view, "no node answers") {
 		t.Error("the error stays once it is over")
 	}
@@ -468,7 +468,7 @@ func TestWithoutANode(t *testing.T) {
 // The row that unfolds the done to-dos stays selected when the list is loaded again.
 func TestFoldStaysSelected(t *testing.T) {
 	m := &model{list: "bob", entries: []api.Entry{{ID: 1}, {ID: 2, Done: true}}, row: 1}
-	if m.arrange(); m.row != 1 {
+	if m.buildRows(); m.row != 1 {
 		t.Errorf("row %d of %d is selected", m.row, len(m.rows))
 	}
 }

@@ -44,8 +44,8 @@ func (m *model) placeWidth() int { return max(10, min(28, m.width/4)) }
 
 func (m *model) todoWidth() int { return max(10, m.width-m.placeWidth()-3) }
 
-// first returns the scroll offset that keeps the given row, out of n, visible.
-func (m *model) first(at, n int) int { return max(0, min(at-m.lines()/2, n-m.lines())) }
+// scrollOffset returns the scroll offset that keeps the given row, out of n, visible.
+func (m *model) scrollOffset(at, n int) int { return max(0, min(at-m.lines()/2, n-m.lines())) }
 
 // View draws the screen.
 func (m *model) View() tea.View {
@@ -63,7 +63,7 @@ func (m *model) screen() string {
 	b.WriteString(m.paint(bold, cli.Pad("todo", left)) + " │ " + m.paint(bold, cli.Cut(m.heading(), right)) + "\n")
 	b.WriteString(strings.Repeat("─", left) + "─┼─" + strings.Repeat("─", right) + "\n")
 	line := m.rowLine
-	at := m.first(m.row, len(m.rows))
+	at := m.scrollOffset(m.row, len(m.rows))
 	if m.open != nil {
 		text := m.openLines()
 		at = max(0, min(m.scroll, len(text)-m.lines()))
@@ -74,12 +74,12 @@ func (m *model) screen() string {
 			return ""
 		}
 	}
-	places := m.first(m.place, firstList+len(m.lists))
+	places := m.scrollOffset(m.place, firstList+len(m.lists))
 	for i := range m.lines() {
 		b.WriteString(m.placeLine(places+i, left) + " │ " + line(at+i, right) + "\n")
 	}
 	b.WriteString(strings.Repeat("─", left) + "─┴─" + strings.Repeat("─", right) + "\n")
-	b.WriteString(m.foot())
+	b.WriteString(m.footer())
 	return b.String()
 }
 
@@ -125,7 +125,7 @@ func (m *model) placeLine(i, width int) string {
 func (m *model) rowLine(i, width int) string {
 	if i >= len(m.rows) {
 		if i == 0 && m.loads > 0 {
-			return m.paint(faint, cli.Cut(m.empty(), width))
+			return m.paint(faint, cli.Cut(m.emptyMessage(), width))
 		}
 		return ""
 	}
@@ -152,11 +152,11 @@ func (m *model) rowLine(i, width int) string {
 		return m.paint(reverse, cli.Pad(text+" "+after, width))
 	}
 	look := show.Options{Paint: m.paint, Words: fold.Words(m.search)}
-	return look.Mark(m.tone(r.Entry), text) + " " + m.paint(cyan, after)
+	return look.Mark(m.titleColour(r.Entry), text) + " " + m.paint(cyan, after)
 }
 
-// empty returns the message for a screen without rows.
-func (m *model) empty() string {
+// emptyMessage returns the message for a screen without rows.
+func (m *model) emptyMessage() string {
 	switch {
 	case m.search != "" || m.filter != "":
 		return "no match; Esc shows everything again"
@@ -206,8 +206,8 @@ func (m *model) due(e *api.Entry) (text, sgr string) {
 	return show.Options{Now: m.now()}.Due(e)
 }
 
-// tone returns the colour of a title: done, overdue or due today.
-func (m *model) tone(e *api.Entry) string {
+// titleColour returns the colour of a title: done, overdue or due today.
+func (m *model) titleColour(e *api.Entry) string {
 	if e.Done {
 		return faint
 	}
@@ -215,7 +215,7 @@ func (m *model) tone(e *api.Entry) string {
 	return sgr
 }
 
-func (m *model) foot() string {
+func (m *model) footer() string {
 	switch {
 	case m.asks != nothing:
 		return m.question() + m.input.view(max(10, m.width-cli.Width(m.question())))

@@ -22,8 +22,8 @@ var healthColour = map[int]string{healthy: "32", degraded: "33", leaderless: "31
 // thousand entries in that time.
 const maxBehind = 5000
 
-// verdict returns the health of a cluster and a one-line explanation.
-func verdict(c api.Cluster, now time.Time) (health int, why string) {
+// clusterHealth returns the health of a cluster and a one-line explanation.
+func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	alive, voters := 0, 0 // alive counts only voters
 	var wrong []string
 	for _, m := range c.Members {
@@ -34,7 +34,7 @@ func verdict(c api.Cluster, now time.Time) (health int, why string) {
 				alive++
 			}
 		}
-		if what := trouble(m, up, c.Commit, now); what != "" {
+		if what := memberProblem(m, up, c.Commit, now); what != "" {
 			wrong = append(wrong, cli.Safe(m.ID)+" "+what)
 		}
 	}
@@ -53,8 +53,8 @@ func verdict(c api.Cluster, now time.Time) (health int, why string) {
 	return healthy, fmt.Sprintf("healthy: %d of %s, %s", len(c.Members), cli.Count(len(c.Members), "node", "nodes"), lose)
 }
 
-// trouble describes a member's problem, or returns "" if it has none.
-func trouble(m api.Member, up bool, commit uint64, now time.Time) string {
+// memberProblem describes a member's problem, or returns "" if it has none.
+func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 	switch {
 	case !up && m.LastContactMS < 0:
 		return "down"

@@ -20,8 +20,8 @@ func interactive(cmd *cobra.Command) bool {
 	return cli.Terminal(cmd.InOrStdin()) && cli.Terminal(cmd.ErrOrStderr())
 }
 
-// ask asks the user for confirmation. In scripts and with --yes, it succeeds without asking.
-func ask(cmd *cobra.Command, yes bool, question string) error {
+// confirm asks the user for confirmation. In scripts and with --yes, it succeeds without asking.
+func confirm(cmd *cobra.Command, yes bool, question string) error {
 	if yes || !interactive(cmd) {
 		return nil
 	}
@@ -34,12 +34,12 @@ func ask(cmd *cobra.Command, yes bool, question string) error {
 	return errDeclined
 }
 
-// confirmPurge is like ask for irreversible changes. Scripts must pass --yes.
+// confirmPurge is like confirm for irreversible changes. Scripts must pass --yes.
 func confirmPurge(cmd *cobra.Command, yes bool, question string) error {
 	if !yes && !interactive(cmd) {
 		return cli.UsageError("this cannot be undone, and there is no terminal for a prompt: confirm it with --yes")
 	}
-	return ask(cmd, yes, question+" This cannot be undone.")
+	return confirm(cmd, yes, question+" This cannot be undone.")
 }
 
 func yesFlag(cmd *cobra.Command, yes *bool) {
@@ -52,10 +52,10 @@ func (a *app) confirmCreate(ctx context.Context, c *api.Client, cmd *cobra.Comma
 	if !errors.Is(err, api.CodeNotFound) {
 		return false, err
 	}
-	return true, ask(cmd, yes, fmt.Sprintf("There is no list %s yet. Create it?", cli.Safe(list)))
+	return true, confirm(cmd, yes, fmt.Sprintf("There is no list %s yet. Create it?", cli.Safe(list)))
 }
 
-func (a *app) sayCreated(cmd *cobra.Command, created bool, list string) {
+func (a *app) printCreated(cmd *cobra.Command, created bool, list string) {
 	if created {
 		fmt.Fprintf(cmd.ErrOrStderr(), "created the list %s\n", cli.Safe(list))
 	}

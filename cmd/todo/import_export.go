@@ -63,7 +63,7 @@ func (a *app) exportCommand() *cobra.Command {
 		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: a.listAndFile,
 	}
 	formatFlag(cmd, &format, "from the name of the file, else json")
-	return a.reads(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		file := ""
 		if len(args) == 2 {
 			file = args[1]
@@ -123,11 +123,11 @@ shows what would happen.`,
 	cmd.Flags().BoolVarP(&opt.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
 	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters")
 	yesFlag(cmd, &yes)
-	cmd.RunE = a.change(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := checkFormat(format); err != nil {
 			return err
 		}
-		from, err := source(cmd, args[1])
+		from, err := openImport(cmd, args[1])
 		if err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ shows what would happen.`,
 			defer f.Close()
 		}
 		if format == "" {
-			if format, err = recognise(cmd, from, yes); err != nil {
+			if format, err = detectFormat(cmd, from, yes); err != nil {
 				return err
 			}
 		}
@@ -150,7 +150,7 @@ shows what would happen.`,
 		if err != nil {
 			return err
 		}
-		a.sayCreated(cmd, created && report.Rev > 0, report.List)
+		a.printCreated(cmd, created && report.Rev > 0, report.List)
 		if report.Rev > 0 {
 			a.record(cmd, journal.Step{List: report.List, Revs: report.Revs, What: "import " + args[1]})
 		}
@@ -159,8 +159,8 @@ shows what would happen.`,
 	return cmd
 }
 
-// recognise returns "" if the node will detect the file's format, or todo.txt for plain text if the user agrees.
-func recognise(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, error) {
+// detectFormat returns "" if the node will detect the file's format, or todo.txt for plain text if the user agrees.
+func detectFormat(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, error) {
 	head, err := io.ReadAll(io.LimitReader(from, format.DetectBytes))
 	if err == nil {
 		_, err = from.Seek(0, io.SeekStart)
@@ -182,11 +182,11 @@ func recognise(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, error)
 	for _, line := range plain.Lines {
 		question += "  " + cli.Cut(cli.Safe(line), 76) + "\n"
 	}
-	return format.Todo, ask(cmd, yes, question+"Import each line as a to-do?")
+	return format.Todo, confirm(cmd, yes, question+"Import each line as a to-do?")
 }
 
-// source opens a file or standard input. A pipe is read into memory, because the import may have to be sent again.
-func source(cmd *cobra.Command, file string) (io.ReadSeeker, error) {
+// openImport opens a file or standard input. A pipe is read into memory, because the import may have to be sent again.
+func openImport(cmd *cobra.Command, file string) (io.ReadSeeker, error) {
 	in := cmd.InOrStdin()
 	if file != "-" {
 		f, err := os.Open(file)
@@ -208,7 +208,7 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport) error {
 	cells := func(l api.ImportLine) []string {
 		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
 	}
-	err := answer[api.ImportLine]{whole: r, rows: r.Lines, head: []string{"line", "did", "id", "remarks"}, cells: cells, text: func(w io.Writer) error {
+	err := printable[api.ImportLine]{whole: r, rows: r.Lines, head: []string{"line", "did", "id", "remarks"}, cells: cells, text: func(w io.Writer) error {
 		for _, l := range r.Lines {
 			if len(l.Remarks) == 0 {
 				continue

@@ -19,8 +19,8 @@ import (
 // pollEvery is how often a command checks whether its request has taken effect.
 const pollEvery = 50 * time.Millisecond
 
-// until polls until the condition holds or ctx ends.
-func until(ctx context.Context, what string, is func() (bool, error)) error {
+// pollUntil polls until the condition holds or ctx ends.
+func pollUntil(ctx context.Context, what string, is func() (bool, error)) error {
 	for {
 		ok, err := is()
 		if ok || err != nil {
@@ -37,8 +37,8 @@ func until(ctx context.Context, what string, is func() (bool, error)) error {
 	}
 }
 
-// say prints a result as a sentence or as JSON.
-func say(cmd *cobra.Command, conn *cli.Connection, fact any, format string, args ...any) error {
+// printResult prints a result as a sentence or as JSON.
+func printResult(cmd *cobra.Command, conn *cli.Connection, fact any, format string, args ...any) error {
 	if conn.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), fact)
 	}
@@ -63,7 +63,7 @@ A node that holds to-dos is refused.`,
 	}
 	conn.AddAdminFlags(cmd)
 	addSetupFlags(cmd, &ports)
-	cmd.RunE = with(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
 			return err
@@ -83,7 +83,7 @@ A node that holds to-dos is refused.`,
 		}
 		// The node repeats the request by itself until it gets an answer.
 		var now api.Cluster
-		err = until(ctx, "the node to join", func() (bool, error) {
+		err = pollUntil(ctx, "the node to join", func() (bool, error) {
 			if now, err = c.Cluster(ctx); err != nil {
 				return false, nil // it does not answer while it joins
 			}
@@ -95,7 +95,7 @@ A node that holds to-dos is refused.`,
 		if err != nil {
 			return err
 		}
-		return say(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
+		return printResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
 	})
 	return cmd
 }
@@ -135,7 +135,7 @@ Anybody who has the token can join, and then read and change everything.`,
 	cmd.Flags().IntVar(&ask.Nodes, "nodes", 0, "how many nodes may join (default enough for a cluster of three, at least one)")
 	cmd.Flags().StringVar(&ask.Replace, "replace", "", "the new node takes the place of member `ID`, and may have the same --id")
 	_ = cmd.RegisterFlagCompletionFunc("replace", memberIDs(&conn, env))
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		t, err := c.MakeToken(ctx, ask)
 		if err != nil {
 			return err
@@ -143,7 +143,7 @@ Anybody who has the token can join, and then read and change everything.`,
 		if !conn.JSON() {
 			fmt.Fprintf(cmd.ErrOrStderr(), "run 'todod join TOKEN' on the new machine (valid until %[2]s, nodes: %[1]d)\n", t.Nodes, t.Ends.Local().Format("15:04"))
 		}
-		return say(cmd, &conn, t, "%s", t.Token)
+		return printResult(cmd, &conn, t, "%s", t.Token)
 	})
 	return cmd
 }
@@ -173,7 +173,7 @@ The data folder is kept, but cannot be used to join again.`,
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		self, err := c.Cluster(ctx)
 		if err != nil {
 			return err
@@ -181,14 +181,14 @@ The data folder is kept, but cannot be used to join again.`,
 		if err := c.RemoveMember(ctx, self.ID, false); err != nil {
 			return err
 		}
-		err = until(ctx, self.ID+" to stop", func() (bool, error) {
+		err = pollUntil(ctx, self.ID+" to stop", func() (bool, error) {
 			e := api.AsError(c.Live(ctx))
 			return e != nil && e.Code == string(api.CodeUnreachable) && e.Outcome == api.NotApplied, nil
 		})
 		if err != nil {
 			return err
 		}
-		return say(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
+		return printResult(cmd, &conn, map[string]string{"left": self.ID}, "%s left its cluster and stopped", self.ID)
 	})
 	return cmd
 }
@@ -206,14 +206,14 @@ has the machine has all to-dos, and can try to guess passwords from their hashes
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if args[0] == "" {
 			return cli.UsageError("the ID of the node must not be empty")
 		}
 		if err := c.RemoveMember(ctx, args[0], stolen); err != nil {
 			return err
 		}
-		return say(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
+		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s was removed from the cluster", args[0])
 	})
 	cmd.Flags().BoolVar(&stolen, "stolen", false, "somebody else may have the node's disk: end all sessions, tokens and secrets")
 	return cmd
@@ -227,7 +227,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
 	conn.AddAdminFlags(cmd)
-	cmd.RunE = with(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		before, err := c.Cluster(ctx)
 		if err != nil {
 			return err
@@ -240,7 +240,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 			return err
 		}
 		now := before
-		err = until(ctx, "a new leader", func() (bool, error) {
+		err = pollUntil(ctx, "a new leader", func() (bool, error) {
 			next, err := c.Cluster(ctx)
 			if err == nil {
 				now = next
@@ -250,7 +250,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return say(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
+		return printResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
 	})
 	return cmd
 }
