@@ -22,8 +22,8 @@ type alarms struct {
 	late []time.Duration      // how late each reminder fired
 }
 
-// hook is a webhook that records the messages for each reminder.
-type hook struct {
+// webhook is a webhook that records the messages for each reminder.
+type webhook struct {
 	mu   sync.Mutex
 	ids  map[string][]string // message IDs, by title
 	more int                 // reminders that messages counted but did not list
@@ -35,7 +35,7 @@ const hookTimeout = 10 * time.Second
 func (r *run) listenForReminders() {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	r.must(err)
-	r.hook = &hook{ids: map[string][]string{}}
+	r.hook = &webhook{ids: map[string][]string{}}
 	s := &http.Server{Handler: r.hook, ReadTimeout: hookTimeout}
 	go func() { _ = s.Serve(l) }() // until the run ends
 	context.AfterFunc(r.ctx, func() { s.Close() })
@@ -43,7 +43,7 @@ func (r *run) listenForReminders() {
 	r.must(err)
 }
 
-func (h *hook) ServeHTTP(_ http.ResponseWriter, req *http.Request) {
+func (h *webhook) ServeHTTP(_ http.ResponseWriter, req *http.Request) {
 	var in struct {
 		Data struct {
 			Reminders []struct{ Title string }
@@ -71,7 +71,7 @@ func (l *load) remind() *alarms {
 	l.done.Go(func() {
 		for n := 0; l.ctx.Err() == nil; n++ {
 			a.add(fmt.Sprintf("alarm.%d.%d", l.part, n), time.Duration(2+random.IntN(8))*time.Second)
-			l.r.hold(time.Minute / time.Duration(l.r.opt.alarms))
+			l.r.sleep(time.Minute / time.Duration(l.r.opt.alarms))
 		}
 	})
 	return a
@@ -114,12 +114,12 @@ func (a *alarms) check(f *follower) {
 	})
 	for title, n := range rang {
 		if n > 1 {
-			r.find("%s rang %d times", title, n)
+			r.violation("%s rang %d times", title, n)
 		}
 	}
 	r.count("reminders", len(a.set))
 	if slices.Sort(a.late); len(a.late) > 0 {
-		r.say("%d reminders rang once each, half of them within %v and all within %v", len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
+		r.logf("%d reminders rang once each, half of them within %v and all within %v", len(a.set), a.late[len(a.late)/2], a.late[len(a.late)-1])
 	}
 	a.delivered()
 }
@@ -148,8 +148,8 @@ func (a *alarms) delivered() {
 	again := 0
 	for title, ids := range h.ids {
 		if again += len(ids) - 1; slices.ContainsFunc(ids, func(id string) bool { return id != ids[0] }) {
-			r.find("%s came with different IDs: %v", title, ids)
+			r.violation("%s came with different IDs: %v", title, ids)
 		}
 	}
-	r.say("%d reminders arrived, %d of them again with the same ID", len(h.ids), again)
+	r.logf("%d reminders arrived, %d of them again with the same ID", len(h.ids), again)
 }

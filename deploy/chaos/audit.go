@@ -56,7 +56,7 @@ func (a *audit) note(n *node, l *raft.Log) {
 	now := entry{l.Term, crc32.ChecksumIEEE(append([]byte{byte(l.Type)}, l.Data...)), n.ID}
 	if was, known := a.entries[l.Index]; known {
 		if was.term != now.term || was.sum != now.sum {
-			a.r.find("index %d is committed and differs: at %s it is of term %d, at %s of term %d (sums %x and %x)",
+			a.r.violation("index %d is committed and differs: at %s it is of term %d, at %s of term %d (sums %x and %x)",
 				l.Index, was.by, was.term, n.ID, now.term, was.sum, now.sum)
 		}
 		return
@@ -67,7 +67,7 @@ func (a *audit) note(n *node, l *raft.Log) {
 	}
 	stamp, commands, err := fsm.DecodeLogEntry(l.Data)
 	if err != nil || stamp.Term > l.Term {
-		a.r.find("index %d at %s is of term %d and says that it was proposed in term %d: %v", l.Index, n.ID, l.Term, stamp.Term, err)
+		a.r.violation("index %d at %s is of term %d and says that it was proposed in term %d: %v", l.Index, n.ID, l.Term, stamp.Term, err)
 	}
 	if stamp.Term != 0 && stamp.Term < l.Term {
 		a.refused++
@@ -79,7 +79,7 @@ func (a *audit) note(n *node, l *raft.Log) {
 		// The same leader may propose it again.
 		by := string(c.Payload[:min(len(c.Payload), 1+int(c.Payload[0]))])
 		if other, known := a.opened[l.Term]; known && other != by {
-			a.r.find("term %d is opened by two leaders: %q and %q", l.Term, other, by)
+			a.r.violation("term %d is opened by two leaders: %q and %q", l.Term, other, by)
 		}
 		a.opened[l.Term] = by
 	}

@@ -72,9 +72,9 @@ func followed(r *run, ids ...string) {
 	f := &follower{l: r.load, stop: func() {}, first: 1, last: 1, id: "1", told: map[uint64]api.Change{}}
 	for _, id := range ids {
 		rev, _ := strconv.ParseUint(id[2:], 10, 64)
-		f.heard("n1", api.Change{ID: id, Rev: rev, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &api.Entry{Title: "x"}}}})
+		f.receive("n1", api.Change{ID: id, Rev: rev, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &api.Entry{Title: "x"}}}})
 	}
-	if r.found() == 0 {
+	if r.numFindings() == 0 {
 		f.check()
 	}
 }
@@ -82,15 +82,15 @@ func followed(r *run, ids ...string) {
 // The checks must detect invalid responses.
 func TestFindings(t *testing.T) {
 	cluster := func(id string, term uint64) api.Cluster { return api.Cluster{ID: id, Leader: id, Term: term} }
-	answered := func(status int, rev, body string) answer {
-		a := answer{status: status, header: map[string][]string{}, body: []byte(body)}
+	answered := func(status int, rev, body string) response {
+		a := response{status: status, header: map[string][]string{}, body: []byte(body)}
 		if rev != "" {
 			a.header.Set("Todod-Index", rev)
 		}
 		return a
 	}
-	judge := func(a answer, floor uint64) func(*run) {
-		return func(r *run) { (&client{l: r.load, random: r.random}).judge(a, floor, "GET /x at n1") }
+	judge := func(a response, floor uint64) func(*run) {
+		return func(r *run) { (&client{l: r.load, random: r.random}).classify(a, floor, "GET /x at n1") }
 	}
 	for name, c := range map[string]struct {
 		do   func(*run)
@@ -98,12 +98,12 @@ func TestFindings(t *testing.T) {
 	}{
 		"a leader in each of two terms": {func(r *run) {
 			for _, c := range []api.Cluster{cluster("n1", 1), cluster("n1", 1), cluster("n2", 2), cluster("n2", 2)} {
-				r.watch.saw(c)
+				r.watch.checkOneLeader(c)
 			}
 		}, ""},
 		"two leaders in a term": {func(r *run) {
 			for _, c := range []api.Cluster{cluster("n1", 1), cluster("n1", 1), cluster("n2", 1), cluster("n2", 1)} {
-				r.watch.saw(c)
+				r.watch.checkOneLeader(c)
 			}
 		}, "two nodes lead in term 1"},
 		"an event is missing": {func(r *run) {
@@ -128,11 +128,11 @@ func TestFindings(t *testing.T) {
 		"a change that is another":       {func(r *run) { r.load.revs[2] = `PUT /x {"title":"y"}`; followed(r, "7.2") }, `rev 2 is PUT /x {"title":"y"}`},
 		"a rev given twice": {func(r *run) {
 			c := &client{l: r.load}
-			c.changed(answered(201, "3", ""), 1, "one")
-			c.changed(answered(201, "3", ""), 1, "two")
+			c.checkNewRev(answered(201, "3", ""), 1, "one")
+			c.checkNewRev(answered(201, "3", ""), 1, "two")
 		}, "two writes got rev 3"},
 		"a write at an old rev": {func(r *run) {
-			(&client{l: r.load}).changed(answered(201, "3", ""), 3, "one")
+			(&client{l: r.load}).checkNewRev(answered(201, "3", ""), 3, "one")
 		}, "got rev 3"},
 	} {
 		r := bare(t)
@@ -171,36 +171,36 @@ func TestTitles(t *testing.T) {
 	}
 }
 
-// The keeper tracks an entry through several changes and rejects impossible places.
+// The mover tracks an entry through several changes and rejects impossible places.
 func TestKept(t *testing.T) {
 	nowhere, begun := place{}, place{"a", 1, false, firstDate}
 	done, moved, gone := begun, place{List: "b", Date: firstDate}, begun
 	done.Date, gone.Trash = nextDay(firstDate), true
 	at := func(id uint64, p place) place { p.ID = id; return p }
-	added := func(e *kept) { e.settle(history.Done, begun, 7) }
+	added := func(e *trackedEntry) { e.settle(history.Done, begun, 7) }
 	for name, c := range map[string]struct {
-		do    func(*kept)
+		do    func(*trackedEntry)
 		right [][]place
 		wrong [][]place
 	}{
 		"added":             {added, [][]place{{begun}}, [][]place{{}, {gone}, {at(2, begun)}, {begun, begun}, {begun, at(1, moved)}}},
-		"added, not known":  {func(e *kept) { e.settle(history.Unknown, at(0, begun), 0) }, [][]place{{}, {begun}}, [][]place{{moved}, {begun, at(2, begun)}}},
-		"refused":           {func(e *kept) { e.settle(history.NotApplied, begun, 0) }, [][]place{{}}, [][]place{{begun}}},
-		"moved":             {func(e *kept) { added(e); e.settle(history.Done, at(4, moved), 8) }, [][]place{{at(4, moved)}}, [][]place{{begun}, {begun, at(4, moved)}, {at(5, moved)}}},
-		"moved, not known":  {func(e *kept) { added(e); e.settle(history.Unknown, moved, 0) }, [][]place{{begun}, {at(4, moved)}}, [][]place{{}, {gone}, {begun, at(4, moved)}}},
-		"done":              {func(e *kept) { added(e); e.settle(history.Done, done, 8) }, [][]place{{done}}, [][]place{{begun}, {{"a", 1, false, nextDay(done.Date)}}}},
-		"deleted, refused":  {func(e *kept) { added(e); e.settle(history.NotApplied, gone, 0) }, [][]place{{begun}}, [][]place{{gone}}},
-		"deleted, restored": {func(e *kept) { added(e); e.settle(history.Done, gone, 8); e.settle(history.Done, begun, 9) }, [][]place{{begun}}, [][]place{{gone}, {begun, gone}}},
+		"added, not known":  {func(e *trackedEntry) { e.settle(history.Unknown, at(0, begun), 0) }, [][]place{{}, {begun}}, [][]place{{moved}, {begun, at(2, begun)}}},
+		"refused":           {func(e *trackedEntry) { e.settle(history.NotApplied, begun, 0) }, [][]place{{}}, [][]place{{begun}}},
+		"moved":             {func(e *trackedEntry) { added(e); e.settle(history.Done, at(4, moved), 8) }, [][]place{{at(4, moved)}}, [][]place{{begun}, {begun, at(4, moved)}, {at(5, moved)}}},
+		"moved, not known":  {func(e *trackedEntry) { added(e); e.settle(history.Unknown, moved, 0) }, [][]place{{begun}, {at(4, moved)}}, [][]place{{}, {gone}, {begun, at(4, moved)}}},
+		"done":              {func(e *trackedEntry) { added(e); e.settle(history.Done, done, 8) }, [][]place{{done}}, [][]place{{begun}, {{"a", 1, false, nextDay(done.Date)}}}},
+		"deleted, refused":  {func(e *trackedEntry) { added(e); e.settle(history.NotApplied, gone, 0) }, [][]place{{begun}}, [][]place{{gone}}},
+		"deleted, restored": {func(e *trackedEntry) { added(e); e.settle(history.Done, gone, 8); e.settle(history.Done, begun, 9) }, [][]place{{begun}}, [][]place{{gone}, {begun, gone}}},
 	} {
-		e := &kept{title: "x", may: []place{nowhere}}
+		e := &trackedEntry{title: "x", may: []place{nowhere}}
 		c.do(e)
 		for _, found := range c.right {
-			if text := e.wrong(found); text != "" {
+			if text := e.mismatch(found); text != "" {
 				t.Errorf("%s: %s", name, text)
 			}
 		}
 		for _, found := range c.wrong {
-			if e.wrong(found) == "" {
+			if e.mismatch(found) == "" {
 				t.Errorf("%s: nothing is wrong with %+v", name, found)
 			}
 		}
@@ -224,7 +224,7 @@ func TestMisjudged(t *testing.T) {
 		{withdrawn, withdrawn, false, ""},
 		{withdrawn, withdrawn, true, "withdrawn before"},
 	} {
-		if got := misjudged(c.before, c.after, c.allowed); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+		if got := accessViolation(c.before, c.after, c.allowed); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%+v: %q", c, got)
 		}
 	}
@@ -242,7 +242,7 @@ func TestSharedLists(t *testing.T) {
 		"one came after the right":     {7, []api.Entry{first, in, late}, "late was written to l at rev 8"},
 		"the end of the right unknown": {0, []api.Entry{first, in, late}, ""},
 	} {
-		got := strings.Join((&shared{name: "l", ended: c.ended, wrote: []string{"in"}}).wrong(c.all), "; ")
+		got := strings.Join((&sharedList{name: "l", ended: c.ended, wrote: []string{"in"}}).violations(c.all), "; ")
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}

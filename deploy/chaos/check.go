@@ -25,12 +25,12 @@ func (r *run) check() {
 	for _, b := range l.all {
 		r.checkBook(b)
 	}
-	r.checkKept(l.keeper)
+	r.checkMover(l.mover)
 	if err := l.regs.Check(history.Registers, checkTime, filepath.Join(r.dir, "registers.html")); err != nil {
-		r.find("registers: %v", err)
+		r.violation("registers: %v", err)
 	}
 	if err := l.lists.Check(history.Lists, checkTime, filepath.Join(r.dir, "lists.html")); err != nil {
-		r.find("lists: %v", err)
+		r.violation("lists: %v", err)
 	}
 	for _, f := range l.followers {
 		f.check()
@@ -70,7 +70,7 @@ func (r *run) sameHashes() {
 
 // entries reads all entries of a list.
 func (r *run) entries(n *node, list, level string) []api.Entry {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	page, _, err := r.client(n).Entries(ctx, list, api.EntriesQuery{Limit: 1000}, api.ReadOptions{Consistency: level})
 	if err == nil && page.Next != "" {
@@ -93,7 +93,7 @@ func (r *run) checkBook(b *book) {
 	for list, all := range last {
 		for _, n := range nodes[1:] {
 			if other := rows(r.entries(n, b.listName(list), "stale")); other != rows(all) {
-				r.find("%s holds of %s\n%sand %s\n%s", nodes[0].ID, b.listName(list), rows(all), n.ID, other)
+				r.violation("%s holds of %s\n%sand %s\n%s", nodes[0].ID, b.listName(list), rows(all), n.ID, other)
 			}
 		}
 		r.checkTitles(b, list, all)
@@ -105,26 +105,26 @@ func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 	titles, ids, last := map[string]bool{}, map[uint64]bool{}, uint64(0)
 	for _, e := range all {
 		if titles[e.Title] {
-			r.find("%s is in %s twice", e.Title, b.listName(list))
+			r.violation("%s is in %s twice", e.Title, b.listName(list))
 		}
 		if r.load.refused[e.Title] {
-			r.find("%s was answered as not applied and is in %s", e.Title, b.listName(list))
+			r.violation("%s was answered as not applied and is in %s", e.Title, b.listName(list))
 		}
 		if e.ID <= last {
-			r.find("%s has id %d after id %d", b.listName(list), e.ID, last)
+			r.violation("%s has id %d after id %d", b.listName(list), e.ID, last)
 		}
 		titles[e.Title], ids[e.ID], last = true, true, e.ID
 	}
 	for _, id := range b.ids[list] {
 		if !ids[id] && !b.deleted[list][id] {
-			r.find("entry %d of %s was acknowledged, nobody deleted it, and it is not there", id, b.listName(list))
+			r.violation("entry %d of %s was acknowledged, nobody deleted it, and it is not there", id, b.listName(list))
 		}
 	}
 }
 
 // deleteLists deletes a part's lists so that long runs do not fill the disk. It recreates some to check that IDs are not reused.
 func (r *run) deleteLists() {
-	for _, list := range r.load.keeper.lists {
+	for _, list := range r.load.mover.lists {
 		r.delete(list)
 	}
 	for _, s := range r.load.guests.all {
@@ -138,7 +138,7 @@ func (r *run) deleteLists() {
 				continue
 			}
 			if e, _ := r.add(name, "again"); e.ID <= slices.Max(ids) {
-				r.find("%s was deleted and created again, and gave id %d again", name, e.ID)
+				r.violation("%s was deleted and created again, and gave id %d again", name, e.ID)
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func (r *run) deleteLists() {
 
 // delete deletes a list, if there is one.
 func (r *run) delete(list string) {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	if _, err := r.client(r.members()...).DeleteList(ctx, list, api.WriteOptions{}); !errors.Is(err, api.CodeNotFound) {
 		r.must(err)
@@ -155,7 +155,7 @@ func (r *run) delete(list string) {
 
 // add adds an entry and returns it with its rev.
 func (r *run) add(list, title string) (api.Entry, uint64) {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	e, meta, err := r.client(r.members()...).AddEntry(ctx, list, api.NewEntry{Title: title}, api.WriteOptions{})
 	r.must(err)

@@ -13,22 +13,22 @@ import (
 	"todod/httpapi/api"
 )
 
-// How many entries a keeper works on at a time, and its pause after each change. The pause limits the entries to check.
+// How many entries a mover works on at a time, and its pause after each change. The pause limits the entries to check.
 const (
 	keeps      = 8
-	keeperRest = 50 * time.Millisecond
+	moverPause = 50 * time.Millisecond
 	firstDate  = "2100-01-01"
 )
 
-// keeper is a client that moves, deletes, restores, undoes and completes daily repeating entries. No other client changes its
+// mover is a client that moves, deletes, restores, undoes and completes daily repeating entries. No other client changes its
 // lists, so it knows where each entry must be. After a change with an unknown outcome, an entry may be in either place, and the
-// keeper stops changing it.
-type keeper struct {
+// mover stops changing it.
+type mover struct {
 	l      *load
 	lists  []string
 	random *rand.Rand
-	all    []*kept
-	work   []*kept // the entries in use, whose place is known
+	all    []*trackedEntry
+	work   []*trackedEntry // the entries in use, whose place is known
 }
 
 // place is the location of an entry. An empty List means that it does not exist. ID 0 matches any ID.
@@ -39,8 +39,8 @@ type place struct {
 	Date  string
 }
 
-// kept is an entry and the places where it may be: the last known one, and another after an unknown outcome.
-type kept struct {
+// trackedEntry is an entry and the places where it may be: the last known one, and another after an unknown outcome.
+type trackedEntry struct {
 	title  string
 	may    []place
 	was    place  // before its last change
@@ -48,25 +48,25 @@ type kept struct {
 	undone bool   // whether that change was undone
 }
 
-// keep starts a keeper.
-func (l *load) keep() *keeper {
-	k := &keeper{l: l, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<33+uint64(l.part)))}
+// startMover starts a mover.
+func (l *load) startMover() *mover {
+	k := &mover{l: l, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<33+uint64(l.part)))}
 	for _, c := range "abc" {
 		k.lists = append(k.lists, fmt.Sprintf("kept-%d-%c", l.part, c))
 	}
 	l.done.Go(func() {
 		for l.ctx.Err() == nil {
 			k.step(fmt.Sprintf("kept.%d.%d", l.part, len(k.all)))
-			l.r.hold(keeperRest)
+			l.r.sleep(moverPause)
 		}
 	})
 	return k
 }
 
 // step adds, changes or reads one entry. title must be unused.
-func (k *keeper) step(title string) {
+func (k *mover) step(title string) {
 	if len(k.work) < keeps || k.random.IntN(10) == 0 {
-		e := &kept{title: title, may: []place{{}}}
+		e := &trackedEntry{title: title, may: []place{{}}}
 		k.all, k.work = append(k.all, e), append(k.work, e)
 		list := k.lists[k.random.IntN(len(k.lists))]
 		k.send("add", e, place{List: list, Date: firstDate}, func(ctx context.Context, c *api.Client) (uint64, api.Meta, error) {
@@ -76,14 +76,14 @@ func (k *keeper) step(title string) {
 	} else {
 		k.change(k.work[k.random.IntN(keeps)])
 	}
-	k.work = slices.DeleteFunc(k.work, func(e *kept) bool { return len(e.may) > 1 || e.may[0] == place{} })
+	k.work = slices.DeleteFunc(k.work, func(e *trackedEntry) bool { return len(e.may) > 1 || e.may[0] == place{} })
 	if len(k.work) > keeps {
 		k.work = k.work[1:]
 	}
 }
 
 // change changes an entry, or reads it.
-func (k *keeper) change(e *kept) {
+func (k *mover) change(e *trackedEntry) {
 	at := e.may[0]
 	next := at
 	switch kind := k.random.IntN(6); {
@@ -123,7 +123,7 @@ func (k *keeper) change(e *kept) {
 }
 
 // undo undoes the last change of an entry. Undoing the same change twice must fail.
-func (k *keeper) undo(e *kept) {
+func (k *mover) undo(e *trackedEntry) {
 	what, next, rev, again := "undo", e.was, e.rev, e.undone
 	if again {
 		what, next = "undo again", e.may[0]
@@ -137,14 +137,14 @@ func (k *keeper) undo(e *kept) {
 	})
 	if outcome == history.Done {
 		if again {
-			k.l.r.find("rev %d, of %s, was undone twice", rev, e.title)
+			k.l.r.violation("rev %d, of %s, was undone twice", rev, e.title)
 		}
 		e.rev, e.undone = rev, true // the undo itself is not undone
 	}
 }
 
 // checkPlace reads an entry at its expected place.
-func (k *keeper) checkPlace(e *kept) {
+func (k *mover) checkPlace(e *trackedEntry) {
 	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 	defer cancel()
 	at := e.may[0]
@@ -152,15 +152,15 @@ func (k *keeper) checkPlace(e *kept) {
 	switch {
 	case errors.Is(err, api.CodeNotFound) || errors.Is(err, api.CodeMoved):
 		if !at.Trash {
-			k.l.r.find("%s must be at %+v: %v", e.title, at, err)
+			k.l.r.violation("%s must be at %+v: %v", e.title, at, err)
 		}
 	case err == nil && (at.Trash || got.Title != e.title || got.Date != at.Date):
-		k.l.r.find("%s must be at %+v, and a read there gives %+v", e.title, at, got)
+		k.l.r.violation("%s must be at %+v, and a read there gives %+v", e.title, at, got)
 	}
 }
 
 // client returns a client that tries the current members in random order.
-func (k *keeper) client() *api.Client {
+func (k *mover) client() *api.Client {
 	all := addrs(k.l.r.members())
 	k.random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	c, err := api.NewClient(all, api.Options{PerTry: tryTimeout, Transport: k.l.web.client.Transport})
@@ -169,7 +169,7 @@ func (k *keeper) client() *api.Client {
 }
 
 // send makes a change that should move an entry to next, and records the outcome. do returns the entry's id at next.
-func (k *keeper) send(what string, e *kept, next place, do func(context.Context, *api.Client) (uint64, api.Meta, error)) string {
+func (k *mover) send(what string, e *trackedEntry, next place, do func(context.Context, *api.Client) (uint64, api.Meta, error)) string {
 	ctx, cancel := context.WithTimeout(context.Background(), insistTimeout)
 	defer cancel()
 	id, meta, err := do(ctx, k.client())
@@ -183,7 +183,7 @@ func (k *keeper) send(what string, e *kept, next place, do func(context.Context,
 		}
 		switch fail.Status {
 		case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusUnprocessableEntity, http.StatusInternalServerError:
-			k.l.r.find("%s of %s, which is at %+v: %d %v", what, e.title, e.may, fail.Status, err)
+			k.l.r.violation("%s of %s, which is at %+v: %d %v", what, e.title, e.may, fail.Status, err)
 		}
 	}
 	k.l.r.countWrite(outcome)
@@ -192,7 +192,7 @@ func (k *keeper) send(what string, e *kept, next place, do func(context.Context,
 }
 
 // settle records the outcome of a change that should have moved the entry to next.
-func (e *kept) settle(outcome string, next place, rev uint64) {
+func (e *trackedEntry) settle(outcome string, next place, rev uint64) {
 	switch outcome {
 	case history.Done:
 		e.was, e.may, e.rev, e.undone = e.may[0], []place{next}, rev, false
@@ -201,8 +201,8 @@ func (e *kept) settle(outcome string, next place, rev uint64) {
 	}
 }
 
-// wrong returns a finding if found does not match the entry's expected places, or "".
-func (e *kept) wrong(found []place) string {
+// mismatch returns a finding if found does not match the entry's expected places, or "".
+func (e *trackedEntry) mismatch(found []place) string {
 	if len(found) > 1 {
 		return fmt.Sprintf("%s is there %d times: %+v", e.title, len(found), found)
 	}
@@ -223,9 +223,9 @@ func nextDay(date string) string {
 	return t.AddDate(0, 0, 1).Format(time.DateOnly)
 }
 
-// checkKept compares a keeper's lists on every node with the expected state. The load must have ended.
-func (r *run) checkKept(k *keeper) {
-	ctx, cancel := r.patient()
+// checkMover compares a mover's lists on every node with the expected state. The load must have ended.
+func (r *run) checkMover(k *mover) {
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	for _, n := range r.members() {
 		c, found, stale := r.client(n), map[string][]place{}, api.ReadOptions{Consistency: "stale"}
@@ -243,8 +243,8 @@ func (r *run) checkKept(k *keeper) {
 			}
 		}
 		for _, e := range k.all {
-			if text := e.wrong(found[e.title]); text != "" {
-				r.find("at %s %s", n.ID, text)
+			if text := e.mismatch(found[e.title]); text != "" {
+				r.violation("at %s %s", n.ID, text)
 			}
 		}
 	}

@@ -98,19 +98,19 @@ func (r *run) awaitAlive(n *node, others ...*node) {
 }
 
 // follower picks a member other than the leader.
-func (r *run) follower(f fault) *node { return f.one(except(r.members(), r.leader())) }
+func (r *run) follower(f fault) *node { return f.pickNode(except(r.members(), r.leader())) }
 
-// ready waits until nodes serve.
-func (r *run) ready(nodes ...*node) {
-	ctx, cancel := r.patient()
+// awaitReady waits until nodes serve.
+func (r *run) awaitReady(nodes ...*node) {
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	for _, n := range nodes {
 		r.must(n.Ready(ctx))
 	}
 }
 
-// voters waits until every member sees all members, and no others, as voters.
-func (r *run) voters() {
+// awaitVoters waits until every member sees all members, and no others, as voters.
+func (r *run) awaitVoters() {
 	all := r.members()
 	r.await("all to vote", func() error {
 		for _, n := range all {
@@ -126,14 +126,14 @@ func (r *run) voters() {
 	})
 }
 
-// healthy waits until all members serve and agree on a leader.
-func (r *run) healthy() {
-	r.ready(r.members()...)
+// awaitHealthy waits until all members serve and agree on a leader.
+func (r *run) awaitHealthy() {
+	r.awaitReady(r.members()...)
 	r.leader()
 }
 
-// progress waits until the given number of additional writes is acknowledged.
-func (r *run) progress(more int) {
+// awaitWrites waits until the given number of additional writes is acknowledged.
+func (r *run) awaitWrites(more int) {
 	want := r.count(acknowledged, 0) + more
 	r.await("writes to be acknowledged", func() error {
 		if got := r.count(acknowledged, 0); got < want {
@@ -145,7 +145,7 @@ func (r *run) progress(more int) {
 
 // command runs todod and waits for it to exit.
 func (r *run) command(args ...string) (out string, code int) {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	cmd := exec.CommandContext(ctx, r.bin, args...)
 	cmd.Env = append(os.Environ(), "TODOD_CREDENTIALS="+r.credentials())
@@ -176,19 +176,19 @@ func (r *run) join(f fault, victim *node) {
 	n.start(addrs(old)...)
 	if victim != nil {
 		r.detail("kill %s", victim.ID)
-		r.hold(f.between(0, 300*time.Millisecond))
+		r.sleep(f.between(0, 300*time.Millisecond))
 		victim.kill()
-		r.hold(f.between(0, 300*time.Millisecond))
+		r.sleep(f.between(0, 300*time.Millisecond))
 		r.startAgain(victim)
 	}
-	r.ready(n)
+	r.awaitReady(n)
 	if len(old) == 0 {
 		r.signUp(n)
 		r.trust(n)
 	}
 	r.saveSession(n)
 	r.setMembers(append(old, n))
-	r.voters()
+	r.awaitVoters()
 	if len(old) > 0 {
 		r.watch.awaitEvent("member_added", n.ID, since)
 	}
@@ -196,7 +196,7 @@ func (r *run) join(f fault, victim *node) {
 
 // leave removes a running node with 'todod leave'.
 func (r *run) leave(f fault) {
-	n := f.one(r.members())
+	n := f.pickNode(r.members())
 	r.detail("%s", n.ID)
 	since := time.Now()
 	codes := []int{exitClean, exitRefused} // exitRefused if it first learns of its removal from its peers

@@ -60,9 +60,9 @@ func (r *run) dnsHangs(f fault) {
 	leader := r.leader()
 	r.detail("kill %s", leader.ID)
 	leader.kill()
-	r.progress(20) // the other nodes remember each other's addresses
+	r.awaitWrites(20) // the other nodes remember each other's addresses
 	r.startAgain(leader)
-	r.hold(f.between(0, 3*time.Second))
+	r.sleep(f.between(0, 3*time.Second))
 }
 
 // resolver is a DNS server that resolves all node names to 127.0.0.1.

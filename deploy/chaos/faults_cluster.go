@@ -51,7 +51,7 @@ func clusterFaults() []kind {
 			r.clock(f, r.leader(), 2*365*24*time.Hour)
 		}},
 		{"clock-back", 1, "", "a clock goes back an hour, and then is right again", func(r *run, f fault) {
-			r.clock(f, f.one(r.members()), -time.Hour)
+			r.clock(f, f.pickNode(r.members()), -time.Hour)
 		}},
 		{"backup", 1, "", "a backup from any node, which is verified", (*run).backup},
 		{"mayhem", 4, "", "many small faults on any nodes, without regard to each other", (*run).mayhem},
@@ -76,7 +76,7 @@ func (r *run) transferTo(n *node) {
 
 func (r *run) transferAndKill(f fault) {
 	leader := r.leader()
-	to := f.one(except(r.members(), leader))
+	to := f.pickNode(except(r.members(), leader))
 	victim := leader
 	if f.Pick/8%2 == 0 {
 		victim = to
@@ -84,7 +84,7 @@ func (r *run) transferAndKill(f fault) {
 	r.detail("from %s to %s, kill %s", leader.ID, to.ID, victim.ID)
 	var transfer sync.WaitGroup
 	transfer.Go(func() { r.command("transfer", to.ID, "--server", leader.HTTP) }) // it may fail
-	r.hold(f.between(0, 60*time.Millisecond))
+	r.sleep(f.between(0, 60*time.Millisecond))
 	victim.kill()
 	transfer.Wait()
 	r.startAgain(victim)
@@ -92,9 +92,9 @@ func (r *run) transferAndKill(f fault) {
 
 func (r *run) clock(f fault, n *node, off time.Duration) {
 	r.detail("%s by %v", n.ID, off)
-	n.shift(off)
-	r.hold(f.between(300*time.Millisecond, 3*time.Second))
-	n.shift(0)
+	n.shiftClock(off)
+	r.sleep(f.between(300*time.Millisecond, 3*time.Second))
+	n.shiftClock(0)
 }
 
 func (r *run) snapshotStorm(f fault) {
@@ -105,14 +105,14 @@ func (r *run) snapshotStorm(f fault) {
 	}
 	away.kill()
 	r.restart(except(r.members(), away)...)
-	r.progress(200)
+	r.awaitWrites(200)
 	r.startAgain(away)
 	if f.Pick/8%2 == 0 { // while it receives a snapshot
-		r.hold(f.between(0, 500*time.Millisecond))
+		r.sleep(f.between(0, 500*time.Millisecond))
 		away.kill()
 		r.startAgain(away)
 	}
-	r.ready(away)
+	r.awaitReady(away)
 	for _, n := range r.members() {
 		n.storm = false
 	}
@@ -120,7 +120,7 @@ func (r *run) snapshotStorm(f fault) {
 
 // backup takes a backup under load and verifies that it includes all previously acknowledged writes.
 func (r *run) backup(f fault) {
-	n := f.one(r.members())
+	n := f.pickNode(r.members())
 	file, before := filepath.Join(r.dir, "lists.backup"), r.load.rev.Load()
 	r.retryCommand("backup", file, "--server", n.HTTP)
 	var about struct{ Rev, Entries uint64 }
@@ -129,7 +129,7 @@ func (r *run) backup(f fault) {
 		r.fatal("verify the backup: exit code %d: %s", code, out)
 	}
 	if about.Rev < before {
-		r.find("a backup at %s is of rev %d, and rev %d was acknowledged before it began", n.ID, about.Rev, before)
+		r.violation("a backup at %s is of rev %d, and rev %d was acknowledged before it began", n.ID, about.Rev, before)
 	}
 	r.detail("at %s, rev %d, %d entries", n.ID, about.Rev, about.Entries)
 }

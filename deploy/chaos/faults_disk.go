@@ -22,7 +22,7 @@ func diskFaults() []kind {
 		{"stall-follower", 1, "strace", "a follower's disk does not answer for a while", func(r *run, f fault) { r.stall(f, r.follower(f)) }},
 		{"slow-disk", 1, "strace", "each sync of the leader takes longer", func(r *run, f fault) {
 			defer r.tamper(r.leader(), fmt.Sprintf("delay_enter=%d", f.between(5*time.Millisecond, 60*time.Millisecond).Microseconds()))()
-			r.hold(f.between(300*time.Millisecond, 2*time.Second))
+			r.sleep(f.between(300*time.Millisecond, 2*time.Second))
 		}},
 		{"fsync-leader", 1, "strace", "a sync of the leader fails", func(r *run, f fault) { r.failedSync(f, r.leader()) }},
 		{"fsync-follower", 1, "strace", "a sync of a follower fails", func(r *run, f fault) { r.failedSync(f, r.follower(f)) }},
@@ -47,7 +47,7 @@ func (r *run) tamper(n *node, inject string) (undo func()) {
 func (r *run) stall(f fault, n *node) {
 	n.allowExit(exitStorage) // if it leads when its disk hangs
 	undo := r.tamper(n, "delay_enter=60s")
-	r.hold(f.between(500*time.Millisecond, 5*time.Second))
+	r.sleep(f.between(500*time.Millisecond, 5*time.Second))
 	undo()
 	r.awaitDiskOK(n)
 }
@@ -79,10 +79,10 @@ func (r *run) failedSync(f fault, n *node) {
 	undo := r.tamper(n, "error=EIO")
 	n.awaitExit(exitStorage)
 	undo()
-	if why := n.reason(); !strings.HasPrefix(why, "todod: the storage failed: ") || strings.Contains(why, n.Data) {
+	if why := n.exitMessage(); !strings.HasPrefix(why, "todod: the storage failed: ") || strings.Contains(why, n.Data) {
 		r.fatal("%s ended after a failed sync with %q", n.ID, why)
 	}
-	r.hold(f.between(0, time.Second))
+	r.sleep(f.between(0, time.Second))
 	r.startAgain(n)
 }
 
@@ -142,7 +142,7 @@ func (r *run) diskFull(f fault) {
 	r.detail("%s", n.ID)
 	n.allowExit(exitStorage)
 	r.fill(n, 0)
-	r.hold(f.between(300*time.Millisecond, 2*time.Second))
+	r.sleep(f.between(300*time.Millisecond, 2*time.Second))
 	r.must(os.Remove(ballast(n)))
 	r.awaitDiskOK(n)
 }

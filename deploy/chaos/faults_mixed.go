@@ -17,19 +17,19 @@ func (r *run) mayhem(f fault) {
 	for range 5 + random.IntN(12) {
 		n, other := all[random.IntN(len(all))], all[random.IntN(len(all))]
 		if which := random.IntN(12); which > 0 {
-			r.mischief(which, n, other)
+			r.smallFault(which, n, other)
 		} else if p := n.Process(); n.Running() && !asked[p] {
 			r.detail("term %s,", n.ID)
 			asked[p] = true
 			n.allowExit(exitClean, exitKilled) // a process that has just started does not handle signals yet
 			n.Signal(syscall.SIGTERM)
 		}
-		r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
+		r.sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 	}
 	r.net.Heal()
 	for _, n := range all {
 		n.Signal(syscall.SIGCONT)
-		n.shift(0)
+		n.shiftClock(0)
 		if asked[n.Process()] {
 			n.awaitExit(exitClean, exitKilled)
 		}
@@ -39,7 +39,7 @@ func (r *run) mayhem(f fault) {
 	}
 }
 
-func (r *run) mischief(which int, n, other *node) {
+func (r *run) smallFault(which int, n, other *node) {
 	switch which {
 	case 1, 2, 3:
 		if n.Running() {
@@ -66,7 +66,7 @@ func (r *run) mischief(which int, n, other *node) {
 		r.net.Reset(n.ID)
 	case 11:
 		r.detail("%s a minute ahead,", n.ID)
-		n.shift(time.Minute)
+		n.shiftClock(time.Minute)
 	}
 }
 
@@ -77,7 +77,7 @@ func (r *run) splitAndKill(f fault) {
 	r.net.Cut(names(old), names(rest...))
 	next := r.leader(rest...)
 	r.detail("%s is cut off, %s leads,", old.ID, next.ID)
-	r.hold(f.between(0, time.Second))
+	r.sleep(f.between(0, time.Second))
 	victims := []*node{old, next}[f.Pick%2:]
 	for _, n := range victims {
 		r.detail("kill %s,", n.ID)
@@ -85,7 +85,7 @@ func (r *run) splitAndKill(f fault) {
 	}
 	if f.Pick/2%2 == 0 {
 		r.net.Heal()
-		r.hold(f.between(0, time.Second))
+		r.sleep(f.between(0, time.Second))
 	}
 	r.startAgain(victims...)
 }

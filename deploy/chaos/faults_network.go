@@ -22,23 +22,23 @@ func networkFaults() []kind {
 		{"split-all", 1, "", "each node is alone", func(r *run, f fault) {
 			all := names(r.members()...)
 			r.net.Cut(all, all)
-			r.hold(f.between(minCut, maxCut))
+			r.sleep(f.between(minCut, maxCut))
 		}},
 		{"one-way-out", 1, "", "what the leader says does not arrive", func(r *run, f fault) { r.oneWay(f, true) }},
 		{"one-way-in", 1, "", "what the others say does not reach the leader", func(r *run, f fault) { r.oneWay(f, false) }},
 		{"ring", 1, "", "each node reaches its two neighbours; with three nodes one pair is apart", (*run).ring},
-		{"delay", 1, "", "the network between nodes is slow, with jitter", (*run).alone},
-		{"loss", 1, "", "packets between nodes get lost, and TCP sends them again", (*run).alone},
+		{"delay", 1, "", "the network between nodes is slow, with jitter", (*run).backgroundOnly},
+		{"loss", 1, "", "packets between nodes get lost, and TCP sends them again", (*run).backgroundOnly},
 		{"reset", 1, "", "all connections of a node are reset, some times", func(r *run, f fault) {
-			n, times := f.one(r.members()), 1+int(f.Part*5)
+			n, times := f.pickNode(r.members()), 1+int(f.Part*5)
 			r.detail("%s, %d times", n.ID, times)
 			for range times {
 				r.net.Reset(n.ID)
-				r.hold(50 * time.Millisecond)
+				r.sleep(50 * time.Millisecond)
 			}
 		}},
-		{"lost-answers", 1, "", "the answers of nodes to clients get lost", (*run).alone},
-		{"slow-clients", 1, "", "clients that send half a request, or do not read the answer", (*run).alone},
+		{"lost-answers", 1, "", "the answers of nodes to clients get lost", (*run).backgroundOnly},
+		{"slow-clients", 1, "", "clients that send half a request, or do not read the answer", (*run).backgroundOnly},
 	}
 }
 
@@ -53,7 +53,7 @@ func (r *run) split(f fault, with int) {
 	one, other := names(append(rest[:with:with], leader)...), names(rest[with:]...)
 	r.detail("%v from %v", one, other)
 	r.net.Cut(one, other)
-	r.hold(f.between(minCut, maxCut))
+	r.sleep(f.between(minCut, maxCut))
 }
 
 func (r *run) oneWay(f fault, out bool) {
@@ -66,7 +66,7 @@ func (r *run) oneWay(f fault, out bool) {
 			r.net.Set(n.ID, leader.ID, cable.Link{Cut: true})
 		}
 	}
-	r.hold(f.between(minCut, maxCut))
+	r.sleep(f.between(minCut, maxCut))
 }
 
 func (r *run) ring(f fault) {
@@ -79,13 +79,13 @@ func (r *run) ring(f fault) {
 	for i := range all {
 		r.net.Cut(all[i:i+1], all[min(i+2, len(all)):min(i+len(all)-1, len(all))])
 	}
-	r.hold(f.between(minCut, maxCut))
+	r.sleep(f.between(minCut, maxCut))
 }
 
-// alone runs a background fault with no other fault at the same time.
-func (r *run) alone(f fault) {
+// backgroundOnly runs a background fault with no other fault at the same time.
+func (r *run) backgroundOnly(f fault) {
 	defer r.background(f.Kind, f)()
-	r.hold(f.between(300*time.Millisecond, 2*time.Second))
+	r.sleep(f.between(300*time.Millisecond, 2*time.Second))
 }
 
 // background begins a fault that lasts until end is called.
@@ -95,7 +95,7 @@ func (r *run) background(kind string, f fault) (end func()) {
 	case "":
 		return func() {}
 	case "lost-answers":
-		n := f.one(r.members())
+		n := f.pickNode(r.members())
 		r.load.web.deaf.Store(n.HTTP, true)
 		return func() { r.load.web.deaf.Delete(n.HTTP) }
 	case "slow-clients":
@@ -114,7 +114,7 @@ func (r *run) background(kind string, f fault) (end func()) {
 
 // slowClients starts clients that keep a node waiting. Some never finish their request, and others do not read the response.
 func (r *run) slowClients(f fault) (end func()) {
-	n := f.one(r.members())
+	n := f.pickNode(r.members())
 	r.detail("at %s", n.ID)
 	ctx, stop := context.WithCancel(r.ctx)
 	var all sync.WaitGroup
@@ -125,7 +125,7 @@ func (r *run) slowClients(f fault) (end func()) {
 				return
 			}
 			defer context.AfterFunc(ctx, func() { conn.Close() })()
-			_ = crawl(ctx, conn, i) // the node may close it
+			_ = slowClient(ctx, conn, i) // the node may close it
 			<-ctx.Done()
 		})
 	}
@@ -135,8 +135,8 @@ func (r *run) slowClients(f fault) (end func()) {
 	}
 }
 
-// crawl runs one slow client.
-func crawl(ctx context.Context, conn net.Conn, i int) error {
+// slowClient runs one slow client.
+func slowClient(ctx context.Context, conn net.Conn, i int) error {
 	if i%2 == 0 { // send one byte at a time and never finish
 		for _, b := range []byte("POST /v1/lists/slow/entries HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000\r\n\r\n{") {
 			if _, err := conn.Write([]byte{b}); err != nil {

@@ -42,14 +42,14 @@ func processFaults() []kind {
 
 // noDescriptors sets a node's file descriptor limit to 0 for a while. Open descriptors keep working.
 func (r *run) noDescriptors(f fault) {
-	n := f.one(r.members())
+	n := f.pickNode(r.members())
 	var limit unix.Rlimit
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, nil, &limit))
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 0, Max: limit.Max}, nil))
 	r.detail("%s", n.ID)
-	r.hold(f.between(500*time.Millisecond, 8*time.Second))
+	r.sleep(f.between(500*time.Millisecond, 8*time.Second))
 	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &limit, nil))
-	r.ready(n)
+	r.awaitReady(n)
 }
 
 // down stops the nodes simultaneously and restarts them after a while.
@@ -60,7 +60,7 @@ func (r *run) down(f fault, end func(*node), nodes ...*node) {
 		ended.Go(func() { end(n) })
 	}
 	ended.Wait()
-	r.hold(f.between(0, 1500*time.Millisecond))
+	r.sleep(f.between(0, 1500*time.Millisecond))
 	r.startAgain(nodes...)
 }
 
@@ -70,7 +70,7 @@ func (r *run) killTwice(f fault) {
 	second := r.leader(except(r.members(), first)...)
 	second.kill()
 	r.detail("%s, then %s", first.ID, second.ID)
-	r.hold(f.between(0, time.Second))
+	r.sleep(f.between(0, time.Second))
 	r.startAgain(second, first)
 }
 
@@ -91,7 +91,7 @@ func (r *run) restart(nodes ...*node) {
 	for _, n := range nodes {
 		n.terminate()
 		r.startAgain(n)
-		r.ready(n)
+		r.awaitReady(n)
 	}
 }
 
@@ -101,7 +101,7 @@ func (r *run) pause(d time.Duration, nodes ...*node) {
 	for _, n := range nodes {
 		n.Signal(syscall.SIGSTOP)
 	}
-	r.hold(d)
+	r.sleep(d)
 	for _, n := range nodes {
 		n.Signal(syscall.SIGCONT)
 	}

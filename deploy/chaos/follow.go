@@ -37,14 +37,14 @@ func (l *load) follow(n uint64, stay time.Duration) *follower {
 	f.done.Go(func() {
 		for ctx.Err() == nil {
 			all := l.r.members()
-			f.visit(ctx, all[f.random.IntN(len(all))])
+			f.streamFrom(ctx, all[f.random.IntN(len(all))])
 		}
 	})
 	return f
 }
 
-// visit follows one node for a while.
-func (f *follower) visit(ctx context.Context, n *node) {
+// streamFrom follows one node for a while.
+func (f *follower) streamFrom(ctx context.Context, n *node) {
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+time.Duration(f.random.Int64N(int64(f.stay))))
 	defer cancel()
 	c, err := api.NewClient([]string{n.HTTP}, api.Options{Transport: f.l.web.client.Transport})
@@ -59,20 +59,20 @@ func (f *follower) visit(ctx context.Context, n *node) {
 	}
 	for change, err := range c.Watch(ctx, "", f.id) {
 		if err == nil {
-			f.heard(n.ID, change)
+			f.receive(n.ID, change)
 		} else if fail := api.AsError(err); fail == nil || !fail.Retryable() {
-			f.l.r.find("%s does not continue after the change %s: %v", n.ID, f.id, err)
+			f.l.r.violation("%s does not continue after the change %s: %v", n.ID, f.id, err)
 		}
 	}
 }
 
-func (f *follower) heard(node string, c api.Change) {
+func (f *follower) receive(node string, c api.Change) {
 	epoch, rev, _ := strings.Cut(c.ID, ".")
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	before, _, known := strings.Cut(f.id, ".")
 	if c.Rev != f.last+1 || known && before != epoch || rev != strconv.FormatUint(c.Rev, 10) || len(c.Items) == 0 {
-		f.l.r.find("%s sent the change %s after %s: %+v", node, c.ID, f.id, c)
+		f.l.r.violation("%s sent the change %s after %s: %+v", node, c.ID, f.id, c)
 	}
 	f.last, f.id, f.told[c.Rev] = c.Rev, c.ID, c
 }
@@ -98,7 +98,7 @@ func (f *follower) check() {
 	f.done.Wait()
 	for rev, what := range f.l.revs {
 		if c, told := f.told[rev]; rev > f.first && (!told || !matchesWrite(what, c)) {
-			f.l.r.find("rev %d is %s, and a follower got %+v", rev, what, c.Items)
+			f.l.r.violation("rev %d is %s, and a follower got %+v", rev, what, c.Items)
 		}
 	}
 	f.l.r.count("changes followed", len(f.told))

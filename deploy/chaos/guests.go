@@ -38,13 +38,13 @@ const (
 	visited = 3
 )
 
-// signedIn authenticates requests as the owner, unless they already have an Authorization header.
-type signedIn struct {
+// ownerTransport authenticates requests as the owner, unless they already have an Authorization header.
+type ownerTransport struct {
 	*http.Transport
 	r *run
 }
 
-func (t signedIn) RoundTrip(req *http.Request) (*http.Response, error) {
+func (t ownerTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Header.Get("Authorization") == "" {
 		req = req.Clone(req.Context())
 		req.Header.Set("Authorization", t.r.authorization(owner))
@@ -60,7 +60,7 @@ func (r *run) authorization(name string) string {
 
 // signUp creates the accounts on the first node.
 func (r *run) signUp(n *node) {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	for _, name := range append([]string{owner}, guestNames[:]...) {
 		link, err := r.client(n).AddPerson(ctx, api.NewPerson{Name: name})
@@ -122,8 +122,8 @@ type token struct {
 	at     atomic.Int32 // a stage
 }
 
-// shared is a list that is shared with one guest, once.
-type shared struct {
+// sharedList is a list that is shared with one guest, once.
+type sharedList struct {
 	name, with string
 	at         atomic.Int32 // a stage
 	ended      uint64       // the rev that withdrew the right, 0 if that is unknown
@@ -133,7 +133,7 @@ type shared struct {
 }
 
 // stage returns the stage for a guest. The list stays private for every guest except s.with.
-func (s *shared) stage(guest string) stage {
+func (s *sharedList) stage(guest string) stage {
 	if guest != s.with {
 		return private
 	}
@@ -144,7 +144,7 @@ func (s *shared) stage(guest string) stage {
 type guests struct {
 	l   *load
 	mu  sync.Mutex
-	all []*shared
+	all []*sharedList
 	now map[string][]*token // tokens by guest, newest last
 }
 
@@ -162,7 +162,7 @@ func (l *load) invite() *guests {
 		c := l.client(first, true)
 		l.done.Go(func() {
 			for n := 0; l.ctx.Err() == nil; n++ {
-				g.share(c, &shared{name: fmt.Sprintf("shared-%d-%s-%d", l.part, name, n), with: name})
+				g.share(c, &sharedList{name: fmt.Sprintf("shared-%d-%s-%d", l.part, name, n), with: name})
 			}
 		})
 		for device := range devices {
@@ -180,11 +180,11 @@ func (l *load) invite() *guests {
 
 // renew creates a token for a guest and revokes it after a while.
 func (g *guests) renew(c *client, guest string) {
-	send := func(method, path, body, secret string) (answer, error) {
+	send := func(method, path, body, secret string) (response, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 		defer cancel()
 		members := g.l.r.members()
-		return g.l.web.do(ctx, secure+members[c.random.IntN(len(members))].HTTP, method, path, body, "Authorization", secret)
+		return g.l.web.do(ctx, httpsPrefix+members[c.random.IntN(len(members))].HTTP, method, path, body, "Authorization", secret)
 	}
 	a, err := send(http.MethodPost, "/v1/tokens", `{"name":"program"}`, g.l.r.authorization(guest))
 	if err != nil || a.status != http.StatusOK {
@@ -196,7 +196,7 @@ func (g *guests) renew(c *client, guest string) {
 	g.mu.Lock()
 	g.now[guest] = append(g.now[guest], t)
 	g.mu.Unlock()
-	g.l.r.hold(time.Duration(c.random.Int64N(int64(tokenLasts))))
+	g.l.r.sleep(time.Duration(c.random.Int64N(int64(tokenLasts))))
 	t.at.Store(int32(closing))
 	for g.l.ctx.Err() == nil {
 		a, err := send(http.MethodDelete, "/v1/session", "", t.secret) // a token can revoke itself
@@ -207,7 +207,7 @@ func (g *guests) renew(c *client, guest string) {
 		}
 		c.pause()
 	}
-	g.l.r.hold(tokenRest)
+	g.l.r.sleep(tokenRest)
 }
 
 // token picks the newest token of a guest, or sometimes the one before. It returns nil if there is none yet.
@@ -225,7 +225,7 @@ func (g *guests) token(random *mathrand.Rand, guest string) *token {
 }
 
 // one picks one of the newest lists.
-func (g *guests) one(random *mathrand.Rand) *shared {
+func (g *guests) one(random *mathrand.Rand) *sharedList {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.all) == 0 {
@@ -235,7 +235,7 @@ func (g *guests) one(random *mathrand.Rand) *shared {
 }
 
 // share creates a list, shares it and unshares it. It gives up if a write is not acknowledged.
-func (g *guests) share(c *client, s *shared) {
+func (g *guests) share(c *client, s *sharedList) {
 	if _, outcome := c.write(http.MethodPost, entriesPath(s.name), newEntry(history.Start)); outcome != history.Done {
 		return
 	}
@@ -247,7 +247,7 @@ func (g *guests) share(c *client, s *shared) {
 		method, body string
 		during       stage
 	}{{http.MethodPut, `{"may":"write"}`, opening}, {http.MethodDelete, "", closing}} {
-		g.l.r.hold(time.Duration(c.random.Int64N(int64(shareRest))))
+		g.l.r.sleep(time.Duration(c.random.Int64N(int64(shareRest))))
 		s.at.Store(int32(change.during))
 		a, outcome := c.write(change.method, path, change.body)
 		if outcome != history.Done {
@@ -276,8 +276,8 @@ func (g *guests) visit(c *client, guest, title string) {
 	if outcome != history.Done {
 		return
 	}
-	if wrong := misjudged(valid, stage(t.at.Load()), a.status != http.StatusUnauthorized); wrong != "" {
-		g.l.r.find("%s %s by %s was answered %d, though their token %s", method, path, guest, a.status, wrong)
+	if wrong := accessViolation(valid, stage(t.at.Load()), a.status != http.StatusUnauthorized); wrong != "" {
+		g.l.r.violation("%s %s by %s was answered %d, though their token %s", method, path, guest, a.status, wrong)
 	}
 	if a.status == http.StatusUnauthorized {
 		g.l.r.count("ended tokens refused", 1)
@@ -285,8 +285,8 @@ func (g *guests) visit(c *client, guest, title string) {
 		return
 	}
 	allowed := a.status < 300
-	if wrong := misjudged(before, s.stage(guest), allowed); wrong != "" {
-		g.l.r.find("%s %s by %s was answered %d, though their right to the list %s", method, path, guest, a.status, wrong)
+	if wrong := accessViolation(before, s.stage(guest), allowed); wrong != "" {
+		g.l.r.violation("%s %s by %s was answered %d, though their right to the list %s", method, path, guest, a.status, wrong)
 	}
 	g.l.r.count(map[bool]string{true: "guests admitted", false: "guests refused"}[allowed], 1)
 	if allowed && method == http.MethodPost {
@@ -296,9 +296,9 @@ func (g *guests) visit(c *client, guest, title string) {
 	}
 }
 
-// misjudged explains why a guest's request was wrongly allowed or denied, or returns "". before and after are the stages of the
+// accessViolation explains why a guest's request was wrongly allowed or denied, or returns "". before and after are the stages of the
 // required permission before the request and after the response.
-func misjudged(before, after stage, allowed bool) string {
+func accessViolation(before, after stage, allowed bool) string {
 	switch {
 	case allowed && after == private:
 		return "was never given"
@@ -313,14 +313,14 @@ func misjudged(before, after stage, allowed bool) string {
 // check compares the lists with what the guests were allowed to write.
 func (g *guests) check() {
 	for _, s := range g.all {
-		for _, wrong := range s.wrong(g.l.r.entries(g.l.r.members()[0], s.name, "linearizable")) {
-			g.l.r.find("%s", wrong)
+		for _, wrong := range s.violations(g.l.r.entries(g.l.r.members()[0], s.name, "linearizable")) {
+			g.l.r.violation("%s", wrong)
 		}
 	}
 }
 
-// wrong reports lost writes and writes after the revocation. It uses revs, so it also covers writes with unknown outcomes.
-func (s *shared) wrong(all []api.Entry) (findings []string) {
+// violations reports lost writes and writes after the revocation. It uses revs, so it also covers writes with unknown outcomes.
+func (s *sharedList) violations(all []api.Entry) (findings []string) {
 	for _, e := range all {
 		if s.ended != 0 && e.Rev > s.ended {
 			findings = append(findings, fmt.Sprintf("%s was written to %s at rev %d, and the right to do so was withdrawn at rev %d", e.Title, s.name, e.Rev, s.ended))

@@ -10,17 +10,17 @@ import (
 	"time"
 )
 
-// use is the resource usage of a process.
-type use struct {
+// resourceUsage is the resource usage of a process.
+type resourceUsage struct {
 	goroutines, files int
 	memory            int // in MB, excluding mapped files, which the system can reclaim
 }
 
-func (u use) String() string {
+func (u resourceUsage) String() string {
 	return fmt.Sprintf("%d goroutines, %d files, %d MB", u.goroutines, u.files, u.memory)
 }
 
-func (r *run) use(n *node) (u use) {
+func (r *run) use(n *node) (u resourceUsage) {
 	res, err := (&http.Client{Transport: r.http, Timeout: 5 * time.Second}).Get("http://" + n.HTTP + "/metrics")
 	r.must(err)
 	defer res.Body.Close()
@@ -35,17 +35,17 @@ func (r *run) use(n *node) (u use) {
 		}
 		return v
 	}
-	return use{number(metrics, "go_goroutines"), number(metrics, "process_open_fds"), number(status, "RssAnon:") >> 10}
+	return resourceUsage{number(metrics, "go_goroutines"), number(metrics, "process_open_fds"), number(status, "RssAnon:") >> 10}
 }
 
-// quietAfter is how long usage must stop falling before the nodes count as idle. List processes stop 2 s after their last
+// idleAfter is how long usage must stop falling before the nodes count as idle. List processes stop 2 s after their last
 // command, and connections close some time later.
-const quietAfter = 3 * time.Second
+const idleAfter = 3 * time.Second
 
-// quiet waits until the nodes' resource usage stops falling, and returns it.
-func (r *run) quiet(nodes []*node) []use {
-	least := make([]use, len(nodes))
-	for fell := time.Now(); time.Since(fell) < quietAfter; r.hold(100 * time.Millisecond) {
+// awaitIdle waits until the nodes' resource usage stops falling, and returns it.
+func (r *run) awaitIdle(nodes []*node) []resourceUsage {
+	least := make([]resourceUsage, len(nodes))
+	for fell := time.Now(); time.Since(fell) < idleAfter; r.sleep(100 * time.Millisecond) {
 		for i, n := range nodes {
 			u := r.use(n)
 			if least[i].files == 0 || u.goroutines < least[i].goroutines || u.files < least[i].files {
@@ -70,11 +70,11 @@ func (r *run) leaks() {
 	r.load.web.client.CloseIdleConnections()
 	r.http.CloseIdleConnections()
 	nodes := r.members()
-	r.quiet(nodes)
+	r.awaitIdle(nodes)
 	for _, n := range nodes { // the garbage collector would take minutes to return free memory
 		n.Signal(syscall.SIGUSR1)
 	}
-	before := r.quiet(nodes)
+	before := r.awaitIdle(nodes)
 	r.restart(nodes...)
 	r.leader()
 	most := 0
@@ -82,9 +82,9 @@ func (r *run) leaks() {
 		was, after := before[i], r.use(n)
 		most = max(most, was.memory-after.memory)
 		if was.goroutines > after.goroutines+moreGoroutines || was.files > after.files+moreFiles || was.memory > after.memory+moreMemory {
-			r.find("%s held %v when idle, and after a restart %v", n.ID, was, after)
+			r.violation("%s held %v when idle, and after a restart %v", n.ID, was, after)
 		}
-		r.used = append(r.used, [2]use{was, after})
+		r.used = append(r.used, [2]resourceUsage{was, after})
 	}
-	r.say("nodes held up to %d MB more than after a restart", most)
+	r.logf("nodes held up to %d MB more than after a restart", most)
 }

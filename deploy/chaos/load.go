@@ -30,14 +30,14 @@ const acknowledged = "writes acknowledged"
 type load struct {
 	r    *run
 	part int // of the run
-	web  *web
+	web  *httpClient
 	ctx  context.Context
 	stop context.CancelFunc
 	done sync.WaitGroup
 
 	regs, lists history.History
 	followers   []*follower
-	keeper      *keeper
+	mover       *mover
 	alarms      *alarms
 	caldav      *phone
 	guests      *guests
@@ -53,10 +53,10 @@ type load struct {
 
 // newLoad starts the load for one part of a run. Its histories are checked at the end of the part.
 func newLoad(r *run, part int) *load {
-	l := &load{r: r, part: part, web: newWeb(r), revs: map[uint64]string{}, refused: map[string]bool{}}
+	l := &load{r: r, part: part, web: newHTTPClient(r), revs: map[uint64]string{}, refused: map[string]bool{}}
 	l.ctx, l.stop = context.WithCancel(r.ctx)
 	l.followers = []*follower{l.follow(uint64(2*part), 600*time.Millisecond), l.follow(uint64(2*part+1), 20*time.Second)}
-	l.keeper = l.keep()
+	l.mover = l.startMover()
 	l.alarms = l.remind()
 	l.caldav = l.phone()
 	l.guests = l.invite()
@@ -80,45 +80,45 @@ func (l *load) end() {
 type client struct {
 	l       *load
 	id      int
-	insists bool // sends keys and repeats writes
+	retries bool // sends keys and repeats writes
 	guest   bool // uses HTTPS and short-lived tokens
 	random  *mathrand.Rand
 	etags   map[string]string // the last ETag seen for each register
 }
 
 func (l *load) client(id int, insists bool) *client {
-	return &client{l: l, id: id, insists: insists, etags: map[string]string{},
+	return &client{l: l, id: id, retries: insists, etags: map[string]string{},
 		random: mathrand.New(mathrand.NewPCG(l.r.opt.seed, uint64(l.part*1000+id)))}
 }
 
 // try sends one request and returns its outcome. The response's rev must be at least floor, a rev seen earlier.
-func (c *client) try(floor uint64, method, path, body string, header ...string) (answer, string) {
+func (c *client) try(floor uint64, method, path, body string, header ...string) (response, string) {
 	// Do not use the load's context. Requests in flight must finish when the load ends.
 	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 	defer cancel()
 	members := c.l.r.members()
 	addr := members[c.random.IntN(len(members))].HTTP
 	if c.guest {
-		addr = secure + addr
+		addr = httpsPrefix + addr
 	}
 	began := time.Now()
 	a, err := c.l.web.do(ctx, addr, method, path, body, append(header, "Prefer", "wait=1")...)
 	good := err == nil && a.status < 500 && a.status != http.StatusTooManyRequests
 	c.l.r.tape.Note(time.Since(c.l.r.began), time.Since(began), good)
-	if !good && (err == nil || refused(err)) {
+	if !good && (err == nil || isDialError(err)) {
 		c.pause()
 	}
 	switch {
 	case err == nil:
-		return a, c.judge(a, floor, method+" "+path+" at "+addr)
-	case refused(err):
+		return a, c.classify(a, floor, method+" "+path+" at "+addr)
+	case isDialError(err):
 		return a, history.NotApplied
 	}
 	return a, history.Unknown
 }
 
-// judge returns the outcome of an answer and reports answers that are not allowed.
-func (c *client) judge(a answer, floor uint64, what string) string {
+// classify returns the outcome of an answer and reports answers that are not allowed.
+func (c *client) classify(a response, floor uint64, what string) string {
 	if c.guest && a.status == http.StatusUnauthorized {
 		return history.Done
 	}
@@ -127,7 +127,7 @@ func (c *client) judge(a answer, floor uint64, what string) string {
 		if a.status < 300 || a.header.Get("Todod-Index") != "" {
 			rev := c.l.r.rev(a)
 			if rev < floor {
-				c.l.r.find("%s: the answer shows rev %d, and %d was seen before the request", what, rev, floor)
+				c.l.r.violation("%s: the answer shows rev %d, and %d was seen before the request", what, rev, floor)
 			}
 			for old := c.l.rev.Load(); rev > old && !c.l.rev.CompareAndSwap(old, rev); old = c.l.rev.Load() {
 			}
@@ -145,7 +145,7 @@ func (c *client) judge(a answer, floor uint64, what string) string {
 			}
 		}
 	}
-	c.l.r.find("%s: %d %s", what, a.status, a.body)
+	c.l.r.violation("%s: %d %s", what, a.status, a.body)
 	return history.Unknown
 }
 
@@ -158,7 +158,7 @@ func (c *client) pause() {
 }
 
 // read is a linearizable read. Without an answer it counts as not done.
-func (c *client) read(path string) (answer, string) {
+func (c *client) read(path string) (response, string) {
 	a, outcome := c.try(c.l.rev.Load(), http.MethodGet, path, "")
 	if outcome != history.Done {
 		return a, history.NotApplied
@@ -168,20 +168,20 @@ func (c *client) read(path string) (answer, string) {
 }
 
 // write sends a write, with retries if c.insists is set.
-func (c *client) write(method, path, body string, header ...string) (answer, string) {
+func (c *client) write(method, path, body string, header ...string) (response, string) {
 	floor := c.l.rev.Load()
 	send := c.try
-	if c.insists {
-		send = c.insist
+	if c.retries {
+		send = c.retryWithKey
 	}
 	a, outcome := send(floor, method, path, body, header...)
 	c.l.r.countWrite(outcome)
 	if outcome == history.Done {
 		switch {
 		case method == http.MethodPost && a.status >= 300:
-			c.l.r.find("%s %s: %d %s", method, path, a.status, a.body)
+			c.l.r.violation("%s %s: %d %s", method, path, a.status, a.body)
 		case method != http.MethodPatch && a.status < 300: // an entry that is done already does not change
-			c.changed(a, floor, method+" "+path+" "+body)
+			c.checkNewRev(a, floor, method+" "+path+" "+body)
 		}
 	}
 	return a, outcome
@@ -191,22 +191,22 @@ func (r *run) countWrite(outcome string) {
 	r.count(map[string]string{history.Done: acknowledged, history.NotApplied: "refused", history.Unknown: "unknown"}[outcome], 1)
 }
 
-// changed checks that a write got a new, unique rev.
-func (c *client) changed(a answer, floor uint64, what string) {
+// checkNewRev checks that a write got a new, unique rev.
+func (c *client) checkNewRev(a response, floor uint64, what string) {
 	rev := c.l.r.rev(a)
 	if rev <= floor {
-		c.l.r.find("%s got rev %d, and %d was seen before it began", what, rev, floor)
+		c.l.r.violation("%s got rev %d, and %d was seen before it began", what, rev, floor)
 	}
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
 	if other, taken := c.l.revs[rev]; taken {
-		c.l.r.find("two writes got rev %d: %s and %s", rev, other, what)
+		c.l.r.violation("two writes got rev %d: %s and %s", rev, other, what)
 	}
 	c.l.revs[rev] = what
 }
 
-// insist repeats a write with its key until the outcome is known. Sometimes it sends the write once more afterwards.
-func (c *client) insist(floor uint64, method, path, body string, header ...string) (answer, string) {
+// retryWithKey repeats a write with its key until the outcome is known. Sometimes it sends the write once more afterwards.
+func (c *client) retryWithKey(floor uint64, method, path, body string, header ...string) (response, string) {
 	header = append(header, "Idempotency-Key", rand.Text())
 	unsure := false
 	for end := time.Now().Add(insistTimeout); ; {
@@ -228,17 +228,17 @@ func (c *client) insist(floor uint64, method, path, body string, header ...strin
 }
 
 // replay sends a write again with its key. Any node must give the same answer.
-func (c *client) replay(first answer, floor uint64, method, path, body string, header []string) {
+func (c *client) replay(first response, floor uint64, method, path, body string, header []string) {
 	a, outcome := c.try(floor, method, path, body, header...)
 	if outcome != history.Done {
 		return
 	}
 	c.l.r.count("replays", 1)
 	if a.status != first.status || string(a.body) != string(first.body) || a.header.Get("ETag") != first.header.Get("ETag") {
-		c.l.r.find("%s %s was answered %d %s, and with the same key later %d %s", method, path, first.status, first.body, a.status, a.body)
+		c.l.r.violation("%s %s was answered %d %s, and with the same key later %d %s", method, path, first.status, first.body, a.status, a.body)
 	}
 	if a.header.Get("Idempotency-Replayed") != "true" {
-		c.l.r.find("%s %s with a key that was answered already is not marked as replayed: %d %s", method, path, a.status, a.body)
+		c.l.r.violation("%s %s with a key that was answered already is not marked as replayed: %d %s", method, path, a.status, a.body)
 	}
 }
 
@@ -246,9 +246,9 @@ func (c *client) replay(first answer, floor uint64, method, path, body string, h
 func newEntry(title string) string { return fmt.Sprintf(`{"title":%q}`, title) }
 
 // decode reads the JSON of an answer.
-func decode[T any](r *run, a answer) (out T) {
+func decode[T any](r *run, a response) (out T) {
 	if err := json.Unmarshal(a.body, &out); err != nil {
-		r.find("an answer that is no JSON of the API: %d %s", a.status, a.body)
+		r.violation("an answer that is no JSON of the API: %d %s", a.status, a.body)
 	}
 	return out
 }

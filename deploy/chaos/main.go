@@ -96,7 +96,7 @@ func chaos(ctx context.Context, opt options, out io.Writer) error {
 	ended.Go(func() { r.parts(faults) }) // fatal ends this goroutine
 	ended.Wait()
 	r.close()
-	if ctx.Err() != nil && r.found() == 0 {
+	if ctx.Err() != nil && r.numFindings() == 0 {
 		return errors.New("stopped before its end")
 	}
 	if opt.page != "" {
@@ -106,7 +106,7 @@ func chaos(ctx context.Context, opt options, out io.Writer) error {
 		fmt.Fprintf(out, "the page is %s\n", opt.page)
 	}
 	r.summary()
-	if n := r.found(); n > 0 {
+	if n := r.numFindings(); n > 0 {
 		return fmt.Errorf("%d findings with seed %d; the folders and logs of the nodes are kept in %s", n, opt.seed, r.dir)
 	}
 	return nil
@@ -128,7 +128,7 @@ func (r *run) parts(faults []fault) {
 		r.restore()
 		r.deleteLists()
 		r.leaks()
-		r.say("checked in %v: %s", time.Since(began).Round(time.Millisecond), r.totals())
+		r.logf("checked in %v: %s", time.Since(began).Round(time.Millisecond), r.totals())
 		r.mark(began, "check")
 	}
 }
@@ -137,13 +137,13 @@ func (r *run) parts(faults []fault) {
 func (r *run) underLoad(part int, faults []fault, end time.Time) []fault {
 	r.load = newLoad(r, part)
 	defer r.load.end()
-	r.progress(50)
+	r.awaitWrites(50)
 	for i := 0; i < r.opt.part && len(faults) > 0 && time.Now().Before(end); i++ {
 		r.inject(faults[0])
-		r.hold(r.opt.every)
+		r.sleep(r.opt.every)
 		faults = faults[1:]
 	}
-	r.progress(50)
+	r.awaitWrites(50)
 	return faults
 }
 
@@ -167,9 +167,9 @@ func (r *run) inject(f fault) {
 		return
 	}
 	took := time.Since(began)
-	r.healthy()
-	r.progress(20)
+	r.awaitHealthy()
+	r.awaitWrites(20)
 	r.faults[f.Kind]++
-	r.say("%5.1fs, recovered after %4.1fs: %s", took.Seconds(), (time.Since(began) - took).Seconds(), r.doing)
+	r.logf("%5.1fs, recovered after %4.1fs: %s", took.Seconds(), (time.Since(began) - took).Seconds(), r.doing)
 	r.mark(began, r.doing)
 }

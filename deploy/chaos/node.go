@@ -53,7 +53,7 @@ func (r *run) newNode() *node {
 	r.must(os.MkdirAll(n.Data, 0o700))
 	if r.smallNode() == nil && !r.without["disk"] {
 		if err := syscall.Mount("todod-chaos", n.Data, "tmpfs", 0, "size="+smallDisk); err != nil {
-			r.lacks("disk", "no small disk can be mounted: %v", err)
+			r.unsupported("disk", "no small disk can be mounted: %v", err)
 		} else {
 			n.small = true
 		}
@@ -81,11 +81,11 @@ func (r *run) unmount(n *node) {
 		return
 	}
 	n.small = false
-	if r.found() > 0 {
+	if r.numFindings() > 0 {
 		_ = localnode.CopyFolder(n.Data+".kept", n.Data) // best effort
 	}
 	if err := syscall.Unmount(n.Data, syscall.MNT_DETACH); err != nil {
-		r.say("the small disk of %s stays: %v", n.ID, err)
+		r.logf("the small disk of %s stays: %v", n.ID, err)
 	}
 }
 
@@ -97,7 +97,7 @@ func (n *node) start(join ...string) {
 		_, port, _ := net.SplitHostPort(n.peer)
 		told = n.ID + ".chaos.test:" + port
 	}
-	n.Args = []string{"--advertise-raft", told, "--advertise-http", secure + n.HTTP, "--expiry", "2s", "--mark-interval", "1s", "--private-targets", "--secret-file", n.r.secretFile()}
+	n.Args = []string{"--advertise-raft", told, "--advertise-http", httpsPrefix + n.HTTP, "--expiry", "2s", "--mark-interval", "1s", "--private-targets", "--secret-file", n.r.secretFile()}
 	if n.small {
 		n.Args = append(n.Args, "--disk-reserve", smallReserve)
 	}
@@ -131,7 +131,7 @@ func (n *node) onExit(code int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if !slices.Contains(n.may, code) {
-		n.r.find("%s ended with %d: %s", n.ID, code, n.LastLines(1))
+		n.r.violation("%s ended with %d: %s", n.ID, code, n.LastLines(1))
 	}
 }
 
@@ -167,7 +167,7 @@ func (n *node) kill() {
 // awaitExit waits for the process to exit with one of the codes.
 func (n *node) awaitExit(codes ...int) {
 	n.allowExit(codes...)
-	ctx, cancel := n.r.patient()
+	ctx, cancel := n.r.timeoutContext()
 	defer cancel()
 	code, err := n.Process().Wait(ctx)
 	n.r.must(err)
@@ -183,8 +183,8 @@ func (n *node) terminate() {
 	n.awaitExit(exitClean)
 }
 
-// reason returns the last exit message in the node's log. Other lines may follow it.
-func (n *node) reason() (last string) {
+// exitMessage returns the last exit message in the node's log. Other lines may follow it.
+func (n *node) exitMessage() (last string) {
 	for line := range strings.Lines(n.LastLines(1000)) {
 		if strings.HasPrefix(line, "todod: ") {
 			last = strings.TrimSpace(line)
@@ -193,5 +193,7 @@ func (n *node) reason() (last string) {
 	return last
 }
 
-// shift sets the node's clock offset.
-func (n *node) shift(d time.Duration) { n.r.must(os.WriteFile(n.clock, []byte(d.String()), 0o600)) }
+// shiftClock sets the node's clock offset.
+func (n *node) shiftClock(d time.Duration) {
+	n.r.must(os.WriteFile(n.clock, []byte(d.String()), 0o600))
+}

@@ -48,8 +48,8 @@ func (c *client) step(title string) {
 	}
 }
 
-// unsure counts an operation with unknown outcome.
-func (l *load) unsure(u *usage, outcome string) {
+// countUnknown counts an operation with unknown outcome.
+func (l *load) countUnknown(u *usage, outcome string) {
 	if outcome == history.Unknown {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -86,18 +86,18 @@ func (c *client) register(title string, k int) {
 		header = []string{"If-Match", in.Match}
 	}
 	c.l.regs.Record(c.id, in, func() (any, string) {
-		var a answer
+		var a response
 		var outcome string
 		if in.Write == "" {
 			a, outcome = c.read(e.path)
 		} else {
 			a, outcome = c.write(http.MethodPut, e.path, newEntry(title), header...)
 		}
-		c.l.unsure(&e.usage, outcome)
+		c.l.countUnknown(&e.usage, outcome)
 		out := history.RegisterResult{Unknown: outcome == history.Unknown, Failed: a.status == http.StatusPreconditionFailed}
 		if outcome == history.Done && !out.Failed {
 			if a.status != http.StatusOK {
-				c.l.r.find("%s, which nobody deletes: %d %s", e.path, a.status, a.body)
+				c.l.r.violation("%s, which nobody deletes: %d %s", e.path, a.status, a.body)
 				return out, outcome
 			}
 			out.Title, out.ETag = decode[api.Entry](c.l.r, a).Title, a.header.Get("ETag")
@@ -117,7 +117,7 @@ func (c *client) list(title string, k int) {
 	case k < 82:
 		in.Kind, in.Title, do = history.Add, title, c.add
 	case k < 88:
-		in.Kind, in.Title, do = history.Both, title, c.both
+		in.Kind, in.Title, do = history.Both, title, c.addToBoth
 	default:
 		in.Kind, do = history.Tick, c.change
 		if k >= 94 {
@@ -130,7 +130,7 @@ func (c *client) list(title string, k int) {
 	c.l.lists.Record(c.id, in, func() (any, string) {
 		out, outcome := do(b, in)
 		out.Unknown = outcome == history.Unknown
-		c.l.unsure(&b.usage, outcome)
+		c.l.countUnknown(&b.usage, outcome)
 		return out, outcome
 	})
 }
@@ -191,8 +191,8 @@ func (c *client) add(b *book, in history.ListOp) (out history.ListResult, outcom
 	return out, outcome
 }
 
-// both adds to both lists of a book in one batch.
-func (c *client) both(b *book, in history.ListOp) (out history.ListResult, outcome string) {
+// addToBoth adds to both lists of a book in one batch.
+func (c *client) addToBoth(b *book, in history.ListOp) (out history.ListResult, outcome string) {
 	body := fmt.Sprintf(`{"commands":[{"op":"add","list":%q,"title":%q},{"op":"add","list":%q,"title":%q}]}`,
 		b.listName(0), in.Title, b.listName(1), in.Title)
 	a, outcome := c.write(http.MethodPost, "/v1/batch", body)
@@ -231,14 +231,14 @@ func (c *client) readBack(b *book, list int, id, rev uint64) {
 	c.l.mu.Lock()
 	defer c.l.mu.Unlock()
 	if a.status == http.StatusNotFound && !b.deleted[list][id] {
-		c.l.r.find("%s is not there for a stale read with Todod-Min-Index %d, the rev it was added with", path, rev)
+		c.l.r.violation("%s is not there for a stale read with Todod-Min-Index %d, the rev it was added with", path, rev)
 	}
 }
 
 // change marks an entry as done or deletes it.
 func (c *client) change(b *book, in history.ListOp) (out history.ListResult, outcome string) {
 	path := fmt.Sprintf("%s/%d", entriesPath(b.listName(in.List)), in.ID)
-	var a answer
+	var a response
 	if in.Kind == history.Tick {
 		a, outcome = c.write(http.MethodPatch, path, `{"done":true}`, "Content-Type", "application/merge-patch+json")
 	} else {

@@ -48,13 +48,13 @@ func (l *load) phone() *phone {
 			default:
 				p.write(fmt.Sprintf("phone.%d.%d", l.part, n))
 			}
-			l.r.hold(phonePause)
+			l.r.sleep(phonePause)
 		}
 	})
 	return p
 }
 
-func (p *phone) do(method, path, body string, header ...string) (answer, error) {
+func (p *phone) do(method, path, body string, header ...string) (response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 	defer cancel()
 	members := p.l.r.members()
@@ -64,7 +64,7 @@ func (p *phone) do(method, path, body string, header ...string) (answer, error) 
 // write stores or deletes a file.
 func (p *phone) write(title string) {
 	file := fmt.Sprintf("%d.ics", p.random.IntN(phoneFiles))
-	var a answer
+	var a response
 	var err error
 	if p.random.IntN(5) == 0 {
 		title = gone
@@ -78,16 +78,16 @@ func (p *phone) write(title string) {
 		known = []string{gone}
 	}
 	switch {
-	case err != nil && refused(err), err == nil && a.status == http.StatusServiceUnavailable, err == nil && a.status == http.StatusTooManyRequests:
+	case err != nil && isDialError(err), err == nil && a.status == http.StatusServiceUnavailable, err == nil && a.status == http.StatusTooManyRequests:
 		return // it was not applied
 	case err == nil && a.status == http.StatusNotFound && title == gone:
 		if !slices.Contains(known, gone) {
-			p.l.r.find("%s%s is not there, though it was acknowledged as %q", p.list, file, known)
+			p.l.r.violation("%s%s is not there, though it was acknowledged as %q", p.list, file, known)
 		}
 	case err == nil && a.status < 300:
 		p.may[file] = append([]string{title}, known[1:]...) // a write with an unknown outcome may still be applied
 	case err == nil && a.status < 500:
-		p.l.r.find("%s%s was refused with %d: %s", p.list, file, a.status, a.body)
+		p.l.r.violation("%s%s was refused with %d: %s", p.list, file, a.status, a.body)
 	default:
 		p.may[file] = append(known, title)
 	}
@@ -113,7 +113,7 @@ func (p *phone) sync() bool {
 		} `xml:"response"`
 	}
 	if err := xml.Unmarshal(a.body, &all); a.status != http.StatusMultiStatus || err != nil || all.Token == "" {
-		p.l.r.find("%s with the token %q was answered %d: %s", p.list, token, a.status, a.body)
+		p.l.r.violation("%s with the token %q was answered %d: %s", p.list, token, a.status, a.body)
 		return false
 	}
 	for _, r := range all.Responses {
@@ -124,7 +124,7 @@ func (p *phone) sync() bool {
 		}
 		delete(p.copy, file)
 		if may := p.may[file]; may != nil && !slices.Contains(may, gone) {
-			p.l.r.find("%s%s is reported as deleted, though it was acknowledged as %q", p.list, file, may)
+			p.l.r.violation("%s%s is reported as deleted, though it was acknowledged as %q", p.list, file, may)
 		}
 	}
 	p.token = all.Token
@@ -143,7 +143,7 @@ func (p *phone) check() {
 	p.token, p.copy = "", map[string]string{}
 	r.await("the phone to read its list", func() error { return untilTrue(p.sync()) })
 	if !maps.Equal(kept, p.copy) {
-		r.find("the phone has %v by its tokens, and the list %v", kept, p.copy)
+		r.violation("the phone has %v by its tokens, and the list %v", kept, p.copy)
 	}
 	for file, may := range p.may {
 		title := gone
@@ -159,10 +159,10 @@ func (p *phone) check() {
 			})
 		}
 		if !slices.Contains(may, title) {
-			r.find("%s%s is %q, though %q was acknowledged", p.list, file, title, may)
+			r.violation("%s%s is %q, though %q was acknowledged", p.list, file, title, may)
 		}
 	}
-	r.say("a phone synchronised %d times and has all %d to-dos of its list", p.synced, len(p.copy))
+	r.logf("a phone synchronised %d times and has all %d to-dos of its list", p.synced, len(p.copy))
 }
 
 func untilTrue(done bool) error {

@@ -27,30 +27,30 @@ func (r *run) restore() {
 	restored.Go(func() { r.retryCommand("restore", file, "--yes", "--server", strings.Join(addrs(nodes), ",")) })
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 0))
 	victim := nodes[random.IntN(len(nodes))]
-	r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
+	r.sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 	if random.IntN(2) == 0 {
 		victim.kill()
-		r.hold(time.Duration(random.IntN(400)) * time.Millisecond)
+		r.sleep(time.Duration(random.IntN(400)) * time.Millisecond)
 		r.startAgain(victim)
 	} else {
 		r.pause(time.Duration(random.IntN(2000))*time.Millisecond, victim)
 	}
 	restored.Wait()
 
-	r.healthy()
+	r.awaitHealthy()
 	if _, after := r.add("after", "after"); after <= before {
-		r.find("rev %d comes after rev %d, with a restore in between", after, before)
+		r.violation("rev %d comes after rev %d, with a restore in between", after, before)
 	}
 	r.sameHashes()
 	for _, n := range nodes {
 		is := r.contents(n, "stale")
 		for name, want := range was {
 			if is[name] != want {
-				r.find("%s of %s was\n%sin the backup, and is\n%safter its restore", name, n.ID, want, is[name])
+				r.violation("%s of %s was\n%sin the backup, and is\n%safter its restore", name, n.ID, want, is[name])
 			}
 		}
 	}
-	r.checkKept(l.keeper)
+	r.checkMover(l.mover)
 	r.count("restores", 1)
 	r.mark(began, "restore")
 }

@@ -20,8 +20,8 @@ import (
 	"todod/deploy/chaos/cable"
 )
 
-// patience is how long a condition may take on a slow machine. Exceeding it is a finding.
-const patience = 60 * time.Second
+// waitTimeout is how long a condition may take on a slow machine. Exceeding it is a finding.
+const waitTimeout = 60 * time.Second
 
 // run is one cluster under faults and load. One goroutine injects the faults and checks the nodes. Like a test, it calls fatal
 // instead of returning errors.
@@ -35,23 +35,23 @@ type run struct {
 	stop  context.CancelFunc
 
 	net    *cable.Net
-	names  *resolver // nil if this machine cannot have one
-	http   signedIn  // for requests of the run itself
+	names  *resolver      // nil if this machine cannot have one
+	http   ownerTransport // for requests of the run itself
 	load   *load
 	watch  *watch
 	audit  *audit
-	hook   *hook
+	hook   *webhook
 	tape   chart.Tape // client throughput and latency
 	random *rand.Rand
 
 	sessions sync.Map       // the secret of each person's session, by name
 	roots    *x509.CertPool // contains the cluster CA
 
-	all     []*node         // every node ever created
-	used    [][2]use        // resource usage of each node before and after its restart
-	faults  map[string]int  // number of injected faults, by kind
-	without map[string]bool // features that this machine lacks: disk, strace, dns
-	skipped bool            // the current fault does not apply to the cluster and is not counted
+	all     []*node            // every node ever created
+	used    [][2]resourceUsage // resource usage of each node before and after its restart
+	faults  map[string]int     // number of injected faults, by kind
+	without map[string]bool    // features that this machine lacks: disk, strace, dns
+	skipped bool               // the current fault does not apply to the cluster and is not counted
 
 	mu       sync.Mutex
 	nodes    []*node // the members, running or not
@@ -68,7 +68,7 @@ func newRun(opt options, out io.Writer) (*run, error) {
 	}
 	r := &run{opt: opt, dir: dir, bin: opt.bin, out: out, net: cable.New(),
 		random: rand.New(rand.NewPCG(opt.seed, 1)), faults: map[string]int{}, without: map[string]bool{}, counts: map[string]int{}}
-	r.http = signedIn{&http.Transport{}, r}
+	r.http = ownerTransport{&http.Transport{}, r}
 	r.ctx, r.stop = context.WithCancel(context.Background())
 	r.watch = &watch{r: r, leaders: map[uint64]string{}, claims: map[string]uint64{}, commits: map[string]uint64{}, last: map[string]uint64{}, down: map[[2]string]bool{}}
 	r.audit, r.tape.Step = &audit{r: r, entries: map[uint64]entry{}, opened: map[uint64]string{}}, time.Second
@@ -78,27 +78,27 @@ func newRun(opt options, out io.Writer) (*run, error) {
 	}
 	r.began = time.Now()
 	if _, err := exec.LookPath("strace"); err != nil {
-		r.lacks("strace", "there is no strace to make a disk fail or stall")
+		r.unsupported("strace", "there is no strace to make a disk fail or stall")
 	}
 	var lack error
 	if r.names, lack = newResolver(dir, r.bin); lack != nil {
-		r.lacks("dns", "the nodes cannot have a resolver of their own: %v", lack)
+		r.unsupported("dns", "the nodes cannot have a resolver of their own: %v", lack)
 	}
 	return r, err
 }
 
-// lacks records that this machine cannot inject some faults.
-func (r *run) lacks(what, format string, args ...any) {
+// unsupported records that this machine cannot inject some faults.
+func (r *run) unsupported(what, format string, args ...any) {
 	r.without[what] = true
-	r.say("left out: "+format, args...)
+	r.logf("left out: "+format, args...)
 }
 
-func (r *run) say(format string, args ...any) {
+func (r *run) logf(format string, args ...any) {
 	fmt.Fprintf(r.out, "%7.1fs  %s\n", time.Since(r.began).Seconds(), fmt.Sprintf(format, args...))
 }
 
-// find reports a violation and ends the run.
-func (r *run) find(format string, args ...any) {
+// violation reports a violation and ends the run.
+func (r *run) violation(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	r.mark(time.Now(), "FINDING: "+text)
 	r.mu.Lock()
@@ -106,12 +106,12 @@ func (r *run) find(format string, args ...any) {
 	few := len(r.findings) <= 20
 	r.mu.Unlock()
 	if few {
-		r.say("FINDING: %s", text)
+		r.logf("FINDING: %s", text)
 	}
 	r.stop()
 }
 
-func (r *run) found() int {
+func (r *run) numFindings() int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return len(r.findings)
@@ -123,7 +123,7 @@ func (r *run) fatal(format string, args ...any) {
 		r.mu.Lock()
 		doing := r.doing
 		r.mu.Unlock()
-		r.find("%s: %s", doing, fmt.Sprintf(format, args...))
+		r.violation("%s: %s", doing, fmt.Sprintf(format, args...))
 	}
 	runtime.Goexit()
 }
@@ -136,19 +136,19 @@ func (r *run) must(err error) {
 
 // await polls a condition until it returns nil. A timeout is fatal.
 func (r *run) await(what string, is func() error) {
-	ctx, cancel := r.patient()
+	ctx, cancel := r.timeoutContext()
 	defer cancel()
 	if err := localnode.Until(ctx, is); err != nil {
 		r.fatal("waited for %s: %v", what, err)
 	}
 }
 
-func (r *run) patient() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.ctx, patience)
+func (r *run) timeoutContext() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, waitTimeout)
 }
 
-// hold waits, or returns early when the run ends.
-func (r *run) hold(d time.Duration) {
+// sleep waits, or returns early when the run ends.
+func (r *run) sleep(d time.Duration) {
 	select {
 	case <-time.After(d):
 	case <-r.ctx.Done():
@@ -189,7 +189,7 @@ func (r *run) close() {
 	r.stop()
 	for _, n := range r.all {
 		n.Signal(syscall.SIGCONT)
-		if r.found() > 0 {
+		if r.numFindings() > 0 {
 			n.dumpStacks()
 		}
 		n.kill()
@@ -201,7 +201,7 @@ func (r *run) close() {
 	for _, n := range r.all {
 		r.unmount(n)
 	}
-	if r.found() == 0 {
+	if r.numFindings() == 0 {
 		_ = os.RemoveAll(r.dir) // temporary files
 	}
 }

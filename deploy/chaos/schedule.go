@@ -29,8 +29,8 @@ func (f fault) between(least, most time.Duration) time.Duration {
 	return least + time.Duration(f.Part*f.Part*float64(most-least))
 }
 
-// one picks one of nodes.
-func (f fault) one(nodes []*node) *node { return nodes[f.Pick%uint64(len(nodes))] }
+// pickNode picks one of nodes.
+func (f fault) pickNode(nodes []*node) *node { return nodes[f.Pick%uint64(len(nodes))] }
 
 // kinds is the table of all faults.
 func kinds() []kind {

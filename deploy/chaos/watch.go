@@ -41,26 +41,26 @@ func (w *watch) follow(n *node) {
 		last := "none.0" // matches no process, so all events are sent
 		for w.r.ctx.Err() == nil {
 			w.listen(n, &last)
-			w.r.hold(20 * time.Millisecond)
+			w.r.sleep(20 * time.Millisecond)
 		}
 	}()
 }
 
 func (w *watch) sample(n *node) {
 	for w.r.ctx.Err() == nil {
-		w.r.hold(100 * time.Millisecond)
+		w.r.sleep(100 * time.Millisecond)
 		if !n.Running() {
 			continue
 		}
 		if c, err := w.r.cluster(n); err == nil {
-			w.saw(c)
+			w.checkOneLeader(c)
 		}
 	}
 }
 
-// saw checks that no term has two leaders. A node does not read its leader and its term atomically, so a claim counts only if the
+// checkOneLeader checks that no term has two leaders. A node does not read its leader and its term atomically, so a claim counts only if the
 // node makes it twice in the same term.
-func (w *watch) saw(c api.Cluster) {
+func (w *watch) checkOneLeader(c api.Cluster) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.commits[c.ID] = max(w.commits[c.ID], c.Commit)
@@ -73,7 +73,7 @@ func (w *watch) saw(c api.Cluster) {
 	}
 	other, known := w.leaders[c.Term]
 	if known && other != c.ID {
-		w.r.find("two nodes lead in term %d: %s and %s", c.Term, other, c.ID)
+		w.r.violation("two nodes lead in term %d: %s and %s", c.Term, other, c.ID)
 	}
 	w.leaders[c.Term] = c.ID
 }
@@ -114,34 +114,34 @@ func (w *watch) checkEvent(n *node, id, data string) {
 	boot, text, _ := strings.Cut(id, ".")
 	seq, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || json.Unmarshal([]byte(data), &e.Event) != nil {
-		w.r.find("%s sends an event that cannot be read: id %s, %s", n.ID, id, data)
+		w.r.violation("%s sends an event that cannot be read: id %s, %s", n.ID, id, data)
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if seq != w.last[boot]+1 {
-		w.r.find("%s sent event %d after event %d", n.ID, seq, w.last[boot])
+		w.r.violation("%s sent event %d after event %d", n.ID, seq, w.last[boot])
 	}
-	w.updown(e, boot)
+	w.checkUpDown(e, boot)
 	if e.Type == "diverged" {
-		w.r.find("%s reports that %q has diverged", n.ID, e.Node)
+		w.r.violation("%s reports that %q has diverged", n.ID, e.Node)
 	}
 	w.last[boot] = seq
 	w.events = append(w.events, e)
 }
 
-// updown checks that node_down and node_up of one node alternate. Called with mu held.
-func (w *watch) updown(e event, boot string) {
+// checkUpDown checks that node_down and node_up of one node alternate. Called with mu held.
+func (w *watch) checkUpDown(e event, boot string) {
 	key := [2]string{boot, e.Node}
 	switch e.Type {
 	case "node_down":
 		if w.down[key] {
-			w.r.find("%s reports twice in a row that %s is down", e.by, e.Node)
+			w.r.violation("%s reports twice in a row that %s is down", e.by, e.Node)
 		}
 		w.down[key] = true
 	case "node_up":
 		if was, known := w.down[key]; known && !was {
-			w.r.find("%s reports twice in a row that %s is up", e.by, e.Node)
+			w.r.violation("%s reports twice in a row that %s is up", e.by, e.Node)
 		}
 		w.down[key] = false
 	case "member_removed":
@@ -155,7 +155,7 @@ func (w *watch) checkLeaders() {
 	defer w.mu.Unlock()
 	for term, id := range w.leaders {
 		if !slices.ContainsFunc(w.events, func(e event) bool { return e.Type == "leader_changed" && e.Node == id && e.Term == term }) {
-			w.r.find("no node sent an event that %s led in term %d", id, term)
+			w.r.violation("no node sent an event that %s led in term %d", id, term)
 		}
 	}
 }

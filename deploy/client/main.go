@@ -24,8 +24,8 @@ import (
 	"time"
 )
 
-// patience limits the entire run, which may include compiling the generator.
-const patience = 3 * time.Minute
+// runTimeout limits the entire run, which may include compiling the generator.
+const runTimeout = 3 * time.Minute
 
 const generator = "github.com/oapi-codegen/oapi-codegen/v2/cmd/oapi-codegen"
 
@@ -33,7 +33,7 @@ func main() {
 	todod := flag.String("todod", "../../bin/todod", "the `PROGRAM` of todod")
 	keep := flag.String("keep", "", "write the generated client to `FILE` too")
 	flag.Parse()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
 	// Listing the dependencies downloads only the modules that are needed.
 	if out, err := exec.CommandContext(ctx, "go", "list", "-deps", generator, "./generated").CombinedOutput(); err != nil {

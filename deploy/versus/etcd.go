@@ -36,7 +36,7 @@ type group struct {
 
 // etcdIn returns a program that measures a new three-node cluster in dir for each run.
 func etcdIn(dir string) program {
-	return func(ctx context.Context, w work, length time.Duration) (f figures, err error) {
+	return func(ctx context.Context, w workload, length time.Duration) (f figures, err error) {
 		own, err := os.MkdirTemp(dir, "versus-etcd-")
 		if err != nil {
 			return f, fmt.Errorf("make a folder: %w", err)
@@ -136,7 +136,7 @@ func (g *group) clients(ctx context.Context, callers int) (all []*clientv3.Clien
 }
 
 // load runs the work and measures it.
-func (g *group) load(ctx context.Context, clients []*clientv3.Client, w work, length time.Duration) (f figures, err error) {
+func (g *group) load(ctx context.Context, clients []*clientv3.Client, w workload, length time.Duration) (f figures, err error) {
 	begin := time.Now().Add(warmup)
 	ctx, cancel := context.WithDeadline(ctx, begin.Add(length))
 	defer cancel()
@@ -178,7 +178,7 @@ func (g *group) load(ctx context.Context, clients []*clientv3.Client, w work, le
 }
 
 // one performs one write, or one read of five entries.
-func one(ctx context.Context, c *clientv3.Client, w work, r *rand.Rand, key string) error {
+func one(ctx context.Context, c *clientv3.Client, w workload, r *rand.Rand, key string) error {
 	if r.IntN(100) < w.writes {
 		_, err := c.Put(ctx, key, title)
 		return err

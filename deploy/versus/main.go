@@ -26,15 +26,15 @@ import (
 // asNode is the first argument that makes this program run as an etcd node.
 const asNode = "etcd-node"
 
-// works are the loads to measure: a write adds 100 bytes, a read returns the five entries of one list and date.
-var works = []work{
+// workloads are the loads to measure: a write adds 100 bytes, a read returns the five entries of one list and date.
+var workloads = []workload{
 	{"durable writes", 1, 100, false}, {"durable writes", 64, 100, false}, {"durable writes", 256, 100, false},
 	{"linearizable reads", 64, 0, false}, {"linearizable reads", 256, 0, false},
 	{"stale reads", 256, 0, true},
 	{"90 % reads, 10 % writes", 64, 10, false}, {"90 % reads, 10 % writes", 256, 10, false},
 }
 
-type work struct {
+type workload struct {
 	name   string
 	conns  int
 	writes int // percent
@@ -50,7 +50,7 @@ type figures struct {
 }
 
 // program measures one workload on todod or etcd.
-type program func(ctx context.Context, w work, length time.Duration) (figures, error)
+type program func(ctx context.Context, w workload, length time.Duration) (figures, error)
 
 func main() {
 	if len(os.Args) > 1 && os.Args[1] == asNode {
@@ -74,7 +74,7 @@ func main() {
 func compare(ctx context.Context, todod, etcd program, length time.Duration, runs int) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "WORK\tCONNS\tTODOD/S\tETCD/S\tRATIO\tTODOD P50\tETCD P50\tTODOD CPU\tETCD CPU\tRATIO\tFAILED\t")
-	for _, w := range works {
+	for _, w := range workloads {
 		var ours, theirs []figures
 		for range runs {
 			a, errA := todod(ctx, w, length)

@@ -11,7 +11,7 @@ import (
 
 // tododAt measures with todod bench, which starts three nodes.
 func tododAt(exe, dir string) program {
-	return func(ctx context.Context, w work, length time.Duration) (figures, error) {
+	return func(ctx context.Context, w workload, length time.Duration) (figures, error) {
 		args := []string{"bench", "--output", "json", "--keys=false", "--mix", strconv.Itoa(w.writes), "--conns", strconv.Itoa(w.conns), "--duration", length.String(), "--data", dir}
 		if w.stale {
 			args = append(args, "--consistency", "stale")

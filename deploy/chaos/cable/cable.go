@@ -29,15 +29,15 @@ const minStall, maxStall = 200 * time.Millisecond, 800 * time.Millisecond
 type Net struct {
 	mu      sync.Mutex
 	changed *sync.Cond
-	plugs   map[string]*plug
+	plugs   map[string]*proxy
 	links   map[[2]string]Link // from, to
 	open    map[net.Conn][2]string
 	closed  bool
 	begin   []byte // the first bytes that some node sent to another
 }
 
-// plug is the proxy of one node.
-type plug struct {
+// proxy is the proxy of one node.
+type proxy struct {
 	name, addr, target string
 	pid                func() int
 	listener           net.Listener // nil between Pull and Push
@@ -45,7 +45,7 @@ type plug struct {
 
 // New returns a network without nodes.
 func New() *Net {
-	c := &Net{plugs: map[string]*plug{}, links: map[[2]string]Link{}, open: map[net.Conn][2]string{}}
+	c := &Net{plugs: map[string]*proxy{}, links: map[[2]string]Link{}, open: map[net.Conn][2]string{}}
 	c.changed = sync.NewCond(&c.mu)
 	return c
 }
@@ -57,7 +57,7 @@ func (c *Net) Plug(name, addr, target string, pid func() int) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("put a proxy before %s: %w", name, err)
 	}
-	p := &plug{name: name, addr: l.Addr().String(), target: target, pid: pid, listener: l}
+	p := &proxy{name: name, addr: l.Addr().String(), target: target, pid: pid, listener: l}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.plugs[name] = p
@@ -161,18 +161,18 @@ func (c *Net) Opening() []byte {
 	return c.begin
 }
 
-func (c *Net) accept(l net.Listener, p *plug) {
+func (c *Net) accept(l net.Listener, p *proxy) {
 	for {
 		conn, err := l.Accept()
 		if err != nil {
 			return
 		}
-		go c.carry(conn, p)
+		go c.forward(conn, p)
 	}
 }
 
-// pass waits until data from one node may reach the other. It returns false if the network was closed.
-func (c *Net) pass(from, to string) bool {
+// awaitOpen waits until data from one node may reach the other. It returns false if the network was closed.
+func (c *Net) awaitOpen(from, to string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for c.links[[2]string{from, to}].Cut && !c.closed {
@@ -187,8 +187,8 @@ func (c *Net) link(from, to string) Link {
 	return c.links[[2]string{from, to}]
 }
 
-// late returns the delay of the next piece.
-func (l Link) late() time.Duration {
+// nextDelay returns the delay of the next piece.
+func (l Link) nextDelay() time.Duration {
 	d := l.Delay
 	if l.Jitter > 0 {
 		d += rand.N(l.Jitter)
@@ -199,8 +199,8 @@ func (l Link) late() time.Duration {
 	return d
 }
 
-// hold registers a connection for Close and Reset.
-func (c *Net) hold(conn net.Conn, from, to string) {
+// track registers a connection for Close and Reset.
+func (c *Net) track(conn net.Conn, from, to string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed {
@@ -209,7 +209,7 @@ func (c *Net) hold(conn net.Conn, from, to string) {
 	c.open[conn] = [2]string{from, to}
 }
 
-func (c *Net) drop(conn net.Conn) {
+func (c *Net) closeConn(conn net.Conn) {
 	conn.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -226,7 +226,7 @@ func (c *Net) note(b []byte) {
 
 func (c *Net) owner(socket string) (string, bool) {
 	c.mu.Lock()
-	plugs := make([]*plug, 0, len(c.plugs))
+	plugs := make([]*proxy, 0, len(c.plugs))
 	for _, p := range c.plugs {
 		plugs = append(plugs, p)
 	}

@@ -8,21 +8,21 @@ import (
 	"time"
 )
 
-// carry proxies an incoming connection to the node behind a plug.
-func (c *Net) carry(in net.Conn, to *plug) {
-	c.hold(in, "", to.name)
-	defer c.drop(in)
+// forward proxies an incoming connection to the node behind a plug.
+func (c *Net) forward(in net.Conn, to *proxy) {
+	c.track(in, "", to.name)
+	defer c.closeConn(in)
 	from, known := c.caller(in)
-	if !known || !c.pass(from, to.name) {
+	if !known || !c.awaitOpen(from, to.name) {
 		return // the caller has exited, or the network is closed
 	}
 	out, err := net.Dial("tcp", to.target)
 	if err != nil {
 		return
 	}
-	c.hold(in, from, to.name)
-	c.hold(out, from, to.name)
-	defer c.drop(out)
+	c.track(in, from, to.name)
+	c.track(out, from, to.name)
+	defer c.closeConn(out)
 	var both sync.WaitGroup
 	both.Go(func() { c.pump(in, out, from, to.name) })
 	both.Go(func() { c.pump(out, in, to.name, from) })
@@ -50,7 +50,7 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 		if wait := time.Until(p.due); wait > 0 {
 			time.Sleep(wait)
 		}
-		if !c.pass(from, to) {
+		if !c.awaitOpen(from, to) {
 			return
 		}
 		switch {
@@ -78,7 +78,7 @@ func (c *Net) read(src net.Conn, from, to string, pieces chan<- piece, gone <-ch
 			c.note(buf[:n])
 		}
 		// A piece never overtakes an earlier one.
-		if at := time.Now().Add(c.link(from, to).late()); at.After(due) {
+		if at := time.Now().Add(c.link(from, to).nextDelay()); at.After(due) {
 			due = at
 		}
 		for _, p := range []piece{{data: append([]byte(nil), buf[:n]...), due: due}, {end: err, due: due}} {

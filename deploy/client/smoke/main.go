@@ -18,7 +18,7 @@ func main() {
 	defer cancel()
 	c, err := generated.NewClientWithResponses(os.Args[1])
 	if err == nil {
-		err = day(ctx, c)
+		err = smokeTest(ctx, c)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "smoke:", err)
@@ -26,8 +26,8 @@ func main() {
 	}
 }
 
-// day adds, reads, changes and deletes to-dos, and checks the expected errors.
-func day(ctx context.Context, c *generated.ClientWithResponses) error {
+// smokeTest adds, reads, changes and deletes to-dos, and checks the expected errors.
+func smokeTest(ctx context.Context, c *generated.ClientWithResponses) error {
 	date := openapi.Date{Time: time.Date(2018, 12, 19, 0, 0, 0, 0, time.UTC)}
 	key := generated.IdempotencyKey("generated-client-1")
 	title, tag := "Dentist", ""

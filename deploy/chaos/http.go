@@ -17,22 +17,22 @@ import (
 	"todod/httpapi/api"
 )
 
-// web sends requests of the clients. Unlike the Go client it tries each request once, at one node.
-type web struct {
+// httpClient sends requests of the clients. Unlike the Go client it tries each request once, at one node.
+type httpClient struct {
 	client *http.Client
 	deaf   sync.Map // addresses whose answers get lost
 }
 
-// answer is a node's HTTP response.
-type answer struct {
+// response is a node's HTTP response.
+type response struct {
 	status int
 	header http.Header
 	body   []byte
 }
 
-func newWeb(r *run) *web {
-	w := &web{}
-	w.client = &http.Client{Transport: signedIn{&http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true, TLSClientConfig: &tls.Config{RootCAs: r.roots},
+func newHTTPClient(r *run) *httpClient {
+	w := &httpClient{}
+	w.client = &http.Client{Transport: ownerTransport{&http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true, TLSClientConfig: &tls.Config{RootCAs: r.roots},
 		DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
 			conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, network, addr)
 			if err != nil {
@@ -47,7 +47,7 @@ func newWeb(r *run) *web {
 type lossyConn struct {
 	net.Conn
 	addr string
-	w    *web
+	w    *httpClient
 }
 
 func (l *lossyConn) Read(b []byte) (int, error) {
@@ -59,17 +59,17 @@ func (l *lossyConn) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// secure is the prefix of HTTPS addresses.
-const secure = "https://"
+// httpsPrefix is the prefix of HTTPS addresses.
+const httpsPrefix = "https://"
 
 // do sends one request and reads the whole answer.
-func (w *web) do(ctx context.Context, addr, method, path, body string, header ...string) (answer, error) {
-	if !strings.HasPrefix(addr, secure) {
+func (w *httpClient) do(ctx context.Context, addr, method, path, body string, header ...string) (response, error) {
+	if !strings.HasPrefix(addr, httpsPrefix) {
 		addr = "http://" + addr
 	}
 	req, err := http.NewRequestWithContext(ctx, method, addr+path, strings.NewReader(body))
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if body != "" {
 		req.Header.Set("Content-Type", "application/json")
@@ -79,29 +79,29 @@ func (w *web) do(ctx context.Context, addr, method, path, body string, header ..
 	}
 	res, err := w.client.Do(req)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
-	return answer{res.StatusCode, res.Header, b}, err
+	return response{res.StatusCode, res.Header, b}, err
 }
 
-// refused reports whether err is a dial error, which means that the request was never sent.
-func refused(err error) bool {
+// isDialError reports whether err is a dial error, which means that the request was never sent.
+func isDialError(err error) bool {
 	var op *net.OpError
 	return errors.As(err, &op) && op.Op == "dial"
 }
 
-func (a answer) problem() (p api.Problem) {
+func (a response) problem() (p api.Problem) {
 	_ = json.Unmarshal(a.body, &p) // an outcome of "" is a finding
 	return p
 }
 
 // rev returns the Todod-Index of a response. A missing header is a finding, and rev then returns 0.
-func (r *run) rev(a answer) uint64 {
+func (r *run) rev(a response) uint64 {
 	rev, err := strconv.ParseUint(a.header.Get("Todod-Index"), 10, 64)
 	if err != nil {
-		r.find("an answer without Todod-Index: %d %s", a.status, a.body)
+		r.violation("an answer without Todod-Index: %d %s", a.status, a.body)
 	}
 	return rev
 }

@@ -27,7 +27,7 @@ func (r *run) verify(n *node) int {
 
 // anyNode picks any member, including the leader.
 func (r *run) anyNode(f fault) *node {
-	n := f.one(r.members())
+	n := f.pickNode(r.members())
 	r.detail("%s", n.ID)
 	if n == r.leader() {
 		r.detail("the leader")
@@ -38,7 +38,7 @@ func (r *run) anyNode(f fault) *node {
 func (r *run) flippedReplica(f fault) {
 	n := r.anyNode(f)
 	n.kill()
-	r.expectRepair(n, r.flipWhereItMatters(n, replicaFile, f))
+	r.expectRepair(n, r.flipUntilDetected(n, replicaFile, f))
 }
 
 // flippedWhileRunning flips a bit in a stored row of a running node. The node scrubs every second and must detect it.
@@ -68,7 +68,7 @@ func (r *run) flippedWhileRunning(f fault) {
 		}
 		return errors.New("it runs")
 	})
-	if said := n.reason(); n.Process().Code != exitStorage || !strings.Contains(said, "replica is damaged") {
+	if said := n.exitMessage(); n.Process().Code != exitStorage || !strings.Contains(said, "replica is damaged") {
 		r.fatal("%s ended with %d: %s", n.ID, n.Process().Code, said)
 	}
 	r.expectRepair(n, r.verify(n))
@@ -88,8 +88,8 @@ func (r *run) expectRepair(n *node, code int) {
 	damaged, err := os.ReadFile(n.file(replicaFile))
 	r.must(err)
 	r.startAgain(n)
-	r.ready(n)
-	r.voters()
+	r.awaitReady(n)
+	r.awaitVoters()
 	aside, err := os.ReadFile(n.file(asideFile))
 	if err != nil || !bytes.Equal(aside, damaged) {
 		r.fatal("the damaged replica of %s is not kept: %d bytes of %d, %v", n.ID, len(aside), len(damaged), err)
@@ -105,15 +105,15 @@ func (r *run) flippedLog(f fault) {
 			err := raftlogtest.FlipEntry(filepath.Dir(n.file(logFile)), rand.New(rand.NewPCG(f.Pick, 1)), func(uint64) bool { return true })
 			if errors.Is(err, raftlogtest.ErrNoEntry) { // the log is empty right after the node has received a replica
 				n.start()
-				r.ready(n)
-				r.progress(50)
+				r.awaitReady(n)
+				r.awaitWrites(50)
 				n.kill()
 			}
 			return err
 		})
 		r.expectRefusal(n, r.verify(n))
 	} else {
-		r.expectRefusal(n, r.flipWhereItMatters(n, logFile, f))
+		r.expectRefusal(n, r.flipUntilDetected(n, logFile, f))
 	}
 }
 
@@ -128,7 +128,7 @@ func (r *run) flippedLogWhileRunning(f fault) {
 		}
 		return raftlogtest.FlipHardState(filepath.Dir(n.file(logFile)), random)
 	})
-	r.hold(f.between(0, 300*time.Millisecond))
+	r.sleep(f.between(0, 300*time.Millisecond))
 	n.kill()
 	r.expectRefusal(n, r.verify(n))
 }
@@ -148,15 +148,15 @@ func (r *run) expectRefusal(n *node, code int) {
 	}
 	n.start()
 	n.awaitExit(code)
-	if said := n.reason(); code == exitDamaged && !strings.Contains(said, "log is damaged") {
+	if said := n.exitMessage(); code == exitDamaged && !strings.Contains(said, "log is damaged") {
 		r.fatal("%s ended with %q", n.ID, said)
 	}
 	r.replace(n)
 }
 
-// flipWhereItMatters tries single-bit flips in a stopped node's file until verify detects one, because many bits are in unused
+// flipUntilDetected tries single-bit flips in a stopped node's file until verify detects one, because many bits are in unused
 // pages. It returns the exit code of verify, or 0 if no flip was detected.
-func (r *run) flipWhereItMatters(n *node, name string, f fault) (code int) {
+func (r *run) flipUntilDetected(n *node, name string, f fault) (code int) {
 	random := rand.New(rand.NewPCG(f.Pick, 1))
 	sound, err := os.ReadFile(n.file(name))
 	r.must(err)
