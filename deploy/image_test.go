@@ -47,8 +47,8 @@ func readDockerfile(t *testing.T, path string) [][]instruction {
 	return stages
 }
 
-// last returns the last instruction of that name in a stage.
-func last(stage []instruction, name string) string {
+// lastArgs returns the last instruction of that name in a stage.
+func lastArgs(stage []instruction, name string) string {
 	found := ""
 	for _, in := range stage {
 		if in.name == name {
@@ -68,16 +68,16 @@ func TestDockerfile(t *testing.T) {
 		t.Fatal(err)
 	}
 	release := regexp.MustCompile(`(?m)^go (\d+\.\d+)`).FindSubmatch(mod)[1]
-	if got := last(stages[0], "FROM"); got != "golang:"+string(release)+" AS build" {
+	if got := lastArgs(stages[0], "FROM"); got != "golang:"+string(release)+" AS build" {
 		t.Errorf("FROM %s, and go.mod is of Go %s", got, release)
 	}
-	if got := last(stages[1], "FROM"); got != "scratch" {
+	if got := lastArgs(stages[1], "FROM"); got != "scratch" {
 		t.Errorf("FROM %s, want scratch", got)
 	}
-	if user := last(stages[1], "USER"); !regexp.MustCompile(`^[1-9]\d*:[1-9]\d*$`).MatchString(user) {
+	if user := lastArgs(stages[1], "USER"); !regexp.MustCompile(`^[1-9]\d*:[1-9]\d*$`).MatchString(user) {
 		t.Errorf("USER %s: scratch knows no names, and root is not needed", user)
 	}
-	if got := last(stages[1], "VOLUME"); got != "/data" {
+	if got := lastArgs(stages[1], "VOLUME"); got != "/data" {
 		t.Errorf("VOLUME %s, want /data", got)
 	}
 	for _, in := range stages[0] {
@@ -125,19 +125,19 @@ func TestImageRuns(t *testing.T) {
 	}
 	var entry, args []string
 	for name, into := range map[string]*[]string{"ENTRYPOINT": &entry, "CMD": &args} {
-		if err := json.Unmarshal([]byte(last(stages[1], name)), into); err != nil {
+		if err := json.Unmarshal([]byte(lastArgs(stages[1], name)), into); err != nil {
 			t.Fatalf("%s is no JSON: %v", name, err)
 		}
 	}
-	here := moved{t: t, data: t.TempDir(), addrs: map[string]string{}}
-	env := here.all(strings.Fields(last(stages[1], "ENV")))
+	here := containerMap{t: t, data: t.TempDir(), addrs: map[string]string{}}
+	env := here.all(strings.Fields(lastArgs(stages[1], "ENV")))
 	r := start(t, env, "", filepath.Join(out, strings.TrimPrefix(entry[0], "/")), append(entry[1:], args...)...)
 	waitReady(t, here.addr("0.0.0.0:5454"))
-	r.term()
+	r.terminate()
 }
 
-// moved maps a container's /data and addresses to this machine.
-type moved struct {
+// containerMap maps a container's /data and addresses to this machine.
+type containerMap struct {
 	t     *testing.T
 	data  string
 	addrs map[string]string // container address to local address
@@ -145,14 +145,14 @@ type moved struct {
 
 var containerAddr = regexp.MustCompile(`[a-z0-9.-]+:[57]454`)
 
-func (m moved) addr(a string) string {
+func (m containerMap) addr(a string) string {
 	if m.addrs[a] == "" {
 		m.addrs[a] = freeAddr(m.t)
 	}
 	return m.addrs[a]
 }
 
-func (m moved) all(args []string) []string {
+func (m containerMap) all(args []string) []string {
 	var here []string
 	for _, arg := range args {
 		arg = strings.ReplaceAll(arg, "/data", m.data)
@@ -247,13 +247,13 @@ func secretFile(t *testing.T) string {
 // Three nodes run with the flags and environment of the compose file and the image, and pass their health checks.
 func TestComposeRuns(t *testing.T) {
 	c := readCompose(t)
-	image := strings.Fields(last(readDockerfile(t, "Dockerfile")[1], "ENV"))
+	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	addrs := map[string]string{} // shared, so that all nodes resolve names alike
 	secret := secretFile(t)
 	checks, envs := map[string][]string{}, map[string][]string{}
 	for name, s := range c.Services {
 		// Each node listens on the address that its name maps to.
-		here := moved{t: t, data: filepath.Join(t.TempDir(), name), addrs: addrs}
+		here := containerMap{t: t, data: filepath.Join(t.TempDir(), name), addrs: addrs}
 		for _, port := range []string{":5454", ":7454"} {
 			addrs["0.0.0.0"+port] = here.addr(name + port)
 		}

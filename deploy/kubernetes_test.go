@@ -66,11 +66,11 @@ func TestKubernetesRuns(t *testing.T) {
 			t.Errorf("%s selects %v", name, o.Spec.Selector)
 		}
 	}
-	image := strings.Fields(last(readDockerfile(t, "Dockerfile")[1], "ENV"))
+	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	addrs, secret := map[string]string{}, secretFile(t)
 	for i := range set.Spec.Replicas {
 		id := fmt.Sprintf("todod-%d", i)
-		here := moved{t: t, data: filepath.Join(t.TempDir(), id), addrs: addrs}
+		here := containerMap{t: t, data: filepath.Join(t.TempDir(), id), addrs: addrs}
 		for _, port := range []string{":5454", ":7454"} {
 			addrs["0.0.0.0"+port] = here.addr(id + ".todod-nodes" + port)
 		}
@@ -86,7 +86,7 @@ func TestKubernetesRuns(t *testing.T) {
 	}
 	for i := range set.Spec.Replicas {
 		addr := addrs[fmt.Sprintf("todod-%d.todod-nodes:5454", i)]
-		ctx, cancel := context.WithTimeout(t.Context(), patience)
+		ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 		defer cancel()
 		if err := localnode.Until(ctx, func() error {
 			out, err := exec.Command(program(t, "todod"), "members", "--server", addr).Output()

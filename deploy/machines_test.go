@@ -58,9 +58,9 @@ func machines(t *testing.T, dir string) (here func(string) string) {
 	return here
 }
 
-// TestOperatorLines runs the commands of deploy/README.md in one shell on a three-node cluster. ssh and the machines are
+// TestOperationsReadme runs the commands of deploy/README.md in one shell on a three-node cluster. ssh and the machines are
 // simulated, but the programs are real. HTML comments in the README inject the failures between steps.
-func TestOperatorLines(t *testing.T) {
+func TestOperationsReadme(t *testing.T) {
 	needCurl(t)
 	bin, err := programs()
 	if err != nil {

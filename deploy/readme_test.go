@@ -24,8 +24,8 @@ func needCurl(t *testing.T) {
 
 var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 
-// elsewhere consistently replaces the addresses in text with free ones.
-func elsewhere(t *testing.T, text string) string {
+// withFreeAddrs consistently replaces the addresses in text with free ones.
+func withFreeAddrs(t *testing.T, text string) string {
 	addrs := map[string]string{}
 	return loopback.ReplaceAllStringFunc(text, func(a string) string {
 		if addrs[a] == "" {
@@ -90,7 +90,7 @@ func TestReadmes(t *testing.T) {
 				t.Fatal(err)
 			}
 			env := []string{"HOME=" + dir, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "XDG_CACHE_HOME="}
-			runLines(t, env, dir, lines, func(text string) string { return elsewhere(t, text) }, 3*time.Minute)
+			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, text) }, 3*time.Minute)
 		})
 	}
 }

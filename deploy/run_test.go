@@ -17,7 +17,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-const patience = 40 * time.Second
+const waitTimeout = 40 * time.Second
 
 // programs builds both programs beside the test's own binary, which go test deletes with its folder.
 var programs = sync.OnceValues(func() (string, error) {
@@ -47,14 +47,14 @@ func freeAddr(t *testing.T) string {
 	return addr
 }
 
-// running is a process that is killed, with its children, when its test ends.
-type running struct {
+// process is a process that is killed, with its children, when its test ends.
+type process struct {
 	*localnode.Process
 	t   *testing.T
 	log string
 }
 
-func start(t *testing.T, env []string, dir, name string, args ...string) *running {
+func start(t *testing.T, env []string, dir, name string, args ...string) *process {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	if err != nil {
@@ -67,7 +67,7 @@ func start(t *testing.T, env []string, dir, name string, args ...string) *runnin
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{p, t, log.Name()}
+	r := &process{p, t, log.Name()}
 	t.Cleanup(func() {
 		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // children that outlived it
 		if t.Failed() {
@@ -77,7 +77,7 @@ func start(t *testing.T, env []string, dir, name string, args ...string) *runnin
 	return r
 }
 
-func (r *running) output() string {
+func (r *process) output() string {
 	text, err := os.ReadFile(r.log)
 	if err != nil {
 		r.t.Error(err)
@@ -86,7 +86,7 @@ func (r *running) output() string {
 }
 
 // wait waits for the process to exit and returns the exit code.
-func (r *running) wait(most time.Duration) int {
+func (r *process) wait(most time.Duration) int {
 	r.t.Helper()
 	ctx, cancel := context.WithTimeout(r.t.Context(), most)
 	defer cancel()
@@ -97,11 +97,11 @@ func (r *running) wait(most time.Duration) int {
 	return code
 }
 
-// term sends SIGTERM and expects a clean exit.
-func (r *running) term() {
+// terminate sends SIGTERM and expects a clean exit.
+func (r *process) terminate() {
 	r.t.Helper()
 	r.Signal(syscall.SIGTERM)
-	if code := r.wait(patience); code != 0 {
+	if code := r.wait(waitTimeout); code != 0 {
 		r.t.Errorf("after SIGTERM it ended with %d", code)
 	}
 }
@@ -109,7 +109,7 @@ func (r *running) term() {
 // waitReady waits until the node at addr serves.
 func waitReady(t *testing.T, addr string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	err := localnode.Until(ctx, func() error {
 		res, err := http.Get("http://" + addr + "/readyz")

@@ -77,7 +77,7 @@ func contains(all []string, one string) bool {
 
 // startUnit runs the unit's command as systemd would, with a test data folder and free addresses. notified returns the next state
 // that the node sends.
-func startUnit(t *testing.T, data string) (r *running, notified func() string) {
+func startUnit(t *testing.T, data string) (r *process, notified func() string) {
 	service := readUnit(t, "todod.service")["Service"]
 	exec := strings.Fields(service["ExecStart"][0])
 	for i, arg := range exec {
@@ -98,7 +98,7 @@ func startUnit(t *testing.T, data string) (r *running, notified func() string) {
 		"TODOD_HTTP="+freeAddr(t), "TODOD_RAFT="+freeAddr(t)) // normally set in /etc/todod.env
 	return start(t, env, "", program(t, filepath.Base(exec[0])), exec[1:]...), func() string {
 		b := make([]byte, 100)
-		_ = systemd.SetReadDeadline(time.Now().Add(patience))
+		_ = systemd.SetReadDeadline(time.Now().Add(waitTimeout))
 		n, err := systemd.Read(b)
 		if err != nil {
 			t.Fatal(err)
@@ -123,7 +123,7 @@ func TestUnitRuns(t *testing.T) {
 		}
 	}
 	r.Signal(syscall.SIGTERM) // some supervisors send it twice
-	r.term()
+	r.terminate()
 	for got := ""; got != "STOPPING=1"; {
 		got = notified()
 	}
@@ -137,7 +137,7 @@ func TestUnitRestartsAfterCrash(t *testing.T) {
 	r, notified := startUnit(t, t.TempDir())
 	notified()
 	r.Signal(syscall.SIGABRT)
-	if code := r.wait(patience); code != -1 { // killed by a signal; some exit codes prevent a restart
+	if code := r.wait(waitTimeout); code != -1 { // killed by a signal; some exit codes prevent a restart
 		t.Errorf("the node ended with exit code %d, want a signal", code)
 	}
 }

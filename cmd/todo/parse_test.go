@@ -33,7 +33,7 @@ func TestParseIDs(t *testing.T) {
 	}
 }
 
-func TestSetting(t *testing.T) {
+func TestParseSetting(t *testing.T) {
 	for in, want := range map[string]string{
 		"": "=", "  # list": "=", `list = "bob"`: "list=bob", `list="bob"#x`: "list=bob", ` list = "b\"o\\b" # x `: `list=b"o\b`, `list = ""`: "list=",
 		`list = 'bob'`: "", `list = bob`: "", "list = `bob`": "", `list`: "", `colour = "red"`: "", `list = "bob" x`: "", `list = "a/b/c"`: "", `list = "bob`: "",

@@ -11,7 +11,7 @@ import (
 )
 
 // A camera reads the address from the code that the terminal shows.
-func TestPhoneCode(t *testing.T) {
+func TestQRCodeDecodes(t *testing.T) {
 	const server, scale = "https://n1.example.org:8443/dav/", 4
 	code, err := qr.EncodeText(server, qr.Low)
 	if err != nil {

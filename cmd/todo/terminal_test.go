@@ -25,8 +25,8 @@ import (
 // evil contains terminal control sequences and invisible characters.
 const evil = "ok\x1b[2J\x1b]0;title\a\u009b31m\r\b\u202eright\u2066\u200b\ufeff\u3164 日本 e\u0301"
 
-// node is a fake node that serves fixed lists and records requests.
-type node struct {
+// fakeNode is a fake node that serves fixed lists and records requests.
+type fakeNode struct {
 	mu      sync.Mutex
 	entries []api.Entry
 	lists   []api.List
@@ -37,7 +37,7 @@ type node struct {
 // zoneSent matches this machine's time zone in a request.
 var zoneSent = regexp.MustCompile(`"tz":"[^"]*",`)
 
-func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	body, _ := io.ReadAll(r.Body)
@@ -105,8 +105,8 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func evilNode() *node {
-	return &node{
+func evilNode() *fakeNode {
+	return &fakeNode{
 		lists: []api.List{{Name: evil, Entries: 3, Open: 2}},
 		entries: []api.Entry{
 			{List: evil, ID: 1, Title: evil, Date: "2018-12-19", More: api.More{Time: "09:00", TZ: evil, Tags: []string{evil, "\u200d\u200d"}, Priority: 1, Repeat: evil, Notes: evil}},
@@ -116,8 +116,8 @@ func evilNode() *node {
 	}
 }
 
-// session runs the program in a pseudo-terminal with the typed input, and returns the output and the exit code.
-func session(t *testing.T, n *node, width, height uint16, typed string, env map[string]string, args ...string) (string, int) {
+// runInTerminal runs the program in a pseudo-terminal with the typed input, and returns the output and the exit code.
+func runInTerminal(t *testing.T, n *fakeNode, width, height uint16, typed string, env map[string]string, args ...string) (string, int) {
 	t.Helper()
 	ours, theirs, err := pty.Open()
 	if err != nil {
@@ -150,13 +150,13 @@ func session(t *testing.T, n *node, width, height uint16, typed string, env map[
 
 var colour = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
-// unsafe reports whether r is a control character or invisible.
-func unsafe(r rune) bool {
+// isUnsafe reports whether r is a control character or invisible.
+func isUnsafe(r rune) bool {
 	return r != '\r' && r != '\n' && (unicode.In(r, unicode.Cc, unicode.Cf, unicode.Zl, unicode.Zp) || r == 0x3164)
 }
 
 // Control sequences in titles, tags, lists, zones, repeats and errors never reach the terminal.
-func TestNothingActsOnATerminal(t *testing.T) {
+func TestControlSequencesAreEscaped(t *testing.T) {
 	for _, line := range []string{
 		"ls bob", "ls bob --view tree", "ls bob --view table", "ls bob -o json", "ls bob -o ndjson", "ls --all", "lists", "lists -o json",
 		"add bob x --yes", "done bob 1", "done bob 1-3", "undone bob 1", "edit bob 1 --title x", "rm bob 1", "rm bob 1-3", "rm bob --all --yes",
@@ -170,12 +170,12 @@ func TestNothingActsOnATerminal(t *testing.T) {
 			for _, refuse := range []*api.Problem{nil, {Status: 409, Code: evil, Title: evil, Detail: evil}} {
 				n := evilNode()
 				n.refuse = refuse
-				screen, _ := session(t, n, 40, 24, "", map[string]string{"NO_COLOR": noColour, "PAGER": "cat", "TERM": "xterm"}, strings.Fields(line)...)
+				screen, _ := runInTerminal(t, n, 40, 24, "", map[string]string{"NO_COLOR": noColour, "PAGER": "cat", "TERM": "xterm"}, strings.Fields(line)...)
 				seen := colour.ReplaceAllString(screen, "")
 				if noColour != "" {
 					seen = screen
 				}
-				if i := strings.IndexFunc(seen, unsafe); i >= 0 || screen == "" && !strings.HasPrefix(line, "__complete") {
+				if i := strings.IndexFunc(seen, isUnsafe); i >= 0 || screen == "" && !strings.HasPrefix(line, "__complete") {
 					t.Errorf("%s: %q", line, seen)
 				}
 			}
@@ -187,7 +187,7 @@ func TestNothingActsOnATerminal(t *testing.T) {
 func TestLinesFitTheTerminal(t *testing.T) {
 	for _, width := range []uint16{20, 40, 80, 200} {
 		for _, view := range []string{"date", "tree"} {
-			screen, code := session(t, evilNode(), width, 50, "", map[string]string{"TERM": "xterm"}, "ls", "bob", "--view", view)
+			screen, code := runInTerminal(t, evilNode(), width, 50, "", map[string]string{"TERM": "xterm"}, "ls", "bob", "--view", view)
 			if code != 0 || !strings.Contains(screen, "\x1b[") {
 				t.Errorf("code %d, no colours: %q", code, screen)
 			}
@@ -201,14 +201,14 @@ func TestLinesFitTheTerminal(t *testing.T) {
 }
 
 // Search results keep their order, stay within the terminal width and have the search words highlighted.
-func TestFoundAtATerminal(t *testing.T) {
+func TestSearchHighlightsMatches(t *testing.T) {
 	env := map[string]string{"TERM": "xterm", "PAGER": "cat"}
-	screen, code := session(t, evilNode(), 200, 24, "", env, "search", "LÓN", "日")
+	screen, code := runInTerminal(t, evilNode(), 200, 24, "", env, "search", "LÓN", "日")
 	if code != 0 || !strings.Contains(screen, "\x1b[1;4mlon\x1b[0m") || !strings.Contains(screen, "\x1b[1;4m日\x1b[0m本") {
 		t.Errorf("code %d, %q", code, screen)
 	}
 	env["NO_COLOR"] = "1"
-	if plain, _ := session(t, evilNode(), 200, 24, "", env, "search", "lon", "日"); plain != colour.ReplaceAllString(screen, "") {
+	if plain, _ := runInTerminal(t, evilNode(), 200, 24, "", env, "search", "lon", "日"); plain != colour.ReplaceAllString(screen, "") {
 		t.Errorf("without colours %q, with them %q", plain, screen)
 	}
 }
@@ -216,20 +216,20 @@ func TestFoundAtATerminal(t *testing.T) {
 // Only output that is longer than the terminal goes to the pager.
 func TestPager(t *testing.T) {
 	env := map[string]string{"TERM": "xterm", "PAGER": "sed s/^/paged:/", "NO_COLOR": "1"}
-	if screen, _ := session(t, evilNode(), 80, 4, "", env, "ls", "bob"); !strings.HasPrefix(screen, "paged:") {
+	if screen, _ := runInTerminal(t, evilNode(), 80, 4, "", env, "ls", "bob"); !strings.HasPrefix(screen, "paged:") {
 		t.Errorf("not paged: %q", screen)
 	}
-	if screen, _ := session(t, evilNode(), 80, 50, "", env, "ls", "bob"); strings.Contains(screen, "paged:") {
+	if screen, _ := runInTerminal(t, evilNode(), 80, 50, "", env, "ls", "bob"); strings.Contains(screen, "paged:") {
 		t.Errorf("paged: %q", screen)
 	}
 	env["PAGER"] = "/nowhere/less"
-	if screen, code := session(t, evilNode(), 80, 4, "", env, "ls", "bob"); code != 0 || !strings.Contains(screen, "1 done") {
+	if screen, code := runInTerminal(t, evilNode(), 80, 4, "", env, "ls", "bob"); code != 0 || !strings.Contains(screen, "1 done") {
 		t.Errorf("without its pager: %d, %q", code, screen)
 	}
 }
 
 // The user must confirm new lists, permanent deletions and bulk changes.
-func TestQuestions(t *testing.T) {
+func TestConfirmationPrompts(t *testing.T) {
 	for _, try := range []struct {
 		typed string
 		line  string
@@ -258,7 +258,7 @@ func TestQuestions(t *testing.T) {
 		{"", "done bob -f none", "", 0, []string{`POST /v1/lists/bob/bulk {"filter":"none","op":"patch","done":true,"dry_run":true}`}}, // nothing to ask about
 	} {
 		n := evilNode()
-		screen, code := session(t, n, 80, 24, try.typed, nil, strings.Fields(try.line)...)
+		screen, code := runInTerminal(t, n, 80, 24, try.typed, nil, strings.Fields(try.line)...)
 		if code != try.code || !strings.Contains(screen, try.asked) || strings.Contains(screen, "[y/N]") != (try.asked != "") || !slices.Equal(n.sent, try.sent) {
 			t.Errorf("%s, typed %q: code %d, sent %q, on the screen %q", try.line, try.typed, code, n.sent, screen)
 		}
@@ -267,7 +267,7 @@ func TestQuestions(t *testing.T) {
 
 // The program must not query the terminal at startup. A terminal that does not answer, as in CI and git hooks, would delay it for
 // seconds. The test binary initialises the same packages.
-func TestStartAsksTheTerminalNothing(t *testing.T) {
+func TestStartupDoesNotQueryTerminal(t *testing.T) {
 	cmd := exec.Command(os.Args[0], "-test.run=^$")
 	cmd.Env = []string{"TERM=xterm"}
 	terminal, err := pty.Start(cmd)
@@ -281,7 +281,7 @@ func TestStartAsksTheTerminalNothing(t *testing.T) {
 	}
 }
 
-func TestRanges(t *testing.T) {
+func TestFormatRanges(t *testing.T) {
 	for want, ids := range map[string][]uint64{
 		"": nil, "7": {7}, "1-3 7": {1, 2, 3, 7}, "1 3 5 7 9 11 13 15 17 19 21 23-24": {1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 24},
 		"1 3 5 7 9 11 13 15 17 19 21 ... 90": {1, 3, 5, 7, 9, 11, 13, 15, 17, 19, 21, 23, 24, 90},
@@ -293,7 +293,7 @@ func TestRanges(t *testing.T) {
 }
 
 // In a pipe there are no prompts or colours, and the JSON matches the node's response.
-func TestPipes(t *testing.T) {
+func TestPipedOutput(t *testing.T) {
 	n := evilNode()
 	server := httptest.NewServer(n)
 	defer server.Close()
@@ -315,7 +315,7 @@ func TestPipes(t *testing.T) {
 	if text, _ := call("ls", "bob", "-o", "ndjson"); strings.Count(text, "\n") != 3 {
 		t.Errorf("lines: %s", text)
 	}
-	if text, _ := call("ls", "bob"); strings.ContainsFunc(text, unsafe) || !strings.HasPrefix(text, "LIST ") {
+	if text, _ := call("ls", "bob"); strings.ContainsFunc(text, isUnsafe) || !strings.HasPrefix(text, "LIST ") {
 		t.Errorf("got %q", text)
 	}
 	call("rm", "bob", "--all")

@@ -69,7 +69,7 @@ func TestBenchAudit(t *testing.T) {
 
 // A connection breaks after the write is stored. With a key, the write is retried on the next node. Without one, its outcome
 // stays unknown.
-func TestBenchRepeatsOnlyWithKey(t *testing.T) {
+func TestBenchRetriesOnlyWithKey(t *testing.T) {
 	for _, keys := range []bool{true, false} {
 		var mu sync.Mutex
 		tries := map[string]int{}

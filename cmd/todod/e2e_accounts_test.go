@@ -16,16 +16,16 @@ import (
 	"todod/httpapi/api"
 )
 
-const horse = "correct horse battery staple"
+const testPassword = "correct horse battery staple"
 
-// people holds the accounts of a cluster and all their secrets.
-type people struct {
+// accounts holds the accounts of a cluster and all their secrets.
+type accounts struct {
 	*group
 	secrets map[string]string // sign-in secrets, by user name
 	all     map[string]string // every secret, by description
 }
 
-func (p *people) keep(what, secret string) string {
+func (p *accounts) recordSecret(what, secret string) string {
 	p.t.Helper()
 	if len(secret) < 20 {
 		p.t.Fatalf("%s is %q", what, secret)
@@ -35,7 +35,7 @@ func (p *people) keep(what, secret string) string {
 }
 
 // as sends a request as the named user, or anonymously if who is "".
-func (p *people) as(who string, n *node, status int, method, path, body string) answer {
+func (p *accounts) as(who string, n *node, status int, method, path, body string) response {
 	p.t.Helper()
 	if who == "" {
 		return n.must(status, method, path, body, "Prefer", "wait=2")
@@ -44,7 +44,7 @@ func (p *people) as(who string, n *node, status int, method, path, body string) 
 }
 
 // code returns the code of a one-time link.
-func (p *people) code(a answer) string {
+func (p *accounts) code(a response) string {
 	p.t.Helper()
 	var link api.Link
 	if err := json.Unmarshal([]byte(a.body), &link); err != nil {
@@ -52,10 +52,10 @@ func (p *people) code(a answer) string {
 	}
 	_, code, _ := strings.Cut(link.Link, "#")
 	code, _, _ = strings.Cut(code, ".")
-	return p.keep("the code of "+link.Person, code)
+	return p.recordSecret("the code of "+link.Person, code)
 }
 
-func session(a answer) string {
+func sessionCookie(a response) string {
 	line := a.header.Get("Set-Cookie")
 	_, rest, _ := strings.Cut(line, "=")
 	secret, _, _ := strings.Cut(rest, ";")
@@ -67,8 +67,8 @@ func session(a answer) string {
 // response or metric.
 func TestE2EAccounts(t *testing.T) {
 	debug := func(n *node) { n.Args = append(n.Args, "--log-level", "debug") }
-	p := &people{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": horse}}
-	token := p.keep("the join token", strings.TrimSpace(wantCommand(t, 0, "token", "--server", p.nodes[0].HTTP)))
+	p := &accounts{startGroup(t, 2, debug), map[string]string{}, map[string]string{"the password": testPassword}}
+	token := p.recordSecret("the join token", strings.TrimSpace(wantCommand(t, 0, "token", "--server", p.nodes[0].HTTP)))
 	third := newNode(t, "n3")
 	debug(third)
 	third.start()
@@ -85,7 +85,7 @@ func TestE2EAccounts(t *testing.T) {
 	for _, n := range p.nodes {
 		p.as("", n, 401, "GET", "/v1/lists", "")
 	}
-	welcome := `{"code":"` + code + `","password":"` + horse + `"}`
+	welcome := `{"code":"` + code + `","password":"` + testPassword + `"}`
 	statuses := map[int]int{}
 	var mu sync.Mutex
 	var both sync.WaitGroup
@@ -98,7 +98,7 @@ func TestE2EAccounts(t *testing.T) {
 				t.Error(err)
 			}
 			if a.status == 200 {
-				p.secrets["ann"] = p.keep("the session", session(a))
+				p.secrets["ann"] = p.recordSecret("the session", sessionCookie(a))
 			}
 		})
 	}
@@ -111,20 +111,20 @@ func TestE2EAccounts(t *testing.T) {
 	if err := json.Unmarshal([]byte(p.as("ann", two, 200, "POST", "/v1/tokens", `{"name":"phone"}`).body), &phone); err != nil {
 		t.Fatal(err)
 	}
-	p.secrets["phone"] = p.keep("the token of a phone", phone.Token)
+	p.secrets["phone"] = p.recordSecret("the token of a phone", phone.Token)
 	var page api.PageToken
 	if err := json.Unmarshal([]byte(p.as("ann", one, 200, "POST", "/v1/session/token", "").body), &page); err != nil {
 		t.Fatal(err)
 	}
-	p.secrets["page"] = p.keep("the page token", page.Token)
-	p.secrets["eve"] = session(p.as("", leader, 200, "POST", "/v1/welcome", `{"code":"`+p.code(p.as("ann", one, 200, "POST", "/v1/people", `{"name":"eve"}`))+`","password":"`+horse+`"}`))
+	p.secrets["page"] = p.recordSecret("the page token", page.Token)
+	p.secrets["eve"] = sessionCookie(p.as("", leader, 200, "POST", "/v1/welcome", `{"code":"`+p.code(p.as("ann", one, 200, "POST", "/v1/people", `{"name":"eve"}`))+`","password":"`+testPassword+`"}`))
 	for _, n := range p.nodes {
 		for _, who := range []string{"ann", "phone", "page"} {
 			p.as(who, n, 200, "GET", "/v1/lists/shopping", "")
 		}
 		p.as("eve", n, 404, "GET", "/v1/lists/ann%2Fshopping", "")
 	}
-	p.withdraw(leader, one, two)
+	p.revokeShare(leader, one, two)
 	p.as("ann", one, 200, "PATCH", "/v1/people/eve", `{"role":"admin"}`) // she reads the metrics later
 	p.misplaceSecrets(one)
 	p.reset(leader, one, two)
@@ -132,7 +132,7 @@ func TestE2EAccounts(t *testing.T) {
 }
 
 // misplaceSecrets sends each secret in the wrong fields. No response may echo it.
-func (p *people) misplaceSecrets(n *node) {
+func (p *accounts) misplaceSecrets(n *node) {
 	for what, secret := range p.all {
 		text, word := fmt.Sprintf("%q", secret), url.PathEscape(secret)
 		for _, r := range [][3]string{
@@ -149,8 +149,8 @@ func (p *people) misplaceSecrets(n *node) {
 	}
 }
 
-// withdraw revokes a share while a node is paused. That node must still refuse the next write.
-func (p *people) withdraw(leader, one, two *node) {
+// revokeShare revokes a share while a node is paused. That node must still refuse the next write.
+func (p *accounts) revokeShare(leader, one, two *node) {
 	const list = "/v1/lists/ann%2Fshopping/entries"
 	p.as("ann", one, 204, "PUT", "/v1/lists/shopping/shares/eve", `{"may":"write"}`)
 	for _, n := range p.nodes {
@@ -170,14 +170,14 @@ func (p *people) withdraw(leader, one, two *node) {
 }
 
 // reset revokes all of Ann's credentials. An isolated node still authorises reads but accepts no changes.
-func (p *people) reset(leader, one, two *node) {
+func (p *accounts) reset(leader, one, two *node) {
 	for _, n := range []*node{leader, one} {
 		n.Signal(syscall.SIGSTOP)
 	}
 	p.as("ann", two, 200, "GET", "/v1/lists/shopping?consistency=stale", "")
 	p.as("", two, 401, "GET", "/v1/lists/shopping?consistency=stale", "")
 	p.as("ann", two, 503, "POST", "/v1/people", `{"name":"bob"}`)
-	p.as("", two, 503, "POST", "/v1/session", `{"name":"ann","password":"`+horse+`"}`)
+	p.as("", two, 503, "POST", "/v1/session", `{"name":"ann","password":"`+testPassword+`"}`)
 	for _, n := range []*node{leader, one} {
 		n.Signal(syscall.SIGCONT)
 	}
@@ -185,7 +185,7 @@ func (p *people) reset(leader, one, two *node) {
 	out := wantCommand(p.t, 0, "user", "reset", "ann", "--socket", filepath.Join(one.Data, one.ID, "admin.sock"))
 	_, code, _ := strings.Cut(strings.TrimSpace(out), "#")
 	code, _, _ = strings.Cut(code, ".")
-	p.keep("the code of the reset", code)
+	p.recordSecret("the code of the reset", code)
 	for _, n := range p.nodes {
 		for _, who := range []string{"ann", "phone", "page"} {
 			p.as(who, n, 401, "GET", "/v1/lists/shopping", "")
@@ -194,7 +194,7 @@ func (p *people) reset(leader, one, two *node) {
 }
 
 // searchSecrets looks for all secrets in logs, data folders, a backup and the metrics.
-func (p *people) searchSecrets() {
+func (p *accounts) searchSecrets() {
 	look := func(where string, content []byte) {
 		for what, secret := range p.all {
 			if bytes.Contains(content, []byte(secret)) {
@@ -212,7 +212,7 @@ func (p *people) searchSecrets() {
 	for _, n := range p.nodes {
 		look("the metrics of "+n.ID, []byte(p.as("eve", n, 200, "GET", "/metrics", "").body))
 		look("the log of "+n.ID, []byte(n.LastLines(1<<20)))
-		n.term() // writes everything to the disk
+		n.terminate() // writes everything to the disk
 		err := filepath.WalkDir(n.Data, func(path string, d fs.DirEntry, err error) error {
 			if err != nil || !d.Type().IsRegular() {
 				return err
@@ -229,10 +229,10 @@ func (p *people) searchSecrets() {
 
 // A backup brings people and their passwords to a new cluster on an empty machine, without any key.
 func TestE2ERestoreWithAccounts(t *testing.T) {
-	p := &people{newGroup(t, 1), map[string]string{}, map[string]string{}}
+	p := &accounts{newGroup(t, 1), map[string]string{}, map[string]string{}}
 	n := p.nodes[0]
 	n.add("home", "Milk")
-	p.secrets["ann"] = session(n.must(200, "POST", "/v1/welcome", `{"code":"`+p.code(n.must(200, "POST", "/v1/people", `{"name":"ann"}`))+`","password":"`+horse+`"}`))
+	p.secrets["ann"] = sessionCookie(n.must(200, "POST", "/v1/welcome", `{"code":"`+p.code(n.must(200, "POST", "/v1/people", `{"name":"ann"}`))+`","password":"`+testPassword+`"}`))
 	socket := func(n *node) string { return filepath.Join(n.Data, n.ID, "admin.sock") }
 	file := filepath.Join(t.TempDir(), "lists.backup")
 	wantCommand(t, 0, "backup", file, "--socket", socket(n))
@@ -241,7 +241,7 @@ func TestE2ERestoreWithAccounts(t *testing.T) {
 	fresh := newGroup(t, 1).nodes[0]
 	wantCommand(t, 0, "restore", file, "--yes", "--socket", socket(fresh))
 	fresh.must(401, "GET", "/v1/lists", "", "Authorization", "Bearer "+p.secrets["ann"]) // backups contain no sessions
-	p.secrets["ann"] = session(fresh.must(200, "POST", "/v1/session", `{"name":"ann","password":"`+horse+`"}`))
+	p.secrets["ann"] = sessionCookie(fresh.must(200, "POST", "/v1/session", `{"name":"ann","password":"`+testPassword+`"}`))
 	if got := p.as("ann", fresh, 200, "GET", "/v1/lists/home/entries", "").body; !strings.Contains(got, "Milk") {
 		t.Errorf("ann has %s", got)
 	}

@@ -48,8 +48,8 @@ func (m *machine) startPebble() {
 	})
 }
 
-// knows writes a hosts file for the machine's network namespace.
-func (m *machine) knows(hosts string) {
+// writeHosts writes a hosts file for the machine's network namespace.
+func (m *machine) writeHosts(hosts string) {
 	m.t.Helper()
 	dir := filepath.Join("/etc/netns", m.name)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -66,7 +66,7 @@ func TestE2EPublicCertificates(t *testing.T) {
 	m := newMachines(t, 4, "203.0.113")
 	acme := m[3] // also serves as a user's machine
 	for _, at := range m {
-		at.knows("203.0.113.1 todo.example.org\n")
+		at.writeHosts("203.0.113.1 todo.example.org\n")
 	}
 	acme.startPebble()
 	for i, id := range []string{"n1", "n2", "n3"} {
@@ -74,7 +74,7 @@ func TestE2EPublicCertificates(t *testing.T) {
 		m[i].start(id)
 	}
 	out := m[0].run("sudo todod setup todo.example.org", "ann, open this link")
-	link, join := printed(t, out, "https://todo.example.org/welcome#"), printed(t, out, "sudo todod join ")
+	link, join := lineWithPrefix(t, out, "https://todo.example.org/welcome#"), lineWithPrefix(t, out, "sudo todod join ")
 	if _, code, _ := strings.Cut(link, "#"); strings.Contains(code, ".") {
 		t.Errorf("the link names an authority, but browsers trust the certificate: %s", link)
 	}
@@ -90,6 +90,6 @@ func TestE2EPublicCertificates(t *testing.T) {
 	acme.run("todo login "+link, "signed in as ann")
 	acme.run("todo add home Milk --server https://203.0.113.2", "Milk")
 	acme.run("todo ls home --server https://203.0.113.3", "Milk")
-	acme.browses("root.pem", "<title>Sign in", "https://todo.example.org/signin", "https://203.0.113.3/signin")
+	acme.wantInBrowser("root.pem", "<title>Sign in", "https://todo.example.org/signin", "https://203.0.113.3/signin")
 	m[0].run("todod status", "https   todo.example.org, certificate until ")
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // All nodes stop and return: two at each other's addresses, the third at new ones. They find each other.
-func TestE2EMovedNodes(t *testing.T) {
+func TestE2ENodesChangeAddresses(t *testing.T) {
 	g := newGroup(t, 3)
 	a, b, c := g.nodes[0], g.nodes[1], g.nodes[2]
 	a.add("bob", "before")

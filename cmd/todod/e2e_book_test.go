@@ -62,7 +62,7 @@ func TestE2EBookOnTwoNodes(t *testing.T) {
 // With one of two nodes down, writes fail but existing entries can be read.
 func TestE2ETwoNodesLoseOne(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 2)
 	n1, n2 := g.nodes[0], g.nodes[1]
 	wantText(t, n1, "POST", "/add_entry?list=bob&date=2018-12-19&title=Dentist", "OK")

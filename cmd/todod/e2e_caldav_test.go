@@ -15,8 +15,8 @@ type device struct {
 	dir string
 }
 
-// lacks reports whether any of the programs is missing, and logs it.
-func lacks(t *testing.T, programs ...string) bool {
+// missingPrograms reports whether any of the programs is missing, and logs it.
+func missingPrograms(t *testing.T, programs ...string) bool {
 	t.Helper()
 	for _, p := range programs {
 		if _, err := exec.LookPath(p); err != nil {
@@ -76,15 +76,15 @@ password = "y"
 }
 
 // Real programs at different nodes share a list, and continue at another node when the leader is killed.
-func TestE2ECalDAVPrograms(t *testing.T) {
-	leftOutOfShortRace(t)
+func TestE2ECalDAVClients(t *testing.T) {
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	leader := g.leader()
 	one, two := g.others(leader)[0], g.others(leader)[1]
 	one.add("home", "Milk")
 
 	var vdir *device
-	if !lacks(t, "vdirsyncer", "todoman") {
+	if !missingPrograms(t, "vdirsyncer", "todoman") {
 		vdir = newDevice(t, map[string]string{"todoman.py": "path = 'DIR/lists/*'\ndate_format = '%Y-%m-%d'\ntime_format = '%H:%M'\ndefault_list = 'home'\n", "status/x": "", "lists/x": ""})
 		vdir.pointTo(leader)
 		vdir.run("vdirsyncer", "-c", "vdirsyncer", "sync")
@@ -128,7 +128,7 @@ func TestE2ECalDAVPrograms(t *testing.T) {
 			}
 		}
 	}
-	if httplib2 := exec.Command("/usr/bin/python3", "-c", "import httplib2").Run(); !lacks(t, "calcurse", "calcurse-caldav") && httplib2 == nil {
+	if httplib2 := exec.Command("/usr/bin/python3", "-c", "import httplib2").Run(); !missingPrograms(t, "calcurse", "calcurse-caldav") && httplib2 == nil {
 		c := newDevice(t, map[string]string{
 			".config/calcurse/caldav/config": fmt.Sprintf("[General]\nHostname = %s\nPath = /dav/me/home/\nHTTPS = No\nDryRun = No\nSyncFilter = todo\n[Auth]\nUsername = x\nPassword = y\n", two.HTTP),
 			".local/share/calcurse/todo":     "", ".config/calcurse/conf": "", ".local/share/calcurse/apts": "", ".config/calcurse/caldav/hooks/x": "",
@@ -155,7 +155,7 @@ func absolute(t *testing.T, path string) string {
 // tsdav installs tsdav with npm and returns its device, or nil if that fails.
 func tsdav(t *testing.T) *device {
 	t.Helper()
-	if lacks(t, "node", "npm") {
+	if missingPrograms(t, "node", "npm") {
 		return nil
 	}
 	script, err := os.ReadFile("testdata/caldav/client.mjs")
@@ -185,9 +185,9 @@ func davTodo(uid, title string) string {
 }
 
 // Sync tokens and ETags work on every node, across a failover and a restore. A node without a majority answers 503.
-func TestE2ECalDAVNodes(t *testing.T) {
+func TestE2ECalDAVAcrossNodes(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	const kind, calendar = "Content-Type", "text/calendar"
 	g := newGroup(t, 3)
 	leader := g.leader()

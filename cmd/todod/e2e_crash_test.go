@@ -14,8 +14,8 @@ func rounds(long, short int) int {
 	return long
 }
 
-// more waits until a counter has gone up by n.
-func more(t *testing.T, what string, count *atomic.Int64, n int64) {
+// waitIncrease waits until a counter has gone up by n.
+func waitIncrease(t *testing.T, what string, count *atomic.Int64, n int64) {
 	t.Helper()
 	goal := count.Load() + n
 	waitFor(t, what, func() error {
@@ -29,7 +29,7 @@ func more(t *testing.T, what string, count *atomic.Int64, n int64) {
 // Five nodes survive the loss of two. After a third is lost, they report errors.
 func TestE2EFiveNodes(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 5)
 	l := startLoad(t, g.nodes, 8)
 	l.waitAcks(50)

@@ -16,10 +16,10 @@ import (
 	"time"
 )
 
-// uses is the resource usage of a process. It must return to normal after a flood.
-type uses struct{ files, goroutines, heap float64 }
+// resourceUsage is the resource usage of a process. It must return to normal after a flood.
+type resourceUsage struct{ files, goroutines, heap float64 }
 
-func (n *node) uses() (u uses) {
+func (n *node) usage() (u resourceUsage) {
 	n.t.Helper()
 	if n.pprof != "" {
 		res, err := http.Get("http://" + n.pprof + "/debug/pprof/heap?gc=1")
@@ -42,19 +42,19 @@ func (n *node) uses() (u uses) {
 	return u
 }
 
-// collecting makes uses force a garbage collection on the node. Otherwise the node collects only every two minutes, or when its
+// withForcedGC makes usage force a garbage collection on the node. Otherwise the node collects only every two minutes, or when its
 // heap reaches five times the live size.
-func collecting(n *node) {
+func withForcedGC(n *node) {
 	n.pprof = freeAddr(n.t)
 	n.Args = append(n.Args, "--pprof", n.pprof)
 }
 
-// waitUses waits until a node's resource usage is back to before. It allows for the test's own connections, and for garbage
-// unless collecting was called.
-func (n *node) waitUses(before uses) {
+// waitUsage waits until a node's resource usage is back to before. It allows for the test's own connections, and for garbage
+// unless withForcedGC was called.
+func (n *node) waitUsage(before resourceUsage) {
 	n.t.Helper()
 	waitFor(n.t, n.ID+" to let go of what it took", func() error {
-		now := n.uses()
+		now := n.usage()
 		if now.files > before.files+80 || now.goroutines > before.goroutines+200 || now.heap > before.heap+64<<20 {
 			return fmt.Errorf("before %+v, now %+v", before, now)
 		}
@@ -62,8 +62,8 @@ func (n *node) waitUses(before uses) {
 	})
 }
 
-// strangers opens n connections to addr. Each sends some data and then goes silent.
-func strangers(t *testing.T, addr string, n int, says func(i int) string) (conns []net.Conn) {
+// openStalledConns opens n connections to addr. Each sends some data and then goes silent.
+func openStalledConns(t *testing.T, addr string, n int, says func(i int) string) (conns []net.Conn) {
 	t.Helper()
 	t.Cleanup(func() {
 		for _, c := range conns {
@@ -82,8 +82,8 @@ func strangers(t *testing.T, addr string, n int, says func(i int) string) (conns
 	return conns
 }
 
-// flood returns how many connections a test may open. Each uses one file descriptor here and one in the node.
-func flood(t *testing.T) int {
+// maxConns returns how many connections a test may open. Each uses one file descriptor here and one in the node.
+func maxConns(t *testing.T) int {
 	t.Helper()
 	const want, spare = 10_000, 1000
 	var lim syscall.Rlimit
@@ -101,37 +101,37 @@ func flood(t *testing.T) int {
 // A node gets 10,000 connections that are silent, stall in mid-request or do not read their responses. The node and the cluster
 // keep working, and the node frees the resources afterwards.
 func TestE2ETenThousandConnections(t *testing.T) {
-	many := rounds(flood(t), 2000)
-	g := startGroup(t, 3, collecting)
+	many := rounds(maxConns(t), 2000)
+	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]
 	big := strings.Repeat(`{"op":"add","list":"big","title":"`+strings.Repeat("x", 900)+`"},`, 999)
 	n.must(200, "POST", "/v1/batch", `{"commands":[`+strings.TrimSuffix(big, ",")+`]}`)
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(20)
-	before := n.uses()
+	before := n.usage()
 	get := "GET " + entriesPath("big") + "?limit=1000 HTTP/1.1\r\nHost: " + n.HTTP + "\r\n"
 	phases := []string{"", get[:20], get, // silent, within the first line, within the header
 		strings.ReplaceAll(post, "HOST", n.HTTP) + "Content-Length: 1000\r\n\r\n{",
 		strings.ReplaceAll(chunked, "HOST", n.HTTP) + "400\r\n{",
 		"GET /livez HTTP/1.1\r\nHost: " + n.HTTP + "\r\n\r\n", // one request, then idle
 	}
-	conns := strangers(t, n.HTTP, many, func(i int) string {
+	conns := openStalledConns(t, n.HTTP, many, func(i int) string {
 		if i%100 == 0 {
 			return get + "\r\n" + get + "\r\n" + get + "\r\n" // never reads the responses
 		}
 		return phases[i%len(phases)]
 	})
 	l.waitAcks(100)
-	at := n.uses()
+	at := n.usage()
 	t.Logf("%d connections: before %+v, with them %+v", many, before, at)
 	if at.heap > 1<<30 {
 		t.Errorf("the heap grew to %.0f MB", at.heap/1e6)
 	}
-	wantStatusIn(t, n, 5*time.Second)
+	wantReadyWithin(t, n, 5*time.Second)
 	for _, c := range conns {
 		c.Close()
 	}
-	n.waitUses(before)
+	n.waitUsage(before)
 	wantRunning(t, g.nodes...)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
@@ -147,7 +147,7 @@ func TestE2EIdleClientsLeaveDescriptors(t *testing.T) {
 		n.Program = script
 	})
 	for _, n := range g.nodes {
-		strangers(t, n.HTTP, 2*files, func(int) string { return "GET /livez HTTP/1.1\r\nHost: " + n.HTTP + "\r\n\r\n" })
+		openStalledConns(t, n.HTTP, 2*files, func(int) string { return "GET /livez HTTP/1.1\r\nHost: " + n.HTTP + "\r\n\r\n" })
 	}
 	third := newNode(t, "n3", "--join", g.nodes[1].HTTP)
 	third.start()
@@ -157,13 +157,13 @@ func TestE2EIdleClientsLeaveDescriptors(t *testing.T) {
 	g.nodes[0].must(201, "POST", entriesPath("bob"), `{"title":"a"}`)
 }
 
-// wantStatusIn checks that a new connection is answered in time.
-func wantStatusIn(t *testing.T, n *node, most time.Duration) {
+// wantReadyWithin checks that a new connection is answered in time.
+func wantReadyWithin(t *testing.T, n *node, most time.Duration) {
 	t.Helper()
 	began := time.Now()
 	c := dial(t, n.HTTP)
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(waitTimeout))
 	fmt.Fprintf(c, "GET /readyz HTTP/1.1\r\nHost: %s\r\n\r\n", n.HTTP)
 	res, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil || res.StatusCode != 200 || time.Since(began) > most {
@@ -174,21 +174,21 @@ func wantStatusIn(t *testing.T, n *node, most time.Duration) {
 // The peer port is flooded with connections that send nothing, half a handshake, or a handshake followed by garbage. Some replay
 // a real member's opening bytes.
 func TestE2EFloodOfThePeerPort(t *testing.T) {
-	many := rounds(flood(t), 2000)
+	many := rounds(maxConns(t), 2000)
 	cable := newNetwork(t)
-	g := startGroup(t, 3, func(n *node) { cable.plug(n); collecting(n) })
+	g := startGroup(t, 3, func(n *node) { cable.plug(n); withForcedGC(n) })
 	begin := string(cable.Opening())
 	n := g.nodes[0]
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(20)
-	before := n.uses()
+	before := n.usage()
 	noise := make([]byte, 4096)
 	rand.NewChaCha8([32]byte{2}).Read(noise)
 	says := []string{"", begin[:1], begin[:len(begin)/2], begin, begin + string(noise), begin + strings.Repeat("\xff", 4096),
 		begin + strings.Repeat("\x00", 4096), strings.Repeat("\xff", 64), "GET / HTTP/1.1\r\n\r\n", string(noise)}
-	conns := strangers(t, n.Raft, many, func(i int) string { return says[i%len(says)] })
+	conns := openStalledConns(t, n.Raft, many, func(i int) string { return says[i%len(says)] })
 	l.waitAcks(100)
-	at := n.uses()
+	at := n.usage()
 	t.Logf("%d connections: before %+v, with them %+v", many, before, at)
 	if at.files > before.files+float64(many)/5+400 { // allow for replayed openings and pending handshakes
 		t.Errorf("strangers hold %.0f file handles", at.files)
@@ -196,7 +196,7 @@ func TestE2EFloodOfThePeerPort(t *testing.T) {
 	for _, c := range conns {
 		c.Close()
 	}
-	n.waitUses(before)
+	n.waitUsage(before)
 	wantRunning(t, g.nodes...)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)

@@ -34,7 +34,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 			c := dial(t, n.Raft)
 			defer c.Close()
 			strangers.Go(func() {
-				c.SetDeadline(time.Now().Add(patience))
+				c.SetDeadline(time.Now().Add(waitTimeout))
 				c.Write(says) // the node may close the connection early
 				if _, err := io.Copy(io.Discard, c); isTimeout(err) {
 					t.Errorf("%s: the connection was kept open", name)
@@ -44,7 +44,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	}
 	strangers.Wait()
 	c := tls.Client(dial(t, n.Raft), &tls.Config{InsecureSkipVerify: true})
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(waitTimeout))
 	if _, err := c.Read(make([]byte, 1)); err == nil || isTimeout(err) {
 		t.Errorf("a TLS client without a key on the peer port: %v", err)
 	}
@@ -62,7 +62,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	n.add("bob", "while 200 strangers wait")
 	g.nodes[1].wantTitles("bob", []string{"while 200 strangers wait"})
 	for _, c := range idle {
-		c.SetReadDeadline(time.Now().Add(patience))
+		c.SetReadDeadline(time.Now().Add(waitTimeout))
 		if _, err := io.Copy(io.Discard, c); isTimeout(err) {
 			t.Error("a connection that said half a handshake was kept open")
 			break
@@ -88,7 +88,7 @@ func isTimeout(err error) bool {
 }
 
 // The HTTP port also tolerates misbehaving clients.
-func TestE2EStrangersOnTheHTTPPort(t *testing.T) {
+func TestE2EGarbageOnTheHTTPPort(t *testing.T) {
 	g := newGroup(t, 1)
 	n := g.nodes[0]
 
@@ -118,7 +118,7 @@ func TestE2EStrangersOnTheHTTPPort(t *testing.T) {
 
 	c := dial(t, n.HTTP)
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(waitTimeout))
 	fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: %s\r\nX-Large: %s\r\n\r\n", n.HTTP, strings.Repeat("x", 1<<20))
 	if res, err := http.ReadResponse(bufio.NewReader(c), nil); err == nil && res.StatusCode != 431 {
 		t.Errorf("a header of 1 MB: %s", res.Status)
@@ -133,7 +133,7 @@ func pipelined(t *testing.T, n *node) {
 	t.Helper()
 	c := dial(t, n.HTTP)
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(waitTimeout))
 	const read = "/entries?list=bob&date=2018-12-19"
 	fmt.Fprintf(c, "POST /add_entry?list=bob&date=2018-12-19&title=pipelined HTTP/1.1\r\nHost: %s\r\nContent-Length: 0\r\n\r\nGET %s HTTP/1.1\r\nHost: %s\r\n\r\nGET %s HTTP/1.0\r\n\r\n",
 		n.HTTP, read, n.HTTP, read)

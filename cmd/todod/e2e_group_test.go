@@ -136,15 +136,15 @@ next:
 	return rest
 }
 
-// answer is a node's HTTP response.
-type answer struct {
+// response is a node's HTTP response.
+type response struct {
 	status int
 	header http.Header
 	body   string
 }
 
 // problem decodes an error response.
-func (a answer) problem() api.Problem {
+func (a response) problem() api.Problem {
 	var p api.Problem
 	json.Unmarshal([]byte(a.body), &p)
 	return p
@@ -154,10 +154,10 @@ func (a answer) problem() api.Problem {
 var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}}
 
 // request sends one request and reads the whole answer.
-func (n *node) request(ctx context.Context, method, path, body string, header ...string) (answer, error) {
+func (n *node) request(ctx context.Context, method, path, body string, header ...string) (response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.HTTP+path, strings.NewReader(body))
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if body != "" {
 		req.Header.Set("Content-Type", "application/json")
@@ -167,25 +167,25 @@ func (n *node) request(ctx context.Context, method, path, body string, header ..
 	}
 	res, err := client.Do(req)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
-	return answer{res.StatusCode, res.Header, string(b)}, err
+	return response{res.StatusCode, res.Header, string(b)}, err
 }
 
 // do calls request with a generous timeout.
-func (n *node) do(method, path, body string, header ...string) (answer, error) {
+func (n *node) do(method, path, body string, header ...string) (response, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	return n.request(ctx, method, path, body, header...)
 }
 
-func (n *node) get(path string) (answer, error) { return n.do("GET", path, "") }
+func (n *node) get(path string) (response, error) { return n.do("GET", path, "") }
 
 // wantStatus returns a function that turns any other status into an error.
-func wantStatus(status int) func(answer, error) error {
-	return func(a answer, err error) error {
+func wantStatus(status int) func(response, error) error {
+	return func(a response, err error) error {
 		if err == nil && a.status != status {
 			err = fmt.Errorf("status %d, want %d: %s", a.status, status, strings.TrimSpace(a.body))
 		}
@@ -194,7 +194,7 @@ func wantStatus(status int) func(answer, error) error {
 }
 
 // must fails the test unless the answer has the status.
-func (n *node) must(status int, method, path, body string, header ...string) answer {
+func (n *node) must(status int, method, path, body string, header ...string) response {
 	n.t.Helper()
 	a, err := n.do(method, path, body, header...)
 	if err := wantStatus(status)(a, err); err != nil {

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// outside returns a non-loopback address of this machine with a free port.
-func outside(t *testing.T) string {
+// nonLoopbackAddr returns a non-loopback address of this machine with a free port.
+func nonLoopbackAddr(t *testing.T) string {
 	t.Helper()
 	addrs, err := net.InterfaceAddrs()
 	if err != nil {
@@ -55,7 +55,7 @@ func fetch(url string, header ...string) (int, string, error) {
 
 // Each address of a node accepts only the intended protocols and clients.
 func TestE2EAddresses(t *testing.T) {
-	public, open, behind := outside(t), outside(t), outside(t)
+	public, open, behind := nonLoopbackAddr(t), nonLoopbackAddr(t), nonLoopbackAddr(t)
 	n := newNode(t, "n1", "--https", public)
 	n.start()
 	m := newNode(t, "n2", "--https", open, "--insecure")
@@ -64,7 +64,7 @@ func TestE2EAddresses(t *testing.T) {
 	p := newNode(t, "n3", "--https", behind, "--proxy", host)
 	p.start()
 	(&group{t: t}).waitReady(n, m, p)
-	wantAnswers(t, []wanted{
+	wantResponses(t, []responseCase{
 		{"http://" + n.HTTP + "/v1/lists", "", 200, "lists"},
 		{"https://" + n.HTTP + "/v1/lists", "", 200, "lists"},
 		{"http://" + n.HTTP + "/v1/lists", "X-Forwarded-For: 192.0.2.1", 421, "--allow-host"},
@@ -106,7 +106,7 @@ func TestE2EAddresses(t *testing.T) {
 	for _, at := range []*node{n, m, p} {
 		wantCommand(t, 0, "user", "add", "ann", "--socket", filepath.Join(at.Data, at.ID, "admin.sock"))
 	}
-	wantAnswers(t, []wanted{
+	wantResponses(t, []responseCase{
 		{"http://" + n.HTTP + "/v1/lists", "", 401, "sign in first"},
 		{"https://" + n.HTTP + "/v1/lists", "", 401, "sign in first"},
 		{"http://" + n.HTTP + "/v1/lists", "X-Forwarded-For: 198.51.100.1", 403, "--proxy 127.0.0.1"},
@@ -123,15 +123,15 @@ func TestE2EAddresses(t *testing.T) {
 	}
 }
 
-// wanted is a request with its expected response.
-type wanted struct {
+// responseCase is a request with its expected response.
+type responseCase struct {
 	url    string
 	header string
 	status int
 	says   string
 }
 
-func wantAnswers(t *testing.T, all []wanted) {
+func wantResponses(t *testing.T, all []responseCase) {
 	t.Helper()
 	for _, c := range all {
 		status, body, err := fetch(c.url, c.header)

@@ -13,8 +13,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// told is how long todo may take to report the problem: 3 s plus a margin for busy machines.
-const told = 8 * time.Second
+// reportDeadline is how long todo may take to report the problem: 3 s plus a margin for busy machines.
+const reportDeadline = 8 * time.Second
 
 // Two of three nodes accept connections but never answer. todo reports the problem quickly, whichever node it tries first.
 func TestE2EHungNodesAreExplained(t *testing.T) {
@@ -59,7 +59,7 @@ func TestE2EHungNodesAreExplained(t *testing.T) {
 			defer stderr.Close()
 			defer p.Kill()
 			line, _ := bufio.NewReader(stderr).ReadString('\n')
-			if took := time.Since(begin); !strings.Contains(line, c.says) || took > told {
+			if took := time.Since(begin); !strings.Contains(line, c.says) || took > reportDeadline {
 				t.Errorf("todo %s at %s said after %v: %q", c.args, c.servers, took, line)
 			}
 		})

@@ -14,13 +14,13 @@ import (
 	"todod/httpapi/api"
 )
 
-// imported is how many entries a file has: 20 parts of 1,000.
-const imported = 20_000
+// importSize is how many entries a file has: 20 parts of 1,000.
+const importSize = 20_000
 
 // The leader is killed during a large import. An import sent to the leader is resent to another node, and one sent to a follower
 // continues with the new leader. All nodes store each entry once, in file order. Importing the file again changes nothing.
 func TestE2EImportWhileTheLeaderDies(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	file, titles := longFile(t)
 	for list, through := range map[string]func(leader *node) *node{
@@ -42,12 +42,12 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 			return nil
 		})
 		leader.Kill()
-		if n := at.stored(list); n >= imported {
+		if n := at.stored(list); n >= importSize {
 			t.Errorf("%s: the leader died too late, %d entries were there", list, n)
 		}
 		r := <-done
-		if r.Added+r.Left != imported || r.Changed+r.Refused+r.Skipped != 0 {
-			t.Errorf("%s: of %d entries %+v", list, imported, r)
+		if r.Added+r.Left != importSize || r.Changed+r.Refused+r.Skipped != 0 {
+			t.Errorf("%s: of %d entries %+v", list, importSize, r)
 		}
 		t.Logf("%s: %d were added, and %d found again", list, r.Added, r.Left)
 		leader.start()
@@ -57,7 +57,7 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 		}
 
 		before := at.must(200, "GET", "/v1/lists", "")
-		if again := importFile(t, list, file, servers); again.Left != imported || again.Rev != 0 {
+		if again := importFile(t, list, file, servers); again.Left != importSize || again.Rev != 0 {
 			t.Errorf("%s, once more: %+v", list, again)
 		}
 		if after := at.must(200, "GET", "/v1/lists", ""); after.body != before.body || after.header.Get("ETag") != before.header.Get("ETag") {
@@ -73,7 +73,7 @@ func longFile(t *testing.T) (path string, titles []string) {
 	var b bytes.Buffer
 	w := csv.NewWriter(&b)
 	must(t, w.Write([]string{"title", "date", "priority", "tags", "notes"}))
-	for i := range imported {
+	for i := range importSize {
 		title := fmt.Sprintf("Number %d", i)
 		titles = append(titles, title)
 		must(t, w.Write([]string{title, fmt.Sprintf("20%02d-01-02", i%100), fmt.Sprint(i % 10), "imported", "line\nby line"}))

@@ -20,11 +20,11 @@ type load struct {
 	done  sync.WaitGroup
 	acks  atomic.Int64
 
-	mu    sync.Mutex
-	acked map[string]bool // titles that were acknowledged
-	no    map[string]bool // titles reported as not applied
-	last  time.Time       // time of the last acknowledgement
-	pause time.Duration   // the longest time without an acknowledged write, over all nodes
+	mu      sync.Mutex
+	acked   map[string]bool // titles that were acknowledged
+	refused map[string]bool // titles reported as not applied
+	last    time.Time       // time of the last acknowledgement
+	pause   time.Duration   // the longest time without an acknowledged write, over all nodes
 }
 
 const loadLists = 8
@@ -38,7 +38,7 @@ func startLoad(t *testing.T, nodes []*node, workers int) *load {
 // startNamedLoad prefixes the titles with name, so that a test can run several loads.
 func startNamedLoad(t *testing.T, nodes []*node, workers int, name string) *load {
 	ctx, stop := context.WithCancel(context.Background())
-	l := &load{t: t, nodes: nodes, ctx: ctx, stop: stop, acked: map[string]bool{}, no: map[string]bool{}}
+	l := &load{t: t, nodes: nodes, ctx: ctx, stop: stop, acked: map[string]bool{}, refused: map[string]bool{}}
 	for w := range workers {
 		l.done.Add(1)
 		go func() {
@@ -46,7 +46,7 @@ func startNamedLoad(t *testing.T, nodes []*node, workers int, name string) *load
 			for i := 0; ctx.Err() == nil; i++ {
 				title := fmt.Sprintf("%sw%d-%d", name, w, i)
 				if w%2 == 0 {
-					l.insist(w, i, title)
+					l.retryWithKey(w, i, title)
 				} else {
 					l.once(w, i, title)
 				}
@@ -74,12 +74,12 @@ func (l *load) send(n *node, w int, title, key string) string {
 	a, err := n.request(ctx, "POST", entriesPath(loadList(w)), newEntry(title), header...)
 	switch {
 	case err != nil:
-		l.rest() // the node is down; avoid flooding the others
+		l.backOff() // the node is down; avoid flooding the others
 		return ""
 	case a.status == 201:
 		return "yes"
 	case a.status == 503 || a.status == 504 || a.status == 429:
-		l.rest()
+		l.backOff()
 		switch outcome := a.problem().Outcome; outcome {
 		case "not_applied":
 			return "no"
@@ -96,7 +96,7 @@ func (l *load) send(n *node, w int, title, key string) string {
 	return ""
 }
 
-func (l *load) rest() {
+func (l *load) backOff() {
 	select {
 	case <-l.ctx.Done():
 	case <-time.After(2 * time.Millisecond):
@@ -109,12 +109,12 @@ func (l *load) once(w, i int, title string) {
 		l.ack(title)
 	case "no":
 		l.mu.Lock()
-		l.no[title] = true
+		l.refused[title] = true
 		l.mu.Unlock()
 	}
 }
 
-func (l *load) insist(w, i int, title string) {
+func (l *load) retryWithKey(w, i int, title string) {
 	key := strings.ReplaceAll("key-of-the-write-"+title, " ", "-")
 	for try := 0; l.ctx.Err() == nil; try++ {
 		if l.send(l.nodes[(w+i+try)%len(l.nodes)], w, title, key) == "yes" {
@@ -179,7 +179,7 @@ func (l *load) verify(nodes ...*node) {
 			if times > 1 {
 				doubled++
 			}
-			if l.no[title] {
+			if l.refused[title] {
 				wrong++
 			}
 		}
@@ -188,5 +188,5 @@ func (l *load) verify(nodes ...*node) {
 				n.ID, len(l.acked), lost, doubled, wrong)
 		}
 	}
-	l.t.Logf("acknowledged %d, refused %d: all accounted for at %d nodes", len(l.acked), len(l.no), len(nodes))
+	l.t.Logf("acknowledged %d, refused %d: all accounted for at %d nodes", len(l.acked), len(l.refused), len(nodes))
 }

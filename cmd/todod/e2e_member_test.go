@@ -11,7 +11,7 @@ import (
 )
 
 func TestE2EJoinByCommand(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 1)
 	n1 := g.nodes[0]
 	n1.add("bob", "before")
@@ -27,7 +27,7 @@ func TestE2EJoinByCommand(t *testing.T) {
 	n1.wantTitles("bob", []string{"before", "after"})
 
 	// It stays a member after a restart with its original flags, which name no cluster.
-	n2.term()
+	n2.terminate()
 	n2.start()
 	g.waitReady(n2)
 	g.waitVoters(2)
@@ -163,7 +163,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 
 // A node with a wiped folder has forgotten its vote, so it must not rejoin under its old name.
 func TestE2EWipedFolder(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	g.nodes[0].add("bob", "before")
 	wiped := g.others(g.leader())[0]
@@ -206,7 +206,7 @@ func TestE2EOneFolderTwoProcesses(t *testing.T) {
 
 // A node of another cluster reuses a member's address. Neither cluster may accept the other's log.
 func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	ours := newGroup(t, 3)
 	gone := ours.others(ours.leader())[0]
 	gone.Kill()
@@ -232,7 +232,7 @@ func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
 		t.Errorf("join of a node of another group: exit code %d, want 4", code)
 	}
 	stranger.add("theirs", "two")
-	stranger.term()
+	stranger.terminate()
 
 	gone.start()
 	ours.waitReady(gone)

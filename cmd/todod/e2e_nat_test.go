@@ -16,7 +16,7 @@ func TestE2ESetupBehindNAT(t *testing.T) {
 	m := newMachines(t, 3, "10.77.0")
 	cloud, router, elsewhere := m[0], m[1], m[2]
 	for _, at := range []*machine{cloud, elsewhere} {
-		at.knows("203.0.113.9 todo.example.org\n")
+		at.writeHosts("203.0.113.9 todo.example.org\n")
 		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // no ACME server in this test
 	}
 	cloud.run("ip route add default via 10.77.0.2", "")
@@ -48,7 +48,7 @@ table ip nat {
 	translate("443, 7454")
 	out = cloud.run("sudo todod setup todo.example.org", "Other machines reach this one at 203.0.113.9:7454")
 	elsewhere.start("n2")
-	elsewhere.run(printed(t, out, "sudo todod join "), "n2 joined the cluster")
+	elsewhere.run(lineWithPrefix(t, out, "sudo todod join "), "n2 joined the cluster")
 	elsewhere.run("todod status", "n1")
 	if out := cloud.run("sudo todod setup todo.example.org", "Other machines reach this one at 203.0.113.9:7454"); strings.Contains(out, "open port") {
 		t.Error(out)

@@ -18,8 +18,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// patience is how long a condition may take on a slow machine under the race detector. Only a failing test waits so long.
-const patience = 40 * time.Second
+// waitTimeout is how long a condition may take on a slow machine under the race detector. Only a failing test waits so long.
+const waitTimeout = 40 * time.Second
 
 // programs builds both programs once, beside the test's own binary, which go test deletes with its folder.
 var programs = sync.OnceValues(func() (dir string, err error) { return build("bin") })
@@ -57,7 +57,7 @@ func freeAddr(t *testing.T) string {
 // waitFor polls until cond returns nil. On timeout it fails with the last error.
 func waitFor(t *testing.T, what string, cond func() error) {
 	t.Helper()
-	if err := poll(patience, cond); err != nil {
+	if err := poll(waitTimeout, cond); err != nil {
 		t.Fatalf("waited in vain for %s: %v", what, err)
 	}
 }
@@ -105,15 +105,15 @@ func (n *node) start() {
 // wantExit waits for the process to end and compares its exit code.
 func (n *node) wantExit(code int) {
 	n.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if got, err := n.Process().Wait(ctx); err != nil || got != code {
 		n.t.Errorf("%s ended with %d, want %d (%v); its last line: %s", n.ID, got, code, err, n.LastLines(1))
 	}
 }
 
-// term sends SIGTERM and expects a clean exit.
-func (n *node) term() {
+// terminate sends SIGTERM and expects a clean exit.
+func (n *node) terminate() {
 	n.t.Helper()
 	n.Signal(syscall.SIGTERM)
 	n.wantExit(0)
@@ -133,7 +133,7 @@ func runCommand(t *testing.T, cmd *exec.Cmd) (stdout, stderr string, code int) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if _, err := p.Wait(ctx); err != nil {
 		t.Error(err)

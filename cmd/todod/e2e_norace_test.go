@@ -6,4 +6,4 @@ import "testing"
 
 const raceFlag = ""
 
-func leftOutOfShortRace(*testing.T) {}
+func skipInShortRace(*testing.T) {}

@@ -22,7 +22,7 @@ func powerCycles(t *testing.T) int {
 // One node or all nodes lose power at random: during writes, startup or cluster creation. Unsynced data is partly lost. Every
 // node must restart, and no acknowledged write may be lost.
 func TestE2EPowerLoss(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	const life = 20 // power cycles per cluster
 	seed := uint64(time.Now().UnixNano())
 	if text := os.Getenv("TODOD_POWER_SEED"); text != "" {
@@ -31,9 +31,9 @@ func TestE2EPowerLoss(t *testing.T) {
 		seed = n
 	}
 	t.Logf("TODOD_POWER_SEED=%d", seed)
-	dice := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(seed, 0))
 	for left := powerCycles(t); left > 0 && !t.Failed(); left -= life {
-		t.Run("group", func(t *testing.T) { powerLosses(t, dice, min(left, life)) })
+		t.Run("group", func(t *testing.T) { powerLosses(t, random, min(left, life)) })
 	}
 }
 
@@ -50,17 +50,17 @@ func waitDown(t *testing.T, down <-chan struct{}) {
 	t.Helper()
 	select {
 	case <-down:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the node has not changed its disk for long")
 	}
 }
 
-func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
-	disks := map[*node]*forgetful{}
+func powerLosses(t *testing.T, random *rand.Rand, cycles int) {
+	disks := map[*node]*lossyDisk{}
 	g := &group{t: t}
 	for i, id := range []string{"n1", "n2", "n3"} {
 		n := newNode(t, id)
-		disks[n] = newForgetful(t, dice.Uint64())
+		disks[n] = newLossyDisk(t, random.Uint64())
 		n.Data = disks[n].dir
 		if i > 0 {
 			n.Args = []string{"--join", g.nodes[0].HTTP}
@@ -75,11 +75,11 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 	l := startLoad(t, g.nodes, 8)
 	for cycle := range cycles {
 		victims := g.nodes
-		if dice.IntN(3) == 0 {
-			victims = g.nodes[dice.IntN(3):][:1]
+		if random.IntN(3) == 0 {
+			victims = g.nodes[random.IntN(3):][:1]
 		}
-		disk, changes := disks[victims[dice.IntN(len(victims))]], 1+dice.IntN(60)
-		early := cycle == 0 || dice.IntN(3) == 0 // fail during cluster creation or startup
+		disk, changes := disks[victims[random.IntN(len(victims))]], 1+random.IntN(60)
+		early := cycle == 0 || random.IntN(3) == 0 // fail during cluster creation or startup
 		var down <-chan struct{}
 		if early {
 			down = disk.failAfter(changes)
@@ -87,7 +87,7 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 		startAll(g)
 		if !early {
 			g.waitReady(g.nodes...)
-			l.waitAcks(1 + dice.Int64N(300))
+			l.waitAcks(1 + random.Int64N(300))
 			down = disk.failAfter(changes)
 		}
 		waitDown(t, down)
@@ -98,7 +98,7 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 			n.Kill()
 		}
 		for _, n := range victims {
-			disks[n].cut()
+			disks[n].powerCycle()
 		}
 	}
 	startAll(g)
@@ -112,6 +112,6 @@ func powerLosses(t *testing.T, dice *rand.Rand, cycles int) {
 		d.mu.Lock()
 		t.Logf("%s: %d syncs; of what was not synced %d sectors were kept and %d lost", n.ID, d.syncs, d.kept, d.lost)
 		d.mu.Unlock()
-		n.term() // before its disk is unmounted
+		n.terminate() // before its disk is unmounted
 	}
 }

@@ -80,8 +80,8 @@ var rawRequests = []rawRequest{
 	{"a header without end", "GET /livez HTTP/1.1\r\nHost: HOST\r\nX: " + strings.Repeat("x", 4<<20), []int{431}},
 	{"a line without end", "GET /" + strings.Repeat("x", 4<<20), []int{431}},
 	{"a query of many parameters", "GET /entries?list=bob&date=2018-12-19" + strings.Repeat("&a=b", 12_000) + " HTTP/1.1\r\nHost: HOST\r\n\r\n", []int{200, 404}},
-	{"a gzip bomb", post + "Content-Encoding: gzip\r\nContent-Length: " + fmt.Sprint(len(bomb())) + "\r\n\r\n" + bomb(), []int{415}},
-	{"a gzip bomb in the book's form", "POST /add_entry?list=raw&date=2018-12-19 HTTP/1.1\r\nHost: HOST\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: " + fmt.Sprint(len(bomb())) + "\r\n\r\n" + bomb(), []int{400, 404}},
+	{"a gzip bomb", post + "Content-Encoding: gzip\r\nContent-Length: " + fmt.Sprint(len(gzipBomb())) + "\r\n\r\n" + gzipBomb(), []int{415}},
+	{"a gzip bomb in the book's form", "POST /add_entry?list=raw&date=2018-12-19 HTTP/1.1\r\nHost: HOST\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: " + fmt.Sprint(len(gzipBomb())) + "\r\n\r\n" + gzipBomb(), []int{400, 404}},
 	{"a deep body", post + "Content-Length: 1000000\r\n\r\n" + strings.Repeat("[", 1_000_000), []int{400, 404}},
 	{"a hundred ranges", "GET /livez HTTP/1.1\r\nHost: HOST\r\nRange: bytes=" + strings.Repeat("0-,", 100) + "0-\r\n\r\n", []int{200, 404}},
 	{"a thousand at once", strings.Repeat("GET /livez HTTP/1.1\r\nHost: HOST\r\n\r\n", 1000), append(slices.Repeat([]int{200}, 1000), 404)},
@@ -103,8 +103,8 @@ func floodOfNames() string {
 	return b.String()
 }
 
-// bomb returns a gigabyte of zeros, compressed to a megabyte. A gzip file may have many members (RFC 1952, section 2.2).
-func bomb() string {
+// gzipBomb returns a gigabyte of zeros, compressed to a megabyte. A gzip file may have many members (RFC 1952, section 2.2).
+func gzipBomb() string {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	w.Write(make([]byte, 1<<20)) // writes to a buffer cannot fail
@@ -115,15 +115,15 @@ func bomb() string {
 // All raw requests go to one node of a busy cluster at once. Each gets the expected responses, no smuggled request runs, and the
 // nodes stay up and consistent.
 func TestE2ERawRequests(t *testing.T) {
-	leftOutOfShortRace(t)
-	g := startGroup(t, 3, collecting)
+	skipInShortRace(t)
+	g := startGroup(t, 3, withForcedGC)
 	n := g.nodes[0]
 	l := startLoad(t, g.nodes, 2)
-	before := n.uses()
+	before := n.usage()
 	var all sync.WaitGroup
 	for _, c := range rawRequests {
 		all.Go(func() {
-			if got, err := n.say(c.text); err != nil || !slices.Equal(got, c.want) {
+			if got, err := n.sendRaw(c.text); err != nil || !slices.Equal(got, c.want) {
 				t.Errorf("%s: answered %v, want %v (%v)", c.name, got, c.want, err)
 			}
 		})
@@ -135,20 +135,20 @@ func TestE2ERawRequests(t *testing.T) {
 	if all, err := n.entries("smuggled", "linearizable"); err != nil || len(all) > 0 {
 		t.Errorf("%d requests were smuggled in (%v)", len(all), err)
 	}
-	n.waitUses(before)
+	n.waitUsage(before)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
 }
 
-// say sends a request and the sentinel, and returns the statuses until the node closes the connection.
-func (n *node) say(text string) (got []int, err error) {
+// sendRaw sends a request and the sentinel, and returns the statuses until the node closes the connection.
+func (n *node) sendRaw(text string) (got []int, err error) {
 	text = strings.ReplaceAll(strings.ReplaceAll(text, "SMUGGLED", smuggled)+sentinel, "HOST", n.HTTP)
 	c, err := net.Dial("tcp", n.HTTP)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	c.SetDeadline(time.Now().Add(patience))
+	c.SetDeadline(time.Now().Add(waitTimeout))
 	go io.WriteString(c, text) // the node may stop reading early
 	for in := bufio.NewReader(c); ; {
 		res, err := http.ReadResponse(in, nil)

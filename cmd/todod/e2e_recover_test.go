@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// shown holds the fields of todod recover --show --output json that the test uses.
-type shown struct {
+// recoverInfo holds the fields of todod recover --show --output json that the test uses.
+type recoverInfo struct {
 	ID        string `json:"id"`
 	Group     string `json:"group"`
 	LastTerm  uint64 `json:"last_term"`
@@ -22,7 +22,7 @@ type shown struct {
 	} `json:"members"`
 }
 
-func (n *node) show() (s shown) {
+func (n *node) recoverInfo() (s recoverInfo) {
 	n.t.Helper()
 	out := wantCommand(n.t, 0, "recover", "--show", "--data", n.Data, "--id", n.ID, "--output", "json")
 	if err := json.Unmarshal([]byte(out), &s); err != nil {
@@ -34,7 +34,7 @@ func (n *node) show() (s shown) {
 // All nodes die, and two of the three are given up. The best survivor becomes a one-node cluster. The other two return as a
 // majority of the old cluster and stay separate from the new one. Finally they join it.
 func TestE2ERecover(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 6)
 	l.waitAcks(200)
@@ -58,9 +58,9 @@ func TestE2ERecover(t *testing.T) {
 		n.Kill()
 	}
 
-	best, looks := g.nodes[0], map[*node]shown{}
+	best, looks := g.nodes[0], map[*node]recoverInfo{}
 	for _, n := range g.nodes {
-		s := n.show()
+		s := n.recoverInfo()
 		if looks[n] = s; s.LastTerm > looks[best].LastTerm || s.LastTerm == looks[best].LastTerm && s.LastIndex > looks[best].LastIndex {
 			best = n
 		}
@@ -110,7 +110,7 @@ func TestE2ERecover(t *testing.T) {
 	}
 	// recover --join refuses a node that already belongs to the new cluster.
 	n := g.others(best)[0]
-	n.term()
+	n.terminate()
 	if _, stderr, code := command(t, "recover", "--join", best.HTTP, "--data", n.Data); code != 4 || !strings.Contains(stderr, "same cluster") {
 		t.Errorf("to join its own group: exit code %d, %s", code, stderr)
 	}
@@ -140,6 +140,6 @@ func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 	best.wantTitles("theirs", nil)
 	for _, n := range old.nodes {
 		n.wantTitles("ours", nil)
-		n.term()
+		n.terminate()
 	}
 }

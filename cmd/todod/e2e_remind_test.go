@@ -15,16 +15,16 @@ import (
 	"todod/httpapi/api"
 )
 
-// hook is a webhook that records its messages.
-type hook struct {
+// webhook is a webhook that records its messages.
+type webhook struct {
 	*httptest.Server
-	mu   sync.Mutex
-	got  map[string][]string // the IDs of the messages with each title
-	when func(title string)  // called during the request; optional
+	mu        sync.Mutex
+	got       map[string][]string // the IDs of the messages with each title
+	onMessage func(title string)  // called during the request; optional
 }
 
-func newHook(t *testing.T) *hook {
-	h := &hook{got: map[string][]string{}}
+func newWebhook(t *testing.T) *webhook {
+	h := &webhook{got: map[string][]string{}}
 	h.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var in struct {
 			Data struct{ Reminders []struct{ Title string } }
@@ -36,7 +36,7 @@ func newHook(t *testing.T) *hook {
 		for _, one := range in.Data.Reminders {
 			h.mu.Lock()
 			h.got[one.Title] = append(h.got[one.Title], r.Header.Get("Webhook-Id"))
-			when := h.when
+			when := h.onMessage
 			h.mu.Unlock()
 			if when != nil {
 				when(one.Title)
@@ -48,7 +48,7 @@ func newHook(t *testing.T) *hook {
 }
 
 // ids returns how many messages with a title came, and how many different IDs they had.
-func (h *hook) ids(title string) (messages, ids int) {
+func (h *webhook) ids(title string) (messages, ids int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	all := slices.Clone(h.got[title])
@@ -56,8 +56,8 @@ func (h *hook) ids(title string) (messages, ids int) {
 	return len(all), len(slices.Compact(all))
 }
 
-// rang returns the alarm times of each to-do since the cluster was created.
-func (g *group) rang() map[string][]time.Time {
+// firedAlarms returns the alarm times of each to-do since the cluster was created.
+func (g *group) firedAlarms() map[string][]time.Time {
 	g.t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
@@ -93,7 +93,7 @@ func (g *group) rang() map[string][]time.Time {
 // during delivery, and if all nodes were down at the due time.
 func TestE2ERemindersThroughFailovers(t *testing.T) {
 	g := startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") })
-	h := newHook(t)
+	h := newWebhook(t)
 	if a, err := g.nodes[1].request(t.Context(), "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+h.URL+`"}`); err != nil || a.status != 200 {
 		t.Fatal(a, err)
 	}
@@ -135,7 +135,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	killed := make(chan *node, 1)
 	leader = g.leader()
 	h.mu.Lock()
-	h.when = func(title string) {
+	h.onMessage = func(title string) {
 		if title == "during" {
 			once.Do(func() { leader.Kill(); killed <- leader })
 		}
@@ -158,7 +158,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	revive(g.nodes...)
 	arrived("all off")
 
-	rang := g.rang()
+	rang := g.firedAlarms()
 	for _, title := range []string{"before", "during", "all off"} {
 		n, ids := h.ids(title)
 		if len(rang[title]) != 1 || ids != 1 || n > 2 {

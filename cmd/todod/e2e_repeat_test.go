@@ -11,8 +11,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// doers are clients that complete one entry repeatedly. They retry each completion with its key, rotating through the nodes.
-type doers struct {
+// completers are clients that complete one entry repeatedly. They retry each completion with its key, rotating through the nodes.
+type completers struct {
 	t    *testing.T
 	ctx  context.Context
 	path string
@@ -23,7 +23,7 @@ type doers struct {
 	acks  chan struct{}
 }
 
-func (d *doers) run(g *group, w int) {
+func (d *completers) run(g *group, w int) {
 	defer d.done.Done()
 	for i := 0; d.ctx.Err() == nil; i++ {
 		key := fmt.Sprintf("key-of-doer-%d-time-%d", w, i)
@@ -32,7 +32,7 @@ func (d *doers) run(g *group, w int) {
 			a, err := g.nodes[(w+try)%len(g.nodes)].request(ctx, "PATCH", d.path, `{"done":true}`, "Idempotency-Key", key)
 			cancel()
 			if err == nil && a.status == 200 {
-				d.told(w, a)
+				d.record(w, a)
 				break
 			}
 			if err == nil && a.status != 503 && a.status != 504 {
@@ -44,7 +44,7 @@ func (d *doers) run(g *group, w int) {
 	}
 }
 
-func (d *doers) told(w int, a answer) {
+func (d *completers) record(w int, a response) {
 	var e api.Entry
 	if err := json.Unmarshal([]byte(a.body), &e); err != nil {
 		d.t.Error(err)
@@ -62,7 +62,7 @@ func (d *doers) told(w int, a answer) {
 }
 
 // waitDone waits for the given number of additional completions.
-func (d *doers) waitDone(more int) {
+func (d *completers) waitDone(more int) {
 	d.t.Helper()
 	for range more {
 		select {
@@ -75,14 +75,14 @@ func (d *doers) waitDone(more int) {
 
 // A repeating entry is completed concurrently on all nodes, whose replicas may lag, while the leader is killed. Every completion
 // counts exactly once.
-func TestE2EDoingWhatRepeats(t *testing.T) {
+func TestE2ECompleteRepeatingEntryExactlyOnce(t *testing.T) {
 	g := newGroup(t, 3)
 	body := `{"title":"Bins","date":"2090-01-01","repeat":"FREQ=DAILY;COUNT=900000"}`
 	waitFor(t, "the group to take what repeats", func() error {
 		return wantStatus(201)(g.nodes[0].do("POST", entriesPath("home"), body))
 	})
 	ctx, stop := context.WithCancel(context.Background())
-	d := &doers{t: t, ctx: ctx, path: entriesPath("home") + "/1", dates: map[string]int{}, acks: make(chan struct{}, 1<<16)}
+	d := &completers{t: t, ctx: ctx, path: entriesPath("home") + "/1", dates: map[string]int{}, acks: make(chan struct{}, 1<<16)}
 	for w := range 3 {
 		d.done.Add(1)
 		go d.run(g, w)

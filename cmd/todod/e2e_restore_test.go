@@ -11,8 +11,8 @@ import (
 )
 
 // A restore into a new cluster brings back the lists, their order, the filters and the muted lists.
-func TestE2ERestoreIntoANewGroup(t *testing.T) {
-	leftOutOfShortRace(t)
+func TestE2ERestoreIntoNewCluster(t *testing.T) {
+	skipInShortRace(t)
 	g := newGroup(t, 1)
 	g.nodes[0].add("bob", "one")
 	g.nodes[0].add("bob", "two")

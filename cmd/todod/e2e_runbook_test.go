@@ -46,8 +46,8 @@ func (r *runbook) run(line, says string) string {
 	return out
 }
 
-// replaced gives a machine an empty disk and a freshly installed node.
-func (m *machine) replaced(id string) {
+// reinstall gives a machine an empty disk and a freshly installed node.
+func (m *machine) reinstall(id string) {
 	m.t.Helper()
 	m.node.Kill()
 	if err := os.RemoveAll(filepath.Join(m.dir, "data")); err != nil {
@@ -62,7 +62,7 @@ func TestE2ERunbook(t *testing.T) {
 	m := newMachines(t, 4, "10.77.0")
 	person := m[3]
 	for i, at := range m {
-		at.knows("10.77.0.1 todo.example.org\n")
+		at.writeHosts("10.77.0.1 todo.example.org\n")
 		at.env = []string{"TODOD_ACME_URL=https://127.0.0.1:1/dir"} // no ACME server in this test
 		if at != person {
 			at.start([]string{"n1", "n2", "n3"}[i])
@@ -79,7 +79,7 @@ func TestE2ERunbook(t *testing.T) {
 	}
 	signIn := func(out string) {
 		t.Helper()
-		person.run("todo login "+printed(t, out, "https://todo.example.org/welcome#"), "signed in as ann")
+		person.run("todo login "+lineWithPrefix(t, out, "https://todo.example.org/welcome#"), "signed in as ann")
 	}
 	signIn(r.run("n1$ sudo todod setup todo.example.org", "ann, open this link"))
 	r.run("n2$ sudo todod join todod1-...", "n2 joined the cluster")
@@ -87,7 +87,7 @@ func TestE2ERunbook(t *testing.T) {
 	person.run("todo add home Milk", "Milk")
 	healthy("3")
 
-	m[2].replaced("n3") // n3 is dead, and its replacement has the same name
+	m[2].reinstall("n3") // n3 is dead, and its replacement has the same name
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	healthy("3")
@@ -122,7 +122,7 @@ func TestE2ERunbook(t *testing.T) {
 	if out, err := thief.CombinedOutput(); thief.ProcessState.ExitCode() != 73 {
 		t.Errorf("the stolen node: %v\n%s", err, out)
 	}
-	m[2].replaced("n3")
+	m[2].reinstall("n3")
 	r.run("n1$ sudo todod token --replace n3", "todod1-")
 	r.run("n3$ sudo todod join todod1-...", "n3 joined the cluster")
 	healthy("3")
@@ -133,7 +133,7 @@ func TestE2ERunbook(t *testing.T) {
 	m[0].run("sudo todod recover --yes", "n1 is a new cluster of one")
 	m[0].start("n1")
 	healthy("1")
-	token := printed(t, m[0].run("sudo todod token", ""), "todod1-")
+	token := lineWithPrefix(t, m[0].run("sudo todod token", ""), "todod1-")
 	if out := m[1].run("sudo todod recover --join "+token, "n2 joins the cluster"); strings.Contains(out, token) {
 		t.Errorf("recover prints the token: %s", out)
 	}
@@ -144,7 +144,7 @@ func TestE2ERunbook(t *testing.T) {
 	m[0].run("sudo todod backup lists.backup", "")
 	m[1].node.Kill()
 	m[2].node.Kill()
-	m[0].replaced("n1")
+	m[0].reinstall("n1")
 	r.run("n1$ sudo todod restore lists.backup", "restored 1 to-do")
 	r.run("n1$ sudo todod setup todo.example.org", "Users connect at https://todo.example.org")
 	signIn(r.run("n1$ sudo todod user reset ann", "https://"))

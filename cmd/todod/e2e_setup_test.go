@@ -123,9 +123,9 @@ func (m *machine) run(line, says string) string {
 	return out
 }
 
-// browses opens pages in Chromium with an extra trusted CA, and checks that each contains a text. Chromium refuses pages with
+// wantInBrowser opens pages in Chromium with an extra trusted CA, and checks that each contains a text. Chromium refuses pages with
 // untrusted certificates.
-func (m *machine) browses(authority, says string, urls ...string) {
+func (m *machine) wantInBrowser(authority, says string, urls ...string) {
 	m.t.Helper()
 	for _, name := range []string{"chromium", "certutil"} {
 		if _, err := exec.LookPath(name); err != nil {
@@ -147,8 +147,8 @@ func (m *machine) browses(authority, says string, urls ...string) {
 	}
 }
 
-// printed returns the line of an output that begins with a text.
-func printed(t *testing.T, out, begin string) string {
+// lineWithPrefix returns the line of an output that begins with a text.
+func lineWithPrefix(t *testing.T, out, begin string) string {
 	t.Helper()
 	for line := range strings.Lines(out) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, begin) {
@@ -160,13 +160,13 @@ func printed(t *testing.T, out, begin string) string {
 }
 
 // Three machines on a home network form a cluster with the three printed commands, and users connect over HTTPS.
-func TestE2EThreeCommands(t *testing.T) {
+func TestE2ESetupAndJoin(t *testing.T) {
 	m := newMachines(t, 3, "10.77.0")
 	for i, id := range []string{"n1", "n2", "n3"} {
 		m[i].start(id)
 	}
 	out := m[0].run("sudo todod setup", "ann, open this link")
-	link, join := printed(t, out, "https://10.77.0.1/welcome#"), printed(t, out, "sudo todod join ")
+	link, join := lineWithPrefix(t, out, "https://10.77.0.1/welcome#"), lineWithPrefix(t, out, "sudo todod join ")
 	m[1].run(join, "n2 joined the cluster")
 	m[2].run(join, "n3 joined the cluster")
 	waitFor(t, "the cluster", func() error {
@@ -180,7 +180,7 @@ func TestE2EThreeCommands(t *testing.T) {
 	m[1].run("curl -s http://10.77.0.1:443/v1/lists", "use https://10.77.0.1:443")
 	m[1].run("curl -s http://127.0.0.1:5454/ca.pem -o ca.pem", "")
 	m[1].run("curl -s --cacert ca.pem https://10.77.0.3/v1/lists", "sign in first")
-	m[1].browses("ca.pem", "<title>Sign in", "https://10.77.0.3/signin")
+	m[1].wantInBrowser("ca.pem", "<title>Sign in", "https://10.77.0.3/signin")
 	if out, err := m[1].try("todo ls home --server https://10.77.0.2"); err == nil || !strings.Contains(err.Error(), "does not trust") {
 		t.Errorf("without the link: %s, %v", out, err)
 	}
@@ -192,7 +192,7 @@ func TestE2EThreeCommands(t *testing.T) {
 }
 
 // A failed setup changes nothing and prints one sentence with the cause and the remedy.
-func TestE2ESetupElsewhere(t *testing.T) {
+func TestE2ESetupErrorsAndProxy(t *testing.T) {
 	m := newMachines(t, 1, "10.77.0")[0]
 	m.start("n1")
 	taken := m.command("todod serve --id other --data other --http :443 --raft 127.0.0.1:7455")
@@ -221,7 +221,7 @@ func TestE2ESetupElsewhere(t *testing.T) {
 		t.Errorf("something was stored: %v", err)
 	}
 	out := m.run("todod setup --proxy 127.0.0.1 todo.example.org", "reverse_proxy 127.0.0.1:5454")
-	link := printed(t, out, "https://todo.example.org/welcome#")
+	link := lineWithPrefix(t, out, "https://todo.example.org/welcome#")
 	if _, code, _ := strings.Cut(link, "#"); strings.Contains(code, ".") {
 		t.Errorf("the link names an authority, but the proxy has a certificate: %s", link)
 	}

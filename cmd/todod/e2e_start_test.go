@@ -31,7 +31,7 @@ func wantSentence(t *testing.T, stderr, says string, never ...string) {
 var logLine = regexp.MustCompile(`(?m)^time=\S+ level=.*\n`)
 
 func TestE2ECannotStart(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "file")
 	if err := os.WriteFile(file, []byte("not a folder"), 0o600); err != nil {
@@ -96,7 +96,7 @@ func TestE2ECannotStart(t *testing.T) {
 }
 
 // Root can write anywhere, so the program runs as an unprivileged user.
-func TestE2EFolderWithoutRights(t *testing.T) {
+func TestE2EUnwritableDataFolder(t *testing.T) {
 	dir := t.TempDir()
 	locked := filepath.Join(dir, "locked")
 	if err := os.Mkdir(locked, 0o500); err != nil {
@@ -130,7 +130,7 @@ func TestE2EFolderWithoutRights(t *testing.T) {
 }
 
 func TestE2EFullDiskAtStart(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	dir := t.TempDir()
 	if err := syscall.Mount("todod-test", dir, "tmpfs", 0, "size=16k"); err != nil {
 		t.Skipf("a small disk cannot be mounted here: %v", err)

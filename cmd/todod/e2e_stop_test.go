@@ -52,10 +52,10 @@ func TestE2ERollingRestart(t *testing.T) {
 		})
 	}
 	for range rounds(6, 3) {
-		more(t, "calls", &calls, 100)
+		waitIncrease(t, "calls", &calls, 100)
 		leader := g.leader()
-		leader.term()
-		more(t, "calls without it", &calls, 100)
+		leader.terminate()
+		waitIncrease(t, "calls without it", &calls, 100)
 		leader.start()
 		g.waitReady(leader)
 	}
@@ -126,7 +126,7 @@ func TestE2ELogReaderHangsAndEnds(t *testing.T) {
 }
 
 // A node stops if SIGTERM arrives while it reads its settings. A named pipe blocks it at that point.
-func TestE2EStoppedWhileItStarts(t *testing.T) {
+func TestE2ESIGTERMDuringStartup(t *testing.T) {
 	secret := filepath.Join(t.TempDir(), "secret")
 	if err := syscall.Mkfifo(secret, 0o600); err != nil {
 		t.Fatal(err)

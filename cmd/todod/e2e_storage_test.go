@@ -26,8 +26,8 @@ func tamperWith(t *testing.T, n *node, inject string) (undo func()) {
 	return undo
 }
 
-// disk returns this node's view of a member, including its disk state.
-func (n *node) disk(of string) (m api.Member, err error) {
+// member returns this node's view of a member, including its disk state.
+func (n *node) member(of string) (m api.Member, err error) {
 	c, err := n.cluster()
 	if err != nil {
 		return m, err
@@ -43,7 +43,7 @@ func (n *node) disk(of string) (m api.Member, err error) {
 func (n *node) waitDisk(of *node, want string) {
 	n.t.Helper()
 	waitFor(n.t, fmt.Sprintf("%s to show the disk of %s as %s", n.ID, of.ID, want), func() error {
-		m, err := n.disk(of.ID)
+		m, err := n.member(of.ID)
 		if err == nil && m.Disk != want {
 			err = fmt.Errorf("it is %q, %d bytes free", m.Disk, m.DiskFree)
 		}
@@ -64,7 +64,7 @@ func wantRunning(t *testing.T, nodes ...*node) {
 // A follower with a stalled disk reports it and waits while the others continue. If all disks stall, a handover cannot help, so
 // all nodes wait.
 func TestE2EStalledDisks(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	g.nodes[0].add("bob", "before")
 	leader := g.leader()
@@ -99,9 +99,9 @@ func TestE2EStalledDisks(t *testing.T) {
 }
 
 // Time spent paused does not count as a disk stall, whether the leader is paused in mid-write or all nodes are.
-func TestE2EStoppedIsNotStalled(t *testing.T) {
+func TestE2EPauseIsNotADiskStall(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 4)
 	l.waitAcks(20)
@@ -171,7 +171,7 @@ func (d *smallDisk) empty() {
 // The disks fill up one by one and are then emptied. Leadership moves to a node with space, and writes are refused when too few
 // nodes have any. Everything else keeps working, without restarts.
 func TestE2EFullDisks(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	disks := map[*node]*smallDisk{}
 	g := startGroup(t, 3, func(n *node) {
 		disks[n] = newSmallDisk(t, "48m")
@@ -180,7 +180,7 @@ func TestE2EFullDisks(t *testing.T) {
 	})
 	g.nodes[0].add("bob", "before")
 	first := g.leader()
-	events := follow(t, g.others(first)[0])
+	events := followEvents(t, g.others(first)[0])
 	disks[first].leave(8 << 20)
 	waitFor(t, "another leader", func() error {
 		if g.leader() == first {
@@ -233,13 +233,13 @@ func TestE2EFullDisks(t *testing.T) {
 		n.wantTitles("bob", []string{"before", "two have room", "room again"})
 	}
 	for _, n := range g.nodes { // before their disks are unmounted
-		n.term()
+		n.terminate()
 	}
 }
 
 // A follower with a full disk exits rather than write a partial entry. Once there is space, it restarts with its data intact.
-func TestE2ENoRoomLeft(t *testing.T) {
-	leftOutOfShortRace(t)
+func TestE2EFollowerExitsOnFullDisk(t *testing.T) {
+	skipInShortRace(t)
 	var disk *smallDisk
 	var small *node
 	g := startGroup(t, 3, func(n *node) {
@@ -271,17 +271,17 @@ func TestE2ENoRoomLeft(t *testing.T) {
 	g.waitReady(small)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
-	small.term() // before its disk is unmounted
+	small.terminate() // before its disk is unmounted
 }
 
-// followed is a node's event stream.
-type followed struct {
+// eventStream is a node's event stream.
+type eventStream struct {
 	t     *testing.T
 	node  string
 	lines chan string
 }
 
-func follow(t *testing.T, n *node) *followed {
+func followEvents(t *testing.T, n *node) *eventStream {
 	t.Helper()
 	cmd := exec.Command(program(t, "todod"), "events", "--output", "json", "--server", n.HTTP)
 	out, w, err := os.Pipe()
@@ -294,7 +294,7 @@ func follow(t *testing.T, n *node) *followed {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &followed{t, n.ID, make(chan string, 100)}
+	f := &eventStream{t, n.ID, make(chan string, 100)}
 	go func() {
 		defer close(f.lines)
 		for in := bufio.NewScanner(out); in.Scan(); {
@@ -309,9 +309,9 @@ func follow(t *testing.T, n *node) *followed {
 }
 
 // want waits for an event of a type about a node.
-func (f *followed) want(typ, about string) {
+func (f *eventStream) want(typ, about string) {
 	f.t.Helper()
-	end := time.After(patience)
+	end := time.After(waitTimeout)
 	for {
 		select {
 		case line, ok := <-f.lines:

@@ -21,17 +21,17 @@ func nextTodod(t *testing.T) string {
 	return filepath.Join(bin, "todod")
 }
 
-// run stops a node gracefully and restarts it with another program.
-func (g *group) run(n *node, program string) {
+// restartWith stops a node gracefully and restarts it with another program.
+func (g *group) restartWith(n *node, program string) {
 	g.t.Helper()
-	n.term()
+	n.terminate()
 	n.Program = program
 	n.start()
 	g.waitReady(n)
 }
 
-// wantNotYet checks that a node refuses a feature of the next release and does not apply it.
-func (g *group) wantNotYet(n *node) {
+// wantNewFeatureRefused checks that a node refuses a feature of the next release and does not apply it.
+func (g *group) wantNewFeatureRefused(n *node) {
 	g.t.Helper()
 	a := n.must(409, "POST", entriesPath("news"), newEntry("next: not yet"))
 	p := a.problem()
@@ -46,8 +46,8 @@ func (g *group) wantNotYet(n *node) {
 	}
 }
 
-// letLead makes a node the leader.
-func (g *group) letLead(n *node) {
+// makeLeader makes a node the leader.
+func (g *group) makeLeader(n *node) {
 	g.t.Helper()
 	waitFor(g.t, n.ID+" to lead", func() error {
 		leader := g.leader()
@@ -73,7 +73,7 @@ func (n *node) waitVersion(version uint64) {
 // Three nodes are upgraded in turn under load, with one rollback. Old and new leaders refuse new features until every node runs
 // the new program. After that, no node can be rolled back.
 func TestE2EUpgrade(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	next := nextTodod(t)
 	g := newGroup(t, 3)
 	l := startLoad(t, g.nodes, 6)
@@ -81,23 +81,23 @@ func TestE2EUpgrade(t *testing.T) {
 	last := g.leader()
 	first, second := g.others(last)[0], g.others(last)[1]
 
-	g.run(first, next)
-	g.wantNotYet(first)
+	g.restartWith(first, next)
+	g.wantNewFeatureRefused(first)
 	l.waitAcks(50)
-	g.run(first, program(t, "todod")) // nothing new was logged
+	g.restartWith(first, program(t, "todod")) // nothing new was logged
 	l.waitAcks(50)
-	g.run(first, next)
+	g.restartWith(first, next)
 
-	g.letLead(first)
-	g.wantNotYet(first)
+	g.makeLeader(first)
+	g.wantNewFeatureRefused(first)
 	if out := wantCommand(t, 0, "status", "--server", first.HTTP); !strings.Contains(out, "version 1, rises once all members are upgraded: waiting for ") {
 		t.Errorf("status says\n%s", out)
 	}
 	l.waitAcks(50)
-	g.run(second, next)
-	g.wantNotYet(second)
+	g.restartWith(second, next)
+	g.wantNewFeatureRefused(second)
 	l.waitAcks(50)
-	g.run(last, next)
+	g.restartWith(last, next)
 	for _, n := range g.nodes {
 		n.waitVersion(2)
 		n.add("news", "next: from "+n.ID)
@@ -106,13 +106,13 @@ func TestE2EUpgrade(t *testing.T) {
 		n.wantTitles("news", []string{"next: from n1", "next: from n2", "next: from n3"})
 	}
 	l.waitAcks(50)
-	pause := l.longest()
+	pause := l.longestPause()
 
 	for i, n := range g.nodes {
 		if i == 0 {
 			n.Kill()
 		} else {
-			n.term()
+			n.terminate()
 		}
 		n.Program = program(t, "todod")
 		n.start()
@@ -134,11 +134,11 @@ func TestE2EUpgrade(t *testing.T) {
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
 	t.Logf("the longest pause of all writes during the upgrade was %v, with the steps back %v",
-		pause.Round(time.Millisecond), l.longest().Round(time.Millisecond))
+		pause.Round(time.Millisecond), l.longestPause().Round(time.Millisecond))
 }
 
-// longest returns the longest gap between acknowledged writes so far.
-func (l *load) longest() time.Duration {
+// longestPause returns the longest gap between acknowledged writes so far.
+func (l *load) longestPause() time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.pause

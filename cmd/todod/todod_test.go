@@ -14,7 +14,7 @@ import (
 func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
 
 // The pause after a kill is the longest time between two acknowledgements that ended before the next fault.
-func TestPause(t *testing.T) {
+func TestLongestPause(t *testing.T) {
 	l := &load{}
 	for _, at := range []int{0, 500, 510, 540, 545} {
 		l.acks = append(l.acks, time.Duration(at)*time.Millisecond)
@@ -61,7 +61,7 @@ func TestReserveFlag(t *testing.T) {
 }
 
 // The meter shows the progress of a copy and disappears when the copy is complete.
-func TestMeter(t *testing.T) {
+func TestProgressMeter(t *testing.T) {
 	var out strings.Builder
 	m := &progressMeter{out: &out, size: 3 << 20}
 	for range 3 {
@@ -127,7 +127,7 @@ func TestVersionOf(t *testing.T) {
 	}
 }
 
-func TestVerdict(t *testing.T) {
+func TestClusterHealth(t *testing.T) {
 	yes, no := true, false
 	now := time.Date(2018, 12, 19, 14, 20, 0, 0, time.Local)
 	at := func(id string, alive bool, change func(*api.Member)) api.Member {

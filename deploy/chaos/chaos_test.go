@@ -21,8 +21,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// bare returns a run without processes, to test the checks.
-func bare(t *testing.T) *run {
+// newTestRun returns a run without processes, to test the checks.
+func newTestRun(t *testing.T) *run {
 	t.Helper()
 	t.Setenv("TMPDIR", t.TempDir())
 	r, err := newRun(options{seed: 1, bin: "todod"}, io.Discard)
@@ -67,8 +67,8 @@ func TestSchedule(t *testing.T) {
 	}
 }
 
-// followed feeds changes to a follower.
-func followed(r *run, ids ...string) {
+// feedFollower feeds changes to a follower.
+func feedFollower(r *run, ids ...string) {
 	f := &follower{l: r.load, stop: func() {}, first: 1, last: 1, id: "1", told: map[uint64]api.Change{}}
 	for _, id := range ids {
 		rev, _ := strconv.ParseUint(id[2:], 10, 64)
@@ -120,12 +120,12 @@ func TestFindings(t *testing.T) {
 		"a refusal with its outcome":     {judge(answered(503, "", `{"outcome":"not_applied"}`), 0), ""},
 		"a refusal of a defect":          {judge(answered(500, "", `{"outcome":"unknown"}`), 0), "500"},
 		"an outcome that there is not":   {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
-		"changes in order":               {func(r *run) { followed(r, "7.2", "7.3") }, ""},
-		"a change is missing":            {func(r *run) { followed(r, "7.2", "7.4") }, "the change 7.4 after 7.2"},
-		"a change is told twice":         {func(r *run) { followed(r, "7.2", "7.2") }, "the change 7.2 after 7.2"},
-		"a change of another epoch":      {func(r *run) { followed(r, "7.2", "8.3") }, "the change 8.3 after 7.2"},
-		"a change that was acknowledged": {func(r *run) { r.load.revs[2] = `POST /x {"title":"x"}`; followed(r, "7.2") }, ""},
-		"a change that is another":       {func(r *run) { r.load.revs[2] = `PUT /x {"title":"y"}`; followed(r, "7.2") }, `rev 2 is PUT /x {"title":"y"}`},
+		"changes in order":               {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
+		"a change is missing":            {func(r *run) { feedFollower(r, "7.2", "7.4") }, "the change 7.4 after 7.2"},
+		"a change is told twice":         {func(r *run) { feedFollower(r, "7.2", "7.2") }, "the change 7.2 after 7.2"},
+		"a change of another epoch":      {func(r *run) { feedFollower(r, "7.2", "8.3") }, "the change 8.3 after 7.2"},
+		"a change that was acknowledged": {func(r *run) { r.load.revs[2] = `POST /x {"title":"x"}`; feedFollower(r, "7.2") }, ""},
+		"a change that is another":       {func(r *run) { r.load.revs[2] = `PUT /x {"title":"y"}`; feedFollower(r, "7.2") }, `rev 2 is PUT /x {"title":"y"}`},
 		"a rev given twice": {func(r *run) {
 			c := &client{l: r.load}
 			c.checkNewRev(answered(201, "3", ""), 1, "one")
@@ -135,7 +135,7 @@ func TestFindings(t *testing.T) {
 			(&client{l: r.load}).checkNewRev(answered(201, "3", ""), 3, "one")
 		}, "got rev 3"},
 	} {
-		r := bare(t)
+		r := newTestRun(t)
 		c.do(r)
 		got := strings.Join(r.findings, "; ")
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {
@@ -144,7 +144,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-func TestTitles(t *testing.T) {
+func TestCheckTitles(t *testing.T) {
 	entries := func(titles ...string) (all []api.Entry) {
 		for i, title := range titles {
 			all = append(all, api.Entry{ID: uint64(i + 1), Title: title})
@@ -161,7 +161,7 @@ func TestTitles(t *testing.T) {
 		"a refused one":   {entries("a", "b", "no"), "answered as not applied"},
 		"one was deleted": {entries("a", "b"), ""},
 	} {
-		r := bare(t)
+		r := newTestRun(t)
 		b := &book{name: "book", ids: [2][]uint64{{1, 2, 3}}, deleted: [2]map[uint64]bool{{3: true}, {}}}
 		r.checkTitles(b, 0, c.all)
 		got := strings.Join(r.findings, "; ")
@@ -172,7 +172,7 @@ func TestTitles(t *testing.T) {
 }
 
 // The mover tracks an entry through several changes and rejects impossible places.
-func TestKept(t *testing.T) {
+func TestTrackedEntry(t *testing.T) {
 	nowhere, begun := place{}, place{"a", 1, false, firstDate}
 	done, moved, gone := begun, place{List: "b", Date: firstDate}, begun
 	done.Date, gone.Trash = nextDay(firstDate), true
@@ -207,7 +207,7 @@ func TestKept(t *testing.T) {
 	}
 }
 
-func TestMisjudged(t *testing.T) {
+func TestAccessViolation(t *testing.T) {
 	for _, c := range []struct {
 		before, after stage
 		allowed       bool
@@ -270,7 +270,7 @@ func TestAudit(t *testing.T) {
 		"a proposal of a term ago":  {[]*raft.Log{entry(1, 2, 1, sweep)}, ""},
 		"a proposal of a later one": {[]*raft.Log{entry(1, 1, 2, sweep)}, "says that it was proposed"},
 	} {
-		r := bare(t)
+		r := newTestRun(t)
 		for _, l := range c.logs {
 			r.audit.note(&node{Node: &localnode.Node{ID: "n1"}}, l)
 		}
@@ -298,7 +298,7 @@ func TestResolver(t *testing.T) {
 
 // The page shows the faults and the findings.
 func TestPage(t *testing.T) {
-	r := bare(t)
+	r := newTestRun(t)
 	r.marks, r.faults = []chart.Mark{{At: 1, For: 2, Text: "kill-leader n<1>"}}, map[string]int{"kill-leader": 1}
 	r.tape.Note(time.Second, time.Millisecond, true)
 	r.findings = []string{"1 < 2"}

@@ -87,9 +87,9 @@ var layers = map[string][]string{
 	"todod/deploy/chaos/history": {},
 }
 
-// never lists the packages that a package must not link, directly or indirectly. For packages of the standard library, only
+// bannedDeps lists the packages that a package must not link, directly or indirectly. For packages of the standard library, only
 // direct imports count.
-var never = map[string][]string{
+var bannedDeps = map[string][]string{
 	"todod/fsm/todo":       {"net", "os", "math/rand", "math/rand/v2", "crypto/rand"},
 	"todod/fsm/todo/quick": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand"},
 	"todod/fsm":            {"todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/filter", "todod/fsm/todo/recur", "todod/fsm/todo/propose", "todod/fsm/todo/quick"},
@@ -98,15 +98,15 @@ var never = map[string][]string{
 	"todod/cmd/todod":      {"github.com/evanw/esbuild/pkg/api"}, // only make page needs it
 }
 
-// direct lists the packages that a package must not import itself.
-var direct = map[string][]string{
+// bannedImports lists the packages that a package must not import itself.
+var bannedImports = map[string][]string{
 	"todod/fsm":       {"net", "net/http"},
 	"todod/server":    {"github.com/gorilla/mux"},
 	"todod/httpapi":   {"github.com/hashicorp/raft", "go.etcd.io/bbolt"},
 	"todod/cmd/todod": {"github.com/hashicorp/raft", "go.etcd.io/bbolt"},
 }
 
-func list(t *testing.T, format string, args ...string) []string {
+func goList(t *testing.T, format string, args ...string) []string {
 	t.Helper()
 	cmd := exec.Command("go", append([]string{"list", "-f", format}, args...)...)
 	cmd.Dir = root
@@ -120,13 +120,13 @@ func list(t *testing.T, format string, args ...string) []string {
 }
 
 func TestImportsRunOneWay(t *testing.T) {
-	for _, line := range list(t, `{{.ImportPath}}:{{join .Imports ","}}`, "./...") {
+	for _, line := range goList(t, `{{.ImportPath}}:{{join .Imports ","}}`, "./...") {
 		pkg, imports, _ := strings.Cut(line, ":")
 		for imp := range strings.SplitSeq(imports, ",") {
 			if strings.HasPrefix(imp, "todod/") && !slices.Contains(layers[pkg], imp) && !within(pkg, imp) {
 				t.Errorf("%s imports %s: imports run one way, see layers", pkg, imp)
 			}
-			if slices.Contains(direct[pkg], imp) {
+			if slices.Contains(bannedImports[pkg], imp) {
 				t.Errorf("%s imports %s", pkg, imp)
 			}
 		}
@@ -139,14 +139,14 @@ func within(pkg, imp string) bool {
 	return strings.HasPrefix(imp, pkg+"/") && !shared
 }
 
-func TestWhatIsNeverLinked(t *testing.T) {
-	for pkg, banned := range never {
+func TestBannedDependencies(t *testing.T) {
+	for pkg, banned := range bannedDeps {
 		if _, err := os.Stat(filepath.Join(root, strings.TrimPrefix(pkg, "todod/"))); err != nil {
 			t.Errorf("%s is not there: %v", pkg, err)
 			continue
 		}
-		imports := list(t, `{{join .Imports "\n"}}`, pkg)
-		deps := list(t, `{{join .Deps "\n"}}`, pkg)
+		imports := goList(t, `{{join .Imports "\n"}}`, pkg)
+		deps := goList(t, `{{join .Deps "\n"}}`, pkg)
 		for _, b := range banned {
 			// Nearly everything links os and rand of the standard library, so only direct imports count.
 			where := imports
@@ -180,8 +180,8 @@ func TestTopLevel(t *testing.T) {
 	}
 }
 
-// files calls do with the path and the content of every file in the tree.
-func files(t *testing.T, do func(path string, content []byte)) {
+// walkFiles calls do with the path and the content of every file in the tree.
+func walkFiles(t *testing.T, do func(path string, content []byte)) {
 	t.Helper()
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
@@ -213,7 +213,7 @@ func files(t *testing.T, do func(path string, content []byte)) {
 }
 
 func TestGoFiles(t *testing.T) {
-	files(t, func(path string, content []byte) {
+	walkFiles(t, func(path string, content []byte) {
 		if !strings.HasSuffix(path, ".go") {
 			return
 		}
@@ -351,7 +351,7 @@ func TestNoPathsOfThisMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	banned := []string{home + "/", top}
-	files(t, func(path string, content []byte) {
+	walkFiles(t, func(path string, content []byte) {
 		for _, b := range banned {
 			if len(b) > 4 && bytes.Contains(content, []byte(b)) {
 				t.Errorf("%s names a path of this machine: %s", path, b)
@@ -360,7 +360,7 @@ func TestNoPathsOfThisMachine(t *testing.T) {
 	})
 }
 
-func TestReadmeNamesWhatThereIs(t *testing.T) {
+func TestReadmeTargetsAndLinksExist(t *testing.T) {
 	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -387,9 +387,9 @@ func TestReadmeNamesWhatThereIs(t *testing.T) {
 }
 
 // Every test that a document cites must exist.
-func TestPapersNameTestsThatAreThere(t *testing.T) {
+func TestDocumentedTestsExist(t *testing.T) {
 	there, named := map[string]bool{}, map[string]string{}
-	files(t, func(path string, content []byte) {
+	walkFiles(t, func(path string, content []byte) {
 		switch {
 		case strings.HasSuffix(path, "_test.go"):
 			for _, m := range regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Benchmark)\w+)\(`).FindAllSubmatch(content, -1) {

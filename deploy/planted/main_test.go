@@ -8,7 +8,7 @@ import (
 )
 
 // Every patch still applies, and the result builds. Patches that do not overlap are built together.
-func TestPatchesFit(t *testing.T) {
+func TestPatchesApply(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.patch")
 	if err != nil || len(files) != len(bugs) {
 		t.Fatalf("%d patches for %d bugs, %v", len(files), len(bugs), err)
@@ -46,7 +46,7 @@ func TestPatchesFit(t *testing.T) {
 }
 
 // If a patch does not apply, the error explains how to fix it.
-func TestPatchThatDoesNotFit(t *testing.T) {
+func TestStalePatchError(t *testing.T) {
 	dir := tree{t.TempDir()}
 	if err := dir.copy("../.."); err != nil {
 		t.Fatal(err)

@@ -110,7 +110,7 @@ func TestReflow(t *testing.T) {
 }
 
 // The exit codes match the README.
-func TestCode(t *testing.T) {
+func TestExitCodes(t *testing.T) {
 	answer := func(code api.Code) error {
 		return fmt.Errorf("wrapped: %w", &api.Error{Problem: api.Problem{Code: string(code), Status: api.Statuses[code]}})
 	}

@@ -13,7 +13,7 @@ func newJournal(t *testing.T) Journal {
 }
 
 // Changes made at the same time, in several terminals, are all recorded.
-func TestAddAtTheSameTime(t *testing.T) {
+func TestConcurrentAdds(t *testing.T) {
 	j := newJournal(t)
 	var all sync.WaitGroup
 	for i := range 50 {

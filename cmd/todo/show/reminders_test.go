@@ -2,7 +2,7 @@ package show
 
 import "testing"
 
-func TestValuesInWords(t *testing.T) {
+func TestFormatValue(t *testing.T) {
 	for _, c := range []struct{ field, json, want string }{
 		{"remind", `["-P1W","-P1DT2H","PT0S"]`, "1 week before, 1 day 2 hours before, when due"},
 		{"remind", `["PT1H0M30S","2030-12-20T08:00:00Z"]`, "1 hour 30 seconds after, 2030-12-20T08:00:00Z"},

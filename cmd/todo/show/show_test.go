@@ -16,8 +16,8 @@ import (
 // A Wednesday morning.
 var now = time.Date(2018, 12, 12, 10, 0, 0, 0, time.FixedZone("CET", 3600))
 
-// house returns a list that uses every feature.
-func house() []api.Entry {
+// sampleEntries returns a list that uses every feature.
+func sampleEntries() []api.Entry {
 	return []api.Entry{
 		{List: "bob", ID: 1, Title: "Dentist, bring the x-rays and the letter of the insurance", Date: "2018-12-13",
 			More: api.More{Time: "09:00", Priority: 1, Tags: []string{"health", "town"}, Repeat: "FREQ=MONTHLY;INTERVAL=6"}},
@@ -65,7 +65,7 @@ func TestViews(t *testing.T) {
 		t.Run(try.name, func(t *testing.T) {
 			try.opt.Now = now
 			var out bytes.Buffer
-			if err := try.view(&out, house(), try.opt); err != nil {
+			if err := try.view(&out, sampleEntries(), try.opt); err != nil {
 				t.Fatal(err)
 			}
 			file := filepath.Join("testdata", try.name+".txt")
@@ -115,7 +115,7 @@ func TestRepeat(t *testing.T) {
 func BenchmarkDays(b *testing.B) {
 	var many []api.Entry
 	for i := range 10_000 {
-		many = append(many, house()[i%17])
+		many = append(many, sampleEntries()[i%17])
 	}
 	var out bytes.Buffer
 	for b.Loop() {
@@ -130,7 +130,7 @@ func BenchmarkDays(b *testing.B) {
 }
 
 func TestCount(t *testing.T) {
-	entries := house()
+	entries := sampleEntries()
 	yesterday, june := now.AddDate(0, 0, -1), now.AddDate(0, -6, 0)
 	entries[10].Completed, entries[12].Completed = &yesterday, &june
 	s := Count(entries, Options{Now: now})

@@ -52,8 +52,8 @@ func config() Config {
 		Editor: func(file string) *exec.Cmd { return exec.Command("sh", "-c", `echo Ring twice > "$0"`, file) }}
 }
 
-// node is a fake node that holds one list and notifies watchers of changes.
-type node struct {
+// fakeNode is a fake node that holds one list and notifies watchers of changes.
+type fakeNode struct {
 	mu      sync.Mutex
 	entries []api.Entry
 	rev     uint64
@@ -63,12 +63,12 @@ type node struct {
 	stopped bool // drop all connections
 }
 
-func newNode() *node {
-	return &node{before: map[uint64][]api.Entry{}, changed: make(chan struct{})}
+func newFakeNode() *fakeNode {
+	return &fakeNode{before: map[uint64][]api.Entry{}, changed: make(chan struct{})}
 }
 
 // change modifies the entries as a command would.
-func (n *node) change(do func(entries []api.Entry) []api.Entry) {
+func (n *fakeNode) change(do func(entries []api.Entry) []api.Entry) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.rev++
@@ -79,7 +79,7 @@ func (n *node) change(do func(entries []api.Entry) []api.Entry) {
 }
 
 // stop makes the node drop all connections, or serve again.
-func (n *node) stop(stopped bool) {
+func (n *fakeNode) stop(stopped bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.stopped = stopped
@@ -87,25 +87,25 @@ func (n *node) stop(stopped bool) {
 	n.changed = make(chan struct{})
 }
 
-func (n *node) isStopped() bool {
+func (n *fakeNode) isStopped() bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.stopped
 }
 
-func (n *node) add(e api.Entry) {
+func (n *fakeNode) add(e api.Entry) {
 	n.change(func(entries []api.Entry) []api.Entry {
 		e.List, e.ID = "bob", uint64(len(entries)+1)
 		return append(entries, e)
 	})
 }
 
-func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if n.isStopped() {
 		panic(http.ErrAbortHandler)
 	}
 	if strings.HasSuffix(r.URL.Path, "/events") {
-		n.follow(w, r)
+		n.serveEvents(w, r)
 		return
 	}
 	var in api.AddEntry
@@ -133,10 +133,10 @@ func (n *node) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return slices.Delete(slices.Clone(entries), at(entries), at(entries)+1)
 		})
 	}
-	n.answer(w, r)
+	n.respond(w, r)
 }
 
-func (n *node) answer(w http.ResponseWriter, r *http.Request) {
+func (n *fakeNode) respond(w http.ResponseWriter, r *http.Request) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	w.Header().Set("Todod-Index", strconv.FormatUint(n.rev, 10))
@@ -171,7 +171,7 @@ func (n *node) answer(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(out)
 }
 
-func (n *node) follow(w http.ResponseWriter, r *http.Request) {
+func (n *fakeNode) serveEvents(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	for !n.isStopped() {
 		n.mu.Lock()
@@ -193,7 +193,7 @@ type terminal struct {
 	name string
 }
 
-func (n *node) show(t *testing.T, list string, width, height int) *terminal {
+func (n *fakeNode) startUI(t *testing.T, list string, width, height int) *terminal {
 	t.Helper()
 	if _, err := exec.LookPath("tmux"); err != nil {
 		t.Skip("needs tmux, which is a terminal that a program can look at")
@@ -240,7 +240,7 @@ func (term *terminal) waitFor(texts ...string) string {
 }
 
 // waitForQuery waits for a query that contains all parts.
-func (n *node) waitForQuery(t *testing.T, parts ...string) {
+func (n *fakeNode) waitForQuery(t *testing.T, parts ...string) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(5 * time.Millisecond) {
 		n.mu.Lock()
@@ -258,10 +258,10 @@ func (n *node) waitForQuery(t *testing.T, parts ...string) {
 }
 
 // In a typical session, other users' changes appear, and every change made by a key can be undone.
-func TestAMinute(t *testing.T) {
-	n := newNode()
+func TestTypicalSession(t *testing.T) {
+	n := newFakeNode()
 	n.add(api.Entry{Title: "Dentist", Date: "2018-12-19", More: api.More{Time: "09:00", Tags: []string{"health"}}})
-	term := n.show(t, "bob", 80, 20)
+	term := n.startUI(t, "bob", 80, 20)
 	term.waitFor("alice", "☐ Dentist", "#health tomorrow 09:00", "!not live")
 	n.add(api.Entry{Title: "from elsewhere"})
 	term.waitFor("☐ from elsewhere")
@@ -306,11 +306,11 @@ func TestAMinute(t *testing.T) {
 }
 
 // The interface starts with the due to-dos. Enter opens the detail view, whose fields accept the syntax of 'todo add'.
-func TestOneTodo(t *testing.T) {
-	n := newNode()
+func TestDetailView(t *testing.T) {
+	n := newFakeNode()
 	n.add(api.Entry{Title: "Dentist", Date: "2018-12-17"})
 	n.add(api.Entry{Title: "X-rays", More: api.More{Parent: 1}})
-	term := n.show(t, "''", 100, 24)
+	term := n.startUI(t, "''", 100, 24)
 	term.waitFor("Today", "Overdue", "☐ Dentist", "yesterday bob")
 	n.waitForQuery(t, "/v1/entries", "filter=open+%26+due%3Ctoday%2B1")
 	term.press("Enter")
@@ -343,13 +343,13 @@ func TestOneTodo(t *testing.T) {
 }
 
 // The screen adapts to any window size, and control sequences in titles are escaped.
-func TestSizesAndEvilTitles(t *testing.T) {
-	n := newNode()
+func TestResizeAndEscaping(t *testing.T) {
+	n := newFakeNode()
 	n.add(api.Entry{Title: "red\x1b[31m and\x1b]0;gone\a \u202eright " + strings.Repeat("長い", 60), More: api.More{Tags: []string{"a\x1b[2J"}}})
 	for i := range 40 {
 		n.add(api.Entry{Title: fmt.Sprint("entry ", i)})
 	}
-	term := n.show(t, "bob", 80, 20)
+	term := n.startUI(t, "bob", 80, 20)
 	term.waitFor("entry 3", "!entry 30")
 	for _, size := range [][2]int{{40, 10}, {200, 50}, {20, 5}, {80, 20}} {
 		term.tmux("resize-window", "-x", strconv.Itoa(size[0]), "-y", strconv.Itoa(size[1]))
@@ -426,7 +426,7 @@ func TestPaste(t *testing.T) {
 func press(r rune) tea.KeyPressMsg { return tea.KeyPressMsg{Code: r, Text: string(r)} }
 
 // The result of a change stays until the next key, and undo waits for the changes before it.
-func TestUndoWaits(t *testing.T) {
+func TestUndoWaitsForPendingWrites(t *testing.T) {
 	m := newModel(t.Context(), config())
 	m.list, m.rows = "bob", []row{{Entry: &api.Entry{List: "bob", ID: 1, Title: "x"}}}
 	m.Update(press(' '))
@@ -444,9 +444,9 @@ func TestUndoWaits(t *testing.T) {
 }
 
 // The screen reports an unreachable node and recovers when the node is back.
-func TestWithoutANode(t *testing.T) {
-	n := newNode()
-	term := n.show(t, "bob", 80, 20)
+func TestUnreachableNode(t *testing.T) {
+	n := newFakeNode()
+	term := n.startUI(t, "bob", 80, 20)
 	term.waitFor("nothing here", "!not live")
 	n.stop(true)
 	term.waitFor("the node at 127.0.0.1")

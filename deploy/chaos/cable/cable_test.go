@@ -54,8 +54,8 @@ func send(t *testing.T, conn net.Conn, text string) {
 	}
 }
 
-// hears expects to read want before the timeout. If want is "", nothing may arrive.
-func hears(t *testing.T, conn net.Conn, most time.Duration, want string) {
+// wantRead expects to read want before the timeout. If want is "", nothing may arrive.
+func wantRead(t *testing.T, conn net.Conn, most time.Duration, want string) {
 	t.Helper()
 	conn.SetReadDeadline(time.Now().Add(most))
 	b := make([]byte, 100)
@@ -74,16 +74,16 @@ func TestCutOneWay(t *testing.T) {
 	a := dial()
 	send(t, a, "1")
 	b := <-accepted
-	hears(t, b, soon, "1")
+	wantRead(t, b, soon, "1")
 	c.Set("a", "b", Link{Cut: true})
 	send(t, a, "2")
 	send(t, b, "3")
-	hears(t, a, soon, "3")
-	hears(t, b, never, "")
+	wantRead(t, a, soon, "3")
+	wantRead(t, b, never, "")
 	a.Close()
-	hears(t, b, never, "")
+	wantRead(t, b, never, "")
 	c.Heal()
-	hears(t, b, soon, "2")
+	wantRead(t, b, soon, "2")
 	b.SetReadDeadline(time.Now().Add(soon))
 	if _, err := b.Read(make([]byte, 1)); err != io.EOF {
 		t.Errorf("after the end: %v", err)
@@ -95,16 +95,16 @@ func TestDelay(t *testing.T) {
 	a := dial()
 	send(t, a, "1")
 	b := <-accepted
-	hears(t, b, soon, "1")
+	wantRead(t, b, soon, "1")
 	c.Set("a", "b", Link{Delay: 150 * time.Millisecond})
 	began := time.Now()
 	send(t, a, "2")
-	hears(t, b, soon, "2")
+	wantRead(t, b, soon, "2")
 	if took := time.Since(began); took < 150*time.Millisecond {
 		t.Errorf("a delay of 150 ms took %v", took)
 	}
 	send(t, b, "3")
-	hears(t, a, soon, "3")
+	wantRead(t, a, soon, "3")
 }
 
 func TestResetAndPull(t *testing.T) {
@@ -112,7 +112,7 @@ func TestResetAndPull(t *testing.T) {
 	a := dial()
 	send(t, a, "1")
 	b := <-accepted
-	hears(t, b, soon, "1")
+	wantRead(t, b, soon, "1")
 	c.Reset("b")
 	for _, conn := range []net.Conn{a, b} {
 		conn.SetReadDeadline(time.Now().Add(soon))
@@ -131,5 +131,5 @@ func TestResetAndPull(t *testing.T) {
 	}
 	again := dial()
 	send(t, again, "4")
-	hears(t, <-accepted, soon, "4")
+	wantRead(t, <-accepted, soon, "4")
 }

@@ -27,7 +27,7 @@ type worker struct {
 }
 
 // send sends one request and returns its outcome: "done", "not_applied" or "unknown".
-func (w *worker) send(method, path, body string, header ...string) (answer, string) {
+func (w *worker) send(method, path, body string, header ...string) (response, string) {
 	n := w.nodes[w.random.IntN(len(w.nodes))]
 	ctx, cancel := context.WithTimeout(context.Background(), 1500*time.Millisecond)
 	defer cancel()
@@ -46,7 +46,7 @@ func (w *worker) send(method, path, body string, header ...string) (answer, stri
 }
 
 // read sends a GET. A read without a response counts as not applied.
-func (w *worker) read(path string) (answer, string) {
+func (w *worker) read(path string) (response, string) {
 	a, outcome := w.send("GET", path, "")
 	if outcome != "done" {
 		outcome = "not_applied"
@@ -126,8 +126,8 @@ func TestE2ELinearizable(t *testing.T) {
 		linearRound(t, g, round, &regs, &adds)
 		g.wantSameHashes(g.nodes...)
 	}
-	check(t, "registers", &regs, history.Registers)
-	check(t, "lists", &adds, history.Lists)
+	checkLinearizable(t, "registers", &regs, history.Registers)
+	checkLinearizable(t, "lists", &adds, history.Lists)
 }
 
 func linearRound(t *testing.T, g *group, round int, regs, adds *history.History) {
@@ -159,20 +159,20 @@ func linearRound(t *testing.T, g *group, round int, regs, adds *history.History)
 			}
 		})
 	}
-	more(t, "operations", &done, 30)
+	waitIncrease(t, "operations", &done, 30)
 	victim := g.leader()
 	if round%2 == 0 {
 		victim.Kill()
-		more(t, "operations past a kill", &done, 30)
+		waitIncrease(t, "operations past a kill", &done, 30)
 		victim.start()
 		g.waitReady(victim)
 	} else {
 		victim.Signal(syscall.SIGSTOP)
 		g.leader(g.others(victim)...)
-		more(t, "operations past a pause", &done, 30)
+		waitIncrease(t, "operations past a pause", &done, 30)
 		victim.Signal(syscall.SIGCONT)
 	}
-	more(t, "operations", &done, 30)
+	waitIncrease(t, "operations", &done, 30)
 	stop()
 	wg.Wait()
 	settle(t, adds, g.nodes[0], names)
@@ -183,7 +183,7 @@ func settle(t *testing.T, h *history.History, n *node, names []string) {
 	t.Helper()
 	for _, name := range names {
 		var all []api.Entry
-		err := poll(patience, func() (err error) {
+		err := poll(waitTimeout, func() (err error) {
 			all, err = n.entries(name, "linearizable")
 			return err
 		})
@@ -194,7 +194,7 @@ func settle(t *testing.T, h *history.History, n *node, names []string) {
 	}
 }
 
-func check(t *testing.T, name string, h *history.History, model porcupine.Model) {
+func checkLinearizable(t *testing.T, name string, h *history.History, model porcupine.Model) {
 	t.Helper()
 	all, unknown := h.Len()
 	t.Logf("%s: %d operations, %d of unknown outcome", name, all, unknown)

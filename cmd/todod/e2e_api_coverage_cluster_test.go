@@ -8,8 +8,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// nodesComeAndGo exercises the operator's routes.
-func (d *day) nodesComeAndGo() {
+// membership exercises the operator's routes.
+func (d *day) membership() {
 	ctx := d.t.Context()
 	_, err := d.c.SetSettings(ctx, api.Settings{TrashDays: 90, EventsMiB: 64})
 	d.ok(err)
@@ -30,9 +30,9 @@ func (d *day) nodesComeAndGo() {
 	at, err := d.c.At(fresh.HTTP)
 	d.ok(err)
 	d.ok(at.JoinGroup(ctx, api.JoinAddr{Addr: d.next().HTTP}))
-	waitFor(d.t, "the new node's vote", func() error { return d.votes(fresh, true) })
+	waitFor(d.t, "the new node's vote", func() error { return d.checkVoter(fresh, true) })
 	waitReady(d.t, fresh)
-	d.same(fresh)
+	d.wantSameLists(fresh)
 	token, err := d.c.MakeToken(ctx, api.MakeToken{Nodes: 1, Replace: fresh.ID})
 	d.ok(err)
 	heir := newNode(d.t, "heir-"+d.name)
@@ -42,7 +42,7 @@ func (d *day) nodesComeAndGo() {
 	d.ok(err)
 	d.ok(at.JoinGroup(ctx, api.JoinAddr{Token: token.Token}))
 	fresh.wantExit(0)
-	waitFor(d.t, "the vote of its heir", func() error { return d.votes(heir, true) })
+	waitFor(d.t, "the vote of its heir", func() error { return d.checkVoter(heir, true) })
 	d.send(204, "DELETE", "/v1/cluster/members/"+heir.ID, "")
 	heir.wantExit(0)
 
@@ -53,7 +53,7 @@ func (d *day) nodesComeAndGo() {
 	}
 	waitFor(d.t, to.ID+" to be led", func() error { return d.c.Transfer(ctx, to.ID) })
 	d.entry(d.c.AddEntry(ctx, d.list("log"), api.NewEntry{Title: to.ID + " leads"}, api.WriteOptions{}))
-	d.has(d.list("log"), to.ID+" leads")
+	d.wantTitles(d.list("log"), to.ID+" leads")
 	var e api.Event
 	d.ok(json.Unmarshal([]byte(d.firstEvent("/v1/cluster/events", "Last-Event-ID", "of another time")), &e))
 	if e.Type == "" || e.Time.After(time.Now()) {
@@ -61,7 +61,7 @@ func (d *day) nodesComeAndGo() {
 	}
 }
 
-// votes calls group.votes with the nodes that the day still uses.
-func (d *day) votes(n *node, want bool) error {
-	return (&group{t: d.t, nodes: d.nodes}).votes(n, want)
+// checkVoter calls group.checkVoter with the nodes that the day still uses.
+func (d *day) checkVoter(n *node, want bool) error {
+	return (&group{t: d.t, nodes: d.nodes}).checkVoter(n, want)
 }

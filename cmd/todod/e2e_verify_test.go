@@ -35,7 +35,7 @@ func flipBits(t *testing.T, r *rand.Rand, path string, bits int) {
 
 // verify checks all files of a stopped node and changes none.
 func TestE2EVerifyFolder(t *testing.T) {
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	n := newNode(t, "n1")
 	n.start()
 	waitFor(t, "n1 to be ready", func() error { return wantStatus(200)(n.get("/readyz")) })
@@ -50,7 +50,7 @@ func TestE2EVerifyFolder(t *testing.T) {
 		}
 	}
 	verify(1, "node n1 is running")
-	n.term()
+	n.terminate()
 	whole := filepath.Join(t.TempDir(), "whole")
 	folder := filepath.Join(n.Data, "n1")
 	copyFolder(t, folder, whole)

@@ -32,8 +32,8 @@ func zoneFile(ahead int32) []byte {
 	return b.Bytes()
 }
 
-// oddZones returns a folder of fake zone data. At any time, Berlin or Paris has a different date than UTC.
-func oddZones(t *testing.T) string {
+// fakeZones returns a folder of fake zone data. At any time, Berlin or Paris has a different date than UTC.
+func fakeZones(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	must(t, os.Mkdir(filepath.Join(dir, "Europe"), 0o700))
@@ -45,40 +45,40 @@ func oddZones(t *testing.T) string {
 // One of three nodes has different zone data and Unicode tables, as during a rolling upgrade. Each node prepares writes with its
 // own tables, and all nodes store the same result. The replicas stay identical through a kill, a restore and leader changes,
 // including to the odd node.
-func TestE2EOtherTables(t *testing.T) {
-	leftOutOfShortRace(t)
+func TestE2EDifferentZoneAndUnicodeData(t *testing.T) {
+	skipInShortRace(t)
 	next := nextTodod(t)
 	g := startGroup(t, 3, func(n *node) {
 		n.Args = append(n.Args, "--mark-interval", "1s")
 		if n.ID == "n3" {
-			n.Program, n.Env = next, []string{"ZONEINFO=" + oddZones(t)}
+			n.Program, n.Env = next, []string{"ZONEINFO=" + fakeZones(t)}
 		}
 	})
 	for round, leader := range g.nodes {
-		g.letLead(leader)
+		g.makeLeader(leader)
 		for _, n := range g.nodes {
-			n.worksWithTables(fmt.Sprintf("%s round %d", n.ID, round))
+			n.exerciseTables(fmt.Sprintf("%s round %d", n.ID, round))
 		}
 	}
-	g.wantOtherTables()
+	g.wantDifferentTables()
 
 	file := filepath.Join(t.TempDir(), "lists.backup")
 	wantCommand(t, 0, "backup", file, "--server", g.nodes[2].HTTP)
 	g.nodes[2].Kill() // it leads
-	g.nodes[0].worksWithTables("n1 alone")
+	g.nodes[0].exerciseTables("n1 alone")
 	wantCommand(t, 0, "restore", file, "--yes", "--server", g.nodes[0].HTTP)
-	g.nodes[1].worksWithTables("n2 after the restore")
+	g.nodes[1].exerciseTables("n2 after the restore")
 	g.nodes[2].start()
 	g.waitReady(g.nodes[2])
 	for _, n := range g.nodes {
-		n.worksWithTables(n.ID + " at the end")
+		n.exerciseTables(n.ID + " at the end")
 	}
 	g.wantSameHashes(g.nodes...)
 	g.wantAgreed()
 }
 
-// worksWithTables sends requests that depend on the tables: names, tags, days, computed dates and filters.
-func (n *node) worksWithTables(name string) {
+// exerciseTables sends requests that depend on the tables: names, tags, days, computed dates and filters.
+func (n *node) exerciseTables(name string) {
 	n.t.Helper()
 	list := rare + " u\u0308 " + name // another node may normalise this name differently
 	path := entriesPath(list)
@@ -107,8 +107,8 @@ func (n *node) worksWithTables(name string) {
 	}
 }
 
-// wantOtherTables checks that the third node really has different tables. Otherwise the test would prove nothing.
-func (g *group) wantOtherTables() {
+// wantDifferentTables checks that the third node really has different tables. Otherwise the test would prove nothing.
+func (g *group) wantDifferentTables() {
 	g.t.Helper()
 	said := map[string][]string{}
 	for _, n := range g.nodes {

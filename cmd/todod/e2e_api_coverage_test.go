@@ -14,30 +14,30 @@ import (
 )
 
 // Three nodes serve two simulated days. Each day must use every route, parameter, body field and enum value, so an untested
-// addition to the API fails the test. The leader is killed on the second morning. In the end, all three nodes must hold the same
+// addition to the API fails the test. The leader is killed early on the second day. In the end, all three nodes must hold the same
 // data, including every acknowledged write.
-func TestE2EADayWithEveryRoute(t *testing.T) {
-	leftOutOfShortRace(t)
+func TestE2EAPICoverage(t *testing.T) {
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	w := newWalk(g)
 	first := &day{walk: w, g: g, name: "one"}
-	first.morning()
-	first.rest()
-	w.wantAll()
-	w.same(g.nodes...)
+	first.addEntries()
+	first.remainingSteps()
+	w.wantFullCoverage()
+	w.wantSameLists(g.nodes...)
 
 	dead := g.leader()
 	second := &day{walk: w, g: g, name: "two"}
-	second.morning()
+	second.addEntries()
 	dead.Kill()
 	w.nodes = g.others(dead)
-	second.rest()
-	w.wantAll()
-	w.same(w.nodes...)
+	second.remainingSteps()
+	w.wantFullCoverage()
+	w.wantSameLists(w.nodes...)
 
 	dead.start()
 	g.waitReady(dead)
-	w.same(g.nodes...)
+	w.wantSameLists(g.nodes...)
 	g.wantSameHashes(g.nodes...)
 }
 
@@ -55,45 +55,45 @@ func (d *day) path(list string, rest ...any) string {
 	return strings.TrimSuffix(entriesPath(d.list(list)), "/entries") + fmt.Sprint(rest...)
 }
 
-func (d *day) rest() {
-	d.noon()
-	d.finds()
+func (d *day) remainingSteps() {
+	d.updateEntries()
+	d.queries()
 	d.batches()
-	d.regrets()
-	d.names()
-	d.files()
-	d.types()
-	d.follows()
-	d.evening()
-	d.night()
-	d.nodesComeAndGo()
+	d.trashAndUndo()
+	d.listSettings()
+	d.exportAndImport()
+	d.quickAdd()
+	d.syncAndWatch()
+	d.pageAndReminders()
+	d.backupAndRestore()
+	d.membership()
 }
 
-// morning checks that the nodes are up and adds to-dos in every supported way.
-func (d *day) morning() {
+// addEntries checks that the nodes are up and adds to-dos in every supported way.
+func (d *day) addEntries() {
 	ctx := d.t.Context()
 	for range d.nodes {
 		d.ok(d.c.Live(ctx))
 		d.ok(d.c.Ready(ctx))
 	}
-	d.ask("GET", "/", "")
-	d.ask("GET", "/phone.svg", "")
+	d.sendOK("GET", "/", "")
+	d.sendOK("GET", "/phone.svg", "")
 	for _, page := range []string{"upcoming", "lists", "list/bob", "list/bob/1", "search", "filter", "trash", "group", "shell"} {
-		d.ask("GET", "/"+page, "", "Accept", "text/html")
+		d.sendOK("GET", "/"+page, "", "Accept", "text/html")
 	}
 	for _, path := range []string{"/openapi.json", "/docs", "/sw.js", "/icon.svg", "/manifest.webmanifest"} {
-		d.send(304, "GET", path, "", "If-None-Match", d.ask("GET", path, "").header.Get("ETag"))
+		d.send(304, "GET", path, "", "If-None-Match", d.sendOK("GET", path, "").header.Get("ETag"))
 	}
 
 	bob := d.list("bob")
 	form := url.Values{"list": {bob}, "date": {"2018-12-19"}, "title": {"Dentist"}}
-	d.ask("POST", "/add_entry", form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
+	d.sendOK("POST", "/add_entry", form.Encode(), "Content-Type", "application/x-www-form-urlencoded")
 	form.Set("title", "Shopping")
-	d.ask("POST", "/add_entry?"+form.Encode(), "")
+	d.sendOK("POST", "/add_entry?"+form.Encode(), "")
 	if got := d.read("/entries", "list", bob, "date", "2018-12-19"); got != "2018-12-19 Dentist\n2018-12-19 Shopping" {
 		d.t.Errorf("bob has %q", got)
 	}
-	d.has(bob, "Dentist", "Shopping")
+	d.wantTitles(bob, "Dentist", "Shopping")
 
 	home := d.list("home")
 	clean := d.entry(d.c.AddEntry(ctx, home, api.NewEntry{Title: "Clean the kitchen", Date: "2099-03-01", More: api.More{Priority: 1, Tags: []string{"home", "Küche"},
@@ -110,28 +110,28 @@ func (d *day) morning() {
 			d.t.Errorf("try %d of a write with a key has replayed %q", i, a.header.Get("Idempotency-Replayed"))
 		}
 	}
-	d.has(home, "Clean the kitchen", "Bins", "Water the plants", "Old bill", "Milk")
+	d.wantTitles(home, "Clean the kitchen", "Bins", "Water the plants", "Old bill", "Milk")
 	if due := bins.Due; due != "2018-12-17T07:00:00+01:00" {
 		d.t.Errorf("the bins are due %s", due)
 	}
 }
 
-// noon completes, changes and reorders to-dos, singly and in bulk.
-func (d *day) noon() {
+// updateEntries completes, changes and reorders to-dos, singly and in bulk.
+func (d *day) updateEntries() {
 	ctx, home, shop := d.t.Context(), d.list("home"), d.list("shop")
 	_, meta, err := d.c.Entry(ctx, home, 2, api.ReadOptions{})
 	d.ok(err)
 	d.read(d.path("home", "/entries/2"))
 
 	// Completing a repeating to-do by PUT or PATCH advances its date. The old ETag cannot complete it again.
-	e := decoded[api.Entry](d.walk, d.ask("PUT", d.path("home", "/entries/2?tz=Europe/Berlin"), `{"title":"Bins","date":"2018-12-17","done":true,"time":"07:00","tz":"Europe/Berlin",
+	e := decoded[api.Entry](d.walk, d.sendOK("PUT", d.path("home", "/entries/2?tz=Europe/Berlin"), `{"title":"Bins","date":"2018-12-17","done":true,"time":"07:00","tz":"Europe/Berlin",
 		"priority":2,"tags":["home"],"notes":"n","parent":1,"repeat":"FREQ=WEEKLY;BYDAY=MO","repeat_from":"due","remind":["-PT15M"],"start":"2020-01-01","uid":"bins","x":{"a":1}}`, "If-Match", `"0.7", `+meta.ETag))
 	if e.Done || e.Date <= "2025-01-01" { // its first Monday after today
 		d.t.Errorf("the bins done are %+v", e)
 	}
 	d.send(412, "PATCH", d.path("home", "/entries/2"), `{"done":true}`, "If-Match", `"1.1"`)
-	d.ask("PUT", d.path("home", "/entries/3"), `{"title":"Water the plants","date":"2018-12-20","repeat":"FREQ=DAILY;INTERVAL=3","repeat_from":"done"}`)
-	e = decoded[api.Entry](d.walk, d.ask("PATCH", d.path("home", "/entries/2?tz=Asia/Tokyo"), `{"title":"Bins out","done":true,"date":"2018-12-31","time":"06:30","tz":"Europe/Berlin",
+	d.sendOK("PUT", d.path("home", "/entries/3"), `{"title":"Water the plants","date":"2018-12-20","repeat":"FREQ=DAILY;INTERVAL=3","repeat_from":"done"}`)
+	e = decoded[api.Entry](d.walk, d.sendOK("PATCH", d.path("home", "/entries/2?tz=Asia/Tokyo"), `{"title":"Bins out","done":true,"date":"2018-12-31","time":"06:30","tz":"Europe/Berlin",
 		"priority":3,"tags":["home","street"],"notes":"brown, blue","parent":1,"repeat":"FREQ=WEEKLY;BYDAY=MO","repeat_from":"due","remind":["-PT30M"],"start":"2020-01-01","uid":"bins","x":{"b":2}}`,
 		"Content-Type", "application/merge-patch+json"))
 	if e.Done || e.Date <= "2025-01-01" {
@@ -157,8 +157,8 @@ func (d *day) noon() {
 	if p := d.send(410, "GET", d.path("home", "/entries/5"), "").problem(); p.Current == nil || p.Current.ID != moved.ID || p.Current.List != moved.List {
 		d.t.Errorf("what was moved is said to be at %+v", p)
 	}
-	d.has(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill")
-	d.has(shop, "Clean the kitchen", "Bins out", "Milk")
+	d.wantTitles(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill")
+	d.wantTitles(shop, "Clean the kitchen", "Bins out", "Milk")
 	d.bulk()
 }
 
@@ -182,18 +182,18 @@ func (d *day) bulk() {
 		{"[7]", `{"filter":"#bread & yeast","op":"move","to":"` + other + `"}`},
 		{"[6]", `{"filter":"salt","op":"delete"}`},
 	} {
-		got := decoded[api.BulkResult](d.walk, d.ask("POST", d.path("shop", "/bulk?tz=Europe/Berlin"), b.body))
+		got := decoded[api.BulkResult](d.walk, d.sendOK("POST", d.path("shop", "/bulk?tz=Europe/Berlin"), b.body))
 		if fmt.Sprint(got.IDs) != b.ids {
 			d.t.Errorf("%s was done to %v, want %s", b.body, got.IDs, b.ids)
 		}
 	}
 	d.send(400, "POST", d.path("shop", "/bulk"), `{"filter":"id>=1","op":"patch","uid":"of all"}`) // uids must be unique
-	d.has(shop, "Clean the kitchen", "Bins out", "Milk", "Six eggs", "Flour")
-	d.has(other, "Flour", "Yeast", "Yeast")
+	d.wantTitles(shop, "Clean the kitchen", "Bins out", "Milk", "Six eggs", "Flour")
+	d.wantTitles(other, "Flour", "Yeast", "Yeast")
 }
 
-// finds queries one list and all lists with every parameter.
-func (d *day) finds() {
+// queries queries one list and all lists with every parameter.
+func (d *day) queries() {
 	home := d.list("home")
 	all := []string{"prefix", "home"}
 	for _, try := range []struct {
@@ -226,7 +226,7 @@ func (d *day) finds() {
 	d.read("/v1/entries", all...)
 	d.page("/v1/search", []string{"q", "küche KIT", "list", home, "done", "false", "limit", "5"}, "Clean the kitchen")
 	d.page("/v1/search", []string{"q", "old bill", "list", home, "done", "true"}, "Old bill")
-	tag := d.ask("GET", entriesPath(home), "").header.Get("ETag")
+	tag := d.sendOK("GET", entriesPath(home), "").header.Get("ETag")
 	d.send(304, "GET", entriesPath(home), "", "If-None-Match", tag)
 }
 
@@ -243,7 +243,7 @@ func (d *day) query(text string) (query []string) {
 // batches exercises atomic batches.
 func (d *day) batches() {
 	plan, done := d.list("plan"), d.list("done")
-	got := decoded[api.BatchResult](d.walk, d.ask("POST", "/v1/batch?tz=Europe/Berlin", fmt.Sprintf(`{"commands":[
+	got := decoded[api.BatchResult](d.walk, d.sendOK("POST", "/v1/batch?tz=Europe/Berlin", fmt.Sprintf(`{"commands":[
 		{"op":"add","list":%[1]q,"title":"Party","date":"2030-06-01","time":"18:00","tz":"Europe/Berlin","priority":1,"tags":["fun"],"notes":"in the garden","remind":["-P1D"],"start":"2030-05-01","uid":"party","x":{"d":4}},
 		{"op":"add","list":%[1]q,"title":"Invite","parent_of":0},
 		{"op":"add","list":%[1]q,"title":"Cake","date":"2018-06-01","repeat":"FREQ=YEARLY","repeat_from":"due"},
@@ -262,34 +262,34 @@ func (d *day) batches() {
 	if cake := got.Results[5].Entry; cake == nil || cake.Date <= "2025-01-01" {
 		d.t.Errorf("the cake is next due %+v", cake)
 	}
-	tag := d.ask("GET", d.path("plan", "/entries/4"), "").header.Get("ETag")
-	d.ask("POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"move","list":%[1]q,"id":4,"to":%[2]q,"if_match":%[3]q},{"op":"delete","list":%[1]q,"id":3},{"op":"delete","list":%[1]q,"id":5}]}`, plan, done, tag))
-	d.ask("POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"restore","list":%[1]q,"id":3},{"op":"purge","list":%[1]q,"id":5},{"op":"delete_list","list":%[2]q}]}`, plan, d.list("other")))
+	tag := d.sendOK("GET", d.path("plan", "/entries/4"), "").header.Get("ETag")
+	d.sendOK("POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"move","list":%[1]q,"id":4,"to":%[2]q,"if_match":%[3]q},{"op":"delete","list":%[1]q,"id":3},{"op":"delete","list":%[1]q,"id":5}]}`, plan, done, tag))
+	d.sendOK("POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"restore","list":%[1]q,"id":3},{"op":"purge","list":%[1]q,"id":5},{"op":"delete_list","list":%[2]q}]}`, plan, d.list("other")))
 	d.send(404, "POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"add","list":%[1]q,"title":"never"},{"op":"delete","list":%[1]q,"id":99}]}`, plan))
-	d.has(plan, "Party", "Invite", "Cake")
-	d.has(done, "Music", "Music")
-	d.has(d.list("other"))
+	d.wantTitles(plan, "Party", "Invite", "Cake")
+	d.wantTitles(done, "Music", "Music")
+	d.wantTitles(d.list("other"))
 }
 
-// regrets exercises restore, undo and permanent deletion.
-func (d *day) regrets() {
+// trashAndUndo exercises restore, undo and permanent deletion.
+func (d *day) trashAndUndo() {
 	ctx, plan := d.t.Context(), d.list("plan")
 	for id := uint64(1); id <= 3; id += 2 {
 		_, err := d.c.DeleteEntry(ctx, plan, id, api.WriteOptions{})
 		d.ok(err)
 	}
-	d.has(plan) // the party's subtasks were deleted with it
-	d.oneByOne(d.path("plan", "/trash"), "trash", 3)
+	d.wantTitles(plan) // the party's subtasks were deleted with it
+	d.wantPagesOfOne(d.path("plan", "/trash"), "trash", 3)
 	d.entry(d.c.RestoreEntry(ctx, plan, 1, api.WriteOptions{}))
-	d.ask("POST", d.path("plan", "/trash/3/restore"), "")
-	d.has(plan, "Party", "Invite", "Cake")
+	d.sendOK("POST", d.path("plan", "/trash/3/restore"), "")
+	d.wantTitles(plan, "Party", "Invite", "Cake")
 
 	d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: ptr("Invite everybody")}, api.WriteOptions{}))
 	wrong := d.entry(d.c.PatchEntry(ctx, plan, 2, api.EntryPatch{Title: ptr("Invite nobody")}, api.WriteOptions{}))
 	_, _, err := d.c.Undo(ctx, wrong.Rev, api.WriteOptions{})
 	d.ok(err)
-	d.has(plan, "Party", "Invite everybody", "Cake")
-	d.oneByOne(d.path("plan", "/entries/2/history"), "changes", 6)
+	d.wantTitles(plan, "Party", "Invite everybody", "Cake")
+	d.wantPagesOfOne(d.path("plan", "/entries/2/history"), "changes", 6)
 
 	d.send(204, "DELETE", d.path("plan", "/entries/3?purge=true"), "")
 	_, err = d.c.DeleteEntry(ctx, plan, 2, api.WriteOptions{})
@@ -297,21 +297,21 @@ func (d *day) regrets() {
 	_, err = d.c.PurgeTrashed(ctx, plan, 2, api.WriteOptions{})
 	d.ok(err)
 	d.send(404, "POST", d.path("plan", "/trash/2/restore"), "")
-	d.has(plan, "Party")
+	d.wantTitles(plan, "Party")
 
 	d.send(201, "POST", d.path("spare", "/entries?tz=Europe/Paris"), `{"title":"Spare"}`)
 	d.send(204, "DELETE", d.path("spare"), "")
-	d.ask("GET", "/v1/lists?deleted=true", "")
-	d.ask("POST", d.path("spare", "/restore"), "")
-	d.ask("PATCH", d.path("spare"), `{"tz":"Europe/Berlin"}`)
+	d.sendOK("GET", "/v1/lists?deleted=true", "")
+	d.sendOK("POST", d.path("spare", "/restore"), "")
+	d.sendOK("PATCH", d.path("spare"), `{"tz":"Europe/Berlin"}`)
 	d.send(204, "DELETE", d.path("spare", "?purge=false"), "")
-	d.ask("POST", d.path("spare", "/restore?as=back-"+d.name), "")
-	d.ask("GET", "/v1/lists/back-"+d.name+"/entries/1", "")
+	d.sendOK("POST", d.path("spare", "/restore?as=back-"+d.name), "")
+	d.sendOK("GET", "/v1/lists/back-"+d.name+"/entries/1", "")
 	d.send(204, "DELETE", "/v1/lists/back-"+d.name+"?purge=true", "")
 }
 
-// oneByOne pages through n rows, one at a time, with the same cursors at all consistency levels.
-func (d *day) oneByOne(path, rows string, n int, more ...string) {
+// wantPagesOfOne pages through n rows, one at a time, with the same cursors at all consistency levels.
+func (d *day) wantPagesOfOne(path, rows string, n int, more ...string) {
 	d.t.Helper()
 	cursor := ""
 	for i := range n {
@@ -333,22 +333,22 @@ func (d *day) oneByOne(path, rows string, n int, more ...string) {
 	}
 }
 
-// names exercises list names and settings.
-func (d *day) names() {
+// listSettings exercises list names and settings.
+func (d *day) listSettings() {
 	bob, robert := d.list("bob"), d.list("robert")
-	d.ask("PATCH", d.path("bob"), fmt.Sprintf(`{"name":%q,"title":"Robert's","colour":"#3366cc","archived":true,"sort":"due,-priority"}`, robert), "Content-Type", "application/merge-patch+json")
-	d.has(bob)
-	d.has(robert, "Dentist", "Shopping")
-	l := decoded[api.List](d.walk, d.ask("GET", d.path("robert"), ""))
+	d.sendOK("PATCH", d.path("bob"), fmt.Sprintf(`{"name":%q,"title":"Robert's","colour":"#3366cc","archived":true,"sort":"due,-priority"}`, robert), "Content-Type", "application/merge-patch+json")
+	d.wantTitles(bob)
+	d.wantTitles(robert, "Dentist", "Shopping")
+	l := decoded[api.List](d.walk, d.sendOK("GET", d.path("robert"), ""))
 	if l.Entries != 2 || l.Title != "Robert's" || !l.Archived {
 		d.t.Errorf("robert is %+v", l)
 	}
 	d.read(d.path("robert"))
 	d.read("/v1/lists")
-	d.oneByOne("/v1/lists", "lists", d.countLists())
-	d.oneByOne("/v1/lists", "lists", 1, "prefix", robert)
+	d.wantPagesOfOne("/v1/lists", "lists", d.countLists())
+	d.wantPagesOfOne("/v1/lists", "lists", 1, "prefix", robert)
 	d.send(204, "DELETE", d.path("done"), "")
-	d.has(d.list("done"))
+	d.wantTitles(d.list("done"))
 	d.send(404, "DELETE", d.path("done"), "")
 }
 
@@ -360,8 +360,8 @@ func (d *day) countLists() (n int) {
 	return n
 }
 
-// files exports and imports a list in every format.
-func (d *day) files() {
+// exportAndImport exports and imports a list in every format.
+func (d *day) exportAndImport() {
 	home := []string{"Clean the kitchen", "Bins out", "Old bill", "Water the plants"}
 	for _, format := range []string{"json", "csv", "todotxt", "ical", "taskwarrior", "todoist"} {
 		to, want := "from "+format, home
@@ -371,43 +371,43 @@ func (d *day) files() {
 		file := d.read(d.path("home", "/export"), "format", format, "tz", "Europe/Berlin")
 		path := d.path(to, "/import?tz=Europe/Berlin&format=", format)
 		kind := []string{"Content-Type", "application/octet-stream"}
-		dry := decoded[api.ImportReport](d.walk, d.ask("POST", path+"&dry_run=true", file, kind...))
-		real := decoded[api.ImportReport](d.walk, d.ask("POST", path, file, kind...))
-		again := decoded[api.ImportReport](d.walk, d.ask("POST", path, file, kind...))
+		dry := decoded[api.ImportReport](d.walk, d.sendOK("POST", path+"&dry_run=true", file, kind...))
+		real := decoded[api.ImportReport](d.walk, d.sendOK("POST", path, file, kind...))
+		again := decoded[api.ImportReport](d.walk, d.sendOK("POST", path, file, kind...))
 		if dry.Added != len(want) || real.Added != len(want) || again.Added+again.Changed != 0 {
 			d.t.Errorf("%s: %d would be added, %d were, and again %d, with %d changed", format, dry.Added, real.Added, again.Added, again.Changed)
 		}
-		d.has(d.list(to), want...)
+		d.wantTitles(d.list(to), want...)
 	}
 }
 
-// types adds quick-add lines in each date order.
-func (d *day) types() {
+// quickAdd adds quick-add lines in each date order.
+func (d *day) quickAdd() {
 	for order, date := range map[string]string{"dmy": "2030-06-05", "mdy": "2030-05-06", "ymd": "2030-05-06"} {
 		typed := fmt.Sprintf(`"literal":["tonight"],"date_order":%q,"at":"2030-01-01T09:00:00Z","tz":"Europe/Berlin"`, order)
 		line := "Read tonight 5/6"
 		if order == "ymd" {
 			line = "Read tonight 2030/5/6"
 		}
-		read := decoded[api.QuickResult](d.walk, d.ask("POST", "/v1/quick", fmt.Sprintf(`{"text":%q,"date":"2030-01-31",%s}`, line, typed)))
+		read := decoded[api.QuickResult](d.walk, d.sendOK("POST", "/v1/quick", fmt.Sprintf(`{"text":%q,"date":"2030-01-31",%s}`, line, typed)))
 		added := decoded[api.Entry](d.walk, d.send(201, "POST", d.path("typed", "/entries"), fmt.Sprintf(`{"quick":%q,%s}`, line, typed)))
 		if read.Entry.Date != date || added.Date != date || added.Title != "Read tonight" {
 			d.t.Errorf("%s: %q is read as %+v and added as %+v", order, line, read.Entry, added)
 		}
 		if order != "ymd" {
 			file := "Task,Due\nRead " + order + ",05/06/2030\n"
-			d.ask("POST", d.path("typed "+order, "/import?format=csv&date_order="+order), file, "Content-Type", "text/csv")
-			d.has(d.list("typed "+order), "Read "+order)
+			d.sendOK("POST", d.path("typed "+order, "/import?format=csv&date_order="+order), file, "Content-Type", "text/csv")
+			d.wantTitles(d.list("typed "+order), "Read "+order)
 		}
 	}
 }
 
-// follows checks that a client can resume following changes without missing any.
-func (d *day) follows() {
+// syncAndWatch checks that a client can resume following changes without missing any.
+func (d *day) syncAndWatch() {
 	ctx, home := d.t.Context(), d.list("home")
 	cursor := ""
 	for more := true; more; {
-		got := decoded[api.Synced](d.walk, d.ask("GET", d.path("home", "/sync?limit=2&cursor=", url.QueryEscape(cursor)), ""))
+		got := decoded[api.Synced](d.walk, d.sendOK("GET", d.path("home", "/sync?limit=2&cursor=", url.QueryEscape(cursor)), ""))
 		cursor, more = got.Cursor, got.More
 	}
 	before := d.index
@@ -417,7 +417,7 @@ func (d *day) follows() {
 	if len(got.Entries) != 1 || got.Entries[0].ID != e.ID || got.Entries[0].Title != "Sleep" {
 		d.t.Errorf("since the cursor %+v changed", got)
 	}
-	d.has(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill", "Sleep")
+	d.wantTitles(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill", "Sleep")
 
 	for _, list := range []string{"", home} {
 		path := "/v1/events"
@@ -426,16 +426,16 @@ func (d *day) follows() {
 		}
 		var c api.Change
 		d.ok(json.Unmarshal([]byte(d.firstEvent(path+"?since="+fmt.Sprint(before))), &c))
-		d.slept(c)
+		d.wantSleepAdded(c)
 		for c, err := range d.c.Watch(ctx, list, fmt.Sprint(before)) {
 			d.ok(err)
-			d.slept(c)
+			d.wantSleepAdded(c)
 			break
 		}
 	}
 }
 
-func (d *day) slept(c api.Change) {
+func (d *day) wantSleepAdded(c api.Change) {
 	d.t.Helper()
 	if len(c.Items) != 1 || c.Items[0].Entry == nil || c.Items[0].Entry.Title != "Sleep" {
 		d.t.Errorf("who follows is told of %+v", c)
@@ -444,8 +444,8 @@ func (d *day) slept(c api.Change) {
 
 func ptr[T any](v T) *T { return &v }
 
-// night takes a backup, deletes a list by mistake and restores the backup.
-func (d *day) night() {
+// backupAndRestore takes a backup, deletes a list by mistake and restores the backup.
+func (d *day) backupAndRestore() {
 	ctx, home := d.t.Context(), d.list("home")
 	var saved []byte
 	for _, level := range []string{"stale", "auto", "linearizable"} {
@@ -458,14 +458,14 @@ func (d *day) night() {
 	_, err := d.c.DeleteList(ctx, home, api.WriteOptions{})
 	d.ok(err)
 	d.page(entriesPath(home), nil)
-	was := d.ask("GET", "/v1/lists", "").header.Get("ETag")
+	was := d.sendOK("GET", "/v1/lists", "").header.Get("ETag")
 	_, err = d.c.Restore(ctx, bytes.NewReader(saved), int64(len(saved)), true)
 	d.ok(err)
-	d.restored()
+	d.wantRestored()
 	d.send(410, "GET", "/v1/events", "", "Last-Event-ID", strings.Trim(was, `"`)) // a new epoch
 	for _, path := range []string{"/v1/registry", "/v1/registry/" + url.PathEscape(home), "/v1/hash", "/metrics", "/v1/cluster"} {
 		for range d.nodes {
-			d.ask("GET", path, "")
+			d.sendOK("GET", path, "")
 		}
 	}
 }

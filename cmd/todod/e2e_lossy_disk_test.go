@@ -12,18 +12,18 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// forgetful is a FUSE disk that gives only the durability that POSIX guarantees. Writes are visible immediately, but only synced
+// lossyDisk is a FUSE disk that gives only the durability that POSIX guarantees. Writes are visible immediately, but only synced
 // data is sure to survive a power failure. Each unsynced 512-byte sector and file length is kept or lost independently. Of a
 // folder's unsynced name changes, a random prefix survives.
-type forgetful struct {
+type lossyDisk struct {
 	t      *testing.T
 	dir    string // where it is mounted
 	server *fuse.Server
 
-	mu    sync.Mutex // guards all below, and the files
-	dice  *rand.Rand
-	root  *keptDir
-	inode uint64
+	mu     sync.Mutex // guards all below, and the files
+	random *rand.Rand
+	root   *diskDir
+	inode  uint64
 
 	left  int           // changes until the power fails; negative means never
 	down  chan struct{} // closed when the power fails; later changes block
@@ -34,24 +34,24 @@ type forgetful struct {
 
 const sector = 512
 
-// keptFile holds the visible and the durable content of a file.
-type keptFile struct {
+// diskFile holds the visible and the durable content of a file.
+type diskFile struct {
 	ino         uint64
 	live, saved []byte
 	dirty       map[int]bool // sectors written since the last sync
 }
 
-// keptDir holds the visible and the durable entries of a folder, and its unsynced changes.
-type keptDir struct {
+// diskDir holds the visible and the durable entries of a folder, and its unsynced changes.
+type diskDir struct {
 	ino         uint64
-	live, saved map[string]any // *keptFile or *keptDir
+	live, saved map[string]any // *diskFile or *diskDir
 	pending     []func(names map[string]any)
 }
 
-// newForgetful mounts an empty disk.
-func newForgetful(t *testing.T, seed uint64) *forgetful {
+// newLossyDisk mounts an empty disk.
+func newLossyDisk(t *testing.T, seed uint64) *lossyDisk {
 	t.Helper()
-	d := &forgetful{t: t, dir: t.TempDir(), dice: rand.New(rand.NewPCG(seed, 1)), left: -1, down: make(chan struct{})}
+	d := &lossyDisk{t: t, dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 1)), left: -1, down: make(chan struct{})}
 	d.root = d.newDir()
 	if err := d.mount(); err != nil {
 		t.Skipf("no disk of our own can be mounted here: %v", err)
@@ -60,14 +60,14 @@ func newForgetful(t *testing.T, seed uint64) *forgetful {
 	return d
 }
 
-func (d *forgetful) mount() (err error) {
+func (d *lossyDisk) mount() (err error) {
 	opt := &fs.Options{MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: "todod-test", MaxWrite: 1 << 20}}
 	d.server, err = fs.Mount(d.dir, &dirNode{d: d, p: d.root}, opt)
 	return err
 }
 
 // failAfter cuts the power after the given number of changes. The next change blocks, and the returned channel is closed.
-func (d *forgetful) failAfter(changes int) <-chan struct{} {
+func (d *lossyDisk) failAfter(changes int) <-chan struct{} {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.left = changes
@@ -75,7 +75,7 @@ func (d *forgetful) failAfter(changes int) <-chan struct{} {
 }
 
 // change locks mu for a change to the disk. It returns false if the power has failed.
-func (d *forgetful) change(ctx context.Context) bool {
+func (d *lossyDisk) change(ctx context.Context) bool {
 	d.mu.Lock()
 	if d.left > 0 {
 		d.left--
@@ -94,8 +94,8 @@ func (d *forgetful) change(ctx context.Context) bool {
 	return false
 }
 
-// cut simulates a power failure and a reboot. All processes that used the disk must have exited.
-func (d *forgetful) cut() {
+// powerCycle simulates a power failure and a reboot. All processes that used the disk must have exited.
+func (d *lossyDisk) powerCycle() {
 	d.t.Helper()
 	must(d.t, d.server.Unmount())
 	d.mu.Lock()
@@ -105,8 +105,8 @@ func (d *forgetful) cut() {
 	must(d.t, d.mount())
 }
 
-func (d *forgetful) crashDir(p *keptDir) {
-	for _, do := range p.pending[:d.dice.IntN(len(p.pending)+1)] {
+func (d *lossyDisk) crashDir(p *diskDir) {
+	for _, do := range p.pending[:d.random.IntN(len(p.pending)+1)] {
 		do(p.saved)
 	}
 	p.pending = nil
@@ -114,25 +114,25 @@ func (d *forgetful) crashDir(p *keptDir) {
 	for name, what := range p.saved {
 		p.live[name] = what
 		switch what := what.(type) {
-		case *keptDir:
+		case *diskDir:
 			d.crashDir(what)
-		case *keptFile:
+		case *diskFile:
 			d.crashFile(what)
 		}
 	}
 }
 
-func (d *forgetful) crashFile(f *keptFile) {
+func (d *lossyDisk) crashFile(f *diskFile) {
 	size := len(f.saved)
-	if d.dice.IntN(2) == 0 {
+	if d.random.IntN(2) == 0 {
 		size = len(f.live)
 	}
 	after := make([]byte, size)
 	copy(after, f.saved)
-	keep := d.dice.Float64() // the fraction of this file's dirty sectors that survive
+	keep := d.random.Float64() // the fraction of this file's dirty sectors that survive
 	for s := range f.dirty {
 		from, to := s*sector, min((s+1)*sector, len(f.live))
-		if from >= size || d.dice.Float64() >= keep {
+		if from >= size || d.random.Float64() >= keep {
 			d.lost++
 			continue
 		}
@@ -142,23 +142,23 @@ func (d *forgetful) crashFile(f *keptFile) {
 	f.live, f.saved, f.dirty = after, append([]byte(nil), after...), map[int]bool{}
 }
 
-func (d *forgetful) newDir() *keptDir {
+func (d *lossyDisk) newDir() *diskDir {
 	d.inode++
-	return &keptDir{ino: d.inode, live: map[string]any{}, saved: map[string]any{}}
+	return &diskDir{ino: d.inode, live: map[string]any{}, saved: map[string]any{}}
 }
 
-func (d *forgetful) newFile() *keptFile {
+func (d *lossyDisk) newFile() *diskFile {
 	d.inode++
-	return &keptFile{ino: d.inode, dirty: map[int]bool{}}
+	return &diskFile{ino: d.inode, dirty: map[int]bool{}}
 }
 
 // do changes a folder's entries. The change is visible immediately and durable after the next sync.
-func (p *keptDir) do(f func(names map[string]any)) {
+func (p *diskDir) do(f func(names map[string]any)) {
 	f(p.live)
 	p.pending = append(p.pending, f)
 }
 
-func (f *keptFile) resize(size int) {
+func (f *diskFile) resize(size int) {
 	if size <= len(f.live) {
 		f.live = f.live[:size]
 		return
@@ -174,7 +174,7 @@ func (f *keptFile) resize(size int) {
 	}
 }
 
-func (f *keptFile) sync() {
+func (f *diskFile) sync() {
 	if len(f.saved) > len(f.live) {
 		f.saved = f.saved[:len(f.live)]
 	}
@@ -187,25 +187,25 @@ func (f *keptFile) sync() {
 	clear(f.dirty)
 }
 
-// dirNode and fileNode expose keptDir and keptFile through FUSE.
+// dirNode and fileNode expose diskDir and diskFile through FUSE.
 type dirNode struct {
 	fs.Inode
-	d *forgetful
-	p *keptDir
+	d *lossyDisk
+	p *diskDir
 }
 
 type fileNode struct {
 	fs.Inode
-	d *forgetful
-	f *keptFile
+	d *lossyDisk
+	f *diskFile
 }
 
 func (n *dirNode) child(ctx context.Context, what any, out *fuse.EntryOut) *fs.Inode {
 	switch what := what.(type) {
-	case *keptDir:
+	case *diskDir:
 		out.Mode = syscall.S_IFDIR | 0o700
 		return n.NewInode(ctx, &dirNode{d: n.d, p: what}, fs.StableAttr{Mode: syscall.S_IFDIR, Ino: what.ino})
-	case *keptFile:
+	case *diskFile:
 		out.Mode, out.Size = syscall.S_IFREG|0o600, uint64(len(what.live))
 		return n.NewInode(ctx, &fileNode{d: n.d, f: what}, fs.StableAttr{Mode: syscall.S_IFREG, Ino: what.ino})
 	}
@@ -271,7 +271,7 @@ func (n *dirNode) Readdir(context.Context) (fs.DirStream, syscall.Errno) {
 	var all []fuse.DirEntry
 	for name, what := range n.p.live {
 		mode := uint32(syscall.S_IFREG)
-		if _, is := what.(*keptDir); is {
+		if _, is := what.(*diskDir); is {
 			mode = syscall.S_IFDIR
 		}
 		all = append(all, fuse.DirEntry{Name: name, Mode: mode})
@@ -361,8 +361,8 @@ func (n *fileNode) Setattr(ctx context.Context, _ fs.FileHandle, in *fuse.SetAtt
 }
 
 // On the simulated disk, synced data survives a power cut, and unsynced data is partly lost.
-func TestE2EForgetfulDisk(t *testing.T) {
-	d := newForgetful(t, 1)
+func TestE2ELossyDisk(t *testing.T) {
+	d := newLossyDisk(t, 1)
 	for range 20 {
 		synced, err := os.Create(d.dir + "/synced")
 		must(t, err)
@@ -378,7 +378,7 @@ func TestE2EForgetfulDisk(t *testing.T) {
 			must(t, do())
 		}
 		must(t, os.WriteFile(d.dir+"/name", block, 0o600))
-		d.cut()
+		d.powerCycle()
 		got, err := os.ReadFile(d.dir + "/synced")
 		must(t, err)
 		if len(got) < len(block) || string(got[:len(block)]) != string(block) {

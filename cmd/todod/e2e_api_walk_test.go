@@ -66,7 +66,7 @@ type walkSchema struct {
 func newWalk(g *group) *walk {
 	w := &walk{t: g.t, nodes: g.nodes, paths: map[string]*regexp.Regexp{}, seen: map[string]bool{}, kept: map[string]string{}}
 	w.http = &http.Client{Transport: w}
-	if err := json.Unmarshal([]byte(w.ask("GET", "/openapi.json", "").body), &w.doc); err != nil {
+	if err := json.Unmarshal([]byte(w.sendOK("GET", "/openapi.json", "").body), &w.doc); err != nil {
 		g.t.Fatal(err)
 	}
 	for path := range w.doc.Paths {
@@ -78,15 +78,15 @@ func newWalk(g *group) *walk {
 		addrs = append(addrs, n.HTTP)
 	}
 	var err error
-	if w.c, err = api.NewClient(addrs, api.Options{Patience: patience, Transport: w}); err != nil {
+	if w.c, err = api.NewClient(addrs, api.Options{Patience: waitTimeout, Transport: w}); err != nil {
 		g.t.Fatal(err)
 	}
 	g.t.Cleanup(w.c.Close)
 	return w
 }
 
-// expects is the context key for a request's expected error status.
-type expects struct{}
+// expectedStatus is the context key for a request's expected error status.
+type expectedStatus struct{}
 
 // RoundTrip sends a request for either client and records its coverage.
 func (w *walk) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -108,7 +108,7 @@ func (w *walk) RoundTrip(r *http.Request) (*http.Response, error) {
 	if index, err := strconv.ParseUint(res.Header.Get("Todod-Index"), 10, 64); err == nil {
 		w.index = max(w.index, index)
 	}
-	if res.StatusCode < 400 || res.StatusCode == r.Context().Value(expects{}) {
+	if res.StatusCode < 400 || res.StatusCode == r.Context().Value(expectedStatus{}) {
 		w.note(r, body)
 	}
 	return res, nil
@@ -203,8 +203,8 @@ func enum(at string, s walkSchema) (all []string) {
 	return all
 }
 
-// wantAll fails if any part of the API was not covered since the last call.
-func (w *walk) wantAll() {
+// wantFullCoverage fails if any part of the API was not covered since the last call.
+func (w *walk) wantFullCoverage() {
 	w.t.Helper()
 	all := w.all()
 	routes := 0
@@ -227,14 +227,14 @@ func (w *walk) next() *node {
 }
 
 // send sends a plain request to the next node and checks the status.
-func (w *walk) send(status int, method, path, body string, header ...string) answer {
+func (w *walk) send(status int, method, path, body string, header ...string) response {
 	w.t.Helper()
 	return w.sendTo(w.next(), status, method, path, body, header...)
 }
 
-func (w *walk) sendTo(n *node, status int, method, path, body string, header ...string) answer {
+func (w *walk) sendTo(n *node, status int, method, path, body string, header ...string) response {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(context.WithValue(w.t.Context(), expects{}, status), 10*time.Second)
+	ctx, cancel := context.WithTimeout(context.WithValue(w.t.Context(), expectedStatus{}, status), 10*time.Second)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.HTTP+path, strings.NewReader(body))
 	if err != nil {
@@ -252,21 +252,21 @@ func (w *walk) sendTo(n *node, status int, method, path, body string, header ...
 	}
 	defer res.Body.Close()
 	b, err := io.ReadAll(res.Body)
-	a := answer{res.StatusCode, res.Header, string(b)}
+	a := response{res.StatusCode, res.Header, string(b)}
 	if err := wantStatus(status)(a, err); err != nil {
 		w.t.Fatalf("%s %s %s at %s: %v", method, path, body, n.ID, err)
 	}
 	return a
 }
 
-// ask is like send but expects success.
-func (w *walk) ask(method, path, body string, header ...string) answer {
+// sendOK is like send but expects success.
+func (w *walk) sendOK(method, path, body string, header ...string) response {
 	w.t.Helper()
 	return w.send(200, method, path, body, header...)
 }
 
-// made matches the timestamp in some responses.
-var made = regexp.MustCompile(`"made":"[^"]*"`)
+// madeField matches the timestamp in some responses.
+var madeField = regexp.MustCompile(`"made":"[^"]*"`)
 
 // read reads path at each consistency level, rotating through the nodes. The responses must be current and equal.
 func (w *walk) read(path string, query ...string) string {
@@ -278,13 +278,13 @@ func (w *walk) read(path string, query ...string) string {
 	first := ""
 	for _, level := range []string{"linearizable", "stale", "auto"} {
 		q.Set("consistency", level)
-		a := w.ask("GET", path+"?"+q.Encode(), "", "Todod-Min-Index", strconv.FormatUint(w.index, 10))
+		a := w.sendOK("GET", path+"?"+q.Encode(), "", "Todod-Min-Index", strconv.FormatUint(w.index, 10))
 		if got := a.header.Get("Todod-Consistency"); got != level && level != "auto" {
 			w.t.Errorf("GET %s was answered at the level %q, want %q", path, got, level)
 		}
 		if first == "" {
 			first = a.body
-		} else if made.ReplaceAllString(a.body, "") != made.ReplaceAllString(first, "") {
+		} else if madeField.ReplaceAllString(a.body, "") != madeField.ReplaceAllString(first, "") {
 			w.t.Fatalf("GET %s?%s: at the level %s\n%s\nbefore that\n%s", path, q.Encode(), level, a.body, first)
 		}
 	}
@@ -308,19 +308,19 @@ func (w *walk) page(path string, query []string, titles ...string) (next string)
 	return page.Next
 }
 
-// has checks the titles of a list and saves its content, which every node must match at the end of the day.
-func (w *walk) has(list string, titles ...string) {
+// wantTitles checks the titles of a list and saves its content, which every node must match at the end of the day.
+func (w *walk) wantTitles(list string, titles ...string) {
 	w.t.Helper()
 	w.page(entriesPath(list), []string{"limit", "1000"}, titles...)
 	w.keep(list)
 }
 
 func (w *walk) keep(list string) {
-	w.kept[list] = w.ask("GET", entriesPath(list)+"?limit=1000", "").body
+	w.kept[list] = w.sendOK("GET", entriesPath(list)+"?limit=1000", "").body
 }
 
-// restored checks that each list is unchanged after a restore, except for its revs.
-func (w *walk) restored() {
+// wantRestored checks that each list is unchanged after a restore, except for its revs.
+func (w *walk) wantRestored() {
 	w.t.Helper()
 	for list, was := range w.kept {
 		w.keep(list)
@@ -330,8 +330,8 @@ func (w *walk) restored() {
 	}
 }
 
-// same compares every list, as it was read last, with the replica of each node.
-func (w *walk) same(nodes ...*node) {
+// wantSameLists compares every list, as it was read last, with the replica of each node.
+func (w *walk) wantSameLists(nodes ...*node) {
 	w.t.Helper()
 	for _, n := range nodes {
 		for list, want := range w.kept {
@@ -358,7 +358,7 @@ func (w *walk) ok(err error) {
 }
 
 // decoded decodes the JSON body of a response.
-func decoded[T any](w *walk, a answer) (out T) {
+func decoded[T any](w *walk, a response) (out T) {
 	w.t.Helper()
 	dec := json.NewDecoder(strings.NewReader(a.body))
 	dec.DisallowUnknownFields()

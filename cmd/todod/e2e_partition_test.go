@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// side records the outcomes of the adds on one side of a partition.
-type side struct {
+// partitionSide records the outcomes of the adds on one side of a partition.
+type partitionSide struct {
 	mu      sync.Mutex
 	yes, no []string // acknowledged; certainly not applied
 	unknown []string
 }
 
 // try adds many entries to one list at some nodes, 200 at a time.
-func (s *side) try(t *testing.T, nodes []*node, list, prefix string, count int) {
+func (s *partitionSide) try(t *testing.T, nodes []*node, list, prefix string, count int) {
 	t.Helper()
 	var wg sync.WaitGroup
 	next := make(chan int)
@@ -37,7 +37,7 @@ func (s *side) try(t *testing.T, nodes []*node, list, prefix string, count int) 
 	t.Logf("%s: %d acknowledged, %d refused, %d unknown", prefix, len(s.yes), len(s.no), len(s.unknown))
 }
 
-func (s *side) one(t *testing.T, n *node, list, title string) {
+func (s *partitionSide) one(t *testing.T, n *node, list, title string) {
 	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second)
 	defer cancel()
 	a, err := n.request(ctx, "POST", entriesPath(list), newEntry(title), "Prefer", "wait=1")
@@ -58,7 +58,7 @@ func (s *side) one(t *testing.T, n *node, list, title string) {
 }
 
 // check compares a node's entries with the recorded outcomes.
-func (s *side) check(t *testing.T, n *node, list, prefix string) {
+func (s *partitionSide) check(t *testing.T, n *node, list, prefix string) {
 	t.Helper()
 	stored := map[string]int{}
 	all, err := n.entries(list, "linearizable")
@@ -88,9 +88,9 @@ func (s *side) check(t *testing.T, n *node, list, prefix string) {
 }
 
 // A split, with 1,000 adds tried on each side. The original lost 1,000 of the 2,000 each time.
-func TestE2ESplit(t *testing.T) {
+func TestE2EPartition(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g, c := newCabledGroup(t, 3)
 	adds := rounds(1000, 200)
 	for _, who := range []string{"leader", "follower"} {
@@ -101,7 +101,7 @@ func TestE2ESplit(t *testing.T) {
 		rest := g.others(alone)
 		c.cut([]*node{alone}, rest)
 
-		few, many := &side{}, &side{}
+		few, many := &partitionSide{}, &partitionSide{}
 		minority, majority := who+"-minority", who+"-majority"
 		var both sync.WaitGroup
 		both.Go(func() { few.try(t, []*node{alone}, "bob", minority, adds) })

@@ -9,8 +9,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// votes checks that every running node sees n as a voter, or not, according to want.
-func (g *group) votes(n *node, want bool) error {
+// checkVoter checks that every running node sees n as a voter, or not, according to want.
+func (g *group) checkVoter(n *node, want bool) error {
 	for _, at := range g.nodes {
 		if !at.Running() {
 			continue
@@ -37,8 +37,8 @@ func (n *node) copyTo(data string) {
 	}
 }
 
-// heardOf waits until all other nodes know that n has applied the entire log.
-func (g *group) heardOf(n *node) {
+// waitSeenCaughtUp waits until all other nodes know that n has applied the entire log.
+func (g *group) waitSeenCaughtUp(n *node) {
 	g.t.Helper()
 	for _, at := range g.others(n) {
 		waitFor(g.t, at.ID+" to hear of "+n.ID, func() error {
@@ -60,13 +60,13 @@ func (g *group) heardOf(n *node) {
 // twice.
 func TestE2ECopiedFolder(t *testing.T) {
 	t.Parallel()
-	leftOutOfShortRace(t)
+	skipInShortRace(t)
 	g := newGroup(t, 3)
 	orig := g.others(g.leader())[0]
 	for i := range 20 {
 		orig.add("bob", fmt.Sprint(i))
 	}
-	orig.term()
+	orig.terminate()
 	twin := newNode(t, orig.ID)
 	orig.copyTo(twin.Data)
 	old := newNode(t, orig.ID)
@@ -82,7 +82,7 @@ func TestE2ECopiedFolder(t *testing.T) {
 	}
 	g.wantSameHashes(g.nodes...)
 
-	g.heardOf(orig)
+	g.waitSeenCaughtUp(orig)
 	orig.Kill()
 	old.start() // on the original's addresses
 	old.wantExit(73)
@@ -94,7 +94,7 @@ func TestE2ECopiedFolder(t *testing.T) {
 	g.wantSameHashes(g.nodes...)
 
 	// An up-to-date folder may move to other addresses.
-	orig.term()
+	orig.terminate()
 	moved := newNode(t, orig.ID)
 	orig.copyTo(moved.Data)
 	moved.start()

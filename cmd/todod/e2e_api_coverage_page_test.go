@@ -7,8 +7,8 @@ import (
 	"todod/httpapi/api"
 )
 
-// evening exercises the routes for the web page and for reminders.
-func (d *day) evening() {
+// pageAndReminders exercises the routes for the web page and for reminders.
+func (d *day) pageAndReminders() {
 	list := d.list("evening")
 	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","archived":false}`, list))
 	d.read("/v1/preferences") // these two have no rev to wait for, so they are read before they change
@@ -23,7 +23,7 @@ func (d *day) evening() {
 	d.send(204, "DELETE", d.path("evening", "/entries/1"), "")
 	d.send(204, "DELETE", d.path("evening", "/entries/2"), "")
 	d.read("/v1/trash")
-	if page := decoded[api.FoundTrash](d.walk, d.ask("GET", "/v1/trash?limit=1", "")); page.Next == "" {
+	if page := decoded[api.FoundTrash](d.walk, d.sendOK("GET", "/v1/trash?limit=1", "")); page.Next == "" {
 		d.t.Error("the trash has one page")
 	} else {
 		d.send(200, "GET", "/v1/trash?limit=1&cursor="+page.Next, "")
