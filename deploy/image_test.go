@@ -75,7 +75,7 @@ func TestDockerfile(t *testing.T) {
 		t.Errorf("FROM %s, want scratch", got)
 	}
 	if user := lastArgs(stages[1], "USER"); !regexp.MustCompile(`^[1-9]\d*:[1-9]\d*$`).MatchString(user) {
-		t.Errorf("USER %s: scratch knows no names, and root is not needed", user)
+		t.Errorf("USER %s: want a numeric UID:GID other than root", user)
 	}
 	if got := lastArgs(stages[1], "VOLUME"); got != "/data" {
 		t.Errorf("VOLUME %s, want /data", got)
@@ -290,6 +290,6 @@ func TestComposeRuns(t *testing.T) {
 	}
 	// The health check must fail if no node is running.
 	if err := exec.Command(program(t, "todod"), "status", "--server", freeAddr(t), "--timeout", "1s").Run(); err == nil {
-		t.Error("the health check of a node that is not there passed")
+		t.Error("the health check of an unreachable node passed")
 	}
 }

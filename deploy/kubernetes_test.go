@@ -56,7 +56,7 @@ func TestKubernetesRuns(t *testing.T) {
 	}
 	set, ok := objects["StatefulSet todod"]
 	if _, named := objects["Service "+set.Spec.ServiceName]; !ok || !named {
-		t.Fatalf("the nodes have no names: %v", objects)
+		t.Fatalf("the StatefulSet or its Service is missing: %v", objects)
 	}
 	for name, o := range objects {
 		if labels, in := o.Spec.Selector["matchLabels"].(map[string]any); in {

@@ -22,7 +22,7 @@ case "$*" in
 "systemctl restart todod") stop -TERM; start ;;
 "systemctl status todod") alive && echo active ;;
 "journalctl -u todod -n 20") tail -n 20 $h/log ;;
-kill) stop -KILL ;; # a test's alone
+kill) stop -KILL ;; # only for tests
 *) args=("${@//\/var\/lib\/todod/$h/data}"); exec "${args[@]//\/etc\/todod.env/$h/env}" ;;
 esac
 `

@@ -56,12 +56,12 @@ func TestUnit(t *testing.T) {
 	prevented := strings.Fields(strings.Join(service["RestartPreventExitStatus"], " "))
 	for _, code := range []int{2, nodeerr.ExitFenced, nodeerr.ExitFolderRefused, nodeerr.ExitUnknownEntry} {
 		if !contains(prevented, strconv.Itoa(code)) {
-			t.Errorf("exit code %d is not cured by a restart, and the unit would try", code)
+			t.Errorf("RestartPreventExitStatus lacks %d, which a restart cannot fix", code)
 		}
 	}
 	for _, code := range []int{nodeerr.ExitFailed, nodeerr.ExitStorage} {
 		if contains(prevented, strconv.Itoa(code)) {
-			t.Errorf("exit code %d may be cured by a restart, and the unit would not try", code)
+			t.Errorf("RestartPreventExitStatus has %d, which a restart may fix", code)
 		}
 	}
 }
@@ -163,7 +163,7 @@ func TestUnitUnderSystemd(t *testing.T) {
 	out, err := exec.Command("systemd-analyze", "security", "--offline=yes", "--threshold=20", path).CombinedOutput()
 	switch {
 	case err != nil && strings.Contains(string(out), "offline"):
-		t.Skip("this systemd-analyze rates no files")
+		t.Skip("this systemd-analyze has no --offline")
 	case err != nil:
 		t.Errorf("systemd-analyze security: %v\n%s", err, out)
 	}

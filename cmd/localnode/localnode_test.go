@@ -30,16 +30,16 @@ func TestProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if code, err := p.Wait(t.Context()); err != nil || code != 7 || <-exits != 7 || p.Running() {
-		t.Errorf("it ended with %d, %v", code, err)
+		t.Errorf("got exit code %d, %v, want 7", code, err)
 	}
 	p, err = StartProcess(exec.Command("sleep", "60"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !p.Running() {
-		t.Error("it does not run")
+		t.Error("the process is not running")
 	}
 	if p.Kill(); p.Running() || p.Code != -1 {
-		t.Errorf("after SIGKILL its code is %d", p.Code)
+		t.Errorf("after SIGKILL: got exit code %d, want -1", p.Code)
 	}
 }

@@ -121,7 +121,7 @@ func runInTerminal(t *testing.T, n *fakeNode, width, height uint16, typed string
 	t.Helper()
 	ours, theirs, err := pty.Open()
 	if err != nil {
-		t.Skipf("there are no terminals here: %v", err)
+		t.Skipf("cannot open a pseudo-terminal: %v", err)
 	}
 	defer ours.Close()
 	if err := pty.Setsize(ours, &pty.Winsize{Cols: width, Rows: height}); err != nil {
@@ -193,7 +193,7 @@ func TestLinesFitTheTerminal(t *testing.T) {
 			}
 			for line := range strings.SplitSeq(colour.ReplaceAllString(screen, ""), "\r\n") {
 				if w := cli.Width(line); w > int(width) {
-					t.Errorf("%d columns where there are %d: %q", w, width, line)
+					t.Errorf("got %d columns, want at most %d: %q", w, width, line)
 				}
 			}
 		}
@@ -272,7 +272,7 @@ func TestStartupDoesNotQueryTerminal(t *testing.T) {
 	cmd.Env = []string{"TERM=xterm"}
 	terminal, err := pty.Start(cmd)
 	if err != nil {
-		t.Skipf("there are no terminals here: %v", err)
+		t.Skipf("cannot open a pseudo-terminal: %v", err)
 	}
 	defer terminal.Close()
 	out, _ := io.ReadAll(terminal) // ends with an error when the program does

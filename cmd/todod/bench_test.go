@@ -38,13 +38,13 @@ func TestBenchAudit(t *testing.T) {
 		stored []api.Entry
 		want   audit
 	}{
-		"the truth":     {stored(func(all []api.Entry) []api.Entry { return all }), audit{}},
-		"a loss":        {stored(func(all []api.Entry) []api.Entry { return all[:2] }), audit{Lost: 1}},
-		"a doubling":    {stored(func(all []api.Entry) []api.Entry { return append(all, all[0]) }), audit{Doubled: 1}},
-		"another ID":    {stored(func(all []api.Entry) []api.Entry { all[1].ID = 7; return all }), audit{Foreign: 1}},
-		"another list":  {stored(func(all []api.Entry) []api.Entry { all[1].List = "b-1"; return all }), audit{Foreign: 1}},
-		"a refused one": {stored(func(all []api.Entry) []api.Entry { return append(all, api.Entry{List: "b-1", ID: 2, Title: "1-1 xxx"}) }), audit{Refused: 1}},
-		"a foreign one": {stored(func(all []api.Entry) []api.Entry { return append(all, api.Entry{List: "b-1", ID: 2, Title: "9-1 xxx"}) }), audit{Foreign: 1}},
+		"no difference":           {stored(func(all []api.Entry) []api.Entry { return all }), audit{}},
+		"lost write":              {stored(func(all []api.Entry) []api.Entry { return all[:2] }), audit{Lost: 1}},
+		"duplicate write":         {stored(func(all []api.Entry) []api.Entry { return append(all, all[0]) }), audit{Doubled: 1}},
+		"another ID":              {stored(func(all []api.Entry) []api.Entry { all[1].ID = 7; return all }), audit{Foreign: 1}},
+		"another list":            {stored(func(all []api.Entry) []api.Entry { all[1].List = "b-1"; return all }), audit{Foreign: 1}},
+		"refused write is stored": {stored(func(all []api.Entry) []api.Entry { return append(all, api.Entry{List: "b-1", ID: 2, Title: "1-1 xxx"}) }), audit{Refused: 1}},
+		"unknown write is stored": {stored(func(all []api.Entry) []api.Entry { return append(all, api.Entry{List: "b-1", ID: 2, Title: "9-1 xxx"}) }), audit{Foreign: 1}},
 	} {
 		l := &load{prefix: "b-", workers: []*worker{
 			{ops: []loadOp{{write: true, id: 1, outcome: acknowledged}, {write: true, id: 2, outcome: acknowledged}}},

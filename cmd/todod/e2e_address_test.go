@@ -14,7 +14,7 @@ func TestE2ENodesChangeAddresses(t *testing.T) {
 		n.Signal(syscall.SIGTERM) // two signals at once are one, as when a supervisor signals the process and its group
 		n.Signal(syscall.SIGINT)
 		if code, err := n.Process().Wait(t.Context()); err != nil || code != 0 {
-			t.Errorf("%s ended with %d, %v: %s", n.ID, code, err, n.LastLines(1))
+			t.Errorf("%s exited with %d, %v: %s", n.ID, code, err, n.LastLines(1))
 		}
 	}
 	a.HTTP, a.Raft, b.HTTP, b.Raft = b.HTTP, b.Raft, a.HTTP, a.Raft

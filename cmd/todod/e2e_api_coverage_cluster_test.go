@@ -30,34 +30,34 @@ func (d *day) membership() {
 	at, err := d.c.At(fresh.HTTP)
 	d.ok(err)
 	d.ok(at.JoinGroup(ctx, api.JoinAddr{Addr: d.next().HTTP}))
-	waitFor(d.t, "the new node's vote", func() error { return d.checkVoter(fresh, true) })
+	waitFor(d.t, "the new node to become a voter", func() error { return d.checkVoter(fresh, true) })
 	waitReady(d.t, fresh)
 	d.wantSameLists(fresh)
 	token, err := d.c.MakeToken(ctx, api.MakeToken{Nodes: 1, Replace: fresh.ID})
 	d.ok(err)
-	heir := newNode(d.t, "heir-"+d.name)
-	heir.start()
-	waitReady(d.t, heir)
-	at, err = d.c.At(heir.HTTP)
+	replacement := newNode(d.t, "heir-"+d.name)
+	replacement.start()
+	waitReady(d.t, replacement)
+	at, err = d.c.At(replacement.HTTP)
 	d.ok(err)
 	d.ok(at.JoinGroup(ctx, api.JoinAddr{Token: token.Token}))
 	fresh.wantExit(0)
-	waitFor(d.t, "the vote of its heir", func() error { return d.checkVoter(heir, true) })
-	d.send(204, "DELETE", "/v1/cluster/members/"+heir.ID, "")
-	heir.wantExit(0)
+	waitFor(d.t, "the replacement to become a voter", func() error { return d.checkVoter(replacement, true) })
+	d.send(204, "DELETE", "/v1/cluster/members/"+replacement.ID, "")
+	replacement.wantExit(0)
 
 	leader := d.g.leader(d.nodes...)
 	to := d.g.others(leader)[0]
 	if !to.Running() {
 		to = d.g.others(leader)[1]
 	}
-	waitFor(d.t, to.ID+" to be led", func() error { return d.c.Transfer(ctx, to.ID) })
+	waitFor(d.t, "the leadership transfer to "+to.ID, func() error { return d.c.Transfer(ctx, to.ID) })
 	d.entry(d.c.AddEntry(ctx, d.list("log"), api.NewEntry{Title: to.ID + " leads"}, api.WriteOptions{}))
 	d.wantTitles(d.list("log"), to.ID+" leads")
 	var e api.Event
 	d.ok(json.Unmarshal([]byte(d.firstEvent("/v1/cluster/events", "Last-Event-ID", "of another time")), &e))
 	if e.Type == "" || e.Time.After(time.Now()) {
-		d.t.Errorf("an event of the group: %+v", e)
+		d.t.Errorf("got cluster event %+v, want a type and a time in the past", e)
 	}
 }
 

@@ -127,7 +127,7 @@ func (d *day) updateEntries() {
 	e := decoded[api.Entry](d.walk, d.sendOK("PUT", d.path("home", "/entries/2?tz=Europe/Berlin"), `{"title":"Bins","date":"2018-12-17","done":true,"time":"07:00","tz":"Europe/Berlin",
 		"priority":2,"tags":["home"],"notes":"n","parent":1,"repeat":"FREQ=WEEKLY;BYDAY=MO","repeat_from":"due","remind":["-PT15M"],"start":"2020-01-01","uid":"bins","x":{"a":1}}`, "If-Match", `"0.7", `+meta.ETag))
 	if e.Done || e.Date <= "2025-01-01" { // its first Monday after today
-		d.t.Errorf("the bins done are %+v", e)
+		d.t.Errorf("completed by PUT: got %+v, want it open with a later date", e)
 	}
 	d.send(412, "PATCH", d.path("home", "/entries/2"), `{"done":true}`, "If-Match", `"1.1"`)
 	d.sendOK("PUT", d.path("home", "/entries/3"), `{"title":"Water the plants","date":"2018-12-20","repeat":"FREQ=DAILY;INTERVAL=3","repeat_from":"done"}`)
@@ -135,7 +135,7 @@ func (d *day) updateEntries() {
 		"priority":3,"tags":["home","street"],"notes":"brown, blue","parent":1,"repeat":"FREQ=WEEKLY;BYDAY=MO","repeat_from":"due","remind":["-PT30M"],"start":"2020-01-01","uid":"bins","x":{"b":2}}`,
 		"Content-Type", "application/merge-patch+json"))
 	if e.Done || e.Date <= "2025-01-01" {
-		d.t.Errorf("the bins done again are %+v", e)
+		d.t.Errorf("completed by PATCH: got %+v, want it open with a later date", e)
 	}
 	e = d.entry(d.c.PatchEntry(ctx, home, 2, api.EntryPatch{Date: ptr("2019-01-07")}, api.WriteOptions{}))
 	if e.Due != "2019-01-07T06:30:00+01:00" {
@@ -144,7 +144,7 @@ func (d *day) updateEntries() {
 	done := true
 	e = d.entry(d.c.PatchEntry(ctx, home, 3, api.EntryPatch{Done: &done, RepeatFrom: ptr("done")}, api.WriteOptions{TZ: "Asia/Tokyo"}))
 	if e.Done || e.Date <= "2025-01-01" {
-		d.t.Errorf("the plants watered are %+v", e)
+		d.t.Errorf("completed by the Go client: got %+v, want it open with a later date", e)
 	}
 
 	for _, place := range []api.Place{{Last: true}, {First: true}, {Before: 4}, {After: 5}} {
@@ -155,7 +155,7 @@ func (d *day) updateEntries() {
 	d.entry(d.c.CopyEntry(ctx, home, 1, shop, api.WriteOptions{}))
 	moved := d.entry(d.c.MoveEntry(ctx, home, 5, shop, api.WriteOptions{}))
 	if p := d.send(410, "GET", d.path("home", "/entries/5"), "").problem(); p.Current == nil || p.Current.ID != moved.ID || p.Current.List != moved.List {
-		d.t.Errorf("what was moved is said to be at %+v", p)
+		d.t.Errorf("old id of a moved entry: got %+v, want a reference to %s %d", p, moved.List, moved.ID)
 	}
 	d.wantTitles(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill")
 	d.wantTitles(shop, "Clean the kitchen", "Bins out", "Milk")
@@ -184,7 +184,7 @@ func (d *day) bulk() {
 	} {
 		got := decoded[api.BulkResult](d.walk, d.sendOK("POST", d.path("shop", "/bulk?tz=Europe/Berlin"), b.body))
 		if fmt.Sprint(got.IDs) != b.ids {
-			d.t.Errorf("%s was done to %v, want %s", b.body, got.IDs, b.ids)
+			d.t.Errorf("bulk %s: got ids %v, want %s", b.body, got.IDs, b.ids)
 		}
 	}
 	d.send(400, "POST", d.path("shop", "/bulk"), `{"filter":"id>=1","op":"patch","uid":"of all"}`) // uids must be unique
@@ -415,7 +415,7 @@ func (d *day) syncAndWatch() {
 	var got api.Synced
 	d.ok(json.Unmarshal([]byte(d.read(d.path("home", "/sync"), "cursor", cursor)), &got))
 	if len(got.Entries) != 1 || got.Entries[0].ID != e.ID || got.Entries[0].Title != "Sleep" {
-		d.t.Errorf("since the cursor %+v changed", got)
+		d.t.Errorf("sync: got %+v, want only the entry Sleep", got)
 	}
 	d.wantTitles(home, "Clean the kitchen", "Bins out", "Water the plants", "Old bill", "Sleep")
 
@@ -438,7 +438,7 @@ func (d *day) syncAndWatch() {
 func (d *day) wantSleepAdded(c api.Change) {
 	d.t.Helper()
 	if len(c.Items) != 1 || c.Items[0].Entry == nil || c.Items[0].Entry.Title != "Sleep" {
-		d.t.Errorf("who follows is told of %+v", c)
+		d.t.Errorf("got change %+v, want only the entry Sleep", c)
 	}
 }
 

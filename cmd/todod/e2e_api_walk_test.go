@@ -210,7 +210,7 @@ func (w *walk) wantFullCoverage() {
 	routes := 0
 	for _, what := range all {
 		if !w.seen[what] && !needsAccounts(what) {
-			w.t.Errorf("nobody asked for %s", what)
+			w.t.Errorf("no request covered %s", what)
 		}
 		if strings.Count(what, " ") == 1 {
 			routes++
@@ -325,7 +325,7 @@ func (w *walk) wantRestored() {
 	for list, was := range w.kept {
 		w.keep(list)
 		if revs := regexp.MustCompile(`"rev":[0-9]+|"etag":"[0-9.]+"`); revs.ReplaceAllString(was, "") != revs.ReplaceAllString(w.kept[list], "") {
-			w.t.Errorf("%s is, restored,\n%s, and was\n%s", list, w.kept[list], was)
+			w.t.Errorf("%s after the restore: got\n%s, want\n%s", list, w.kept[list], was)
 		}
 	}
 }
@@ -337,7 +337,7 @@ func (w *walk) wantSameLists(nodes ...*node) {
 		for list, want := range w.kept {
 			a := w.sendTo(n, 200, "GET", entriesPath(list)+"?limit=1000&consistency=stale", "", "Todod-Min-Index", strconv.FormatUint(w.index, 10))
 			if a.body != want {
-				w.t.Errorf("%s has of %s\n%s, want\n%s", n.ID, list, a.body, want)
+				w.t.Errorf("%s, list %s: got\n%s, want\n%s", n.ID, list, a.body, want)
 			}
 		}
 	}

@@ -24,7 +24,7 @@ func (g *group) checkVoter(n *node, want bool) error {
 			votes = votes || m.ID == n.ID && m.Voter
 		}
 		if votes != want {
-			return fmt.Errorf("%s says of %s's vote: %v", at.ID, n.ID, votes)
+			return fmt.Errorf("%s sees %s as voter: got %v, want %v", at.ID, n.ID, votes, want)
 		}
 	}
 	return nil
@@ -41,14 +41,14 @@ func (n *node) copyTo(data string) {
 func (g *group) waitSeenCaughtUp(n *node) {
 	g.t.Helper()
 	for _, at := range g.others(n) {
-		waitFor(g.t, at.ID+" to hear of "+n.ID, func() error {
+		waitFor(g.t, at.ID+" to see "+n.ID+" caught up", func() error {
 			c, err := at.cluster()
 			if err != nil {
 				return err
 			}
 			for _, m := range c.Members {
 				if m.ID == n.ID && m.Applied < c.Applied {
-					return fmt.Errorf("it heard of %d of %d", m.Applied, c.Applied)
+					return fmt.Errorf("got applied index %d, want %d", m.Applied, c.Applied)
 				}
 			}
 			return nil

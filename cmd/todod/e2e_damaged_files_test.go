@@ -164,12 +164,12 @@ func TestE2EDamagedFiles(t *testing.T) {
 		{"node.json garbage", garbage("node.json"), 73, "node.json is damaged"},
 		{"node.json a folder", replacedByFolder("node.json"), 74, "cannot be read"},
 		{"node.json of another node", copiedFrom(otherMember, "node.json"), 73, "belongs to node n3"},
-		{"node.json of another group", copiedFrom(otherCluster, "node.json"), 73, "node.key"},
+		{"node.json of another cluster", copiedFrom(otherCluster, "node.json"), 73, "node.key"},
 		{"node.json newer", withNodeFields(map[string]any{"format": 2}), 73, "has format 2"},
 		{"node.json in an unknown phase", withNodeFields(map[string]any{"phase": "dreaming"}), 73, "node.json is damaged"},
-		{"node.json that forgot the group", withNodeFields(map[string]any{"phase": "empty", "group": ""}), 73, "node.json is older than"},
-		{"node.json of no group", withNodeFields(map[string]any{"group": ""}), 73, "node.json is damaged"},
-		{"half a node.json on the way", withContent("node.json.tmp", `{"for`), 0, ""},
+		{"node.json from before the join", withNodeFields(map[string]any{"phase": "empty", "group": ""}), 73, "node.json is older than"},
+		{"node.json without a cluster ID", withNodeFields(map[string]any{"group": ""}), 73, "node.json is damaged"},
+		{"partial temporary node.json", withContent("node.json.tmp", `{"for`), 0, ""},
 
 		{"node.key missing", removed("node.key"), 73, "node.key"},
 		{"node.key empty", empty("node.key"), 73, "node.key"},
@@ -182,14 +182,14 @@ func TestE2EDamagedFiles(t *testing.T) {
 		{"log cut within its first page", truncated("raft.db", 0.001), 78, "log is damaged"},
 		{"log cut to a third", truncated("raft.db", 0.3), 78, "log is damaged"},
 		{"log cut at its end", truncated("raft.db", 0.99), 78, "log is damaged"},
-		{"log without its slack", truncated("raft.db", 1), 0, ""},
+		{"log without preallocated space", truncated("raft.db", 1), 0, ""},
 		{"log garbage", garbage("raft.db"), 78, "log is damaged"},
 		{"log a folder", replacedByFolder("raft.db"), 74, "log cannot be opened"},
 		{"log newer", withRow("raft.db", "conf", "Owner", func(b []byte) []byte {
 			return []byte(strings.Replace(string(b), `"version":1`, `"version":2`, 1))
 		}), 73, "newer todod"},
 		{"log of another node", copiedFrom(otherMember, "raft.db"), 73, "another data folder"},
-		{"log of another group", copiedFrom(otherCluster, "raft.db"), 73, "another data folder"},
+		{"log of another cluster", copiedFrom(otherCluster, "raft.db"), 73, "another data folder"},
 
 		// This case must precede the other repairs. After a repair, an older replica counts as an old copy.
 		{"replica of another node", copiedFrom(otherMember, "replica.db"), 0, ""},
@@ -198,12 +198,12 @@ func TestE2EDamagedFiles(t *testing.T) {
 		{"replica cut within its first page", truncated("replica.db", 0.001), 0, ""},
 		{"replica cut to a third", truncated("replica.db", 0.3), 0, ""},
 		{"replica cut at its end", truncated("replica.db", 0.99), 0, ""},
-		{"replica without its slack", truncated("replica.db", 1), 0, ""},
+		{"replica without preallocated space", truncated("replica.db", 1), 0, ""},
 		{"replica garbage", garbage("replica.db"), 0, ""},
 		{"replica a folder", replacedByFolder("replica.db"), 74, "replica"},
 		{"replica newer", withRow("replica.db", "rows", metaKey, newerRow), 73, "newer todod"},
-		{"replica of another group", copiedFrom(otherCluster, "replica.db"), 73, "another cluster"},
-		{"half a replica on the way", withContent("replica-1.tmp", "half"), 0, ""},
+		{"replica of another cluster", copiedFrom(otherCluster, "replica.db"), 73, "another cluster"},
+		{"partial temporary replica", withContent("replica-1.tmp", "half"), 0, ""},
 
 		{"canary missing", removed("canary"), 0, ""},
 		{"canary empty", empty("canary"), 0, ""},
@@ -212,7 +212,7 @@ func TestE2EDamagedFiles(t *testing.T) {
 		{"lock missing", removed("lock"), 0, ""},
 		{"lock garbage", garbage("lock"), 0, ""},
 		{"lock a folder", replacedByFolder("lock"), 1, "cannot be written"},
-		{"strange files", func(t *testing.T, o *damageFixture) { withContent("x.db", "x")(t, o); replacedByFolder("old")(t, o) }, 0, ""},
+		{"unknown files", func(t *testing.T, o *damageFixture) { withContent("x.db", "x")(t, o); replacedByFolder("old")(t, o) }, 0, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			copyFolder(t, o.intact, o.folder())

@@ -53,7 +53,7 @@ func withForcedGC(n *node) {
 // unless withForcedGC was called.
 func (n *node) waitUsage(before resourceUsage) {
 	n.t.Helper()
-	waitFor(n.t, n.ID+" to let go of what it took", func() error {
+	waitFor(n.t, n.ID+" to release its resources", func() error {
 		now := n.usage()
 		if now.files > before.files+80 || now.goroutines > before.goroutines+200 || now.heap > before.heap+64<<20 {
 			return fmt.Errorf("before %+v, now %+v", before, now)
@@ -167,7 +167,7 @@ func wantReadyWithin(t *testing.T, n *node, most time.Duration) {
 	fmt.Fprintf(c, "GET /readyz HTTP/1.1\r\nHost: %s\r\n\r\n", n.HTTP)
 	res, err := http.ReadResponse(bufio.NewReader(c), nil)
 	if err != nil || res.StatusCode != 200 || time.Since(began) > most {
-		t.Errorf("a new connection among them: %v, %v after %v", res, err, time.Since(began))
+		t.Errorf("/readyz on a new connection: %v, %v after %v", res, err, time.Since(began))
 	}
 }
 
@@ -191,7 +191,7 @@ func TestE2EFloodOfThePeerPort(t *testing.T) {
 	at := n.usage()
 	t.Logf("%d connections: before %+v, with them %+v", many, before, at)
 	if at.files > before.files+float64(many)/5+400 { // allow for replayed openings and pending handshakes
-		t.Errorf("strangers hold %.0f file handles", at.files)
+		t.Errorf("the node holds %.0f file descriptors during the flood", at.files)
 	}
 	for _, c := range conns {
 		c.Close()

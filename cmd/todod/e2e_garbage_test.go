@@ -64,7 +64,7 @@ func TestE2EGarbageOnThePeerPort(t *testing.T) {
 	for _, c := range idle {
 		c.SetReadDeadline(time.Now().Add(waitTimeout))
 		if _, err := io.Copy(io.Discard, c); isTimeout(err) {
-			t.Error("a connection that said half a handshake was kept open")
+			t.Error("a connection that sent half a handshake was kept open")
 			break
 		}
 	}

@@ -58,7 +58,7 @@ func waitReady(t *testing.T, n *node) {
 	t.Helper()
 	waitFor(t, n.ID+" to be ready", func() error {
 		if !n.Running() {
-			t.Fatalf("%s ended with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
+			t.Fatalf("%s exited with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
 		}
 		return wantStatus(200)(n.get("/readyz"))
 	})
@@ -116,7 +116,7 @@ func (g *group) leader(among ...*node) *node {
 				return nil
 			}
 		}
-		return fmt.Errorf("they name %v", names)
+		return fmt.Errorf("reported leaders: %v", names)
 	})
 	return leader
 }

@@ -61,7 +61,7 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 			t.Errorf("%s, once more: %+v", list, again)
 		}
 		if after := at.must(200, "GET", "/v1/lists", ""); after.body != before.body || after.header.Get("ETag") != before.header.Get("ETag") {
-			t.Errorf("%s: the file came twice and the lists are\n%s, and were\n%s", list, after.body, before.body)
+			t.Errorf("%s: a second import changed the lists: got\n%s, want\n%s", list, after.body, before.body)
 		}
 		g.wantSameHashes(g.nodes...)
 	}

@@ -184,7 +184,7 @@ func (l *load) verify(nodes ...*node) {
 			}
 		}
 		if lost+doubled+wrong > 0 {
-			l.t.Errorf("%s: of %d acknowledged %d are lost, %d are doubled, %d were said to be not applied and are there",
+			l.t.Errorf("%s: of %d acknowledged %d are lost, %d are doubled, %d were reported as not applied but are stored",
 				n.ID, len(l.acked), lost, doubled, wrong)
 		}
 	}

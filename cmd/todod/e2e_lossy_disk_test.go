@@ -54,7 +54,7 @@ func newLossyDisk(t *testing.T, seed uint64) *lossyDisk {
 	d := &lossyDisk{t: t, dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 1)), left: -1, down: make(chan struct{})}
 	d.root = d.newDir()
 	if err := d.mount(); err != nil {
-		t.Skipf("no disk of our own can be mounted here: %v", err)
+		t.Skipf("cannot mount a FUSE file system: %v", err)
 	}
 	t.Cleanup(func() { syscall.Unmount(d.dir, syscall.MNT_DETACH) })
 	return d
@@ -382,12 +382,12 @@ func TestE2ELossyDisk(t *testing.T) {
 		got, err := os.ReadFile(d.dir + "/synced")
 		must(t, err)
 		if len(got) < len(block) || string(got[:len(block)]) != string(block) {
-			t.Fatal("what was synced is lost")
+			t.Fatal("synced data was lost")
 		}
 		must(t, os.Remove(d.dir+"/synced"))
 		_ = os.Remove(d.dir + "/name") // it may be gone
 	}
 	if d.kept == 0 || d.lost == 0 {
-		t.Errorf("of what was not synced %d sectors were kept and %d lost", d.kept, d.lost)
+		t.Errorf("%d unsynced sectors were kept and %d lost", d.kept, d.lost)
 	}
 }

@@ -39,7 +39,7 @@ func TestE2EJoinByCommand(t *testing.T) {
 	full.add("carol", "mine")
 	_, stderr, code := command(t, "join", n1.HTTP, "--server", full.HTTP)
 	if code != 4 || strings.Count(strings.TrimSpace(stderr), "\n") != 0 {
-		t.Errorf("a full node's join: exit code %d, %q", code, stderr)
+		t.Errorf("join of a node with entries: exit code %d, %q", code, stderr)
 	}
 	full.wantTitles("carol", []string{"mine"})
 	full.add("carol", "still writable")
@@ -117,7 +117,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 			return err
 		})
 		if err := wantStatus(503)(n.get("/readyz")); err != nil {
-			t.Errorf("%s, without a group: %v", n.ID, err)
+			t.Errorf("%s, without a cluster: %v", n.ID, err)
 		}
 	}
 	g.nodes[0].start()
@@ -133,7 +133,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 		n.add("bob", n.ID)
 	}
 	if len(groups) != 1 {
-		t.Errorf("%d groups were founded", len(groups))
+		t.Errorf("got %d clusters, want 1", len(groups))
 	}
 
 	// Restarting with the same flags does not create a new cluster.
@@ -148,7 +148,7 @@ func TestE2EBootstrapExpect(t *testing.T) {
 		n.wantTitles("bob", []string{"n1", "n2", "n3"})
 		c, err := n.cluster()
 		if err != nil || !groups[c.Group] {
-			t.Errorf("%s is in group %s after the restart (%v)", n.ID, c.Group, err)
+			t.Errorf("%s is in cluster %s after the restart (%v)", n.ID, c.Group, err)
 		}
 	}
 
@@ -229,7 +229,7 @@ func TestE2EForeignNodeAtAMembersAddress(t *testing.T) {
 	}
 	// The foreign node cannot join our cluster. It has an entry, and its ID and address are taken.
 	if _, _, code := command(t, "join", rest[0].HTTP, "--server", stranger.HTTP); code != 4 {
-		t.Errorf("join of a node of another group: exit code %d, want 4", code)
+		t.Errorf("join of a node of another cluster: exit code %d, want 4", code)
 	}
 	stranger.add("theirs", "two")
 	stranger.terminate()

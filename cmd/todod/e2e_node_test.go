@@ -58,7 +58,7 @@ func freeAddr(t *testing.T) string {
 func waitFor(t *testing.T, what string, cond func() error) {
 	t.Helper()
 	if err := poll(waitTimeout, cond); err != nil {
-		t.Fatalf("waited in vain for %s: %v", what, err)
+		t.Fatalf("timed out waiting for %s: %v", what, err)
 	}
 }
 
@@ -108,7 +108,7 @@ func (n *node) wantExit(code int) {
 	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if got, err := n.Process().Wait(ctx); err != nil || got != code {
-		n.t.Errorf("%s ended with %d, want %d (%v); its last line: %s", n.ID, got, code, err, n.LastLines(1))
+		n.t.Errorf("%s exited with %d, want %d (%v); its last line: %s", n.ID, got, code, err, n.LastLines(1))
 	}
 }
 

@@ -87,7 +87,7 @@ func (s *partitionSide) check(t *testing.T, n *node, list, prefix string) {
 	}
 }
 
-// A split, with 1,000 adds tried on each side. The original lost 1,000 of the 2,000 each time.
+// 1,000 adds are tried on each side of a partition. The book's server lost 1,000 of the 2,000 each time.
 func TestE2EPartition(t *testing.T) {
 	t.Parallel()
 	skipInShortRace(t)
@@ -111,10 +111,10 @@ func TestE2EPartition(t *testing.T) {
 		})
 		both.Wait()
 		if len(few.yes) != 0 {
-			t.Errorf("the %s, alone, acknowledged %d adds", who, len(few.yes))
+			t.Errorf("the isolated %s acknowledged %d adds, want 0", who, len(few.yes))
 		}
 		if len(few.no) < adds/2 {
-			t.Errorf("the %s, alone, should know soon that it is: only %d adds were refused outright", who, len(few.no))
+			t.Errorf("the isolated %s refused %d adds as not applied, want at least half", who, len(few.no))
 		}
 		if len(many.yes) < adds*9/10 {
 			t.Errorf("the majority acknowledged only %d of %d", len(many.yes), adds)
@@ -122,12 +122,12 @@ func TestE2EPartition(t *testing.T) {
 		// The isolated node still serves reads and marks them as stale.
 		a := alone.must(200, "GET", entriesPath("bob")+"?consistency=auto&limit=1", "")
 		if a.header.Get("Todod-Consistency") != "stale" {
-			t.Errorf("a read on the lonely side was given at %q", a.header.Get("Todod-Consistency"))
+			t.Errorf("read at the isolated node: got consistency %q, want stale", a.header.Get("Todod-Consistency"))
 		}
 		began := time.Now()
 		_, says, code := runCommand(t, exec.Command(program(t, "todo"), "ls", "bob", "--server", alone.HTTP, "--timeout", "60s"))
 		if code != 5 || !strings.Contains(says, "no leader") || time.Since(began) > 20*time.Second {
-			t.Errorf("todo ls at the lonely node ended with %d after %s: %s", code, time.Since(began), says)
+			t.Errorf("todo ls at the isolated node ended with %d after %s: %s", code, time.Since(began), says)
 		}
 
 		c.Heal()

@@ -51,7 +51,7 @@ func waitDown(t *testing.T, down <-chan struct{}) {
 	select {
 	case <-down:
 	case <-time.After(waitTimeout):
-		t.Fatal("the node has not changed its disk for long")
+		t.Fatal("timed out waiting for the node to write to its disk")
 	}
 }
 
@@ -93,7 +93,7 @@ func powerLosses(t *testing.T, random *rand.Rand, cycles int) {
 		waitDown(t, down)
 		for _, n := range victims {
 			if !n.Running() {
-				t.Fatalf("%s ended with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
+				t.Fatalf("%s exited with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
 			}
 			n.Kill()
 		}
@@ -110,7 +110,7 @@ func powerLosses(t *testing.T, random *rand.Rand, cycles int) {
 	for _, n := range g.nodes {
 		d := disks[n]
 		d.mu.Lock()
-		t.Logf("%s: %d syncs; of what was not synced %d sectors were kept and %d lost", n.ID, d.syncs, d.kept, d.lost)
+		t.Logf("%s: %d syncs; %d unsynced sectors were kept and %d lost", n.ID, d.syncs, d.kept, d.lost)
 		d.mu.Unlock()
 		n.terminate() // before its disk is unmounted
 	}

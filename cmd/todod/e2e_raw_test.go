@@ -27,19 +27,19 @@ type rawRequest struct {
 // rawRequests are known request smuggling attacks and other protocol abuse. HOST stands for the node's address, and SMUGGLED for
 // a complete write request.
 var rawRequests = []rawRequest{
-	{"as it should be", post + "Content-Length: 13\r\n\r\n{\"title\":\"a\"}", []int{201, 404}},
+	{"valid request", post + "Content-Length: 13\r\n\r\n{\"title\":\"a\"}", []int{201, 404}},
 	// Proxies disagree about which header applies, so the connection must be closed (RFC 9112, 6.1).
 	{"length and chunked", post + "Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"chunked and length", post + "Transfer-Encoding: chunked\r\nContent-Length: 4\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"folded chunked", post + "Content-Length: 4\r\nTransfer-Encoding:\r\n chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{400}},
-	{"chunked, read by nobody", "POST /nothing HTTP/1.1\r\nHost: HOST\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{404}},
+	{"chunked body that no handler reads", "POST /nothing HTTP/1.1\r\nHost: HOST\r\nContent-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{404}},
 	{"two lengths", post + "Content-Length: 0\r\nContent-Length: 140\r\n\r\nSMUGGLED", []int{400}},
 	{"two lengths in one", post + "Content-Length: 0, 140\r\n\r\nSMUGGLED", []int{400}},
 	{"a length with a sign", post + "Content-Length: +0\r\n\r\nSMUGGLED", []int{400}},
 	{"a negative length", post + "Content-Length: -1\r\n\r\nSMUGGLED", []int{400}},
 	{"a length in hexadecimal", post + "Content-Length: 0x0\r\n\r\nSMUGGLED", []int{400}},
 	{"a folded length", post + "Content-Length: 0\r\n 4\r\n\r\nSMUGGLED", []int{400}},
-	{"a length without end", post + "Content-Length: 99999999999999999999\r\n\r\nSMUGGLED", []int{400}},
+	{"a length that overflows", post + "Content-Length: 99999999999999999999\r\n\r\nSMUGGLED", []int{400}},
 	{"a length beyond the limit", post + "Content-Length: 9000000000\r\n\r\n{", []int{413}},
 	{"twice chunked", post + "Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nSMUGGLED", []int{501}},
 	{"chunked, identity", post + "Transfer-Encoding: chunked, identity\r\n\r\n0\r\n\r\nSMUGGLED", []int{501}},
@@ -55,7 +55,7 @@ var rawRequests = []rawRequest{
 	{"two hosts", "GET /livez HTTP/1.1\r\nHost: HOST\r\nHost: evil\r\n\r\nSMUGGLED", []int{400}},
 
 	{"a chunk of 16 exabytes", chunked + "ffffffffffffffff\r\n{}", []int{400}},
-	{"a chunk longer than a number", chunked + strings.Repeat("0", 40) + "1\r\n{}", []int{400}},
+	{"a chunk size with too many digits", chunked + strings.Repeat("0", 40) + "1\r\n{}", []int{400}},
 	{"a negative chunk", chunked + "-1\r\n{}\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"a chunk with a sign", chunked + "+2\r\n{}\r\n0\r\n\r\nSMUGGLED", []int{400}},
 	{"a chunk in 0x", chunked + "0x2\r\n{}\r\n0\r\n\r\nSMUGGLED", []int{400}},
@@ -84,7 +84,7 @@ var rawRequests = []rawRequest{
 	{"a gzip bomb in the book's form", "POST /add_entry?list=raw&date=2018-12-19 HTTP/1.1\r\nHost: HOST\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Encoding: gzip\r\nContent-Length: " + fmt.Sprint(len(gzipBomb())) + "\r\n\r\n" + gzipBomb(), []int{400, 404}},
 	{"a deep body", post + "Content-Length: 1000000\r\n\r\n" + strings.Repeat("[", 1_000_000), []int{400, 404}},
 	{"a hundred ranges", "GET /livez HTTP/1.1\r\nHost: HOST\r\nRange: bytes=" + strings.Repeat("0-,", 100) + "0-\r\n\r\n", []int{200, 404}},
-	{"a thousand at once", strings.Repeat("GET /livez HTTP/1.1\r\nHost: HOST\r\n\r\n", 1000), append(slices.Repeat([]int{200}, 1000), 404)},
+	{"1,000 pipelined requests", strings.Repeat("GET /livez HTTP/1.1\r\nHost: HOST\r\n\r\n", 1000), append(slices.Repeat([]int{200}, 1000), 404)},
 }
 
 const (
@@ -160,7 +160,7 @@ func (n *node) sendRaw(text string) (got []int, err error) {
 		}
 		got = append(got, res.StatusCode)
 		if _, err := io.Copy(io.Discard, res.Body); isTimeout(err) {
-			return got, errors.New("the answer has no end")
+			return got, errors.New("timed out reading the response")
 		}
 	}
 }

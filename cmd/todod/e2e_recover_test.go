@@ -79,13 +79,13 @@ func TestE2ERecover(t *testing.T) {
 	l.verify(best)
 	c, err := best.cluster()
 	if err != nil || c.Group == looks[best].Group {
-		t.Errorf("the group is %s, %v", c.Group, err)
+		t.Errorf("got cluster ID %s, %v, want a new one", c.Group, err)
 	}
 	oldMajorityComesBack(t, g, best)
 
 	for i, n := range g.others(best) {
 		if _, stderr, code := command(t, "recover", "--join", n.HTTP, "--data", n.Data); code != 5 {
-			t.Errorf("to join where nobody is: exit code %d, %s", code, stderr)
+			t.Errorf("joining an unreachable address: exit code %d, %s", code, stderr)
 		}
 		wantCommand(t, 0, "recover", "--join", best.HTTP, "--data", n.Data)
 		for _, name := range []string{"raft.db", "replica.db", "node.json"} {
@@ -105,14 +105,14 @@ func TestE2ERecover(t *testing.T) {
 	l.verify(g.nodes...)
 	for _, n := range g.nodes {
 		if all, err := n.entries("theirs", "linearizable"); err != nil || len(all) > 0 {
-			t.Errorf("%s has %d entries of the old group, %v", n.ID, len(all), err)
+			t.Errorf("%s has %d entries of the old cluster, %v", n.ID, len(all), err)
 		}
 	}
 	// recover --join refuses a node that already belongs to the new cluster.
 	n := g.others(best)[0]
 	n.terminate()
 	if _, stderr, code := command(t, "recover", "--join", best.HTTP, "--data", n.Data); code != 4 || !strings.Contains(stderr, "same cluster") {
-		t.Errorf("to join its own group: exit code %d, %s", code, stderr)
+		t.Errorf("joining its own cluster: exit code %d, %s", code, stderr)
 	}
 }
 
@@ -124,7 +124,7 @@ func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 	}
 	old.waitReady(old.nodes...)
 	old.leader().add("theirs", "x")
-	waitFor(t, "the new group's node to be turned away by one of the old, or to turn it away", func() error {
+	waitFor(t, "a refused connection between the old and the new cluster", func() error {
 		for _, n := range g.nodes {
 			log, err := os.ReadFile(n.Log)
 			if err != nil {

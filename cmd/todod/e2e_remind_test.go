@@ -110,7 +110,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 		t.Helper()
 		waitFor(t, title+" to arrive", func() error {
 			if n, _ := h.ids(title); n == 0 {
-				return fmt.Errorf("nothing came")
+				return fmt.Errorf("no message yet")
 			}
 			return nil
 		})
@@ -145,7 +145,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	revive(<-killed)
 	waitFor(t, "the message to be sent again", func() error {
 		if n, _ := h.ids("during"); n < 2 {
-			return fmt.Errorf("%d came", n)
+			return fmt.Errorf("got %d messages, want 2", n)
 		}
 		return nil
 	})
@@ -162,10 +162,10 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	for _, title := range []string{"before", "during", "all off"} {
 		n, ids := h.ids(title)
 		if len(rang[title]) != 1 || ids != 1 || n > 2 {
-			t.Errorf("%s rang %d times, and came %d times with %d IDs", title, len(rang[title]), n, ids)
+			t.Errorf("%s: got %d alarms and %d messages with %d IDs, want 1 alarm and at most 2 messages with 1 ID", title, len(rang[title]), n, ids)
 		}
 	}
 	if !rang["all off"][0].Equal(due) {
-		t.Errorf("it says %s, and was due at %s", rang["all off"][0], due)
+		t.Errorf("got alarm time %s, want %s", rang["all off"][0], due)
 	}
 }

@@ -52,7 +52,7 @@ func (d *completers) record(w int, a response) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if by, twice := d.dates[e.Date]; twice {
-		d.t.Errorf("%d and %d were both told of %s", by, w, e.Date)
+		d.t.Errorf("workers %d and %d both got the next date %s", by, w, e.Date)
 	}
 	d.dates[e.Date] = w
 	select {
@@ -78,7 +78,7 @@ func (d *completers) waitDone(more int) {
 func TestE2ECompleteRepeatingEntryExactlyOnce(t *testing.T) {
 	g := newGroup(t, 3)
 	body := `{"title":"Bins","date":"2090-01-01","repeat":"FREQ=DAILY;COUNT=900000"}`
-	waitFor(t, "the group to take what repeats", func() error {
+	waitFor(t, "the repeating entry to be added", func() error {
 		return wantStatus(201)(g.nodes[0].do("POST", entriesPath("home"), body))
 	})
 	ctx, stop := context.WithCancel(context.Background())

@@ -70,7 +70,7 @@ func TestE2ECannotStart(t *testing.T) {
 		{"bad duration", []string{"--expiry", "soon"}, 2, "expiry"},
 		{"bad address", []string{"--data", fresh, "--http", "nonsense"}, 2, "http"},
 		{"bad id", []string{"--data", fresh, "--id", "../up"}, 2, "id"},
-		{"advertises to itself", []string{"--data", fresh, "--advertise-raft", "0.0.0.0:7454"}, 2, "--advertise-raft"},
+		{"advertises an unspecified address", []string{"--data", fresh, "--advertise-raft", "0.0.0.0:7454"}, 2, "--advertise-raft"},
 		{"advertises no port", []string{"--data", fresh, "--advertise-http", "n1:0"}, 2, "--advertise-http"},
 		{"bad level", []string{"--log-level", "loud"}, 2, "log-level"},
 		{"expect without join", []string{"--data", fresh, "--bootstrap-expect", "3"}, 2, "--join"},
@@ -91,7 +91,7 @@ func TestE2ECannotStart(t *testing.T) {
 		t.Errorf("an unknown command: exit code %d, want 2", code)
 	}
 	if _, _, code := command(t, "status", "--server", freeAddr(t), "--timeout", "1s"); code != 5 {
-		t.Errorf("a node that is not there: exit code %d, want 5", code)
+		t.Errorf("an unreachable node: exit code %d, want 5", code)
 	}
 }
 

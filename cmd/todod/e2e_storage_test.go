@@ -20,7 +20,7 @@ func tamperWith(t *testing.T, n *node, inject string) (undo func()) {
 	t.Helper()
 	undo, err := localnode.Tamper(t.Context(), n.Node, inject)
 	if err != nil {
-		t.Skipf("no disk can be made to fail here: %v", err)
+		t.Skipf("cannot inject disk faults: %v", err)
 	}
 	t.Cleanup(undo)
 	return undo
@@ -56,7 +56,7 @@ func wantRunning(t *testing.T, nodes ...*node) {
 	t.Helper()
 	for _, n := range nodes {
 		if !n.Running() {
-			t.Errorf("%s ended with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
+			t.Errorf("%s exited with %d: %s", n.ID, n.Process().Code, n.LastLines(1))
 		}
 	}
 }
@@ -322,7 +322,7 @@ func (f *eventStream) want(typ, about string) {
 				return
 			}
 		case <-end:
-			f.t.Fatalf("%s never told of %s of %s", f.node, typ, about)
+			f.t.Fatalf("%s sent no %s event about %s", f.node, typ, about)
 		}
 	}
 }

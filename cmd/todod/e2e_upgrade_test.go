@@ -61,7 +61,7 @@ func (g *group) makeLeader(n *node) {
 
 func (n *node) waitVersion(version uint64) {
 	n.t.Helper()
-	waitFor(n.t, fmt.Sprintf("%s to be at version %d of the group", n.ID, version), func() error {
+	waitFor(n.t, fmt.Sprintf("%s to reach cluster version %d", n.ID, version), func() error {
 		c, err := n.cluster()
 		if err == nil && c.GroupVersion != version {
 			err = fmt.Errorf("it is at %d", c.GroupVersion)
@@ -133,7 +133,7 @@ func TestE2EUpgrade(t *testing.T) {
 	}
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
-	t.Logf("the longest pause of all writes during the upgrade was %v, with the steps back %v",
+	t.Logf("the longest pause of all writes during the upgrade was %v, including the downgrade attempts %v",
 		pause.Round(time.Millisecond), l.longestPause().Round(time.Millisecond))
 }
 

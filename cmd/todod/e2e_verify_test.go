@@ -46,7 +46,7 @@ func TestE2EVerifyFolder(t *testing.T) {
 		t.Helper()
 		stdout, stderr, got := command(t, "verify", "--data", n.Data)
 		if got != code || !strings.Contains(stdout+stderr, says) {
-			t.Errorf("it ended with %d, want %d and %q: %s%s", got, code, says, stdout, stderr)
+			t.Errorf("got exit code %d, want %d and %q: %s%s", got, code, says, stdout, stderr)
 		}
 	}
 	verify(1, "node n1 is running")

@@ -44,7 +44,7 @@ func TestE2EWatchThroughFailovers(t *testing.T) {
 			t.Fatal(err)
 		}
 		if change.Rev != last.Rev+1 || len(change.Items) != 1 || change.Items[0].Entry.Title != fmt.Sprint(last.Rev) {
-			t.Fatalf("%+v was told after %+v", change, last)
+			t.Fatalf("got change %+v after %+v", change, last)
 		}
 		last = change
 		switch change.Rev {
@@ -61,7 +61,7 @@ func TestE2EWatchThroughFailovers(t *testing.T) {
 		}
 	}
 	if last.Rev != changes {
-		t.Fatalf("the last change told is %+v", last)
+		t.Fatalf("got last change %+v, want rev %d", last, changes)
 	}
 
 	running := g.others(killed)[0]

@@ -163,7 +163,7 @@ func (g *group) wantAgreed() {
 		})
 		log, err := os.ReadFile(n.Log)
 		if err != nil || bytes.Contains(log, []byte("diverge")) {
-			g.t.Errorf("the log of %s speaks of divergence (%v)", n.ID, err)
+			g.t.Errorf("the log of %s reports a divergence (%v)", n.ID, err)
 		}
 	}
 }

@@ -37,7 +37,7 @@ func TestSizes(t *testing.T) {
 	}
 	for _, text := range []string{"", "-1", "MiB", "64MB", "64 MiB", "NaN", "Inf", "9e30", "9000000TiB"} {
 		if got, err := parseBytes(text); err == nil {
-			t.Errorf("%q was taken for %d", text, got)
+			t.Errorf("parseBytes(%q) = %d, want an error", text, got)
 		}
 	}
 	for n, want := range map[int64]string{0: "0B", 1023: "1023B", 1536: "1.5KiB", 64 << 20: "64MiB", 5 << 40: "5TiB"} {
@@ -56,7 +56,7 @@ func TestReserveFlag(t *testing.T) {
 	}
 	var to int64
 	if (reserveFlag{&to}).Set("much") == nil {
-		t.Error("much was taken for a size")
+		t.Error("an invalid size was accepted")
 	}
 }
 

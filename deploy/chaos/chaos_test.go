@@ -60,10 +60,10 @@ func TestSchedule(t *testing.T) {
 		t.Errorf("100 faults are of %d kinds, there are %d", len(seen), len(kinds()))
 	}
 	if with == 0 {
-		t.Error("no fault comes while another goes on")
+		t.Error("no faults overlap")
 	}
 	if _, err := schedule(1, []string{"kill-leader", "flood"}, 1); err == nil || !strings.Contains(err.Error(), "flood") {
-		t.Errorf("a kind that is not there: %v", err)
+		t.Errorf("unknown kind: got %v, want an error that names it", err)
 	}
 }
 
@@ -114,18 +114,18 @@ func TestFindings(t *testing.T) {
 			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
 			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "other.1", `{"type":"node_up"}`)
 		}, ""},
-		"a read at a higher rev":         {judge(answered(200, "7", ""), 6), ""},
-		"a read that goes back":          {judge(answered(200, "5", ""), 6), "shows rev 5"},
-		"an answer without a rev":        {judge(answered(200, "", ""), 0), "without Todod-Index"},
-		"a refusal with its outcome":     {judge(answered(503, "", `{"outcome":"not_applied"}`), 0), ""},
-		"a refusal of a defect":          {judge(answered(500, "", `{"outcome":"unknown"}`), 0), "500"},
-		"an outcome that there is not":   {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
-		"changes in order":               {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
-		"a change is missing":            {func(r *run) { feedFollower(r, "7.2", "7.4") }, "the change 7.4 after 7.2"},
-		"a change is told twice":         {func(r *run) { feedFollower(r, "7.2", "7.2") }, "the change 7.2 after 7.2"},
-		"a change of another epoch":      {func(r *run) { feedFollower(r, "7.2", "8.3") }, "the change 8.3 after 7.2"},
-		"a change that was acknowledged": {func(r *run) { r.load.revs[2] = `POST /x {"title":"x"}`; feedFollower(r, "7.2") }, ""},
-		"a change that is another":       {func(r *run) { r.load.revs[2] = `PUT /x {"title":"y"}`; feedFollower(r, "7.2") }, `rev 2 is PUT /x {"title":"y"}`},
+		"a read at a higher rev":          {judge(answered(200, "7", ""), 6), ""},
+		"a read that goes back":           {judge(answered(200, "5", ""), 6), "shows rev 5"},
+		"an answer without a rev":         {judge(answered(200, "", ""), 0), "without Todod-Index"},
+		"a refusal with its outcome":      {judge(answered(503, "", `{"outcome":"not_applied"}`), 0), ""},
+		"an internal error":               {judge(answered(500, "", `{"outcome":"unknown"}`), 0), "500"},
+		"an invalid outcome":              {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
+		"changes in order":                {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
+		"a change is missing":             {func(r *run) { feedFollower(r, "7.2", "7.4") }, "the change 7.4 after 7.2"},
+		"a change is sent twice":          {func(r *run) { feedFollower(r, "7.2", "7.2") }, "the change 7.2 after 7.2"},
+		"a change of another epoch":       {func(r *run) { feedFollower(r, "7.2", "8.3") }, "the change 8.3 after 7.2"},
+		"a change that was acknowledged":  {func(r *run) { r.load.revs[2] = `POST /x {"title":"x"}`; feedFollower(r, "7.2") }, ""},
+		"a change differs from its write": {func(r *run) { r.load.revs[2] = `PUT /x {"title":"y"}`; feedFollower(r, "7.2") }, `rev 2 is PUT /x {"title":"y"}`},
 		"a rev given twice": {func(r *run) {
 			c := &client{l: r.load}
 			c.checkNewRev(answered(201, "3", ""), 1, "one")
@@ -155,11 +155,11 @@ func TestCheckTitles(t *testing.T) {
 		all  []api.Entry
 		want string
 	}{
-		"all there":       {entries("a", "b", "c"), ""},
-		"one is lost":     {entries("a"), "acknowledged, nobody deleted it"},
-		"one is doubled":  {entries("a", "b", "a"), "twice"},
-		"a refused one":   {entries("a", "b", "no"), "answered as not applied"},
-		"one was deleted": {entries("a", "b"), ""},
+		"all there":               {entries("a", "b", "c"), ""},
+		"one is lost":             {entries("a"), "acknowledged, nobody deleted it"},
+		"one is doubled":          {entries("a", "b", "a"), "twice"},
+		"refused write is stored": {entries("a", "b", "no"), "answered as not applied"},
+		"one was deleted":         {entries("a", "b"), ""},
 	} {
 		r := newTestRun(t)
 		b := &book{name: "book", ids: [2][]uint64{{1, 2, 3}}, deleted: [2]map[uint64]bool{{3: true}, {}}}
@@ -201,7 +201,7 @@ func TestTrackedEntry(t *testing.T) {
 		}
 		for _, found := range c.wrong {
 			if e.mismatch(found) == "" {
-				t.Errorf("%s: nothing is wrong with %+v", name, found)
+				t.Errorf("%s: got no finding for %+v, want one", name, found)
 			}
 		}
 	}
@@ -237,10 +237,10 @@ func TestSharedLists(t *testing.T) {
 		all   []api.Entry
 		want  string
 	}{
-		"all there":                    {7, []api.Entry{first, in}, ""},
-		"one is lost":                  {7, []api.Entry{first}, "lost in"},
-		"one came after the right":     {7, []api.Entry{first, in, late}, "late was written to l at rev 8"},
-		"the end of the right unknown": {0, []api.Entry{first, in, late}, ""},
+		"all there":                     {7, []api.Entry{first, in}, ""},
+		"one is lost":                   {7, []api.Entry{first}, "lost in"},
+		"write after the revocation":    {7, []api.Entry{first, in, late}, "late was written to l at rev 8"},
+		"rev of the revocation unknown": {0, []api.Entry{first, in, late}, ""},
 	} {
 		got := strings.Join((&sharedList{name: "l", ended: c.ended, wrote: []string{"in"}}).violations(c.all), "; ")
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {
@@ -262,13 +262,13 @@ func TestAudit(t *testing.T) {
 		logs []*raft.Log
 		want string
 	}{
-		"two terms":                 {[]*raft.Log{open(1, 1, "n1"), open(2, 2, "n2")}, ""},
-		"a leader says it twice":    {[]*raft.Log{open(1, 1, "n1"), open(2, 1, "n1")}, ""},
-		"two leaders open a term":   {[]*raft.Log{open(1, 1, "n1"), open(2, 1, "n2")}, "two leaders"},
-		"another entry in a place":  {[]*raft.Log{open(1, 1, "n1"), open(1, 1, "n2")}, "differs"},
-		"the same of another term":  {[]*raft.Log{entry(1, 1, 1, sweep), entry(1, 2, 1, sweep)}, "differs"},
-		"a proposal of a term ago":  {[]*raft.Log{entry(1, 2, 1, sweep)}, ""},
-		"a proposal of a later one": {[]*raft.Log{entry(1, 1, 2, sweep)}, "says that it was proposed"},
+		"two terms":                     {[]*raft.Log{open(1, 1, "n1"), open(2, 2, "n2")}, ""},
+		"a leader opens its term twice": {[]*raft.Log{open(1, 1, "n1"), open(2, 1, "n1")}, ""},
+		"two leaders open a term":       {[]*raft.Log{open(1, 1, "n1"), open(2, 1, "n2")}, "two leaders"},
+		"two entries at one index":      {[]*raft.Log{open(1, 1, "n1"), open(1, 1, "n2")}, "differs"},
+		"two terms at one index":        {[]*raft.Log{entry(1, 1, 1, sweep), entry(1, 2, 1, sweep)}, "differs"},
+		"proposed in an earlier term":   {[]*raft.Log{entry(1, 2, 1, sweep)}, ""},
+		"proposed in a later term":      {[]*raft.Log{entry(1, 1, 2, sweep)}, "says that it was proposed"},
 	} {
 		r := newTestRun(t)
 		for _, l := range c.logs {

@@ -344,7 +344,7 @@ func virtualTime(t *testing.T, dir string) bool {
 func TestNoPathsOfThisMachine(t *testing.T) {
 	home, err := os.UserHomeDir()
 	if err != nil {
-		t.Skip("no home folder is known here, so none can be looked for")
+		t.Skip("the home folder is unknown")
 	}
 	top, err := filepath.Abs(root)
 	if err != nil {
@@ -402,7 +402,7 @@ func TestDocumentedTestsExist(t *testing.T) {
 		}
 	})
 	if len(named) < 100 {
-		t.Errorf("the papers name only %d tests", len(named))
+		t.Errorf("the documents name only %d tests", len(named))
 	}
 	for name, path := range named {
 		if !there[name] {

@@ -66,7 +66,7 @@ func TestFinding(t *testing.T) {
 		"FAIL\n":                              "it failed",
 	} {
 		if got := finding(said); got != want {
-			t.Errorf("%q came to %q, want %q", said, got, want)
+			t.Errorf("finding(%q) = %q, want %q", said, got, want)
 		}
 	}
 }

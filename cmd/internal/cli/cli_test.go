@@ -125,10 +125,10 @@ func TestExitCodes(t *testing.T) {
 		}
 	}
 	if got := Code(errors.New("x")); got != Failed {
-		t.Errorf("any error: %d", got)
+		t.Errorf("plain error: got %d, want %d", got, Failed)
 	}
 	if got := Code(fmt.Errorf("x: %w", &Error{Code: 73, Err: errors.New("y")})); got != 73 {
-		t.Errorf("an error with a code of its own: %d", got)
+		t.Errorf("error with an exit code: got %d, want 73", got)
 	}
 }
 

@@ -36,6 +36,6 @@ func TestStepsExpire(t *testing.T) {
 	}
 	j.Now = func() time.Time { return time.Now().Add(25 * time.Hour) }
 	if steps := j.Steps(); len(steps) != 0 {
-		t.Errorf("after a day there are still %v", steps)
+		t.Errorf("after a day: got %v, want no steps", steps)
 	}
 }

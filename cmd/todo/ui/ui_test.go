@@ -196,7 +196,7 @@ type terminal struct {
 func (n *fakeNode) startUI(t *testing.T, list string, width, height int) *terminal {
 	t.Helper()
 	if _, err := exec.LookPath("tmux"); err != nil {
-		t.Skip("needs tmux, which is a terminal that a program can look at")
+		t.Skip("tmux is not installed")
 	}
 	server := httptest.NewServer(n)
 	t.Cleanup(server.Close)
@@ -234,7 +234,7 @@ func (term *terminal) waitFor(texts ...string) string {
 			return screen
 		}
 		if time.Now().After(deadline) {
-			term.t.Fatalf("the screen does not come to %q:\n%s", texts, screen)
+			term.t.Fatalf("timed out waiting for %q on the screen:\n%s", texts, screen)
 		}
 	}
 }
@@ -252,7 +252,7 @@ func (n *fakeNode) waitForQuery(t *testing.T, parts ...string) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("nobody asked for %q: %q", parts, n.queries)
+			t.Fatalf("no request contains %q: got %q", parts, n.queries)
 		}
 	}
 }
@@ -360,7 +360,7 @@ func TestResizeAndEscaping(t *testing.T) {
 	term.press("Home", "Tab", "Up")
 	term.waitFor("nothing here")
 	if title := term.tmux("display-message", "-p", "#{pane_title}"); strings.Contains(title, "gone") {
-		t.Errorf("a title of an entry became that of the terminal: %q", title)
+		t.Errorf("an entry changed the terminal title: %q", title)
 	}
 }
 
@@ -461,7 +461,7 @@ func TestUnreachableNode(t *testing.T) {
 	}
 	m.Update(loadResult{number: m.loads})
 	if view := m.screen(); strings.Contains(view, "no node answers") {
-		t.Error("the error stays once it is over")
+		t.Error("the error is still shown after a successful load")
 	}
 }
 

@@ -61,7 +61,7 @@ func wantRead(t *testing.T, conn net.Conn, most time.Duration, want string) {
 	b := make([]byte, 100)
 	n, err := conn.Read(b)
 	if string(b[:n]) != want || want != "" && err != nil {
-		t.Fatalf("heard %q (%v), want %q", b[:n], err, want)
+		t.Fatalf("got %q (%v), want %q", b[:n], err, want)
 	}
 }
 
@@ -86,7 +86,7 @@ func TestCutOneWay(t *testing.T) {
 	wantRead(t, b, soon, "2")
 	b.SetReadDeadline(time.Now().Add(soon))
 	if _, err := b.Read(make([]byte, 1)); err != io.EOF {
-		t.Errorf("after the end: %v", err)
+		t.Errorf("after the peer closed: got %v, want EOF", err)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestResetAndPull(t *testing.T) {
 	c.Pull("b")
 	if conn, err := net.Dial("tcp", addr); err == nil {
 		conn.Close()
-		t.Error("a node that is gone is not refused")
+		t.Error("dial succeeded after Pull")
 	}
 	if err := c.Push("b"); err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func TestLists(t *testing.T) {
 		"an entry is there twice":   {[]porcupine.Operation{add(1, 2, "a", 1), read(5, 6, "1 a\n2 a\n")}, false},
 		"an id is given twice":      {[]porcupine.Operation{add(1, 2, "a", 1), add(3, 4, "b", 1)}, false},
 		"an id is left out":         {[]porcupine.Operation{add(1, 2, "a", 1), add(3, 4, "b", 3)}, false},
-		"read before it was told":   {[]porcupine.Operation{add(1, 4, "a", 1), read(2, 3, "1 a\n")}, true},
+		"read before the response":  {[]porcupine.Operation{add(1, 4, "a", 1), read(2, 3, "1 a\n")}, true},
 		"ticked":                    {[]porcupine.Operation{add(1, 2, "a", 1), do(3, 4, Tick, 1, done), read(5, 6, "1 a+\n")}, true},
 		"ticked twice":              {[]porcupine.Operation{add(1, 2, "a", 1), do(3, 4, Tick, 1, done), do(5, 6, Tick, 1, done), read(7, 8, "1 a+\n")}, true},
 		"a tick is undone":          {[]porcupine.Operation{add(1, 2, "a", 1), do(3, 4, Tick, 1, done), read(5, 6, "1 a\n")}, false},
@@ -102,7 +102,7 @@ func TestSettle(t *testing.T) {
 	}
 	want := []Kind{Add, Tick, Read, Read}
 	if len(left) != len(want) || left[0] != want[0] || left[1] != want[1] {
-		t.Errorf("left are %v, want %v", left, want)
+		t.Errorf("got operations %v, want %v", left, want)
 	}
 	if got := h.ops["l"][0].Output.(ListResult).IDs[0]; got != 1 {
 		t.Errorf("the add that was seen has id %d, want 1", got)
@@ -113,6 +113,6 @@ func TestSettle(t *testing.T) {
 	rows[0] = ""
 	h.Settle("l", rows)
 	if h.Check(Lists, time.Minute, "") == nil {
-		t.Error("what was there once is lost, and the check passes")
+		t.Error("the check passed although an observed entry was lost")
 	}
 }
