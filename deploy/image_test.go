@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -33,7 +34,7 @@ func readDockerfile(t *testing.T, path string) [][]instruction {
 			continue
 		}
 		name, args, _ := strings.Cut(line, " ")
-		if !contains(known, name) {
+		if !slices.Contains(known, name) {
 			t.Fatalf("%s: not an instruction: %s", path, line)
 		}
 		if name == "FROM" {

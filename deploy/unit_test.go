@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -55,24 +56,15 @@ func TestUnit(t *testing.T) {
 	}
 	prevented := strings.Fields(strings.Join(service["RestartPreventExitStatus"], " "))
 	for _, code := range []int{2, nodeerr.ExitFenced, nodeerr.ExitFolderRefused, nodeerr.ExitUnknownEntry} {
-		if !contains(prevented, strconv.Itoa(code)) {
+		if !slices.Contains(prevented, strconv.Itoa(code)) {
 			t.Errorf("RestartPreventExitStatus lacks %d, which a restart cannot fix", code)
 		}
 	}
 	for _, code := range []int{nodeerr.ExitFailed, nodeerr.ExitStorage} {
-		if contains(prevented, strconv.Itoa(code)) {
+		if slices.Contains(prevented, strconv.Itoa(code)) {
 			t.Errorf("RestartPreventExitStatus has %d, which a restart may fix", code)
 		}
 	}
-}
-
-func contains(all []string, one string) bool {
-	for _, s := range all {
-		if s == one {
-			return true
-		}
-	}
-	return false
 }
 
 // startUnit runs the unit's command as systemd would, with a test data folder and free addresses. notified returns the next state

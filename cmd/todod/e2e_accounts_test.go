@@ -182,7 +182,7 @@ func (p *accounts) reset(leader, one, two *node) {
 		n.Signal(syscall.SIGCONT)
 	}
 	p.waitReady(p.nodes...)
-	out := wantCommand(p.t, 0, "user", "reset", "ann", "--socket", filepath.Join(one.Data, one.ID, "admin.sock"))
+	out := wantCommand(p.t, 0, "user", "reset", "ann", "--socket", one.socket())
 	_, code, _ := strings.Cut(strings.TrimSpace(out), "#")
 	code, _, _ = strings.Cut(code, ".")
 	p.recordSecret("the code of the reset", code)
@@ -203,7 +203,7 @@ func (p *accounts) searchSecrets() {
 		}
 	}
 	backup := filepath.Join(p.t.TempDir(), "backup")
-	wantCommand(p.t, 0, "backup", backup, "--socket", filepath.Join(p.nodes[0].Data, p.nodes[0].ID, "admin.sock"))
+	wantCommand(p.t, 0, "backup", backup, "--socket", p.nodes[0].socket())
 	content, err := os.ReadFile(backup)
 	if err != nil {
 		p.t.Fatal(err)
@@ -233,13 +233,12 @@ func TestE2ERestoreWithAccounts(t *testing.T) {
 	n := p.nodes[0]
 	n.add("home", "Milk")
 	p.secrets["ann"] = sessionCookie(n.must(200, "POST", "/v1/welcome", `{"code":"`+p.code(n.must(200, "POST", "/v1/people", `{"name":"ann"}`))+`","password":"`+testPassword+`"}`))
-	socket := func(n *node) string { return filepath.Join(n.Data, n.ID, "admin.sock") }
 	file := filepath.Join(t.TempDir(), "lists.backup")
-	wantCommand(t, 0, "backup", file, "--socket", socket(n))
+	wantCommand(t, 0, "backup", file, "--socket", n.socket())
 	n.Kill()
 
 	fresh := newGroup(t, 1).nodes[0]
-	wantCommand(t, 0, "restore", file, "--yes", "--socket", socket(fresh))
+	wantCommand(t, 0, "restore", file, "--yes", "--socket", fresh.socket())
 	fresh.must(401, "GET", "/v1/lists", "", "Authorization", "Bearer "+p.secrets["ann"]) // backups contain no sessions
 	p.secrets["ann"] = sessionCookie(fresh.must(200, "POST", "/v1/session", `{"name":"ann","password":"`+testPassword+`"}`))
 	if got := p.as("ann", fresh, 200, "GET", "/v1/lists/home/entries", "").body; !strings.Contains(got, "Milk") {

@@ -73,12 +73,8 @@ func newWalk(g *group) *walk {
 		parts := regexp.MustCompile(`\\\{[a-z]+\\\}`).ReplaceAllString(regexp.QuoteMeta(path), `[^/]+`)
 		w.paths[path] = regexp.MustCompile("^" + parts + "$")
 	}
-	var addrs []string
-	for _, n := range g.nodes {
-		addrs = append(addrs, n.HTTP)
-	}
 	var err error
-	if w.c, err = api.NewClient(addrs, api.Options{Patience: waitTimeout, Transport: w}); err != nil {
+	if w.c, err = api.NewClient(g.addrs(), api.Options{Patience: waitTimeout, Transport: w}); err != nil {
 		g.t.Fatal(err)
 	}
 	g.t.Cleanup(w.c.Close)
@@ -236,23 +232,7 @@ func (w *walk) sendTo(n *node, status int, method, path, body string, header ...
 	w.t.Helper()
 	ctx, cancel := context.WithTimeout(context.WithValue(w.t.Context(), expectedStatus{}, status), 10*time.Second)
 	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.HTTP+path, strings.NewReader(body))
-	if err != nil {
-		w.t.Fatal(err)
-	}
-	if body != "" {
-		req.Header.Set("Content-Type", "application/json")
-	}
-	for i := 0; i+1 < len(header); i += 2 {
-		req.Header.Set(header[i], header[i+1])
-	}
-	res, err := w.http.Do(req)
-	if err != nil {
-		w.t.Fatalf("%s %s at %s: %v", method, path, n.ID, err)
-	}
-	defer res.Body.Close()
-	b, err := io.ReadAll(res.Body)
-	a := response{res.StatusCode, res.Header, string(b)}
+	a, err := n.requestWith(ctx, w.http, method, path, body, header...)
 	if err := wantStatus(status)(a, err); err != nil {
 		w.t.Fatalf("%s %s %s at %s: %v", method, path, body, n.ID, err)
 	}

@@ -1,30 +1,6 @@
 package main_test
 
-import (
-	"fmt"
-	"sync/atomic"
-	"testing"
-)
-
-// rounds returns short with -short, and long otherwise.
-func rounds(long, short int) int {
-	if testing.Short() {
-		return short
-	}
-	return long
-}
-
-// waitIncrease waits until a counter has gone up by n.
-func waitIncrease(t *testing.T, what string, count *atomic.Int64, n int64) {
-	t.Helper()
-	goal := count.Load() + n
-	waitFor(t, what, func() error {
-		if now := count.Load(); now < goal {
-			return fmt.Errorf("%d of %d", now, goal)
-		}
-		return nil
-	})
-}
+import "testing"
 
 // Five nodes survive the loss of two. After a third is lost, they report errors.
 func TestE2EFiveNodes(t *testing.T) {

@@ -139,13 +139,6 @@ func withNodeFields(fields map[string]any) damage {
 	}
 }
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // Each file of a node is in turn missing, empty, truncated, garbage, or from another node, cluster or version. The node must
 // either repair itself or exit with a one-sentence error and the right code. It must never start with a wrong identity.
 func TestE2EDamagedFiles(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -123,17 +124,15 @@ func (g *group) leader(among ...*node) *node {
 
 // others returns all nodes except the given ones.
 func (g *group) others(but ...*node) []*node {
-	var rest []*node
-next:
+	return slices.DeleteFunc(slices.Clone(g.nodes), func(n *node) bool { return slices.Contains(but, n) })
+}
+
+// addrs returns the HTTP addresses of all nodes.
+func (g *group) addrs() (all []string) {
 	for _, n := range g.nodes {
-		for _, b := range but {
-			if n == b {
-				continue next
-			}
-		}
-		rest = append(rest, n)
+		all = append(all, n.HTTP)
 	}
-	return rest
+	return all
 }
 
 // response is a node's HTTP response.
@@ -155,6 +154,10 @@ var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64, Di
 
 // request sends one request and reads the whole answer.
 func (n *node) request(ctx context.Context, method, path, body string, header ...string) (response, error) {
+	return n.requestWith(ctx, client, method, path, body, header...)
+}
+
+func (n *node) requestWith(ctx context.Context, client *http.Client, method, path, body string, header ...string) (response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "http://"+n.HTTP+path, strings.NewReader(body))
 	if err != nil {
 		return response{}, err

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -104,7 +103,7 @@ func TestE2EAddresses(t *testing.T) {
 
 	// With accounts, every client must authenticate, even on loopback, and --insecure has no effect.
 	for _, at := range []*node{n, m, p} {
-		wantCommand(t, 0, "user", "add", "ann", "--socket", filepath.Join(at.Data, at.ID, "admin.sock"))
+		wantCommand(t, 0, "user", "add", "ann", "--socket", at.socket())
 	}
 	wantResponses(t, []responseCase{
 		{"http://" + n.HTTP + "/v1/lists", "", 401, "sign in first"},

@@ -3,7 +3,6 @@ package main_test
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -32,26 +31,19 @@ const loadLists = 8
 func loadList(i int) string { return fmt.Sprintf("load-%d", i%loadLists) }
 
 func startLoad(t *testing.T, nodes []*node, workers int) *load {
-	return startNamedLoad(t, nodes, workers, "")
-}
-
-// startNamedLoad prefixes the titles with name, so that a test can run several loads.
-func startNamedLoad(t *testing.T, nodes []*node, workers int, name string) *load {
 	ctx, stop := context.WithCancel(context.Background())
 	l := &load{t: t, nodes: nodes, ctx: ctx, stop: stop, acked: map[string]bool{}, refused: map[string]bool{}}
 	for w := range workers {
-		l.done.Add(1)
-		go func() {
-			defer l.done.Done()
+		l.done.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
-				title := fmt.Sprintf("%sw%d-%d", name, w, i)
+				title := fmt.Sprintf("w%d-%d", w, i)
 				if w%2 == 0 {
 					l.retryWithKey(w, i, title)
 				} else {
 					l.once(w, i, title)
 				}
 			}
-		}()
+		})
 	}
 	t.Cleanup(l.end)
 	return l
@@ -115,7 +107,7 @@ func (l *load) once(w, i int, title string) {
 }
 
 func (l *load) retryWithKey(w, i int, title string) {
-	key := strings.ReplaceAll("key-of-the-write-"+title, " ", "-")
+	key := "key-of-the-write-" + title
 	for try := 0; l.ctx.Err() == nil; try++ {
 		if l.send(l.nodes[(w+i+try)%len(l.nodes)], w, title, key) == "yes" {
 			l.ack(title)
@@ -139,13 +131,7 @@ func (l *load) ack(title string) {
 // waitAcks waits until the given number of additional writes is acknowledged.
 func (l *load) waitAcks(more int64) {
 	l.t.Helper()
-	goal := l.acks.Load() + more
-	waitFor(l.t, fmt.Sprintf("%d more acknowledged writes", more), func() error {
-		if now := l.acks.Load(); now < goal {
-			return fmt.Errorf("%d are missing", goal-now)
-		}
-		return nil
-	})
+	waitIncrease(l.t, "acknowledged writes", &l.acks, more)
 }
 
 // verify stops the load and checks each node. Acknowledged writes must be stored, refused writes must be absent, and nothing may

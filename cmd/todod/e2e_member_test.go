@@ -98,12 +98,8 @@ func TestE2EBootstrapExpect(t *testing.T) {
 	for i := range 3 {
 		g.nodes = append(g.nodes, newNode(t, fmt.Sprintf("n%d", i+1)))
 	}
-	var addrs []string
 	for _, n := range g.nodes {
-		addrs = append(addrs, n.HTTP)
-	}
-	for _, n := range g.nodes {
-		n.Args = []string{"--bootstrap-expect", "3", "--join", strings.Join(addrs, ",")}
+		n.Args = []string{"--bootstrap-expect", "3", "--join", strings.Join(g.addrs(), ",")}
 	}
 	// Two of the three are not enough.
 	g.nodes[2].start()

@@ -6,11 +6,13 @@ package main_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -62,6 +64,33 @@ func waitFor(t *testing.T, what string, cond func() error) {
 	}
 }
 
+// rounds returns short with -short, and long otherwise.
+func rounds(long, short int) int {
+	if testing.Short() {
+		return short
+	}
+	return long
+}
+
+// waitIncrease waits until a counter has gone up by n.
+func waitIncrease(t *testing.T, what string, count *atomic.Int64, n int64) {
+	t.Helper()
+	goal := count.Load() + n
+	waitFor(t, what, func() error {
+		if now := count.Load(); now < goal {
+			return fmt.Errorf("%d of %d", now, goal)
+		}
+		return nil
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func poll(most time.Duration, cond func() error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
@@ -93,6 +122,9 @@ func newNode(t *testing.T, id string, args ...string) *node {
 	})
 	return n
 }
+
+// socket returns the path of the admin socket.
+func (n *node) socket() string { return filepath.Join(n.Data, n.ID, "admin.sock") }
 
 // start starts the process and does not wait for anything.
 func (n *node) start() {

@@ -21,16 +21,12 @@ import (
 // fails.
 func TestE2ERollingRestart(t *testing.T) {
 	g := newGroup(t, 3)
-	var addrs []string
-	for _, n := range g.nodes {
-		addrs = append(addrs, n.HTTP)
-	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	var wg sync.WaitGroup
 	var calls, failed, slowest atomic.Int64
 	for w := range 8 {
-		c, err := api.NewClient(addrs, api.Options{})
+		c, err := api.NewClient(g.addrs(), api.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -167,7 +167,7 @@ func (c *client) read(path string) (response, string) {
 	return a, outcome
 }
 
-// write sends a write, with retries if c.insists is set.
+// write sends a write, with retries if c.retries is set.
 func (c *client) write(method, path, body string, header ...string) (response, string) {
 	floor := c.l.rev.Load()
 	send := c.try
