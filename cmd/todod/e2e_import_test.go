@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"todod/httpapi/api"
@@ -23,6 +24,8 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	file, titles := longFile(t)
+	var importing sync.WaitGroup
+	defer importing.Wait()
 	for list, through := range map[string]func(leader *node) *node{
 		"through the leader": func(leader *node) *node { return leader },
 		"through a follower": func(leader *node) *node { return g.others(leader)[0] },
@@ -32,8 +35,8 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 		for _, n := range g.others(through(leader)) {
 			servers = append(servers, n.HTTP)
 		}
-		done := make(chan api.ImportReport, 1)
-		go func() { done <- importFile(t, list, file, servers) }()
+		var r api.ImportReport
+		importing.Go(func() { r = importFile(t, list, file, servers) })
 		at := g.others(leader)[0]
 		waitFor(t, "a part of the file", func() error {
 			if n := at.stored(list); n < 2000 {
@@ -45,7 +48,7 @@ func TestE2EImportWhileTheLeaderDies(t *testing.T) {
 		if n := at.stored(list); n >= importSize {
 			t.Errorf("%s: the leader died too late, %d entries were there", list, n)
 		}
-		r := <-done
+		importing.Wait()
 		if r.Added+r.Left != importSize || r.Changed+r.Refused+r.Skipped != 0 {
 			t.Errorf("%s: of %d entries %+v", list, importSize, r)
 		}

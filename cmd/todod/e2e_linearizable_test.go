@@ -145,6 +145,7 @@ func linearRound(t *testing.T, g *group, round int, regs, adds *history.History)
 		names = append(names, fmt.Sprintf("list-%d-%d", round, k))
 	}
 	var wg sync.WaitGroup
+	defer func() { stop(); wg.Wait() }() // the workers must not outlive a failed test
 	var done atomic.Int64
 	for i := range workers {
 		w := &worker{t, g.nodes, rand.New(rand.NewPCG(uint64(round), uint64(i)))}

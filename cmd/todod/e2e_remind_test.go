@@ -67,6 +67,7 @@ func (g *group) firedAlarms() map[string][]time.Time {
 	if err != nil {
 		g.t.Fatal(err)
 	}
+	defer c.Close()
 	// A sentinel entry marks the end of the changes to read.
 	end := fmt.Sprint("end ", time.Now().UnixNano())
 	if _, _, err := c.AddEntry(ctx, "end", api.NewEntry{Title: end}, api.WriteOptions{}); err != nil {
@@ -142,6 +143,7 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	}
 	h.mu.Unlock()
 	remind("during", 2*time.Second)
+	arrived("during")
 	revive(<-killed)
 	waitFor(t, "the message to be sent again", func() error {
 		if n, _ := h.ids("during"); n < 2 {

@@ -47,6 +47,7 @@ func TestE2ERollingRestart(t *testing.T) {
 			}
 		})
 	}
+	defer func() { stop(); wg.Wait() }() // the clients must not outlive a failed test
 	for range rounds(6, 3) {
 		waitIncrease(t, "calls", &calls, 100)
 		leader := g.leader()
