@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,11 +21,10 @@ type completers struct {
 
 	mu    sync.Mutex
 	dates map[string]int // the next due dates in the responses, each with its worker
-	acks  chan struct{}
+	acks  atomic.Int64
 }
 
 func (d *completers) run(g *group, w int) {
-	defer d.done.Done()
 	for i := 0; d.ctx.Err() == nil; i++ {
 		key := fmt.Sprintf("key-of-doer-%d-time-%d", w, i)
 		for try := 0; ; try++ {
@@ -55,22 +55,7 @@ func (d *completers) record(w int, a response) {
 		d.t.Errorf("workers %d and %d both got the next date %s", by, w, e.Date)
 	}
 	d.dates[e.Date] = w
-	select {
-	case d.acks <- struct{}{}:
-	default:
-	}
-}
-
-// waitDone waits for the given number of additional completions.
-func (d *completers) waitDone(more int) {
-	d.t.Helper()
-	for range more {
-		select {
-		case <-d.acks:
-		case <-time.After(20 * time.Second):
-			d.t.Fatal("nobody could do it for 20 s")
-		}
-	}
+	d.acks.Add(1)
 }
 
 // A repeating entry is completed concurrently on all nodes, whose replicas may lag, while the leader is killed. Every completion
@@ -82,20 +67,19 @@ func TestE2ECompleteRepeatingEntryExactlyOnce(t *testing.T) {
 		return wantStatus(201)(g.nodes[0].do("POST", entriesPath("home"), body))
 	})
 	ctx, stop := context.WithCancel(context.Background())
-	d := &completers{t: t, ctx: ctx, path: entriesPath("home") + "/1", dates: map[string]int{}, acks: make(chan struct{}, 1<<16)}
+	d := &completers{t: t, ctx: ctx, path: entriesPath("home") + "/1", dates: map[string]int{}}
 	for w := range 3 {
-		d.done.Add(1)
-		go d.run(g, w)
+		d.done.Go(func() { d.run(g, w) })
 	}
 	t.Cleanup(func() {
 		stop()
 		d.done.Wait()
 	})
 	for range rounds(2, 1) {
-		d.waitDone(30)
+		waitIncrease(t, "completions", &d.acks, 30)
 		victim := g.leader()
 		victim.Kill()
-		d.waitDone(30)
+		waitIncrease(t, "completions after the kill", &d.acks, 30)
 		victim.start()
 		g.waitReady(victim)
 	}
