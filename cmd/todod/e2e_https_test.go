@@ -18,9 +18,10 @@ func nonLoopbackAddr(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	_, port, _ := net.SplitHostPort(freeAddr(t)) // the kernel could give an ephemeral port away again
 	for _, a := range addrs {
 		if ip, ok := a.(*net.IPNet); ok && ip.IP.IsGlobalUnicast() {
-			l, err := net.Listen("tcp", net.JoinHostPort(ip.IP.String(), "0"))
+			l, err := net.Listen("tcp", net.JoinHostPort(ip.IP.String(), port))
 			if err == nil {
 				l.Close()
 				return l.Addr().String()

@@ -108,6 +108,9 @@ func TestSaveFileIntoOpenFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
+	if err := file.Chmod(0o644); err != nil { // whatever the umask is
+		t.Fatal(err)
+	}
 	if _, err := file.WriteString("head,"); err != nil {
 		t.Fatal(err)
 	}
