@@ -89,7 +89,7 @@ func (req *request) checkPassword(name string, who *fsm.Person, password string)
 	}
 	if !right {
 		req.s.metrics.signIns.WithLabelValues("wrong").Inc()
-		req.s.log.Warn("refused a wrong name or password", "from", attempt.Network) // the name may be a password typed into the wrong field
+		req.s.log.Warn("refused a wrong name or password", "client", attempt.Network) // the name may be a password typed into the wrong field
 		return errBadCredentials
 	}
 	attempt.Right = true

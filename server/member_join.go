@@ -22,7 +22,7 @@ func (n *Node) joinCluster(targets []string) {
 		return
 	}
 	n.step("join: started")
-	n.log.Info("asking to join a cluster", "peers", joining.Addrs(targets...))
+	n.log.Info("asking to join a cluster", "addr", joining.Addrs(targets...))
 	for warned := false; ; {
 		joined, err := n.askToJoin(targets)
 		var refused *nodeerr.Error
@@ -36,7 +36,7 @@ func (n *Node) joinCluster(targets []string) {
 			return
 		}
 		if !warned && n.ctx.Err() == nil {
-			n.log.Warn("not admitted to a cluster yet, asking again", "peers", joining.Addrs(targets...), "err", err)
+			n.log.Warn("not admitted to a cluster yet, asking again", "addr", joining.Addrs(targets...), "err", err)
 			warned = true
 		}
 		if !wait(n.ctx, joinEvery) {

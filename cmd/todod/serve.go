@@ -133,7 +133,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	setup := &addressChooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, log: log, again: make(chan struct{}, 1)}
 	web := newHTTPServer(node, cfg, f, log, reg, setup)
 	failed := ports.serve(web)
-	log.Info("serving", "id", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
+	log.Info("serving", "node", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
 	notifySystemd("READY=1")
 	go feedWatchdog(node)
 

@@ -5,9 +5,11 @@ import (
 	"io"
 	"log"
 	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // Raft logs repeated warnings about peers that are down or lagging, once a second per peer if there is no majority. It also logs
@@ -37,7 +39,30 @@ func (l *logger) Log(level hclog.Level, msg string, args ...any) {
 	case level == hclog.Warn:
 		to = slog.LevelWarn
 	}
-	l.to.Log(context.Background(), to, msg, args...)
+	l.to.Log(context.Background(), to, msg, standardKeys(args)...)
+}
+
+// standardKeys rewrites Raft's key-value pairs to the keys of todod's own log lines: err, peer for a node ID, addr for its address.
+func standardKeys(args []any) []any {
+	args = slices.Clone(args)
+	for i := 0; i+1 < len(args); i += 2 {
+		switch args[i] {
+		case "error":
+			args[i] = "err"
+		case "node": // every line has this key already
+			args[i] = "state"
+		case "peer", "target", "from", "candidate", "id", "server-id", "server-addr":
+			switch v := args[i+1].(type) {
+			case raft.Server:
+				args[i], args[i+1] = "peer", v.ID
+			case raft.ServerID:
+				args[i] = "peer"
+			case raft.ServerAddress:
+				args[i] = "addr"
+			}
+		}
+	}
+	return args
 }
 
 // lostMajority is Raft's message when a leader steps down.
@@ -63,7 +88,7 @@ func (l *logger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...
 func (l *logger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
 func (l *logger) With(args ...any) hclog.Logger {
-	return &logger{Logger: l.Logger, to: l.to.With(args...)}
+	return &logger{Logger: l.Logger, to: l.to.With(standardKeys(args)...)}
 }
 func (l *logger) Named(string) hclog.Logger      { return l }
 func (l *logger) ResetNamed(string) hclog.Logger { return l }

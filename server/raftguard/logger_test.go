@@ -5,6 +5,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"github.com/hashicorp/raft"
 )
 
 // Raft's repeated messages during the loss of a majority are suppressed. One-time messages are logged.
@@ -21,5 +23,25 @@ func TestRepeatedRaftMessagesAreSuppressed(t *testing.T) {
 	log.Error("failed to take snapshot")
 	if got := out.String(); strings.Count(got, "\n") != 3 || !strings.Contains(got, "starting election") || !strings.Contains(got, "quorum") || !strings.Contains(got, "level=ERROR msg=\"failed to take snapshot\"") {
 		t.Error(got)
+	}
+}
+
+func TestLoggerUsesStandardKeys(t *testing.T) {
+	for want, args := range map[string][]any{
+		"peer=n2 err=EOF": {"peer", raft.Server{ID: "n2", Address: "b:1"}, "error", "EOF"},
+		"peer=n3":         {"target", raft.Server{ID: "n3"}},
+		"peer=n4":         {"server-id", raft.ServerID("n4")},
+		"addr=b:1":        {"peer", raft.ServerAddress("b:1")},
+		"addr=c:1":        {"from", raft.ServerAddress("c:1")},
+		"state=candidate": {"node", "candidate"},
+		"from=7 id=error": {"from", 7, "id", "error"},
+	} {
+		var out bytes.Buffer
+		log := NewLogger(slog.New(slog.NewTextHandler(&out, nil)))
+		log.Error("failed", args...)
+		log.With(args...).Error("failed")
+		if got := out.String(); strings.Count(got, "msg=failed "+want+"\n") != 2 {
+			t.Errorf("got %q, want two lines that end with %q", got, want)
+		}
 	}
 }
