@@ -69,7 +69,7 @@ func (t Whole) Lines(opt Options) []string {
 	}
 	field := func(name, value string) {
 		if value != "" {
-			lines = append(lines, opt.paint(faint, cli.Pad(name, 10))+cli.Cut(cli.Safe(value), max(0, opt.Width-10)))
+			lines = append(lines, opt.paint(faint, cli.Pad(name+" ", 10))+cli.Cut(cli.Safe(value), max(0, opt.Width-10)))
 		}
 	}
 	field("list", fmt.Sprintf("%s, id %d", t.List, t.ID))
@@ -77,6 +77,9 @@ func (t Whole) Lines(opt Options) []string {
 		field("done", t.Completed.In(opt.Now.Location()).Format("Mon 2 Jan 2006 15:04"))
 	}
 	field("due", When(&t.Entry))
+	for _, f := range todo.Plain() {
+		field(f.Name, plainValue(f, &t.More))
+	}
 	if t.Repeat != "" {
 		field("repeats", Repeat(t.Repeat, t.RepeatFrom))
 	}
@@ -110,6 +113,18 @@ func (t Whole) Lines(opt Options) []string {
 		}
 	}
 	return lines
+}
+
+// plainValue formats a plain field for display. It returns "" if the field is not set.
+func plainValue(f *todo.Field, m *api.More) string {
+	var fields map[string]any
+	data, _ := json.Marshal(m) // m was decoded from JSON
+	_ = json.Unmarshal(data, &fields)
+	text, _ := fields[f.Name].(string)
+	if f.Day {
+		return When(&api.Entry{Date: text})
+	}
+	return text
 }
 
 func width(opt Options) int {
