@@ -211,12 +211,12 @@ func TestBadFilterParameters(t *testing.T) {
 	deep := func(open, shut string, n int) string { return strings.Repeat(open, n) + "a" + strings.Repeat(shut, n) }
 	for query, says := range map[string]string{
 		"filter=":                                      "filter, column 1: there is nothing to look for",
-		"filter=due%3Ctody":                            `filter, column 5: a day like 2026-11-28, today, friday or today+7 must come here, not "tody"`,
+		"filter=due%3Ctody":                            `filter, column 5: expected a day like 2026-11-28, today, friday or today+7, found "tody"`,
 		"filter=%28done":                               "filter, column 1: this ( is never closed",
 		"filter=a%00":                                  "filter, column 2: it must not contain control characters",
 		"filter=%ff":                                   "filter, column 1: it must be valid UTF-8",
 		"filter=a%1b%5B2J":                             "filter, column 2",
-		"filter=due%3C%E2%80%AEx":                      `must come here, not "\u202ex"`,
+		"filter=due%3C%E2%80%AEx":                      `, found "\u202ex"`,
 		"filter=" + strings.Repeat("a", 4097):          "filter, column 4097: it must be at most 4096 bytes long",
 		"filter=" + strings.Repeat("a", 60000):         "filter, column 4097: it must be at most 4096 bytes long",
 		"filter=" + deep("(", ")", 1000):               "at most 32 operators deep",
@@ -227,21 +227,21 @@ func TestBadFilterParameters(t *testing.T) {
 		"filter=a&filter=b":                            "filter is given twice",
 		"overdue=1":                                    "overdue must be true or false",
 		"overdue":                                      "overdue must be true or false",
-		"due=someday":                                  "due, column 1: a day like",
+		"due=someday":                                  "due, column 1: expected a day like",
 		"due=today%7Cdone":                             "due, column 6",
 		"tag=":                                         "tag must not be empty",
 		"tag=%CC%81":                                   "tag must not be empty",
 		"q=":                                           "q must not be empty",
 		"q=%00":                                        "q, column 1: it must not contain control",
 		"q=" + strings.Repeat("a", 5000):               "q, column 4097",
-		"priority=10":                                  "priority, column 1: a whole number from 0 to 9",
+		"priority=10":                                  "priority, column 1: expected a whole number from 0 to 9",
 		"priority=high":                                "priority, column 1",
 		"has=everything":                               "has, column 1",
 		"parent=-1":                                    "parent, column 1",
 		"parent=18446744073709551616":                  "parent, column 1",
-		"sort=":                                        "sort must be names of",
-		"sort=colour":                                  "sort must be names of",
-		"sort=due%00":                                  "sort must be names of",
+		"sort=":                                        "sort must be a comma-separated list of",
+		"sort=colour":                                  "sort must be a comma-separated list of",
+		"sort=due%00":                                  "sort must be a comma-separated list of",
 		"sort=due,due":                                 "sort must name due once",
 		"sort=id,due,date,title,created":               "sort must name at most 4 fields",
 		"sort=" + strings.Repeat("id,", 20000):         "sort must name at most 4 fields",
@@ -289,8 +289,8 @@ func TestCommonMistakesGetClearErrors(t *testing.T) {
 	}
 	w.do("POST", "/v1/batch?tz=Mars", `{"commands":[{"op":"add","list":"bob","title":"x"}]}`).problem(api.CodeInvalid, "not_applied", "tz must be the name")
 	for query, says := range map[string]string{
-		"overdue=yes": "overdue must be true or false", "q=": "q must not be empty", "tag=": "tag must not be empty", "parent=x": "parent, column 1: a whole number must come here",
-		"priority=x": "a whole number from 0 to 9 must",
+		"overdue=yes": "overdue must be true or false", "q=": "q must not be empty", "tag=": "tag must not be empty", "parent=x": "parent, column 1: expected a whole number, found",
+		"priority=x": "a whole number from 0 to 9, found",
 	} {
 		w.do("GET", list+"?"+query, "").problem(api.CodeInvalid, "", says)
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"maps"
+	"strings"
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
@@ -149,11 +150,11 @@ var glossary = plainWords(openapi.Words{
 	"?tag":      {Description: "Only entries with this tag. Case and accents do not matter.", Examples: []any{"home"}},
 	"?priority": {Description: "Only entries of this priority. <, <=, =, !=, >= and > compare. 0 finds those without one.", Examples: []any{"<=3"}},
 	"?q":        {Description: "Only entries with this text in title, notes or tags. Case and accents do not matter.", Examples: []any{"oat milk"}},
-	"?has":      {Description: "Only entries with all of these, separated by commas: date, time, tag, priority, notes, repeat, remind, parent, sub (subtasks), completed, uid.", Examples: []any{"notes,date"}},
+	"?has":      {Description: "Only entries with all of these, separated by commas: " + strings.Join(filter.HasNames(), ", ") + ". sub means subtasks.", Examples: []any{"notes,date"}},
 	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
-	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, created, updated, completed, " +
-		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, words and \"texts\". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
-	"?sort":        {Description: "Up to four of id, due, date, priority, title, created, updated, completed and order, separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
+	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, " +
+		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, words and \"texts\". These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
+	"?sort":        {Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
 	"?fields":      {Description: "The fields to send, separated by commas. Default: all.", Examples: []any{"id,title"}},
 	"?tz":          {Description: "The time zone that decides which day is today, by its IANA name. Default: that of the list.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
 	"?prefix":      {Description: "Only lists whose names begin with this.", MaxLength: todo.MaxListName},

@@ -18,7 +18,7 @@ func TestPatchListFields(t *testing.T) {
 	w.do("PATCH", "/v1/lists/bob", `{"title":null,"archived":false,"colour":"","sort":null}`).want(200, `{"name":"bob","entries":1,"open":1,"rev":3}`)
 	w.do("PATCH", "/v1/lists/none", `{"title":"x"}`).problem(api.CodeNotFound, "not_applied", "no list")
 	for body, says := range map[string]string{
-		`{"colour":"red"}`: "colour must be like", `{"sort":"size"}`: "sort must be names", `{"name":""}`: "name must not be empty",
+		`{"colour":"red"}`: "colour must be like", `{"sort":"size"}`: "sort must be a comma-separated list", `{"name":""}`: "name must not be empty",
 		`{"name":null}`: "name must be a string", `{"name":"a/b"}`: "name must not contain /", `{"title":"a\u0000"}`: "title must not contain", `{"open":1}`: "not a known field",
 	} {
 		w.do("PATCH", "/v1/lists/bob", body).problem(api.CodeInvalid, "not_applied", says)

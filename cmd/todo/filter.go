@@ -8,6 +8,7 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/fsm/todo"
+	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
 )
 
@@ -38,8 +39,8 @@ func (a *app) selectFlags(cmd *cobra.Command, sel *selection) {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
 	}
 	a.tagNames(cmd, "tag")
-	_ = cmd.RegisterFlagCompletionFunc("has", cobra.FixedCompletions(strings.Fields("date due time tag priority notes repeat remind parent sub completed uid"), cobra.ShellCompDirectiveNoFileComp))
-	_ = cmd.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(strings.Fields("due -due priority title order created updated completed id date"), cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("has", cobra.FixedCompletions(filter.HasNames(), cobra.ShellCompDirectiveNoFileComp))
+	_ = cmd.RegisterFlagCompletionFunc("sort", cobra.FixedCompletions(append(filter.SortNames(), "-due"), cobra.ShellCompDirectiveNoFileComp))
 }
 
 // query fills in sel.q from the parsed flags.
@@ -89,11 +90,14 @@ space (and) and | (or), in this order of precedence; parentheses group. The term
   today  tomorrow  yesterday             due on that day
   p1 ... p9  p0  p<=3  priority>5        1 is the highest; p0 has none
   #home  #"next week"  tag:home          a tag
-  has:notes  no:date                     date due time tag priority notes repeat
-                                         remind parent sub completed uid
-  parent:7  parent:0  id<=20             subtasks of 7; no subtasks
+  has:notes  no:date                     a field is set; is not set
+  parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
   milk  "oat milk"                       text in title, notes or tags
   title:milk  notes:milk                 text in one of them
+
+Fields to compare with a day: ` + strings.Join(filter.DayNames(), ", ") + `.
+
+Fields for has: and no: are ` + strings.Join(filter.HasNames(), ", ") + `.
 
 Case and accents do not matter.`,
 		Example: `  todo filter 'due<today+7 & #home & !done | p1'

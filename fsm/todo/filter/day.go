@@ -87,7 +87,7 @@ func (p *parser) day() day {
 		p.pos = after
 	}
 	if !ok || sign == 0 && p.run(isWord) != "" {
-		p.fail(at, "a day like 2026-11-28, today, friday or today+7 must come here, not %s", p.tokenAt(at))
+		p.fail(at, "expected a day like 2026-11-28, today, friday or today+7, found %s", p.tokenAt(at))
 	}
 	if sign == 0 {
 		return d
@@ -110,7 +110,7 @@ func (p *parser) days(d day, sign int) day {
 	}
 	n, err := strconv.ParseUint(digits, 10, 32)
 	if d.plus += sign * int(n) * unit; err != nil || d.plus > maxPlus || d.plus < -maxPlus {
-		p.fail(at, "a number of days like 7, or of weeks like 1w, must come here, not %s", p.tokenAt(at))
+		p.fail(at, "expected a number of days like 7, or of weeks like 1w, found %s", p.tokenAt(at))
 	}
 	if d.base == aDate {
 		from, _ := parseDate(d.date)

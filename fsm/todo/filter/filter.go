@@ -7,10 +7,11 @@
 //	done  open  overdue                    overdue: open, and due before now
 //	due<today+7  date>=2026-11-28          also <= = != >; a day is a date, today, tomorrow, yesterday or the next
 //	created<monday  updated  completed     monday ... sunday (today if it is one), and + or - days (7) or weeks (1w)
+//	start<=today                           the start date, compared in the same way
 //	today  tomorrow  yesterday             due on that day
 //	p1 ... p9  p0  p<=3  priority>5        1 is the highest; p0 has none
 //	#home  #"next week"  tag:home          a tag
-//	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid
+//	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid start
 //	parent:7  parent:0  id<=20             subtasks of entry 7; top-level entries
 //	milk  "oat milk"  title:milk  notes:x  a text anywhere in title, notes and tags, or in one of them
 //	done:true  done:false                  as done and open
@@ -153,15 +154,28 @@ func (f field) isDay() bool {
 	return f >= plainField && f.row().Day
 }
 
-// listNames builds a list of names for an error message: first, the plain fields that want selects, then last.
-func listNames(first, last string, want func(*todo.Field) bool) string {
+// HasNames returns the fields that has: and no: accept.
+func HasNames() []string {
+	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid")
 	for _, f := range plain {
-		if want(f) {
-			first += ", " + f.Name
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// DayNames returns the fields that can be compared with a day.
+func DayNames() []string {
+	names := strings.Fields("due date created updated completed")
+	for _, f := range plain {
+		if f.Day {
+			names = append(names, f.Name)
 		}
 	}
-	return first + last
+	return names
 }
+
+// SortNames returns the fields that ParseOrder accepts.
+func SortNames() []string { return append(DayNames(), "priority", "title", "order", "id") }
 
 func fieldNamed(name string) (field, bool) {
 	name = strings.ToLower(name)

@@ -54,8 +54,8 @@ func ParseOrder(text string) (Order, error) {
 		name, down := strings.CutPrefix(name, "-")
 		f, ok := sortable[name]
 		if !ok {
-			return nil, &todo.Invalid{Field: "sort", Reason: "must be names of " + listNames("id, due, date, priority, title, created, updated, completed", " and order", func(f *todo.Field) bool { return f.Day }) +
-				", with commas between and - before those that go downwards"}
+			return nil, &todo.Invalid{Field: "sort", Reason: "must be a comma-separated list of " + strings.Join(SortNames(), ", ") +
+				"; put - before a field for descending order"}
 		}
 		if slices.ContainsFunc(o, func(k orderKey) bool { return k.field == f }) {
 			return nil, &todo.Invalid{Field: "sort", Reason: "must name " + name + " once"}

@@ -57,7 +57,7 @@ func (p *parser) names() *Expr {
 	parts := []*node{p.hasName()}
 	for !p.end() {
 		if !p.accept(",") {
-			p.fail(p.pos, "a comma must come between two names")
+			p.fail(p.pos, "expected a comma between two names")
 		}
 		if parts = append(parts, p.hasName()); len(parts) > len(fieldNames) {
 			p.fail(p.pos, "there are no more than %d names", len(fieldNames))

@@ -8,7 +8,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 )
 
@@ -159,7 +158,7 @@ func (p *parser) part() *node {
 	defer func() { p.nested-- }()
 	switch {
 	case strings.HasPrefix(p.text[at:], "!="):
-		p.fail(at, "a field like due must come before !=")
+		p.fail(at, "expected a field like due before !=")
 	case p.accept("!"):
 		return p.bounded(not(p.part()))
 	case p.accept("("):
@@ -185,7 +184,7 @@ func (p *parser) term() *node {
 	}
 	word := p.run(isWord)
 	if word == "" {
-		p.fail(at, "a term like done, #home or due<today must come here, not %s", p.tokenAt(at))
+		p.fail(at, "expected a term like done, #home or due<today, found %s", p.tokenAt(at))
 	}
 	if name, _, ok := strings.Cut(word, ":"); ok && isName(name) {
 		p.pos = at + len(name) + 1
@@ -216,7 +215,7 @@ func (p *parser) operator() (op, bool) {
 func (p *parser) fieldTerm(at int, name string, o op) *node {
 	f, ok := fieldNamed(name)
 	if !ok {
-		p.fail(at, "%s is no field; put quotes around what is a text", p.tokenAt(at))
+		p.fail(at, "%s is not a field; use quotes to search for it as text", p.tokenAt(at))
 	}
 	return p.value(f, o)
 }
@@ -267,7 +266,7 @@ func (p *parser) exactly(f field) *node {
 		case "false":
 			return not(leaf(node{kind: isDone}))
 		}
-		p.fail(at, "true or false must come here, not %s", p.tokenAt(at))
+		p.fail(at, "expected true or false, found %s", p.tokenAt(at))
 	}
 	return p.textOf(node{kind: isText, field: f})
 }
@@ -314,9 +313,9 @@ func (p *parser) number(most uint64) uint64 {
 	switch {
 	case err == nil && n <= most:
 	case most == anyNumber:
-		p.fail(at, "a whole number must come here, not %s", p.tokenAt(at))
+		p.fail(at, "expected a whole number, found %s", p.tokenAt(at))
 	default:
-		p.fail(at, "a whole number from 0 to %d must come here, not %s", most, p.tokenAt(at))
+		p.fail(at, "expected a whole number from 0 to %d, found %s", most, p.tokenAt(at))
 	}
 	return n
 }
@@ -325,8 +324,7 @@ func (p *parser) hasName() *node {
 	at := p.pos
 	f, ok := fieldNamed(p.run(func(r rune) bool { return isWord(r) && r != ',' }))
 	if !ok || !f.has() {
-		names := listNames("date, due, time, tag, priority, notes, repeat, remind, parent, sub, completed", " or uid", func(*todo.Field) bool { return true })
-		p.fail(at, "%s must come here, not %s", names, p.tokenAt(at))
+		p.fail(at, "expected a field (%s), found %s", strings.Join(HasNames(), ", "), p.tokenAt(at))
 	}
 	return leaf(node{kind: isHas, field: f})
 }

@@ -200,8 +200,8 @@ func TestSortKeysMatchEntryOrder(t *testing.T) {
 
 func TestInvalidSortOrders(t *testing.T) {
 	for text, says := range map[string]string{
-		"": "must be names", "colour": "must be names", "due,": "must be names", "-": "must be names", "--due": "must be names", "Due": "must be names", "due, id": "must be names",
-		"due,-due": "must name due once", "id,due,date,title,created": "at most 4", strings.Repeat("id,", 100_000): "at most 4", "due\x00": "must be names",
+		"": "comma-separated", "colour": "comma-separated", "due,": "comma-separated", "-": "comma-separated", "--due": "comma-separated", "Due": "comma-separated", "due, id": "comma-separated",
+		"due,-due": "must name due once", "id,due,date,title,created": "at most 4", strings.Repeat("id,", 100_000): "at most 4", "due\x00": "comma-separated",
 	} {
 		if _, err := ParseOrder(text); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%.40q: %v", text, err)
