@@ -144,3 +144,20 @@ func TestPlainFields(t *testing.T) {
 		w.do("PATCH", "/v1/lists/bob/entries/1", `{"`+f.Name+`":null}`).want(200, "").omits(f.Name)
 	}
 }
+
+// Every format either holds a plain field or leaves it unchanged when a file is imported again.
+func TestReimportKeepsPlainFields(t *testing.T) {
+	for _, f := range todo.Plain() {
+		for _, format := range []string{"json", "csv", "todotxt", "ical", "taskwarrior", "todoist"} {
+			t.Run(f.Name+"/"+format, func(t *testing.T) {
+				w, field := newWorld(t), `"`+f.Name+`":"2026-12-20"`
+				w.do("POST", "/v1/lists/ann/entries", `{"title":"a",`+field+`}`).want(201, "")
+				file := w.do("GET", "/v1/lists/ann/export?format="+format, "").want(200, "").body
+				w.do("POST", "/v1/lists/bob/import?format="+format, file).want(200, "")
+				w.do("PATCH", "/v1/lists/bob/entries/1", `{"title":"b",`+field+`}`).want(200, "")
+				w.do("POST", "/v1/lists/bob/import?format="+format, file).want(200, "")
+				w.do("GET", "/v1/lists/bob/entries/1", "").want(200, "").holds(`"title":"a"`).holds(field)
+			})
+		}
+	}
+}

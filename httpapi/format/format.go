@@ -44,6 +44,15 @@ type Entry struct {
 	occurrence *objectOccurrence // set if it is a single occurrence within an Object
 }
 
+// The fields that an import of these formats sets. It leaves all others unchanged, including fields that todod gains later.
+const (
+	commonFields = todo.FieldTitle | todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldTags | todo.FieldParent |
+		todo.FieldRepeat | todo.FieldRepeatFrom | todo.FieldUID
+	googleFields  = commonFields | todo.FieldDone | todo.FieldNotes
+	todoistFields = commonFields | todo.FieldPriority | todo.FieldNotes
+	todoTxtFields = commonFields | todo.FieldDone | todo.FieldPriority | todo.FieldRemind | todo.FieldStart
+)
+
 // Head describes the list of an export.
 type Head struct {
 	List string

@@ -93,7 +93,7 @@ func decodeGoogle(r *source, opt Options, take yieldFunc) error {
 }
 
 func (list *googleList) entry(task *googleTask, zone *time.Location) *Entry {
-	e := &Entry{Above: task.Parent, Lacks: todo.FieldPriority | todo.FieldStart | todo.FieldRemind | todo.FieldX}
+	e := &Entry{Above: task.Parent, Lacks: todo.AllFields &^ googleFields}
 	e.UID, e.Title, e.Notes, e.Done = task.ID, task.Title, task.Notes, task.Status == "completed"
 	e.Created, _ = time.Parse(time.RFC3339, task.Created)
 	e.Updated, _ = time.Parse(time.RFC3339, task.Updated)

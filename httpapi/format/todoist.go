@@ -183,7 +183,7 @@ func (t *todoistDecoder) row(cells []string, line int) (*Entry, error) {
 
 func (t *todoistDecoder) task(cell func(names ...string) string, line int) *Entry {
 	t.n++
-	e := &Entry{Line: line, Lacks: todo.FieldDone | todo.FieldStart | todo.FieldRemind | todo.FieldX}
+	e := &Entry{Line: line, Lacks: todo.AllFields &^ todoistFields}
 	e.ID = t.n
 	var words []string
 	for w := range strings.SplitSeq(oneLine(cell("CONTENT")), " ") {

@@ -224,7 +224,7 @@ func decodeTodo(r *source, _ Options, take yieldFunc) error {
 }
 
 func todoEntry(line string, at int) *Entry {
-	e := &Entry{Line: at, Lacks: todo.FieldNotes | todo.FieldX}
+	e := &Entry{Line: at, Lacks: todo.AllFields &^ todoTxtFields}
 	words := strings.Split(line, " ")
 	if words[0] == "x" && len(words) > 1 {
 		e.Done = true
