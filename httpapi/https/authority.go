@@ -199,12 +199,19 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 func (c *Certificates) AddName(ctx context.Context, name string) error {
 	name = strings.ToLower(strings.TrimSuffix(name, "."))
 	for {
-		names := c.shared().names
-		if slices.Contains(names, name) {
+		// The read is linearizable, so the loop repeats only if another write came in between.
+		node := *c.node.Load()
+		r, err := node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
+		if err != nil {
+			return err
+		}
+		names, _ := r.Secret(fsm.SecretNames, 0)
+		old := strings.Clone(names.Value)
+		r.Close()
+		if slices.Contains(strings.Split(old, ","), name) {
 			return nil
 		}
-		old := strings.Join(names, ",")
-		done, err := (*c.node.Load()).SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: strings.TrimPrefix(old+","+name, ","), Compare: true, Old: old})
+		done, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: strings.TrimPrefix(old+","+name, ","), Compare: true, Old: old})
 		if done || err != nil {
 			return err
 		}
