@@ -48,6 +48,7 @@ func (a *app) undoCommand() *cobra.Command {
 		Long: `Undoes the last change that was made from this machine, in the given list or in any list. Each call goes one step further
 back, for 24 hours; 'todo redo' does a step again. An import is one step. What somebody else changed since stays as it is
 and is named; the rest is undone.
+
 --rev undoes any other change: 'todo history' shows the revs.`,
 		Example: "  todo undo\n  todo undo bob\n  todo undo --rev 42",
 	}

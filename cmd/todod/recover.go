@@ -34,10 +34,12 @@ func recoverCommand() *cobra.Command {
 instead: only a majority is sure to have every acknowledged write.
 
 1. Stop all nodes that are left, and run recover --show on each.
+
 2. Choose the node with the highest last term, and among equal terms the highest last index. Run
-   recover there. It turns the node into a new cluster of one, with the data that it has. Start it.
+recover there. It turns the node into a new cluster of one, with the data that it has. Start it.
+
 3. Run 'todod token' there. Run recover --join TOKEN on each of the others, and start them within
-   an hour. They join the new cluster.
+an hour. They join the new cluster.
 
 Nodes of the old cluster that come back later are refused. The old files are kept in before-recover-1
 in the node's folder. If recover is interrupted, run the same command again.`,
