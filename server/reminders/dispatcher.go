@@ -16,6 +16,7 @@ type Sender func(context.Context, *fsm.Target, *fsm.Message) error
 // Failed is a Sender error that controls whether and when the delivery is retried.
 type Failed struct {
 	Reason string
+	Status int           // of the HTTP response; 0 if there was none
 	Final  bool          // trying again cannot help
 	Gone   bool          // the target no longer exists and is disabled
 	After  time.Duration // the retry delay that the target requested

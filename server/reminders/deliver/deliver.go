@@ -146,7 +146,7 @@ func unreachable(err error) error {
 
 // statusError maps an HTTP response to a delivery error, or nil for success.
 func (c *Courier) statusError(res *http.Response) error {
-	failed := &reminders.Failed{Reason: fmt.Sprint("it answered ", res.StatusCode)}
+	failed := &reminders.Failed{Reason: fmt.Sprint("it answered ", res.StatusCode), Status: res.StatusCode}
 	switch code := res.StatusCode; {
 	case code >= 200 && code < 300:
 		return nil

@@ -116,6 +116,7 @@ func TestHTTPStatusErrors(t *testing.T) {
 		{503, []string{"Retry-After", "Thu, 25 Feb 2021 15:12:10 GMT"}, reminders.Failed{Reason: "it answered 503", After: 10 * time.Minute}},
 		{500, []string{"Retry-After", "soon"}, reminders.Failed{Reason: "it answered 500"}},
 	} {
+		c.want.Status = c.status
 		s, _ := target(t, c.status, c.header...)
 		err := courier(true).Send(t.Context(), &fsm.Target{Kind: Ntfy, Address: s.URL}, message)
 		if got, ok := err.(*reminders.Failed); !ok || *got != c.want {

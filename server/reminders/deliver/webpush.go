@@ -80,7 +80,7 @@ func (c *Courier) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error
 		"Urgency":          {"high"},
 		"Topic":            {m.ID}, // a retry replaces a message that is still queued for the browser
 	}, body)
-	if failed, ok := err.(*reminders.Failed); ok && failed.Reason == "it answered 404" { // the subscription has ended
+	if failed, ok := err.(*reminders.Failed); ok && failed.Status == http.StatusNotFound { // the subscription has ended
 		failed.Gone = true
 	}
 	return err
