@@ -131,7 +131,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 			if len(b.AddTags)+len(b.RemoveTags) > 0 {
 				tags := b.tags(chosen[i].More.Get().Tags)
 				if len(tags) > todo.MaxEntryTags {
-					return &todo.Invalid{Field: "tags", Reason: fmt.Sprintf("would be more than %d of entry %d", todo.MaxEntryTags, chosen[i].ID)}
+					return &todo.Invalid{Field: "tags", Reason: fmt.Sprintf("of entry %d would exceed the limit of %d", chosen[i].ID, todo.MaxEntryTags)}
 				}
 				p.Tags = &tags
 			}

@@ -79,7 +79,7 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 
 func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if !fromAdminSocket(req.r) || req.s.cfg.Setup == nil {
-		return out, fail(api.CodeForbidden, "this works on the machine of the node alone: run 'todod setup' there, as root")
+		return out, fail(api.CodeForbidden, "this works only on the node's own machine: run 'todod setup' there, as root")
 	}
 	for _, p := range in.Proxies {
 		if _, err := ParseProxy(p); err != nil {

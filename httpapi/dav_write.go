@@ -274,7 +274,7 @@ func moveDAV(d *dav) error {
 	to, err := url.Parse(d.r.Header.Get("Destination"))
 	at := dav{}
 	if err != nil || at.path(to.EscapedPath()) != nil || at.file == "" || d.file == "" || at.address == d.address {
-		return fail(api.CodeForbidden, "a to-do can be moved to another list, and only there")
+		return fail(api.CodeForbidden, "a to-do can only be moved to another list")
 	}
 	replaces := false
 	_, err = d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {

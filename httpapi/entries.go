@@ -244,7 +244,7 @@ func whereOf(p *api.Place) (w todo.Where, err error) {
 		}
 	}
 	if n != 1 {
-		return w, &todo.Invalid{Field: "place", Reason: "must be one of first and last, which are true, before and after, which name an entry"}
+		return w, &todo.Invalid{Field: "place", Reason: "must be one of first: true, last: true, before: ID or after: ID"}
 	}
 	return w, nil
 }

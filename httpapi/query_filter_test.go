@@ -342,7 +342,7 @@ func TestPageScanIsBounded(t *testing.T) {
 		}
 	}
 	w.node.fill(t, "zoe", 100)
-	w.do("GET", "/v1/entries?sort=title", "").problem(api.CodeInvalid, "", "sort must be of at most 500 entries")
+	w.do("GET", "/v1/entries?sort=title", "").problem(api.CodeInvalid, "", "sort is limited to 500 entries")
 	w.do("GET", "/v1/entries?sort=title&prefix=b", "").want(200, "")
 	w.do("GET", "/v1/entries?sort=due&filter=due%3E2018-12-28&limit=1", "").want(200, `{"rev":6,"entries":[]}`) // found by the index
 }
@@ -364,7 +364,7 @@ func TestManualOrderUsesIndex(t *testing.T) {
 	if !slices.Equal(got, want) {
 		t.Errorf("the pages have %v", got)
 	}
-	w.do("GET", "/v1/lists/bob/entries?sort=title", "").problem(api.CodeInvalid, "", "sort must be of at most 200 entries")
+	w.do("GET", "/v1/lists/bob/entries?sort=title", "").problem(api.CodeInvalid, "", "sort is limited to 200 entries")
 }
 
 // A large scan waits for a slot until its deadline. A small scan does not wait.

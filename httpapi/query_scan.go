@@ -168,7 +168,7 @@ func (f *finder) count(rows int) bool {
 		return false
 	}
 	if f.keys != nil && f.scanned >= f.maxSort {
-		f.err = fail(api.CodeInvalid, "sort must be of at most %d entries: narrow them by a date, a list or the beginning of its name", f.maxSort)
+		f.err = fail(api.CodeInvalid, "sort is limited to %d entries: narrow the query by date, list or list name prefix", f.maxSort)
 		return false
 	}
 	if f.scanned += rows; f.scanned >= f.pause {

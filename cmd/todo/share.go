@@ -91,7 +91,7 @@ and tokens.`,
 	f.BoolVar(&phone, "phone", false, "show the address, the user and the password to type into a phone or calendar program")
 	f.BoolVar(&t.ReadOnly, "read-only", false, "it cannot change anything")
 	f.StringSliceVar(&t.Lists, "only", nil, "`LIST[,LIST...]` that it may use (default all)")
-	f.IntVar(&t.Days, "days", 0, "it ends after so many `DAYS` (default when it was not used for 180)")
+	f.IntVar(&t.Days, "days", 0, "expire after this many `DAYS` (default after 180 days without use)")
 	f.StringVar(&end, "end", "", "end the session or token with this `ID`")
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		switch {

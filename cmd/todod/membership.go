@@ -150,10 +150,10 @@ Anybody who has the token can join, and then read and change everything.`,
 
 func secretCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "secret", Short: "print a secret for --secret-file, by which nodes join without a person",
+		Use: "secret", Short: "print a secret for --secret-file, which lets nodes join unattended",
 		Long: `secret prints a new secret. Keep it in a file, and start each node of a cluster with --secret-file FILE: then nodes
 create the cluster and join it without a token. Only nodes that join need the secret. It never expires, but
-'todod remove ID --stolen' ends it.`,
+'todod remove ID --stolen' revokes it.`,
 		Example: "  todod secret > secret.txt\n  todod serve --secret-file secret.txt --join n1:5454,n2:5454,n3:5454 --bootstrap-expect 3",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {

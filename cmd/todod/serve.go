@@ -35,7 +35,7 @@ func serveCommand() *cobra.Command {
 --bootstrap-expect is given. A node that belongs to a cluster stays in it: it uses --join only to find
 the other members after addresses have changed.
 
-A node ends when its disk reports an error. A leader also ends when its disk does not answer for 3 s
+A node exits when its disk reports an error. A leader also exits when its disk does not answer for 3 s
 and the disks of a majority work. With less than --disk-reserve free, a leader hands over. When fewer than
 a majority have room, writes are refused with 507.
 

@@ -73,8 +73,8 @@ func userResetCommand() *cobra.Command {
 func userRemoveCommand() *cobra.Command {
 	var conn cli.Connection
 	cmd := &cobra.Command{
-		Use: "remove NAME", Short: "end an account",
-		Long:    "remove ends an account at once. The name stays taken, and the admins own the lists of that person.",
+		Use: "remove NAME", Short: "remove an account",
+		Long:    "remove closes an account at once. The name stays taken, and the admins own the lists of that person.",
 		Example: "  todod user remove eve",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}

@@ -230,7 +230,7 @@ func renamed(err error, field string) error {
 func (w Where) check() error {
 	beside := w.Rel == Before || w.Rel == After
 	if w.Rel < First || w.Rel > After || beside != (w.Neighbor != 0) {
-		return invalid("place", "must be one of first, last, before and after, the latter two with the id of an entry")
+		return invalid("place", "must be one of first, last, before or after; before and after need the id of an entry")
 	}
 	return nil
 }

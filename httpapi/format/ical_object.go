@@ -65,7 +65,7 @@ type objectAlarm struct {
 // Errors of ReadObject.
 var (
 	ErrNoCalendar = errors.New("the body must be an iCalendar object")
-	ErrNoTodo     = errors.New("the calendar must have a to-do: todod keeps to-dos alone")
+	ErrNoTodo     = errors.New("the calendar must have a to-do: todod stores only to-dos")
 	ErrTooLarge   = errors.New("the to-do has more properties than todod keeps")
 	ErrTwoUIDs    = errors.New("all to-dos of the calendar must have the same UID")
 )
