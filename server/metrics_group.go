@@ -20,9 +20,9 @@ var gauges = []struct {
 		_, rev := g.replica.Applied()
 		return float64(rev)
 	}},
-	{"raft_log_bytes", "Size of the log file in bytes.",
+	{"raft_log_bytes", "Size of the log's segment files in bytes.",
 		func(g *group) float64 { return float64(g.logs.Size().File) }},
-	{"raft_log_free_bytes", "Free bytes inside the log file. They are reused, or released at a start if they are over half of it.",
+	{"raft_log_free_bytes", "Bytes of the log's segment files that hold no entries.",
 		func(g *group) float64 { return float64(g.logs.Size().Free) }},
 	{"group_version", "Version of the cluster. Commands of a higher version are refused.",
 		func(g *group) float64 { return float64(g.replica.GroupVersion()) }},

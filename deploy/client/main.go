@@ -89,7 +89,8 @@ func tool(ctx context.Context, args ...string) error {
 	return cmd.Run()
 }
 
-// start starts a node and returns its address and a function that stops it.
+// start starts a node and returns its address and a function that stops it. It does not use cmd/localnode: if this module required
+// todod, updates of todod's dependencies would make its go.mod outdated.
 func start(ctx context.Context, todod, dir string) (addr string, stop func(), err error) {
 	cmd := exec.CommandContext(ctx, todod, "serve", "--data", filepath.Join(dir, "data"), "--http", "127.0.0.1:0", "--raft", "127.0.0.1:0")
 	log, err := cmd.StderrPipe()

@@ -87,6 +87,8 @@ func (g *group) start(dir string) error {
 	return nil
 }
 
+// freeAddrs returns n free loopback addresses. It does not use cmd/localnode: if this module required todod, etcd would be built
+// with todod's versions of bbolt and other shared dependencies.
 func freeAddrs(n int) (addrs []string, err error) {
 	for range n {
 		l, err := net.Listen("tcp", "127.0.0.1:0")

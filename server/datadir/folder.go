@@ -21,7 +21,7 @@ const (
 	StateFile   = "node.json"
 	KeyFile     = "node.key" // the node's private key
 	LockFile    = "lock"
-	LogFile     = "raft.db" // Raft's term and vote
+	LogFile     = "raft.db" // Raft's hard state (term and vote); it holds no log entries
 	LogFolder   = "log"     // Raft's log entries
 	ReplicaFile = fsm.FileName
 	FenceFile   = "divergence.json" // while it exists, the node does not start
@@ -272,7 +272,7 @@ func (f *Folder) Check() error {
 	case s.Phase == Empty && (f.Has(LogFile) || f.Has(ReplicaFile)):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is older than the files beside it: restore the newest one, or start again with an empty folder and a new --id")
 	case s.Phase == Member && !f.Has(LogFile):
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the log (raft.db) is missing or empty: remove this node, then start it again with an empty folder and a new --id")
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "Raft's hard state (raft.db) is missing or empty: remove this node, then start it again with an empty folder and a new --id")
 	}
 	return f.readKey()
 }

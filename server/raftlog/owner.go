@@ -58,7 +58,7 @@ func (l *Log) Claim(folder, group string, fresh bool) error {
 }
 
 func foreign() *nodeerr.Exit {
-	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the log (raft.db) belongs to another data folder: put the right file back, or %s", StartOver)
+	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "raft.db or a file of the log belongs to another data folder: put the right file back, or %s", StartOver)
 }
 
 // create creates the segments of a new log. Segments without an owner in raft.db were left by a crash and hold nothing.
