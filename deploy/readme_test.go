@@ -71,7 +71,8 @@ func shellLines(t *testing.T, path string) (lines []string) {
 }
 
 // TestReadmes runs the sh blocks of every README. Each README gets its own shell, folder and free ports. A comment after four
-// spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring.
+// spaces is the expected output: "# this" for all of it, with | for a newline, or "# ~ this" for a substring. A comment with ## only
+// explains the line.
 func TestReadmes(t *testing.T) {
 	needCurl(t)
 	bin, err := programs()
@@ -90,10 +91,17 @@ func TestReadmes(t *testing.T) {
 				t.Fatal(err)
 			}
 			env := []string{"HOME=" + dir, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "XDG_CACHE_HOME="}
-			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, text) }, 3*time.Minute)
+			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, unattended.Replace(text)) }, 3*time.Minute)
 		})
 	}
 }
+
+// unattended replaces the parts of examples that need a person or the internet. A node refuses to send reminders to loopback.
+var unattended = strings.NewReplacer(
+	"bin/todod user add ann ", "bin/todod user add ann >link ",
+	"'http://.../welcome#...'", `"$(cat link)" <<<'plums in the icebox'`,
+	"remind-to https://ntfy.sh/", "remind-to --kind ntfy https://127.0.0.1:443/",
+)
 
 // makeTargets maps the make commands that examples may use to the substitutes that the test runs. TestMakeRun tests the real make
 // run.
