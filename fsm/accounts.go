@@ -106,7 +106,7 @@ type SignIn struct {
 // person. If both are "", it revokes everybody's credentials and links, all join tokens and the cluster's secrets.
 type SignOut struct{ Hash, Person string }
 
-// Seen is the payload of TypeSeen: the principal was used, but has sent no command for a day. See View.SeenLongAgo.
+// Seen is the payload of TypeSeen: the principal was used, but has sent no command for a day. See View.NeedsSeen.
 type Seen struct{}
 
 // Note is the payload of TypeNote. It adds an audit record for an action that has no dedicated command.

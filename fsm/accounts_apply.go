@@ -157,7 +157,7 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 	case in.Link != "":
 		p, ok := r.rows().linked(in.Link, now)
 		if !ok {
-			return r.result(LinkOver)
+			return r.result(LinkInvalid)
 		}
 		if !r.rename(&p, in.Name, by) {
 			return r.result(PersonKnown)

@@ -86,7 +86,7 @@ func (r *Replica) applyLog(log *raft.Log) (results []Result, err error) {
 		// The leader lost its term and won a later one before it noticed. Commands that it batched in the old term must
 		// not be applied in the new one.
 		for i := range results {
-			results[i] = r.result(TermOver)
+			results[i] = r.result(StaleTerm)
 		}
 		cmds = nil
 	} else {
@@ -276,7 +276,7 @@ func (r *Replica) storeTxn(by *actor) {
 			r.renameScopes(tx.Renamed[i].From, tx.Renamed[i].To)
 		}
 	}
-	r.storeMarks()
+	r.storeWatermarks()
 	for _, num := range tx.Unlinked {
 		r.unlink(num)
 	}
@@ -295,7 +295,7 @@ func (v *applyView) NextNum() uint64                   { return v.meta.NextList 
 func (v *applyView) Epoch() uint64                     { return v.meta.Epoch }
 func (v *applyView) List(name string) todo.List        { return v.rows().list(name) }
 func (v *applyView) TrashedList(name string) todo.List { return v.rows().trashedList(name) }
-func (v *applyView) Called(num uint64) string          { return v.rows().names(num).now }
+func (v *applyView) CurrentName(num uint64) string     { return v.rows().names(num).now }
 
 func (v *applyView) Shared(num uint64, person string) todo.Right { return v.rows().shared(num, person) }
 
@@ -318,7 +318,7 @@ func (v *applyView) File(num uint64, file string) uint64 {
 
 func (v *applyView) Waiting(num uint64, uid string) (ids []uint64) {
 	prefix := waitingFor(num, uid)
-	for _, key := range v.rows().Keys(prefix, after(prefix), todo.MaxBelow) {
+	for _, key := range v.rows().Keys(prefix, after(prefix), todo.MaxDescendants) {
 		ids = append(ids, lastNum(key))
 	}
 	return ids

@@ -36,7 +36,7 @@ const (
 
 // The kinds of record. They are stored: never renumber.
 const (
-	recList   = 'l' // name, whether it was deleted, highest ID ever used, entries, open ones, rev, mark
+	recList   = 'l' // name, whether it was deleted, highest ID ever used, entries, open ones, rev, identity
 	recEntry  = 'e' // as in appendEntry
 	recTrash  = 't' // as in appendTrashed
 	recTrace  = 'h' // ID of the entry, count, and as in appendTrace; the newest change of an entry first
@@ -280,7 +280,7 @@ func (w *backupWriter) end() error {
 func appendBackupList(b []byte, l *todo.List) []byte {
 	b = appendBytes(b, l.Name)
 	b = appendBool(b, l.Num == 0)
-	b = appendUvarints(b, l.LastID, l.Entries, l.Open, l.Rev, l.Mark)
+	b = appendUvarints(b, l.LastID, l.Entries, l.Open, l.Rev, l.Identity)
 	more := l.More.Get()
 	if more.Was = 0; more == (todo.ListMore{}) { // a restore gives lists new numbers
 		return b

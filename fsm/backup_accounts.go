@@ -74,7 +74,7 @@ func (r *backupReader) takePerson(in *reader) error {
 
 func (r *backupReader) takeShare(in *reader) error {
 	s := todo.Sharing{Person: in.string(), May: todo.Right(in.byte())}
-	if in.end() != nil || r.list.Mark == 0 || r.about.Keys != 0 || !r.knows(s.Person) || s.Person <= r.shared || s.May != todo.Read && s.May != todo.Write {
+	if in.end() != nil || r.list.Identity == 0 || r.about.Keys != 0 || !r.knows(s.Person) || s.Person <= r.shared || s.May != todo.Read && s.May != todo.Write {
 		return damagedBackup("a share cannot be read")
 	}
 	r.shared = s.Person
@@ -86,7 +86,7 @@ func (r *backupReader) takeShare(in *reader) error {
 
 func (r *backupReader) takeMute(in *reader) error {
 	person := in.string()
-	if in.end() != nil || r.list.Mark == 0 || r.about.Keys != 0 || person != "" && !r.knows(person) {
+	if in.end() != nil || r.list.Identity == 0 || r.about.Keys != 0 || person != "" && !r.knows(person) {
 		return damagedBackup("who muted a list cannot be read")
 	}
 	if r.to == nil {

@@ -205,7 +205,7 @@ func (r *backupReader) take(kind byte, in *reader) error {
 func (r *backupReader) takeList(in *reader) error {
 	l := todo.List{Name: in.string()}
 	deleted := in.bool()
-	l.LastID, l.Entries, l.Open, l.Rev, l.Mark = in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint()
+	l.LastID, l.Entries, l.Open, l.Rev, l.Identity = in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint(), in.uvarint()
 	if len(in.b) > 0 {
 		more := in.listMore()
 		l.More = &more

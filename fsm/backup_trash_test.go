@@ -55,8 +55,8 @@ func TestBackupOfTrashAndHistory(t *testing.T) {
 		if res := n.do(todoCommand(deleteOp("bob", 4)))[0]; res.Code != todo.Moved {
 			t.Errorf("the entry that moved: %d", res.Code)
 		}
-		if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.Forgotten {
-			t.Errorf("undo of a rev before the backup: got code %d, want Forgotten", res.Code)
+		if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.UndoExpired {
+			t.Errorf("undo of a rev before the backup: got code %d, want UndoExpired", res.Code)
 		}
 		if res := n.do(todoCommand(restoreOp("bob", 1)))[0]; res.Code != todo.OK || n.titles("bob") != "a b c3" {
 			t.Errorf("%d, %s", res.Code, n.titles("bob"))

@@ -17,7 +17,7 @@ const (
 
 // appendList appends the row of a list: the mandatory numbers, then optional fields.
 func appendList(b []byte, l *todo.List) []byte {
-	b = appendUvarints(b, l.Num, l.LastID, l.Entries, l.Open, l.Rev, l.Mark)
+	b = appendUvarints(b, l.Num, l.LastID, l.Entries, l.Open, l.Rev, l.Identity)
 	if l.More == nil {
 		return b
 	}
@@ -26,7 +26,7 @@ func appendList(b []byte, l *todo.List) []byte {
 
 func decodeList(name string, b []byte) todo.List {
 	in := &reader{b: b}
-	l := todo.List{Name: name, Num: in.uvarint(), LastID: in.uvarint(), Entries: in.uvarint(), Open: in.uvarint(), Rev: in.uvarint(), Mark: in.uvarint()}
+	l := todo.List{Name: name, Num: in.uvarint(), LastID: in.uvarint(), Entries: in.uvarint(), Open: in.uvarint(), Rev: in.uvarint(), Identity: in.uvarint()}
 	if len(in.b) > 0 {
 		more := in.listMore()
 		l.More = &more

@@ -21,7 +21,7 @@ func drawMore(t *rapid.T) *todo.More {
 			reflect.ValueOf(&m).Elem().Field(i).Set(reflect.ValueOf(all).Field(i))
 		}
 	}
-	return m.Tidy()
+	return m.Normalized()
 }
 
 // Set fields round-trip, unset fields take no space, and the encoding is canonical.

@@ -117,13 +117,13 @@ const (
 	SessionClosed todo.Code = 66 // the command's session is not open
 	NumberClosed  todo.Code = 67 // the command's number in its session is closed
 	MemberKnown   todo.Code = 69 // the node ID or the data folder is known already
-	TermOver      todo.Code = 70 // the command was batched in an earlier term than it was logged in
-	TokenOver     todo.Code = 71 // the join token has expired, is used up, or does not exist
+	StaleTerm     todo.Code = 70 // the command was batched in an earlier term than it was logged in
+	TokenInvalid  todo.Code = 71 // the join token has expired, is used up, or does not exist
 	SignedOut     todo.Code = 72 // the principal is unknown, expired or revoked
 	Forbidden     todo.Code = 73 // the principal may not do this
 	NoPerson      todo.Code = 74 // there is no such person, or they were dismissed
 	PersonKnown   todo.Code = 75 // somebody else has the name
-	LinkOver      todo.Code = 76 // the one-time link has expired, is used up, or does not exist
+	LinkInvalid   todo.Code = 76 // the one-time link has expired, is used up, or does not exist
 	LastAdmin     todo.Code = 77 // nobody else is an admin
 	PeopleFull    todo.Code = 78 // there are maxPeople people
 	SharesFull    todo.Code = 79 // maxShared lists are shared with the person

@@ -31,7 +31,7 @@ func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 			continue
 		}
 		if it.Kind == todo.Move {
-			if who = r.txn.Staged(it.Origin).More.Get().Adder; who == "" {
+			if who = r.txn.Pending(it.Origin).More.Get().Adder; who == "" {
 				who, _ = by.owner(it.Origin.List)
 			}
 		}
@@ -41,7 +41,7 @@ func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 		if who == it.Entry.More.Get().Adder {
 			continue
 		}
-		e := r.txn.Staged(todo.Ref{List: it.List, ID: it.Entry.ID})
+		e := r.txn.Pending(todo.Ref{List: it.List, ID: it.Entry.ID})
 		e.More, it.Entry.More = e.More.By(who), it.Entry.More.By(who)
 	}
 }

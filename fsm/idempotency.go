@@ -58,7 +58,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 
 // requestPayload returns the payload of the command as the client requested it.
 func requestPayload(payload []byte, cmd *todo.Command) []byte {
-	if was, less := cmd.Asked(); less {
+	if was, less := cmd.AsRequested(); less {
 		return EncodeTodo(&was)
 	}
 	return payload

@@ -26,23 +26,23 @@ func TestJoinTokens(t *testing.T) {
 		want todo.Code
 	}{
 		{join("n1", "f1", ""), todo.OK},
-		{join("n2", "f2", "t1"), TokenOver}, // no such token
+		{join("n2", "f2", "t1"), TokenInvalid}, // no such token
 		{joinToken("t1", time.Hour, 2, ""), todo.OK},
 		{join("n2", "f2", "t1"), todo.OK},
 		{join("n2", "f2", "t1"), todo.OK}, // a retry does not consume a second use
 		{join("n3", "f2", "t1"), MemberKnown},
 		{join("n3", "f3", "t1"), todo.OK},
-		{join("n4", "f4", "t1"), TokenOver},
+		{join("n4", "f4", "t1"), TokenInvalid},
 		{joinToken("t2", time.Hour, 9, "n3"), todo.OK},
 		{join("n3", "f5", "t2"), MemberKnown}, // n3 is still a member
 		{remove("n3", "f3"), todo.OK},
 		{join("n3", "f5", ""), MemberKnown},
-		{join("n3", "f5", "t1"), TokenOver},
+		{join("n3", "f5", "t1"), TokenInvalid},
 		{join("n3", "f3", "t2"), MemberKnown}, // the removed node itself
 		{join("n3", "f5", "t2"), todo.OK},
 		{join("n9", "f3", "t2"), MemberKnown},
 		{remove("n2", "f2"), todo.OK},
-		{join("n2", "f6", "t2"), TokenOver}, // the token replaces another node
+		{join("n2", "f6", "t2"), TokenInvalid}, // the token replaces another node
 		{joinToken("t3", 0, 9, ""), todo.OK},
 	} {
 		if got := n.do(s.cmd)[0].Code; got != s.want {
@@ -50,7 +50,7 @@ func TestJoinTokens(t *testing.T) {
 		}
 	}
 	n.elapsed += 1000
-	if got := n.do(join("n8", "f8", "t3"))[0].Code; got != TokenOver {
+	if got := n.do(join("n8", "f8", "t3"))[0].Code; got != TokenInvalid {
 		t.Errorf("expired token: got code %d, want a refusal", got)
 	}
 	v := n.view()

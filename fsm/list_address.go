@@ -8,7 +8,7 @@ import (
 )
 
 // The owner sees a list at todo.List.Address, which is stored with the owner's ID, like a name. Everybody else sees it
-// at an address derived from its mark. New lists, shares and renames can never redirect that address.
+// at an address derived from its identity. New lists, shares and renames can never redirect that address.
 
 // sharedPrefix begins the addresses of lists that others share.
 const sharedPrefix = "~"
@@ -16,7 +16,7 @@ const sharedPrefix = "~"
 // AddressOf returns the last segment of a list's CalDAV address in the home of the view's principal.
 func (v *View) AddressOf(l *todo.List) string {
 	if owner, _ := todo.CutOwner(l.Name); owner != "" {
-		return sharedPrefix + strconv.FormatUint(l.Mark, 36)
+		return sharedPrefix + strconv.FormatUint(l.Identity, 36)
 	}
 	_, address := v.as.owner(l.Address())
 	return address

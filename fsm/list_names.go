@@ -134,7 +134,7 @@ type movedRows struct{ rows }
 func (r movedRows) List(name string) todo.List                  { return r.list(name) }
 func (r movedRows) Entry(num, id uint64) (todo.Entry, bool)     { return r.entry(num, id) }
 func (r movedRows) Trashed(num, id uint64) (todo.Trashed, bool) { return r.trashed(num, id) }
-func (r movedRows) Called(num uint64) string                    { return r.names(num).now }
+func (r movedRows) CurrentName(num uint64) string               { return r.names(num).now }
 
 // Moved finds an entry that was moved out of a list. It returns where the entry is now, or where it was last if it no longer
 // exists. ok is false if no such entry was moved out of the list.

@@ -53,7 +53,7 @@ func (r *Replica) applyMember(m Member) Result {
 	case known && !replaces:
 		m.Token = old.Token
 	case m.Token != "" && !r.useToken(m, replaces):
-		return r.result(TokenOver)
+		return r.result(TokenInvalid)
 	}
 	if ses := r.nodeSession(m.ID); ses != nil && m.Status == Removed {
 		r.closeSession(ses)

@@ -82,7 +82,7 @@ func (m *trashModel) do(ops []todo.Op) (next *trashModel, code todo.Code) {
 	for i := range ops {
 		if ops[i].Kind == todo.Undo {
 			if !next.undo(ops[i].Rev) {
-				return m, todo.Overtaken
+				return m, todo.UndoConflict
 			}
 			continue
 		}

@@ -105,7 +105,7 @@ func TestMoveAndCopy(t *testing.T) {
 	n := newNode(t)
 	below := func(parent uint64, title, uid string) todo.Op {
 		more := &todo.More{Parent: parent, UID: uid}
-		return todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, More: more.Tidy()}}
+		return todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, More: more.Normalized()}}
 	}
 	n.do(todoCommand(below(0, "a", "u"), below(1, "b", ""), below(2, "c", ""), below(0, "d", "")))
 	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "eve", Fields: todo.Fields{Title: "e"}}))
@@ -117,7 +117,7 @@ func TestMoveAndCopy(t *testing.T) {
 		t.Error(got)
 	}
 	res = n.do(todoCommand(todo.Op{Kind: todo.Move, List: "bob", ID: 2, To: "new"}))[0]
-	if e := res.Items[0]; e.Entry.ID != 1 || e.Entry.More.Get().Parent != 0 || todo.MadeFor(e.Entry.More.Get().UID) != 2 {
+	if e := res.Items[0]; e.Entry.ID != 1 || e.Entry.More.Get().Parent != 0 || todo.IDInUID(e.Entry.More.Get().UID) != 2 {
 		t.Errorf("moved to %+v", e)
 	}
 	v := n.view()

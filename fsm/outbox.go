@@ -83,7 +83,7 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		}
 		for i := range targets {
 			if t := &targets[i]; t.Off == "" {
-				r.sendTo(t, list.Mark, reminders)
+				r.sendTo(t, list.Identity, reminders)
 				r.storeTarget(t)
 			}
 		}
@@ -116,7 +116,7 @@ func truncateTitle(title string) string {
 
 // sendTo queues reminders for one target. Up to maxMinute reminders get a message each, and more share one message.
 // After maxMinute messages in a minute, further reminders go into a digest at the end of that minute.
-func (r *Replica) sendTo(t *Target, mark uint64, reminders []Reminder) {
+func (r *Replica) sendTo(t *Target, identity uint64, reminders []Reminder) {
 	now := r.meta.Time
 	if now-t.From >= minute {
 		t.From, t.Sent, t.Last = now, 0, 0
@@ -128,16 +128,16 @@ func (r *Replica) sendTo(t *Target, mark uint64, reminders []Reminder) {
 	for ; len(reminders) > 0; reminders = reminders[each:] {
 		some := reminders[:each]
 		if t.Sent >= maxMinute {
-			r.collect(t, mark, some)
+			r.collect(t, identity, some)
 			continue
 		}
 		t.Sent++
-		r.addMessage(newMessage(t, mark, some, now))
+		r.addMessage(newMessage(t, identity, some, now))
 	}
 }
 
-func newMessage(t *Target, mark uint64, reminders []Reminder, next int64) *Message {
-	first := appendUvarints(nil, mark, reminders[0].ID, uint64(reminders[0].At))
+func newMessage(t *Target, identity uint64, reminders []Reminder, next int64) *Message {
+	first := appendUvarints(nil, identity, reminders[0].ID, uint64(reminders[0].At))
 	m := &Message{ID: messageID(t.ID, first), Owner: t.Owner, Target: t.ID, Next: next}
 	m.add(reminders)
 	return m
@@ -150,14 +150,14 @@ func (m *Message) add(reminders []Reminder) {
 }
 
 // collect adds reminders to the digest at the end of the target's minute.
-func (r *Replica) collect(t *Target, mark uint64, reminders []Reminder) {
+func (r *Replica) collect(t *Target, identity uint64, reminders []Reminder) {
 	end := t.From + minute + minuteMargin
 	if m, ok := r.rows().message(tabOutbox, end, t.Last); ok && t.Last != 0 {
 		m.add(reminders)
 		r.store.Put(messageKey(tabOutbox, &m), m.append(boltstore.NewRow(256)))
 		return
 	}
-	m := newMessage(t, mark, reminders, end)
+	m := newMessage(t, identity, reminders, end)
 	r.addMessage(m)
 	t.Last = m.Number
 }

@@ -60,11 +60,11 @@ func (r *Replica) applyFire(f Fire) Result {
 	for i := range f.Alarms {
 		a := &f.Alarms[i]
 		e, ok := r.rows().entry(f.Num, a.ID)
-		mark := r.mark(f.Num, a.ID)
-		if !ok || e.Rev != a.Rev || !e.Rings() || a.At > m.Time || mark.Over(a.Alarm) {
+		watermark := r.watermark(f.Num, a.ID)
+		if !ok || e.Rev != a.Rev || !e.Rings() || a.At > m.Time || watermark.Over(a.Alarm) {
 			continue
 		}
-		r.store.Put(numKey(tabMark, f.Num, a.ID), appendMark(mark.Rang(a.Alarm)))
+		r.store.Put(numKey(tabWatermark, f.Num, a.ID), appendWatermark(watermark.Rang(a.Alarm)))
 		rang = append(rang, todo.Item{Kind: todo.Ring, List: f.List, Entry: e, Alarm: &a.Alarm, Changed: true})
 	}
 	if len(rang) > 0 {
@@ -77,54 +77,54 @@ func (r *Replica) applyFire(f Fire) Result {
 	return res
 }
 
-// Each entry that may ring has a row with its mark. The leader also uses these rows as the index of such entries.
+// Each entry that may ring has a row with its watermark. The leader also uses these rows as the index of such entries.
 
-// appendMark returns the row of a mark. The zero mark, which entries from a backup have, is empty.
-func appendMark(m todo.Mark) []byte {
+// appendWatermark returns the row of a watermark. The zero watermark, which entries from a backup have, is empty.
+func appendWatermark(m todo.Watermark) []byte {
 	b := boltstore.NewRow(12)
-	if m == (todo.Mark{}) {
+	if m == (todo.Watermark{}) {
 		return b
 	}
 	return appendUvarints(b, uint64(m.At), uint64(m.Wall))
 }
 
-func decodeMark(b []byte) todo.Mark {
+func decodeWatermark(b []byte) todo.Watermark {
 	if len(b) == 0 {
-		return todo.Mark{}
+		return todo.Watermark{}
 	}
 	in := &reader{b: b}
-	m := todo.Mark{At: in.int(), Wall: in.int()}
+	m := todo.Watermark{At: in.int(), Wall: in.int()}
 	in.must()
 	return m
 }
 
-// mark returns the effective mark of an entry, taking restores of its list and of backups into account.
-func (r *Replica) mark(num, id uint64) todo.Mark {
-	mark := todo.Mark{At: int64(r.meta.Quiet)}
-	for _, key := range []string{numKey(tabMark, num, 0), numKey(tabMark, num, id)} {
+// watermark returns the effective watermark of an entry, taking restores of its list and of backups into account.
+func (r *Replica) watermark(num, id uint64) todo.Watermark {
+	watermark := todo.Watermark{At: int64(r.meta.Quiet)}
+	for _, key := range []string{numKey(tabWatermark, num, 0), numKey(tabWatermark, num, id)} {
 		if b := r.rows().Get(key); b != nil {
-			own := decodeMark(b)
-			mark = todo.Mark{At: max(mark.At, own.At), Wall: own.Wall}
+			own := decodeWatermark(b)
+			watermark = todo.Watermark{At: max(watermark.At, own.At), Wall: own.Wall}
 		}
 	}
-	return mark
+	return watermark
 }
 
-// storeMarks updates the marks after a command on lists. Alarms that are already past when they are set stay silent. So
+// storeWatermarks updates the watermarks after a command on lists. Alarms that are already past when they are set stay silent. So
 // do those that passed while a list was in the trash. The list's row with ID 0 holds the time at which it was restored.
-func (r *Replica) storeMarks() {
-	tx, s, now := r.txn, r.store, todo.Mark{At: r.meta.Time}
+func (r *Replica) storeWatermarks() {
+	tx, s, now := r.txn, r.store, todo.Watermark{At: r.meta.Time}
 	for i := range tx.Entries {
 		e := &tx.Entries[i]
 		had, has := e.Existed && e.Old.Rings(), !e.Gone && e.Entry.Rings()
-		key := numKey(tabMark, e.Num, e.Entry.ID)
+		key := numKey(tabWatermark, e.Num, e.Entry.ID)
 		switch {
 		case had && !has:
 			s.Delete(key)
 		case has && !had:
-			s.Insert(key, appendMark(now))
+			s.Insert(key, appendWatermark(now))
 		case has && !e.Old.SameAlarms(&e.Entry):
-			s.Put(key, appendMark(now))
+			s.Put(key, appendWatermark(now))
 		}
 		if had || has {
 			r.meta.MarkRev = r.meta.Rev
@@ -133,29 +133,29 @@ func (r *Replica) storeMarks() {
 	restored := slices.ContainsFunc(tx.Lists, func(l todo.List) bool { return l.InTrash() && l.Num == 0 })
 	for i := range tx.Lists {
 		if l := &tx.Lists[i]; restored && l.Num != 0 {
-			s.Put(numKey(tabMark, l.Num, 0), appendMark(now))
+			s.Put(numKey(tabWatermark, l.Num, 0), appendWatermark(now))
 		}
 	}
-	if restored || tx.Rezoned {
+	if restored || tx.ZoneChanged {
 		r.meta.MarkRev = r.meta.Rev
 	}
 }
 
-// Ringing visits the entries of a list that may ring, each with its mark, until visit returns false. It skips entries
+// Ringing visits the entries of a list that may ring, each with its watermark, until visit returns false. It skips entries
 // with ID < from.
-func (v *View) Ringing(list string, from uint64, visit func(e *todo.Entry, m todo.Mark) bool) {
+func (v *View) Ringing(list string, from uint64, visit func(e *todo.Entry, m todo.Watermark) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
 	if num == 0 {
 		return
 	}
 	least := int64(v.meta.Quiet)
-	if b := v.rows.Get(numKey(tabMark, num, 0)); b != nil {
-		least = max(least, decodeMark(b).At)
+	if b := v.rows.Get(numKey(tabWatermark, num, 0)); b != nil {
+		least = max(least, decodeWatermark(b).At)
 	}
 	buf := &entryBuffer{}
-	v.rows.ScanShared(numKey(tabMark, num, max(from, 1)), after(numKey(tabMark, num)), func(key string, payload []byte) bool {
-		m := decodeMark(payload)
+	v.rows.ScanShared(numKey(tabWatermark, num, max(from, 1)), after(numKey(tabWatermark, num)), func(key string, payload []byte) bool {
+		m := decodeWatermark(payload)
 		m.At = max(m.At, least)
 		row := v.rows.Get(numKey(tabEntry, num, lastNum(key)))
 		if row == nil {

@@ -39,12 +39,12 @@ func deliveryCommand(m *Message, result DeliveryResult, again int64) *Command {
 	return &c
 }
 
-// marks returns the alarm mark of each entry of a list, in ms after testTime.
+// marks returns the alarm watermark of each entry of a list, in ms after testTime.
 func (n *node) marks(list string) string {
 	n.tb.Helper()
 	v, all := n.view(), []string(nil)
 	defer v.Close()
-	v.Ringing(list, 0, func(e *todo.Entry, m todo.Mark) bool {
+	v.Ringing(list, 0, func(e *todo.Entry, m todo.Watermark) bool {
 		all = append(all, fmt.Sprintf("%s %d", strings.Clone(e.Title), m.At-testTime))
 		return true
 	})
@@ -141,7 +141,7 @@ func TestPastAlarmsStaySilent(t *testing.T) {
 	}
 	n.do(todoCommand(todo.Op{Kind: todo.PurgeList, List: "bob"}), todoCommand(todo.Op{Kind: todo.PurgeList, List: "eve"}))
 	n.sweepAll(1)
-	if got := nonEmptyTables(n, tabMark); got != "" {
+	if got := nonEmptyTables(n, tabWatermark); got != "" {
 		t.Errorf("rows are left in %s", got)
 	}
 	n.flushAndCheck()

@@ -102,7 +102,7 @@ func (b *builder) endList() {
 
 func (b *builder) entry(e todo.Entry) error {
 	if b.index = indexRows(b.index, b.num, &e); e.Rings() {
-		b.index = append(b.index, indexRow{key: numKey(tabMark, b.num, e.ID)})
+		b.index = append(b.index, indexRow{key: numKey(tabWatermark, b.num, e.ID)})
 	}
 	return cmp.Or(b.Insert(numKey(tabEntry, b.num, e.ID), appendEntry(boltstore.NewRow(48+len(e.Title)), &e)), b.writeIndex(buildIndex))
 }

@@ -27,11 +27,11 @@ func TestAccountCommandPermissions(t *testing.T) {
 		cmd  AccountCommand
 		want todo.Code
 	}{
-		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, LinkOver}, // there is nobody yet
+		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, LinkInvalid}, // there is nobody yet
 		{"", addPerson("ann", Plain), ok}, // the first person is always an admin
 		{"", addPerson("bob", Plain), Forbidden},
 		{"", SignIn{Credential: Credential{Hash: hashOf("ann")}, Link: hashOf("link of ann"), Password: "p"}, ok},
-		{"", SignIn{Credential: Credential{Hash: hashOf("again")}, Link: hashOf("link of ann"), Password: "q"}, LinkOver},
+		{"", SignIn{Credential: Credential{Hash: hashOf("again")}, Link: hashOf("link of ann"), Password: "q"}, LinkInvalid},
 		{"ann", addPerson("bob", 0), ok},
 		{"ann", addPerson("ann", 0), ok}, // the same ID: a reset
 		{"ann", addPerson("eve", 0), SignedOut},
@@ -79,7 +79,7 @@ func TestAccountCommandPermissions(t *testing.T) {
 		{"ann", SetPerson{Person{ID: "x", Name: "x"}}, NoPerson},
 		{Root, SignOut{}, ok}, // a machine was stolen
 		{"ann", Seen{}, SignedOut},
-		{"", SignIn{Credential: Credential{Hash: hashOf("eve")}, Link: hashOf("link of eve"), Password: "p"}, LinkOver},
+		{"", SignIn{Credential: Credential{Hash: hashOf("eve")}, Link: hashOf("link of eve"), Password: "p"}, LinkInvalid},
 	} {
 		by := s.by
 		if by != "" && by != Root {

@@ -32,8 +32,8 @@ func (r *Replica) applySweep(p Sweep) Result {
 // stopped, to avoid scanning all rows deleted since the last flush.
 func (r rows) garbage(key string, most int) (keys []string) {
 	num, from := lastNum(key), string(r.Get(key))
-	tables, of := []byte{tabMark, tabMute, tabDate, tabEntry, tabHistory, tabUID, tabPlace, tabTrash, tabParent, tabFile, tabNames, tabWaiting}, []uint64{num} // all tables with a list number, sorted
-	if len(key) > 1+8 {                                                                                                                                        // the history of an entry
+	tables, of := []byte{tabWatermark, tabMute, tabDate, tabEntry, tabHistory, tabUID, tabPlace, tabTrash, tabParent, tabFile, tabNames, tabWaiting}, []uint64{num} // all tables with a list number, sorted
+	if len(key) > 1+8 {                                                                                                                                             // the history of an entry
 		num = binary.BigEndian.Uint64([]byte(key[1:]))
 		tables, of = []byte{tabHistory}, []uint64{num, lastNum(key)}
 	}

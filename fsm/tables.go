@@ -16,7 +16,7 @@ const (
 	tabPerson      = 'P' // ID -> the person
 	tabShare       = 'S' // list number, ID of a person -> what they may do with the list
 	tabShared      = 'T' // ID of a person, list number -> nothing: the lists shared with them
-	tabMark        = 'B' // list number, ID -> the entry's todo.Mark; list number, 0 -> a mark for the entire list
+	tabWatermark   = 'B' // list number, ID -> the entry's todo.Watermark; list number, 0 -> a watermark for the entire list
 	tabFailed      = 'F' // time, number -> a message whose delivery failed
 	tabMute        = 'M' // list number, ID of a person -> nothing: they get no reminders of the list
 	tabOutbox      = 'O' // time of the next try, number -> a pending message

@@ -18,7 +18,7 @@ func TestCommandsOfAnotherTermAreRefused(t *testing.T) {
 	for i, c := range []struct {
 		logged, batched uint64
 		want            todo.Code
-	}{{3, 3, todo.OK}, {4, 3, TermOver}, {4, 5, TermOver}, {4, 0, todo.OK}} {
+	}{{3, 3, todo.OK}, {4, 3, StaleTerm}, {4, 5, StaleTerm}, {4, 0, todo.OK}} {
 		before := n.r.Hash()
 		res := entry(uint64(i+1), c.logged, c.batched)
 		if len(res) != 1 || res[0].Code != c.want {

@@ -111,7 +111,7 @@ func TestUndoOfDeletedList(t *testing.T) {
 		t.Fatalf("the third undo: code %d, %s", code, n.titles("bob"))
 	}
 	n.do(addCommand("bob", "b"))
-	if code := undo(5); code != todo.Overtaken || n.titles("bob") != "a b" {
+	if code := undo(5); code != todo.UndoConflict || n.titles("bob") != "a b" {
 		t.Errorf("after a change: code %d, %s", code, n.titles("bob"))
 	}
 }

@@ -300,8 +300,8 @@ func TestUndoWithKey(t *testing.T) {
 	n.r.limits.changeBytes, n.r.limits.changeFew, n.r.limits.changeMost = 1, 0, 0
 	n.do(todoCommand(titleOp("bob", 2, "d")))
 	n.do(todoCommand(titleOp("bob", 2, "e")))
-	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.Forgotten {
-		t.Errorf("undo of a trimmed change: got %+v, want Forgotten", res)
+	if res := n.do(todoCommand(todo.Op{Kind: todo.Undo, Rev: 4}))[0]; res.Code != todo.UndoExpired {
+		t.Errorf("undo of a trimmed change: got %+v, want UndoExpired", res)
 	}
 	n.flushAndCheck()
 }

@@ -139,7 +139,7 @@ func (v *View) UID(list, uid string) (todo.Entry, bool) {
 	if l.Num == 0 || uid == "" {
 		return todo.Entry{}, false
 	}
-	id := todo.MadeFor(uid)
+	id := todo.IDInUID(uid)
 	row := v.rows.Get(uidKey(l.Num, uid))
 	if row != nil {
 		id = decodeID(row)

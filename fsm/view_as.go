@@ -36,8 +36,8 @@ func (v *View) Stored(list string) string {
 	return stored
 }
 
-// Called translates a stored list name to the name that the view's principal uses.
-func (v *View) Called(stored string) string {
+// DisplayName translates a stored list name to the name that the view's principal uses.
+func (v *View) DisplayName(stored string) string {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.as.displayName(stored)
 }
@@ -75,8 +75,8 @@ func (v *View) IsAdmin() bool {
 	return v.as.isAdmin()
 }
 
-// SeenLongAgo reports whether it is time to send Seen for the view's session or token.
-func (v *View) SeenLongAgo() bool {
+// NeedsSeen reports whether it is time to send Seen for the view's session or token.
+func (v *View) NeedsSeen() bool {
 	return v.as.cred.Idle != 0 && v.now-v.as.cred.Used >= seenEvery
 }
 

@@ -74,7 +74,7 @@ func postRestore(req *request) error {
 		return err
 	}
 	req.noTimeLimit()
-	res, err := req.s.node.Restore(req.r.Context(), timedReader{req}, opt)
+	res, err := req.s.node.RestoreBackup(req.r.Context(), timedReader{req}, opt)
 	if err != nil {
 		req.drain()
 		return err

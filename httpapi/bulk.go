@@ -136,7 +136,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 				p.Tags = &tags
 			}
 			op.Fields = changeOf(&p)
-			op.Fields.More = op.Fields.More.Tidy()
+			op.Fields.More = op.Fields.More.Normalized()
 		}
 		cmd.Ops = append(cmd.Ops, op)
 	}

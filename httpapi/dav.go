@@ -185,11 +185,11 @@ func findDAV(req *request) error {
 	return req.sendStatus(http.StatusMovedPermanently)
 }
 
-// davTag returns the ETag of a to-do. It survives a restore, so clients fetch only changed to-dos. It must be equal on every
+// davETag returns the ETag of a to-do. It survives a restore, so clients fetch only changed to-dos. It must be equal on every
 // node, so it ignores the VTIMEZONE text, which depends on the node's time zone data. Clients identify zones by name.
-func davTag(l *todo.List, e *todo.Entry) string {
+func davETag(l *todo.List, e *todo.Entry) string {
 	var b []byte
-	for _, n := range []uint64{l.Mark, e.ID, e.Rev, uint64(e.Created), uint64(e.Updated)} {
+	for _, n := range []uint64{l.Identity, e.ID, e.Rev, uint64(e.Created), uint64(e.Updated)} {
 		b = binary.BigEndian.AppendUint64(b, n)
 	}
 	sum := sha256.Sum256(b)
@@ -235,9 +235,9 @@ func getDAV(d *dav) error {
 	if !ok {
 		return errNoFile
 	}
-	tag, body := davTag(&l, &e), davObject(d.view, &l, &e)
+	tag, body := davETag(&l, &e), davObject(d.view, &l, &e)
 	d.header("Etag", tag)
-	if given := d.r.Header.Get("If-None-Match"); given != "" && matchesTag(given, tag) {
+	if given := d.r.Header.Get("If-None-Match"); given != "" && matchesETag(given, tag) {
 		return d.sendStatus(http.StatusNotModified)
 	}
 	return d.sendBytes(http.StatusOK, textCalendar, body)
@@ -245,8 +245,8 @@ func getDAV(d *dav) error {
 
 var textCalendar = []string{"text/calendar; charset=utf-8; component=VTODO"}
 
-// matchesTag reports whether an If-Match or If-None-Match value matches tag.
-func matchesTag(condition, tag string) bool {
+// matchesETag reports whether an If-Match or If-None-Match value matches tag.
+func matchesETag(condition, tag string) bool {
 	for part := range strings.SplitSeq(condition, ",") {
 		if part = strings.TrimPrefix(trim(part), "W/"); part == "*" || part == tag {
 			return true

@@ -143,7 +143,7 @@ func (res *davResource) tag() (string, bool) {
 	if res.entry == nil {
 		return "", false
 	}
-	return caldav.Escape(davTag(res.list, res.entry)), true
+	return caldav.Escape(davETag(res.list, res.entry)), true
 }
 
 // object returns the to-do as iCalendar.

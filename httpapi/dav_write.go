@@ -139,12 +139,12 @@ func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
 		return cmd, fail(api.CodeConflict, "there is no list at this address: create it first")
 	}
 	old, there := r.File(l.Name, p.file)
-	if none := p.r.Header.Get("If-None-Match"); none != "" && there && matchesTag(none, davTag(&l, &old)) {
+	if none := p.r.Header.Get("If-None-Match"); none != "" && there && matchesETag(none, davETag(&l, &old)) {
 		return cmd, errDAVCondition
 	}
 	stale := false
 	if match := p.r.Header.Get("If-Match"); match != "" {
-		stale = !there || !matchesTag(match, davTag(&l, &old))
+		stale = !there || !matchesETag(match, davETag(&l, &old))
 	}
 	if stale && !there {
 		return cmd, errDAVCondition
@@ -158,7 +158,7 @@ func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
 	cmd = p.command(r, &l, &old, there)
 	if there && len(cmd.Ops) == 0 && (!stale || isTag.MatchString(p.r.Header.Get("If-Match"))) {
 		if text := davObject(r, &l, &old); bytes.Equal(text, p.body) {
-			p.tag = davTag(&l, &old)
+			p.tag = davETag(&l, &old)
 		}
 		return cmd, nil // even with a stale tag: the first response may have been lost (RFC 9110, section 13.1.1)
 	}
@@ -174,7 +174,7 @@ func (d *dav) uidConflict(address string, l *todo.List, other *todo.Entry) error
 		inner: caldav.Href(d.home + caldav.Segment(address) + "/" + caldav.Segment(l.File(other)))}
 }
 
-// isTag matches the ETags that davTag makes.
+// isTag matches the ETags that davETag makes.
 var isTag = regexp.MustCompile(`"[0-9a-f]{20}"`)
 
 var errDAVCondition = fail(api.CodePrecondition, "somebody else changed the to-do: fetch it again")
@@ -193,7 +193,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry, there
 	done := todo.Fields{Set: todo.FieldDone | todo.FieldCompleted, Done: true}
 	switch {
 	case p.object.Done:
-		done.More = (&todo.More{Completed: max(0, p.object.At.UnixMilli())}).Tidy()
+		done.More = (&todo.More{Completed: max(0, p.object.At.UnixMilli())}).Normalized()
 	case e.Done && e.Repeat != "" && !there: // add it as open, because only a patch advances it to its next date
 		done.More, op.Fields.Done = op.Fields.More, false
 	default:
@@ -231,7 +231,7 @@ func (p *davPut) fields(e *format.Entry, old *todo.Entry, there bool) todo.Field
 	} else if p.file != p.object.UID+".ics" {
 		more.File = p.file
 	}
-	f.More = more.Tidy()
+	f.More = more.Normalized()
 	return f
 }
 
@@ -257,7 +257,7 @@ func deleteDAV(d *dav) error {
 		if !ok {
 			return cmd, errNoFile
 		}
-		if match := d.r.Header.Get("If-Match"); match != "" && !matchesTag(match, davTag(&l, &e)) {
+		if match := d.r.Header.Get("If-Match"); match != "" && !matchesETag(match, davETag(&l, &e)) {
 			return cmd, errDAVCondition
 		}
 		cmd.Ops = []todo.Op{{Kind: todo.Delete, List: l.Name, ID: e.ID, At: e.Rev}}

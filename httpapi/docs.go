@@ -80,7 +80,7 @@ func (req *request) sendStatic(f staticResponse, kind []string) error {
 		text := strings.Join(values, ",")
 		has := trim(text) == "*"
 		if !has {
-			err := eachTag("If-None-Match", text, func(opaque string, _ bool) { has = has || strings.TrimSuffix(opaque, gzipSuffix) == f.tag })
+			err := eachETag("If-None-Match", text, func(opaque string, _ bool) { has = has || strings.TrimSuffix(opaque, gzipSuffix) == f.tag })
 			if err != nil {
 				return err
 			}

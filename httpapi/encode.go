@@ -33,7 +33,7 @@ func appendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	b = append(b, `,"rev":`...)
 	b = strconv.AppendUint(b, e.Rev, 10)
 	if epoch != 0 {
-		b = append(appendTagText(append(b, `,"etag":"`...), epoch, e.Rev), '"')
+		b = append(appendETagText(append(b, `,"etag":"`...), epoch, e.Rev), '"')
 	}
 	b = append(b, `,"created":`...)
 	from := len(b)
@@ -145,7 +145,7 @@ func wireEntry(epoch uint64, list string, e *todo.Entry) api.Entry {
 	w := api.Entry{List: list, ID: e.ID, Title: e.Title, Date: e.Date, Done: e.Done, Rev: e.Rev,
 		Created: time.UnixMilli(e.Created).UTC(), Updated: time.UnixMilli(e.Updated).UTC(), Due: due.Text(e)}
 	if epoch != 0 {
-		w.ETag = string(appendTagText(nil, epoch, e.Rev))
+		w.ETag = string(appendETagText(nil, epoch, e.Rev))
 	}
 	m := e.More
 	if m == nil {

@@ -112,7 +112,7 @@ func (req *request) locate(item *todo.Item) {
 // sendItem answers with the entry that a write changed. The replay of a large answer has no body.
 func (req *request) sendItem(status int, res *fsm.Result) error {
 	item := &res.Items[0]
-	req.tag(res.Epoch, item.Entry.Rev)
+	req.setETag(res.Epoch, item.Entry.Rev)
 	if item.Changed && item.Entry.Rings() && item.Entry.More.TZ == "" {
 		req.noteUTC(item.List, res.Rev)
 	}

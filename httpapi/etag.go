@@ -13,12 +13,12 @@ import (
 // foreignETag matches nothing: there is no epoch 0, and todo.AnyETag has rev 0.
 var foreignETag = todo.ETag{Epoch: 0, Rev: 1}
 
-func appendTag(b []byte, epoch, rev uint64) []byte {
-	return append(appendTagText(append(b, '"'), epoch, rev), '"')
+func appendETag(b []byte, epoch, rev uint64) []byte {
+	return append(appendETagText(append(b, '"'), epoch, rev), '"')
 }
 
-// appendTagText appends a tag without its quotes.
-func appendTagText(b []byte, epoch, rev uint64) []byte {
+// appendETagText appends a tag without its quotes.
+func appendETagText(b []byte, epoch, rev uint64) []byte {
 	b = append(strconv.AppendUint(b, epoch, 10), '.')
 	return strconv.AppendUint(b, rev, 10)
 }
@@ -41,7 +41,7 @@ func parseETags(field, text string, weak bool) (tags []todo.ETag, err error) {
 	if trim(text) == "*" {
 		return []todo.ETag{todo.AnyETag}, nil
 	}
-	err = eachTag(field, text, func(opaque string, isWeak bool) {
+	err = eachETag(field, text, func(opaque string, isWeak bool) {
 		tag := parseETag(opaque)
 		if isWeak && !weak {
 			tag = foreignETag
@@ -51,8 +51,8 @@ func parseETags(field, text string, weak bool) (tags []todo.ETag, err error) {
 	return tags, err
 }
 
-// eachTag calls do with the text between the quotes of each tag.
-func eachTag(field, text string, do func(opaque string, weak bool)) error {
+// eachETag calls do with the text between the quotes of each tag.
+func eachETag(field, text string, do func(opaque string, weak bool)) error {
 	bad := &todo.Invalid{Field: field, Reason: `must be * or a list of entity tags such as "1.42"`}
 	n := 0
 	for text = trim(text); text != ""; {
@@ -107,13 +107,13 @@ func parseETag(text string) todo.ETag {
 	epoch, err1 := strconv.ParseUint(left, 10, 64)
 	rev, err2 := strconv.ParseUint(right, 10, 64)
 	var buf [48]byte
-	if err1 != nil || err2 != nil || epoch == 0 || string(appendTag(buf[:0], epoch, rev)) != `"`+text+`"` {
+	if err1 != nil || err2 != nil || epoch == 0 || string(appendETag(buf[:0], epoch, rev)) != `"`+text+`"` {
 		return foreignETag
 	}
 	return todo.ETag{Epoch: epoch, Rev: rev}
 }
 
-// tag sets the ETag.
-func (req *request) tag(epoch, rev uint64) {
-	req.header("Etag", string(appendTag(make([]byte, 0, 44), epoch, rev)))
+// setETag sets the ETag.
+func (req *request) setETag(epoch, rev uint64) {
+	req.header("Etag", string(appendETag(make([]byte, 0, 44), epoch, rev)))
 }

@@ -85,7 +85,7 @@ func fieldsOf(in *api.NewEntry) todo.Fields {
 		for i := range wireFields {
 			convert(wireFields[i].row.Of(f.More), v.Field(wireFields[i].more).Addr().Interface())
 		}
-		f.More = f.More.Tidy()
+		f.More = f.More.Normalized()
 	}
 	return f
 }
@@ -108,7 +108,7 @@ func changeOf(p *api.EntryPatch) (f todo.Fields) {
 		f.Set |= wireFields[i].row.Set
 		convert(wireFields[i].row.Of(&m), value.Interface())
 	}
-	f.More = m.Tidy()
+	f.More = m.Normalized()
 	return f
 }
 

@@ -62,7 +62,7 @@ func drawTodoMore(t *rapid.T) *todo.More {
 	drawn := drawMore(t)
 	m := *fieldsOf(&api.NewEntry{More: drawn}).More.Get()
 	m.Completed = rapid.Int64Range(0, 253402300799999).Draw(t, "completed")
-	return m.Tidy()
+	return m.Normalized()
 }
 
 // FuzzBody decodes arbitrary bodies. An accepted body must be JSON in valid UTF-8 and decode to the same value with
@@ -212,7 +212,7 @@ func FuzzConditional(f *testing.F) {
 		if err == nil && strings.Count(value, `"`) != 2*len(c.Match) && trim(value) != "*" {
 			t.Fatalf("%q: %v", value, c.Match)
 		}
-		own := string(appendTag(nil, epoch, rev))
+		own := string(appendETag(nil, epoch, rev))
 		tags, err := parseETags("If-Match", own, false)
 		if want := (todo.ETag{Epoch: epoch, Rev: rev}); err != nil || tags[0] != want && epoch != 0 {
 			t.Fatalf("%s: %v, %v", own, tags, err)

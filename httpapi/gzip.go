@@ -81,7 +81,7 @@ func (req *request) encoded() {
 	h["Content-Encoding"] = encodedGzip
 	// The ETag in the answer to a write belongs to the entry, not to the answer.
 	if tag := h["Etag"]; tag != nil && (req.r.Method == http.MethodGet || req.r.Method == http.MethodHead) {
-		h["Etag"] = []string{gzipTag(tag[0])}
+		h["Etag"] = []string{gzipETag(tag[0])}
 	}
 }
 
@@ -94,8 +94,8 @@ func (req *request) vary() {
 	req.w.Header()["Vary"] = varyGzip
 }
 
-// gzipTag returns the ETag of the compressed answer.
-func gzipTag(tag string) string { return strings.TrimSuffix(tag, `"`) + gzipSuffix + `"` }
+// gzipETag returns the ETag of the compressed answer.
+func gzipETag(tag string) string { return strings.TrimSuffix(tag, `"`) + gzipSuffix + `"` }
 
 // acceptsGzip evaluates Accept-Encoding (RFC 9110, section 12.5.3). It returns false if the header is missing or malformed.
 func acceptsGzip(values []string) bool {

@@ -205,7 +205,7 @@ func (n *testNode) Backup(_ context.Context, opt server.ReadOptions) (*server.Ba
 	return &server.Backup{BackupInfo: about, Level: opt.Level, ReadCloser: io.NopCloser(&b)}, err
 }
 
-func (n *testNode) Restore(_ context.Context, from io.Reader, opt server.RestoreOptions) (server.Restored, error) {
+func (n *testNode) RestoreBackup(_ context.Context, from io.Reader, opt server.RestoreOptions) (server.Restored, error) {
 	about, err := n.replica.StageBackup(from, true)
 	if err != nil {
 		return server.Restored{}, &nodeerr.Error{Kind: nodeerr.Invalid, Detail: err.Error()}

@@ -66,7 +66,7 @@ func newImporter(req *request) (*importer, error) {
 	case may < todo.Write:
 		return nil, fail(api.CodeForbidden, "%s", refusals[fsm.Forbidden].detail)
 	}
-	if im.mark = l.Mark; opt.Zone != nil {
+	if im.identity = l.Identity; opt.Zone != nil {
 		im.zone = opt.Zone.String()
 	}
 	opt.Zone = cmp.Or(opt.Zone, due.ZoneOf(&l))

@@ -21,15 +21,15 @@ import (
 
 // importer imports the entries of a file into a list. For each entry it keeps a target, some 40 bytes in a map.
 type importer struct {
-	req   *request
-	list  string
-	mark  uint64 // of the list
-	file  *format.Format
-	opt   format.Options
-	dry   bool
-	key   string
-	zone  string // the sender's time zone, or "" if not given
-	names format.Namer
+	req      *request
+	list     string
+	identity uint64 // of the list
+	file     *format.Format
+	opt      format.Options
+	dry      bool
+	key      string
+	zone     string // the sender's time zone, or "" if not given
+	names    format.Namer
 
 	seed   maphash.Seed
 	known  map[uint64]target // by the hash of a uid
@@ -82,7 +82,7 @@ func (im *importer) taken(uid string) bool {
 // item checks an entry of the file and remembers it.
 func (im *importer) item(e *format.Entry) (*item, error) {
 	if e.UID == "" && e.List == im.list && e.ID != 0 && !e.Created.IsZero() { // the file is a saved API response
-		e.UID = todo.MakeUID(im.mark, e.ID, e.Created.UnixMilli())
+		e.UID = todo.MakeUID(im.identity, e.ID, e.Created.UnixMilli())
 	}
 	it := &item{line: e.Line, remarks: e.Remarks, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
 	it.hash = im.hash(it.uid)
@@ -139,7 +139,7 @@ func (im *importer) importPart(part []*item) error {
 		case todo.OK:
 			im.recordOutcome(p, &res)
 			return nil
-		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.Crowded, todo.Unfit:
+		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Inconsistent:
 			at := p.item[res.At]
 			im.refuse(part[at].line, refusals[res.Code].detail)
 			im.known[part[at].hash] = im.known[part[at].hash].refused()
@@ -190,7 +190,7 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 		op := todo.Op{Kind: todo.Add, List: im.list, Fields: it.fields}
 		if there {
 			op.Kind, op.ID, op.At, op.Fields.Set = todo.Patch, old.ID, old.Rev, it.set
-			if op.Does() {
+			if op.MayComplete() {
 				op.Next = &todo.Next{} // an import sets it done, even if it repeats
 			}
 			p.ids[i] = old.ID
@@ -245,7 +245,7 @@ func (im *importer) parent(r *server.Reading, it *item, made map[uint64]uint64) 
 func withParent(f *todo.Fields, parent uint64) {
 	m := *f.More.Get()
 	m.Parent = parent
-	f.More = m.Tidy()
+	f.More = m.Normalized()
 }
 
 // unchanged reports whether a patch changes nothing. An entry without its own uid does not get one, and the spelling
@@ -258,7 +258,7 @@ func unchanged(op *todo.Op, old *todo.Entry) bool {
 	if sameJSON(m.X, old.More.Get().X) {
 		m.X = old.More.Get().X
 	}
-	op.Fields.More = m.Tidy()
+	op.Fields.More = m.Normalized()
 	with := old.With(&op.Fields)
 	return with.Same(old)
 }
@@ -333,7 +333,7 @@ func (im *importer) adoptPart(part []orphan) error {
 				im.report.add(part[i].line)
 			}
 			return nil
-		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.Crowded, todo.Moved:
+		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved:
 			o := &part[at[res.At]]
 			o.it.above, o.it.of = 0, 0
 			o.line.Remarks = append(o.line.Remarks, "it was left without its parent: "+refusals[res.Code].detail)

@@ -127,7 +127,7 @@ func (req *request) changeList(status int, op todo.Op) error {
 	if !ok { // another request has deleted or renamed it since
 		return req.sendStatus(http.StatusNoContent)
 	}
-	req.tag(r.Epoch(), l.Rev)
+	req.setETag(r.Epoch(), l.Rev)
 	if status == http.StatusCreated {
 		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(l.Name)}
 	}

@@ -26,7 +26,7 @@ type Node interface {
 	Changes(list string, since uint64, limit, size int) (changes []fsm.Change, upto uint64, w fsm.Window, err error)
 
 	Backup(ctx context.Context, opt server.ReadOptions) (*server.Backup, error)
-	Restore(ctx context.Context, from io.Reader, opt server.RestoreOptions) (server.Restored, error)
+	RestoreBackup(ctx context.Context, from io.Reader, opt server.RestoreOptions) (server.Restored, error)
 
 	Cluster() server.Cluster
 	CreateToken(ctx context.Context, nodes int, replace string) (server.NewToken, error)

@@ -103,7 +103,7 @@ var errNotModified = errors.New("answered with 304")
 // fresh sets the ETag and checks If-Match and If-None-Match against it. It fails with errNotModified if the client
 // has the current state.
 func (req *request) fresh(exists bool, epoch, rev uint64) error {
-	req.tag(epoch, rev)
+	req.setETag(epoch, rev)
 	c, err := conditions(req.r.Header)
 	if err != nil {
 		return err
@@ -122,7 +122,7 @@ func (req *request) fresh(exists bool, epoch, rev uint64) error {
 func (req *request) notModified() error {
 	h := req.w.Header()
 	req.vary()
-	if zipped := gzipTag(h["Etag"][0]); strings.Contains(strings.Join(req.r.Header["If-None-Match"], ","), zipped) {
+	if zipped := gzipETag(h["Etag"][0]); strings.Contains(strings.Join(req.r.Header["If-None-Match"], ","), zipped) {
 		h["Etag"] = []string{zipped}
 	}
 	req.w.WriteHeader(http.StatusNotModified)

@@ -53,7 +53,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 // addNext adds the next reminder of each entry of a list and keeps the earliest. It scans at most *left entries.
 func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
 	next, clock, floats := out.Next, due.ClockOf(l, r.RemindAt(l.Name)), false
-	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Mark) bool {
+	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Watermark) bool {
 		if a, ok := alarm.Next(e, m, clock); ok {
 			next = append(next, api.NextReminder{List: l.Name, ID: e.ID, Title: strings.Clone(e.Title), At: time.UnixMilli(a.At).UTC(), Date: strings.Clone(a.Date)})
 			floats = floats || a.Wall != 0

@@ -122,7 +122,7 @@ type conflictingNode struct {
 func (n *conflictingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if cmd.Ops[0].Does() {
+	if cmd.Ops[0].MayComplete() {
 		if n.tries++; n.tries <= n.times {
 			other := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldTitle, Title: fmt.Sprint("v", n.tries)}}
 			if _, err := n.testNode.Write(ctx, one(other), server.WriteOptions{}); err != nil {
@@ -176,7 +176,7 @@ func TestCompletionSeesConcurrentlyAddedRepeat(t *testing.T) {
 type repeatAddingNode struct{ *conflictingNode }
 
 func (n *repeatAddingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
-	if cmd.Ops[0].Does() && n.tries == 0 {
+	if cmd.Ops[0].MayComplete() && n.tries == 0 {
 		n.tries++
 		other := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: todo.Fields{Set: todo.FieldRepeat, More: &todo.More{Repeat: "FREQ=DAILY"}}}
 		if _, err := n.testNode.Write(ctx, one(other), server.WriteOptions{}); err != nil {

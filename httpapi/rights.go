@@ -167,7 +167,7 @@ func (req *request) open(ctx context.Context, opt server.ReadOptions) (*server.R
 		opt.Level = server.Linearizable
 		r, err = req.s.node.Read(ctx, opt)
 	}
-	if err == nil && r.SeenLongAgo() {
+	if err == nil && r.NeedsSeen() {
 		go req.s.note(fsm.Seen{}, req.principal)
 	}
 	return r, err

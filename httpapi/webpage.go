@@ -120,7 +120,7 @@ func (req *request) sendPage(about pageData, members bool) error {
 // open to-dos due by day.
 func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
-	b = append(appendTagText(b, r.Epoch(), r.Rev()), `","lists":`...)
+	b = append(appendETagText(b, r.Epoch(), r.Rev()), `","lists":`...)
 	all, _ := r.Lists("", "", firstLists)
 	lists := make([]api.List, len(all))
 	for i := range all {

@@ -82,7 +82,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	if reader != nil {
 		cmd.Zone = reader.String()
 	}
-	if !propose.Does(&cmd) && req.choose == nil {
+	if !propose.MayComplete(&cmd) && req.choose == nil {
 		return req.s.node.Write(ctx, cmd, opt)
 	}
 	cmd.Accounts = req.principal != ""

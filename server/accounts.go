@@ -81,7 +81,7 @@ func (g *group) useAdminNames(processes []pipeline.Process) {
 	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
 		v.As(fsm.Root, g.now())
 		for i := range processes {
-			processes[i].List = v.Called(processes[i].List)
+			processes[i].List = v.DisplayName(processes[i].List)
 		}
 	})
 }

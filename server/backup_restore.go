@@ -35,10 +35,10 @@ type Restored struct {
 	NewNames   map[string]string // old name -> new name, for people whose name was already taken
 }
 
-// Restore reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
+// RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
 // completely. Errors are *nodeerr.Error with an accurate Outcome. The kind is Invalid if the file is damaged, too new or not a
 // backup. It may be called concurrently, but each node runs one restore at a time.
-func (n *Node) Restore(ctx context.Context, from io.Reader, opt RestoreOptions) (Restored, error) {
+func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOptions) (Restored, error) {
 	g, err := n.requireGroup()
 	if err != nil {
 		return Restored{}, err
@@ -171,7 +171,7 @@ func (g *group) restore(ctx context.Context, what restoreRequest) (res restoredA
 			res, err = g.requestRestore(ctx, what, to)
 		}
 		failed := nodeerr.As(err)
-		if err == nil || failed.Outcome != nodeerr.NotApplied || !failed.Elsewhere() || try == restoreTries || !wait(ctx, electionTimeout) {
+		if err == nil || failed.Outcome != nodeerr.NotApplied || !failed.Retryable() || try == restoreTries || !wait(ctx, electionTimeout) {
 			return res, err
 		}
 		g.node.log.Warn("restore failed, trying again", "err", err)

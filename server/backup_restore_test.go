@@ -36,7 +36,7 @@ func (s *sim) backup(id string) []byte {
 }
 
 func (s *sim) restore(id string, b []byte, foreign bool) (Restored, error) {
-	return s.node(id).Restore(context.Background(), bytes.NewReader(b), RestoreOptions{Size: int64(len(b)), Foreign: foreign})
+	return s.node(id).RestoreBackup(context.Background(), bytes.NewReader(b), RestoreOptions{Size: int64(len(b)), Foreign: foreign})
 }
 
 // addRoundRobin adds some entries, each through the next node.

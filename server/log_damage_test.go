@@ -122,7 +122,7 @@ func TestLogOwner(t *testing.T) {
 	f.Close()
 	edit := func(change func(b *bolt.Bucket) error) {
 		t.Helper()
-		db, err := bolt.Open(filepath.Join(dir, datadir.LogFile), 0o600, nil)
+		db, err := bolt.Open(filepath.Join(dir, datadir.HardStateFile), 0o600, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

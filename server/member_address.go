@@ -42,7 +42,7 @@ func (g *group) announceAddresses() {
 			err = g.changeCluster(ctx, clusterChange{Add: &req})
 			cancel()
 		}
-		if err != nil && g.ctx.Err() == nil && !nodeerr.As(err).Elsewhere() {
+		if err != nil && g.ctx.Err() == nil && !nodeerr.As(err).Retryable() {
 			if pause = downAfter; !warned { // the cause may go away, such as a process that is still stopping
 				n.log.Warn("the cluster refuses this node's addresses, trying again", "http", req.HTTP, "raft", req.Raft, "err", err)
 				warned = true

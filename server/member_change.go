@@ -118,7 +118,7 @@ func (g *group) changeCluster(ctx context.Context, a clusterChange) error {
 		}
 		failed := nodeerr.As(err)
 		sent = sent || failed.Outcome == nodeerr.Unknown
-		if last || !failed.Elsewhere() || !wait(ctx, roundPause) {
+		if last || !failed.Retryable() || !wait(ctx, roundPause) {
 			if sent {
 				failed = nodeerr.HalfDone(failed) // whatever the last attempt returned
 			}
@@ -351,7 +351,7 @@ func memberError(code todo.Code) error {
 	switch code {
 	case fsm.MemberKnown:
 		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder: join with an empty folder and a new --id")
-	case fsm.TokenOver:
+	case fsm.TokenInvalid:
 		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token'")
 	}
 	return nodeerr.Refuse(nodeerr.Conflict, "the cluster refused the change (code %d)", code)

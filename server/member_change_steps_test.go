@@ -217,7 +217,7 @@ func (c *crashSim) joinByCommand(refused bool) {
 			err = n.JoinGroup(context.Background(), "n1:80")
 		}(c.node("n9"))
 		<-asked
-		if err == nil || !nodeerr.As(err).Elsewhere() { // retry while its cluster of one is not ready
+		if err == nil || !nodeerr.As(err).Retryable() { // retry while its cluster of one is not ready
 			break
 		}
 		time.Sleep(100 * time.Millisecond)

@@ -41,7 +41,7 @@ type Node struct {
 	writeGate     tasks.Gate
 	bootstrapSeen atomic.Pointer[[]string]
 	logEnd        atomic.Pointer[uint64] // the last index of the log when it was opened
-	duplicate     peer.Alarm             // other nodes report a second process of this one
+	duplicate     peer.RefusalTracker    // other nodes report a second process of this one
 	removals      *joining.Removals
 	membership    chan struct{} // serializes changes of this node's own membership
 	clusterID     atomic.Pointer[string]
@@ -77,7 +77,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg, id: f.State.ID, boot: rand.Text(), log: cfg.Logger.With("node", f.State.ID),
-		events: events.New(), folder: f, duplicate: peer.Alarm{Gap: downAfter, Lasts: duplicateFor}, membership: make(chan struct{}, 1), ended: make(chan struct{})}
+		events: events.New(), folder: f, duplicate: peer.RefusalTracker{Gap: downAfter, Lasts: duplicateFor}, membership: make(chan struct{}, 1), ended: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.setClusterID(f.State.Group)
 	n.removals = joining.NewRemovals(f.State.Peers)

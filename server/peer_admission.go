@@ -25,14 +25,14 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.R
 	case err != nil:
 		return &peer.Refused{Reason: peer.Stopping, Detail: "node " + n.id + " is stopping"}
 	case !known && !n.confirmMember(ctx, p):
-		return &peer.Refused{Reason: peer.Stranger, Detail: fmt.Sprintf("no member that answers knows node %s with this key", p.Node)}
+		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("no member that answers knows node %s with this key", p.Node)}
 	case known && m.Folder != p.Folder:
 		return &peer.Refused{Reason: peer.Folder,
 			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: start with an empty folder and a new --id", p.Node)}
 	case known && n.removed(p.Folder):
 		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
 	case reported: // not peer.Removed, which could stop the peer; see onRemovalReport
-		return &peer.Refused{Reason: peer.Stranger, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
+		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
 	}
 	if g := n.group(); g != nil {
 		return g.peers.admit(p, inbound)
@@ -157,7 +157,7 @@ func (n *Node) onRefusedBy(r *peer.Refused) {
 		n.onRemovalReport(r.By.Node)
 	case r.Reason == peer.Older:
 		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder of node %s is an old copy: remove the node, then start it again with an empty folder and a new --id", n.id))
-	case r.Reason == peer.Twice && n.duplicate.Persists():
+	case r.Reason == peer.DuplicateFolder && n.duplicate.Persists():
 		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is already running on the original of this data folder: stop one of the two, or start this one with an empty folder and a new --id", n.id))
 	}
 }
@@ -179,7 +179,7 @@ func (h *peerHealth) admit(p peer.Identity, inbound bool) *peer.Refused {
 		case w.wake <- struct{}{}:
 		default:
 		}
-		return &peer.Refused{Reason: peer.Twice, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
+		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
 	}
 	return nil
 }

@@ -70,11 +70,11 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 			}{
 				"a member":                        {key, self, peer.Welcome},
 				"a member as another one":         {key, claims("n3", self.Folder), peer.Folder},
-				"a member with another's folder":  {key, claims("n3", s.node("n3").identity().Folder), peer.Stranger},
+				"a member with another's folder":  {key, claims("n3", s.node("n3").identity().Folder), peer.UnknownKey},
 				"a new key for a member":          {newcomer, claims("n3", folder), peer.Folder},
 				"a new key for the called node":   {newcomer, claims(to, folder), peer.Folder},
-				"a new key for a new node":        {newcomer, claims("n9", folder), peer.Stranger},
-				"a new key with a member's claim": {newcomer, self, peer.Stranger},
+				"a new key for a new node":        {newcomer, claims("n9", folder), peer.UnknownKey},
+				"a new key with a member's claim": {newcomer, self, peer.UnknownKey},
 			} {
 				if got := s.pingAs(to, c.key, c.claims); got != c.want {
 					t.Errorf("%s at %s: reason %d, want %d", name, to, got, c.want)
@@ -93,7 +93,7 @@ func TestOnlyMemberKeysAreAdmitted(t *testing.T) {
 			if got := s.pingAs(to, newcomer, claims("n4", folder)); got != peer.Folder {
 				t.Errorf("a removed node with another key at %s: reason %d", to, got)
 			}
-			if got := s.pingAs(to, key, claims("n9", self.Folder)); got != peer.Stranger {
+			if got := s.pingAs(to, key, claims("n9", self.Folder)); got != peer.UnknownKey {
 				t.Errorf("a removed node under another name at %s: reason %d", to, got)
 			}
 		}
@@ -183,7 +183,7 @@ func TestRemovedWhileANodeWasAway(t *testing.T) {
 				}
 			} else if m, _, err := s.node(away).lookUpMember(gone); err != nil || m.Status != fsm.Known {
 				t.Fatalf("setup: the node already knows of the removal: %+v, %v", m, err)
-			} else if got := s.pingAs(away, key, self); got != peer.Stranger {
+			} else if got := s.pingAs(away, key, self); got != peer.UnknownKey {
 				t.Errorf("reason %d", got)
 			}
 			s.check()

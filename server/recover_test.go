@@ -70,7 +70,7 @@ func TestRecover(t *testing.T) {
 		if done.Group == inspected.Group || done.Group == "" || done.Aside != "before-recover-1" {
 			t.Errorf("%+v", done)
 		}
-		for _, name := range []string{datadir.LogFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
+		for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.StateFile} {
 			if _, err := os.Stat(filepath.Join(s.data(best), best, done.Aside, name)); err != nil {
 				t.Errorf("not kept aside: %v", err)
 			}
@@ -178,7 +178,7 @@ func TestRecoverRefusals(t *testing.T) {
 		}{
 			{"not a member yet", set(datadir.Joining), nodeerr.ExitFolderRefused, "does not belong to a cluster (joining)"},
 			{"removed", set(datadir.Removed), nodeerr.ExitFolderRefused, "does not belong to a cluster (removed)"},
-			{"holds nothing", remove(datadir.LogFile, datadir.LogFolder, datadir.ReplicaFile), nodeerr.ExitFolderRefused, "has no data of its cluster"},
+			{"holds nothing", remove(datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile), nodeerr.ExitFolderRefused, "has no data of its cluster"},
 			{"no node", remove(datadir.StateFile), nodeerr.ExitFailed, "has no folder here"},
 			{"a gap", func(dir string) {
 				remove(datadir.ReplicaFile)(dir)

@@ -208,7 +208,7 @@ func (w *world) image(id, step string) (string, error) {
 
 // copyFolder copies the data folder of a running node.
 func (w *world) copyFolder(n *Node, step, dir string) error {
-	names := []string{datadir.StateFile, datadir.KeyFile, datadir.LogFile}
+	names := []string{datadir.StateFile, datadir.KeyFile, datadir.HardStateFile}
 	segments, err := filepath.Glob(filepath.Join(w.path(n.id), datadir.LogFolder, "*.log"))
 	if err := errors.Join(err, os.Mkdir(filepath.Join(dir, datadir.LogFolder), 0o700)); err != nil {
 		return err

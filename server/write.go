@@ -145,7 +145,7 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 			w.sent = true
 			tries++
 		}
-		if tries == maxTries || ctx.Err() != nil || !failed.Elsewhere() {
+		if tries == maxTries || ctx.Err() != nil || !failed.Retryable() {
 			return res, failed
 		}
 		w.n.metrics.retries.Inc()

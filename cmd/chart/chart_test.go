@@ -11,7 +11,7 @@ import (
 
 // The page is well-formed and self-contained. Both charts show an outage and every mark.
 func TestPage(t *testing.T) {
-	tape := Tape{Step: time.Second}
+	tape := Recorder{Step: time.Second}
 	for i := range 1000 {
 		if at := time.Duration(i) * 10 * time.Millisecond; at < 4*time.Second || at > 6*time.Second {
 			tape.Note(at, time.Duration(i)*time.Microsecond, i%10 > 0)

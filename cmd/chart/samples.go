@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// Tape collects the operations of a run in intervals of Step. It may be used from several goroutines.
-type Tape struct {
+// Recorder collects the operations of a run in intervals of Step. It may be used from several goroutines.
+type Recorder struct {
 	Step time.Duration
 
 	mu     sync.Mutex
@@ -30,7 +30,7 @@ type Point struct {
 }
 
 // Note records an operation. at is its end time, measured from the start of the run.
-func (t *Tape) Note(at, took time.Duration, good bool) {
+func (t *Recorder) Note(at, took time.Duration, good bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if now := int(at / t.Step); now > t.now {
@@ -44,7 +44,7 @@ func (t *Tape) Note(at, took time.Duration, good bool) {
 }
 
 // advance closes the current interval and adds empty intervals up to now. The caller holds mu.
-func (t *Tape) advance(now int) {
+func (t *Recorder) advance(now int) {
 	each := t.Step.Seconds()
 	p := Point{At: float64(t.now) * each, Good: float64(len(t.times)) / each, Failed: float64(t.failed) / each}
 	if n := len(t.times); n > 0 {
@@ -59,7 +59,7 @@ func (t *Tape) advance(now int) {
 }
 
 // Points returns all intervals so far.
-func (t *Tape) Points() []Point {
+func (t *Recorder) Points() []Point {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.advance(t.now + 1)

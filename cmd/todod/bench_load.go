@@ -50,7 +50,7 @@ type load struct {
 	quit    chan struct{}
 	running sync.WaitGroup
 	workers []*worker
-	tape    chart.Tape
+	tape    chart.Recorder
 
 	mu   sync.Mutex
 	acks []time.Duration // when writes were acknowledged; reads if there are no writes

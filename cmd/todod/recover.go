@@ -227,7 +227,7 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 			continue
 		}
 		all.Go(func() {
-			if who, leader, err := joining.Look(ctx, m.Raft); err == nil && who.Group == s.Group && leader != "" {
+			if who, leader, err := joining.Identify(ctx, m.Raft); err == nil && who.Group == s.Group && leader != "" {
 				leads <- leader
 			}
 		})
@@ -247,7 +247,7 @@ func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (
 	defer cancel()
 	for _, addr := range targets {
 		var who peer.Identity
-		if who, _, err = joining.Look(ctx, addr); err != nil {
+		if who, _, err = joining.Identify(ctx, addr); err != nil {
 			continue
 		}
 		switch who.Group {

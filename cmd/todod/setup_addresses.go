@@ -216,7 +216,7 @@ func (c *addressChooser) reachesThisNode(ctx context.Context, own, ip, port stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	who, _, err := joining.Look(ctx, net.JoinHostPort(ip, port))
+	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip, port))
 	return err == nil && who.Folder == c.node.Cluster().Folder
 }
 

@@ -41,7 +41,7 @@ type run struct {
 	watch  *watch
 	audit  *audit
 	hook   *webhook
-	tape   chart.Tape // client throughput and latency
+	tape   chart.Recorder // client throughput and latency
 	random *rand.Rand
 
 	sessions sync.Map       // the secret of each person's session, by name

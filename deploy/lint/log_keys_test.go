@@ -15,7 +15,7 @@ var betterLogKeys = map[string]string{
 }
 
 func TestLogKeys(t *testing.T) {
-	files(t, func(path string, content []byte) {
+	walkFiles(t, func(path string, content []byte) {
 		if !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return
 		}

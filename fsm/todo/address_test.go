@@ -102,7 +102,7 @@ func TestFileNamesAreUnique(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			for _, batch := range []bool{false, true} {
 				m := newMemory()
-				last := Outcome{}
+				last := Decision{}
 				if batch {
 					last = m.do(command(c.ops...))
 				} else {

@@ -7,17 +7,19 @@ type Alarm struct {
 	Date string // date of the occurrence, which may be a later one for a repeating to-do; "" for none
 }
 
-// Mark is the watermark of a to-do's alarms. Alarms up to it are over: they have rung, or were already past when set.
-type Mark struct {
+// Watermark divides a to-do's alarms. Alarms up to it are over: they have rung, or were already past when set.
+type Watermark struct {
 	At   int64 // covers all alarms up to this instant, Unix ms
 	Wall int64 // covers floating alarms up to this local time, so they do not ring again in another time zone
 }
 
 // Over reports whether an alarm is over.
-func (m Mark) Over(a Alarm) bool { return a.At <= m.At || a.Wall != 0 && a.Wall <= m.Wall }
+func (m Watermark) Over(a Alarm) bool { return a.At <= m.At || a.Wall != 0 && a.Wall <= m.Wall }
 
-// Rang returns the mark after an alarm has rung.
-func (m Mark) Rang(a Alarm) Mark { return Mark{At: max(m.At, a.At), Wall: max(m.Wall, a.Wall)} }
+// Rang returns the watermark after an alarm has rung.
+func (m Watermark) Rang(a Alarm) Watermark {
+	return Watermark{At: max(m.At, a.At), Wall: max(m.Wall, a.Wall)}
+}
 
 // Rings reports whether a to-do may have alarms: it is open and has reminders.
 func (e *Entry) Rings() bool { return !e.Done && e.More != nil && len(e.More.Remind) > 0 }

@@ -13,21 +13,21 @@ const (
 	Precondition Code = 3 // If-Match or If-None-Match does not hold
 	ListFull     Code = 4 // the list has MaxEntries entries
 
-	NoParent   Code = 5  // the parent is not in the list
-	Cycle      Code = 6  // the entry would be its own ancestor
-	TooDeep    Code = 7  // there would be more than MaxDepth levels
-	Moved      Code = 8  // the entry was moved to another list; Items has its new location
-	Overtaken  Code = 9  // a later change conflicts with the undo
-	NameTaken  Code = 10 // another list has or had the name
-	TooMany    Code = 11 // more than MaxBatch entries would change
-	Forgotten  Code = 12 // the data for the undo is no longer kept
-	Outdated   Code = 13 // the entry changed after the command was computed; the proposer must recompute it
-	NoNeighbor Code = 14 // the neighbor given in Where is not in the list
-	NotInTrash Code = 15 // the trash of the list has no such entry
-	OrderFull  Code = 16 // no place is free there, even after spreading the entries around it
-	Unfit      Code = 17 // a field lacks another one that it needs: see Consistent
-	UIDTaken   Code = 18 // another entry of the list has the UID
-	Crowded    Code = 19 // an entry would have more than MaxBelow descendants
+	NoParent           Code = 5  // the parent is not in the list
+	Cycle              Code = 6  // the entry would be its own ancestor
+	TooDeep            Code = 7  // there would be more than MaxDepth levels
+	Moved              Code = 8  // the entry was moved to another list; Items has its new location
+	UndoConflict       Code = 9  // a later change conflicts with the undo
+	NameTaken          Code = 10 // another list has or had the name
+	TooMany            Code = 11 // more than MaxBatch entries would change
+	UndoExpired        Code = 12 // the data for the undo is no longer kept
+	Outdated           Code = 13 // the entry changed after the command was computed; the proposer must recompute it
+	NoNeighbor         Code = 14 // the neighbor given in Where is not in the list
+	NotInTrash         Code = 15 // the trash of the list has no such entry
+	OrderFull          Code = 16 // no place is free there, even after spreading the entries around it
+	Inconsistent       Code = 17 // a field lacks another one that it needs: see Consistent
+	UIDTaken           Code = 18 // another entry of the list has the UID
+	TooManyDescendants Code = 19 // an entry would have more than MaxDescendants descendants
 
 	NoTrashedList Code = 20 // the trash has no list of that name
 	FileTaken     Code = 21 // another entry of the list has the file name
@@ -114,8 +114,8 @@ func (op *Op) Known() bool {
 		(op.ListFields == nil || op.ListFields.Set < listSetEnd)
 }
 
-// Does reports whether the operation may complete an entry.
-func (op *Op) Does() bool {
+// MayComplete reports whether the operation may complete an entry.
+func (op *Op) MayComplete() bool {
 	return op.Fields.Done && (op.Kind == Put || op.Kind == Patch && op.Fields.Set&FieldDone != 0)
 }
 
@@ -131,9 +131,9 @@ type Command struct {
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// Asked returns the command without the parts that may differ on a retry: the time zone and computed values. It reports
+// AsRequested returns the command without the parts that may differ on a retry: the time zone and computed values. It reports
 // whether it removed anything.
-func (c Command) Asked() (Command, bool) {
+func (c Command) AsRequested() (Command, bool) {
 	less := c.Choice != "" || c.Zone != ""
 	if c.Zone = ""; c.Choice != "" {
 		c.Ops = nil
@@ -176,8 +176,8 @@ func (it *Item) Left() Ref {
 	return Ref{}
 }
 
-// Outcome is the result of a command.
-type Outcome struct {
+// Decision is the result of a command.
+type Decision struct {
 	Code  Code
 	At    int    // the index of the operation that was refused
 	Items []Item // if Code is OK, one for each operation; otherwise the entry in conflict, if there is one
@@ -187,7 +187,7 @@ type Outcome struct {
 }
 
 // Changed reports whether the command changed anything and therefore takes a rev.
-func (o Outcome) Changed() bool {
+func (o Decision) Changed() bool {
 	for i := range o.Items {
 		if o.Items[i].Changed {
 			return true

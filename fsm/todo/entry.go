@@ -74,7 +74,7 @@ func (m *More) withCompleted(completed int64) *More {
 	}
 	c := *m.Get()
 	c.Completed = completed
-	return c.Tidy()
+	return c.Normalized()
 }
 
 // By returns m with Adder replaced.
@@ -84,7 +84,7 @@ func (m *More) By(person string) *More {
 	}
 	c := *m.Get()
 	c.Adder = person
-	return c.Tidy()
+	return c.Normalized()
 }
 
 // Consistent checks that each field has the other fields that it needs, and returns the name of the first that does

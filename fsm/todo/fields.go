@@ -127,8 +127,8 @@ func (m *More) Get() *More {
 	return m
 }
 
-// Tidy returns m, or nil if no field is set. It makes empty slices nil, so that equal values have one form.
-func (m *More) Tidy() *More {
+// Normalized returns m, or nil if no field is set. It makes empty slices nil, so that equal values have one form.
+func (m *More) Normalized() *More {
 	if m == nil {
 		return nil
 	}
@@ -234,7 +234,7 @@ func (old *More) set(names FieldSet, f *More) *More {
 	if names&FieldCompleted != 0 && f.Completed != 0 {
 		m.Completed = f.Completed
 	}
-	return m.Tidy()
+	return m.Normalized()
 }
 
 // differs returns the settable fields in which m and o differ.

@@ -52,7 +52,7 @@ func differ(old, now *Entry) (from, to Fields) {
 	if a.Place != b.Place {
 		f.Place, t.Place = a.Place, b.Place
 	}
-	from.More, to.More = f.Tidy(), t.Tidy()
+	from.More, to.More = f.Normalized(), t.Normalized()
 	return from, to
 }
 
@@ -97,6 +97,6 @@ func (t *Trace) revert(e Entry) Entry {
 	if from.Place != to.Place {
 		m.Place = from.Place
 	}
-	e.More = m.Tidy()
+	e.More = m.Normalized()
 	return e
 }

@@ -25,8 +25,8 @@ const (
 	MaxTag       = 64
 	// MaxDepth limits the nesting depth of entries.
 	MaxDepth = 5
-	// MaxBelow limits the descendants of an entry, so that one command can change all of them.
-	MaxBelow = MaxBatch - 1
+	// MaxDescendants limits the descendants of an entry, so that one command can change all of them.
+	MaxDescendants = MaxBatch - 1
 	// MaxSort limits the sort order of a list, in bytes. It allows four fields.
 	MaxSort = 128
 	// MaxRepeat limits a repeat rule, in bytes.

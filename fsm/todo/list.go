@@ -3,14 +3,14 @@ package todo
 // List describes a list. A name that has no list has Num 0. Its LastID is the highest ID ever used under the name, so
 // IDs are not used again after a list is deleted.
 type List struct {
-	Name    string
-	Num     uint64 // the number in the keys of its rows; 0: there is no such list
-	LastID  uint64 // the highest ID ever used under this name
-	Entries uint64
-	Open    uint64 // entries that are not done
-	Rev     uint64 // of the last command that changed it; 0: there is no such list
-	Mark    uint64 // permanent identity, assigned at creation and kept in backups; see UID
-	More    *ListMore
+	Name     string
+	Num      uint64 // the number in the keys of its rows; 0: there is no such list
+	LastID   uint64 // the highest ID ever used under this name
+	Entries  uint64
+	Open     uint64 // entries that are not done
+	Rev      uint64 // of the last command that changed it; 0: there is no such list
+	Identity uint64 // permanent: assigned at creation and kept in backups; see UID
+	More     *ListMore
 }
 
 // ListMore holds the optional fields of a list. Copies share it: replace it, never change it.
@@ -99,7 +99,7 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 		list.Name, list.LastID = op.To, max(list.LastID, to.LastID)
 	}
 	list.More, list.Rev = more.orNil(), rev
-	tx.Rezoned = tx.Rezoned || more.TZ != was.TZ
+	tx.ZoneChanged = tx.ZoneChanged || more.TZ != was.TZ
 	tx.setList(list)
 	is.List, is.Entry.Rev, is.Changed = list.Name, rev, true
 	is.ListChange = &ListChange{Num: list.Num, From: was, To: more}
@@ -117,14 +117,14 @@ func (m ListMore) differs(o ListMore) (set ListSet) {
 	return set
 }
 
-// called returns the current name of a list that was renamed, and "" for other lists.
-func (tx *Txn) called(num uint64) string {
+// nameOf returns the current name of a list that was renamed, and "" for other lists.
+func (tx *Txn) nameOf(num uint64) string {
 	for i := len(tx.Renamed) - 1; i >= 0; i-- {
 		if tx.Renamed[i].Num == num {
 			return tx.Renamed[i].To
 		}
 	}
-	return tx.view.Called(num)
+	return tx.view.CurrentName(num)
 }
 
 // set returns m with the fields in f.Set replaced.
@@ -153,7 +153,7 @@ func (f *ListFields) set(m ListMore) ListMore {
 	return m
 }
 
-// createIfMissing gives a list its number, its mark and its address if it does not exist yet.
+// createIfMissing gives a list its number, its identity and its address if it does not exist yet.
 func (tx *Txn) createIfMissing(list *List) {
 	if list.Num != 0 {
 		return
@@ -163,7 +163,7 @@ func (tx *Txn) createIfMissing(list *List) {
 	if was || tx.view.Addressed(list.Name) != "" {
 		list.More = ListMore{Address: tx.freeAddress(list.Name, list.Num)}.orNil()
 	}
-	list.Mark = tx.view.Epoch()<<32 | list.Num // unique, even across clusters
+	list.Identity = tx.view.Epoch()<<32 | list.Num // unique, even across clusters
 	tx.nextNum++
 }
 
@@ -173,7 +173,7 @@ func (tx *Txn) setZone(zone string, rev uint64) {
 		list := &tx.Lists[i]
 		if more := list.More.Get(); list.Num != 0 && list.Rev == rev && !list.InTrash() && more.TZ != zone {
 			more.TZ = zone
-			list.More, tx.Rezoned = &more, true
+			list.More, tx.ZoneChanged = &more, true
 		}
 	}
 }

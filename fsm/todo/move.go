@@ -56,7 +56,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 func (m *More) moved(uid string, ids map[uint64]uint64) *More {
 	c := *m.Get()
 	c.Place, c.Parent, c.UID, c.File = Place{}, ids[c.Parent], uid, ""
-	return c.Tidy()
+	return c.Normalized()
 }
 
 // missing returns the result of an operation on an entry that is not in the list.
@@ -73,7 +73,7 @@ type Places interface {
 	List(name string) List
 	Entry(num, id uint64) (Entry, bool)
 	Trashed(num, id uint64) (Trashed, bool)
-	Called(num uint64) string
+	CurrentName(num uint64) string
 }
 
 // maxFollow limits the chain of moves that Follow traverses. A client can continue from the returned list.
@@ -84,7 +84,7 @@ const maxFollow = 16
 func (t *Trashed) Follow(kind Kind, in Places) Item {
 	at := *t
 	for range maxFollow {
-		if name := in.Called(at.Num); name != "" {
+		if name := in.CurrentName(at.Num); name != "" {
 			at.List = name
 		}
 		if in.List(at.List).Num != at.Num { // the list was deleted
@@ -110,4 +110,4 @@ type places struct{ tx *Txn }
 func (p places) List(name string) List                  { return p.tx.list(name) }
 func (p places) Entry(num, id uint64) (Entry, bool)     { return p.tx.entry(num, id) }
 func (p places) Trashed(num, id uint64) (Trashed, bool) { return p.tx.trashed(num, id) }
-func (p places) Called(num uint64) string               { return p.tx.called(num) }
+func (p places) CurrentName(num uint64) string          { return p.tx.nameOf(num) }

@@ -84,8 +84,8 @@ func TestDependentFields(t *testing.T) {
 		"removing the time removes the zone":    {FieldTime, More{}, OK, More{Repeat: "FREQ=DAILY", RepeatFrom: FromDone}},
 		"removing the repeat resets RepeatFrom": {FieldRepeat, More{}, OK, More{Time: "07:00", TZ: "UTC"}},
 		"another time leaves the zone":          {FieldTime, More{Time: "08:00"}, OK, More{Time: "08:00", TZ: "UTC", Repeat: "FREQ=DAILY", RepeatFrom: FromDone}},
-		"a zone needs a time":                   {FieldTime | FieldTZ, More{TZ: "Europe/Berlin"}, Unfit, More{}},
-		"RepeatFrom needs a repeat":             {FieldRepeat | FieldRepeatFrom, More{RepeatFrom: FromDone}, Unfit, More{}},
+		"a zone needs a time":                   {FieldTime | FieldTZ, More{TZ: "Europe/Berlin"}, Inconsistent, More{}},
+		"RepeatFrom needs a repeat":             {FieldRepeat | FieldRepeatFrom, More{RepeatFrom: FromDone}, Inconsistent, More{}},
 	} {
 		m := newMemory()
 		op := add("bob", "Bins", "2026-11-28")
@@ -146,13 +146,13 @@ func TestAskedStripsComputedFields(t *testing.T) {
 	asked := Command{Batch: true, Ops: []Op{complete(0, nil), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
 	worked := Command{Batch: true, Ops: []Op{complete(1, &Next{Date: "2026-12-05", Repeat: ""}), patch("bob", 2, Fields{Set: FieldTitle, Title: "x"})}}
 	worked.Ops[1].At = 3
-	if got, less := worked.Asked(); !less || !reflect.DeepEqual(got, asked) {
+	if got, less := worked.AsRequested(); !less || !reflect.DeepEqual(got, asked) {
 		t.Errorf("%+v, %v", got, less)
 	}
 	if worked.Ops[0].Next == nil {
 		t.Error("the command itself was changed")
 	}
-	if got, less := asked.Asked(); less || !reflect.DeepEqual(got, asked) {
+	if got, less := asked.AsRequested(); less || !reflect.DeepEqual(got, asked) {
 		t.Errorf("%+v, %v", got, less)
 	}
 }
@@ -204,7 +204,7 @@ func TestSubtasksOfRepeating(t *testing.T) {
 	}
 }
 
-// Completing a repeating to-do with MaxBelow subtasks changes all of them in one command.
+// Completing a repeating to-do with MaxDescendants subtasks changes all of them in one command.
 func TestSubtaskLimit(t *testing.T) {
 	m := newMemory()
 	m.do(Command{Ops: []Op{add("bob", "Project", ""), add("bob", "Other", "")}, Batch: true})
@@ -213,16 +213,16 @@ func TestSubtaskLimit(t *testing.T) {
 		op.Fields.More = &More{Parent: parent}
 		return op
 	}
-	ops := make([]Op, MaxBelow)
+	ops := make([]Op, MaxDescendants)
 	for i := range ops {
 		ops[i] = under(1)
 	}
-	ops[MaxBelow-1].Fields.More = &More{Parent: 3} // on any level
+	ops[MaxDescendants-1].Fields.More = &More{Parent: 3} // on any level
 	if out := m.do(Command{Ops: ops, Batch: true}); out.Code != OK {
-		t.Fatalf("%d of them: %d", MaxBelow, out.Code)
+		t.Fatalf("%d of them: %d", MaxDescendants, out.Code)
 	}
 	for name, op := range map[string]Op{"another": under(1), "below one of them": under(3), "an existing entry": patch("bob", 2, Fields{Set: FieldParent, More: &More{Parent: 1}})} {
-		if out := m.do(Command{Ops: []Op{op}}); out.Code != Crowded {
+		if out := m.do(Command{Ops: []Op{op}}); out.Code != TooManyDescendants {
 			t.Errorf("%s: %d", name, out.Code)
 		}
 	}

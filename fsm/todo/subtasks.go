@@ -36,8 +36,8 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 	if !counted || elsewhere {
 		count = tx.countBelow(num, top, e.ID)
 	}
-	if count+size > MaxBelow {
-		return Crowded
+	if count+size > MaxDescendants {
+		return TooManyDescendants
 	}
 	if elsewhere {
 		clear(tx.belowTop)
@@ -47,13 +47,13 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 	return OK
 }
 
-// countBelow counts the descendants of id, excluding the subtree rooted at without. It stops above MaxBelow.
+// countBelow counts the descendants of id, excluding the subtree rooted at without. It stops above MaxDescendants.
 func (tx *Txn) countBelow(num, id, without uint64) int {
 	count := 0
-	for level := []uint64{id}; len(level) > 0 && count <= MaxBelow; {
+	for level := []uint64{id}; len(level) > 0 && count <= MaxDescendants; {
 		var next []uint64
 		for _, parent := range level {
-			for _, child := range tx.children(num, parent, MaxBelow+1-count) {
+			for _, child := range tx.children(num, parent, MaxDescendants+1-count) {
 				if child != without {
 					next = append(next, child)
 					count++
@@ -134,7 +134,7 @@ func (tx *Txn) resolveParent(list *List, e *Entry) string {
 // top level and keeps the parent's UID. Refusing it would make CalDAV clients retry forever.
 func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, above string) Code {
 	code := tx.checkEntry(list, e, old)
-	if above == "" || code != Cycle && code != TooDeep && code != Crowded && code != TooMany {
+	if above == "" || code != Cycle && code != TooDeep && code != TooManyDescendants && code != TooMany {
 		return code
 	}
 	m := *e.More

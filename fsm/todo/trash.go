@@ -138,10 +138,10 @@ func (tx *Txn) fromTrash(list *List, t Trashed, e Entry) {
 func (tx *Txn) checkRestored(list *List, item Item) (Item, Code) {
 	e := &item.Entry
 	code := tx.checkEntry(list, e, nil)
-	if code == NoParent || code == Cycle || code == TooDeep || code == Crowded {
+	if code == NoParent || code == Cycle || code == TooDeep || code == TooManyDescendants {
 		m := *e.More
 		m.Parent = 0
-		e.More = m.Tidy()
+		e.More = m.Normalized()
 		code = tx.checkEntry(list, e, nil)
 	}
 	if other := tx.uid(list, list.UID(e), e.ID); other != 0 {

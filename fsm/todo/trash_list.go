@@ -102,12 +102,12 @@ func (tx *Txn) undoWhole(items []Item, undone uint64, now int64, rev uint64) (is
 	switch items[0].Kind {
 	case DeleteList:
 		if tx.view.TrashedList(op.List).Rev != undone {
-			return is, Forgotten, true
+			return is, UndoExpired, true
 		}
 		is, code = tx.untrashList(op, rev)
 	case UntrashList, AddList:
 		if tx.list(op.List).Rev != undone {
-			return is, Overtaken, true
+			return is, UndoConflict, true
 		}
 		is, code = tx.deleteList(op, now, rev)
 	default:

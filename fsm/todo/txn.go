@@ -12,7 +12,7 @@ type View interface {
 	UID(num uint64, uid string) uint64
 	// File returns the ID of the entry with the given custom file name, 0 if there is none.
 	File(num uint64, file string) uint64
-	// Waiting returns the IDs of the entries that wait for a parent with a UID, at most MaxBelow.
+	// Waiting returns the IDs of the entries that wait for a parent with a UID, at most MaxDescendants.
 	Waiting(num uint64, uid string) []uint64
 	// Addressed returns the name of the list with the given custom address. If none exists, it returns a name in the
 	// trash if the address was used before, otherwise "".
@@ -30,8 +30,8 @@ type View interface {
 	Around(num uint64, at Position, back bool, limit int) (found []Position, edge Position, more bool)
 	// Shared returns the right that a person has to a list through a share.
 	Shared(num uint64, person string) Right
-	// Called returns the current name of a list that was renamed, and "" for other lists.
-	Called(num uint64) string
+	// CurrentName returns the current name of a list that was renamed, and "" for other lists.
+	CurrentName(num uint64) string
 	// NextNum returns the number for the next new list.
 	NextNum() uint64
 	// Epoch returns the epoch of current ETags.
@@ -45,15 +45,15 @@ type Txn struct {
 	view    View
 	nextNum uint64
 
-	Lists    []List     // names whose list changed, with the new state
-	Entries  []TxnEntry // entries that changed
-	Trash    []TxnTrash // rows of the trash that changed
-	Unlinked []uint64   // numbers of permanently deleted lists
-	Renamed  []Renaming // renamed lists
-	Sharing  *Sharing   // nil unless the command shared a list
-	Rezoned  bool       // the time zone of a list changed
+	Lists       []List     // names whose list changed, with the new state
+	Entries     []TxnEntry // entries that changed
+	Trash       []TxnTrash // rows of the trash that changed
+	Unlinked    []uint64   // numbers of permanently deleted lists
+	Renamed     []Renaming // renamed lists
+	Sharing     *Sharing   // nil unless the command shared a list
+	ZoneChanged bool       // the time zone of a list changed
 
-	also     []Item // further changes of the current operation, for Outcome.Changes
+	also     []Item // further changes of the current operation, for Decision.Changes
 	listAt   map[string]int
 	entryAt  map[entryKey]int
 	trashAt  map[entryKey]int
@@ -98,7 +98,7 @@ func (tx *Txn) NextNum() uint64 { return tx.nextNum }
 
 // Do runs one command. It first drops the changes of the previous one. now is in Unix ms, and rev is the rev that the
 // command takes if it changes something. Store the changes only if the code of the outcome is OK and something changed.
-func (tx *Txn) Do(cmd Command, now int64, rev uint64) Outcome {
+func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 	tx.reset()
 	items, changes := make([]Item, 0, len(cmd.Ops)), []Item(nil)
 	for i := range cmd.Ops {
@@ -122,12 +122,12 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Outcome {
 	if cmd.Zone != "" {
 		tx.setZone(cmd.Zone, rev)
 	}
-	return Outcome{Items: items, Changes: changes}
+	return Decision{Items: items, Changes: changes}
 }
 
 // reset drops all changes.
 func (tx *Txn) reset() {
-	tx.Rezoned = false
+	tx.ZoneChanged = false
 	tx.Lists, tx.Entries, tx.Trash, tx.Unlinked, tx.Renamed, tx.also = tx.Lists[:0], tx.Entries[:0], tx.Trash[:0], tx.Unlinked[:0], tx.Renamed[:0], tx.also[:0]
 	tx.Sharing = nil
 	clear(tx.listAt)
@@ -142,12 +142,12 @@ func (tx *Txn) reset() {
 
 // refused returns the outcome of a command whose operation at was refused. item is the entry in conflict; its Kind is 0
 // if there is none.
-func (tx *Txn) refused(code Code, at int, item Item) Outcome {
+func (tx *Txn) refused(code Code, at int, item Item) Decision {
 	if item.Kind == 0 {
-		return Outcome{Code: code, At: at}
+		return Decision{Code: code, At: at}
 	}
 	item.Changed = false
-	return Outcome{Code: code, At: at, Items: []Item{item}}
+	return Decision{Code: code, At: at, Items: []Item{item}}
 }
 
 func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
@@ -244,7 +244,7 @@ func Added(e Entry, f *Fields) Entry {
 // change runs a Put or a Patch. If the entry stays the same, it takes no rev.
 func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	e, is := Changed(op, &old, now), Item{Kind: op.Kind, List: op.List, Entry: old}
-	if op.Does() && tx.reopened[entryKey{list.Num, e.ID}] {
+	if op.MayComplete() && tx.reopened[entryKey{list.Num, e.ID}] {
 		return is, OK // the command completed a repeating ancestor, which reopens this entry
 	}
 	due := e
@@ -310,7 +310,7 @@ func Changed(op *Op, old *Entry, now int64) Entry {
 // checkEntry checks an entry against the other entries of its list. old is nil for a new entry.
 func (tx *Txn) checkEntry(list *List, e, old *Entry) Code {
 	if _, ok := Consistent(e); !ok {
-		return Unfit
+		return Inconsistent
 	}
 	if code := tx.checkUnique(list, e, old); code != OK {
 		return code
@@ -356,8 +356,8 @@ func (tx *Txn) setList(l List) {
 	tx.Lists = append(tx.Lists, l)
 }
 
-// Staged returns the new state of an entry that the command changed.
-func (tx *Txn) Staged(at Ref) *Entry { return &tx.staged(tx.list(at.List).Num, at.ID).Entry }
+// Pending returns the new state of an entry that the command changed.
+func (tx *Txn) Pending(at Ref) *Entry { return &tx.staged(tx.list(at.List).Num, at.ID).Entry }
 
 // staged returns an entry that the command changed.
 func (tx *Txn) staged(num, id uint64) *TxnEntry { return &tx.Entries[tx.entryAt[entryKey{num, id}]] }

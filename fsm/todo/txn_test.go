@@ -94,7 +94,7 @@ func (m *memory) TrashedList(name string) (newest List) {
 	return newest
 }
 
-func (m *memory) Called(num uint64) string { return m.called[num] }
+func (m *memory) CurrentName(num uint64) string { return m.called[num] }
 func (m *memory) Shared(num uint64, person string) Right {
 	return m.shared[Sharing{Num: num, Person: person}]
 }
@@ -128,7 +128,7 @@ func (m *memory) Change(rev uint64) ([]Item, bool) {
 	return slices.Clone(items), ok
 }
 
-func (m *memory) do(cmd Command) Outcome {
+func (m *memory) do(cmd Command) Decision {
 	s := NewTxn(m)
 	out := s.Do(cmd, 1000+int64(m.rev), m.rev+1)
 	if out.Code != OK || !out.Changed() {
@@ -238,7 +238,7 @@ func TestTxn(t *testing.T) {
 				t.Errorf("%d items for %d operations", len(out.Items), len(c.ops))
 			}
 			bob := m.List("bob")
-			bob.Name, bob.Num, bob.Mark, bob.More = "", 0, 0, nil
+			bob.Name, bob.Num, bob.Identity, bob.More = "", 0, 0, nil
 			if bob != c.bob {
 				t.Errorf("bob is %+v, want %+v", bob, c.bob)
 			}

@@ -12,27 +12,27 @@ import (
 const madeUID = "@todod"
 
 // UID returns the UID of an entry of the list. The default UID is derived from the entry's ID, its creation time and
-// the mark of the list. None of these changes when the list is renamed, or restored on other machines.
+// the identity of the list. None of these changes when the list is renamed, or restored on other machines.
 func (l *List) UID(e *Entry) string {
 	if uid := e.More.Get().UID; uid != "" {
 		return uid
 	}
-	return MakeUID(l.Mark, e.ID, e.Created)
+	return MakeUID(l.Identity, e.ID, e.Created)
 }
 
 // MakeUID returns the default UID of an entry. Created is in Unix ms. Apply depends on the result, so it must stay the
 // same in every release.
-func MakeUID(mark, id uint64, created int64) string {
+func MakeUID(identity, id uint64, created int64) string {
 	var b [24]byte
-	binary.BigEndian.PutUint64(b[:], mark)
+	binary.BigEndian.PutUint64(b[:], identity)
 	binary.BigEndian.PutUint64(b[8:], id)
 	binary.BigEndian.PutUint64(b[16:], uint64(created))
 	sum := sha256.Sum256(b[:])
 	return strconv.FormatUint(id, 10) + "-" + hex.EncodeToString(sum[:12]) + madeUID
 }
 
-// MadeFor returns the entry ID in a UID of the form that MakeUID generates, and 0 for other UIDs.
-func MadeFor(uid string) uint64 {
+// IDInUID returns the entry ID in a UID of the form that MakeUID generates, and 0 for other UIDs.
+func IDInUID(uid string) uint64 {
 	text, ok := strings.CutSuffix(uid, madeUID)
 	text, _, dash := strings.Cut(text, "-")
 	if !ok || !dash {
@@ -112,7 +112,7 @@ func (e *Entry) more() *More {
 
 // uid returns the ID of the entry with the given UID, or 0 if there is none. It ignores the entry with ID except.
 func (tx *Txn) uid(list *List, uid string, except uint64) uint64 {
-	for _, id := range []uint64{tx.uidAt[uidKey{list.Num, uid}], tx.view.UID(list.Num, uid), MadeFor(uid)} {
+	for _, id := range []uint64{tx.uidAt[uidKey{list.Num, uid}], tx.view.UID(list.Num, uid), IDInUID(uid)} {
 		if id == 0 || id == except {
 			continue
 		}
@@ -130,7 +130,7 @@ func (tx *Txn) renameUID(list *List, e, old *Entry, now int64, rev uint64) Code 
 		m.File = list.File(old)
 		e.More = &m
 	}
-	below := tx.children(list.Num, e.ID, MaxBelow)
+	below := tx.children(list.Num, e.ID, MaxDescendants)
 	if tx.tooMany(len(below)) {
 		return TooMany
 	}

@@ -69,8 +69,8 @@ func TestUIDsAreUnique(t *testing.T) {
 	if out := m.do(command(restore(1))); out.Code != UIDTaken || out.Items[0].Entry.ID != 3 {
 		t.Errorf("restore with a taken UID: got %+v, want UIDTaken by entry 3", out)
 	}
-	if MadeFor(uid) != 1 || MadeFor("1@todod") != 0 || MadeFor("a@example") != 0 {
-		t.Error("MadeFor is wrong")
+	if IDInUID(uid) != 1 || IDInUID("1@todod") != 0 || IDInUID("a@example") != 0 {
+		t.Error("IDInUID is wrong")
 	}
 }
 

@@ -43,7 +43,7 @@ func netChanges(items []Item) (all []netChange, at map[Ref]int, code Code) {
 			met(item.Origin, true, false)
 			met(entry, false, true).origin = item.Origin
 		case Purge:
-			return nil, nil, Forgotten
+			return nil, nil, UndoExpired
 		case PatchList: // see undoLists
 		default:
 			return nil, nil, Final
@@ -64,7 +64,7 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	items, ok := tx.view.Change(op.Rev)
 	if !ok {
-		return Item{}, Forgotten
+		return Item{}, UndoExpired
 	}
 	if is, code, ok := tx.undoWhole(items, op.Rev, now, rev); ok {
 		return is, code
@@ -90,14 +90,14 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 			return tx.undoOutcome(all, kept)
 		}
 	}
-	return Item{}, Overtaken
+	return Item{}, UndoConflict
 }
 
 // undoOutcome returns the outcome of an undo. kept are lists whose fields were changed since.
 func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 	changed, code := len(tx.also) > 0, OK
 	if len(kept) > 0 {
-		code = Overtaken
+		code = UndoConflict
 	}
 	for i := range all {
 		n := &all[i]
@@ -153,7 +153,7 @@ func (tx *Txn) keepTogether(all []netChange, at map[Ref]int) {
 func (tx *Txn) currentName(name string) string {
 	l := tx.list(name)
 	if was := l.More.Get().Was; l.Num == 0 && was != 0 {
-		return cmp.Or(tx.called(was), name)
+		return cmp.Or(tx.nameOf(was), name)
 	}
 	return name
 }
@@ -180,7 +180,7 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	more := (&ListFields{Set: set &^ since, ListMore: c.From}).set(was)
 	if more != was {
 		list.More, list.Rev = more.orNil(), rev
-		tx.Rezoned = tx.Rezoned || more.TZ != was.TZ
+		tx.ZoneChanged = tx.ZoneChanged || more.TZ != was.TZ
 		tx.setList(list)
 		tx.also = append(tx.also, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
 			ListChange: &ListChange{Num: list.Num, From: was, To: more}})
@@ -200,17 +200,17 @@ func (tx *Txn) checkUndo(n *netChange, rev uint64) (Item, Code) {
 	trace, traced := tx.view.Trace(num, n.id, rev)
 	n.trace, n.exact = trace, !n.is || live && tx.unchangedSince(num, n.id, e.Rev, rev)
 	if n.is != live || !n.exact && !(n.was && traced && trace.stillIn(&e)) {
-		return is, Overtaken
+		return is, UndoConflict
 	}
 	if n.was && !traced {
-		return is, Forgotten
+		return is, UndoExpired
 	}
 	if n.is || !n.was {
 		return is, OK
 	}
 	t, ok := tx.trashed(num, n.id)
 	if !ok || !tx.unchangedSince(num, n.id, t.Rev, rev) {
-		return is, Forgotten
+		return is, UndoExpired
 	}
 	n.trashed = t
 	return is, OK
@@ -320,7 +320,7 @@ func (tx *Txn) checkUndone(n *netChange) (Item, Code) {
 	if !n.was {
 		if n.is && len(tx.children(list.Num, n.id, 1)) > 0 {
 			t, _ := tx.trashed(list.Num, n.id)
-			return Item{Kind: Undo, List: n.list, Entry: t.Entry}, Overtaken
+			return Item{Kind: Undo, List: n.list, Entry: t.Entry}, UndoConflict
 		}
 		return Item{}, OK
 	}

@@ -114,18 +114,18 @@ func TestUndoIsRefused(t *testing.T) {
 		code        Code
 		shows       uint64 // the ID of the entry in conflict
 	}{
-		"changed since":               {[]Op{patch("bob", 4, Fields{Set: FieldTitle, Title: "y"})}, []Op{patch("bob", 4, Fields{Set: FieldTitle, Title: "z"})}, Overtaken, 4},
-		"deleted since":               {[]Op{done}, []Op{remove("bob", 4)}, Overtaken, 0},
-		"added and changed since":     {[]Op{add("bob", "x", "")}, []Op{patch("bob", 6, Fields{Set: FieldDone, Done: true})}, Overtaken, 6},
-		"restored since":              {[]Op{remove("bob", 4)}, []Op{restore(4)}, Overtaken, 4},
-		"a child was put below it":    {[]Op{addUnder(0)}, []Op{addUnder(6)}, Overtaken, 6},
+		"changed since":               {[]Op{patch("bob", 4, Fields{Set: FieldTitle, Title: "y"})}, []Op{patch("bob", 4, Fields{Set: FieldTitle, Title: "z"})}, UndoConflict, 4},
+		"deleted since":               {[]Op{done}, []Op{remove("bob", 4)}, UndoConflict, 0},
+		"added and changed since":     {[]Op{add("bob", "x", "")}, []Op{patch("bob", 6, Fields{Set: FieldDone, Done: true})}, UndoConflict, 6},
+		"restored since":              {[]Op{remove("bob", 4)}, []Op{restore(4)}, UndoConflict, 4},
+		"a child was put below it":    {[]Op{addUnder(0)}, []Op{addUnder(6)}, UndoConflict, 6},
 		"its uid was taken":           {[]Op{remove("bob", 4)}, []Op{withUID("a")}, UIDTaken, 6},
-		"gone permanently":            {[]Op{remove("bob", 4)}, []Op{purge(4)}, Forgotten, 0},
-		"deleted permanently":         {[]Op{remove("bob", 4), purge(4)}, []Op{add("bob", "x", "")}, Forgotten, 0},
+		"gone permanently":            {[]Op{remove("bob", 4)}, []Op{purge(4)}, UndoExpired, 0},
+		"deleted permanently":         {[]Op{remove("bob", 4), purge(4)}, []Op{add("bob", "x", "")}, UndoExpired, 0},
 		"a list deleted with more":    {[]Op{{Kind: DeleteList, List: "bob"}, add("ann", "x", "")}, []Op{add("ann", "x", "")}, Final, 0},
-		"a list deleted permanently":  {[]Op{{Kind: PurgeList, List: "bob"}}, []Op{add("ann", "x", "")}, Forgotten, 0},
+		"a list deleted permanently":  {[]Op{{Kind: PurgeList, List: "bob"}}, []Op{add("ann", "x", "")}, UndoExpired, 0},
 		"a deleted list's name taken": {[]Op{{Kind: DeleteList, List: "bob"}}, []Op{add("bob", "x", "")}, NameTaken, 0},
-		"its list deleted since":      {[]Op{done}, []Op{{Kind: DeleteList, List: "bob"}}, Overtaken, 0},
+		"its list deleted since":      {[]Op{done}, []Op{{Kind: DeleteList, List: "bob"}}, UndoConflict, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := undoFixture()
@@ -149,7 +149,7 @@ func TestUndoIsRefused(t *testing.T) {
 		t.Errorf("future rev: got code %d, want NoRev", out.Code)
 	}
 	delete(m.changes, 1)
-	if out := m.do(command(undo(1))); out.Code != Forgotten {
+	if out := m.do(command(undo(1))); out.Code != UndoExpired {
 		t.Errorf("a change that is no longer kept: %d", out.Code)
 	}
 }
@@ -294,7 +294,7 @@ func TestUndoAfterARename(t *testing.T) {
 		}
 	}
 	m.do(command(add("bob", "of another list", "")))
-	if out := m.do(command(undo(rev))); out.Code != Overtaken {
+	if out := m.do(command(undo(rev))); out.Code != UndoConflict {
 		t.Errorf("with another list under the old name: %d", out.Code)
 	}
 }
@@ -323,12 +323,12 @@ func TestUndoListFields(t *testing.T) {
 		"twice in a rev":     {[]Op{patchList("bob", ListTitle, ListMore{Title: "a"}), patchList("bob", ListTitle, ListMore{Title: "b"})}, nil, OK, ListMore{Colour: "#000000"}},
 		"another field":      {[]Op{patchList("bob", ListTitle, all)}, []Op{patchList("bob", ListColour, ListMore{})}, OK, ListMore{}},
 		"its entries":        {[]Op{patchList("bob", ListTitle, all)}, []Op{add("bob", "x", "")}, OK, ListMore{Colour: "#000000"}},
-		"changed since":      {[]Op{patchList("bob", every, all)}, []Op{patchList("bob", every, ListMore{Sort: "title"})}, Overtaken, ListMore{Sort: "title"}},
+		"changed since":      {[]Op{patchList("bob", every, all)}, []Op{patchList("bob", every, ListMore{Sort: "title"})}, UndoConflict, ListMore{Sort: "title"}},
 		"one field since":    {[]Op{patchList("bob", every, all)}, []Op{patchList("bob", ListSort, ListMore{Sort: "title"})}, OK, ListMore{Colour: "#000000", Sort: "title"}},
 		"renamed since":      {[]Op{patchList("bob", ListTitle, all)}, []Op{rename("bob", "rob")}, OK, ListMore{}},
 		"renamed there":      {[]Op{{Kind: PatchList, List: "bob", To: "rob", ListFields: &ListFields{Set: ListTitle, ListMore: all}}}, nil, Renames, ListMore{}},
-		"deleted since":      {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}}, Overtaken, ListMore{}},
-		"recreated since":    {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, Overtaken, ListMore{}},
+		"deleted since":      {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}}, UndoConflict, ListMore{}},
+		"recreated since":    {[]Op{patchList("bob", ListColour, ListMore{})}, []Op{{Kind: DeleteList, List: "bob"}, add("bob", "x", "")}, UndoConflict, ListMore{}},
 		"an entry overtaken": {[]Op{patchList("bob", ListColour, ListMore{}), remove("bob", 4)}, []Op{restore(4)}, OK, ListMore{Colour: "#000000"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -396,7 +396,7 @@ func TestUndoStepByStep(t *testing.T) {
 		}
 	}
 	m.do(command(patch("bob", 1, Fields{Set: FieldTitle, Title: "of somebody else"})))
-	if out := m.do(command(undo(1))); out.Code != Overtaken {
+	if out := m.do(command(undo(1))); out.Code != UndoConflict {
 		t.Errorf("changed since by another step: %+v", out)
 	}
 }

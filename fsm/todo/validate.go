@@ -271,7 +271,7 @@ func (m *More) check(label func(string) (string, error)) (*More, error) {
 	case len(slices.Compact(slices.Clone(c.Remind))) != len(c.Remind):
 		return nil, invalid("remind", "must not name a time twice")
 	}
-	return c.Tidy(), nil
+	return c.Normalized(), nil
 }
 
 // Notes checks notes, which may have several lines. They are stored as sent.

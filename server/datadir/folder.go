@@ -18,14 +18,14 @@ import (
 
 // The names of the files in a data folder.
 const (
-	StateFile   = "node.json"
-	KeyFile     = "node.key" // the node's private key
-	LockFile    = "lock"
-	LogFile     = "raft.db" // Raft's hard state (term and vote); it holds no log entries
-	LogFolder   = "log"     // Raft's log entries
-	ReplicaFile = fsm.FileName
-	FenceFile   = "divergence.json" // while it exists, the node does not start
-	RecoverDir  = "recover.tmp"     // the new files of a recovery, until they are in place
+	StateFile     = "node.json"
+	KeyFile       = "node.key" // the node's private key
+	LockFile      = "lock"
+	HardStateFile = "raft.db" // Raft's hard state (term and vote); it holds no log entries
+	LogFolder     = "log"     // Raft's log entries
+	ReplicaFile   = fsm.FileName
+	FenceFile     = "divergence.json" // while it exists, the node does not start
+	RecoverDir    = "recover.tmp"     // the new files of a recovery, until they are in place
 )
 
 // Folder is the data folder of one node, locked against other processes.
@@ -211,7 +211,7 @@ func (f *Folder) Has(name string) bool {
 // load reads the state of the folder, or creates it in a new one.
 func (f *Folder) load(id string) error {
 	if _, err := os.Stat(filepath.Join(f.Dir, StateFile)); errors.Is(err, os.ErrNotExist) {
-		if f.Has(LogFile) || f.Has(ReplicaFile) {
+		if f.Has(HardStateFile) || f.Has(ReplicaFile) {
 			return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or start again with an empty folder and a new --id")
 		}
 		folder, err := f.NewKey()
@@ -269,9 +269,9 @@ func (f *Folder) Check() error {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "a recovery of node %s was interrupted: run the same 'todod recover' command again", s.ID)
 	case f.Has(FenceFile):
 		return Fenced(s.ID)
-	case s.Phase == Empty && (f.Has(LogFile) || f.Has(ReplicaFile)):
+	case s.Phase == Empty && (f.Has(HardStateFile) || f.Has(ReplicaFile)):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is older than the files beside it: restore the newest one, or start again with an empty folder and a new --id")
-	case s.Phase == Member && !f.Has(LogFile):
+	case s.Phase == Member && !f.Has(HardStateFile):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "Raft's hard state (raft.db) is missing or empty: remove this node, then start it again with an empty folder and a new --id")
 	}
 	return f.readKey()
@@ -286,7 +286,7 @@ func Fenced(id string) *nodeerr.Exit {
 // Wipe removes the log, the replica and the staged backups. A node does this when it leaves a cluster of one, which
 // never accepted a write, to join another.
 func (f *Folder) Wipe() error {
-	names := []string{LogFile, LogFolder, ReplicaFile}
+	names := []string{HardStateFile, LogFolder, ReplicaFile}
 	files, err := os.ReadDir(f.Dir)
 	for _, file := range files {
 		if fsm.IsStagedName(file.Name()) {

@@ -34,25 +34,25 @@ func TestFolderRefusals(t *testing.T) {
 		code int
 		says string
 	}{
-		{"valid", state(""), LogFile, 0, ""},
+		{"valid", state(""), HardStateFile, 0, ""},
 		{"new", "", "", 0, ""},
-		{"identity lost, log there", "", LogFile, nodeerr.ExitFolderRefused, "node.json is missing"},
+		{"identity lost, log there", "", HardStateFile, nodeerr.ExitFolderRefused, "node.json is missing"},
 		{"identity lost, replica there", "", ReplicaFile, nodeerr.ExitFolderRefused, "node.json is missing"},
 		{"damaged", `{"version":`, "", nodeerr.ExitFolderRefused, "damaged"},
 		{"empty", `{}`, "", nodeerr.ExitFolderRefused, "damaged"},
 		{"newer", state(`,"format":2`), "", nodeerr.ExitFolderRefused, "has format 2, but this todod reads format 1"},
 		{"newer, in a phase of its own", state(`,"format":2,"phase":"dreaming"`), "", nodeerr.ExitFolderRefused, "has format 2"},
-		{"written before format 1", `{"version":1,"id":"n1","folder":"F","group":"G","phase":"member"}`, LogFile, nodeerr.ExitFolderRefused, "has format 0, but this todod reads format 1"},
-		{"in no phase", state(`,"phase":""`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
-		{"in an unknown phase", state(`,"phase":"dreaming"`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
-		{"a member of no cluster", state(`,"group":""`), LogFile, nodeerr.ExitFolderRefused, "damaged"},
-		{"empty, log there", state(`,"phase":"empty"`), LogFile, nodeerr.ExitFolderRefused, "older than"},
+		{"written before format 1", `{"version":1,"id":"n1","folder":"F","group":"G","phase":"member"}`, HardStateFile, nodeerr.ExitFolderRefused, "has format 0, but this todod reads format 1"},
+		{"in no phase", state(`,"phase":""`), HardStateFile, nodeerr.ExitFolderRefused, "damaged"},
+		{"in an unknown phase", state(`,"phase":"dreaming"`), HardStateFile, nodeerr.ExitFolderRefused, "damaged"},
+		{"a member of no cluster", state(`,"group":""`), HardStateFile, nodeerr.ExitFolderRefused, "damaged"},
+		{"empty, log there", state(`,"phase":"empty"`), HardStateFile, nodeerr.ExitFolderRefused, "older than"},
 		{"empty, replica there", state(`,"phase":"empty"`), ReplicaFile, nodeerr.ExitFolderRefused, "older than"},
 		{"log lost", state(""), "", nodeerr.ExitFolderRefused, "is missing or empty"},
 		{"joining", state(`,"phase":"joining","group":""`), "", 0, ""},
 		{"of another node", state(`,"id":"n2"`), "", nodeerr.ExitFolderRefused, "belongs to node n2"},
 		{"removed", state(`,"phase":"removed"`), "", nodeerr.ExitFolderRefused, "was removed"},
-		{"with the key of another node", state(`,"folder":"F"`), LogFile, nodeerr.ExitFolderRefused, "node.key"},
+		{"with the key of another node", state(`,"folder":"F"`), HardStateFile, nodeerr.ExitFolderRefused, "node.key"},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {

@@ -115,9 +115,9 @@ func (ask Asker) SeenFrom(ctx context.Context, token string, timeout time.Durati
 	return "", nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: open that port there, or make a new token", strings.Join(t.Addrs, ", "))
 }
 
-// Look returns the identity of the node at a peer or client address, and its leader or "". Only the node's key is authenticated.
+// Identify returns the identity of the node at a peer or client address, and its leader or "". Only the node's key is authenticated.
 // Its hash is the folder ID.
-func Look(ctx context.Context, addr string) (who peer.Identity, leader string, err error) {
+func Identify(ctx context.Context, addr string) (who peer.Identity, leader string, err error) {
 	b, err := nodekey.New()
 	if err != nil {
 		return who, "", err

@@ -56,8 +56,8 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Detail }
 
-// Elsewhere reports whether the request may succeed at another leader.
-func (e *Error) Elsewhere() bool {
+// Retryable reports whether the request may succeed at another leader.
+func (e *Error) Retryable() bool {
 	return e.Kind == NoLeader || e.Kind == Timeout || e.Kind == Clock || e.Kind == DiskStalled
 }
 

@@ -213,7 +213,7 @@ func (r *Recovery) makeAside() (name string, err error) {
 		if err = os.Mkdir(filepath.Join(f.Dir, name), 0o700); !errors.Is(err, os.ErrExist) {
 			break
 		}
-		if !f.Has(filepath.Join(name, datadir.LogFile)) && !f.Has(filepath.Join(name, datadir.ReplicaFile)) {
+		if !f.Has(filepath.Join(name, datadir.HardStateFile)) && !f.Has(filepath.Join(name, datadir.ReplicaFile)) {
 			err = nil // left by a crash
 			break
 		}
@@ -233,7 +233,7 @@ func (r *Recovery) exchange() (*Recovered, error) {
 	if f.Phase == datadir.Joining { // only its targets have changed
 		return &Recovered{ID: f.ID}, nil
 	}
-	for _, name := range []string{datadir.LogFile, datadir.LogFolder, datadir.ReplicaFile, datadir.FenceFile} {
+	for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.FenceFile} {
 		if err := r.exchangeFile(name); err != nil {
 			return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the files could not be replaced: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 		}

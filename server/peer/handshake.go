@@ -26,17 +26,17 @@ type Reason uint8
 
 // The reasons.
 const (
-	Welcome  Reason = 0
-	Version  Reason = 1  // another protocol version
-	Group    Reason = 2  // another cluster
-	NotYet   Reason = 3  // the called node belongs to no cluster yet
-	Node     Reason = 4  // not the called node
-	Folder   Reason = 5  // the node ID is known with another data folder
-	Removed  Reason = 6  // the node was removed from the cluster
-	Stopping Reason = 7  // the called node is stopping
-	Twice    Reason = 8  // another process with this data folder is alive at the known address
-	Older    Reason = 9  // the folder holds less than the node once reported: it is an old copy
-	Stranger Reason = 10 // the node lacks the key that it claims, or the cluster does not know it
+	Welcome         Reason = 0
+	Version         Reason = 1  // another protocol version
+	Group           Reason = 2  // another cluster
+	NotYet          Reason = 3  // the called node belongs to no cluster yet
+	Node            Reason = 4  // not the called node
+	Folder          Reason = 5  // the node ID is known with another data folder
+	Removed         Reason = 6  // the node was removed from the cluster
+	Stopping        Reason = 7  // the called node is stopping
+	DuplicateFolder Reason = 8  // another process with this data folder is alive at the known address
+	Older           Reason = 9  // the folder holds less than the node once reported: it is an old copy
+	UnknownKey      Reason = 10 // the node lacks the key that it claims, or the cluster does not know it
 )
 
 // Refused is the error of a connection that was refused in the handshake.
@@ -149,7 +149,7 @@ func (p *Port) serverHandshake(conn secureConn) (*hello, error) {
 		refused = p.authorize(ctx, conn, self, h.from, true)
 	}
 	if refused == nil {
-		p.hints.learn(h.from.Node, Told, h.from.Addr)
+		p.hints.learn(h.from.Node, Advertised, h.from.Addr)
 	}
 	if refused == nil && h.text != self.Node {
 		refused = refuse(Node, "node %s answers at the address of node %s", self.Node, h.text)
@@ -175,7 +175,7 @@ func (p *Port) serverHandshake(conn secureConn) (*hello, error) {
 func (p *Port) authorize(ctx context.Context, conn secureConn, self, peer Identity, inbound bool) *Refused {
 	switch {
 	case peer.Folder != conn.key():
-		return refuse(Stranger, "the node that calls itself %s uses a different key than it claims", peer.Node)
+		return refuse(UnknownKey, "the node that calls itself %s uses a different key than it claims", peer.Node)
 	case self.Group == "":
 		return refuse(NotYet, "node %s belongs to no cluster yet", self.Node)
 	case peer.Group == "":

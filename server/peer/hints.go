@@ -12,10 +12,10 @@ type Source int
 // The sources, in the order in which their addresses are tried. The log comes before the node's advertised address, so that a
 // process on a copied data folder cannot displace a live original.
 const (
-	Answered Source = iota // the node answered there last
-	Logged                 // the log has it
-	Told                   // the node names it in its handshakes
-	Heard                  // another node knows it
+	Answered   Source = iota // the node answered there last
+	Logged                   // the log has it
+	Advertised               // the node names it in its handshakes
+	Heard                    // another node knows it
 	sources
 )
 
@@ -72,7 +72,7 @@ func (h *hints) advertised(id string) string {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if node := h.nodes[id]; node != nil {
-		return cmp.Or(node[Told], node[Logged])
+		return cmp.Or(node[Advertised], node[Logged])
 	}
 	return ""
 }

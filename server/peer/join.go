@@ -69,7 +69,7 @@ func Ask(ctx context.Context, cfg *Config, addr string, question func(binding []
 // answerJoin answers the question of a node that is not admitted.
 func (p *Port) answerJoin(conn secureConn, h *hello) error {
 	if h.from.Folder != conn.key() {
-		return refuse(Stranger, "the node that calls itself %s uses a different key than it claims", h.from.Node)
+		return refuse(UnknownKey, "the node that calls itself %s uses a different key than it claims", h.from.Node)
 	}
 	conn.SetDeadline(time.Now().Add(joinTimeout))
 	ctx, cancel := context.WithTimeout(p.ctx, joinTimeout)

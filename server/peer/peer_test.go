@@ -139,8 +139,8 @@ func TestHandshakeAnswers(t *testing.T) {
 		reason Reason
 	}{
 		"another node":    {other.encode(), Node},
-		"another key":     {impostor.encode(), Stranger},
-		"forged removal":  {removed.encode(), Stranger},
+		"another key":     {impostor.encode(), UnknownKey},
+		"forged removal":  {removed.encode(), UnknownKey},
 		"another cluster": {stranger.encode(), Group},
 		"another version": {newer, Version},
 		"garbage":         {[]byte("HTTP/1.1 400 Bad Request\r\n\r\n"), 0},

@@ -273,7 +273,7 @@ func (p *Port) dial(ctx context.Context, kind byte, id string) (*stream, error) 
 		return nil, err
 	}
 	p.hints.learn(id, Answered, s.RemoteAddr().String())
-	p.hints.learn(id, Told, s.peer.Addr)
+	p.hints.learn(id, Advertised, s.peer.Addr)
 	return s, nil
 }
 

@@ -193,7 +193,7 @@ func answer(batch []*Request, future raft.ApplyFuture) {
 	if err == nil {
 		if results, ok := future.Response().([]fsm.Result); ok && len(results) == len(batch) {
 			for i, c := range batch {
-				if results[i].Code == fsm.TermOver {
+				if results[i].Code == fsm.StaleTerm {
 					c.Fail(notLeader())
 				} else {
 					c.Done(results[i], nil)

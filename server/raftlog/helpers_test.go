@@ -36,7 +36,7 @@ func newLog(t *testing.T, last uint64) (dir, path string) {
 	if err := errors.Join(err, l.Close()); err != nil {
 		t.Fatal(err)
 	}
-	return dir, filepath.Join(dir, datadir.LogFile)
+	return dir, filepath.Join(dir, datadir.HardStateFile)
 }
 
 func entryData(i uint64) []byte { return []byte{byte(i), byte(i >> 8), 'x'} }

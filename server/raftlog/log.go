@@ -82,14 +82,14 @@ func Open(dir string, opt Options) (*Log, error) {
 
 // OpenReadOnly opens the log of a stopped node, and checks all of it. It returns nil if there is none.
 func OpenReadOnly(dir string) (*Log, error) {
-	if info, err := os.Stat(filepath.Join(dir, datadir.LogFile)); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
+	if info, err := os.Stat(filepath.Join(dir, datadir.HardStateFile)); errors.Is(err, fs.ErrNotExist) || err == nil && info.Size() == 0 {
 		return nil, nil
 	}
 	return open(dir, Options{}, true)
 }
 
 func open(dir string, opt Options, readOnly bool) (l *Log, err error) {
-	path := filepath.Join(dir, datadir.LogFile)
+	path := filepath.Join(dir, datadir.HardStateFile)
 	if err := check(path); err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 func truncateFiles(t *testing.T, dir string, n int64) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(dir, datadir.LogFolder, "*.log"))
-	for _, f := range append(files, filepath.Join(dir, datadir.LogFile)) {
+	for _, f := range append(files, filepath.Join(dir, datadir.HardStateFile)) {
 		err = errors.Join(err, os.Truncate(f, n))
 	}
 	if err != nil {

@@ -153,7 +153,7 @@ func (r *scheduler) readList(v *fsm.View, name string, id uint64) {
 		id = 0
 	}
 	next := never
-	v.Ringing(name, id, func(e *todo.Entry, m todo.Mark) bool {
+	v.Ringing(name, id, func(e *todo.Entry, m todo.Watermark) bool {
 		if id != 0 && e.ID != id {
 			return false
 		}
@@ -220,7 +220,7 @@ func (r *scheduler) fire(l *list, now time.Time) error {
 			return
 		}
 		clock := due.ClockOf(&stored, v.RemindAt(l.name))
-		v.Ringing(l.name, 0, func(e *todo.Entry, m todo.Mark) bool {
+		v.Ringing(l.name, 0, func(e *todo.Entry, m todo.Watermark) bool {
 			rings, next, ok := alarm.Due(e, m, now, clock)
 			for _, a := range rings {
 				a.Date = strings.Clone(a.Date) // the original is only valid during the view

@@ -16,7 +16,7 @@ const TooLate = 24 * time.Hour
 
 // Due returns a to-do's pending alarms that are due by now, in order, and the next future alarm. ok is false if there
 // is no future alarm.
-func Due(e *todo.Entry, m todo.Mark, now time.Time, by due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
+func Due(e *todo.Entry, m todo.Watermark, now time.Time, by due.Clock) (rings []todo.Alarm, next todo.Alarm, ok bool) {
 	late := now.Add(-TooLate).UnixMilli()
 	for {
 		a, ok := Next(e, m, by)
@@ -33,7 +33,7 @@ func Due(e *todo.Entry, m todo.Mark, now time.Time, by due.Clock) (rings []todo.
 }
 
 // Next returns the first alarm of a to-do that is not over. ok is false if there is none.
-func Next(e *todo.Entry, m todo.Mark, by due.Clock) (first todo.Alarm, ok bool) {
+func Next(e *todo.Entry, m todo.Watermark, by due.Clock) (first todo.Alarm, ok bool) {
 	if !e.Rings() {
 		return first, false
 	}
@@ -47,7 +47,7 @@ func Next(e *todo.Entry, m todo.Mark, by due.Clock) (first todo.Alarm, ok bool) 
 
 // next returns the first alarm of one reminder that is not over. A repeating to-do also rings at its later dates while
 // it is open, unless it repeats from its completion date.
-func next(e *todo.Entry, remind string, m todo.Mark, by due.Clock) (a todo.Alarm, ok bool) {
+func next(e *todo.Entry, remind string, m todo.Watermark, by due.Clock) (a todo.Alarm, ok bool) {
 	a, ok = due.Reminder(e, remind, by)
 	if !ok || !m.Over(a) {
 		return a, ok
@@ -55,7 +55,7 @@ func next(e *todo.Entry, remind string, m todo.Mark, by due.Clock) (a todo.Alarm
 	if remind[0] >= '0' && remind[0] <= '9' || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue {
 		return a, false
 	}
-	// Skip ahead to the occurrence near the mark, using the offset between this due date and its alarm. A margin of two
+	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of two
 	// days covers clock changes and time zones.
 	own, _ := due.At(e, by.Zone)
 	passed := time.UnixMilli(m.At).Add(own.Sub(time.UnixMilli(a.At))).AddDate(0, 0, -2).In(by.Zone)

@@ -57,7 +57,7 @@ func entry(text string) *todo.Entry {
 	return e
 }
 
-// TestNext checks the alarm rules. Each row has a to-do, its mark, and the expected alarms. The list is in Berlin.
+// TestNext checks the alarm rules. Each row has a to-do, its watermark, and the expected alarms. The list is in Berlin.
 func TestNext(t *testing.T) {
 	for _, c := range []struct{ entry, after, want string }{
 		// A time of day: before, at and after it.
@@ -94,7 +94,7 @@ func TestNext(t *testing.T) {
 		{"2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY from-done", "2026-12-20T00:00:00Z", "2026-12-24T07:00:00Z"},
 	} {
 		var got []string
-		m := todo.Mark{At: instant(t, c.after).UnixMilli()}
+		m := todo.Watermark{At: instant(t, c.after).UnixMilli()}
 		for a, ok := Next(entry(c.entry), m, clockIn(t, "Europe/Berlin")); ok && len(got) < 10; a, ok = Next(entry(c.entry), m, clockIn(t, "Europe/Berlin")) {
 			got = append(got, time.UnixMilli(a.At).UTC().Format(time.RFC3339))
 			m = m.Rang(a)
@@ -109,8 +109,8 @@ func TestNext(t *testing.T) {
 func TestNextInAnotherZone(t *testing.T) {
 	pill := entry("2026-12-24 08:00 remind=PT0S repeat=FREQ=DAILY")
 	for place, want := range map[string]string{"America/New_York": "2026-12-25T13:00:00Z", "Asia/Tokyo": "2026-12-24T23:00:00Z", "Europe/Berlin": "2026-12-25T07:00:00Z"} {
-		rang, _ := Next(pill, todo.Mark{}, clockIn(t, "Europe/Berlin"))
-		a, ok := Next(pill, todo.Mark{}.Rang(rang), clockIn(t, place))
+		rang, _ := Next(pill, todo.Watermark{}, clockIn(t, "Europe/Berlin"))
+		a, ok := Next(pill, todo.Watermark{}.Rang(rang), clockIn(t, place))
 		if got := time.UnixMilli(a.At).UTC().Format(time.RFC3339); !ok || got != want || a.Date != "2026-12-25" {
 			t.Errorf("%s: %s of %s, want %s", place, got, a.Date, want)
 		}
@@ -120,7 +120,7 @@ func TestNextInAnotherZone(t *testing.T) {
 // After an outage of all nodes, each alarm of the last day rings, and of the older ones only the newest.
 func TestDue(t *testing.T) {
 	pill := entry("2026-12-01 08:00 remind=-PT1H,PT0S repeat=FREQ=DAILY")
-	made := todo.Mark{At: instant(t, "2026-12-01T00:00:00Z").UnixMilli()}
+	made := todo.Watermark{At: instant(t, "2026-12-01T00:00:00Z").UnixMilli()}
 	for _, c := range []struct{ now, want, next string }{
 		{"2026-12-01T05:59:59Z", "", "2026-12-01T06:00:00Z"},
 		{"2026-12-01T06:00:00Z", "2026-12-01T06:00:00Z", "2026-12-01T07:00:00Z"},
@@ -138,7 +138,7 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// For any rule, reminder and mark, alarms are ordered and unique, and the search terminates.
+// For any rule, reminder and watermark, alarms are ordered and unique, and the search terminates.
 func FuzzNext(f *testing.F) {
 	f.Add("2016-02-29", "08:00", "-P1D", "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=29", int64(1_700_000_000_000))
 	f.Add("9999-12-30", "", "P1W", "FREQ=DAILY", int64(253_402_300_000_000))
@@ -149,7 +149,7 @@ func FuzzNext(f *testing.F) {
 		if e.More.Remind, err = due.Reminds([]string{remind}); err != nil || after < 0 || after > 253_402_300_799_000 {
 			return
 		}
-		m := todo.Mark{At: after}
+		m := todo.Watermark{At: after}
 		for range 5 {
 			a, ok := Next(e, m, clockIn(t, "Europe/Berlin"))
 			if !ok {
@@ -165,7 +165,7 @@ func FuzzNext(f *testing.F) {
 
 func BenchmarkNext(b *testing.B) {
 	e, berlin := entry("2016-12-24 08:00 remind=-PT15M,PT0S repeat=FREQ=WEEKLY"), clockIn(b, "Europe/Berlin")
-	m := todo.Mark{At: instant(b, "2026-12-24T00:00:00Z").UnixMilli()}
+	m := todo.Watermark{At: instant(b, "2026-12-24T00:00:00Z").UnixMilli()}
 	for b.Loop() {
 		if _, ok := Next(e, m, berlin); !ok {
 			b.Fatal("no alarm")

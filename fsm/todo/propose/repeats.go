@@ -10,9 +10,9 @@ import (
 	"todod/fsm/todo/recur"
 )
 
-// Does reports whether a command may complete a to-do, and so needs Repeats.
-func Does(c *todo.Command) bool {
-	return slices.ContainsFunc(c.Ops, func(op todo.Op) bool { return op.Does() })
+// MayComplete reports whether a command may complete a to-do, and so needs Repeats.
+func MayComplete(c *todo.Command) bool {
+	return slices.ContainsFunc(c.Ops, func(op todo.Op) bool { return op.MayComplete() })
 }
 
 // View reads to-dos and lists from a replica.

@@ -158,8 +158,8 @@ func TestRepeatsRejectsInvalidRule(t *testing.T) {
 	if err := Repeats(&c, replica(newer), time.Unix(0, 0), time.UTC); err == nil || err.(*todo.Invalid).Field != "commands[1].repeat" {
 		t.Error(err)
 	}
-	if !Does(&c) || Does(&todo.Command{Ops: c.Ops[:1]}) {
-		t.Error("Does is wrong")
+	if !MayComplete(&c) || MayComplete(&todo.Command{Ops: c.Ops[:1]}) {
+		t.Error("MayComplete is wrong")
 	}
 }
 

@@ -68,7 +68,7 @@ func FlipEntry(dir string, r *rand.Rand, want func(index uint64) bool) error {
 
 // FlipHardState flips a random bit in the term or the vote of the log in dir.
 func FlipHardState(dir string, r *rand.Rand) error {
-	return FlipRow(filepath.Join(dir, datadir.LogFile), r, func(bucket string, key []byte) bool {
+	return FlipRow(filepath.Join(dir, datadir.HardStateFile), r, func(bucket string, key []byte) bool {
 		return bucket == "conf" && string(key) != "Owner" && string(key) != "End"
 	})
 }

@@ -31,8 +31,8 @@ const (
 // Kinds lists all kinds of target.
 var Kinds = []string{Webhook, Ntfy, Mail, Push}
 
-// Courier sends messages. It follows no redirects and uses no proxy, so a target cannot lead it elsewhere.
-type Courier struct {
+// Client sends messages. It follows no redirects and uses no proxy, so a target cannot lead it elsewhere.
+type Client struct {
 	// Private allows targets in private networks and on this machine. Otherwise anybody who may add a target could reach internal
 	// services.
 	Private bool
@@ -43,9 +43,9 @@ type Courier struct {
 	roots  *x509.CertPool // for tests; nil for those of the system
 }
 
-// New returns a Courier.
-func New(private bool, now func() time.Time, r *fsm.Replica) *Courier {
-	c := &Courier{Private: private, Now: now, replica: r}
+// New returns a Client.
+func New(private bool, now func() time.Time, r *fsm.Replica) *Client {
+	c := &Client{Private: private, Now: now, replica: r}
 	c.client = &http.Client{
 		Transport:     &http.Transport{DialContext: c.dial, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 1, IdleConnTimeout: 5 * time.Second, MaxResponseHeaderBytes: 64 << 10},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -54,7 +54,7 @@ func New(private bool, now func() time.Time, r *fsm.Replica) *Courier {
 }
 
 // Send delivers a message. It is a reminders.Sender, and may be called concurrently.
-func (c *Courier) Send(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
+func (c *Client) Send(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	switch t.Kind {
 	case Webhook:
 		return c.webhook(ctx, t, m)
@@ -75,7 +75,7 @@ func final(format string, args ...any) error {
 var errPrivate = errors.New("the address is in a private network or on the node itself: start the nodes with --private-targets to allow that")
 
 // dial connects to a public address. It checks the resolved IP address instead of the name, to prevent DNS rebinding.
-func (c *Courier) dial(ctx context.Context, network, addr string) (net.Conn, error) {
+func (c *Client) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	d := net.Dialer{Timeout: 5 * time.Second, Control: func(_, addr string, _ syscall.RawConn) error {
 		at, err := netip.ParseAddrPort(addr)
 		if err != nil || !c.Private && !public(at.Addr()) {
@@ -113,7 +113,7 @@ func public(ip netip.Addr) bool {
 }
 
 // post sends a request and returns an error unless the answer is a 2xx.
-func (c *Courier) post(ctx context.Context, to string, header http.Header, body []byte) error {
+func (c *Client) post(ctx context.Context, to string, header http.Header, body []byte) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, to, bytes.NewReader(body))
 	if err != nil {
 		return final("the address cannot be read")
@@ -145,7 +145,7 @@ func unreachable(err error) error {
 }
 
 // statusError maps an HTTP response to a delivery error, or nil for success.
-func (c *Courier) statusError(res *http.Response) error {
+func (c *Client) statusError(res *http.Response) error {
 	failed := &reminders.Failed{Reason: fmt.Sprint("it answered ", res.StatusCode), Status: res.StatusCode}
 	switch code := res.StatusCode; {
 	case code >= 200 && code < 300:
@@ -164,7 +164,7 @@ func (c *Courier) statusError(res *http.Response) error {
 }
 
 // retryAfter parses the Retry-After header of RFC 9110, section 10.2.3.
-func (c *Courier) retryAfter(text string) time.Duration {
+func (c *Client) retryAfter(text string) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second
 	}

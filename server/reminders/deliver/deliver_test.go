@@ -27,7 +27,7 @@ import (
 var message = &fsm.Message{ID: "0123456789abcdef0123456789abcdef", Reminders: []fsm.Reminder{
 	{List: "bob", ID: 1, Title: "Zähne putzen", Date: "2026-12-24", Time: "08:00", At: 1_798_095_600_000}}}
 
-func courier(private bool) *Courier {
+func courier(private bool) *Client {
 	return New(private, func() time.Time { return time.Unix(1_614_265_330, 0) }, nil)
 }
 
@@ -131,7 +131,7 @@ func TestErrorsOmitAddress(t *testing.T) {
 	s.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	for _, c := range []*Courier{courier(true), courier(false)} {
+	for _, c := range []*Client{courier(true), courier(false)} {
 		if err := c.Send(ctx, &fsm.Target{Kind: Ntfy, Address: s.URL + "/hidden"}, message); err == nil || strings.Contains(err.Error(), "hidden") {
 			t.Errorf("%v", err)
 		}

@@ -43,7 +43,7 @@ func parseMailServer(secret string) (s mailServer, ok bool) {
 }
 
 // mail sends a message by SMTP, always with TLS.
-func (c *Courier) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
+func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	server, ok := parseMailServer(t.Secret)
 	if !ok {
 		return final("the address of the mail server cannot be read")
@@ -75,7 +75,7 @@ func (c *Courier) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error
 }
 
 // options returns how to connect to the server. The connection is stored in opened.
-func (s *mailServer) options(c *Courier, opened *net.Conn) []mail.Option {
+func (s *mailServer) options(c *Client, opened *net.Conn) []mail.Option {
 	config, policy := &tls.Config{ServerName: s.host, RootCAs: c.roots}, mail.TLSMandatory
 	if s.tls {
 		policy = mail.TLSOpportunistic // the connection is encrypted already

@@ -46,7 +46,7 @@ func about(r *fsm.Reminder) string {
 }
 
 // ntfy publishes a message. The secret is an access token, "" for a topic that everybody may write to.
-func (c *Courier) ntfy(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
+func (c *Client) ntfy(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	title, body := texts(m)
 	header := http.Header{
 		"Content-Type":  {"text/plain; charset=utf-8"},

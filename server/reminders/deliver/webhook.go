@@ -60,7 +60,7 @@ func bodyOf(m *fsm.Message, now time.Time) []byte {
 }
 
 // webhook sends a signed request as Standard Webhooks describes it.
-func (c *Courier) webhook(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
+func (c *Client) webhook(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	now := c.Now()
 	body := bodyOf(m, now)
 	at := strconv.FormatInt(now.Unix(), 10)

@@ -46,7 +46,7 @@ func pushKeys(secret string) (browser *ecdh.PublicKey, auth []byte, err error) {
 const maxPush = 3900
 
 // push sends a message to a browser by Web Push. The service worker of the page shows it.
-func (c *Courier) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
+func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	browser, auth, err := pushKeys(t.Secret)
 	if err != nil {
 		return final("%v", err)
@@ -113,7 +113,7 @@ func encrypt(text []byte, browser *ecdh.PublicKey, auth []byte, key *ecdh.Privat
 }
 
 // vapid returns the header by which a push service recognises the cluster (RFC 8292).
-func (c *Courier) vapid(endpoint string) (string, error) {
+func (c *Client) vapid(endpoint string) (string, error) {
 	key, err := c.pushKey()
 	if err != nil {
 		return "", err
@@ -140,7 +140,7 @@ func (c *Courier) vapid(endpoint string) (string, error) {
 const pushSecret = "push/key"
 
 // NewPushKey returns the command that gives a cluster its key for Web Push, or nil if it has one.
-func (c *Courier) NewPushKey() *fsm.SetSecret {
+func (c *Client) NewPushKey() *fsm.SetSecret {
 	if _, err := c.pushKey(); !errors.Is(err, errNoPushKey) {
 		return nil
 	}
@@ -157,7 +157,7 @@ func (c *Courier) NewPushKey() *fsm.SetSecret {
 
 var errNoPushKey = errors.New("the cluster has no key for Web Push yet")
 
-func (c *Courier) pushKey() (key *ecdsa.PrivateKey, err error) {
+func (c *Client) pushKey() (key *ecdsa.PrivateKey, err error) {
 	if failed := c.replica.Read(func(v *fsm.View) { key, err = pushKeyIn(v, c.Now()) }); failed != nil {
 		return nil, failed
 	}
