@@ -161,3 +161,16 @@ func TestReimportKeepsPlainFields(t *testing.T) {
 		}
 	}
 }
+
+// Google Tasks has no tags. A new to-do is tagged with its list in Google, and a later import leaves its tags alone.
+func TestReimportFromGoogleKeepsTags(t *testing.T) {
+	const file = `{"kind":"tasks#taskLists","items":[{"title":"home","items":[{"id":"a","title":"a"}]},{"title":"work","items":[{"id":"b","title":"b"}]}]}`
+	w := newWorld(t)
+	w.do("POST", "/v1/lists/bob/import", file).want(200, "")
+	w.do("GET", "/v1/lists/bob/entries/2", "").want(200, "").contains(`"tags":["work"]`)
+	for _, path := range []string{"/v1/lists/bob/entries/1", "/v1/lists/bob/entries/2"} {
+		w.do("PATCH", path, `{"tags":["mine"]}`).want(200, "")
+		w.do("POST", "/v1/lists/bob/import", file).want(200, "")
+		w.do("GET", path, "").want(200, "").contains(`"tags":["mine"]`)
+	}
+}

@@ -48,7 +48,7 @@ type Entry struct {
 const (
 	commonFields = todo.FieldTitle | todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldTags | todo.FieldParent |
 		todo.FieldRepeat | todo.FieldRepeatFrom | todo.FieldUID
-	googleFields  = commonFields | todo.FieldDone | todo.FieldNotes
+	googleFields  = commonFields&^todo.FieldTags | todo.FieldDone | todo.FieldNotes
 	todoistFields = commonFields | todo.FieldPriority | todo.FieldNotes
 	todoTxtFields = commonFields | todo.FieldDone | todo.FieldPriority | todo.FieldRemind | todo.FieldStart
 )
