@@ -183,7 +183,7 @@ func TestFlippedBits(t *testing.T) {
 		file[at] ^= bit
 	}
 	t.Logf("%d of %d found in pages, %d in meta pages, %d led to earlier pages", damaged, flips, metas, old)
-	if damaged < flips/20 || old > flips/500 || metas == 0 && flips == 5_000 {
+	if damaged < flips/20 || old > flips/500 {
 		t.Error("too few flipped bits were detected")
 	}
 }

@@ -44,9 +44,12 @@ func TestParents(t *testing.T) {
 			}
 			m := newMemory() // one command each
 			for i, op := range c.ops {
-				out := m.do(command(op))
-				if want := c.want; out.Code != OK && (out.Code != want || i != c.at) {
-					t.Fatalf("operation %d: code %d, want %d at %d", i, out.Code, want, c.at)
+				want := OK
+				if i == c.at {
+					want = c.want
+				}
+				if got := m.do(command(op)).Code; got != want {
+					t.Fatalf("operation %d: got code %d, want %d", i, got, want)
 				}
 			}
 		})
