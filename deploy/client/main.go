@@ -35,10 +35,12 @@ func main() {
 	flag.Parse()
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
 	defer cancel()
-	// Listing the dependencies downloads only the modules that are needed.
-	if out, err := exec.CommandContext(ctx, "go", "list", "-deps", generator, "./generated").CombinedOutput(); err != nil {
+	// Listing the dependencies downloads only the modules that are needed. A failed download names a URL or GOPROXY. Other
+	// errors, such as an outdated go.mod, fail the run below.
+	out, err := exec.CommandContext(ctx, "go", "list", "-deps", generator, "./generated").CombinedOutput()
+	if err != nil && (ctx.Err() != nil || strings.Contains(string(out), "://") || strings.Contains(string(out), "GOPROXY")) {
 		lines := strings.Split(strings.TrimSpace(string(out)), "\n")
-		fmt.Println("client: left out, for the generator cannot be fetched here:", lines[len(lines)-1])
+		fmt.Println("client: skipped, the generator cannot be downloaded:", lines[len(lines)-1])
 		return
 	}
 	if err := run(ctx, *todod, *keep); err != nil {
