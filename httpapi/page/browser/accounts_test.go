@@ -66,7 +66,7 @@ func TestOpenedWhileItsNodeIsDown(t *testing.T) {
 	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
 	nodes[0].Kill()
 	b.visit("/")
-	b.says(".say.off.on", "Sign in at node n")
+	b.says(".toast.off.on", "Sign in at node n")
 	b.keys("a")
 	b.write("Bread")
 	b.keys(kb.Enter)

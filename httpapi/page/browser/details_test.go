@@ -82,7 +82,7 @@ func TestSelectByClicks(t *testing.T) {
 		add(t, node, "home", title)
 	}
 	b := open(t, node, "/list/home")
-	row := func(n int) string { return fmt.Sprintf("li.row:nth-child(%d) .what", n) }
+	row := func(n int) string { return fmt.Sprintf("li.row:nth-child(%d) .content", n) }
 	b.size(390, 844, "light")
 	b.click(selectButton)
 	for _, n := range []int{1, 2, 3, 2} {

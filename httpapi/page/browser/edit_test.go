@@ -24,7 +24,7 @@ func TestLive(t *testing.T) {
 	add(t, node, "home", "Bread")
 	for _, b := range pages {
 		b.hasRows("Milk", "Bread")
-		b.wait(`document.querySelectorAll(".what")[1].dataset.note === "just added elsewhere"`)
+		b.wait(`document.querySelectorAll(".content")[1].dataset.note === "just added elsewhere"`)
 	}
 	call(t, node, "PATCH", "/v1/lists/home/entries/1", map[string]any{"title": "Oat milk"})
 	for _, b := range pages {
@@ -53,14 +53,14 @@ func TestTypingIsSacred(t *testing.T) {
 		t.Fatalf("the field has %q", got)
 	}
 	b.keys(kb.Enter)
-	b.says("aside .clash", "Changed in two places")
+	b.says("aside .conflict", "Changed in two places")
 	if got := stored(t, node, "home", "title"); got != "Oat milk" {
 		t.Errorf("stored %q before anybody decided", got)
 	}
 	b.shoot("clash")
-	b.click("aside .clash button:last-of-type")
+	b.click("aside .conflict button:last-of-type")
 	waitFor(t, "Milk and bread", func() string { return stored(t, node, "home", "title") })
-	b.wait(`!document.querySelector(".clash")`)
+	b.wait(`!document.querySelector(".conflict")`)
 }
 
 // Dragging and keys change the order on the node, and undo restores it.
@@ -120,7 +120,7 @@ func TestSubtasks(t *testing.T) {
 		b.keys("j")
 	}
 	b.keys("]]]]]")
-	b.says(".say.on", "Five levels are the most")
+	b.says(".toast.on", "Five levels are the most")
 	b.keys("k[")
 	b.wait(`document.querySelector("li.row:nth-child(6)").matches(".in3") && document.querySelector("li.row:nth-child(5)").matches(".in4")`)
 }
@@ -160,7 +160,7 @@ func TestMoveAllToToday(t *testing.T) {
 	b := open(t, node, "/")
 	b.hasRows("trip", "work", "home")
 	b.click(".rows h2 button")
-	b.says(".say.on", "Moved 3 to-dos to today")
+	b.says(".toast.on", "Moved 3 to-dos to today")
 	revs := map[string]bool{}
 	for _, list := range []string{"home", "work", "trip"} {
 		if got := stored(t, node, list, "date"); got != day(0) {

@@ -50,7 +50,7 @@ func TestFilter(t *testing.T) {
 	b.keys("f")
 	b.wait(`document.activeElement.type === "search"`)
 	b.write("due<tody")
-	b.says(".will", "column 5")
+	b.says(".preview", "column 5")
 	b.visit("/filter?f=" + "!done%20%26%20%23call")
 	b.hasRows("Plumber")
 	add(t, node, "work", "Bank #call")

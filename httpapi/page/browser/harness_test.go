@@ -315,7 +315,7 @@ func (b *tab) says(selector, text string) {
 // rows returns the titles on the screen.
 func (b *tab) rows() string {
 	b.t.Helper()
-	return b.eval(`[...document.querySelectorAll("main li.row .what > :first-child")].map(e => e.textContent).join("|")`)
+	return b.eval(`[...document.querySelectorAll("main li.row .content > :first-child")].map(e => e.textContent).join("|")`)
 }
 
 func (b *tab) hasRows(titles ...string) {

@@ -63,7 +63,7 @@ func (b *tab) go_(path string) {
 
 // small lists touch targets that are too small and elements that cause horizontal scrolling. Titles are exempt, because a click
 // anywhere on their row opens the to-do.
-const small = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .what a")).map(e => [e, e.getBoundingClientRect()])
+const small = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .content a")).map(e => [e, e.getBoundingClientRect()])
 	.filter(([e, r]) => r.width && r.right > 0 && (Math.min(r.width, r.height) < 24 || e.type === "checkbox" && e.closest(".row") && r.height < 48)).map(([e, r]) => e.outerHTML.slice(0, 80) + Math.round(r.width) + "x" + Math.round(r.height))
 	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
 
@@ -92,7 +92,7 @@ func TestScreens(t *testing.T) {
 			case path == "a selection":
 				b.go_("/list/Work")
 				b.click(selectButton)
-				b.click("li.row .what")
+				b.click("li.row .content")
 				b.says(".selection", "1 selected")
 			default:
 				b.go_("/list/Home")
@@ -180,7 +180,7 @@ func TestPrint(t *testing.T) {
 	b := open(t, node, "/list/home")
 	ask(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
 	b.wait(`document.querySelectorAll("li.row").length === 60 && document.body.scrollHeight > 60 * 36`)
-	if got := b.eval(`[...document.querySelectorAll(".side, .bar, .add, .says, .grip")].filter(e => e.checkVisibility()).length`); got != "0" {
+	if got := b.eval(`[...document.querySelectorAll(".side, .bar, .add, .toasts, .grip")].filter(e => e.checkVisibility()).length`); got != "0" {
 		t.Errorf("%s parts are printed that are of no use on paper", got)
 	}
 }
@@ -194,7 +194,7 @@ func TestReadmePictures(t *testing.T) {
 	fill(t, node)
 	b := open(t, node, "/")
 	b.click(`a[href="/list/Home/3"]`)
-	b.wait(`document.querySelector("aside .past li")`)
+	b.wait(`document.querySelector("aside .history li")`)
 	b.click("main .add input")
 	b.write("Dentist tomorrow 9am #health p1 every 6 months")
 	b.wait(`document.querySelectorAll(".typed mark").length === 4`)
@@ -214,7 +214,7 @@ func TestColoursOfLists(t *testing.T) {
 	b.hasRows("Milk", "Report")
 	add(t, node, "garden", "Rake today")
 	for _, list := range []string{"garden", "home", "work"} {
-		b.wait(fmt.Sprintf(`new Set([...document.querySelectorAll(".side .lists a, .row .of")].filter(e => e.textContent.includes(%q)).map(e => getComputedStyle(e.querySelector(".dot")).backgroundColor)).size === 1`, list))
+		b.wait(fmt.Sprintf(`new Set([...document.querySelectorAll(".side .lists a, .row .meta")].filter(e => e.textContent.includes(%q)).map(e => getComputedStyle(e.querySelector(".dot")).backgroundColor)).size === 1`, list))
 	}
 	b.wait(`new Set([...document.querySelectorAll(".side .lists .dot")].map(e => getComputedStyle(e).backgroundColor)).size === 3`)
 }

@@ -65,7 +65,7 @@ func failOver(t testing.TB, first, other *localnode.Node, b *tab, fail func(*loc
 	}
 	waitFor(t, strings.Join(want, "|"), func() string { return stored(t, other, "numbers", "title") })
 	b.hasRows(want...)
-	b.wait(`document.querySelector(".held .group p").textContent.includes("This page moved on to ")`)
+	b.wait(`document.querySelector(".cluster-status .cluster p").textContent.includes("This page moved on to ")`)
 	return want, number(b.eval("window.longest"))
 }
 
@@ -115,14 +115,14 @@ func loseMajority(t *testing.T, b *tab, left *localnode.Node, others ...*localno
 	b.keys("a")
 	b.write("Bread")
 	b.keys("\r")
-	b.wait(`document.querySelector('.waits .what[data-note="waits here"]')?.innerText.includes("Bread")`)
-	b.says(".say.off.on", "Your lists can be read. Changes wait until 2 of 3 nodes are up.")
+	b.wait(`document.querySelector('.pending .content[data-note="waits here"]')?.innerText.includes("Bread")`)
+	b.says(".toast.off.on", "Your lists can be read. Changes wait until 2 of 3 nodes are up.")
 	b.shoot("waits")
 	if err := others[0].Start(); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, "Milk|Bread", func() string { return stored(t, left, "shop", "title") })
-	b.wait(`!document.querySelector(".waits") && !document.querySelector(".say.off.on")`)
+	b.wait(`!document.querySelector(".pending") && !document.querySelector(".toast.off.on")`)
 	b.hasRows("Milk", "Bread")
 }
 
@@ -180,7 +180,7 @@ func TestLateAnswerOfAFormerNode(t *testing.T) {
 			return send(url, options);
 		}`})
 	b.visit("/")
-	b.wait(`document.querySelector(".held .group p")?.textContent.includes("moved on") && performance.now() - lastRequest > 1000`)
+	b.wait(`document.querySelector(".cluster-status .cluster p")?.textContent.includes("moved on") && performance.now() - lastRequest > 1000`)
 	add(t, node, "home", "Milk today")
 	b.hasRows("Milk")
 }

@@ -61,14 +61,14 @@ func changeOffline(t *testing.T, node *localnode.Node, first *tab) {
 	b.write("Butter")
 	b.keys(kb.Enter)
 	b.hasRows("Milk", "Bread", "Butter")
-	b.says(".say.off.on", "3 changes wait here")
+	b.says(".toast.off.on", "3 changes wait here")
 	waitFor(t, "3", func() string { return b.eval(kept("changes") + `.then(all => all.length)`) })
 	b.end()
 	ask(first, page.BringToFront, cdp.Empty{})
 	first.visit("/list/home")
 	waitFor(t, "Milk|Bread|Butter", func() string { return stored(t, node, "home", "title") })
 	waitFor(t, "true|false|false", func() string { return stored(t, node, "home", "done") })
-	first.wait(`!document.querySelector(".what[data-note]")`)
+	first.wait(`!document.querySelector(".content[data-note]")`)
 }
 
 // kept returns JavaScript that reads all values of a store in the page's IndexedDB.
@@ -132,7 +132,7 @@ func TestConflict(t *testing.T) {
 	both("2030-03-15", map[string]any{"title": "Answer Marta"})
 	waitFor(t, "2030-03-15", date)
 	b.hasRows("Answer Marta")
-	if b.eval(`document.querySelector(".clash")`) != "null" {
+	if b.eval(`document.querySelector(".conflict")`) != "null" {
 		t.Error("the page asks though nothing is in conflict")
 	}
 	for _, try := range []struct{ mine, theirs, button, want string }{
@@ -140,11 +140,11 @@ func TestConflict(t *testing.T) {
 		{"2030-03-21", "2030-03-22", "button:last-of-type", "2030-03-21"},
 	} {
 		both(try.mine, map[string]any{"date": try.theirs})
-		b.says(".clash", "Changed in two places")
+		b.says(".conflict", "Changed in two places")
 		waitFor(t, try.theirs, date)
-		b.click(".clash " + try.button)
+		b.click(".conflict " + try.button)
 		waitFor(t, try.want, date)
-		b.wait(`!document.querySelector(".clash")`)
+		b.wait(`!document.querySelector(".conflict")`)
 	}
 }
 
@@ -160,10 +160,10 @@ func TestDeletedElsewhere(t *testing.T) {
 	b.setDate("2030-03-15")
 	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
 	b.offline(false)
-	b.says(".clash", "This was deleted elsewhere")
+	b.says(".conflict", "This was deleted elsewhere")
 	b.visit("/list/home")
-	b.says(".clash", "This was deleted elsewhere")
-	b.click(".clash button:last-of-type")
+	b.says(".conflict", "This was deleted elsewhere")
+	b.click(".conflict button:last-of-type")
 	waitFor(t, "Milk 2030-03-15", func() string { return stored(t, node, "home", "title") + " " + stored(t, node, "home", "date") })
 	b.hasRows("Milk")
 }
@@ -201,11 +201,11 @@ func TestRestored(t *testing.T) {
 	backup(t, node, saved)
 	b.offline(false)
 	b.hasRows("Milk")
-	b.says(".clash", "replaced by a backup")
+	b.says(".conflict", "replaced by a backup")
 	if got := stored(t, node, "home", "date"); got != "<nil>" {
 		t.Errorf("sent without asking: %s", got)
 	}
-	b.click(".clash button:last-of-type")
+	b.click(".conflict button:last-of-type")
 	waitFor(t, "2030-03-15", func() string { return stored(t, node, "home", "date") })
 }
 
@@ -242,7 +242,7 @@ func TestNoRoom(t *testing.T) {
 	b.keys("a")
 	b.write("Bread")
 	b.keys(kb.Enter)
-	b.says(".say.off.on", "This browser has no room left")
+	b.says(".toast.off.on", "This browser has no room left")
 	b.offline(false)
 	waitFor(t, "Milk|Bread", func() string { return stored(t, node, "home", "title") })
 }
@@ -257,11 +257,11 @@ func TestRefusedAddIsKept(t *testing.T) {
 	b.offline(true)
 	b.write("Passport")
 	b.keys(kb.Enter)
-	b.click("li.row:nth-child(2) .what") // it has no address yet
+	b.click("li.row:nth-child(2) .content") // it has no address yet
 	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
 	b.offline(false)
-	b.says(".clash", "Passport")
-	b.click(".clash button:last-of-type")
+	b.says(".conflict", "Passport")
+	b.click(".conflict button:last-of-type")
 	waitFor(t, "Passport", func() string { return stored(t, node, "home", "title") })
 }
 
@@ -285,7 +285,7 @@ func TestDamagedStorage(t *testing.T) {
 	b.visit("/list/home")
 	waitFor(t, "Milk|Bread", func() string { return stored(t, node, "home", "title") })
 	b.hasRows("Milk", "Bread")
-	b.wait(`!document.querySelector(".clash")`)
+	b.wait(`!document.querySelector(".conflict")`)
 }
 
 // The page reads, follows and keeps the lists without the features that Safari lacks, and with a localStorage that is full.

@@ -77,7 +77,7 @@ func TestShareAList(t *testing.T) {
 	eve.hasRows("Milk") // on the page of today
 	eve.keys("a")
 	eve.write("Present for Ann")
-	eve.wait(`document.querySelector(".will select")?.value === "home"`) // not Ann's list, though it is the only one
+	eve.wait(`document.querySelector(".preview select")?.value === "home"`) // not Ann's list, though it is the only one
 	eve.click(`.side a[href="/list/ann%2FGroceries"]`)
 	eve.says("h1", "Groceries (ann)")
 	eve.keys("a")
@@ -114,7 +114,7 @@ func TestMyAccount(t *testing.T) {
 	b.eval(`document.activeElement.select()`)
 	b.write(sesame)
 	b.keys(kb.Enter)
-	b.says(".say.on", "Your password was changed.")
+	b.says(".toast.on", "Your password was changed.")
 	b.click(`input[aria-label="Name of the phone or program"]`)
 	b.write("Phone")
 	b.keys(kb.Enter)

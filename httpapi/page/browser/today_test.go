@@ -85,7 +85,7 @@ func TestAdd(t *testing.T) {
 	b.keys("a")
 	b.write("Dentist tomorrow 9am #health p1")
 	b.wait(`[...document.querySelectorAll(".typed mark")].map(m => m.textContent).join() === "tomorrow 9am,#health,p1"`)
-	b.says(".will", fmt.Sprintf("%s, 9:00", strings.TrimSpace(b.eval(`new Intl.DateTimeFormat("en-GB", {weekday: "short", day: "numeric", month: "short"}).format(Date.now() + 864e5).replace(",", "")`))))
+	b.says(".preview", fmt.Sprintf("%s, 9:00", strings.TrimSpace(b.eval(`new Intl.DateTimeFormat("en-GB", {weekday: "short", day: "numeric", month: "short"}).format(Date.now() + 864e5).replace(",", "")`))))
 	b.shoot("typed")
 	b.keys(kb.Enter)
 	waitFor(t, "Dentist", func() string { return stored(t, node, "home", "title") })
@@ -105,7 +105,7 @@ func TestRefuseADate(t *testing.T) {
 	b.keys("a")
 	b.write("The 5th Wave on friday")
 	b.click(".typed mark")
-	b.wait(`!document.querySelector(".typed mark") && document.querySelector(".will strong").textContent === "The 5th Wave on friday"`)
+	b.wait(`!document.querySelector(".typed mark") && document.querySelector(".preview strong").textContent === "The 5th Wave on friday"`)
 	b.keys(kb.Enter)
 	waitFor(t, "The 5th Wave on friday", func() string { return stored(t, node, "films", "title") })
 	if e := call(t, node, "GET", "/v1/lists/films/entries/1", nil); e["date"] != nil {
@@ -140,7 +140,7 @@ func TestOneParser(t *testing.T) {
 		b.write(line)
 		text, _ := json.Marshal(strings.TrimSpace(line))
 		b.wait(fmt.Sprintf(`document.querySelector(".typed .marks").textContent.trim() === %s`, text))
-		shown := b.eval(`document.querySelector(".will strong").textContent`)
+		shown := b.eval(`document.querySelector(".preview strong").textContent`)
 		b.keys(kb.Enter)
 		waitFor(t, fmt.Sprint(i+1), func() string { return fmt.Sprint(len(strings.Split(stored(t, node, "all", "id"), "|"))) })
 		all := strings.Split(stored(t, node, "all", "title"), "|")
@@ -159,11 +159,11 @@ func TestDoneAndUndo(t *testing.T) {
 	b := open(t, node, "/")
 	b.hasRows("Milk", "Bread")
 	done := func() string { return stored(t, node, "home", "done") }
-	for _, undo := range []func(){func() { b.click(".say button") }, func() { b.keys("u") }} {
+	for _, undo := range []func(){func() { b.click(".toast button") }, func() { b.keys("u") }} {
 		b.click("li.row input")
 		b.wait(`document.querySelector("li.row.done")?.innerText.includes("Milk")`)
 		waitFor(t, "true|false", done)
-		b.says(".say.on", "Done: Milk")
+		b.says(".toast.on", "Done: Milk")
 		undo()
 		waitFor(t, "false|false", done)
 		b.wait(`!document.querySelector("li.row.done")`)
@@ -178,7 +178,7 @@ func TestRepeats(t *testing.T) {
 	b := open(t, node, "/")
 	b.hasRows("Filter")
 	b.click("li.row input")
-	b.says(".say.on", "Done: Filter. Next: ")
+	b.says(".toast.on", "Done: Filter. Next: ")
 	b.hasRows()
 	if got := stored(t, node, "home", "done") + stored(t, node, "home", "date"); !strings.HasPrefix(got, "false") || got == "false"+day(0) {
 		t.Errorf("stored %s", got)
@@ -226,8 +226,8 @@ func TestPasteLines(t *testing.T) {
 	if got := strings.Count(stored(t, node, "shop", "date"), day(1)); got != 10 {
 		t.Errorf("%d have the date of their line", got)
 	}
-	b.says(".say.on", "Added 10 to-dos")
-	b.click(".say button")
+	b.says(".toast.on", "Added 10 to-dos")
+	b.click(".toast button")
 	waitFor(t, "Milk", func() string { return stored(t, node, "shop", "title") })
 	b.hasRows("Milk")
 }

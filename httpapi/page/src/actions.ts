@@ -1,100 +1,100 @@
-// What one does with the to-dos that are chosen. Keys, menus and buttons all end here.
+// The selection, and the actions on to-dos that shortcuts, menus and buttons share.
 
-import { computed, once, signal } from "./view.ts";
-import { type Step, entries, place, rowOf, steps } from "./changes.ts";
+import { computed, signal, untrack } from "./view.ts";
+import { type EntryEdit, editEntries, entries, findEntry, positionOf, rowKey } from "./changes.ts";
 import { today } from "./dates.ts";
-import { say } from "./say.ts";
+import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "./store.ts";
-import { t } from "./words.ts";
+import { t } from "./messages.ts";
 import { route } from "./route.ts";
 import type { Entry, Fields } from "./types.ts";
 
-/** The row that has or had the focus, and further rows that were chosen with it. */
-export const chosen = signal("");
-export const several = signal<ReadonlySet<string>>(new Set());
-/** Whether the person pressed Select. A click on a row then selects it instead of opening it. */
+/** The row key of the last focused row, and the keys of the selected rows. */
+export const focusedKey = signal("");
+export const selectedKeys = signal<ReadonlySet<string>>(new Set());
+/** Whether the user pressed Select. A click on a row then selects it instead of opening it. */
 export const selecting = signal(false);
-/** To-dos that were just done here. They stay in their place for a moment, so that a slip can be seen and undone. */
-export const lingering = signal<ReadonlySet<string>>(new Set());
+/** The keys of to-dos just completed here. Their rows stay for a moment, so that the user can undo a mistake. */
+export const recentlyDone = signal<ReadonlySet<string>>(new Set());
 
-/** The to-dos of the screen in the order in which they stand there. */
-export const onScreen = signal<() => Entry[]>(() => []);
+/** The to-dos of the current screen, in display order. */
+export const screenEntries = signal<() => Entry[]>(() => []);
 
-export const isSelecting = () => selecting() || several().size > 0;
+export const isSelecting = () => selecting() || selectedKeys().size > 0;
 
 export function endSelection(): void {
   selecting.set(false);
-  several.set(new Set());
+  selectedKeys.set(new Set());
 }
 
-/** outermost leaves out subtasks of the others, which are deleted and moved with their parent. */
-function outermost(some: Entry[]): Entry[] {
-  const keys = new Set(some.map((e) => keyOf(e.list, e.id)));
-  const inside = (e?: Entry): boolean => Boolean(e?.parent && (keys.has(keyOf(e.list, e.parent)) || inside(storedEntry(e.list, e.parent))));
-  return some.filter((e) => !inside(e));
+/** outermost drops to-dos that have an ancestor among the others. Subtasks are deleted and moved with their parent. */
+function outermost(todos: Entry[]): Entry[] {
+  const keys = new Set(todos.map((e) => keyOf(e.list, e.id)));
+  const hasAncestor = (e?: Entry): boolean => Boolean(e?.parent && (keys.has(keyOf(e.list, e.parent)) || hasAncestor(storedEntry(e.list, e.parent))));
+  return todos.filter((e) => !hasAncestor(e));
 }
 
-/** picked returns the to-dos that an action is for. */
-export function picked(): Entry[] {
-  return once(() => {
-    const rows = onScreen()();
-    if (isSelecting()) return rows.filter((e) => several().has(rowOf(e)));
+/** actionTargets returns the selected to-dos, else the focused one, else the open one. */
+export function actionTargets(): Entry[] {
+  return untrack(() => {
+    const rows = screenEntries()();
+    if (isSelecting()) return rows.filter((e) => selectedKeys().has(rowKey(e)));
     const { open } = route();
-    const one = rows.find((e) => rowOf(e) === chosen()) ?? (open && entries().find((e) => e.list === open.list && e.id === open.id));
+    const one = rows.find((e) => rowKey(e) === focusedKey()) ?? (open && findEntry(open.list, open.id));
     return one ? [one] : [];
   });
 }
 
-export function toggleDone(some: Entry[]): void {
-  if (!some.length) return;
-  const done = some.some((e) => !e.done);
-  const keys = some.map(rowOf);
+export function toggleDone(todos: Entry[]): void {
+  if (!todos.length) return;
+  const done = todos.some((e) => !e.done);
+  const keys = todos.map(rowKey);
   if (done) {
-    lingering.set(new Set([...lingering(), ...keys]));
-    setTimeout(() => lingering.set(new Set([...lingering()].filter((k) => !keys.includes(k)))), 5000);
+    recentlyDone.set(new Set([...recentlyDone(), ...keys]));
+    setTimeout(() => recentlyDone.set(new Set([...recentlyDone()].filter((k) => !keys.includes(k)))), 5000);
   }
-  const one = some[0].title;
-  steps(some.map((e) => [e, { set: { done } }]), !done ? t.reopened(one) : some.length === 1 ? t.did(one) : t.didMany(some.length));
+  const one = todos[0].title;
+  editEntries(todos.map((e) => [e, { set: { done } }]), !done ? t.reopened(one) : todos.length === 1 ? t.completed(one) : t.completedMany(todos.length));
 }
 
-export function remove(some: Entry[]): void {
-  steps(outermost(some).map((e) => [e, { op: "delete" }]), some.length === 1 ? t.deleted(some[0].title) : t.deletedMany(some.length));
+export function deleteEntries(todos: Entry[]): void {
+  editEntries(outermost(todos).map((e) => [e, { op: "delete" }]), todos.length === 1 ? t.deleted(todos[0].title) : t.deletedMany(todos.length));
 }
 
-/** withoutDate returns the fields that remove a date with all that depends on it. Reminders at a fixed instant stay. */
+/** withoutDate returns a patch that clears the date and the fields that depend on it. Absolute reminders stay. */
 const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat: "", repeat_from: "", remind: (e.remind ?? []).filter((r) => !r.includes("P")) });
 
-export function set(some: Entry[], fields: Fields): void {
-  steps(some.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), some.length === 1 ? t.changed(some[0].title) : t.changedMany(some.length));
+export function setFields(todos: Entry[], fields: Fields): void {
+  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length));
 }
 
-export function moveToList(some: Entry[], to: string): void {
-  const there = outermost(some).filter((e) => e.list !== to);
-  steps(there.map((e) => [e, { op: "move", to }]), t.movedTo(there.length === 1 ? there[0].title : t.toDo(there.length), to));
+export function moveToList(todos: Entry[], to: string): void {
+  const moving = outermost(todos).filter((e) => e.list !== to);
+  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo(moving.length === 1 ? moving[0].title : t.toDo(moving.length), to));
   endSelection();
 }
 
-export function allToday(late: Entry[]): void {
-  steps(late.map((e) => [e, { set: { date: today() } }]), t.movedAll(late.length));
+export function moveAllToToday(overdue: Entry[]): void {
+  editEntries(overdue.map((e) => [e, { set: { date: today() } }]), t.movedAll(overdue.length));
 }
 
-/** moveTo puts a to-do beside another one, and below the same parent. */
-export function moveTo(e: Entry, beside: Entry, where: "before" | "after"): void {
-  const parent = beside.parent ?? 0;
-  const lift: Step[] = parent === (e.parent ?? 0) ? [] : [[e, { set: { parent } }]];
-  steps([...lift, [e, { op: "place", place: { [where]: beside.id } }]], t.changed(e.title));
+/** moveNextTo moves a to-do before or after target, under the same parent. */
+export function moveNextTo(e: Entry, target: Entry, where: "before" | "after"): void {
+  const parent = target.parent ?? 0;
+  const reparent: EntryEdit[] = parent === (e.parent ?? 0) ? [] : [[e, { set: { parent } }]];
+  editEntries([...reparent, [e, { op: "place", place: { [where]: target.id } }]], t.changed(e.title));
 }
 
-/** siblings returns the open to-dos beside one, in their order. */
+/** siblings returns the open to-dos with the same parent as e, in list order. */
 function siblings(e: Entry): Entry[] {
-  return entries().filter((o) => o.list === e.list && !o.done && (o.parent ?? 0) === (e.parent ?? 0) && o.id).sort((a, b) => place(a) - place(b));
+  return entries().filter((o) => o.list === e.list && !o.done && (o.parent ?? 0) === (e.parent ?? 0) && o.id).sort((a, b) => positionOf(a) - positionOf(b));
 }
 
-/** step moves a to-do up or down among its siblings. */
-export function step(e: Entry, by: 1 | -1): void {
+/** moveBy moves a to-do up or down among its siblings. */
+export function moveBy(e: Entry, by: 1 | -1): void {
   const all = siblings(e);
   const other = all[all.findIndex((o) => o.id === e.id) + by];
-  if (other) moveTo(e, other, by > 0 ? "after" : "before");
+  if (other) moveNextTo(e, other, by > 0 ? "after" : "before");
 }
 
 const depth = computed(() => {
@@ -110,14 +110,14 @@ const depth = computed(() => {
 export function indent(e: Entry): void {
   const all = siblings(e);
   const above = all[all.findIndex((o) => o.id === e.id) - 1];
-  const below = (of: Entry): number => 1 + Math.max(0, ...entries().filter((o) => o.list === of.list && o.parent === of.id).map(below));
-  if (!above) return say(t.noAbove);
-  if (depth()(above) + below(e) > 5) return say(t.deepest);
-  set([e], { parent: above.id });
+  const height = (of: Entry): number => 1 + Math.max(0, ...entries().filter((o) => o.list === of.list && o.parent === of.id).map(height));
+  if (!above) return toast(t.noAbove);
+  if (depth()(above) + height(e) > 5) return toast(t.tooDeep);
+  setFields([e], { parent: above.id });
 }
 
-/** outdent takes a to-do out of its parent and puts it behind it. */
+/** outdent moves a subtask up one level, after its former parent. */
 export function outdent(e: Entry): void {
   const parent = entries().find((o) => o.list === e.list && o.id === e.parent);
-  if (parent) moveTo(e, parent, "after");
+  if (parent) moveNextTo(e, parent, "after");
 }

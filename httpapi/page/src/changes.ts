@@ -1,15 +1,15 @@
-// The changes that a person makes. Each is shown at once, kept in this browser, and sent in order until the cluster has stored it.
+// The queue of the user's changes. Each is shown optimistically, persisted in IndexedDB, and sent in order until the cluster stores it.
 
 import { computed, signal, until } from "./view.ts";
-import { type Answer, Unreachable, ask, newKey } from "./nodes.ts";
-import { allKept, forget, keep } from "./kept.ts";
-import { before, merge } from "./merge.ts";
-import { keepPlace } from "./preferences.ts";
-import { live } from "./stream.ts";
-import { apply, epoch, keyOf, moveTo, placeOf, stored, storedEntry, take } from "./store.ts";
+import { type Reply, Unreachable, newKey, request } from "./client.ts";
+import { dbDelete, dbGetAll, dbPut } from "./storage.ts";
+import { merge, oldValues } from "./merge.ts";
+import { renameInListOrder } from "./preferences.ts";
+import { connected } from "./stream.ts";
+import { applyEvent, epoch, keyOf, putEntry, setPosition, storedEntries, storedEntry, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, ListFields, Place, Problem, Quick } from "./types.ts";
 import { dateOrder, zone } from "./dates.ts";
-import { t } from "./words.ts";
+import { t } from "./messages.ts";
 
 /** One command of a batch. */
 interface Edit {
@@ -24,62 +24,63 @@ interface Edit {
 }
 
 /** A typed line that becomes a to-do. */
-interface Typed {
+interface QuickAdd {
   list: string;
   text: string;
   literal: string[];
-  shown: Fields; // until it is stored
-  day?: string; // unless the line names another
+  shown: Fields; // displayed until the to-do is stored
+  day?: string; // the default date
   parent?: number;
 }
 
-/** What happens to a list itself. */
+/** A change to a list itself. */
 interface ListEdit {
   op: "add" | "patch" | "delete" | "restore";
   list: string;
   set?: ListFields;
-  as?: string; // the name with which it comes back, if another list has its own
+  as?: string; // the name to restore it under, if its own is taken
 }
 
+/** A queued change. It has one of typed, edits, whole and undo. It is stored in IndexedDB, so its field names must not change. */
 export interface Change {
   key: string; // the idempotency key, and the uid of a new to-do
-  n: number;
+  n: number; // the position in the queue
   at: string;
-  says: string; // what it does, for people
-  typed?: Typed;
+  says: string; // a description for the user
+  typed?: QuickAdd;
   edits?: Edit[];
   whole?: ListEdit;
   undo?: string; // the key of the change that it undoes
   rev?: number; // of the change that it undoes
-  body?: unknown; // as it was sent: only the same body may be sent again with the key
-  epoch?: string; // of the data that it was made for
-  stuck?: string; // why it is not sent: a person has to decide
+  body?: unknown; // the request body, once sent; a retry with the same key must repeat it
+  epoch?: string; // the store's epoch when the change was made
+  stuck?: string; // why the change is blocked until the user retries or discards it
   kind?: "clash" | "lost" | "backup"; // others changed the same fields, deleted the to-do, or restored a backup
 }
 
 const queue = signal<Change[]>([]);
-let done: { key: string; rev: number; says: string }[] = []; // what can be undone, the newest last
+let undoStack: { key: string; rev: number; says: string }[] = []; // newest last
 let counter = Date.now();
 
-/** What waits to be stored. */
+/** The changes that wait to be stored. */
 export const pending = () => queue().filter((c) => !c.stuck);
-/** What could not be stored as it was, with the reason. */
-export const stuck = () => queue().filter((c) => c.stuck);
-/** What was changed in two places. */
-export const clashes = () => stuck().filter((c) => c.kind === "clash");
-/** Reports the outcome of a change to the person: see say.ts. */
-export const onStored: { tell(change: Change, entry?: Entry): void; wrong(text: string): void } = { tell() {}, wrong() {} };
+/** The changes that the user must retry or discard. */
+export const blockedChanges = () => queue().filter((c) => c.stuck);
+/** The blocked changes whose fields were also changed elsewhere. */
+export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash");
+/** Callbacks that report the outcome of a change. toast.ts sets them. */
+export const outcomeHandlers: { saved(change: Change, entry?: Entry): void; failed(text: string): void } = { saved() {}, failed() {} };
 
-export const mine = (uid?: string) => uid !== undefined && made.has(uid);
-const made = new Set<string>(); // the uids that this page gave
+export const isOwnUid = (uid?: string) => uid !== undefined && ownUids.has(uid);
+const ownUids = new Set<string>(); // the uids that this page generated
 
-/** rowOf identifies a to-do before and after it gets its id. */
-export const rowOf = (e: Entry) => (mine(e.uid) ? e.uid! : keyOf(e.list, e.id));
+/** rowKey identifies a to-do before and after it gets its id. */
+export const rowKey = (e: Entry) => (isOwnUid(e.uid) ? e.uid! : keyOf(e.list, e.id));
 
-const drafts = new WeakMap<Typed, Entry>();
+const drafts = new WeakMap<QuickAdd, Entry>();
 
-/** draftOf returns the to-do that a typed line will be: the same one each time, so that its row is not drawn again. */
-function draftOf(key: string, typed: Typed): Entry {
+/** draftOf returns the placeholder to-do for a typed line. It is cached, so that its row is not rendered again. */
+function draftOf(key: string, typed: QuickAdd): Entry {
   const known = drafts.get(typed);
   if (known) return known;
   const e: Entry = { title: typed.text, done: false, ...typed.shown, list: typed.list, id: 0, rev: 0, uid: key };
@@ -87,14 +88,14 @@ function draftOf(key: string, typed: Typed): Entry {
   return e;
 }
 
-/** entries returns all to-dos as the person wants them: as they are stored, with the changes that wait. */
+/** entries returns the stored to-dos with the pending changes applied. */
 export const entries = computed(() => {
-  const all = stored();
-  const waits = pending();
-  if (waits.length === 0) return all;
+  const all = storedEntries();
+  const changes = pending();
+  if (changes.length === 0) return all;
   const byKey = new Map(all.map((e) => [keyOf(e.list, e.id), e]));
-  const uids = new Map(all.filter((e) => mine(e.uid)).map((e) => [e.uid!, e]));
-  for (const c of waits) {
+  const uids = new Map(all.filter((e) => isOwnUid(e.uid)).map((e) => [e.uid!, e]));
+  for (const c of changes) {
     if (c.typed && !uids.has(c.key)) {
       const e = draftOf(c.key, c.typed);
       byKey.set(c.key, e);
@@ -105,8 +106,8 @@ export const entries = computed(() => {
   return [...byKey.values()];
 });
 
-function overlay(all: Map<string, Entry>, edit: Edit, made?: Entry): void {
-  const key = made && made.id === 0 ? made.uid! : keyOf(edit.list, made?.id ?? edit.id);
+function overlay(all: Map<string, Entry>, edit: Edit, added?: Entry): void {
+  const key = added && added.id === 0 ? added.uid! : keyOf(edit.list, added?.id ?? edit.id);
   const e = all.get(key);
   if (!e) return;
   if (edit.op === "patch") all.set(key, { ...e, ...edit.set, ...(edit.set?.date && { due: undefined }) });
@@ -114,49 +115,49 @@ function overlay(all: Map<string, Entry>, edit: Edit, made?: Entry): void {
   if (edit.op === "move") all.set(key, { ...e, list: edit.to! });
 }
 
-export const find = (list: string, id: number) => entries().find((e) => e.list === list && e.id === id);
+export const findEntry = (list: string, id: number) => entries().find((e) => e.list === list && e.id === id);
 
-/** waits reports whether a to-do has a change that is not stored yet. */
-export const waits = computed(() => new Set(pending().flatMap((c) => [c.key, ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
+/** pendingKeys returns the keys of the to-dos with a pending change. */
+export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [c.key, ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
 
 function enqueue(change: Partial<Change> & { says: string }): Change {
   const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), ...change };
-  made.add(c.key);
+  ownUids.add(c.key);
   queue.set([...queue(), c]);
-  void keep("changes", c.key, c);
-  void send();
+  void dbPut("changes", c.key, c);
+  void sendQueue();
   return c;
 }
 
-export const add = (typed: Typed) => enqueue({ says: typed.text, typed });
+export const quickAdd = (typed: QuickAdd) => enqueue({ says: typed.text, typed });
 
-/** A step is what one command does to a to-do. */
-export type Step = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
+/** An EntryEdit is a to-do and an operation on it. */
+export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
 
-/** steps does up to 1,000 things at once: all or none of them, and one undo takes all back. */
-export function steps(all: Step[], says: string): void {
-  const edits = all.map(([e, does]): Edit => {
-    const name = { list: e.list, id: e.id, ...(mine(e.uid) && { uid: e.uid }) };
-    return "set" in does ? { op: "patch", ...name, set: does.set, old: before(e, does.set) } : { ...name, ...does };
+/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. */
+export function editEntries(all: EntryEdit[], says: string): void {
+  const edits = all.map(([e, action]): Edit => {
+    const name = { list: e.list, id: e.id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
+    return "set" in action ? { op: "patch", ...name, set: action.set, old: oldValues(e, action.set) } : { ...name, ...action };
   });
-  inBatches(edits, says);
+  enqueueBatches(edits, says);
 }
 
-const maxBatch = 1000; // commands that the API takes at once
+const maxBatch = 1000; // the API's limit on commands in a batch
 
-function inBatches(edits: Edit[], says: string): void {
+function enqueueBatches(edits: Edit[], says: string): void {
   const count = Math.ceil(edits.length / maxBatch);
   for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, edits: edits.splice(0, maxBatch) });
 }
 
 /** addAll adds to-dos whose fields are known. */
-export const addAll = (list: string, all: Fields[], says: string) => inBatches(all.map((set) => ({ op: "add", list, id: 0, set })), says);
+export const addAll = (list: string, all: Fields[], says: string) => enqueueBatches(all.map((set) => ({ op: "add", list, id: 0, set })), says);
 
 /** editList changes a list itself. */
 export const editList = (whole: ListEdit, says: string) => void enqueue({ says, whole });
 
-/** listRenamed has changes that wait find their list under its new name. */
-export function listRenamed(from: string, to: string): void {
+/** renameListInQueue points unsent changes at the new name of a list. */
+export function renameListInQueue(from: string, to: string): void {
   for (const c of queue()) {
     if (c.body) continue;
     const typed = c.typed?.list === from ? { ...c.typed, list: to } : c.typed;
@@ -166,102 +167,102 @@ export function listRenamed(from: string, to: string): void {
   }
 }
 
-/** undo takes the newest change back that was not undone yet. It returns false if there is none. */
+/** undo reverts the change with the given key, or the newest change. It returns false if there is none. */
 export function undo(key?: string): boolean {
   const waiting = queue().findLast((c) => !c.stuck && !c.undo && !c.body && (!key || c.key === key));
   if (waiting) {
-    settle(waiting);
+    dequeue(waiting);
     return true;
   }
-  const sent = [...done, ...pending().filter((c) => !c.undo)];
+  const sent = [...undoStack, ...pending().filter((c) => !c.undo)];
   const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
   if (!target) return false;
-  done = done.filter((d) => d !== target);
+  undoStack = undoStack.filter((d) => d !== target);
   enqueue({ says: target.says, undo: target.key, rev: target.rev });
   return true;
 }
 
-/** settle ends a change, whatever became of it. */
-export function settle(c: Change): void {
+/** dequeue removes a change from the queue and from IndexedDB. */
+export function dequeue(c: Change): void {
   queue.set(queue().filter((other) => other.key !== c.key));
-  void forget("changes", c.key);
+  void dbDelete("changes", c.key);
 }
 
 function update(c: Change, more: Partial<Change>): void {
   if (!queue().includes(c)) return; // it was undone in the meantime
   Object.assign(c, more);
   queue.set([...queue()]);
-  void keep("changes", c.key, c);
+  void dbPut("changes", c.key, c);
 }
 
-/** retry sends a change that was stuck, whatever others did. A to-do that was deleted comes back for it. */
+/** retry queues a blocked change again, overwriting remote changes. It first restores a deleted to-do. */
 export function retry(c: Change): void {
   const edits = c.edits?.map((e) => ({ ...e, old: undefined }));
-  const back = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
-  const typed = c.typed && /parent|subtasks/.test(c.stuck!) ? { ...c.typed, parent: undefined } : c.typed; // it cannot be a subtask there
-  enqueue({ says: c.says, at: c.at, typed, whole: c.whole, edits: edits && [...back, ...edits] });
-  settle(c); // last, so that closing the page in between loses nothing
+  const restores = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
+  const typed = c.typed && /parent|subtasks/.test(c.stuck!) ? { ...c.typed, parent: undefined } : c.typed; // the node refused the parent
+  enqueue({ says: c.says, at: c.at, typed, whole: c.whole, edits: edits && [...restores, ...edits] });
+  dequeue(c); // last, so that closing the page in between loses nothing
 }
 
-/** resume takes up what an earlier visit left. */
-export async function resume(): Promise<void> {
-  const left = (await allKept<Change>("changes")).filter((c) => c && c.key && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
-  for (const c of left) made.add(c.key);
-  if (left.length) queue.set([...left, ...queue()]);
-  void send();
+/** resumeQueue loads and sends the changes left by an earlier visit. */
+export async function resumeQueue(): Promise<void> {
+  const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
+  for (const c of saved) ownUids.add(c.key);
+  if (saved.length) queue.set([...saved, ...queue()]);
+  void sendQueue();
 }
 
-const patience = 10_000; // ms for one change, then it waits for a connection
+const timeout = 10_000; // ms for one request; after that the queue waits for the stream to connect
 let sending = false;
 
-async function send(): Promise<void> {
+async function sendQueue(): Promise<void> {
   if (sending) return;
   sending = true;
   for (let c; (c = pending()[0]); ) {
     try {
       await sendOne(c);
     } catch (error) {
-      if (error instanceof Unreachable) await until(live); // the stream is first to tell whether a backup replaced the lists in the meantime
+      if (error instanceof Unreachable) await until(connected); // connecting reveals whether a backup was restored meanwhile
       else update(c, { stuck: (error as Problem).detail ?? String(error) });
     }
   }
   sending = false;
 }
 
-/** A change of lists that were replaced by a backup since is not sent before somebody decides. */
-const isForeign = (c: Change, now = epoch()) => Boolean(c.epoch && now && c.epoch !== now);
-const hold = (c: Change) => update(c, { body: undefined, stuck: "backup", kind: "backup" });
+/** predatesRestore reports whether a backup was restored after the change was made. The user must confirm such a change. */
+const predatesRestore = (c: Change, current = epoch()) => Boolean(c.epoch && current && c.epoch !== current);
+const blockAfterRestore = (c: Change) => update(c, { body: undefined, stuck: "backup", kind: "backup" });
 
 async function sendOne(c: Change): Promise<void> {
-  if (isForeign(c)) return c.undo ? settle(c) : hold(c);
-  if (c.typed) return sendTyped(c, c.typed);
-  if (c.whole) return sendWhole(c, c.whole);
+  if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
+  if (c.typed) return sendQuickAdd(c, c.typed);
+  if (c.whole) return sendListEdit(c, c.whole);
   if (c.undo) {
-    const rev = c.rev ?? done.find((d) => d.key === c.undo)?.rev;
-    if (rev === undefined) return settle(c), onStored.wrong(t.cannotUndo(c.says));
-    return finish(c, await ask("POST", "/v1/undo", { patience, key: c.key, body: { rev } }));
+    const rev = c.rev ?? undoStack.find((d) => d.key === c.undo)?.rev;
+    if (rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
+    return handleReply(c, await request("POST", "/v1/undo", { timeout, key: c.key, body: { rev } }));
   }
-  if (!c.body && !prepare(c)) return settle(c);
-  finish(c, await ask("POST", `/v1/batch?tz=${encodeURIComponent(zone)}`, { patience, key: c.key, body: c.body }));
+  if (!c.body && !prepareBatch(c)) return dequeue(c);
+  handleReply(c, await request("POST", `/v1/batch?tz=${encodeURIComponent(zone)}`, { timeout, key: c.key, body: c.body }));
 }
 
-async function sendTyped(c: Change, typed: Typed): Promise<void> {
+async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
   const line = { tz: zone, date_order: dateOrder, at: c.at, literal: typed.literal.length ? typed.literal : undefined };
   if (!c.body) {
     let date: string | undefined;
     if (typed.day) {
-      const read = await ask("POST", "/v1/quick", { patience, reads: true, body: { ...line, text: typed.text } });
-      if (read.status === 200 && !(read.body as Quick).entry.date) date = typed.day;
+      const parsed = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, text: typed.text } });
+      if (parsed.status === 200 && !(parsed.body as Quick).entry.date) date = typed.day;
     }
     update(c, { body: { ...line, quick: typed.text, uid: c.key, date, parent: typed.parent } });
     if (!c.body) return;
   }
-  const answer = await ask("POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, { patience, key: c.key, body: c.body });
-  if (answer.status === 409 && (answer.body as Problem).detail.endsWith("that uid")) return settle(c); // an earlier try was stored
-  finish(c, answer);
+  const reply = await request("POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, { timeout, key: c.key, body: c.body });
+  if (reply.status === 409 && (reply.body as Problem).detail.endsWith("that uid")) return dequeue(c); // an earlier attempt succeeded
+  handleReply(c, reply);
 }
 
-async function sendWhole(c: Change, { op, list, set, as }: ListEdit): Promise<void> {
+async function sendListEdit(c: Change, { op, list, set, as }: ListEdit): Promise<void> {
   const path = `/v1/lists/${encodeURIComponent(list)}`;
   const [method, to, body] = {
     add: ["POST", "/v1/lists", { name: list, ...set }] as const,
@@ -270,130 +271,130 @@ async function sendWhole(c: Change, { op, list, set, as }: ListEdit): Promise<vo
     restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
   }[op];
   update(c, { body: body ?? {} }); // from here on it may be stored, and undo must ask the node
-  const answer = await ask(method, to, { patience, key: c.key, body });
+  const reply = await request(method, to, { timeout, key: c.key, body });
   const { name, ...rest } = set ?? {};
-  if (answer.status < 300) {
-    if (name) void keepPlace(list, name);
-    return succeed(c, answer);
+  if (reply.status < 300) {
+    if (name) void renameInListOrder(list, name);
+    return handleSuccess(c, reply);
   }
-  settle(c);
-  // A list that is deleted may have the name still, or the list belongs to somebody else. Then it is only shown with that name.
-  if (op === "patch" && name && [400, 403, 409].includes(answer.status)) editList({ op, list, set: { ...rest, title: rest.title || name } }, c.says);
-  else onStored.wrong((answer.body as Problem | undefined)?.detail ?? String(answer.status));
+  dequeue(c);
+  // The rename was refused: a deleted list may still hold the name, or another user owns the list. Set only the title instead.
+  if (op === "patch" && name && [400, 403, 409].includes(reply.status)) editList({ op, list, set: { ...rest, title: rest.title || name } }, c.says);
+  else outcomeHandlers.failed((reply.body as Problem | undefined)?.detail ?? String(reply.status));
 }
 
-/** prepare makes the body of a batch from the to-dos as they are now. It returns false if nothing is left to do. */
-function prepare(c: Change): boolean {
+/** prepareBatch merges the edits with the current to-dos and builds the request body. It returns false if nothing is left to send. */
+function prepareBatch(c: Change): boolean {
   const edits: Edit[] = [];
   const commands = c.edits!.flatMap((edit): object[] => {
-    const now = edit.uid ? stored().find((e) => e.uid === edit.uid) : storedEntry(edit.list, edit.id);
+    const current = edit.uid ? storedEntries().find((e) => e.uid === edit.uid) : storedEntry(edit.list, edit.id);
     const { op, place, to } = edit;
-    const id = now?.id ?? edit.id;
-    const list = now?.list ?? edit.list;
+    const id = current?.id ?? edit.id;
+    const list = current?.list ?? edit.list;
     if (op !== "patch") {
       edits.push(edit);
       return [op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to }];
     }
-    const { set, clash } = now && edit.old ? merge(now, edit.set!, edit.old) : { set: edit.set!, clash: {} };
-    if (Object.keys(clash).length) enqueue({ says: c.says, stuck: "clash", kind: "clash", edits: [{ op, list, id, set: clash }] });
+    const { set, conflict } = current && edit.old ? merge(current, edit.set!, edit.old) : { set: edit.set!, conflict: {} };
+    if (Object.keys(conflict).length) enqueue({ says: c.says, stuck: "clash", kind: "clash", edits: [{ op, list, id, set: conflict }] });
     if (Object.keys(set).length === 0) return [];
     edits.push({ ...edit, set });
-    return [{ op, list, id, ...set, if_match: now?.etag && edit.old ? `"${now.etag}"` : undefined }];
+    return [{ op, list, id, ...set, if_match: current?.etag && edit.old ? `"${current.etag}"` : undefined }];
   });
   if (commands.length) update(c, { edits, body: { commands } });
   return commands.length > 0;
 }
 
-function finish(c: Change, answer: Answer): void {
-  const problem = answer.body as Problem | undefined;
-  switch (answer.status) {
+function handleReply(c: Change, reply: Reply): void {
+  const problem = reply.body as Problem | undefined;
+  switch (reply.status) {
     case 200:
     case 201:
-      return succeed(c, answer);
-    case 412: // somebody else was faster: compare again, with a new key for the new request
-      if (isForeign(c, problem?.current?.etag?.split(".")[0])) return hold(c);
-      if (problem?.current) take(problem.current);
+      return handleSuccess(c, reply);
+    case 412: // the to-do changed meanwhile: merge again
+      if (predatesRestore(c, problem?.current?.etag?.split(".")[0])) return blockAfterRestore(c);
+      if (problem?.current) putEntry(problem.current);
       return resend(c);
     case 410:
       if (problem?.code === "moved" && problem.current && c.edits) {
         const { current } = problem;
-        const at = commandOf(problem);
-        take(current);
+        const at = failedCommandIndex(problem);
+        putEntry(current);
         c.edits[at] = { ...c.edits[at], list: current.list, id: current.id };
         return resend(c);
       }
       break;
-    case 403: // an earlier try was stored, and the list is no longer shared with the person
-      if (c.typed && stored().some((e) => e.uid === c.key)) return settle(c);
+    case 403: // an earlier attempt may have succeeded before the list was unshared
+      if (c.typed && storedEntries().some((e) => e.uid === c.key)) return dequeue(c);
       break;
     case 404:
-      if (c.edits) return without(c, commandOf(problem));
+      if (c.edits) return resendWithout(c, failedCommandIndex(problem));
       break;
-    case 422: // another tab has sent it, with an older state of the to-do
+    case 422: // another tab used the key with a different body
       if (c.edits) return resend(c);
   }
-  const why = problem?.detail?.replace(/^commands\[\d+\]: /, "") ?? String(answer.status);
-  if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // nothing was typed that must be kept
-    settle(c);
-    onStored.wrong(why);
-  } else update(c, { body: undefined, stuck: why });
+  const reason = problem?.detail?.replace(/^commands\[\d+\]: /, "") ?? String(reply.status);
+  if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // dropping these loses no user input
+    dequeue(c);
+    outcomeHandlers.failed(reason);
+  } else update(c, { body: undefined, stuck: reason });
 }
 
-/** commandOf returns which command of a batch was refused. */
-const commandOf = (problem?: Problem) => Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
+/** failedCommandIndex returns the index of the refused command of a batch. */
+const failedCommandIndex = (problem?: Problem) => Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
 
-/** without sends a change without the to-do that was deleted elsewhere. What was set there is offered. */
-function without(c: Change, at: number): void {
+/** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
+function resendWithout(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
   if (lost.op === "patch") enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
   if (c.edits!.length) resend(c);
-  else settle(c);
+  else dequeue(c);
 }
 
-/** resend sends a change with another key, because its request is another one now. */
+/** resend queues a change under a new idempotency key, because its body will differ. */
 function resend(c: Change): void {
   const key = newKey();
   const next = { ...c, key, body: undefined };
   queue.set([next, ...queue().map((other) => (other.undo === c.key ? { ...other, undo: key } : other))]);
-  void keep("changes", key, next);
-  settle(c); // last, so that closing the page in between loses nothing
+  void dbPut("changes", key, next);
+  dequeue(c); // last, so that closing the page in between loses nothing
 }
 
-function succeed(c: Change, answer: Answer): void {
-  const rev = Number(answer.header("Todod-Rev"));
-  const result = answer.body as (Entry & { results?: Item[] }) | undefined;
+function handleSuccess(c: Change, reply: Reply): void {
+  const rev = Number(reply.header("Todod-Rev"));
+  const result = reply.body as (Entry & { results?: Item[] }) | undefined;
   const items: Item[] = c.whole ? [{ op: `${c.whole.op}_list`, list: c.whole.as ?? c.whole.list }] : result?.results ?? (result?.id ? [{ op: "add", list: result.list, id: result.id, entry: result }] : []);
-  for (const edit of c.edits ?? []) if (edit.op === "place") settlePlace(edit);
-  apply({ rev: rev || Number(answer.header("Todod-Index")), items }, mine);
-  if (c.undo) done = done.filter((d) => d.key !== c.undo);
-  else if (rev && !c.whole?.set?.name) done.push({ key: c.key, rev, says: c.says });
-  settle(c);
-  onStored.tell(c, items[0]?.entry);
+  for (const edit of c.edits ?? []) if (edit.op === "place") storePosition(edit);
+  applyEvent({ rev: rev || Number(reply.header("Todod-Index")), items }, isOwnUid);
+  if (c.undo) undoStack = undoStack.filter((d) => d.key !== c.undo);
+  else if (rev && !c.whole?.set?.name) undoStack.push({ key: c.key, rev, says: c.says });
+  dequeue(c);
+  outcomeHandlers.saved(c, items[0]?.entry);
 }
 
-/** settlePlace keeps a to-do where the person put it until the order of the list is read again. */
-function settlePlace(edit: Edit): void {
+/** storePosition keeps a moved to-do in its new position until the list's order is read again. */
+function storePosition(edit: Edit): void {
   const e = storedEntry(edit.list, edit.id);
-  if (e) moveTo(e, placed(edit, stored()));
+  if (e) setPosition(e, targetPosition(edit, storedEntries()));
 }
 
-/** placed returns where an edit puts its to-do. */
-function placed(edit: Edit, all: Entry[]): number {
-  const places = all.filter((e) => e.list === edit.list && e.id !== edit.id).map(placeOf).sort((a, b) => a - b);
+/** targetPosition returns the position to which a "place" edit moves its to-do. */
+function targetPosition(edit: Edit, all: Entry[]): number {
+  const positions = all.filter((e) => e.list === edit.list && e.id !== edit.id).map(storedPosition).sort((a, b) => a - b);
   const { before, after, first } = edit.place!;
   const neighbour = storedEntry(edit.list, before ?? after ?? 0);
-  if (first) return (places[0] ?? 1) - 1;
-  if (!neighbour) return (places.at(-1) ?? 0) + 1;
-  const at = placeOf(neighbour);
-  const other = before ? (places.findLast((p) => p < at) ?? at - 2) : (places.find((p) => p > at) ?? at + 2);
+  if (first) return (positions[0] ?? 1) - 1;
+  if (!neighbour) return (positions.at(-1) ?? 0) + 1;
+  const at = storedPosition(neighbour);
+  const other = before ? (positions.findLast((p) => p < at) ?? at - 2) : (positions.find((p) => p > at) ?? at + 2);
   return (at + other) / 2;
 }
 
-/** Where to-dos stand that were moved and are not stored there yet. */
-const moves = computed(() => {
+/** The positions of to-dos with a pending "place" edit, by key. */
+const pendingPositions = computed(() => {
   const all = new Map<string, number>();
-  for (const c of pending()) for (const edit of c.edits ?? []) if (edit.op === "place") all.set(keyOf(edit.list, edit.id), placed(edit, stored()));
+  for (const c of pending()) for (const edit of c.edits ?? []) if (edit.op === "place") all.set(keyOf(edit.list, edit.id), targetPosition(edit, storedEntries()));
   return all;
 });
 
-export const place = (e: Entry) => moves().get(keyOf(e.list, e.id)) ?? placeOf(e);
+export const positionOf = (e: Entry) => pendingPositions().get(keyOf(e.list, e.id)) ?? storedPosition(e);

@@ -1,12 +1,12 @@
-// Days and times as people read them. A day is text such as 2026-12-18, which sorts as days do.
+// Date arithmetic and formatting. A day is a string such as 2026-12-18, which sorts chronologically.
 
 import { signal } from "./view.ts";
-import { language, t } from "./words.ts";
+import { language, t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
 export const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
 
-/** How the person writes 5/6, from the language of the browser. */
+/** The order of day, month and year in the browser's locale. The node needs it to parse 5/6. */
 export const dateOrder = (() => {
   const parts = Intl.DateTimeFormat(navigator.language).formatToParts(new Date()).map((p) => p.type[0]);
   return parts.filter((p) => "dmy".includes(p)).join("") === "mdy" ? "mdy" : parts.indexOf("y") < parts.indexOf("d") ? "ymd" : "dmy";
@@ -22,7 +22,7 @@ const updateToday = () => today.set(dayOf(new Date()));
 setInterval(updateToday, 10_000);
 document.addEventListener("visibilitychange", updateToday); // timers do not run while a phone sleeps
 
-export function plus(day: string, days: number): string {
+export function addDays(day: string, days: number): string {
   const d = dateOf(day);
   d.setDate(d.getDate() + days);
   return dayOf(d);
@@ -39,7 +39,7 @@ function format(d: Date, options: Intl.DateTimeFormatOptions): string {
   return f.format(d).replace(",", "");
 }
 
-/** due returns the day and the time of a to-do in the zone of the person. */
+/** due returns the day and time of a to-do in the user's time zone. */
 export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: string; time: string } {
   if (!e.date) return { day: "", time: "" };
   if (!e.time) return { day: e.date, time: "" };
@@ -48,50 +48,50 @@ export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: stri
   return { day: dayOf(at), time: `${pad(at.getHours())}:${pad(at.getMinutes())}` };
 }
 
-export const clock = (time: string) => time.replace(/^0/, "");
+export const timeText = (time: string) => time.replace(/^0/, "");
 
-/** A year is named only where it may be in doubt: half a year away and more. */
-const year = (day: string, how: "numeric" | "2-digit") => (Math.abs(daysBetween(today(), day)) > 180 ? { year: how } : {});
+/** yearOption adds the year to a format if the day is more than 180 days away. */
+const yearOption = (day: string, how: "numeric" | "2-digit") => (Math.abs(daysBetween(today(), day)) > 180 ? { year: how } : {});
 
 /** longDay is "Thursday, 17 December". */
-export const longDay = (day: string) => format(dateOf(day), { weekday: "long" }) + ", " + format(dateOf(day), { day: "numeric", month: "long", ...year(day, "numeric") });
+export const longDay = (day: string) => format(dateOf(day), { weekday: "long" }) + ", " + format(dateOf(day), { day: "numeric", month: "long", ...yearOption(day, "numeric") });
 
-/** shortDay is "today", "Mon 14" for the last days, and "15 Jan" for others. */
+/** shortDay is "today", "tomorrow", "Mon 14" within the past week, or "15 Jan". */
 export function shortDay(day: string): string {
   const days = daysBetween(today(), day);
   if (days === 0) return t.today;
   if (days === 1) return t.tomorrow;
   if (days < 0 && days > -7) return format(dateOf(day), { weekday: "short" }) + " " + dateOf(day).getDate();
-  return format(dateOf(day), { day: "numeric", month: "short", ...year(day, "2-digit") });
+  return format(dateOf(day), { day: "numeric", month: "short", ...yearOption(day, "2-digit") });
 }
 
 /** fullDay is "Fri 18 Dec", for a preview. */
-export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", day: "numeric", month: "short", ...year(day, "numeric") });
+export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", day: "numeric", month: "short", ...yearOption(day, "numeric") });
 
-/** when is "today, 11:00" or "Sun 20 Dec". */
-export function when(e: Pick<Entry, "date" | "time" | "tz" | "due">): string {
+/** dueText is "today, 11:00" or "Sun 20 Dec". */
+export function dueText(e: Pick<Entry, "date" | "time" | "tz" | "due">): string {
   const { day, time } = due(e);
   if (!day) return "";
-  const name = day === today() ? t.today : day === plus(today(), 1) ? t.tomorrow : fullDay(day);
-  return time ? `${name}, ${clock(time)}` : name;
+  const name = day === today() ? t.today : day === addDays(today(), 1) ? t.tomorrow : fullDay(day);
+  return time ? `${name}, ${timeText(time)}` : name;
 }
 
 export const weekday = (day: string) => format(dateOf(day), { weekday: "short" });
 export const dayNumber = (day: string) => dateOf(day).getDate();
 export const monthName = (day: string) => format(dateOf(day), { month: "long", year: "numeric" });
 
-/** monday returns the first day of the week of a day. */
-export const monday = (day: string) => plus(day, -((dateOf(day).getDay() + 6) % 7));
+/** mondayOf returns the Monday on or before a day. */
+export const mondayOf = (day: string) => addDays(day, -((dateOf(day).getDay() + 6) % 7));
 
-/** dayAt is the day of an instant. */
+/** dayAt returns the local day of an instant. */
 export const dayAt = (instant: string) => dayOf(new Date(instant));
 
-/** ago is the time of an instant today, else its day. */
-export function ago(instant: string): string {
+/** instantText formats an instant as a time if it is today, otherwise as a day. */
+export function instantText(instant: string): string {
   const d = new Date(instant);
   const day = dayOf(d);
-  if (day === today()) return `${d.getHours()}:${pad(d.getMinutes())}`;
-  return day === plus(today(), -1) ? t.yesterday : shortDay(day);
+  if (day === today()) return timeOf(d);
+  return day === addDays(today(), -1) ? t.yesterday : shortDay(day);
 }
 
 export const timeOf = (d: Date) => `${d.getHours()}:${pad(d.getMinutes())}`;

@@ -1,42 +1,42 @@
-// The page: it draws what the document brought along, then reads the rest and follows the changes.
+// The entry point. It renders the data embedded in the document, then loads the rest and subscribes to changes.
 
 import { computed, effect, flush, h, until } from "./view.ts";
-import { keep, keepFor, kept } from "./kept.ts";
-import { enter, rest } from "./nodes.ts";
-import { listRenamed, mine, resume } from "./changes.ts";
-import { decisions } from "./decide.ts";
-import { entryPanel } from "./entry.ts";
-import { filterScreen, searchScreen } from "./found.ts";
-import { keepDraft } from "./add.ts";
-import { beginGroup, groupPanel, watch } from "./group.ts";
-import { listen } from "./keys.ts";
+import { dbGet, dbPut, selectDatabase } from "./storage.ts";
+import { initToken, sleep } from "./client.ts";
+import { isOwnUid, renameListInQueue, resumeQueue } from "./changes.ts";
+import { conflictPrompts } from "./conflicts.ts";
+import { entryPanel } from "./details.ts";
+import { filterScreen, searchScreen } from "./search.ts";
+import { keepDraft } from "./add_field.ts";
+import { clusterPanel, initCluster, pollCluster } from "./cluster.ts";
+import { listenForInput } from "./keys.ts";
 import { listScreen, listsScreen } from "./list.ts";
 import { useTheme } from "./palette.ts";
 import { preferences, readPreferences } from "./preferences.ts";
-import { type Route, followLinks, listMoved, route } from "./route.ts";
-import { beginReminders, rang, ringsHere } from "./remind.ts";
+import { type Route, interceptLinks, renameListInRoute, route } from "./route.ts";
+import { readReminders, remindsInBackground, showReminder } from "./reminders.ts";
 import { markRows } from "./row.ts";
-import { sayBar } from "./say.ts";
+import { toastBar } from "./toast.ts";
 import { selectionBar } from "./selection.ts";
-import { signedInAs } from "./account.ts";
-import { type Sheet, makeSheet, scroller, swap } from "./sheet.ts";
-import { bar, side } from "./side.ts";
-import { type Picture, reload, apply, begin, continueWith, continues, isIntact, last, picture, reached, readAll, readDone, restore } from "./store.ts";
-import { follow, live } from "./stream.ts";
+import { signedInAs } from "./session.ts";
+import { type ScreenSpec, renderKeyed, renderScreen, scroller } from "./screen.ts";
+import { sidebar, tabBar } from "./navigation.ts";
+import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId, takeSnapshot } from "./store.ts";
+import { connected, subscribe } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
-import { accountScreen } from "./my_account.ts";
+import { accountScreen } from "./account.ts";
 import { today, zone } from "./dates.ts";
 import { trashScreen } from "./trash.ts";
-import { t } from "./words.ts";
-import type { Start } from "./types.ts";
+import { t } from "./messages.ts";
+import type { InitialData } from "./types.ts";
 
-function groupScreen(): Sheet {
+function clusterScreen(): ScreenSpec {
   const rows = scroller();
-  rows.append(groupPanel());
-  return { title: () => t.Group, rows, order: () => [] };
+  rows.append(clusterPanel());
+  return { title: () => t.Nodes, rows, order: () => [] };
 }
 
-function sheetOf({ view, list, query }: Route): Sheet {
+function screenFor({ view, list, query }: Route): ScreenSpec {
   const by = query.get("by") ?? "";
   switch (view) {
     case "upcoming": return upcomingScreen(by);
@@ -45,33 +45,33 @@ function sheetOf({ view, list, query }: Route): Sheet {
     case "search": return searchScreen(query.get("q") ?? "");
     case "filter": return filterScreen();
     case "trash": return trashScreen();
-    case "group": return groupScreen();
+    case "group": return clusterScreen();
     case "account": return accountScreen();
     default: return todayScreen();
   }
 }
 
-function draw(): void {
+function render(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
-  const beside = h("div", { class: "beside" });
-  const whole = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")}`;
+  const panel = h("div", { class: "panel" });
+  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
-  swap(sheet, computed(() => whole(route())), () => makeSheet(sheetOf(route())));
-  swap(beside, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));
+  renderKeyed(sheet, computed(() => screenKey(route())), () => renderScreen(screenFor(route())));
+  renderKeyed(panel, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));
   effect(() => void document.body.classList.toggle("wide", route().open !== undefined));
-  main.append(sheet, decisions((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), sayBar(), selectionBar());
-  document.body.append(side(), main, beside, bar());
+  main.append(sheet, conflictPrompts((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), toastBar(), selectionBar());
+  document.body.append(sidebar(), main, panel, tabBar());
   markRows(main);
 }
 
-/** keepPicture stores the lists for a start without a connection. */
-function keepPicture(): void {
-  let at = "";
+/** saveSnapshots periodically saves the store, so that the page can start offline. */
+function saveSnapshots(): void {
+  let savedId = "";
   const save = () => {
-    if (at === last) return;
-    at = last;
-    void keep("picture", "all", { ...picture(at), preferences: preferences() });
+    if (savedId === lastEventId) return;
+    savedId = lastEventId;
+    void dbPut("picture", "all", { ...takeSnapshot(savedId), preferences: preferences() });
   };
   document.addEventListener("visibilitychange", () => document.hidden && save());
   const whenIdle = () => (window.requestIdleCallback ?? setTimeout)(save); // Safari has no idle callbacks
@@ -79,62 +79,62 @@ function keepPicture(): void {
   whenIdle();
 }
 
-async function run(start: Start): Promise<void> {
+async function run(start: InitialData): Promise<void> {
   useTheme();
-  keepFor(start.person?.id ?? "");
-  enter(start.token ?? "");
+  selectDatabase(start.person?.id ?? "");
+  initToken(start.token ?? "");
   signedInAs.set(start.person?.name ?? "");
-  begin(start);
+  initStore(start);
   if (start.preferences) preferences.set(start.preferences);
-  beginGroup(start.members ?? []);
-  followLinks();
-  listen();
-  draw();
+  initCluster(start.members ?? []);
+  interceptLinks();
+  listenForInput();
+  render();
   flush();
-  let before = await kept<Picture>("picture", "all");
-  if (!isIntact(before)) before = undefined;
-  if (before && start.last) {
-    if (continues(before)) reached(before.last);
-    else before = undefined;
-  } else if (before) {
-    restore(before);
-    if (before.preferences) preferences.set(before.preferences);
-    before = undefined;
+  let cached = await dbGet<Snapshot>("picture", "all");
+  if (!isValidSnapshot(cached)) cached = undefined;
+  if (cached && start.last) {
+    if (canResumeFrom(cached)) setLastEventId(cached.last);
+    else cached = undefined;
+  } else if (cached) {
+    loadSnapshot(cached);
+    if (cached.preferences) preferences.set(cached.preferences);
+    cached = undefined;
   }
-  await resume();
-  const fill = async () => {
-    if (before) continueWith(before);
+  await resumeQueue();
+  const load = async () => {
+    if (cached) resumeFrom(cached);
     else await readAll();
     await readDone(today(), zone);
   };
-  follow({
-    last: () => last,
-    inBackground: ringsHere,
-    take(change, id) {
-      if (change) apply(change, mine);
+  subscribe({
+    lastEventId: () => lastEventId,
+    inBackground: remindsInBackground,
+    onEvent(change, id) {
+      if (change) applyEvent(change, isOwnUid);
       for (const item of change?.items ?? []) {
         const { op, list, from } = item;
-        if (op === "reminder") void rang(item);
+        if (op === "reminder") void showReminder(item);
         if (op !== "patch_list" || !from) continue;
-        listRenamed(from.list, list);
-        keepDraft(() => listMoved(from.list, list));
+        renameListInQueue(from.list, list);
+        keepDraft(() => renameListInRoute(from.list, list));
       }
-      reached(id);
+      setLastEventId(id);
     },
     restart() {
-      before = undefined;
+      cached = undefined;
       return reload();
     },
   });
-  watch();
-  effect(() => void (live() && readPreferences()));
-  for (let filled = false; !filled; ) {
-    await until(live);
-    filled = await fill().then(() => true, () => false);
-    if (!filled) await rest(1000);
+  pollCluster();
+  effect(() => void (connected() && readPreferences()));
+  for (let loaded = false; !loaded; ) {
+    await until(connected);
+    loaded = await load().then(() => true, () => false);
+    if (!loaded) await sleep(1000);
   }
-  void beginReminders().catch(() => {});
-  keepPicture();
+  void readReminders().catch(() => {});
+  saveSnapshots();
 }
 
 const policy = (window as { trustedTypes?: { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } } }).trustedTypes?.createPolicy("todod", {
@@ -145,4 +145,4 @@ const policy = (window as { trustedTypes?: { createPolicy(name: string, rules: o
 });
 navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it
 
-void run(JSON.parse(document.getElementById("start")!.textContent || "{}") as Start);
+void run(JSON.parse(document.getElementById("start")!.textContent || "{}") as InitialData);

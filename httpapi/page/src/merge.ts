@@ -1,40 +1,40 @@
-// Conflicts between a change that waited and what others changed in the meantime, settled by field.
+// Three-way merge, field by field, of a queued change with remote changes.
 
 import type { Entry, Fields } from "./types.ts";
 
 type Name = keyof Fields;
 
-/** These belong together: setting a day also sets its time. */
-const when: Name[] = ["date", "time", "tz", "repeat", "repeat_from"];
+/** These fields are merged as a unit: a conflict in one is a conflict in all. */
+const scheduleFields: Name[] = ["date", "time", "tz", "repeat", "repeat_from"];
 
-const plain = (value: unknown): string => (value === undefined || value === "" || value === 0 || value === false || (Array.isArray(value) && value.length === 0) ? "" : JSON.stringify(value));
+const canonical = (value: unknown): string => (value === undefined || value === "" || value === 0 || value === false || (Array.isArray(value) && value.length === 0) ? "" : JSON.stringify(value));
 
-export const same = (a: unknown, b: unknown): boolean => plain(a) === plain(b);
+export const same = (a: unknown, b: unknown): boolean => canonical(a) === canonical(b);
 
-/** before returns the old values of the fields that a change sets. */
-export function before(e: Entry, set: Fields): Fields {
+/** oldValues returns the current values of the fields that a change sets. They are the base of the merge. */
+export function oldValues(e: Entry, set: Fields): Fields {
   const names = Object.keys(set) as Name[];
-  if (set.done && e.repeat) names.push("date"); // done moves it to its next date, and must not do so twice
+  if (set.done && e.repeat) names.push("date"); // completing advances the date, which must not happen twice
   return Object.fromEntries(names.map((name) => [name, e[name]])) as Fields;
 }
 
 interface Merged {
-  set: Fields; // what is still to be sent
-  clash: Fields; // what both have changed: the stored value stays, and this one is offered
+  set: Fields; // the fields to send
+  conflict: Fields; // the fields that both sides changed, with the local values
 }
 
-/** merge compares a change with the to-do as it is now. */
-export function merge(now: Entry, set: Fields, old: Fields): Merged {
-  const out: Merged = { set: {}, clash: {} };
-  if (set.done && old.date !== undefined && !same(now.date, old.date)) {
+/** merge splits a change into fields to send and fields in conflict. It drops fields that already have the new value. */
+export function merge(current: Entry, set: Fields, old: Fields): Merged {
+  const out: Merged = { set: {}, conflict: {} };
+  if (set.done && old.date !== undefined && !same(current.date, old.date)) {
     const { done: _, ...rest } = set;
-    set = rest; // somebody else has done this date
+    set = rest; // this occurrence was completed elsewhere
   }
-  const differs = (name: Name) => name in set && !same(now[name], old[name]) && !same(now[name], set[name]);
-  const otherDay = when.some(differs);
+  const conflicts = (name: Name) => name in set && !same(current[name], old[name]) && !same(current[name], set[name]);
+  const scheduleConflicts = scheduleFields.some(conflicts);
   for (const name of Object.keys(set) as Name[]) {
-    if (same(now[name], set[name])) continue;
-    const into = differs(name) || (otherDay && when.includes(name)) ? out.clash : out.set;
+    if (same(current[name], set[name])) continue;
+    const into = conflicts(name) || (scheduleConflicts && scheduleFields.includes(name)) ? out.conflict : out.set;
     Object.assign(into, { [name]: set[name] });
   }
   return out;

@@ -1,48 +1,48 @@
-// What a person sets once for all devices: the order of the lists, and filters. The cluster keeps it.
+// The user's list order and saved filters. The cluster stores them, so they are the same on all devices.
 
 import { computed, signal } from "./view.ts";
-import { ask, get } from "./nodes.ts";
+import { get, request } from "./client.ts";
 import { lists } from "./store.ts";
 import type { List, Preferences, Problem } from "./types.ts";
 
 export const preferences = signal<Preferences>({ lists: [], filters: [] });
 
-let changes = 0; // made here: an answer from before one of them is out of date
+let localWrites = 0; // a read that started before the latest write is discarded
 
-/** readPreferences reads what was changed elsewhere. */
+/** readPreferences loads the preferences from the cluster. */
 export async function readPreferences(): Promise<void> {
-  const seen = changes;
-  const now = await get<Preferences>("/v1/preferences").catch(() => undefined);
-  if (now && seen === changes) preferences.set(now);
+  const seen = localWrites;
+  const latest = await get<Preferences>("/v1/preferences").catch(() => undefined);
+  if (latest && seen === localWrites) preferences.set(latest);
 }
 
-/** prefer changes preferences. It returns what is wrong, or "". */
-export async function prefer(change: Partial<Preferences>): Promise<string> {
+/** updatePreferences applies a change optimistically and reverts it on failure. It returns an error message, or "". */
+export async function updatePreferences(change: Partial<Preferences>): Promise<string> {
   const before = preferences();
-  changes++;
+  localWrites++;
   preferences.set({ ...before, ...change });
-  const answer = await ask("PATCH", "/v1/preferences", { body: change, patience: 5000 }).catch(() => undefined);
-  if (answer?.status === 200) return "";
+  const reply = await request("PATCH", "/v1/preferences", { body: change, timeout: 5000 }).catch(() => undefined);
+  if (reply?.status === 200) return "";
   preferences.set(before);
-  return (answer?.body as Problem | undefined)?.detail ?? "";
+  return (reply?.body as Problem | undefined)?.detail ?? "";
 }
 
-/** ordered has all lists in the order that the person gave them. New ones follow by name. */
-export const ordered = computed((): List[] => {
+/** orderedLists returns all lists in the user's order. Lists without a position follow by name. */
+export const orderedLists = computed((): List[] => {
   const places = new Map(preferences().lists.map((name, i) => [name, i]));
   const place = (l: List) => places.get(l.name) ?? places.size;
   return [...lists().values()].sort((a, b) => place(a) - place(b));
 });
 
-/** keepPlace leaves a renamed list where it was. */
-export async function keepPlace(from: string, to: string): Promise<void> {
+/** renameInListOrder keeps the position of a renamed list. */
+export async function renameInListOrder(from: string, to: string): Promise<void> {
   const names = preferences().lists;
-  if (names.includes(from)) await prefer({ lists: names.map((name) => (name === from ? to : name)) });
+  if (names.includes(from)) await updatePreferences({ lists: names.map((name) => (name === from ? to : name)) });
 }
 
-/** moveList puts a list before another one, or behind all. */
+/** moveList moves a list before another one, or to the end. */
 export function moveList(list: string, before?: string): Promise<string> {
-  const names = ordered().map((l) => l.name).filter((name) => name !== list);
+  const names = orderedLists().map((l) => l.name).filter((name) => name !== list);
   names.splice(before === undefined ? names.length : names.indexOf(before), 0, list);
-  return prefer({ lists: names });
+  return updatePreferences({ lists: names });
 }

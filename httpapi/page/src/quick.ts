@@ -1,26 +1,26 @@
-// The node reads typed lines: the page has no parser of its own.
+// Parsing of quick-add lines. The node does it, because the page has no parser.
 
-import { ask } from "./nodes.ts";
+import { request } from "./client.ts";
 import { dateOrder, zone } from "./dates.ts";
-import { say } from "./say.ts";
-import { t } from "./words.ts";
+import { toast } from "./toast.ts";
+import { t } from "./messages.ts";
 import type { Fields, Quick } from "./types.ts";
 
-/** read says what a line means. It fails when no node answers soon. */
-export async function read(text: string, literal: string[] = [], signal?: AbortSignal): Promise<Quick> {
+/** parseLine parses a quick-add line. It throws if no node replies in time. */
+export async function parseLine(text: string, literal: string[] = []): Promise<Quick> {
   const body = { text, tz: zone, date_order: dateOrder, literal: literal.length ? literal : undefined };
-  const answer = await ask("POST", "/v1/quick", { body, reads: true, signal, patience: 1500 });
-  if (answer.status !== 200) throw answer.body;
-  const quick = answer.body as Quick;
+  const reply = await request("POST", "/v1/quick", { body, readOnly: true, timeout: 1500 });
+  if (reply.status !== 200) throw reply.body;
+  const quick = reply.body as Quick;
   return { ...quick, remarks: quick.remarks?.map(t.remark) };
 }
 
-/** readWhen reads "friday 9am" or "every 2 weeks". If it cannot, it tells the person why and returns undefined. */
-export async function readWhen(text: string): Promise<Fields | undefined> {
+/** parseSchedule parses "friday 9am" or "every 2 weeks". On failure it shows a toast and returns undefined. */
+export async function parseSchedule(text: string): Promise<Fields | undefined> {
   if (/^(\d{4}-\d\d-\d\d)?$/.test(text.trim())) return { date: text.trim() };
-  const quick = await read("x " + text).catch(() => undefined);
-  if (!quick) return void say(t.offlineWhen);
+  const quick = await parseLine("x " + text).catch(() => undefined);
+  if (!quick) return void toast(t.offlineWhen);
   const { title, date, time, tz, repeat, repeat_from } = quick.entry;
-  if (title !== "x" || !date) return void say(t.notADate(text));
+  if (title !== "x" || !date) return void toast(t.notADate(text));
   return { date, time: time ?? "", tz: tz ?? "", ...(repeat && { repeat, repeat_from: repeat_from ?? "" }) };
 }

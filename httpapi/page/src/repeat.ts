@@ -1,6 +1,6 @@
-// Repeat rules (RRULE of RFC 5545) in words. A rule that is too unusual for that stays as it is.
+// Formats repeat rules (RRULE, RFC 5545) as text. Unusual rules are shown verbatim.
 
-import { t } from "./words.ts";
+import { t } from "./messages.ts";
 import type { Fields } from "./types.ts";
 
 const units = { DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" } as const;
@@ -21,5 +21,5 @@ export function repeatText({ repeat: rule, repeat_from }: Fields): string {
 export const simpleRepeats = (n: number): Fields[] =>
   ["", "done"].flatMap((repeat_from) => Object.keys(units).map((unit) => ({ repeat: `FREQ=${unit}` + (n > 1 ? `;INTERVAL=${n}` : ""), repeat_from })));
 
-/** simpleRepeat returns the simple repeat that the page writes as text. The node reads all others, in English only. */
+/** simpleRepeat is the inverse of repeatText for simple repeats. The node parses all others, in English only. */
 export const simpleRepeat = (text: string) => simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());

@@ -1,4 +1,4 @@
-// Addresses of the page. Every screen and every to-do has one, and back and forward work everywhere.
+// Client-side routing. Every screen and every to-do has a URL.
 
 import { signal } from "./view.ts";
 
@@ -6,64 +6,64 @@ type View = "today" | "upcoming" | "lists" | "list" | "search" | "filter" | "tra
 
 export interface Route {
   view: View;
-  list: string; // of the view list
+  list: string; // the list name, if view is "list"
   open?: { list: string; id: number }; // the to-do that is open beside the view
   query: URLSearchParams;
 }
 
-function read(path: string): Route {
+function parseRoute(path: string): Route {
   const url = new URL(path, location.origin);
   const [view, list, id] = url.pathname.slice(1).split("/").map(decodeURIComponent);
   return { view: (view || "today") as View, list: list ?? "", open: id ? { list, id: Number(id) } : undefined, query: url.searchParams };
 }
 
-/** A to-do that was opened from another view than its list stays beside that view. */
-function now(): Route {
-  const here = read(location.pathname + location.search);
+/** currentRoute reads the route from the URL. history.state.under holds the path of the view behind an open to-do. */
+function currentRoute(): Route {
+  const here = parseRoute(location.pathname + location.search);
   const under = (history.state as { under?: string } | null)?.under;
-  return under ? { ...read(under), open: here.open } : here;
+  return under ? { ...parseRoute(under), open: here.open } : here;
 }
 
-export const route = signal(now());
-addEventListener("popstate", () => route.set(now()));
+export const route = signal(currentRoute());
+addEventListener("popstate", () => route.set(currentRoute()));
 
 export const listPath = (list: string) => "/list/" + encodeURIComponent(list);
 export const entryPath = (list: string, id: number) => `${listPath(list)}/${id}`;
 
-export function go(path: string, opt: { under?: string; replace?: boolean } = {}): void {
+export function navigate(path: string, opt: { under?: string; replace?: boolean } = {}): void {
   const state = opt.under && { under: opt.under };
   if (opt.replace) history.replaceState(state, "", path);
   else if (path !== location.pathname + location.search) history.pushState(state, "", path);
-  route.set(now());
+  route.set(currentRoute());
 }
 
-/** under returns the address of the view without the to-do that is open. */
-function under(): string {
+/** backgroundPath returns the path of the current view without the open to-do. */
+function backgroundPath(): string {
   const state = history.state as { under?: string } | null;
   if (state?.under) return state.under;
   return route().open ? listPath(route().list) : location.pathname + location.search;
 }
 
-/** listMoved follows a list to its new name. */
-export function listMoved(from: string, to: string): void {
+/** renameListInRoute updates the URL after a list was renamed. */
+export function renameListInRoute(from: string, to: string): void {
   const moved = (path: string) => path.replace(/^\/list\/([^/?]+)/, (all, name: string) => (decodeURIComponent(name) === from ? listPath(to) : all));
   const { under } = (history.state as { under?: string } | null) ?? {};
-  go(moved(location.pathname + location.search), { under: under && moved(under), replace: true });
+  navigate(moved(location.pathname + location.search), { under: under && moved(under), replace: true });
 }
 
-export const openEntry = (list: string, id: number, replace = false) => go(entryPath(list, id), { under: under(), replace: replace || route().open !== undefined });
-export const closeEntry = () => go(under());
+export const openEntry = (list: string, id: number) => navigate(entryPath(list, id), { under: backgroundPath(), replace: route().open !== undefined });
+export const closeEntry = () => navigate(backgroundPath());
 
-/** Links within the page do not load it again, and neither do clicks on notifications, which the service worker sends. */
-export function followLinks(): void {
-  navigator.serviceWorker?.addEventListener("message", (event) => typeof event.data?.open === "string" && go(event.data.open));
+/** interceptLinks handles internal links, and notification clicks from the service worker, without a page load. */
+export function interceptLinks(): void {
+  navigator.serviceWorker?.addEventListener("message", (event) => typeof event.data?.open === "string" && navigate(event.data.open));
   document.addEventListener("click", (event) => {
     const link = (event.target as Element).closest?.("a");
     if (!link || link.origin !== location.origin || link.target || event.defaultPrevented || event.ctrlKey || event.metaKey || event.shiftKey || event.button !== 0) return;
     event.preventDefault();
     if (link.dataset.entry) {
-      const { open } = read(link.pathname);
+      const { open } = parseRoute(link.pathname);
       if (open?.id) openEntry(open.list, open.id); // a to-do has no id until it is stored
-    } else go(link.pathname + link.search);
+    } else navigate(link.pathname + link.search);
   });
 }

@@ -1,38 +1,38 @@
-// A to-do as a row of the ledger: left of the red line is when, right of it is what.
+// To-do rows: rendering, state classes and keyboard focus.
 
-import { type Row, each, effect, h, icon, part, put, signal } from "./view.ts";
-import { chosen, isSelecting, lingering, onScreen, several, toggleDone } from "./actions.ts";
-import { clashes, rowOf, waits } from "./changes.ts";
-import { clock, due, shortDay, today } from "./dates.ts";
+import { type Row, each, effect, h, icon, setProp, signal, virtualize } from "./view.ts";
+import { focusedKey, isSelecting, recentlyDone, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
+import { conflicts, pendingKeys, rowKey } from "./changes.ts";
+import { due, shortDay, timeText, today } from "./dates.ts";
 import { dragHandle } from "./drag.ts";
-import { lateBy } from "./group.ts";
+import { pendingLongerThan } from "./cluster.ts";
 import { entryPath, route } from "./route.ts";
-import { fresh, keyOf, lists } from "./store.ts";
-import { t } from "./words.ts";
+import { addedRemotely, keyOf, lists } from "./store.ts";
+import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
-export interface Shown {
+export interface RowItem {
   e: Entry;
-  depth?: number; // only where a list is shown in its own order
-  byTime?: boolean; // the day is clear from the heading, so the time stands on the left
+  depth?: number; // the subtask level; set only if the list is shown in manual order
+  byTime?: boolean; // show the time instead of the day, which is in the heading
   withList?: boolean;
 }
 
-/** titleOf is the name of a list for people. */
-export function titleOf(list: string): string {
+/** listTitle returns the display name of a list. */
+export function listTitle(list: string): string {
   const [name, owner] = list.split("/").reverse();
   const title = lists().get(list)?.title ?? name;
   return owner ? `${title} (${owner})` : title;
 }
 
-/** usualColour returns the colour of a list for which nobody chose one. These numbers give lists with common names different colours. */
-const usualColour = (list: string) => ([...list].reduce((sum, letter) => (6 * sum + letter.charCodeAt(0)) % 101, 0) % 8) + 1;
+/** defaultColour hashes a list name to a colour from 1 to 8. The constants give common names different colours. */
+const defaultColour = (list: string) => ([...list].reduce((sum, letter) => (6 * sum + letter.charCodeAt(0)) % 101, 0) % 8) + 1;
 
-/** dot is the colour of a list. */
-export function dot(list: () => string): HTMLElement {
+/** listDot returns a dot in the colour of a list. */
+export function listDot(list: () => string): HTMLElement {
   const node = h("i");
   effect(() => {
-    node.className = `dot c${usualColour(list())}`;
+    node.className = `dot c${defaultColour(list())}`;
     node.style.setProperty("--c", lists().get(list())?.colour ?? "");
   });
   return node;
@@ -40,8 +40,8 @@ export function dot(list: () => string): HTMLElement {
 
 const icons = (e: Entry): string[] => [...(e.remind?.length ? ["bell"] : []), ...(e.repeat ? ["again"] : []), ...(e.notes ? ["note"] : [])];
 
-/** tickBox is a real checkbox, which shows the priority until it is checked. */
-export function tickBox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Entry): void } {
+/** checkbox returns a native checkbox that shows the priority until it is checked. */
+export function checkbox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Entry): void } {
   const box = h("input", { type: "checkbox", onchange });
   const face = h("b", { "aria-hidden": "true" });
   const node = h("span", { class: "tick" }, box, face);
@@ -49,114 +49,114 @@ export function tickBox(onchange: (event: Event) => void): { node: HTMLElement; 
     node,
     update(e) {
       box.checked = e.done;
-      put(box, "aria-label", e.title);
+      setProp(box, "aria-label", e.title);
       face.replaceChildren(e.done ? icon("tick") : e.priority ? String(e.priority) : "");
     },
   };
 }
 
-function makeRow(): Row<Shown> {
-  let now: Shown;
-  let drawn = ""; // on which day
+function makeRow(): Row<RowItem> {
+  let current: RowItem;
+  let renderedOn = ""; // the day of the last render; relative dates depend on it
   const time = h("time");
-  const tick = tickBox(() => {
-    toggleDone([now.e]);
+  const tick = checkbox(() => {
+    toggleDone([current.e]);
     if (tick.node.querySelector(":focus-visible")) moveFocus(1);
   });
   const title = h("a", { "data-entry": "yes", tabindex: -1, dir: "auto" });
   const tags = h("em");
-  const what = h("div", { class: "what" }, title, tags);
-  const of = h("div", { class: "of" });
+  const content = h("div", { class: "content" }, title, tags);
+  const meta = h("div", { class: "meta" });
   const list = signal("");
-  const inList = [h("span", {}, () => titleOf(list())), dot(list)];
-  const node = h("li", {}, time, tick.node, what, of, dragHandle(() => now.e));
-  node.addEventListener("focusin", () => chosen.set(rowOf(now.e)));
+  const inList = [h("span", {}, () => listTitle(list())), listDot(list)];
+  const node = h("li", {}, time, tick.node, content, meta, dragHandle(() => current.e));
+  node.addEventListener("focusin", () => focusedKey.set(rowKey(current.e)));
   return {
     node,
-    update(shown) {
-      const same = drawn === today() && now.e === shown.e && now.depth === shown.depth;
-      now = shown;
+    update(item) {
+      const same = renderedOn === today() && current.e === item.e && current.depth === item.depth;
+      current = item;
       if (same) return;
-      drawn = today();
-      const { e, depth = 0 } = shown;
+      renderedOn = today();
+      const { e, depth = 0 } = item;
       const { day, time: at } = due(e);
-      const late = !e.done && day !== "" && day < today();
-      time.textContent = shown.byTime ? clock(at) : day && shortDay(day);
-      time.className = late ? "late" : "";
-      node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "") + (shown.depth === undefined ? "" : " ordered");
-      node.dataset.key = rowOf(e);
+      const overdue = !e.done && day !== "" && day < today();
+      time.textContent = item.byTime ? timeText(at) : day && shortDay(day);
+      time.className = overdue ? "late" : "";
+      node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "") + (item.depth === undefined ? "" : " ordered");
+      node.dataset.key = rowKey(e);
       title.textContent = e.title;
       title.href = e.id ? entryPath(e.list, e.id) : "/";
       tags.textContent = (e.tags ?? []).map((tag) => "#" + tag).join(" ");
       tick.update(e);
       list.set(e.list);
-      of.replaceChildren(...icons(e).map(icon), ...(shown.withList ? inList : []));
+      meta.replaceChildren(...icons(e).map(icon), ...(item.withList ? inList : []));
     },
   };
 }
 
-/** The rows of a long list that were drawn last. Scrolling brings new ones, which need their marks. */
-const scrolledTo = signal<Shown[]>([]);
+/** The rendered rows of a virtualized list. markRows depends on it, so that it runs again after scrolling. */
+const renderedRows = signal<RowItem[]>([]);
 
 const rowHeight = () => (innerWidth <= 700 ? 48 : 36);
 
-/** rowList shows to-dos. Of a long list only the rows that can be seen are in the document. */
-export function rowList(items: () => Shown[], scroller: HTMLElement, label?: string): HTMLElement {
+/** rowList renders to-dos as rows. Long lists are virtualized. */
+export function rowList(items: () => RowItem[], scroller: HTMLElement, label?: string): HTMLElement {
   const list = h("ul", { class: "list", "aria-label": label });
-  const seen = part(list, scroller, items, rowHeight);
-  each(list, () => seen().rows, (s) => rowOf(s.e), makeRow);
+  const visible = virtualize(list, scroller, items, rowHeight);
+  each(list, () => visible().rows, (s) => rowKey(s.e), makeRow);
   effect(() => {
-    const { rows, first, all } = seen();
+    const { rows, first, all } = visible();
     list.classList.toggle("long", all > rows.length);
     if (all === rows.length) return;
-    scrolledTo.set(rows);
-    [...list.children].forEach((row, i) => (put(row, "aria-posinset", first + i + 1), put(row, "aria-setsize", all)));
+    renderedRows.set(rows);
+    [...list.children].forEach((row, i) => (setProp(row, "aria-posinset", first + i + 1), setProp(row, "aria-setsize", all)));
   });
   return list;
 }
 
-/** markRows shows which rows are chosen, open, new, waiting or in conflict. */
+/** markRows marks the rows that are selected, open, new, pending or in conflict. */
 export function markRows(parent: HTMLElement): void {
   effect(() => {
     const { open } = route();
-    onScreen()();
-    scrolledTo();
+    screenEntries()();
+    renderedRows();
     const selects = isSelecting();
     parent.classList.toggle("selecting", selects);
-    const marked = { several: several(), waits: lateBy(1000) ? waits() : new Set<string>(), fresh: fresh(), clash: new Set(clashes().flatMap((c) => c.edits!.map((e) => keyOf(e.list, e.id)))), lingering: lingering() };
-    const at = chosen();
+    const marked = { selected: selectedKeys(), pending: pendingLongerThan(1000) ? pendingKeys() : new Set<string>(), fresh: addedRemotely(), conflict: new Set(conflicts().flatMap((c) => c.edits!.map((e) => keyOf(e.list, e.id)))), lingering: recentlyDone() };
+    const at = focusedKey();
     queueMicrotask(() => {
       for (const row of parent.querySelectorAll<HTMLElement>("li.row")) {
         const key = row.dataset.key;
         const title = row.querySelector("a");
         if (!key || !title) continue; // in the trash
         const link = title.pathname;
-        put(title, "role", selects && "button");
-        put(title, "aria-pressed", selects && String(marked.several.has(key)));
+        setProp(title, "role", selects && "button");
+        setProp(title, "aria-pressed", selects && String(marked.selected.has(key)));
         const stored = decodeURIComponent(link.slice("/list/".length));
-        row.classList.toggle("on", selects ? marked.several.has(key) : key === at);
+        row.classList.toggle("on", selects ? marked.selected.has(key) : key === at);
         row.classList.toggle("open", open !== undefined && link === entryPath(open.list, open.id));
-        const waiting = marked.clash.has(stored) ? t.clashed : marked.waits.has(key) || marked.waits.has(stored) ? t.waits : undefined;
-        row.classList.toggle("waits", waiting !== undefined);
-        put(row.querySelector(".what")!, "data-note", waiting ?? (marked.fresh.has(stored) ? t.elsewhere : undefined));
+        const waiting = marked.conflict.has(stored) ? t.inConflict : marked.pending.has(key) || marked.pending.has(stored) ? t.pending : undefined;
+        row.classList.toggle("pending", waiting !== undefined);
+        setProp(row.querySelector(".content")!, "data-note", waiting ?? (marked.fresh.has(stored) ? t.addedElsewhere : undefined));
       }
     });
   });
 }
 
-/** moveFocus goes to the next or the previous row, through all lists of the screen. */
+/** moveFocus focuses the next or previous row, across sections. With extend, it also extends the selection. */
 export function moveFocus(by: 1 | -1, extend = false): void {
-  const all = onScreen()();
-  const from = all.findIndex((e) => rowOf(e) === chosen());
+  const all = screenEntries()();
+  const from = all.findIndex((e) => rowKey(e) === focusedKey());
   const to = all[from < 0 ? (by > 0 ? 0 : all.length - 1) : from + by];
   if (!to) return;
-  if (extend) several.set(new Set([...several(), ...(from < 0 ? [] : [rowOf(all[from])]), rowOf(to)]));
+  if (extend) selectedKeys.set(new Set([...selectedKeys(), ...(from < 0 ? [] : [rowKey(all[from])]), rowKey(to)]));
   focusRow(to, all);
 }
 
-export function focusRow(e: Entry, all = onScreen()()): void {
-  const find = () => document.querySelector<HTMLElement>(`li.row[data-key="${CSS.escape(rowOf(e))}"] input`);
-  chosen.set(rowOf(e));
+export function focusRow(e: Entry, all = screenEntries()()): void {
+  const find = () => document.querySelector<HTMLElement>(`li.row[data-key="${CSS.escape(rowKey(e))}"] input`);
+  focusedKey.set(rowKey(e));
   const box = find();
   if (box) {
     box.focus({ preventScroll: true });

@@ -1,48 +1,48 @@
-// Selecting several to-dos with a mouse or a finger, and the bar with what one can do to them.
+// Multiple selection by mouse or touch, and its action bar.
 
 import { h, icon } from "./view.ts";
-import { chosen, endSelection, isSelecting, onScreen, picked, remove, several, toggleDone } from "./actions.ts";
-import { rowOf } from "./changes.ts";
-import { askWhen, chooseList } from "./palette.ts";
-import { t } from "./words.ts";
+import { actionTargets, deleteEntries, endSelection, focusedKey, isSelecting, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
+import { rowKey } from "./changes.ts";
+import { chooseList, promptDate } from "./palette.ts";
+import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
 export function toggleSelected(key: string): void {
-  const now = new Set(several());
-  if (!now.delete(key) && key) now.add(key);
-  several.set(now);
+  const keys = new Set(selectedKeys());
+  if (!keys.delete(key) && key) keys.add(key);
+  selectedKeys.set(keys);
 }
 
 function selectRange(from: string, to: string): void {
-  const keys = onScreen()().map(rowOf);
+  const keys = screenEntries()().map(rowKey);
   const [a, b] = [keys.indexOf(keys.includes(from) ? from : to), keys.indexOf(to)];
-  several.set(new Set([...several(), ...keys.slice(Math.min(a, b), Math.max(a, b) + 1)]));
+  selectedKeys.set(new Set([...selectedKeys(), ...keys.slice(Math.min(a, b), Math.max(a, b) + 1)]));
 }
 
-/** selectByClicks selects a row at a click with Ctrl, a range with Shift, and any clicked row while the person is selecting. */
+/** selectByClicks handles Ctrl+click (toggle a row), Shift+click (select a range), and plain clicks in selection mode. */
 export function selectByClicks(): void {
-  let before = ""; // the row that had the focus before the click
-  document.addEventListener("pointerdown", () => (before = chosen()), true);
+  let anchor = ""; // the row that had the focus before the click
+  document.addEventListener("pointerdown", () => (anchor = focusedKey()), true);
   document.addEventListener("click", (event) => {
     const target = event.target as Element;
     const key = target.closest<HTMLElement>("li.row")?.dataset.key;
     if (!key || target.closest(".tick, .grip, .more") || !(isSelecting() || event.shiftKey || event.ctrlKey || event.metaKey)) return;
     event.preventDefault();
-    if (event.shiftKey) selectRange(before, key);
+    if (event.shiftKey) selectRange(anchor, key);
     else toggleSelected(key);
-    chosen.set(key);
+    focusedKey.set(key);
   }, true);
 }
 
 export function selectionBar(): HTMLElement {
-  const count = () => (several().size ? onScreen()().filter((e) => several().has(rowOf(e))).length : 0);
-  const button = (symbol: string, text: string, act: (some: Entry[]) => void) =>
-    h("button", { disabled: () => count() === 0, onclick: () => act(picked()) }, icon(symbol), text);
-  const andEnd = (act: (some: Entry[]) => void) => (some: Entry[]) => (act(some), endSelection());
+  const count = () => (selectedKeys().size ? screenEntries()().filter((e) => selectedKeys().has(rowKey(e))).length : 0);
+  const button = (symbol: string, text: string, act: (todos: Entry[]) => void) =>
+    h("button", { disabled: () => count() === 0, onclick: () => act(actionTargets()) }, icon(symbol), text);
+  const andEnd = (act: (todos: Entry[]) => void) => (todos: Entry[]) => (act(todos), endSelection());
   return h(
     "div", { class: "selection", role: "group", "aria-label": t.select, hidden: () => !isSelecting() },
     h("span", { role: "status" }, () => t.selected(count())),
-    button("tick", t.Done, andEnd(toggleDone)), button("today", t.when, askWhen), button("lists", t.list, chooseList), button("trash", t.Delete, andEnd(remove)),
+    button("tick", t.Done, andEnd(toggleDone)), button("today", t.when, promptDate), button("lists", t.list, chooseList), button("trash", t.Delete, andEnd(deleteEntries)),
     h("button", { onclick: endSelection }, icon("close"), t.Close),
   );
 }

@@ -1,10 +1,10 @@
-// Who sees a list, in a cluster with accounts.
+// List sharing, in a cluster with accounts.
 
-import { each, h, put, signal } from "./view.ts";
-import { byCookie, signedInAs } from "./account.ts";
-import { get } from "./nodes.ts";
+import { each, h, setProp, signal } from "./view.ts";
+import { requestWithCookie, signedInAs } from "./session.ts";
+import { get } from "./client.ts";
 import { lists } from "./store.ts";
-import { t } from "./words.ts";
+import { t } from "./messages.ts";
 
 interface Share {
   person: string;
@@ -13,34 +13,34 @@ interface Share {
 
 const path = (list: string) => `/v1/lists/${encodeURIComponent(list)}/shares`;
 
-/** sharesOf returns with whom a list is shared. */
+/** sharesOf returns the shares of a list, or none if the request fails. */
 export const sharesOf = (list: string) => get<{ shares: Share[] }>(path(list)).then((page) => page.shares, () => []);
 
-/** ownerOf returns who shares a list with the person, "" for an own one. */
+/** ownerOf returns the owner of a shared list, or "" for the user's own list. */
 export const ownerOf = (list: string) => lists().get(list)?.owner ?? "";
 
-/** mayWrite reports whether the person may change the to-dos of a list. */
+/** mayWrite reports whether the user may change the to-dos of a list. */
 export const mayWrite = (list: string) => lists().get(list)?.may !== "read";
 
-/** sharing shows who sees an own list, and changes it. */
-export function sharing(list: string): HTMLElement {
+/** sharingEditor returns the controls that share one of the user's lists. */
+export function sharingEditor(list: string): HTMLElement {
   const shares = signal<Share[]>([]);
   const others = signal<string[]>([]);
-  const wrong = signal("");
+  const errorText = signal("");
   const load = async () => {
-    const [now, all] = await Promise.all([sharesOf(list), get<{ people: { name: string; role: string }[] }>("/v1/people").then((page) => page.people, () => [])]);
-    shares.set(now);
-    others.set(all.filter((p) => p.role !== "dismissed" && p.name !== signedInAs() && !now.some((s) => s.person === p.name)).map((p) => p.name));
+    const [current, all] = await Promise.all([sharesOf(list), get<{ people: { name: string; role: string }[] }>("/v1/people").then((page) => page.people, () => [])]);
+    shares.set(current);
+    others.set(all.filter((p) => p.role !== "dismissed" && p.name !== signedInAs() && !current.some((s) => s.person === p.name)).map((p) => p.name));
   };
   const share = async (person: string, may: string) => {
-    wrong.set(await byCookie(may ? "PUT" : "DELETE", `${path(list)}/${encodeURIComponent(person)}`, may ? { may } : undefined).then(() => "", String));
+    errorText.set(await requestWithCookie(may ? "PUT" : "DELETE", `${path(list)}/${encodeURIComponent(person)}`, may ? { may } : undefined).then(() => "", String));
     await load();
   };
-  const rights = (now: string) => [["read", t.mayRead], ["write", t.mayWrite], ["", t.mayNothing]].map(([value, text]) => h("option", { value, selected: value === now }, text));
+  const rights = (current: string) => [["read", t.mayRead], ["write", t.mayWrite], ["", t.mayNothing]].map(([value, text]) => h("option", { value, selected: value === current }, text));
   const rows = h("ul");
   each(rows, shares, (s) => s.person, (s) => {
     const may = h("select", { "aria-label": s.person, onchange: () => void share(s.person, may.value) }, ...rights(s.may));
-    return { node: h("li", {}, h("span", { dir: "auto" }, s.person), may), update: (now) => put(may, "value", now.may) };
+    return { node: h("li", {}, h("span", { dir: "auto" }, s.person), may), update: (current) => setProp(may, "value", current.may) };
   });
   const add = h("select", { "aria-label": t.shareWith, onchange: () => void share(add.value, "write") });
   const more = h("ul");
@@ -49,8 +49,8 @@ export function sharing(list: string): HTMLElement {
     update: () => add.replaceChildren(h("option", { value: "" }, t.shareWith), ...names.map((name) => h("option", { value: name }, name))),
   }));
   void load();
-  return h("fieldset", { class: "shares" }, h("legend", {}, t.whoSees), h("p", { hidden: () => shares().length > 0 }, t.onlyYou), rows, more, h("p", { class: "late", role: "alert" }, wrong));
+  return h("fieldset", { class: "shares" }, h("legend", {}, t.whoSees), h("p", { hidden: () => shares().length > 0 }, t.onlyYou), rows, more, h("p", { class: "late", role: "alert" }, errorText));
 }
 
-/** leave ends the sharing of somebody else's list with this person. */
-export const leave = (list: string) => byCookie("DELETE", `${path(list)}/${encodeURIComponent(signedInAs())}`);
+/** leaveList gives up the user's access to another user's list. */
+export const leaveList = (list: string) => requestWithCookie("DELETE", `${path(list)}/${encodeURIComponent(signedInAs())}`);

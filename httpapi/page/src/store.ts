@@ -1,17 +1,17 @@
-// The to-dos as the cluster has stored them, as far as this page has read them.
+// The page's copy of the lists and to-dos that the cluster has stored. changes.ts overlays the pending changes.
 
 import { computed, signal } from "./view.ts";
-import { Unreachable, ask, forgetSeen, get } from "./nodes.ts";
-import type { Change } from "./stream.ts";
-import type { Entry, Item, List, Preferences, Start } from "./types.ts";
+import { Unreachable, get, request, resetMinIndex } from "./client.ts";
+import type { ChangeEvent } from "./stream.ts";
+import type { Entry, InitialData, Item, List, Preferences } from "./types.ts";
 
-const most = 20_000; // to-dos that are kept; beyond that lists are read when they are opened
+const maxEntries = 20_000; // to-dos loaded in advance; beyond that, a list is loaded when it is opened
 
 export const keyOf = (list: string, id: number | string) => `${list}/${id}`;
 
 const entries = new Map<string, Entry>();
-const gone = new Map<string, number>(); // the rev at which a to-do was deleted: an answer that is older must not bring it back
-const places = new Map<string, number>(); // where a to-do stands in the order of its list
+const tombstones = new Map<string, number>(); // the rev of each deletion, so that an older reply cannot bring the to-do back
+const positions = new Map<string, number>(); // the position of each to-do in its list
 const changed = signal(0);
 let changes = 0;
 
@@ -20,29 +20,29 @@ export const lists = signal<Map<string, List>>(new Map());
 /** Lists that were deleted while this page was open. */
 export const trashedLists = signal<ReadonlySet<string>>(new Set());
 /** Whether all open to-dos have been read. */
-export const complete = signal(false);
-/** To-dos that somebody else has just added, by key. */
-export const fresh = signal<Set<string>>(new Set());
-/** The position in the stream of changes that the to-dos reflect. */
-export let last = "";
+export const fullyLoaded = signal(false);
+/** The keys of to-dos that another client added in the last minute. */
+export const addedRemotely = signal<Set<string>>(new Set());
+/** The id of the last event applied, as EPOCH.INDEX. */
+export let lastEventId = "";
 
 const touch = () => changed.set(++changes);
 
-/** stored returns all to-dos that are known. An effect that reads it runs again after each change. */
-export const stored = computed(() => {
+/** storedEntries returns all loaded to-dos. An effect that reads it runs again after each change. */
+export const storedEntries = computed(() => {
   changed();
   return [...entries.values()];
 });
 
 export const storedEntry = (list: string, id: number) => entries.get(keyOf(list, id));
 
-/** placeOf orders the to-dos of a list. One that was just added is the last. */
-export const placeOf = (e: Entry) => places.get(keyOf(e.list, e.id)) ?? 1e9 + (e.id || 1e9);
+/** storedPosition returns the sort key of a to-do within its list. New to-dos sort last. */
+export const storedPosition = (e: Entry) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + (e.id || 1e9);
 
-/** take stores a to-do, unless a newer state of it is known. */
-export function take(e: Entry): void {
+/** putEntry stores a to-do, unless the same or a newer revision is known. */
+export function putEntry(e: Entry): void {
   const key = keyOf(e.list, e.id);
-  if ((gone.get(key) ?? 0) >= e.rev || (entries.get(key)?.rev ?? 0) >= e.rev) return;
+  if ((tombstones.get(key) ?? 0) >= e.rev || (entries.get(key)?.rev ?? 0) >= e.rev) return;
   entries.set(key, e);
   touch();
 }
@@ -50,29 +50,29 @@ export function take(e: Entry): void {
 export function remove(list: string, id: number, rev: number): void {
   const key = keyOf(list, id);
   if ((entries.get(key)?.rev ?? 0) > rev) return;
-  gone.set(key, rev);
+  tombstones.set(key, rev);
   entries.delete(key);
   touch();
 }
 
-/** arrange stores the order of to-dos of a list. */
-export function arrange(list: string, ids: number[], from = 0): void {
-  ids.forEach((id, i) => places.set(keyOf(list, id), from + i));
+/** setOrder gives to-dos of a list consecutive positions. */
+export function setOrder(list: string, ids: number[], from = 0): void {
+  ids.forEach((id, i) => positions.set(keyOf(list, id), from + i));
   touch();
 }
 
-/** moveTo puts a to-do between two others until the order is read again. */
-export function moveTo(e: Entry, place: number): void {
-  places.set(keyOf(e.list, e.id), place);
+/** setPosition overrides the position of a to-do until the order is read again. */
+export function setPosition(e: Entry, position: number): void {
+  positions.set(keyOf(e.list, e.id), position);
   touch();
 }
 
-/** begin takes the rows that the document brought along. */
-export function begin(start: Start): void {
-  last = start.last ?? last;
+/** initStore loads the data embedded in the document. */
+export function initStore(start: InitialData): void {
+  lastEventId = start.last ?? lastEventId;
   if (start.lists) lists.set(new Map(start.lists.map((l) => [l.name, l])));
-  start.entries?.forEach(take);
-  if (start.order) arrange(start.order, start.entries!.map((e) => e.id));
+  start.entries?.forEach(putEntry);
+  if (start.order) setOrder(start.order, start.entries!.map((e) => e.id));
 }
 
 interface Page {
@@ -89,16 +89,16 @@ async function* pages(path: string, query: Record<string, string>): AsyncGenerat
   }
 }
 
-/** readAll reads all lists and open to-dos, in parts, so that the page stays quick. */
+/** readAll reads all lists and open to-dos. It yields between pages to keep the UI responsive. */
 export async function readAll(): Promise<void> {
   await readLists();
   let count = 0;
-  for await (const some of pages("/v1/entries", { done: "false" })) {
-    some.forEach(take);
-    if ((count += some.length) >= most) return;
+  for await (const batch of pages("/v1/entries", { done: "false" })) {
+    batch.forEach(putEntry);
+    if ((count += batch.length) >= maxEntries) return;
     await new Promise((resolve) => setTimeout(resolve));
   }
-  complete.set(true);
+  fullyLoaded.set(true);
 }
 
 async function readLists(): Promise<void> {
@@ -118,35 +118,35 @@ export async function readList(list: string, done = false): Promise<void> {
   const read = Symbol();
   newestRead.set(list, read);
   let from = 0;
-  for await (const some of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
-    some.forEach(take);
-    if (newestRead.get(list) === read) arrange(list, some.map((e) => e.id), from);
-    from += some.length;
+  for await (const batch of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
+    batch.forEach(putEntry);
+    if (newestRead.get(list) === read) setOrder(list, batch.map((e) => e.id), from);
+    from += batch.length;
   }
 }
 
-/** readDone reads what was done since a day. */
+/** readDone reads the to-dos completed since a day. */
 export async function readDone(since: string, tz: string): Promise<void> {
-  for await (const some of pages("/v1/entries", { filter: `completed>=${since}`, tz })) some.forEach(take);
+  for await (const batch of pages("/v1/entries", { filter: `completed>=${since}`, tz })) batch.forEach(putEntry);
 }
 
-/** epoch changes when the lists are replaced by a backup. */
-export const epoch = () => last.split(".")[0];
+/** epoch returns the epoch of the data, which changes when a backup is restored. */
+export const epoch = () => lastEventId.split(".")[0];
 
-/** reload forgets everything and reads it again: after a restore, or when the page was away for too long. */
+/** reload clears the store and reads everything again. It is needed after a restore or a long disconnection. */
 export async function reload(): Promise<void> {
-  forgetSeen();
-  const beginning = await ask("GET", "/v1/entries?limit=1&consistency=stale");
+  resetMinIndex();
+  const probe = await request("GET", "/v1/entries?limit=1&consistency=stale");
   entries.clear();
-  gone.clear();
-  places.clear();
-  last = /\d+\.\d+/.exec(beginning.header("ETag"))?.[0] ?? "";
+  tombstones.clear();
+  positions.clear();
+  lastEventId = /\d+\.\d+/.exec(probe.header("ETag"))?.[0] ?? "";
   await readAll();
-  touch(); // also if there is no to-do now
+  touch(); // even if there are no to-dos
 }
 
-/** reached says up to which event the to-dos are known. */
-export const reached = (id: string) => void (last = id);
+/** setLastEventId records the stream position of the store. */
+export const setLastEventId = (id: string) => void (lastEventId = id);
 
 /** rename gives a list and its to-dos another name. */
 function rename(from: string, to: string): void {
@@ -154,25 +154,25 @@ function rename(from: string, to: string): void {
     if (e.list !== from) continue;
     entries.delete(keyOf(from, e.id));
     entries.set(keyOf(to, e.id), { ...e, list: to });
-    places.set(keyOf(to, e.id), placeOf(e));
+    positions.set(keyOf(to, e.id), storedPosition(e));
   }
   lists.set(new Map([...lists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
   touch();
 }
 
-/** applyToList takes what happened to a list itself. */
+/** applyToList applies a change to a list itself. */
 function applyToList({ op, list, from }: Item, rev: number): void {
-  const was = new Set(trashedLists());
+  const trashed = new Set(trashedLists());
   if (op === "patch_list" && from) rename(from.list, list);
   else if (op === "delete_list" || op === "purge_list") {
     for (const e of entries.values()) if (e.list === list) remove(list, e.id, rev);
-    was.add(list);
+    trashed.add(list);
   } else if (op === "restore_list" || (op === "share" && !lists().has(list))) {
-    for (const key of gone.keys()) if (key.startsWith(list + "/")) gone.delete(key);
+    for (const key of tombstones.keys()) if (key.startsWith(list + "/")) tombstones.delete(key);
     void readList(list).catch(() => {});
   }
-  if (op !== "delete_list") was.delete(list);
-  trashedLists.set(was);
+  if (op !== "delete_list") trashed.delete(list);
+  trashedLists.set(trashed);
 }
 
 const orderTimers = new Map<string, number>();
@@ -184,7 +184,7 @@ function readOrderSoon(list: string): void {
   orderTimers.set(list, window.setTimeout(() => void readList(list).catch((error) => error instanceof Unreachable && readOrderSoon(list)), 300));
 }
 
-/** mayReorder reports whether a change may put a to-do at a place that the page does not know. */
+/** mayReorder reports whether a change may move a to-do to an unknown position. */
 function mayReorder({ op, entry }: Item): boolean {
   if (!entry || entry.done || op === "add") return false;
   const known = storedEntry(entry.list, entry.id);
@@ -193,15 +193,15 @@ function mayReorder({ op, entry }: Item): boolean {
   return known.rev < entry.rev && content(known) === content(entry); // undoing a change of the order looks like this
 }
 
-/** apply takes a change of the stream. mine says whether this page added a to-do itself. */
-export function apply(change: Change, mine: (uid?: string) => boolean): void {
+/** applyEvent applies a stored change. isOwnUid reports whether this page added a to-do. */
+export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => boolean): void {
   let listsChanged = false;
   for (const item of change.items) {
     if (mayReorder(item)) readOrderSoon(item.list);
     if (!item.id) {
       listsChanged = true;
       applyToList(item, change.rev);
-    } else if (item.entry) arrive(item, mine);
+    } else if (item.entry) applyToEntry(item, isOwnUid);
     else remove(item.list, item.id, change.rev);
     if (item.from?.id && item.op === "move") remove(item.from.list, item.from.id, change.rev);
     if (item.id && !lists().has(item.list)) listsChanged = true;
@@ -209,18 +209,18 @@ export function apply(change: Change, mine: (uid?: string) => boolean): void {
   if (listsChanged) void readLists().catch(() => {});
 }
 
-function arrive(item: Item, mine: (uid?: string) => boolean): void {
+function applyToEntry(item: Item, isOwnUid: (uid?: string) => boolean): void {
   const e = item.entry!;
   const key = keyOf(e.list, e.id);
-  if (item.op === "add" && !entries.has(key) && !mine(e.uid) && Date.now() - Date.parse(e.created ?? "") < 60_000) {
-    fresh.set(new Set(fresh()).add(key));
-    setTimeout(() => fresh.set(new Set([...fresh()].filter((k) => k !== key))), 60_000);
+  if (item.op === "add" && !entries.has(key) && !isOwnUid(e.uid) && Date.now() - Date.parse(e.created ?? "") < 60_000) {
+    addedRemotely.set(new Set(addedRemotely()).add(key));
+    setTimeout(() => addedRemotely.set(new Set([...addedRemotely()].filter((k) => k !== key))), 60_000);
   }
-  take(e);
+  putEntry(e);
 }
 
-/** picture is what a browser keeps of the store for the next start. */
-export interface Picture {
+/** A Snapshot is the store as saved in IndexedDB for the next visit. */
+export interface Snapshot {
   complete?: boolean; // it has all open to-dos
   preferences?: Preferences;
   last: string;
@@ -229,32 +229,32 @@ export interface Picture {
   places: [string, number][];
 }
 
-export function picture(at: string): Picture {
-  return { complete: complete(), last: at, lists: [...lists().values()], entries: [...entries.values()].filter((e) => !e.done).slice(0, most), places: [...places] };
+export function takeSnapshot(at: string): Snapshot {
+  return { complete: fullyLoaded(), last: at, lists: [...lists().values()], entries: [...entries.values()].filter((e) => !e.done).slice(0, maxEntries), places: [...positions] };
 }
 
-/** isIntact reports whether a stored picture has the shape that this page writes. */
-export function isIntact(p: Picture | undefined): boolean {
+/** isValidSnapshot reports whether a saved snapshot has the expected shape. */
+export function isValidSnapshot(snap: Snapshot | undefined): boolean {
   const all = <T>(list: T[], fits: (item: T) => boolean) => Array.isArray(list) && list.every((item) => item && fits(item));
-  return typeof p?.last === "string" && all(p.lists, (l) => typeof l.name === "string") && all(p.entries, (e) => typeof e.list === "string") && all(p.places, Array.isArray);
+  return typeof snap?.last === "string" && all(snap.lists, (l) => typeof l.name === "string") && all(snap.entries, (e) => typeof e.list === "string") && all(snap.places, Array.isArray);
 }
 
-const mostMissed = 1000; // changes since the last visit; with more of them it is cheaper to read everything
+const maxMissed = 1000; // changes since the last visit; with more of them it is cheaper to read everything
 
-/** continues reports whether the changes since a picture are all that the page needs beside it. They may miss some of a renamed list. */
-export function continues(p: Picture): boolean {
-  const [[epochNow, now], [epochThen, then]] = [last.split("."), p.last.split(".")];
-  return Boolean(p.complete) && epochNow === epochThen && Number(now) - Number(then) < mostMissed && p.lists.map((l) => l.name).join("/") === [...lists().keys()].join("/");
+/** canResumeFrom reports whether the stream can bring a snapshot up to date. It may miss events of a renamed list, so names must match. */
+export function canResumeFrom(snap: Snapshot): boolean {
+  const [[epochNow, now], [epochThen, then]] = [lastEventId.split("."), snap.last.split(".")];
+  return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.map((l) => l.name).join("/") === [...lists().keys()].join("/");
 }
 
-/** continueWith takes the to-dos of a picture. The stream brings what changed since then. */
-export function continueWith(p: Picture): void {
-  restore({ ...p, last, lists: [...lists().values()] });
-  complete.set(true);
+/** resumeFrom loads the to-dos of a snapshot. The stream delivers the later changes. */
+export function resumeFrom(snap: Snapshot): void {
+  loadSnapshot({ ...snap, last: lastEventId, lists: [...lists().values()] });
+  fullyLoaded.set(true);
 }
 
-export function restore(p: Picture): void {
-  begin(p);
-  for (const [key, place] of p.places) if (!places.has(key)) places.set(key, place); // an order that was just read is newer
+export function loadSnapshot(snap: Snapshot): void {
+  initStore(snap);
+  for (const [key, position] of snap.places) if (!positions.has(key)) positions.set(key, position); // an order that was just read is newer
   touch();
 }

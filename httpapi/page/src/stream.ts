@@ -1,72 +1,72 @@
-// The stream of changes. A reader of its own instead of EventSource, which shows no status and cannot continue at another node.
+// The client for server-sent events. It uses fetch, because EventSource hides the status code and cannot fail over.
 
 import { effect, signal, until } from "./view.ts";
-import { answered, candidates, credentials, node, renew, rest, seen, trouble } from "./nodes.ts";
+import { authHeader, candidates, currentNode, outage, raiseMinIndex, renewToken, sleep, switchToNode } from "./client.ts";
 import type { Item } from "./types.ts";
 
-const silence = 15_000; // ms: a node sends something every 10 s
-const linger = 2000; // ms that a hidden page keeps its stream
+const idleTimeout = 15_000; // ms: a node sends something every 10 s
+const hiddenTimeout = 2000; // ms that a hidden page keeps its stream
 
-export interface Change {
+export interface ChangeEvent {
   rev: number;
   items: Item[];
 }
 
-/** Whether this page follows the cluster. */
-export const live = signal(false);
+/** Whether the event stream is open. */
+export const connected = signal(false);
 
-interface Follower {
-  last(): string; // the id of the last event that it has
-  take(change: Change | undefined, id: string): void; // an id alone says that nothing else has changed until then
+interface Subscriber {
+  lastEventId(): string; // where to resume
+  onEvent(change: ChangeEvent | undefined, id: string): void; // an id without a change only advances the position
   inBackground(): boolean; // whether it needs changes while the page is hidden
-  restart(): Promise<void>; // its last event is too old, or from before a restore
+  restart(): Promise<void>; // called if the last event is too old or predates a restore
 }
 
 /**
- * follow hands over every change after the last event, without a gap, for as long as the page needs them. It continues at
- * another node when its own is silent.
+ * subscribe delivers every change after the subscriber's last event, without gaps, while the page needs them. It fails over to
+ * another node when the stream breaks or stalls.
  */
-export function follow(to: Follower): void {
+export function subscribe(subscriber: Subscriber): void {
   let stop = new AbortController();
-  let hidden = 0;
-  let at = node();
+  let hiddenTimer = 0;
+  let streamNode = currentNode();
   effect(() => {
-    if (node() !== at) stop.abort(); // writes have moved on
-    at = node();
+    if (currentNode() !== streamNode) stop.abort(); // requests have failed over, so follow them
+    streamNode = currentNode();
   });
   const visible = signal(!document.hidden);
-  const wanted = () => visible() || to.inBackground();
+  const wanted = () => visible() || subscriber.inBackground();
   document.addEventListener("visibilitychange", () => visible.set(!document.hidden));
   effect(() => {
-    clearTimeout(hidden);
-    if (!wanted()) hidden = window.setTimeout(() => stop.abort(), linger);
+    clearTimeout(hiddenTimer);
+    if (!wanted()) hiddenTimer = window.setTimeout(() => stop.abort(), hiddenTimeout);
   });
-  const read = async (origin: string, begun: number) => {
+  const read = async (origin: string, startedAt: number) => {
     stop = new AbortController();
-    const watch = { timer: 0 };
-    const alive = () => {
-      clearTimeout(watch.timer);
-      watch.timer = window.setTimeout(() => stop.abort(), silence);
+    let watchdog = 0;
+    const resetWatchdog = () => {
+      clearTimeout(watchdog);
+      watchdog = window.setTimeout(() => stop.abort(), idleTimeout);
     };
-    alive();
+    resetWatchdog();
     try {
-      const res = await fetch(origin + "/v1/events", { headers: { ...credentials(), ...(to.last() && { "Last-Event-ID": to.last() }) }, cache: "no-store", credentials: "omit", signal: stop.signal });
+      const res = await fetch(origin + "/v1/events", { headers: { ...authHeader(), ...(subscriber.lastEventId() && { "Last-Event-ID": subscriber.lastEventId() }) }, cache: "no-store", credentials: "omit", signal: stop.signal });
       if (res.status === 410 || res.status === 400) {
-        await to.restart();
+        await subscriber.restart();
         return true;
       }
-      if (res.status === 401) await renew();
+      if (res.status === 401) await renewToken();
       if (!res.ok || !res.body) return false;
-      at = origin;
-      answered(origin, begun);
-      live.set(true);
-      if (trouble() === "offline") trouble.set("");
+      streamNode = origin;
+      switchToNode(origin, startedAt);
+      connected.set(true);
+      if (outage() === "offline") outage.set("");
       let event: Record<string, string> = {};
-      const read = (line: string) => {
+      const parseLine = (line: string) => {
         if (line === "") {
           if (event.id) {
-            seen(Number(event.id.split(".")[1]));
-            to.take(event.data ? (JSON.parse(event.data) as Change) : undefined, event.id);
+            raiseMinIndex(Number(event.id.split(".")[1]));
+            subscriber.onEvent(event.data ? (JSON.parse(event.data) as ChangeEvent) : undefined, event.id);
           }
           event = {};
         } else {
@@ -74,35 +74,35 @@ export function follow(to: Follower): void {
           event[line.slice(0, colon)] = line.slice(colon + 1).trimStart();
         }
       };
-      for await (const some of lines(res.body)) {
-        alive();
-        some.forEach(read);
+      for await (const batch of lines(res.body)) {
+        resetWatchdog();
+        batch.forEach(parseLine);
       }
       return true;
     } catch {
       return false;
     } finally {
       stop.abort();
-      clearTimeout(watch.timer);
-      live.set(false);
+      clearTimeout(watchdog);
+      connected.set(false);
     }
   };
   void (async () => {
     for (let pause = 50; ; pause = Math.min(2 * pause, 5000)) {
-      const begun = performance.now();
-      const from = node();
+      const startedAt = performance.now();
+      const from = currentNode();
       for (const origin of candidates()) {
         await until(wanted);
-        if (node() === from && !(await read(origin, begun))) continue;
+        if (currentNode() === from && !(await read(origin, startedAt))) continue;
         pause = 25;
         break;
       }
-      await rest(pause);
+      await sleep(pause);
     }
   })();
 }
 
-/** lines returns the lines that arrive together, so that the page draws what they change in one step. */
+/** lines yields the complete lines of each chunk together, so that the page renders once per chunk. */
 async function* lines(body: ReadableStream<Uint8Array>): AsyncGenerator<string[]> {
   let rest = "";
   const decoder = new TextDecoder();

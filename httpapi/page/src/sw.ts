@@ -1,32 +1,32 @@
-// The service worker opens the page when its node does not answer. It keeps the page without rows, and nothing of the API.
+// The service worker. It serves a cached page without data when the node is down, and shows Web Push messages. It never caches the API.
 
-interface Work extends Event {
+interface WorkerEvent extends Event {
   waitUntil(work: Promise<unknown>): void;
-  respondWith(answer: Promise<Response>): void;
+  respondWith(reply: Promise<Response>): void;
   request: Request;
 }
 
 const shell = "/shell";
-const patience = 3000; // ms for the node to answer
+const timeout = 3000; // ms for the node to answer
 
-const keep = async () => (await caches.open("page")).add(new Request(shell, { cache: "no-store" })); // never an error page
+const cacheShell = async () => (await caches.open("page")).add(new Request(shell, { cache: "no-store" })); // add rejects error responses
 
-addEventListener("install", (event) => (event as Work).waitUntil(keep()));
+addEventListener("install", (event) => (event as WorkerEvent).waitUntil(cacheShell()));
 
 addEventListener("fetch", (event) => {
-  const { request } = event as Work;
+  const { request } = event as WorkerEvent;
   if (request.mode !== "navigate" || /^\/(docs|v1)/.test(new URL(request.url).pathname)) return;
   const open = async () => {
     try {
-      const answer = await fetch(request, { signal: AbortSignal.timeout(patience) });
-      if (answer.status >= 502) return (await caches.match(shell)) ?? answer; // from a proxy whose node is down
-      (event as Work).waitUntil(keep().catch(() => {})); // the next start without a connection has the newest page
-      return answer;
+      const reply = await fetch(request, { signal: AbortSignal.timeout(timeout) });
+      if (reply.status >= 502) return (await caches.match(shell)) ?? reply; // from a proxy whose node is down
+      (event as WorkerEvent).waitUntil(cacheShell().catch(() => {})); // keep the cached page up to date
+      return reply;
     } catch {
       return (await caches.match(shell)) ?? Response.error();
     }
   };
-  (event as Work).respondWith(open());
+  (event as WorkerEvent).respondWith(open());
 });
 
 interface Reminder {
@@ -38,11 +38,11 @@ interface Reminder {
   at: string;
 }
 
-interface Pushed extends Work {
+interface PushEvent extends WorkerEvent {
   data: { json(): { data: { reminders: Reminder[]; more?: number } } };
 }
 
-interface Clicked extends Work {
+interface NotificationEvent extends WorkerEvent {
   notification: Notification;
 }
 
@@ -57,26 +57,26 @@ const { registration, clients } = globalThis as unknown as {
   clients: { matchAll(options: object): Promise<Tab[]>; openWindow(path: string): Promise<unknown> };
 };
 const german = navigator.language.startsWith("de");
-const few = 5; // notifications of one message
+const maxNotifications = 5; // per message; more reminders are shown as one summary
 
 const day = (date: string) => new Date(date + "T12:00").toLocaleDateString(undefined, { weekday: "short", day: "numeric", month: "short" });
 const show = (title: string, body: string, tag: string, path: string) => registration.showNotification(title, { body, tag, icon: "/icon.svg", data: path });
 
 /** Each message must show something, or the browser stops delivering them. */
 addEventListener("push", (event) => {
-  const { reminders, more = 0 } = (event as Pushed).data.json().data;
+  const { reminders, more = 0 } = (event as PushEvent).data.json().data;
   const count = reminders.length + more;
   const all = !count
     ? [show("todod", german ? "Dieses Gerät erinnert jetzt an deine Aufgaben." : "This device now reminds you of your to-dos.", "first", "/")]
-    : count > few
+    : count > maxNotifications
       ? [show(german ? `${count} Erinnerungen` : `${count} reminders`, reminders.map((r) => r.title).join(", "), "many/" + reminders[0].at, "/")]
       : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${r.at}`, `/list/${encodeURIComponent(r.list)}/${r.id}`));
-  (event as Pushed).waitUntil(Promise.all(all));
+  (event as PushEvent).waitUntil(Promise.all(all));
 });
 
 /** A click opens the to-do, in a tab of the page if there is one. */
 addEventListener("notificationclick", (event) => {
-  const { notification } = event as Clicked;
+  const { notification } = event as NotificationEvent;
   notification.close();
   const open = async () => {
     const tabs = await clients.matchAll({ type: "window", includeUncontrolled: true });
@@ -85,7 +85,7 @@ addEventListener("notificationclick", (event) => {
     tab.postMessage({ open: notification.data });
     return tab.focus();
   };
-  (event as Clicked).waitUntil(open());
+  (event as NotificationEvent).waitUntil(open());
 });
 
 export {};

@@ -1,88 +1,88 @@
-// Today, and what comes after it.
+// The Today and Upcoming screens.
 
 import { computed, each, h } from "./view.ts";
-import { allToday, lingering } from "./actions.ts";
-import { addField } from "./add.ts";
-import { entries, rowOf } from "./changes.ts";
-import { dayAt, due, fullDay, longDay, monday, plus, today } from "./dates.ts";
-import { type Sheet, byTime, empty, fold, openEntries, scroller, section, shows } from "./sheet.ts";
+import { moveAllToToday, recentlyDone } from "./actions.ts";
+import { addField } from "./add_field.ts";
+import { entries, rowKey } from "./changes.ts";
+import { addDays, dayAt, due, fullDay, longDay, mondayOf, today } from "./dates.ts";
+import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller, section } from "./screen.ts";
 import { route } from "./route.ts";
-import { complete, lists } from "./store.ts";
-import { grid } from "./grid.ts";
-import { t } from "./words.ts";
+import { fullyLoaded, lists } from "./store.ts";
+import { grid } from "./calendar.ts";
+import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
-const spans = (first: string, path: string, on: string) => [
+const rangeTabs = (first: string, path: string, on: string) => [
   { text: first, href: path, on: !on },
   { text: t.Week, href: "/upcoming?by=week", on: on === "week" },
   { text: t.Month, href: "/upcoming?by=month", on: on === "month" },
 ];
 
-const begun = (e: Entry) => !e.start || e.start <= today();
+const hasStarted = (e: Entry) => !e.start || e.start <= today();
 const withList = (byTime: boolean) => (e: Entry) => ({ e, withList: true, byTime });
 
-/** dueToday returns what is due today or before. */
-export const dueToday = computed(() => entries().filter((e) => e.date && shows(e) && begun(e) && due(e).day <= today()).sort(byTime));
+/** dueToday returns the to-dos that are due today or overdue. */
+export const dueToday = computed(() => entries().filter((e) => e.date && isListed(e) && hasStarted(e) && due(e).day <= today()).sort(byTime));
 
-/** shared returns what another app shares with the page, to be added. */
-function shared(): string {
+/** sharedText returns the text that another app sent through the Web Share Target API. */
+function sharedText(): string {
   const { query } = route();
   const text = ["add", "text", "url"].map((name) => query.get(name)).filter(Boolean).join(" ");
   if (query.has("add")) queueMicrotask(() => document.querySelector<HTMLInputElement>("main .add input")?.focus());
   return text;
 }
 
-export function todayScreen(): Sheet {
+export function todayScreen(): ScreenSpec {
   const rows = scroller();
-  const late = computed(() => dueToday().filter((e) => due(e).day < today()));
-  const now = computed(() => dueToday().filter((e) => due(e).day === today()));
-  const done = computed(() => entries().filter((e) => e.done && e.completed && dayAt(e.completed) === today() && !lingering().has(rowOf(e))));
-  const lateRows = computed(() => late().map(withList(false)));
-  const nowRows = computed(() => now().map(withList(true)));
+  const overdue = computed(() => dueToday().filter((e) => due(e).day < today()));
+  const todays = computed(() => dueToday().filter((e) => due(e).day === today()));
+  const done = computed(() => entries().filter((e) => e.done && e.completed && dayAt(e.completed) === today() && !recentlyDone().has(rowKey(e))));
+  const overdueRows = computed(() => overdue().map(withList(false)));
+  const todayRows = computed(() => todays().map(withList(true)));
   const doneRows = computed(() => done().map(withList(false)));
-  const nothing = () => {
-    if (lists().size === 0) return t.first;
-    return t.nothingToday(openEntries().filter((e) => due(e).day === plus(today(), 1)).length);
+  const emptyText = () => {
+    if (lists().size === 0) return t.firstToDo;
+    return t.nothingToday(openEntries().filter((e) => due(e).day === addDays(today(), 1)).length);
   };
   rows.append(
-    section(rows, t.Overdue, lateRows, h("button", { onclick: () => allToday(late().filter((e) => !e.done)) }, t.moveAll)),
-    section(rows, t.Today, nowRows),
-    empty(() => dueToday().length > 0, nothing),
-    fold(rows, t.doneToday, () => done().length, doneRows),
+    section(rows, t.Overdue, overdueRows, h("button", { onclick: () => moveAllToToday(overdue().filter((e) => !e.done)) }, t.moveAll)),
+    section(rows, t.Today, todayRows),
+    emptyState(() => dueToday().length > 0, emptyText),
+    collapsible(rows, t.doneToday, () => done().length, doneRows),
   );
   return {
     title: () => longDay(today()),
     note: () => (dueToday().length ? t.toDo(dueToday().filter((e) => !e.done).length) : ""),
-    tabs: spans(t.Day, "/", ""),
-    field: addField({ day: today, text: shared() }),
+    tabs: rangeTabs(t.Day, "/", ""),
+    field: addField({ day: today, text: sharedText() }),
     rows,
-    order: () => [...late(), ...now()],
+    order: () => [...overdue(), ...todays()],
   };
 }
 
-/** upcoming returns what is due after today. */
-export const upcoming = computed(() => entries().filter((e) => e.date && shows(e) && due(e).day > today()).sort(byTime));
+/** upcoming returns the to-dos that are due after today. */
+export const upcoming = computed(() => entries().filter((e) => e.date && isListed(e) && due(e).day > today()).sort(byTime));
 
-/** The next 14 days have a heading each, and so has the rest of their last week. From this Monday on, each week has one. */
-const firstWeek = computed(() => monday(plus(today(), 21)));
+/** The Monday from which Upcoming groups by week instead of by day. It is more than 14 days away. */
+const firstWeek = computed(() => mondayOf(addDays(today(), 21)));
 
-export function upcomingScreen(by: string): Sheet {
+export function upcomingScreen(by: string): ScreenSpec {
   const rows = scroller();
   const byDay = (day: string) => day < firstWeek();
-  const groups = computed(() => Map.groupBy(upcoming(), (e) => (byDay(due(e).day) ? due(e).day : monday(due(e).day))));
-  const label = (day: string) => (byDay(day) ? longDay(day) : `${fullDay(day)} – ${fullDay(plus(day, 6))}`);
+  const groups = computed(() => Map.groupBy(upcoming(), (e) => (byDay(due(e).day) ? due(e).day : mondayOf(due(e).day))));
+  const label = (day: string) => (byDay(day) ? longDay(day) : `${fullDay(day)} – ${fullDay(addDays(day, 6))}`);
   if (by) rows.append(grid(by, () => [...dueToday(), ...upcoming()]));
   else {
     const list = h("div");
     each(list, () => [...groups().keys()], label, (day) => ({ node: section(rows, label(day), computed(() => (groups().get(day) ?? []).map(withList(byDay(day))))), update() {} }));
-    rows.append(list, empty(() => groups().size > 0 || !complete(), () => t.nothingDated));
+    rows.append(list, emptyState(() => groups().size > 0 || !fullyLoaded(), () => t.nothingDated));
   }
   return {
     title: () => t.Upcoming,
     note: () => t.toDo(upcoming().length),
-    tabs: spans(t.List, "/upcoming", by),
-    always: true,
-    field: by ? undefined : addField({ day: () => plus(today(), 1) }),
+    tabs: rangeTabs(t.List, "/upcoming", by),
+    tabsOnPhone: true,
+    field: by ? undefined : addField({ day: () => addDays(today(), 1) }),
     rows,
     order: () => (by ? [] : upcoming()),
   };

@@ -1,6 +1,6 @@
-// What the API sends and takes. httpapi/api has the same types with their descriptions.
+// The wire types of the API. They are documented in httpapi/api.
 
-/** The fields that a person can change. */
+/** The editable fields of a to-do. */
 export interface Fields {
   title?: string;
   date?: string;
@@ -38,19 +38,19 @@ export interface List {
   title?: string;
   colour?: string;
   archived?: boolean;
-  owner?: string; // who shares it: its name is OWNER/NAME
-  may?: "read" | "write" | "own"; // for such a list
+  owner?: string; // set on another user's list, whose name is OWNER/NAME
+  may?: "read" | "write" | "own"; // the user's access to a shared list
   deleted?: string;
 }
 
-/** The fields of a list that a person can change. */
+/** The editable fields of a list. */
 export interface ListFields {
   name?: string;
   title?: string;
   colour?: string;
 }
 
-/** What a person has set for all devices. */
+/** The user's settings for all devices. */
 export interface Preferences {
   lists: string[];
   filters: { name: string; filter: string }[];
@@ -105,15 +105,15 @@ export interface Problem {
   current?: Entry;
 }
 
-/** What the document brings along: the first rows, as the node has them. */
-export interface Start {
+/** The data that the node embeds in the document for the first render. */
+export interface InitialData {
   node?: string;
-  person?: { id: string; name: string }; // who is signed in; nobody without accounts
-  token?: string; // a page token: see enter
+  person?: { id: string; name: string }; // the signed-in user; unset without accounts
+  token?: string; // the page token; see initToken
   last?: string; // the event id of these rows
   members?: { id: string; http: string }[];
   lists?: List[];
   entries?: Entry[];
   preferences?: Preferences;
-  order?: string; // the list whose entries come in their order
+  order?: string; // if set, entries holds this list in manual order
 }

@@ -1,73 +1,73 @@
-// Signals, elements and keyed lists: how the screens draw themselves. Nothing here knows of to-dos.
+// A small reactive UI library: signals, elements and keyed lists. It knows nothing about to-dos.
 
-interface Reader {
-  stale(): void;
-  sources: Set<Set<Reader>>;
+interface Observer {
+  invalidate(): void;
+  sources: Set<Set<Observer>>;
 }
 
-let reader: Reader | undefined; // what runs now: it depends on every signal that it reads
-let ends: (() => void)[] | undefined; // collects the effects of the screen that is being made
+let activeObserver: Observer | undefined; // the running effect or computed; it depends on every signal that it reads
+let cleanups: (() => void)[] | undefined; // of the current scope
 
 export interface Signal<T> {
   (): T;
   set(value: T): void;
 }
 
-function track(readers: Set<Reader>): void {
-  if (!reader) return;
-  readers.add(reader);
-  reader.sources.add(readers);
+function track(observers: Set<Observer>): void {
+  if (!activeObserver) return;
+  observers.add(activeObserver);
+  activeObserver.sources.add(observers);
 }
 
-function tell(readers: Set<Reader>): void {
-  for (const r of [...readers]) r.stale();
+function notify(observers: Set<Observer>): void {
+  for (const observer of [...observers]) observer.invalidate();
 }
 
-function forget(r: Reader): void {
-  for (const readers of r.sources) readers.delete(r);
-  r.sources.clear();
+function unsubscribe(observer: Observer): void {
+  for (const observers of observer.sources) observers.delete(observer);
+  observer.sources.clear();
 }
 
-function run<T>(r: Reader | undefined, f: () => T): T {
-  if (r) forget(r);
-  const outer = reader;
-  reader = r;
+function run<T>(observer: Observer | undefined, f: () => T): T {
+  if (observer) unsubscribe(observer);
+  const outer = activeObserver;
+  activeObserver = observer;
   try {
     return f();
   } finally {
-    reader = outer;
+    activeObserver = outer;
   }
 }
 
-/** signal returns a value that tells its readers when it changes. */
+/** signal returns a value that notifies its observers when it changes. */
 export function signal<T>(value: T): Signal<T> {
-  const readers = new Set<Reader>();
-  const read = () => (track(readers), value);
+  const observers = new Set<Observer>();
+  const read = () => (track(observers), value);
   return Object.assign(read, {
     set(next: T) {
       if (Object.is(next, value)) return;
       value = next;
-      tell(readers);
+      notify(observers);
     },
   });
 }
 
-/** computed returns a value that is worked out from signals, when it is read and only after one of them changed. */
+/** computed returns a value derived from signals. It is evaluated lazily and cached until one of them changes. */
 export function computed<T>(f: () => T): () => T {
-  const readers = new Set<Reader>();
+  const observers = new Set<Observer>();
   let value: T;
   let fresh = false;
-  const self: Reader = {
+  const self: Observer = {
     sources: new Set(),
-    stale() {
+    invalidate() {
       if (!fresh) return;
       fresh = false;
-      forget(self); // or its sources would keep it in memory after its screen has ended
-      tell(readers);
+      unsubscribe(self); // otherwise its sources keep it in memory after its scope is disposed
+      notify(observers);
     },
   };
   return () => {
-    track(readers);
+    track(observers);
     if (!fresh) {
       value = run(self, f);
       fresh = true;
@@ -76,80 +76,80 @@ export function computed<T>(f: () => T): () => T {
   };
 }
 
-const waiting = new Set<() => void>();
+const pendingEffects = new Set<() => void>();
 
-/** effect runs f now, and again after each change of a signal that f read. It ends with its screen. */
+/** effect runs f now, and again after a signal that f read changes. It stops when its scope is disposed. */
 export function effect(f: () => void): void {
-  const self: Reader = {
+  const self: Observer = {
     sources: new Set(),
-    stale() {
-      if (waiting.size === 0) queueMicrotask(flush);
-      waiting.add(go);
+    invalidate() {
+      if (pendingEffects.size === 0) queueMicrotask(flush);
+      pendingEffects.add(execute);
     },
   };
-  const go = () => run(self, f);
-  ends?.push(() => {
-    waiting.delete(go);
-    forget(self);
+  const execute = () => run(self, f);
+  cleanups?.push(() => {
+    pendingEffects.delete(execute);
+    unsubscribe(self);
   });
-  go();
+  execute();
 }
 
-/** flush runs the effects that wait, so that the document shows the newest values. */
+/** flush runs the pending effects, which brings the DOM up to date. */
 export function flush(): void {
-  for (const go of waiting) {
-    waiting.delete(go);
+  for (const execute of pendingEffects) {
+    pendingEffects.delete(execute);
     try {
-      go();
+      execute();
     } catch (error) {
-      reportError(error); // the others run all the same
+      reportError(error); // the other effects still run
     }
   }
 }
 
-/** once reads signals without depending on them. */
-export function once<T>(f: () => T): T {
+/** untrack reads signals without depending on them. */
+export function untrack<T>(f: () => T): T {
   return run(undefined, f);
 }
 
-/** screen makes something and returns it with a function that ends its effects. */
-export function screen<T>(make: () => T): [T, () => void] {
-  const outer = ends;
-  const mine: (() => void)[] = [];
-  ends = mine;
+/** scope returns the result of make and a function that disposes the effects that make created. */
+export function scope<T>(make: () => T): [T, () => void] {
+  const outer = cleanups;
+  const own: (() => void)[] = [];
+  cleanups = own;
   try {
-    return [run(undefined, make), () => mine.forEach((end) => end())];
+    return [run(undefined, make), () => own.forEach((dispose) => dispose())];
   } finally {
-    ends = outer;
+    cleanups = outer;
   }
 }
 
-/** until waits for a condition. */
+/** until resolves when a condition on signals becomes true. */
 export function until(test: () => boolean): Promise<void> {
   return new Promise((resolve) => {
-    const done = () => (end(), resolve());
-    const [, end] = screen(() => effect(() => void (test() && queueMicrotask(done))));
+    const done = () => (dispose(), resolve());
+    const [, dispose] = scope(() => effect(() => void (test() && queueMicrotask(done))));
   });
 }
 
-/** atEnd runs f when the screen that is being made ends. */
-export function atEnd(f: () => void): void {
-  ends?.push(f);
+/** onCleanup runs f when the current scope is disposed. */
+export function onCleanup(f: () => void): void {
+  cleanups?.push(f);
 }
 
 type Value = string | number | boolean | undefined;
-type Live = Value | (() => Value);
+type Reactive = Value | (() => Value);
 type Handlers = { [K in keyof HTMLElementEventMap as `on${K}`]?: (event: HTMLElementEventMap[K]) => void };
 type Attribute =
   | "class" | "id" | "href" | "type" | "role" | "title" | "name" | "for" | "placeholder" | "tabindex" | "rows" | "maxlength" | "autocomplete" | "enterkeyhint" | "lang" | "dir"
   | "value" | "checked" | "hidden" | "disabled" | "selected" | "open" | "draggable" | "spellcheck" | "datetime" | "target" | "rel" | "autocapitalize" | "inputmode" | "src" | "alt" | "list";
-type Props = Handlers & { [K in Attribute | `aria-${string}` | `data-${string}`]?: Live };
+type Props = Handlers & { [K in Attribute | `aria-${string}` | `data-${string}`]?: Reactive };
 export type Child = Node | string | number | false | undefined | (() => string | number);
 
 const properties = new Set(["value", "checked", "hidden", "disabled", "selected"]);
 
-/** put sets an attribute or a property. */
-export function put(node: Element, name: string, value: Value): void {
+/** setProp sets an attribute or a property. */
+export function setProp(node: Element, name: string, value: Value): void {
   if (properties.has(name)) {
     const target = node as unknown as Record<string, Value>;
     // The value of an option is its text until it is set.
@@ -158,13 +158,13 @@ export function put(node: Element, name: string, value: Value): void {
   else if (node.getAttribute(name) !== String(value)) node.setAttribute(name, value === true ? "" : String(value));
 }
 
-/** h makes an element. Functions among its attributes and children are worked out again when a signal changes. */
+/** h creates an element. Attributes and children that are functions are evaluated again when their signals change. */
 export function h<K extends keyof HTMLElementTagNameMap>(tag: K, props?: Props, ...children: Child[]): HTMLElementTagNameMap[K] {
   const node = document.createElement(tag);
   for (const [name, value] of Object.entries(props ?? {})) {
     if (name.startsWith("on")) node.addEventListener(name.slice(2), value as EventListener);
-    else if (typeof value === "function") effect(() => put(node, name, (value as () => Value)()));
-    else put(node, name, value as Value);
+    else if (typeof value === "function") effect(() => setProp(node, name, (value as () => Value)()));
+    else setProp(node, name, value as Value);
   }
   for (const child of children) {
     if (typeof child === "function") {
@@ -176,7 +176,7 @@ export function h<K extends keyof HTMLElementTagNameMap>(tag: K, props?: Props, 
   return node;
 }
 
-/** icon draws a symbol of the document's sprite. */
+/** icon returns an icon from the SVG sprite in page.html. */
 export function icon(name: string): SVGSVGElement {
   const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
   const use = document.createElementNS("http://www.w3.org/2000/svg", "use");
@@ -192,63 +192,63 @@ export interface Row<T> {
   update(item: T): void;
 }
 
-/** each keeps the children of a parent equal to a list. An item keeps its element, and with it focus and selection. */
+/** each renders a keyed list into parent. An item keeps its element, and so its focus and selection. */
 export function each<T>(parent: HTMLElement, items: () => T[], key: (item: T) => string, make: (item: T) => Row<T>): void {
-  const rows = new Map<string, Known<T>>();
-  atEnd(() => rows.forEach((known) => known.end()));
+  const rows = new Map<string, MountedRow<T>>();
+  onCleanup(() => rows.forEach((mounted) => mounted.dispose()));
   effect(() => {
     const list = items();
-    run(undefined, () => arrange(parent, rows, list, key, make));
+    run(undefined, () => reconcile(parent, rows, list, key, make));
   });
 }
 
-interface Known<T> {
+interface MountedRow<T> {
   row: Row<T>;
-  end: () => void;
+  dispose: () => void;
   item?: T;
 }
 
-function arrange<T>(parent: HTMLElement, rows: Map<string, Known<T>>, list: T[], key: (item: T) => string, make: (item: T) => Row<T>): void {
+function reconcile<T>(parent: HTMLElement, rows: Map<string, MountedRow<T>>, list: T[], key: (item: T) => string, make: (item: T) => Row<T>): void {
   const focused = document.activeElement;
-  const place = focused && parent.contains(focused) ? [...parent.children].findIndex((child) => child.contains(focused)) : -1;
+  const focusIndex = focused && parent.contains(focused) ? [...parent.children].findIndex((child) => child.contains(focused)) : -1;
   const keep = new Set(list.map(key));
-  for (const [k, { row, end }] of rows) {
+  for (const [k, { row, dispose }] of rows) {
     if (keep.has(k)) continue;
-    end();
+    dispose();
     row.node.remove();
     rows.delete(k);
   }
   let at = parent.firstElementChild;
   for (const item of list) {
     const k = key(item);
-    let known = rows.get(k);
-    if (!known) {
-      const [row, end] = screen(() => make(item));
-      rows.set(k, (known = { row, end }));
+    let mounted = rows.get(k);
+    if (!mounted) {
+      const [row, dispose] = scope(() => make(item));
+      rows.set(k, (mounted = { row, dispose }));
     }
-    if (known.item !== item) known.row.update(item);
-    known.item = item;
-    if (known.row.node === at) at = at.nextElementSibling;
-    else parent.insertBefore(known.row.node, at);
+    if (mounted.item !== item) mounted.row.update(item);
+    mounted.item = item;
+    if (mounted.row.node === at) at = at.nextElementSibling;
+    else parent.insertBefore(mounted.row.node, at);
   }
-  if (place < 0 || document.activeElement === focused) return;
-  const next = focused?.isConnected ? focused : parent.children[Math.min(place, parent.children.length - 1)]?.querySelector("input, button, a");
+  if (focusIndex < 0 || document.activeElement === focused) return;
+  const next = focused?.isConnected ? focused : parent.children[Math.min(focusIndex, parent.children.length - 1)]?.querySelector("input, button, a");
   (next as HTMLElement | undefined)?.focus({ preventScroll: next !== focused });
 }
 
-const real = 500; // up to so many rows are all in the document: for the browser's own search, for printing and for screen readers
+const maxFullyRendered = 500; // rows; shorter lists are not virtualized, for find-in-page, printing and screen readers
 
-/** part returns the rows of a long list that can be seen, and pads the list so that it scrolls as if all were there. */
-export function part<T>(list: HTMLElement, scroller: HTMLElement, items: () => T[], height: () => number): () => { rows: T[]; first: number; all: number } {
+/** virtualize returns the visible rows of a long list, and pads the list to its full height. */
+export function virtualize<T>(list: HTMLElement, scroller: HTMLElement, items: () => T[], height: () => number): () => { rows: T[]; first: number; all: number } {
   const step = 8;
   const top = signal(0);
-  const seen = () => Math.floor(Math.max(0, scroller.scrollTop - list.offsetTop) / height() / step) * step;
-  scroller.addEventListener("scroll", () => top.set(seen()), { passive: true });
+  const firstVisible = () => Math.floor(Math.max(0, scroller.scrollTop - list.offsetTop) / height() / step) * step;
+  scroller.addEventListener("scroll", () => top.set(firstVisible()), { passive: true });
   return computed(() => {
     const all = items();
     const count = Math.ceil((scroller.clientHeight || 800) / height()) + 3 * step;
-    const first = all.length <= real ? 0 : Math.max(0, Math.min(top() - step, all.length - count));
-    const rows = all.length <= real ? all : all.slice(first, first + count);
+    const first = all.length <= maxFullyRendered ? 0 : Math.max(0, Math.min(top() - step, all.length - count));
+    const rows = all.length <= maxFullyRendered ? all : all.slice(first, first + count);
     list.style.paddingTop = `${first * height()}px`;
     list.style.paddingBottom = `${(all.length - first - rows.length) * height()}px`;
     return { rows, first, all: all.length };

@@ -1,6 +1,6 @@
-// What the page says. Every language has all of it: the type of the English words is that of the others.
+// The English UI strings. Their type is the type of every translation, so a missing string does not compile.
 
-import { de } from "./words_de.ts";
+import { de } from "./messages_de.ts";
 
 const days = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 const s = (n: number) => (n === 1 ? "" : "s");
@@ -15,12 +15,12 @@ export const en = {
   moveAll: "Move all to today",
   movedAll: (n: number) => `Moved ${n} to-do${s(n)} to today`,
   nothingToday: (tomorrow: number) => "Nothing left for today." + (tomorrow ? ` Tomorrow has ${tomorrow}.` : ""),
-  first: "Write down your first to-do. A line like “Dentist tomorrow 9am” is understood.",
+  firstToDo: "Write down your first to-do. A line like “Dentist tomorrow 9am” is understood.",
   nothingDated: "Nothing has a date yet. Add one like: Dentist friday 9am",
   emptyList: "An empty list. It begins with its first to-do.",
   noLists: "No lists yet. The first to-do makes one.",
   newList: "New list", editList: "Edit list", deleteList: "Delete list", name: "Name", save: "Save", create: "Create", cancel: "Cancel",
-  listWith: (n: number) => `list with ${n} to-do${s(n)}`, listThere: "Another list has this name.", nameMissing: "A list needs a name.", goneList: "This list is in the trash.",
+  listWith: (n: number) => `list with ${n} to-do${s(n)}`, listExists: "Another list has this name.", nameMissing: "A list needs a name.", goneList: "This list is in the trash.",
   account: "your account", password: "Password", oldPassword: "Old password", newPassword: "New password", passwordChanged: "Your password was changed. Other browsers have to sign in again.",
   sessions: "Where you are signed in", thisBrowser: "this browser", lastUsed: (when: string) => `last used: ${when}`, end: "End",
   tokens: "Phones and programs", tokensHelp: "To-do programs that speak CalDAV show your lists. Type this into them. Each gets a token of its own instead of your password.",
@@ -30,14 +30,14 @@ export const en = {
   sharedWith: (names: string) => `shared with ${names}`, unshared: "This list is no longer shared with you.", leaveList: "Leave list",
   sharedBy: (owner: string, write: boolean) => `${owner} shares this list with you. You may ${write ? "change its to-dos" : "read it"}.`,
   colour: "Colour", colours: ["automatic", "red", "orange", "yellow", "green", "teal", "blue", "purple", "grey"],
-  add: "Add a to-do", addTo: (list: string) => `Add to ${list}`, to: "to", refuse: "Keep this as a part of the title",
+  add: "Add a to-do", addTo: (list: string) => `Add to ${list}`, to: "to", keepLiteral: "Keep this as a part of the title",
   remark: (text: string) => text, offlineDates: "Dates are read once there is a connection",
-  elsewhere: "just added elsewhere", waits: "waits here", clashed: "changed in two places",
+  addedElsewhere: "just added elsewhere", pending: "waits here", inConflict: "changed in two places",
   added: (title: string) => `Added: ${title}`,
   addedMany: (n: number) => `Added ${n} to-dos`,
-  did: (title: string) => `Done: ${title}`,
-  didMany: (n: number) => `Done: ${n} to-dos`,
-  didNext: (title: string, day: string) => `Done: ${title}. Next: ${day}`,
+  completed: (title: string) => `Done: ${title}`,
+  completedMany: (n: number) => `Done: ${n} to-dos`,
+  completedNext: (title: string, day: string) => `Done: ${title}. Next: ${day}`,
   undid: (what: string) => `Undone. ${what}`,
   reopened: (title: string) => `Open again: ${title}`,
   deleted: (title: string) => `Deleted: ${title}`,
@@ -60,33 +60,33 @@ export const en = {
   fromTo: (field: string, from: string, to: string) => (!from ? `${field}: ${to}` : !to ? `${field} removed` : `${field} from ${from} to ${to}`),
   todo: "To-do", date: "Date", filter: "Filter", goneEntry: "This to-do is not there any more.", calendar: "Calendar", parent: "subtask of", time: "Time", open: "open again",
   byDay: "By day", earlier: "Earlier", later: "Later",
-  deepest: "Five levels are the most", noAbove: "There is no to-do above it",
+  tooDeep: "Five levels are the most", noAbove: "There is no to-do above it",
   words: "Words", searchHint: "Search titles, tags and notes", noMatch: "No to-do has these words.", addInstead: (text: string) => `Add “${text}” as a to-do`,
-  near: "No to-do has these words. These come close:",
+  nearMatches: "No to-do has these words. These come close:",
   filterHint: "!done & #call", filterHelp: "Words like overdue, today, p1, #tag, due<today+7, joined by & or |", saveFilter: "Keep this filter", dropFilter: "Remove this filter",
-  noneFits: "No to-do fits.",
+  noFilterMatch: "No to-do fits.",
   emptyTrash: "Empty. What you delete stays here for 30 days.", putBack: "Put back", wasPutBack: (title: string) => `Put back: ${title}`,
   palette: "Go to a list, or do something", noCommand: "Nothing is called that.",
   keys: "Keys", singleKeys: "Single keys", theme: "Colours", themes: { "": "as the system", light: "light", dark: "dark" } as Record<string, string>,
   stored: (n: number) => (n === 1 ? "Stored on this node" : `Stored on ${n} nodes`),
   up: (up: number, all: number) => `${up} of ${all} nodes up`,
-  Group: "Nodes",
-  allUp: "All nodes are up", allUpMore: "Each keeps all of your lists.", alone: "One node keeps your lists.",
+  Nodes: "Nodes",
+  allUp: "All nodes are up", allUpMore: "Each keeps all of your lists.", singleNode: "One node keeps your lists.",
   isDown: (id: string) => `Node ${id} is down, your lists are not`, areDown: (n: number) => `${n} nodes are down`,
-  movedOn: (to: string, time: string, took: string) => `This page moved on to ${to} at ${time}, in ${took} seconds. All that was saved is there.`,
-  leads: "coordinates changes", answers: "answers this page", isUp: "up", noSign: (text: string) => `no sign for ${text}`, noSignAtAll: "no sign",
+  failedOver: (to: string, time: string, took: string) => `This page moved on to ${to} at ${time}, in ${took} seconds. All that was saved is there.`,
+  leads: "coordinates changes", answers: "answers this page", isUp: "up", noContactFor: (text: string) => `no sign for ${text}`, noContact: "no sign",
   seconds: (n: number) => (n < 120 ? `${n} second${s(n)}` : `${Math.round(n / 60)} minutes`),
   offline: (n: number) => "No connection." + (n === 0 ? "" : n === 1 ? " 1 change waits here and goes out by itself." : ` ${n} changes wait here and go out by themselves.`),
   signInAt: (id: string) => `Sign in at node ${id}`,
   minority: (all: number) => `Your lists can be read. Changes wait until ${Math.floor(all / 2) + 1} of ${all} nodes are up.`,
-  full: "This browser has no room left: changes that wait are lost if you close this page.",
-  clash: "Changed in two places",
-  clashText: (field: string, theirs: string, mine: string) => `While this was waiting, somebody else set the ${field.toLowerCase()} to “${theirs || "none"}”. You had set “${mine || "none"}”.`,
+  storageFull: "This browser has no room left: changes that wait are lost if you close this page.",
+  conflict: "Changed in two places",
+  conflictText: (field: string, theirs: string, mine: string) => `While this was waiting, somebody else set the ${field.toLowerCase()} to “${theirs || "none"}”. You had set “${mine || "none"}”.`,
   keepTheirs: (value: string) => `Keep ${value}`, useMine: (value: string) => `Use ${value}`, theirText: "theirs", myText: "mine",
-  lost: "This was deleted elsewhere.", putBackChanged: "Put back with your change", letGo: "Let it go",
+  deletedElsewhere: "This was deleted elsewhere.", putBackChanged: "Put back with your change", letGo: "Let it go",
   failed: "Could not be stored", retry: "Try again", discard: "Discard", restored: "The lists were replaced by a backup. Decide about what waits:",
   setWhen: "When", setList: "To another list",
-  more: "More", changeOrder: "Change order", moveUp: "Move up", moveDown: "Move down", below: "Make it a subtask", out: "Out again",
+  more: "More", changeOrder: "Change order", moveUp: "Move up", moveDown: "Move down", indent: "Make it a subtask", outdent: "Out again",
   print: "Print", help: "Help",
   signOut: (name: string) => `Sign out (${name})`, signOutLoses: (n: number) => `${n} change${s(n)} of yours ${n === 1 ? "is" : "are"} not stored yet and would be lost. Sign out all the same?`,
   reminderOf: (title: string) => `Reminder: ${title}`, remindHere: "Show reminders on this device", remindersBlocked: "This browser does not allow notifications. Its settings for this page change that.",
@@ -103,9 +103,9 @@ export const en = {
   ] as [string, string][],
 };
 
-export type Words = typeof en;
+export type Messages = typeof en;
 
 export const language = navigator.language.startsWith("de") ? "de" : "en";
-export const t: Words = language === "de" ? de : en;
+export const t: Messages = language === "de" ? de : en;
 
 document.documentElement.lang = language;

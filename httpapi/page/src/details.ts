@@ -1,0 +1,234 @@
+// The detail panel of a to-do. It opens beside the list, or full screen on phones.
+
+import { computed, each, effect, h, icon, onCleanup, signal, untrack } from "./view.ts";
+import { signedInAs } from "./session.ts";
+import { get } from "./client.ts";
+import { type Change, entries, findEntry, positionOf, quickAdd } from "./changes.ts";
+import { deleteEntries, moveToList, setFields, toggleDone } from "./actions.ts";
+import { conflictPrompts } from "./conflicts.ts";
+import { due, dueText, fullDay, instantText, reminderText, today } from "./dates.ts";
+import { menu } from "./menu.ts";
+import { parseSchedule } from "./quick.ts";
+import { repeatText, simpleRepeat, simpleRepeats } from "./repeat.ts";
+import { closeEntry } from "./route.ts";
+import { offerNotifications } from "./reminders.ts";
+import { checkbox, listDot, listTitle } from "./row.ts";
+import { toast } from "./toast.ts";
+import { renderKeyed } from "./screen.ts";
+import { keyOf, lists, putEntry } from "./store.ts";
+import { t } from "./messages.ts";
+import type { Entry, Fields } from "./types.ts";
+
+/** editor returns a text field that commits on blur. Remote changes do not overwrite it while it has the focus. */
+function editor(tag: "input" | "textarea", entry: () => Entry, value: (e: Entry) => string, commit: (text: string, e: Entry) => unknown, props: { "aria-label": string; placeholder?: string; class?: string; maxlength?: number; list?: string }): HTMLInputElement | HTMLTextAreaElement {
+  const field = h(tag, { ...props, dir: "auto", autocomplete: "off" });
+  let base: Entry | undefined; // the to-do when editing began; conflicts are detected against it
+  effect(() => {
+    const text = value(entry());
+    if (document.activeElement !== field) field.value = text;
+  });
+  const end = () => {
+    const from = base;
+    base = undefined;
+    if (from && field.value !== value(from)) void commit(field.value, from);
+  };
+  onCleanup(end); // not every browser sends blur when the panel closes
+  field.addEventListener("focus", () => (base = untrack(entry)));
+  field.addEventListener("blur", () => {
+    end();
+    field.value = value(untrack(entry));
+  });
+  field.addEventListener("keydown", (event) => {
+    const { key, ctrlKey, metaKey, isComposing } = event as KeyboardEvent;
+    if (isComposing) return;
+    if (key === "Escape") field.value = value(base ?? untrack(entry));
+    if (key === "Escape" || (key === "Enter" && (tag === "input" || ctrlKey || metaKey || props.class === "title"))) {
+      event.preventDefault();
+      event.stopPropagation();
+      field.blur();
+    }
+  });
+  return field;
+}
+
+function selectField(label: string, value: () => string, options: () => [string, string][], onSelect: (value: string) => void): HTMLSelectElement {
+  const select = h("select", { "aria-label": label, onchange: () => (onSelect(select.value), (select.value = value())) });
+  effect(() => {
+    const current = value();
+    const all = options();
+    select.replaceChildren(...all.map(([v, text]) => h("option", { value: v }, text)), ...(all.some(([v]) => v === current) ? [] : [h("option", { value: current }, current)]));
+    select.value = current;
+  });
+  return select;
+}
+
+/** setWhen sets the date, time and repeat from typed text. If only the time was edited, the date stays, even a past one. */
+async function setWhen(text: string, e: Entry): Promise<void> {
+  const { day } = due(e);
+  const shown = dueText({ date: day });
+  const onlyTime = day && text.startsWith(shown) && /^,? *\d\d?([:.]\d\d)? *([ap]m)?$/.test(text.slice(shown.length));
+  const fields = day && text.trim() === shown ? { date: day, time: "", tz: "" } : await parseSchedule(onlyTime ? text.replace(shown, day) : text);
+  if (fields) setFields([e], fields);
+}
+
+async function setRepeat(text: string, e: Entry): Promise<void> {
+  if (!text.trim()) return setFields([e], { repeat: "", repeat_from: "" });
+  const fields = simpleRepeat(text) ?? (await parseSchedule(text));
+  if (fields?.repeat) setFields([e], { repeat: fields.repeat, repeat_from: fields.repeat_from, ...(!e.date && { date: fields.date ?? today() }) });
+  else if (fields) toast(t.notARepeat(text));
+}
+
+const reminderPresets = ["PT0S", "-PT15M", "-PT1H", "-P1D", "-P1W"];
+const maxReminders = 8; // per to-do
+
+/** reminders returns a menu for each reminder of a to-do, and one for adding a reminder. */
+function reminders(e: () => Entry): HTMLElement {
+  const all = () => e().remind ?? [];
+  const menuAt = (i: number) => {
+    const options = (): [string, string][] => [
+      ["", all()[i] ? t.removeReminder : i ? t.anotherReminder : t.never],
+      ...[...new Set([...reminderPresets, ...all()])].filter((r) => r === all()[i] || !all().includes(r)).map((r): [string, string] => [r, reminderText(r)]),
+    ];
+    return selectField(t.remind, () => all()[i] ?? "", options, (remind) => {
+      if (remind && !e().date) return toast(t.remindNeedsDate);
+      setFields([e()], { remind: all().toSpliced(i, 1, remind).filter(Boolean) });
+      if (remind) offerNotifications();
+    });
+  };
+  const box = h("div");
+  each(box, () => [...Array(Math.min(all().length + 1, maxReminders)).keys()], String, (i) => ({ node: menuAt(i), update() {} }));
+  return box;
+}
+
+const parseTags = (text: string) => [...new Set(text.split(/[\s,]+/).map((tag) => tag.replace(/^#/, "")).filter(Boolean))].sort();
+
+/** entryPanel returns the detail panel of a to-do. */
+export function entryPanel(list: string, id: number): HTMLElement {
+  const known = computed(() => findEntry(list, id));
+  const missing = signal(false);
+  if (!untrack(known)) void get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`).then(putEntry, () => missing.set(true));
+  void get<{ entries: Entry[] }>(`/v1/lists/${encodeURIComponent(list)}/entries`, { parent: String(id), done: "true" }).then((page) => page.entries.forEach(putEntry), () => {});
+  const panel = h("aside", { "aria-label": t.todo });
+  let last: Entry | undefined; // the last known state, in case the to-do is deleted
+  const state = () => {
+    last = known() ?? last;
+    return known() ? "there" : last || missing() ? "gone" : "loading";
+  };
+  renderKeyed(panel, state, () => {
+    if (known()) return details(list, id, () => known() ?? last!);
+    return [panelHeader(list, []), conflictPrompts((c) => affects(c, list, id)), h("p", { class: "empty" }, state() === "gone" && t.goneEntry)];
+  });
+  return panel;
+}
+
+const affects = (c: Change, list: string, id: number) => c.edits?.some((edit) => edit.list === list && edit.id === id) ?? false;
+
+const panelHeader = (list: string, more: HTMLElement[]) =>
+  h("div", { class: "top" }, ...(more.length ? more : [h("span", {}, listDot(() => list), listTitle(list))]), h("button", { "aria-label": t.Close, onclick: closeEntry }, icon("close")));
+
+function details(list: string, id: number, e: () => Entry): HTMLElement[] {
+  const listMenu = selectField(t.list, () => e().list, () => [...lists().keys()].map((name) => [name, listTitle(name)]), (to) => (moveToList([untrack(e)], to), closeEntry()));
+  const property = (name: keyof Fields & string, label: string, node: HTMLElement) => [h("dt", {}, label), h("dd", { "data-field": name }, node)];
+  const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", onchange: () => setFields([untrack(e)], { date: date.value }) });
+  const pick = h("button", { "aria-label": t.calendar, onclick: () => ((date.value = untrack(e).date ?? ""), date.showPicker()) }, icon("today"));
+  const whenInput = editor("input", e, dueText, setWhen, { "aria-label": t.when, placeholder: t.noDate });
+  const rows = [
+    property("date", t.when, h("span", { class: "with" }, whenInput, date, pick)),
+    property("remind", t.remind, reminders(e)),
+    property("repeat", t.repeat, editor("input", e, repeatText, setRepeat, { "aria-label": t.repeat, placeholder: t.never, list: "repeats" })),
+    property("priority", t.priority, selectField(t.priority, () => String(e().priority ?? 0), () => [0, 1, 2, 3, 4].map((n) => [String(n), t.priorities(n)]), (v) => setFields([untrack(e)], { priority: Number(v) }))),
+    property("tags", t.tags, editor("input", e, (e) => (e.tags ?? []).map((tag) => "#" + tag).join(" "), (text, from) => setFields([from], { tags: parseTags(text) }), { "aria-label": t.tags, placeholder: t.none })),
+  ];
+  const title = editor("textarea", e, (e) => e.title, (text, from) => text.trim() && setFields([from], { title: text.replace(/\s+/g, " ").trim() }), { "aria-label": t.title, class: "title", maxlength: 1000 });
+  const tick = checkbox(() => toggleDone([untrack(e)]));
+  effect(() => tick.update(e()));
+  const notes = editor("textarea", e, (e) => e.notes ?? "", (text, from) => setFields([from], { notes: text }), { "aria-label": t.notes, placeholder: t.addNotes, class: "notes", maxlength: 16000 });
+  const links = h("p", { class: "links" });
+  effect(() => links.replaceChildren(...[...(e().notes ?? "").matchAll(/https?:\/\/[^\s<>"]+[^\s<>".,;:!?)]/g)].map(([url]) => h("a", { href: url, target: "_blank", rel: "noreferrer" }, url.replace(/^https?:\/\//, "")))));
+  return [
+    panelHeader(list, [h("label", {}, listDot(() => list), listMenu), menu(e), h("button", { "aria-label": t.Delete, onclick: () => (deleteEntries([untrack(e)]), closeEntry()) }, icon("trash"))]),
+    h("div", { class: () => `head p${Math.min(e().priority ?? 0, 4)}` }, tick.node, title),
+    conflictPrompts((c) => affects(c, list, id)),
+    h("dl", {}, ...rows.flat()),
+    h("datalist", { id: "repeats" }, ...simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }))),
+    notes,
+    links,
+    subtasks(e),
+    historySection(list, id, e),
+  ];
+}
+
+function subtasks(e: () => Entry): HTMLElement {
+  const all = computed(() => entries().filter((o) => o.list === e().list && o.parent === e().id && e().id !== 0).sort((a, b) => positionOf(a) - positionOf(b)));
+  const list = h("ul", { class: "sub" });
+  each(list, all, (o) => keyOf(o.list, o.uid ?? o.id), () => {
+    let current: Entry;
+    const tick = checkbox(() => toggleDone([current]));
+    const link = h("a", { "data-entry": "yes", dir: "auto" });
+    const node = h("li", {}, tick.node, link);
+    return {
+      node,
+      update(o) {
+        current = o;
+        tick.update(o);
+        link.textContent = o.title;
+        link.href = `/list/${encodeURIComponent(o.list)}/${o.id}`;
+        node.className = o.done ? "done" : "";
+      },
+    };
+  });
+  const input = h("input", { class: "draft", placeholder: t.addSubtask, "aria-label": t.addSubtask, autocomplete: "off" });
+  const submit = (event: Event) => {
+    event.preventDefault();
+    const text = input.value.trim();
+    if (text) quickAdd({ list: untrack(e).list, text, literal: [], shown: { title: text, parent: untrack(e).id }, parent: untrack(e).id });
+    input.value = "";
+  };
+  const count = () => (all().length ? t.someDone(all().filter((o) => o.done).length, all().length) : "");
+  return h("div", {}, h("h3", {}, t.subtasks, h("small", {}, count)), list, h("form", { class: "small", onsubmit: submit }, input));
+}
+
+interface History {
+  changes: { time: string; by?: string; op: string; fields: Record<string, { from: unknown; to: unknown }> }[];
+}
+
+const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, done: t.Done };
+
+function valueText(name: string, value: unknown): string {
+  if (!value) return "";
+  if (name === "date") return fullDay(String(value));
+  if (name === "remind") return (value as string[]).map(reminderText).join(", ");
+  return name === "repeat" ? repeatText({ repeat: String(value) }) : String(value).slice(0, 40);
+}
+
+function changeText(change: History["changes"][number]): string {
+  if (change.op === "add") return t.wasAdded;
+  if (change.op === "delete") return t.wasDeleted;
+  if (change.op === "restore") return t.wasRestored;
+  const { title, done, ...others } = change.fields;
+  if (done) return done.to ? t.Done : t.open;
+  return Object.entries(title ? { title, ...others } : others).filter(([name]) => fieldNames[name]).map(([name, { from, to }]) => (name === "notes" || name === "parent" ? fieldNames[name] : t.fromTo(fieldNames[name], valueText(name, from), valueText(name, to)))).join(", ");
+}
+
+/** historySection lists the recent changes of a to-do, newest first. */
+function historySection(list: string, id: number, e: () => Entry): HTMLElement {
+  const rows = h("ul", { class: "history" });
+  const box = h("div", { hidden: true }, h("h3", {}, t.history), rows);
+  let timer = 0;
+  let rev = 0;
+  effect(() => {
+    if (rev === e().rev) return;
+    rev = e().rev;
+    clearTimeout(timer);
+    timer = window.setTimeout(async () => {
+      const history = await get<History>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}/history`, { limit: "8" }).catch(() => undefined);
+      const changes = history?.changes ?? [];
+      const lines = changes.map((c) => [instantText(c.time) + (c.by && c.by !== signedInAs() ? `, ${c.by}` : ""), changeText(c)]).filter(([, text]) => text);
+      const { created } = untrack(e);
+      if (created && changes.at(-1)?.op !== "add") lines.push([instantText(created), t.wasAdded]);
+      rows.replaceChildren(...lines.map(([time, text]) => h("li", {}, h("time", {}, time), h("span", {}, text))));
+      box.hidden = lines.length === 0;
+    }, 100);
+  });
+  return box;
+}
