@@ -4,12 +4,13 @@ import (
 	"net/url"
 	"testing"
 
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
 )
 
-const horse = "correct horse battery staple"
+const password = "correct horse battery staple"
 
 // invite makes an account and returns the path of its one-time link.
 func invite(t testing.TB, node *localnode.Node, name string) string {
@@ -32,45 +33,45 @@ func TestSignIn(t *testing.T) {
 	b.keys("short" + kb.Enter)
 	b.wait(`document.querySelector("form:invalid")`)
 	b.eval(`document.querySelector("#password").value = ""`)
-	b.keys(horse + kb.Enter)
+	b.keys(password + kb.Enter)
 	b.wait(`location.pathname === "/" && document.querySelector(".add")`)
 
 	b.visit("/list/home")
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 	b.eval(`document.querySelector(".add input").focus()`)
 	b.keys("Bread" + kb.Enter)
-	b.hasRows("Milk", "Bread")
+	b.waitRows("Milk", "Bread")
 
-	b.with(2, "k") // Ctrl
+	b.keysWith(chromedp.ModifierCtrl, "k")
 	b.wait(`document.querySelector("dialog input")`)
 	b.keys("Sign out" + kb.Enter)
 	b.wait(`location.pathname === "/signin"`)
 	b.visit("/list/home")
-	b.says("h1", "Sign in")
+	b.waitText("h1", "Sign in")
 	b.keys("Ann" + kb.Tab + "wrong" + kb.Enter)
-	b.says("#problem", "Name or password is wrong")
-	b.keys(horse + kb.Enter)
-	b.hasRows("Milk", "Bread")
+	b.waitText("#problem", "Name or password is wrong")
+	b.keys(password + kb.Enter)
+	b.waitRows("Milk", "Bread")
 }
 
-// A page that opens while its own node is down has no token for the others. It shows what it has kept, offers another node, and sends
+// A page that opens while its own node is down has no token for the others. It shows its cache, offers another node, and sends
 // its changes when its node is back.
-func TestOpenedWhileItsNodeIsDown(t *testing.T) {
+func TestStartWithoutTokenWhileNodeIsDown(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 3)
 	b := withAccounts(t, nodes)["eve"]
 	add(t, nodes[0], "home", "Milk today")
 	b.visit("/")
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 	waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
-	waitFor(t, "Milk", func() string { return b.eval(keptTitles) })
+	waitFor(t, "Milk", func() string { return b.eval(cachedTitlesJS) })
 	nodes[0].Kill()
 	b.visit("/")
-	b.says(".toast.off.on", "Sign in at node n")
+	b.waitText(".toast.off.on", "Sign in at node n")
 	b.keys("a")
 	b.write("Bread")
 	b.keys(kb.Enter)
-	b.hasRows("Milk", "Bread")
+	b.waitRows("Milk", "Bread")
 	if err := nodes[0].Start(); err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// painted returns the time of the first paint, in ms since navigation.
-func (b *tab) painted() float64 {
+// firstPaint returns the time of the first paint, in ms since navigation.
+func (b *tab) firstPaint() float64 {
 	b.t.Helper()
 	const paint = `performance.getEntriesByName("first-contentful-paint")[0]`
 	b.wait(paint)
@@ -22,18 +22,18 @@ func BenchmarkPage(bench *testing.B) {
 	for name, measure := range map[string]func(*testing.B) float64{
 		"FirstList": func(b *testing.B) float64 {
 			node := start(b, 1)[0]
-			many(b, node, "big", 10_000, nil)
+			addMany(b, node, "big", 10_000, nil)
 			add(b, node, "home", "Milk today")
 			page := open(b, node, "/")
 			page.visit("/") // the browser knows the node by now
-			page.hasRows("Milk")
-			return page.painted()
+			page.waitRows("Milk")
+			return page.firstPaint()
 		},
 		"ChangeOfSomebodyElse": func(b *testing.B) float64 {
 			node := start(b, 1)[0]
 			add(b, node, "home", "Milk")
 			page := open(b, node, "/list/home")
-			page.hasRows("Milk")
+			page.waitRows("Milk")
 			page.wait(`document.querySelector(".lists b").textContent === "1"`)
 			page.eval(`void (window.seen = new Promise(done => new MutationObserver(() => document.querySelectorAll("li.row").length === 2 && done(Date.now())).observe(document.body, {childList: true, subtree: true})))`)
 			begun := time.Now().UnixMilli()
@@ -46,10 +46,10 @@ func BenchmarkPage(bench *testing.B) {
 			first := open(b, node, "/list/home")
 			last := first
 			for range 11 {
-				last = first.another("/list/home")
-				last.hasRows("Milk")
+				last = first.openTab("/list/home")
+				last.waitRows("Milk")
 			}
-			return last.painted()
+			return last.firstPaint()
 		},
 		"WriteWhileNodeIsKilled": func(b *testing.B) float64 { return longestWrite(b, (*localnode.Node).Kill) },
 		"WriteWhileNodeIsSilent": func(b *testing.B) float64 {

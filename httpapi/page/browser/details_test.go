@@ -19,7 +19,7 @@ func (b *tab) replace(field, text string) {
 }
 
 // Changing one reminder keeps the others. Removing the date removes what depends on it, and nothing else.
-func TestRemindersOfAToDo(t *testing.T) {
+func TestEditReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Dentist", "date": "2040-03-04", "time": "09:00",
@@ -34,7 +34,7 @@ func TestRemindersOfAToDo(t *testing.T) {
 }
 
 // A person can edit a date or a repeat in the words in which the page shows it.
-func TestShownTextsCanBeEdited(t *testing.T) {
+func TestEditDateAndRepeatAsDisplayed(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Plants", "date": day(-3), "time": "09:00", "repeat": "FREQ=WEEKLY;INTERVAL=2", "repeat_from": "done"})
@@ -52,7 +52,7 @@ func TestShownTextsCanBeEdited(t *testing.T) {
 	edit("date", "9:00", "14:30")
 	edit("repeat", "2 weeks after", "3 weeks after")
 	waitFor(t, day(-3)+" 14:30 FREQ=WEEKLY;INTERVAL=3 done", fields)
-	b.speak("de-DE")
+	b.setLanguage("de-DE")
 	b.visit("/list/home/1")
 	edit("date", "14:30", "15:45")
 	edit("repeat", "3 Wochen", "4 Tage")
@@ -74,7 +74,7 @@ func TestNotes(t *testing.T) {
 	waitFor(t, notes, func() string { return stored(t, node, "home", "notes") })
 }
 
-// A finger or a mouse selects several to-dos, and the bar changes them.
+// Clicks select several to-dos, and the selection bar changes them.
 func TestSelectByClicks(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
@@ -88,7 +88,7 @@ func TestSelectByClicks(t *testing.T) {
 	for _, n := range []int{1, 2, 3, 2} {
 		b.click(row(n))
 	}
-	b.says(".selection", "2 selected")
+	b.waitText(".selection", "2 selected")
 	b.click(".selection button:nth-of-type(2)")
 	b.click("dialog li:nth-child(2)")
 	waitFor(t, day(1)+"|<nil>|"+day(1)+"|<nil>", func() string { return stored(t, node, "home", "date") })
@@ -97,7 +97,7 @@ func TestSelectByClicks(t *testing.T) {
 	b.size(1280, 800, "light")
 	b.click(row(2), chromedp.ButtonModifiers(chromedp.ModifierCtrl))
 	b.click(row(4), chromedp.ButtonModifiers(chromedp.ModifierShift))
-	b.says(".selection", "3 selected")
+	b.waitText(".selection", "3 selected")
 	b.click(".selection button:nth-of-type(4)")
 	waitFor(t, "A", func() string { return stored(t, node, "home", "title") })
 }

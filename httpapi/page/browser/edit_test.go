@@ -11,35 +11,35 @@ import (
 )
 
 // Remote changes appear in every open page without moving the focus.
-func TestLive(t *testing.T) {
+func TestRemoteChangesKeepFocus(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	pages := []*tab{open(t, node, "/list/home"), open(t, node, "/list/home")}
 	for _, b := range pages {
-		b.hasRows("Milk")
+		b.waitRows("Milk")
 		b.keys("j")
 		b.wait(`document.activeElement.ariaLabel === "Milk"`)
 	}
 	add(t, node, "home", "Bread")
 	for _, b := range pages {
-		b.hasRows("Milk", "Bread")
+		b.waitRows("Milk", "Bread")
 		b.wait(`document.querySelectorAll(".content")[1].dataset.note === "just added elsewhere"`)
 	}
 	call(t, node, "PATCH", "/v1/lists/home/entries/1", map[string]any{"title": "Oat milk"})
 	for _, b := range pages {
-		b.hasRows("Oat milk", "Bread")
+		b.waitRows("Oat milk", "Bread")
 		b.wait(`document.activeElement.ariaLabel === "Oat milk"`)
 	}
 	call(t, node, "DELETE", "/v1/lists/home/entries/2", nil)
 	for _, b := range pages {
-		b.hasRows("Oat milk")
+		b.waitRows("Oat milk")
 		b.wait(`document.activeElement.ariaLabel === "Oat milk"`)
 	}
 }
 
 // A remote change does not overwrite a title that is being edited. If both changed it, the page asks.
-func TestTypingIsSacred(t *testing.T) {
+func TestRemoteChangeKeepsTypedText(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
@@ -48,57 +48,57 @@ func TestTypingIsSacred(t *testing.T) {
 	b.keys(kb.End)
 	b.write(" and bread")
 	call(t, node, "PATCH", "/v1/lists/home/entries/1", map[string]any{"title": "Oat milk"})
-	b.hasRows("Oat milk")
+	b.waitRows("Oat milk")
 	if got := b.eval(`document.querySelector("aside .title").value`); got != "Milk and bread" {
-		t.Fatalf("the field has %q", got)
+		t.Fatalf("title field: got %q, want %q", got, "Milk and bread")
 	}
 	b.keys(kb.Enter)
-	b.says("aside .conflict", "Changed in two places")
+	b.waitText("aside .conflict", "Changed in two places")
 	if got := stored(t, node, "home", "title"); got != "Oat milk" {
-		t.Errorf("stored %q before anybody decided", got)
+		t.Errorf("title before the conflict is resolved: got %q, want %q", got, "Oat milk")
 	}
-	b.shoot("clash")
+	b.saveScreenshot("clash")
 	b.click("aside .conflict button:last-of-type")
 	waitFor(t, "Milk and bread", func() string { return stored(t, node, "home", "title") })
 	b.wait(`!document.querySelector(".conflict")`)
 }
 
 // Dragging and keys change the order on the node, and undo restores it.
-func TestOrder(t *testing.T) {
+func TestReorder(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	for _, title := range []string{"One", "Two", "Three"} {
 		add(t, node, "home", title)
 	}
 	b := open(t, node, "/list/home")
-	b.hasRows("One", "Two", "Three")
+	b.waitRows("One", "Two", "Three")
 	order := func() string { return stored(t, node, "home", "title") }
-	x, y := b.middle("li.row:nth-child(3) .grip")
-	_, top := b.middle("li.row:nth-child(1)")
+	x, y := b.centre("li.row:nth-child(3) .grip")
+	_, top := b.centre("li.row:nth-child(1)")
 	for i, at := range []float64{y, y, y - 30, top - 12, top - 12} {
 		kind := input.DispatchMouseEventTypeMouseMoved
 		if i == 1 {
 			kind = input.DispatchMouseEventTypeMousePressed
 		}
-		ask(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: x, Y: at, Button: input.MouseButtonLeft, ClickCount: 1})
+		devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: x, Y: at, Button: input.MouseButtonLeft, ClickCount: 1})
 	}
 	b.wait(`document.querySelector(".drop")`)
 	b.eval(`new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))`)
-	ask(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseReleased, X: x, Y: top - 12, Button: input.MouseButtonLeft, ClickCount: 1})
+	devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: input.DispatchMouseEventTypeMouseReleased, X: x, Y: top - 12, Button: input.MouseButtonLeft, ClickCount: 1})
 	waitFor(t, "Three|One|Two", order)
-	b.hasRows("Three", "One", "Two")
+	b.waitRows("Three", "One", "Two")
 	b.keys("u")
 	waitFor(t, "One|Two|Three", order)
-	b.hasRows("One", "Two", "Three")
+	b.waitRows("One", "Two", "Three")
 	b.keys("kKK")
 	waitFor(t, "Three|One|Two", order)
-	b.hasRows("Three", "One", "Two")
+	b.waitRows("Three", "One", "Two")
 
 	// The page follows when somebody else changes the order, and when they undo that.
 	placed := call(t, node, "POST", "/v1/lists/home/entries/2/place", map[string]any{"first": true})
-	b.hasRows("Two", "Three", "One")
+	b.waitRows("Two", "Three", "One")
 	call(t, node, "POST", "/v1/undo", map[string]any{"rev": placed["rev"]})
-	b.hasRows("Three", "One", "Two")
+	b.waitRows("Three", "One", "Two")
 }
 
 // ] makes a subtask of the to-do above, five levels deep at most, and [ takes it out again.
@@ -109,7 +109,7 @@ func TestSubtasks(t *testing.T) {
 		add(t, node, "home", title)
 	}
 	b := open(t, node, "/list/home")
-	b.hasRows("A", "B", "C", "D", "E", "F")
+	b.waitRows("A", "B", "C", "D", "E", "F")
 	parents := func() string { return stored(t, node, "home", "parent") }
 	b.keys("jj")
 	for i, want := range []string{"<nil>|1|<nil>|<nil>|<nil>|<nil>", "<nil>|1|2|<nil>|<nil>|<nil>", "<nil>|1|2|3|<nil>|<nil>", "<nil>|1|2|3|4|<nil>"} {
@@ -120,22 +120,22 @@ func TestSubtasks(t *testing.T) {
 		b.keys("j")
 	}
 	b.keys("]]]]]")
-	b.says(".toast.on", "Five levels are the most")
+	b.waitText(".toast.on", "Five levels are the most")
 	b.keys("k[")
 	b.wait(`document.querySelector("li.row:nth-child(6)").matches(".in3") && document.querySelector("li.row:nth-child(5)").matches(".in4")`)
 }
 
 // Several to-dos change in one step, and one undo takes it back.
-func TestSeveral(t *testing.T) {
+func TestBulkEditAndUndo(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	for _, title := range []string{"A", "B", "C", "D"} {
 		add(t, node, "home", title)
 	}
 	b := open(t, node, "/list/home")
-	b.hasRows("A", "B", "C", "D")
+	b.waitRows("A", "B", "C", "D")
 	b.keys("jv")
-	b.with(chromedp.ModifierShift, kb.ArrowDown+kb.ArrowDown)
+	b.keysWith(chromedp.ModifierShift, kb.ArrowDown+kb.ArrowDown)
 	b.wait(`document.querySelectorAll("li.row.on").length === 3`)
 	b.keys("t")
 	b.wait(`document.querySelector("dialog input")`)
@@ -158,13 +158,13 @@ func TestMoveAllToToday(t *testing.T) {
 		call(t, node, "POST", "/v1/lists/"+list+"/entries", map[string]any{"title": list, "date": day(-1 - i)})
 	}
 	b := open(t, node, "/")
-	b.hasRows("trip", "work", "home")
+	b.waitRows("trip", "work", "home")
 	b.click(".rows h2 button")
-	b.says(".toast.on", "Moved 3 to-dos to today")
+	b.waitText(".toast.on", "Moved 3 to-dos to today")
 	revs := map[string]bool{}
 	for _, list := range []string{"home", "work", "trip"} {
 		if got := stored(t, node, list, "date"); got != day(0) {
-			t.Errorf("%s has %s", list, got)
+			t.Errorf("date in %s: got %s, want %s", list, got, day(0))
 		}
 		revs[stored(t, node, list, "rev")] = true
 	}
@@ -174,7 +174,7 @@ func TestMoveAllToToday(t *testing.T) {
 }
 
 // Everything works without a pointer, and people who dictate can switch single keys off.
-func TestKeysOnly(t *testing.T) {
+func TestKeyboardOnly(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "work", "Report")
@@ -182,7 +182,7 @@ func TestKeysOnly(t *testing.T) {
 	b.keys("a")
 	b.write("Milk")
 	b.keys(kb.Enter + kb.Escape)
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 	visible := func() {
 		t.Helper()
 		b.wait(`document.activeElement.matches(":focus-visible")`)
@@ -205,18 +205,18 @@ func TestKeysOnly(t *testing.T) {
 	b.keys("jx")
 	waitFor(t, "", func() string { return stored(t, node, "home", "title") })
 	b.keys("u")
-	b.hasRows("Oat milk")
+	b.waitRows("Oat milk")
 	b.keys("jm")
 	b.wait(`document.querySelector("dialog input")`)
 	b.write("work")
 	b.keys(kb.Enter)
 	waitFor(t, "Report|Oat milk", func() string { return stored(t, node, "work", "title") })
 	b.wait(`!document.querySelector("dialog")`)
-	b.with(chromedp.ModifierCtrl, "k")
+	b.keysWith(chromedp.ModifierCtrl, "k")
 	b.wait(`document.querySelector("dialog input")`)
 	b.write("work")
 	b.keys(kb.Enter)
-	b.hasRows("Report", "Oat milk")
+	b.waitRows("Report", "Oat milk")
 
 	b.keys("?")
 	b.click("dialog .check input")
@@ -230,13 +230,13 @@ func TestKeysOnly(t *testing.T) {
 }
 
 // Of 10,000 to-dos, only the visible rows are in the document.
-func TestManyRows(t *testing.T) {
+func TestLongListIsVirtualized(t *testing.T) {
 	t.Parallel()
 	const n = 10_000
 	node := start(t, 1)[0]
-	many(t, node, "big", n, nil)
+	addMany(t, node, "big", n, nil)
 	b := open(t, node, "/list/big")
-	b.says("header p", fmt.Sprint(n, " to do"))
+	b.waitText("header p", fmt.Sprint(n, " to do"))
 	b.wait(`document.querySelector("ul.long")`)
 	for _, at := range []struct{ where, title string }{{"e.scrollHeight", "To-do 09999"}, {"0", "To-do 00000"}, {"e.scrollHeight / 2", "To-do 05000"}} {
 		b.eval(`(() => { const e = document.querySelector(".rows"); e.scrollTop = ` + at.where + ` })()`)
@@ -249,7 +249,7 @@ func TestManyRows(t *testing.T) {
 	b.wait(`document.activeElement.ariaLabel === "To-do 09999"`)
 	b.keys(kb.Home)
 	b.wait(`document.activeElement.ariaLabel === "To-do 00000"`)
-	if mib := heap(b); mib > 20 {
+	if mib := heapMB(b); mib > 20 {
 		t.Errorf("the heap has %.1f MB, want at most 20", mib)
 	}
 }

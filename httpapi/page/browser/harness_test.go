@@ -29,8 +29,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// patience is how long a test waits without seeing any progress. On an idle machine all of it happens within milliseconds.
-const patience = 20 * time.Second
+// waitTimeout is how long a test waits without seeing any progress. On an idle machine all of it happens within milliseconds.
+const waitTimeout = 20 * time.Second
 
 var (
 	todod   string          // the program
@@ -170,14 +170,14 @@ func stored(t testing.TB, node *localnode.Node, list, field string) string {
 // waitFor waits until get returns want.
 func waitFor(t testing.TB, want string, get func() string) {
 	t.Helper()
-	end, last := time.Now().Add(patience), ""
+	end, last := time.Now().Add(waitTimeout), ""
 	for {
 		got := get()
 		if got == want {
 			return
 		}
 		if got != last {
-			end, last = time.Now().Add(patience), got
+			end, last = time.Now().Add(waitTimeout), got
 		}
 		if time.Now().After(end) {
 			t.Fatalf("got  %s\nwant %s", got, want)
@@ -209,8 +209,8 @@ func openIn(t testing.TB, browser context.Context, origin, path string) *tab {
 	return b
 }
 
-// another opens a tab of the same profile, in the same window: only one of them can be seen. It ends with the first.
-func (b *tab) another(path string) *tab {
+// openTab opens a tab of the same profile, in the same window: only one of them is visible. It closes with the first.
+func (b *tab) openTab(path string) *tab {
 	b.t.Helper()
 	other := newTab(b.t, b.ctx, b.url, chromedp.WithNewWindow(false))
 	other.visit(path)
@@ -226,7 +226,7 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 		t.Fatal(err)
 	}
 	console := chromedp.Console(ctx)
-	go func() { // an exception that nobody caught fails the test
+	go func() { // an uncaught exception fails the test
 		for m, err := range console {
 			if err != nil {
 				return
@@ -242,23 +242,23 @@ func newTab(t testing.TB, parent context.Context, url string, opt ...chromedp.Co
 		}
 	})
 	b.do(chromedp.EmulateViewport(1280, 800))
-	ask(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
+	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: zone.String()})
 	return b
 }
 
 func (b *tab) do(actions ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	if err := chromedp.Do(ctx, actions...); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
-// ask sends a command of the DevTools protocol to a tab.
-func ask[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
+// devTools sends a command of the DevTools protocol to a tab.
+func devTools[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	res, err := chromedp.Call(ctx, cmd, params)
 	if err != nil {
@@ -270,7 +270,7 @@ func ask[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 // visit loads an address and waits until the page has drawn itself.
 func (b *tab) visit(path string) {
 	b.t.Helper()
-	if res := ask(b, page.Navigate, page.NavigateParams{URL: b.url + path}); res.ErrorText != "" {
+	if res := devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path}); res.ErrorText != "" {
 		b.t.Fatalf("%s: %s", path, res.ErrorText)
 	}
 	// A browser gives the focus to a field with autofocus a moment after the field is there.
@@ -280,7 +280,7 @@ func (b *tab) visit(path string) {
 // eval evaluates JavaScript in the page, and returns the result as text.
 func (b *tab) eval(js string) string {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	out, err := chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String(await ("+js+")))()", chromedp.EvalAwaitPromise))
 	if err != nil {
@@ -292,22 +292,22 @@ func (b *tab) eval(js string) string {
 // wait waits until an expression is true in the page.
 func (b *tab) wait(js string) {
 	b.t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(20 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(b.ctx, patience)
+	for end := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
+		ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 		ok, err := chromedp.Run(ctx, chromedp.Evaluate[bool]("Boolean("+js+")")) // fails while the page loads
 		cancel()
 		if ok {
 			return
 		}
 		if time.Now().After(end) {
-			b.shoot("failed")
-			b.t.Fatalf("%s: never, %v; the page says\n%s", js, err, b.eval(`document.body.innerText`))
+			b.saveScreenshot("failed")
+			b.t.Fatalf("timed out waiting for %s (last error: %v); page text:\n%s", js, err, b.eval(`document.body.innerText`))
 		}
 	}
 }
 
-// says waits until an element has a text.
-func (b *tab) says(selector, text string) {
+// waitText waits until an element contains a text.
+func (b *tab) waitText(selector, text string) {
 	b.t.Helper()
 	b.wait(fmt.Sprintf(`document.querySelector(%q)?.innerText.includes(%q)`, selector, text))
 }
@@ -318,13 +318,13 @@ func (b *tab) rows() string {
 	return b.eval(`[...document.querySelectorAll("main li.row .content > :first-child")].map(e => e.textContent).join("|")`)
 }
 
-func (b *tab) hasRows(titles ...string) {
+func (b *tab) waitRows(titles ...string) {
 	b.t.Helper()
 	waitFor(b.t, strings.Join(titles, "|"), b.rows)
 }
 
-// middle scrolls to an element and returns the middle of it.
-func (b *tab) middle(selector string) (x, y float64) {
+// centre scrolls to an element and returns its centre.
+func (b *tab) centre(selector string) (x, y float64) {
 	b.t.Helper()
 	b.wait(fmt.Sprintf("document.querySelector(%q)?.checkVisibility()", selector))
 	at := b.eval(fmt.Sprintf(`(() => { const e = document.querySelector(%q); e.scrollIntoView({block: "nearest"}); const r = e.getBoundingClientRect(); return (r.x + r.width / 2) + " " + (r.y + r.height / 2) })()`, selector))
@@ -336,15 +336,15 @@ func (b *tab) middle(selector string) (x, y float64) {
 
 func (b *tab) click(selector string, opt ...chromedp.MouseOption) {
 	b.t.Helper()
-	x, y := b.middle(selector)
+	x, y := b.centre(selector)
 	b.do(chromedp.MouseClickXY(x, y, opt...))
 }
 
 // keys presses keys in sequence. Package kb defines the special keys.
-func (b *tab) keys(keys string) { b.t.Helper(); b.with(chromedp.ModifierNone, keys) }
+func (b *tab) keys(keys string) { b.t.Helper(); b.keysWith(chromedp.ModifierNone, keys) }
 
-// with presses keys together with Ctrl or Shift.
-func (b *tab) with(m chromedp.Modifier, keys string) {
+// keysWith presses keys together with Ctrl or Shift.
+func (b *tab) keysWith(m chromedp.Modifier, keys string) {
 	b.t.Helper()
 	for _, r := range keys {
 		events := kb.Encode(r)
@@ -354,28 +354,28 @@ func (b *tab) with(m chromedp.Modifier, keys string) {
 		}
 		down.Modifiers |= int64(m)
 		up.Modifiers |= int64(m)
-		ask(b, input.DispatchKeyEvent, down)
-		ask(b, input.DispatchKeyEvent, up)
+		devTools(b, input.DispatchKeyEvent, down)
+		devTools(b, input.DispatchKeyEvent, up)
 	}
 }
 
 // write types text at the cursor.
 func (b *tab) write(text string) {
 	b.t.Helper()
-	ask(b, input.InsertText, input.InsertTextParams{Text: text})
+	devTools(b, input.InsertText, input.InsertTextParams{Text: text})
 }
 
 // size sets the window size and the preferred colour scheme.
 func (b *tab) size(width, height int64, colours string) {
 	b.t.Helper()
 	b.do(chromedp.EmulateViewport(width, height))
-	ask(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}})
+	devTools(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}})
 }
 
-// picture returns a screenshot.
-func (b *tab) picture() image.Image {
+// screenshot returns a screenshot.
+func (b *tab) screenshot() image.Image {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	file, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	if err != nil {
@@ -388,13 +388,13 @@ func (b *tab) picture() image.Image {
 	return picture
 }
 
-// shoot saves a screenshot in the folder that PICTURES names.
-func (b *tab) shoot(name string) {
+// saveScreenshot saves a screenshot in the folder that PICTURES names.
+func (b *tab) saveScreenshot(name string) {
 	dir := os.Getenv("PICTURES")
 	if dir == "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(b.ctx, patience)
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
 	defer cancel()
 	png, err := chromedp.Run(ctx, chromedp.CaptureScreenshot())
 	if err == nil {

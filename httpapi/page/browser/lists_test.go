@@ -13,9 +13,9 @@ func TestEditLists(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "work", "Report")
 	b := open(t, node, "/list/work")
-	b.hasRows("Report")
+	b.waitRows("Report")
 	other := open(t, node, "/list/work/1")
-	other.hasRows("Report")
+	other.waitRows("Report")
 
 	other.click("main .add input")
 	other.write("Half a line")
@@ -24,41 +24,41 @@ func TestEditLists(t *testing.T) {
 	b.wait(`document.querySelector("dialog input").value === "work"`)
 	b.write("Office / home")
 	b.click(`.colours input[aria-label="teal"]`)
-	b.shoot("dialog")
+	b.saveScreenshot("dialog")
 	b.keys(kb.Enter)
 	for _, tab := range []*tab{b, other} {
-		tab.says("h1", "Office / home")
+		tab.waitText("h1", "Office / home")
 		tab.wait(`location.pathname.startsWith("/list/Office%20-%20home")`)
-		tab.hasRows("Report")
+		tab.waitRows("Report")
 	}
 	other.wait(`document.activeElement.value === "Half a line"`)
 	list := call(t, node, "GET", "/v1/lists/Office%20-%20home", nil)
 	if got := fmt.Sprint(list["title"], list["colour"]); got != "Office / home#2f9490" {
-		t.Errorf("stored %s", got)
+		t.Errorf("title and colour: got %s, want Office / home#2f9490", got)
 	}
 
 	b.click(`header button[aria-label="Edit list"]`)
 	b.click(`dialog button.late`)
 	b.wait(`location.pathname === "/lists" && !document.querySelector(".side .lists a")`)
-	other.says(".empty", "This list is in the trash.")
+	other.waitText(".empty", "This list is in the trash.")
 	other.click(`.empty button`)
-	other.hasRows("Report")
-	b.says(".side .lists a", "Office / home")
+	other.waitRows("Report")
+	b.waitText(".side .lists a", "Office / home")
 
 	b.click(`.side h2 button`)
 	b.write("work") // the renamed list had it
 	b.keys(kb.Enter)
-	b.says("h1", "work")
-	b.says(".empty", "An empty list")
+	b.waitText("h1", "work")
+	b.waitText(".empty", "An empty list")
 	waitFor(t, "0", func() string {
 		list, _ := try(t, node, "GET", "/v1/lists/work", nil)
 		return fmt.Sprint(list["entries"])
 	})
 	b.click(`header button[aria-label="Edit list"]`)
 	b.click(`dialog button.late`)
-	b.go_("/trash")
-	b.shoot("trash")
-	b.says(".row.gone", "list with 0 to-dos")
+	b.followLink("/trash")
+	b.saveScreenshot("trash")
+	b.waitText(".row.gone", "list with 0 to-dos")
 	b.click(`.row.gone button`)
 	b.wait(`[...document.querySelectorAll(".side .lists a")].some(a => a.innerText.includes("work"))`)
 }
@@ -90,14 +90,14 @@ func TestPreferences(t *testing.T) {
 	})()`)
 	waitFor(t, "cba", lists(b))
 
-	b.go_("/filter?f=%23call")
-	b.hasRows("In a", "In b", "In c")
+	b.followLink("/filter?f=%23call")
+	b.waitRows("In a", "In b", "In c")
 	b.click(`.line .link`)
 	b.wait(`document.querySelector("dialog input")?.value === "#call"`)
 	b.write("Calls")
 	b.keys(kb.Enter)
-	b.says(`.side a[href="/filter?f=%23call"]`, "Calls")
-	b.says(`.side a[href="/filter?f=%23call"] b`, "3")
+	b.waitText(`.side a[href="/filter?f=%23call"]`, "Calls")
+	b.waitText(`.side a[href="/filter?f=%23call"] b`, "3")
 	waitFor(t, "#call", func() string {
 		kept := call(t, node, "GET", "/v1/preferences", nil)["filters"].([]any)
 		if len(kept) == 0 {
@@ -106,7 +106,7 @@ func TestPreferences(t *testing.T) {
 		return fmt.Sprint(kept[0].(map[string]any)["filter"])
 	})
 	phone.visit("/")
-	phone.says(`.side a[href="/filter?f=%23call"]`, "Calls")
+	phone.waitText(`.side a[href="/filter?f=%23call"]`, "Calls")
 	waitFor(t, "cba", lists(phone))
-	phone.shoot("phone")
+	phone.saveScreenshot("phone")
 }

@@ -12,8 +12,6 @@ import (
 	"todod/cmd/localnode"
 )
 
-const sesame = "open sesame, this is long"
-
 // withAccounts creates accounts for Ann, an admin, and Eve. Each signs in at the first node with a separate profile. From then
 // on, the test calls the nodes with Eve's token.
 func withAccounts(t testing.TB, nodes []*localnode.Node) map[string]*tab {
@@ -29,7 +27,7 @@ func signIn(t testing.TB, browser context.Context, origin string, nodes []*local
 		_, path, _ := strings.Cut(link, nodes[0].HTTP)
 		b := openIn(t, browser, origin, path)
 		b.wait(fmt.Sprintf(`document.querySelector("#name").value === %q && document.activeElement.id === "password"`, name))
-		b.write(sesame)
+		b.write(password)
 		b.keys(kb.Enter)
 		b.wait(`document.querySelector(".side")`)
 		people[name] = b
@@ -58,74 +56,74 @@ func TestShareAList(t *testing.T) {
 	ann.click(".side h2 button")
 	ann.write("Groceries")
 	ann.keys(kb.Enter)
-	ann.says("h1", "Groceries")
+	ann.waitText("h1", "Groceries")
 	ann.keys("a")
 	ann.write("Milk today")
 	ann.keys(kb.Enter)
-	ann.hasRows("Milk")
+	ann.waitRows("Milk")
 
 	ann.click(`header button[aria-label="Edit list"]`)
-	ann.says(".shares", "Only you.")
+	ann.waitText(".shares", "Only you.")
 	choose := func(b *tab, label, value string) {
 		b.t.Helper()
 		b.wait(fmt.Sprintf(`document.querySelector('dialog select[aria-label="%s"] option[value="%s"]')`, label, value))
 		b.eval(fmt.Sprintf(`(() => { const s = document.querySelector('dialog select[aria-label="%s"]'); s.value = %q; s.dispatchEvent(new Event("change")) })()`, label, value))
 	}
 	choose(ann, "Share with …", "eve")
-	ann.says(".shares", "eve")
-	ann.shoot("sharing")
-	eve.hasRows("Milk") // on the page of today
+	ann.waitText(".shares", "eve")
+	ann.saveScreenshot("sharing")
+	eve.waitRows("Milk") // on the Today screen
 	eve.keys("a")
 	eve.write("Present for Ann")
 	eve.wait(`document.querySelector(".preview select")?.value === "home"`) // not Ann's list, though it is the only one
 	eve.click(`.side a[href="/list/ann%2FGroceries"]`)
-	eve.says("h1", "Groceries (ann)")
+	eve.waitText("h1", "Groceries (ann)")
 	eve.keys("a")
 	eve.write("Bread")
 	eve.keys(kb.Enter)
-	eve.hasRows("Milk", "Bread")
-	ann.hasRows("Milk", "Bread")
+	eve.waitRows("Milk", "Bread")
+	ann.waitRows("Milk", "Bread")
 
 	choose(ann, "eve", "read")
 	eve.visit("/list/ann%2FGroceries")
-	eve.hasRows("Milk", "Bread")
+	eve.waitRows("Milk", "Bread")
 	eve.wait(`document.querySelector("main .add").hidden`)
 	eve.click(`header button[aria-label="Edit list"]`)
-	eve.says("dialog", "ann shares this list with you. You may read it.")
-	eve.shoot("shared")
+	eve.waitText("dialog", "ann shares this list with you. You may read it.")
+	eve.saveScreenshot("shared")
 	choose(ann, "eve", "")
-	eve.says("main", "This list is no longer shared with you.")
+	eve.waitText("main", "This list is no longer shared with you.")
 }
 
 // People change their password, create tokens and sign out. A signed-out person gets the sign-in page.
-func TestMyAccount(t *testing.T) {
+func TestAccountScreen(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)
 	b := withAccounts(t, nodes)["eve"]
 	b.click(`.side a[href="/account"]`)
-	b.says(".account", "this browser")
+	b.waitText(".account", "this browser")
 	b.click(`input[autocomplete="current-password"]`)
 	b.write("wrong password")
 	b.keys(kb.Tab)
 	b.write("four other words here")
 	b.keys(kb.Enter)
-	b.says(".account .late", "old is not your password")
+	b.waitText(".account .late", "old is not your password")
 	b.click(`input[autocomplete="current-password"]`)
 	b.eval(`document.activeElement.select()`)
-	b.write(sesame)
+	b.write(password)
 	b.keys(kb.Enter)
-	b.says(".toast.on", "Your password was changed.")
+	b.waitText(".toast.on", "Your password was changed.")
 	b.click(`input[aria-label="Name of the phone or program"]`)
 	b.write("Phone")
 	b.keys(kb.Enter)
-	b.says(".phone", "tdd_")
+	b.waitText(".phone", "tdd_")
 	b.wait(`document.querySelector(".phone img").naturalWidth`)
-	if got, err := qr.Decode(b.picture()); got != b.url+"/dav/" {
+	if got, err := qr.Decode(b.screenshot()); got != b.url+"/dav/" {
 		t.Errorf("the QR code on the page says %q, %v", got, err)
 	}
-	b.shoot("account")
+	b.saveScreenshot("account")
 	b.size(390, 844, "dark")
-	b.shoot("phone")
+	b.saveScreenshot("phone")
 	b.size(1280, 800, "light")
 	b.eval(`[...document.querySelectorAll(".account button")].find(e => e.textContent.startsWith("Sign out")).click()`)
 	b.wait(`location.pathname === "/signin" && document.querySelector("#name")`)
@@ -134,5 +132,5 @@ func TestMyAccount(t *testing.T) {
 	b.keys(kb.Tab)
 	b.write("four other words here")
 	b.keys(kb.Enter)
-	b.says("h1", "Upcoming")
+	b.waitText("h1", "Upcoming")
 }

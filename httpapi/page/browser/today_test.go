@@ -18,8 +18,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// many adds to-dos in batches of 1,000.
-func many(t testing.TB, node *localnode.Node, list string, n int, fields map[string]any) {
+// addMany adds to-dos in batches of 1,000.
+func addMany(t testing.TB, node *localnode.Node, list string, n int, fields map[string]any) {
 	t.Helper()
 	for from := 0; from < n; from += 1000 {
 		var commands []map[string]any
@@ -35,14 +35,14 @@ func many(t testing.TB, node *localnode.Node, list string, n int, fields map[str
 }
 
 // The first list is one small document and costs little CPU, also on a node with 10,000 to-dos.
-func TestFirstList(t *testing.T) {
+func TestFirstRenderBudget(t *testing.T) {
 	node := start(t, 1)[0]
-	many(t, node, "big", 10_000, nil)
-	fill(t, node)
+	addMany(t, node, "big", 10_000, nil)
+	addSampleData(t, node)
 	b := open(t, node, "/group")
-	ask(b, performance.Enable, performance.EnableParams{})
+	devTools(b, performance.Enable, performance.EnableParams{})
 	cpu := func() (seconds float64) {
-		for _, m := range ask(b, performance.GetMetrics, cdp.Empty{}).Metrics {
+		for _, m := range devTools(b, performance.GetMetrics, cdp.Empty{}).Metrics {
 			if m.Name == "ThreadTime" {
 				seconds = m.Value
 			}
@@ -59,7 +59,7 @@ func TestFirstList(t *testing.T) {
 		t.Errorf("the first list took %.0f ms of CPU, want at most 150", least*1000)
 	}
 	if n := b.eval(`performance.getEntriesByType("resource").filter(r => /script|css|link/.test(r.initiatorType) && !/webmanifest|icon/.test(r.name)).length`); n != "0" {
-		t.Errorf("%s more files were loaded", n)
+		t.Errorf("got %s external scripts and styles, want 0", n)
 	}
 	req, _ := http.NewRequest("GET", "http://"+node.HTTP+"/", nil)
 	req.Header.Set("Accept", "text/html")
@@ -77,28 +77,28 @@ func TestFirstList(t *testing.T) {
 }
 
 // A line is parsed while it is typed, and stored as previewed.
-func TestAdd(t *testing.T) {
+func TestQuickAdd(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
-	b.says(".empty", "first to-do")
+	b.waitText(".empty", "first to-do")
 	b.keys("a")
 	b.write("Dentist tomorrow 9am #health p1")
 	b.wait(`[...document.querySelectorAll(".typed mark")].map(m => m.textContent).join() === "tomorrow 9am,#health,p1"`)
-	b.says(".preview", fmt.Sprintf("%s, 9:00", strings.TrimSpace(b.eval(`new Intl.DateTimeFormat("en-GB", {weekday: "short", day: "numeric", month: "short"}).format(Date.now() + 864e5).replace(",", "")`))))
-	b.shoot("typed")
+	b.waitText(".preview", fmt.Sprintf("%s, 9:00", strings.TrimSpace(b.eval(`new Intl.DateTimeFormat("en-GB", {weekday: "short", day: "numeric", month: "short"}).format(Date.now() + 864e5).replace(",", "")`))))
+	b.saveScreenshot("typed")
 	b.keys(kb.Enter)
 	waitFor(t, "Dentist", func() string { return stored(t, node, "home", "title") })
 	e := call(t, node, "GET", "/v1/lists/home/entries/1", nil)
 	if got := fmt.Sprint(e["date"], e["time"], e["tags"], e["priority"]); got != day(1)+"09:00[health] 1" {
-		t.Errorf("stored %s", got)
+		t.Errorf("got %s, want %s09:00[health] 1", got, day(1))
 	}
 	b.click(`a[href="/upcoming"]`)
-	b.hasRows("Dentist")
+	b.waitRows("Dentist")
 }
 
 // Clicking a recognised part returns it to the title.
-func TestRefuseADate(t *testing.T) {
+func TestKeepDateAsLiteralText(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/list/films")
@@ -109,12 +109,12 @@ func TestRefuseADate(t *testing.T) {
 	b.keys(kb.Enter)
 	waitFor(t, "The 5th Wave on friday", func() string { return stored(t, node, "films", "title") })
 	if e := call(t, node, "GET", "/v1/lists/films/entries/1", nil); e["date"] != nil {
-		t.Errorf("stored with the date %v", e["date"])
+		t.Errorf("got date %v, want none", e["date"])
 	}
 }
 
 // The preview matches the stored to-do for lines of all kinds.
-func TestOneParser(t *testing.T) {
+func TestPreviewMatchesStoredTitle(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	phrases, err := os.ReadFile("../../../fsm/todo/quick/testdata/phrases.txt")
@@ -157,13 +157,13 @@ func TestDoneAndUndo(t *testing.T) {
 	add(t, node, "home", "Milk today")
 	add(t, node, "home", "Bread today")
 	b := open(t, node, "/")
-	b.hasRows("Milk", "Bread")
+	b.waitRows("Milk", "Bread")
 	done := func() string { return stored(t, node, "home", "done") }
 	for _, undo := range []func(){func() { b.click(".toast button") }, func() { b.keys("u") }} {
 		b.click("li.row input")
 		b.wait(`document.querySelector("li.row.done")?.innerText.includes("Milk")`)
 		waitFor(t, "true|false", done)
-		b.says(".toast.on", "Done: Milk")
+		b.waitText(".toast.on", "Done: Milk")
 		undo()
 		waitFor(t, "false|false", done)
 		b.wait(`!document.querySelector("li.row.done")`)
@@ -171,28 +171,28 @@ func TestDoneAndUndo(t *testing.T) {
 }
 
 // A to-do that repeats moves to its next date, and the page says which.
-func TestRepeats(t *testing.T) {
+func TestCompleteRepeatingToDo(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Filter today every 6 months")
 	b := open(t, node, "/")
-	b.hasRows("Filter")
+	b.waitRows("Filter")
 	b.click("li.row input")
-	b.says(".toast.on", "Done: Filter. Next: ")
-	b.hasRows()
+	b.waitText(".toast.on", "Done: Filter. Next: ")
+	b.waitRows()
 	if got := stored(t, node, "home", "done") + stored(t, node, "home", "date"); !strings.HasPrefix(got, "false") || got == "false"+day(0) {
-		t.Errorf("stored %s", got)
+		t.Errorf("done and date: got %s, want false and a later date", got)
 	}
 }
 
 // An event may come before the answer to the request that caused it. No to-do is ever shown twice.
-func TestAddedOnce(t *testing.T) {
+func TestAddedToDoIsNeverShownTwice(t *testing.T) {
 	t.Parallel()
 	const n = 100
 	node := start(t, 1)[0]
 	add(t, node, "home", "First")
 	b := open(t, node, "/list/home")
-	b.hasRows("First")
+	b.waitRows("First")
 	b.eval(`(() => { window.most = 0; new MutationObserver(() => { const titles = [...document.querySelectorAll("li.row a")].map(a => a.textContent); window.most = Math.max(window.most, titles.length - new Set(titles).size) }).observe(document.body, {childList: true, subtree: true}) })()`)
 	b.keys("a")
 	b.eval(fmt.Sprintf(`(() => { const field = document.querySelector(".add input"); for (let i = 0; i < %d; i++) { field.value = "Number " + i; field.form.requestSubmit() } })()`, n))
@@ -212,7 +212,7 @@ func TestPasteLines(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "shop", "Milk")
 	b := open(t, node, "/list/shop")
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 	b.keys("a")
 	want := []string{"Milk"}
 	lines := ""
@@ -221,13 +221,13 @@ func TestPasteLines(t *testing.T) {
 		lines += fmt.Sprintf("Thing %d tomorrow\r\n", i)
 	}
 	b.eval(fmt.Sprintf(`(() => { const data = new DataTransfer(); data.setData("text/plain", %q); document.activeElement.dispatchEvent(new ClipboardEvent("paste", {clipboardData: data, bubbles: true, cancelable: true})) })()`, lines))
-	b.hasRows(want...)
+	b.waitRows(want...)
 	waitFor(t, strings.Join(want, "|"), func() string { return stored(t, node, "shop", "title") })
 	if got := strings.Count(stored(t, node, "shop", "date"), day(1)); got != 10 {
-		t.Errorf("%d have the date of their line", got)
+		t.Errorf("got %d to-dos due tomorrow, want 10", got)
 	}
-	b.says(".toast.on", "Added 10 to-dos")
+	b.waitText(".toast.on", "Added 10 to-dos")
 	b.click(".toast button")
 	waitFor(t, "Milk", func() string { return stored(t, node, "shop", "title") })
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 }

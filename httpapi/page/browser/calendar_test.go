@@ -21,15 +21,15 @@ func TestUpcomingHeadings(t *testing.T) {
 	}
 }
 
-// A day of the month leads to all of its to-dos.
-func TestDayOfAMonth(t *testing.T) {
+// A day in the month view links to all of its to-dos.
+func TestCalendarDayLinksToItsToDos(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	many(t, node, "home", 6, map[string]any{"date": day(0), "time": "08:15"})
+	addMany(t, node, "home", 6, map[string]any{"date": day(0), "time": "08:15"})
 	add(t, node, "home", "Milk tomorrow")
 	b := open(t, node, "/upcoming?by=month")
-	b.says(".grid .now", "8:15 To-do 00000")
-	b.says(".grid .now", "3 more")
+	b.waitText(".grid .now", "8:15 To-do 00000")
+	b.waitText(".grid .now", "3 more")
 	b.click(".grid .now .soft a")
 	b.wait(`document.querySelectorAll("li.row").length === 6`)
 }

@@ -23,7 +23,7 @@ import (
 // leader returns the leader and the other nodes.
 func leader(t testing.TB, nodes []*localnode.Node) (*localnode.Node, []*localnode.Node) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	first, err := localnode.Leader(ctx, nodes...)
 	if err != nil {
@@ -32,8 +32,8 @@ func leader(t testing.TB, nodes []*localnode.Node) (*localnode.Node, []*localnod
 	return first, slices.DeleteFunc(slices.Clone(nodes), func(n *localnode.Node) bool { return n == first })
 }
 
-// adding makes the page add a to-do every 50 ms, and measures how long each takes until a node has stored it.
-const adding = `(() => {
+// keepAddingJS makes the page add a to-do every 50 ms, and measures how long each takes until a node has stored it.
+const keepAddingJS = `(() => {
 	const begun = new Map(), send = window.fetch;
 	window.longest = 0;
 	window.fetch = async (url, options) => {
@@ -53,9 +53,9 @@ const adding = `(() => {
 func failOver(t testing.TB, first, other *localnode.Node, b *tab, fail func(*localnode.Node)) (want []string, longest float64) {
 	t.Helper()
 	add(t, first, "numbers", "Number 0")
-	b.go_("/list/numbers")
-	b.hasRows("Number 0")
-	b.eval(adding)
+	b.followLink("/list/numbers")
+	b.waitRows("Number 0")
+	b.eval(keepAddingJS)
 	b.wait(`window.added() > 10`)
 	fail(first)
 	b.wait(`window.added() > 40`)
@@ -64,13 +64,13 @@ func failOver(t testing.TB, first, other *localnode.Node, b *tab, fail func(*loc
 		want = append(want, fmt.Sprint("Number ", i))
 	}
 	waitFor(t, strings.Join(want, "|"), func() string { return stored(t, other, "numbers", "title") })
-	b.hasRows(want...)
+	b.waitRows(want...)
 	b.wait(`document.querySelector(".cluster-status .cluster p").textContent.includes("This page moved on to ")`)
 	return want, number(b.eval("window.longest"))
 }
 
-// A page whose node dies or falls silent continues at another one. No to-do is lost or stored twice.
-func TestNodeFails(t *testing.T) {
+// A page whose node is killed or hangs fails over to another one. No to-do is lost or stored twice.
+func TestFailover(t *testing.T) {
 	t.Parallel()
 	for name, fail := range map[string]func(*localnode.Node){
 		"killed": (*localnode.Node).Kill,
@@ -84,8 +84,8 @@ func TestNodeFails(t *testing.T) {
 			want, longest := failOver(t, first, others[0], b, fail)
 			t.Logf("%d added, the longest write took %.0f ms", len(want), longest)
 
-			add(t, others[0], "numbers", "From elsewhere") // the stream has moved on, too
-			b.hasRows(append(want, "From elsewhere")...)
+			add(t, others[0], "numbers", "From elsewhere") // the stream has failed over too
+			b.waitRows(append(want, "From elsewhere")...)
 		})
 	}
 }
@@ -107,8 +107,8 @@ func TestNoMajority(t *testing.T) {
 func loseMajority(t *testing.T, b *tab, left *localnode.Node, others ...*localnode.Node) {
 	t.Helper()
 	add(t, left, "shop", "Milk")
-	b.go_("/list/shop")
-	b.hasRows("Milk")
+	b.followLink("/list/shop")
+	b.waitRows("Milk")
 	for _, node := range others {
 		node.Kill()
 	}
@@ -116,18 +116,18 @@ func loseMajority(t *testing.T, b *tab, left *localnode.Node, others ...*localno
 	b.write("Bread")
 	b.keys("\r")
 	b.wait(`document.querySelector('.pending .content[data-note="waits here"]')?.innerText.includes("Bread")`)
-	b.says(".toast.off.on", "Your lists can be read. Changes wait until 2 of 3 nodes are up.")
-	b.shoot("waits")
+	b.waitText(".toast.off.on", "Your lists can be read. Changes wait until 2 of 3 nodes are up.")
+	b.saveScreenshot("waits")
 	if err := others[0].Start(); err != nil {
 		t.Fatal(err)
 	}
 	waitFor(t, "Milk|Bread", func() string { return stored(t, left, "shop", "title") })
 	b.wait(`!document.querySelector(".pending") && !document.querySelector(".toast.off.on")`)
-	b.hasRows("Milk", "Bread")
+	b.waitRows("Milk", "Bread")
 }
 
-// trusting starts a browser that trusts the certificate authority of a cluster, as on a device where somebody has installed it.
-func trusting(t *testing.T, node *localnode.Node) context.Context {
+// browserTrustingCA starts a browser that trusts the certificate authority of a cluster, as on a device where somebody has installed it.
+func browserTrustingCA(t *testing.T, node *localnode.Node) context.Context {
 	t.Helper()
 	var authority *x509.Certificate
 	waitFor(t, "<nil>", func() string { // the cluster makes it when it has a leader
@@ -159,7 +159,7 @@ func TestFailuresOverHTTPS(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 3, func(n *localnode.Node) { n.Args = append(n.Args, "--advertise-http", "https://"+n.HTTP) })
 	first, others := leader(t, nodes)
-	b := signIn(t, trusting(t, first), "https://"+first.HTTP, append([]*localnode.Node{first}, others...))["eve"]
+	b := signIn(t, browserTrustingCA(t, first), "https://"+first.HTTP, append([]*localnode.Node{first}, others...))["eve"]
 	changeOffline(t, first, b)
 	failOver(t, first, others[0], b, (*localnode.Node).Kill)
 	loseMajority(t, b, others[0], others[1])
@@ -167,11 +167,11 @@ func TestFailuresOverHTTPS(t *testing.T) {
 
 // A late response from a former node does not make the page switch back. Two such responses once made it alternate between their
 // nodes forever, and each switch broke the stream.
-func TestLateAnswerOfAFormerNode(t *testing.T) {
+func TestLateResponseDoesNotUndoFailover(t *testing.T) {
 	t.Parallel()
 	node := start(t, 3)[0]
 	b := open(t, node, "/docs")
-	ask(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
+	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
 		const send = fetch;
 		window.fetch = async (url, options) => {
 			if (url === origin + "/v1/events") throw new TypeError("refused");
@@ -182,5 +182,5 @@ func TestLateAnswerOfAFormerNode(t *testing.T) {
 	b.visit("/")
 	b.wait(`document.querySelector(".cluster-status .cluster p")?.textContent.includes("moved on") && performance.now() - lastRequest > 1000`)
 	add(t, node, "home", "Milk today")
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 }

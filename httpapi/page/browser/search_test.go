@@ -11,11 +11,11 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// heap returns the size of the JavaScript heap in MB after a collection.
-func heap(b *tab) float64 {
+// heapMB returns the size of the JavaScript heap in MB after a collection.
+func heapMB(b *tab) float64 {
 	b.t.Helper()
-	ask(b, heapprofiler.CollectGarbage, cdp.Empty{})
-	return ask(b, cdpruntime.GetHeapUsage, cdp.Empty{}).UsedSize / 1e6
+	devTools(b, heapprofiler.CollectGarbage, cdp.Empty{})
+	return devTools(b, cdpruntime.GetHeapUsage, cdp.Empty{}).UsedSize / 1e6
 }
 
 // Search matches word prefixes, in notes too, and sends one request per pause in typing.
@@ -28,16 +28,16 @@ func TestSearch(t *testing.T) {
 	b.keys("/")
 	b.wait(`document.activeElement.type === "search"`)
 	b.eval(`[..."caf"].forEach(letter => document.execCommand("insertText", false, letter))`) // without a pause
-	b.hasRows("Meet Bob")
+	b.waitRows("Meet Bob")
 	if asked := b.eval(`performance.getEntriesByType("resource").filter(r => r.name.includes("/v1/search")).length`); asked != "1" {
-		t.Errorf("%s requests for a word of three letters", asked)
+		t.Errorf("got %s search requests, want 1", asked)
 	}
 	b.keys(kb.ArrowDown)
 	b.wait(`document.activeElement.ariaLabel === "Meet Bob"`)
 	b.keys(kb.Enter)
 	b.wait(`document.querySelector("aside .notes")?.value === "Café Central"`)
 	b.visit("/search?q=nobody")
-	b.says(".rows", "No to-do has these words")
+	b.waitText(".rows", "No to-do has these words")
 }
 
 // An invalid filter is explained, and a matching change appears without a reload.
@@ -50,11 +50,11 @@ func TestFilter(t *testing.T) {
 	b.keys("f")
 	b.wait(`document.activeElement.type === "search"`)
 	b.write("due<tody")
-	b.says(".preview", "column 5")
+	b.waitText(".preview", "column 5")
 	b.visit("/filter?f=" + "!done%20%26%20%23call")
-	b.hasRows("Plumber")
+	b.waitRows("Plumber")
 	add(t, node, "work", "Bank #call")
-	b.hasRows("Plumber", "Bank")
+	b.waitRows("Plumber", "Bank")
 }
 
 // Deleted to-dos can be put back from the trash.
@@ -63,19 +63,19 @@ func TestTrash(t *testing.T) {
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	b := open(t, node, "/trash")
-	b.says(".empty", "Empty.")
+	b.waitText(".empty", "Empty.")
 	call(t, node, "DELETE", "/v1/lists/home/entries/1", nil)
-	b.hasRows("Milk")
+	b.waitRows("Milk")
 	b.click("li.row button")
 	waitFor(t, "Milk", func() string { return stored(t, node, "home", "title") })
-	b.hasRows()
+	b.waitRows()
 }
 
-// Nothing is loaded from elsewhere, and no screen does what the policy forbids.
-func TestNothingFromElsewhere(t *testing.T) {
+// No screen loads from another origin, violates the policy or renders a title as HTML.
+func TestContentSecurityPolicy(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	fill(t, node)
+	addSampleData(t, node)
 	call(t, node, "POST", "/v1/lists/Home/entries", map[string]any{"title": `<img src=x onerror="window.harm=1">` + "\u202etfel" + strings.Repeat("🏳️‍🌈", 100), "date": day(0), "notes": "javascript:alert(1) https://elsewhere.example/x"})
 	b := open(t, node, "/")
 	b.eval(`(() => { window.blocked = []; document.addEventListener("securitypolicyviolation", e => window.blocked.push(e.violatedDirective + " " + e.blockedURI)) })()`)
@@ -83,12 +83,12 @@ func TestNothingFromElsewhere(t *testing.T) {
 		b.eval(fmt.Sprintf(`(() => { const a = document.createElement("a"); a.href = %q; document.body.append(a); a.click(); a.remove() })()`, path))
 		b.wait(fmt.Sprintf(`location.pathname + location.search === %q && document.querySelector("h1").textContent`, path))
 	}
-	b.says("header p", "10 to do")
+	b.waitText("header p", "10 to do")
 	if got := b.eval(`window.blocked.join()`); got != "" {
-		t.Errorf("the policy was broken: %s", got)
+		t.Errorf("policy violations: %s", got)
 	}
 	if got := b.eval(`performance.getEntriesByType("resource").filter(r => new URL(r.name).origin !== location.origin).map(r => r.name).join()`); got != "" {
-		t.Errorf("loaded from elsewhere: %s", got)
+		t.Errorf("loaded from other origins: %s", got)
 	}
 	if b.eval(`window.harm`) != "undefined" {
 		t.Error("a title was run as HTML")

@@ -13,40 +13,40 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// notified opens a page that may show notifications, and waits for its service worker.
-func notified(t *testing.T, url string, b *tab) {
+// allowNotifications grants the notification permission and waits for the service worker.
+func allowNotifications(t *testing.T, b *tab) {
 	t.Helper()
-	about := ask(b, target.GetTargetInfo, target.GetTargetInfoParams{})
-	ask(b, permission.SetPermission, permission.SetPermissionParams{Permission: &permission.PermissionDescriptor{Name: "notifications"},
-		Setting: permission.PermissionSettingGranted, Origin: url, BrowserContextID: about.TargetInfo.BrowserContextID})
+	about := devTools(b, target.GetTargetInfo, target.GetTargetInfoParams{})
+	devTools(b, permission.SetPermission, permission.SetPermissionParams{Permission: &permission.PermissionDescriptor{Name: "notifications"},
+		Setting: permission.PermissionSettingGranted, Origin: b.url, BrowserContextID: about.TargetInfo.BrowserContextID})
 	waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
 }
 
-// shown are the notifications on the screen, with the addresses that they open.
-const shown = `navigator.serviceWorker.ready.then((r) => r.getNotifications()).then((all) => all.map((n) => n.title + " " + n.data).sort().join("|"))`
+// notificationsJS lists the displayed notifications, with the paths that they open.
+const notificationsJS = `navigator.serviceWorker.ready.then((r) => r.getNotifications()).then((all) => all.map((n) => n.title + " " + n.data).sort().join("|"))`
 
-// recordShown collects the notifications that the browser has accepted from the page. Polling for them instead is not reliable:
+// recordNotificationsJS collects the notifications that the browser has accepted from the page. Polling for them instead is not reliable:
 // Chromium forgets a notification if somebody asks for all of them while it appears.
-const recordShown = `(() => {
+const recordNotificationsJS = `(() => {
 	const all = ServiceWorkerRegistration.prototype, show = all.showNotification;
 	window.shown = [];
 	all.showNotification = function (title, options) { return show.call(this, title, options).then(() => shown.push(title + " " + options.data)) };
 })()`
 
 // A reminder appears as a notification while the page is open, even in a hidden tab, unless its list is muted.
-func TestRemindersInThePage(t *testing.T) {
+func TestOpenPageShowsReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	add(t, node, "work", "Report")
 	b := open(t, node, "/list/work")
-	notified(t, b.url, b)
-	b.eval(recordShown)
+	allowNotifications(t, b)
+	b.eval(recordNotificationsJS)
 	b.wait(`[...document.querySelectorAll("button")].find((e) => e.ariaLabel === "Edit list" || e.title === "Edit list")?.click() ?? document.querySelector("dialog")`)
 	b.click(`dialog label.check input`)
 	b.click(`dialog button.main`)
 	waitFor(t, `[work]`, func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["muted"]) })
-	b.another("/docs")
+	b.openTab("/docs")
 	b.wait(`document.hidden`)
 	at := time.Now().Add(6 * time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
 	for _, list := range []string{"work", "home"} {
@@ -56,11 +56,11 @@ func TestRemindersInThePage(t *testing.T) {
 }
 
 // The service worker shows a Web Push message while the page is closed. The test uses a message as a node sends it.
-func TestPushedReminders(t *testing.T) {
+func TestWebPushShowsReminders(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
-	notified(t, b.url, b)
+	allowNotifications(t, b)
 	found := make(chan serviceworker.RegistrationID, 8)
 	updates := chromedp.Events(b.ctx, serviceworker.WorkerRegistrationUpdated)
 	go func() {
@@ -75,18 +75,18 @@ func TestPushedReminders(t *testing.T) {
 			}
 		}
 	}()
-	ask(b, serviceworker.Enable, cdp.Empty{})
+	devTools(b, serviceworker.Enable, cdp.Empty{})
 	var id serviceworker.RegistrationID
 	select {
 	case id = <-found:
-	case <-time.After(patience):
+	case <-time.After(waitTimeout):
 		t.Fatal("the page has no service worker")
 	}
 	// The browser sometimes drops a push from DevTools, so resend it. Notifications of the same reminder replace each other.
 	push := func(data, want string) {
 		waitFor(t, want, func() string {
-			ask(b, serviceworker.DeliverPushMessage, serviceworker.DeliverPushMessageParams{Origin: b.url, RegistrationID: id, Data: data})
-			return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + shown + `)`)
+			devTools(b, serviceworker.DeliverPushMessage, serviceworker.DeliverPushMessageParams{Origin: b.url, RegistrationID: id, Data: data})
+			return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + notificationsJS + `)`)
 		})
 	}
 	push(`{"type":"reminder","timestamp":"2026-12-24T07:00:00Z","data":{"reminders":[{"list":"at home","id":7,"title":"Dentist","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]}}`, "Dentist /list/at%20home/7")
@@ -95,18 +95,18 @@ func TestPushedReminders(t *testing.T) {
 
 // Clicking a notification closes it and opens its to-do in the existing tab. Headless Chromium has nothing to click, so the test
 // sends the service worker a synthetic event. Such an event cannot open a new tab.
-func TestClickedReminders(t *testing.T) {
+func TestNotificationClickOpensToDo(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk")
 	b := open(t, node, "/")
-	notified(t, b.url, b)
-	waitFor(t, "Milk /list/home/1", func() string { // again if Chromium forgot it: see recordShown
+	allowNotifications(t, b)
+	waitFor(t, "Milk /list/home/1", func() string { // again if Chromium forgot it: see recordNotificationsJS
 		b.eval(`navigator.serviceWorker.ready.then((r) => r.showNotification("Milk", { tag: "milk", data: "/list/home/1" }))`)
-		return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + shown + `)`)
+		return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + notificationsJS + `)`)
 	})
 	var worker target.ID
-	for _, info := range ask(b, target.GetTargets, target.GetTargetsParams{}).TargetInfos {
+	for _, info := range devTools(b, target.GetTargets, target.GetTargetsParams{}).TargetInfos {
 		if info.Type == "service_worker" && strings.HasPrefix(info.URL, b.url) {
 			worker = info.TargetID
 		}
@@ -118,5 +118,5 @@ func TestClickedReminders(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.wait(`location.pathname === "/list/home/1"`)
-	waitFor(t, "", func() string { return b.eval(shown) })
+	waitFor(t, "", func() string { return b.eval(notificationsJS) })
 }

@@ -14,8 +14,8 @@ import (
 	"todod/cmd/localnode"
 )
 
-// fill adds the lists of somebody who uses the page every day.
-func fill(t testing.TB, node *localnode.Node) {
+// addSampleData adds realistic lists and to-dos.
+func addSampleData(t testing.TB, node *localnode.Node) {
 	t.Helper()
 	entry := func(list string, fields map[string]any) {
 		call(t, node, "POST", "/v1/lists/"+list+"/entries", fields)
@@ -53,32 +53,32 @@ func fill(t testing.TB, node *localnode.Node) {
 // screens are the addresses of all screens.
 var screens = []string{"/", "/upcoming", "/upcoming?by=week", "/upcoming?by=month", "/lists", "/list/Vienna%20in%20March", "/list/Home/3", "/search?q=the", "/filter?f=p1", "/trash", "/group", "/account"}
 
-// go_ follows a link within the page.
-func (b *tab) go_(path string) {
+// followLink follows a link within the page.
+func (b *tab) followLink(path string) {
 	b.t.Helper()
 	b.eval(fmt.Sprintf(`(() => { const a = document.createElement("a"); a.href = %q; document.body.append(a); a.click(); a.remove() })()`, path))
 	b.wait(fmt.Sprintf(`location.pathname + location.search === %q`, path))
 	b.eval(`new Promise(done => setTimeout(done, 250))`) // let the screen load its data
 }
 
-// small lists touch targets that are too small and elements that cause horizontal scrolling. Titles are exempt, because a click
+// layoutProblemsJS lists touch targets that are too small and elements that cause horizontal scrolling. Titles are exempt, because a click
 // anywhere on their row opens the to-do.
-const small = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .content a")).map(e => [e, e.getBoundingClientRect()])
+const layoutProblemsJS = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .content a")).map(e => [e, e.getBoundingClientRect()])
 	.filter(([e, r]) => r.width && r.right > 0 && (Math.min(r.width, r.height) < 24 || e.type === "checkbox" && e.closest(".row") && r.height < 48)).map(([e, r]) => e.outerHTML.slice(0, 80) + Math.round(r.width) + "x" + Math.round(r.height))
 	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
 
 // Every screen fits a phone and has large enough touch targets. axe-core finds no violation of WCAG 2.2 A and AA in any
 // size or colour scheme. PICTURES=DIR saves the screenshots.
-func TestScreens(t *testing.T) {
+func TestScreensAreAccessible(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)
 	node := nodes[0]
-	fill(t, node)
+	addSampleData(t, node)
 	call(t, node, "DELETE", "/v1/lists/Shopping/entries/1", nil)
 	axe := axeCore(t)
 	b := withAccounts(t, nodes)["ann"]
 	b.eval(`fetch("/v1/lists/Home/shares/eve", {method: "PUT", headers: {"Content-Type": "application/json"}, body: '{"may":"read"}'})`)
-	stranger := open(t, node, "/signin")
+	signedOut := open(t, node, "/signin")
 	b.wait(`document.querySelectorAll("li.row").length > 8`)
 	for _, look := range []struct {
 		width, height int64
@@ -88,19 +88,19 @@ func TestScreens(t *testing.T) {
 		for i, path := range append(screens, "a selection", "the dialog of a list") {
 			switch {
 			case strings.HasPrefix(path, "/"):
-				b.go_(path)
+				b.followLink(path)
 			case path == "a selection":
-				b.go_("/list/Work")
+				b.followLink("/list/Work")
 				b.click(selectButton)
 				b.click("li.row .content")
-				b.says(".selection", "1 selected")
+				b.waitText(".selection", "1 selected")
 			default:
-				b.go_("/list/Home")
+				b.followLink("/list/Home")
 				b.click(`header button[aria-label="Edit list"]`)
-				b.says(".shares", "eve")
+				b.waitText(".shares", "eve")
 			}
-			b.shoot(fmt.Sprintf("%d-%d-%s", i, look.width, look.colours))
-			if got := b.eval(small); look.width < 400 && got != "" {
+			b.saveScreenshot(fmt.Sprintf("%d-%d-%s", i, look.width, look.colours))
+			if got := b.eval(layoutProblemsJS); look.width < 400 && got != "" {
 				t.Errorf("%s on a phone: %s", path, got)
 			}
 			if got := b.violations(axe); got != "" {
@@ -108,9 +108,9 @@ func TestScreens(t *testing.T) {
 			}
 		}
 		b.keys(kb.Escape)
-		stranger.size(look.width, look.height, look.colours)
-		stranger.shoot(fmt.Sprintf("signin-%d-%s", look.width, look.colours))
-		if got := stranger.violations(axe); got != "" {
+		signedOut.size(look.width, look.height, look.colours)
+		signedOut.saveScreenshot(fmt.Sprintf("signin-%d-%s", look.width, look.colours))
+		if got := signedOut.violations(axe); got != "" {
 			t.Errorf("/signin, %d wide, %s: %s", look.width, look.colours, got)
 		}
 		if look.colours == "dark" && os.Getenv("PICTURES") == "" {
@@ -127,9 +127,9 @@ func axeCore(t testing.TB) string {
 	npm.Dir = dir
 	if out, err := npm.CombinedOutput(); err != nil {
 		if os.Getenv("CI") == "true" {
-			t.Fatalf("npm does not fetch axe-core: %v %s", err, out)
+			t.Fatalf("install axe-core: %v %s", err, out)
 		}
-		t.Logf("without axe-core, which npm does not fetch here: %v %s", err, out)
+		t.Logf("skipping accessibility checks: install axe-core: %v %s", err, out)
 		return ""
 	}
 	script, err := os.ReadFile(filepath.Join(dir, "node_modules/axe-core/axe.min.js"))
@@ -152,23 +152,23 @@ func (b *tab) violations(axe string) string {
 		.then(r => r.violations.map(v => v.id + ": " + v.help + "\n  " + v.nodes.slice(0, 4).map(n => n.html.slice(0, 160) + " " + (n.any[0]?.message ?? n.all[0]?.message ?? "")).join("\n  ")).join("\n"))`)
 }
 
-// speak sets the language of the browser for the next visit.
-func (b *tab) speak(language string) {
+// setLanguage sets the language of the browser for the next visit.
+func (b *tab) setLanguage(language string) {
 	b.t.Helper()
-	ask(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: language})
+	devTools(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: language})
 }
 
-// The page speaks the language of the browser.
+// The page uses the language of the browser.
 func TestGerman(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milch today")
 	b := open(t, node, "/")
-	b.speak("de-DE")
+	b.setLanguage("de-DE")
 	b.visit("/")
-	b.says("header p", "1 offen")
+	b.waitText("header p", "1 offen")
 	if got := b.eval(`document.documentElement.lang + document.querySelector("main .add input").placeholder`); got != "deAufgabe hinzufügen" {
-		t.Error(got)
+		t.Errorf("language and placeholder: got %q, want German", got)
 	}
 }
 
@@ -176,22 +176,22 @@ func TestGerman(t *testing.T) {
 func TestPrint(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	many(t, node, "home", 60, nil)
+	addMany(t, node, "home", 60, nil)
 	b := open(t, node, "/list/home")
-	ask(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
+	devTools(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Media: "print"})
 	b.wait(`document.querySelectorAll("li.row").length === 60 && document.body.scrollHeight > 60 * 36`)
 	if got := b.eval(`[...document.querySelectorAll(".side, .bar, .add, .toasts, .grip")].filter(e => e.checkVisibility()).length`); got != "0" {
-		t.Errorf("%s parts are printed that are of no use on paper", got)
+		t.Errorf("got %s controls in the printout, want 0", got)
 	}
 }
 
 // These two pictures are in the README. `make pictures` takes them again.
 func TestReadmePictures(t *testing.T) {
 	if os.Getenv("PICTURES") == "" {
-		t.Skip("PICTURES names no folder")
+		t.Skip("PICTURES is not set")
 	}
 	node := start(t, 1)[0]
-	fill(t, node)
+	addSampleData(t, node)
 	b := open(t, node, "/")
 	b.click(`a[href="/list/Home/3"]`)
 	b.wait(`document.querySelector("aside .history li")`)
@@ -200,18 +200,18 @@ func TestReadmePictures(t *testing.T) {
 	b.wait(`document.querySelectorAll(".typed mark").length === 4`)
 	for _, colours := range []string{"light", "dark"} {
 		b.size(1280, 800, colours)
-		b.shoot(colours)
+		b.saveScreenshot(colours)
 	}
 }
 
 // A list has the same colour everywhere, even after another list is inserted before it.
-func TestColoursOfLists(t *testing.T) {
+func TestListColoursAreStable(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk today")
 	add(t, node, "work", "Report today")
 	b := open(t, node, "/")
-	b.hasRows("Milk", "Report")
+	b.waitRows("Milk", "Report")
 	add(t, node, "garden", "Rake today")
 	for _, list := range []string{"garden", "home", "work"} {
 		b.wait(fmt.Sprintf(`new Set([...document.querySelectorAll(".side .lists a, .row .meta")].filter(e => e.textContent.includes(%q)).map(e => getComputedStyle(e.querySelector(".dot")).backgroundColor)).size === 1`, list))
