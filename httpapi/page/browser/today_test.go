@@ -136,13 +136,15 @@ func TestPreviewMatchesStoredTitle(t *testing.T) {
 	}
 	b := open(t, node, "/list/all")
 	b.keys("a")
+	var ids []string
 	for i, line := range lines {
 		b.write(line)
 		text, _ := json.Marshal(strings.TrimSpace(line))
 		b.wait(fmt.Sprintf(`document.querySelector(".typed .marks").textContent.trim() === %s`, text))
 		shown := b.eval(`document.querySelector(".preview strong").textContent`)
 		b.keys(kb.Enter)
-		waitFor(t, fmt.Sprint(i+1), func() string { return fmt.Sprint(len(strings.Split(stored(t, node, "all", "id"), "|"))) })
+		ids = append(ids, fmt.Sprint(i+1))
+		waitFor(t, strings.Join(ids, "|"), func() string { return stored(t, node, "all", "id") })
 		all := strings.Split(stored(t, node, "all", "title"), "|")
 		if got := all[len(all)-1]; got != shown {
 			t.Errorf("%s: shown %q, stored %q", line, shown, got)
