@@ -110,3 +110,21 @@ func TestPreferences(t *testing.T) {
 	waitFor(t, "cba", lists(phone))
 	phone.saveScreenshot("phone")
 }
+
+// Preferences are not queued, so saving a filter offline must report the failure.
+func TestSaveFilterOffline(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Plumber #call")
+	b := open(t, node, "/filter?f=%23call")
+	b.waitRows("Plumber")
+	b.click(".line .link")
+	b.wait(`document.querySelector("dialog input")`)
+	b.setOffline(true)
+	b.keys(kb.Enter)
+	const toast = `document.querySelector(".toast:not(.off) span").textContent`
+	b.wait(toast)
+	if got, want := b.eval(toast), "Could not be stored"; got != want {
+		t.Errorf("got toast %q, want %q", got, want)
+	}
+}

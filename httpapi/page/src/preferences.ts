@@ -3,6 +3,7 @@
 import { computed, signal } from "./view.ts";
 import { get, request } from "./client.ts";
 import { lists } from "./store.ts";
+import { t } from "./messages.ts";
 import type { List, Preferences, Problem } from "./types.ts";
 
 export const preferences = signal<Preferences>({ lists: [], filters: [] });
@@ -24,7 +25,7 @@ export async function updatePreferences(change: Partial<Preferences>): Promise<s
   const reply = await request("PATCH", "/v1/preferences", { body: change, timeout: 5000 }).catch(() => undefined);
   if (reply?.status === 200) return "";
   preferences.set(before);
-  return (reply?.body as Problem | undefined)?.detail ?? "";
+  return (reply?.body as Problem | undefined)?.detail ?? t.failed;
 }
 
 /** orderedLists returns all lists in the user's order. Lists without a position follow by name. */
