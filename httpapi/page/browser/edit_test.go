@@ -120,7 +120,7 @@ func TestSubtasks(t *testing.T) {
 		b.keys("j")
 	}
 	b.keys("]]]]]")
-	b.waitText(".toast.on", "Five levels are the most")
+	b.waitText(".toast.on", "Subtasks can be nested five levels deep")
 	b.keys("k[")
 	b.wait(`document.querySelector("li.row:nth-child(6)").matches(".in3") && document.querySelector("li.row:nth-child(5)").matches(".in4")`)
 }
@@ -219,6 +219,8 @@ func TestKeyboardOnly(t *testing.T) {
 	b.waitRows("Report", "Oat milk")
 
 	b.keys("?")
+	b.waitText(`dialog a[href="/docs"]`, "API documentation")
+	b.saveScreenshot("help")
 	b.click("dialog .check input")
 	b.keys(kb.Escape)
 	b.wait(`!document.querySelector("dialog")`)

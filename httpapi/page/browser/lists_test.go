@@ -128,3 +128,17 @@ func TestSaveFilterOffline(t *testing.T) {
 		t.Errorf("got toast %q, want %q", got, want)
 	}
 }
+
+func TestMoveListOffline(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "a", "First")
+	add(t, node, "b", "Second")
+	b := open(t, node, "/list/b")
+	b.wait(`document.querySelectorAll(".side .lists li a span").length === 2`)
+	b.click(`header button[aria-label="Edit list"]`)
+	b.wait(`document.querySelector("dialog input")`)
+	b.setOffline(true)
+	b.eval(`[...document.querySelectorAll("dialog button")].find(e => e.textContent === "Move up").click()`)
+	b.waitText(".toast:not(.off) span", "Could not be stored")
+}

@@ -86,7 +86,7 @@ export const de: Messages = {
   failed: "Konnte nicht gespeichert werden", retry: "Noch einmal", discard: "Verwerfen", restored: "Die Listen wurden durch eine Sicherung ersetzt. Entscheide über das, was wartet:",
   setWhen: "Wann", setList: "In eine andere Liste",
   more: "Mehr", changeOrder: "Reihenfolge ändern", moveUp: "Nach oben", moveDown: "Nach unten", indent: "Zur Teilaufgabe machen", outdent: "Wieder heraus",
-  print: "Drucken", help: "Hilfe",
+  print: "Drucken", help: "Hilfe", apiDocs: "API-Dokumentation",
   signOut: (name) => `Abmelden (${name})`, signOutLoses: (n) => `${n} Änderung${n === 1 ? "" : "en"} von dir ${n === 1 ? "ist" : "sind"} noch nicht gespeichert und ${n === 1 ? "ginge" : "gingen"} verloren. Trotzdem abmelden?`,
   reminderOf: (title) => `Erinnerung: ${title}`, remindHere: "Auf diesem Gerät erinnern", remindersBlocked: "Dieser Browser erlaubt keine Mitteilungen. In seinen Einstellungen für diese Seite lässt sich das ändern.",
   remindersHere: "Dieses Gerät erinnert, auch wenn diese Seite geschlossen ist", remindersOpen: "Erinnerungen erscheinen, solange diese Seite offen ist",

@@ -129,5 +129,7 @@ export function palette(): void {
 export function help(): void {
   const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
   const close = h("button", { onclick: () => shown.close() }, t.Close);
-  const shown = dialog(t.keys, h("h2", {}, t.keys), h("dl", { class: "keys" }, ...t.keyHelp.flatMap(([key, description]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, description)])), h("label", { class: "check" }, box, " " + t.singleKeys), close);
+  const keys = h("dl", { class: "keys" }, ...t.keyHelp.flatMap(([key, description]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, description)]));
+  const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
+  const shown = dialog(t.keys, h("h2", {}, t.keys), keys, h("label", { class: "check" }, box, " " + t.singleKeys), docs, close);
 }

@@ -4,6 +4,7 @@ import { computed, signal } from "./view.ts";
 import { get, request } from "./client.ts";
 import { lists } from "./store.ts";
 import { t } from "./messages.ts";
+import { toast } from "./toast.ts";
 import type { List, Preferences, Problem } from "./types.ts";
 
 export const preferences = signal<Preferences>({ lists: [], filters: [] });
@@ -42,8 +43,9 @@ export async function renameInListOrder(from: string, to: string): Promise<void>
 }
 
 /** moveList moves a list before another one, or to the end. */
-export function moveList(list: string, before?: string): Promise<string> {
+export async function moveList(list: string, before?: string): Promise<void> {
   const names = orderedLists().map((l) => l.name).filter((name) => name !== list);
   names.splice(before === undefined ? names.length : names.indexOf(before), 0, list);
-  return updatePreferences({ lists: names });
+  const error = await updatePreferences({ lists: names });
+  if (error) toast(error);
 }
