@@ -54,7 +54,7 @@ func (req *request) read(level server.Level) (*server.Reading, error) {
 }
 
 func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
-	// The node ends a plain read within 1.5 s. Watching for a client that hangs up earlier would slow down every read.
+	// The node limits each attempt to 1.5 s. Watching for a client that hangs up earlier would slow down every read.
 	ctx := context.Background()
 	if opt.MinRev > 0 || req.r.Header["Prefer"] != nil {
 		bounded, cancel := req.bounded()

@@ -15,6 +15,7 @@ import { fullyLoaded, lists, readList, trashedLists } from "./store.ts";
 import { recentlyDone } from "./actions.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
+import { toast } from "./toast.ts";
 
 /** tree orders to-dos so that each is followed by its subtasks. */
 function tree(all: Entry[]): RowItem[] {
@@ -90,7 +91,7 @@ function makeDraggable(node: HTMLElement, list: string): void {
     node.classList.remove("under");
     const all = orderedLists().map((l) => l.name);
     const at = all.indexOf(list) + (all.indexOf(dragged) < all.indexOf(list) ? 1 : 0); // when dragged down, it lands after the target
-    void moveList(dragged, all[at]);
+    void moveList(dragged, all[at]).then((error) => error && toast(error));
   });
   node.addEventListener("dragend", () => (dragged = ""));
 }

@@ -56,7 +56,7 @@ function personalSettings(list: string): HTMLElement[] {
   const move = (by: 1 | -1) => {
     const all = orderedLists().map((l) => l.name);
     const at = all.indexOf(list) + by;
-    if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]);
+    if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
   };
   return [
     h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown)),

@@ -4,7 +4,6 @@ import { computed, signal } from "./view.ts";
 import { get, request } from "./client.ts";
 import { lists } from "./store.ts";
 import { t } from "./messages.ts";
-import { toast } from "./toast.ts";
 import type { List, Preferences, Problem } from "./types.ts";
 
 export const preferences = signal<Preferences>({ lists: [], filters: [] });
@@ -43,9 +42,8 @@ export async function renameInListOrder(from: string, to: string): Promise<void>
 }
 
 /** moveList moves a list before another one, or to the end. */
-export async function moveList(list: string, before?: string): Promise<void> {
+export function moveList(list: string, before?: string): Promise<string> {
   const names = orderedLists().map((l) => l.name).filter((name) => name !== list);
   names.splice(before === undefined ? names.length : names.indexOf(before), 0, list);
-  const error = await updatePreferences({ lists: names });
-  if (error) toast(error);
+  return updatePreferences({ lists: names });
 }
