@@ -149,6 +149,9 @@ func (a *actor) find(called string) todo.List {
 // lists implements View.Lists. It returns the lists that the actor may read, sorted by name and then by owner. A prefix
 // OWNER/ selects the lists of one owner.
 func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
+	if a.first == "" {
+		return a.rows.lists(prefix, afterName, limit, todo.TrashPrefix)
+	}
 	owner, name := todo.CutOwner(prefix)
 	last, id := listPlace(afterName), a.self()
 	if owner != "" {
@@ -159,10 +162,7 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		if afterName != "" {
 			from = a.storedName(id, last.name)
 		}
-		lists, more = a.rows.lists(a.storedName(id, name), from, limit)
-	}
-	if a.first == "" {
-		return lists, more
+		lists, more = a.rows.lists(a.storedName(id, name), from, limit, todo.TrashPrefix, ownedPrefix, todo.TrashPrefix+ownedPrefix)
 	}
 	for i := range lists {
 		lists[i].Name = a.displayName(lists[i].Name)
@@ -207,10 +207,11 @@ func (p place) compare(q place) int {
 	return cmp.Or(strings.Compare(p.name, q.name), strings.Compare(p.owner, q.owner))
 }
 
-// lists returns a page of lists of one owner by their stored names, which begin with prefix and come after afterName.
-func (r rows) lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
+// lists returns a page of lists by their stored names, which begin with prefix and come after afterName. It skips names
+// that begin with one of skip, unless prefix does too. These sort before all other names.
+func (r rows) lists(prefix, afterName string, limit int, skip ...string) (lists []todo.List, more bool) {
 	from := textKey(tabList, prefix)
-	for _, others := range []string{todo.TrashPrefix, ownedPrefix, todo.TrashPrefix + ownedPrefix} {
+	for _, others := range skip {
 		if !strings.HasPrefix(prefix, others) && strings.HasPrefix(others, prefix) {
 			from = max(from, after(textKey(tabList, others)))
 		}
