@@ -58,8 +58,11 @@ func machines(t *testing.T, dir string) (here func(string) string) {
 	return here
 }
 
-// TestOperationsReadme runs the commands of deploy/README.md in one shell on a three-node cluster. ssh and the machines are
-// simulated, but the programs are real. HTML comments in the README inject the failures between steps.
+// operatorPages are the pages of the manual whose examples need several machines. Each continues with the cluster of the one before.
+var operatorPages = []string{"monitoring.md", "settings.md", "backups.md", "upgrades.md", "members.md", "addresses.md", "troubleshooting.md"}
+
+// TestOperationsReadme runs the commands of operatorPages in one shell on a three-node cluster. ssh and the machines are
+// simulated, but the programs are real. HTML comments in the pages inject the failures between steps.
 func TestOperationsReadme(t *testing.T) {
 	needCurl(t)
 	bin, err := programs()
@@ -78,7 +81,9 @@ func TestOperationsReadme(t *testing.T) {
 	lines := []string{"ssh n1 systemctl start todod", "ssh n2 systemctl start todod", "ssh n3 systemctl start todod",
 		"curl -sf --retry 20 --retry-delay 1 --retry-connrefused http://n1:5454/readyz    # OK",
 		"todo add bob Dentist --server n1:5454"}
-	lines = append(lines, shellLines(t, "README.md")...)
+	for _, page := range operatorPages {
+		lines = append(lines, shellLines(t, "docs/"+page)...)
+	}
 	if len(lines) < 30 {
 		t.Fatalf("the page has only %d lines to try", len(lines))
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -38,16 +39,21 @@ func queries(t *testing.T) (all []string) {
 			t.Fatalf("%s: %v", path, err)
 		}
 	}
-	readme, err := os.ReadFile("README.md")
-	if err != nil {
-		t.Fatal(err)
+	var manual []byte
+	pages, _ := filepath.Glob("docs/*.md")
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		manual = append(manual, text...)
 	}
 	for _, group := range rules.Groups {
 		for _, r := range group.Rules {
 			all = append(all, r.Expr)
 			_, section, ok := strings.Cut(r.Annotations.Summary, ": see ")
-			if section = strings.TrimSuffix(section, "."); ok && !strings.Contains(string(readme), "## "+section+"\n") && section != "todod status" {
-				t.Errorf("%s refers to %q, which README.md does not have", r.Alert, section)
+			if section = strings.TrimSuffix(section, "."); ok && !strings.Contains(string(manual), "# "+section+"\n") && section != "todod status" {
+				t.Errorf("%s refers to %q, which the manual does not have", r.Alert, section)
 			}
 		}
 	}

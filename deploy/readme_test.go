@@ -35,8 +35,8 @@ func withFreeAddrs(t *testing.T, text string) string {
 	})
 }
 
-// readmes returns the path of every README.md, relative to the root. It omits deploy/README.md, which needs several machines and
-// has a separate test.
+// readmes returns the path of every README.md and page of the manual, relative to the root. It omits operatorPages, which have a
+// separate test.
 func readmes(t *testing.T) []string {
 	t.Helper()
 	var found []string
@@ -46,7 +46,7 @@ func readmes(t *testing.T) []string {
 			return err
 		case d.IsDir() && slices.Contains([]string{".git", "bin", "data", "testdata"}, path):
 			return fs.SkipDir
-		case d.Name() == "README.md" && path != "deploy/README.md":
+		case d.Name() == "README.md", filepath.Dir(path) == "deploy/docs" && !slices.Contains(operatorPages, d.Name()):
 			found = append(found, path)
 		}
 		return nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// runbook runs the lines of deploy/README.md that name a machine, such as "n1$ sudo todod setup".
+// runbook runs the lines of the manual that name a machine, such as "n1$ sudo todod setup".
 type runbook struct {
 	t     *testing.T
 	on    map[string]*machine
@@ -20,9 +20,13 @@ type runbook struct {
 
 func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	t.Helper()
-	page, err := os.ReadFile("../../deploy/README.md")
-	if err != nil {
-		t.Fatal(err)
+	var page []byte
+	for _, name := range []string{"install", "members", "backups", "troubleshooting"} {
+		text, err := os.ReadFile("../../deploy/docs/" + name + ".md")
+		if err != nil {
+			t.Fatal(err)
+		}
+		page = append(page, text...)
 	}
 	var lines []string
 	for _, line := range regexp.MustCompile(`(?m)^    (n\d\$ .*)$`).FindAllStringSubmatch(string(page), -1) {
@@ -31,11 +35,11 @@ func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	return &runbook{t: t, on: on, lines: lines, left: slices.Clone(lines)}
 }
 
-// run runs a line that must appear in the README, and checks that the output contains a text.
+// run runs a line that must appear in the manual, and checks that the output contains a text.
 func (r *runbook) run(line, says string) string {
 	r.t.Helper()
 	if !slices.Contains(r.lines, line) {
-		r.t.Fatalf("deploy/README.md has no line %q", line)
+		r.t.Fatalf("the manual has no line %q", line)
 	}
 	r.left = slices.DeleteFunc(r.left, func(l string) bool { return l == line })
 	id, command, _ := strings.Cut(line, "$ ")
@@ -56,7 +60,7 @@ func (m *machine) reinstall(id string) {
 	m.start(id)
 }
 
-// The commands in deploy/README.md install a cluster and recover from a dead machine, a lost password, a stolen machine, the loss
+// The commands in the manual install a cluster and recover from a dead machine, a lost password, a stolen machine, the loss
 // of the majority and the loss of all nodes.
 func TestE2ERunbook(t *testing.T) {
 	m := newMachines(t, 4, "10.77.0")
@@ -150,6 +154,6 @@ func TestE2ERunbook(t *testing.T) {
 	signIn(r.run("n1$ sudo todod user reset ann", "https://"))
 	person.run("todo ls home", "Milk")
 	if len(r.left) > 0 {
-		t.Errorf("lines of deploy/README.md that were not tried: %q", r.left)
+		t.Errorf("lines of the manual that were not tried: %q", r.left)
 	}
 }

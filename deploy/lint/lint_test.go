@@ -360,7 +360,7 @@ func TestNoPathsOfThisMachine(t *testing.T) {
 	})
 }
 
-func TestReadmeTargetsAndLinksExist(t *testing.T) {
+func TestReadmeTargetsExist(t *testing.T) {
 	readme, err := os.ReadFile(filepath.Join(root, "README.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -377,11 +377,6 @@ func TestReadmeTargetsAndLinksExist(t *testing.T) {
 		target := string(m[1]) + string(m[2])
 		if !regexp.MustCompile(`(?m)^` + target + `:`).Match(makefile) {
 			t.Errorf("the README says make %s, which is not in the Makefile", target)
-		}
-	}
-	for _, m := range regexp.MustCompile(`\]\(([^)#:]+)\)`).FindAllSubmatch(readme, -1) {
-		if _, err := os.Stat(filepath.Join(root, string(m[1]))); err != nil {
-			t.Errorf("the README links to %s, which does not exist", m[1])
 		}
 	}
 }

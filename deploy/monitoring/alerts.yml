@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. They expect a job named todod that scrapes /metrics on every node.
-# Each summary names the section of ../README.md that explains what to do.
+# Each summary names the section of the manual (../docs) that explains what to do.
 groups:
   - name: todod
     rules:

@@ -6,7 +6,7 @@
 //	go run ./deploy/planted -only map_order     one
 //	go run ./deploy/planted -for 5m             with another budget for each
 //
-// server/DESIGN.md lists the bugs and how quickly each was found.
+// Each bug is a patch in testdata.
 package main
 
 import (

@@ -1,0 +1,76 @@
+package lint_test
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+var (
+	relativeLink = regexp.MustCompile(`\]\(([^)#: ]*)(?:#([^)]+))?\)`)
+	codeSpan     = regexp.MustCompile("(?s)```.*?```|`[^`\n]*`")
+	heading      = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	punctuation  = regexp.MustCompile(`[^\pL\d _-]`)
+)
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(filepath.Join(root, path))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+// hasAnchor reports whether a heading of the page gets this anchor by GitHub's rules.
+func hasAnchor(page, anchor string) bool {
+	for _, m := range heading.FindAllStringSubmatch(page, -1) {
+		if strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor {
+			return true
+		}
+	}
+	return false
+}
+
+func TestLinksExist(t *testing.T) {
+	walkFiles(t, func(path string, content []byte) {
+		if !strings.HasSuffix(path, ".md") || strings.Contains(path, "testdata") {
+			return
+		}
+		for _, m := range relativeLink.FindAllStringSubmatch(codeSpan.ReplaceAllString(string(content), "code"), -1) {
+			target := path
+			if m[1] != "" {
+				target = filepath.Join(filepath.Dir(path), m[1])
+			}
+			if _, err := os.Stat(filepath.Join(root, target)); err != nil {
+				t.Errorf("%s links to %s, which does not exist", path, target)
+			} else if m[2] != "" && !hasAnchor(readFile(t, target), m[2]) {
+				t.Errorf("%s links to #%s, which is no heading of %s", path, m[2], target)
+			}
+		}
+	})
+}
+
+func TestReadmeListsEveryPage(t *testing.T) {
+	readme := readFile(t, "README.md")
+	walkFiles(t, func(path string, _ []byte) {
+		if filepath.Dir(path) == "deploy/docs" && !strings.Contains(readme, "]("+path+") |") {
+			t.Errorf("the README's table of pages lacks %s", path)
+		}
+	})
+}
+
+func TestSettingsPageListsEveryFlag(t *testing.T) {
+	page := readFile(t, "deploy/docs/settings.md")
+	flags := regexp.MustCompile(`fs\.\w*Var\([^,]+, "([a-z-]+)"`).FindAllStringSubmatch(readFile(t, "cmd/todod/flags.go"), -1)
+	if len(flags) < 32 {
+		t.Fatalf("found only %d flags of todod serve", len(flags))
+	}
+	for _, m := range flags {
+		if !strings.Contains(page, "`--"+m[1]+"`") {
+			t.Errorf("deploy/docs/settings.md lacks --%s", m[1])
+		}
+	}
+}
