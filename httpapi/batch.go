@@ -7,6 +7,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 )
 
 // postBatch applies several commands, all or none.
@@ -52,14 +53,9 @@ func sendResult[Out any](req *request, res *fsm.Result, encode func(*fsm.Result)
 	return req.answer(encode(res))
 }
 
-// batchKinds maps op names to kinds, and opNames is the reverse. "keep" marks an item that an undo left unchanged.
-var (
-	batchKinds = map[string]todo.Kind{"add": todo.Add, "put": todo.Put, "patch": todo.Patch, "delete": todo.Delete, "delete_list": todo.DeleteList,
-		"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge}
-	opNames = [...]string{todo.Add: "add", todo.Put: "put", todo.Patch: "patch", todo.Delete: "delete", todo.DeleteList: "delete_list",
-		todo.Move: "move", todo.Copy: "copy", todo.Arrange: "place", todo.Untrash: "restore", todo.Purge: "purge", todo.Undo: "keep", todo.PatchList: "patch_list",
-		todo.UntrashList: "restore_list", todo.PurgeList: "purge_list", todo.Share: "share", todo.AddList: "add_list", todo.Ring: "reminder"}
-)
+// batchKinds maps op names to kinds.
+var batchKinds = map[string]todo.Kind{"add": todo.Add, "put": todo.Put, "patch": todo.Patch, "delete": todo.Delete, "delete_list": todo.DeleteList,
+	"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge}
 
 const batchOps = "add, put, patch, delete, delete_list, move, copy, place, restore or purge"
 
@@ -74,7 +70,7 @@ func refOf(of *uint64) uint64 {
 // batchOp turns a command of a batch into an operation. It refuses fields that the operation does not use, because the client
 // expects an effect.
 func batchOp(op *todo.Op, c *api.Command) (err error) {
-	fields := changeOf(&c.EntryPatch)
+	fields := wire.ChangeOf(&c.EntryPatch)
 	op.Kind, op.List, op.ID, op.To = batchKinds[c.Op], c.List, c.ID, c.To
 	op.IDOf, op.ParentOf = refOf(c.IDOf), refOf(c.ParentOf)
 	onEntry := op.Kind != todo.Add && op.Kind != todo.DeleteList
@@ -113,10 +109,10 @@ func batchResult(res *fsm.Result) api.BatchResult {
 	out := api.BatchResult{Rev: res.Rev, Results: make([]api.BatchChange, len(res.Items))}
 	for i := range res.Items {
 		item := &res.Items[i]
-		change := api.BatchChange{Op: opNames[item.Kind], List: item.List}
+		change := api.BatchChange{Op: wire.OpName(item.Kind), List: item.List}
 		change.ID = item.Entry.ID // 0 for a change of a list
 		if change.ID != 0 && item.Kind != todo.Delete && item.Kind != todo.Purge {
-			e := wireEntry(res.Epoch, item.List, &item.Entry)
+			e := wire.Entry(res.Epoch, item.List, &item.Entry)
 			change.Entry = &e
 		}
 		if item.Origin.ID != 0 || item.Left().List != "" {

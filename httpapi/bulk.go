@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -74,7 +75,7 @@ func (b *bulk) check() (err error) {
 	if b.expr, err = filter.Parse(b.Filter); err != nil {
 		return err
 	}
-	fields := changeOf(&b.EntryPatch)
+	fields := wire.ChangeOf(&b.EntryPatch)
 	switch b.Op {
 	case "patch":
 		b.kind = todo.Patch
@@ -135,7 +136,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 				}
 				p.Tags = &tags
 			}
-			op.Fields = changeOf(&p)
+			op.Fields = wire.ChangeOf(&p)
 			op.Fields.More = op.Fields.More.Normalized()
 		}
 		cmd.Ops = append(cmd.Ops, op)

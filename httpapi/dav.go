@@ -16,6 +16,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -205,7 +206,7 @@ const tokenPrefix = "http://todod.invalid/sync/"
 
 // davEntry returns a to-do for package format.
 func davEntry(r *server.Reading, l *todo.List, e *todo.Entry) *format.Entry {
-	out := format.Entry{Entry: wireEntry(0, l.Name, e), Above: e.More.Get().Above}
+	out := format.Entry{Entry: wire.Entry(0, l.Name, e), Above: e.More.Get().Above}
 	out.UID = l.UID(e)
 	if out.Parent != 0 {
 		if p, ok := r.Entry(l.Name, out.Parent); ok {

@@ -16,6 +16,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -219,7 +220,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry, there
 func (p *davPut) fields(e *format.Entry, old *todo.Entry, there bool) todo.Fields {
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent = p.object.UID, 0
-	f := fieldsOf(&in)
+	f := wire.FieldsOf(&in)
 	more := *f.More.Get()
 	more.Above = e.Above
 	if e.Done && e.Completed != nil {

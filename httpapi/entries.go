@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -24,7 +25,7 @@ func addEntry(req *request) error {
 	}
 	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list}}
 	op := &cmd.Ops[0] // filled in place, because an operation is large
-	op.Fields = fieldsOf(&in.NewEntry)
+	op.Fields = wire.FieldsOf(&in.NewEntry)
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return err
 	}
@@ -61,10 +62,10 @@ func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 // The handlers that change one entry.
 var (
 	putEntry = onEntry(func(in *api.NewEntry) (todo.Op, error) {
-		return todo.Op{Kind: todo.Put, Fields: fieldsOf(in)}, nil
+		return todo.Op{Kind: todo.Put, Fields: wire.FieldsOf(in)}, nil
 	})
 	patchEntry = onEntry(func(in *api.EntryPatch) (todo.Op, error) {
-		return todo.Op{Kind: todo.Patch, Fields: changeOf(in)}, nil
+		return todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(in)}, nil
 	})
 	placeEntry = onEntry(func(in *api.Place) (todo.Op, error) {
 		where, err := whereOf(in)
@@ -139,7 +140,7 @@ func (req *request) noteUTC(list string, rev uint64) {
 func (req *request) sendEntry(status int, epoch uint64, list string, e *todo.Entry) error {
 	buf := req.s.buffer()
 	defer req.s.release(buf)
-	buf.Write(append(appendEntry(buf.AvailableBuffer(), epoch, list, e), '\n'))
+	buf.Write(append(wire.AppendEntry(buf.AvailableBuffer(), epoch, list, e), '\n'))
 	return req.send(status, applicationJSON, buf.Bytes())
 }
 
@@ -199,16 +200,16 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	if err := req.fresh(exists, r.Epoch(), l.Rev); err != nil {
 		return err
 	}
-	b, last := beginEntries(buf.AvailableBuffer(), req.list, l.Rev), fsm.Position{}
+	b, last := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev), fsm.Position{}
 	more := r.Page(req.list, &q, func(e *todo.Entry) {
-		b = appendNext(b, r.Epoch(), req.list, e)
+		b = wire.AppendNext(b, r.Epoch(), req.list, e)
 		last = fsm.Position{Date: e.Date, ID: e.ID}
 	})
 	next := ""
 	if more {
 		next = cursor{epoch: r.Epoch(), query: hashEntries(&q), list: l.Num, id: last.ID, text: last.Date}.String()
 	}
-	buf.Write(append(endEntries(b, next), '\n'))
+	buf.Write(append(wire.EndEntries(b, next), '\n'))
 	return nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 	"todod/server/nodeerr"
 )
@@ -233,7 +234,7 @@ func (req *request) fail(err error) {
 		p.Outcome = f.outcome.String()
 	}
 	if f.current != nil && f.current.Entry.ID != 0 {
-		e := wireEntry(f.epoch, f.current.List, &f.current.Entry)
+		e := wire.Entry(f.epoch, f.current.List, &f.current.Entry)
 		p.Current = &e
 	}
 	p.Import = f.report

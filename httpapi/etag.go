@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
+	"todod/httpapi/internal/wire"
 )
 
 // Our entity tags are "EPOCH.REV". They are opaque to clients, so any other tag is valid but matches nothing.
@@ -14,13 +15,7 @@ import (
 var foreignETag = todo.ETag{Epoch: 0, Rev: 1}
 
 func appendETag(b []byte, epoch, rev uint64) []byte {
-	return append(appendETagText(append(b, '"'), epoch, rev), '"')
-}
-
-// appendETagText appends a tag without its quotes.
-func appendETagText(b []byte, epoch, rev uint64) []byte {
-	b = append(strconv.AppendUint(b, epoch, 10), '.')
-	return strconv.AppendUint(b, rev, 10)
+	return append(wire.AppendETagText(append(b, '"'), epoch, rev), '"')
 }
 
 // conditions reads If-Match and If-None-Match (RFC 9110, section 13.1).

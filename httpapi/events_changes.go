@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 	"todod/server"
 )
@@ -215,7 +216,7 @@ func (f *follower) wait(w *wake, beat *time.Timer) bool {
 }
 
 func (f *follower) appendID(b []byte) []byte {
-	return append(appendEventID(b, f.epoch, f.at), "\n\n"...)
+	return append(wire.AppendEventID(b, f.epoch, f.at), "\n\n"...)
 }
 
 func (f *follower) write(text func([]byte) []byte) bool {
@@ -288,7 +289,7 @@ func (f *follower) event(c *fsm.Change) *changeEvent {
 			items = append(items, *it)
 		}
 	}
-	return &changeEvent{rev: c.Rev, list: f.list, text: appendChange(nil, f.epoch, c, items)}
+	return &changeEvent{rev: c.Rev, list: f.list, text: wire.AppendChange(nil, f.epoch, c, items)}
 }
 
 func (f *follower) read() (events []*changeEvent, upto uint64, ok bool) {

@@ -21,6 +21,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 	"todod/server/nodeerr"
 )
@@ -312,28 +313,51 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 	}
 }
 
+// drawItem draws an item of any kind that the API has a name for.
+func drawItem(t *rapid.T) todo.Item {
+	var kinds []todo.Kind
+	for k := range todo.Kind(255) {
+		if wire.OpName(k) != "other" {
+			kinds = append(kinds, k)
+		}
+	}
+	item := todo.Item{Kind: rapid.SampledFrom(kinds).Draw(t, "kind"), List: rapid.SampledFrom([]string{"a", "b\n", "\u2028\xff"}).Draw(t, "list")}
+	from := rapid.SampledFrom([]string{"a", "c"}).Draw(t, "from")
+	switch item.Kind {
+	case todo.AddList, todo.DeleteList, todo.UntrashList, todo.PurgeList:
+		return item
+	case todo.PatchList, todo.Share:
+		item.Origin.List = from
+		return item
+	case todo.Move, todo.Copy:
+		item.Origin = todo.Ref{List: from, ID: 3}
+	case todo.Ring:
+		item.Alarm = &todo.Alarm{At: rapid.Int64Range(0, 1<<42).Draw(t, "at"), Date: rapid.SampledFrom([]string{"", "2018-12-19"}).Draw(t, "date")}
+	}
+	item.Entry = todo.Entry{ID: rapid.Uint64Min(1).Draw(t, "id"), Title: rapid.String().Draw(t, "title")}
+	return item
+}
+
 // The hand-written encoder of changes matches encoding/json.
 func TestChangeEncoderMatchesEncodingJSON(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := fsm.Change{Rev: rapid.Uint64().Draw(t, "rev"), Time: rapid.Int64Range(0, 253402300799999).Draw(t, "time")}
 		want := api.Change{Rev: c.Rev, Time: time.UnixMilli(c.Time).UTC(), Items: []api.BatchChange{}}
 		for range rapid.IntRange(1, 4).Draw(t, "items") {
-			item := todo.Item{Kind: todo.Kind(rapid.IntRange(int(todo.Add), int(todo.DeleteList)).Draw(t, "kind")), List: rapid.SampledFrom([]string{"a", "b\n", "\u2028\xff"}).Draw(t, "list")}
-			if item.Kind != todo.DeleteList {
-				item.Entry = todo.Entry{ID: rapid.Uint64Min(1).Draw(t, "id"), Title: rapid.String().Draw(t, "title")}
-			}
-			if rapid.Bool().Draw(t, "move") {
-				item.Kind, item.Entry.ID, item.Origin = todo.Move, 5, todo.Ref{List: rapid.SampledFrom([]string{"a", "c"}).Draw(t, "from"), ID: 3}
-			}
-			c.Items = append(c.Items, item)
+			c.Items = append(c.Items, drawItem(t))
 		}
 		want.Items = batchResult(&fsm.Result{Epoch: 7, Items: c.Items}).Results
+		for i, it := range c.Items { // no batch has reminders
+			if it.Alarm != nil {
+				want.Items[i].Reminder = &api.Alarm{At: time.UnixMilli(it.Alarm.At).UTC(), Date: it.Alarm.Date}
+			}
+		}
 		for _, list := range []string{"", "a", "b\n", "c", "\u2028\xff", "nobody's"} {
 			some := want
 			if list != "" {
 				some.Items = nil
 				for i, item := range want.Items {
-					if c.Items[i].List == list || c.Items[i].Origin.List == list {
+					if c.Items[i].List == list || c.Items[i].Left().List == list {
 						some.Items = append(some.Items, item)
 					}
 				}

@@ -14,6 +14,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -175,7 +176,7 @@ func (x *export) each(do func(e *todo.Entry) error) error {
 }
 
 func (x *export) encode(enc format.Encoder, e *todo.Entry, depth int) error {
-	out := format.Entry{Entry: wireEntry(0, x.list.Name, e), Depth: depth}
+	out := format.Entry{Entry: wire.Entry(0, x.list.Name, e), Depth: depth}
 	out.UID = x.list.UID(e)
 	if out.Parent != 0 {
 		if p, ok := x.r.Entry(x.list.Name, out.Parent); ok {

@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 )
 
 // sample sets a field of a body to a value that is not its zero value.
@@ -50,7 +51,7 @@ func stored(t *testing.T, op todo.Op, old todo.Entry) api.NewEntry {
 	}
 	e := todo.Changed(&cmd.Ops[0], &old, 0)
 	var out api.Entry
-	if err := json.Unmarshal(appendEntry(nil, 0, "bob", &e), &out); err != nil {
+	if err := json.Unmarshal(wire.AppendEntry(nil, 0, "bob", &e), &out); err != nil {
 		t.Fatal(err)
 	}
 	return api.NewEntry{Title: out.Title, Date: out.Date, Done: out.Done, More: out.More}
@@ -61,7 +62,7 @@ func stored(t *testing.T, op todo.Op, old todo.Entry) api.NewEntry {
 func TestEveryFieldIsKept(t *testing.T) {
 	var in api.NewEntry
 	sample(t, "", reflect.ValueOf(&in).Elem())
-	got := stored(t, todo.Op{Kind: todo.Put, List: "bob", ID: 1, Fields: fieldsOf(&in)}, todo.Entry{ID: 1})
+	got := stored(t, todo.Op{Kind: todo.Put, List: "bob", ID: 1, Fields: wire.FieldsOf(&in)}, todo.Entry{ID: 1})
 	want, kept := reflect.ValueOf(in), reflect.ValueOf(got)
 	for f := range want.Type().Fields() {
 		if f.Anonymous {
@@ -80,7 +81,7 @@ func TestEveryFieldOfAPatchIsKept(t *testing.T) {
 		var p api.EntryPatch
 		v := reflect.ValueOf(&p).Elem().FieldByIndex(f.Index)
 		sample(t, f.Name, v)
-		patch := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: changeOf(&p)}
+		patch := todo.Op{Kind: todo.Patch, List: "bob", ID: 1, Fields: wire.ChangeOf(&p)}
 		got := reflect.ValueOf(stored(t, patch, todo.Entry{ID: 1}))
 		if v.Kind() == reflect.Pointer {
 			v = v.Elem()

@@ -19,6 +19,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 )
 
@@ -36,7 +37,7 @@ func TestEntryEncoderMatchesEncodingJSON(t *testing.T) {
 		epoch := rapid.Uint64Range(0, 3).Draw(t, "epoch")
 		page := api.Entries{List: list, Rev: 7, Entries: []api.Entry{}, Next: next}
 		for i := range entries {
-			page.Entries = append(page.Entries, wireEntry(epoch, list, &entries[i]))
+			page.Entries = append(page.Entries, wire.Entry(epoch, list, &entries[i]))
 		}
 		var want bytes.Buffer
 		enc := json.NewEncoder(&want)
@@ -48,11 +49,11 @@ func TestEntryEncoderMatchesEncodingJSON(t *testing.T) {
 		if err := enc.Encode(body); err != nil {
 			t.Fatal(err)
 		}
-		b := beginEntries(nil, list, 7)
+		b := wire.BeginEntries(nil, list, 7)
 		for i := range entries {
-			b = appendNext(b, epoch, list, &entries[i])
+			b = wire.AppendNext(b, epoch, list, &entries[i])
 		}
-		if got := string(endEntries(b, next)) + "\n"; got != want.String() {
+		if got := string(wire.EndEntries(b, next)) + "\n"; got != want.String() {
 			t.Fatalf("got\n%s, want\n%s", got, want.String())
 		}
 	})
@@ -60,7 +61,7 @@ func TestEntryEncoderMatchesEncodingJSON(t *testing.T) {
 
 func drawTodoMore(t *rapid.T) *todo.More {
 	drawn := drawMore(t)
-	m := *fieldsOf(&api.NewEntry{More: drawn}).More.Get()
+	m := *wire.FieldsOf(&api.NewEntry{More: drawn}).More.Get()
 	m.Completed = rapid.Int64Range(0, 253402300799999).Draw(t, "completed")
 	return m.Normalized()
 }
@@ -319,7 +320,7 @@ func FuzzSince(f *testing.F) {
 		if epoch == 0 {
 			return
 		}
-		own := strings.TrimPrefix(string(appendEventID(nil, epoch, rev)), "id: ")
+		own := strings.TrimPrefix(string(wire.AppendEventID(nil, epoch, rev)), "id: ")
 		if e, r, err := parseSince("since", own); err != nil || e != epoch || r != rev {
 			t.Fatalf("round trip of %q: got %d.%d, %v", own, e, r, err)
 		}

@@ -16,6 +16,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -112,7 +113,7 @@ func (im *importer) item(e *format.Entry) (*item, error) {
 	im.known[it.hash] = me.refused()
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent = it.uid, 0
-	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: im.list, Fields: fieldsOf(&in)}}, Accounts: im.req.principal != ""}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: im.list, Fields: wire.FieldsOf(&in)}}, Accounts: im.req.principal != ""}
 	if err := propose.Check(&cmd); err != nil {
 		return nil, err
 	}

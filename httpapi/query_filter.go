@@ -14,6 +14,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -210,15 +211,15 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 	if at != nil {
 		next = c.cursor(r.Epoch(), num, at).String()
 	}
-	b := beginEntries(buf.AvailableBuffer(), list, rev)
+	b := wire.BeginEntries(buf.AvailableBuffer(), list, rev)
 	for i := range page {
 		if e := &page[i]; c.fields == nil {
-			b = appendNext(b, r.Epoch(), e.list, &e.Entry)
+			b = wire.AppendNext(b, r.Epoch(), e.list, &e.Entry)
 		} else {
-			b = appendSome(b, appendEntry(nil, r.Epoch(), e.list, &e.Entry), c.fields)
+			b = appendSome(b, wire.AppendEntry(nil, r.Epoch(), e.list, &e.Entry), c.fields)
 		}
 	}
-	buf.Write(append(endEntries(b, next), '\n'))
+	buf.Write(append(wire.EndEntries(b, next), '\n'))
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/httpapi/search"
 	"todod/server"
 )
@@ -38,7 +39,7 @@ func searchEntries(req *request) error {
 		return err
 	}
 	for i := range page {
-		out.Entries[i] = wireEntry(epoch, page[i].List, &page[i].Entry)
+		out.Entries[i] = wire.Entry(epoch, page[i].List, &page[i].Entry)
 	}
 	return req.answer(out)
 }

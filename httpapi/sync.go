@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -133,14 +134,14 @@ func (s *synced) all(v *fsm.View, at syncPoint, limit int) syncPoint {
 }
 
 func (s *synced) append(b []byte) []byte {
-	b = appendString(append(b, `{"list":`...), s.list)
+	b = wire.AppendString(append(b, `{"list":`...), s.list)
 	b = strconv.AppendUint(append(b, `,"rev":`...), s.rev, 10)
 	if s.reset {
 		b = append(b, `,"reset":true`...)
 	}
 	b = append(b, `,"entries":[`...)
 	for i := range s.entries {
-		b = appendNext(b, s.epoch, s.list, &s.entries[i])
+		b = wire.AppendNext(b, s.epoch, s.list, &s.entries[i])
 	}
 	b = append(b, ']')
 	for i, id := range s.gone {
@@ -154,7 +155,7 @@ func (s *synced) append(b []byte) []byte {
 	if len(s.gone) > 0 {
 		b = append(b, ']')
 	}
-	b = appendString(append(b, `,"cursor":`...), s.cursor)
+	b = wire.AppendString(append(b, `,"cursor":`...), s.cursor)
 	if s.more {
 		b = append(b, `,"more":true`...)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -29,7 +30,7 @@ var getTrash = paged(
 	})
 
 func wireTrashed(epoch uint64, list string, t *todo.Trashed) api.Trashed {
-	return api.Trashed{Entry: wireEntry(epoch, list, &t.Entry), Deleted: time.UnixMilli(t.At).UTC(), DeletedRev: t.Rev, With: t.Root}
+	return api.Trashed{Entry: wire.Entry(epoch, list, &t.Entry), Deleted: time.UnixMilli(t.At).UTC(), DeletedRev: t.Rev, With: t.Root}
 }
 
 // getAllTrash sends a page of the entries that were deleted from all lists, newest first.
@@ -84,7 +85,7 @@ var getHistory = paged(
 		page = api.History{List: req.list, ID: req.id, Changes: make([]api.EntryChange, len(traces))}
 		for i := range traces {
 			t := &traces[i]
-			page.Changes[i] = api.EntryChange{Rev: t.Rev, Time: time.UnixMilli(t.At).UTC(), By: t.Who, Op: opName(t.Kind), Fields: fieldChanges(&t.Trace)}
+			page.Changes[i] = api.EntryChange{Rev: t.Rev, Time: time.UnixMilli(t.At).UTC(), By: t.Who, Op: wire.OpName(t.Kind), Fields: fieldChanges(&t.Trace)}
 		}
 		if more {
 			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: traces[limit-1].Count}.String()
@@ -111,7 +112,7 @@ func fieldChanges(t *todo.Trace) map[string]api.FieldChange {
 func fieldTexts(f *todo.Fields) map[string]json.RawMessage {
 	e := todo.Entry{Title: f.Title, Date: f.Date, Done: f.Done, More: f.More}
 	texts := map[string]json.RawMessage{}
-	for name, text := range jsonFields(appendEntry(nil, 0, "", &e)) {
+	for name, text := range jsonFields(wire.AppendEntry(nil, 0, "", &e)) {
 		switch name {
 		case "list", "id", "rev", "created", "updated", "due":
 		case "title", "date":

@@ -12,6 +12,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/httpapi/page"
 	"todod/httpapi/signin"
 	"todod/server"
@@ -120,7 +121,7 @@ func (req *request) sendPage(about pageData, members bool) error {
 // open to-dos due by day.
 func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
-	b = append(appendETagText(b, r.Epoch(), r.Rev()), `","lists":`...)
+	b = append(wire.AppendETagText(b, r.Epoch(), r.Rev()), `","lists":`...)
 	all, _ := r.Lists("", "", firstLists)
 	lists := make([]api.List, len(all))
 	for i := range all {
@@ -131,11 +132,11 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	text, _ = json.Marshal(wirePreferences(r.View))
 	b = append(append(b, text...), `,"entries":[`...)
 	for _, e := range firstEntries(r, all, list, day) {
-		b = appendNext(b, r.Epoch(), e.list, &e.Entry)
+		b = wire.AppendNext(b, r.Epoch(), e.list, &e.Entry)
 	}
 	b = append(b, ']')
 	if list != "" {
-		b = appendString(append(b, `,"order":`...), list)
+		b = wire.AppendString(append(b, `,"order":`...), list)
 	}
 	return b
 }

@@ -1,4 +1,5 @@
-package httpapi
+// Package wire converts entries and changes between their stored form and the JSON of the API.
+package wire
 
 import (
 	"bytes"
@@ -16,24 +17,24 @@ import (
 // Entries are encoded by hand, which takes 0.3 us each instead of 3 us with encoding/json. The output equals that of a
 // json.Encoder without HTML escaping. A fuzz test compares the two.
 
-// appendEntry appends an api.Entry. With epoch 0 it has no entity tag.
-func appendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
+// AppendEntry appends an api.Entry. With epoch 0 it has no entity tag.
+func AppendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	b = append(b, `{"list":`...)
-	b = appendString(b, list)
+	b = AppendString(b, list)
 	b = append(b, `,"id":`...)
 	b = strconv.AppendUint(b, e.ID, 10)
 	b = append(b, `,"title":`...)
-	b = appendString(b, e.Title)
+	b = AppendString(b, e.Title)
 	if e.Date != "" {
 		b = append(b, `,"date":`...)
-		b = appendString(b, e.Date)
+		b = AppendString(b, e.Date)
 	}
 	b = append(b, `,"done":`...)
 	b = strconv.AppendBool(b, e.Done)
 	b = append(b, `,"rev":`...)
 	b = strconv.AppendUint(b, e.Rev, 10)
 	if epoch != 0 {
-		b = append(appendETagText(append(b, `,"etag":"`...), epoch, e.Rev), '"')
+		b = append(AppendETagText(append(b, `,"etag":"`...), epoch, e.Rev), '"')
 	}
 	b = append(b, `,"created":`...)
 	from := len(b)
@@ -49,7 +50,7 @@ func appendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 		b = appendMore(b, e.More)
 	}
 	if e.Date != "" {
-		b = appendString(append(b, `,"due":`...), due.Text(e))
+		b = AppendString(append(b, `,"due":`...), due.Text(e))
 	}
 	if completed := e.More.Get().Completed; completed != 0 {
 		b = appendTime(append(b, `,"completed":`...), completed)
@@ -61,7 +62,7 @@ func appendField(b []byte, name, value string) []byte {
 	if value == "" {
 		return b
 	}
-	return appendString(append(b, name...), value)
+	return AppendString(append(b, name...), value)
 }
 
 func appendTexts(b []byte, name string, texts []string) []byte {
@@ -73,33 +74,35 @@ func appendTexts(b []byte, name string, texts []string) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = appendString(b, text)
+		b = AppendString(b, text)
 	}
 	return append(b, ']')
 }
 
-// beginEntries opens an api.Entries, or an api.FoundEntries if list is "". appendNext adds an entry, and endEntries closes the
+// BeginEntries opens an api.Entries, or an api.FoundEntries if list is "". AppendNext adds an entry, and EndEntries closes the
 // object. This avoids holding a page of decoded entries in memory.
-func beginEntries(b []byte, list string, rev uint64) []byte {
+func BeginEntries(b []byte, list string, rev uint64) []byte {
 	b = append(b, '{')
 	if list != "" {
-		b = append(appendString(append(b, `"list":`...), list), ',')
+		b = append(AppendString(append(b, `"list":`...), list), ',')
 	}
 	b = strconv.AppendUint(append(b, `"rev":`...), rev, 10)
 	return append(b, `,"entries":[`...)
 }
 
-func appendNext(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
+// AppendNext adds an entry to an open array.
+func AppendNext(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	if b[len(b)-1] != '[' {
 		b = append(b, ',')
 	}
-	return appendEntry(b, epoch, list, e)
+	return AppendEntry(b, epoch, list, e)
 }
 
-func endEntries(b []byte, next string) []byte {
+// EndEntries closes the object that BeginEntries opened.
+func EndEntries(b []byte, next string) []byte {
 	b = append(b, ']')
 	if next != "" {
-		b = appendString(append(b, `,"next":`...), next)
+		b = AppendString(append(b, `,"next":`...), next)
 	}
 	return append(b, '}')
 }
@@ -122,8 +125,8 @@ var plainASCII = func() (plain [256]bool) {
 	return plain
 }()
 
-// appendString appends a JSON string. Few need an escape, and those are left to encoding/json.
-func appendString(b []byte, s string) []byte {
+// AppendString appends a JSON string. Few need an escape, and those are left to encoding/json.
+func AppendString(b []byte, s string) []byte {
 	plain := 0
 	for plain < len(s) && plainASCII[s[plain]] {
 		plain++
@@ -140,12 +143,12 @@ func appendString(b []byte, s string) []byte {
 	return bytes.TrimSuffix(buf.Bytes(), []byte{'\n'})
 }
 
-// wireEntry converts an entry to its API type. With epoch 0 it has no entity tag.
-func wireEntry(epoch uint64, list string, e *todo.Entry) api.Entry {
+// Entry converts an entry to its API type. With epoch 0 it has no entity tag.
+func Entry(epoch uint64, list string, e *todo.Entry) api.Entry {
 	w := api.Entry{List: list, ID: e.ID, Title: e.Title, Date: e.Date, Done: e.Done, Rev: e.Rev,
 		Created: time.UnixMilli(e.Created).UTC(), Updated: time.UnixMilli(e.Updated).UTC(), Due: due.Text(e)}
 	if epoch != 0 {
-		w.ETag = string(appendETagText(nil, epoch, e.Rev))
+		w.ETag = string(AppendETagText(nil, epoch, e.Rev))
 	}
 	m := e.More
 	if m == nil {
@@ -157,4 +160,10 @@ func wireEntry(epoch uint64, list string, e *todo.Entry) api.Entry {
 		w.Completed = &at
 	}
 	return w
+}
+
+// AppendETagText appends an entity tag without its quotes.
+func AppendETagText(b []byte, epoch, rev uint64) []byte {
+	b = append(strconv.AppendUint(b, epoch, 10), '.')
+	return strconv.AppendUint(b, rev, 10)
 }

@@ -1,4 +1,4 @@
-package httpapi
+package wire
 
 import (
 	"encoding/json"
@@ -77,8 +77,8 @@ func convert(to, from any) {
 	}
 }
 
-// fieldsOf returns the fields of a new entry.
-func fieldsOf(in *api.NewEntry) todo.Fields {
+// FieldsOf returns the fields of a new entry.
+func FieldsOf(in *api.NewEntry) todo.Fields {
 	f := todo.Fields{Title: in.Title, Date: in.Date, Done: in.Done}
 	if v := reflect.ValueOf(&in.More).Elem(); !v.IsZero() { // most entries have no optional fields
 		f.More = new(todo.More)
@@ -90,8 +90,8 @@ func fieldsOf(in *api.NewEntry) todo.Fields {
 	return f
 }
 
-// changeOf returns the fields that a patch names.
-func changeOf(p *api.EntryPatch) (f todo.Fields) {
+// ChangeOf returns the fields that a patch names.
+func ChangeOf(p *api.EntryPatch) (f todo.Fields) {
 	take(&f, todo.FieldTitle, p.Title, &f.Title)
 	take(&f, todo.FieldDate, p.Date, &f.Date)
 	take(&f, todo.FieldDone, p.Done, &f.Done)

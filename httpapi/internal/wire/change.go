@@ -1,0 +1,80 @@
+package wire
+
+import (
+	"strconv"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+)
+
+// AppendChange appends some items of a change as a server-sent event with an api.Change.
+func AppendChange(b []byte, epoch uint64, c *fsm.Change, items []todo.Item) []byte {
+	b = append(AppendEventID(b, epoch, c.Rev), "\nevent: "...)
+	if len(items) == 1 {
+		b = append(b, OpName(items[0].Kind)...)
+	} else {
+		b = append(b, "batch"...)
+	}
+	b = append(b, "\ndata: {\"rev\":"...)
+	b = strconv.AppendUint(b, c.Rev, 10)
+	b = append(b, `,"time":`...)
+	b = appendTime(b, c.Time)
+	b = append(b, `,"items":[`...)
+	for i := range items {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = appendItem(b, epoch, &items[i])
+	}
+	return append(b, "]}\n\n"...) // JSON has no line ends, so the data is one line
+}
+
+// appendItem appends an api.BatchChange.
+func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
+	b = append(append(b, `{"op":"`...), OpName(item.Kind)...)
+	b = append(b, `","list":`...)
+	b = AppendString(b, item.List)
+	if item.Entry.ID != 0 {
+		b = append(b, `,"id":`...)
+		b = strconv.AppendUint(b, item.Entry.ID, 10)
+		if item.Kind != todo.Delete && item.Kind != todo.Purge {
+			b = append(b, `,"entry":`...)
+			b = AppendEntry(b, epoch, item.List, &item.Entry)
+		}
+	}
+	if item.Origin.ID != 0 || item.Left().List != "" {
+		b = append(b, `,"from":{"list":`...)
+		b = AppendString(b, item.Origin.List)
+		if item.Origin.ID != 0 {
+			b = strconv.AppendUint(append(b, `,"id":`...), item.Origin.ID, 10)
+		}
+		b = append(b, '}')
+	}
+	if a := item.Alarm; a != nil {
+		b = appendTime(append(b, `,"reminder":{"at":`...), a.At)
+		if a.Date != "" {
+			b = AppendString(append(b, `,"date":`...), a.Date)
+		}
+		b = append(b, '}')
+	}
+	return append(b, '}')
+}
+
+// opNames maps kinds to op names. "keep" marks an item that an undo left unchanged.
+var opNames = [...]string{todo.Add: "add", todo.Put: "put", todo.Patch: "patch", todo.Delete: "delete", todo.DeleteList: "delete_list",
+	todo.Move: "move", todo.Copy: "copy", todo.Arrange: "place", todo.Untrash: "restore", todo.Purge: "purge", todo.Undo: "keep", todo.PatchList: "patch_list",
+	todo.UntrashList: "restore_list", todo.PurgeList: "purge_list", todo.Share: "share", todo.AddList: "add_list", todo.Ring: "reminder"}
+
+// OpName returns the name of a kind in the API.
+func OpName(k todo.Kind) string {
+	if int(k) < len(opNames) && opNames[k] != "" {
+		return opNames[k]
+	}
+	return "other" // from a later version
+}
+
+// AppendEventID appends the line with the id of an event.
+func AppendEventID(b []byte, epoch, rev uint64) []byte {
+	b = strconv.AppendUint(append(b, "id: "...), epoch, 10)
+	return strconv.AppendUint(append(b, '.'), rev, 10)
+}
