@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"todod/httpapi/https"
+	"todod/server/nodeerr"
 )
 
 // localAddr is an address of this machine.
@@ -21,7 +22,7 @@ type localAddr struct {
 }
 
 // localAddrs returns the addresses of this machine.
-func localAddrs() (all []localAddr) {
+func localAddrs() (all []localAddr, err error) {
 	usual := map[netip.Addr]bool{}
 	for _, far := range []string{"198.51.100.1:9", "[2001:db8::1]:9"} {
 		if conn, err := net.Dial("udp", far); err == nil { // sends nothing
@@ -30,7 +31,10 @@ func localAddrs() (all []localAddr) {
 		}
 	}
 	temporary := temporaryAddrs()
-	interfaces, _ := net.Interfaces() // on error, no address is found
+	interfaces, err := net.Interfaces()
+	if err != nil {
+		return nil, nodeerr.Refuse(nodeerr.Conflict, "the node cannot list the addresses of this machine (%v): add AF_NETLINK to RestrictAddressFamilies in its systemd unit, or give an address", nodeerr.Cause(err))
+	}
 	for _, i := range interfaces {
 		addrs, err := i.Addrs()
 		if err != nil || i.Flags&net.FlagUp == 0 {
@@ -44,7 +48,7 @@ func localAddrs() (all []localAddr) {
 			}
 		}
 	}
-	return all
+	return all, nil
 }
 
 // temporaryAddrs returns the temporary and deprecated IPv6 addresses of this machine.

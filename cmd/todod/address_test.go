@@ -30,7 +30,11 @@ func TestBestAddr(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %q", c.name, got, ok, c.want)
 		}
 	}
-	for _, a := range localAddrs() {
+	all, err := localAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range all {
 		if !a.ip.IsValid() {
 			t.Errorf("%+v", a)
 		}

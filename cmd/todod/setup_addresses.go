@@ -177,7 +177,10 @@ func (c *addressChooser) ownIP(ctx context.Context, host, port string) (ip, clos
 	if host != "" && !strings.Contains(host, ".") {
 		return "", "", nodeerr.Refuse(nodeerr.Invalid, "%s has no domain, so other machines may not find it: try %s.local, or leave out the name", host, host)
 	}
-	all := localAddrs()
+	all, err := localAddrs()
+	if err != nil {
+		return "", "", err
+	}
 	best, ok := bestAddr(all)
 	if !ok {
 		return "", "", nodeerr.Refuse(nodeerr.Conflict, "this machine has no address that others can reach: connect it to a network, or give an address")
