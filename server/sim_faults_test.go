@@ -9,8 +9,9 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"todod/fsm"
 	"todod/server/datadir"
@@ -263,7 +264,7 @@ func (w *world) split() {
 // failDisk makes all writes to the replica of a node fail. The node must exit, and restarts with a good disk.
 func (w *world) failDisk(id string) {
 	n := w.node(id)
-	if n == nil || n.group() == nil || w.broken[id] {
+	if n == nil || n.group() == nil || w.broken[id] || runtime.GOOS != "linux" { // breakFile needs /proc
 		return
 	}
 	g := n.group()
@@ -310,7 +311,7 @@ func breakFile(path string) error {
 			return err
 		}
 		defer other.Close()
-		if err := syscall.Dup3(int(other.Fd()), fd, syscall.O_CLOEXEC); err != nil {
+		if err := unix.Dup2(int(other.Fd()), fd); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func Build(dir string, flags ...string) error {
 
 // CopyFolder copies a folder. Unlike os.CopyFS, it can copy the admin socket that a killed node left behind.
 func CopyFolder(to, from string) error {
-	if text, err := exec.Command("cp", "-a", "--no-target-directory", from, to).CombinedOutput(); err != nil {
+	if text, err := exec.Command("cp", "-a", from+"/.", to).CombinedOutput(); err != nil {
 		return fmt.Errorf("copy a folder: %w\n%s", err, text)
 	}
 	return nil

@@ -18,13 +18,14 @@ type Process struct {
 	Code  int           // exit code, -1 after a signal; valid once Ended is closed
 }
 
-// StartProcess starts cmd in a new process group, so that Ctrl-C does not reach it. The kernel kills the process when this
-// program exits. onExit, if not nil, runs before Ended is closed.
+// StartProcess starts cmd in a new process group, so that Ctrl-C does not reach it. Linux and FreeBSD kill the process
+// when this program exits. onExit, if not nil, runs before Ended is closed.
 func StartProcess(cmd *exec.Cmd, onExit func(code int)) (*Process, error) {
 	if cmd.SysProcAttr == nil {
 		cmd.SysProcAttr = &syscall.SysProcAttr{}
 	}
-	cmd.SysProcAttr.Setpgid, cmd.SysProcAttr.Pdeathsig = true, syscall.SIGKILL
+	cmd.SysProcAttr.Setpgid = true
+	endWithParent(cmd.SysProcAttr)
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", cmd.Path, err)
 	}

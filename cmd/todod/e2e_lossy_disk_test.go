@@ -51,12 +51,13 @@ type diskDir struct {
 // newLossyDisk mounts an empty disk.
 func newLossyDisk(t *testing.T, seed uint64) *lossyDisk {
 	t.Helper()
+	needLinux(t)
 	d := &lossyDisk{t: t, dir: t.TempDir(), random: rand.New(rand.NewPCG(seed, 1)), left: -1, down: make(chan struct{})}
 	d.root = d.newDir()
 	if err := d.mount(); err != nil {
 		t.Skipf("cannot mount a FUSE file system: %v", err)
 	}
-	t.Cleanup(func() { syscall.Unmount(d.dir, syscall.MNT_DETACH) })
+	t.Cleanup(func() { detachMount(d.dir) })
 	return d
 }
 

@@ -131,11 +131,7 @@ func TestE2EUnwritableDataFolder(t *testing.T) {
 
 func TestE2EFullDiskAtStart(t *testing.T) {
 	skipInShortRace(t)
-	dir := t.TempDir()
-	if err := syscall.Mount("todod-test", dir, "tmpfs", 0, "size=16k"); err != nil {
-		t.Skipf("a small disk cannot be mounted here: %v", err)
-	}
-	defer syscall.Unmount(dir, syscall.MNT_DETACH)
+	dir := newSmallDisk(t, "16k").dir
 	_, stderr, code := command(t, "serve", "--id", "n1", "--data", dir, "--http", freeAddr(t), "--raft", freeAddr(t))
 	if code != 74 {
 		t.Errorf("exit code %d, want 74", code)

@@ -77,13 +77,14 @@ func TestE2ERollingRestart(t *testing.T) {
 
 // A node keeps running when the reader of its log hangs or exits. It can also still exit.
 func TestE2ELogReaderHangsAndEnds(t *testing.T) {
+	needLinux(t)
 	reader, log, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
 	}
-	size, _, errno := syscall.Syscall(syscall.SYS_FCNTL, log.Fd(), syscall.F_SETPIPE_SZ, 4096)
-	if errno != 0 {
-		t.Fatal(errno)
+	size, err := shrinkPipe(log)
+	if err != nil {
+		t.Fatal(err)
 	}
 	if _, err := log.Write(make([]byte, size)); err != nil { // from now on the pipe is full
 		t.Fatal(err)

@@ -136,10 +136,10 @@ type smallDisk struct {
 func newSmallDisk(t *testing.T, size string) *smallDisk {
 	t.Helper()
 	d := &smallDisk{t, t.TempDir()}
-	if err := syscall.Mount("todod-test", d.dir, "tmpfs", 0, "size="+size); err != nil {
+	if err := mountTmpfs(d.dir, size); err != nil {
 		t.Skipf("a small disk cannot be mounted here: %v", err)
 	}
-	t.Cleanup(func() { syscall.Unmount(d.dir, syscall.MNT_DETACH) })
+	t.Cleanup(func() { detachMount(d.dir) })
 	return d
 }
 
@@ -156,7 +156,7 @@ func (d *smallDisk) leave(free int64) {
 	}
 	defer f.Close()
 	size := int64(st.Bavail)*int64(st.Bsize) - free
-	if err := syscall.Fallocate(int(f.Fd()), 0, 0, size); err != nil {
+	if err := allocateFile(f, size); err != nil {
 		d.t.Fatal(err)
 	}
 }

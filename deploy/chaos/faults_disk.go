@@ -99,7 +99,7 @@ func (r *run) fill(n *node, leave int64) {
 	r.must(err)
 	for size := int64(st.Bavail)*int64(st.Bsize) - leave; size > 0; size -= 64 << 10 {
 		// ENOSPC means that the node used some space meanwhile.
-		if err := syscall.Fallocate(int(file.Fd()), 0, has, size); !errors.Is(err, syscall.ENOSPC) {
+		if err := allocate(file, has, size); !errors.Is(err, syscall.ENOSPC) {
 			r.must(err)
 			return
 		}

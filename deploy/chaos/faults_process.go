@@ -4,8 +4,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"golang.org/x/sys/unix"
 )
 
 // processFaults kill, terminate and pause processes.
@@ -43,12 +41,12 @@ func processFaults() []kind {
 // noDescriptors sets a node's file descriptor limit to 0 for a while. Open descriptors keep working.
 func (r *run) noDescriptors(f fault) {
 	n := f.pickNode(r.members())
-	var limit unix.Rlimit
-	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, nil, &limit))
-	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 0, Max: limit.Max}, nil))
+	before, err := limitFiles(n.PID(), 0)
+	r.must(err)
 	r.detail("%s", n.ID)
 	r.sleep(f.between(500*time.Millisecond, 8*time.Second))
-	r.must(unix.Prlimit(n.PID(), unix.RLIMIT_NOFILE, &limit, nil))
+	_, err = limitFiles(n.PID(), before)
+	r.must(err)
 	r.awaitReady(n)
 }
 

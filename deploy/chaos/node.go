@@ -52,7 +52,7 @@ func (r *run) newNode() *node {
 	r.all = append(r.all, n)
 	r.must(os.MkdirAll(n.Data, 0o700))
 	if r.smallNode() == nil && !r.without["disk"] {
-		if err := syscall.Mount("todod-chaos", n.Data, "tmpfs", 0, "size="+smallDisk); err != nil {
+		if err := mountSmallDisk(n.Data); err != nil {
 			r.unsupported("disk", "no small disk can be mounted: %v", err)
 		} else {
 			n.small = true
@@ -84,7 +84,7 @@ func (r *run) unmount(n *node) {
 	if r.numFindings() > 0 {
 		_ = localnode.CopyFolder(n.Data+".kept", n.Data) // best effort
 	}
-	if err := syscall.Unmount(n.Data, syscall.MNT_DETACH); err != nil {
+	if err := detach(n.Data); err != nil {
 		r.logf("the small disk of %s stays: %v", n.ID, err)
 	}
 }

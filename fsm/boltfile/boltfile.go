@@ -332,7 +332,7 @@ type elements struct {
 func (e *elements) take(i int, pos, ksize, vsize uint32) ([]byte, bool) {
 	from := headSize + i*elemSize + int(pos)
 	to := from + int(ksize) + int(vsize)
-	if from != e.end || to > len(e.page) {
+	if from != e.end || int64(from)+int64(ksize)+int64(vsize) > int64(len(e.page)) { // to may overflow a 32-bit int
 		return nil, false
 	}
 	e.end = to

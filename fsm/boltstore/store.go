@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math/bits"
 	"os"
 	"runtime/debug"
 	"sync"
@@ -22,8 +23,8 @@ const (
 	// separate page, so a flush of 3 MiB may need 60 MB of memory.
 	flushAt = 3 << 20
 	// mapSize is the address space mapped for the file from the start: growing a map waits for every open read
-	// transaction.
-	mapSize = 16 << 30
+	// transaction. A 32-bit process maps 256 MiB, because it has only 3 GiB for all files and its heap.
+	mapSize = min(16<<30, 1<<(bits.UintSize-4))
 	// degree is the B-tree degree of the in-memory rows. Nodes are small because they are copied on write after each
 	// publish. A degree of 32 instead of 8 costs 50 % more per entry.
 	degree = 12

@@ -4,6 +4,7 @@ package backups
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -210,7 +211,7 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 			unfinished = append(unfinished, path)
 		}
 	}
-	slices.SortFunc(own, func(a, b ownFile) int { return int(a.made - b.made) })
+	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Compare(a.made, b.made) })
 	return own, unfinished, nil
 }
 

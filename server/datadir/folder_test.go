@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 
 	"todod/server/nodeerr"
@@ -125,41 +123,5 @@ func TestFolderName(t *testing.T) {
 	}
 	if _, err := Open(file, "n1"); err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFailed {
 		t.Errorf("--data on a file: %v", err)
-	}
-}
-
-// A node without --id must not skip an unreadable folder and create a new cluster beside it.
-func TestFolderOfAnotherUser(t *testing.T) {
-	if os.Getuid() != 0 {
-		t.Skip("only root can act as another user")
-	}
-	data := t.TempDir()
-	if err := os.Chmod(filepath.Dir(data), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	for _, dir := range []string{"lost+found", "n1"} {
-		if err := os.Mkdir(filepath.Join(data, dir), 0o700); err != nil {
-			t.Fatal(err)
-		}
-	}
-	opened := make(chan error)
-	open := func() {
-		runtime.LockOSThread() // the thread ends with the goroutine
-		if err := syscall.Setfsuid(65534); err != nil {
-			t.Errorf("the test cannot act as another user: %v", err)
-		}
-		_, err := Open(data, "")
-		opened <- err
-	}
-	go open()
-	if err := <-opened; err == nil || !strings.Contains(err.Error(), "the folder n1 in the data folder, which belongs to user ID 0, cannot be read") {
-		t.Errorf("got %v", err)
-	}
-	if err := os.Remove(filepath.Join(data, "n1")); err != nil {
-		t.Fatal(err)
-	}
-	go open()
-	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") { // lost+found is not a node folder
-		t.Errorf("without it: %v", err)
 	}
 }

@@ -56,3 +56,23 @@ func TestSocketLeftBehind(t *testing.T) {
 		t.Error("a file was replaced")
 	}
 }
+
+func TestLongSocketPathWithoutProc(t *testing.T) {
+	path := filepath.Join(t.TempDir(), strings.Repeat("long", 40), "admin.sock")
+	if err := os.Mkdir(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	short, done, err := shortenByLink(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l, err := listenPrivately(short)
+	done()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	if _, err := os.Lstat(filepath.Dir(short)); !os.IsNotExist(err) || !Answers(path) {
+		t.Errorf("the link stays (%v), or the socket went with it", err)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -12,6 +13,9 @@ import (
 // the other has none.
 func pair(t *testing.T) (c *Net, dial func() net.Conn, accepted <-chan net.Conn) {
 	t.Helper()
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux tells which process opened a connection")
+	}
 	c = New()
 	t.Cleanup(c.Close)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
