@@ -1,0 +1,126 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"todod/fsm"
+	"todod/server/dial"
+)
+
+// addressKey is the key of the secret that holds the ClusterAddress as JSON.
+const addressKey = "address"
+
+// ClusterAddress is the address at which people reach the cluster. It is zero until 'todod setup' has run.
+type ClusterAddress struct {
+	URL     string   `json:"url"`               // https://HOST or https://HOST:PORT
+	Node    string   `json:"node,omitempty"`    // set if URL is just this member's own address, and changes with it
+	Shared  string   `json:"shared,omitempty"`  // the IP address that keepalived moves between the machines
+	Proxies []string `json:"proxies,omitempty"` // IP addresses or networks of the proxies that serve URL
+	Local   string   `json:"local,omitempty"`   // the loopback address at which a proxy reaches the node on its own machine
+}
+
+// Host returns the host name or IP address in the URL.
+func (a ClusterAddress) Host() string { return hostOf(a.URL) }
+
+func hostOf(addr string) string {
+	host, _, _ := net.SplitHostPort(dial.HostPort(addr))
+	return strings.ToLower(host)
+}
+
+// ClusterAddress returns the cluster's address in the state that is read.
+func (r *Reading) ClusterAddress() ClusterAddress { return addressIn(r.View) }
+
+// ClusterAddress returns the cluster's address from the local replica. It needs no leader.
+func (n *Node) ClusterAddress() (a ClusterAddress) {
+	if g := n.group(); g != nil {
+		_ = g.replica.Read(func(v *fsm.View) { a = addressIn(v) }) // an error has already stopped the node
+	}
+	return a
+}
+
+// SetClusterAddress changes the cluster's address. Errors are those of Write.
+func (n *Node) SetClusterAddress(ctx context.Context, a ClusterAddress) error {
+	_, err := n.SetSecret(ctx, fsm.SetSecret{Key: addressKey, Value: string(mustJSON(a))})
+	return err
+}
+
+// URL returns the URL for links, without a trailing slash. It is the cluster's address, unless there is none or it belongs to one
+// member that is down. Then it is this node's own address.
+func (n *Node) URL() string {
+	a := n.ClusterAddress()
+	usable := a.URL != ""
+	if g := n.group(); g != nil && a.Node != "" {
+		_, usable = g.peers.state(a.Node) // false for this node, whose address may be newer than the log
+	}
+	if usable {
+		return a.URL
+	}
+	return dial.URL(n.cfg.AdvertiseHTTP)
+}
+
+func addressIn(v *fsm.View) (a ClusterAddress) {
+	if stored, ok := v.Secret(addressKey, 0); !ok || json.Unmarshal([]byte(stored.Value), &a) != nil {
+		return addressFromNames(v)
+	}
+	if m, ok := v.Member(a.Node); ok {
+		a.URL = strings.Clone(dial.URL(m.HTTP))
+	}
+	return a
+}
+
+// addressFromNames returns the address of a cluster whose setup stored only names. Of those that a member advertises, it takes
+// the newest host name, or else the oldest IP address.
+func addressFromNames(v *fsm.View) (a ClusterAddress) {
+	names, ok := v.Secret(fsm.SecretNames, 0)
+	if !ok {
+		return a
+	}
+	members := v.Members()
+	for name := range strings.SplitSeq(names.Value, ",") {
+		i := slices.IndexFunc(members, func(m fsm.Member) bool { return hostOf(m.HTTP) == name })
+		if i < 0 {
+			continue
+		}
+		url := strings.Clone(dial.URL(members[i].HTTP))
+		if _, err := netip.ParseAddr(name); err != nil {
+			a = ClusterAddress{URL: url}
+		} else if a.URL == "" {
+			a = ClusterAddress{URL: url, Node: strings.Clone(members[i].ID)}
+		}
+	}
+	return a
+}
+
+// addressAdvice returns what an admin must do about the cluster's address while a member is down, or "". It may wait for DNS.
+func (g *group) addressAdvice(down string) string {
+	n := g.node
+	a := n.ClusterAddress()
+	m, known, err := g.replica.Member(down)
+	switch {
+	case a.Node == down:
+		return fmt.Sprintf("Phones and bookmarks that use %s do not work until it returns. Use %s meanwhile.", a.URL, n.URL())
+	case !known || err != nil || a.URL == "" || a.Node != "" || a.Shared != "":
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(g.ctx, pingTimeout)
+	defer cancel()
+	records, err := n.cfg.Lookup(ctx, dial.HostPort(a.URL))
+	ip := hostOf(m.Raft)
+	switch {
+	case err != nil && len(a.Proxies) == 0:
+		return fmt.Sprintf("If a DNS record of %s points to %s, remove it until the node returns.", a.Host(), ip)
+	case !slices.ContainsFunc(records, func(addr string) bool { return hostOf(addr) == ip }):
+		return ""
+	case len(a.Proxies) > 0:
+		return fmt.Sprintf("The proxy for %s runs on the same machine. If that is off, start a proxy on another one and change the DNS record.", a.Host())
+	case len(records) == 1:
+		return fmt.Sprintf("Change the DNS record of %s from %s to %s.", a.Host(), ip, hostOf(n.advertise))
+	}
+	return fmt.Sprintf("Remove the DNS record of %s that points to %s until the node returns.", a.Host(), ip)
+}
