@@ -150,61 +150,16 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	if !by.authenticate(c.Principal, r.rows(), &r.meta, r.meta.Time, r.credentials) {
 		return r.result(SignedOut), nil
 	}
+	by.rules = uint64(c.Version)
 	r.cacheCredential(&by.cred)
 	if by.cred.Idle != 0 && r.meta.Time-by.cred.Used >= seenEvery {
 		r.applySeen(by)
 	}
-	if c.Type == TypeTodo {
-		return r.applyKeyed(c, by)
-	}
-	if !c.Type.allowsNonAdmins() && (by.cred.Token && c.Type != TypeNote || !by.isAdmin()) {
+	spec := c.Type.spec()
+	if !spec.from.includes(by) {
 		return r.result(Forbidden), nil
 	}
-	in := &reader{b: c.Payload}
-	switch c.Type {
-	case TypeTerm:
-		res = r.applyTerm(Term{Node: in.string(), Epoch: in.uvarint()})
-	case TypeSession:
-		res = r.applySession(Session{Node: in.string(), Boot: in.string()})
-	case TypeSweep:
-		res = r.applySweep(Sweep{Rows: in.uvarint()})
-	case TypeMember:
-		m := in.member()
-		if m.Status != Known && m.Status != Removed {
-			return Result{}, fmt.Errorf("member of status %d: %w", m.Status, ErrUnknown)
-		}
-		res = r.applyMember(m)
-	case TypeVersion:
-		res, err = r.applyVersion(Version{Group: in.uvarint()})
-	case TypePurge:
-		res = r.applyPurge(Purge{Rows: in.uvarint()})
-	case TypeSettings:
-		res = r.applySettings(Settings{TrashDays: in.uvarint(), EventsMiB: in.uvarint()})
-	case TypeToken:
-		res = r.applyToken(in.joinToken())
-	case TypePerson, TypeSignIn, TypeSignOut, TypeSeen, TypeNote:
-		res, err = r.applyAccounts(c.Type, in, by)
-	case TypeSecret:
-		res = r.applySecret(in.setSecret())
-	case TypeFire:
-		res = r.applyFire(in.fire())
-	case TypeDelivery:
-		res = r.applyDelivery(in.delivery(), by)
-	case TypeTarget:
-		res = r.applyTarget(in.target(), by)
-	case TypeMute:
-		res = r.applyMute(Mute{List: in.string(), On: in.bool()}, by)
-	case TypePreference:
-		res = r.applyPreference(Preference{Name: in.string(), Value: in.string()}, by)
-	case TypeMark:
-		res = r.result(todo.OK) // applyLog records the hashes after the whole entry
-	default:
-		return Result{}, fmt.Errorf("command of type %d: %w", c.Type, ErrUnknown)
-	}
-	if in.end() != nil {
-		return Result{}, ErrDamaged
-	}
-	return res, err
+	return spec.apply(r, c, by)
 }
 
 // result returns a Result with the given code at the current rev.
@@ -233,6 +188,7 @@ func (r *Replica) applyTodo(cmd *todo.Command, by *actor) Result {
 func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	m := &r.meta
 	rev := m.Rev + 1
+	r.txn.Rules = r.rules()
 	out := r.txn.Do(*cmd, m.Time, rev)
 	res := r.result(out.Code)
 	res.At, res.Items = out.At, out.Items

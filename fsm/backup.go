@@ -19,20 +19,28 @@ import (
 
 // A backup is a logical dump of user data, independent of the replica's storage layout:
 //
-//	"todod backup 1\n" | BackupInfo as a line of JSON
-//	the people, then their preferences
-//	for each list: its record, then the records of its entries, trash, history, shares and mutes
+//	"todod backup 3\n" | BackupInfo as a line of JSON
+//	the people, their preferences, then the rows of newer tables
+//	for each list: its record, then the records of its entries, trash, history, shares, mutes and newer tables
 //	the idempotency keys in arrival order, then a record with the counts
 //	SHA-256 of everything before it (32 bytes)
 //
 // A record is: kind, version, length (uvarint), payload. The counts and the hash detect truncation and trailing data.
 const (
 	backupMagic   = "todod backup "
-	backupVersion = 1 // the highest that this program reads
+	backupVersion = 3 // the highest that this program reads
 	// maxBackupRecord is far above any real record size. It keeps a damaged length from exhausting memory.
 	maxBackupRecord = 1 << 20
 	maxBackupHead   = 4 << 10
 )
+
+// backupFormat returns the lowest format that holds the data of a cluster version. The number 2 belongs to a release before format 1.
+func backupFormat(clusterVersion uint64) int {
+	if clusterVersion <= 1 {
+		return 1
+	}
+	return backupVersion
+}
 
 // The kinds of record. They are stored: never renumber.
 const (
@@ -45,9 +53,10 @@ const (
 	recMute   = 'm' // ID of a person who gets no reminders of the list, "" for the first one
 	recPrefer = 'f' // ID of the person, a slash and the name of the preference, value
 	recKey    = 'k' // hash of principal and key, time, fingerprint of the request, result
+	recRow    = 'r' // from format 3: letter of a table, key without letter and list number, payload
 	recEnd    = 'z' // backupCounts as JSON
 
-	recKinds = "lethkzpsmf"
+	recKinds = "lethkzpsmfr"
 )
 
 // recordVersion is the version of the payload of each kind.
@@ -137,7 +146,7 @@ func newBackupWriter(to io.Writer, about *BackupInfo) *backupWriter {
 	if err != nil {
 		w.err = err
 	}
-	w.write(fmt.Appendf(nil, "%s%d\n%s\n", backupMagic, backupVersion, head))
+	w.write(fmt.Appendf(nil, "%s%d\n%s\n", backupMagic, backupFormat(about.Needs), head))
 	return w
 }
 
@@ -160,6 +169,7 @@ func (w *backupWriter) rows(in rows, m *meta) (err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
 	w.people(in, m.First)
 	w.preferences(in)
+	w.tableRows(in, 0)
 	w.lists(in)
 	in.Scan(string(tabOrder), after(string(tabOrder)), func(_ string, payload []byte) bool {
 		order := &reader{b: payload}
@@ -217,6 +227,7 @@ func (w *backupWriter) list(in rows, l todo.List) {
 	w.traces(in, l.Num)
 	w.shares(in, l.Num)
 	w.mutes(in, l.Num)
+	w.tableRows(in, l.Num)
 }
 
 func (w *backupWriter) trash(in rows, num uint64) {

@@ -146,11 +146,6 @@ func (b *builder) share(list string, s *todo.Sharing) error {
 // cluster and the backup, the cluster's record wins, so old passwords and dismissed people do not return. If two
 // different people have the same name, the person from the backup is renamed.
 func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
-	for _, table := range []byte{tabCredential, tabCredentials, tabAudit} {
-		if err := b.adoptTable(cluster, table); err != nil {
-			return err
-		}
-	}
 	people := cluster.people()
 	for _, p := range people { // drop all first, because they may have swapped names since the backup
 		if err := b.dropPerson(p.ID); err != nil {

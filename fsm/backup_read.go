@@ -56,6 +56,7 @@ type backupReader struct {
 
 	// The current list, and how far it was read.
 	list       todo.List
+	live       bool      // it is not only a former name
 	named      string    // name of the last list, deleted ones included
 	left, open uint64    // entries still to be read, and how many of them are open
 	last       uint64    // ID of the last entry
@@ -108,8 +109,10 @@ func (r *backupReader) head() error {
 	switch v, err := strconv.ParseUint(version, 10, 32); {
 	case err != nil:
 		return damagedBackup("its version cannot be read")
-	case v != backupVersion:
-		return fmt.Errorf("the backup has version %d, this todod reads version %d: it is %w", v, backupVersion, ErrUnknown)
+	case v == 0, v == 2:
+		return damagedBackup("its version does not match its content")
+	case v > backupVersion:
+		return fmt.Errorf("the backup has version %d, this todod reads up to version %d: it is %w", v, backupVersion, ErrUnknown)
 	}
 	about, err := r.line()
 	if err != nil {
@@ -117,6 +120,9 @@ func (r *backupReader) head() error {
 	}
 	if err := json.Unmarshal([]byte(about), &r.about); err != nil {
 		return damagedBackup("its description cannot be read")
+	}
+	if r.about.Needs > MaxVersion {
+		return fmt.Errorf("the backup is of a cluster at version %d, this todod reads up to %d: it is %w", r.about.Needs, MaxVersion, ErrUnknown)
 	}
 	r.about.backupCounts = backupCounts{}
 	r.about.Size = int64(len(magic) + len(version) + len(about) + 2)
@@ -196,6 +202,8 @@ func (r *backupReader) take(kind byte, in *reader) error {
 		return r.takeShare(in)
 	case recMute:
 		return r.takeMute(in)
+	case recRow:
+		return r.takeRow(in)
 	case recPrefer:
 		return r.takePreference(in)
 	}
@@ -223,7 +231,7 @@ func (r *backupReader) takeList(in *reader) error {
 		r.about.count(&l, l.Entries)
 	}
 	r.list, r.named, r.left, r.open, r.last, r.trashed, r.traced, r.shared = l, l.Name, l.Entries, l.Open, 0, 0, [2]uint64{}, ""
-	if deleted {
+	if r.live = !deleted; deleted {
 		r.list.LastID = 0 // it has no further records
 	}
 	if r.to == nil {

@@ -89,8 +89,8 @@ func TestDamagedBackup(t *testing.T) {
 	if _, err := CheckBackup(io.MultiReader(bytes.NewReader(b), strings.NewReader("x"))); !errors.Is(err, ErrDamaged) {
 		t.Errorf("trailing data: got %v, want ErrDamaged", err)
 	}
-	newer := append([]byte("todod backup 3\n"), b[len("todod backup 1\n"):]...)
-	if _, err := CheckBackup(bytes.NewReader(newer)); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "version 3") {
+	newer := append([]byte("todod backup 4\n"), b[len("todod backup 1\n"):]...)
+	if _, err := CheckBackup(bytes.NewReader(newer)); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "version 4") {
 		t.Errorf("of a newer version: %v", err)
 	}
 	for _, foreign := range []string{"", "\n", "PK\x03\x04 and more than a magic", "{}"} {
@@ -237,11 +237,6 @@ func TestBackupWriteErrorIsNotFatal(t *testing.T) {
 func TestGoldenBackups(t *testing.T) {
 	eachRelease(t, func(t *testing.T, dir string) {
 		path := filepath.Join(dir, "lists.backup")
-		if _, err := os.Stat(path); err != nil && os.Getenv("GOLDEN") == filepath.Base(dir) {
-			if err := os.WriteFile(path, populatedNode(t).backup(), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
 		b, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -258,11 +253,6 @@ func TestGoldenBackups(t *testing.T) {
 		n.do(restoreCommand(b, 9))
 		n.flushAndCheck()
 		path = filepath.Join(dir, "restored.txt")
-		if _, err := os.Stat(path); err != nil && os.Getenv("GOLDEN") == filepath.Base(dir) {
-			if err := os.WriteFile(path, []byte(revAndHashes(n)+"\n"), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
 		if want, err := os.ReadFile(path); err != nil || string(want) != revAndHashes(n)+"\n" {
 			t.Errorf("restored state: got %q, want %q, %v", revAndHashes(n), want, err)
 		}

@@ -36,17 +36,14 @@ const (
 	TypeMute     Type = 23 // turns the reminders of a list off or on for somebody
 
 	TypePreference Type = 24 // sets a person's preference
-)
 
-// allowsNonAdmins reports whether non-admins may send commands of this type. Their apply functions check the rights.
-func (t Type) allowsNonAdmins() bool {
-	return t == TypeTodo || t >= TypePerson && t <= TypeSeen || t >= TypeDelivery && t <= TypePreference
-}
+	TypeSetting Type = 25 // changes a named setting of the cluster
+)
 
 // Command is one command of a log entry.
 type Command struct {
 	Type      Type
-	Version   uint8  // of the payload, from 1: see formats
+	Version   uint8  // the cluster version whose rules apply, from 1: see Replica.Stamp
 	Flags     uint8  // none defined: must be 0
 	Principal string // the Hash of a session or token, or Root; "" for a node itself, and without accounts
 	Session   uint64 // the client session that numbered it; 0: none

@@ -191,7 +191,7 @@ func FuzzCommand(f *testing.F) {
 	})
 }
 
-// TestFuzzSeeds checks the seeds of formats under testdata, which later releases must read. `make golden` writes them.
+// TestFuzzSeeds checks the seeds of formats under testdata, which later releases must read.
 func TestFuzzSeeds(t *testing.T) {
 	e := todo.Entry{ID: 1, Title: "Dentist", Date: "2018-12-19", Rev: 5, Created: testTime, Updated: testTime}
 	seeds := map[string][]byte{
@@ -203,11 +203,6 @@ func TestFuzzSeeds(t *testing.T) {
 	for name, data := range seeds {
 		path := filepath.Join("testdata", "fuzz", name)
 		want := []byte("go test fuzz v1\n[]byte(" + strconv.Quote(string(data)) + ")\n")
-		if os.Getenv("GOLDEN") != "" {
-			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, want, 0o644)); err != nil {
-				t.Fatal(err)
-			}
-		}
 		if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s is not what this program writes: the format changed, %v", path, err)
 		}

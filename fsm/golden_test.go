@@ -24,9 +24,8 @@ import (
 //	lists.backup   a backup
 //	restored.txt   the state after its restore
 //
-// Two releases that run side by side in a cluster must agree on all of them. Until deploy/CHANGELOG.md names a
-// release, changes edit format 1 in place and `make golden` makes the files again. From then on a change that breaks
-// them needs a new version of the commands, not new files.
+// Two releases that run side by side in a cluster must agree on all of them. A change that breaks them needs a new
+// version of the commands, not new files. A version without a folder is tested with temporary files.
 
 // TestGoldenLogs applies the log of each release and expects its state.
 func TestGoldenLogs(t *testing.T) {
@@ -37,10 +36,7 @@ func TestGoldenLogs(t *testing.T) {
 
 // The golden logs have every version of every command that this program can apply.
 func TestGoldenLogsHoldEveryCommand(t *testing.T) {
-	logged := map[[2]uint8]bool{
-		{uint8(TypeRestore), 1}: true, // covered by restored.txt, because it needs a backup as well as the log
-		{uint8(TypeTodo), 2}:    len(testTodo) > 0,
-	}
+	logged := map[[2]uint8]bool{}
 	eachRelease(t, func(t *testing.T, dir string) {
 		b, err := os.ReadFile(filepath.Join(dir, "log.txt"))
 		if err != nil {
@@ -64,10 +60,11 @@ func TestGoldenLogsHoldEveryCommand(t *testing.T) {
 			}
 		}
 	})
-	for typ, versions := range formats {
-		for v := range versions {
-			if !logged[[2]uint8{uint8(typ), uint8(v + 1)}] {
-				t.Errorf("no golden log has a command of type %d, version %d", typ, v+1)
+	for typ, spec := range commandTable {
+		// restored.txt covers TypeRestore, which needs a backup as well as the log.
+		for v := spec.since; v != 0 && v <= releaseVersion && Type(typ) != TypeRestore; v++ {
+			if !logged[[2]uint8{uint8(typ), v}] {
+				t.Errorf("no golden log has a command of type %d, version %d: add it to goldenSteps", typ, v)
 			}
 		}
 	}
@@ -94,16 +91,16 @@ func TestGoldenReplicas(t *testing.T) {
 }
 
 func eachRelease(t *testing.T, check func(t *testing.T, dir string)) {
-	root := filepath.Join("testdata", "golden")
-	if release := os.Getenv("GOLDEN"); release != "" {
-		writeGolden(t, filepath.Join(root, release))
-	}
-	dirs, err := filepath.Glob(filepath.Join(root, "*"))
-	if err != nil || len(dirs) == 0 {
-		t.Fatal("no golden files", err)
-	}
-	for _, dir := range dirs {
-		t.Run(filepath.Base(dir), func(t *testing.T) { check(t, dir) })
+	for version := 1; version <= releaseVersion; version++ {
+		name := fmt.Sprint("v", version)
+		dir := filepath.Join("testdata", "golden", name)
+		if _, err := os.Stat(dir); err != nil && version == releaseVersion {
+			if os.Getenv("GOLDEN") != name {
+				dir = filepath.Join(t.TempDir(), name)
+			}
+			writeGolden(t, dir)
+		}
+		t.Run(name, func(t *testing.T) { check(t, dir) })
 	}
 }
 
@@ -158,9 +155,6 @@ func revAndHashes(n *node) string {
 
 // writeGolden makes the folder of a release.
 func writeGolden(t *testing.T, dir string) {
-	if _, err := os.Stat(dir); err == nil {
-		return
-	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -182,14 +176,25 @@ func writeGolden(t *testing.T, dir string) {
 			zip(t, replay.r.Path(), filepath.Join(dir, "replica.db.gz"))
 		}
 	}
-	if err := os.WriteFile(filepath.Join(dir, "log.txt"), []byte(out.String()), 0o644); err != nil {
-		t.Fatal(err)
+	backup := n.backup()
+	n.stage(backup)
+	n.elapsed = 0
+	n.do(restoreCommand(backup, 9))
+	for name, text := range map[string]string{"log.txt": out.String(), "lists.backup": string(backup), "restored.txt": revAndHashes(n) + "\n"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
+// goldenSteps end goldenHistory. The test file of a feature appends one in its init function. By then ann is an admin and eve
+// a plain person. Nobody is signed in.
+var goldenSteps []func(n *node)
+
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {
-	n.do(&Command{Type: TypeVersion, Version: 1, Payload: Version{MaxVersion}.Encode()})
+	n.do(versionCommand(releaseVersion))
+	n.do(versionCommand(releaseVersion)) // this one is stamped with the new version
 	applyWorkload(n, 0, 50)
 	n.do(markCommand())
 	n.do(todoCommand(addOp("list0", "x"), todo.Op{Kind: todo.Put, List: "list0", ID: 1, Fields: todo.Fields{Title: "y", Done: true}},
@@ -208,6 +213,10 @@ func goldenHistory(n *node) {
 	goldenReminders(n)
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
 	goldenAccounts(n)
+	n.account(Root, SetSetting{SettingAddress, "https://todo.example.org"}, SetSetting{SettingQuota, "100"})
+	for _, step := range goldenSteps {
+		step(n)
+	}
 }
 
 // goldenReminders rings alarms, then delivers, postpones, fails and requeues messages.
@@ -241,7 +250,7 @@ func TestGoldenHistory(t *testing.T) {
 			if cmds[i].Type != TypeTodo {
 				continue
 			}
-			cmd, err := cmds[i].decodeTodo()
+			cmd, err := DecodeTodo(cmds[i].Payload)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,7 @@ type node struct {
 	r       *Replica
 	log     []*raft.Log
 	elapsed int64 // ms after testTime at which the next entry is logged
+	late    bool  // commands keep their version, as if they were proposed before the cluster's version rose
 	fatal   []error
 	limit   *limits                                             // instead of the default ones
 	fetch   func(ctx context.Context, what RestoreBackup) error // of the replica's Config
@@ -97,6 +99,13 @@ func (n *node) replay() {
 
 // append adds a log entry with commands.
 func (n *node) append(cmds ...*Command) *raft.Log {
+	if !n.late {
+		cmds = slices.Clone(cmds)
+		for i, c := range cmds {
+			cmds[i] = new(*c)
+			n.r.Stamp(cmds[i])
+		}
+	}
 	last := uint64(0)
 	if len(n.log) > 0 {
 		last = n.log[len(n.log)-1].Index
@@ -261,7 +270,7 @@ func copyDir(tb testing.TB, dir string) string {
 }
 
 func todoCommand(ops ...todo.Op) *Command {
-	return &Command{Type: TypeTodo, Version: 1, Payload: EncodeTodo(&todo.Command{Ops: ops, Batch: len(ops) > 1})}
+	return new(TodoCommand(&todo.Command{Ops: ops, Batch: len(ops) > 1}))
 }
 
 func addOp(list, title string) todo.Op {

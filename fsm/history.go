@@ -109,13 +109,12 @@ func (r *Replica) dropTrace(key string) {
 	r.store.Delete(numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:])))
 }
 
-// discardHistory schedules the history of a permanently deleted entry for sweeping.
+// discardHistory schedules the history and the other rows of a permanently deleted entry for sweeping.
 func (r *Replica) discardHistory(num, id uint64) {
-	if r.rows().newestTrace(num, id) == "" {
-		return
+	if key := numKey(tabGarbage, num, id); len(r.rows().garbage(key, 1)) > 0 {
+		r.store.Insert(key, boltstore.NewRow(0))
+		r.meta.Garbage++
 	}
-	r.store.Insert(numKey(tabGarbage, num, id), boltstore.NewRow(0))
-	r.meta.Garbage++
 }
 
 func appendTrace(b []byte, t *todo.Trace) []byte {

@@ -19,7 +19,7 @@ type keyRow struct {
 // applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another
 // request with the key is refused.
 func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
-	cmd, err := c.decodeTodo()
+	cmd, err := DecodeTodo(c.Payload)
 	if err != nil {
 		return Result{}, err
 	}

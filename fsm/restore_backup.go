@@ -23,6 +23,7 @@ type backupRestore struct {
 	what    RestoreBackup
 	who     string // ID of the person, for the audit
 	payload []byte
+	rules   uint64 // the version of the command
 }
 
 func (*backupRestore) Error() string { return "the log entry restores a backup" }
@@ -46,7 +47,7 @@ func (r *Replica) findRestore(log *raft.Log, stamp EntryHeader, cmds []Command) 
 		ok := by.authenticate(c.Principal, r.rows(), &r.meta, max(r.meta.Time, stamp.Time), nil)
 		// Otherwise applyLog refuses the restore, like any command from another term or an unauthorized sender.
 		if (stamp.Term == 0 || stamp.Term == log.Term) && ok && by.isAdmin() && !by.cred.Token {
-			return &backupRestore{r, log, stamp.Time, what, by.id, c.Payload}
+			return &backupRestore{r, log, stamp.Time, what, by.id, c.Payload, uint64(c.Version)}
 		}
 	}
 	return nil
@@ -115,7 +116,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 		return m, err
 	}
 	defer s.r.store.Release(in) // before the file is replaced, which waits for readers
-	b := &builder{m: m}
+	b := &builder{m: m, rules: s.rules}
 	if b.Builder, err = boltstore.NewBuilder(path, s.r.cfg.NoSync); err != nil {
 		return m, err
 	}
@@ -138,8 +139,11 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 
 // adopt copies the rows of the cluster that a restore preserves.
 func (b *builder) adopt(cluster rows) (err error) {
-	for _, table := range []byte{tabMember, tabFolder, tabTarget, tabSecret, tabPreference} {
-		if err := b.adoptTable(cluster, table); err != nil {
+	for _, table := range tableSpecs {
+		if table.onRestore != merged {
+			continue
+		}
+		if err := b.adoptTable(cluster, table.letter); err != nil {
 			return err
 		}
 	}

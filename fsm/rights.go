@@ -16,6 +16,7 @@ type actor struct {
 	first string // ID of the first person, "" without accounts: then everything is allowed and names are as stored
 	id    string // of the person; Root; or "" for the cluster itself
 	cred  Credential
+	rules uint64 // the version of the command; in a view, of the cluster
 }
 
 // ownedPrefix begins the stored names of lists that do not belong to the first person. No name in a request can have it.
@@ -24,7 +25,7 @@ const ownedPrefix = "\x01"
 // authenticate initialises the actor for a principal at now (Unix ms). It returns false if the principal is unknown or
 // has expired. known is a cache of credentials.
 func (a *actor) authenticate(principal string, in rows, m *meta, now int64, known map[string]Credential) bool {
-	*a = actor{rows: in, first: m.First, id: principal}
+	*a = actor{rows: in, first: m.First, id: principal, rules: m.Group}
 	if a.first == "" && principal != Root {
 		a.id = "" // without accounts, credentials are ignored
 	}

@@ -31,17 +31,15 @@ func (r *Replica) applySweep(p Sweep) Result {
 // garbage returns the next keys to sweep for a garbage row, up to the given limit. It resumes where the last sweep
 // stopped, to avoid scanning all rows deleted since the last flush.
 func (r rows) garbage(key string, most int) (keys []string) {
-	num, from := lastNum(key), string(r.Get(key))
-	tables, of := []byte{tabWatermark, tabMute, tabDate, tabEntry, tabHistory, tabUID, tabPlace, tabTrash, tabParent, tabFile, tabNames, tabWaiting}, []uint64{num} // all tables with a list number, sorted
-	if len(key) > 1+8 {                                                                                                                                             // the history of an entry
-		num = binary.BigEndian.Uint64([]byte(key[1:]))
-		tables, of = []byte{tabHistory}, []uint64{num, lastNum(key)}
-	}
-	for _, table := range tables {
-		prefix := numKey(table, of...)
+	from, ofEntry := string(r.Get(key)), len(key) > 1+8
+	for _, table := range tableSpecs {
+		if !table.inList() || ofEntry && table.scope != scopeEntry {
+			continue
+		}
+		prefix := textKey(table.letter, key[1:])
 		first := prefix
-		if table == tabTrash {
-			first = numKey(table, num, 0) // not the count, which is deleted with the last entry
+		if table.letter == tabTrash {
+			first = numKey(tabTrash, lastNum(key), 0) // not the count, which is deleted with the last entry
 		}
 		keys = append(keys, r.Keys(max(from, first), after(prefix), most-len(keys))...)
 	}

@@ -49,6 +49,9 @@ const (
 	tabTrash   = 't' // list number, ID -> a deleted entry; list number -> how many there are
 	tabParent  = 'u' // list number, parent, ID -> nothing: subtasks
 	tabNames   = 'w' // list number -> the names of a list that was renamed
+
+	tabSetting     = 'G' // name -> a setting that stays with the cluster
+	tabDataSetting = 'H' // name -> a setting that backups carry
 )
 
 // rows reads the rows of one state.

@@ -4,47 +4,43 @@ import (
 	"errors"
 	"fmt"
 	"math"
+
+	"todod/fsm/todo"
 )
 
 // A cluster has a version: the highest that all its members can read. So a rolling upgrade never logs what a node of the older
 // release cannot apply. The version is part of the replicated state. It begins at 1, and a command of the leader raises it. A
 // command that needs a higher version is refused before it is proposed, never when it is applied.
 
-// formats lists the commands that this program can apply. formats[t][v-1] is the cluster version required by version v
-// of command type t. A new type or version needs a cluster version above that of all earlier releases. Raise MaxVersion
-// to match.
-var formats = [...][]uint64{
-	TypeTerm:     {1},
-	TypeSession:  {1},
-	TypeTodo:     append([]uint64{1}, testTodo...),
-	TypeSweep:    {1},
-	TypeMember:   {1},
-	TypeMark:     {1},
-	TypeRestore:  {1},
-	TypeVersion:  {1},
-	TypePurge:    {1},
-	TypeSettings: {1},
-	TypeToken:    {1},
-	TypePerson:   {1},
-	TypeSignIn:   {1},
-	TypeSignOut:  {1},
-	TypeSeen:     {1},
-	TypeNote:     {1},
-	TypeSecret:   {1},
-	TypeFire:     {1},
-	TypeDelivery: {1},
-	TypeTarget:   {1},
-	TypeMute:     {1},
-
-	TypePreference: {1},
-}
+// releaseVersion is the cluster version of this release. MaxVersion differs from it only with -tags next.
+const releaseVersion = 2
 
 // needs returns the cluster version required to propose the command, or math.MaxUint64 if the command is unknown.
 func (c *Command) needs() uint64 {
-	if int(c.Type) >= len(formats) || c.Version == 0 || int(c.Version) > len(formats[c.Type]) {
+	if since := c.Type.spec().since; since == 0 || c.Version < since {
 		return math.MaxUint64
 	}
-	return formats[c.Type][c.Version-1]
+	return uint64(c.Version)
+}
+
+// Stamp raises the version of a command to that of the cluster, so that the newest rules apply to it. The leader calls it
+// before it proposes the command. The payload stays, so a retry has the same fingerprint before and after an upgrade.
+func (r *Replica) Stamp(c *Command) {
+	if version := r.GroupVersion(); c.needs() < version {
+		c.Version = uint8(version)
+	}
+}
+
+// rules returns the version of the command that is being applied. It selects the rules that decide the result. A command that
+// was stamped just before the cluster's version rose is applied after it, so counters and indexes go by meta.Group instead.
+func (r *Replica) rules() uint64 { return r.by.rules }
+
+// Version returns the version of the cluster in the view's state, from 1.
+func (v *View) Version() uint64 { return v.meta.Group }
+
+// TodoCommand returns a command on lists, without session or key, in the lowest version that can express it.
+func TodoCommand(cmd *todo.Command) Command {
+	return Command{Type: TypeTodo, Version: todoVersion(cmd), Payload: EncodeTodo(cmd)}
 }
 
 // CanPropose returns an error unless every member of the cluster can apply the command.

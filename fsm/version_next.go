@@ -8,33 +8,17 @@ import (
 	"todod/fsm/todo"
 )
 
-// With -tags next this file simulates the next release, for tests with two releases in one cluster. That release knows one
-// more format: a command that adds a title beginning with "next:" has version 2, which is version 1 and one more byte.
+// With -tags next this file simulates the next release, for tests with two releases in one cluster. That release has one
+// more feature: titles that begin with "next:".
 
 // MaxVersion is the highest version of a cluster that this program can belong to.
-const MaxVersion = 2
+const MaxVersion = releaseVersion + 1
 
-var testTodo = []uint64{2}
-
-// TodoCommand returns a command on lists, without session or key, in the lowest version that can express it.
-func TodoCommand(cmd *todo.Command) Command {
-	c := Command{Type: TypeTodo, Version: 1, Payload: EncodeTodo(cmd)}
+func todoVersion(cmd *todo.Command) uint8 {
 	for i := range cmd.Ops {
 		if strings.HasPrefix(cmd.Ops[i].Fields.Title, "next:") {
-			c.Version, c.Payload = 2, append(EncodeTodo(cmd), 'n')
-			break
+			return MaxVersion
 		}
 	}
-	return c
-}
-
-func (c *Command) decodeTodo() (todo.Command, error) {
-	payload := c.Payload
-	if c.Version == 2 {
-		if len(payload) == 0 || payload[len(payload)-1] != 'n' {
-			return todo.Command{}, ErrDamaged
-		}
-		return DecodeTodo(payload[:len(payload)-1])
-	}
-	return DecodeTodo(payload)
+	return cmd.Since()
 }

@@ -9,17 +9,17 @@ import (
 	"todod/fsm/todo"
 )
 
-// The format of the next release can be used once the cluster is at version 2, with the same effect as version 1.
+// The format of the next release can be used once the cluster is at its version, with the same effect as version 1.
 func TestNextFormat(t *testing.T) {
 	n := newNode(t)
 	add := TodoCommand(&todo.Command{Ops: []todo.Op{addOp("bob", "next: x")}})
-	if plain := TodoCommand(&todo.Command{Ops: []todo.Op{addOp("bob", "x")}}); plain.Version != 1 || add.Version != 2 {
+	if plain := TodoCommand(&todo.Command{Ops: []todo.Op{addOp("bob", "x")}}); plain.Version != 1 || add.Version != releaseVersion+1 {
 		t.Fatalf("versions %d and %d", plain.Version, add.Version)
 	}
-	if err := n.r.CanPropose(&add); err == nil || !strings.Contains(err.Error(), "version 2 of the cluster, which is at 1") {
+	if err := n.r.CanPropose(&add); err == nil || !strings.Contains(err.Error(), "of the cluster, which is at 1") {
 		t.Error(err)
 	}
-	n.do(versionCommand(2))
+	n.do(versionCommand(MaxVersion))
 	if err := n.r.CanPropose(&add); err != nil {
 		t.Error(err)
 	}

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 
@@ -31,20 +30,11 @@ func versionCommand(group uint64) *Command {
 	return &Command{Type: TypeVersion, Version: 1, Payload: Version{group}.Encode()}
 }
 
-// MaxVersion is the highest version that any command in formats needs.
-func TestMaxVersion(t *testing.T) {
-	most := uint64(0)
-	for _, versions := range formats {
-		for _, needs := range versions {
-			most = max(most, needs)
-		}
-		if !slices.IsSorted(versions) {
-			t.Errorf("a later version of a command needs less than an earlier one: %v", versions)
-		}
-	}
-	if most != MaxVersion {
-		t.Errorf("commands need up to version %d, MaxVersion is %d", most, MaxVersion)
-	}
+// newCurrentNode returns a node of a new cluster at the highest version. That of newNode is at version 1.
+func newCurrentNode(tb testing.TB) *node {
+	n := newNode(tb)
+	n.do(versionCommand(MaxVersion))
+	return n
 }
 
 // An operation or a field that this program does not know is refused: if it were dropped, nodes would diverge.

@@ -93,6 +93,9 @@ func (n *testNode) state() groupState {
 func (n *testNode) apply(cmds ...*fsm.Command) fsm.Result {
 	n.index++
 	n.now++
+	for _, c := range cmds {
+		n.replica.Stamp(c)
+	}
 	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: n.now}, cmds)
 	out := n.replica.Apply(&raft.Log{Index: n.index, Term: 1, Type: raft.LogCommand, Data: data})
 	return out.([]fsm.Result)[0]

@@ -10,13 +10,14 @@ import (
 )
 
 // The cluster has a version. A command above it is refused before it is proposed, so that no member meets a log entry
-// that it cannot apply. See the table in fsm/version.go.
+// that it cannot apply. See fsm/version.go.
 
 // maxVersion returns the highest cluster version that this node supports.
 func (n *Node) maxVersion() uint64 { return cmp.Or(n.cfg.reads, fsm.MaxVersion) }
 
-// checkVersion refuses a command that some member could not apply.
+// checkVersion refuses a command that some member could not apply, and stamps any other with the cluster's version.
 func (g *group) checkVersion(c *fsm.Command) error {
+	g.replica.Stamp(c)
 	if err := g.replica.CanPropose(c); err != nil {
 		return nodeerr.Refuse(nodeerr.Version, "%v: run a newer todod on every node of the cluster first", err)
 	}

@@ -110,7 +110,7 @@ type Op struct {
 
 // Known reports whether this program knows the kind of the operation and all fields that it sets.
 func (op *Op) Known() bool {
-	return op.Kind >= Add && op.Kind <= AddList && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own &&
+	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own &&
 		(op.ListFields == nil || op.ListFields.Set < listSetEnd)
 }
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Adding a plain field takes three lines here: its bit, its place in More and its row in Table. The log, the history,
+// Adding a plain field takes three lines here: its bit, its place in More and its row in Table with Since. The log, the history,
 // patches, JSON, CSV, filters and the flags of todo use these. Its type in the API is in httpapi/api/types.go.
 
 // FieldSet is a set of settable fields of a to-do.
@@ -37,8 +37,11 @@ const (
 	ownFields = FieldTitle | FieldDate | FieldDone // in Entry itself, not in More
 	davFields = FieldFile | FieldAbove | FieldCompleted
 
-	// AllFields has the fields that a Put replaces. It excludes the CalDAV-only fields.
-	AllFields = fieldsEnd - 1 - davFields
+	// AllFields has the fields that a Put always replaces: those of version 1, without the CalDAV-only fields. It never
+	// grows, because a client or a file format that does not know a field must not erase it.
+	AllFields = FieldStart<<1 - 1
+	// laterFields are newer than version 1. A Put replaces them only if Fields.Set names them.
+	laterFields = ^(AllFields | davFields)
 )
 
 // More holds the optional fields of a to-do. Strings are "" and numbers 0 if they are not set.
@@ -74,24 +77,26 @@ type Field struct {
 	About string // the description in the API documentation and in the help of the flag
 
 	DAV bool // only CalDAV clients set it: it is not in the API
+
+	Since uint8 // the cluster version that introduced it
 }
 
 // Table has the settable fields of More, in the order of their bits. JSON has the same order.
 var Table = [...]Field{
-	{Set: FieldTime, Name: "time", Of: func(m *More) any { return &m.Time }},
-	{Set: FieldTZ, Name: "tz", Of: func(m *More) any { return &m.TZ }},
-	{Set: FieldPriority, Name: "priority", Of: func(m *More) any { return &m.Priority }},
-	{Set: FieldTags, Name: "tags", Of: func(m *More) any { return &m.Tags }},
-	{Set: FieldNotes, Name: "notes", Of: func(m *More) any { return &m.Notes }},
-	{Set: FieldParent, Name: "parent", Of: func(m *More) any { return &m.Parent }},
-	{Set: FieldRepeat, Name: "repeat", Of: func(m *More) any { return &m.Repeat }},
-	{Set: FieldRepeatFrom, Name: "repeat_from", Of: func(m *More) any { return &m.RepeatFrom }},
-	{Set: FieldRemind, Name: "remind", Of: func(m *More) any { return &m.Remind }},
-	{Set: FieldUID, Name: "uid", Of: func(m *More) any { return &m.UID }},
-	{Set: FieldX, Name: "x", Of: func(m *More) any { return &m.X }},
-	{Set: FieldStart, Name: "start", Of: func(m *More) any { return &m.Start }, Day: true, About: "the day on which one means to begin"},
-	{Set: FieldFile, Name: "file", Of: func(m *More) any { return &m.File }, DAV: true},
-	{Set: FieldAbove, Name: "above", Of: func(m *More) any { return &m.Above }, DAV: true},
+	{Set: FieldTime, Since: 1, Name: "time", Of: func(m *More) any { return &m.Time }},
+	{Set: FieldTZ, Since: 1, Name: "tz", Of: func(m *More) any { return &m.TZ }},
+	{Set: FieldPriority, Since: 1, Name: "priority", Of: func(m *More) any { return &m.Priority }},
+	{Set: FieldTags, Since: 1, Name: "tags", Of: func(m *More) any { return &m.Tags }},
+	{Set: FieldNotes, Since: 1, Name: "notes", Of: func(m *More) any { return &m.Notes }},
+	{Set: FieldParent, Since: 1, Name: "parent", Of: func(m *More) any { return &m.Parent }},
+	{Set: FieldRepeat, Since: 1, Name: "repeat", Of: func(m *More) any { return &m.Repeat }},
+	{Set: FieldRepeatFrom, Since: 1, Name: "repeat_from", Of: func(m *More) any { return &m.RepeatFrom }},
+	{Set: FieldRemind, Since: 1, Name: "remind", Of: func(m *More) any { return &m.Remind }},
+	{Set: FieldUID, Since: 1, Name: "uid", Of: func(m *More) any { return &m.UID }},
+	{Set: FieldX, Since: 1, Name: "x", Of: func(m *More) any { return &m.X }},
+	{Set: FieldStart, Since: 1, Name: "start", Of: func(m *More) any { return &m.Start }, Day: true, About: "the day on which one means to begin"},
+	{Set: FieldFile, Since: 1, Name: "file", Of: func(m *More) any { return &m.File }, DAV: true},
+	{Set: FieldAbove, Since: 1, Name: "above", Of: func(m *More) any { return &m.Above }, DAV: true},
 }
 
 // Plain returns the rows of the plain fields.

@@ -45,6 +45,8 @@ type Txn struct {
 	view    View
 	nextNum uint64
 
+	Rules uint64 // the version of the rules that Do applies; 0 means 1
+
 	Lists       []List     // names whose list changed, with the new state
 	Entries     []TxnEntry // entries that changed
 	Trash       []TxnTrash // rows of the trash that changed
@@ -285,7 +287,7 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 func Changed(op *Op, old *Entry, now int64) Entry {
 	f := op.Fields
 	if op.Kind == Put {
-		f.Set = AllFields
+		f.Set = AllFields | f.Set&laterFields
 		if f.More.Get().UID == "" { // it is the same to-do
 			f.Set &^= FieldUID
 		}

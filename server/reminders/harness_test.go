@@ -59,6 +59,7 @@ func (c *cluster) apply(cmd fsm.Command) fsm.Result {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.index++
+	c.replica.Stamp(&cmd)
 	data := fsm.EncodeLogEntry(fsm.EntryHeader{Time: max(c.now().UnixMilli(), c.replica.Time())}, []*fsm.Command{&cmd})
 	return c.replica.Apply(&raft.Log{Index: c.index, Term: 1, Type: raft.LogCommand, Data: data}).([]fsm.Result)[0]
 }

@@ -1,0 +1,129 @@
+package fsm
+
+import (
+	"fmt"
+
+	"todod/fsm/todo"
+)
+
+// commandSpec describes a type of command. The type exists in every version from since to MaxVersion.
+type commandSpec struct {
+	since uint8 // the cluster version that introduced it
+	from  senders
+	apply applyFunc
+}
+
+// applyFunc applies a command. A refusal is a result. An error halts the node.
+type applyFunc func(r *Replica, c *Command, by *actor) (Result, error)
+
+// commandTable has every command that this program can apply.
+var commandTable = [...]commandSpec{
+	TypeTodo:    {1, anybody, (*Replica).applyKeyed},
+	TypeMember:  {1, adminSessions, applyMemberCommand},
+	TypeVersion: {1, adminSessions, applyVersionCommand},
+	TypeRestore: {1, adminSessions, nil}, // findRestore takes every restore that is not refused
+	TypePerson:  {1, anybody, applyAccountCommand},
+	TypeSignIn:  {1, anybody, applyAccountCommand},
+	TypeSignOut: {1, anybody, applyAccountCommand},
+	TypeSeen:    {1, anybody, applyAccountCommand},
+	TypeNote:    {1, admins, applyAccountCommand},
+	TypeTerm: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyTerm(Term{Node: in.string(), Epoch: in.uvarint()})
+	})},
+	TypeSession: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applySession(Session{Node: in.string(), Boot: in.string()})
+	})},
+	TypeSweep: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applySweep(Sweep{Rows: in.uvarint()})
+	})},
+	TypePurge: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyPurge(Purge{Rows: in.uvarint()})
+	})},
+	TypeSettings: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applySettings(Settings{TrashDays: in.uvarint(), EventsMiB: in.uvarint()})
+	})},
+	TypeToken: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyToken(in.joinToken())
+	})},
+	TypeSecret: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applySecret(in.setSecret())
+	})},
+	TypeFire: {1, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyFire(in.fire())
+	})},
+	TypeDelivery: {1, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyDelivery(in.delivery(), by)
+	})},
+	TypeTarget: {1, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyTarget(in.target(), by)
+	})},
+	TypeMute: {1, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyMute(Mute{List: in.string(), On: in.bool()}, by)
+	})},
+	TypePreference: {1, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyPreference(Preference{Name: in.string(), Value: in.string()}, by)
+	})},
+	TypeMark: {1, adminSessions, payload(func(r *Replica, _ *reader, _ *actor) Result {
+		return r.result(todo.OK) // applyLog records the hashes after the whole entry
+	})},
+
+	TypeSetting: {2, adminSessions, (*Replica).applySetting},
+}
+
+// spec returns the row of a type, or the zero value if the type is unknown.
+func (t Type) spec() commandSpec {
+	if int(t) >= len(commandTable) {
+		return commandSpec{}
+	}
+	return commandTable[t]
+}
+
+// senders says who may send a command. Nodes and Root may send all.
+type senders uint8
+
+const (
+	adminSessions senders = iota // admins, but not with a token
+	admins
+	anybody // the apply function checks the rights
+)
+
+func (s senders) includes(by *actor) bool {
+	return s == anybody || (s == admins || !by.cred.Token) && by.isAdmin()
+}
+
+// payload returns an applyFunc that fails unless apply reads the whole payload.
+func payload(apply func(r *Replica, in *reader, by *actor) Result) applyFunc {
+	return func(r *Replica, c *Command, by *actor) (Result, error) {
+		in := &reader{b: c.Payload}
+		res := apply(r, in, by)
+		if in.end() != nil {
+			return Result{}, ErrDamaged
+		}
+		return res, nil
+	}
+}
+
+func applyAccountCommand(r *Replica, c *Command, by *actor) (Result, error) {
+	return r.applyAccounts(c.Type, &reader{b: c.Payload}, by)
+}
+
+func applyMemberCommand(r *Replica, c *Command, _ *actor) (Result, error) {
+	in := &reader{b: c.Payload}
+	switch m := in.member(); {
+	case in.end() != nil:
+		return Result{}, ErrDamaged
+	case m.Status != Known && m.Status != Removed:
+		return Result{}, fmt.Errorf("member of status %d: %w", m.Status, ErrUnknown)
+	default:
+		return r.applyMember(m), nil
+	}
+}
+
+func applyVersionCommand(r *Replica, c *Command, _ *actor) (Result, error) {
+	in := &reader{b: c.Payload}
+	v := Version{Group: in.uvarint()}
+	if in.end() != nil {
+		return Result{}, ErrDamaged
+	}
+	return r.applyVersion(v)
+}

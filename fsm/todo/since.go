@@ -1,0 +1,41 @@
+package todo
+
+// Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in Table.
+
+// kindSince has the version of each kind of operation, 0 for unknown kinds.
+var kindSince = [256]uint8{
+	Add: 1, Put: 1, Patch: 1, Delete: 1, DeleteList: 1, Untrash: 1, Purge: 1, Undo: 1, Move: 1, Copy: 1,
+	PatchList: 1, Arrange: 1, UntrashList: 1, PurgeList: 1, Share: 1, AddList: 1,
+}
+
+// laterPart is an operand, a list field or a value that version 1 lacks.
+type laterPart struct {
+	name  string // the Go type and field, as in "ListMore.Title"
+	since uint8
+	// used reports whether the operation has it. For a list field, check the bit and the value: both are logged.
+	used func(c *Command, op *Op) bool
+}
+
+// laterParts has a row for each such part. TestEveryPartHasAVersion names a missing one.
+var laterParts = []laterPart{}
+
+// Since returns the lowest cluster version that can express the command. It looks at values as well as at Fields.Set,
+// because an Add sets no bits.
+func (c *Command) Since() uint8 {
+	since := uint8(1)
+	for i := range c.Ops {
+		op := &c.Ops[i]
+		since = max(since, kindSince[op.Kind])
+		for j := range Table {
+			if f := &Table[j]; f.Since > since && (op.Fields.Set&f.Set != 0 || !isZero(f.Of(op.Fields.More.Get()))) {
+				since = f.Since
+			}
+		}
+		for _, part := range laterParts {
+			if part.since > since && part.used(c, op) {
+				since = part.since
+			}
+		}
+	}
+	return since
+}
