@@ -82,7 +82,7 @@ func (r *route) headers() (names []string) {
 		names = append(names, "Todod-Index")
 	}
 	if r.how&reads != 0 {
-		names = append(names, "Todod-Consistency", "Todod-Last-Contact")
+		names = append(names, "Todod-Consistency", "Todod-Last-Contact", "Todod-Cluster-Version")
 	}
 	if r.how&writes != 0 {
 		names = append(names, "Todod-Rev", "Idempotency-Replayed")
@@ -144,6 +144,8 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Todod-Note", Schema: str(), Description: "A reminder rings at another time than you may expect, and what to set: the list has no time zone."},
 	{Name: "Todod-Consistency", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}}, Description: "The consistency of the answer."},
 	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},
+	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
+		Description: "The version of the cluster. Nodes that know only version 1 omit it, and refuse request fields of later versions."},
 	{Name: "Idempotency-Replayed", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"true"}}, Description: "The request was applied before. This is its answer again, without the body if that was large."},
 	{Name: "Deprecation", Schema: str(), Description: "Since when the route is deprecated (RFC 9745)."},
 	{Name: "Sunset", Schema: str(), Description: "The earliest date at which the route is removed (RFC 8594)."},

@@ -67,6 +67,7 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	}
 	req.header("Todod-Consistency", string(r.Level))
 	req.header("Todod-Index", strconv.FormatUint(r.Rev(), 10))
+	req.header("Todod-Cluster-Version", strconv.FormatUint(r.Version(), 10))
 	if r.Level == server.Stale {
 		req.header("Todod-Last-Contact", strconv.FormatInt(millis(r.LastContact), 10))
 	}

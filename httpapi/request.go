@@ -47,7 +47,7 @@ type request struct {
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
 	applied   bool                                                        // its command took effect, even if the request fails after that
 	values    []string                                                    // backs the headers of the answer
-	few       [5]string                                                   // backs values
+	few       [6]string                                                   // backs values
 }
 
 // header sets a header of the answer. All values share one slice, which saves an allocation each.

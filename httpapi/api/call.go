@@ -42,6 +42,7 @@ type Meta struct {
 	Replayed    bool          // it is the answer to an earlier request with the same key
 
 	session string // the secret of a new session
+	version uint64 // Todod-Cluster-Version
 }
 
 // The pause between two rounds over all nodes starts short, because an election takes tens of milliseconds, and
@@ -313,6 +314,7 @@ func retryAfter(s string) time.Duration {
 func readMeta(node string, h http.Header) Meta {
 	m := Meta{Addr: node, ETag: h.Get("ETag"), Consistency: h.Get("Todod-Consistency"), Replayed: h.Get("Idempotency-Replayed") == "true"}
 	m.Index, _ = strconv.ParseUint(h.Get("Todod-Index"), 10, 64)
+	m.version, _ = strconv.ParseUint(h.Get("Todod-Cluster-Version"), 10, 64)
 	m.Rev, _ = strconv.ParseUint(h.Get("Todod-Rev"), 10, 64)
 	if ms, err := strconv.ParseInt(h.Get("Todod-Last-Contact"), 10, 64); err == nil {
 		m.LastContact = time.Duration(ms) * time.Millisecond
