@@ -14,6 +14,8 @@ RUN mkdir /out/data
 
 FROM scratch
 COPY --from=build /out/todod /out/todo /
+# Reminders and Let's Encrypt need root certificates.
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build --chown=65532:65532 /out/data /data
 USER 65532:65532
 VOLUME /data

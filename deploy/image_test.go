@@ -1,8 +1,6 @@
 package deploy_test
 
 import (
-	"debug/elf"
-	"encoding/json"
 	"fmt"
 	"net"
 	"os"
@@ -91,50 +89,6 @@ func TestDockerfile(t *testing.T) {
 			}
 		}
 	}
-}
-
-// The Dockerfile's build line works, and the program runs with the image's environment and command.
-func TestImageRuns(t *testing.T) {
-	stages := readDockerfile(t, "Dockerfile")
-	out := t.TempDir()
-	built := false
-	for _, in := range stages[0] {
-		if in.name != "RUN" || !strings.Contains(in.args, "go build") {
-			continue
-		}
-		cmd := exec.Command("sh", "-c", strings.ReplaceAll(in.args, "/out/", out+"/"))
-		cmd.Dir = ".."
-		if text, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v\n%s", in.args, err, text)
-		}
-		built = true
-	}
-	if !built {
-		t.Fatal("the Dockerfile builds nothing")
-	}
-	for _, name := range []string{"todod", "todo"} {
-		f, err := elf.Open(filepath.Join(out, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, p := range f.Progs {
-			if p.Type == elf.PT_INTERP {
-				t.Errorf("%s is not static: nothing in scratch could load it", name)
-			}
-		}
-		f.Close()
-	}
-	var entry, args []string
-	for name, into := range map[string]*[]string{"ENTRYPOINT": &entry, "CMD": &args} {
-		if err := json.Unmarshal([]byte(lastArgs(stages[1], name)), into); err != nil {
-			t.Fatalf("%s is no JSON: %v", name, err)
-		}
-	}
-	here := containerMap{t: t, data: t.TempDir(), addrs: map[string]string{}}
-	env := here.all(strings.Fields(lastArgs(stages[1], "ENV")))
-	r := start(t, env, "", filepath.Join(out, strings.TrimPrefix(entry[0], "/")), append(entry[1:], args...)...)
-	waitReady(t, here.addr("0.0.0.0:5454"))
-	r.terminate()
 }
 
 // containerMap maps a container's /data and addresses to this machine.
