@@ -28,7 +28,7 @@ type diskWatch struct {
 }
 
 func newDiskWatch(g *group) (d *diskWatch, err error) {
-	cfg := diskmeter.Config{Disk: g.node.cfg.disk, Reserve: g.node.cfg.DiskReserve, Log: g.node.log, Failed: func(err error) {
+	cfg := diskmeter.Config{Disk: g.node.cfg.disk, Reserve: g.node.cfg.DiskReserve, Log: g.node.log, Rarely: g.peers.needNoProbes, Failed: func(err error) {
 		if g.ctx.Err() == nil {
 			g.node.storageFailed(err)
 		}
@@ -105,6 +105,18 @@ func (d *diskWatch) othersHealthy() bool {
 		}
 	}
 	return well > len(all)/2
+}
+
+// needNoProbes reports whether no peer needs a recent write of this node's disk for othersHealthy.
+func (h *peerHealth) needNoProbes() bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, p := range h.nodes {
+		if p.alive() && (!p.last.RareProbes || p.last.Disk.Oldest >= hangingWrite.Milliseconds()) {
+			return false
+		}
+	}
+	return true
 }
 
 // majorityFull reports whether fewer than a majority of the voters has room. It is false while no majority is up, since

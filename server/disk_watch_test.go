@@ -18,11 +18,12 @@ import (
 
 // fakeDisk is a disk that can be made to hang, to fill up and to fail.
 type fakeDisk struct {
-	free atomic.Int64
-	mu   sync.Mutex
-	hung chan struct{} // closed when the disk answers again; nil while it does
-	slow time.Duration // duration of each write
-	err  error
+	free   atomic.Int64
+	probes atomic.Int64
+	mu     sync.Mutex
+	hung   chan struct{} // closed when the disk answers again; nil while it does
+	slow   time.Duration // duration of each write
+	err    error
 }
 
 const plenty = 1 << 40
@@ -37,6 +38,7 @@ func (d *fakeDisk) Room() (free, size int64, err error) { return d.free.Load(), 
 func (d *fakeDisk) Close() error                        { return nil }
 
 func (d *fakeDisk) Probe() error {
+	d.probes.Add(1)
 	d.mu.Lock()
 	hung, slow, err := d.hung, d.slow, d.err
 	d.mu.Unlock()
@@ -151,7 +153,8 @@ func TestStalledLeaderExits(t *testing.T) {
 				old := d.leader()
 				d.mustAdd(old.id, 1)
 				d.disks[old.id].hang()
-				began := time.Now()
+				d.await("a write to hang", func() bool { return old.group().disk.Health().Oldest > 0 })
+				began := time.Now().Add(-diskmeter.TickEvery)
 				d.await("the leader to exit", func() bool { return old.Err() != nil })
 				if old.Err().Code != nodeerr.ExitStorage {
 					t.Errorf("the node exited with %d: %s", old.Err().Code, old.Err().Reason)
@@ -160,8 +163,8 @@ func TestStalledLeaderExits(t *testing.T) {
 				d.crash(old.id)
 				d.await("another leader", func() bool { return d.leader() != nil })
 				d.mustAdd(d.leader().id, 1)
-				if took := time.Since(began); took < 3*time.Second || took > 6*time.Second {
-					t.Errorf("the stall cost %v, want 3 to 6 s", took)
+				if took := time.Since(began); took < 2900*time.Millisecond || took > 4*time.Second {
+					t.Errorf("the stall cost %v, want 3 to 4 s", took)
 				}
 				d.wantNoExit()
 				d.check()
@@ -296,7 +299,8 @@ func TestSlowDisk(t *testing.T) {
 			d.disks[slow].slow = took
 		}
 		set(2 * diskmeter.SlowWrite)
-		time.Sleep(2 * diskmeter.SlowWrite)
+		probes := d.disks[slow].probes.Load()
+		d.await("a probe", func() bool { return d.disks[slow].probes.Load() > probes })
 		set(0)
 		time.Sleep(diskmeter.SlowTicks * diskmeter.TickEvery)
 		if got := d.state(slow); got != diskmeter.OK {
@@ -318,6 +322,8 @@ func TestResourceExhaustionIsNotDiskFailure(t *testing.T) {
 			for _, disk := range d.disks {
 				disk.fail(err)
 			}
+			probes := d.disks["n1"].probes.Load()
+			d.await("a probe", func() bool { return d.disks["n1"].probes.Load() > probes })
 			time.Sleep(2 * diskmeter.StallTicks * diskmeter.TickEvery)
 			for id := range d.disks {
 				d.awaitState(id, diskmeter.OK)

@@ -18,7 +18,7 @@ type exitQuery struct {
 	Boot string `json:"boot"`
 }
 
-// exitReply answers an exitQuery and identifies the node's last log entry.
+// exitReply answers an exitQuery or a silenceQuery, and identifies the node's last log entry.
 type exitReply struct {
 	Exited    bool   `json:"gone"`
 	LastTerm  uint64 `json:"last_term"`
@@ -52,7 +52,7 @@ func (h *peerHealth) mayReplaceLeader(leader string, term uint64) bool {
 
 func (h *peerHealth) replaceLeader(leader, boot string, term uint64) {
 	h.awaitStreams(boot)
-	rank, agreed := h.pollVoters(leader, boot)
+	rank, agreed := h.pollVoters(leader, callExited, exitQuery{leader, boot})
 	if !agreed {
 		return
 	}
@@ -76,7 +76,7 @@ func (h *peerHealth) awaitStreams(boot string) {
 
 // pollVoters asks the other voters. It returns how many of those that agree have a better log than this node, and
 // whether a majority of all voters agrees.
-func (h *peerHealth) pollVoters(leader, boot string) (rank int, agreed bool) {
+func (h *peerHealth) pollVoters(leader string, kind uint8, query any) (rank int, agreed bool) {
 	g := h.g
 	conf := g.configuration()
 	all := voters(conf)
@@ -94,7 +94,7 @@ func (h *peerHealth) pollVoters(leader, boot string) (rank int, agreed bool) {
 		client := g.node.port.Client(id)
 		g.tasks.Go(func() {
 			for pause := pollFirst; ctx.Err() == nil; pause = min(2*pause, pollEvery) {
-				body, err := client.Call(ctx, callExited, mustJSON(exitQuery{leader, boot}))
+				body, err := client.Call(ctx, kind, mustJSON(query))
 				var say exitReply
 				if err == nil && json.Unmarshal(body, &say) == nil && say.Exited {
 					says <- hasBetterLog(say, id, exitReply{true, term, index}, g.node.id)

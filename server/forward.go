@@ -121,7 +121,7 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 	defer cancel()
 	defer g.afterLeader(to, cancel)()
 	g.node.metrics.forwards.Add(float64(len(batch)))
-	reply, err := g.node.port.Client(to.id).Call(ctx, callForward, encodeForward(batch))
+	reply, err := g.callLeader(ctx, to.id, callForward, encodeForward(batch))
 	var answers []answer
 	if err == nil {
 		answers, err = decodeAnswers(reply, len(batch))

@@ -18,8 +18,8 @@ const (
 
 	// electionTimeout is also the heartbeat and lease timeout. Shorter values cause needless elections on small, busy machines.
 	electionTimeout = 500 * time.Millisecond
-	// commitTimeout is how often an idle leader sends its commit index. An idle cluster uses 0.08 cores at 5 ms, 0.042
-	// at 50 ms and 0.037 at 75 ms. Reads do not wait for it; see catchUpTo.
+	// commitTimeout is how soon after the last write a leader sends its commit index. The timer also runs while idle, so
+	// a shorter one costs CPU. Reads do not wait for it; see catchUpTo.
 	commitTimeout = 75 * time.Millisecond
 	// trailingLogs entries stay in the log after a snapshot, so that a node that was away for a moment needs no
 	// snapshot. Long entries are bounded by trailingBytes, down to minTrailingLogs entries. See fsm/snapshot.go for why
@@ -120,6 +120,16 @@ const (
 	rankPause   = 200 * time.Millisecond
 	// pollFirst is the first pause, which doubles up to pollEvery. Survivors usually notice an exit under 1 ms apart.
 	pollFirst = 500 * time.Microsecond
+	// A follower probes a leader that has sent nothing for suspectAfter while a request waits. The probe may take probeRoundTrips
+	// of the slowest recent pings, and at least minProbeWait: a busy machine can hold up a healthy process for over 100 ms.
+	suspectAfter    = 50 * time.Millisecond
+	minProbeWait    = 200 * time.Millisecond
+	probeRoundTrips = 4
+	silenceTick     = 20 * time.Millisecond
+	// slowTripPings is the number of pings after which a slow one counts for about a third.
+	slowTripPings = 64
+	// hangingWrite is the age of a peer's pending write from which this node probes its own disk often.
+	hangingWrite = 500 * time.Millisecond
 	// freshWithin is shorter than the stall threshold by more than the probe and ping intervals. A peer's write that is this
 	// recent therefore began after the local stall.
 	freshWithin = 2 * time.Second

@@ -58,7 +58,7 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 		forwards:  counter("forwarded_commands_total", "Commands this node sent to the leader."),
 		retries:   counter("write_retries_total", "Writes that were sent to a leader a second time, under the same number."),
 		rounds:    counter("read_rounds_total", "Times a majority confirmed the leader for linearizable reads."),
-		elections: counter("campaigns_total", "Elections this node started because the leader's process was dead."),
+		elections: counter("campaigns_total", "Elections this node started because the leader's process was dead or silent."),
 		snapshots: counter("snapshots_sent_total", "Whole replicas this node sent to others as leader."),
 		scrubs:    counter("replica_scrubs_total", "Times this node read its whole replica and found no damage."),
 		syncs:     histogram("log_sync_seconds", "Time to write entries to the log and sync them to the disk."),

@@ -30,6 +30,7 @@ const (
 	callReplicaPart = 15
 	callMember      = 16 // returns what the peer knows about a member
 	callSignIn      = 17 // counts a sign-in with a password; for the leader
+	callSilent      = 18 // asks whether the peer finds the leader silent
 )
 
 // callReply is the reply to calls that return JSON: an error or a value.
@@ -141,6 +142,8 @@ func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply fun
 		reply(mustJSON(g.pong(body)))
 	case callExited:
 		reply(mustJSON(g.handleExitQuery(body)))
+	case callSilent:
+		reply(mustJSON(g.peers.handleSilenceQuery(body)))
 	case callMark:
 		reply(g.divergence.handle(from.Node, body))
 	case callReplica, callReplicaPart:

@@ -20,8 +20,9 @@ import (
 
 // peerHealth tracks the liveness, applied index and clock offset of the other members.
 type peerHealth struct {
-	g     *group
-	clock atomic.Pointer[clocks.Comparison]
+	g         *group
+	clock     atomic.Pointer[clocks.Comparison]
+	suspicion atomic.Pointer[suspicion] // nil unless the leader is suspected
 
 	mu           sync.Mutex
 	nodes        map[string]*peerState
@@ -47,6 +48,7 @@ type peerState struct {
 	lastHeard    time.Time // when the last answer came
 	last         pong
 	roundTrip    time.Duration // of that ping
+	slowTrip     time.Duration // the slowest round trip, fading with each ping
 	clock        time.Time     // the node's clock at that time
 	down         bool
 	boot         string // boot ID of the process that answered last
@@ -66,6 +68,8 @@ type pong struct {
 	Version   string           `json:"version"`
 	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
 	Disk      diskmeter.Health `json:"disk"`
+	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
+	RareProbes bool `json:"rare,omitempty"`
 	// Addrs are the addresses of the nodes that the ping asked for, by ID.
 	Addrs map[string]string `json:"addrs,omitempty"`
 }
@@ -79,7 +83,7 @@ func newPeerHealth(g *group) *peerHealth {
 // pong answers a ping. The request names the members that the other node does not reach, if any.
 func (g *group) pong(ping []byte) pong {
 	p := pong{Now: g.node.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.leaderID(),
-		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health()}
+		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
 	var lost []string
@@ -253,6 +257,9 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 		p.exitedBoot = p.boot
 	}
 	was := p.last.Disk.State
+	if before == boot && time.Since(p.lastHeard) < pingEvery+electionTimeout { // else it measured a start or an outage
+		p.slowTrip = max(took, p.slowTrip-p.slowTrip/slowTripPings)
+	}
 	p.lastHeard, p.last, p.boot = time.Now(), got, boot
 	p.roundTrip, p.clock = took, time.UnixMicro(got.Now).Add(took/2)
 	up := p.down

@@ -176,7 +176,7 @@ func (g *group) askNearest(ctx context.Context) []byte {
 // Checking this node's term after the reply then replaces the leader's round.
 func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error) {
 	g := r.g
-	b, err := g.node.port.Client(to.id).Call(ctx, callReadIndex, nil)
+	b, err := g.callLeader(ctx, to.id, callReadIndex, nil)
 	if err != nil {
 		return commitPoint{}, callError(err)
 	}

@@ -71,6 +71,7 @@ func TestE2EStalledDisks(t *testing.T) {
 	rest := g.others(leader)
 	var all []func()
 	all = append(all, tamperWith(t, rest[0], "delay_enter=60s"))
+	leader.add("ann", "hangs at one node") // an idle disk is rarely probed
 	leader.waitDisk(rest[0], "stalled")
 	waitFor(t, rest[0].ID+" to be not ready", func() error { return wantStatus(503)(rest[0].get("/readyz")) })
 	a := rest[0].must(503, "POST", entriesPath("bob"), newEntry("refused"))

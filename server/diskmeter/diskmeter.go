@@ -23,10 +23,14 @@ const (
 
 const (
 	// TickEvery is the unit for the age of a write. After StallTicks the disk counts as stalled; on a busy machine an fsync
-	// may take a second. After probeTicks without a write a probe is sent.
-	TickEvery  = 250 * time.Millisecond
-	StallTicks = 12
-	probeTicks = 2
+	// may take a second. After probeTicks without a write a probe is sent, or after rareProbeTicks while nothing
+	// depends on it. Each probe wears an SD card.
+	TickEvery      = 250 * time.Millisecond
+	StallTicks     = 12
+	probeTicks     = 2
+	rareProbeTicks = 120
+	// minSamples is the number of writes from which a disk may count as slow.
+	minSamples = 3
 	// Every SlowTicks the disk counts as slow if most writes since then took longer than SlowWrite. A good disk takes
 	// 0.1 to 10 ms.
 	SlowTicks = 20
@@ -53,6 +57,7 @@ type Config struct {
 	Reserve int64        // bytes of free space below which the disk counts as full; 0 for the default, negative for none
 	Log     *slog.Logger
 	Failed  func(error) // called with a disk error
+	Rarely  func() bool // reports whether rare probes are enough now; nil for never
 }
 
 // Meter measures a disk. All methods but Tick may be called concurrently.
@@ -68,6 +73,7 @@ type Meter struct {
 	slow    atomic.Bool  // most writes take longer than SlowWrite
 
 	waited      uint64 // ticks since the last probe
+	wasLate     bool   // a write was late before slow was last set
 	windowTicks uint64 // ticks since slow was last set
 }
 
@@ -115,7 +121,7 @@ func (m *Meter) Tick() (was, now Health) {
 	oldest, fresh := m.writes.Tick()
 	if m.waited++; m.waited >= probeTicks && m.probing.CompareAndSwap(false, true) {
 		m.waited = 0
-		go m.probe(fresh < probeTicks) // asynchronous, since it may never return
+		go m.probe(fresh < m.probeAfter()) // asynchronous, since it may never return
 	}
 	if m.windowTicks++; m.windowTicks >= SlowTicks {
 		m.windowTicks = 0
@@ -123,6 +129,14 @@ func (m *Meter) Tick() (was, now Health) {
 	}
 	was = m.Health()
 	return was, m.assess(oldest, fresh)
+}
+
+// probeAfter returns the ticks without a write after which the disk is probed. A late write calls for more samples.
+func (m *Meter) probeAfter() uint64 {
+	if m.cfg.Rarely != nil && m.cfg.Rarely() && m.late.Load() == 0 && !m.wasLate {
+		return rareProbeTicks
+	}
+	return probeTicks
 }
 
 // Wrote records how long a write took.
@@ -145,10 +159,11 @@ func (m *Meter) setFree(free int64) {
 
 // updateSlow updates slow. A few late writes do not count: the process may have been stopped.
 func (m *Meter) updateSlow() {
-	late, all := m.late.Swap(0), m.written.Swap(0)
-	if all == 0 { // stall detection covers this case
+	if m.written.Load() < minSamples { // they count in the next window
 		return
 	}
+	late, all := m.late.Swap(0), m.written.Swap(0)
+	m.wasLate = late > 0
 	slow := late > all/2
 	if slow && !m.slow.Load() {
 		m.cfg.Log.Warn("the disk is slow: most writes take too long", "late", late, "writes", all, "limit", SlowWrite)
@@ -156,7 +171,7 @@ func (m *Meter) updateSlow() {
 	m.slow.Store(slow)
 }
 
-// probe measures the free space. It also writes to the disk, unless a write of the log has just finished.
+// probe measures the free space. It also writes to the disk, unless a write has finished recently.
 func (m *Meter) probe(busy bool) {
 	defer m.probing.Store(false)
 	write := m.writes.Begin()

@@ -18,7 +18,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddres
 		return nil, err
 	}
 	t.cfg.CaughtUp(string(id)) // until then Raft sends one message at a time
-	return boundedPipeline{p, t.cfg.ElectionTimeout}, nil
+	return pacedPipeline{boundedPipeline{p, t.cfg.ElectionTimeout}, t.paceOf(id), t.start}, nil
 }
 
 type boundedPipeline struct {

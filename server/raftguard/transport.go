@@ -25,6 +25,7 @@ type Transport struct {
 	raft            atomic.Pointer[raft.Raft] // nil until Attach
 	start           time.Time
 	heard           atomic.Int64 // when the last message of a leader came, in ns since start; 0 for never
+	paces           sync.Map     // raft.ServerID -> *pace
 	closed          chan struct{}
 	once            sync.Once
 	done            sync.WaitGroup

@@ -1,0 +1,117 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"sync/atomic"
+	"time"
+)
+
+// A leader that loses power or is paused closes no connections. A follower whose request gets no answer suspects it: it probes the
+// leader, and asks the other voters to do the same. If a majority hears nothing, the voter with the best log starts an election.
+//
+// Unlike an exit, silence may end. So the poll follows the rules of pre-vote (the thesis, section 9.6), which Raft skips in such an
+// election: a voter agrees only in the same term and while it hears no leader, and the candidate must be able to win.
+
+// suspicion is one probe of the leader of a term, and the poll after it. A node has one at a time.
+type suspicion struct {
+	silenceQuery
+	began      time.Time
+	unanswered atomic.Bool // the wait for the probe is over
+	answered   atomic.Bool // an answer came, perhaps late
+}
+
+// silenceQuery asks a voter whether it finds the leader of a term silent. The answer is an exitReply. A node that does not know
+// this call sends an empty one, which counts as no.
+type silenceQuery struct {
+	Leader string `json:"leader"`
+	Term   uint64 `json:"term"`
+}
+
+// callLeader makes a call for which a client waits, and suspects the leader if it falls silent meanwhile. The caller must cancel
+// ctx afterwards.
+func (g *group) callLeader(ctx context.Context, leader string, kind uint8, body []byte) ([]byte, error) {
+	late := time.AfterFunc(suspectAfter, func() { g.tasks.Go(func() { g.peers.watchLeader(ctx, leader) }) })
+	defer late.Stop()
+	return g.node.port.Client(leader).Call(ctx, kind, body)
+}
+
+// watchLeader raises a suspicion at all voters whenever the leader was not heard for suspectAfter, until ctx ends.
+func (h *peerHealth) watchLeader(ctx context.Context, leader string) {
+	g := h.g
+	for ctx.Err() == nil {
+		if quiet := g.trans.LastContact(); quiet < suspectAfter {
+			wait(ctx, suspectAfter-quiet)
+			continue
+		}
+		if q := (silenceQuery{leader, g.raft.CurrentTerm()}); h.suspect(q) {
+			for _, v := range voters(g.configuration()) {
+				if id := string(v.ID); id != leader && id != g.node.id { // all probe at the same time; the poll collects the results
+					g.tasks.Go(func() { _, _ = g.node.port.Client(id).Call(ctx, callSilent, mustJSON(q)) })
+				}
+			}
+		}
+		wait(ctx, suspectAfter)
+	}
+}
+
+// suspect starts a suspicion. It returns false if there is one already, or if this node does not follow that leader in that term.
+func (h *peerHealth) suspect(q silenceQuery) bool {
+	g, s := h.g, &suspicion{silenceQuery: q, began: time.Now()}
+	if g.leaderID() != q.Leader || g.raft.CurrentTerm() != q.Term || !h.suspicion.CompareAndSwap(nil, s) {
+		return false
+	}
+	return g.tasks.Go(func() {
+		defer h.suspicion.Store(nil)
+		ctx, cancel := context.WithCancel(g.ctx)
+		defer cancel()
+		g.tasks.Go(func() { // a send to a silent node may block
+			_, err := g.node.port.Client(q.Leader).Call(ctx, callTerm, nil)
+			s.answered.Store(err == nil)
+		})
+		h.replaceIfSilent(s)
+	})
+}
+
+// replaceIfSilent waits for the probe and polls the voters. It returns when the suspicion is refuted or expires.
+func (h *peerHealth) replaceIfSilent(s *suspicion) {
+	leader, _ := h.state(s.Leader)
+	if !h.staysSilent(s, max(minProbeWait, probeRoundTrips*leader.slowTrip)) {
+		return
+	}
+	s.unanswered.Store(true)
+	rank, agreed := h.pollVoters(s.Leader, callSilent, s.silenceQuery)
+	if agreed && rank == 0 && h.silent(s) && h.mayReplaceLeader(s.Leader, s.Term) {
+		h.g.startElection("the leader " + s.Leader + " is silent")
+	}
+	h.staysSilent(s, pollTimeout) // a voter with a better log may still be polling
+}
+
+// staysSilent reports whether the leader stays silent for d. It counts ticks, so that a pause of this process counts as one tick.
+func (h *peerHealth) staysSilent(s *suspicion, d time.Duration) bool {
+	for ; d > 0; d -= silenceTick {
+		if !wait(h.g.ctx, silenceTick) || !h.silent(s) {
+			return false
+		}
+	}
+	return true
+}
+
+// silent reports whether the term is the same, and nothing came from the leader since the suspicion began.
+func (h *peerHealth) silent(s *suspicion) bool {
+	return !s.answered.Load() && h.g.raft.CurrentTerm() == s.Term && time.Since(s.began) <= h.g.trans.LastContact()
+}
+
+// handleSilenceQuery answers from this node's own probe, and starts one if there is none.
+func (h *peerHealth) handleSilenceQuery(body []byte) (say exitReply) {
+	var q silenceQuery
+	if json.Unmarshal(body, &q) != nil {
+		return say
+	}
+	h.suspect(q)
+	if s := h.suspicion.Load(); s != nil && s.silenceQuery == q && s.unanswered.Load() && h.silent(s) {
+		say.Exited = true
+		say.LastIndex, say.LastTerm = h.g.lastLog()
+	}
+	return say
+}

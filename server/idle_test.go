@@ -1,0 +1,62 @@
+package server
+
+import (
+	"testing"
+	"time"
+)
+
+func TestIdleClusterIsQuiet(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.mustAdd("n1", 1)
+		time.Sleep(2 * time.Second)
+		follower := s.groupOf(s.followers()[0])
+		messages, longest := 0, time.Duration(0)
+		for range 60_000 {
+			time.Sleep(time.Millisecond)
+			quiet := follower.trans.LastContact()
+			if longest = max(longest, quiet); quiet < time.Millisecond {
+				messages++
+			}
+		}
+		if messages > 10*60 || longest > electionTimeout/4 {
+			t.Errorf("a follower got %d messages of Raft in a minute, up to %s apart", messages, longest)
+		}
+		for id, disk := range s.disks {
+			if n := disk.probes.Load(); n < 1 || n > 2 {
+				t.Errorf("%s probed its disk %d times in a minute", id, n)
+			}
+		}
+		s.mustAdd(s.leader().id, 1)
+		time.Sleep(2 * commitTimeout)
+		if got, err := s.titles(follower.node.id, Stale); err != nil || len(got) != 2 {
+			t.Errorf("after the next write the follower has %v, %v", got, err)
+		}
+	})
+}
+
+// A node forgets the commit index when it restarts, so the leader must repeat it.
+func TestIdleFollowerRestarts(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		id := s.followers()[0]
+		s.mustAdd(id, 1)
+		time.Sleep(3 * time.Second)
+		s.crash(id)
+		s.mustStart(id, nil)
+		time.Sleep(time.Second)
+		if got, want := s.node(id).Cluster().Commit, s.leader().Cluster().Commit; got != want {
+			t.Errorf("commit index %d, want %d", got, want)
+		}
+	})
+}
+
+// The pong of an older node has no RareProbes.
+func TestOlderPeerNeedsDiskProbes(t *testing.T) {
+	older := &peerState{boot: "b", lastHeard: time.Now()}
+	h := &peerHealth{nodes: map[string]*peerState{"n2": older}}
+	if h.needNoProbes() {
+		t.Error("probes are rare beside an older node")
+	}
+	if older.down = true; !h.needNoProbes() {
+		t.Error("probes are frequent for a node that is down")
+	}
+}
