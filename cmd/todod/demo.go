@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -29,7 +30,8 @@ func demoCommand(env func(string) string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "demo", Short: "kill the leader of three nodes under load, and count what is left",
 		Long: `demo starts three nodes on this machine, adds to-dos through all of them and kills the leader
-with SIGKILL. It shows for how long no write was acknowledged, starts the dead node again, and
+with SIGKILL. It shows for how long no write was acknowledged, and starts the dead node again.
+Then the next leader falls silent, by SIGSTOP, as if its cable were pulled. At the end the demo
 compares what was acknowledged with what each node has stored. It exits with 0 only if they are equal.
 
 At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and deletes their files.`,
@@ -51,13 +53,14 @@ At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and d
 }
 
 type demo struct {
-	out   io.Writer
-	paint func(sgr, text string) string
-	drawn bool      // draw the nodes as boxes, for a terminal
-	enter io.Reader // read for Enter between steps; nil disables the pauses
-	nodes []*localnode.Node
-	all   *api.Client // a client for all nodes
-	load  *load
+	out    io.Writer
+	paint  func(sgr, text string) string
+	drawn  bool      // draw the nodes as boxes, for a terminal
+	enter  io.Reader // read for Enter between steps; nil disables the pauses
+	nodes  []*localnode.Node
+	all    *api.Client // a client for all nodes
+	load   *load
+	silent *localnode.Node // the node that is stopped by SIGSTOP, if any
 }
 
 func (d *demo) run(ctx context.Context) (err error) {
@@ -76,7 +79,7 @@ func (d *demo) run(ctx context.Context) (err error) {
 		}
 		err = errors.Join(err, os.RemoveAll(dir))
 	}()
-	for i, step := range []func(context.Context) error{func(ctx context.Context) error { return d.start(ctx, dir) }, d.write, d.show, d.killLeader, d.restart, d.count} {
+	for i, step := range []func(context.Context) error{func(ctx context.Context) error { return d.start(ctx, dir) }, d.write, d.show, d.killLeader, d.restart, d.silenceLeader, d.count} {
 		if i > 0 {
 			d.pause(ctx)
 		}
@@ -165,7 +168,40 @@ func (d *demo) killLeader(ctx context.Context) error {
 	d.title("kill -9 of the leader, " + old.ID)
 	at := time.Since(d.load.begin)
 	old.Kill()
-	next, err := localnode.Leader(ctx, d.nodes...)
+	if err := d.showFailover(ctx, old, at); err != nil {
+		return err
+	}
+	return d.processes(ctx)
+}
+
+// silenceLeader stops the leader without closing its connections, and lets it continue once another node leads.
+func (d *demo) silenceLeader(ctx context.Context) error {
+	old, err := localnode.Leader(ctx, d.nodes...)
+	if err != nil {
+		return err
+	}
+	d.title("The leader, " + old.ID + ", falls silent: kill -STOP")
+	at := time.Since(d.load.begin)
+	d.silent = old
+	old.Signal(syscall.SIGSTOP)
+	if err := d.showFailover(ctx, old, at); err != nil {
+		return err
+	}
+	d.silent = nil
+	old.Signal(syscall.SIGCONT)
+	return localnode.Until(ctx, func() error {
+		c, err := old.Cluster(ctx)
+		if err != nil || c.Leader == "" || c.Leader == old.ID {
+			return fmt.Errorf("%s does not follow the new leader", old.ID)
+		}
+		d.linef("%s wakes up, learns of term %d and follows %s", old.ID, c.Term, c.Leader)
+		return nil
+	})
+}
+
+// showFailover waits for the successor of a leader that failed at a time of the load, and prints the pause of writes.
+func (d *demo) showFailover(ctx context.Context, old *localnode.Node, at time.Duration) error {
+	next, err := localnode.Leader(ctx, slices.DeleteFunc(slices.Clone(d.nodes), func(n *localnode.Node) bool { return n == old })...)
 	if err != nil {
 		return err
 	}
@@ -173,7 +209,7 @@ func (d *demo) killLeader(ctx context.Context) error {
 	pause := d.load.longestPause(at, time.Since(d.load.begin))
 	d.linef("%s leads now; for %s no write was acknowledged", d.paint("1;32", next.ID), d.paint("1", fmt.Sprintf("%d ms", pause.Milliseconds())))
 	d.draw(ctx)
-	return d.processes(ctx)
+	return nil
 }
 
 // restart starts the dead node again.
@@ -237,6 +273,8 @@ func (d *demo) draw(ctx context.Context) {
 		switch {
 		case !n.Running():
 			role, sgr = "killed", "31"
+		case n == d.silent:
+			role, sgr = "silent", "31"
 		case err != nil:
 			role, sgr = "does not answer", "33"
 		case c.Leader == n.ID:

@@ -69,8 +69,10 @@ func TestE2ETwoNodesLoseOne(t *testing.T) {
 	wantText(t, n2, "GET", "/entries?list=bob&date=2018-12-19", "2018-12-19 Dentist")
 
 	n1.Kill()
+	refused := "Lost" // each attempt has its own title
 	waitFor(t, "n2 to answer 503 to a write", func() error {
-		return wantStatus(503)(n2.do("POST", "/add_entry?list=bob&date=2018-12-19&title=Lost", ""))
+		refused += "x"
+		return wantStatus(503)(n2.do("POST", "/add_entry?list=bob&date=2018-12-19&title="+refused, ""))
 	})
 	a := n2.must(200, "GET", "/entries?list=bob&date=2018-12-19", "")
 	if a.body != "2018-12-19 Dentist" || a.header.Get("Todod-Consistency") != "stale" {
@@ -89,6 +91,9 @@ func TestE2ETwoNodesLoseOne(t *testing.T) {
 		body := n.must(200, "GET", "/entries?list=bob&date=2018-12-19", "").body
 		if !strings.HasPrefix(body, "2018-12-19 Dentist") || !strings.HasSuffix(body, "2018-12-19 Back") {
 			t.Errorf("%s: %q", n.ID, body)
+		}
+		if strings.Contains(body, refused) {
+			t.Errorf("%s has the write that got 503: %q", n.ID, body)
 		}
 	}
 }

@@ -55,6 +55,9 @@ func etcdIn(dir string) program {
 				c.Close()
 			}
 		}()
+		if w == silentLeader {
+			return g.silence(ctx, clients[0])
+		}
 		return g.load(ctx, clients, w, length)
 	}
 }
@@ -175,8 +178,8 @@ func (g *group) load(ctx context.Context, clients []*clientv3.Client, w workload
 		return f, errors.New("nothing was done")
 	}
 	slices.Sort(all)
-	return figures{float64(len(all)) / length.Seconds(), (after - before) / float64(len(all)) * 1000,
-		float64(all[len(all)/2].Microseconds()) / 1000, int(failed.Load())}, nil
+	return figures{rate: float64(len(all)) / length.Seconds(), cpu: (after - before) / float64(len(all)) * 1000,
+		p50: float64(all[len(all)/2].Microseconds()) / 1000, failed: int(failed.Load())}, nil
 }
 
 // one performs one write, or one read of five entries.

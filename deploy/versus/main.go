@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -32,6 +33,7 @@ var workloads = []workload{
 	{"linearizable reads", 64, 0, false}, {"linearizable reads", 256, 0, false},
 	{"stale reads", 256, 0, true},
 	{"90 % reads, 10 % writes", 64, 10, false}, {"90 % reads, 10 % writes", 256, 10, false},
+	silentLeader,
 }
 
 type workload struct {
@@ -46,6 +48,7 @@ type figures struct {
 	rate   float64 // operations a second
 	cpu    float64 // CPU seconds of all nodes per 1,000 operations
 	p50    float64 // ms
+	pause  float64 // ms without an acknowledged write, for silentLeader
 	failed int     // operations that got an error
 }
 
@@ -61,28 +64,46 @@ func main() {
 	dir := flag.String("dir", "", "a folder on the disk to measure (default the system's temporary folder)")
 	length := flag.Duration("time", 4*time.Second, "how long each run is measured")
 	runs := flag.Int("runs", 5, "how often each is run")
+	against := flag.String("against", "", "compare with this `PROGRAM`, another todod, instead of etcd")
+	flag.Func("only", "run the workloads whose names match this `REGEXP`", func(text string) error {
+		only, err := regexp.Compile(text)
+		if err == nil {
+			workloads = slices.DeleteFunc(workloads, func(w workload) bool { return !only.MatchString(w.name) })
+		}
+		return err
+	})
 	flag.Parse()
+	name, other := "ETCD", etcdIn(*dir)
+	if *against != "" {
+		name, other = "OTHER", tododAt(*todod, *against, *dir)
+	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	if err := compare(ctx, tododAt(*todod, *dir), etcdIn(*dir), *length, *runs); err != nil {
+	if err := compare(ctx, tododAt(*todod, *todod, *dir), other, name, *length, *runs); err != nil {
 		fmt.Fprintln(os.Stderr, "versus:", err)
 		os.Exit(1)
 	}
 }
 
 // compare runs each workload alternately on both systems and prints the median results and ratios.
-func compare(ctx context.Context, todod, etcd program, length time.Duration, runs int) error {
+func compare(ctx context.Context, todod, other program, name string, length time.Duration, runs int) error {
 	t := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "WORK\tCONNS\tTODOD/S\tETCD/S\tRATIO\tTODOD P50\tETCD P50\tTODOD CPU\tETCD CPU\tRATIO\tFAILED\t")
+	fmt.Fprintf(t, "WORK\tCONNS\tTODOD/S\t%[1]s/S\tRATIO\tTODOD P50\t%[1]s P50\tTODOD CPU\t%[1]s CPU\tRATIO\tFAILED\t\n", name)
 	for _, w := range workloads {
 		var ours, theirs []figures
 		for range runs {
 			a, errA := todod(ctx, w, length)
-			b, errB := etcd(ctx, w, length)
+			b, errB := other(ctx, w, length)
 			if err := errors.Join(errA, errB); err != nil {
 				return fmt.Errorf("%s at %d: %w", w.name, w.conns, err)
 			}
 			ours, theirs = append(ours, a), append(theirs, b)
+		}
+		if w == silentLeader {
+			pause := func(f figures) float64 { return f.pause }
+			fmt.Fprintf(t, "\nFAULT\tTODOD PAUSE\t%s PAUSE\tRATIO\t\n", name)
+			fmt.Fprintf(t, "%s\t%.0f ms\t%.0f ms\t%.2f\t\n", w.name, median(ours, pause), median(theirs, pause), ratio(ours, theirs, pause))
+			continue
 		}
 		rate, p50, cpu := func(f figures) float64 { return f.rate }, func(f figures) float64 { return f.p50 }, func(f figures) float64 { return f.cpu }
 		fmt.Fprintf(t, "%s\t%d\t%.0f\t%.0f\t%.2f\t%.2f ms\t%.2f ms\t%.3f s\t%.3f s\t%.2f\t%d, %d\t\n", w.name, w.conns,
