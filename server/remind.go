@@ -13,6 +13,7 @@ import (
 func (l *leadership) remind() {
 	n := l.g.node
 	courier := deliver.New(n.cfg.PrivateTargets, n.cfg.Now, l.g.replica)
+	courier.Address = n.URL
 	if key := courier.NewPushKey(); key != nil {
 		_, _ = l.propose(l.ctx, fsm.TypeSecret, key.Command().Payload) // the next leader tries again
 	}

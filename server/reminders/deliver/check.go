@@ -28,8 +28,12 @@ func Check(t *fsm.Target) error {
 		if at, err := mail.ParseAddress(t.Address); err != nil || at.Address != t.Address {
 			return invalid("address", "must be a mail address like ann@example.org")
 		}
-		if _, ok := parseMailServer(t.Secret); !ok {
-			return invalid("secret", "must be the mail server, as in smtps://USER:PASSWORD@smtp.example.org")
+		server, ok := parseMailServer(t.Secret)
+		if !ok {
+			return invalid("secret", "must be the mail server, as in smtps://USER:PASSWORD@smtp.example.org; percent-encode spaces and signs in the password, as in %20")
+		}
+		if _, err := mail.ParseAddress(server.sender(t.Address)); err != nil {
+			return invalid("secret", "must name the sender's mail address, as in smtps://USER:PASSWORD@smtp.example.org?from=ann@example.org")
 		}
 		return nil
 	}

@@ -37,10 +37,13 @@ type Client struct {
 	// services.
 	Private bool
 	Now     func() time.Time
-	replica *fsm.Replica // has the key for Web Push
+	// Address returns the URL of the cluster, without a trailing slash. If it is nil, messages have no links.
+	Address func() string
 
-	client *http.Client
-	roots  *x509.CertPool // for tests; nil for those of the system
+	replica *fsm.Replica // has the key for Web Push
+	tokens  tokenCache
+	client  *http.Client
+	roots   *x509.CertPool // for tests; nil for those of the system
 }
 
 // New returns a Client.
@@ -66,6 +69,13 @@ func (c *Client) Send(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 		return c.push(ctx, t, m)
 	}
 	return final("this todod cannot send to targets of the kind %s", t.Kind)
+}
+
+func (c *Client) address() string {
+	if c.Address == nil {
+		return ""
+	}
+	return c.Address()
 }
 
 func final(format string, args ...any) error {
@@ -125,8 +135,8 @@ func (c *Client) post(ctx context.Context, to string, header http.Header, body [
 		return unreachable(err)
 	}
 	defer res.Body.Close()
-	_, _ = io.CopyN(io.Discard, res.Body, 4<<10) // so that the connection can be used again
-	return c.statusError(res)
+	answer, _ := io.ReadAll(io.LimitReader(res.Body, 4<<10)) // the status decides, even if the body is cut off
+	return c.statusError(res, reasonIn(answer, req))
 }
 
 // unreachable returns the error without the URL, which may be a secret.
@@ -145,8 +155,11 @@ func unreachable(err error) error {
 }
 
 // statusError maps an HTTP response to a delivery error, or nil for success.
-func (c *Client) statusError(res *http.Response) error {
+func (c *Client) statusError(res *http.Response, reason string) error {
 	failed := &reminders.Failed{Reason: fmt.Sprint("it answered ", res.StatusCode), Status: res.StatusCode}
+	if reason != "" && res.StatusCode >= 400 {
+		failed.Reason += ": " + reason
+	}
 	switch code := res.StatusCode; {
 	case code >= 200 && code < 300:
 		return nil

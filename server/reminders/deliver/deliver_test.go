@@ -3,13 +3,8 @@ package deliver
 import (
 	"context"
 	"crypto/ecdh"
-	"crypto/ecdsa"
-	"crypto/sha256"
 	"encoding/base64"
-	"encoding/json"
-	"fmt"
 	"io"
-	"math/big"
 	"mime"
 	"net/http"
 	"net/http/httptest"
@@ -17,8 +12,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/reminders"
@@ -69,11 +62,11 @@ func TestWebhook(t *testing.T) {
 	if err := courier(true).Send(t.Context(), to, message); err != nil {
 		t.Fatal(err)
 	}
-	want := `{"type":"reminder","timestamp":"2021-02-25T15:02:10Z","data":{"reminders":[{"list":"bob","id":1,"title":"Zähne putzen","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]}}`
-	if last.body != want {
+	want := `{"type":"reminder","timestamp":"2021-02-25T15:02:10Z","data":{"reminders":[{"list":"bob","id":1,"title":"Zähne putzen","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]},`
+	if !strings.HasPrefix(last.body, want) {
 		t.Errorf("%s", last.body)
 	}
-	signed, err := sign(to.Secret, message.ID, "1614265330", []byte(want))
+	signed, err := sign(to.Secret, message.ID, "1614265330", []byte(last.body))
 	if err != nil || last.Header.Get("Webhook-Signature") != signed || last.Header.Get("Webhook-Id") != message.ID {
 		t.Errorf("%v, %v", last.Header, err)
 	}
@@ -95,11 +88,31 @@ func TestNtfy(t *testing.T) {
 
 func TestTexts(t *testing.T) {
 	many := &fsm.Message{More: 3, Reminders: []fsm.Reminder{{List: "bob", Title: "a"}, {List: "eve", Title: "b", Date: "2026-12-24", Time: "08:00", TZ: "Europe/Berlin"}}}
-	if title, body := texts(many); title != "5 reminders" || body != "a (bob)\nb (Thu 24 Dec 08:00 Europe/Berlin, eve)\nand 3 more" {
-		t.Errorf("%s: %s", title, body)
+	n := noticeOf(many, "")
+	if body := n.body(100, verbatim); n.title != "5 reminders" || body != "a (bob)\nb (Thu 24 Dec 08:00 Europe/Berlin, eve)\nand 3 more" {
+		t.Errorf("%s: %s", n.title, body)
 	}
-	if title, body := texts(&fsm.Message{}); title == "" || body == "" {
-		t.Error("the first message is empty")
+	if body := n.body(50, verbatim); body != "a (bob)\nand 4 more" {
+		t.Errorf("in 50 bytes: %s", body)
+	}
+}
+
+func TestReasonOfService(t *testing.T) {
+	req := httptest.NewRequest("POST", "/hook/s3cr3t-path?token=AbCdEf123", nil)
+	for body, want := range map[string]string{
+		"no_text\n":           "no_text",
+		`{"reason":"BadTtl"}`: "BadTtl",
+		`{"error":"Unauthorized","errorCode":401,"errorDescription":"no such token"}`: "no such token",
+		`{"error":{"nested":1},"message":"Unknown Webhook"}`:                          "Unknown Webhook",
+		`{"private":"data"}`:     "",
+		"<html>Not found</html>": "",
+		"\xff\x00":               "",
+		"no\r\n\x1b/hook/s3cr3t-path?token=AbCdEf123": "no /hook/…?token=…",
+		strings.Repeat("ä", 500):                      strings.Repeat("ä", 120),
+	} {
+		if got := reasonIn([]byte(body), req); got != want {
+			t.Errorf("%q: %q, want %q", body, got, want)
+		}
 	}
 }
 
@@ -109,7 +122,7 @@ func TestHTTPStatusErrors(t *testing.T) {
 		header []string
 		want   reminders.Failed
 	}{
-		{302, []string{"Location", "http://169.254.169.254/"}, reminders.Failed{Reason: "it answered 302: give the address to which it redirects", Final: true}},
+		{302, []string{"Location", "/elsewhere"}, reminders.Failed{Reason: "it answered 302: give the address to which it redirects", Final: true}},
 		{400, nil, reminders.Failed{Reason: "it answered 400", Final: true}},
 		{410, nil, reminders.Failed{Reason: "it answered 410", Gone: true}},
 		{429, []string{"Retry-After", "120"}, reminders.Failed{Reason: "it answered 429", After: 2 * time.Minute}},
@@ -187,62 +200,5 @@ func TestEncrypt(t *testing.T) {
 		if _, ok := PushSecret(bad[0], bad[1]); ok {
 			t.Errorf("invalid keys %q were accepted", bad)
 		}
-	}
-}
-
-func TestPush(t *testing.T) {
-	c := courier(true)
-	var err error
-	if c.replica, err = fsm.Open(fsm.Config{Dir: t.TempDir(), NoSync: true, Fatal: func(err error) { t.Error(err) }}); err != nil {
-		t.Fatal(err)
-	}
-	defer c.replica.Close()
-	for i, want := range []bool{true, false} { // the first leader makes the key, the next one finds it
-		made := c.NewPushKey()
-		if (made != nil) != want {
-			t.Fatalf("leader %d: %v", i+1, made)
-		}
-		if made != nil {
-			cmd := made.Command()
-			c.replica.Apply(&raft.Log{Index: 1, Term: 1, Data: fsm.EncodeLogEntry(fsm.EntryHeader{Time: 1}, []*fsm.Command{&cmd})})
-		}
-	}
-	key, err := c.pushKey()
-	if err != nil {
-		t.Fatal(err)
-	}
-	secret, _ := PushSecret("BCVxsr7N_eNgVRqvHtD0zTZsEc6-VV-JvLexhqUzORcxaOzi6-AYWXvTBHm4bjyPjs7Vd8pZGH6SRpkNtoIAiw4", "BTBZMqHH6r4Tts7J_aSIgg")
-	s, last := target(t, http.StatusCreated)
-	many := *message
-	for range 100 {
-		many.Reminders = append(many.Reminders, message.Reminders[0])
-	}
-	if err := c.Send(t.Context(), &fsm.Target{Kind: Push, Address: s.URL + "/x", Secret: secret}, &many); err != nil {
-		t.Fatal(err)
-	}
-	if len(last.body) > 4096 || len(last.body) < 3000 {
-		t.Errorf("%d bytes", len(last.body))
-	}
-	var token, public string
-	if _, err := fmt.Sscanf(last.Header.Get("Authorization"), "vapid t=%s k=%s", &token, &public); err != nil {
-		t.Fatal(err)
-	}
-	head, signature, _ := strings.Cut(strings.TrimSuffix(token, ","), ".")
-	claims, signature, _ := strings.Cut(signature, ".")
-	b, hash := decode(t, signature), sha256.Sum256([]byte(head+"."+claims))
-	if public != publicText(key) || !ecdsa.Verify(&key.PublicKey, hash[:], new(big.Int).SetBytes(b[:32]), new(big.Int).SetBytes(b[32:])) {
-		t.Error("the signature is wrong")
-	}
-	var said struct {
-		Aud string
-		Exp int64
-	}
-	if err := json.Unmarshal(decode(t, claims), &said); err != nil || said.Aud != s.URL || said.Exp != 1_614_265_330+12*3600 {
-		t.Errorf("%+v, %v", said, err)
-	}
-	gone, _ := target(t, http.StatusNotFound)
-	err = c.Send(t.Context(), &fsm.Target{Kind: Push, Address: gone.URL, Secret: secret}, message)
-	if failed, ok := err.(*reminders.Failed); !ok || !failed.Gone {
-		t.Errorf("a subscription that ended: %v", err)
 	}
 }

@@ -2,12 +2,16 @@ package deliver
 
 import (
 	"bufio"
-	"crypto/tls"
+	"cmp"
 	"crypto/x509"
+	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"net/http/httptest"
-	"net/textproto"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -15,101 +19,85 @@ import (
 	"todod/server/reminders"
 )
 
-// smtpServer accepts one mail, with implicit TLS or STARTTLS. It answers RCPT with the given code.
-func smtpServer(t *testing.T, config *tls.Config, first bool, rcpt int) (addr string, mails <-chan string) {
+// mailbox is Debian's aiosmtpd on loopback, as testdata/smtpd.py configures it.
+type mailbox struct {
+	*Client // trusts the server
+	dir     string
+	hosts   *strings.Replacer // replaces IMPLICIT and STARTTLS with addresses
+}
+
+func newMailbox(t *testing.T) *mailbox {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
+	if exec.Command("/usr/bin/python3", "-c", "import aiosmtpd").Run() != nil {
+		t.Skip("python3-aiosmtpd is not installed here")
+	}
+	web := httptest.NewTLSServer(nil) // for its certificate
+	defer web.Close()
+	box := &mailbox{Client: courier(true), dir: t.TempDir()}
+	box.roots = x509.NewCertPool()
+	box.roots.AddCert(web.Certificate())
+	key, err := x509.MarshalPKCS8PrivateKey(web.TLS.Certificates[0].PrivateKey)
+	both := append(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})...)
+	server := exec.CommandContext(t.Context(), "/usr/bin/python3", "testdata/smtpd.py", box.dir)
+	server.Stderr = t.Output()
+	out, piped := server.StdoutPipe()
+	if err := errors.Join(err, piped, os.WriteFile(filepath.Join(box.dir, "tls.pem"), both, 0o600), server.Start()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { l.Close() })
-	got := make(chan string, 1)
-	go func() {
-		defer close(got)
-		conn, err := l.Accept()
-		if err != nil {
-			return
-		}
-		defer conn.Close()
-		if first {
-			conn = tls.Server(conn, config)
-		}
-		say := func(text string) { fmt.Fprint(conn, text+"\r\n") }
-		lines, encrypted := textproto.NewReader(bufio.NewReader(conn)), first
-		say("220 mail.test ESMTP")
-		for {
-			line, err := lines.ReadLine()
-			if err != nil {
-				return
-			}
-			switch verb, _, _ := strings.Cut(strings.ToUpper(line), " "); {
-			case verb == "EHLO" && encrypted:
-				say("250-mail.test\r\n250 AUTH PLAIN")
-			case verb == "EHLO":
-				say("250-mail.test\r\n250 STARTTLS")
-			case verb == "STARTTLS":
-				say("220 go ahead")
-				conn, encrypted = tls.Server(conn, config), true
-				lines = textproto.NewReader(bufio.NewReader(conn))
-			case verb == "AUTH" && line != "AUTH PLAIN AGFubkBleGFtcGxlLm9yZwBwdw==": // ann@example.org, pw
-				say("535 wrong")
-			case verb == "AUTH":
-				say("235 welcome")
-			case verb == "RCPT":
-				say(fmt.Sprint(rcpt, " as the test says"))
-			case verb == "DATA":
-				say("354 go on")
-				text, err := lines.ReadDotBytes()
-				if err != nil {
-					return
-				}
-				got <- string(text)
-				say("250 accepted")
-			case verb == "QUIT":
-				say("221 bye")
-				return
-			default:
-				say("250 ok")
-			}
-		}
-	}()
-	return l.Addr().String(), got
+	t.Cleanup(func() { _ = server.Wait() })
+	var implicit, starttls string
+	if _, err := fmt.Fscan(out, &implicit, &starttls); err != nil {
+		t.Fatal(err)
+	}
+	box.hosts = strings.NewReplacer("IMPLICIT", implicit, "STARTTLS", starttls)
+	return box
 }
 
 func TestMail(t *testing.T) {
-	web := httptest.NewTLSServer(nil) // for its certificate
-	defer web.Close()
-	config := &tls.Config{Certificates: web.TLS.Certificates}
-	roots := x509.NewCertPool()
-	roots.AddCert(web.Certificate())
-	for _, test := range []struct {
-		scheme string
-		first  bool
-		rcpt   int
-		final  bool
-	}{{"smtps", true, 250, false}, {"smtp", false, 250, false}, {"smtp", false, 550, true}, {"smtps", true, 451, false}} {
-		t.Run(fmt.Sprint(test.scheme, test.rcpt), func(t *testing.T) {
-			addr, mails := smtpServer(t, config, test.first, test.rcpt)
-			c := courier(true)
-			c.roots = roots
-			err := c.Send(t.Context(), &fsm.Target{Kind: Mail, Address: "bob@example.org", Secret: test.scheme + "://ann%40example.org:pw@" + addr}, message)
-			failed, _ := err.(*reminders.Failed)
-			if test.rcpt != 250 {
-				if failed == nil || failed.Final != test.final || strings.Contains(failed.Reason, "bob") {
-					t.Errorf("%v", err)
-				}
-				return
+	box := newMailbox(t)
+	box.Address = func() string { return "https://todo.example.org" }
+	for _, c := range []struct {
+		to, server   string
+		from, reason string
+		final        bool
+	}{
+		{to: "a", server: "smtps://ann%40example.org:two%20words@IMPLICIT", from: "ann"},
+		{to: "b", server: "smtp://ann@example.org:two%20words@STARTTLS", from: "ann"},
+		{to: "c", server: "smtps://ann:two%20words@IMPLICIT", from: "c"},
+		{to: "d", server: "smtp://ann:two%20words@STARTTLS?from=todo@example.org", from: "todo"},
+		{to: "hangup", server: "smtps://ann:two%20words@IMPLICIT", from: "hangup"},
+		{to: "e", server: "smtps://ann:guess@IMPLICIT", reason: "535: 5.7.8 Authentication credentials invalid: check", final: true},
+		{to: "f", server: "smtp://STARTTLS", reason: "530: 5.7.0 Authentication required", final: true},
+		{to: "unknown", server: "smtp://ann:two%20words@STARTTLS", reason: "550: … is not here", final: true},
+		{to: "busy", server: "smtps://ann:two%20words@IMPLICIT", reason: "451: try later"},
+	} {
+		to := &fsm.Target{Kind: Mail, Address: c.to + "@example.org", Secret: box.hosts.Replace(c.server)}
+		err := cmp.Or(Check(to), box.Send(t.Context(), to, message))
+		if c.reason != "" {
+			if failed, ok := err.(*reminders.Failed); !ok || failed.Final != c.final || !strings.Contains(failed.Reason, c.reason) {
+				t.Errorf("%s: %#v", c.to, err)
 			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			text := <-mails
-			for _, want := range []string{"Message-ID: <" + message.ID + "@todod.invalid>", "From: <ann@example.org>", "To: <bob@example.org>", "Subject: =?UTF-8?q?Z=C3=A4hne_putzen?=", "Thu 24 Dec 08:00, bob"} {
-				if !strings.Contains(text, want) {
-					t.Errorf("%q is missing in %s", want, text)
-				}
-			}
-		})
+			continue
+		}
+		text, _ := os.ReadFile(filepath.Join(box.dir, to.Address))
+		want := fmt.Sprintf("%s@example.org\n<%s@todod.invalid>\nZähne putzen\nThu 24 Dec 08:00, bob\nhttps://todo.example.org/list/bob/1\n", c.from, message.ID)
+		if err != nil || string(text) != want {
+			t.Errorf("%s got %q: %v", c.to, text, err)
+		}
+	}
+}
+
+func TestMailServerIsChecked(t *testing.T) {
+	for server, want := range map[string]string{
+		"smtps://ann:two words@localhost":   "percent-encode",
+		"smtps://ann:a/b@localhost":         "percent-encode",
+		"smtps://ann:12#b@localhost":        "percent-encode",
+		"smtps://ann:pw@localhost?from=ann": "?from=",
+		"smtps://ann%40:pw@localhost":       "?from=",
+	} {
+		if err := Check(&fsm.Target{Kind: Mail, Address: "ann@example.org", Secret: server}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", server, err)
+		}
 	}
 }
 

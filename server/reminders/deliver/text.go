@@ -2,34 +2,77 @@ package deliver
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"mime"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
 	"todod/fsm"
 )
 
-// texts formats a message as a human-readable title and body.
-func texts(m *fsm.Message) (title, body string) {
-	switch n := uint64(len(m.Reminders)) + m.More; n {
-	case 0:
-		return "Reminders from todod", "Reminders of your to-dos come here from now on."
-	case 1:
+// notice is a message as people read it, whatever the kind of target.
+type notice struct {
+	title string
+	link  string // opens the to-do, or the page if there are several; "" if the cluster's address is unknown
+	lines []line
+	more  uint64 // reminders that have no line
+}
+
+type line struct{ text, link string }
+
+// noticeOf puts a message into words. base is the cluster's address.
+func noticeOf(m *fsm.Message, base string) notice {
+	switch count := uint64(len(m.Reminders)) + m.More; {
+	case count == 0:
+		return notice{title: "Reminders from todod", link: base, lines: []line{{"Reminders of your to-dos come here from now on.", base}}}
+	case count == 1 && m.More == 0:
 		r := &m.Reminders[0]
-		return r.Title, about(r)
+		return notice{title: r.Title, link: linkTo(r, base), lines: []line{{about(r), linkTo(r, base)}}}
 	default:
-		lines := make([]string, 0, n+1)
+		n := notice{title: fmt.Sprintf("%d reminders", count), link: base, more: m.More}
 		for i := range m.Reminders {
-			lines = append(lines, m.Reminders[i].Title+" ("+about(&m.Reminders[i])+")")
+			r := &m.Reminders[i]
+			n.lines = append(n.lines, line{r.Title + " (" + about(r) + ")", linkTo(r, base)})
 		}
-		if m.More > 0 {
-			lines = append(lines, fmt.Sprintf("and %d more", m.More))
-		}
-		return fmt.Sprintf("%d reminders", n), strings.Join(lines, "\n")
+		return n
 	}
 }
+
+// linkTo returns the URL of a to-do in the web page, or "" without a base.
+func linkTo(r *fsm.Reminder, base string) string {
+	if base == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s/list/%s/%d", base, strings.ReplaceAll(url.QueryEscape(r.List), "+", "%20"), r.ID)
+}
+
+// body returns the lines that fit into most bytes, and counts the rest. escape is applied to all text but the links.
+func (n notice) body(most int, escape func(string) string) string {
+	var lines []string
+	left := most - len("and 18446744073709551615 more")
+	for _, l := range n.lines {
+		text := strings.TrimSuffix(escape(l.text)+"\n"+l.link, "\n")
+		if left -= len(text) + 1; left < 0 {
+			break
+		}
+		lines = append(lines, text)
+	}
+	if more := n.more + uint64(len(n.lines)-len(lines)); more > 0 {
+		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// whole returns the title and the body, for services that take a single text.
+func (n notice) whole(most int, escape func(string) string) string {
+	title := escape(n.title) + "\n"
+	return title + n.body(most-len(title), escape)
+}
+
+func verbatim(text string) string { return text }
 
 // about formats a to-do's due time and list.
 func about(r *fsm.Reminder) string {
@@ -45,17 +88,31 @@ func about(r *fsm.Reminder) string {
 	return strings.TrimPrefix(strings.Join(parts, " ")+", "+r.List, ", ")
 }
 
+// maxNtfy limits the body in bytes. From 4,096 on, ntfy turns it into an attachment or refuses it.
+const maxNtfy = 4000
+
 // ntfy publishes a message. The secret is an access token, "" for a topic that everybody may write to.
 func (c *Client) ntfy(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
-	title, body := texts(m)
+	n := noticeOf(m, c.address())
 	header := http.Header{
 		"Content-Type":  {"text/plain; charset=utf-8"},
-		"Title":         {mime.BEncoding.Encode("utf-8", title)},
+		"Title":         {encodeHeader(n.title)},
 		"Tags":          {"bell"},
 		"X-Sequence-Id": {m.ID}, // a second attempt replaces the notification of the first
+	}
+	if n.link != "" {
+		header.Set("Click", n.link)
 	}
 	if t.Secret != "" {
 		header.Set("Authorization", "Bearer "+t.Secret)
 	}
-	return c.post(ctx, t.Address, header, []byte(body))
+	return c.post(ctx, t.Address, header, []byte(n.body(maxNtfy, verbatim)))
+}
+
+// encodeHeader encodes a text as RFC 2047 describes. It also encodes ASCII that the receiver would take for an encoded word.
+func encodeHeader(text string) string {
+	if !strings.Contains(text, "=?") {
+		return mime.BEncoding.Encode("utf-8", text)
+	}
+	return "=?utf-8?b?" + base64.StdEncoding.EncodeToString([]byte(text)) + "?="
 }

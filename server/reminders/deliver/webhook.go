@@ -1,6 +1,7 @@
 package deliver
 
 import (
+	"bytes"
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
@@ -33,6 +34,7 @@ type payload struct {
 		Reminders []reminder `json:"reminders"`
 		More      uint64     `json:"more,omitempty"` // reminders that are left out
 	} `json:"data"`
+	*chatFields // nil for Web Push
 }
 
 type reminder struct {
@@ -43,26 +45,31 @@ type reminder struct {
 	Time  string    `json:"time,omitempty"`
 	TZ    string    `json:"tz,omitempty"`
 	At    time.Time `json:"at"` // when it was due to ring
+	URL   string    `json:"url,omitempty"`
 }
 
-func bodyOf(m *fsm.Message, now time.Time) []byte {
-	p := payload{Type: "reminder", Time: now.UTC().Truncate(time.Second)}
+// bodyOf returns the JSON of a message for a webhook or a browser. base is the cluster's address.
+func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte {
+	p := payload{Type: "reminder", Time: now.UTC().Truncate(time.Second), chatFields: chat}
 	p.Data.Reminders, p.Data.More = make([]reminder, len(m.Reminders)), m.More
 	if len(m.Reminders) == 0 {
 		p.Type = "test"
 	}
 	for i := range m.Reminders {
 		r := &m.Reminders[i]
-		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, time.UnixMilli(r.At).UTC()}
+		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, time.UnixMilli(r.At).UTC(), linkTo(r, base)}
 	}
-	b, _ := json.Marshal(p) // strings and numbers always encode
-	return b
+	var b bytes.Buffer
+	out := json.NewEncoder(&b)
+	out.SetEscapeHTML(false) // escaped, one reminder could exceed maxPush
+	_ = out.Encode(p)        // strings and numbers always encode
+	return bytes.TrimSpace(b.Bytes())
 }
 
 // webhook sends a signed request as Standard Webhooks describes it.
 func (c *Client) webhook(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
-	now := c.Now()
-	body := bodyOf(m, now)
+	now, base := c.Now(), c.address()
+	body := bodyOf(m, now, base, chatFieldsOf(noticeOf(m, base)))
 	at := strconv.FormatInt(now.Unix(), 10)
 	signed, err := sign(t.Secret, m.ID, at, body)
 	if err != nil {

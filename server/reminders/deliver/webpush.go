@@ -6,19 +6,14 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/ecdh"
-	"crypto/ecdsa"
-	"crypto/elliptic"
 	"crypto/hkdf"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
-	"encoding/json"
 	"errors"
 	"net/http"
-	"net/url"
 	"strings"
-	"time"
 
 	"todod/fsm"
 	"todod/server/reminders"
@@ -42,8 +37,8 @@ func pushKeys(secret string) (browser *ecdh.PublicKey, auth []byte, err error) {
 	return browser, auth, err
 }
 
-// maxPush bounds the plaintext of a message. Push services accept 4096 bytes, including 103 bytes of encryption overhead.
-const maxPush = 3900
+// maxPush bounds the plaintext of a message. Encryption adds 103 bytes, and Firefox on Android gets only 2,744.
+const maxPush = 2700 - 103
 
 // push sends a message to a browser by Web Push. The service worker of the page shows it.
 func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
@@ -51,12 +46,12 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if err != nil {
 		return final("%v", err)
 	}
-	short := *m
-	text := bodyOf(&short, c.Now())
-	for len(text) > maxPush {
+	short, base := *m, c.address()
+	text := bodyOf(&short, c.Now(), base, nil)
+	for len(text) > maxPush && len(short.Reminders) > 1 {
 		last := len(short.Reminders) - 1
 		short.Reminders, short.More = short.Reminders[:last], short.More+1
-		text = bodyOf(&short, c.Now())
+		text = bodyOf(&short, c.Now(), base, nil)
 	}
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
 	if err != nil {
@@ -68,20 +63,23 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if err != nil {
 		return err
 	}
-	signed, err := c.vapid(t.Address)
+	signed, subject, err := c.vapid(t.Address, base)
 	if err != nil {
 		return err
 	}
+	// There is no Topic, because FCM keeps only four topics for an offline device. The notification's tag hides a duplicate.
 	err = c.post(ctx, t.Address, http.Header{
 		"Content-Encoding": {"aes128gcm"},
 		"Content-Type":     {"application/octet-stream"},
 		"Authorization":    {signed},
 		"Ttl":              {"86400"},
 		"Urgency":          {"high"},
-		"Topic":            {m.ID}, // a retry replaces a message that is still queued for the browser
 	}, body)
-	if failed, ok := err.(*reminders.Failed); ok && failed.Status == http.StatusNotFound { // the subscription has ended
-		failed.Gone = true
+	if failed, ok := err.(*reminders.Failed); ok {
+		failed.Gone = failed.Gone || failed.Status == http.StatusNotFound // the subscription has ended
+		if subject == noSubject && strings.Contains(failed.Reason, "BadJwtToken") {
+			failed.Reason += ". " + noApplePush
+		}
 	}
 	return err
 }
@@ -110,85 +108,4 @@ func encrypt(text []byte, browser *ecdh.PublicKey, auth []byte, key *ecdh.Privat
 	out := binary.BigEndian.AppendUint32(append([]byte(nil), salt...), 4096)
 	out = append(append(out, byte(len(own))), own...)
 	return sealer.Seal(out, nonce, append(append([]byte(nil), text...), 2), nil), nil // 2 ends the last record
-}
-
-// vapid returns the header by which a push service recognises the cluster (RFC 8292).
-func (c *Client) vapid(endpoint string) (string, error) {
-	key, err := c.pushKey()
-	if err != nil {
-		return "", err
-	}
-	at, err := url.Parse(endpoint)
-	if err != nil {
-		return "", final("the address cannot be read")
-	}
-	claims, err := json.Marshal(map[string]any{"aud": at.Scheme + "://" + at.Host, "exp": c.Now().Add(12 * time.Hour).Unix(), "sub": "mailto:reminders@todod.invalid"})
-	if err != nil {
-		return "", err
-	}
-	text := base64.RawURLEncoding.EncodeToString([]byte(`{"typ":"JWT","alg":"ES256"}`)) + "." + base64.RawURLEncoding.EncodeToString(claims)
-	hash := sha256.Sum256([]byte(text))
-	r, s, err := ecdsa.Sign(rand.Reader, key, hash[:])
-	if err != nil {
-		return "", err
-	}
-	signature := append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)
-	return "vapid t=" + text + "." + base64.RawURLEncoding.EncodeToString(signature) + ", k=" + publicText(key), nil
-}
-
-// pushSecret names the stored secret that holds the cluster's VAPID private key.
-const pushSecret = "push/key"
-
-// NewPushKey returns the command that gives a cluster its key for Web Push, or nil if it has one.
-func (c *Client) NewPushKey() *fsm.SetSecret {
-	if _, err := c.pushKey(); !errors.Is(err, errNoPushKey) {
-		return nil
-	}
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil
-	}
-	b, err := key.Bytes()
-	if err != nil {
-		return nil
-	}
-	return &fsm.SetSecret{Key: pushSecret, Value: base64.RawURLEncoding.EncodeToString(b), Compare: true}
-}
-
-var errNoPushKey = errors.New("the cluster has no key for Web Push yet")
-
-func (c *Client) pushKey() (key *ecdsa.PrivateKey, err error) {
-	if failed := c.replica.Read(func(v *fsm.View) { key, err = pushKeyIn(v, c.Now()) }); failed != nil {
-		return nil, failed
-	}
-	return key, err
-}
-
-func pushKeyIn(v *fsm.View, now time.Time) (*ecdsa.PrivateKey, error) {
-	stored, ok := v.Secret(pushSecret, now.UnixMilli())
-	if !ok {
-		return nil, errNoPushKey
-	}
-	b, err := base64.RawURLEncoding.DecodeString(stored.Value)
-	if err != nil {
-		return nil, err
-	}
-	return ecdsa.ParseRawPrivateKey(elliptic.P256(), b)
-}
-
-// PublicPushKey returns the public key with which browsers subscribe, "" if there is none yet.
-func PublicPushKey(v *fsm.View, now time.Time) string {
-	key, err := pushKeyIn(v, now)
-	if err != nil {
-		return ""
-	}
-	return publicText(key)
-}
-
-func publicText(key *ecdsa.PrivateKey) string {
-	b, err := key.PublicKey.Bytes()
-	if err != nil {
-		return ""
-	}
-	return base64.RawURLEncoding.EncodeToString(b)
 }
