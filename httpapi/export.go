@@ -32,10 +32,11 @@ func getExport(req *request) error {
 		req.w.WriteHeader(http.StatusOK)
 		return nil
 	}
-	if !req.s.transfers.enter() {
-		return errTransfers
+	end, err := req.beginTransfer()
+	if err != nil {
+		return err
 	}
-	defer req.s.transfers.leave()
+	defer end()
 	r, err := req.read(server.Linearizable)
 	if err != nil {
 		return err
@@ -73,20 +74,6 @@ func getExport(req *request) error {
 }
 
 var errTransfers = fail(api.CodeOverloaded, "too many imports and exports are running: try again later")
-
-// transfers limits how many exports and imports run at a time.
-type transfers chan struct{}
-
-func (t transfers) enter() bool {
-	select {
-	case t <- struct{}{}:
-		return true
-	default:
-		return false
-	}
-}
-
-func (t transfers) leave() { <-t }
 
 // format returns the format that the request names, nil for none.
 func (q *query) format() *format.Format {

@@ -32,10 +32,11 @@ func postImport(req *request) error {
 	if req.r.ContentLength > maxImport {
 		return errImport
 	}
-	if !req.s.transfers.enter() {
-		return errTransfers
+	end, err := req.beginTransfer()
+	if err != nil {
+		return err
 	}
-	defer req.s.transfers.leave()
+	defer end()
 	req.noTimeLimit()
 	if err := im.run(&body{from: timedReader{req}}); err != nil {
 		req.drain()

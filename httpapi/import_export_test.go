@@ -315,13 +315,14 @@ func TestImportMemoryPerEntry(t *testing.T) {
 
 func TestTransfersAreBounded(t *testing.T) {
 	w := newWorld(t)
+	var leave func()
 	for range maxTransfers {
-		w.srv.transfers <- struct{}{}
+		leave, _ = w.srv.transfers.enter("")
 	}
 	w.do("POST", importPath+"json", "[]").problem(api.CodeOverloaded, "not_applied")
 	w.do("GET", "/v1/lists/bob/export?format=json", "").problem(api.CodeOverloaded, "")
 	for range maxTransfers {
-		<-w.srv.transfers
+		leave()
 	}
 	w.do("POST", importPath+"json", "[]").want(http.StatusOK, "")
 }

@@ -107,7 +107,7 @@ type Server struct {
 	feedBytes int           // lower in tests
 	catchUps  chan struct{} // one token for each follower that reads from the replica
 
-	transfers transfers // running exports and imports
+	transfers *slots // running exports and imports
 
 	ctx  context.Context // ends the event streams
 	stop context.CancelFunc
@@ -120,7 +120,7 @@ func New(cfg Config) *Server {
 		cors: cors{named: cfg.Origins, node: cfg.Node, names: cfg.Names}, gzips: newGzips(), boot: rand.Text()[:8]}
 	s.guard = newGuard(&cfg, s.hasAccounts)
 	s.clients = connlimit.New(cfg.maxConnections, cfg.Metrics, s.log)
-	s.transfers = make(transfers, maxTransfers)
+	s.transfers = newSlots(maxTransfers)
 	s.routes = newRoutes(table(), s.metrics)
 	s.fixed = newStaticResponses(s.routes.table)
 	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
