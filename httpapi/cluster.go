@@ -5,7 +5,6 @@ import (
 	"net/url"
 	"time"
 
-	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server"
@@ -28,6 +27,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	for i, m := range c.Members {
 		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, Alive: m.Alive,
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
+		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
 	}
 	if d := c.Diverged; d != nil {
 		out.Diverged = &api.Divergence{Index: d.Index, Agreed: d.Agreed, Hashes: map[string]api.Hash{}}
@@ -117,24 +117,6 @@ func postTransfer(req *request, in *api.Transfer) (nothing, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	return nothing{}, req.s.node.Transfer(ctx, in.To)
-}
-
-var getSettings = view(func(_ *request, r *server.Reading) (api.Settings, error) { return api.Settings(r.Settings()), nil })
-
-func patchSettings(req *request, in *api.Settings) (out api.Settings, err error) {
-	ctx, cancel := req.bounded()
-	defer cancel()
-	if err := req.s.node.SetSettings(ctx, fsm.Settings(*in), req.principal); err != nil {
-		return out, err
-	}
-	req.applied = true
-	// Settings have no rev to wait for, so only a linearizable read is sure to have them.
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
-	if err != nil {
-		return out, err
-	}
-	defer r.Close()
-	return api.Settings(r.Settings()), nil
 }
 
 func getRegistry(req *request, _ *nothing) (api.Registry, error) {

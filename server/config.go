@@ -49,6 +49,7 @@ type Config struct {
 	RemoveDeadAfter time.Duration
 
 	PrivateTargets bool // send reminders to private networks and to this machine too
+	HoldVersion    bool // keep the cluster's version from rising, so that nodes can return to the older release
 
 	// Fatal is called synchronously when the node cannot continue. It should exit before anything else touches a failed disk.
 	Fatal func(*nodeerr.Exit)

@@ -29,6 +29,7 @@ type group struct {
 	logs    *raftlog.Log
 	cache   *raftguard.LogCache
 	replica *fsm.Replica
+	applier applyWatch
 	logged  map[string]fsm.Member // the members in entries that the replica lacked when it was opened
 	trans   *raftguard.Transport
 	raft    *raft.Raft
@@ -229,7 +230,8 @@ func (g *group) startRaft(found bool) (err error) {
 	if n.cfg.machine != nil {
 		machine = n.cfg.machine(machine)
 	}
-	if g.raft, err = raft.NewRaft(conf, machine, g.cache, g.logs, snaps, g.trans); err != nil {
+	g.applier.BatchingFSM = machine
+	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, g.logs, snaps, g.trans); err != nil {
 		return nodeerr.StorageExit(err, "the log cannot be read")
 	}
 	began := g.raft.LastIndex()

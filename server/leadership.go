@@ -93,7 +93,7 @@ func (l *leadership) run() {
 	if l.ctx.Err() != nil {
 		return
 	}
-	l.raiseVersion() // a new cluster of one accepts all commands from its first write on
+	l.raiseFirstVersion()
 	g.leadership.Store(l)
 	g.notifyLeaderChange()
 	l.done.Go(l.sweep)

@@ -69,7 +69,9 @@ type pong struct {
 	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
 	Disk      diskmeter.Health `json:"disk"`
 	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
-	RareProbes bool `json:"rare,omitempty"`
+	RareProbes bool          `json:"rare,omitempty"`
+	Holds      bool          `json:"holds,omitempty"`
+	Stuck      time.Duration `json:"stuck,omitempty"`
 	// Addrs are the addresses of the nodes that the ping asked for, by ID.
 	Addrs map[string]string `json:"addrs,omitempty"`
 }
@@ -86,6 +88,7 @@ func (g *group) pong(ping []byte) pong {
 		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
+	p.Holds, p.Stuck = g.node.cfg.HoldVersion, g.applier.stuck()
 	var lost []string
 	if len(ping) > 0 && json.Unmarshal(ping, &lost) == nil {
 		p.Addrs = map[string]string{}
@@ -315,6 +318,7 @@ func (h *peerHealth) describe(to *Member) {
 	if to.ID == h.g.node.id {
 		to.Applied, _ = h.g.replica.Applied()
 		to.Version, to.Reads = h.g.node.cfg.Version, h.g.node.maxVersion()
+		to.Holds, to.Stuck = h.g.node.cfg.HoldVersion, h.g.applier.stuck()
 		h := h.g.disk.Health()
 		to.Disk, to.Free = h.State, h.Free
 		return
@@ -329,6 +333,7 @@ func (h *peerHealth) describe(to *Member) {
 	to.Reads, to.RoundTrip = p.last.Reads, p.roundTrip
 	if alive {
 		to.Disk, to.Free = p.last.Disk.State, p.last.Disk.Free
+		to.Holds, to.Stuck = p.last.Holds, p.last.Stuck
 	}
 }
 

@@ -104,6 +104,9 @@ func (n *Node) Ready() error {
 	if err := g.disk.stalled(); err != nil {
 		return err
 	}
+	if err := g.applier.check(); err != nil {
+		return err
+	}
 	if g.leaderID() == "" {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
 	}

@@ -53,6 +53,9 @@ type Member struct {
 	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
 	Disk      diskmeter.State // "" if unknown, as for a member that is down
 	Free      int64           // free bytes on its disk, 0 if unknown
+
+	Holds bool          // it runs with Config.HoldVersion
+	Stuck time.Duration // how long its state machine has made no progress; 0 unless that is too long
 }
 
 // State is a node's membership state.

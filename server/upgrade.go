@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"todod/fsm"
 	"todod/server/joining"
@@ -19,7 +20,7 @@ func (n *Node) maxVersion() uint64 { return cmp.Or(n.cfg.reads, fsm.MaxVersion) 
 func (g *group) checkVersion(c *fsm.Command) error {
 	g.replica.Stamp(c)
 	if err := g.replica.CanPropose(c); err != nil {
-		return nodeerr.Refuse(nodeerr.Version, "%v: run a newer todod on every node of the cluster first", err)
+		return nodeerr.Refuse(nodeerr.Version, "%v: run a newer todod on every node of the cluster first, without --hold-version", err)
 	}
 	return nil
 }
@@ -32,6 +33,22 @@ func (l *leadership) upgrade() {
 			return
 		}
 	}
+}
+
+// raiseFirstVersion raises the version before the leader accepts writes. In a cluster without data it first waits briefly for
+// every member to answer, so that a new cluster has the newest rules from its first write on.
+func (l *leadership) raiseFirstVersion() {
+	g := l.g
+	if _, rev := g.replica.Applied(); rev == 0 && !g.replica.HasAccounts() && g.replica.GroupVersion() < g.node.maxVersion() {
+		ctx, cancel := context.WithTimeout(l.ctx, raiseTimeout)
+		defer cancel()
+		for g.sharedVersion() == 0 {
+			if !wait(ctx, 10*time.Millisecond) {
+				break
+			}
+		}
+	}
+	l.raiseVersion()
 }
 
 // raiseVersion raises the cluster version if possible. It blocks other cluster changes, so no older node can join meanwhile.
@@ -55,14 +72,20 @@ func (l *leadership) raiseVersion() {
 }
 
 // sharedVersion returns the highest version that every member supports, non-voters included. It is 0 if some member is
-// not alive or its process has exited: it may return with another program.
+// not alive or its process has exited: it may return with another program. A member that holds the version allows no rise.
 func (g *group) sharedVersion() uint64 {
+	if g.node.cfg.HoldVersion {
+		return g.replica.GroupVersion()
+	}
 	least := g.node.maxVersion()
 	for _, s := range g.configuration().Servers {
 		if id := string(s.ID); id != g.node.id {
 			p, alive := g.peers.state(id)
 			if !alive || p.boot == p.exitedBoot {
 				return 0
+			}
+			if p.last.Holds {
+				return g.replica.GroupVersion()
 			}
 			least = min(least, p.last.Reads)
 		}

@@ -264,3 +264,38 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 		}
 	})
 }
+
+// One node holds the version, whether it leads or follows.
+func TestHoldVersion(t *testing.T) {
+	withVersions(t, func(v *versionSim) {
+		v.crash("n1")
+		v.mustStart("n1", func(c *Config) { c.reads, c.HoldVersion = 2, true })
+		v.replace("n2", 2)
+		v.replace("n3", 2)
+		for _, id := range []string{"n1", "n2"} {
+			v.await(id+" leads", func() bool {
+				l := v.leader()
+				return l != nil && (l.id == id || l.Transfer(context.Background(), id) == nil)
+			})
+			v.remains(1, id+" leads")
+		}
+		v.adds("n1", "n2", "n3")
+		v.replace("n1", 1) // a rollback
+		v.adds("n1")
+		v.replace("n1", 2)
+		v.becomes(2)
+	})
+}
+
+func TestNewClusterBeginsAtTheNewestVersion(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		for _, id := range []string{"n1", "n2", "n3"} {
+			s.mustStart(id, func(c *Config) { c.BootstrapExpect, c.Join = 3, []string{"n1:80", "n2:80", "n3:80"} })
+		}
+		s.await("the first write", func() bool { _, err := s.add("n1", "bob", WriteOptions{}); return err == nil })
+		if got := s.leader().Cluster().GroupVersion; got != fsm.MaxVersion {
+			t.Errorf("the first write was at version %d", got)
+		}
+	})
+}

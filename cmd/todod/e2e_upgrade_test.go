@@ -41,7 +41,7 @@ func (g *group) wantNewFeatureRefused(n *node) {
 			says = "this change needs version 3 of the cluster, which is at 2"
 		}
 	}
-	if says += ": run a newer todod on every node of the cluster first"; p.Code != "version" || p.Outcome != "not_applied" || p.Detail != says {
+	if says += ": run a newer todod on every node of the cluster first, without --hold-version"; p.Code != "version" || p.Outcome != "not_applied" || p.Detail != says {
 		g.t.Errorf("%s refuses with %s, want %q", n.ID, a.body, says)
 	}
 }

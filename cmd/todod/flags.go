@@ -69,6 +69,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.IntVar(&c.BackupKeep, "keep", 0, "keep the newest `N` scheduled backups (default 7)")
 	fs.DurationVar(&c.ScrubInterval, "scrub-interval", 10*time.Minute, "how often a node reads all its data, to find damage")
 	fs.DurationVar(&c.RemoveDeadAfter, "remove-dead-after", 0, "the leader removes a node that has been dead for `DURATION` (30s or more; default never)")
+	fs.BoolVar(&c.HoldVersion, "hold-version", false, "keep the version of the cluster, so that you can go back to the older todod")
 	fs.BoolVar(&c.PrivateTargets, "private-targets", false, "send reminders to private networks and to this machine too")
 	fs.BoolVar(&f.insecure, "insecure", false, "while the cluster has no accounts, let everybody use it without HTTPS")
 	fs.StringVar(&f.logLevel, "log-level", "info", "`LEVEL`: debug, info, warn or error")

@@ -66,6 +66,8 @@ func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 		return "down since " + since.Format("2006-01-02 15:04")
 	case m.Disk != "" && m.Disk != "ok":
 		return "disk " + cli.Safe(m.Disk)
+	case m.StuckMS > 0:
+		return fmt.Sprintf("stuck applying the log for %v", time.Duration(m.StuckMS)*time.Millisecond)
 	case m.Applied+maxBehind < commit:
 		return fmt.Sprintf("%d entries behind", commit-m.Applied)
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -17,13 +18,72 @@ import (
 // setting is a setting of the cluster, with its name in the API.
 type setting struct {
 	name, what string
-	most       uint64
-	in         func(s *api.Settings) *uint64
+	since      uint64 // the cluster version that it needs
+	get        func(s *api.Settings) string
+	set        func(s *api.Settings, value string) error
 }
 
 var clusterSettings = []setting{
-	{"trash_days", "days for which deleted to-dos and lists stay in the trash", todo.MaxTrashDays, func(s *api.Settings) *uint64 { return &s.TrashDays }},
-	{"events_mib", "MiB of changes that are kept for clients that follow them", todo.MaxEventsMiB, func(s *api.Settings) *uint64 { return &s.EventsMiB }},
+	numberSetting("trash_days", "days for which deleted to-dos and lists stay in the trash", todo.MaxTrashDays, func(s *api.Settings) *uint64 { return &s.TrashDays }),
+	numberSetting("events_mib", "MiB of changes that are kept for clients that follow them", todo.MaxEventsMiB, func(s *api.Settings) *uint64 { return &s.EventsMiB }),
+	{"quota_mib", "MiB that the lists of each person may hold, or off; only with accounts", 2, quotaText, setQuota},
+	textSetting("alert_after", "how long a node is down before admins get an alert, 1s to 168h", "5m", func(s *api.Settings) **string { return &s.AlertAfter }),
+	textSetting("push_contact", "your mailto: or https: address for push services, or none", "none", func(s *api.Settings) **string { return &s.PushContact }),
+}
+
+func numberSetting(name, what string, most uint64, in func(*api.Settings) *uint64) setting {
+	get := func(s *api.Settings) string { return strconv.FormatUint(*in(s), 10) }
+	return setting{name, fmt.Sprintf("%s, 1 to %d", what, most), 1, get, func(s *api.Settings, text string) (err error) {
+		if *in(s), err = strconv.ParseUint(text, 10, 64); err != nil || *in(s) < 1 || *in(s) > most {
+			return cli.UsageError("%s must be a whole number from 1 to %d, not %q", name, most, text)
+		}
+		return nil
+	}}
+}
+
+// textSetting returns a setting that the node validates. The text unset stands for its absence.
+func textSetting(name, what, unset string, in func(*api.Settings) **string) setting {
+	get := func(s *api.Settings) string { return *cmp.Or(*in(s), &unset) }
+	return setting{name, what, 2, get, func(s *api.Settings, text string) error {
+		if text == unset {
+			text = ""
+		}
+		*in(s) = &text
+		return nil
+	}}
+}
+
+func quotaText(s *api.Settings) string {
+	if s.QuotaMiB == nil {
+		return "off"
+	}
+	return strconv.FormatUint(*s.QuotaMiB, 10)
+}
+
+func setQuota(s *api.Settings, text string) error {
+	value, err := strconv.ParseUint(text, 10, 64)
+	if err != nil && text != "off" || value > todo.MaxQuotaMiB {
+		return cli.UsageError("quota_mib must be off or a whole number up to %d, not %q", todo.MaxQuotaMiB, text)
+	}
+	s.QuotaMiB = &value
+	return nil
+}
+
+// change sets the value in the cluster and returns all settings.
+func (s *setting) change(ctx context.Context, c *api.Client, value string) (to api.Settings, err error) {
+	if err := s.set(&to, value); err != nil {
+		return to, err
+	}
+	if s.since > 1 { // an older node would call the field unknown
+		version, err := c.ClusterVersion(ctx)
+		if err != nil {
+			return to, err
+		}
+		if version < s.since {
+			return to, fmt.Errorf("%s needs version %d of the cluster, which is at %d: run a newer todod on every node first, without --hold-version", s.name, s.since, version)
+		}
+	}
+	return c.SetSettings(ctx, to)
 }
 
 func settingsCommand() *cobra.Command {
@@ -32,7 +92,7 @@ func settingsCommand() *cobra.Command {
 	long := "settings prints the settings of the cluster, or changes one for all nodes.\n"
 	for _, s := range clusterSettings {
 		names = append(names, s.name)
-		long += fmt.Sprintf("\n  %-11s %s, 1 to %s", s.name, s.what, strconv.FormatUint(s.most, 10))
+		long += fmt.Sprintf("\n  %-13s %s", s.name, s.what)
 	}
 	cmd := &cobra.Command{
 		Use: "settings [NAME [VALUE]]", Short: "print or change the settings of the cluster", Long: long,
@@ -51,7 +111,7 @@ func settingsCommand() *cobra.Command {
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 && !slices.Contains(names, args[0]) {
-			return cli.UsageError("%q is not a setting: choose one of %s", args[0], strings.Join(names, " and "))
+			return cli.UsageError("%q is not a setting: choose one of %s", args[0], strings.Join(names, ", "))
 		}
 		return run(cmd, args)
 	}
@@ -64,12 +124,7 @@ func runSettings(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *c
 	var now api.Settings
 	var err error
 	if len(args) == 2 {
-		value, wrong := strconv.ParseUint(args[1], 10, 64)
-		if wrong != nil || value < 1 || value > shown[0].most {
-			return cli.UsageError("%s must be a whole number from 1 to %d, not %q", args[0], shown[0].most, args[1])
-		}
-		*shown[0].in(&now) = value
-		now, err = c.SetSettings(ctx, now)
+		now, err = shown[0].change(ctx, c, args[1])
 	} else {
 		now, err = c.Settings(ctx)
 	}
@@ -80,7 +135,7 @@ func runSettings(ctx context.Context, c *api.Client, cmd *cobra.Command, conn *c
 		return cli.PrintJSON(cmd.OutOrStdout(), now)
 	}
 	for _, s := range shown {
-		if _, err := fmt.Fprintf(cmd.OutOrStdout(), "%-11s %d\n", s.name, *s.in(&now)); err != nil {
+		if _, err := fmt.Fprintf(cmd.OutOrStdout(), "%-11s %s\n", s.name, cli.Safe(s.get(&now))); err != nil {
 			return err
 		}
 	}

@@ -234,12 +234,18 @@ func memberRows(c api.Cluster) [][]string {
 // versionOf returns the version of the cluster, and the members that an upgrade waits for.
 func versionOf(c api.Cluster) string {
 	text := strconv.FormatUint(c.GroupVersion, 10)
-	var old []string
+	var old, holding []string
 	most := c.Reads
 	for _, m := range c.Members {
+		if m.HoldsVersion {
+			holding = append(holding, m.ID)
+		}
 		if most = max(most, m.Reads); m.Reads <= c.GroupVersion {
 			old = append(old, m.ID)
 		}
+	}
+	if len(holding) > 0 {
+		return text + ", held by --hold-version on " + strings.Join(holding, ", ")
 	}
 	if most > c.GroupVersion && len(old) > 0 {
 		text += ", rises once all members are upgraded: waiting for " + strings.Join(old, ", ")

@@ -45,6 +45,9 @@ const (
 	// change it, up to MaxEventsMiB. Every node stores them, and snapshots contain them.
 	EventsMiB    = 128
 	MaxEventsMiB = 1024
+	// QuotaMiB is the storage quota of each person in a new cluster. The settings of the cluster may change it, up to MaxQuotaMiB.
+	QuotaMiB    = 2048
+	MaxQuotaMiB = 1 << 20
 	// HistoryDays and MaxTraces limit the age and the number of changes in an entry's history. The history is not meant
 	// as an archive.
 	HistoryDays = 90

@@ -76,14 +76,13 @@ func (c *Client) Settings(ctx context.Context) (Settings, error) {
 	return get[Settings](ctx, c, "/v1/cluster/settings")
 }
 
-// SetSettings changes the settings that are not 0, and returns all of them.
+// SetSettings changes the settings that are not 0 or nil, and returns all of them.
 func (c *Client) SetSettings(ctx context.Context, s Settings) (out Settings, err error) {
-	patch := map[string]uint64{}
-	for name, value := range map[string]uint64{"trash_days": s.TrashDays, "events_mib": s.EventsMiB} {
-		if value != 0 {
-			patch[name] = value
-		}
-	}
+	patch := struct {
+		Settings
+		TrashDays uint64 `json:"trash_days,omitempty"`
+		EventsMiB uint64 `json:"events_mib,omitempty"`
+	}{s, s.TrashDays, s.EventsMiB}
 	_, err = c.do(ctx, call{method: http.MethodPatch, path: "/v1/cluster/settings", in: patch, idempotent: true}, &out)
 	return out, err
 }

@@ -257,6 +257,11 @@ type Synced struct {
 type Settings struct {
 	TrashDays uint64 `json:"trash_days"` // how long deleted entries stay in the trash, 30 by default
 	EventsMiB uint64 `json:"events_mib"` // size limit of the change log, 128 by default
+
+	// These need cluster version 2. In an answer, nil means not set. In a change, a zero value removes the setting.
+	QuotaMiB    *uint64 `json:"quota_mib,omitempty"`    // storage quota of each person
+	AlertAfter  *string `json:"alert_after,omitempty"`  // how long a node is down before admins get an alert, as in "5m"
+	PushContact *string `json:"push_contact,omitempty"` // a mailto: or https: address of the operator, for push services
 }
 
 // History is a page of the changes of an entry, newest first.
@@ -324,6 +329,9 @@ type Member struct {
 	Reads         uint64 `json:"reads"`           // the highest cluster version that it can read, or 0 if not known
 	Disk          string `json:"disk"`            // ok, slow, low, stalled; "" if not known
 	DiskFree      int64  `json:"disk_free_bytes"` // as last reported
+
+	HoldsVersion bool  `json:"holds_version,omitempty"` // it runs with --hold-version
+	StuckMS      int64 `json:"stuck_ms,omitempty"`      // how long it has made no progress applying the log, if that is too long
 }
 
 // JoinAddr is the body of POST /v1/cluster/join: the address of a member of the cluster to join, or a token.

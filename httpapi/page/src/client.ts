@@ -208,6 +208,12 @@ export async function get<T>(path: string, query: Record<string, string> = {}, o
   return reply.body as T;
 }
 
+/** clusterVersion asks for the version of the cluster. Older nodes refuse request fields of later versions. */
+export async function clusterVersion(): Promise<number> {
+  const reply = await request("GET", "/v1/lists?consistency=stale&limit=1", { timeout: 10_000 });
+  return Number(reply.header("Todod-Cluster-Version")) || 1;
+}
+
 /** newKey returns a random idempotency key. crypto.randomUUID is not available over plain HTTP. */
 export function newKey(): string {
   return [...crypto.getRandomValues(new Uint8Array(16))].map((n) => n.toString(16).padStart(2, "0")).join("");

@@ -1,0 +1,109 @@
+package httpapi
+
+import (
+	"net/mail"
+	"net/url"
+	"strconv"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/server"
+)
+
+// textSettings are the named settings of the cluster that the API has as text.
+var textSettings = []struct {
+	name  string
+	in    func(*api.Settings) **string
+	valid func(string) bool
+	must  string
+}{
+	{fsm.SettingAlertAfter, func(s *api.Settings) **string { return &s.AlertAfter }, validAlertDelay, "must be a duration from 1s to 168h, such as 5m"},
+	{fsm.SettingPushContact, func(s *api.Settings) **string { return &s.PushContact }, validPushContact,
+		"must be a mailto: or https: address of at most 255 bytes, such as mailto:ann@example.org"},
+}
+
+func validAlertDelay(text string) bool {
+	d, err := time.ParseDuration(text)
+	return err == nil && d >= time.Second && d <= 7*24*time.Hour
+}
+
+// validPushContact checks the subject of a VAPID token (RFC 8292, section 2.1).
+func validPushContact(text string) bool {
+	u, err := url.Parse(text)
+	if err != nil || len(text) > 255 {
+		return false
+	}
+	if to, err := mail.ParseAddress(u.Opaque); u.Scheme == "mailto" {
+		return err == nil && text == "mailto:"+to.Address
+	}
+	return u.Scheme == "https" && u.Hostname() != "" && u.User == nil
+}
+
+var getSettings = view(func(_ *request, r *server.Reading) (api.Settings, error) { return settingsOf(r.View), nil })
+
+func settingsOf(v *fsm.View) api.Settings {
+	out := api.Settings{TrashDays: v.Settings().TrashDays, EventsMiB: v.Settings().EventsMiB}
+	// The default quota of a new cluster begins with its accounts.
+	if quota, err := strconv.ParseUint(v.Setting(fsm.SettingQuota), 10, 64); err == nil && (v.HasAccounts() || quota != todo.QuotaMiB) {
+		out.QuotaMiB = &quota
+	}
+	for _, s := range textSettings {
+		if value := v.Setting(s.name); value != "" {
+			*s.in(&out) = &value
+		}
+	}
+	return out
+}
+
+// namedChanges validates the named settings in a patch and returns their commands.
+func namedChanges(in *api.Settings) (changes []fsm.SetSetting, err error) {
+	switch quota := in.QuotaMiB; {
+	case quota == nil:
+	case *quota == 0:
+		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota})
+	case *quota > todo.MaxQuotaMiB:
+		return nil, &todo.Invalid{Field: fsm.SettingQuota, Reason: "must be a whole number up to " + strconv.Itoa(todo.MaxQuotaMiB) + ", or 0 for no quota"}
+	default:
+		changes = append(changes, fsm.SetSetting{Name: fsm.SettingQuota, Value: strconv.FormatUint(*quota, 10)})
+	}
+	for _, s := range textSettings {
+		if value := *s.in(in); value != nil {
+			if *value != "" && !s.valid(*value) {
+				return nil, &todo.Invalid{Field: s.name, Reason: s.must}
+			}
+			changes = append(changes, fsm.SetSetting{Name: s.name, Value: *value})
+		}
+	}
+	return changes, nil
+}
+
+func patchSettings(req *request, in *api.Settings) (out api.Settings, err error) {
+	numbers := fsm.Settings{TrashDays: in.TrashDays, EventsMiB: in.EventsMiB}
+	if err := numbers.Check(); err != nil {
+		return out, err
+	}
+	changes, err := namedChanges(in)
+	if err != nil {
+		return out, err
+	}
+	for _, change := range changes { // first, because a cluster at version 1 refuses them
+		if _, err := req.changeAccounts(change, req.principal); err != nil {
+			return out, err
+		}
+	}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	if err := req.s.node.SetSettings(ctx, numbers, req.principal); err != nil {
+		return out, err
+	}
+	req.applied = true
+	// Settings have no rev to wait for, so only a linearizable read is sure to have them.
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable})
+	if err != nil {
+		return out, err
+	}
+	defer r.Close()
+	return settingsOf(r.View), nil
+}
