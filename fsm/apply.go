@@ -206,10 +206,11 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	if by.first != "" {
 		r.setAdders(changed, by)
 	}
+	to := r.audienceOf(changed)
 	r.storeTxn(by)
 	r.storeTraces(rev, by.id)
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
-	r.storeChange(rev, changed)
+	r.storeChange(rev, changed, to)
 	return res
 }
 

@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
+	"errors"
 	"runtime/debug"
 	"slices"
 
@@ -14,11 +16,15 @@ type Change struct {
 	Rev   uint64
 	Time  int64 // Unix ms
 	Items []todo.Item
+
+	audience *audience // nil if none was stored
+	private  bool      // the cluster has accounts
 }
 
 func decodeChange(rev uint64, b []byte) Change {
 	in := &reader{b: b}
-	c := Change{Rev: rev, Time: in.int(), Items: in.items()}
+	c := Change{Rev: rev, Time: in.int(), audience: in.audience(), Items: in.items()}
+	in.bad = in.bad || c.audience != nil && len(c.audience.lists) != len(c.Items)
 	in.must()
 	return c
 }
@@ -52,27 +58,13 @@ func (v *View) Window() Window { return v.meta.window() }
 // Changes returns the changes after a rev, in order: those of one list, under whatever name it had, or of all lists for "". It
 // stops after limit changes, or after it has read size bytes of changes. The result is complete up to the rev upto. ok is false
 // if some of the changes, or the list's former names, are no longer kept.
+// It is also false if a change of version 1 does not tell whether the view's principal may see it.
 func (v *View) Changes(list string, since uint64, limit, size int) (changes []Change, upto uint64, ok bool) {
-	defer v.guard(debug.SetPanicOnFault(true))
-	if since+1 < v.meta.FirstChange {
-		return nil, since, false
-	}
-	names, ok := v.rows.namesSince(v.Stored(list), since)
+	f, ok := v.Follow(list, since)
 	if !ok {
 		return nil, since, false
 	}
-	upto = max(since, v.meta.Rev)
-	v.scanChanges(since, func(rev uint64, payload []byte) bool {
-		if c, ok := changeOf(&names, rev, payload); ok && v.Show(&c) {
-			changes = append(changes, c)
-		}
-		if size -= len(payload); len(changes) >= limit || size <= 0 {
-			upto = rev
-			return false
-		}
-		return true
-	})
-	return changes, upto, true
+	return f.changes(v, since, limit, size, &Names{})
 }
 
 // changeOf decodes a change. ok is false if it is about other lists only; most of these are not even decoded.
@@ -81,13 +73,30 @@ func changeOf(names *Names, rev uint64, payload []byte) (c Change, ok bool) {
 		return c, false
 	}
 	c = decodeChange(rev, payload)
-	return c, names.now == "" || slices.ContainsFunc(c.Items, func(it todo.Item) bool {
-		return names.Has(rev, it.List) || names.Has(rev, it.Left().List)
-	})
+	return c, slices.ContainsFunc(c.Items, func(it todo.Item) bool { return names.concerns(rev, &it) })
 }
 
-func (v *View) scanChanges(since uint64, visit func(rev uint64, payload []byte) bool) {
-	v.rows.Scan(numKey(tabChange, since+1), after(string(tabChange)), func(key string, payload []byte) bool {
+// scanChanges visits the changes after a rev until visit returns false. Unless person is "", it skips those whose audience lacks
+// that person, at no cost.
+func (v *View) scanChanges(person string, since uint64, visit func(rev uint64, payload []byte) bool) {
+	indexed, more := v.meta.Rev+1, true
+	if person != "" {
+		indexed = cmp.Or(v.rows.firstIndexed(), indexed)
+	}
+	if since+1 < indexed {
+		v.rows.Scan(numKey(tabChange, since+1), numKey(tabChange, indexed), func(key string, payload []byte) bool {
+			more = visit(lastNum(key), payload)
+			return more
+		})
+	}
+	if !more || indexed > v.meta.Rev {
+		return
+	}
+	v.rows.ScanShared(audienceKey(person, since+1), after(textKey(tabAudience, person)), func(key string, _ []byte) bool {
+		payload := v.rows.Get(numKey(tabChange, lastNum(key)))
+		if payload == nil {
+			boltstore.PanicCorrupt(errors.New("the index of changes names a missing change"))
+		}
 		return visit(lastNum(key), payload)
 	})
 }
@@ -101,7 +110,7 @@ type Delta struct {
 }
 
 // Delta returns what changed in a list after a rev, under whatever name it had. It stops once it has limit entries or
-// has read size bytes of changes to any list. An entry that changes again after Upto is left for the next delta. ok is
+// has read size bytes of changes to lists that its owner sees. An entry that changes again after Upto is left for the next delta. ok is
 // false if some of the changes, or the list's former names, are no longer kept.
 func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
@@ -117,7 +126,8 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		return d, true
 	}
 	ids, seen := []uint64(nil), map[uint64]bool{}
-	v.scanChanges(since, func(rev uint64, payload []byte) bool {
+	owner, _ := v.as.owner(names.now)
+	v.scanChanges(owner, since, func(rev uint64, payload []byte) bool {
 		size -= len(payload)
 		c, _ := changeOf(&names, rev, payload)
 		for i := range c.Items {
@@ -155,7 +165,7 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 }
 
 // storeChange records what a rev changed, and deletes the oldest changes beyond the limits.
-func (r *Replica) storeChange(rev uint64, items []todo.Item) {
+func (r *Replica) storeChange(rev uint64, items []todo.Item, to *audience) {
 	unchanged := func(it todo.Item) bool { return !it.Changed }
 	if slices.ContainsFunc(items, unchanged) {
 		items = slices.DeleteFunc(slices.Clone(items), unchanged)
@@ -164,20 +174,25 @@ func (r *Replica) storeChange(rev uint64, items []todo.Item) {
 	for i := range items {
 		size += 64 + len(items[i].List) + len(items[i].Entry.Title)
 	}
-	row := appendItems(appendUvarints(boltstore.NewRow(size), uint64(r.meta.Time)), items)
+	if to != nil {
+		size += 48 * len(to.people)
+	}
+	row := appendItems(to.append(appendUvarints(boltstore.NewRow(size), uint64(r.meta.Time))), items)
+	r.indexChange(rev, to)
 	r.store.Insert(numKey(tabChange, rev), row)
 	r.meta.ChangeBytes += uint64(len(row) - 1)
 	r.trimChanges(rev)
 }
 
-// maxTrim limits the changes that one command deletes. Deleting this many rows takes about 0.1 s.
+// maxTrim limits the rows of changes and their index that one command deletes. Deleting this many takes about 0.1 s.
 const maxTrim = 4096
 
 // oldestChange caches the oldest change, so that trimChanges need not reread it for every command.
 type oldestChange struct {
-	rev  uint64
-	time int64
-	size uint64 // of its row's payload
+	rev      uint64
+	time     int64
+	size     uint64 // of its row's payload
+	audience *audience
 }
 
 // trimChanges deletes changes that are older than changeLife or exceed the configured size. It keeps the newest
@@ -188,7 +203,7 @@ func (r *Replica) trimChanges(rev uint64) {
 	if m.EventsMiB != 0 {
 		size = m.EventsMiB << 20
 	}
-	for range maxTrim {
+	for left := maxTrim; left > 0; left-- {
 		few := rev-m.FirstChange < lim.changeFew
 		if m.FirstChange == rev || few && m.ChangeBytes <= lim.changeMost {
 			return
@@ -199,6 +214,7 @@ func (r *Replica) trimChanges(rev uint64) {
 		}
 		m.ChangeBytes -= oldest.size
 		r.store.Delete(numKey(tabChange, m.FirstChange))
+		left -= r.unindexChange(m.FirstChange, oldest.audience)
 		m.FirstChange++
 	}
 }
@@ -207,7 +223,7 @@ func (r *Replica) firstChange() oldestChange {
 	if first := r.meta.FirstChange; r.oldestChange.rev != first {
 		payload := r.rows().Get(numKey(tabChange, first))
 		in := &reader{b: payload}
-		r.oldestChange = oldestChange{rev: first, time: in.int(), size: uint64(len(payload))}
+		r.oldestChange = oldestChange{rev: first, time: in.int(), audience: in.audience(), size: uint64(len(payload))}
 	}
 	return r.oldestChange
 }

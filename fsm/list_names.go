@@ -38,6 +38,11 @@ func (n *Names) Has(rev uint64, name string) bool {
 	return n.now == name
 }
 
+// concerns reports whether an item of a rev is about the list. The zero Names stands for all lists.
+func (n *Names) concerns(rev uint64, it *todo.Item) bool {
+	return n.now == "" || n.Has(rev, it.List) || n.Has(rev, it.Left().List)
+}
+
 // Same reports whether the list has had its current name since before a rev.
 func (n *Names) Same(rev uint64) bool { return len(n.was) == 0 || n.was[len(n.was)-1].until < rev }
 
@@ -149,6 +154,6 @@ func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 		return item, false
 	}
 	item = t.Follow(todo.Move, movedRows{v.rows})
-	ok = v.as.showItem(&item)
+	ok = v.as.mayFollowMove(&item) && v.as.showItem(&item)
 	return item, ok
 }

@@ -69,7 +69,7 @@ func (r *Replica) applyFire(f Fire) Result {
 	}
 	if len(rang) > 0 {
 		m.Rev++
-		r.storeChange(m.Rev, rang)
+		r.storeChange(m.Rev, rang, r.audienceOf(rang))
 		r.queueMessages(&list, rang)
 	}
 	res := r.result(todo.OK)

@@ -263,6 +263,9 @@ func (a *actor) showResult(res *Result) {
 	if a.first == "" {
 		return
 	}
+	if a.rules >= 2 && res.Code == todo.Moved && !a.mayFollowMove(&res.Items[0]) {
+		res.Code, res.Items = todo.NoEntry, nil
+	}
 	for i := range res.Items {
 		if !a.showItem(&res.Items[i]) && res.Code == todo.Moved { // moved to a list that the actor may not read
 			res.Code, res.Items = todo.NoEntry, nil
@@ -270,42 +273,68 @@ func (a *actor) showResult(res *Result) {
 	}
 }
 
-// showItem replaces the stored names in an item by those that the actor uses. An entry moved from a list that the actor
-// may not read appears as added, and an entry moved to such a list appears as deleted. It returns false if the actor
-// may read neither list.
+// mayFollowMove reports whether the actor may learn where a moved entry is. If the entry is gone, its last list is known only by
+// a name that another list may have now. Then only the owner may.
+func (a *actor) mayFollowMove(it *todo.Item) bool {
+	if owner, _ := a.owner(it.List); a.first == "" || a.cred.Lists == nil && (owner == a.id || a.inherits(owner)) {
+		return true
+	}
+	_, there := a.rows.entry(a.rows.list(it.List).Num, it.Entry.ID)
+	return there
+}
+
+// mayUseTrashed reports whether the credential covers the last deleted list with a name. A token's scope does not reach back to a
+// list that was deleted before the token was made.
+func (a *actor) mayUseTrashed(stored string) bool {
+	return a.cred.Lists == nil || a.rows.trashedList(stored).More.Get().Deleted > a.cred.Since
+}
+
+// showItem prepares an item about the present lists for the actor. It returns false if the actor may see nothing of it. For past
+// changes, see sight.
 func (a *actor) showItem(it *todo.Item) bool {
 	if a.first == "" {
 		return true
 	}
+	share := it.Kind == todo.Share
+	visible := a.restrictItem(it, a.reads(it.List), !share && it.Origin.List != "" && a.reads(it.Origin.List))
+	if visible || share {
+		a.nameItem(it)
+	}
+	return visible
+}
+
+// restrictItem hides the list or the origin of an item if the actor may not read it. An entry moved from a hidden list appears
+// as added, and an entry moved to one appears as deleted. A person who lost a share sees the list as deleted. It returns false
+// if nothing is left.
+func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 	if it.Kind == todo.Share {
-		return a.showShare(it)
+		person := it.Origin.List
+		if !readsList {
+			it.Kind, it.Origin = todo.DeleteList, todo.Ref{}
+		}
+		return readsList || person == a.id
 	}
-	left := it.Left()
-	if it.Origin.List != "" && !a.reads(it.Origin.List) {
-		it.Kind, it.Origin, left = todo.Add, todo.Ref{}, todo.Ref{}
+	if it.Origin.List != "" && !readsOrigin {
+		it.Kind, it.Origin = todo.Add, todo.Ref{}
 	}
-	if !a.reads(it.List) {
+	if left := it.Left(); !readsList {
 		if left.ID == 0 {
 			return false
 		}
 		it.Kind, it.List, it.Entry.ID, it.Origin = todo.Delete, left.List, left.ID, todo.Ref{}
 	}
-	it.List = a.displayName(it.List)
-	if it.Origin.List != "" {
-		it.Origin.List = a.displayName(it.Origin.List)
-	}
 	return true
 }
 
-// showShare is showItem for a share. A person who lost access sees the list as deleted.
-func (a *actor) showShare(it *todo.Item) bool {
-	person, reads := it.Origin.List, a.reads(it.List)
-	if it.List = a.displayName(it.List); reads {
-		it.Origin.List = a.rows.nameOf(person)
-		return true
+// nameItem replaces the stored names in an item by those that the actor uses.
+func (a *actor) nameItem(it *todo.Item) {
+	switch it.List = a.displayName(it.List); {
+	case a.first == "" || it.Origin.List == "":
+	case it.Kind == todo.Share:
+		it.Origin.List = a.rows.nameOf(it.Origin.List)
+	default:
+		it.Origin.List = a.displayName(it.Origin.List)
 	}
-	it.Kind, it.Origin = todo.DeleteList, todo.Ref{}
-	return person == a.id
 }
 
 func (a *actor) reads(stored string) bool {

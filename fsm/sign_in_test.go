@@ -189,7 +189,7 @@ func TestTokenScopes(t *testing.T) {
 
 // Changes, results and history reveal nothing that the principal may not read.
 func TestChangesHideUnreadableLists(t *testing.T) {
-	n := newNode(t)
+	n := newCurrentNode(t)
 	n.addPeople("ann", "bob")
 	n.do(as("ann", shareOp("open", "bob", todo.Write)), as("ann", addOp("open", "a"), addOp("diary", "secret")), as("ann", todo.Op{Kind: todo.Move, List: "open", ID: 1, To: "diary"}),
 		as("ann", todo.Op{Kind: todo.Copy, List: "diary", ID: 2, To: "open"}), as("bob", patchDone("ann/open", 2)), as("ann", shareOp("open", "bob", todo.Read)))
@@ -214,11 +214,11 @@ func TestChangesHideUnreadableLists(t *testing.T) {
 		}
 		return strings.Join(all, " ")
 	}
-	if got, want := see("bob"), strings.TrimSpace(strings.Repeat("5ann/open0 ", 4)); got != want { // each share of a list that is gone
+	if got, want := see("bob"), "15ann/open0 15ann/open0 15ann/open0 5ann/open0"; got != want { // the shares and their end
 		t.Errorf("bob sees %q, want %q", got, want)
 	}
 	n.do(as("ann", shareOp("open", "bob", todo.Read)))
-	want := "15ann/open0 1ann/open1a 4ann/open1a 1ann/open2a 3ann/open2a 15ann/open0 15ann/open0 15ann/open0 1ann/open3later 15ann/open0"
+	want := "15ann/open0 1ann/open1a 4ann/open1a 1ann/open2a 3ann/open2a 15ann/open0 15ann/open0 5ann/open0 15ann/open0"
 	if got := see("bob"); got != want {
 		t.Errorf("bob sees\n%q, want\n%q", got, want)
 	}

@@ -78,6 +78,8 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabParent, since: 1, scope: scopeList, onRestore: replaced},
 	{letter: tabNames, since: 1, scope: scopeList, onRestore: replaced},
 
+	{letter: tabAudience, since: 2, scope: scopeIndex, onRestore: emptied},
+
 	{letter: tabSetting, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabDataSetting, since: 2, scope: scopeCluster, onRestore: replaced, record: recRow, valid: validDataSetting},
 })

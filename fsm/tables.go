@@ -50,6 +50,8 @@ const (
 	tabParent  = 'u' // list number, parent, ID -> nothing: subtasks
 	tabNames   = 'w' // list number -> the names of a list that was renamed
 
+	tabAudience = 'I' // ID of a person, rev -> nothing: the changes that concern them; nothing -> the first rev in this index
+
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry
 )

@@ -42,23 +42,6 @@ func (v *View) DisplayName(stored string) string {
 	return v.as.displayName(stored)
 }
 
-// Show filters a change from an unrestricted view down to the items that this view may show, and translates their list
-// names. It returns false if no item is left.
-func (v *View) Show(c *Change) bool {
-	if v.as.first == "" {
-		return true
-	}
-	defer v.guard(debug.SetPanicOnFault(true))
-	items := make([]todo.Item, 0, len(c.Items))
-	for _, it := range c.Items {
-		if v.as.showItem(&it) {
-			items = append(items, it)
-		}
-	}
-	c.Items = items
-	return len(items) > 0
-}
-
 // HasAccounts reports whether the cluster has accounts.
 func (v *View) HasAccounts() bool { return v.meta.First != "" }
 

@@ -4,12 +4,10 @@ import (
 	"net/http"
 	"strconv"
 	"strings"
-	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
-	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 	"todod/server"
 )
@@ -27,24 +25,32 @@ func (req *request) follow(list string) error {
 	if err != nil {
 		return err
 	}
-	var names fsm.Names
-	if _, given := req.lastEvent(); given && list != "" {
-		if names, err = req.namesSince(list, at); err != nil {
-			return err
-		}
+	leave, err := req.enterStream()
+	if err != nil {
+		return err
+	}
+	defer leave()
+	f := follower{req: req, list: list, epoch: w.Epoch, at: at, done: req.r.Context().Done()}
+	if err := f.begin(); err != nil {
+		return err
 	}
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(w.Rev, 10)}
-	if req.beginStream(); req.r.Method == http.MethodHead {
-		return nil
+	if req.beginStream(); req.r.Method != http.MethodHead {
+		f.run()
 	}
-	fl := follower{req: req, list: list, wakes: list, names: names, epoch: w.Epoch, at: at, done: req.r.Context().Done()}
-	if req.principal != "" {
-		fl.wakes = "" // the feed is keyed by internal list names, so wake on any change
-	}
-	fl.feed = req.s.joinFeed()
-	defer fl.feed.leave()
-	fl.run()
 	return nil
+}
+
+// enterStream counts an event stream towards the caller's share of the node's streams.
+func (req *request) enterStream() (leave func(), err error) {
+	if req.person == "" {
+		return func() {}, nil // the limit of connections applies
+	}
+	leave, ok := req.s.streams.enter(req.person)
+	if !ok {
+		return nil, fail(api.CodeOverloaded, "this node has too many open event streams, and you have your share of them: close some, or use another node")
+	}
+	return leave, nil
 }
 
 // beginStream sends the header of an event stream.
@@ -99,29 +105,6 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 	return at, w, err
 }
 
-// namesSince returns the names that a list has had after a rev. If the list is unknown locally, it retries with a linearizable
-// read, because a rename may not have arrived yet.
-func (req *request) namesSince(list string, at uint64) (fsm.Names, error) {
-	ctx, cancel := req.bounded()
-	defer cancel()
-	for level := server.Stale; ; level = server.Linearizable {
-		r, err := req.open(ctx, server.ReadOptions{Level: level})
-		if err != nil {
-			return fsm.Names{}, err
-		}
-		_, here := r.List(list)
-		names, ok := r.Names(list, at)
-		r.Close()
-		switch {
-		case !here && level == server.Stale:
-		case !ok:
-			return names, fail(api.CodeGone, "the name of the list after rev %d is no longer known: read the list again, then follow from the Todod-Index of that answer", at)
-		default:
-			return names, nil
-		}
-	}
-}
-
 // confirmedWindow waits until this node has applied everything that was acknowledged before.
 func (req *request) confirmedWindow() (w fsm.Window, err error) {
 	ctx, cancel := req.bounded()
@@ -148,167 +131,4 @@ func parseSince(field, text string) (epoch, rev uint64, err error) {
 		return 0, 0, &todo.Invalid{Field: field, Reason: "must be the id of an event, or a rev"}
 	}
 	return epoch, rev, nil
-}
-
-// follower writes a stream to one client.
-type follower struct {
-	req   *request
-	feed  *feed
-	list  string    // "" for all
-	wakes string    // the list whose changes wake the follower, "" for all
-	names fsm.Names // of the list
-	epoch uint64
-	at    uint64 // the client has everything up to this rev
-	live  bool   // it has caught up with the feed at least once
-	done  <-chan struct{}
-}
-
-// run writes until the client disconnects, the node stops, the client is too slow, or the next change is missing.
-func (f *follower) run() {
-	select {
-	case <-f.feed.ready:
-	case <-f.done:
-		return
-	}
-	ok := f.write(func(b []byte) []byte { return f.appendID(append(b, "retry: 1000\n"...)) })
-	beat := time.NewTimer(f.req.s.cfg.Heartbeat)
-	defer beat.Stop()
-	for ok {
-		l := f.feed.after(f.at, f.wakes)
-		switch {
-		case l.ended || f.feed.epoch != f.epoch:
-			return
-		case l.behind && f.live: // the client reads too slowly; it may reconnect and continue
-			f.req.s.log.Info("disconnected a client that reads changes too slowly", "client", f.req.r.RemoteAddr)
-			f.req.cut = true
-			return
-		case l.behind, !f.names.Same(f.at + 1): // the feed does not track renames
-			ok = f.catchUp()
-		case l.wake == nil && f.req.principal != "": // only the replica can check access rights
-			f.live = true
-			ok = f.catchUp()
-		case l.wake == nil:
-			f.live = true
-			ok = f.send(l.events)
-		default:
-			f.live = true
-			beat.Reset(f.req.s.cfg.Heartbeat)
-			ok = f.wait(l.wake, beat)
-		}
-	}
-}
-
-// wait waits for the next change. Meanwhile it sends heartbeats with an id, so that the position of a client on a
-// quiet list does not get too old.
-func (f *follower) wait(w *wake, beat *time.Timer) bool {
-	select {
-	case <-w.fired:
-		f.at = f.feed.endWait(w, f.wakes, f.at)
-		return true
-	case <-beat.C:
-		f.at = f.feed.endWait(w, f.wakes, f.at)
-		return f.write(func(b []byte) []byte { return f.appendID(append(b, ": still here\n"...)) })
-	case <-f.done:
-	case <-f.req.s.ctx.Done():
-	}
-	f.feed.endWait(w, f.wakes, f.at)
-	return false
-}
-
-func (f *follower) appendID(b []byte) []byte {
-	return append(wire.AppendEventID(b, f.epoch, f.at), "\n\n"...)
-}
-
-func (f *follower) write(text func([]byte) []byte) bool {
-	buf := f.req.s.buffer()
-	defer f.req.s.release(buf)
-	f.deadline()
-	_, err := f.req.w.Write(text(buf.AvailableBuffer()))
-	return err == nil && f.req.control().Flush() == nil
-}
-
-// deadline sets the deadline for the next write, which is at most sendChunk plus one event.
-func (f *follower) deadline() {
-	_ = f.req.control().SetWriteDeadline(time.Now().Add(f.req.s.cfg.StreamTimeout))
-}
-
-// send writes some of the events. The caller asks for the rest again, because the client may have fallen behind by
-// then.
-func (f *follower) send(events []*changeEvent) bool {
-	f.deadline()
-	sent := 0
-	for _, e := range events {
-		if sent >= sendChunk {
-			break
-		}
-		f.at = e.rev
-		text := e.of(f.list)
-		if len(text) == 0 {
-			continue
-		}
-		if _, err := f.req.w.Write(text); err != nil {
-			return false
-		}
-		sent += len(text)
-	}
-	if sent == 0 {
-		return true
-	}
-	f.req.s.clients.Sent(f.req.r)
-	return f.req.control().Flush() == nil
-}
-
-// catchUp sends changes that are no longer in the feed, from the replica. Only a few followers may do so at a time,
-// because each reads and encodes for itself.
-func (f *follower) catchUp() bool {
-	s := f.req.s
-	select {
-	case s.catchUps <- struct{}{}:
-	case <-f.done:
-		return false
-	case <-s.ctx.Done():
-		return false
-	}
-	events, upto, ok := f.read()
-	<-s.catchUps
-	if !ok || !f.send(events) {
-		return false
-	}
-	f.at = upto
-	return true
-}
-
-// event encodes a change as this follower sees it.
-func (f *follower) event(c *fsm.Change) *changeEvent {
-	if f.names.Same(c.Rev) {
-		return newChangeEvent(f.epoch, c)
-	}
-	var items []todo.Item
-	for i := range c.Items {
-		if it := &c.Items[i]; f.names.Has(c.Rev, it.List) || f.names.Has(c.Rev, it.Left().List) {
-			items = append(items, *it)
-		}
-	}
-	return &changeEvent{rev: c.Rev, list: f.list, text: wire.AppendChange(nil, f.epoch, c, items)}
-}
-
-func (f *follower) read() (events []*changeEvent, upto uint64, ok bool) {
-	r, err := f.req.open(f.req.r.Context(), server.ReadOptions{Level: server.Stale})
-	if err != nil { // also if the person was signed out
-		return nil, 0, false
-	}
-	defer r.Close()
-	changes, upto, _ := r.Changes(f.list, f.at, catchUpChanges, catchUpRead)
-	if w := r.Window(); w.Epoch != f.epoch || !w.Has(f.at) {
-		return nil, 0, false
-	}
-	events = make([]*changeEvent, len(changes))
-	size := 0
-	for i := range changes {
-		events[i] = f.event(&changes[i])
-		if size += len(events[i].of(f.list)); size >= sendChunk { // as much as send writes at a time
-			return events[:i+1], changes[i].Rev, true
-		}
-	}
-	return events, upto, true
 }

@@ -21,6 +21,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/feed"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 	"todod/server/nodeerr"
@@ -300,16 +301,7 @@ func TestFeedsEndWithTheirFollowers(t *testing.T) {
 			t.Fatalf("%v: %v", l.revs, err)
 		}
 		cancel()
-		w.srv.feeding.Lock()
-		f := w.srv.feeding.feed
-		w.srv.feeding.Unlock()
-		waitUntil(t, "the feed to end", func() bool {
-			counted := f.enter()
-			if counted {
-				f.leave()
-			}
-			return !counted
-		})
+		waitUntil(t, "the feed to end", func() bool { return w.srv.feeds.Followers() == 0 })
 	}
 }
 
@@ -362,7 +354,7 @@ func TestChangeEncoderMatchesEncodingJSON(t *testing.T) {
 					}
 				}
 			}
-			got := string(newChangeEvent(7, &c).of(list))
+			got := string(feed.NewEvent(7, &c).Of(list))
 			if len(some.Items) == 0 {
 				if got != "" {
 					t.Fatalf("of %q: %s", list, got)

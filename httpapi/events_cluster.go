@@ -17,6 +17,11 @@ import (
 // clusterEvents streams the events of this node. An id is BOOT.SEQ, because a node numbers its events from 1 after
 // each start. A client with an id of another boot or node gets all events since this start.
 func clusterEvents(req *request) error {
+	leave, err := req.enterStream()
+	if err != nil {
+		return err
+	}
+	defer leave()
 	since := req.s.node.LastEvent()
 	if last := req.r.Header.Get("Last-Event-ID"); last != "" {
 		since = req.s.eventAfter(last)

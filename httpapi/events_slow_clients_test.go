@@ -66,7 +66,7 @@ func (w *world) writeLargeChanges(n int) {
 // A follower that reads more slowly than changes come is cut off, and holds up neither writes nor others.
 func TestSlowFollowersAreCutOff(t *testing.T) {
 	w := newWorld(t)
-	w.srv.feedBytes = 2 * largeEvent
+	w.srv.feeds.MaxBytes = 2 * largeEvent
 	slow := w.dialEvents()
 	const batches = 20 // more than the feed and the buffers of a connection hold
 	quick, done := &streamReader{path: "/v1/events?since=0", received: make(chan struct{})}, make(chan error, 1)
@@ -92,13 +92,7 @@ func TestSilentFollowersAreCutOff(t *testing.T) {
 	w := newWorld(t, func(c *Config) { c.StreamTimeout = 500 * time.Millisecond })
 	w.dialEvents()
 	w.writeLargeChanges(20)
-	feed := w.srv.joinFeed()
-	defer feed.leave()
-	waitUntil(t, "the stream to be closed", func() bool {
-		feed.mu.Lock()
-		defer feed.mu.Unlock()
-		return feed.followers == 1 // this test
-	})
+	waitUntil(t, "the stream to be closed", func() bool { return w.srv.feeds.Followers() == 0 })
 }
 
 func waitUntil(t *testing.T, what string, reached func() bool) {

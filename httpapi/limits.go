@@ -16,13 +16,6 @@ const (
 	// feedBytes is how many bytes of encoded changes the feed keeps. A follower that falls behind all of them is
 	// disconnected.
 	feedBytes = 16 << 20
-	// feedBack is how many past changes the feed starts with, for clients that come from another node.
-	feedBack = 1000
-	// feedChanges and feedRead (bytes) limit what the feed reads from the replica at a time.
-	feedChanges, feedRead = 10_000, 4 << 20
-	// wakeAtOnce is how many followers are woken at a time, and wakePause the time between two groups. Each follower
-	// takes some 10 us, and writers must not wait for thousands of them.
-	wakeAtOnce, wakePause = 64, time.Millisecond
 	// maxCatchUps is how many followers may read from the replica at a time, each up to catchUpChanges changes or
 	// catchUpRead bytes.
 	maxCatchUps, catchUpChanges, catchUpRead = 4, 1000, 4 << 20

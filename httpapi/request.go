@@ -42,6 +42,7 @@ type request struct {
 	principal string // identifies the caller; see server.ReadOptions
 	page      bool   // it has a page token
 	admin     bool   // the principal is an admin; known for routes that need a person
+	person    string // ID of the caller, on routes for a person or above
 	query     query
 	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests

@@ -130,7 +130,7 @@ func (req *request) authorize(needs right) error {
 	}
 	defer r.Close()
 	_, by := r.Who()
-	req.admin = r.IsAdmin() && by.Lists == nil
+	req.person, req.admin = by.Person, r.IsAdmin() && by.Lists == nil
 	tokens := needs == person || needs == admin && reads
 	switch {
 	case by.Token && !tokens, req.page && !tokens && needs != session:

@@ -21,6 +21,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/connlimit"
 	"todod/httpapi/https"
+	"todod/httpapi/internal/feed"
 	"todod/httpapi/signin"
 	"todod/server/nodeerr"
 )
@@ -100,12 +101,10 @@ type Server struct {
 	passwords *signin.Passwords
 	noting    sync.Mutex // held by note
 
-	feeding struct {
-		sync.Mutex
-		feed *feed // nil until somebody follows
-	}
-	feedBytes int           // lower in tests
-	catchUps  chan struct{} // one token for each follower that reads from the replica
+	feeds    feed.Hub
+	streams  *slots        // open event streams of people
+	catchUps chan struct{} // one token for each follower that reads from the replica
+	turns    sync.Map      // ID of a person -> chan struct{}, which admits one of their followers to catchUps
 
 	transfers *slots // running exports and imports
 
@@ -125,7 +124,8 @@ func New(cfg Config) *Server {
 	s.fixed = newStaticResponses(s.routes.table)
 	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
 	s.passwords = signin.NewPasswords()
-	s.feedBytes, s.catchUps = feedBytes, make(chan struct{}, maxCatchUps)
+	s.feeds = feed.Hub{Source: s.node, Log: s.log, MaxBytes: feedBytes}
+	s.streams, s.catchUps = newSlots(uint64(max(1, cfg.maxConnections/2))), make(chan struct{}, maxCatchUps)
 	s.buffers.New = func() any { return new(bytes.Buffer) }
 	s.ctx, s.stop = context.WithCancel(context.Background())
 	return s

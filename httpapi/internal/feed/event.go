@@ -1,21 +1,32 @@
-package httpapi
+package feed
 
 import (
+	"maps"
+	"slices"
+
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/internal/wire"
 )
 
-// changeEvent is a change in the form in which it is sent. It is encoded once for all followers.
-type changeEvent struct {
-	rev   uint64
+// Event is a change in the form in which it is sent. It is encoded once for all followers.
+type Event struct {
+	Rev   uint64
 	text  []byte            // the whole event
 	list  string            // the list, if there is only one
 	parts map[string][]byte // the event for the followers of each list, if there are several
+
+	// Private means that the cluster has accounts. The event has no text, because only the replica can check rights.
+	Private bool
+	readers []string // of a private event; nil: anybody
 }
 
-func newChangeEvent(epoch uint64, c *fsm.Change) *changeEvent {
-	e := &changeEvent{rev: c.Rev, text: wire.AppendChange(nil, epoch, c, c.Items)}
+// NewEvent encodes a change, unless it is private.
+func NewEvent(epoch uint64, c *fsm.Change) *Event {
+	if readers, public := c.Readers(); !public {
+		return &Event{Rev: c.Rev, Private: true, readers: readers}
+	}
+	e := &Event{Rev: c.Rev, text: wire.AppendChange(nil, epoch, c, c.Items)}
 	for i := range c.Items {
 		for _, list := range listsOf(&c.Items[i]) {
 			switch {
@@ -49,8 +60,8 @@ func listsOf(it *todo.Item) []string {
 	return []string{it.List}
 }
 
-// of returns the event for followers of a list, or nil if it does not concern them. "" means all lists.
-func (e *changeEvent) of(list string) []byte {
+// Of returns the event for followers of a list, or nil if it does not concern them. "" means all lists.
+func (e *Event) Of(list string) []byte {
 	switch {
 	case list == "" || list == e.list && e.parts == nil:
 		return e.text
@@ -60,20 +71,20 @@ func (e *changeEvent) of(list string) []byte {
 	return nil
 }
 
-// lists calls visit with each list of the change.
-func (e *changeEvent) lists(visit func(string)) {
-	if e.parts == nil {
-		visit(e.list)
-		return
+// topics returns the topics whose followers the event concerns, or nil for all.
+func (e *Event) topics() []string {
+	switch {
+	case e.Private:
+		return e.readers
+	case e.parts == nil:
+		return []string{e.list}
 	}
-	for list := range e.parts {
-		visit(list)
-	}
+	return slices.Collect(maps.Keys(e.parts))
 }
 
 // size estimates the memory that the event uses.
-func (e *changeEvent) size() int {
-	n := 128 + cap(e.text)
+func (e *Event) size() int {
+	n := 128 + cap(e.text) + 48*len(e.readers)
 	for list, text := range e.parts {
 		n += 64 + len(list) + cap(text)
 	}

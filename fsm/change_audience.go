@@ -1,0 +1,258 @@
+package fsm
+
+import (
+	"slices"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+// audience records in which lists a change was made, and who could read them at that time. Names cannot tell that later,
+// because they pass from list to list. A cluster with accounts stores it with each change from version 2 on.
+type audience struct {
+	lists  []itemLists // one for each item
+	people []listener  // by ID. Each has a row in tabAudience. Owners have no nums
+	tokens []listener  // scoped tokens by hash, only for changes to a list itself
+}
+
+// itemLists holds the numbers of an item's list, and of the list that its entry was moved or copied from.
+type itemLists struct{ list, origin uint64 }
+
+// listener is a person or token with the numbers of the changed lists that they could read.
+type listener struct {
+	id   string
+	nums []uint64
+}
+
+func listened(all []listener, id string, num uint64) bool {
+	return slices.ContainsFunc(all, func(l listener) bool { return l.id == id && slices.Contains(l.nums, num) })
+}
+
+// Readers returns the IDs of the people whom a change may concern, or nil if that can be anybody. public is true in a cluster
+// without accounts.
+func (c *Change) Readers() (people []string, public bool) {
+	if c.audience != nil {
+		for _, p := range c.audience.people {
+			people = append(people, p.id)
+		}
+	}
+	return people, !c.private
+}
+
+// audienceBuilder replays the items of a command on the state before it.
+type audienceBuilder struct {
+	audience
+	r       *Replica
+	nums    map[string]uint64       // of the list that has a name at the current item; 0: none
+	next    uint64                  // number of the next new list
+	readers map[uint64][]string     // by list number
+	places  map[string]int          // index in people or tokens
+	scoped  map[string][]Credential // cache of scoped tokens, by person
+}
+
+// audienceOf returns the audience of the changed items, or nil if the cluster stores none. Call it before the command's rows are
+// written.
+func (r *Replica) audienceOf(items []todo.Item) *audience {
+	if r.meta.First == "" || r.meta.Group < 2 {
+		return nil
+	}
+	b := &audienceBuilder{r: r, next: r.meta.NextList, nums: map[string]uint64{}, readers: map[uint64][]string{}, places: map[string]int{}}
+	for i := range items {
+		if items[i].Changed {
+			b.addItem(&items[i])
+		}
+	}
+	return &b.audience
+}
+
+func (b *audienceBuilder) addItem(it *todo.Item) {
+	var in itemLists
+	tx, before := b.r.txn, it.List
+	switch it.Kind {
+	case todo.PatchList:
+		in.list, before = it.ListChange.Num, it.Origin.List
+		b.nums[before] = 0
+		b.nums[it.List] = in.list
+	case todo.UntrashList:
+		in.list = tx.Lists[slices.IndexFunc(tx.Lists, func(l todo.List) bool { return l.Name == it.List })].Num
+	case todo.PurgeList:
+		in.list = tx.Unlinked[0]
+	case todo.DeleteList:
+		in.list = b.number(it.List)
+		b.nums[it.List] = 0
+	case todo.Move, todo.Copy:
+		in = itemLists{origin: b.number(it.Origin.List), list: b.number(it.List)}
+	default:
+		in.list = b.number(it.List)
+	}
+	b.lists = append(b.lists, in)
+	if it.Kind == todo.Move || it.Kind == todo.Copy {
+		b.addReaders(it.Origin.List, in.origin)
+	}
+	readers := b.addReaders(it.List, in.list)
+	if it.Kind == todo.Share { // the only item of its command
+		guest := b.listener(&b.people, tx.Sharing.Person)
+		if guest.nums = nil; tx.Sharing.May != todo.NoRight {
+			guest.nums = []uint64{in.list}
+		}
+		readers = append(readers, guest.id)
+	}
+	if it.Entry.ID == 0 {
+		b.addTokens(readers, before, in.list)
+	}
+}
+
+// number returns the number of the list with a name. A missing list is one that the item creates.
+func (b *audienceBuilder) number(name string) uint64 {
+	num, known := b.nums[name]
+	if !known {
+		num = b.r.rows().list(name).Num
+	}
+	if num == 0 {
+		num = b.next
+		b.next++
+	}
+	b.nums[name] = num
+	return num
+}
+
+// listener returns the element of all with an ID, and adds it if it is missing.
+func (b *audienceBuilder) listener(all *[]listener, id string) *listener {
+	at, ok := b.places[id]
+	if !ok {
+		at = len(*all)
+		b.places[id], *all = at, append(*all, listener{id: id})
+	}
+	return &(*all)[at]
+}
+
+// addReaders adds the owners and guests of a list once, and returns their IDs.
+func (b *audienceBuilder) addReaders(name string, num uint64) []string {
+	if ids, ok := b.readers[num]; ok {
+		return ids
+	}
+	owners, guests := b.r.by.owners(name), b.r.rows().sharers(num)
+	for _, id := range owners {
+		b.listener(&b.people, id)
+	}
+	for _, id := range guests {
+		guest := b.listener(&b.people, id)
+		guest.nums = append(guest.nums, num)
+	}
+	b.readers[num] = append(owners, guests...)
+	return b.readers[num]
+}
+
+// owners returns the ID of the owner of a stored list, or those of the admins if they have inherited it.
+func (a *actor) owners(stored string) (ids []string) {
+	owner, _ := a.owner(stored)
+	if owner == a.id {
+		return []string{owner}
+	}
+	if p, _ := a.rows.person(owner); p.Role != Dismissed {
+		return []string{owner}
+	}
+	ids = []string{owner} // Delta reads the owner's index
+	for _, p := range a.rows.people() {
+		if p.Role == Admin {
+			ids = append(ids, p.ID)
+		}
+	}
+	return ids
+}
+
+// addTokens adds the tokens of some people whose scope has a list.
+func (b *audienceBuilder) addTokens(people []string, name string, num uint64) {
+	if b.scoped == nil {
+		b.scoped = map[string][]Credential{}
+	}
+	for _, id := range people {
+		if _, ok := b.scoped[id]; !ok {
+			b.scoped[id] = slices.DeleteFunc(b.r.rows().credentials(id), func(c Credential) bool { return c.Lists == nil })
+		}
+		for _, c := range b.scoped[id] {
+			if slices.Contains(c.Lists, name) {
+				token := b.listener(&b.tokens, c.Hash)
+				token.nums = append(token.nums, num)
+			}
+		}
+	}
+}
+
+// append appends the audience, unless it is nil. It begins with a 0, which no count of items is.
+func (a *audience) append(b []byte) []byte {
+	if a == nil {
+		return b
+	}
+	b = appendUvarints(b, 0, uint64(len(a.lists)))
+	for _, in := range a.lists {
+		b = appendUvarints(b, in.list, in.origin)
+	}
+	for _, all := range [][]listener{a.people, a.tokens} {
+		b = appendUvarints(b, uint64(len(all)))
+		for _, l := range all {
+			b = appendUvarints(appendUvarints(appendBytes(b, l.id), uint64(len(l.nums))), l.nums...)
+		}
+	}
+	return b
+}
+
+func (r *reader) audience() *audience {
+	if len(r.b) == 0 || r.b[0] != 0 {
+		return nil
+	}
+	r.byte()
+	a := &audience{lists: make([]itemLists, r.count(2))}
+	for i := range a.lists {
+		a.lists[i] = itemLists{r.uvarint(), r.uvarint()}
+	}
+	a.people, a.tokens = r.listeners(), r.listeners()
+	return a
+}
+
+func (r *reader) listeners() []listener {
+	all := make([]listener, r.count(2))
+	for i := range all {
+		all[i] = listener{r.string(), make([]uint64, r.count(1))}
+		for j := range all[i].nums {
+			all[i].nums[j] = r.uvarint()
+		}
+	}
+	return all
+}
+
+func audienceKey(person string, rev uint64) string {
+	return textKey(tabAudience, person) + numKey(tabAudience, rev)[1:]
+}
+
+// firstIndexed returns the first rev whose change has an audience, 0 if there is none. All later changes have one too.
+func (r rows) firstIndexed() uint64 {
+	if b := r.Get(string(tabAudience)); b != nil {
+		return decodeID(b)
+	}
+	return 0
+}
+
+// indexChange adds a change to the index of each person in its audience.
+func (r *Replica) indexChange(rev uint64, a *audience) {
+	if a == nil {
+		return
+	}
+	if r.rows().firstIndexed() == 0 {
+		r.store.Insert(string(tabAudience), appendUvarints(boltstore.NewRow(8), rev))
+	}
+	for _, p := range a.people {
+		r.store.Insert(audienceKey(p.id, rev), boltstore.NewRow(0))
+	}
+}
+
+// unindexChange is the reverse of indexChange. It returns how many rows it deleted.
+func (r *Replica) unindexChange(rev uint64, a *audience) int {
+	if a == nil {
+		return 0
+	}
+	for _, p := range a.people {
+		r.store.Delete(audienceKey(p.id, rev))
+	}
+	return len(a.people)
+}

@@ -1,0 +1,284 @@
+// Package feed tells the event streams of a node about new changes. Followers wait for a topic: the ID of a person, the name of a
+// list in a cluster without accounts, or "" for all changes.
+package feed
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"time"
+
+	"todod/fsm"
+)
+
+const (
+	// maxBack is how many past changes a feed may start with.
+	maxBack = 1000
+	// readChanges and readBytes limit what a feed reads from the replica at a time.
+	readChanges, readBytes = 10_000, 4 << 20
+	// wakeAtOnce is how many followers are woken at a time, and wakePause the time between two groups. Each follower
+	// takes some 10 us, and writers must not wait for thousands of them.
+	wakeAtOnce, wakePause = 64, time.Millisecond
+)
+
+// Source is the part of a node that provides everybody's changes.
+type Source interface {
+	Window(ctx context.Context, from fsm.Window) (fsm.Window, error)
+	Changes(list string, since uint64, limit, size int) (changes []fsm.Change, upto uint64, w fsm.Window, err error)
+}
+
+// Hub runs a feed while somebody follows. Its methods may be called concurrently.
+type Hub struct {
+	Source   Source
+	Log      *slog.Logger
+	MaxBytes int // of the events that a feed keeps
+
+	mu      sync.Mutex
+	current *Feed
+}
+
+// Feed is shared by all followers of changes on this node. One goroutine reads and encodes each change once and keeps
+// the newest. Each follower writes from the goroutine of its own request, so a slow one delays nobody.
+type Feed struct {
+	hub    *Hub
+	cancel context.CancelFunc
+	ready  chan struct{} // closed after the first publish or when the feed ends
+
+	mu        sync.Mutex
+	followers int
+	ended     bool
+	epoch     uint64
+	first     uint64   // rev of the first event, or of the next one if there is none
+	events    []*Event // with consecutive revs; never changed in place, because followers read it without mu
+	bytes     int      // size of the events
+	wakes     map[string][]*Wake
+}
+
+// Wake wakes a group of followers that wait for a change of one topic, or of any for "".
+type Wake struct {
+	Fired chan struct{} // closed on such a change or when the feed ends
+	due   bool          // it was taken from the feed and fires soon
+	quiet uint64        // the topic has no change up to this rev; set with due
+	count int           // of followers
+}
+
+// Join adds a follower to the feed, and starts the feed for the first one. A new feed begins after the rev since if that is recent,
+// and ends with ctx. The follower must leave it.
+func (h *Hub) Join(ctx context.Context, since uint64) *Feed {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.current == nil || !h.current.enter() {
+		ctx, cancel := context.WithCancel(ctx)
+		h.current = &Feed{hub: h, cancel: cancel, ready: make(chan struct{}), followers: 1, wakes: map[string][]*Wake{}}
+		go h.current.run(ctx, since)
+	}
+	return h.current
+}
+
+// Followers returns how many followers the feed has.
+func (h *Hub) Followers() int {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.current == nil {
+		return 0
+	}
+	h.current.mu.Lock()
+	defer h.current.mu.Unlock()
+	return h.current.followers
+}
+
+// Ready is closed once After may be called.
+func (f *Feed) Ready() <-chan struct{} { return f.ready }
+
+func (f *Feed) enter() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.ended || f.followers == 0 {
+		return false
+	}
+	f.followers++
+	return true
+}
+
+// Leave removes a follower.
+func (f *Feed) Leave() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.followers--; f.followers == 0 {
+		f.cancel()
+	}
+}
+
+// run publishes changes until the last follower leaves or a change is missing. After a restore, followers must reconnect and get
+// 410.
+func (f *Feed) run(ctx context.Context, since uint64) {
+	defer f.end()
+	defer func() {
+		if p := recover(); p != nil { // a damaged row; the replica is already stopping the node
+			f.hub.Log.Error("feed of changes panicked", "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
+		}
+	}()
+	w, err := f.hub.Source.Window(ctx, fsm.Window{})
+	if err != nil {
+		return
+	}
+	f.begin(w, since)
+	for at := f.first - 1; ; {
+		changes, upto, now, err := f.hub.Source.Changes("", at, readChanges, readBytes)
+		if err != nil || now.Epoch != f.epoch || !now.Has(at) {
+			return
+		}
+		f.wakeAll(ctx, f.publish(changes))
+		if at == upto {
+			if _, err = f.hub.Source.Window(ctx, now); err != nil {
+				return
+			}
+		}
+		at = upto
+	}
+}
+
+// wakeAll wakes the followers in groups. Waking all at once would occupy every processor until the last has written. Changes that
+// arrive in the meantime go into the same write.
+func (f *Feed) wakeAll(ctx context.Context, due []*Wake) {
+	woken := 0
+	for _, w := range due {
+		if woken >= wakeAtOnce && ctx.Err() == nil {
+			time.Sleep(wakePause)
+			woken = 0
+		}
+		woken += w.count // it no longer changes once the wake is due
+		close(w.Fired)
+	}
+}
+
+// begin starts the feed where its first follower is. When a node fails, its followers all reconnect at once, and the feed can
+// serve them from memory.
+func (f *Feed) begin(w fsm.Window, since uint64) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.epoch = w.Epoch
+	f.first = max(w.First, w.Rev+1-min(w.Rev, maxBack), min(since, w.Rev)+1)
+}
+
+// publish adds changes to the feed and returns the followers to wake.
+func (f *Feed) publish(changes []fsm.Change) (due []*Wake) {
+	fresh := make([]*Event, len(changes))
+	for i := range changes {
+		fresh[i] = NewEvent(f.epoch, &changes[i])
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	quiet := f.first + uint64(len(f.events)) - 1
+	for _, e := range fresh {
+		f.bytes += e.size()
+		f.events = append(f.events, e)
+	}
+	for f.bytes > f.hub.MaxBytes && len(f.events) > 1 {
+		f.bytes -= f.events[0].size()
+		f.events = f.events[1:]
+		f.first++
+	}
+	if len(fresh) > 0 {
+		due = f.take(due, "", quiet)
+	}
+	for _, e := range fresh {
+		topics := e.topics()
+		if topics == nil {
+			topics = slices.Collect(maps.Keys(f.wakes))
+		}
+		for _, topic := range topics {
+			due = f.take(due, topic, quiet)
+		}
+	}
+	f.open()
+	return due
+}
+
+func (f *Feed) open() {
+	select {
+	case <-f.ready:
+	default:
+		close(f.ready)
+	}
+}
+
+// take removes the followers that wait for a topic. The caller holds mu.
+func (f *Feed) take(due []*Wake, topic string, quiet uint64) []*Wake {
+	for _, w := range f.wakes[topic] {
+		w.due, w.quiet = true, quiet
+		due = append(due, w)
+	}
+	delete(f.wakes, topic)
+	return due
+}
+
+func (f *Feed) end() {
+	f.cancel()
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.ended = true
+	for _, some := range f.wakes {
+		for _, w := range some {
+			close(w.Fired)
+		}
+	}
+	clear(f.wakes)
+	f.open()
+}
+
+// State is the state of the feed relative to a follower's position.
+type State struct {
+	Ended  bool
+	Behind bool     // the feed begins later than the follower's position
+	Events []*Event // after the follower's position, of all topics
+	Wake   *Wake    // fires when there is a new event; nil if there are events now
+}
+
+// After returns the events after a rev of an epoch. If there are none, it registers a wake for the topic, and the caller must call
+// EndWait.
+func (f *Feed) After(epoch, rev uint64, topic string) State {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	s := State{Ended: f.ended || f.epoch != epoch, Behind: rev+1 < f.first}
+	switch {
+	case s.Ended || s.Behind:
+	case rev+1 < f.first+uint64(len(f.events)):
+		s.Events = f.events[rev+1-f.first:]
+	default: // rev can be higher if the follower read from the replica
+		s.Wake = f.await(topic)
+	}
+	return s
+}
+
+// await adds a follower that waits for a topic. The caller holds mu.
+func (f *Feed) await(topic string) *Wake {
+	some := f.wakes[topic]
+	if n := len(some); n == 0 || some[n-1].count >= wakeAtOnce {
+		some = append(some, &Wake{Fired: make(chan struct{})})
+		f.wakes[topic] = some
+	}
+	w := some[len(some)-1]
+	w.count++
+	return w
+}
+
+// EndWait ends a wait for w and returns the follower's new position.
+func (f *Feed) EndWait(w *Wake, topic string, rev uint64) uint64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if w.due || f.ended {
+		return max(rev, w.quiet)
+	}
+	if w.count--; w.count == 0 {
+		some := slices.DeleteFunc(f.wakes[topic], func(other *Wake) bool { return other == w })
+		if f.wakes[topic] = some; len(some) == 0 {
+			delete(f.wakes, topic)
+		}
+	}
+	return max(rev, f.first+uint64(len(f.events))-1)
+}
