@@ -135,7 +135,9 @@ func TestImageRuns(t *testing.T) {
 	defer node.Kill()
 	waitReady(t, addr)
 
-	im.exec("", "/todo", "remind-to", hook.URL)
+	if out := im.exec("", "/todo", "remind-to", hook.URL); !strings.Contains(out, "a first message arrived") {
+		t.Fatal(out)
+	}
 	// A reminder whose time has passed when it is stored never rings, so a slow machine needs another try.
 	for ahead, rang := 2*time.Second, false; !rang; ahead *= 2 {
 		if ahead > waitTimeout {

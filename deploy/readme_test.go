@@ -101,6 +101,9 @@ var unattended = strings.NewReplacer(
 	"bin/todod user add ann ", "bin/todod user add ann >link ",
 	"'http://.../welcome#...'", `"$(cat link)" <<<'plums in the icebox'`,
 	"remind-to https://ntfy.sh/", "remind-to --kind ntfy https://127.0.0.1:443/",
+	"remind-to https://ntfy.example/", "remind-to --kind ntfy https://127.0.0.1:443/",
+	"https://ntfy.example/", "https://127.0.0.1:443/",
+	"https://hook.example/", "https://127.0.0.1:443/",
 )
 
 // makeTargets maps the make commands that examples may use to the substitutes that the test runs. TestMakeRun tests the real make

@@ -263,11 +263,8 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		r.meta.Outbox++
 	default:
 		r.giveUp(&m)
-		if t, ok := r.rows().target(m.Owner, m.Target); ok && d.Result == TargetOff {
-			t.Off = d.Error
-			r.storeTarget(&t)
-		}
 	}
+	r.recordAttempt(&m, &d)
 	return r.result(todo.OK)
 }
 

@@ -21,6 +21,10 @@ type Target struct {
 	From int64  // start of the current one-minute rate window, Unix ms
 	Sent uint64 // messages in that minute
 	Last uint64 // number of that minute's digest message, 0 for none
+
+	// The last delivery attempt, since cluster version 2.
+	Tried int64  // Unix ms; 0 before the first
+	Error string // "" if the message arrived
 }
 
 // The limits of targets and messages.
@@ -33,6 +37,7 @@ const (
 
 // Command returns the command with this payload.
 func (t Target) Command(principal string) Command {
+	t.Tried, t.Error = 0, "" // only the row has them
 	return accountCommand(TypeTarget, principal, t.append(nil))
 }
 
@@ -40,12 +45,20 @@ func (t *Target) append(b []byte) []byte {
 	for _, text := range []string{t.Owner, t.ID, t.Kind, t.Address, t.Secret, t.Off} {
 		b = appendBytes(b, text)
 	}
-	return appendUvarints(b, uint64(t.Made), uint64(t.From), t.Sent, t.Last)
+	b = appendUvarints(b, uint64(t.Made), uint64(t.From), t.Sent, t.Last)
+	if t.Tried == 0 {
+		return b
+	}
+	return appendBytes(appendUvarints(b, uint64(t.Tried)), t.Error)
 }
 
 func (r *reader) target() Target {
-	return Target{Owner: r.string(), ID: r.string(), Kind: r.string(), Address: r.string(), Secret: r.string(), Off: r.string(),
+	t := Target{Owner: r.string(), ID: r.string(), Kind: r.string(), Address: r.string(), Secret: r.string(), Off: r.string(),
 		Made: r.int(), From: r.int(), Sent: r.uvarint(), Last: r.uvarint()}
+	if len(r.b) > 0 {
+		t.Tried, t.Error = r.int(), r.string()
+	}
+	return t
 }
 
 func targetKey(owner, id string) string { return textKey(tabTarget, owner) + "/" + id }
@@ -86,6 +99,7 @@ func (r *Replica) applyTarget(t Target, by *actor) Result {
 		return r.result(code)
 	}
 	t.Owner = by.settings()
+	r.dropReplacedPushTargets(&t)
 	_, known := r.rows().target(t.Owner, t.ID)
 	switch {
 	case t.Kind == "" && !known:

@@ -47,6 +47,9 @@ func (r *Replica) applySecret(p SetSecret) Result {
 		r.store.Delete(textKey(tabSecret, p.Key))
 		return r.result(todo.OK)
 	}
+	if p.Key == SecretPushKey && p.Value != old.Value {
+		r.dropAllPushTargets()
+	}
 	end := int64(0)
 	if p.Lasts > 0 {
 		end = now + p.Lasts

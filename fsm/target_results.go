@@ -1,4 +1,73 @@
 package fsm
 
+import (
+	"math"
+	"runtime/debug"
+)
+
 // SecretPushKey is the key of the secret that holds the cluster's private key for Web Push.
 const SecretPushKey = "push/key"
+
+// pushKind is the Kind of a target that is a browser's push subscription.
+const pushKind = "push"
+
+// recordAttempt stores the outcome of a delivery attempt with the target. A push subscription that has ended is deleted, because
+// it never comes back.
+func (r *Replica) recordAttempt(m *Message, d *Delivery) {
+	t, ok := r.rows().target(m.Owner, m.Target)
+	gone, current := d.Result == TargetOff, r.rules() >= 2
+	if !ok || !gone && (!current || t.Off != "") {
+		return
+	}
+	if gone {
+		t.Off = d.Error
+	}
+	if current {
+		t.Tried, t.Error = r.meta.Time, d.Error
+	}
+	if current && gone && t.Kind == pushKind {
+		r.store.Delete(targetKey(t.Owner, t.ID))
+	} else {
+		r.storeTarget(&t)
+	}
+}
+
+// dropReplacedPushTargets makes room for a new push target. It deletes the owner's ended subscriptions and those of the same browser.
+func (r *Replica) dropReplacedPushTargets(added *Target) {
+	if r.rules() < 2 || added.Kind != pushKind {
+		return
+	}
+	for _, t := range r.rows().targets(added.Owner) {
+		if t.Kind == pushKind && (t.Off != "" || t.Address == added.Address) {
+			r.store.Delete(targetKey(t.Owner, t.ID))
+		}
+	}
+}
+
+// dropAllPushTargets deletes everybody's subscriptions. Each is bound to the key with which it was made (RFC 8292, section 4).
+func (r *Replica) dropAllPushTargets() {
+	if r.rules() < 2 {
+		return
+	}
+	for _, key := range r.rows().Keys(string(tabTarget), after(string(tabTarget)), math.MaxInt) {
+		if t := decodeTarget(r.rows().Get(key)); t.Kind == pushKind {
+			r.store.Delete(targetKey(t.Owner, t.ID))
+		}
+	}
+}
+
+// Postponed returns the messages of the view's principal that failed and wait for another attempt. It returns the next most.
+func (v *View) Postponed(most int) (all []Message) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	owner := v.as.settings()
+	v.rows.ScanShared(string(tabOutbox), after(string(tabOutbox)), func(_ string, payload []byte) bool {
+		in := reader{b: payload} // other people's messages are not decoded
+		if _, _, of := in.uvarint(), in.bytes(), in.bytes(); string(of) == owner {
+			if m := decodeMessage(payload); m.Tries > 0 {
+				all = append(all, m)
+			}
+		}
+		return len(all) < most
+	})
+	return all
+}

@@ -12,12 +12,15 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/server"
+	"todod/server/dial"
 	"todod/server/reminders/deliver"
 )
 
 const (
 	// nextReminders limits the upcoming reminders in a response.
 	nextReminders = 20
+	// waitingReminders limits the postponed messages in a response.
+	waitingReminders = 100
 	// remindersRead limits the entries scanned to find them.
 	remindersRead = 50_000
 )
@@ -29,11 +32,17 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		out.Targets = append(out.Targets, wireTarget(&t))
 	}
 	for _, m := range r.Undelivered() {
-		failed := api.FailedReminder{Target: m.Target, Titles: []string{}, Error: m.Error, GivenUp: time.UnixMilli(m.Next).UTC()}
-		for _, one := range m.Reminders {
-			failed.Titles = append(failed.Titles, one.Title)
+		out.Failed = append(out.Failed, api.FailedReminder{Target: m.Target, Titles: titlesIn(&m), Error: m.Error, GivenUp: time.UnixMilli(m.Next).UTC()})
+	}
+	for _, m := range r.Postponed(waitingReminders) {
+		out.Waiting = append(out.Waiting, api.WaitingReminder{Target: m.Target, Titles: titlesIn(&m), Error: m.Error, NextTry: time.UnixMilli(m.Next).UTC()})
+	}
+	if out.PushKey != "" {
+		address := r.ClusterAddress().URL
+		if own := req.s.cfg.Advertised; address == "" && len(own) > 0 {
+			address = dial.URL(own[0])
 		}
-		out.Failed = append(out.Failed, failed)
+		out.PushWarning = deliver.PushWarning(r.View, address)
 	}
 	left := remindersRead
 	for last, more := "", true; more && left > 0; {
@@ -49,6 +58,14 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 	}
 	return out, nil
 })
+
+func titlesIn(m *fsm.Message) []string {
+	titles := []string{}
+	for _, one := range m.Reminders {
+		titles = append(titles, one.Title)
+	}
+	return titles
+}
 
 // addNext adds the next reminder of each entry of a list and keeps the earliest. It scans at most *left entries.
 func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
@@ -78,7 +95,11 @@ func earliest(next []api.NextReminder) []api.NextReminder {
 }
 
 func wireTarget(t *fsm.Target) api.Target {
-	return api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off}
+	out := api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off, LastError: t.Error}
+	if t.Tried != 0 {
+		out.LastTried = time.UnixMilli(t.Tried).UTC()
+	}
+	return out
 }
 
 // postTarget adds a target for the caller. It generates a missing webhook secret, which appears only in this response.

@@ -21,7 +21,7 @@ var reminderRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/reminders/targets", accept(postTarget), nil, about{
 		id: "addTarget", who: person, does: "Get reminders at one more place",
-		more: "A first message goes there at once. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
+		more: "A first message goes there at once, and `last_tried` and `last_error` of the target tell its result. A webhook may be an address of Slack, Discord or Gotify. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
 		how:  forwarded, body: api.NewTarget{Kind: "ntfy", Address: topic.Address}, gives: api.MadeTarget{Target: topic}, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
@@ -65,4 +65,12 @@ var reminderWords = openapi.Words{
 	"FailedReminder.error":  {Description: "What went wrong at the last attempt."},
 	"given_up":              {Description: "When the message was given up, in UTC."},
 	"messages":              {Description: "How many messages are sent again."},
+
+	"last_tried":             {Description: "When a message was last sent there, in UTC. Absent before the first attempt has ended."},
+	"last_error":             {Description: "Why that message did not arrive. Absent if it did."},
+	"push_warning":           {Description: "Which devices get no Web Push from this cluster, and what to do."},
+	"Reminders.waiting":      {Description: "Messages that failed and will be tried again, the next 100.", MaxItems: waitingReminders},
+	"WaitingReminder.target": {Description: "The id of the target."},
+	"WaitingReminder.error":  {Description: "What went wrong at the last attempt."},
+	"next_try":               {Description: "When the message is tried again, in UTC."},
 }

@@ -9,14 +9,15 @@ import (
 	"todod/server/reminders/deliver"
 )
 
+// pushKeyCheck is how often the leader looks for the key for Web Push.
+const pushKeyCheck = 2 * time.Second
+
 // remind fires and delivers reminders while this node leads.
 func (l *leadership) remind() {
 	n := l.g.node
 	courier := deliver.New(n.cfg.PrivateTargets, n.cfg.Now, l.g.replica)
 	courier.Address = n.URL
-	if key := courier.NewPushKey(); key != nil {
-		_, _ = l.propose(l.ctx, fsm.TypeSecret, key.Command().Payload) // the next leader tries again
-	}
+	l.done.Go(func() { l.keepPushKey(courier) })
 	reminders.Run(l.ctx, reminders.Leader{
 		Replica: l.g.replica, Send: courier.Send, Log: n.log, Metrics: n.metrics.reminders,
 		Now: func() (time.Time, error) { return n.cfg.Now(), l.g.clockError() },
@@ -24,4 +25,18 @@ func (l *leadership) remind() {
 			l.accept(&pipeline.Request{Cmd: fsm.Command{Type: typ, Version: 1, Payload: payload}, List: list, Done: done})
 		},
 	})
+}
+
+// keepPushKey makes a key for Web Push whenever the cluster has none, as after 'todod remove --stolen'.
+func (l *leadership) keepPushKey(courier *deliver.Client) {
+	for {
+		if key := courier.NewPushKey(); key != nil {
+			_, _ = l.propose(l.ctx, fsm.TypeSecret, key.Command().Payload) // the next round tries again
+		}
+		select {
+		case <-time.After(pushKeyCheck):
+		case <-l.ctx.Done():
+			return
+		}
+	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
@@ -15,54 +14,6 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
-
-func (a *app) remindToCommand() *cobra.Command {
-	var t api.NewTarget
-	var smtp, token string
-	cmd := &cobra.Command{
-		Use: "remind-to ADDRESS", Short: "choose where reminders go",
-		Long: `Sends your reminders to one more place: a topic of ntfy, which shows them on phones, a mail address, or a webhook. A first
-message goes there at once. Reminders come from all lists that you see, unless you mute one with 'todo reminders mute'.
-
-A URL is a topic of ntfy if its host name begins with ntfy, else a webhook; --kind overrides this. Webhooks are signed as
-Standard Webhooks describes it, with the secret that this command prints once.`,
-		Example: `  todo remind-to https://ntfy.sh/todos-of-ann-x7k2
-  todo remind-to https://example.org/hook
-  TODO_SMTP=smtps://ann:password@smtp.example.org todo remind-to ann@example.org`,
-		Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
-	}
-	f := cmd.Flags()
-	f.StringVar(&t.Kind, "kind", "", "`KIND`: ntfy, mail or webhook (default by the address)")
-	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
-	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
-	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
-	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if t.Address = args[0]; t.Kind == "" {
-			t.Kind = kindOf(t.Address)
-		}
-		switch t.Kind {
-		case "mail":
-			if t.Secret = smtp; smtp == "" {
-				return cli.UsageError("mail needs a server: set TODO_SMTP to its URL, as in smtps://USER:PASSWORD@smtp.example.org")
-			}
-		case "ntfy":
-			t.Secret = token
-		}
-		made, err := c.AddTarget(ctx, t)
-		if err != nil {
-			return err
-		}
-		if a.Output == "json" || a.Output == "ndjson" {
-			return cli.PrintJSON(cmd.OutOrStdout(), made)
-		}
-		fmt.Fprintf(cmd.OutOrStdout(), "reminders go to %s (%s); a first message is on its way\n", cli.Safe(made.Address), made.Kind)
-		if made.Secret != "" {
-			fmt.Fprintln(cmd.OutOrStdout(), "signed with "+cli.Safe(made.Secret))
-		}
-		return nil
-	})
-	return cmd
-}
 
 // reminderOffset matches a typed reminder: minutes, hours, days or weeks before a to-do is due.
 var reminderOffset = regexp.MustCompile(`^(\d{1,4})([mhdw])$`)
@@ -79,17 +30,6 @@ func reminderOf(text string) string {
 		return "-PT" + strings.ToUpper(found[0])
 	}
 	return "-P" + strings.ToUpper(found[0])
-}
-
-// kindOf guesses the kind of a target from its address.
-func kindOf(address string) string {
-	if u, err := url.Parse(address); err == nil && u.Host != "" {
-		if strings.HasPrefix(u.Host, "ntfy") {
-			return "ntfy"
-		}
-		return "webhook"
-	}
-	return "mail"
 }
 
 func (a *app) remindersCommand() *cobra.Command {
@@ -132,6 +72,8 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 		off := ""
 		if t.Off != "" {
 			off = "off: " + t.Off
+		} else if t.LastError != "" {
+			off = "failing: " + t.LastError
 		}
 		rows = append(rows, []string{t.ID, t.Kind, t.Address, off})
 	}
@@ -144,7 +86,10 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 	if len(all.Muted) > 0 {
 		fmt.Fprintln(w, "muted: "+cli.Safe(strings.Join(all.Muted, ", ")))
 	}
-	if n := len(all.Failed); n > 0 {
+	if all.PushWarning != "" {
+		fmt.Fprintln(w, cli.Safe(all.PushWarning))
+	}
+	if n := len(all.Failed) + len(all.Waiting); n > 0 {
 		fmt.Fprintf(w, "%d did not arrive: 'todo reminders failed' shows them\n", n)
 	}
 	return nil
@@ -172,9 +117,13 @@ func (a *app) warnAboutReminders(ctx context.Context, c *api.Client, cmd *cobra.
 		}
 	}
 	for _, t := range all.Targets {
-		if t.Off == "" {
+		if t.Off == "" && t.LastError == "" {
 			return
 		}
+	}
+	if len(all.Targets) > 0 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "your reminders do not arrive: 'todo reminders' says why")
+		return
 	}
 	fmt.Fprintln(cmd.ErrOrStderr(), noTargetHint)
 }
@@ -190,13 +139,16 @@ func (a *app) failedCommand() *cobra.Command {
 			return []string{f.GivenUp.In(a.now().Location()).Format("2 Jan 2006 15:04"), f.Target, strings.Join(f.Titles, ", "), f.Error}
 		}
 		text := func(w io.Writer) error {
-			if len(all.Failed) == 0 {
+			if len(all.Failed)+len(all.Waiting) == 0 {
 				_, err := fmt.Fprintln(w, "all reminders arrived")
 				return err
 			}
 			rows := [][]string{{"GIVEN UP", "TARGET", "TO-DO", "BECAUSE"}}
 			for _, f := range all.Failed {
 				rows = append(rows, cells(f))
+			}
+			for _, m := range all.Waiting {
+				rows = append(rows, []string{m.NextTry.In(a.now().Location()).Format("no, next try 15:04"), m.Target, strings.Join(m.Titles, ", "), m.Error})
 			}
 			return cli.Table(w, rows)
 		}

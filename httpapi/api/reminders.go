@@ -15,6 +15,9 @@ type Reminders struct {
 	Muted   []string         `json:"muted"`              // lists without reminders
 	UTC     []string         `json:"utc,omitempty"`      // lists without a time zone, whose reminders ring in UTC
 	PushKey string           `json:"push_key,omitempty"` // public key for Web Push subscriptions
+
+	PushWarning string            `json:"push_warning,omitempty"` // which devices get no Web Push, and what to do
+	Waiting     []WaitingReminder `json:"waiting,omitempty"`
 }
 
 // Alarm is a reminder that rang. Date identifies the occurrence, because a repeating entry rings for each of its dates.
@@ -30,6 +33,10 @@ type Target struct {
 	Address string    `json:"address"`
 	Since   time.Time `json:"since"`
 	Off     string    `json:"off,omitempty"` // why the target was disabled
+
+	// The last attempt to send a message. Clusters of version 1 do not record it.
+	LastTried time.Time `json:"last_tried,omitzero"`
+	LastError string    `json:"last_error,omitempty"` // "" if the message arrived
 }
 
 // NewTarget is the body of POST /v1/reminders/targets.
@@ -60,6 +67,14 @@ type FailedReminder struct {
 	Titles  []string  `json:"titles"`
 	Error   string    `json:"error"`
 	GivenUp time.Time `json:"given_up"`
+}
+
+// WaitingReminder is a message that failed and will be tried again.
+type WaitingReminder struct {
+	Target  string    `json:"target"` // its id
+	Titles  []string  `json:"titles"`
+	Error   string    `json:"error"`
+	NextTry time.Time `json:"next_try"`
 }
 
 // Retried counts the messages that will be resent.

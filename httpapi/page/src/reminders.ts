@@ -1,7 +1,8 @@
 // Reminders: the open page shows them itself, and Web Push shows them when it is closed.
 
 import { signal } from "./view.ts";
-import { get, request } from "./client.ts";
+import { get, request, sleep } from "./client.ts";
+import { hasOldKey, subscribe, subscription, targetOf, type PushSettings } from "./push.ts";
 import { entryPath } from "./route.ts";
 import { listTitle } from "./row.ts";
 import { toast } from "./toast.ts";
@@ -9,10 +10,8 @@ import { storedEntry } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Item } from "./types.ts";
 
-interface Reminders {
-  targets: { address: string; off?: string }[];
+interface Reminders extends PushSettings {
   muted: string[];
-  push_key?: string;
 }
 
 /** The lists whose reminders the user has muted. */
@@ -23,12 +22,10 @@ export const pushEnabled = signal(false);
 const holdsLock = signal(false);
 let lock: Promise<unknown> | undefined;
 
-/** remindsInBackground reports whether this tab must keep its stream while hidden. Without Web Push, one tab per browser does. */
-export const remindsInBackground = () => holdsLock() && !pushEnabled();
+/** remindsInBackground reports whether this tab must keep its stream while hidden. One tab per browser does, because Web Push may fail. */
+export const remindsInBackground = () => holdsLock();
 
 const worker = () => navigator.serviceWorker?.ready;
-// Unlike ready, getRegistration also answers when the browser has refused the service worker.
-const subscription = async () => (await navigator.serviceWorker?.getRegistration())?.pushManager?.getSubscription();
 
 let reads = 0;
 
@@ -39,31 +36,48 @@ export async function readReminders(): Promise<Reminders> {
   if (readNumber === reads) muted.set(new Set(settings.muted)); // only the latest read counts
   if (globalThis.Notification?.permission === "granted") lock ??= navigator.locks.request("reminders", () => new Promise(() => holdsLock.set(true)));
   const own = await subscription();
-  pushEnabled.set(settings.targets.some((target) => target.address === own?.endpoint && !target.off));
+  const target = targetOf(settings, own);
+  pushEnabled.set(!!target && !target.off && !target.last_error);
+  if (hasOldKey(settings, own)) navigator.locks.request("push", () => followKey(settings)).catch(() => {}); // the button stays
   return settings;
+}
+
+/** followKey subscribes with the cluster's new key, unless another tab just did. */
+async function followKey(settings: Reminders): Promise<void> {
+  if (!hasOldKey(settings, await subscription())) return;
+  await subscribe(settings);
+  await readReminders();
+}
+
+/** firstError waits up to 12 seconds for the first message to this browser, and returns why it failed. */
+async function firstError(): Promise<string | undefined> {
+  for (let left = 24; ; left--) {
+    const target = targetOf(await readReminders(), await subscription());
+    if (!target || target.last_tried || !left) return target?.last_error;
+    await sleep(500);
+  }
 }
 
 let rereading: Promise<unknown> | undefined;
 
-/** showReminder shows a reminder, unless Web Push delivers it, its list is muted or its to-do is done. */
+/** showReminder shows a reminder, unless its list is muted or its to-do is done. Web Push uses the same tag, so the browser shows one of both. */
 export async function showReminder({ list, id, entry, reminder }: Item): Promise<void> {
   await (rereading ??= readReminders().catch(() => {}).finally(() => (rereading = undefined))); // another device may have muted the list
-  if (!entry || !reminder || muted().has(list) || pushEnabled() || (storedEntry(list, entry.id) ?? entry).done) return;
+  if (!entry || !reminder || muted().has(list) || (storedEntry(list, entry.id) ?? entry).done) return;
   if (globalThis.Notification?.permission !== "granted") return toast(t.reminderOf(entry.title));
   const body = [entry.time, listTitle(list)].filter(Boolean).join(", ");
-  await (await worker())?.showNotification(entry.title, { body, icon: "/icon.svg", tag: `${list}/${id}/${reminder.at}`, data: entryPath(list, entry.id) });
+  await (await worker())?.showNotification(entry.title, { body, icon: "/icon.svg", tag: `${list}/${id}/${Date.parse(reminder.at)}`, data: entryPath(list, entry.id) });
 }
 
 /** allowReminders asks for notification permission and subscribes to Web Push. It must be called from a user gesture. */
 export async function allowReminders(): Promise<void> {
   if ((await globalThis.Notification?.requestPermission()) !== "granted") return toast(t.remindersBlocked);
   try {
-    const { push_key: key } = await readReminders();
-    if (pushEnabled() || !key) return;
-    const created = await (await worker())!.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
-    const { keys } = created.toJSON();
-    const reply = await request("POST", "/v1/reminders/targets", { body: { kind: "push", address: created.endpoint, secret: `${keys!.p256dh} ${keys!.auth}` } });
-    pushEnabled.set(reply.status === 200);
+    const settings = await readReminders();
+    if (pushEnabled() || !settings.push_key) return;
+    await navigator.locks.request("push", () => subscribe(settings));
+    const error = await firstError();
+    if (error) return toast(`${t.remindersOpen}. Web Push: ${error}`);
   } catch {
     /* there is no push service: the open page still shows reminders */
   }

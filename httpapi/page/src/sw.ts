@@ -39,7 +39,7 @@ interface Reminder {
 }
 
 interface PushEvent extends WorkerEvent {
-  data: { json(): { data: { reminders: Reminder[]; more?: number } } };
+  data: { json(): { data: { reminders: Reminder[]; more?: number; alert?: { title: string; text: string } } } };
 }
 
 interface NotificationEvent extends WorkerEvent {
@@ -64,14 +64,27 @@ const show = (title: string, body: string, tag: string, path: string) => registr
 
 /** Each message must show something, or the browser stops delivering them. */
 addEventListener("push", (event) => {
-  const { reminders, more = 0 } = (event as PushEvent).data.json().data;
+  const { reminders, more = 0, alert } = (event as PushEvent).data.json().data;
+  if (alert) return (event as PushEvent).waitUntil(show(alert.title, alert.text, "alert/" + alert.title, "/"));
   const count = reminders.length + more;
   const all = !count
     ? [show("todod", german ? "Dieses Gerät erinnert jetzt an deine Aufgaben." : "This device now reminds you of your to-dos.", "first", "/")]
-    : count > maxNotifications
+    : count > maxNotifications || more
       ? [show(german ? `${count} Erinnerungen` : `${count} reminders`, reminders.map((r) => r.title).join(", "), "many/" + reminders[0].at, "/")]
-      : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${r.at}`, `/list/${encodeURIComponent(r.list)}/${r.id}`));
+      : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, `/list/${encodeURIComponent(r.list)}/${r.id}`));
   (event as PushEvent).waitUntil(Promise.all(all));
+});
+
+/** The push service has replaced or ended the subscription. The session's cookie registers a new one. */
+addEventListener("pushsubscriptionchange", (event) => {
+  const renew = async () => {
+    const { push_key: key } = await (await fetch("/v1/reminders")).json();
+    if (!key) return; // signed out
+    const { endpoint, keys } = (await registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key })).toJSON();
+    const body = JSON.stringify({ kind: "push", address: endpoint, secret: `${keys!.p256dh} ${keys!.auth}` });
+    await fetch("/v1/reminders/targets", { method: "POST", headers: { "Content-Type": "application/json" }, body });
+  };
+  (event as WorkerEvent).waitUntil(renew());
 });
 
 /** A click opens the to-do, in a tab of the page if there is one. */

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) remindToCommand() *cobra.Command {
+	var t api.NewTarget
+	var smtp, token string
+	cmd := &cobra.Command{
+		Use: "remind-to ADDRESS", Short: "choose where reminders go",
+		Long: `Sends your reminders to one more place: a topic of ntfy, which shows them on phones, a mail address, or a webhook, also one of
+Slack, Discord or Gotify. A first message goes there at once, and this command prints its result. The target stays even if that message
+fails. Reminders come from all lists that you see, unless you mute one with 'todo reminders mute'.
+
+A URL is a topic of ntfy if its host name begins with ntfy or you give --ntfy-token, else a webhook; --kind overrides this. Webhooks
+are signed as Standard Webhooks describes it, with the secret that this command prints once.
+
+Mail comes from the login if that is a mail address, else from the recipient. Add ?from=ADDRESS to the server's URL for another
+sender. Percent-encode spaces and signs in the password, as in %20.`,
+		Example: `  todo remind-to https://ntfy.sh/todos-of-ann-x7k2
+  todo remind-to https://example.org/hook
+  TODO_SMTP=smtps://ann:password@smtp.example.org todo remind-to ann@example.org`,
+		Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	f := cmd.Flags()
+	f.StringVar(&t.Kind, "kind", "", "`KIND`: ntfy, mail or webhook (default by the address)")
+	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
+	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
+	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if t.Address = args[0]; t.Kind == "" {
+			t.Kind = kindOf(t.Address)
+			if t.Kind == "webhook" && cli.Given(f.Lookup("ntfy-token")) {
+				t.Kind = "ntfy"
+			} else if t.Kind == "webhook" && token != "" { // the variable may be meant for another server
+				fmt.Fprintln(cmd.ErrOrStderr(), "TODO_NTFY_TOKEN is not sent to a webhook: add --kind ntfy if this is a server of ntfy")
+			}
+		}
+		switch t.Kind {
+		case "mail":
+			if t.Secret = smtp; smtp == "" {
+				return cli.UsageError("mail needs a server: set TODO_SMTP to its URL, as in smtps://USER:PASSWORD@smtp.example.org")
+			}
+		case "ntfy":
+			t.Secret = token
+		}
+		made, err := c.AddTarget(ctx, t)
+		if err != nil {
+			return err
+		}
+		made.Target = awaitFirstResult(ctx, c, made.Target)
+		return a.reportTarget(cmd, &made)
+	})
+	return cmd
+}
+
+// kindOf guesses the kind of a target from its address.
+func kindOf(address string) string {
+	if u, err := url.Parse(address); err == nil && u.Host != "" {
+		if strings.HasPrefix(u.Host, "ntfy") {
+			return "ntfy"
+		}
+		return "webhook"
+	}
+	return "mail"
+}
+
+// firstResultWait is how long remind-to waits for the first message. The server ends an attempt after 10 seconds.
+const firstResultWait = 12 * time.Second
+
+// awaitFirstResult returns the target once its first message was tried. If that is not known in time, it returns it unchanged.
+func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) api.Target {
+	ctx, cancel := context.WithTimeout(ctx, firstResultWait)
+	defer cancel()
+	if version, err := c.ClusterVersion(ctx); err != nil || version < 2 {
+		return added
+	}
+	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		all, err := c.Reminders(ctx)
+		i := slices.IndexFunc(all.Targets, func(t api.Target) bool { return t.ID == added.ID })
+		if err != nil || i < 0 {
+			return added
+		}
+		if !all.Targets[i].LastTried.IsZero() {
+			return all.Targets[i]
+		}
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return added
+		}
+	}
+}
+
+func (a *app) reportTarget(cmd *cobra.Command, made *api.MadeTarget) error {
+	if a.Output == "json" || a.Output == "ndjson" {
+		return cli.PrintJSON(cmd.OutOrStdout(), made)
+	}
+	result := "arrived"
+	switch {
+	case made.LastTried.IsZero():
+		result = "is on its way: 'todo reminders' shows if it fails"
+	case made.LastError != "":
+		result = fmt.Sprintf("failed: %s\n'todo reminders remove %s' removes this target", cli.Safe(made.LastError), cli.Safe(made.ID))
+	}
+	fmt.Fprintf(cmd.OutOrStdout(), "reminders go to %s (%s); a first message %s\n", cli.Safe(made.Address), made.Kind, result)
+	if made.Secret != "" {
+		fmt.Fprintln(cmd.OutOrStdout(), "signed with "+cli.Safe(made.Secret))
+	}
+	return nil
+}
