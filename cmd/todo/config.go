@@ -1,15 +1,10 @@
 package main
 
 import (
-	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +15,6 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
-
-// The config file is TOML with string values only. It is read and written here because a library would lose the comments.
 
 // settings holds a description and a validation function for each setting.
 var settings = map[string]struct {
@@ -97,103 +90,6 @@ func configFile(env func(string) string) string {
 		return file
 	}
 	return cli.XDG(env, "XDG_CONFIG_HOME", ".config", "config.toml")
-}
-
-// loadConfig reads the config file. A missing file counts as empty.
-func loadConfig(file string) (config, error) {
-	c := config{file: file, values: map[string]string{}}
-	if file == "" {
-		return c, nil
-	}
-	content, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return c, nil
-	}
-	if err != nil {
-		return c, fmt.Errorf("read the config file: %w", err)
-	}
-	lines := bufio.NewScanner(strings.NewReader(string(content)))
-	for n := 1; lines.Scan(); n++ {
-		name, value, err := parseSetting(lines.Text())
-		if err != nil {
-			return c, fmt.Errorf("%s, line %d: %w", file, n, err)
-		}
-		if name != "" {
-			c.values[name] = value
-		}
-	}
-	return c, lines.Err()
-}
-
-// parseSetting reads a line of the config file. name is "" for comments and empty lines.
-func parseSetting(line string) (name, value string, err error) {
-	line = strings.TrimSpace(line)
-	if line == "" || line[0] == '#' {
-		return "", "", nil
-	}
-	name, rest, ok := strings.Cut(line, "=")
-	if !ok {
-		return "", "", errors.New(`must be like list = "bob"`)
-	}
-	name, rest = strings.TrimSpace(name), strings.TrimSpace(rest)
-	s, known := settings[name]
-	if !known {
-		return "", "", fmt.Errorf("%q is not a setting; the settings are %s", name, strings.Join(slices.Sorted(maps.Keys(settings)), ", "))
-	}
-	quoted, err := strconv.QuotedPrefix(rest)
-	after := ""
-	if err == nil {
-		after = strings.TrimSpace(rest[len(quoted):])
-	}
-	if err != nil || quoted[0] == '`' || after != "" && after[0] != '#' {
-		return "", "", fmt.Errorf(`the value of %s must be in quotes, like "bob"`, name)
-	}
-	if value, err = strconv.Unquote(quoted); err != nil {
-		return "", "", fmt.Errorf("the value of %s cannot be read", name)
-	}
-	if err := s.wrong(value); err != nil {
-		return "", "", fmt.Errorf("%s: %w", name, err)
-	}
-	return name, value, nil
-}
-
-// set writes a setting to the file, or removes it if drop is true. It preserves all other lines.
-func (c config) set(name, value string, drop bool) error {
-	if c.file == "" {
-		return errors.New("no folder for the config file is known: set HOME or TODO_CONFIG")
-	}
-	content, err := os.ReadFile(c.file)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	var out []string
-	line := name + " = " + strconv.Quote(value)
-	placed := drop
-	for old := range strings.Lines(string(content)) {
-		old = strings.TrimSuffix(old, "\n")
-		if at, _, err := parseSetting(old); err != nil || at != name {
-			out = append(out, old)
-			continue
-		}
-		if !placed {
-			out = append(out, line)
-			placed = true
-		}
-	}
-	if !placed {
-		out = append(out, line)
-	}
-	text := strings.Join(out, "\n")
-	if text != "" {
-		text += "\n"
-	}
-	if err := os.MkdirAll(filepath.Dir(c.file), 0o700); err != nil {
-		return err
-	}
-	return cli.SaveFile(c.file, func(w io.Writer) error {
-		_, err := io.WriteString(w, text)
-		return err
-	})
 }
 
 func (a *app) configCommand() *cobra.Command {

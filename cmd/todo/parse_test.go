@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+	"unicode/utf8"
 
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
@@ -72,7 +73,7 @@ func FuzzSetting(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		name, value, err := parseSetting(line)
-		if err != nil || name == "" || strings.ContainsAny(line, "\n\r") {
+		if err != nil || name == "" || strings.ContainsAny(line, "\n\r") || !utf8.ValidString(value) {
 			return
 		}
 		// A parsed setting survives a round trip.

@@ -55,7 +55,7 @@ func similarZones(name string, folder fs.FS) (names []string) {
 		if err != nil || d.IsDir() || !strings.Contains(path, "/") || strings.HasPrefix(path, "posix/") || strings.HasPrefix(path, "right/") {
 			return nil
 		}
-		n := min(editDistance(plain(name), plain(path)), editDistance(city(name), city(path)))
+		n := min(fold.Distance(plain(name), plain(path)), fold.Distance(city(name), city(path)))
 		if n < best {
 			best, names = n, nil
 		}
@@ -65,25 +65,4 @@ func similarZones(name string, folder fs.FS) (names []string) {
 		return nil
 	})
 	return names
-}
-
-// editDistance returns the Levenshtein distance between a and b.
-func editDistance(a, b string) int {
-	row := make([]int, len(b)+1)
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		before := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			cost := before
-			if a[i] != b[j] {
-				cost++
-			}
-			before = row[j+1]
-			row[j+1] = min(cost, before+1, row[j]+1)
-		}
-	}
-	return row[len(b)]
 }

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"github.com/mattn/go-isatty"
 	"golang.org/x/term"
 )
 
@@ -35,7 +34,7 @@ func PrintJSON(w io.Writer, v any) error {
 // Terminal reports whether f, a reader or a writer, is a terminal.
 func Terminal(f any) bool {
 	file, ok := f.(*os.File)
-	return ok && isatty.IsTerminal(file.Fd())
+	return ok && term.IsTerminal(int(file.Fd()))
 }
 
 // Size returns the columns and lines of a terminal.
