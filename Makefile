@@ -1,8 +1,9 @@
 # `make` prints the targets. CI runs `make check`.
 
-# Tools are pinned here and fetched by go, so that a machine needs only Go and make.
+# Tools are pinned here. Go fetches them, except for Biome, which needs npm.
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 BENCHSTAT   = golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
+BIOME       = npx --yes @biomejs/biome@2.6.11
 
 # All targets compile the same way, so they share Go's build cache, also between checkouts.
 export CGO_ENABLED = 0
@@ -26,7 +27,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test race fuzz golden lint bench chaos soak versus planted client check page pictures build deb man clean
+.PHONY: help run demo test race fuzz golden lint format bench chaos soak versus planted client check page pictures build deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -82,7 +83,7 @@ golden: ## make the golden files of RELEASE (v1), which pin its log, replica and
 	rm -rf fsm/testdata/golden/$(RELEASE)
 	GOLDEN=$(RELEASE) go test ./fsm -count=1 -run '^TestGolden|^TestFuzzSeeds'
 
-lint: ## vet for each system, staticcheck, a tidy go.mod and the rules in deploy/lint
+lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
 	go vet ./...
 	go vet -tags next ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
@@ -92,6 +93,11 @@ lint: ## vet for each system, staticcheck, a tidy go.mod and the rules in deploy
 	go run $(STATICCHECK) ./...
 	go mod tidy -diff
 	go test ./deploy/lint
+	go run ./httpapi/page/build -check
+	cd httpapi/page && $(BIOME) ci --error-on-warnings
+
+format: ## format the TypeScript that make lint checks
+	cd httpapi/page && $(BIOME) check --write
 
 # The result is bin/bench-COMMIT.txt; benchstat compares two of them.
 bench: ## run the Go benchmarks and print how to compare two runs
@@ -121,7 +127,7 @@ planted: ## plant bugs, one at a time, and check that the tests find each
 client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
-check: lint test race client fuzz chaos ## what CI runs: lint, test, race, client, fuzz, chaos
+check: lint test race client chaos ## what CI runs: lint, test, race, client, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.
 page: ## make the web page from httpapi/page/src

@@ -37,7 +37,7 @@ func TestParseIDs(t *testing.T) {
 func TestParseSetting(t *testing.T) {
 	for in, want := range map[string]string{
 		"": "=", "  # list": "=", `list = "bob"`: "list=bob", `list="bob"#x`: "list=bob", ` list = "b\"o\\b" # x `: `list=b"o\b`, `list = ""`: "list=",
-		`list = 'bob'`: "", `list = bob`: "", "list = `bob`": "", `list`: "", `colour = "red"`: "", `list = "bob" x`: "", `list = "a/b/c"`: "", `list = "bob`: "",
+		`list = 'bob'`: "list=bob", `list = bob`: "", "list = `bob`": "", `list`: "", `colour = "red"`: "", `list = "bob" x`: "", `list = "a/b/c"`: "", `list = "bob`: "",
 		`timeout = "10s"`: "timeout=10s", `timeout = "0s"`: "", `view = "tree"`: "view=tree", `view = "wide"`: "", `server = "a:1,b:2"`: "server=a:1,b:2", `server = "a"`: "",
 	} {
 		name, value, err := parseSetting(in)

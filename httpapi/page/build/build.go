@@ -1,11 +1,14 @@
 // Command build makes httpapi/page/dist from httpapi/page/src. It checks the types first. Run it with `make page`.
+// With -check it writes nothing.
 package main
 
 import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"flag"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,13 +21,15 @@ import (
 const checker = "github.com/microsoft/typescript-go/cmd/tsgo@v0.0.0-20260708042240-2bd066d87f5b"
 
 func main() {
-	if err := run("httpapi/page"); err != nil {
+	checkOnly := flag.Bool("check", false, "check types and imports, and write nothing")
+	flag.Parse()
+	if err := run("httpapi/page", *checkOnly); err != nil {
 		fmt.Fprintln(os.Stderr, "page:", err)
 		os.Exit(1)
 	}
 }
 
-func run(dir string) error {
+func run(dir string, checkOnly bool) error {
 	src := filepath.Join(dir, "src")
 	check := exec.Command("go", "run", checker, "-p", src)
 	check.Stdout, check.Stderr = os.Stderr, os.Stderr
@@ -32,7 +37,7 @@ func run(dir string) error {
 		return fmt.Errorf("check the types: %w", err)
 	}
 	files, err := build(src)
-	if err != nil {
+	if err != nil || checkOnly {
 		return err
 	}
 	for name, content := range files {
@@ -76,7 +81,7 @@ func build(src string) (map[string][]byte, error) {
 func bundle(entry string) (string, error) {
 	res := api.Build(api.BuildOptions{
 		EntryPoints: []string{entry}, Bundle: true, Format: api.FormatIIFE, Charset: api.CharsetUTF8, LegalComments: api.LegalCommentsNone,
-		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true,
+		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true, Metafile: true,
 		Engines: []api.Engine{{Name: api.EngineChrome, Version: "123"}, {Name: api.EngineFirefox, Version: "120"}, {Name: api.EngineSafari, Version: "17.5"}},
 	})
 	var errs []error
@@ -86,19 +91,19 @@ func bundle(entry string) (string, error) {
 	if errs != nil {
 		return "", errors.Join(errs...)
 	}
-	return strings.TrimSpace(string(res.OutputFiles[0].Contents)), nil
+	return strings.TrimSpace(string(res.OutputFiles[0].Contents)), checkCycles(res.Metafile)
 }
 
 // hash returns the hash of all source files, with their names.
 func hash(src string) (string, error) {
 	sum := sha256.New()
-	entries, err := os.ReadDir(src)
-	for _, e := range entries {
-		content, err := os.ReadFile(filepath.Join(src, e.Name()))
-		if err != nil {
-			return "", err
+	err := fs.WalkDir(os.DirFS(src), ".", func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
 		}
-		fmt.Fprintf(sum, "%s %d\n%s", e.Name(), len(content), content)
-	}
+		content, err := os.ReadFile(filepath.Join(src, path))
+		fmt.Fprintf(sum, "%s %d\n%s", path, len(content), content)
+		return err
+	})
 	return hex.EncodeToString(sum.Sum(nil)), err
 }

@@ -1,7 +1,7 @@
 // Keyboard shortcuts, the same as in `todo ui`. Only Ctrl+K and Escape work inside a text field.
 
 import { flush } from "./view.ts";
-import { setting } from "./storage.ts";
+import { singleKeys } from "./data/single_keys.ts";
 import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, selectedKeys, setFields, toggleDone } from "./actions.ts";
 import { chooseList, help, palette, promptDate, promptTitle } from "./palette.ts";
 import { closeEntry, navigate, openEntry, route } from "./route.ts";
@@ -9,12 +9,6 @@ import { focusRow, moveFocus } from "./row.ts";
 import { undoLast } from "./toast.ts";
 import { selectByClicks, toggleSelected } from "./selection.ts";
 import type { Entry } from "./types.ts";
-
-const keysSetting = setting("keys");
-
-/** Whether single-key shortcuts are enabled. Users of speech input turn them off. */
-export const singleKeys = () => keysSetting() !== "off";
-export const setSingleKeys = (on: boolean) => keysSetting.set(on ? "on" : "off");
 
 const focusField = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
 

@@ -1,6 +1,6 @@
 // The screen of one list, and the overview of all lists.
 
-import { computed, each, effect, h, icon, signal } from "./view.ts";
+import { computed, effect, h, icon, signal } from "./view.ts";
 import { signedInAs } from "./session.ts";
 import { addField } from "./add_field.ts";
 import { editList, entries, positionOf, rowKey } from "./changes.ts";
@@ -8,14 +8,13 @@ import { createList, listDialog } from "./list_dialog.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller } from "./screen.ts";
 import { mayWrite, sharesOf } from "./sharing.ts";
 import { secondaryLinks } from "./navigation.ts";
-import { type RowItem, listDot, listTitle, rowList } from "./row.ts";
-import { moveList, orderedLists } from "./preferences.ts";
-import { listPath, route } from "./route.ts";
-import { fullyLoaded, lists, readList, trashedLists } from "./store.ts";
+import { type RowItem, listTitle, rowList } from "./row.ts";
+import { listLinks } from "./ui/list_links.ts";
+import { listPath } from "./route.ts";
+import { lists, readList, trashedLists } from "./store.ts";
 import { recentlyDone } from "./actions.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
-import { toast } from "./toast.ts";
 
 /** tree orders to-dos so that each is followed by its subtasks. */
 function tree(all: Entry[]): RowItem[] {
@@ -65,54 +64,6 @@ export function listScreen(list: string, by: string): ScreenSpec {
     rows,
     order: () => shown().map((s) => s.e),
   };
-}
-
-/** listCounts returns how many open to-dos each list has. */
-const listCounts = computed(() => {
-  if (!fullyLoaded()) return new Map([...lists().values()].map((l) => [l.name, l.open]));
-  const counts = new Map([...lists().values()].map((l) => [l.name, 0]));
-  for (const e of openEntries()) counts.set(e.list, (counts.get(e.list) ?? 0) + 1);
-  return counts;
-});
-
-let dragged = "";
-
-/** makeDraggable lets the user reorder a list link by drag and drop. */
-function makeDraggable(node: HTMLElement, list: string): void {
-  node.addEventListener("dragstart", () => (dragged = list));
-  node.addEventListener("dragover", (event) => {
-    if (dragged === "" || dragged === list) return;
-    event.preventDefault();
-    node.classList.add("under");
-  });
-  node.addEventListener("dragleave", () => node.classList.remove("under"));
-  node.addEventListener("drop", (event) => {
-    event.preventDefault();
-    node.classList.remove("under");
-    const all = orderedLists().map((l) => l.name);
-    const at = all.indexOf(list) + (all.indexOf(dragged) < all.indexOf(list) ? 1 : 0); // when dragged down, it lands after the target
-    void moveList(dragged, all[at]).then((error) => error && toast(error));
-  });
-  node.addEventListener("dragend", () => (dragged = ""));
-}
-
-/** listLinks returns a link to each list that is not archived. */
-export function listLinks(): HTMLElement {
-  const links = h("ul", { class: "lists" });
-  const known = computed(() => orderedLists().filter((l) => !l.archived));
-  each(links, known, (l) => l.name, (l) => {
-    const name = h("span", { dir: "auto" });
-    const on = () => (route().view === "list" && route().list === l.name ? "page" : undefined);
-    const node = h("li", {}, h("a", { href: listPath(l.name), "aria-current": on }, listDot(() => l.name), name, h("b", {}, () => listCounts().get(l.name) ?? 0)));
-    makeDraggable(node, l.name);
-    return {
-      node,
-      update(now) {
-        name.textContent = listTitle(now.name);
-      },
-    };
-  });
-  return links;
 }
 
 export function listsScreen(): ScreenSpec {

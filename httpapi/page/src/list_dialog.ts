@@ -3,7 +3,7 @@
 import { h } from "./view.ts";
 import { signedInAs } from "./session.ts";
 import { editList } from "./changes.ts";
-import { dialog } from "./palette.ts";
+import { dialog } from "./ui/dialog.ts";
 import { moveList, orderedLists } from "./preferences.ts";
 import { toast } from "./toast.ts";
 import { leaveList, mayWrite, ownerOf, sharingEditor } from "./sharing.ts";

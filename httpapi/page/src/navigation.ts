@@ -4,7 +4,7 @@ import { type Child, each, effect, h, icon, onCleanup, signal } from "./view.ts"
 import { signedInAs } from "./session.ts";
 import { clusterPanel, clusterSummary } from "./cluster.ts";
 import { listDialog } from "./list_dialog.ts";
-import { listLinks } from "./list.ts";
+import { listLinks } from "./ui/list_links.ts";
 import { preferences } from "./preferences.ts";
 import { get } from "./client.ts";
 import { allowReminders, pushEnabled } from "./reminders.ts";

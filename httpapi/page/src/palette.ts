@@ -13,20 +13,11 @@ import { listTitle } from "./row.ts";
 import { allowReminders, mute, muted, pushEnabled } from "./reminders.ts";
 import { undoLast } from "./toast.ts";
 import { lists } from "./store.ts";
-import { setSingleKeys, singleKeys } from "./keys.ts";
+import { setSingleKeys, singleKeys } from "./data/single_keys.ts";
+import { dialog, promptText } from "./ui/dialog.ts";
 import { signOut, signedInAs } from "./session.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
-
-/** dialog opens a modal dialog. The browser restores the focus when it closes. */
-export function dialog(label: string, ...children: HTMLElement[]): HTMLDialogElement {
-  const box = h("dialog", { "aria-label": label }, ...children);
-  box.addEventListener("close", () => box.remove());
-  box.addEventListener("click", (event) => event.target === box && box.close());
-  document.body.append(box);
-  box.showModal();
-  return box;
-}
 
 interface Command {
   text: string;
@@ -69,14 +60,6 @@ function commandDialog(label: string, commands: Command[], other?: (text: string
 const listCommands = (run: (name: string) => void): Command[] => orderedLists().map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
 
 export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listCommands((name) => moveToList(todos, name)), (text) => (lists().has(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(todos, text) }));
-
-/** promptText asks for a line of text. */
-export function promptText(label: string, value: string, done: (text: string) => unknown): void {
-  const input = h("input", { "aria-label": label, value, autocomplete: "off" });
-  const form = h("form", { onsubmit: (event) => (event.preventDefault(), box.close(), void done(input.value)) }, h("label", {}, label, input));
-  const box = dialog(label, form);
-  input.select();
-}
 
 /** promptDate sets the date of to-dos from a preset or from typed text. */
 export function promptDate(todos: Entry[]): void {

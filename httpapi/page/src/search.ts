@@ -5,7 +5,7 @@ import { get } from "./client.ts";
 import { defaultList } from "./add_field.ts";
 import { entries, findEntry, quickAdd } from "./changes.ts";
 import { zone } from "./dates.ts";
-import { promptText } from "./palette.ts";
+import { promptText } from "./ui/dialog.ts";
 import { preferences, updatePreferences } from "./preferences.ts";
 import { navigate, route } from "./route.ts";
 import { focusRow, rowList } from "./row.ts";

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestImportCycleFailsTheBuild(t *testing.T) {
+	for second, cycle := range map[string]bool{
+		`import { a } from "./a.ts"; export const b = a;`:         true,
+		`import type { A } from "./a.ts"; export const b: A = 1;`: false,
+	} {
+		dir := t.TempDir()
+		first := `import { b } from "./b.ts"; export type A = number; export const a = b;`
+		for name, text := range map[string]string{"a.ts": first, "b.ts": second} {
+			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
+		_, err := bundle(filepath.Join(dir, "a.ts"))
+		if cycle != (err != nil) || cycle && !strings.Contains(err.Error(), "b.ts -> ") {
+			t.Errorf("%s: %v", second, err)
+		}
+	}
+}
+
+// Biome checks only the folders of src, so a new module must be in one.
+func TestNewModulesAreInFolders(t *testing.T) {
+	const unchecked = 41
+	if flat, _ := filepath.Glob("../src/*.ts"); len(flat) > unchecked {
+		t.Errorf("src has %d modules outside its folders: put new ones into data, ui or screens", len(flat))
+	}
+}
