@@ -202,7 +202,7 @@ export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => bool
       listsChanged = true;
       applyToList(item, change.rev);
     } else if (item.entry) applyToEntry(item, isOwnUid);
-    else remove(item.list, item.id, change.rev);
+    else if (item.op === "delete" || item.op === "purge") remove(item.list, item.id, change.rev); // newer nodes may send other operations
     if (item.from?.id && item.op === "move") remove(item.from.list, item.from.id, change.rev);
     if (item.id && !lists().has(item.list)) listsChanged = true;
   }
