@@ -13,12 +13,14 @@ HTTP     ?= $(or $(TODOD_HTTP),127.0.0.1:5454)
 FUZZTIME ?= 1s
 SHORT    ?= -short
 SEED     ?= 0
+# The seed of property tests and of the simulator. Without make they draw one.
+TESTSEED ?= 1
 DURATION ?= 2h
 SOAK     ?= bin/soak.html
 VERSION  ?= 0.1
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = go test -timeout 14m -count=1 -vet=off
+GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 14m -count=1 -vet=off
 # These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
 HEAVY    = todod/cmd/todod todod/server todod/httpapi/page/browser
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
@@ -127,6 +129,7 @@ planted: ## plant bugs, one at a time, and check that the tests find each
 client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
+check: SEED = $(TESTSEED)
 check: lint test race client chaos ## what CI runs: lint, test, race, client, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.

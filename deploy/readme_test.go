@@ -98,6 +98,7 @@ func TestReadmes(t *testing.T) {
 
 // unattended replaces the parts of examples that need a person or the internet. A node refuses to send reminders to loopback.
 var unattended = strings.NewReplacer(
+	" 2031", " 2087", "2031-", "2087-", // the same calendar, and still the future
 	"bin/todod user add ann ", "bin/todod user add ann >link ",
 	"'http://.../welcome#...'", `"$(cat link)" <<<'plums in the icebox'`,
 	"remind-to https://ntfy.sh/", "remind-to --kind ntfy https://127.0.0.1:443/",

@@ -12,8 +12,8 @@ import (
 func TestReminders(t *testing.T) {
 	w := newWorld(t, withNodeClock)
 	w.do("GET", "/v1/reminders", "").want(200, `{"targets":[],"next":[],"failed":[],"muted":[]}`)
-	w.do("POST", "/v1/lists/bob/entries", `{"title":"Dentist","date":"2030-12-19","time":"09:00","tz":"Europe/Berlin","remind":["-PT15M","PT0S"]}`).want(201, "")
-	w.do("POST", "/v1/lists/eve/entries", `{"title":"Pill","date":"2030-01-01","remind":["PT0S"],"repeat":"FREQ=DAILY"}`).want(201, "").has("Todod-Note", "the list has no time zone, so its reminders ring in UTC: set tz with PATCH /v1/lists/eve")
+	w.do("POST", "/v1/lists/bob/entries", `{"title":"Dentist","date":"2086-12-19","time":"09:00","tz":"Europe/Berlin","remind":["-PT15M","PT0S"]}`).want(201, "")
+	w.do("POST", "/v1/lists/eve/entries", `{"title":"Pill","date":"2086-01-01","remind":["PT0S"],"repeat":"FREQ=DAILY"}`).want(201, "").has("Todod-Note", "the list has no time zone, so its reminders ring in UTC: set tz with PATCH /v1/lists/eve")
 	w.do("POST", "/v1/lists/eve/entries", `{"title":"past","date":"2001-01-01","remind":["PT0S"]}`).want(201, "")
 
 	var hook api.MadeTarget
@@ -42,12 +42,12 @@ func TestReminders(t *testing.T) {
 	if strings.Contains(a.body, "hidden") || strings.Contains(a.body, hook.Secret) {
 		t.Errorf("the answer has a secret: %s", a.body)
 	}
-	if len(all.Targets) != 2 || len(all.Muted) != 1 || len(all.Next) != 1 || all.Next[0].At.Format("2006-01-02T15:04") != "2030-12-19T07:45" {
+	if len(all.Targets) != 2 || len(all.Muted) != 1 || len(all.Next) != 1 || all.Next[0].At.Format("2006-01-02T15:04") != "2086-12-19T07:45" {
 		t.Errorf("%+v", all)
 	}
 	w.do("DELETE", "/v1/lists/eve/mute", "").want(204, "")
 	w.do("GET", "/v1/reminders", "").want(200, "").decode(&all)
-	if len(all.Next) != 2 || all.Next[0].Title != "Pill" || all.Next[0].At.Format("2006-01-02T15:04") != "2030-01-01T09:00" || !slices.Equal(all.UTC, []string{"eve"}) {
+	if len(all.Next) != 2 || all.Next[0].Title != "Pill" || all.Next[0].At.Format("2006-01-02T15:04") != "2086-01-01T09:00" || !slices.Equal(all.UTC, []string{"eve"}) {
 		t.Errorf("%+v", all)
 	}
 	w.do("PATCH", "/v1/lists/eve", `{"tz":"Europe/Berlin"}`).want(200, "")
@@ -55,7 +55,7 @@ func TestReminders(t *testing.T) {
 	w.do("PATCH", "/v1/lists/eve/entries/1", `{"title":"Red pill"}`).want(200, "").lacks("Todod-Note")
 	all = api.Reminders{}
 	w.do("GET", "/v1/reminders", "").want(200, "").decode(&all)
-	if all.Next[0].At.Format("2006-01-02T15:04") != "2030-01-01T06:30" || all.UTC != nil {
+	if all.Next[0].At.Format("2006-01-02T15:04") != "2086-01-01T06:30" || all.UTC != nil {
 		t.Errorf("%+v", all)
 	}
 	w.do("DELETE", "/v1/reminders/targets/"+hook.ID, "").want(204, "")

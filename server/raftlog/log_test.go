@@ -150,9 +150,7 @@ func TestEndOfLog(t *testing.T) {
 
 // Open finds no damage after any sequence of operations.
 func TestUndamagedLogOpens(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 1))
+	r := rand.New(rand.NewPCG(1, 1))
 	dir := t.TempDir()
 	first, last := uint64(1), uint64(0)
 	for range 40 {

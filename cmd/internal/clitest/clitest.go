@@ -46,6 +46,8 @@ func Run(t *testing.T, dir string) {
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home")) // each session has its own settings
 			env.Setenv("TZ", "UTC")
+			env.Setenv("Y0", strconv.Itoa(futureYear()))
+			env.Setenv("Y1", strconv.Itoa(futureYear()+1))
 			env.Setenv("NOON", localnode.Noon().String())
 			env.Setenv("PATH", bin+string(filepath.ListSeparator)+os.Getenv("PATH"))
 			return setFreeAddrs(env)
@@ -128,4 +130,15 @@ func ready(ts *testscript.TestScript, neg bool, args []string) {
 func raceDetector() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"})
+}
+
+// futureYear returns a year at least two years ahead. It begins on a Tuesday, and neither it nor the next one is a leap year. So
+// scripts know the weekdays of $Y0 and $Y1.
+func futureYear() int {
+	begins := func(year int) time.Weekday { return time.Date(year, 1, 1, 0, 0, 0, 0, time.UTC).Weekday() }
+	year := time.Now().Year() + 2
+	for begins(year) != time.Tuesday || begins(year+2) != time.Thursday {
+		year++
+	}
+	return year
 }
