@@ -3,6 +3,8 @@
 package alarm
 
 import (
+	"cmp"
+	"strings"
 	"time"
 
 	"todod/fsm/todo"
@@ -37,38 +39,76 @@ func Next(e *todo.Entry, m todo.Watermark, by due.Clock) (first todo.Alarm, ok b
 	if !e.Rings() {
 		return first, false
 	}
+	series, _ := recur.SeriesOf(e) // with an invalid rule it rings once
+	f := finder{series: series, mark: m, by: by}
 	for _, remind := range e.More.Remind {
-		if a, found := next(e, remind, m, by); found && (!ok || a.At < first.At) {
-			first, ok = a, true
-		}
+		f.reminder(e, remind)
 	}
-	return first, ok
+	return f.first, f.found
 }
 
-// next returns the first alarm of one reminder that is not over. A repeating to-do also rings at its later dates while
-// it is open, unless it repeats from its completion date.
-func next(e *todo.Entry, remind string, m todo.Watermark, by due.Clock) (a todo.Alarm, ok bool) {
-	a, ok = due.Reminder(e, remind, by)
-	if !ok || !m.Over(a) {
-		return a, ok
+// maxRepetitions limits the further rings of one alarm, because each one sends messages.
+const maxRepetitions = 10
+
+// finder finds the earliest alarm that is not over.
+type finder struct {
+	series *recur.Series
+	mark   todo.Watermark
+	by     due.Clock
+	first  todo.Alarm
+	found  bool
+}
+
+// reminder considers the alarms of one reminder. A repeating to-do also rings at its later dates while it is open, unless
+// it repeats from its completion date.
+func (f *finder) reminder(e *todo.Entry, remind string) {
+	s, trigger := f.series, f.series.Triggers[remind]
+	at, err := time.Parse(time.RFC3339, remind)
+	relative := err != nil
+	if own, _ := due.At(e, f.by.Zone); !relative && at.Equal(own) && strings.Contains(e.More.X, `"ical_`) {
+		remind, relative = "PT0S", true // format 1 stored a calendar program's alarm at the due time as an instant
 	}
-	if remind[0] >= '0' && remind[0] <= '9' || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue {
+	last, ok := f.occurrence(s.Current(), remind, trigger)
+	if !ok || !relative || e.More.Repeat == "" || e.More.RepeatFrom != todo.FromDue || !f.mark.Over(last) && len(s.Moved) == 0 {
+		return
+	}
+	for regular, dates := range s.Moved {
+		if regular > s.Regular.Date {
+			f.occurrence(dates, remind, trigger)
+		}
+	}
+	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of three
+	// days covers clock changes and time zones.
+	own, _ := due.At(e, f.by.Zone)
+	passed := time.UnixMilli(f.mark.At).Add(own.Sub(time.UnixMilli(last.At))).AddDate(0, 0, -3)
+	for dates := range s.After(passed.UTC().Format(time.DateOnly)) {
+		if _, moved := s.Moved[dates.Date]; moved {
+			continue
+		}
+		if last, ok = f.occurrence(dates, remind, trigger); !ok || !f.mark.Over(last) {
+			return
+		}
+	}
+}
+
+// occurrence considers the alarm of one occurrence and its repetitions, and returns the last that it considered.
+func (f *finder) occurrence(d recur.Dates, remind string, trigger recur.Trigger) (a todo.Alarm, ok bool) {
+	anchor := todo.Entry{Date: d.Date, More: &todo.More{Time: d.Time, TZ: d.TZ}}
+	if trigger.Start != "" {
+		anchor.Date, anchor.More.Time, remind = cmp.Or(d.Start, d.Date), d.StartTime, trigger.Start
+	}
+	if a, ok = due.Reminder(&anchor, remind, f.by); !ok {
 		return a, false
 	}
-	// Skip ahead to the occurrence near the watermark, using the offset between this due date and its alarm. A margin of two
-	// days covers clock changes and time zones.
-	own, _ := due.At(e, by.Zone)
-	passed := time.UnixMilli(m.At).Add(own.Sub(time.UnixMilli(a.At))).AddDate(0, 0, -2).In(by.Zone)
-	later, more := *e, *e.More
-	later.More = &more
-	for {
-		date, repeat, goesOn, err := recur.Next(&later, passed)
-		if err != nil || !goesOn {
-			return a, false
-		}
-		later.Date, more.Repeat = date, repeat
-		if a, ok = due.Reminder(&later, remind, by); !ok || !m.Over(a) {
-			return a, ok
+	a.Date = d.Date
+	pause := int64(min(max(trigger.Every, 60), 366*86400)) * 1000
+	for n := min(trigger.Repeat, maxRepetitions); n > 0 && f.mark.Over(a); n-- {
+		if a.At += pause; a.Wall != 0 {
+			a.Wall += pause
 		}
 	}
+	if !f.mark.Over(a) && (!f.found || a.At < f.first.At) {
+		f.first, f.found = a, true
+	}
+	return a, true
 }

@@ -1,9 +1,7 @@
 package recur
 
 import (
-	"encoding/json"
 	"slices"
-	"strings"
 	"time"
 
 	"todod/fsm/todo"
@@ -20,72 +18,44 @@ const lastYear = 9999
 // Next returns the next date and rule of a repeating to-do that was done at an instant, given in the zone of the to-do.
 // The date is the first match after the to-do's own date and after the day on which it was done; with a time of day,
 // after the instant. Skipped dates also decrement COUNT. ok is false if the rule has ended or there is none. Next fails
-// for a to-do without a date or with a rule that cannot be parsed.
+// for a to-do without a date or with a rule that cannot be parsed. SeriesOf decides whether the rule applies to the
+// start or to the due date.
 func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err error) {
 	if e.More == nil || e.More.Repeat == "" {
 		return "", "", false, nil
 	}
-	r, err := Parse(e.More.Repeat)
+	s, err := SeriesOf(e)
 	if err != nil {
 		return "", "", false, err
 	}
-	if err := todo.Date(e.Date); err != nil {
-		return "", "", false, err
-	}
-	from, _ := time.Parse(time.DateOnly, e.Date)
-	year, month, day := done.Date()
-	passed := time.Date(year, month, day, 0, 0, 0, 0, time.UTC)
 	if e.More.RepeatFrom == todo.FromDone {
-		from = passed
-	} else if at, ok := due.At(&todo.Entry{Date: passed.Format(time.DateOnly), More: e.More}, done.Location()); ok && e.More.Time != "" && at.After(done) {
-		passed = passed.AddDate(0, 0, -1)
+		s.restart(done.Format(time.DateOnly))
 	}
-	next, steps, ok := r.next(from, passed, excluded(e.More.X))
-	if !ok || r.count > 0 && steps >= r.count || !r.until.allows(next, e.More) {
-		return "", "", false, nil
+	for next, rule := range s.After(s.passed(done)) {
+		return next.Date, rule.String(), true, nil
 	}
-	if r.count > 0 {
-		r.count -= steps
-	}
-	return next.Format(time.DateOnly), r.String(), true, nil
+	return "", "", false, nil
 }
 
-// excludedDays is the prefix of the iCalendar line that lists the days excluded from a series. More.X stores it as
-// {"ical":["EXDATE..."]}.
-const excludedDays = "EXDATE;VALUE=DATE:"
-
-// excluded returns the excluded days in x, as days since 1970.
-func excluded(x string) map[int]bool {
-	if !strings.Contains(x, excludedDays) {
-		return nil
-	}
-	var kept struct{ ICal []string }
-	_ = json.Unmarshal([]byte(x), &kept) // x comes from the client and may hold anything
-	days := map[int]bool{}
-	for _, line := range kept.ICal {
-		list, _ := strings.CutPrefix(line, excludedDays)
-		for text := range strings.SplitSeq(list, ",") {
-			if day, err := time.Parse(untilDate, text); err == nil {
-				days[int(day.Unix()/secondsADay)] = true
-			}
-		}
-	}
-	return days
+// fits reports whether a rule that begins on a day matches that day.
+func (r Rule) fits(n int) bool {
+	r = r.implied(dayOf(n))
+	return slices.Contains(r.matches(nil, r.periodOf(dayOf(n))), n)
 }
 
 // allows reports whether an occurrence is not after UNTIL. If the to-do or UNTIL has no time, only the dates are
 // compared.
-func (u until) allows(date time.Time, m *todo.More) bool {
+func (u until) allows(date time.Time, timeOfDay, tz string) bool {
 	if u.form == "" {
 		return true
 	}
-	clock, err := time.Parse("15:04", m.Time)
-	if u.form == untilDate || m.Time == "" || err != nil {
+	clock, err := time.Parse("15:04", timeOfDay)
+	if u.form == untilDate || timeOfDay == "" || err != nil {
 		return date.Format(time.DateOnly) <= u.at.Format(time.DateOnly)
 	}
 	wall := date.Add(time.Duration(clock.Hour())*time.Hour + time.Duration(clock.Minute())*time.Minute)
-	if u.form == untilUTC && m.TZ != "" {
-		if zone, err := due.Zone(m.TZ); err == nil {
+	if u.form == untilUTC && tz != "" {
+		if zone, err := due.Zone(tz); err == nil {
 			return !due.Instant(wall, zone).After(u.at)
 		}
 	}
