@@ -34,14 +34,11 @@ type Entry struct {
 	Remarks []string      // warnings about lost values, one sentence each
 	Lacks   todo.FieldSet // fields that the file cannot hold; an import leaves them unchanged
 
-	dueText  string          // the due date as written in the file
-	series   string          // ID of its series, for programs that write a task per occurrence
-	template bool            // it is the template of its series
-	keep     map[string]any  // data of other programs, to be stored in x
-	finished bool            // it is a completed occurrence of the to-do with the same UID
-	excluded map[string]bool // dates of excluded or completed occurrences
+	dueText  string         // the due date as written in the file
+	series   string         // ID of its series, for programs that write a task per occurrence
+	template bool           // it is the template of its series
+	keep     map[string]any // data of other programs, to be stored in x
 
-	occurrence *objectOccurrence // set if it is a single occurrence within an Object
 }
 
 // The fields that an import of these formats sets. It leaves all others unchanged, including fields that todod gains later.

@@ -1,14 +1,18 @@
 package format
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
 
+	"todod/fsm/todo"
 	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
 )
 
 // iCalendar (RFC 5545) stores a to-do as a VTODO, with every field except id and rev. Fields without a standard property use the
@@ -18,6 +22,7 @@ import (
 
 const (
 	ownPrefix   = "X-TODOD-"
+	ownProduct  = "//todod//" // in a PRODID
 	icalField   = "ical"
 	alarmsField = "ical_alarms"
 	startField  = "dtstart"
@@ -31,9 +36,9 @@ type icalEncoder struct {
 	zones map[string]bool // TZIDs whose VTIMEZONE has been written
 	any   bool
 
-	dav   bool                // output is for a CalDAV client: omit X-TODOD- properties
-	x     icalX               // of the current to-do
-	plain map[string][]string // if not nil, addGroup collects lines here instead of writing them
+	dav  bool  // output is for a CalDAV client: omit X-TODOD- properties
+	x    icalX // of the current to-do
+	bare bool  // omit the VTIMEZONEs of zones that todod knows
 }
 
 func newICalEncoder(w io.Writer, h Head) (Encoder, error) {
@@ -67,106 +72,169 @@ func (c *icalEncoder) line(name, value string) {
 
 // addTododProp adds an X-TODOD- property.
 func (c *icalEncoder) addTododProp(name, value string) {
-	if !c.dav && c.plain == nil {
+	if !c.dav {
 		c.line(ownPrefix+name+":", escapeText(value))
 	}
 }
 
-// addGroup adds the non-empty lines of a group. It prefers the CalDAV client's version of these lines, if x holds one.
-func (c *icalEncoder) addGroup(group string, lines ...string) {
-	lines = slices.DeleteFunc(lines, func(line string) bool { return line == "" })
-	if c.plain != nil {
-		c.plain[group] = lines
-		return
-	}
-	for _, line := range c.x.clientLines(group, lines) {
+func (c *icalEncoder) lines(lines []string) {
+	for _, line := range lines {
 		c.buf = appendLine(c.buf, line)
 	}
 }
 
-// with returns a content line, or "" if the value is empty.
-func with(name, value string) string {
+// with returns one content line, or none if the value is empty.
+func with(name, value string) []string {
 	if value == "" {
-		return ""
+		return nil
 	}
-	return name + value
+	return []string{name + value}
 }
 
 func (c *icalEncoder) Encode(e *Entry) error {
-	c.any = true
-	c.x = icalXOf(e.X)
-	x := &c.x
-	c.zone(e.TZ)
-	for _, line := range x.all() {
-		p, _ := parseProp(line)
-		c.zone(p.params["TZID"])
-	}
-	c.buf = appendLine(c.buf, "BEGIN:VTODO")
-	c.addGroup("UID", with("UID:", escapeText(e.UID)))
-	c.line("DTSTAMP:", stamp(e.Updated))
-	if !e.Created.IsZero() {
-		c.addGroup("CREATED", "CREATED:"+stamp(e.Created))
-	}
-	if !e.Updated.IsZero() {
-		c.line("LAST-MODIFIED:", stamp(e.Updated))
-	}
-	start, clock := startOf(e, x.Start)
-	c.fields(e, start, clock)
-	for _, line := range x.Lines {
-		days, excluded := strings.CutPrefix(line, excludedDays)
-		if !excluded {
-			c.buf = appendLine(c.buf, line)
-			continue
-		}
-		for day := range strings.SplitSeq(days, ",") { // an EXDATE must match the DTSTART of its occurrence
-			if at, err := time.Parse(icalDate, day); err == nil && at.Format(time.DateOnly) >= e.Date {
-				c.line("EXDATE", icalWhen(e, moved(at.Format(time.DateOnly), e.Date, start), clock))
-			}
-		}
-	}
-	c.addTododProp("X", x.rest)
-	for _, r := range e.Remind {
-		trigger := "TRIGGER;RELATED=END:" + r
-		if at, err := time.Parse(time.RFC3339, r); err == nil {
-			trigger = "TRIGGER;VALUE=DATE-TIME:" + stamp(at)
-		}
-		alarms := x.Remind[r]
-		if len(alarms) == 0 {
-			alarms = [][]string{defaultAlarm(e)}
-		}
-		for _, lines := range alarms {
-			c.alarm(append(slices.Clip(lines), trigger))
-		}
-	}
-	for _, lines := range x.Alarms {
-		c.alarm(lines)
-	}
-	c.buf = appendLine(c.buf, "END:VTODO")
+	c.todo(e, icalXOf(e.X))
 	return c.flush()
 }
 
-// defaultAlarm returns the lines of the default VALARM, without the trigger.
-func defaultAlarm(e *Entry) []string {
-	return []string{"ACTION:DISPLAY", "DESCRIPTION:" + escapeText(e.Title)}
+// todo adds the VTODOs of a to-do, after the VTIMEZONEs that they need.
+func (c *icalEncoder) todo(e *Entry, x icalX) {
+	c.any, c.x = true, x
+	c.zone(e.TZ)
+	for _, p := range componentOf(x.all()).props {
+		c.zone(p.params["TZID"])
+	}
+	plain := plainLines(e, &x, c.dav)
+	all := x.written(e, plain)
+	add := func(groups ...string) {
+		for _, group := range groups {
+			c.lines(all[group])
+		}
+	}
+	c.line("BEGIN:", "VTODO")
+	add("UID")
+	c.line("DTSTAMP:", stamp(e.Updated))
+	add("CREATED")
+	if !e.Updated.IsZero() {
+		c.line("LAST-MODIFIED:", stamp(e.Updated))
+	}
+	add("SUMMARY", "DESCRIPTION", "DUE", "DTSTART")
+	if e.Date != "" && (e.Start >= e.Date || slices.Equal(plain["DTSTART"], with("DTSTART", icalWhen(e, e.Date, e.Time)))) {
+		c.addTododProp("START", e.Start) // DTSTART does not express it
+	}
+	if add("RRULE"); !slices.Equal(plain["RRULE"], with("RRULE:", e.Repeat)) {
+		c.addTododProp("REPEAT", e.Repeat)
+	}
+	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
+	add("STATUS", "COMPLETED", "PRIORITY", "CATEGORIES", "RELATED-TO")
+	c.lines(slices.DeleteFunc(slices.Clone(x.Lines), func(line string) bool { return strings.HasPrefix(line, excludedDays) }))
+	if add("EXDATE"); c.dav {
+		add("RECURRENCE-ID")
+	}
+	c.addTododProp("X", x.rest)
+	c.alarms(e, slices.Concat(all["DTSTART"], all["DUE"]))
+	c.lines(x.Parts)
+	c.line("END:", "VTODO")
+	if len(x.Other) > 0 && (c.dav || e.Repeat != "") {
+		c.overrides(e, all["UID"])
+	}
 }
 
-// fields writes the fields of a to-do, except its UID and its reminders.
-func (c *icalEncoder) fields(e *Entry, start, clock string) {
-	c.addGroup("SUMMARY", with("SUMMARY:", escapeText(e.Title)))
-	c.addGroup("DESCRIPTION", with("DESCRIPTION:", escapeText(e.Notes)))
-	c.when(e, start, clock)
-	c.status(e)
+// overrides adds the changed occurrences that the series has not passed. They get the UID of the to-do, which may be a copy.
+func (c *icalEncoder) overrides(e *Entry, uid []string) {
+	for _, day := range slices.Sorted(maps.Keys(c.x.Other)) {
+		if day < e.Date {
+			continue
+		}
+		depth := 0
+		for _, p := range componentOf(c.x.Other[day]).props {
+			if depth += nestingStep(p); depth == 1 && p.name == "UID" {
+				c.lines(uid)
+			} else {
+				c.line("", p.raw)
+			}
+		}
+	}
+}
+
+// plainLines returns the lines that todod generates for the fields of a to-do, by group. x stores hashes of them.
+func plainLines(e *Entry, x *icalX, dav bool) map[string][]string {
 	priority := e.Priority
-	if c.dav {
+	if dav {
 		priority = davPriority(priority)
 	}
-	c.addGroup("PRIORITY", with("PRIORITY:", number(uint64(priority))))
-	tags := make([]string, len(e.Tags))
-	for i, t := range e.Tags {
-		tags[i] = escapeText(t)
+	rule, withStart := ruleOfStart(e)
+	start, clock := startOf(e, x.Start)
+	if !withStart {
+		start, clock = e.Date, e.Time
 	}
-	c.addGroup("CATEGORIES", with("CATEGORIES:", strings.Join(tags, ",")))
-	c.addGroup("RELATED-TO", with("RELATED-TO:", escapeText(e.Above)))
+	all := map[string][]string{
+		"UID":           with("UID:", escapeText(e.UID)),
+		"SUMMARY":       with("SUMMARY:", escapeText(e.Title)),
+		"DESCRIPTION":   with("DESCRIPTION:", escapeText(e.Notes)),
+		"DUE":           with("DUE", icalWhen(e, e.Date, e.Time)),
+		"DTSTART":       with("DTSTART", icalWhen(e, start, clock)),
+		"RRULE":         with("RRULE:", rule),
+		"EXDATE":        exdates(e, x, start, clock),
+		"RECURRENCE-ID": nil,
+		"STATUS":        {"STATUS:NEEDS-ACTION"},
+		"PRIORITY":      with("PRIORITY:", number(uint64(priority))),
+		"CATEGORIES":    categoryLines(e.Tags),
+		"RELATED-TO":    with("RELATED-TO:", escapeText(e.Above)),
+	}
+	if !e.Created.IsZero() {
+		all["CREATED"] = with("CREATED:", stamp(e.Created))
+	}
+	if e.Done {
+		all["STATUS"] = with("STATUS:", "COMPLETED")
+	}
+	if e.Done && e.Completed != nil {
+		all["COMPLETED"] = with("COMPLETED:", stamp(*e.Completed))
+	}
+	return all
+}
+
+func categoryLines(categories []string) []string {
+	escaped := make([]string, len(categories))
+	for i, category := range categories {
+		escaped[i] = escapeText(category)
+	}
+	return with("CATEGORIES:", strings.Join(escaped, ","))
+}
+
+// exdates returns the EXDATEs for the excluded due dates in x. Each names the start of its occurrence.
+func exdates(e *Entry, x *icalX, start, clock string) (lines []string) {
+	for _, line := range x.Lines {
+		if days, ok := strings.CutPrefix(line, excludedDays); ok {
+			for day := range strings.SplitSeq(days, ",") {
+				if at, ok := parseMoment(day); ok && at.date() > e.Date {
+					lines = append(lines, with("EXDATE", icalWhen(e, moved(at.date(), e.Date, start), clock))...)
+				}
+			}
+		}
+	}
+	return lines
+}
+
+// seriesOf returns the series of a to-do.
+func seriesOf(e *Entry) *recur.Series {
+	m := todo.More{Time: e.Time, TZ: e.TZ, Start: e.Start, Repeat: e.Repeat, X: string(e.X)}
+	if e.RepeatFrom == "done" {
+		m.RepeatFrom = todo.FromDone
+	}
+	s, _ := recur.SeriesOf(&todo.Entry{Date: e.Date, More: &m})
+	return s
+}
+
+// ruleOfStart returns the RRULE of a to-do, which clients apply to DTSTART. If no rule gives the starts, withStart is false
+// and DTSTART must be the due date.
+func ruleOfStart(e *Entry) (rule string, withStart bool) {
+	fitted, withStart := *e, true
+	if e.Start != "" && !evenRule.MatchString(e.Repeat) {
+		if rule, withStart = seriesOf(e).RuleOfStart(); withStart {
+			fitted.Repeat = rule
+		}
+	}
+	return fitUntil(&fitted), withStart
 }
 
 // zone writes the VTIMEZONE of a TZID, once.
@@ -175,43 +243,11 @@ func (c *icalEncoder) zone(tzid string) {
 		return
 	}
 	c.zones[tzid] = true
-	if zone, err := due.Zone(zoneName(tzid)); err == nil {
+	if zone, err := due.Zone(zoneName(tzid)); err != nil {
+		c.lines(c.x.Zones[tzid])
+	} else if !c.bare {
 		c.buf = appendZone(c.buf, tzid, zone)
-	} else {
-		for _, line := range c.x.Zones[tzid] {
-			c.buf = appendLine(c.buf, line)
-		}
 	}
-}
-
-func (c *icalEncoder) alarm(lines []string) {
-	c.buf = appendLine(c.buf, "BEGIN:VALARM")
-	for _, line := range lines {
-		c.buf = appendLine(c.buf, line)
-	}
-	c.buf = appendLine(c.buf, "END:VALARM")
-}
-
-// when writes when a to-do is due, when it starts and how it repeats.
-func (c *icalEncoder) when(e *Entry, start, clock string) {
-	isDue, starts := "", ""
-	if e.Date != "" {
-		isDue = "DUE" + icalWhen(e, e.Date, e.Time)
-	}
-	if start != "" {
-		starts = "DTSTART" + icalWhen(e, start, clock)
-	}
-	c.addGroup("DUE", isDue)
-	c.addGroup("DTSTART", starts)
-	if e.Date != "" && e.Start >= e.Date { // DTSTART cannot express this
-		c.addTododProp("START", e.Start)
-	}
-	rule := fitUntil(e)
-	c.addGroup("RRULE", with("RRULE:", rule))
-	if rule != e.Repeat {
-		c.addTododProp("REPEAT", e.Repeat)
-	}
-	c.addTododProp("REPEAT-FROM", e.RepeatFrom)
 }
 
 // startOf returns the day and time of DTSTART. The day is "" if there is none. It is the start date of the to-do, or else the due
@@ -235,17 +271,13 @@ func startOf(e *Entry, given *string) (day, clock string) {
 
 // icalWhen returns the parameters and the value of a date, with a time if the to-do has one.
 func icalWhen(e *Entry, day, clock string) string {
-	day = strings.ReplaceAll(day, "-", "")
-	clock = "T" + strings.ReplaceAll(clock, ":", "") + "00"
-	switch {
-	case e.Time == "":
-		return ";VALUE=DATE:" + day
-	case e.TZ == "UTC":
-		return ":" + day + clock + "Z"
-	case e.TZ != "":
-		return ";TZID=" + e.TZ + ":" + day + clock
+	if e.Time == "" {
+		clock = ""
 	}
-	return ":" + day + clock
+	if m := momentAt(day, clock, e.TZ); m.set {
+		return m.String()
+	}
+	return ""
 }
 
 // fitUntil returns the repeat rule with UNTIL in the form that RFC 5545, section 3.3.10 requires: a date for an all-day to-do,
@@ -272,19 +304,18 @@ func fitUntil(e *Entry) string {
 		if zone, err := due.Zone(e.TZ); err == nil && e.TZ != "" {
 			until = due.Instant(end, zone).UTC().Format(icalTime) + "Z"
 		}
+		if len(until) > len(icalTime+"Z") {
+			until = "99991231T235959Z"
+		}
+	case e.TZ == "":
+		until = strings.TrimSuffix(until, "Z")
+	default:
+		if m, ok := parseMoment(until); ok {
+			m.tz = cmp.Or(m.tz, e.TZ)
+			until = stamp(m.instant(time.UTC))
+		}
 	}
 	return before + "UNTIL=" + until + after
-}
-
-func (c *icalEncoder) status(e *Entry) {
-	if !e.Done {
-		c.addGroup("STATUS", "STATUS:NEEDS-ACTION")
-		return
-	}
-	c.addGroup("STATUS", "STATUS:COMPLETED")
-	if e.Completed != nil {
-		c.addGroup("COMPLETED", "COMPLETED:"+stamp(*e.Completed))
-	}
 }
 
 // icalX is the iCalendar data of other programs that x preserves.

@@ -49,14 +49,11 @@ func Lines(text []byte, zone *time.Location) (all []Line) {
 
 // ZoneOf returns the IANA name of a calendar's VTIMEZONE, or "" if the zone is missing or unknown.
 func ZoneOf(calendar []byte) string {
-	d := &icalDecoder{r: lineReader{source: newSource(bytes.NewReader(calendar))}, zones: map[string]string{}, object: &Object{zones: map[string][]string{}}}
-	for range maxComponents {
-		if _, err := d.component(); err != nil {
-			break
-		}
-	}
-	for _, tzid := range slices.Sorted(maps.Keys(d.object.zones)) {
-		return cmp.Or(zoneName(tzid), d.zones[tzid])
+	d := newICalDecoder(newSource(bytes.NewReader(calendar)))
+	d.zones = map[string][]string{}
+	_, _ = d.todo() // reads the zones on its way
+	for _, tzid := range slices.Sorted(maps.Keys(d.zones)) {
+		return cmp.Or(zoneName(tzid), d.names[tzid])
 	}
 	return ""
 }

@@ -6,11 +6,14 @@ import (
 	"errors"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 
+	"todod/fsm/todo"
 	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
 )
 
 // A CalDAV client gets back the data that it sent, even if a to-do has no field for it. If the client's lines carry more detail
@@ -20,6 +23,9 @@ import (
 //
 // The client's lines are written as long as the hash matches. Once the field changes, its new value is written instead. Lines
 // that map to no field are always written. They are stored in "ical", as after an import.
+//
+// Three functions keep the object and the fields in agreement. todoSet.read gives the fields of a text, whatever is stored.
+// Object.Entry adds only what the text cannot show. EditObject applies an edit from the API to the text, and reads it again.
 
 // davPriority maps a priority to the three levels of CalDAV clients: high, medium and low.
 func davPriority(p uint8) uint8 { return [...]uint8{0, 1, 5, 9, 9, 9, 9, 9, 9, 9}[min(p, 9)] }
@@ -29,38 +35,22 @@ func fromDAV(p uint8) uint8 { return [...]uint8{0, 1, 1, 1, 1, 2, 3, 3, 3, 3}[mi
 
 // Object is a to-do as a CalDAV client wrote it: a calendar object resource of RFC 4791.
 type Object struct {
-	UID  string
-	Done bool      // the next occurrence was completed, and the series continues
-	At   time.Time // time of that completion; zero if not given
+	UID   string
+	Done  bool      // the next occurrence was completed, and the series continues
+	At    time.Time // time of that completion; zero if not given
+	Ended bool      // the whole series is cancelled or over, so it must not advance
+	Clock due.Clock // of the list; the caller may set it for alarms that refer to a floating start
 
-	entry  Entry
-	groups map[string][]string // lines that map to fields, by group
-	alarms []objectAlarm
-	zones  map[string][]string
-	names  map[string]string // IANA names of zones, by TZID
-	by     string
-	large  bool // the client's extra lines exceed maxKept
-	moved  bool // the first occurrences were excluded, so the dates in groups are outdated
+	todos *todoSet
+	zones map[string][]string
+	by    string
 }
 
 // unclean is the placeholder for a line with control characters. No line of its group is preserved.
 const unclean = ""
 
 // dateGroups are the groups that change when a to-do moves to its next date.
-var dateGroups = []string{"DUE", "DTSTART", "RRULE"}
-
-// objectOccurrence is a VTODO with a RECURRENCE-ID.
-type objectOccurrence struct {
-	at     moment
-	lines  []string
-	groups map[string][]string
-	alarms []objectAlarm
-}
-
-type objectAlarm struct {
-	remind string // the corresponding reminder, or ""
-	lines  []string
-}
+var dateGroups = []string{"DUE", "DTSTART", "RRULE", "EXDATE"}
 
 // Errors of ReadObject.
 var (
@@ -72,122 +62,188 @@ var (
 
 // ReadObject parses an object from a CalDAV client. It tolerates unusual values and fails only with one of the errors above.
 func ReadObject(text []byte) (*Object, error) {
-	o := &Object{groups: map[string][]string{}, zones: map[string][]string{}}
-	d := &icalDecoder{r: lineReader{source: newSource(bytes.NewReader(text))}, zones: map[string]string{}, object: o}
-	var all []*Entry
+	o, err := parseObject(text)
+	if err != nil {
+		return nil, err
+	}
+	if o.read(nil).size > maxKept { // refuse the object rather than lose the client's data
+		return nil, ErrTooLarge
+	}
+	s := o.todos
+	completed, ended := s.fold()
+	if o.Ended = ended || s.master.cancelled(); completed != nil && !s.master.done() {
+		o.Done, o.At = true, s.stamp(completed.get("COMPLETED"))
+	}
+	return o, nil
+}
+
+func parseObject(text []byte) (*Object, error) {
+	d := newICalDecoder(newSource(bytes.NewReader(text)))
+	d.zones = map[string][]string{}
+	var all []*component
 	for {
-		e, err := d.component()
+		c, err := d.todo()
+		if f, ok := err.(*Fault); ok && f.Extra || err == io.EOF && len(all) == 0 {
+			return nil, ErrNoTodo
+		}
 		if err == io.EOF {
 			break
-		}
-		if f, ok := err.(*Fault); ok && f.Extra {
-			return nil, ErrNoTodo
 		}
 		if err != nil {
 			return nil, ErrNoCalendar
 		}
-		if e != nil {
-			all = append(all, e)
-		}
+		all = append(all, c)
 	}
-	if len(all) == 0 {
-		return nil, ErrNoTodo
-	}
-	if o.large {
-		return nil, ErrTooLarge
-	}
-	if slices.ContainsFunc(all, func(e *Entry) bool { return e.UID != all[0].UID || e.UID == "" }) {
+	s := &todoSet{zoneNames: d.names, dav: true}
+	main := max(0, slices.IndexFunc(all, func(c *component) bool { return !s.id(c).set })) // without a master, the first override
+	s.master = all[main]
+	s.overrides = slices.Delete(all, main, main+1)
+	uid := s.master.text("UID")
+	if strings.TrimSpace(uid) == "" || slices.ContainsFunc(s.overrides, func(c *component) bool { return c.text("UID") != uid || !s.id(c).set }) {
 		return nil, ErrTwoUIDs
 	}
-	o.names = d.zones
-	o.take(all)
-	return o, nil
+	return &Object{UID: fitUID(uid), todos: s, zones: d.zones, by: d.by}, nil
 }
 
-// take picks the master VTODO of the series and applies the others to it as occurrences.
-func (o *Object) take(all []*Entry) {
-	main := max(0, slices.IndexFunc(all, func(e *Entry) bool { return e.occurrence == nil }))
-	o.entry = *all[main]
-	if it := o.entry.occurrence; it != nil { // an occurrence without a master becomes the to-do
-		o.groups, o.alarms = it.groups, it.alarms
-	}
-	e := &o.entry
-	other := map[string][]string{}
-	for i, one := range all {
-		it := one.occurrence
-		if i == main || it == nil {
-			continue
-		}
-		day := moved(it.at.in(e.TZ).date(), e.Start, e.Date)
-		switch {
-		case !one.Done:
-			other[day] = it.lines
-		case day == e.Date:
-			if o.Done = true; one.Completed != nil {
-				o.At = *one.Completed
-			}
-		default: // exclude any other completed occurrence
-			e.exclude(it.at.in(e.TZ).date())
-		}
-	}
-	if len(other) > 0 {
-		e.keepInX(otherField, other)
-	}
-	date := e.Date
-	e.skipExcluded()
-	o.moved = e.Date != date
-	o.UID = fitUID(e.UID)
+// objectOf returns the object that clients get for a to-do. It is nil if x makes that object invalid.
+func objectOf(e *Entry) *Object {
+	o, _ := parseObject(writeObject(e, true))
+	return o
 }
 
-// Entry converts the object to a to-do. old is the stored to-do, or nil for a new one. A field keeps its old value if the client
-// did not edit its property, even if the property is less precise than the field.
-func (o *Object) Entry(old *Entry) *Entry {
-	e := o.entry
-	e.keep, e.Tags, e.Remind, e.Remarks = maps.Clone(e.keep), slices.Clone(e.Tags), slices.Clone(e.Remind), nil
-	e.Priority = fromDAV(e.Priority)
-	if len(o.groups["RRULE"]) > 1 { // several rules cannot be expressed as one
-		e.Repeat = ""
-	}
+// read returns the fields that the object describes. A reminder of old at the due time stays an instant.
+func (o *Object) read(old *Entry) *vtodo {
+	v := o.todos.read(o.Clock, func(instant string) bool { return old != nil && slices.Contains(old.Remind, instant) })
+	e, keep := v.e, v.e.keep
+	e.Priority, e.keep = fromDAV(e.Priority), nil
 	e.repair()
-	e.X = nil // rebuilt from keep below
-	o.keepUnchanged(&e, old)
-	as := map[string][]string{}
-	for group, lines := range plainLines(&e) {
-		if group == "DTSTART" && o.groups[group] == nil && e.Repeat != "" { // other clients need a DTSTART with an RRULE
-			continue
-		}
-		words := o.groups[group]
-		if o.moved && slices.Contains(dateGroups, group) || slices.Contains(words, unclean) || slices.Equal(slices.Sorted(slices.Values(lines)), slices.Sorted(slices.Values(words))) {
-			continue
-		}
-		as[group] = append([]string{hashOf(lines)}, words...)
+	if e.keep = keep; old != nil {
+		v.was = icalXOf(old.X)
 	}
-	o.keepCreated(as, old)
+	return v
+}
+
+// Entry converts the object to a to-do. old is the stored to-do, or nil for a new one. The result has the fields of a new
+// to-do, plus the details of old that the client could not see. If the client changed nothing, it equals old.
+func (o *Object) Entry(old *Entry) *Entry {
+	if old == nil {
+		return o.merge(nil, nil)
+	}
+	sent := objectOf(old)
+	if sent == nil {
+		return o.merge(old, nil)
+	}
+	sent.Clock = o.Clock
+	seen := sent.read(old)
+	e, echo := o.merge(old, seen), sent.merge(old, seen)
+	e.Updated, e.Created = echo.Updated, echo.Created
+	if reflect.DeepEqual(e.Entry, echo.Entry) && e.Above == echo.Above && !o.Done {
+		*e = *old
+	}
+	return e
+}
+
+// merge builds the to-do. seen is the meaning of the object that clients get for old.
+func (o *Object) merge(old *Entry, seen *vtodo) *Entry {
+	v := o.read(old)
+	if seen != nil {
+		v.keepHidden(old, seen)
+	}
+	o.store(v.e, o.clientGroups(v, old), old)
+	return v.e
+}
+
+// keepHidden restores the details of old that its object does not show, unless the client changed the value that it saw.
+func (v *vtodo) keepHidden(old *Entry, seen *vtodo) {
+	e, saw := v.e, seen.e
+	if e.Notes == saw.Notes && len(v.text("DESCRIPTION")) <= todo.MaxNotes { // line ends
+		e.Notes = old.Notes
+	}
+	if e.Priority == saw.Priority {
+		e.Priority = old.Priority
+	}
+	if e.Completed != nil && saw.Completed != nil && e.Completed.Equal(*saw.Completed) { // milliseconds
+		e.Completed = old.Completed
+	}
+	e.Tags = nil
+	for _, category := range categoriesOf(v.master) {
+		if slices.Contains(old.Tags, category) { // it may begin with @ or +
+			e.Tags = append(e.Tags, category)
+		} else {
+			e.addTag(category)
+		}
+	}
+	e.repairTags()
+	if e.Repeat != "" {
+		e.RepeatFrom = old.RepeatFrom
+	}
+	is, was := v.regular(), seen.regular()
+	hiddenStart := e.Start == "" && saw.Start == "" && old.Start != "" && is.start.set && saw.Date == old.Date
+	sameRule := countOfRule.ReplaceAllString(e.Repeat, "") == countOfRule.ReplaceAllString(saw.Repeat, "")
+	if hiddenStart && (old.Start >= old.Date || sameRule) {
+		e.Start, v.series.Anchor = moved(old.Start, old.Date, e.Date), recur.OwnRule
+	}
+	if e.Repeat == saw.Repeat && is.dates() == was.dates() {
+		e.Repeat, v.series.Anchor = old.Repeat, seriesOf(old).Anchor
+	}
+}
+
+// clientGroups returns the groups whose lines todod would not write as the client did.
+func (o *Object) clientGroups(v *vtodo, old *Entry) map[string][]string {
+	v.keepSeries()
+	as := v.differing(slices.Collect(maps.Values(groups)))
+	if v.e.Done && v.master.get("COMPLETED") == nil { // the time of the upload is no fact about the to-do
+		as["COMPLETED"] = []string{anyHash}
+	}
+	v.keepCreated(as, old)
+	return as
+}
+
+// differing returns those of the named groups whose lines differ from todod's own, each after the hash of todod's.
+func (v *vtodo) differing(names []string) map[string][]string {
+	e := *v.e
+	e.X, _ = object(nil, e.keep)
+	x := icalXOf(e.X)
+	plain, as := plainLines(&e, &x, true), map[string][]string{}
+	differs := func(group string) bool { return !slices.Equal(plain[group], v.groups[group]) }
+	for _, group := range names {
+		lines, written := plain[group]
+		pair := (group == "DUE" || group == "DTSTART") && (differs("DUE") || differs("DTSTART"))
+		if written && (differs(group) || pair) && !slices.Contains(v.groups[group], unclean) {
+			as[group] = append([]string{hashOf(lines)}, v.groups[group]...)
+		}
+	}
+	return as
+}
+
+// store sets x: the data of the object, and the other keys of old.
+func (o *Object) store(e *Entry, as map[string][]string, old *Entry) {
 	if len(as) > 0 {
 		e.keepInX(asField, as)
 	}
-	o.keepAlarms(&e)
-	o.keepZones(&e, as)
-	if o.by != "" && clean(o.by) && !strings.Contains(o.by, "//todod//") {
+	o.keepZones(e, as)
+	if o.by != "" && clean(o.by) && !strings.Contains(o.by, ownProduct) {
 		e.keepInX(byField, o.by)
 	}
-	rest := map[string]any{}
+	var rest map[string]json.RawMessage
 	if old != nil {
 		_ = json.Unmarshal(old.X, &rest)
-		for _, ours := range []string{icalField, alarmsField, startField, asField, remindField, zonesField, otherField, byField} {
-			delete(rest, ours)
+	}
+	for key, value := range rest {
+		if !slices.Contains(objectFields, key) {
+			e.keepInX(key, value)
 		}
 	}
-	e.X, _ = object(nil, merged(rest, e.keep))
-	return &e
+	e.X, _ = object(nil, e.keep)
 }
 
 // keepCreated preserves the client's CREATED property, unless the client only echoes the value that it received.
-func (o *Object) keepCreated(as map[string][]string, old *Entry) {
+func (v *vtodo) keepCreated(as map[string][]string, old *Entry) {
 	const group = "CREATED"
-	words := slices.DeleteFunc(slices.Clone(o.groups[group]), func(line string) bool { return line == unclean })
+	delete(as, group)
+	words := slices.DeleteFunc(slices.Clone(v.groups[group]), func(line string) bool { return line == unclean })
 	if old != nil {
-		x := icalXOf(old.X)
+		x := &v.was
 		if slices.Equal(x.clientLines(group, []string{"CREATED:" + stamp(old.Created)}), words) {
 			if kept := x.As[group]; kept != nil {
 				as[group] = kept
@@ -196,132 +252,6 @@ func (o *Object) keepCreated(as map[string][]string, old *Entry) {
 		}
 	}
 	as[group] = append([]string{anyHash}, words...)
-}
-
-func merged(a, b map[string]any) map[string]any {
-	maps.Copy(a, b)
-	if len(a) == 0 {
-		return nil
-	}
-	return a
-}
-
-// keepUnchanged copies the fields of old to e for each group whose lines are equivalent to those that WriteObject wrote.
-func (o *Object) keepUnchanged(e, old *Entry) {
-	if old == nil {
-		return
-	}
-	x := icalXOf(old.X)
-	for group, lines := range plainLines(old) {
-		if o.moved && slices.Contains(dateGroups, group) || !o.equivalent(x.clientLines(group, lines), o.groups[group]) {
-			continue
-		}
-		switch group {
-		case "SUMMARY":
-			e.Title = old.Title
-		case "DESCRIPTION":
-			e.Notes = old.Notes
-		case "DUE":
-			e.Date, e.Time, e.TZ = old.Date, old.Time, old.TZ
-		case "DTSTART":
-			e.Start = old.Start
-			if delete(e.keep, startField); x.Start != nil {
-				e.keepInX(startField, *x.Start)
-			}
-		case "RRULE":
-			e.Repeat, e.RepeatFrom = old.Repeat, old.RepeatFrom
-		case "STATUS":
-			e.Done = old.Done
-		case "PRIORITY":
-			e.Priority = old.Priority
-		case "CATEGORIES":
-			e.Tags = old.Tags
-		}
-	}
-}
-
-// plainLines returns the lines that todod generates for the fields of a to-do, by group.
-func plainLines(e *Entry) map[string][]string {
-	x := icalXOf(e.X)
-	if start, ok := e.keep[startField].(string); ok {
-		x.Start = &start
-	}
-	c := icalEncoder{dav: true, plain: map[string][]string{}}
-	start, clock := startOf(e, x.Start)
-	c.addGroup("UID", with("UID:", escapeText(e.UID)))
-	c.fields(e, start, clock)
-	return c.plain
-}
-
-// equivalent reports whether two sets of lines are equivalent.
-func (o *Object) equivalent(a, b []string) bool { return slices.Equal(o.canonical(a), o.canonical(b)) }
-
-// canonical normalises and sorts lines. It drops empty and default values.
-func (o *Object) canonical(lines []string) (all []string) {
-	for _, line := range lines {
-		p, err := parseProp(line)
-		if err != nil {
-			continue
-		}
-		value := strings.TrimSpace(p.value)
-		switch p.name {
-		case "SUMMARY", "DESCRIPTION", "UID", "RELATED-TO":
-			value = escapeText(p.text())
-		case "PRIORITY", "PERCENT-COMPLETE":
-			if value == "0" || value == "100" {
-				continue
-			}
-		case "STATUS":
-			if value == "NEEDS-ACTION" {
-				continue
-			}
-		}
-		if value == "" {
-			continue
-		}
-		params := []string{}
-		for name, v := range p.params {
-			switch {
-			case name == "VALUE" && v == "DATE-TIME", name == "RELTYPE":
-				continue
-			case name == "TZID":
-				if v = zoneName(v); v == "" {
-					v = o.names[p.params[name]]
-				}
-			}
-			params = append(params, ";"+name+"="+v)
-		}
-		slices.Sort(params)
-		all = append(all, p.name+strings.Join(params, "")+":"+value)
-	}
-	slices.Sort(all)
-	return all
-}
-
-// keepAlarms preserves the alarms that differ from the default VALARM or that did not become reminders.
-func (o *Object) keepAlarms(e *Entry) {
-	reminders := map[string][][]string{}
-	var others [][]string
-	for _, a := range o.alarms {
-		one, err := due.Reminds([]string{a.remind})
-		if a.remind == "" || err != nil || !slices.Contains(e.Remind, one[0]) {
-			others = append(others, a.lines)
-			continue
-		}
-		lines := slices.DeleteFunc(slices.Clone(a.lines), func(line string) bool {
-			p, _ := parseProp(line)
-			return p.name == "TRIGGER"
-		})
-		if !slices.Equal(slices.Sorted(slices.Values(lines)), defaultAlarm(e)) || len(reminders[one[0]]) > 0 {
-			reminders[one[0]] = append(reminders[one[0]], lines)
-		}
-	}
-	if len(reminders) > 0 {
-		e.keepInX(remindField, reminders)
-	}
-	if len(others) > 0 {
-		e.keepInX(alarmsField, others)
-	}
 }
 
 // keepZones keeps the VTIMEZONEs that the kept lines need and todod does not know.
@@ -346,11 +276,13 @@ func (o *Object) keepZones(e *Entry, as map[string][]string) {
 	}
 }
 
-// WriteObject encodes a to-do for CalDAV clients. The output must be the same in every release, because clients cache it by ETag.
-func WriteObject(e *Entry) []byte {
+// WriteObject encodes a to-do for CalDAV clients. They cache the output by ETag, so a release changes it only to correct it.
+func WriteObject(e *Entry) []byte { return writeObject(e, false) }
+
+func writeObject(e *Entry, bare bool) []byte {
 	var buf bytes.Buffer
 	x := icalXOf(e.X)
-	c := icalEncoder{w: &buf, zones: map[string]bool{}, dav: true}
+	c := icalEncoder{w: &buf, zones: map[string]bool{}, dav: true, bare: bare}
 	by := x.By
 	if by == "" {
 		by = "-//todod//todod//EN"
@@ -358,15 +290,7 @@ func WriteObject(e *Entry) []byte {
 	for _, line := range []string{"BEGIN:VCALENDAR", "VERSION:2.0", "PRODID:" + by} {
 		c.buf = appendLine(c.buf, line)
 	}
-	_ = c.Encode(e) // writing to a buffer cannot fail
-	for _, day := range slices.Sorted(maps.Keys(x.Other)) {
-		if day < e.Date { // the series is past this occurrence
-			continue
-		}
-		for _, line := range x.Other[day] {
-			c.buf = appendLine(c.buf, line)
-		}
-	}
-	_ = c.Close()
+	c.todo(e, x)
+	_ = c.Close() // writing to a buffer cannot fail
 	return buf.Bytes()
 }

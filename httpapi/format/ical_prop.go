@@ -2,6 +2,7 @@ package format
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"mime/quotedprintable"
 	"regexp"
@@ -147,6 +148,7 @@ type moment struct {
 	wall  time.Time // stored as UTC, regardless of tz
 	timed bool
 	tz    string // "" for a floating time
+	set   bool   // false for a missing value
 }
 
 // parseMoment parses a DATE or DATE-TIME value. The caller sets the zone, unless the time is in UTC.
@@ -154,14 +156,14 @@ func parseMoment(value string) (m moment, ok bool) {
 	value = strings.TrimSpace(value)
 	wall, err := time.Parse(icalDate, value)
 	if err == nil {
-		return moment{wall: wall}, wall.Year() > 0
+		return moment{wall: wall, set: true}, wall.Year() > 0
 	}
 	value, utc := strings.CutSuffix(value, "Z")
 	wall, err = time.Parse(icalTime, value)
 	if utc {
 		m.tz = "UTC"
 	}
-	m.wall, m.timed = wall, true
+	m.wall, m.timed, m.set = wall, true, true
 	return m, err == nil && wall.Year() > 0
 }
 
@@ -174,10 +176,15 @@ func (m moment) in(tz string) moment {
 	}
 	at := due.Instant(m.wall, from).In(to)
 	_, offset := at.Zone()
-	return moment{at.UTC().Add(time.Duration(offset) * time.Second), true, tz}
+	return moment{at.UTC().Add(time.Duration(offset) * time.Second), true, tz, true}
 }
 
-func (m moment) date() string { return m.wall.Format(time.DateOnly) }
+func (m moment) date() string {
+	if !m.set {
+		return ""
+	}
+	return m.wall.Format(time.DateOnly)
+}
 
 func (m moment) clock() string {
 	if !m.timed {
@@ -188,33 +195,49 @@ func (m moment) clock() string {
 
 var durationForm = regexp.MustCompile(`^([+-]?)P(?:([0-9]{1,4})W)?(?:([0-9]{1,5})D)?(?:T(?:([0-9]{1,6})H)?(?:([0-9]{1,7})M)?(?:([0-9]{1,9})S)?)?$`)
 
-// parseDuration parses a duration (section 3.3.6). A day counts as 24 hours, so add the result to wall-clock times only.
-func parseDuration(text string) (time.Duration, bool) {
+// length is a duration (section 3.3.6). Days are calendar days, which are not 24 hours long when clocks change.
+type length struct {
+	days  int
+	exact time.Duration
+}
+
+func parseLength(text string) (length, bool) {
 	m := durationForm.FindStringSubmatch(strings.TrimSpace(text))
 	if m == nil || !strings.ContainsAny(text, "0123456789") {
-		return 0, false
+		return length{}, false
 	}
-	var d time.Duration
-	for i, unit := range []time.Duration{7 * 24 * time.Hour, 24 * time.Hour, time.Hour, time.Minute, time.Second} {
-		n, _ := strconv.Atoi(m[i+2])
-		d += time.Duration(n) * unit
+	var n [5]int
+	for i := range n {
+		n[i], _ = strconv.Atoi(m[1] + m[i+2])
 	}
-	if m[1] == "-" {
-		d = -d
+	return length{7*n[0] + n[1], time.Duration(n[2])*time.Hour + time.Duration(n[3])*time.Minute + time.Duration(n[4])*time.Second}, true
+}
+
+// parseDuration parses a duration. A day counts as 24 hours, so add the result to wall-clock times only.
+func parseDuration(text string) (time.Duration, bool) {
+	l, ok := parseLength(text)
+	return time.Duration(l.days)*24*time.Hour + l.exact, ok
+}
+
+// String returns the length as a reminder. Both parts must have the same sign.
+func (l length) String() string {
+	sign := ""
+	if l.days < 0 || l.exact < 0 {
+		sign, l = "-", length{-l.days, -l.exact}
 	}
-	return d, true
+	text := fmt.Sprintf("%sP%dDT%dS", sign, l.days, l.exact/time.Second)
+	if canonical, err := due.Reminds([]string{text}); err == nil {
+		return canonical[0]
+	}
+	return text
 }
 
 // formatDuration formats a duration. It prefers days, because they keep the time of day across daylight saving changes.
 func formatDuration(d time.Duration) string {
-	sign := ""
-	if d < 0 {
-		sign, d = "-", -d
+	if d%(24*time.Hour) == 0 {
+		return length{days: int(d / (24 * time.Hour))}.String()
 	}
-	if days := d / (24 * time.Hour); days > 0 && d%(24*time.Hour) == 0 {
-		return sign + "P" + strconv.Itoa(int(days)) + "D"
-	}
-	return sign + "PT" + strconv.Itoa(int(d/time.Second)) + "S"
+	return length{exact: d}.String()
 }
 
 // clean reports whether a content line is free of control characters other than tabs, and so safe to export.

@@ -2,10 +2,8 @@ package format
 
 import (
 	"bytes"
-	"cmp"
-	"encoding/json"
+	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 )
@@ -13,46 +11,25 @@ import (
 const (
 	// maxComponents is the maximum nesting depth of components. An alarm in a to-do in a calendar has depth 3.
 	maxComponents = 8
-	// maxProps limits the lines that are read per to-do.
+	// maxProps limits the lines that are read per to-do of a file.
 	maxProps = 2000
-	// maxExcluded limits the excluded days that are kept per series. It covers a year.
-	maxExcluded = 366
+	// maxTZID limits the bytes of the name of a time zone.
+	maxTZID = 255
 	// maxZones limits the time zones that are remembered per file.
 	maxZones = 1024
 )
 
 type icalDecoder struct {
 	r     lineReader
-	open  []string          // stack of open components
-	zones map[string]string // IANA names by TZID, from VTIMEZONEs
-	own   bool              // todod wrote the file
+	open  []string // stack of open components
+	names zoneNames
+	by    string // the PRODID
 
-	object *Object // collects extra data for a CalDAV client; nil for an import
+	zones map[string][]string // the VTIMEZONEs by TZID; nil for an import
 }
 
-func decodeICal(r *source, _ Options, take yieldFunc) error {
-	d := &icalDecoder{r: lineReader{source: r}, zones: map[string]string{}}
-	late := delay{take: take} // finished occurrences may follow a to-do
-	for more := true; more; {
-		e, err := d.component()
-		switch {
-		case err != nil && isFatal(err):
-			late.next(nil)
-			return err
-		case err != nil:
-			more = take(nil, err)
-		case e == nil:
-		case !e.finished:
-			more = late.next(e)
-		case late.held != nil && late.held.UID == e.UID:
-			for day := range e.excluded {
-				late.held.exclude(day)
-			}
-		default:
-			more = take(nil, skippedFault(e.Line, "a finished occurrence was left out: it does not stand behind its to-do"))
-		}
-	}
-	return io.EOF
+func newICalDecoder(r *source) *icalDecoder {
+	return &icalDecoder{r: lineReader{source: r}, names: zoneNames{}}
 }
 
 const noCalendar = "the file must begin with BEGIN:VCALENDAR"
@@ -109,29 +86,28 @@ func (d *icalDecoder) nest(p *prop) error {
 	return nil
 }
 
-// component reads the next component or property of the calendar. It returns an Entry only for a VTODO.
-func (d *icalDecoder) component() (*Entry, error) {
-	p, err := d.next()
-	if err != nil {
-		return nil, err
-	}
-	if p.name != "BEGIN" || len(d.open) == 1 {
-		d.own = d.own || p.name == "PRODID" && strings.Contains(p.value, "//todod//")
-		if d.object != nil && p.name == "PRODID" {
-			d.object.by = p.value
+// todo reads up to the end of the next VTODO. Any other component but a VTIMEZONE is a fault.
+func (d *icalDecoder) todo() (*component, error) {
+	for {
+		p, err := d.next()
+		switch {
+		case err != nil:
+		case p.name == "PRODID":
+			d.by = p.value
+		case p.name != "BEGIN" || len(d.open) == 1:
+		case p.value == "VTODO":
+			return d.component(&p)
+		case p.value == "VTIMEZONE":
+			err = d.timezone()
+		default:
+			if err = d.each(func(*prop) {}, nil); err == nil {
+				err = skippedFault(p.line, "the component %.64q is no to-do and was left out", p.value)
+			}
 		}
-		return nil, nil
+		if err != nil {
+			return nil, err
+		}
 	}
-	switch p.value {
-	case "VTODO":
-		return d.todo(p.line)
-	case "VTIMEZONE":
-		return nil, d.timezone()
-	}
-	if err := d.each(func(*prop) {}, nil); err != nil {
-		return nil, err
-	}
-	return nil, skippedFault(p.line, "the component %.64q is no to-do and was left out", p.value)
 }
 
 // each calls take for every remaining line of the current component. It passes non-fatal errors to odd.
@@ -158,7 +134,7 @@ func (d *icalDecoder) timezone() error {
 	kind := 0
 	lines := []string{"BEGIN:VTIMEZONE"}
 	err := d.each(func(p *prop) {
-		if d.object != nil {
+		if d.zones != nil {
 			lines = append(lines, p.raw)
 		}
 		switch p.name {
@@ -183,10 +159,10 @@ func (d *icalDecoder) timezone() error {
 			}
 		}
 	}, nil)
-	if d.object != nil && len(lines) <= maxProps {
-		d.object.zones[tzid] = lines
+	if d.zones != nil && len(lines) <= maxProps {
+		d.zones[tzid] = lines
 	}
-	if len(d.zones) == maxZones || len(tzid) > 255 || zoneName(tzid) != "" {
+	if len(d.names) == maxZones || len(tzid) > maxTZID || zoneName(tzid) != "" {
 		return err
 	}
 	if offsets[1] == -1 {
@@ -198,110 +174,37 @@ func (d *icalDecoder) timezone() error {
 	if name = zoneName(name); name == "" && offsets[0] != -1 {
 		name = zoneByOffsets(offsets[0], offsets[1])
 	}
-	d.zones[tzid] = name
+	d.names[tzid] = name
 	return err
 }
 
-// when reads a value of type DATE or DATE-TIME with its zone.
-func (d *icalDecoder) when(e *Entry, p *prop) (moment, bool) {
-	m, ok := parseMoment(p.value)
-	if !ok { // some programs write 2030-01-07
-		if w, can, fits := parseWall(p.value, 0); fits && can == 0 {
-			m, ok = parseMoment(strings.NewReplacer("-", "", ":", "").Replace(w.date + "T" + cmp.Or(w.time, "00:00") + "00"))
-			m.timed, m.tz = w.time != "", w.tz
+// component reads the rest of the component that begin opened.
+func (d *icalDecoder) component(begin *prop) (*component, error) {
+	c := &component{kind: begin.value, line: begin.line}
+	remark := func(format string, args ...any) {
+		if len(c.remarks) < maxRemarks {
+			c.remarks = append(c.remarks, fmt.Sprintf(format, args...))
 		}
 	}
-	if p.params["VALUE"] == "DATE" {
-		m.timed = false
-	}
-	if !ok || !m.timed || m.tz != "" || p.params["TZID"] == "" {
-		return m, ok
-	}
-	tzid := p.params["TZID"]
-	if m.tz = zoneName(tzid); m.tz == "" {
-		m.tz = d.zones[tzid]
-	}
-	if m.tz == "" {
-		e.remark("the time zone %.64q is not known: the time was kept without it", tzid)
-	}
-	return m, true
-}
-
-// todo reads the rest of a VTODO.
-func (d *icalDecoder) todo(line int) (*Entry, error) {
-	v := vtodo{d: d, e: &Entry{Line: line}, props: map[string]*prop{}, groups: map[string][]string{}, lines: []string{"BEGIN:VTODO"}}
-	depth, n := len(d.open), 0
+	open, n := []*component{c}, 0
 	err := d.each(func(p *prop) {
-		if d.object != nil && n < maxProps && clean(p.raw) {
-			v.lines = append(v.lines, p.raw)
-		}
+		in := open[len(open)-1]
 		switch n++; {
-		case n == maxProps:
-			v.e.remark("only the first %d lines were read", maxProps)
-		case n > maxProps:
-		case p.name == "BEGIN" && p.value == "VALARM":
-			v.alarms = append(v.alarms, nil)
-		case len(d.open) > depth:
-			if d.open[len(d.open)-1] == "VALARM" && len(d.open) == depth+1 {
-				v.alarms[len(v.alarms)-1] = append(v.alarms[len(v.alarms)-1], p)
-			}
-		case p.name != "END" && p.name != "BEGIN":
-			v.take(p)
+		case n == maxProps && d.zones == nil:
+			remark("only the first %d lines were read", maxProps)
+		case n > maxProps && d.zones == nil:
+		case p.name == "BEGIN":
+			part := &component{kind: p.value, line: p.line}
+			in.parts, open = append(in.parts, part), append(open, part)
+			c.size += len(p.raw)
+		case p.name == "END":
+			open = open[:len(open)-1]
+		case c.size+len(p.raw) > 2*maxRecord:
+			remark("%.64s in line %d could not be kept", p.name, p.line)
+		default:
+			in.props = append(in.props, p)
+			c.size += len(p.raw)
 		}
-	}, func(err error) { v.e.remark("%s", err) })
-	if err != nil {
-		return nil, err
-	}
-	return v.finish()
-}
-
-// exclude removes the occurrence that starts on day from the series.
-func (e *Entry) exclude(day string) {
-	day = moved(day, e.Start, e.Date)
-	if e.excluded == nil {
-		e.excluded = map[string]bool{}
-	}
-	e.excluded[day] = true
-}
-
-// skipExcluded advances a repeating to-do to its first occurrence that is neither excluded nor completed. Later exclusions are
-// stored in x as an EXDATE of dates.
-func (e *Entry) skipExcluded() *Entry {
-	if len(e.excluded) == 0 || e.Repeat == "" {
-		return e
-	}
-	e.repairRepeat()
-	for range maxExcluded {
-		if !e.excluded[e.Date] {
-			break
-		}
-		if !e.advance() {
-			e.Done = true
-			return e
-		}
-	}
-	var later []string
-	for day := range e.excluded {
-		if day > e.Date {
-			later = append(later, strings.ReplaceAll(day, "-", ""))
-		}
-	}
-	if slices.Sort(later); len(later) > 0 {
-		lines, _ := e.keep[icalField].([]string)
-		e.keepInX(icalField, append(lines, excludedDays+strings.Join(later[:min(len(later), maxExcluded)], ",")))
-	}
-	return e
-}
-
-// keepLines puts lines of other programs into x.
-func (v *vtodo) keepLines() {
-	if len(v.foreign) > 0 {
-		v.e.keepInX(icalField, v.foreign)
-	}
-	if len(v.places) > 0 {
-		v.e.keepInX(alarmsField, v.places)
-	}
-	if p := v.props[ownPrefix+"X"]; p != nil {
-		v.e.X = json.RawMessage(p.text())
-	}
+	}, func(err error) { remark("%s", err) })
+	return c, err
 }

@@ -1,29 +1,64 @@
 package format
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
 )
 
-// vtodo is a VTODO that is being read.
+// vtodo is a to-do that is being read from its VTODOs.
 type vtodo struct {
-	d        *icalDecoder
-	e        *Entry
-	props    map[string]*prop // single-valued properties, by name
-	alarms   [][]*prop
-	excluded []*prop    // EXDATEs
-	foreign  []string   // lines of other programs
-	places   [][]string // location alarms
-	size     int        // bytes of preserved lines
+	*todoSet
+	e       *Entry
+	series  recur.Series
+	props   map[string]*prop    // single-valued properties, by name
+	groups  map[string][]string // lines that map to fields, by group
+	foreign []string            // lines of other programs
+	size    int                 // bytes of preserved lines
+	was     icalX               // of the stored to-do
+}
 
-	// Used only when reading an Object.
-	lines  []string            // the whole VTODO
-	groups map[string][]string // lines that map to fields, by group
-	rings  []objectAlarm
+// read returns the meaning of the VTODOs. It is the only way from iCalendar to the fields of a to-do.
+func (s *todoSet) read(clock due.Clock, fixed func(instant string) bool) *vtodo {
+	e := &Entry{Line: s.master.line}
+	v := &vtodo{todoSet: s, e: e, props: map[string]*prop{}, groups: map[string][]string{}}
+	for _, text := range s.master.remarks {
+		e.remark("%s", text)
+	}
+	for _, p := range s.master.props {
+		v.take(p)
+	}
+	if len(v.foreign) > 0 {
+		e.keepInX(icalField, v.foreign)
+	}
+	parts := slices.DeleteFunc(slices.Clone(s.master.parts), func(c *component) bool { return c.kind == "VALARM" })
+	if lines := v.keptParts(nil, parts); len(lines) > 0 {
+		e.keepInX(partsField, lines)
+	}
+	e.UID, e.Title, e.Notes = v.text("UID"), v.text("SUMMARY"), v.text("DESCRIPTION")
+	e.Created, e.Updated = s.stamp(v.props["CREATED"]), s.stamp(v.props["LAST-MODIFIED"])
+	v.status()
+	if p := v.props["PRIORITY"]; p != nil {
+		n, err := strconv.ParseUint(strings.TrimSpace(p.value), 10, 8)
+		if e.Priority = uint8(n); err != nil {
+			v.lost(p, "it is no number")
+		}
+	}
+	v.checkDates()
+	v.when()
+	if len(s.overrides) > 0 || s.master.get("EXDATE") != nil {
+		s.keepOccurrences(e, &v.series)
+	}
+	if len(s.master.parts) > 0 {
+		v.alarms(s.alarmReader(clock, fixed), &v.series)
+	}
+	return v
 }
 
 // icalOnce are the properties that an export writes once and an import understands.
@@ -48,7 +83,7 @@ func isGeneratedProp(p *prop) bool {
 
 // take records a top-level property of the VTODO.
 func (v *vtodo) take(p *prop) {
-	if v.d.object != nil && v.keepGroup(p) {
+	if v.keepGroup(p) {
 		return
 	}
 	switch {
@@ -57,7 +92,9 @@ func (v *vtodo) take(p *prop) {
 			v.e.addTag(tag)
 		}
 	case p.name == "EXDATE":
-		v.excluded = append(v.excluded, p)
+		if v.master.get("RRULE") == nil {
+			v.lost(p, "the to-do has no rule")
+		}
 	case !isGeneratedProp(p):
 		v.foreign = v.kept(v.foreign, p)
 	case strings.TrimSpace(p.value) == "" && p.name != "DESCRIPTION":
@@ -76,7 +113,7 @@ func (v *vtodo) take(p *prop) {
 
 // keepGroup preserves a line for an Object. It reports whether the line is fully handled.
 func (v *vtodo) keepGroup(p *prop) bool {
-	if slices.Contains(davOnly, p.name) {
+	if v.dav && slices.Contains(davOnly, p.name) {
 		v.foreign = v.kept(v.foreign, p)
 		return true
 	}
@@ -86,19 +123,16 @@ func (v *vtodo) keepGroup(p *prop) bool {
 	} else if group != "" {
 		v.groups[group] = append(v.groups[group], unclean)
 	}
-	return group != "" && !isGeneratedProp(p)
+	return v.dav && group != "" && !isGeneratedProp(p)
 }
 
 func (v *vtodo) lost(p *prop, why string) {
 	v.e.remark("%s %.64q in line %d was left out: %s", p.name, p.value, p.line, why)
 }
 
-// kept appends a foreign line to a list of preserved lines, unless it exceeds maxKept or has control characters.
+// kept appends a foreign line to a list of preserved lines, unless it has control characters or an import exceeds maxKept.
 func (v *vtodo) kept(to []string, p *prop) []string {
-	if o := v.d.object; o != nil && v.size+len(p.raw) > maxKept {
-		o.large = true // refuse the object rather than lose the client's data
-	}
-	if v.size+len(p.raw) > maxKept || !clean(p.raw) {
+	if !v.dav && v.size+len(p.raw) > maxKept || !clean(p.raw) {
 		v.e.remark("%.64s in line %d could not be kept", p.name, p.line)
 		return to
 	}
@@ -113,132 +147,32 @@ func (v *vtodo) text(name string) string {
 	return ""
 }
 
-// moment returns the value of a property of type DATE or DATE-TIME.
-func (v *vtodo) moment(name string) (m moment, ok bool) {
-	p := v.props[name]
-	if p == nil {
-		return m, false
+// keptParts is kept for whole components.
+func (v *vtodo) keptParts(to []string, parts []*component) []string {
+	for _, part := range parts {
+		lines := part.lines()
+		if v.kept(nil, &prop{name: part.kind, line: part.line, raw: part.kind + strings.Join(lines, "")}) != nil {
+			to = append(to, lines...)
+		}
 	}
-	if m, ok = v.d.when(v.e, p); !ok {
-		v.lost(p, "it is no date or time")
-	}
-	return m, ok
+	return to
 }
 
-// stamp returns the time of an optional property, or the zero time if it is missing or invalid.
-func (v *vtodo) stamp(name string) time.Time {
-	if p := v.props[name]; p != nil {
-		m, _ := parseMoment(p.value)
-		return m.wall
+// stamp returns the instant of an optional property, or the zero time if it is missing or invalid.
+func (z zoneNames) stamp(p *prop) time.Time {
+	if m := z.moment(p); m.set {
+		return m.instant(time.UTC)
 	}
 	return time.Time{}
 }
 
-// finish builds the to-do from the collected properties.
-func (v *vtodo) finish() (*Entry, error) {
-	e := v.e
-	e.UID, e.Title, e.Notes = v.text("UID"), v.text("SUMMARY"), v.text("DESCRIPTION")
-	e.Created, e.Updated = v.stamp("CREATED"), v.stamp("LAST-MODIFIED")
-	v.status()
-	if p := v.props["RECURRENCE-ID"]; p != nil {
-		at, ok := v.moment(p.name)
-		if ok && v.d.object != nil {
-			e.occurrence = &objectOccurrence{at: at, lines: v.lines, groups: v.groups}
-			v.fields()
-			e.occurrence.alarms = v.rings
-			return e, nil
-		}
-		if !e.Done || !ok {
-			return nil, skippedFault(e.Line, "a changed occurrence of a repeated to-do was left out")
-		}
-		*e = Entry{Line: e.Line, finished: true, excluded: map[string]bool{at.date(): true}}
-		e.UID = v.text("UID")
-		return e, nil
-	}
-	v.fields()
-	if o := v.d.object; o != nil {
-		o.groups, o.alarms = v.groups, v.rings
-	}
-	return e, nil
-}
-
-// fields sets the priority, dates, reminders and x.
-func (v *vtodo) fields() {
-	e := v.e
-	if p := v.props["PRIORITY"]; p != nil {
-		n, err := strconv.ParseUint(strings.TrimSpace(p.value), 10, 8)
-		if e.Priority = uint8(n); err != nil {
-			v.lost(p, "it is no number")
-		}
-	}
-	lead := v.when()
-	if start := v.text(ownPrefix + "START"); start != "" {
-		e.Start = start
-	}
-	for _, p := range v.excluded {
-		for value := range strings.SplitSeq(p.value, ",") {
-			day := *p
-			day.value = value
-			if m, ok := v.d.when(e, &day); ok {
-				e.exclude(m.in(e.TZ).date())
-			}
-		}
-	}
-	for _, alarm := range v.alarms {
-		n := len(e.Remind)
-		v.alarm(alarm, lead)
-		if v.d.object != nil {
-			v.addObjectAlarm(alarm, e.Remind[n:])
-		} else if len(e.Remind) > n {
-			v.keepAlarm(alarm, e.Remind[n])
-		}
-	}
-	v.keepLines()
-}
-
-// keepAlarm preserves an alarm that has extra properties, such as ACKNOWLEDGED.
-func (v *vtodo) keepAlarm(props []*prop, remind string) {
-	var lines []string
-	more := false
-	for _, p := range props {
-		switch p.name {
-		case "TRIGGER", "BEGIN", "END":
-			continue
-		case "ACTION", "DESCRIPTION":
-		default:
-			more = true
-		}
-		lines = v.kept(lines, p)
-	}
-	if one, err := due.Reminds([]string{remind}); more && err == nil {
-		alarms, _ := v.e.keep[remindField].(map[string][][]string)
-		if alarms == nil {
-			alarms = map[string][][]string{}
-			v.e.keepInX(remindField, alarms)
-		}
-		alarms[one[0]] = append(alarms[one[0]], lines)
-	}
-}
-
-// addObjectAlarm records an alarm for an Object, with the corresponding reminder.
-func (v *vtodo) addObjectAlarm(props []*prop, remind []string) {
-	a := objectAlarm{remind: strings.Join(remind, "")}
-	for _, p := range props {
-		if clean(p.raw) && p.name != "BEGIN" && p.name != "END" {
-			a.lines = append(a.lines, p.raw)
-		}
-	}
-	v.rings = append(v.rings, a)
-}
-
 func (v *vtodo) status() {
 	e := v.e
-	status := strings.ToUpper(strings.TrimSpace(v.text("STATUS")))
-	e.Done = status == "COMPLETED" || status == "CANCELLED" || status == "" && (v.props["COMPLETED"] != nil || v.text("PERCENT-COMPLETE") == "100")
-	if at := v.stamp("COMPLETED"); e.Done && !at.IsZero() {
+	e.Done = v.master.done()
+	if at := v.stamp(v.props["COMPLETED"]); e.Done && !at.IsZero() {
 		e.Completed = &at
 	}
-	switch status {
+	switch v.master.word("STATUS") {
 	case "CANCELLED":
 		e.remark("the status CANCELLED became done")
 	case "IN-PROCESS":
@@ -246,112 +180,64 @@ func (v *vtodo) status() {
 	}
 }
 
-// when sets the due date, the start and the repeat rule. It returns the time from DTSTART to DUE.
-func (v *vtodo) when() (lead time.Duration) {
-	e := v.e
-	start, starts := v.moment("DTSTART")
-	due, isDue := v.moment("DUE")
-	if p := v.props["DURATION"]; p != nil && starts && !isDue {
-		if length, ok := parseDuration(p.value); ok {
-			due, isDue = start, true
-			due.wall = start.wall.Add(length)
-			due.timed = due.timed || length%(24*time.Hour) != 0
-		} else {
-			v.lost(p, "it is no duration")
+// checkDates adds remarks about dates that cannot be read whole.
+func (v *vtodo) checkDates() {
+	for _, name := range []string{"DTSTART", "DUE"} {
+		p := v.props[name]
+		switch m := v.moment(p); {
+		case p == nil:
+		case !m.set:
+			v.lost(p, "it is no date or time")
+		case m.timed && m.tz == "" && p.params["TZID"] != "":
+			v.e.remark("the time zone %.64q is not known: the time was kept without it", p.params["TZID"])
 		}
 	}
-	alone := v.d.own
-	if v.d.object != nil {
-		alone = v.props["RRULE"] == nil
+	if p := v.props["DURATION"]; p != nil {
+		if _, ok := parseLength(p.value); !ok {
+			v.lost(p, "it is no duration")
+		} else if v.props["DTSTART"] == nil || v.props["DUE"] != nil {
+			v.lost(p, "it needs a DTSTART without a DUE")
+		}
 	}
-	if starts && !isDue && alone { // a start date without a due date
-		e.Start = start.date()
-		return 0
-	}
-	if !isDue { // some programs write DTSTART instead of DUE
-		due = start
-	}
-	if !starts && !isDue {
-		v.repeat()
-		return 0
-	}
-	e.Date, e.Time, e.TZ = due.date(), due.clock(), due.tz
-	if due.timed && due.wall.Second() != 0 {
+}
+
+// when sets the due date, the start and the repeat rule. The dates are those of the current occurrence.
+func (v *vtodo) when() {
+	e := v.e
+	_, at := v.current()
+	d := at.dates()
+	e.Date, e.Time, e.TZ, e.Start = d.Date, d.Time, d.TZ, cmp.Or(v.text(ownPrefix+"START"), d.Start)
+	if at.due.wall.Second() != 0 {
 		e.remark("the seconds of the time were left out")
 	}
-	v.repeat()
-	if !starts {
-		return 0
+	if p := v.props["RRULE"]; p != nil && (!v.dav || v.rule() != "") {
+		e.Repeat, e.RepeatFrom = p.value, v.text(ownPrefix+"REPEAT-FROM")
+		e.repairRepeat()
+		if v.regular().dates().Start != "" {
+			v.series.Anchor = v.todoSet.series().Anchor
+		}
 	}
-	start = start.in(due.tz)
-	lead = due.wall.Sub(start.wall)
-	switch {
-	case start.date() < due.date():
-		e.Start = start.date()
+	switch start := at.start.in(d.TZ); {
+	case !start.set || !at.due.set:
+	case d.Start != "":
 		if start.timed && start.clock() != "00:00" {
 			e.keepInX(startField, start.clock())
 		}
-	case lead > 0 || lead == 0 && isDue && !v.d.own && e.Repeat == "": // starts on the due date, so keep only the time
-		e.keepInX(startField, start.clock())
-	}
-	return max(lead, 0)
-}
-
-// repeat sets the repeat rule. X-TODOD-REPEAT wins unless another program has changed the RRULE derived from it.
-func (v *vtodo) repeat() {
-	e := v.e
-	if p := v.props["RRULE"]; p != nil {
-		e.Repeat, e.RepeatFrom = strings.TrimSpace(p.value), v.text(ownPrefix+"REPEAT-FROM")
-	}
-	if own := v.text(ownPrefix + "REPEAT"); own != "" {
-		as := *e
-		as.Repeat = own
-		if fitUntil(&as) == e.Repeat {
-			e.Repeat = own
-		}
+	case start.wall.Before(at.due.wall), start.wall.Equal(at.due.wall) && v.span(v.master).due.set && !v.own && v.props["RRULE"] == nil:
+		e.keepInX(startField, start.clock()) // it starts on the due date, so keep only the time
 	}
 }
 
-// alarm converts a VALARM to a reminder. By default a trigger is relative to the start (section 3.8.6.3), whereas a reminder is
-// relative to the due time.
-func (v *vtodo) alarm(props []*prop, lead time.Duration) {
-	var trigger *prop
-	var lines []string
-	place := false
-	for _, p := range props {
-		switch {
-		case p.name == "ACTION" && strings.EqualFold(p.value, "NONE"): // Apple's marker for no alarm
-			return
-		case p.name == "TRIGGER":
-			trigger = p
-		}
-		place = place || p.name == "X-APPLE-PROXIMITY"
+// evenRule matches the rules that give the same dates, whether they apply to the start or to the due date.
+var evenRule = regexp.MustCompile(`^(FREQ=(DAILY|WEEKLY)(;(INTERVAL|COUNT)=[0-9]+)*)?$`)
+
+// keepSeries stores the series in x, if it says anything.
+func (v *vtodo) keepSeries() {
+	s := v.series
+	if v.e.Start+s.Regular.Start == "" || evenRule.MatchString(v.e.Repeat) {
+		s.Anchor = ""
 	}
-	if place {
-		for _, p := range props {
-			lines = v.kept(lines, p)
-		}
-		v.places = append(v.places, lines)
-		v.e.remark("a reminder at a place is kept for other programs: todod does not know where you are")
-		return
+	if s.Anchor != "" || len(s.Moved)+len(s.Triggers) > 0 {
+		v.e.keepInX(seriesField, s)
 	}
-	if trigger == nil {
-		return
-	}
-	text := strings.TrimSpace(trigger.value)
-	if at, ok := parseMoment(text); ok {
-		if at.wall.Year() > 1976 { // Apple also uses a date in 1976 for no alarm
-			v.e.Remind = append(v.e.Remind, at.wall.Format("2006-01-02T15:04:05Z"))
-		}
-		return
-	}
-	before, ok := parseDuration(text)
-	if !ok {
-		v.lost(trigger, "it is no time")
-		return
-	}
-	if !strings.EqualFold(trigger.params["RELATED"], "END") {
-		before -= lead
-	}
-	v.e.Remind = append(v.e.Remind, formatDuration(before))
 }

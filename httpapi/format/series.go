@@ -89,7 +89,7 @@ type delay struct {
 func (d *delay) next(e *Entry) bool {
 	before := d.held
 	d.held = e
-	return before == nil || d.take(before.skipExcluded(), nil)
+	return before == nil || d.take(before, nil)
 }
 
 // skip advances a repeating to-do by n occurrences.
