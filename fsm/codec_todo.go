@@ -240,6 +240,8 @@ const (
 	opNext  = 9
 	opMay   = 10
 	opList  = 20
+
+	opDerived = 11
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -258,6 +260,9 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 		b = appendText(b, opNext, string(appendUvarints(appendBytes(appendBytes(nil, op.Next.Date), op.Next.Repeat), uint64(op.Next.Shift))))
 	}
 	b = appendNumber(b, opMay, uint64(op.May))
+	if f := op.Derived; f != nil {
+		b = appendText(b, opDerived, string(appendMore(appendBytes(appendUvarints(nil, uint64(f.Set)), f.Date), f.More)))
+	}
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListMore(appendUvarints(nil, uint64(f.Set)), &f.ListMore)))
 	}
@@ -285,6 +290,10 @@ func (r *reader) operands(op *todo.Op) {
 			op.Where.Neighbor = in.uvarint()
 		case opNext:
 			op.Next = &todo.Next{Date: in.string(), Repeat: in.string(), Shift: in.int()}
+		case opDerived:
+			if op.Derived = (&todo.Fields{Set: todo.FieldSet(in.uvarint()), Date: in.string()}); len(in.b) > 0 {
+				op.Derived.More = in.more()
+			}
 		case opMay:
 			op.May = todo.Right(in.small())
 		case opRev:

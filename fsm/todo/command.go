@@ -103,15 +103,16 @@ type Op struct {
 	// In a batch, IDOf and ParentOf are the 1-based indexes of the earlier operations that create the entry and its
 	// parent. If they are 0, ID and Fields apply.
 	IDOf, ParentOf uint64
-	At             uint64 // the rev of the entry that the operation was computed from; 0: none
-	Next           *Next  // of a Put or Patch that completes a repeating to-do
-	Rev            uint64 // of Undo: the rev to undo
+	At             uint64  // the rev of the entry that the operation was computed from; 0: none
+	Next           *Next   // of a Put or Patch that completes a repeating to-do
+	Derived        *Fields // of a Put or Patch: a patch that the proposer computed from its result, applied after Next
+	Rev            uint64  // of Undo: the rev to undo
 }
 
 // Known reports whether this program knows the kind of the operation and all fields that it sets.
 func (op *Op) Known() bool {
 	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own &&
-		(op.ListFields == nil || op.ListFields.Set < listSetEnd)
+		(op.Derived == nil || op.Derived.Set < fieldsEnd) && (op.ListFields == nil || op.ListFields.Set < listSetEnd)
 }
 
 // MayComplete reports whether the operation may complete an entry.
@@ -138,12 +139,12 @@ func (c Command) AsRequested() (Command, bool) {
 	if c.Zone = ""; c.Choice != "" {
 		c.Ops = nil
 	}
-	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil }) {
+	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil }) {
 		return c, less
 	}
 	c.Ops = slices.Clone(c.Ops)
 	for i := range c.Ops {
-		c.Ops[i].At, c.Ops[i].Next = 0, nil
+		c.Ops[i].At, c.Ops[i].Next, c.Ops[i].Derived = 0, nil, nil
 	}
 	return c, true
 }

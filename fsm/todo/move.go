@@ -23,8 +23,11 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 		moved.ID, moved.Rev, moved.Updated, moved.More = to.LastID, rev, now, e.More.moved(from.UID(&e), ids)
 		if op.Kind == Copy {
 			moved.Created, moved.More = now, e.More.moved("", ids)
-		} else if code := tx.checkUnique(&to, &moved, nil); code != OK {
-			return is, code
+		} else {
+			tx.keepFile(&to, &moved, e.More.Get().File)
+			if code := tx.checkUnique(&to, &moved, nil); code != OK {
+				return is, code
+			}
 		}
 		to.Entries++
 		if !moved.Done {
@@ -48,6 +51,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 		}
 		from.Rev = rev
 		tx.setList(from)
+		tx.adoptAfterMove(&to, len(ids), now, rev)
 	}
 	return is, OK
 }

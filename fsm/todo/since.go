@@ -17,7 +17,9 @@ type laterPart struct {
 }
 
 // laterParts has a row for each such part. TestEveryPartHasAVersion names a missing one.
-var laterParts = []laterPart{}
+var laterParts = []laterPart{
+	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
+}
 
 // Since returns the lowest cluster version that can express the command. It looks at values as well as at Fields.Set,
 // because an Add sets no bits.

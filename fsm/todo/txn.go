@@ -257,6 +257,9 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 		}
 		e = e.nextOccurrence(op.Next)
 	}
+	if op.Derived != nil {
+		e = e.With(op.Derived)
+	}
 	above := tx.resolveParent(&list, &e)
 	if e.Same(&old) {
 		return is, OK
@@ -273,6 +276,7 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 	list.recount(&old, &e)
 	list.Rev = rev
 	tx.setEntry(list.Num, e, old, true)
+	tx.adoptAfterCycle(&list, &old, &e, now, rev)
 	if repeats && !e.Done {
 		if code := tx.reopen(&list, &due, op.Next, now, rev); code != OK {
 			return is, code

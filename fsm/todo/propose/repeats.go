@@ -22,11 +22,24 @@ type View interface {
 }
 
 // Repeats computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
-// to-do's rev, and Apply refuses the command if that rev has changed. The completion day is taken in the to-do's zone,
-// else the reader's, else (if reader is nil) the list's. An operation that already names a different rev is left
+// to-do's rev, and Apply refuses the command if that rev has changed. The completion day is that of the operation's
+// completion time, if that is before now. It is taken in the to-do's zone, else the reader's, else (if reader is nil)
+// the list's. An operation that already names a different rev, or ends its series with an empty Next, is left
 // unchanged. Repeats fails with a *todo.Invalid for a rule that this program cannot parse.
 func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) error {
-	p := planner{c: c, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
+	return Edits(c, view, now, reader, nil)
+}
+
+// Derive returns a to-do with the dates, the reminders and the x that follow from a change, or nil if nothing can follow.
+// If next is true, before was completed, and after has the next date and rule of its series.
+type Derive func(list string, before, after *todo.Entry, next bool) *todo.Entry
+
+// maxDerived limits the bytes of x that are derived for one command. Apply refuses a command that touches more.
+const maxDerived = 4 << 20
+
+// Edits is Repeats, and also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
+func Edits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
+	p := planner{c: c, derive: derive, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
 	for i := range c.Ops {
 		if err := p.op(i); err != nil {
 			if inv, ok := err.(*todo.Invalid); ok && c.Batch {
@@ -44,6 +57,8 @@ type planner struct {
 	view   View
 	now    time.Time
 	reader *time.Location
+	derive Derive
+	size   int // bytes of x that derive returned
 
 	seen map[todo.Ref]*state // to-dos after the operations so far
 	made []*state            // the to-do that each operation creates, nil for none
@@ -70,7 +85,7 @@ func (p *planner) op(i int) error {
 		}
 	case todo.Put, todo.Patch:
 		if e := p.target(op); e != nil && (op.At == 0 || op.At == e.before) {
-			return p.next(op, e)
+			return p.change(op, e)
 		}
 	}
 	return nil
@@ -93,15 +108,60 @@ func (p *planner) target(op *todo.Op) *state {
 	return p.seen[name]
 }
 
-// next computes one operation and applies it to e.
-func (p *planner) next(op *todo.Op, e *state) error {
-	after := todo.Changed(op, &e.Entry, p.now.UnixMilli())
-	doing := after.Done && !e.Done && after.More.Get().Repeat != ""
-	e.Entry = after
-	if !doing || after.Date == "" { // Apply refuses a repeat without a date
-		return nil
+// change computes one operation and applies it to e.
+func (p *planner) change(op *todo.Op, e *state) error {
+	before, asked := e.Entry, todo.Changed(op, &e.Entry, p.now.UnixMilli())
+	var derived bool
+	e.Entry, derived = p.derived(op.List, &before, asked, false)
+	pinned, set := derived, differing(&asked, &e.Entry)
+	ends := op.Next != nil && *op.Next == todo.Next{}
+	if asked.Done && !before.Done && asked.More.Get().Repeat != "" && asked.Date != "" && !ends { // Apply refuses a repeat without a date
+		done := e.Entry
+		if err := p.next(op, e); err != nil {
+			return err
+		}
+		if pinned = true; !e.Done {
+			e.Entry, derived = p.derived(op.List, &done, e.Entry, true)
+			set, op.Next.Date = differing(&asked, &e.Entry)|todo.FieldStart|todo.FieldRemind, e.Date // subtasks follow Next.Date
+		}
 	}
-	zone, err := due.Zone(after.More.TZ)
+	if op.Derived = nil; derived && set != 0 {
+		only := (&todo.Entry{}).With(&todo.Fields{Set: set, Date: e.Date, More: e.More})
+		op.Derived = &todo.Fields{Set: set, Date: only.Date, More: only.More}
+	}
+	if pinned {
+		if op.At = e.before; e.from != nil && e.from.At == 0 {
+			e.from.At = e.of
+		}
+	}
+	return nil
+}
+
+// derived returns the result of Derive if there is a valid one, and otherwise after.
+func (p *planner) derived(list string, before *todo.Entry, after todo.Entry, next bool) (todo.Entry, bool) {
+	if p.derive == nil || p.size > maxDerived {
+		return after, false
+	}
+	e := p.derive(list, before, &after, next)
+	if e == nil {
+		return after, false
+	}
+	p.size += len(e.More.Get().X)
+	if e.More.Get().Stored() != nil {
+		return after, false
+	}
+	return *e, true
+}
+
+// differing returns the fields in which two to-dos differ.
+func differing(a, b *todo.Entry) todo.FieldSet {
+	t := todo.Trace{From: todo.Fields{Date: a.Date, More: a.More}, To: todo.Fields{Date: b.Date, More: b.More}}
+	return t.Changed()
+}
+
+// next sets Op.Next for a completed to-do, and advances e if its series goes on.
+func (p *planner) next(op *todo.Op, e *state) error {
+	zone, err := due.Zone(e.More.TZ)
 	if err != nil {
 		zone = p.reader
 	}
@@ -109,22 +169,29 @@ func (p *planner) next(op *todo.Op, e *state) error {
 		list, _ := p.view.List(op.List)
 		zone = due.ZoneOf(&list)
 	}
-	date, repeat, more, err := recur.Next(&after, p.now.In(zone))
+	date, repeat, more, err := recur.Next(&e.Entry, time.UnixMilli(min(e.More.Completed, p.now.UnixMilli())).In(zone))
 	if err != nil {
 		return err
 	}
-	op.At, op.Next = e.before, &todo.Next{Date: date, Repeat: repeat}
-	if e.from != nil && e.from.At == 0 {
-		e.from.At = e.of
-	}
-	if !more {
+	if op.Next = (&todo.Next{Date: date, Repeat: repeat}); !more {
 		return nil
 	}
-	was, _ := due.At(&after, zone)
-	m := *after.More
-	m.Repeat = repeat
+	was, _ := due.At(&e.Entry, zone)
+	m := *e.More
+	m.Repeat, m.Start = repeat, movedDate(m.Start, e.Date, date)
 	e.Done, e.Date, e.More = false, date, &m
 	is, _ := due.At(&e.Entry, zone)
 	op.Next.Shift = int64(is.Sub(was) / time.Second)
 	return nil
+}
+
+// movedDate moves a date by the days between two others.
+func movedDate(date, from, to string) string {
+	at, err := time.Parse(time.DateOnly, date)
+	if err != nil {
+		return date
+	}
+	a, _ := time.Parse(time.DateOnly, from)
+	b, _ := time.Parse(time.DateOnly, to)
+	return at.Add(b.Sub(a)).Format(time.DateOnly)
 }

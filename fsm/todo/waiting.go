@@ -1,0 +1,39 @@
+package todo
+
+// CalDAV clients send one to-do at a time, in any order. Since version 2 these rules make the result independent of that order.
+
+// keepFile gives a moved entry its file name again, unless that name is taken in its new list.
+func (tx *Txn) keepFile(to *List, moved *Entry, file string) {
+	if tx.Rules < 2 || file == "" {
+		return
+	}
+	named, m := *moved, *moved.More
+	m.File, named.More = file, &m
+	if tx.checkUnique(to, &named, nil) == OK {
+		*moved = named
+	}
+}
+
+// adoptAfterMove attaches the entries that were waiting for one of the last n entries of a list.
+func (tx *Txn) adoptAfterMove(list *List, n int, now int64, rev uint64) {
+	for id := list.LastID - uint64(n) + 1; tx.Rules >= 2 && id <= list.LastID; id++ {
+		e, _ := tx.entry(list.Num, id)
+		tx.adopt(list, &e, now, rev)
+	}
+}
+
+// adoptAfterCycle attaches the top of a tree that a subtask has left, if it was waiting to go below a part of that tree.
+func (tx *Txn) adoptAfterCycle(list *List, old, e *Entry, now int64, rev uint64) {
+	if parent := old.More.Get().Parent; tx.Rules < 2 || parent == 0 || parent == e.More.Get().Parent {
+		return
+	}
+	top := *old
+	for depth := 0; depth < MaxDepth && top.More.Get().Parent != 0; depth++ {
+		top, _ = tx.entry(list.Num, top.More.Parent)
+	}
+	if above := top.More.Get().Above; above != "" {
+		if parent, ok := tx.entry(list.Num, tx.uid(list, above, top.ID)); ok {
+			tx.adopt(list, &parent, now, rev)
+		}
+	}
+}
