@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/xml"
@@ -39,8 +40,9 @@ const (
 
 // The limits of CalDAV.
 const (
-	maxObject = 128 << 10 // bytes per to-do, including the client's extra data
-	maxHrefs  = 5000      // of a calendar-multiget: clients ask for 10 to 100
+	maxObject     = todo.MaxX / 2 // bytes of an object that always fit into a to-do; JSON may double them
+	maxObjectBody = 128 << 10     // bytes of an object with its fields and known time zones, which take no room in x
+	maxHrefs      = 5000          // of a calendar-multiget: clients ask for 10 to 100
 )
 
 // dav is a CalDAV request.
@@ -113,12 +115,29 @@ func (d *dav) path(escaped string) error {
 			break
 		}
 		name, err := url.PathUnescape(parts[i+1])
-		if err != nil || name == "" || strings.ContainsRune(name, '/') {
+		if err != nil || name == "" || i == 0 && strings.ContainsRune(name, '/') {
 			return errDAVPath
 		}
 		*to = name
 	}
+	if text, ok := strings.CutPrefix(todo.UIDOf(d.file), slashPrefix); ok {
+		if uid, err := base64.RawURLEncoding.DecodeString(text); err == nil && bytes.ContainsRune(uid, '/') {
+			d.file = string(uid) + ".ics"
+		}
+	}
 	return nil
+}
+
+// slashPrefix begins the address of a to-do whose UID has a slash. Clients and proxies turn %2F into a separator, so the
+// address has that UID in base64.
+const slashPrefix = "uid64-"
+
+// fileSegment returns the last segment of the address of a to-do.
+func fileSegment(file string) string {
+	if strings.ContainsRune(file, '/') {
+		return slashPrefix + base64.RawURLEncoding.EncodeToString([]byte(todo.UIDOf(file))) + ".ics"
+	}
+	return caldav.Segment(file)
 }
 
 // open opens the view that the request reads.

@@ -60,8 +60,9 @@ func TestDAVWithAccounts(t *testing.T) {
 	if all := home("eve", "/dav/eve/"); len(all) != 2 || all[1].href != "/dav/eve/shopping/" {
 		t.Errorf("%+v", all)
 	}
-	if all := home("ann", "/dav/ann/"); len(all) != 2 || token == "" {
-		t.Errorf("%+v", all)
+	changes, next := phone("ann", "REPORT", "/dav/ann/shopping/", `<sync-collection xmlns="DAV:"><sync-token>`+token+`</sync-token><prop/></sync-collection>`).multistatus()
+	if all := home("ann", "/dav/ann/"); len(all) != 2 || len(changes) > 0 || next == token || next != all[1].props["sync-token"].Value() {
+		t.Errorf("from the token %s to %s the owner gets %+v, and has %+v", token, next, changes, all)
 	}
 	phone("ann", "DELETE", "/dav/ann/shopping/", "").want(204, "")
 	if all := home("bob", "/dav/bob/"); len(all) != 1 {

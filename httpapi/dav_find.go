@@ -87,7 +87,7 @@ func (d *dav) eachChild(top *davResource, visit func(*davResource) error) (err e
 func (d *dav) entries(l *todo.List, visit func(*davResource) error) (err error) {
 	base := d.home + caldav.Segment(d.view.AddressOf(l)) + "/"
 	d.view.Scan(l.Name, &fsm.Query{}, func(e *todo.Entry) bool {
-		err = visit(&davResource{href: base + caldav.Segment(l.File(e)), list: l, entry: e})
+		err = visit(&davResource{href: base + fileSegment(l.File(e)), list: l, entry: e})
 		return err == nil
 	})
 	return err

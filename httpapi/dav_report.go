@@ -149,7 +149,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 				continue
 			}
 			changed[e.ID] = true
-			if err := answer(&davResource{href: base + caldav.Segment(l.File(e)), list: l, entry: e}); err != nil {
+			if err := answer(&davResource{href: base + fileSegment(l.File(e)), list: l, entry: e}); err != nil {
 				return err
 			}
 		}
@@ -163,7 +163,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 				return errToken
 			}
 			if _, again := d.view.File(l.Name, file); !again { // another to-do may have the name now
-				out.buf = caldav.AppendStatus(out.buf, base+caldav.Segment(file), http.StatusNotFound)
+				out.buf = caldav.AppendStatus(out.buf, base+fileSegment(file), http.StatusNotFound)
 			}
 		}
 		since = delta.Upto

@@ -72,8 +72,8 @@ func idempotencyKey(h http.Header) (string, error) {
 }
 
 // propose submits a command to the cluster. If the command completes repeating entries, propose first computes their next dates,
-// because only the request has the client's time zone. A stale read is enough for that. A bulk change needs a linearizable read,
-// or it could miss acknowledged entries.
+// because only the request has the client's time zone. It also adapts the calendar objects of edited entries. A stale read is
+// enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	reader := req.query.zone()
 	if err := req.query.err; err != nil {
@@ -82,7 +82,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	if reader != nil {
 		cmd.Zone = reader.String()
 	}
-	if !propose.MayComplete(&cmd) && req.choose == nil {
+	if !editsEntries(&cmd) && req.choose == nil {
 		return req.s.node.Write(ctx, cmd, opt)
 	}
 	cmd.Accounts = req.principal != ""
@@ -99,7 +99,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 				return worked, opt, err
 			}
 		}
-		err := propose.Repeats(&worked, r, req.s.cfg.Now(), reader)
+		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, objectEditor(r, false))
 		return worked, opt, err
 	}, Again: func(res *fsm.Result) bool {
 		// Do not retry an operation that is pinned to a rev.

@@ -266,20 +266,23 @@ func (c *Component) overlaps(from, to time.Time) bool {
 		return false
 	}
 	e := todo.Entry{Date: at.At.Format(time.DateOnly), More: &todo.More{Repeat: rule.Value}}
+	if start := c.at("DTSTART"); start != nil {
+		e.More.Start, e.More.X = start.At.Format(time.DateOnly), `{"ical_series":{"anchor":"start"}}`
+	}
+	series, err := recur.SeriesOf(&e)
+	if err != nil {
+		return true // an unsupported rule, such as an hourly one
+	}
 	first, _ := time.Parse(time.DateOnly, e.Date)
-	for range maxOccurrences {
-		date, rule, more, err := recur.Next(&e, time.Time{})
-		day, _ := time.Parse(time.DateOnly, date)
-		if err != nil {
-			return true // an unsupported rule, such as an hourly one
-		}
-		if !more || at.At.Add(day.Sub(first)).After(to.AddDate(1, 0, 0)) {
+	n := 0
+	for next := range series.After(e.Date) {
+		day, _ := time.Parse(time.DateOnly, next.Date)
+		if n++; n > maxOccurrences || at.At.Add(day.Sub(first)).After(to.AddDate(1, 0, 0)) {
 			return false
 		}
 		if c.overlapsAt(day.Sub(first), from, to) {
 			return true
 		}
-		e.Date, e.More = date, &todo.More{Repeat: rule}
 	}
 	return false
 }

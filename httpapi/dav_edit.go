@@ -1,0 +1,43 @@
+package httpapi
+
+import (
+	"slices"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/propose"
+	"todod/httpapi/format"
+	"todod/server"
+)
+
+// editsEntries reports whether a command changes fields of a to-do that exists.
+func editsEntries(cmd *todo.Command) bool {
+	return slices.ContainsFunc(cmd.Ops, func(op todo.Op) bool { return op.Kind == todo.Put || op.Kind == todo.Patch })
+}
+
+// objectEditor returns the function that keeps calendar objects in agreement with edited fields. With onlyNext it handles only
+// the step to the next occurrence. It is nil below version 2, whose commands cannot carry the result.
+func objectEditor(r *server.Reading, onlyNext bool) propose.Derive {
+	if r.Version() < 2 {
+		return nil
+	}
+	return func(list string, before, after *todo.Entry, next bool) *todo.Entry {
+		m := *after.More.Get()
+		if !next && (onlyNext || m.X == "") || m.X+m.Start == "" {
+			return nil
+		}
+		l, _ := r.List(list)
+		edited := format.EditObject(davEntry(r, &l, before), davEntry(r, &l, after), next, listClock(r, &l))
+		if edited == nil {
+			return nil
+		}
+		if m.Time, m.TZ, m.Start, m.Remind = edited.Time, edited.TZ, edited.Start, edited.Remind; !sameJSON(m.X, string(edited.X)) {
+			m.X = string(edited.X)
+		}
+		e := *after
+		e.Date, e.More = edited.Date, m.Normalized()
+		return &e
+	}
+}
+
+func listClock(r *server.Reading, l *todo.List) due.Clock { return due.ClockOf(l, r.RemindAt(l.Name)) }
