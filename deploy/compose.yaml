@@ -11,7 +11,6 @@ x-node: &node
   build:
     context: ..
     dockerfile: deploy/Dockerfile
-  image: todod
   environment: # identical on all three nodes, which create the cluster together on their first start
     TODOD_BOOTSTRAP_EXPECT: "3"
     TODOD_JOIN: n1:5454,n2:5454,n3:5454

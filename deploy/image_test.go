@@ -169,7 +169,14 @@ func TestCompose(t *testing.T) {
 	if len(c.Services) != 3 {
 		t.Fatalf("%d services, want three nodes", len(c.Services))
 	}
+	ignored, err := os.ReadFile("Dockerfile.dockerignore")
+	if err != nil || !slices.Contains(strings.Fields(string(ignored)), "deploy/"+c.Secrets["todod"].File) {
+		t.Errorf("the secret is copied into the build stage: %v", err)
+	}
 	for name, s := range c.Services {
+		if s.Image != "" {
+			t.Errorf("%s names its image: parallel builds of one name collide", name)
+		}
 		if _, err := os.Stat(filepath.Join(s.Build.Context, s.Build.Dockerfile)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}

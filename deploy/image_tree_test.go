@@ -146,6 +146,13 @@ func TestImageRuns(t *testing.T) {
 		im.exec("", "/todo", "add", "bob", "Dentist", "--remind", time.Now().UTC().Add(ahead).Format(time.RFC3339))
 		rang = awaitText(bodies, `"Dentist"`, 2*ahead)
 	}
+
+	backup := im.exec("", "/todod", "backup", "-")
+	im.exec("", "/todo", "add", "bob", "Later")
+	im.exec(backup, "/todod", "restore", "-", "--yes")
+	if list := im.exec("", "/todo", "ls", "bob"); !strings.Contains(list, "Dentist") || strings.Contains(list, "Later") {
+		t.Errorf("after the restore:\n%s", list)
+	}
 }
 
 // awaitText reports whether a text that contains want arrives in time.

@@ -50,6 +50,7 @@ spec:
     metadata:
       labels: {app: todod}
     spec:
+      enableServiceLinks: false # the Service would set TODOD_PORT, which todod reads as --port
       terminationGracePeriodSeconds: 20
       securityContext: {runAsNonRoot: true, runAsUser: 65532, runAsGroup: 65532, fsGroup: 65532}
       topologySpreadConstraints: # a machine failure must not take down two nodes
@@ -65,7 +66,11 @@ spec:
             - name: TODOD_ID
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            - {name: TODOD_ADVERTISE_HTTP, value: "https://$(TODOD_ID).todod-nodes:5454"}
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef: {fieldPath: metadata.namespace}
+            # The full name, because the cluster's CA signs only names in private domains such as .local.
+            - {name: TODOD_ADVERTISE_HTTP, value: "https://$(TODOD_ID).todod-nodes.$(NAMESPACE).svc.cluster.local:5454"}
             - {name: TODOD_ADVERTISE_RAFT, value: "$(TODOD_ID).todod-nodes:7454"}
             - {name: TODOD_BOOTSTRAP_EXPECT, value: "3"}
             - {name: TODOD_JOIN, value: "todod-0.todod-nodes:7454,todod-1.todod-nodes:7454,todod-2.todod-nodes:7454"}

@@ -27,7 +27,8 @@ type object struct {
 		Template    struct {
 			Metadata struct{ Labels map[string]any }
 			Spec     struct {
-				Containers []struct {
+				ServiceLinks *bool `yaml:"enableServiceLinks"`
+				Containers   []struct {
 					Env []struct{ Name, Value string }
 				}
 			}
@@ -66,6 +67,9 @@ func TestKubernetesRuns(t *testing.T) {
 			t.Errorf("%s selects %v", name, o.Spec.Selector)
 		}
 	}
+	if links := set.Spec.Template.Spec.ServiceLinks; links == nil || *links {
+		t.Error("service links are on, so pods get a TODOD_PORT that is no port")
+	}
 	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
 	addrs, secret := map[string]string{}, secretFile(t)
 	for i := range set.Spec.Replicas {
@@ -79,7 +83,7 @@ func TestKubernetesRuns(t *testing.T) {
 			if v.Name == "TODOD_ID" {
 				v.Value = id
 			}
-			value := strings.NewReplacer("$(TODOD_ID)", id, "/secret/secret", secret).Replace(v.Value)
+			value := strings.NewReplacer("$(TODOD_ID)", id, ".$(NAMESPACE).svc.cluster.local", "", "/secret/secret", secret).Replace(v.Value)
 			env = append(env, here.all([]string{v.Name + "=" + value})...)
 		}
 		start(t, env, "", program(t, "todod"), "serve")
