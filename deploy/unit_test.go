@@ -48,11 +48,17 @@ func TestUnit(t *testing.T) {
 	service := readUnit(t, "todod.service")["Service"]
 	for key, want := range map[string]string{
 		"DynamicUser": "yes", "ProtectSystem": "strict", "NoNewPrivileges": "yes", "ProtectHome": "yes",
-		"CapabilityBoundingSet": "CAP_NET_BIND_SERVICE", "AmbientCapabilities": "CAP_NET_BIND_SERVICE", "PrivateUsers": "no", "RuntimeDirectory": "todod", "StateDirectory": "todod", "Restart": "always", "Type": "notify", "PrivateDevices": "yes",
+		"CapabilityBoundingSet": "CAP_NET_BIND_SERVICE", "AmbientCapabilities": "CAP_NET_BIND_SERVICE", "PrivateUsers": "no", "RuntimeDirectory": "todod", "StateDirectory": "todod", "Restart": "on-failure", "Type": "notify", "PrivateDevices": "yes",
 	} {
 		if got := service[key]; len(got) != 1 || got[0] != want {
 			t.Errorf("%s=%v, want %q", key, got, want)
 		}
+	}
+	if got := readUnit(t, "todod.service")["Unit"]["StartLimitIntervalSec"]; !slices.Equal(got, []string{"0"}) {
+		t.Errorf("StartLimitIntervalSec=%v: systemd gives up on a node whose address comes late", got)
+	}
+	if service["ProcSubset"] != nil {
+		t.Error("ProcSubset hides /proc/net and /proc/sys, which the node reads")
 	}
 	prevented := strings.Fields(strings.Join(service["RestartPreventExitStatus"], " "))
 	for _, code := range []int{2, nodeerr.ExitFenced, nodeerr.ExitFolderRefused, nodeerr.ExitUnknownEntry} {
