@@ -84,6 +84,9 @@ func TestMonitoredMetricsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if wrong := regexp.MustCompile(`# TYPE \w+_total gauge`).Find(metrics); wrong != nil {
+		t.Errorf("%s: only counters end in _total", wrong)
+	}
 	named := 0
 	for _, query := range queries(t) {
 		for _, name := range metricName.FindAllString(query, -1) {

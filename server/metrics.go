@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -67,12 +68,18 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 	}
 	reg.MustRegister(m.pipeline.Processes, m.reads, &memberMetrics{n})
 	for _, g := range gauges {
-		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "todod", Name: g.name, Help: g.help}, func() float64 {
+		opts := prometheus.Opts{Namespace: "todod", Name: g.name, Help: g.help}
+		value := func() float64 {
 			if group := n.group(); group != nil {
 				return g.value(group)
 			}
 			return 0
-		}))
+		}
+		if strings.HasSuffix(g.name, "_total") {
+			reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts(opts), value))
+		} else {
+			reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts), value))
+		}
 	}
 	return m
 }
