@@ -101,7 +101,8 @@ func (p Program) prepare(started *bool) {
 	root.SetErr(p.Err)
 	root.SilenceUsage, root.SilenceErrors, root.SuggestionsMinimumDistance = true, true, 2
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.AddCommand(versionCommand(), completionCommand(root.Name()), manCommand())
+	addVersion(root)
+	root.AddCommand(completionCommand(root.Name()), manCommand())
 	width := maxHelp
 	if columns, _, ok := Size(p.Out); ok {
 		width = min(columns, maxHelp)
@@ -143,7 +144,7 @@ func (p Program) FromEnv(cmd *cobra.Command) (err error) {
 		if f.Name == credentialsFlag && value == "" {
 			value = credentialsFile(p.Env)
 		}
-		if f.Changed || f.Name == "help" || value == "" || err != nil {
+		if f.Changed || f.Name == "help" || f.Name == "version" || value == "" || err != nil {
 			return
 		}
 		if e := cmd.Flags().Set(f.Name, value); e != nil {

@@ -3,8 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"runtime"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -108,48 +106,6 @@ func (c *Connection) One() (*api.Client, error) {
 // Bound limits a context to --timeout.
 func (c *Connection) Bound(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, c.Timeout)
-}
-
-// Version returns the module version or, failing that, the commit that the program was built from.
-func Version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	if v := info.Main.Version; v != "" && v != "(devel)" {
-		return v
-	}
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" && len(s.Value) >= 12 {
-			return "devel-" + s.Value[:12]
-		}
-	}
-	return "devel"
-}
-
-func versionCommand() *cobra.Command {
-	var c Connection
-	cmd := &cobra.Command{
-		Use: "version", Short: "print the version", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := c.Check(); err != nil {
-				return err
-			}
-			v := struct {
-				Program string `json:"program"`
-				Version string `json:"version"`
-				Go      string `json:"go"`
-				System  string `json:"system"`
-			}{cmd.Root().Name(), Version(), runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-			if c.JSON() {
-				return PrintJSON(cmd.OutOrStdout(), v)
-			}
-			_, err := fmt.Fprintf(cmd.OutOrStdout(), "%s %s %s %s\n", v.Program, v.Version, v.Go, v.System)
-			return err
-		},
-	}
-	c.AddOutput(cmd)
-	return cmd
 }
 
 func completionCommand(program string) *cobra.Command {
