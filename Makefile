@@ -17,7 +17,10 @@ SEED     ?= 0
 TESTSEED ?= 1
 DURATION ?= 2h
 SOAK     ?= bin/soak.html
-VERSION  ?= 0.1
+# Without a VERSION, the programs tell the tag of their commit, or the release that the source leads to.
+VERSION  ?=
+PREFIX   ?= /usr/local
+SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
 GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 14m -count=1 -vet=off
@@ -29,11 +32,11 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test race fuzz golden lint format bench chaos soak versus planted client check page pictures build deb man clean
+.PHONY: help run demo test race fuzz golden lint format bench chaos soak versus planted client check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
-	@sed -n 's/^\([a-z]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r name does; do printf '%-15s %s\n' "$$name" "$$does"; done
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | while IFS='|' read -r name does; do printf '%-19s %s\n' "$$name" "$$does"; done
 
 run: build ## build, start one node in ./data and print its address
 	@echo
@@ -89,7 +92,7 @@ lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/li
 	go vet ./...
 	go vet -tags next ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
-	GOOS=linux GOARCH=arm go vet ./...
+	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
 	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
 	GOOS=windows GOARCH=amd64 go build -o /dev/null ./cmd/todo
 	go run $(STATICCHECK) ./...
@@ -141,11 +144,20 @@ pictures: ## take the pictures of the web page in the README again
 	for colours in light dark; do cp "$$dir/TestReadmePictures-$$colours.png" deploy/pictures/page-$$colours.png; done
 
 build: ## build bin/todod and bin/todo, static
-	go build -o bin/ ./cmd/...
+	go build $(if $(VERSION),-ldflags='-X todod/cmd/internal/cli.version=$(VERSION)') -o bin/ ./cmd/...
 
-deb: ## make Debian packages for amd64 and arm64 in bin
-	deploy/deb/build $(VERSION) amd64 bin
-	deploy/deb/build $(VERSION) arm64 bin
+# Under sudo this installs what `make build` made, because root often has no Go.
+install: $(if $(and $(SUDO_USER),$(wildcard bin/todod)),,build) ## install programs, manual pages and completions in PREFIX (/usr/local)
+	deploy/release/install bin "$(DESTDIR)$(PREFIX:~/%=$(HOME)/%)"
+
+install-test: ## as root: install, upgrade and remove the package in a Debian under qemu
+	deploy/vm/run
+
+dist: ## make archives, Debian packages and checksums for all SYSTEMS in bin/dist
+	deploy/release/dist "$(VERSION)" bin/dist $(SYSTEMS)
+
+deb: ## make Debian packages for amd64, arm64 and armhf in bin
+	for arch in amd64 arm64 armhf; do deploy/deb/build "$(VERSION)" $$arch bin || exit; done
 
 man: build ## write the manual pages of both programs to bin/man
 	@bin/todo man bin/man && bin/todod man bin/man && ls bin/man

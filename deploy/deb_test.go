@@ -9,25 +9,23 @@ import (
 	"testing"
 )
 
-// The package is built and installed into a folder with dpkg. In that mode its scripts leave this machine's services alone.
+// A release is built, and its package is installed into a folder with dpkg. In that mode its scripts leave this machine's services
+// alone.
 func TestDebianPackage(t *testing.T) {
-	if _, err := exec.LookPath("dpkg-deb"); err != nil {
-		t.Skip("dpkg is not installed here")
+	if _, err := exec.LookPath("deb-systemd-helper"); err != nil {
+		t.Skip("this is no Debian")
 	}
 	out, root := t.TempDir(), t.TempDir()
-	run := func(dir, name string, args ...string) string {
-		t.Helper()
-		cmd := exec.Command(name, args...)
-		cmd.Dir = dir
-		text, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s %s: %v\n%s", name, strings.Join(args, " "), err, text)
-		}
-		return string(text)
+	t.Setenv("DPKG_DEB_COMPRESSOR_TYPE", "none")           // xz would take most of the time
+	t.Setenv("PATH", os.Getenv("PATH")+":/usr/sbin:/sbin") // dpkg looks for ldconfig, also if it is not root
+	mustRun(t, "..", "deploy/release/dist", "1.2-rc1", out, "linux/"+runtime.GOARCH)
+	archive := "todod_1.2-rc1_linux_" + runtime.GOARCH
+	file := "todod_1.2~rc1_" + strings.TrimSpace(mustRun(t, out, "dpkg", "--print-architecture")) + ".deb"
+	if sums := mustRun(t, out, "sha256sum", "--check", "SHA256SUMS"); !strings.Contains(sums, archive) || !strings.Contains(sums, file) {
+		t.Error(sums)
 	}
-	t.Setenv("DPKG_DEB_COMPRESSOR_TYPE", "none") // xz would take most of the time
-	run("..", "deploy/deb/build", "1.2", runtime.GOARCH, out)
-	file := filepath.Join(out, "todod_1.2_"+runtime.GOARCH+".deb")
+	mustRun(t, out, "tar", "-xf", archive+".tar.gz")
+	wantInstalled(t, filepath.Join(out, archive), "1.2-rc1")
 	for _, dir := range []string{"updates", "info"} {
 		if err := os.MkdirAll(filepath.Join(root, "var/lib/dpkg", dir), 0o755); err != nil {
 			t.Fatal(err)
@@ -38,12 +36,17 @@ func TestDebianPackage(t *testing.T) {
 	}
 	dpkg := func(args ...string) string {
 		t.Helper()
-		return run(out, "dpkg", append([]string{"--root=" + root, "--force-script-chrootless", "--force-not-root", "--log=" + filepath.Join(out, "log")}, args...)...)
+		return mustRun(t, out, "dpkg", append([]string{"--root=" + root, "--force-script-chrootless", "--force-not-root", "--log=" + filepath.Join(out, "log")}, args...)...)
 	}
 	dpkg("-i", file)
-	dpkg("-i", file) // an upgrade
-	if text := run(out, filepath.Join(root, "usr/bin/todod"), "version"); !strings.HasPrefix(text, "todod ") {
-		t.Error(text)
+	wantInstalled(t, filepath.Join(root, "usr"), "1.2-rc1")
+	mustRun(t, root+"/usr/share/doc/todod", "ls", "docs/install.md", "monitoring/alerts.yml", "todod.env")
+	// A new installation is enabled and keeps backups. An upgrade turns neither on.
+	units := filepath.Join(root, "etc/systemd/system")
+	mustRun(t, units, "rm", "multi-user.target.wants/todod.service", "todod.service.d/10-daily-backups.conf")
+	dpkg("-i", file)
+	if back := mustRun(t, units, "find", "-not", "-type", "d"); back != "" {
+		t.Errorf("the upgrade brought back %s", back)
 	}
 	unit := readUnit(t, filepath.Join(root, "usr/lib/systemd/system/todod.service"))
 	if got := unit["Service"]["ExecStart"][0]; !strings.HasPrefix(got, "/usr/bin/todod serve ") {
