@@ -81,6 +81,8 @@ type BackupInfo struct {
 	backupCounts
 	Size int64  `json:"size,omitempty"` // in bytes
 	Hash string `json:"hash,omitempty"` // SHA-256 of everything but itself, hexadecimal
+
+	Original string `json:"-"` // the Hash of a backup of format 0 before StageBackup converted it
 }
 
 // backupCounts holds the record counts that a reader verifies at the end of a backup.

@@ -26,12 +26,26 @@ func damagedBackup(what string) error { return fmt.Errorf("the backup: %s: %w", 
 // CheckBackup reads a whole backup and returns its description. It fails with ErrNotBackup, with ErrDamaged for a
 // damaged or truncated one, with ErrUnknown for one from a newer todod, or with the reader's error. It checks texts
 // with the rules for requests, which may differ between releases. Never call it when a log entry is applied.
-func CheckBackup(from io.Reader) (BackupInfo, error) { return readBackup(from, true, nil) }
+func CheckBackup(from io.Reader) (BackupInfo, error) {
+	from, old, err := converted(from)
+	if err != nil {
+		return BackupInfo{}, err
+	}
+	about, err := readBackup(from, true, nil)
+	if old != nil {
+		about.Size, about.Hash = old.Size, old.Hash
+	}
+	return about, err
+}
 
 // BackupHead reads the description at the beginning of a backup, which lacks counts and hash.
 func BackupHead(from io.Reader) (BackupInfo, error) {
+	from, _, err := converted(from)
+	if err != nil {
+		return BackupInfo{}, err
+	}
 	r := &backupReader{in: bufio.NewReader(from), sum: sha256.New()}
-	err := r.head()
+	err = r.head()
 	return r.about, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"todod/fsm/boltstore"
+	"todod/fsm/internal/format0"
 	"todod/fsm/todo"
 )
 
@@ -140,7 +141,7 @@ func isSingleAdd(cmd *todo.Command, res *Result) bool {
 
 // replay returns the result for a request whose key was used before.
 func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
-	if row.fingerprint != print {
+	if row.fingerprint != print && (r.rules() < 2 || row.fingerprint != format0.Fingerprint(*cmd)) {
 		return r.result(KeyReused)
 	}
 	in := &reader{b: row.result}

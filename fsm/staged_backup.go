@@ -62,9 +62,17 @@ func (s *staged) path(hash string) string {
 
 // StageBackup reads and checks a whole backup, stores it, and builds a replica from it. Set fresh for a backup from a
 // client rather than another node. Its texts must then follow the rules for requests too. It fails as CheckBackup does.
-// It may be called concurrently.
+// A backup of format 0 is staged in format 1, which every node reads. It may be called concurrently.
 func (r *Replica) StageBackup(from io.Reader, fresh bool) (BackupInfo, error) {
-	return r.staged.stage(from, fresh)
+	from, old, err := converted(from)
+	if err != nil {
+		return BackupInfo{}, err
+	}
+	about, err := r.staged.stage(from, fresh)
+	if old != nil {
+		about.Original = old.Hash
+	}
+	return about, err
 }
 
 func (s *staged) stage(from io.Reader, fresh bool) (about BackupInfo, err error) {

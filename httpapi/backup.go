@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"net/http"
@@ -82,7 +83,7 @@ func postRestore(req *request) error {
 	b := &res.Backup
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(res.Rev, 10)}
 	return req.answer(api.Restored{Epoch: res.Epoch, Rev: res.Rev, Lists: b.Lists, Entries: b.Entries,
-		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: b.Hash, NewNames: res.NewNames})
+		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: cmp.Or(b.Original, b.Hash), NewNames: res.NewNames})
 }
 
 // timedReader reads a body of any length. Each chunk must arrive in time.
