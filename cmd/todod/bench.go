@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,21 +29,24 @@ import (
 
 // bench holds the flags and the state of one run of todod bench.
 type bench struct {
-	servers  []string
-	nodes    int
-	program  string
-	data     string
-	mix      int
-	conns    int
-	duration time.Duration
-	rate     float64
-	size     int
-	lists    int
-	level    string
-	keys     bool
-	faults   []string
-	html     string
-	output   cli.Connection
+	servers       []string
+	nodes         int
+	program       string
+	data          string
+	mix           int
+	reads, writes bool
+	book, keep    bool
+	warmUp        time.Duration
+	conns         int
+	duration      time.Duration
+	rate          float64
+	size          int
+	lists         int
+	level         string
+	keys          bool
+	faults        []string
+	html          string
+	output        cli.Connection
 
 	out    io.Writer
 	log    io.Writer         // for progress; io.Discard without a terminal
@@ -70,6 +74,9 @@ every request that it held up.
 --faults happen to the leader, one after the other: kill is kill -9, term is SIGTERM and pause is
 SIGSTOP. The node is back after half of the time to the next fault, or after 3 s.
 
+bench writes only to lists named bench-RUN-N, and deletes them at the end unless --keep is given.
+--book uses POST /add_entry and GET /entries, on 365 dates that are empty at the start.
+
 To compare two versions, run bench with the --program of each in turns, and compare the medians.`,
 		Example: `  todod bench
   todod bench --mix 10 --conns 256 --duration 30s
@@ -80,7 +87,7 @@ To compare two versions, run bench with the --program of each in turns, and comp
 	}
 	b.addFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := b.check(); err != nil {
+		if err := cmp.Or(b.setMix(cmd.Flags().Changed("mix")), b.check()); err != nil {
 			return err
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP, syscall.SIGPIPE)
@@ -101,8 +108,13 @@ func (b *bench) addFlags(cmd *cobra.Command) {
 	fs.StringVar(&b.program, "program", "", "`FILE` of the todod that the started nodes run (default this one)")
 	fs.StringVar(&b.data, "data", "", "`DIR` for the files of the started nodes (default the system's temporary folder)")
 	fs.IntVar(&b.mix, "mix", 100, "`PERCENT` of writes; the others read five to-dos")
+	fs.BoolVar(&b.writes, "writes", false, "only writes (the default)")
+	fs.BoolVar(&b.reads, "reads", false, "only reads")
+	fs.BoolVar(&b.book, "book", false, "use the book's two routes, with 70 % writes unless --mix says otherwise")
+	fs.BoolVar(&b.keep, "keep", false, "leave the lists at --server")
+	fs.DurationVar(&b.warmUp, "warmup", 500*time.Millisecond, "how long the load runs before it is measured")
 	fs.IntVar(&b.conns, "conns", 64, "connections")
-	fs.DurationVar(&b.duration, "duration", 10*time.Second, "how long to measure, after half a second to warm up")
+	fs.DurationVar(&b.duration, "duration", 10*time.Second, "how long to measure")
 	fs.Float64Var(&b.rate, "rate", 0, "`N` requests due per second; 0 for as many as possible")
 	fs.IntVar(&b.size, "size", 100, "bytes of a title")
 	fs.IntVar(&b.lists, "lists", 1000, "how many lists to use")
@@ -116,8 +128,18 @@ func (b *bench) addFlags(cmd *cobra.Command) {
 	}
 }
 
-// warmUp is how long the load continues before it is measured.
-const warmUp = 500 * time.Millisecond
+// setMix derives the share of writes from the flags.
+func (b *bench) setMix(given bool) error {
+	switch {
+	case b.reads && b.writes, given && (b.reads || b.writes):
+		return cli.UsageError("give only one of --writes, --reads and --mix")
+	case b.reads:
+		b.mix = 0
+	case b.book && !given && !b.writes:
+		b.mix = 70
+	}
+	return nil
+}
 
 // check validates the flags.
 func (b *bench) check() error {
@@ -130,6 +152,8 @@ func (b *bench) check() error {
 		what  string
 	}{
 		{running && (len(b.faults) > 0 || b.data != "" || b.program != ""), "--faults, --data and --program are for nodes that bench starts: leave out --server"},
+		{b.keep && !running, "--keep needs --server: the nodes that bench starts are deleted at the end"},
+		{b.warmUp < 0 || b.warmUp > 24*time.Hour, "--warmup must be 0 to 24h"},
 		{b.nodes < 1 || b.nodes > 9, "--nodes must be 1 to 9"},
 		{b.mix < 0 || b.mix > 100, "--mix must be 0 to 100"},
 		{b.conns < 1 || b.conns > 10_000, "--conns must be 1 to 10000"}, // a machine has about 28,000 ephemeral ports
@@ -183,15 +207,15 @@ func (b *bench) run(ctx context.Context) (err error) {
 		return err
 	}
 	defer b.all.Close()
-	b.load = &load{prefix: fmt.Sprintf("bench-%x-", time.Now().UnixMilli()), nodes: b.servers, lists: b.lists, percent: b.mix, size: b.size, rate: b.rate, keys: b.keys}
-	if b.level == "stale" || b.level == "auto" {
+	b.load = &load{prefix: fmt.Sprintf("bench-%x-", time.Now().UnixMilli()), nodes: b.servers, lists: b.lists, percent: b.mix, size: b.size, rate: b.rate, keys: b.keys, book: b.book}
+	if b.level == "stale" || b.level == "auto" || b.book && b.level != "" {
 		b.load.level = "&consistency=" + b.level
 	}
 	made, err := b.prepare(ctx)
 	if err == nil {
 		err = b.measure(ctx)
 	}
-	if len(b.own) == 0 {
+	if len(b.own) == 0 && !b.keep {
 		err = errors.Join(err, b.deleteLists(made))
 	}
 	if err != nil {
@@ -249,11 +273,11 @@ func (b *bench) deleteLists(lists int) error {
 
 // measure runs the load and the faults, then checks that all acknowledged writes are stored.
 func (b *bench) measure(ctx context.Context) error {
-	fmt.Fprintf(b.log, "\r\x1b[Kload for %v\n", b.duration+warmUp)
+	fmt.Fprintf(b.log, "\r\x1b[Kload for %v\n", b.duration+b.warmUp)
 	r := &b.report
 	r.Version, r.When, r.Nodes, r.What = cli.Version(), time.Now().UTC(), b.servers, b.description()
 	b.load.start(ctx, b.conns)
-	sleepFor(ctx, warmUp)
+	sleepFor(ctx, b.warmUp)
 	from, nodes, self := time.Since(b.load.begin), nodesCPU(ctx, b.servers), selfCPU()
 	err := b.injectFaults(ctx)
 	sleepFor(ctx, b.duration-(time.Since(b.load.begin)-from))
@@ -283,6 +307,9 @@ func (b *bench) description() string {
 	if b.rate > 0 {
 		pace = thousands(int(b.rate)) + " requests due per second"
 	}
+	if b.book {
+		pace += ", through the book's routes"
+	}
 	return fmt.Sprintf("%d %% writes, titles of %d bytes, %s lists, %s connections, %s, for %v",
 		b.mix, b.size, thousands(b.lists), thousands(b.conns), pace, b.duration)
 }
@@ -300,7 +327,7 @@ type fault struct {
 func (b *bench) injectFaults(ctx context.Context) error {
 	every := b.duration / time.Duration(len(b.faults)+1)
 	for i, kind := range b.faults {
-		sleepFor(ctx, time.Until(b.load.begin.Add(warmUp+every*time.Duration(i+1))))
+		sleepFor(ctx, time.Until(b.load.begin.Add(b.warmUp+every*time.Duration(i+1))))
 		n, err := localnode.Leader(ctx, b.own...)
 		if err != nil {
 			return err

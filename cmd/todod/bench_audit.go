@@ -41,7 +41,7 @@ func (l *load) audit(ctx context.Context, c *api.Client, opt api.ReadOptions) (a
 			w.ops[i].seen = 0
 		}
 	}
-	q := api.EntriesQuery{From: writeDate, To: writeDate, Limit: 1000, Fields: []string{"list", "id", "title"}}
+	q := api.EntriesQuery{From: "2019-01-01", To: "2019-12-31", Limit: 1000, Fields: []string{"list", "id", "title"}}
 	for e, err := range c.AllFound(ctx, l.prefix, q, opt) {
 		if err != nil {
 			return a, fmt.Errorf("read what is stored: %w", err)
@@ -82,7 +82,7 @@ func (l *load) found(a *audit, e api.Entry) {
 		a.Doubled++
 	case op.outcome == refused:
 		a.Refused++
-	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || op.outcome == acknowledged && e.ID != op.id:
+	case !op.write || e.List != l.prefix+strconv.Itoa(int(op.list)) || op.outcome == acknowledged && !l.book && e.ID != op.id:
 		a.Foreign++
 	case op.outcome == unknown:
 		a.UnknownStored++

@@ -10,6 +10,7 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"net/url"
 	"os"
 	"slices"
 	"strconv"
@@ -44,6 +45,7 @@ type load struct {
 	size    int     // of a title, in bytes
 	rate    float64 // operations per second; 0 means unlimited
 	keys    bool
+	book    bool   // use the book's two routes
 	level   string // ?consistency= of the reads
 
 	begin   time.Time
@@ -68,9 +70,14 @@ type loadOp struct {
 	due, sent, done time.Duration // sent refers to the last attempt
 	id              uint64
 	list            int32
+	day             uint16 // of the year of writeDate, for the book's routes
 	write           bool
 	outcome         uint8
 	seen            uint8 // how often the audit found it
+}
+
+func (op *loadOp) date() string {
+	return time.Date(2019, 1, 1+int(op.day), 0, 0, 0, 0, time.UTC).Format(time.DateOnly)
 }
 
 // worker drives one connection. It switches to the next node when an attempt fails.
@@ -140,7 +147,7 @@ func (w *worker) next(conns int) (due time.Duration, more bool) {
 
 // do sends one operation and records its outcome. It retries on the next node if that is safe.
 func (w *worker) do(ctx context.Context, due time.Duration) {
-	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.percent}
+	op := loadOp{due: due, list: int32(w.random.IntN(w.lists)), write: w.random.IntN(100) < w.percent, day: uint16(w.random.IntN(365))}
 	unsure := false // an earlier try may have been applied
 	give := time.Now().Add(loadPatience)
 	for pause := loadPause; ; pause = min(pause+loadPause, loadPauseMax) {
@@ -217,6 +224,9 @@ func (w *worker) try(op *loadOp) (why string, again bool) {
 // request encodes the operation as an HTTP request.
 func (w *worker) request(op *loadOp) []byte {
 	b, host := w.buf.AvailableBuffer(), w.nodes[w.at]
+	if w.book && !op.write {
+		return fmt.Appendf(b, "GET /entries?list=%s%d&date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, op.date(), w.level, host)
+	}
 	if !op.write {
 		return fmt.Appendf(b, "GET /v1/lists/%s%d/entries?date=%s%s HTTP/1.1\r\nHost: %s\r\n\r\n", w.prefix, op.list, readDate, w.level, host)
 	}
@@ -227,6 +237,10 @@ func (w *worker) request(op *loadOp) []byte {
 	if w.keys {
 		key = fmt.Sprintf("Idempotency-Key: load-%s%05d-%09d\r\n", w.prefix, w.number, len(w.ops))
 	}
+	if w.book {
+		return fmt.Appendf(b, "POST /add_entry?list=%s%d&date=%s&title=%s HTTP/1.1\r\nHost: %s\r\n%sContent-Length: 0\r\n\r\n",
+			w.prefix, op.list, op.date(), url.QueryEscape(title), host, key)
+	}
 	return fmt.Appendf(b, "POST /v1/lists/%s%d/entries HTTP/1.1\r\nHost: %s\r\nContent-Type: application/json\r\n%sContent-Length: %d\r\n\r\n%s",
 		w.prefix, op.list, host, key, len(body), body)
 }
@@ -234,6 +248,12 @@ func (w *worker) request(op *loadOp) []byte {
 // classify sets the outcome of op from a response. Its results are those of try.
 func (w *worker) classify(op *loadOp, status int, body []byte) (why string, again bool) {
 	switch {
+	case status == http.StatusOK && w.book:
+		if op.write && string(body) != "OK" || !op.write && len(body) > 0 && !bytes.HasPrefix(body, []byte(op.date())) {
+			return "wrong_answer", false
+		}
+		op.outcome = acknowledged
+		return "", false
 	case status == http.StatusCreated && op.write:
 		_, id, _ := bytes.Cut(body, []byte(`"id":`))
 		id, _, _ = bytes.Cut(id, []byte(","))

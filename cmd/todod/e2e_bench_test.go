@@ -52,3 +52,18 @@ func TestE2EBench(t *testing.T) {
 		t.Errorf("the CPU of the nodes is %v, %v", report.Per1000, err)
 	}
 }
+
+func TestE2EBenchBookKeepsItsLists(t *testing.T) {
+	skipInShortRace(t)
+	n := newNode(t, "n1")
+	n.start()
+	waitReady(t, n)
+	wantCommand(t, 2, "bench", "--reads", "--writes")
+	wantCommand(t, 2, "bench", "--keep")
+	out := wantCommand(t, 0, "bench", "--server", n.HTTP, "--book", "--keep", "--warmup", "0s", "--lists", "1", "--rate", "200", "--duration", "1s")
+	lists, _ := n.get("/v1/lists")
+	metrics, _ := n.get("/metrics")
+	if !strings.Contains(out, "70 % writes") || !strings.Contains(lists.body, `"bench-`) || !strings.Contains(metrics.body, "/add_entry") {
+		t.Errorf("%s\nlists: %s", out, lists.body)
+	}
+}
