@@ -24,6 +24,9 @@ func (d *day) membership() {
 	}
 	d.read("/v1/cluster/settings")
 
+	if a := d.send(410, "POST", "/v1/cluster/members", ""); a.header.Get("Deprecation") == "" {
+		d.t.Error("the route for nodes without a key is not deprecated")
+	}
 	fresh := newNode(d.t, "fresh-"+d.name)
 	fresh.start()
 	waitReady(d.t, fresh)
