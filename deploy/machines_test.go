@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -65,6 +66,9 @@ var operatorPages = []string{"monitoring.md", "settings.md", "backups.md", "upgr
 // simulated, but the programs are real. HTML comments in the pages inject the failures between steps.
 func TestOperationsReadme(t *testing.T) {
 	needCurl(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the simulated machines need Linux")
+	}
 	bin, err := programs()
 	if err != nil {
 		t.Fatal(err)

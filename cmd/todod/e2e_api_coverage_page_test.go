@@ -29,11 +29,12 @@ func (d *day) pageAndReminders() {
 		d.send(200, "GET", "/v1/trash?limit=1&cursor="+page.Next, "")
 	}
 
+	nowhere := freeAddr(d.t) // a first message goes to each target
 	for body, status := range map[string]int{
-		`{"kind":"ntfy","address":"https://ntfy.example/x"}`:                                                       200,
-		`{"kind":"webhook","address":"https://hooks.example/x","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"}`: 200,
-		`{"kind":"mail","address":"ann@example.org","secret":"smtps://ann:x@smtp.example.org"}`:                    200,
-		`{"kind":"push","address":"https://push.example/x","secret":"keys of no browser"}`:                         400,
+		`{"kind":"ntfy","address":"https://` + nowhere + `/x"}`:                                                      200,
+		`{"kind":"webhook","address":"https://` + nowhere + `/x","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"}`: 200,
+		`{"kind":"mail","address":"ann@example.org","secret":"smtps://ann:x@` + nowhere + `"}`:                       200,
+		`{"kind":"push","address":"https://push.example/x","secret":"keys of no browser"}`:                           400,
 	} {
 		a := d.send(status, "POST", "/v1/reminders/targets", body)
 		if status == 200 {

@@ -85,6 +85,7 @@ func openStalledConns(t *testing.T, addr string, n int, says func(i int) string)
 // maxConns returns how many connections a test may open. Each uses one file descriptor here and one in the node.
 func maxConns(t *testing.T) int {
 	t.Helper()
+	needLinux(t) // other systems allow far fewer files and connections
 	const want, spare = 10_000, 1000
 	var lim syscall.Rlimit
 	must(t, syscall.Getrlimit(syscall.RLIMIT_NOFILE, &lim))

@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 
 // Every patch still applies, and the result builds. Patches that do not overlap are built together.
 func TestPatchesApply(t *testing.T) {
+	needGit(t)
 	files, err := filepath.Glob("testdata/*.patch")
 	if err != nil || len(files) != len(bugs) {
 		t.Fatalf("%d patches for %d bugs, %v", len(files), len(bugs), err)
@@ -47,6 +49,7 @@ func TestPatchesApply(t *testing.T) {
 
 // If a patch does not apply, the error explains how to fix it.
 func TestStalePatchError(t *testing.T) {
+	needGit(t)
 	dir := tree{t.TempDir()}
 	if err := dir.copy("../.."); err != nil {
 		t.Fatal(err)
@@ -68,5 +71,12 @@ func TestFinding(t *testing.T) {
 		if got := finding(said); got != want {
 			t.Errorf("finding(%q) = %q, want %q", said, got, want)
 		}
+	}
+}
+
+func needGit(t *testing.T) {
+	t.Helper()
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("git is not installed here")
 	}
 }
