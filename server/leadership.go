@@ -180,12 +180,9 @@ func (l *leadership) purge() {
 
 // proposeMarks makes the nodes compare their hashes at regular intervals, also across leader changes.
 func (l *leadership) proposeMarks() {
-	for {
-		due := time.Until(l.g.divergence.lastMark().Add(l.g.node.cfg.MarkInterval))
-		if !wait(l.ctx, max(due, time.Second)) {
-			return
-		}
-		if due <= 0 {
+	due := func() time.Duration { return time.Until(l.g.divergence.lastMark().Add(l.g.node.cfg.MarkInterval)) }
+	for wait(l.ctx, max(due(), time.Second)) {
+		if due() <= 0 { // lastMark lags a moment behind a proposal
 			_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // the loop retries
 		}
 	}
