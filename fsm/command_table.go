@@ -68,6 +68,9 @@ var commandTable = [...]commandSpec{
 	})},
 
 	TypeSetting: {2, adminSessions, (*Replica).applySetting},
+	TypePromote: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyPromote(in.string())
+	})},
 }
 
 // spec returns the row of a type, or the zero value if the type is unknown.
@@ -112,7 +115,7 @@ func applyMemberCommand(r *Replica, c *Command, _ *actor) (Result, error) {
 	switch m := in.member(); {
 	case in.end() != nil:
 		return Result{}, ErrDamaged
-	case m.Status != Known && m.Status != Removed:
+	case m.Status != Known && m.Status != Removed && (m.Status != NonVoter || c.Version < 2):
 		return Result{}, fmt.Errorf("member of status %d: %w", m.Status, ErrUnknown)
 	default:
 		return r.applyMember(m), nil

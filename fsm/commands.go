@@ -38,6 +38,8 @@ const (
 	TypePreference Type = 24 // sets a person's preference
 
 	TypeSetting Type = 25 // changes a named setting of the cluster
+
+	TypePromote Type = 38 // lets a non-voter get a vote
 )
 
 // Command is one command of a log entry.
@@ -128,6 +130,8 @@ const (
 	NoTarget    todo.Code = 90 // there is no such target of reminders
 	TargetsFull todo.Code = 91 // the person has MaxTargets targets
 	NoMessage   todo.Code = 92 // there is no such message
+
+	NoMember todo.Code = 115 // the cluster has no such node
 )
 
 // Result is the result of a command. It is identical on every node.

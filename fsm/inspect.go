@@ -77,7 +77,7 @@ func LoggedMembers(data []byte) (members []Member, err error) {
 		return nil, err
 	}
 	for i := range cmds {
-		if cmds[i].Type == TypeMember && cmds[i].Version == 1 {
+		if cmds[i].Type == TypeMember {
 			in := &reader{b: cmds[i].Payload}
 			if m := in.member(); in.end() == nil {
 				members = append(members, m)

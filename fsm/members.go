@@ -10,8 +10,9 @@ type Status uint8
 
 // The statuses of a member.
 const (
-	Known   Status = 1 // joining, or a member
-	Removed Status = 2 // its data folder may never join again
+	Known    Status = 1 // joining, or a member
+	Removed  Status = 2 // its data folder may never join again
+	NonVoter Status = 3 // like Known, but it gets no vote until Promote. It needs version 2
 )
 
 // Member is a node with its data folder and advertised addresses. It is the payload of TypeMember and a row.
@@ -43,7 +44,7 @@ func (r *Replica) applyMember(m Member) Result {
 	s := r.store
 	old, known := r.rows().member(m.ID)
 	replaces := known && old.Status == Removed && old.Folder != m.Folder && m.Token != ""
-	if known && !replaces && (old.Folder != m.Folder || old.Status == Removed && m.Status == Known) {
+	if known && !replaces && (old.Folder != m.Folder || old.Status == Removed && m.Status != Removed) {
 		return r.result(MemberKnown)
 	}
 	if owner := r.rows().Get(textKey(tabFolder, m.Folder)); owner != nil && string(owner) != m.ID {
@@ -52,6 +53,9 @@ func (r *Replica) applyMember(m Member) Result {
 	switch {
 	case known && !replaces:
 		m.Token = old.Token
+		if m.Status != Removed { // the role is chosen when the node joins
+			m.Status = old.Status
+		}
 	case m.Token != "" && !r.useToken(m, replaces):
 		return r.result(TokenInvalid)
 	}

@@ -51,6 +51,7 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 		r.closeSession(ses)
 	}
 	r.forgetMembers(c.Node)
+	r.applyPromote(c.Node) // a non-voter becomes the only voter
 	m.Index, m.Term, m.Epoch = c.Index, c.Term, c.Epoch
 	m.ConfIndex, m.Conf = c.Index, raft.EncodeConfiguration(c.Conf)
 	return nil

@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"context"
 	"fmt"
 	"net/url"
 	"time"
 
+	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/server"
@@ -25,7 +27,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		out.Certificates = append(out.Certificates, api.Certificate{Host: s.Host, Ends: s.Ends.UTC(), Error: s.Error})
 	}
 	for i, m := range c.Members {
-		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, Alive: m.Alive,
+		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, NonVoter: m.NonVoter, Alive: m.Alive,
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
 		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
 	}
@@ -47,10 +49,27 @@ func clusterForNonAdmins(c *server.Cluster) api.Cluster {
 	return out
 }
 
-func deleteMember(req *request, _ *nothing) (nothing, error) {
+// memberID returns the node that the path names.
+func (req *request) memberID() (string, error) {
 	id, err := url.PathUnescape(req.vars.id)
 	if err != nil || datadir.CheckID(id) != nil {
-		return nothing{}, &todo.Invalid{Field: "id", Reason: "must be the id of a node"}
+		return "", &todo.Invalid{Field: "id", Reason: "must be the id of a node"}
+	}
+	return id, nil
+}
+
+func promoteMember(req *request, _ *nothing) (nothing, error) {
+	id, err := req.memberID()
+	if err == nil {
+		_, err = req.changeAccounts(fsm.Promote{ID: id}, req.principal)
+	}
+	return nothing{}, err
+}
+
+func deleteMember(req *request, _ *nothing) (nothing, error) {
+	id, err := req.memberID()
+	if err != nil {
+		return nothing{}, err
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -74,8 +93,21 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()
-	return nothing{}, req.s.node.JoinGroup(ctx, in.Addr+in.Token)
+	if !in.NonVoter {
+		return nothing{}, req.s.node.JoinGroup(ctx, in.Addr+in.Token)
+	}
+	if n, ok := req.s.node.(nonVoterNode); ok {
+		return nothing{}, n.JoinAsNonVoter(ctx, in.Addr+in.Token)
+	}
+	return nothing{}, fail(api.CodeConflict, "this node cannot join as a non-voter")
 }
+
+// nonVoterNode is an optional part of Node, which cannot get more methods without breaking its implementations.
+type nonVoterNode interface {
+	JoinAsNonVoter(ctx context.Context, target string) error
+}
+
+var _ nonVoterNode = (*server.Node)(nil)
 
 func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if !fromAdminSocket(req.r) || req.s.cfg.Setup == nil {

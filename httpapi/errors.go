@@ -102,6 +102,7 @@ var refusals = [...]struct {
 	fsm.LinkInvalid:         {api.CodeGone, "the link has ended or was used already: ask for a new one"},
 	fsm.LastAdmin:           {api.CodeConflict, "nobody else is an admin: make somebody else an admin first"},
 	fsm.PeopleFull:          {api.CodeConflict, "there are 1,000 people already"},
+	fsm.NoMember:            {api.CodeNotFound, "the cluster has no such node: 'todod members' lists them"},
 	fsm.NoTarget:            {api.CodeNotFound, "there is no such target: 'todo reminders' shows yours"},
 	fsm.TargetsFull:         {api.CodeConflict, "you have 16 targets for reminders already: remove one first"},
 	fsm.NoMessage:           {api.CodeNotFound, "the message was delivered or deleted meanwhile"},

@@ -238,6 +238,7 @@ var glossary = plainWords(openapi.Words{
 	"hashes":           {Description: "Hashes by node."},
 	"http":             {Description: "The address for clients: HOST:PORT, or https://HOST if they must use HTTPS."},
 	"raft":             {Description: "The address for other nodes, HOST:PORT."},
+	"non_voter":        {Description: "The node is a full copy that gets no vote until it is promoted."},
 	"voter":            {Description: "Whether the node votes."},
 	"alive":            {Description: "Whether the node responds. null if not known."},
 	"last_contact_ms":  {Description: "Milliseconds since the last contact, or -1 for never."},

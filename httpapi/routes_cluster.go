@@ -21,6 +21,10 @@ var clusterRoutes = []route{
 	{http.MethodDelete, "/v1/cluster/members/{id}", accept(deleteMember), []string{"stolen"}, about{
 		id: "removeMember", who: admin, does: "Remove a node from the cluster permanently", how: forwarded, words: nodeID, fails: []api.Code{api.CodeConflict, api.CodeNotFound},
 	}},
+	{http.MethodPost, "/v1/cluster/members/{id}/promote", accept(promoteMember), nil, about{
+		id: "promoteMember", who: admin, does: "Give a vote to a node that joined as a non-voter", more: "The node gets its vote once it is up and has caught up.",
+		how: forwarded, words: nodeID, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
 	{http.MethodPost, "/v1/cluster/join", accept(postJoin), nil, about{
 		id: "joinGroup", who: admin, does: "Make this node, which must be empty, join another cluster",
 		how: forwarded, body: api.JoinAddr{Addr: "10.0.0.1:5454"}, fails: []api.Code{api.CodeConflict},

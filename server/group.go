@@ -96,7 +96,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	if n.folder.CurrentPhase() == datadir.Joining {
 		err = n.folder.Change(func(s *datadir.State) {
 			if s.Phase == datadir.Joining { // the node may have been removed by now
-				s.Phase, s.Group, s.Former = datadir.Member, n.clusterName(), ""
+				s.Phase, s.Group, s.Former, s.NonVoter = datadir.Member, n.clusterName(), "", false
 			}
 		})
 	}

@@ -40,7 +40,7 @@ func (n *Node) answerStranger(ctx context.Context, from peer.Question) string {
 		err = nil
 	}
 	c := n.Cluster()
-	a := joining.Answer{State: string(c.State), Leader: c.Leader, Expect: c.Expect, Sees: c.Sees}
+	a := joining.Answer{State: string(c.State), Version: c.GroupVersion, Leader: c.Leader, Expect: c.Expect, Sees: c.Sees}
 	if n.group() != nil {
 		a.Removed = slices.DeleteFunc(append([]string{}, q.Members...), func(folder string) bool { return !n.removed(folder) })
 	}

@@ -25,7 +25,7 @@ type clusterChange struct {
 	Token    *fsm.JoinToken   `json:"token,omitempty"`
 }
 
-// AddMember asks the leader to add a node as a non-voter. The leader promotes it once it has caught up.
+// AddMember asks the leader to add a node as a non-voter. The leader promotes it once it has caught up, unless req.NonVoter.
 func (n *Node) AddMember(ctx context.Context, req joining.Request) (joining.Joined, error) {
 	g, err := n.requireGroup()
 	if err == nil {
@@ -170,6 +170,9 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 		return needsToken(req.ID)
 	}
 	m := fsm.Member{ID: req.ID, Folder: req.Folder, HTTP: req.HTTP, Raft: req.Raft, Status: fsm.Known, Token: req.Token}
+	if req.NonVoter {
+		m.Status = fsm.NonVoter
+	}
 	if err := l.recordMember(ctx, m); err != nil {
 		return err
 	}
@@ -251,7 +254,11 @@ func (l *leadership) checkMove(ctx context.Context, req joining.Request) error {
 
 // recordMember stores a node in the replicated state.
 func (l *leadership) recordMember(ctx context.Context, m fsm.Member) error {
-	res, err := l.propose(ctx, fsm.TypeMember, m.Encode())
+	cmd := fsm.Command{Type: fsm.TypeMember, Version: 1, Payload: m.Encode()}
+	if m.Status == fsm.NonVoter {
+		cmd.Version = nonVoterVersion
+	}
+	res, err := l.proposeCommand(ctx, cmd)
 	if err == nil && res.Code != 0 {
 		err = memberError(res.Code)
 	}

@@ -48,6 +48,7 @@ func (n *Node) joinCluster(targets []string) {
 // askToJoin asks each target once, and stops at a refusal.
 func (n *Node) askToJoin(targets []string) (joined joining.Joined, err error) {
 	req := n.joinRequest()
+	req.NonVoter = n.folder.Current().NonVoter
 	err = nodeerr.Refuse(nodeerr.NoLeader, "no address of another node to ask")
 	for _, ask := range n.waysToJoin(targets, req) {
 		ctx, cancel := context.WithTimeout(n.ctx, n.cfg.RequestTimeout)
@@ -130,7 +131,7 @@ func (n *Node) onRefused(why *nodeerr.Error) {
 	n.log.Error("the cluster refused this node, which stays a cluster of one", "err", why.Detail)
 	n.refusal.Store(&why.Detail)
 	err := n.folder.Change(func(s *datadir.State) {
-		s.Phase, s.Group, s.Former, s.Targets = datadir.Founding, former, "", nil
+		s.Phase, s.Group, s.Former, s.Targets, s.NonVoter = datadir.Founding, former, "", nil, false
 	})
 	if err == nil {
 		n.step("join: refused")
@@ -145,6 +146,10 @@ func (n *Node) onRefused(why *nodeerr.Error) {
 // cluster of one that never accepted a write. JoinGroup returns when the request was granted or refused, or when ctx
 // ends; the node keeps asking then.
 func (n *Node) JoinGroup(ctx context.Context, target string) error {
+	return n.joinGroup(ctx, target, false)
+}
+
+func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) error {
 	select {
 	case n.membership <- struct{}{}:
 		defer func() { <-n.membership }()
@@ -158,6 +163,11 @@ func (n *Node) JoinGroup(ctx context.Context, target string) error {
 	if err := n.mayLeave(ctx, g, target); err != nil {
 		return err
 	}
+	if nonVoter {
+		if err := n.checkNonVoters(ctx, target); err != nil {
+			return err
+		}
+	}
 	defer n.writeGate.Open()
 	if !n.writeGate.Close(n.ctx) { // writes are refused from here on
 		return nodeerr.NodeStopping()
@@ -169,7 +179,7 @@ func (n *Node) JoinGroup(ctx context.Context, target string) error {
 	defer done()
 	former := n.clusterName()
 	err = n.folder.Change(func(s *datadir.State) {
-		s.Phase, s.Targets, s.Group, s.Former = datadir.Joining, []string{target}, "", former
+		s.Phase, s.Targets, s.Group, s.Former, s.NonVoter = datadir.Joining, []string{target}, "", former, nonVoter
 	})
 	if err != nil {
 		n.end(nodeerr.AsExit(err)) // the content of node.json is unknown now

@@ -8,7 +8,7 @@ import (
 	"todod/fsm"
 )
 
-// promoteMembers promotes non-voters that have caught up, and finishes removals that an earlier leader began.
+// promoteMembers promotes new members that have caught up, and finishes removals that an earlier leader began.
 func (l *leadership) promoteMembers() {
 	for {
 		change, pause := l.g.leaderChanged(), pingEvery
@@ -17,7 +17,7 @@ func (l *leadership) promoteMembers() {
 			switch {
 			case removed[string(s.ID)]:
 				l.tryChange(func() { l.finishRemoval(string(s.ID)) })
-			case s.Suffrage == raft.Nonvoter:
+			case s.Suffrage == raft.Nonvoter && !l.staysNonVoter(string(s.ID)):
 				pause = promoteEvery
 				l.g.peers.pingNow(string(s.ID))
 				l.tryChange(func() { l.promote(s.ID) })

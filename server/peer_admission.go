@@ -95,7 +95,7 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 		go func() {
 			var m fsm.Member
 			body, err := n.port.Client(id).Call(ctx, callMember, []byte(p.Node))
-			answers <- err == nil && json.Unmarshal(body, &m) == nil && m.Folder == p.Folder && m.Status == fsm.Known
+			answers <- err == nil && json.Unmarshal(body, &m) == nil && m.Folder == p.Folder && (m.Status == fsm.Known || m.Status == fsm.NonVoter)
 		}()
 	}
 	for range peers {

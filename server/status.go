@@ -47,7 +47,7 @@ func (g *group) members() (all []Member) {
 		for _, s := range conf.Servers {
 			m := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter}
 			if known, ok := view.Member(m.ID); ok {
-				m.HTTP, m.Raft = known.HTTP, known.Raft
+				m.HTTP, m.Raft, m.NonVoter = known.HTTP, known.Raft, known.Status == fsm.NonVoter
 			}
 			if m.ID == g.node.id { // they may be newer than the log
 				m.HTTP, m.Raft = g.node.cfg.AdvertiseHTTP, g.node.advertise

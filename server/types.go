@@ -45,6 +45,7 @@ type Member struct {
 	HTTP      string // advertised address
 	Raft      string // advertised address
 	Voter     bool
+	NonVoter  bool            // it joined to stay without a vote
 	Alive     *bool           // nil if unknown
 	Contact   time.Duration   // time since it last answered, -1 if never
 	RoundTrip time.Duration   // of its last answer to a ping

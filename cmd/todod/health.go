@@ -45,6 +45,8 @@ func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	switch {
 	case c.Leader == "" && len(c.Members) == 0:
 		return leaderless, "no leader"
+	case c.Leader == "" && voters < len(c.Members):
+		return leaderless, fmt.Sprintf("no leader: %d of %s alive", alive, cli.Count(voters, "voter", "voters"))
 	case c.Leader == "":
 		return leaderless, fmt.Sprintf("no leader: %d of %s alive", alive, cli.Count(voters, "node", "nodes"))
 	case len(wrong) > 0:

@@ -39,7 +39,7 @@ unreachable (try again later), 6 not allowed.`,
 	}
 	root.AddCommand(serveCommand(), setupCommand(env), statusCommand(env), membersCommand(env), eventsCommand(),
 		backupCommand(env), restoreCommand(), verifyCommand(),
-		tokenCommand(env), secretCommand(), joinCommand(), leaveCommand(), removeCommand(env), transferCommand(env), settingsCommand(), userCommand(), auditCommand(), recoverCommand(), demoCommand(env), benchCommand())
+		tokenCommand(env), secretCommand(), joinCommand(), leaveCommand(), removeCommand(env), promoteCommand(env), transferCommand(env), settingsCommand(), userCommand(), auditCommand(), recoverCommand(), demoCommand(env), benchCommand())
 	return root
 }
 

@@ -49,6 +49,7 @@ func printResult(cmd *cobra.Command, conn *cli.Connection, fact any, format stri
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
 	var ports api.Setup
+	var nonVoter bool
 	cmd := &cobra.Command{
 		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
 		Long: `join adds the running node at --server to another cluster. 'todod token' prints a token on any node of
@@ -63,6 +64,7 @@ A node that holds to-dos is refused.`,
 	}
 	conn.AddAdminFlags(cmd)
 	addSetupFlags(cmd, &ports)
+	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
 	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
@@ -77,6 +79,7 @@ A node that holds to-dos is refused.`,
 		if err != nil {
 			return err
 		}
+		to.NonVoter = nonVoter
 		asked := c.JoinGroup(ctx, to)
 		if e := api.AsError(asked); e != nil && (!e.Retryable() || e.Outcome != api.Unknown) {
 			return asked
@@ -94,6 +97,9 @@ A node that holds to-dos is refused.`,
 		})
 		if err != nil {
 			return err
+		}
+		if !conn.JSON() {
+			defer explainRole(ctx, cmd.ErrOrStderr(), c, nonVoter)
 		}
 		return printResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
 	})
@@ -209,6 +215,9 @@ has the machine has all to-dos, and can try to guess passwords from their hashes
 	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if args[0] == "" {
 			return cli.UsageError("the ID of the node must not be empty")
+		}
+		if err := requireLeader(ctx, c); err != nil {
+			return err
 		}
 		if err := c.RemoveMember(ctx, args[0], stolen); err != nil {
 			return err

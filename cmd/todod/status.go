@@ -160,6 +160,9 @@ func (v *view) print(c api.Cluster) error {
 			group = "cluster " + c.Group
 		}
 		health, why := clusterHealth(c, time.Now())
+		if health == leaderless && majorityDown(c) {
+			why += "\n" + noLeaderAdvice
+		}
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
 			cli.Safe(c.ID+", "+c.State+", "+group), leader, c.Term, c.Commit, c.Snapshot, cli.Safe(versionOf(c)))

@@ -60,6 +60,12 @@ func (c *Client) JoinGroup(ctx context.Context, to JoinAddr) error {
 	return c.post(ctx, "/v1/cluster/join", to, nil)
 }
 
+// Promote lets a member that joined as a non-voter get a vote, once it has caught up. See RemoveMember for errors.
+func (c *Client) Promote(ctx context.Context, id string) error {
+	_, err := c.do(ctx, call{method: http.MethodPost, path: "/v1/cluster/members/" + url.PathEscape(id) + "/promote"}, nil)
+	return err
+}
+
 // MakeToken makes a token with which new nodes join the cluster. See RemoveMember for errors.
 func (c *Client) MakeToken(ctx context.Context, m MakeToken) (out JoinToken, err error) {
 	err = c.post(ctx, "/v1/cluster/tokens", m, &out)

@@ -322,6 +322,7 @@ type Member struct {
 	HTTP          string `json:"http"`
 	Raft          string `json:"raft"`
 	Voter         bool   `json:"voter"`
+	NonVoter      bool   `json:"non_voter,omitempty"` // it gets no vote until it is promoted
 	Alive         *bool  `json:"alive"`
 	LastContactMS int64  `json:"last_contact_ms"`
 	Applied       uint64 `json:"applied"`
@@ -338,6 +339,8 @@ type Member struct {
 type JoinAddr struct {
 	Addr  string `json:"addr,omitempty"`
 	Token string `json:"token,omitempty"`
+
+	NonVoter bool `json:"non_voter,omitempty"` // stay without a vote until Promote
 }
 
 // MakeToken is the body of POST /v1/cluster/tokens. All fields are optional.

@@ -33,6 +33,8 @@ type State struct {
 	Former  string   `json:"former,omitempty"`  // while joining: the cluster of one that the node leaves
 	Next    string   `json:"next,omitempty"`    // while recovering: the new cluster, "" to join an existing one
 	Aside   string   `json:"aside,omitempty"`   // while recovering: the folder for the old files
+	// NonVoter is set while the node joins without a vote. Afterwards its row has the role.
+	NonVoter bool `json:"non_voter,omitempty"`
 	// Peers are the last known other members, by node ID.
 	Peers map[string]Peer `json:"peers,omitempty"`
 }
@@ -115,4 +117,11 @@ func (f *Folder) KnownPeers() map[string]Peer {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.Peers
+}
+
+// Current returns a copy of the state. Its slices and maps must not be changed.
+func (f *Folder) Current() State {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.State
 }

@@ -27,6 +27,7 @@ type Request struct {
 	Reads          uint64 // the highest cluster version that it supports; 0 means 1
 	Boot           string // boot ID, set if a member announces new addresses
 	Token          string // the ID of the token by which it joins, "" for none
+	NonVoter       bool   // it wants no vote; see Answer.Version
 }
 
 // Joined is the answer to a Request that was granted.
@@ -56,6 +57,7 @@ type Answer struct {
 	Proof   []byte         `json:",omitempty"`
 	Joined  Joined
 	State   string   // a server.State
+	Version uint64   // of its cluster. Below 2, Request.NonVoter may be ignored
 	Leader  string   // the leader that the node knows
 	Expect  int      // its --bootstrap-expect, while it belongs to no cluster
 	Sees    []string // the sorted IDs that it sees while bootstrapping, its own included

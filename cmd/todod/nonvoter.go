@@ -1,0 +1,123 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func promoteCommand(env func(string) string) *cobra.Command {
+	var conn cli.Connection
+	cmd := &cobra.Command{
+		Use: "promote ID", Short: "give a vote to a node that joined with --non-voter",
+		Long: `promote gives a vote to a node that joined with --non-voter, and waits until it has it. A node that is down
+gets its vote when it has returned and caught up. Promotion needs a leader: after the loss of the only voter, use 'todod recover'.`,
+		Example: "  todod promote n2",
+		Args:    cobra.ExactArgs(1), ValidArgsFunction: memberIDs(&conn, env),
+	}
+	conn.AddAdminFlags(cmd)
+	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		id := args[0]
+		if id == "" {
+			return cli.UsageError("the ID of the node must not be empty")
+		}
+		if err := requireLeader(ctx, c); err != nil {
+			return err
+		}
+		if err := c.Promote(ctx, id); err != nil {
+			return err
+		}
+		err := pollUntil(ctx, id+" to catch up, after which it gets its vote", func() (bool, error) {
+			now, err := c.Cluster(ctx)
+			votes := err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == id && m.Voter })
+			if votes && plannedVoters(now) == 2 && !conn.JSON() {
+				fmt.Fprintln(cmd.ErrOrStderr(), twoVoters+" Add a third.")
+			}
+			return votes, nil
+		})
+		if err != nil {
+			return err
+		}
+		return printResult(cmd, &conn, map[string]string{"promoted": id}, "%s is a voter now", id)
+	})
+	return cmd
+}
+
+const (
+	twoVoters = "With two voters, the loss of either machine stops all writes."
+	// noLeaderAdvice is what an operator can do without a leader.
+	noLeaderAdvice = "start the nodes that are down; if they are lost, stop this node and run 'todod recover'"
+	// electionPatience is how long a command waits for an election, or for a new node to learn the members.
+	electionPatience = 3 * time.Second
+)
+
+// plannedVoters counts the members that have a vote or are about to get one.
+func plannedVoters(c api.Cluster) (n int) {
+	for _, m := range c.Members {
+		if !m.NonVoter {
+			n++
+		}
+	}
+	return n
+}
+
+// explainRole tells the operator of a node that has just joined what a small cluster survives.
+func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool) {
+	ctx, cancel := context.WithTimeout(ctx, electionPatience)
+	defer cancel()
+	voters := 0 // unknown
+	_ = pollUntil(ctx, "the members", func() (bool, error) {
+		now, err := c.Cluster(ctx)
+		if err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID && m.NonVoter == nonVoter }) {
+			voters = plannedVoters(now)
+		}
+		return voters > 0, nil
+	})
+	switch {
+	case nonVoter:
+		lost := "a majority of the voters"
+		if voters == 1 {
+			lost = "the voter"
+		}
+		fmt.Fprintf(to, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n"+
+			"'todod recover' here then continues from this copy, which may lack the last acknowledged writes.\n", lost)
+	case voters == 2:
+		fmt.Fprintln(to, twoVoters+" Add a third. If two are all you have, 'todod leave' and\n"+
+			"'todod join --non-voter' with an empty data folder and a new node ID make this node a copy whose loss stops nothing.")
+	}
+}
+
+// requireLeader fails if a node answers, knows no leader for longer than an election takes, and misses a majority of the voters.
+func requireLeader(ctx context.Context, c *api.Client) error {
+	for end := time.Now().Add(electionPatience); ; sleepFor(ctx, pollEvery) {
+		now, err := c.Cluster(ctx)
+		if err != nil || now.Leader != "" || !majorityDown(now) {
+			return err
+		}
+		if time.Now().After(end) {
+			return &cli.Error{Code: cli.Retry, Err: errors.New("the members cannot change without a leader: " + noLeaderAdvice)}
+		}
+	}
+}
+
+// majorityDown reports whether the voters that are known to be down leave no majority.
+func majorityDown(c api.Cluster) bool {
+	voters, down := 0, 0
+	for _, m := range c.Members {
+		if m.Voter {
+			voters++
+			if m.Alive != nil && !*m.Alive {
+				down++
+			}
+		}
+	}
+	return down > 0 && voters-down <= voters/2
+}

@@ -1,0 +1,38 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+func init() {
+	goldenSteps = append(goldenSteps, func(n *node) {
+		n.do(joinAs("copy1", NonVoter), joinAs("copy2", NonVoter), new(Promote{"copy1"}.Command(Root)))
+	})
+}
+
+func joinAs(id string, status Status) *Command {
+	return &Command{Type: TypeMember, Version: 2, Payload: Member{ID: id, Folder: "of " + id, Status: status}.Encode()}
+}
+
+// A member is recorded again whenever its addresses change, and a request to join may arrive late.
+func TestOnlyPromoteChangesARole(t *testing.T) {
+	n := newCurrentNode(t)
+	for i, step := range []struct {
+		cmd    *Command
+		code   todo.Code
+		status Status
+	}{
+		{joinAs("n2", NonVoter), todo.OK, NonVoter},
+		{joinAs("n2", Known), todo.OK, NonVoter},
+		{new(Promote{"n9"}.Command(Root)), NoMember, NonVoter},
+		{new(Promote{"n2"}.Command(Root)), todo.OK, Known},
+		{joinAs("n2", NonVoter), todo.OK, Known},
+	} {
+		res := n.do(step.cmd)[0]
+		if m, _, _ := n.r.Member("n2"); res.Code != step.code || m.Status != step.status {
+			t.Errorf("step %d: code %d, status %d", i, res.Code, m.Status)
+		}
+	}
+}
