@@ -171,6 +171,7 @@ var glossary = plainWords(openapi.Words{
 	"quick":        {Description: "The to-do as a person types it: title, date, time, repeat, #tags and p1 to p9 in one line. With it, tz in the body is that person's time zone, unless the query names one."},
 	"text":         {Description: "The line, or a part of it."},
 	"literal":      {Description: "Parts of the line that belong to the title, whatever they look like.", Items: &openapi.Schema{}},
+	"lang":         {Description: "The language of dates and repeats in the line. English is always read.", Enum: []any{"en", "de"}},
 	"date_order":   {Description: "How the person writes 5/6. Without it such a date stays in the title.", Enum: []any{"dmy", "mdy", "ymd"}},
 	"at":           {Description: "When the line was typed; now if left out. Today and tomorrow are counted from it."},
 	"Quick.date":   {Description: "The date of the to-do, if it has one already. A repeat in the line begins there.", Format: "date"},

@@ -45,8 +45,8 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 // the original request. cmd.Choice holds the fingerprint of that request.
 func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if in.Quick == "" {
-		if in.Literal != nil || in.DateOrder != "" || !in.At.IsZero() {
-			return cmd, &todo.Invalid{Field: "quick", Reason: "is missing: literal, date_order and at belong to it"}
+		if in.Literal != nil || in.DateOrder != "" || in.Lang != "" || !in.At.IsZero() {
+			return cmd, &todo.Invalid{Field: "quick", Reason: "is missing: literal, date_order, lang and at belong to it"}
 		}
 		return cmd, nil
 	}
@@ -90,11 +90,14 @@ func (req *request) readLine(text string, zone *time.Location, date string, type
 	if !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, typed.DateOrder) {
 		return res, &todo.Invalid{Field: "date_order", Reason: "must be dmy, mdy or ymd"}
 	}
+	if !slices.Contains([]string{"", "en", "de"}, typed.Lang) {
+		return res, &todo.Invalid{Field: "lang", Reason: "must be en or de"}
+	}
 	at := typed.At
 	if at.IsZero() {
 		at = req.s.cfg.Now()
 	}
-	return quick.Parse(text, quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Literal: typed.Literal}), nil
+	return quick.Parse(text, quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Literal: typed.Literal, Lang: typed.Lang}), nil
 }
 
 func entryOf(r *quick.Result) api.NewEntry {

@@ -92,12 +92,16 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 // store adds a to-do. The node parses the line, so a retry with the same key is the same request even after midnight.
 func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said quick.Result, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
 	opt.TZ = zone(a.now())
-	if rest != "" { // the API does not accept both a quick-add line and a title
+	lang := language(a.env)
+	// The API does not accept both a quick-add line and a title, and older nodes read no German.
+	if rest != "" || lang != "" && !cli.AtVersion(ctx, c, 2) {
 		e := entryOf(said)
-		e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
+		if rest != "" {
+			e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
+		}
 		return c.AddEntry(ctx, list, apply(e, p), opt)
 	}
-	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at}}
+	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: lang}}
 	return c.AddQuick(ctx, list, in, opt)
 }
 

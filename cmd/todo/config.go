@@ -38,6 +38,7 @@ var settings = map[string]struct {
 		return nil
 	}},
 	"date-order":  {"how you write 5 June: dmy (5/6), mdy (6/5) or ymd; by default from LC_TIME", oneOf("dmy", "mdy", "ymd")},
+	"lang":        {"the language of typed dates: en or de; by default from LANG", oneOf("en", "de")},
 	"consistency": {"how fresh answers must be, as in --consistency", oneOf(levels...)},
 	"view":        {"the layout of 'todo ls': date, tree or table", oneOf(views...)},
 }
@@ -84,6 +85,15 @@ func dateOrder(env func(string) string) string {
 	return "dmy"
 }
 
+// language returns "de" if the settings or else the locale ask for German, and "" for English.
+func language(env func(string) string) string {
+	locale := cmp.Or(env("TODO_LANG"), env("LC_ALL"), env("LC_MESSAGES"), env("LANG"))
+	if locale == "de" || strings.HasPrefix(locale, "de_") {
+		return "de"
+	}
+	return ""
+}
+
 // configFile returns the path of the config file: TODO_CONFIG, or todo/config.toml in the XDG config folder.
 func configFile(env func(string) string) string {
 	if file := env("TODO_CONFIG"); file != "" {
@@ -109,6 +119,8 @@ func (a *app) configCommand() *cobra.Command {
 				return names, cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "list":
 				return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
+			case len(args) == 1 && args[0] == "lang":
+				return []string{"en", "de"}, cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "view":
 				return views, cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "consistency":

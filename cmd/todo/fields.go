@@ -279,5 +279,5 @@ func (a *app) parseDay(text string) string {
 
 // quickOptions returns the options for parsing user input: the current time and the date order.
 func (a *app) quickOptions() quick.Options {
-	return quick.Options{At: a.now(), Order: dateOrder(a.env)}
+	return quick.Options{At: a.now(), Order: dateOrder(a.env), Lang: language(a.env)}
 }

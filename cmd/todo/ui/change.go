@@ -11,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/todo/journal"
 	"todod/cmd/todo/show"
 	"todod/fsm/todo/quick"
@@ -59,9 +60,12 @@ func (m *model) target() string {
 
 // add adds a to-do, or a subtask if parent is not 0.
 func (m *model) add(text, list string, parent uint64) tea.Cmd {
-	r := quick.Parse(text, m.Typed())
+	r, lang := quick.Parse(text, m.Typed()), m.Typed().Lang
 	in := api.AddEntry{NewEntry: api.NewEntry{More: api.More{Parent: parent, TZ: m.TZ}}, Quick: text, Typed: api.Typed{DateOrder: m.Typed().Order}}
 	return m.change(list, "add "+r.Title, func(ctx context.Context) (string, api.Meta, error) {
+		if lang != "" && cli.AtVersion(ctx, m.client, 2) {
+			in.Lang = lang
+		}
 		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{})
 		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, show.When(&e), m.marks(&e)}, r.Remarks...), "  ")
 		return strings.TrimSpace(message), meta, err

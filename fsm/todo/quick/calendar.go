@@ -41,7 +41,7 @@ func (r *reading) readDigits(w []string, said bool) int {
 	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
 		r.sure-- // probably a version number, unless next to a time
 	}
-	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy") {
+	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && r.in.Lang != "de") {
 		r.sure-- // it may be a price or a version too
 		if ways[0].Day() <= 12 {
 			r.unclear = fmt.Sprintf("%s can be a date or a number: for the date write %s", w[0], ways[0].Format("2 Jan"))

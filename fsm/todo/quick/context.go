@@ -28,6 +28,10 @@ var (
 	keeps = set(`the a an my your our his her its their this that these those of for with without to from in
 		until till before after since about than and or & between through during per all no not vs like via is are was last next first second third every each
 		week weeks fortnight days except but excluding`)
+	// shifts, multiples and fractions change the meaning of a day, a repeat and a span after them.
+	shifts    = set("past previous prev prior preceding following other mid")
+	multiples = set("twice thrice times semi bi tri almost nearly")
+	fractions = set("half quarter hundred thousand dozen point")
 	// follows are the words that start a new part of the title after a phrase.
 	follows = set("about at because by for from if in into near of on over please pls regarding re thanks to via when where while with without w/")
 	// joins are the words that tie a date to more text. zones are words that qualify a time, mostly time zones.
@@ -94,13 +98,13 @@ var (
 	// vocabulary holds the other words that a phrase can begin with, alone or after links.
 	vocabulary = func() map[string]bool {
 		words := set(`afternoon beginning bi bimonthly biweekly coming each end ending eod eow eom eoy ev ev! evening every every! first half hourly last midday
-			midnight morning next night noon once p quarter several start starting thrice tonight tonite twice until weekday weekend workday`)
+			midnight morning next night noon once p quarter several start starting thrice tonight tonite twice until upcoming weekday weekend workday`)
 		for _, name := range names {
 			for _, text := range name.texts {
 				words[text] = true
 			}
 		}
-		for _, table := range []map[string]int{small, places} {
+		for _, table := range []map[string]int{small, large, places} {
 			for word := range table {
 				words[word] = true
 			}
@@ -152,6 +156,9 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 			doubt = true
 			remark = l.conflictRemark(first, r)
 		}
+	}
+	if i := slices.IndexFunc(runs, func(r run) bool { return r.freq != "" && r.unclear != "" && r.to > r.from+1 }); i >= 0 {
+		all.unclear = runs[i].unclear // a date alone would look as if the repeat had been understood
 	}
 	if all.unclear != "" {
 		remark, doubt = all.unclear, true
@@ -225,6 +232,8 @@ func (l *line) classify(w []string, r *run) standing {
 	switch {
 	case feasts[before] && r.weekday:
 		return plain
+	case l.partial(w, r):
+		return held
 	case keeps[before] || digit(before) && (digit(w[r.from]) && !both || w[r.from] == "next" || strings.HasSuffix(w[r.from], "days")):
 		return r.orPlain(held)
 	case behind == "":
@@ -235,7 +244,7 @@ func (l *line) classify(w []string, r *run) standing {
 		return held // daily except sunday
 	case joins[behind], zones[behind], !r.dated(), follows[behind] && (months[at(w, end+1)] != 0 || seasons[at(w, end+1)]):
 		return r.orPlain(held)
-	case both, comma, behind == "-", before == "" && !r.loose:
+	case both, comma, behind == "-", before == "" && !r.loose, l.finalVerb(end):
 		return free
 	case follows[behind] && before != "" && !(digit(w[r.from]) && behind == "of"):
 		return free
@@ -244,6 +253,30 @@ func (l *line) classify(w []string, r *run) standing {
 		return plain // 3/4 inch
 	}
 	return r.orPlain(held)
+}
+
+// partial reports whether a run is only a piece of a longer phrase: "half [a month from now]", "previous [monday]".
+func (l *line) partial(w []string, r *run) bool {
+	inWord := func(i int) bool { return i > 0 && i < len(w) && l.rest[i-1] == l.rest[i] }
+	if inWord(r.from) || inWord(r.to) {
+		return true
+	}
+	if r.from == 0 || l.comma(r.from-1) {
+		return false
+	}
+	before, first := w[r.from-1], w[r.from]
+	isUnit := func(word string) bool { _, ok := spans[strings.TrimSuffix(word, "s")]; return ok }
+	isAmount := func(word string) bool { _, n := amount([]string{word}); return n > 0 }
+	_, weekday := weekdays[first]
+	switch {
+	case shifts[before]:
+		return weekday || first == "next" || isAmount(first)
+	case multiples[before] || digit(before) && strings.HasSuffix(before, "x"):
+		return r.freq != ""
+	case isAmount(first) && isUnit(at(w, r.from+1)):
+		return fractions[before] || isAmount(before) || isUnit(before)
+	}
+	return isAmount(before) && (isUnit(first) || first == "mon" && r.from > 1 && w[r.from-2] == "in")
 }
 
 // comma reports whether a comma or a colon follows word i.
@@ -260,7 +293,7 @@ func (r *run) orPlain(s standing) standing {
 	return s
 }
 
-// unreadDate reports whether a word consists of digits and date separators, such as 21/12-23/12.
+// unreadDate reports whether a word consists of digits and date separators, such as 21/12-23/12 or 21-12.
 func unreadDate(word string) bool {
 	seps := 0
 	for _, c := range word {
@@ -271,5 +304,8 @@ func unreadDate(word string) bool {
 			return false
 		}
 	}
-	return seps > 1 && len(word) <= 24
+	day, month, _ := strings.Cut(word, "-")
+	a, isDay := dayNumber(day)
+	b, isMonth := dayNumber(month)
+	return seps > 1 && len(word) <= 24 || isDay && isMonth && min(a, b) <= 12
 }

@@ -89,6 +89,11 @@ func (r *reading) readName(w []string, _ bool) int {
 		r.sure += 2
 		return 1
 	}
+	if n := begins(w, "next week on", "next week"); n > 0 {
+		if _, ok := weekdays[at(w, n)]; ok {
+			return 0 // readWeekday reads it
+		}
+	}
 	the := begins(w, "the end") / 2
 	for _, name := range names {
 		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(name.day(r.today()), false) {
@@ -113,10 +118,12 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	switch w[0] {
 	case "this", "coming":
 		n, weeks = 1, 0
+	case "upcoming":
+		n = 1
 	case "next":
 		n, weeks = 1, 1
 	}
-	if n > 0 && at(w, n) == "week" {
+	if weeks >= 0 && at(w, n) == "week" {
 		n++
 		n += begins(w[n:], "on")
 	} else if w[0] == "this" {
@@ -129,7 +136,7 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	}
 	today := r.today()
 	ahead := (int(wd) - int(today.Weekday()) + 7) % 7
-	if n == 0 && ahead == 0 {
+	if (n == 0 || w[0] == "upcoming") && ahead == 0 {
 		ahead = 7 // today's weekday means next week
 	}
 	if n == 0 {
@@ -241,11 +248,8 @@ func (r *reading) readSpan(w []string, said bool) int {
 		return r.setFromNow(30*time.Minute, n)
 	}
 	i := begins(w, "in")
-	n, ok := count(at(w, i))
-	if at(w, i) == "a" || at(w, i) == "an" {
-		n, ok = 1, true
-	}
-	unit, next := at(w, i+1), i+2
+	n, words := amount(w[i:])
+	unit, next, ok := at(w, i+words), i+words+1, words > 0
 	if pieces := splitDigits(at(w, i)); len(pieces) == 2 { // 2h
 		n, ok = number(pieces[0])
 		unit, next = pieces[1], i+1

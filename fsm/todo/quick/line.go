@@ -1,6 +1,7 @@
 package quick
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"unicode"
@@ -14,7 +15,8 @@ import (
 type line struct {
 	text  string
 	words []word
-	rest  []int // indexes of the words that are not tags
+	rest  []int // indexes of the words that are not tags, once for each English word of their cores
+	lang  *language
 	tags  []string
 }
 
@@ -37,8 +39,8 @@ const (
 func isBlank(c rune) bool { return unicode.IsSpace(c) || unicode.IsControl(c) }
 
 // split splits a line at spaces and control characters, and marks the literal words.
-func split(text string, literal []string) *line {
-	l := &line{text: text}
+func split(text string, literal []string, lang string) *line {
+	l := &line{text: text, lang: cmp.Or(languages[lang], &language{})}
 	for from := 0; from < len(text); {
 		size := strings.IndexFunc(text[from:], isBlank)
 		if size < 0 {
@@ -54,11 +56,15 @@ func split(text string, literal []string) *line {
 	for _, piece := range literal[:min(len(literal), todo.MaxEntryTags)] {
 		l.literally(piece)
 	}
-	l.rest = make([]int, len(l.words))
 	for i := range l.words {
-		l.rest[i] = i
 		if l.words[i].literal {
 			l.words[i].core = "\x00" // matches no phrase
+		}
+	}
+	l.translate()
+	for i, w := range l.words {
+		for range strings.SplitSeq(w.core, " ") {
+			l.rest = append(l.rest, i)
 		}
 	}
 	return l
@@ -175,11 +181,11 @@ func (l *line) quoted() {
 	open := -1
 	for i, w := range l.words {
 		text := l.text[w.from:w.to]
-		if open < 0 && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“")) {
+		if open < 0 && (strings.HasPrefix(text, `"`) || strings.HasPrefix(text, "“") || strings.HasPrefix(text, "„")) {
 			open = i
 		}
 		text = strings.TrimRight(text, ",;.")
-		if open >= 0 && (strings.HasSuffix(text, `"`) || strings.HasSuffix(text, "”")) && (open < i || len(text) > 1) {
+		if open >= 0 && (strings.HasSuffix(text, `"`) || strings.HasSuffix(text, "”") || len(text) > len("“") && strings.HasSuffix(text, "“")) && (open < i || len(text) > 1) {
 			for ; open <= i; open++ {
 				l.words[open].literal = true
 			}
@@ -208,9 +214,9 @@ func (l *line) literally(piece string) {
 
 // cores returns the normalised words, excluding tags, in which to search for phrases.
 func (l *line) cores() []string {
-	out := make([]string, len(l.rest))
-	for i, at := range l.rest {
-		out[i] = l.words[at].core
+	out := make([]string, 0, len(l.rest))
+	for len(out) < len(l.rest) {
+		out = slices.AppendSeq(out, strings.SplitSeq(l.words[l.rest[len(out)]].core, " "))
 	}
 	return out
 }

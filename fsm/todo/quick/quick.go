@@ -5,6 +5,7 @@
 // No line is refused and no date is guessed. The rules, in the order in which they apply:
 //
 //   - Text in double quotes, or in Options.Literal, stays in the title.
+//   - A table translates the words of another language into English ones (language.go).
 //   - "#word" is a tag anywhere; "@word" and "+word" only among the last words.
 //   - Phrases for a date, a time, a repeat and a priority are found by the tables in date.go, time.go and repeat.go.
 //   - A phrase counts at the end of the line, and elsewhere only if the words around it leave no doubt (context.go).
@@ -31,6 +32,7 @@ type Options struct {
 	Order   string    // how the user writes 5/6: "dmy", "mdy", "ymd", or "" if unknown
 	Date    string    // of the to-do, if it is known already: a repeat begins there
 	Literal []string  // pieces of the line that always stay in the title
+	Lang    string    // "de" reads German too; English is always read
 }
 
 // Result is a parsed line. Fields that the line does not specify are zero.
@@ -108,7 +110,7 @@ func clean(text string) string {
 }
 
 func parseLine(line string, o Options) Result {
-	l := split(line, o.Literal)
+	l := split(line, o.Literal, o.Lang)
 	l.takeTags(o)
 	found, remark := l.choose(l.find(o))
 	res, ok := found.resolve()
@@ -168,7 +170,7 @@ func parsePhrases(text string, o Options) (reading, bool) {
 	if len(text) > 256 {
 		return reading{}, false
 	}
-	w := split(text, nil).cores()
+	w := split(text, nil, o.Lang).cores()
 	r, n := reading{in: &o, alone: true}.longest(w)
 	return r, n > 0 && n == len(w) && r.unclear == "" && r.priority == 0
 }

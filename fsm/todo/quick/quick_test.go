@@ -117,9 +117,10 @@ func FuzzParse(f *testing.F) {
 	} {
 		f.Add(line, int64(1544605200))
 	}
+	f.Add("Sport @halle jeden 2. Mo/Mi um halb 9 bis Ende des Monats übermorgen", int64(1544605201))
 	f.Fuzz(func(t *testing.T, line string, at int64) {
 		// 1970 to 2100, the clocks of real machines.
-		e := Parse(line, Options{At: time.Unix(int64(uint64(at)%4102444800), 0).UTC()})
+		e := Parse(line, Options{At: time.Unix(int64(uint64(at)%4102444800), 0).UTC(), Lang: []string{"", "de"}[at&1]})
 		var joined strings.Builder
 		for _, part := range e.Parts {
 			joined.WriteString(part.Text)

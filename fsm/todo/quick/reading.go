@@ -2,6 +2,7 @@ package quick
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"todod/fsm/todo/recur"
@@ -213,4 +214,27 @@ func count(s string) (int, bool) {
 		return n, true
 	}
 	return number(s)
+}
+
+var large = map[string]int{
+	"thirteen": 13, "fourteen": 14, "fifteen": 15, "sixteen": 16, "seventeen": 17, "eighteen": 18, "nineteen": 19,
+	"twenty": 20, "thirty": 30, "forty": 40, "fifty": 50, "sixty": 60, "seventy": 70, "eighty": 80, "ninety": 90,
+}
+
+// amount reads the number before a unit: 21, "a", "twenty one", "twenty-one". It returns 0 words for none.
+func amount(w []string) (n, words int) {
+	if n, ok := count(at(w, 0)); ok {
+		return n, 1
+	}
+	tens, ones, joined := strings.Cut(at(w, 0), "-")
+	if words = 1; !joined {
+		ones, words = at(w, 1), 2
+	}
+	switch n = large[tens]; {
+	case n >= 20 && small[ones] > 0 && small[ones] < 10:
+		return n + small[ones], words
+	case n > 0 && !joined:
+		return n, 1
+	}
+	return 1, begins(w, "a", "an")
 }

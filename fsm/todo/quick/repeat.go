@@ -143,6 +143,9 @@ func (r *reading) readOn(w []string) int {
 		if day, ok := dayNumber(at(w, on+the)); n == 0 && ok && on > 0 && months[at(w, on+the+1)] == 0 {
 			next.monthDays, n = []int{day}, the+1
 		}
+		if _, ok := weekdays[w[on]]; n == 0 && ok && !digit(at(w, on+1)) && months[at(w, on+1)] == 0 {
+			next.unclear, n = fmt.Sprintf("a month has several of that weekday: write \"every 1st %[1]s\" or \"every %[1]s\"", w[on]), 1
+		}
 	case "YEARLY":
 		if n = next.onPlaces(w[on:]); n == 0 || begins(w[on+n:], "of", "in") == 0 || months[at(w, on+n+1)] == 0 {
 			return 0 // a date here is parsed as the start date
@@ -388,10 +391,14 @@ func (r *reading) withoutEvery(w []string) int {
 
 // readEnd reads the end of a preceding repeat: "until 31 Jan", "10 times", "for 3 weeks".
 func (r *reading) readEnd(w []string) int {
+	if n := begins(w, "after completion"); n > 0 && r.freq != "" {
+		r.done = true
+		return n
+	}
 	if r.freq == "" || r.ends != "" || r.lasts != [2]int{} {
 		return 0
 	}
-	if n := begins(w, "until", "till", "ending on", "ending", "through"); n > 0 && n < len(w) {
+	if n := begins(w, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(w) {
 		end := reading{in: r.in}
 		more := end.readDate(w[n:])
 		if more <= 0 || end.hasClock || end.unclear != "" {

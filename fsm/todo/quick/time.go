@@ -74,7 +74,7 @@ func (r *reading) readTime(w []string) int {
 	if r.hasClock {
 		return 0
 	}
-	said := begins(w, "at around", "at about", "at", "by", "around", "due at", "due by", "due", "um", "à")
+	said := begins(w, "at around", "at about", "at", "by", "around", "due at", "due by", "due", "um", "à", "bis", "starting at", "starting")
 	if said == len(w) {
 		return 0
 	}
@@ -90,7 +90,7 @@ func (r *reading) readTime(w []string) int {
 	hour, _ := number(w[0])
 	tonight := 6 <= hour && hour <= 11 && begins(w[1:], "tonight", "tonite", "this evening") > 0 // not Apollo 13 tonight
 	c := r.clockAt(w[said:], said > 0 || tonight || begins(w[1:], "in the morning", "in the afternoon", "in the evening", "at night") > 0)
-	if c.words == 0 {
+	if c.words == 0 || r.isDuration(w, said, c) {
 		return 0
 	}
 	r.clock, r.hasClock, r.midnight = c.minutes%(24*60), true, c.minutes == 24*60
@@ -102,6 +102,18 @@ func (r *reading) readTime(w []string) int {
 	return said + c.words
 }
 
+// isDuration reports whether "2h" or "1h30" says how long something takes. It is a time after "at", with a leading zero, or
+// in the daytime if it has minutes or follows a date.
+func (r *reading) isDuration(w []string, said int, c clock) bool {
+	if !c.hours || said > 0 && w[0] != "around" || w[said][0] == '0' {
+		return false
+	}
+	if strings.ContainsAny(strings.TrimRight(w[said], "hrs"), "h:.") {
+		return c.minutes < 7*60
+	}
+	return c.minutes < 9*60 || !r.hasDay && r.by == "" && said == 0
+}
+
 // clock is a parsed time of day.
 type clock struct {
 	minutes int // 24*60 for midnight
@@ -109,6 +121,7 @@ type clock struct {
 	sure    int
 	bare    bool // only an hour: 9
 	dotted  bool // 9.30, which is a time only next to a date
+	hours   bool // 2h or 1h30, which may be a duration
 	half    bool // am or pm was given
 	early   bool // 1 to 5 o'clock without am or pm
 }
@@ -126,12 +139,13 @@ func (r *reading) clockAt(w []string, said bool) clock {
 	case "midnight":
 		c.minutes = 24 * 60
 		return c
-	case "half", "quarter":
-		return past(w)
+	}
+	if c := past(w, said); c.words > 0 {
+		return c
 	}
 	text, half := w[0], ""
 	if hour, minute, ok := strings.Cut(text, "h"); ok && digit(hour) && digit(minute) { // 14h30
-		text = hour + ":" + minute
+		text, c.hours = hour+":"+minute, true
 	}
 	for _, end := range []string{"am", "pm", "hrs", "h", "uhr"} {
 		if before, ok := strings.CutSuffix(text, end); ok && digit(text) {
@@ -146,6 +160,9 @@ func (r *reading) clockAt(w []string, said bool) clock {
 	if more, isMinutes := spoken[at(w, c.words)]; isMinutes && hour <= 12 && (small[text] > 0 || text == w[0]) && !strings.ContainsAny(text, ":.") { // nine thirty
 		minute, c.words = more, c.words+1
 	}
+	if more, isMinutes := number(at(w, 2)); isMinutes && w[1] == "uhr" && minute == 0 && more < 60 && len(w[2]) == 2 && months[at(w, 3)] == 0 && at(w, 3) != "times" {
+		minute, c.words = more, 3
+	}
 	switch {
 	case !ok:
 		return clock{}
@@ -159,6 +176,7 @@ func (r *reading) clockAt(w []string, said bool) clock {
 		}
 		c.sure, c.half = 2, true
 	case half != "": // 14h may be a duration
+		c.hours = (half == "h" || half == "hrs") && (len(text) <= 2 || strings.ContainsAny(text, ":."))
 		if half != "h" || strings.ContainsAny(w[0], ":h") && !strings.HasSuffix(w[0], "h") {
 			c.sure = 2
 		}
@@ -199,35 +217,40 @@ func parse(s, half string) (hour, minute int, ok bool) {
 // spoken maps the words for minutes that can follow an hour.
 var spoken = map[string]int{"fifteen": 15, "thirty": 30, "forty-five": 45}
 
-// past reads "half past 9", "quarter to 5" and "half nine", which is half past nine.
-func past(w []string) clock {
-	if hour, ok := count(at(w, 1)); w[0] == "half" && ok && 1 <= hour && hour <= 12 {
-		if hour <= 5 {
-			hour += 12
-		}
-		return clock{minutes: hour*60 + 30, words: 2, sure: 2}
-	}
-	side, minutes := at(w, 1), 30
-	hour, ok := count(at(w, 2))
-	if w[0] == "quarter" {
-		minutes = 15
-	}
-	if !ok || hour < 1 || hour > 23 || side != "past" && (side != "to" || w[0] == "half") {
+// past reads "ten past 5pm", "quarter to 5" and "half nine", which is half past nine.
+func past(w []string, said bool) clock {
+	minutes, n := amount(w)
+	named := begins(w, "half", "quarter", "a quarter")
+	if named > 0 {
+		minutes, n = map[string]int{"half": 30, "quarter": 15}[w[named-1]], named
+	} else if n == 0 || minutes > 59 || minutes < 2 {
 		return clock{}
 	}
-	if side == "to" {
-		minutes = -minutes
-	}
-	n := 3
-	switch next := at(w, n); {
-	case next == "pm" && hour < 12:
-		hour, n = hour+12, n+1
-	case next == "am" || next == "pm":
+	unit := begins(w[n:], "minutes", "mins", "min")
+	switch n += unit; {
+	case at(w, n) == "past":
 		n++
-	case hour <= 5:
-		hour += 12
+	case at(w, n) == "to" && w[0] != "half" && (named+unit > 0 || said && !digit(w[0]) && minutes%5 == 0): // "9 to 5" is a range
+		minutes, n = -minutes, n+1
+	case w[0] != "half":
+		return clock{}
 	}
-	return clock{minutes: hour*60 + minutes, words: n, sure: 2}
+	text, half := at(w, n), ""
+	if n++; digit(text) && len(text) > 2 && halves[text[len(text)-2:]] {
+		text, half = text[:len(text)-2], text[len(text)-2:]
+	} else if next := at(w, n); next == "am" || next == "pm" || next == "uhr" {
+		half, n = next, n+1
+	}
+	hour, ok := count(text)
+	if !ok || hour < 1 || hour > 23 || hour > 12 && n == 2 {
+		return clock{}
+	}
+	if halves[half] {
+		hour = hour%12 + map[string]int{"pm": 12}[half]
+	}
+	minutes = (hour*60 + minutes + 24*60) % (24 * 60)
+	early := !halves[half] && minutes < 6*60
+	return clock{minutes: minutes, words: n, sure: 2, early: early, bare: early}
 }
 
 // timeRange reads 9-10am, 9:00 - 10:30, "9am to 5pm" and returns how many words it has. It sets the time to the start
@@ -247,7 +270,7 @@ func (r *reading) timeRange(w []string) int {
 	}
 	end := r.clockAt(append([]string{to}, rest[:min(1, len(rest))]...), true)
 	start := r.clockAt([]string{from}, true)
-	if start.words == 0 || end.words == 0 || start.bare && end.bare && !r.hasDay {
+	if start.words == 0 || end.words == 0 || start.bare && end.bare && !r.hasDay || end.hours && end.minutes < 9*60 {
 		return 0
 	}
 	if start.early && !end.half {

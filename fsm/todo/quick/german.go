@@ -1,0 +1,92 @@
+package quick
+
+// german is the table for Options.Lang "de". The names of months are in calendar.go, because they count in every language.
+var german = language{
+	dotOrdinals: true,
+	verbEndings: []string{"en", "ern", "eln", "tun"},
+	shortDays:   dictionary(`mo=monday, di=tuesday, mi=wednesday, do=thursday, fr=friday, sa=saturday, so=sunday`),
+	words: withPartsOfDays(dictionary(`
+		heute=today, morgen=tomorrow, übermorgen|uebermorgen=day after tomorrow, gestern=yesterday, vorgestern=2 days ago
+		montag=monday, dienstag=tuesday, mittwoch=wednesday, donnerstag=thursday, freitag=friday, samstag|sonnabend=saturday, sonntag=sunday
+		montags=mondays, dienstags=tuesdays, mittwochs=wednesdays, donnerstags=thursdays, freitags=fridays, samstags|sonnabends=saturdays
+		sonntags=sundays, werktag|wochentag|arbeitstag=weekday, werktags|wochentags|werktagen|wochentagen=weekdays, wochenende=weekend
+		maerz|mrz=march, monatsende=end of month, jahresende=end of year
+		früh|vormittag=morning, nachmittag=afternoon, abend=evening, nacht=night, mittag|mittags=noon, mitternacht=midnight
+		morgens|vormittags=in the morning, nachmittags=in the afternoon, abends=in the evening, nachts=at night
+		minute=minute, minuten=minutes, stunde=hour, stunden|std=hours, tag=day, tage|tagen=days, woche=week, wochen=weeks
+		monat|monats=month, monate|monaten=months, quartal|vierteljahr=quarter, jahr|jahres=year, jahre|jahren=years
+		jeden|jede|jedes|jeder|jedem|alle=every, jeden!|jede!|jedes!|alle!=every!
+		stündlich=hourly, täglich|taeglich|tgl=daily, wöchentlich|woechentlich=weekly, monatlich=monthly, jährlich|jaehrlich=yearly
+		zweiwöchentlich|vierzehntägig|vierzehntäglich|14-tägig|14-täglich=fortnightly, vierteljährlich|quartalsweise=quarterly
+		halbjährlich=every 6 months, einmal=once, zweimal=twice, dreimal=3 times, viermal=4 times, fünfmal=5 times, zehnmal=10 times
+		mehrmals=several times, mal=times, pro=per
+		ein|eine|einer|einem|einen=a, eins=one, zwei=two, drei=three, vier=four, fünf=five, sechs=six, sieben=seven, acht=eight, neun=nine
+		zehn=ten, elf=eleven, zwölf=twelve, vierzehn=14, fünfzehn=15, zwanzig=20, dreißig=30
+		erste|ersten|erster=1st, zweite|zweiten|zweiter|zweites=second, dritte|dritten|dritter|drittes=3rd, vierte|vierten|vierter=4th
+		letzte|letzten|letzter|letztes=last, vorigen|vorige|vergangenen|vergangene|vorletzten|vorletzte=previous
+		nächste|nächsten|nächster|nächstes|naechste|naechsten=next, diese|diesen|dieser|dieses=this
+		übernächste|übernächsten|übernächster|übernächstes=following, mitte=mid, ende=end of, anfang=start of
+		um=at, gegen=around, ab=starting, fällig|spätestens=due
+		der|die|das|den|dem=the, mein|meine|meinen|unser|unsere=my, für=for, mit=with, ohne=without, von|vom|aus=from, vor=before, nach=after
+		seit=since, zwischen=between, und=and, oder=or, außer=except, nicht=not, vielleicht=maybe, ist=is, war=was, bitte=please
+		bei|beim=near, im|ins=in, zu|zum|zur|auf=to, wegen|über=about, wenn|falls=if
+		kapitel=chapter, seite=page, raum|zimmer=room, teil=part, folge=episode, rechnung=invoice, größe=size, guten|gute=good`)),
+	idioms: idioms(`
+		guten morgen = greeting
+		heute morgen|früh|vormittag = this morning
+		heute nachmittag|abend = this $2
+		(jeden|DAY) morgen = morning
+		am morgen|vormittag = in the morning
+		am nachmittag|abend = in the $2
+		am wochenende = this weekend
+		am|zum monatsende|jahresende = $2
+		am ende jedes|jeden monats = end of every month
+		am ende des monats = end of month
+		ende des|der monats|jahres|woche = end of $3
+		am letzten (EDGE|des|im|um) = on the last day
+		(DAY|tag|werktag|arbeitstag|ORDINAL) im|des monat|monats = of the month
+		(DAY|tag|werktag|arbeitstag|ORDINAL) jedes monats = of every month
+		(einmal|zweimal|dreimal|mal) im|am|die (tag|woche|monat|jahr) = per
+		einmal täglich|wöchentlich|monatlich|jährlich = $2
+		jedes halbe jahr = every 6 months
+		in einer halben stunde = in 30 minutes
+		in einer viertelstunde = in 15 minutes
+		in anderthalb|eineinhalb stunden = in 90 minutes
+		in einem halben jahr = in 6 months
+		heute|morgen in NUMBER|einer tagen|woche|wochen = $3 $4 from $1
+		nächsten|nächster|naechsten|kommenden|kommender DAY = upcoming $2
+		kommende|kommenden|kommendes (woche|monat|jahr|wochenende) = next
+		nach erledigung = after completion
+		NUMBER tage|wochen|monate lang = for $1 $2
+		halb NUMBER = 30 minutes to $2
+		viertel nach NUMBER = quarter past $3
+		viertel vor NUMBER = quarter to $3
+		dreiviertel NUMBER = quarter to $2
+		viertel NUMBER = 45 minutes to $2
+		(um|gegen) NUMBER nach NUMBER = $1 minutes past $3
+		(um|gegen) NUMBER vor NUMBER = $1 minutes to $3
+		ein uhr = 1 uhr
+		immer (DAY) = every
+		an (werktagen|wochentagen) = on
+		DAY bis DAY = $1 to $3
+		DAY den|dem|der (DIGITS) = $1
+		bis zum|spätestens = bis
+		(DIGITS) bis (NUMBER) = till
+		ab dem = starting
+		am (DAY|DIGITS|ORDINAL|nächsten|kommenden) = on
+		(am|jeden|bis|ab|diesen|woche|DAY) DAY = $1
+		DAY und DAY = $1 and $3
+		DAY (DIGITS|DAY|um|früh|abend|nachmittag|vormittag) = $1
+		(und|EDGE) DAY (EDGE) = $1`),
+}
+
+// withPartsOfDays adds compounds such as "Freitagabend".
+func withPartsOfDays(words map[string]string) map[string]string {
+	parts := dictionary(`morgen|früh|vormittag=morning, mittag=noon, nachmittag=afternoon, abend=evening`)
+	for day := range set("montag dienstag mittwoch donnerstag freitag samstag sonntag") {
+		for part, english := range parts {
+			words[day+part] = words[day] + " " + english
+		}
+	}
+	return words
+}

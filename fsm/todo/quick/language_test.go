@@ -1,0 +1,145 @@
+package quick
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// checkLines checks lines of the form "typed => result", typed on Wednesday, 5 March 2031, at 10:00. A line without a result must
+// stay the title.
+func checkLines(t *testing.T, lang, table string) {
+	t.Helper()
+	for line := range strings.Lines(strings.TrimSpace(table)) {
+		typed, want, changed := strings.Cut(strings.TrimSpace(line), " => ")
+		if !changed {
+			want = typed
+		}
+		res := Parse(typed, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang})
+		res.Remarks = nil
+		if got := brief(res); got != want {
+			t.Errorf("%s (%q)\n got %s\nwant %s", typed, lang, got, want)
+		}
+	}
+}
+
+func TestPhraseIsReadWholeOrKept(t *testing.T) {
+	for _, lang := range []string{"", "de"} {
+		checkLines(t, lang, `
+			Study 2h tomorrow => Study 2h | 2031-03-06
+			Study 2 hrs tomorrow => Study 2 hrs | 2031-03-06
+			Study 1h30 tomorrow => Study 1h30 | 2031-03-06
+			Study 2-3h tomorrow => Study 2-3h | 2031-03-06
+			Study around 2h tomorrow => Study around 2h | 2031-03-06
+			Fast 16h tomorrow => Fast 16h | 2031-03-06
+			Study tomorrow 2h
+			Drive 3 hrs
+			Call tomorrow at 8h => Call | 2031-03-06 08:00
+			Call 9 am tomorrow => Call | 2031-03-06 09:00
+			Practice piano 1h daily => Practice piano 1h | 2031-03-05 | FREQ=DAILY
+			Oven half an hour from now => Oven | 2031-03-05 10:30
+			Oven a quarter of an hour from now
+			Oven 1 hour 30 minutes from now
+			Visa half a year from now => Visa | 2031-09-05
+			Visa half a month from now
+			Visa twenty one days from now => Visa | 2031-03-26
+			Visa in twenty-one days => Visa | 2031-03-26
+			Visa one hundred ten days from now
+			Visa 1 year 2 months from now
+			Call ten past 5pm => Call | 2031-03-05 17:10
+			Call at twenty to six => Call | 2031-03-05 17:40
+			Call quarter past 5pm => Call | 2031-03-05 17:15
+			Call half past 12am => Call | 2031-03-06 00:30
+			Count from five to ten
+			Pack five to ten
+			Notes from this past Friday
+			Notes previous monday
+			Call the following monday
+			Call mid next week
+			Pills every 8 hours starting at 6pm
+			Pills every 8 hours with water tomorrow
+			Pills daily starting at 6pm => Pills | 2031-03-05 18:00 | FREQ=DAILY
+			Pills twice daily
+			Pills 3 times daily
+			Pills 3x daily
+			Pills twice every day
+			Pills semi weekly
+			Pills once daily => Pills | 2031-03-05 | FREQ=DAILY
+			Call in 1 mon
+			Call 2 day after tomorrow
+			Club every month on monday
+			Dentist 21-12 at 9am
+			Pay the other half tomorrow => Pay the other half | 2031-03-06
+			Read chapter 2 friday => Read chapter 2 | 2031-03-07
+			Things to do tomorrow => Things to do | 2031-03-06`)
+	}
+}
+
+func TestGerman(t *testing.T) {
+	checkLines(t, "de", `
+		Zahnarzt morgen 9 Uhr => Zahnarzt | 2031-03-06 09:00
+		Zahnarzt heute 17 Uhr #arzt p1 => Zahnarzt | 2031-03-05 17:00 | p1 | #arzt
+		Zahnarzt übermorgen um 14:30 => Zahnarzt | 2031-03-07 14:30
+		Zahnarzt um 9 am Freitag => Zahnarzt | 2031-03-07 09:00
+		Zahnarzt morgen 9 Uhr 30 => Zahnarzt | 2031-03-06 09:30
+		Zahnarzt Freitag => Zahnarzt | 2031-03-07
+		Zahnarzt nächsten Freitag => Zahnarzt | 2031-03-07
+		Zahnarzt nächsten Mittwoch => Zahnarzt | 2031-03-12
+		Zahnarzt nächste Woche Freitag => Zahnarzt | 2031-03-14
+		Zahnarzt Mi. 12. März, 10:00 => Zahnarzt | 2031-03-12 10:00
+		Zahnarzt am Montag, den 10. März => Zahnarzt | 2031-03-10
+		Zahnarzt Mo 9 Uhr => Zahnarzt | 2031-03-10 09:00
+		Zahnarzt am 15. => Zahnarzt | 2031-03-15
+		Zahnarzt 3.4. => Zahnarzt | 2031-04-03
+		Zahnarzt morgen um halb neun => Zahnarzt | 2031-03-06 08:30
+		Zahnarzt morgen halb 3 => Zahnarzt | 2031-03-06 14:30
+		Zahnarzt morgen Viertel vor 10 => Zahnarzt | 2031-03-06 09:45
+		Zahnarzt morgen um zehn nach acht => Zahnarzt | 2031-03-06 08:10
+		Zahnarzt morgen früh => Zahnarzt | 2031-03-06 09:00
+		Zahnarzt Montag Morgen => Zahnarzt | 2031-03-10 09:00
+		Kino heute Abend => Kino | 2031-03-05 20:00
+		Kino Freitagabend => Kino | 2031-03-07 20:00
+		Kino morgen 8 Uhr abends => Kino | 2031-03-06 20:00
+		Party Samstag ab 20 Uhr => Party | 2031-03-08 20:00
+		Kurs morgen von 9 bis 11 Uhr => Kurs von 9 bis 11 Uhr | 2031-03-06 09:00
+		Ofen in einer halben Stunde => Ofen | 2031-03-05 10:30
+		Visum in drei Wochen => Visum | 2031-03-26
+		Visum morgen in einer Woche => Visum | 2031-03-13
+		Steuer bis Ende des Monats => Steuer | 2031-03-31
+		Steuer bis zum 31. Mai => Steuer | 2031-05-31
+		Steuer bis morgen => Steuer | 2031-03-06
+		Putzen am Wochenende => Putzen | 2031-03-08
+		Mama morgen anrufen => Mama anrufen | 2031-03-06
+		Morgen Brot kaufen => Brot kaufen | 2031-03-06
+		Essen am Freitag mit Eva => Essen mit Eva | 2031-03-07
+		Müll jeden Montag => Müll | 2031-03-10 | FREQ=WEEKLY;BYDAY=MO
+		Müll jeden zweiten Montag => Müll | 2031-03-10 | FREQ=WEEKLY;INTERVAL=2;BYDAY=MO
+		Müll alle 2 Wochen ab Freitag => Müll | 2031-03-07 | FREQ=WEEKLY;INTERVAL=2
+		Sport montags und donnerstags => Sport | 2031-03-06 | FREQ=WEEKLY;BYDAY=MO,TH
+		Sport Mo, Mi, Fr 18 Uhr => Sport | 2031-03-05 18:00 | FREQ=WEEKLY;BYDAY=MO,WE,FR
+		Wecker Mo-Fr 7 Uhr => Wecker | 2031-03-06 07:00 | FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR
+		Tee jeden Morgen um 7 => Tee | 2031-03-06 07:00 | FREQ=DAILY
+		Tee täglich bis 31. März => Tee | 2031-03-05 | FREQ=DAILY;UNTIL=20310331
+		Tee täglich 10 Mal => Tee | 2031-03-05 | FREQ=DAILY;COUNT=10
+		Miete jeden Monat am 1. => Miete | 2031-04-01 | FREQ=MONTHLY;BYMONTHDAY=1
+		Verein jeden ersten Montag im Monat => Verein | 2031-04-07 | FREQ=MONTHLY;BYDAY=1MO
+		Gießen alle! 3 Tage => Gießen | 2031-03-05 | FREQ=DAILY;INTERVAL=3 from done
+		Gießen alle 3 Tage nach Erledigung => Gießen | 2031-03-05 | FREQ=DAILY;INTERVAL=3 from done
+		Gießen einmal pro Woche => Gießen | 2031-03-05 | FREQ=WEEKLY
+		Guten Morgen sagen
+		Yoga am Morgen
+		Kuchen für Sonntag
+		Protokoll vom letzten Montag
+		Zahnarzt übernächsten Montag
+		Zahnarzt Freitag in einer Woche
+		Zahnarzt Montag oder Dienstag
+		Zahnarzt Di, 10. März
+		Tabletten zweimal täglich
+		Tabletten alle 8 Stunden
+		Fr. Müller anrufen
+		Mach es so
+		Alle Fenster putzen
+		Film „Morgen“
+		2 Wochen Urlaub planen`)
+	checkLines(t, "", "Zahnarzt morgen 9 Uhr\nMüll jeden Montag")
+}
