@@ -21,6 +21,7 @@ import (
 	"todod/server/events"
 	"todod/server/joining"
 	"todod/server/nodeerr"
+	"todod/server/offline"
 	"todod/server/peer"
 	"todod/server/tasks"
 )
@@ -71,7 +72,7 @@ func Open(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := datadir.Open(cfg.Data, cfg.ID)
+	f, err := openFolder(&cfg)
 	if err != nil {
 		listener.Close()
 		return nil, err
@@ -91,6 +92,20 @@ func Open(cfg Config) (*Node, error) {
 		n.tasks.Go(func() { n.schedule.Run(n.ctx) })
 	}
 	return n, nil
+}
+
+// openFolder opens the data folder, after migrating it if it has format 0.
+func openFolder(cfg *Config) (*datadir.Folder, error) {
+	f, refused := datadir.Open(cfg.Data, cfg.ID)
+	if refused == nil {
+		return f, nil
+	}
+	done, err := new(offline.Recovery).Migrate(cfg.Data, cfg.ID)
+	if done == nil {
+		return nil, cmp.Or(err, refused)
+	}
+	cfg.Logger.Info("migrated the data folder from format 0", "node", done.ID, "old_files", done.Aside)
+	return datadir.Open(cfg.Data, cfg.ID)
 }
 
 func (c *Config) check() error {

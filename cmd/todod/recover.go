@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/fsm"
+	"todod/httpapi/api"
 	"todod/server/joining"
 	"todod/server/offline"
 	"todod/server/peer"
@@ -42,7 +44,9 @@ recover there. It turns the node into a new cluster of one, with the data that i
 an hour. They join the new cluster.
 
 Nodes of the old cluster that come back later are refused. The old files are kept in before-recover-1
-in the node's folder. If recover is interrupted, run the same command again.`,
+in the node's folder. If recover is interrupted, run the same command again.
+
+The same steps upgrade a cluster whose data folders have format 0.`,
 		Example: `  todod recover --show --data /var/lib/todod
   todod recover --data /var/lib/todod --id n1
   todod recover --join todod1-mfrggzdf... --data /var/lib/todod --id n2`,
@@ -227,7 +231,7 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 			continue
 		}
 		all.Go(func() {
-			if who, leader, err := joining.Identify(ctx, m.Raft); err == nil && who.Group == s.Group && leader != "" {
+			if group, leader := askLeader(ctx, s, m); group == s.Group && leader != "" {
 				leads <- leader
 			}
 		})
@@ -235,10 +239,28 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 	all.Wait()
 	select {
 	case id := <-leads:
+		if s.Format0() {
+			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the old cluster still takes writes, led by %s: stop all its nodes first", id)}
+		}
 		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the cluster works without %s, led by %s: there is nothing to recover; start this node again", s.ID, id)}
 	default:
 		return nil
 	}
+}
+
+// askLeader returns the cluster and the leader that a member knows, or "" if it does not answer.
+func askLeader(ctx context.Context, s *offline.Info, m fsm.Member) (group, leader string) {
+	if !s.Format0() {
+		who, leader, _ := joining.Identify(ctx, m.Raft)
+		return who.Group, leader
+	}
+	c, err := api.NewClient([]string{m.HTTP}, api.Options{}) // its protocol between nodes is another
+	if err != nil {
+		return "", ""
+	}
+	defer c.Close()
+	state, _ := c.Cluster(ctx)
+	return state.Group, state.Leader
 }
 
 // checkOtherCluster checks that a target belongs to a different cluster than this node's files.

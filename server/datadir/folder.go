@@ -227,6 +227,9 @@ func (f *Folder) load(id string) error {
 	if err := f.readState(id); err != nil {
 		return err
 	}
+	if f.Format == 0 {
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format 0, but this todod reads format %d: 'todod serve' migrates it", format)
+	}
 	if err := f.Check(); err != nil {
 		return err
 	}
@@ -273,6 +276,8 @@ func (f *Folder) Check() error {
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is older than the files beside it: restore the newest one, or start again with an empty folder and a new --id")
 	case s.Phase == Member && !f.Has(HardStateFile):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "Raft's hard state (raft.db) is missing or empty: remove this node, then start it again with an empty folder and a new --id")
+	case s.Format == 0: // has no key
+		return nil
 	}
 	return f.readKey()
 }

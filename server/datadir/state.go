@@ -5,11 +5,12 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"todod/server/nodeerr"
 )
 
-// format is the version of the data folder's layout. Any other version is refused.
+// format is the version of the data folder's layout. Package offline migrates format 0, and later ones are refused.
 const format = 1
 
 // The phases of a node's membership.
@@ -24,7 +25,8 @@ const (
 
 // State is the content of node.json.
 type State struct {
-	Format  int      `json:"format"` // folders written before there was a format have 0
+	Format  int      `json:"format"`            // folders written before there was a format have 0
+	Version int      `json:"version,omitempty"` // programs of format 0 write 1, and refuse a higher one
 	ID      string   `json:"id"`
 	Folder  string   `json:"folder"` // the hash of the public key in KeyFile
 	Group   string   `json:"group"`  // cluster ID, "" before the node belongs to one
@@ -49,7 +51,7 @@ type Peer struct {
 func (s *State) valid() bool {
 	switch s.Phase {
 	case Founding, Member, Recovering:
-		return s.Group != ""
+		return s.Group != "" || s.Phase == Recovering && s.Format == 0
 	case Empty, Joining, Removed:
 		return true
 	}
@@ -68,11 +70,16 @@ func (f *Folder) readState(id string) error {
 		return nodeerr.StorageExit(err, "the data folder cannot be read")
 	}
 	s := &f.State
-	if err := json.Unmarshal(b, s); err != nil || s.Folder == "" {
+	err = json.Unmarshal(b, s)
+	old := s.Format == 0 && s.Version > 0
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && old && strings.HasPrefix(wrong.Field, "peers") {
+		s.Peers, err = nil, nil // they were addresses
+	}
+	if err != nil || s.Folder == "" {
 		return errStateDamaged
 	}
 	switch {
-	case s.Format != format:
+	case s.Format != format && !old:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or start with an empty folder", s.Format, format)
 	case !s.valid():
 		return errStateDamaged

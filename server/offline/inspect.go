@@ -23,6 +23,8 @@ type Info struct {
 	Replica           fsm.State
 	Servers           []raft.Server         // the members in the newest configuration, committed or not
 	Members           map[string]fsm.Member // with their addresses, by node ID
+
+	old *fsm.Format0 // nil for later formats
 }
 
 // Server returns a member of the newest configuration.
@@ -59,6 +61,9 @@ func inspect(f *datadir.Folder) (s *Info, err error) {
 	s = &Info{ID: f.ID, Group: f.Group, Folder: f.Folder, Phase: f.Phase}
 	if s.Interrupted() {
 		return s, nil
+	}
+	if f.Format == 0 {
+		return inspectFormat0(f, s)
 	}
 	if s.Replica, err = fsm.Inspect(f.Dir); err != nil {
 		return nil, datadir.ReplicaExit(err)

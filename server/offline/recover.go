@@ -24,7 +24,11 @@ import (
 // The new files are written beside the old ones. Once they are complete, node.json records that files are being exchanged. After
 // a crash at any step, calling Recover again finishes the exchange.
 
-const asideFormat = "before-recover-%d" // the folder that keeps the old files
+// The folders that keep the old files.
+const (
+	asideFormat         = "before-recover-%d"
+	migratedAsideFormat = "before-upgrade-%d"
+)
 
 // Recovered is the result of a recovery.
 type Recovered struct {
@@ -48,8 +52,9 @@ func RecoverJoin(data, id string, targets []string) (*Recovered, error) {
 
 // Recovery is one exchange of a folder's files.
 type Recovery struct {
-	Step func(string) // for tests: called wherever a crash may happen; optional
-	f    *datadir.Folder
+	Step   func(string) // for tests: called wherever a crash may happen; optional
+	f      *datadir.Folder
+	single bool // a single node is migrated, and stays in its cluster
 }
 
 func (r *Recovery) at(step string) {
@@ -99,12 +104,22 @@ func (r *Recovery) prepare() error {
 	switch {
 	case f.Has(datadir.FenceFile):
 		return datadir.Fenced(s.ID)
+	case r.single && (len(s.Servers) != 1 || !in):
+		return errOldCluster
 	case s.LastIndex == 0:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s has no data of its cluster yet: recover another node", s.ID)
 	case !in:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is no longer in its cluster: recover another node", s.ID)
 	}
 	group := rand.Text()
+	if r.single {
+		group = s.Group
+	}
+	if s.Format0() {
+		if err := checkRoom(f.Dir); err != nil {
+			return err
+		}
+	}
 	r.at("recover: started")
 	if err := r.writeFiles(s, self.Address, group); err != nil {
 		_ = os.RemoveAll(filepath.Join(f.Dir, datadir.RecoverDir)) // it may fill the disk
@@ -149,6 +164,9 @@ func (r *Recovery) writeFiles(s *Info, address raft.ServerAddress, group string)
 
 // writeReplica applies the rest of the log to a copy of the replica, and then moves it to the new cluster.
 func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err error) {
+	if s.Format0() {
+		return r.migrateReplica(dir, s, found)
+	}
 	var failed error
 	var replica *fsm.Replica
 	fetch := func(_ context.Context, what fsm.RestoreBackup) error { return replica.StageBackupFrom(r.f.Dir, what) }
@@ -180,10 +198,10 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 
 // prepareJoin writes to node.json that the node abandons its files to join the cluster of targets.
 func (r *Recovery) prepareJoin(targets []string) error {
-	switch r.f.Phase {
-	case datadir.Member:
+	switch phase := r.f.Phase; {
+	case phase == datadir.Member, r.f.Format == 0 && phase != datadir.Removed:
 		return r.commit(func(st *datadir.State) { st.Targets = targets })
-	case datadir.Joining: // perhaps with a wrong address
+	case phase == datadir.Joining: // perhaps with a wrong address
 		return r.f.Change(func(st *datadir.State) { st.Targets = targets })
 	default:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s does not belong to a cluster (%s): start it with an empty folder and --join", r.f.ID, r.f.Phase)
@@ -199,7 +217,9 @@ func (r *Recovery) commit(set func(*datadir.State)) error {
 	r.at("recover: node.json kept")
 	err = r.f.Change(func(st *datadir.State) {
 		st.Phase, st.Aside, st.Next, st.Targets = datadir.Recovering, aside, "", nil
-		set(st)
+		if set(st); st.Format == 0 {
+			st.Version, st.Former = migratedVersion, ""
+		}
 	})
 	r.at("recover: swap recorded")
 	return err
@@ -209,7 +229,9 @@ func (r *Recovery) commit(set func(*datadir.State)) error {
 func (r *Recovery) makeAside() (name string, err error) {
 	f := r.f
 	for i := 1; ; i++ {
-		name = fmt.Sprintf(asideFormat, i)
+		if name = fmt.Sprintf(asideFormat, i); r.single {
+			name = fmt.Sprintf(migratedAsideFormat, i)
+		}
 		if err = os.Mkdir(filepath.Join(f.Dir, name), 0o700); !errors.Is(err, os.ErrExist) {
 			break
 		}
@@ -233,15 +255,24 @@ func (r *Recovery) exchange() (*Recovered, error) {
 	if f.Phase == datadir.Joining { // only its targets have changed
 		return &Recovered{ID: f.ID}, nil
 	}
+	if f.Format == 0 && f.Version != migratedVersion {
+		return nil, errOldRecovery
+	}
 	for _, name := range []string{datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile, datadir.FenceFile} {
 		if err := r.exchangeFile(name); err != nil {
 			return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the files could not be replaced: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 		}
 	}
+	folder := f.Folder
+	if f.Format == 0 {
+		var err error
+		if folder, err = r.finishMigration(); err != nil {
+			return nil, nodeerr.StorageExit(err, "the files could not be replaced: run the same command again")
+		}
+	}
 	if err := f.ChownFiles(); err != nil {
 		return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the owner of the new files could not be set: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 	}
-	folder := f.Folder
 	if f.Next == "" { // a new key, so that no cluster mistakes this folder for its former member
 		var err error
 		if folder, err = f.NewKey(); err != nil {
@@ -251,9 +282,12 @@ func (r *Recovery) exchange() (*Recovered, error) {
 	}
 	err := f.Change(func(st *datadir.State) {
 		st.Phase, st.Group, st.Folder = datadir.Member, st.Next, folder
-		if st.Next == "" {
+		if st.Format == 0 && st.Next == "" && len(st.Targets) == 0 {
+			st.Phase = datadir.Empty
+		} else if st.Next == "" {
 			st.Phase = datadir.Joining
 		}
+		st.Format = max(st.Format, 1)
 		st.Aside, st.Next, st.Peers = "", "", nil
 	})
 	if err != nil {

@@ -27,6 +27,14 @@ func Verify(data, id string) (*Verified, error) {
 		return nil, err
 	}
 	v := &Verified{}
+	if f.Format == 0 {
+		if v.Info, err = inspect(f); err != nil {
+			return nil, err
+		} else if v.old != nil {
+			v.FirstIndex = v.old.FirstIndex
+		}
+		return v, nil
+	}
 	if v.FirstIndex, err = verifyLog(f.Dir); err != nil {
 		return nil, raftlog.Exit(err)
 	}

@@ -1,0 +1,128 @@
+package offline
+
+import (
+	"cmp"
+	"errors"
+	"os"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/nodeerr"
+	"todod/server/nodekey"
+)
+
+// A folder of format 0 is migrated by the exchange of files that a recovery uses. A single node keeps its cluster ID and
+// its epoch. The nodes of a cluster have no keys by which they could recognise each other, so they need a recovery.
+
+// migratedVersion is the State.Version from the first moved file on. Programs of format 0 refuse such a folder.
+const migratedVersion = 2
+
+// Migrate brings the folder of a stopped single node from format 0 to the current format, or finishes an interrupted
+// migration. It returns nil, nil if there is no folder of format 0. Errors are those of Recover.
+func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
+	if r.f, err = datadir.OpenStopped(data, id); err != nil {
+		return nil, nil // datadir.Open reports what is wrong
+	}
+	defer func() { err = errors.Join(err, r.f.Close()) }()
+	f := r.f
+	switch {
+	case f.Format != 0:
+		return nil, nil
+	case f.Phase == datadir.Recovering:
+		return r.exchange()
+	}
+	if err := f.Check(); err != nil {
+		return nil, err
+	}
+	if r.single = true; f.Phase == datadir.Member {
+		err = r.prepare()
+	} else { // it has acknowledged no write
+		err = r.prepareJoin(f.Targets)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.exchange()
+}
+
+var (
+	errOldCluster = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a cluster of format 0 cannot be upgraded node by node: stop all nodes, "+
+		"compare them with 'todod recover --show', run 'todod recover' on the best one only, and 'todod recover --join' on the others")
+	errOldRecovery = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a recovery by an older todod was interrupted: finish it with that todod")
+)
+
+// Format0 reports whether the folder has format 0.
+func (s *Info) Format0() bool { return s.old != nil }
+
+func inspectFormat0(f *datadir.Folder, s *Info) (_ *Info, err error) {
+	if f.Phase != datadir.Member {
+		return s, nil
+	}
+	if s.old, err = fsm.InspectFormat0(f.Dir, f.Folder, f.Group); errors.Is(err, fsm.ErrStorage) {
+		return nil, nodeerr.StorageExit(err, "the replica cannot be read: use another node, or restore a backup")
+	} else if err != nil {
+		return nil, logExit(err)
+	}
+	s.Replica, s.Servers = s.old.Replica, s.old.Replica.Servers
+	s.Term, s.LastIndex, s.LastTerm = s.old.Term, s.old.LastIndex, s.old.LastTerm
+	s.learn(s.Replica.Members)
+	return s, nil
+}
+
+// checkRoom refuses a migration that would fill the disk. It takes a copy of the replica, the new replica and a new log.
+func checkRoom(dir string) error {
+	need := int64(16 << 20)
+	for _, name := range []string{datadir.ReplicaFile, datadir.ReplicaFile, datadir.HardStateFile} {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			need += info.Size()
+		}
+	}
+	var disk syscall.Statfs_t
+	err := syscall.Statfs(dir, &disk)
+	if free := int64(disk.Bavail) * int64(disk.Bsize); err == nil && free < need {
+		return nodeerr.Exitf(nodeerr.ExitStorage, "migrating the data folder needs %d MiB, but only %d MiB are free: free some room and try again",
+			need>>20+1, free>>20)
+	}
+	return nil
+}
+
+// migrateReplica converts the copy of the replica in dir, and gives the node a key and thereby a new folder ID.
+func (r *Recovery) migrateReplica(dir string, s *Info, c *fsm.NewCluster) (err error) {
+	if c.Conf.Servers[0].Address = raft.ServerAddress(s.ID); r.single {
+		c.Epoch = 0
+	}
+	if err := s.old.Migrate(dir, *c, time.Now()); errors.Is(err, fsm.ErrDamaged) {
+		return logExit(err)
+	} else if err != nil {
+		return err
+	}
+	s.Folder, err = (&datadir.Folder{Dir: dir}).NewKey()
+	return err
+}
+
+// finishMigration moves the files that only a migration exchanges, and returns the folder ID of the new key.
+func (r *Recovery) finishMigration() (folder string, err error) {
+	f := r.f
+	files, err := os.ReadDir(f.Dir)
+	for _, file := range files {
+		if fsm.IsStagedName(file.Name()) { // the old log may need it
+			err = cmp.Or(err, os.Rename(filepath.Join(f.Dir, file.Name()), filepath.Join(f.Dir, f.Aside, file.Name())))
+		}
+	}
+	if err != nil || f.Next == "" {
+		return "", err
+	}
+	if err := r.exchangeFile(datadir.KeyFile); err != nil {
+		return "", err
+	}
+	key, err := os.ReadFile(filepath.Join(f.Dir, datadir.KeyFile))
+	if err == nil {
+		_, folder, err = nodekey.Parse(key)
+	}
+	return folder, err
+}

@@ -1,0 +1,95 @@
+package offline
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"todod/server/nodeerr"
+)
+
+// oldFolder unpacks the folder of a single node of b9f83b5. It has two writes, and the second is only in the log.
+func oldFolder(t *testing.T) (data string, files map[string][]byte) {
+	data, files = t.TempDir(), map[string][]byte{}
+	for _, name := range []string{"node.json", "raft.db", "replica.db"} {
+		b, _ := os.ReadFile("testdata/v0/" + name + ".gz")
+		in, err := gzip.NewReader(bytes.NewReader(b))
+		if err == nil {
+			files[name], err = io.ReadAll(in)
+		}
+		if err := errors.Join(err, os.MkdirAll(data+"/n1", 0o700), os.WriteFile(data+"/n1/"+name, files[name], 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return data, files
+}
+
+func wantFiles(t *testing.T, dir string, files map[string][]byte) {
+	t.Helper()
+	for name, want := range files {
+		if got, err := os.ReadFile(filepath.Join(dir, name)); !bytes.Equal(got, want) {
+			t.Errorf("%s has changed: %v", name, err)
+		}
+	}
+}
+
+func TestInterruptedMigrationResumes(t *testing.T) {
+	for stopAt, stopped := 1, any(true); stopped != nil; stopAt++ {
+		data, files := oldFolder(t)
+		before, err := Verify(data, "")
+		if err != nil || before.Replica.Rev != 1 {
+			t.Fatalf("%+v, %v", before, err)
+		}
+		func() {
+			defer func() { stopped = recover() }()
+			steps := 0
+			_, err = (&Recovery{Step: func(step string) {
+				if steps++; steps == stopAt {
+					panic(step)
+				}
+			}}).Migrate(data, "")
+		}()
+		_, again := new(Recovery).Migrate(data, "")
+		after, unsound := Verify(data, "")
+		if err := errors.Join(err, again, unsound); err != nil {
+			t.Fatalf("stopped at %v: %v", stopped, err)
+		}
+		if after.Format0() || after.Replica.Rev != 2 || after.Group != before.Group || after.Replica.Epoch != before.Replica.Epoch {
+			t.Errorf("stopped at %v: %+v", stopped, after.Info)
+		}
+		wantFiles(t, data+"/n1/before-upgrade-1", files)
+	}
+}
+
+func TestDamagedOldFolderStaysAsItIs(t *testing.T) {
+	for _, c := range []struct {
+		file, title string
+		code        int
+	}{{"raft.db", "logged", nodeerr.ExitUnknownEntry}, {"replica.db", "flushed", nodeerr.ExitStorage}} {
+		data, files := oldFolder(t)
+		files[c.file] = bytes.ReplaceAll(files[c.file], []byte(c.title), bytes.ToUpper([]byte(c.title)))
+		if err := os.WriteFile(data+"/n1/"+c.file, files[c.file], 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := new(Recovery).Migrate(data, ""); err == nil || nodeerr.AsExit(err).Code != c.code {
+			t.Errorf("damage in %s: %v", c.file, err)
+		}
+		wantFiles(t, data+"/n1", files)
+	}
+}
+
+func TestOldFolderWithoutClusterKeepsItsPhase(t *testing.T) {
+	for phase, rest := range map[string]string{"empty": ``, "joining": `,"targets":["127.0.0.1:1"],"peers":{"127.0.0.1:2":"n2"}`} {
+		data, state := t.TempDir(), `{"version":1,"id":"n1","folder":"F","phase":"`+phase+`"`+rest+`}`
+		written := errors.Join(os.Mkdir(data+"/n1", 0o700), os.WriteFile(data+"/n1/node.json", []byte(state), 0o600))
+		_, err := new(Recovery).Migrate(data, "")
+		v, unsound := Verify(data, "")
+		if err := errors.Join(written, err, unsound); err != nil || v.Phase != phase || v.Folder == "F" {
+			t.Errorf("%s: %+v, %v", phase, v, err)
+		}
+	}
+}
