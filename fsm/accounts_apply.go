@@ -49,6 +49,8 @@ func (r *Replica) applyPerson(to *Person, by *actor) Result {
 		return r.result(Forbidden)
 	case p.Role == Admin && to.Role != 0 && to.Role != Admin && r.onlyAdmin():
 		return r.result(LastAdmin)
+	case to.Name != "" && to.Name != p.Name && to.Role != Dismissed && !r.takeGrant(by):
+		return r.result(TooManyGrants)
 	case !r.rename(&p, to.Name, by):
 		return r.result(PersonKnown)
 	}
@@ -173,6 +175,9 @@ func (r *Replica) applySignIn(in *SignIn, by *actor) Result {
 		return r.result(SignedOut)
 	case by.cred.Token || by.id != c.Person:
 		return r.result(Forbidden)
+	}
+	if c.Token && !r.takeGrant(by) {
+		return r.result(TooManyGrants)
 	}
 	return r.addCredential(&c, by)
 }

@@ -159,7 +159,9 @@ func (r *Replica) applyCommand(c *Command) (res Result, err error) {
 	if !spec.from.includes(by) {
 		return r.result(Forbidden), nil
 	}
-	return spec.apply(r, c, by)
+	res, err = spec.apply(r, c, by)
+	r.storeUsage()
+	return res, err
 }
 
 // result returns a Result with the given code at the current rev.
@@ -188,8 +190,9 @@ func (r *Replica) applyTodo(cmd *todo.Command, by *actor) Result {
 func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	m := &r.meta
 	rev := m.Rev + 1
-	r.txn.Rules = r.rules()
-	out := r.txn.Do(*cmd, m.Time, rev)
+	out := r.view.decide(cmd, by, m, r.rules() >= 2)
+	r.txn = r.view.txn
+	defer r.releaseTxn()
 	res := r.result(out.Code)
 	res.At, res.Items = out.At, out.Items
 	if out.Changes != nil && cmd.Ops[0].Kind == todo.Undo {
@@ -197,6 +200,9 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	if out.Code != todo.OK || !out.Changed() {
 		return res
+	}
+	if code := r.admit(cmd, by); code != todo.OK {
+		return r.result(code)
 	}
 	m.Rev, res.Rev = rev, rev
 	changed := out.Items
@@ -212,6 +218,21 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
 	r.storeChange(rev, changed, to)
 	return res
+}
+
+// admit checks the changes in r.txn against the limits of each person.
+func (r *Replica) admit(cmd *todo.Command, by *actor) todo.Code {
+	if r.rules() < 2 || by.first == "" {
+		return todo.OK
+	}
+	r.countStorage()
+	if r.overQuota(cmd) {
+		return OverQuota
+	}
+	if s := r.txn.Sharing; s != nil && s.May > r.rows().shared(s.Num, s.Person) && !r.takeGrant(by) {
+		return TooManyGrants
+	}
+	return todo.OK
 }
 
 // storeTxn writes the rows of the lists and entries that a command changed.
@@ -241,69 +262,4 @@ func (r *Replica) storeTxn(by *actor) {
 		r.storeSharing(tx.Sharing, tx.Lists[0].Name)
 		r.audit(by.id, auditShare(tx.Sharing.May), tx.Sharing.Person, tx.Lists[0].Name)
 	}
-}
-
-// applyView is the todo.View of the state that commands are applied to.
-type applyView Replica
-
-func (v *applyView) rows() rows { return rows{v.store.Rows()} }
-
-func (v *applyView) NextNum() uint64                   { return v.meta.NextList }
-func (v *applyView) Epoch() uint64                     { return v.meta.Epoch }
-func (v *applyView) List(name string) todo.List        { return v.rows().list(name) }
-func (v *applyView) TrashedList(name string) todo.List { return v.rows().trashedList(name) }
-func (v *applyView) CurrentName(num uint64) string     { return v.rows().names(num).now }
-
-func (v *applyView) Shared(num uint64, person string) todo.Right { return v.rows().shared(num, person) }
-
-func (v *applyView) Entry(num, id uint64) (todo.Entry, bool)     { return v.rows().entry(num, id) }
-func (v *applyView) Trashed(num, id uint64) (todo.Trashed, bool) { return v.rows().trashed(num, id) }
-
-func (v *applyView) UID(num uint64, uid string) uint64 {
-	if b := v.rows().Get(uidKey(num, uid)); b != nil {
-		return decodeID(b)
-	}
-	return 0
-}
-
-func (v *applyView) File(num uint64, file string) uint64 {
-	if b := v.rows().Get(fileKey(num, file)); b != nil {
-		return decodeID(b)
-	}
-	return 0
-}
-
-func (v *applyView) Waiting(num uint64, uid string) (ids []uint64) {
-	prefix := waitingFor(num, uid)
-	for _, key := range v.rows().Keys(prefix, after(prefix), todo.MaxDescendants) {
-		ids = append(ids, lastNum(key))
-	}
-	return ids
-}
-
-func (v *applyView) Addressed(address string) string { return v.rows().addressed(address) }
-
-func (v *applyView) Children(num, parent uint64, limit int) (ids []uint64) {
-	prefix := numKey(tabParent, num, parent)
-	for _, key := range v.rows().Keys(prefix, after(prefix), limit) {
-		ids = append(ids, lastNum(key))
-	}
-	return ids
-}
-
-func (v *applyView) Around(num uint64, at todo.Position, back bool, limit int) ([]todo.Position, todo.Position, bool) {
-	return v.rows().around(num, at, back, limit)
-}
-
-func (v *applyView) Trace(num, id, rev uint64) (t todo.Trace, ok bool) {
-	key := numKey(tabTraces, rev, num, id)
-	payload := v.rows().Get(key)
-	if payload == nil {
-		return t, false
-	}
-	return v.rows().trace(traceKey(key, payload)), true
-}
-
-func (v *applyView) Change(rev uint64) ([]todo.Item, bool) {
-	return v.rows().change(rev)
 }

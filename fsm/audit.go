@@ -47,6 +47,9 @@ const maxAudit = 10_000
 
 // audit adds a record with the stored names of people and lists, and deletes the oldest beyond the limit.
 func (r *Replica) audit(who, action, person, of string) {
+	if r.repeatsAudit(who, action, person) {
+		return
+	}
 	seq := r.rows().lastAudit() + 1
 	r.store.Insert(numKey(tabAudit, seq), appendAudit(boltstore.NewRow(96), &AuditRecord{Time: r.meta.Time, Who: who, Action: action, Person: person, Of: of}))
 	if seq > maxAudit {

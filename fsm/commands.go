@@ -127,6 +127,9 @@ const (
 	PeopleFull    todo.Code = 78 // there are maxPeople people
 	SharesFull    todo.Code = 79 // maxShared lists are shared with the person
 
+	OverQuota     todo.Code = 85 // the owner of a list would exceed the storage quota
+	TooManyGrants todo.Code = 86 // the person has made too many shares, tokens or new names recently
+
 	NoTarget    todo.Code = 90 // there is no such target of reminders
 	TargetsFull todo.Code = 91 // the person has MaxTargets targets
 	NoMessage   todo.Code = 92 // there is no such message

@@ -21,6 +21,22 @@ func (r *Replica) storeTraces(rev uint64, who string) {
 			r.addTrace(e.Num, e.Entry.ID, &t)
 		}
 	}
+	if r.rules() >= 2 {
+		r.trimHistory()
+	}
+}
+
+// trimHistory enforces the total size limit, in steps. It deletes the oldest changes of whoever has written most.
+func (r *Replica) trimHistory() {
+	for n := 0; n < maxTrim && r.meta.HistoryBytes > r.limits.historyBytes; n++ {
+		if person := r.pools[poolHistory].heaviest(r.meta.HistoryBytes, byBytes); person != nobody {
+			item := r.oldestHeld(poolHistory, person)
+			r.dropTrace(traceKey(item, r.rows().Get(item)))
+		} else {
+			key, _ := r.oldestTrace() // nobody's changes are the oldest of all
+			r.dropTrace(key)
+		}
+	}
 }
 
 // setAdders records the command's sender as the adder of each new entry. A moved entry keeps its original adder.
@@ -47,7 +63,7 @@ func (r *Replica) setAdders(changes []todo.Item, by *actor) {
 }
 
 // addTrace appends a change to an entry's history. It then deletes the oldest changes to enforce the per-entry limit
-// and the total size limit. It frees no more than the new change requires.
+// and, in version 1, the total size limit. It frees no more than the new change requires.
 func (r *Replica) addTrace(num, id uint64, t *todo.Trace) {
 	s, m := r.store, &r.meta
 	count := uint64(1)
@@ -58,12 +74,13 @@ func (r *Replica) addTrace(num, id uint64, t *todo.Trace) {
 	s.Insert(numKey(tabHistory, num, id, ^count), row)
 	s.Insert(numKey(tabTraces, t.Rev, num, id), appendUvarints(boltstore.NewRow(4), count))
 	m.HistoryBytes += traceSize(row[1:])
+	r.hold(poolHistory, r.holder(t.Who), numKey(tabTraces, t.Rev, num, id), int(traceSize(row[1:])))
 	if count > r.limits.traces {
 		if key := numKey(tabHistory, num, id, ^(count - r.limits.traces)); r.rows().Get(key) != nil {
 			r.dropTrace(key)
 		}
 	}
-	for m.HistoryBytes > r.limits.historyBytes {
+	for r.rules() < 2 && m.HistoryBytes > r.limits.historyBytes {
 		key, ok := r.oldestTrace()
 		if !ok {
 			boltstore.PanicCorrupt(errors.New("there is less history than counted"))
@@ -106,7 +123,9 @@ func (r *Replica) dropTrace(key string) {
 	t := decodeTrace(payload)
 	r.meta.HistoryBytes -= traceSize(payload)
 	r.store.Delete(key)
-	r.store.Delete(numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:])))
+	byAge := numKey(tabTraces, t.Rev, binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint64(b[9:]))
+	r.store.Delete(byAge)
+	r.release(poolHistory, t.Who, byAge, int(traceSize(payload)))
 }
 
 // discardHistory schedules the history and the other rows of a permanently deleted entry for sweeping.

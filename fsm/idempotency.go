@@ -15,6 +15,7 @@ type keyRow struct {
 	time        int64
 	fingerprint string
 	result      []byte
+	holder      string // see pools.go; not stored if it is nobody
 }
 
 // applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another
@@ -47,11 +48,11 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 		}
 		r.dropKey(row.seq, key, &row)
 	}
-	if !r.makeRoom() {
+	if r.rules() < 2 && !r.makeRoom() || r.rules() >= 2 && !r.makeFairRoom(by.id) {
 		return r.result(KeysFull), nil
 	}
 	res := r.applyTodo(&cmd, by)
-	if res.Code != todo.Outdated { // the proposer sends a corrected command with the same key
+	if res.Code != todo.Outdated && res.Code != OverQuota && res.Code != TooManyGrants { // these may be tried again with the same key
 		r.storeKey(key, print, &cmd, &res)
 	}
 	return res, nil
@@ -88,7 +89,7 @@ func (r *Replica) keyRow(key string) (row keyRow, ok bool) {
 
 func decodeKeyRow(b []byte) keyRow {
 	in := &reader{b: b}
-	row := keyRow{seq: in.uvarint(), time: in.int(), fingerprint: in.string(), result: in.bytes()}
+	row := keyRow{seq: in.uvarint(), time: in.int(), fingerprint: in.string(), result: in.bytes(), holder: in.rest()}
 	in.must()
 	return row
 }
@@ -96,7 +97,9 @@ func decodeKeyRow(b []byte) keyRow {
 func (r *Replica) storeKey(key, print string, cmd *todo.Command, res *Result) {
 	s, m := r.store, &r.meta
 	body := AppendResult(nil, shorten(cmd, res, r.limits.keyBody))
-	s.Insert(key, appendKeyRow(boltstore.NewRow(48+len(body)), &keyRow{m.NextKey, m.Time, print, body}))
+	holder := r.holder(r.by.id)
+	r.hold(poolKeys, holder, numKey(tabOrder, m.NextKey), len(body))
+	s.Insert(key, appendKeyRow(boltstore.NewRow(48+len(body)+len(holder)), &keyRow{m.NextKey, m.Time, print, body, holder}))
 	s.Insert(numKey(tabOrder, m.NextKey), appendOrderRow(boltstore.NewRow(8+len(key)), m.Time, key))
 	m.NextKey++
 	m.Keys++
@@ -104,7 +107,8 @@ func (r *Replica) storeKey(key, print string, cmd *todo.Command, res *Result) {
 }
 
 func appendKeyRow(b []byte, k *keyRow) []byte {
-	return appendBytes(appendBytes(appendUvarints(b, k.seq, uint64(k.time)), k.fingerprint), k.result)
+	b = appendBytes(appendBytes(appendUvarints(b, k.seq, uint64(k.time)), k.fingerprint), k.result)
+	return append(b, k.holder...)
 }
 
 func appendOrderRow(b []byte, at int64, key string) []byte {
@@ -160,10 +164,13 @@ type oldestKey struct {
 	time int64
 }
 
-// makeRoom deletes at most two of the oldest keys: those older than keyLife and, if the table is full, those older than
+// makeRoom is the rule of version 1. It deletes at most two of the oldest keys: those older than keyLife and, if the table is full, those older than
 // keyMinLife. It reports whether there is room for a new key.
 func (r *Replica) makeRoom() bool {
 	m := &r.meta
+	if m.Group > 1 {
+		r.oldest = oldestKey{} // evictKey may have cached a later key
+	}
 	for range 2 {
 		if m.Keys == 0 {
 			break
@@ -201,6 +208,66 @@ func (r *Replica) dropKey(seq uint64, key string, row *keyRow) {
 	m := &r.meta
 	r.store.Delete(key)
 	r.store.Delete(numKey(tabOrder, seq))
+	r.release(poolKeys, row.holder, numKey(tabOrder, seq), len(row.result))
 	m.Keys--
 	m.KeyBytes -= uint64(len(row.result))
+}
+
+// maxEvictions limits the keys that one command evicts. So many of the smallest make room for the largest.
+const maxEvictions = 256
+
+// makeFairRoom reports whether a person may add a key. A full table evicts the oldest keys of its heaviest user, but none under
+// keyMinLife. If that is not enough, FairShare decides, and whoever it refuses may replace an old key of their own.
+func (r *Replica) makeFairRoom(person string) bool {
+	m, lim, keys := &r.meta, &r.limits, &r.pools[poolKeys]
+	for range 2 {
+		r.evictKey(nobody, lim.keyLife)
+	}
+	for n := 0; n < maxEvictions && r.keysFull(); n++ {
+		total, weigh := m.KeyBytes, byBytes
+		if m.Keys >= lim.keys {
+			total, weigh = m.Keys, byRows
+		}
+		if !r.evictKey(keys.heaviest(total, weigh), lim.keyMinLife) {
+			break
+		}
+	}
+	if person == nobody {
+		return !r.keysFull()
+	}
+	own, users := keys.held[person], len(keys.held)
+	return FairShare(byRows(own), m.Keys, lim.keys, users) && FairShare(byBytes(own), m.KeyBytes, lim.keyBytes, users) ||
+		m.KeyBytes < 2*lim.keyBytes && r.evictKey(person, lim.keyMinLife)
+}
+
+// evictKey deletes a person's oldest key if it has reached an age in ms. For nobody it takes the oldest of all.
+func (r *Replica) evictKey(person string, age int64) bool {
+	m, order := &r.meta, ""
+	switch {
+	case person != nobody:
+		order = r.oldestHeld(poolKeys, person)
+	case r.oldest.seq == m.FirstKey && m.Time-r.oldest.time < age: // no key is older than the cached one
+	case m.Keys > 0:
+		order = r.rows().Keys(numKey(tabOrder, m.FirstKey), after(string(tabOrder)), 1)[0]
+	}
+	if order == "" {
+		return false
+	}
+	in := &reader{b: r.rows().Get(order)}
+	at, key := in.int(), in.rest()
+	if m.Time-at < age {
+		if person == nobody {
+			r.oldest = oldestKey{seq: m.FirstKey, time: at}
+		}
+		return false
+	}
+	row, ok := r.keyRow(key)
+	if !ok {
+		boltstore.PanicCorrupt(errors.New("the order of idempotency keys names a missing one"))
+	}
+	r.dropKey(row.seq, key, &row)
+	if person == nobody {
+		m.FirstKey = row.seq + 1
+	}
+	return true
 }

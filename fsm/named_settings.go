@@ -62,6 +62,7 @@ func (r *Replica) storeSetting(name, value string) {
 	} else {
 		r.store.Put(settingKey(name), append(boltstore.NewRow(len(value)), value...))
 	}
+	r.storage.quota = r.rows().quota()
 }
 
 func settingKey(name string) string { return textKey(namedSettings[name].table, name) }

@@ -47,7 +47,10 @@ type Replica struct {
 
 	// State of the applier, guarded by the store's lock.
 	meta         meta
-	txn          *todo.Txn
+	txn          *todo.Txn // of the current command
+	view         applyView
+	pools        [poolCount]pool
+	storage      storageCount
 	by           actor                 // sender of the current command
 	credentials  map[string]Credential // cache by hash; an uncached lookup costs 5 % of a write
 	sessions     map[uint64]*session
@@ -94,12 +97,11 @@ func Open(cfg Config) (*Replica, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.txn = todo.NewTxn((*applyView)(r))
 	if r.staged, err = openStaged(cfg.Dir, cfg.NoSync, r.step); err != nil {
 		return nil, err
 	}
 	r.store, err = boltstore.Open(boltstore.Options{Path: path, NoSync: cfg.NoSync, Meta: &r.meta,
-		Loaded: r.onLoad, BeforeFlush: r.storeResults, OnFail: r.fatal, Step: cfg.Step})
+		Loaded: r.onLoad, BeforeFlush: r.storeResults, OnResize: r.onResize, OnFail: r.fatal, Step: cfg.Step})
 	if err != nil {
 		return nil, err
 	}

@@ -146,7 +146,7 @@ func (b *builder) writeIndex(atLeast int) error {
 func (b *builder) key(k backupKey) error {
 	m := &b.m
 	key := string(tabKey) + k.hash
-	row := appendKeyRow(boltstore.NewRow(48+len(k.result)), &keyRow{m.NextKey, k.time, k.fingerprint, k.result})
+	row := appendKeyRow(boltstore.NewRow(48+len(k.result)), &keyRow{m.NextKey, k.time, k.fingerprint, k.result, nobody})
 	order := appendOrderRow(boltstore.NewRow(8+len(key)), k.time, key)
 	if err := cmp.Or(b.Insert(key, row), b.Insert(numKey(tabOrder, m.NextKey), order)); err != nil {
 		return err

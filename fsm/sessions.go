@@ -33,6 +33,7 @@ func (r *Replica) onLoad(in boltstore.Rows) {
 	r.oldest, r.oldestChange, r.firstTrace = oldestKey{}, oldestChange{}, 0
 	r.credentials = map[string]Credential{}
 	r.loadSessions(rows{in})
+	r.loadUsage(rows{in})
 }
 
 func (r *Replica) loadSessions(in rows) {

@@ -10,6 +10,7 @@ import (
 // applySweep deletes rows of deleted lists, oldest list first, and of deleted histories. Their number is limited: deleting
 // 200,000 rows at once would stall all other lists for most of a second.
 func (r *Replica) applySweep(p Sweep) Result {
+	r.countStorage()
 	left := int(min(p.Rows, maxSweep))
 	for left > 0 && r.meta.Garbage > 0 {
 		garbage := r.rows().first(string(tabGarbage))
@@ -19,6 +20,7 @@ func (r *Replica) applySweep(p Sweep) Result {
 		}
 		if left -= len(keys); left > 0 {
 			r.store.Delete(garbage)
+			r.store.Delete(textKey(tabPayer, garbage[1:]))
 			r.meta.Garbage--
 		} else {
 			last := keys[len(keys)-1]

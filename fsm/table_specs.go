@@ -82,6 +82,10 @@ var tableSpecs = sortTables([]tableSpec{
 
 	{letter: tabSetting, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabDataSetting, since: 2, scope: scopeCluster, onRestore: replaced, record: recRow, valid: validDataSetting},
+	{letter: tabUsage, since: 2, scope: scopeCluster, onRestore: emptied},
+	{letter: tabPayer, since: 2, scope: scopeIndex, onRestore: emptied},
+	{letter: tabHeld, since: 2, scope: scopeIndex, onRestore: emptied},
+	{letter: tabGrants, since: 2, scope: scopePerson, onRestore: merged},
 })
 
 func sortTables(specs []tableSpec) []tableSpec {

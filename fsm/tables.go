@@ -54,6 +54,10 @@ const (
 
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry
+	tabUsage       = 'Q' // pool, ID of a person -> the rows and bytes that they hold
+	tabPayer       = 'U' // list number -> who pays for its storage; no number -> how far the storage is counted
+	tabHeld        = 'V' // pool, ID of a person, a slash, a key in tabOrder or tabTraces -> nothing: what they hold, oldest first
+	tabGrants      = '5' // ID of a person -> when they have all their grants again
 )
 
 // rows reads the rows of one state.

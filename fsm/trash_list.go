@@ -22,6 +22,7 @@ func (r *Replica) storeList(l *todo.List) {
 		r.store.Delete(key)
 	} else if r.rows().Raw(key) == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
+		r.storePayer(l)
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))
 	if l.InTrash() {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"strconv"
 
 	"todod/fsm/todo"
 )
@@ -83,6 +84,9 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 	}
 	m := &r.meta
 	if v.Group > m.Group {
+		if m.Group == 1 && m.Rev == 0 && m.First == "" { // a new cluster
+			r.storeSetting(SettingQuota, strconv.Itoa(todo.QuotaMiB))
+		}
 		m.Group = v.Group
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder
 	}

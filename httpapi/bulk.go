@@ -124,6 +124,10 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 	if err != nil {
 		return err
 	}
+	// Each operation carries the new values, so Apply would refuse the command. It would also be too large for the log.
+	if f := wire.ChangeOf(&b.EntryPatch); len(chosen)*(&todo.Entry{Title: f.Title, More: f.More}).Size() > todo.MaxBatchBytes {
+		return fail(api.CodeConflict, "%s", refusals[todo.TooLarge].detail)
+	}
 	cmd.Ops = make([]todo.Op, 0, len(chosen))
 	for i := range chosen {
 		op := todo.Op{Kind: b.kind, List: b.list, ID: chosen[i].ID, At: chosen[i].Rev, To: b.To}
@@ -160,7 +164,9 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 	rows := 0
 	r.Scan(b.list, &fsm.Query{}, func(e *todo.Entry) bool {
 		if match.Match(e) {
-			chosen = append(chosen, e.Clone())
+			m := e.More.Get() // without the texts, which may be large
+			short := todo.Entry{ID: e.ID, Rev: e.Rev, More: &todo.More{Parent: m.Parent, Tags: m.Tags}}
+			chosen = append(chosen, short.Clone())
 		}
 		rows++
 		return len(chosen) <= todo.MaxBatch && (rows%1024 != 0 || ctx.Err() == nil)

@@ -140,6 +140,8 @@ func (im *importer) importPart(part []*item) error {
 		case todo.OK:
 			im.recordOutcome(p, &res)
 			return nil
+		case todo.TooMany, todo.TooLarge:
+			return inHalves(part, &res, im.importPart)
 		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Inconsistent:
 			at := p.item[res.At]
 			im.refuse(part[at].line, refusals[res.Code].detail)
@@ -334,6 +336,8 @@ func (im *importer) adoptPart(part []orphan) error {
 				im.report.add(part[i].line)
 			}
 			return nil
+		case todo.TooMany, todo.TooLarge:
+			return inHalves(part, &res, im.adoptPart)
 		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved:
 			o := &part[at[res.At]]
 			o.it.above, o.it.of = 0, 0

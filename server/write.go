@@ -31,6 +31,9 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 	if err := propose.Check(&cmd); err != nil {
 		return fsm.Result{}, err
 	}
+	if refusal, exceeds, err := n.checkBounds(ctx, &cmd, opt); exceeds || err != nil {
+		return refusal, err
+	}
 	list := ""
 	if len(cmd.Ops) == 1 {
 		list = cmd.Ops[0].List

@@ -45,6 +45,8 @@ type Options struct {
 	Loaded func(Rows)
 	// BeforeFlush is called before the unflushed rows are written, with the store locked. It may add rows.
 	BeforeFlush func()
+	// OnResize is called by Put, Insert and Delete with the old and new length of the row, 0 for none. It may read rows.
+	OnResize func(key string, from, to int)
 	// OnFail is called with the first failure. Nothing is changed or written after it.
 	OnFail func(error)
 	// Step is a test hook. It is called with the name of each crash point.

@@ -22,7 +22,8 @@ func (s *Store) fileRows() *fileRows {
 
 // Put stores a row built with NewRow.
 func (s *Store) Put(key string, row []byte) {
-	old, replaced := s.set(key, Seal(key, row))
+	row = Seal(key, row)
+	old, replaced := s.set(key, row)
 	if !replaced { // otherwise the hash of the row in the lower layers was already subtracted
 		old = s.Rows().below(key)
 		mustUnseal(key, old) // subtracting a damaged row would look like a difference between nodes
@@ -30,10 +31,21 @@ func (s *Store) Put(key string, row []byte) {
 	if old != nil {
 		s.head.Set -= Hash(key, old)
 	}
+	s.resized(key, len(old), len(row))
+}
+
+func (s *Store) resized(key string, from, to int) {
+	if s.OnResize != nil {
+		s.OnResize(key, from, to)
+	}
 }
 
 // Insert is Put for a row that does not exist, which saves a lookup.
-func (s *Store) Insert(key string, row []byte) { s.set(key, Seal(key, row)) }
+func (s *Store) Insert(key string, row []byte) {
+	row = Seal(key, row)
+	s.set(key, row)
+	s.resized(key, 0, len(row))
+}
 
 // set stores a sealed row and returns the previous live row. For a tombstone, old is nil and replaced is true.
 func (s *Store) set(key string, row []byte) (old []byte, replaced bool) {
@@ -57,6 +69,7 @@ func (s *Store) Delete(key string) {
 	mustUnseal(key, old)
 	s.head.Set -= Hash(key, old)
 	s.DeleteCounted(key)
+	s.resized(key, len(old), 0)
 }
 
 // DeleteCounted deletes a row whose hash the caller has subtracted from Head.Set.

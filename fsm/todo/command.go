@@ -37,6 +37,8 @@ const (
 	Final   Code = 24 // changes of this kind cannot be undone
 	NoRev   Code = 25 // the rev to undo does not exist
 	Renames Code = 26 // the rev to undo renamed a list
+
+	TooLarge Code = 27 // the command would change more than MaxBatchBytes, or read too much
 )
 
 // Kind is the type of an operation.

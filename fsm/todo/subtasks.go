@@ -30,7 +30,10 @@ func (tx *Txn) checkParent(num uint64, e *Entry, parent uint64, existed bool) Co
 		}
 		size += len(found)
 	}
-	was, _ := tx.entry(num, e.ID)
+	was, live := tx.entry(num, e.ID)
+	if tx.Rules >= 2 {
+		existed = live // an undo has put the entry back already, so it must not be counted twice
+	}
 	key, elsewhere := entryKey{num, top}, existed && was.More.Get().Parent != 0
 	count, counted := tx.belowTop[key]
 	if !counted || elsewhere {
@@ -80,6 +83,9 @@ func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 			break
 		}
 		for _, id := range next {
+			if tx.readTooMuch() {
+				return nil, 0, TooLarge
+			}
 			e, _ := tx.entry(num, id)
 			found = append(found, e)
 		}
@@ -89,28 +95,33 @@ func (tx *Txn) below(num, id uint64) (found []Entry, height int, code Code) {
 }
 
 // children returns the IDs of the direct subtasks of parent, including the changes of this command. most limits their
-// number.
-func (tx *Txn) children(num, parent uint64, most int) (ids []uint64) {
-	touched := 0 // the view may still have these below parent
-	for i := range tx.Entries {
-		e := &tx.Entries[i]
-		if e.Num != num {
-			continue
-		}
-		if e.Existed && e.Old.More.Get().Parent == parent {
-			touched++
-		}
-		if !e.Gone && e.Entry.More.Get().Parent == parent {
-			ids = append(ids, e.Entry.ID)
-		}
+// number. The result is valid until an entry gets or loses that parent.
+func (tx *Txn) children(num, parent uint64, most int) []uint64 {
+	ids, ok := tx.subtasks[entryKey{num, parent}]
+	if !ok {
+		ids = tx.view.Children(num, parent, MaxEntries)
+		tx.subtasks[entryKey{num, parent}] = ids
 	}
-	for _, id := range tx.view.Children(num, parent, most+touched) {
-		if _, ok := tx.entryAt[entryKey{num, id}]; !ok {
-			ids = append(ids, id)
-		}
-	}
-	slices.Sort(ids)
+	tx.cost.read += idBytes
 	return ids[:min(len(ids), most)]
+}
+
+// relink records for children that the parent of an entry changes. 0 stands for none.
+func (tx *Txn) relink(num, id, from, to uint64) {
+	if from == to {
+		return
+	}
+	if from != 0 {
+		ids := tx.children(num, from, MaxEntries)
+		if i, ok := slices.BinarySearch(ids, id); ok {
+			tx.subtasks[entryKey{num, from}] = slices.Delete(ids, i, i+1)
+		}
+	}
+	if to != 0 {
+		ids := tx.children(num, to, MaxEntries)
+		i, _ := slices.BinarySearch(ids, id)
+		tx.subtasks[entryKey{num, to}] = slices.Insert(ids, i, id)
+	}
 }
 
 // resolveParent resolves an entry's pending parent UID (More.Above) to an ID, if the parent is in the list. It returns the
@@ -147,6 +158,9 @@ func (tx *Txn) checkResolvedParent(list *List, e, old *Entry, above string) Code
 func (tx *Txn) adopt(list *List, parent *Entry, now int64, rev uint64) {
 	uid := list.UID(parent)
 	for _, id := range tx.view.Waiting(list.Num, uid) {
+		if tx.readTooMuch() {
+			return
+		}
 		old, ok := tx.entry(list.Num, id)
 		if !ok || old.More.Get().Above != uid || tx.tooMany(1) {
 			continue

@@ -115,6 +115,9 @@ func restoredEntry(t *Trashed, now int64, rev uint64) Entry {
 // deletedWith returns the IDs of the entries that were deleted with t and are still in the trash.
 func (tx *Txn) deletedWith(num uint64, t *Trashed) (ids []uint64) {
 	for _, id := range t.With {
+		if tx.readTooMuch() {
+			return nil
+		}
 		if along, ok := tx.trashed(num, id); ok && along.Root == t.Entry.ID && along.Rev == t.Rev {
 			ids = append(ids, id)
 		}

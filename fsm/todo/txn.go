@@ -45,7 +45,8 @@ type Txn struct {
 	view    View
 	nextNum uint64
 
-	Rules uint64 // the version of the rules that Do applies; 0 means 1
+	Rules   uint64 // the version of the rules that Do applies; 0 means 1
+	Bounded bool   // Do refuses a command beyond the bounds in bounds.go
 
 	Lists       []List     // names whose list changed, with the new state
 	Entries     []TxnEntry // entries that changed
@@ -56,6 +57,9 @@ type Txn struct {
 	ZoneChanged bool       // the time zone of a list changed
 
 	also     []Item // further changes of the current operation, for Decision.Changes
+	cost     cost
+	stored   map[entryKey]Entry    // entries that were read from the view
+	subtasks map[entryKey][]uint64 // see children
 	listAt   map[string]int
 	entryAt  map[entryKey]int
 	trashAt  map[entryKey]int
@@ -91,7 +95,8 @@ type uidKey struct {
 
 // NewTxn returns a Txn that reads from view.
 func NewTxn(view View) *Txn {
-	return &Txn{view: view, listAt: map[string]int{}, entryAt: map[entryKey]int{}, trashAt: map[entryKey]int{},
+	return &Txn{view: view, stored: map[entryKey]Entry{}, subtasks: map[entryKey][]uint64{},
+		listAt: map[string]int{}, entryAt: map[entryKey]int{}, trashAt: map[entryKey]int{},
 		uidAt: map[uidKey]uint64{}, fileAt: map[uidKey]uint64{}, belowTop: map[entryKey]int{}, reopened: map[entryKey]bool{}}
 }
 
@@ -102,6 +107,8 @@ func (tx *Txn) NextNum() uint64 { return tx.nextNum }
 // command takes if it changes something. Store the changes only if the code of the outcome is OK and something changed.
 func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 	tx.reset()
+	clear(tx.stored)
+	tx.cost = cost{batch: tx.Bounded && len(cmd.Ops) > 1}
 	items, changes := make([]Item, 0, len(cmd.Ops)), []Item(nil)
 	for i := range cmd.Ops {
 		op := &cmd.Ops[i]
@@ -110,6 +117,9 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 			op = &resolved
 		}
 		item, code := tx.op(op, now, rev)
+		if over := tx.checkBounds(&item); over != OK {
+			return Decision{Code: over, At: i}
+		}
 		if code != OK {
 			return tx.refused(code, i, item)
 		}
@@ -132,6 +142,7 @@ func (tx *Txn) reset() {
 	tx.ZoneChanged = false
 	tx.Lists, tx.Entries, tx.Trash, tx.Unlinked, tx.Renamed, tx.also = tx.Lists[:0], tx.Entries[:0], tx.Trash[:0], tx.Unlinked[:0], tx.Renamed[:0], tx.also[:0]
 	tx.Sharing = nil
+	clear(tx.subtasks)
 	clear(tx.listAt)
 	clear(tx.entryAt)
 	clear(tx.trashAt)
@@ -335,6 +346,7 @@ func (tx *Txn) remove(list *List, old Entry) {
 	}
 	tx.setEntry(list.Num, old, old, true)
 	tx.Entries[tx.entryAt[entryKey{list.Num, old.ID}]].Gone = true
+	tx.relink(list.Num, old.ID, old.More.Get().Parent, 0)
 }
 
 // holds evaluates a precondition against the existence and rev of a list or entry.
@@ -344,52 +356,6 @@ func (tx *Txn) holds(c Condition, exists bool, rev uint64) bool {
 		return false
 	}
 	return !(len(c.NoneMatch) > 0 && exists && Matches(c.NoneMatch, at))
-}
-
-func (tx *Txn) list(name string) List {
-	if i, ok := tx.listAt[name]; ok {
-		return tx.Lists[i]
-	}
-	return tx.view.List(name)
-}
-
-func (tx *Txn) setList(l List) {
-	if i, ok := tx.listAt[l.Name]; ok {
-		tx.Lists[i] = l
-		return
-	}
-	tx.listAt[l.Name] = len(tx.Lists)
-	tx.Lists = append(tx.Lists, l)
-}
-
-// Pending returns the new state of an entry that the command changed.
-func (tx *Txn) Pending(at Ref) *Entry { return &tx.staged(tx.list(at.List).Num, at.ID).Entry }
-
-// staged returns an entry that the command changed.
-func (tx *Txn) staged(num, id uint64) *TxnEntry { return &tx.Entries[tx.entryAt[entryKey{num, id}]] }
-
-func (tx *Txn) entry(num, id uint64) (Entry, bool) {
-	if i, ok := tx.entryAt[entryKey{num, id}]; ok {
-		return tx.Entries[i].Entry, !tx.Entries[i].Gone
-	}
-	return tx.view.Entry(num, id)
-}
-
-// setEntry records the new state of an entry. old is its previous state.
-func (tx *Txn) setEntry(num uint64, e, old Entry, existed bool) {
-	key := entryKey{num, e.ID}
-	if uid := e.More.Get().UID; uid != "" {
-		tx.uidAt[uidKey{num, uid}] = e.ID
-	}
-	if file := e.More.Get().File; file != "" {
-		tx.fileAt[uidKey{num, file}] = e.ID
-	}
-	if i, ok := tx.entryAt[key]; ok {
-		tx.Entries[i].Entry, tx.Entries[i].Gone = e, false // Old stays the state before the command
-		return
-	}
-	tx.entryAt[key] = len(tx.Entries)
-	tx.Entries = append(tx.Entries, TxnEntry{Num: num, Entry: e, Old: old, Existed: existed})
 }
 
 // current reports whether an entry is still at the rev from which the operation was computed. Earlier operations of the

@@ -76,6 +76,9 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 		items[i].List, items[i].Origin.List = tx.currentName(items[i].List), tx.currentName(items[i].Origin.List)
 	}
 	all, at, code := netChanges(items)
+	if code == OK {
+		code = tx.checkUndoBounds(all, op.Rev)
+	}
 	if code != OK {
 		return Item{}, code
 	}

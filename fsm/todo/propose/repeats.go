@@ -59,6 +59,7 @@ type planner struct {
 	reader *time.Location
 	derive Derive
 	size   int // bytes of x that derive returned
+	read   int // bytes of to-dos from the view
 
 	seen map[todo.Ref]*state // to-dos after the operations so far
 	made []*state            // the to-do that each operation creates, nil for none
@@ -100,10 +101,14 @@ func (p *planner) target(op *todo.Op) *state {
 	if e := p.seen[name]; e != nil {
 		return e
 	}
+	if p.read > todo.MaxBatchBytes {
+		return nil // Apply refuses the batch before this operation
+	}
 	e, ok := p.view.Entry(op.List, op.ID)
 	if !ok {
 		return nil
 	}
+	p.read += e.Size()
 	p.seen[name] = &state{Entry: e, before: e.Rev}
 	return p.seen[name]
 }

@@ -1,0 +1,177 @@
+package fsm
+
+import (
+	"cmp"
+	"encoding/binary"
+	"runtime/debug"
+	"strconv"
+	"strings"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+// The owner of a list pays for the rows of the list, its entries and its trash. The store reports each change of a row, so no
+// writer can forget the count. Rows from before version 2, before accounts or from a backup are counted in steps: a cursor
+// walks over the paid tables, and only changes behind it are added.
+
+const (
+	// paidTables are counted in this order. Lists come first, since they say who pays for the rest.
+	paidTables = string(tabList) + string(tabEntry) + string(tabTrash)
+	// rowCharge stands for the key of a row and for its index rows, in bytes.
+	rowCharge = 100
+	// countBytes limits the storage that one command counts.
+	countBytes = 1 << 20
+	// completionSlack is how much a to-do may grow when it is completed over the quota. Calendar apps add properties then.
+	completionSlack = 1 << 10
+
+	countKey = string(tabPayer) // the row of the cursor
+	counted  = "-"              // the cursor at its end
+)
+
+// storageCount caches rows that every write needs.
+type storageCount struct {
+	next  string // the first key that is not counted yet; "" before the start, or counted
+	quota int64  // bytes, 0 for none
+}
+
+// covers reports whether a row is paid for and behind the cursor.
+func (c *storageCount) covers(key string) bool {
+	if c.next == "" {
+		return false
+	}
+	table := strings.IndexByte(paidTables, key[0])
+	return table >= 0 && (c.next == counted || cmp.Or(table-strings.IndexByte(paidTables, c.next[0]), strings.Compare(key, c.next)) < 0)
+}
+
+func (r rows) quota() int64 {
+	mib, _ := strconv.ParseUint(r.setting(SettingQuota), 10, 32)
+	return int64(mib) << 20
+}
+
+// payerOf returns the ID of the owner of a stored list, "" for the first person.
+func payerOf(stored string) string {
+	id, _ := new(actor).owner(stored)
+	return id
+}
+
+// storePayer records who pays for a list. The row stays until the list is swept.
+func (r *Replica) storePayer(l *todo.List) {
+	if r.storage.next != "" && l.Num != 0 {
+		r.store.Put(numKey(tabPayer, l.Num), append(boltstore.NewRow(idSize), payerOf(l.Name)...))
+	}
+}
+
+func (r *Replica) onResize(key string, from, to int) {
+	if from != to && r.storage.covers(key) {
+		r.charge(key, from, to)
+	}
+}
+
+// charge counts the change of a row's length. Nobody pays for a list that was deleted permanently before it was counted.
+func (r *Replica) charge(key string, from, to int) {
+	rows := min(to, 1) - min(from, 1)
+	bytes := to - from + rows*rowCharge
+	if key[0] == tabList {
+		r.pools[poolStorage].add(payerOf(key[1:]), rows, bytes+rows*len(key))
+	} else if payer := r.rows().Get(numKey(tabPayer, binary.BigEndian.Uint64([]byte(key[1:])))); payer != nil {
+		r.pools[poolStorage].add(string(payer), rows, bytes)
+	}
+}
+
+// countStorage moves the cursor by one step. Writes and sweeps call it.
+func (r *Replica) countStorage() {
+	c := &r.storage
+	if c.next == counted || r.rules() < 2 || !r.meta.countsUsage() {
+		return
+	}
+	c.next = cmp.Or(c.next, paidTables[:1])
+	for left := countBytes; left > 0 && c.next != counted; {
+		keys := r.rows().Keys(c.next, after(c.next[:1]), 16)
+		if len(keys) == 0 {
+			c.next = string((paidTables + counted)[strings.IndexByte(paidTables, c.next[0])+1])
+		}
+		for _, key := range keys {
+			if key[0] == tabList {
+				r.storePayer(new(r.rows().list(key[1:])))
+			}
+			size := len(r.rows().Raw(key))
+			r.charge(key, 0, size)
+			c.next, left = key+"\x00", left-size-rowCharge
+		}
+	}
+	r.store.Put(countKey, append(boltstore.NewRow(len(c.next)), c.next...))
+}
+
+// NeedsSweep reports whether TypeSweep has work: rows to delete, or storage to count.
+func (r *Replica) NeedsSweep() (needs bool) {
+	_ = r.Read(func(v *View) { // Config.Fatal has the error
+		defer v.guard(debug.SetPanicOnFault(true))
+		needs = v.meta.Garbage > 0 || v.meta.countsUsage() && string(v.rows.Get(countKey)) != counted
+	})
+	return needs
+}
+
+// overQuota reports whether the changes in r.txn take an owner above the quota. Changes that need no more room always pass.
+func (r *Replica) overQuota(cmd *todo.Command) bool {
+	if r.storage.quota == 0 {
+		return false
+	}
+	tx, growth, payers := r.txn, map[string]int{}, map[uint64]string{}
+	for i := range tx.Lists {
+		l := &tx.Lists[i]
+		if payers[l.Num] = payerOf(l.Name); l.Num >= r.meta.NextList {
+			growth[payers[l.Num]] += rowCharge
+		}
+	}
+	for i := range cmd.Ops {
+		if op := &cmd.Ops[i]; op.ListFields != nil {
+			was := r.rows().list(op.List).More.Get()
+			growth[payerOf(op.List)] += max(0, len(op.ListFields.Props)-len(was.Props)) + max(0, len(op.ListFields.Title)-len(was.Title))
+		}
+	}
+	for i := range tx.Entries {
+		e := &tx.Entries[i]
+		by := sizeIf(!e.Gone, &e.Entry) - sizeIf(e.Existed, &e.Old)
+		if by > completionSlack || by < 0 || !completes(e) {
+			growth[payers[e.Num]] += by
+		}
+	}
+	for i := range tx.Trash {
+		t := &tx.Trash[i]
+		if payer, ok := payers[t.Num]; ok { // a purge alone changes no list
+			growth[payer] += sizeIf(!t.Gone, &t.Now.Entry) - sizeIf(t.Existed, &t.Old.Entry)
+		}
+	}
+	for payer, by := range growth {
+		if by > 0 && r.pools[poolStorage].held[payer].bytes+int64(by) > r.storage.quota {
+			return true
+		}
+	}
+	return false
+}
+
+func sizeIf(present bool, e *todo.Entry) int {
+	if !present {
+		return 0
+	}
+	return e.Size()
+}
+
+// completes reports whether a change completes a to-do or one of its occurrences, and leaves the notes alone.
+func completes(e *todo.TxnEntry) bool {
+	was, now := e.Old.More.Get(), e.Entry.More.Get()
+	return e.Existed && !e.Old.Done && now.Notes == was.Notes && (e.Entry.Done || was.Repeat != "" && e.Entry.Date != e.Old.Date)
+}
+
+// StorageUsed returns the bytes that count towards the quota of the person with an ID. It is too low while NeedsSweep is true.
+func (v *View) StorageUsed(person string) int64 {
+	defer v.guard(debug.SetPanicOnFault(true))
+	if person == v.meta.First {
+		person = ""
+	}
+	if row := v.rows.Get(usageKey(poolStorage, person)); row != nil {
+		return decodeUsage(row).bytes
+	}
+	return 0
+}

@@ -1,0 +1,130 @@
+package fsm
+
+import (
+	"runtime/debug"
+
+	"todod/fsm/todo"
+)
+
+// applyView is the todo.View of a state. It reports what it reads to its Txn.
+type applyView struct {
+	rows rows
+	meta *meta
+	txn  *todo.Txn
+	read int // bytes, since the Txn was made
+}
+
+// keepTxn is how many bytes a Txn may read before it is replaced. It keeps the entries and maps of its largest command.
+const keepTxn = 64 << 10
+
+// decide runs a command on a state without changing it.
+func (v *applyView) decide(cmd *todo.Command, by *actor, m *meta, bounded bool) todo.Decision {
+	if v.txn == nil {
+		v.txn, v.read = todo.NewTxn(v), 0
+	}
+	v.rows, v.meta = by.rows, m
+	v.txn.Rules, v.txn.Bounded = by.rules, bounded
+	return v.txn.Do(*cmd, m.Time, m.Rev+1)
+}
+
+// releaseTxn frees the memory of a large command.
+func (r *Replica) releaseTxn() {
+	if r.view.read > keepTxn {
+		r.view, r.txn = applyView{}, nil
+	}
+}
+
+func (v *applyView) count(e *todo.Entry) {
+	size := e.Size()
+	v.read += size
+	v.txn.CountRead(size)
+}
+
+// Exceeds reports whether a command of the view's principal is beyond the bounds of version 2, and returns the refusal. Version 1
+// has no bounds in Apply, so a proposer asks first. A command with a known idempotency key passes: it will not run again.
+func (v *View) Exceeds(c *Command) (refusal Result, exceeds bool) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	m, by := v.meta, v.as
+	if by.first == "" {
+		by.id = ""
+	}
+	if row := v.rows.Get(keyHash(by.id, c.Key)); c.Key != "" && row != nil && v.now-decodeKeyRow(row).time < defaultLimits.keyLife {
+		return refusal, false
+	}
+	cmd, err := DecodeTodo(c.Payload)
+	if code, _ := by.authorize(&cmd); err != nil || code != todo.OK {
+		return refusal, false
+	}
+	out := new(applyView).decide(&cmd, &by, m, true)
+	return Result{Code: out.Code, At: out.At, Epoch: m.Epoch, Rev: m.Rev, Time: m.Time}, out.Code == todo.TooMany || out.Code == todo.TooLarge
+}
+
+func (v *applyView) NextNum() uint64                   { return v.meta.NextList }
+func (v *applyView) Epoch() uint64                     { return v.meta.Epoch }
+func (v *applyView) List(name string) todo.List        { return v.rows.list(name) }
+func (v *applyView) TrashedList(name string) todo.List { return v.rows.trashedList(name) }
+func (v *applyView) CurrentName(num uint64) string     { return v.rows.names(num).now }
+
+func (v *applyView) Shared(num uint64, person string) todo.Right { return v.rows.shared(num, person) }
+
+func (v *applyView) Entry(num, id uint64) (todo.Entry, bool) {
+	e, ok := v.rows.entry(num, id)
+	v.count(&e)
+	return e, ok
+}
+
+func (v *applyView) Trashed(num, id uint64) (todo.Trashed, bool) {
+	t, ok := v.rows.trashed(num, id)
+	v.count(&t.Entry)
+	return t, ok
+}
+
+func (v *applyView) UID(num uint64, uid string) uint64 {
+	if b := v.rows.Get(uidKey(num, uid)); b != nil {
+		return decodeID(b)
+	}
+	return 0
+}
+
+func (v *applyView) File(num uint64, file string) uint64 {
+	if b := v.rows.Get(fileKey(num, file)); b != nil {
+		return decodeID(b)
+	}
+	return 0
+}
+
+func (v *applyView) Waiting(num uint64, uid string) (ids []uint64) {
+	prefix := waitingFor(num, uid)
+	for _, key := range v.rows.Keys(prefix, after(prefix), todo.MaxDescendants) {
+		ids = append(ids, lastNum(key))
+	}
+	return ids
+}
+
+func (v *applyView) Addressed(address string) string { return v.rows.addressed(address) }
+
+func (v *applyView) Children(num, parent uint64, limit int) (ids []uint64) {
+	v.count(&todo.Entry{}) // a search costs as much as a small row
+	prefix := numKey(tabParent, num, parent)
+	for _, key := range v.rows.Keys(prefix, after(prefix), limit) {
+		ids = append(ids, lastNum(key))
+	}
+	return ids
+}
+
+func (v *applyView) Around(num uint64, at todo.Position, back bool, limit int) ([]todo.Position, todo.Position, bool) {
+	return v.rows.around(num, at, back, limit, v.count)
+}
+
+func (v *applyView) Trace(num, id, rev uint64) (t todo.Trace, ok bool) {
+	key := numKey(tabTraces, rev, num, id)
+	payload := v.rows.Get(key)
+	if payload == nil {
+		return t, false
+	}
+	return v.rows.trace(traceKey(key, payload)), true
+}
+
+func (v *applyView) Change(rev uint64) ([]todo.Item, bool) {
+	return v.rows.change(rev)
+}

@@ -1,0 +1,39 @@
+package server
+
+import (
+	"context"
+	"sync"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+)
+
+// checkingBounds lets one command at a time be tried, as in Apply, because each may take tens of megabytes.
+var checkingBounds sync.Mutex
+
+// checkBounds refuses a batch or an undo that is too large, while the cluster is at version 1. From version 2, Apply does that.
+func (n *Node) checkBounds(ctx context.Context, cmd *todo.Command, opt WriteOptions) (refusal fsm.Result, exceeds bool, err error) {
+	bounded := len(cmd.Ops) > 1 || len(cmd.Ops) == 1 && cmd.Ops[0].Kind == todo.Undo
+	g := n.group()
+	if !bounded || g == nil || g.replica.GroupVersion() >= 2 {
+		return refusal, false, nil
+	}
+	ctx, cancel := n.deadline(ctx)
+	defer cancel()
+	if _, err := g.awaitLeader(ctx); err != nil { // a write waits longer for an election than a read does
+		return refusal, false, err
+	}
+	v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: opt.Principal})
+	if err == errSignedOut {
+		return refusal, false, nil // Apply refuses it
+	} else if err != nil {
+		return refusal, false, err
+	}
+	defer v.Close()
+	c := fsm.TodoCommand(cmd)
+	c.Key = opt.Key
+	checkingBounds.Lock()
+	defer checkingBounds.Unlock()
+	refusal, exceeds = v.Exceeds(&c)
+	return refusal, exceeds, nil
+}
