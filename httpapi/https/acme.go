@@ -1,13 +1,11 @@
 package https
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -16,22 +14,10 @@ import (
 
 	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3"
-	"github.com/mholt/acmez/v3/acme"
 	"go.uber.org/zap"
 
 	"todod/fsm"
 	"todod/server"
-)
-
-const (
-	// attemptTimeout bounds an attempt to get a certificate. It is shorter than lockTTL.
-	attemptTimeout = 90 * time.Second
-	// renewalInterval is how often a node checks for missing or expiring certificates.
-	renewalInterval = 5 * time.Second
-	// minRetry is the pause after an attempt that failed.
-	minRetry = time.Minute
-	// maxRetry is the longest pause after an authority refused. Let's Encrypt allows five such attempts an hour.
-	maxRetry = time.Hour
 )
 
 // orders obtains publicly trusted certificates by ACME (RFC 8555). The CA validates a name with a TLS-ALPN challenge on port 443
@@ -39,15 +25,13 @@ const (
 type orders struct {
 	c       *Certificates
 	storage *storage
-	names   *certmagic.Config
-	ips     *certmagic.Config // Let's Encrypt uses a separate profile for IP addresses
-	issuer  string            // the issuer's name in certmagic's storage keys
+	cache   *certmagic.Cache
+	port    int
+	issuer  string               // the issuer's name in certmagic's storage keys
+	tried   map[string]time.Time // this node's last attempt for a host or an exposed key
 
-	retries map[string]*retry // by host
-
-	mu     sync.Mutex
-	found  map[string]storedCert
-	failed map[string]string // why a host has no new certificate
+	mu    sync.Mutex
+	found map[string]storedCert
 }
 
 // storedCert is a certificate from the replica.
@@ -58,34 +42,15 @@ type storedCert struct {
 
 // newOrders connects certmagic to the secrets of the cluster.
 func newOrders(c *Certificates, node Node, port int) *orders {
-	o := &orders{c: c, storage: newStorage(node), found: map[string]storedCert{}, failed: map[string]string{}, retries: map[string]*retry{}}
-	template := certmagic.ACMEIssuer{CA: cmp.Or(c.cfg.ACME, certmagic.LetsEncryptProductionCA), TrustedRoots: c.roots, Agreed: true, DisableHTTPChallenge: true,
-		AltTLSALPNPort: port, Logger: zap.NewNop()}
-	var cache *certmagic.Cache
-	cache = certmagic.NewCache(certmagic.CacheOptions{Logger: zap.NewNop(),
-		GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) {
-			return certmagic.New(cache, certmagic.Config{}), nil
-		}})
-	for _, to := range []struct {
-		cfg     **certmagic.Config
-		profile string
-	}{{&o.names, ""}, {&o.ips, "shortlived"}} {
-		cfg := certmagic.New(cache, certmagic.Config{Storage: o.storage, Logger: zap.NewNop(), OCSP: certmagic.OCSPConfig{DisableStapling: true}})
-		template.Profile = to.profile
-		issuer := certmagic.NewACMEIssuer(cfg, template)
-		cfg.Issuers = []certmagic.Issuer{nonInteractiveIssuer{issuer}}
-		*to.cfg, o.issuer = cfg, issuer.IssuerKey()
-	}
+	o := &orders{c: c, storage: newStorage(node), port: port, found: map[string]storedCert{}, tried: map[string]time.Time{}}
+	o.cache = certmagic.NewCache(certmagic.CacheOptions{Logger: zap.NewNop(),
+		GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return o.config(""), nil }})
+	o.issuer = o.config("").Issuers[0].IssuerKey()
 	return o
 }
 
-// nonInteractiveIssuer is an issuer that never asks for an e-mail address on standard input.
-type nonInteractiveIssuer struct{ *certmagic.ACMEIssuer }
-
-// PreCheck implements certmagic.PreChecker.
-func (s nonInteractiveIssuer) PreCheck(ctx context.Context, names []string, _ bool) error {
-	return s.ACMEIssuer.PreCheck(ctx, names, false)
-}
+// accounts returns the storage folder in which certmagic keeps the ACME account.
+func (o *orders) accounts() string { return "acme/" + certmagic.StorageKeys.Safe(o.issuer) + "/users" }
 
 // readRoots reads the root certificates for verifying the ACME server.
 func readRoots(file string) (*x509.CertPool, error) {
@@ -100,61 +65,16 @@ func readRoots(file string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// config returns the configuration for a name or an address.
+// config returns a new configuration for a name or an address.
 func (o *orders) config(host string) *certmagic.Config {
+	template := certmagic.ACMEIssuer{CA: o.c.client.Directory, TrustedRoots: o.c.roots, Agreed: true, DisableHTTPChallenge: true,
+		AltTLSALPNPort: o.port, Logger: zap.NewNop()}
 	if isIP(host) {
-		return o.ips
+		template.Profile = "shortlived" // the only one in which Let's Encrypt signs IP addresses
 	}
-	return o.names
-}
-
-// renew orders each certificate that is missing or due for renewal, unless its host is in backoff.
-func (o *orders) renew(ctx context.Context) {
-	if len(o.c.shared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
-		return
-	}
-	for _, host := range o.c.publicHosts() {
-		w := o.retries[host]
-		if w == nil {
-			w = &retry{}
-			o.retries[host] = w
-		}
-		if cert := o.find(host); cert != nil && !due(cert.Leaf) || time.Now().Before(w.next) {
-			continue
-		}
-		err := o.order(ctx, host)
-		w.after(err)
-		o.note(host, err)
-	}
-}
-
-// note records the result of an order. It logs a success or a new error.
-func (o *orders) note(host string, err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	why := reason(err)
-	switch {
-	case why == "":
-		o.c.cfg.Logger.Info("got a certificate", "name", host)
-	case why != o.failed[host]:
-		o.c.cfg.Logger.Warn("got no certificate, trying again", "name", host, "err", why)
-	}
-	o.failed[host] = why
-}
-
-// reason describes why an order failed. It returns "" for a nil error.
-func reason(err error) string {
-	var refused acme.Problem
-	var lost *url.Error
-	switch {
-	case err == nil:
-		return ""
-	case errors.As(err, &refused):
-		return "the ACME server refused it: " + refused.Detail
-	case errors.As(err, &lost):
-		return "the ACME server does not answer: " + lost.Err.Error()
-	}
-	return err.Error()
+	cfg := certmagic.New(o.cache, certmagic.Config{Storage: o.storage, Logger: zap.NewNop(), OCSP: certmagic.OCSPConfig{DisableStapling: true}})
+	cfg.Issuers = []certmagic.Issuer{certmagic.NewACMEIssuer(cfg, template)}
+	return cfg
 }
 
 // Status is the state of a host's certificate.
@@ -167,51 +87,17 @@ type Status struct {
 
 func (o *orders) status() (all []Status) {
 	for _, host := range o.c.publicHosts() {
+		plan, leaf := o.state(host)
 		s := Status{Host: host, due: true}
-		if cert := o.find(host); cert != nil {
-			s.Ends, s.due = cert.Leaf.NotAfter, due(cert.Leaf)
+		if leaf != nil {
+			s.Ends, s.due = leaf.NotAfter, due(leaf)
 		}
-		o.mu.Lock()
-		s.Error = o.failed[host]
-		o.mu.Unlock()
+		if plan.needsOrder(leaf) {
+			s.Error = plan.Error
+		}
 		all = append(all, s)
 	}
 	return all
-}
-
-// due reports whether a certificate has less than a third of its lifetime left.
-func due(leaf *x509.Certificate) bool {
-	return time.Until(leaf.NotAfter) < leaf.NotAfter.Sub(leaf.NotBefore)/3
-}
-
-func (o *orders) order(ctx context.Context, host string) error {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-	cfg := o.config(host)
-	if err := cfg.ObtainCertSync(ctx, host); err != nil {
-		return err
-	}
-	return cfg.RenewCertSync(ctx, host, false)
-}
-
-// retry is the backoff state of a host.
-type retry struct {
-	next  time.Time
-	pause time.Duration
-}
-
-// after schedules the next attempt. Only a refusal increases the backoff, because only refusals count against rate limits.
-func (r *retry) after(err error) {
-	var refused acme.Problem
-	switch {
-	case err == nil:
-		r.pause = 0
-	case errors.As(err, &refused):
-		r.pause = min(max(2*r.pause, minRetry), maxRetry)
-	default:
-		r.pause = minRetry
-	}
-	r.next = time.Now().Add(r.pause)
 }
 
 // find returns the certificate for a host in this node's replica, nil if there is none.
@@ -243,17 +129,9 @@ func (o *orders) find(host string) *tls.Certificate {
 // answer returns the challenge certificate or a publicly trusted certificate for a connection, or nil if there is none.
 func (o *orders) answer(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if slices.Contains(hello.SupportedProtos, acmez.ACMETLS1Protocol) {
-		return o.names.GetCertificate(hello)
+		return o.config("").GetCertificate(hello)
 	}
-	hosts := o.c.publicHosts()
-	if len(hosts) == 0 {
-		return nil, nil
-	}
-	host := strings.ToLower(hello.ServerName)
-	if !slices.Contains(hosts, host) { // browsers send no SNI for an IP address
-		host = hosts[0]
-	}
-	cert := o.find(host)
+	cert := o.find(o.c.requestedHost(o.c.shared(), hello))
 	if cert == nil || time.Now().After(cert.Leaf.NotAfter) {
 		return nil, nil
 	}

@@ -11,29 +11,40 @@ import (
 	"github.com/mholt/acmez/v3/acme"
 )
 
-// Refusals by the CA increase the backoff. An unreachable CA is retried every minute.
+// Let's Encrypt allows five failed validations an hour for a name, and asks that retries slow down to one a day.
 func TestRetry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		refused, unreachable := fmt.Errorf("order: %w", acme.Problem{Type: acme.ProblemTypeRateLimited}), errors.New("connection refused")
-		r := &retry{}
-		for i, c := range []struct {
-			err  error
-			want time.Duration
-		}{
-			{refused, time.Minute}, {refused, 2 * time.Minute}, {refused, 4 * time.Minute}, {unreachable, time.Minute}, {refused, 2 * time.Minute}, {nil, 0}, {refused, time.Minute},
-		} {
-			r.after(c.err)
-			if got := time.Until(r.next); got != c.want {
-				t.Errorf("attempt %d, %v: the next one after %s, want %s", i, c.err, got, c.want)
+		var s schedule
+		refusalsIn := func(d time.Duration) (n int) {
+			for end := time.Now().Add(d); time.Now().Before(end); time.Sleep(time.Minute) {
+				if s.hasWork(nil) {
+					s.after(errors.New("connection refused")) // this does not shorten the pause
+					s.after(fmt.Errorf("order: %w", acme.Problem{Type: acme.ProblemTypeConnection}))
+					n++
+				}
 			}
+			return n
 		}
-		for range 20 {
-			r.after(refused)
+		if n := refusalsIn(time.Hour); n < 2 || n > 5 {
+			t.Errorf("%d refusals in the first hour", n)
 		}
-		if got := time.Until(r.next); got != maxRetry {
-			t.Errorf("got a final backoff of %s, want maxRetry", got)
+		refusalsIn(48 * time.Hour)
+		if n := refusalsIn(72 * time.Hour); n != 3 {
+			t.Errorf("%d refusals in three later days", n)
+		}
+		if s.after(nil); s.Pause != 0 || s.Error != "" {
+			t.Errorf("after a success: %+v", s)
 		}
 	})
+}
+
+func TestSixDayCertificatesAreRenewedAtHalfTime(t *testing.T) {
+	for left, want := range map[time.Duration]bool{73 * time.Hour: false, 71 * time.Hour: true} {
+		end := time.Now().Add(left)
+		if got := (schedule{}).needsOrder(&x509.Certificate{NotBefore: end.Add(-144 * time.Hour), NotAfter: end}); got != want {
+			t.Errorf("%s before the end: %v", left, got)
+		}
+	}
 }
 
 func TestDue(t *testing.T) {

@@ -38,10 +38,10 @@ const (
 	leafLasts = 90 * 24 * time.Hour
 )
 
-// privateDomains and privateNetworks are the name constraints of the cluster's CA. Extending them would require installing a new
-// CA certificate on every device.
+// privateDomains and privateNetworks are the name constraints of a new CA. An existing CA keeps its own, because every
+// device would have to install a new one.
 var (
-	privateDomains  = []string{"lan", "local", "home", "home.arpa", "internal", "fritz.box", "localhost"}
+	privateDomains  = []string{"lan", "local", "home", "home.arpa", "internal", "fritz.box", "localhost", "ts.net"}
 	privateNetworks = []string{"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "169.254.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "fc00::/7", "fe80::/10", "::1/128"}
 )
 
@@ -51,7 +51,7 @@ func IsPublic(host string) bool {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return ip.IsGlobalUnicast() && !slices.ContainsFunc(privateNetworks, func(n string) bool { return netip.MustParsePrefix(n).Contains(ip.Unmap()) })
 	}
-	return strings.Contains(host, ".") && !slices.ContainsFunc(privateDomains, func(d string) bool { return host == d || strings.HasSuffix(host, "."+d) })
+	return strings.Contains(host, ".") && !inDomains(host, privateDomains)
 }
 
 // authority is the cluster's own certificate authority. It signs for private names and addresses.
@@ -139,7 +139,8 @@ func (c *Certificates) Authority() (certificate, fingerprint string) {
 // shared is the replicated TLS state: the CA, which may be nil, and the host names of the cluster.
 type shared struct {
 	*authority
-	names []string
+	names   []string
+	address server.ClusterAddress
 }
 
 // shared reads that state from the local replica. Running 'todod setup' on any node changes it.
@@ -153,6 +154,7 @@ func (c *Certificates) shared() (s shared) {
 		return s
 	}
 	defer r.Close()
+	s.address = r.ClusterAddress()
 	if names, ok := r.Secret(fsm.SecretNames, 0); ok {
 		s.names = strings.Split(strings.Clone(names.Value), ",")
 	}
@@ -195,61 +197,55 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 	return nil
 }
 
-// AddName adds a host name or an address that people use for the cluster.
-func (c *Certificates) AddName(ctx context.Context, name string) error {
-	name = strings.ToLower(strings.TrimSuffix(name, "."))
-	for {
-		// The read is linearizable, so the loop repeats only if another write came in between.
-		node := *c.node.Load()
-		r, err := node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
-		if err != nil {
-			return err
-		}
-		names, _ := r.Secret(fsm.SecretNames, 0)
-		old := strings.Clone(names.Value)
-		r.Close()
-		if slices.Contains(strings.Split(old, ","), name) {
-			return nil
-		}
-		done, err := node.SetSecret(ctx, fsm.SetSecret{Key: fsm.SecretNames, Value: strings.TrimPrefix(old+","+name, ","), Compare: true, Old: old})
-		if done || err != nil {
-			return err
-		}
+// permits reports whether a host name or IP address lies within the name constraints of this CA.
+func (a *authority) permits(host string) bool {
+	if isIP(host) {
+		return !IsPublic(host)
 	}
+	return inDomains(host, a.cert.PermittedDNSDomains)
 }
 
-// Names returns the names and addresses that people use for the cluster, as far as this node knows.
-func (c *Certificates) Names() []string { return c.shared().names }
+func inDomains(host string, domains []string) bool {
+	return slices.ContainsFunc(domains, func(d string) bool { return host == d || strings.HasSuffix(host, "."+d) })
+}
+
+// Covers reports whether browsers can get a certificate for host that they accept. They cannot if it is private, but lies outside
+// the name constraints of the cluster's CA.
+func (c *Certificates) Covers(host string) bool {
+	s := c.shared()
+	return c.cfg.CertFile != "" || IsPublic(host) || s.authority == nil || s.permits(host)
+}
 
 // fromClusterCA returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
-// Private and public names get separate certificates, because a public name violates the CA's name constraints.
+// Names outside the CA's constraints get a separate certificate, because one such name would invalidate all others.
 func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	s := c.shared()
 	if s.authority == nil {
 		return c.selfSigned()
 	}
-	ip := localIP(hello.Conn)
-	host := strings.ToLower(hello.ServerName)
-	if !slices.Contains(s.names, host) {
-		host = ip.String()
-	}
-	public := IsPublic(host)
-	names := slices.DeleteFunc(append([]string{"localhost"}, s.names...), func(name string) bool { return isIP(name) || IsPublic(name) != public })
-	var ips []net.IP // local addresses that clients have connected to
-	old := c.issued[public]
+	host := c.requestedHost(s, hello)
+	outside := !s.permits(host)
+	var names []string
+	var ips []net.IP // also the local addresses that clients have connected to before
+	old := c.issued[outside]
 	if old != nil {
-		ips = old.Leaf.IPAddresses
+		ips = slices.Clip(old.Leaf.IPAddresses)
 	}
-	known := IsPublic(ip.String()) != public || slices.ContainsFunc(ips, ip.Equal)
-	if known && old != nil && s.signed(old) && slices.Equal(old.Leaf.DNSNames, names) {
+	for _, name := range withNames(nil, append(s.names, "localhost", c.ownHost(), host)...) {
+		switch ip := net.ParseIP(name); {
+		case s.permits(name) == outside:
+		case ip == nil:
+			names = append(names, name)
+		case !slices.ContainsFunc(ips, ip.Equal):
+			ips = append(ips, ip)
+		}
+	}
+	if old != nil && s.signed(old) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
 		return old, nil
-	}
-	if !known {
-		ips = append(slices.Clip(ips), ip)
 	}
 	cert, err := s.issue(names, ips)
 	if err == nil {
-		c.issued[public] = cert
+		c.issued[outside] = cert
 	}
 	return cert, err
 }

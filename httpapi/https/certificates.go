@@ -10,14 +10,16 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/http"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3"
+	"github.com/mholt/acmez/v3/acme"
 )
 
 // Config selects the source of a node's certificates.
@@ -37,9 +39,10 @@ type Certificates struct {
 	changed  [2]time.Time // modification times of the files at the last load
 	looked   time.Time
 	first    *tls.Certificate          // until the cluster has an authority
-	issued   map[bool]*tls.Certificate // by the authority, for public names and for private ones
+	issued   map[bool]*tls.Certificate // by the authority, for names outside its constraints (true) and inside
 
 	roots  *x509.CertPool
+	client *acme.Client           // for the requests that certmagic does not make
 	host   atomic.Pointer[string] // the advertised host of this node
 	orders atomic.Pointer[orders] // nil if this node gets no certificates by ACME
 	node   atomic.Pointer[Node]
@@ -58,6 +61,8 @@ func New(cfg Config) (*Certificates, error) {
 			return nil, err
 		}
 	}
+	c.client = &acme.Client{Directory: cmp.Or(cfg.ACME, certmagic.LetsEncryptProductionCA), UserAgent: "todod",
+		HTTPClient: &http.Client{Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: c.roots}}}}
 	if cfg.CertFile == "" {
 		return c, nil
 	}
@@ -80,6 +85,7 @@ func (c *Certificates) Run(ctx context.Context, host string, port int) {
 		if c.Prepare(ctx) != nil { // there may be no leader yet
 			pause = time.Second
 		} else if o := c.orders.Load(); o != nil {
+			o.revokeExposed(ctx)
 			o.renew(ctx)
 		}
 		select {
@@ -88,17 +94,6 @@ func (c *Certificates) Run(ctx context.Context, host string, port int) {
 			return
 		}
 	}
-}
-
-// publicHosts returns the hosts that need a publicly trusted certificate: this node's host, then the names of the cluster.
-func (c *Certificates) publicHosts() (hosts []string) {
-	own := *c.host.Load()
-	for _, host := range append([]string{own}, c.shared().names...) {
-		if IsPublic(host) && (host == own || !isIP(host)) && !slices.Contains(hosts, host) {
-			hosts = append(hosts, host)
-		}
-	}
-	return hosts
 }
 
 // Status returns the state of this node's externally issued certificates.
@@ -127,11 +122,17 @@ func (c *Certificates) Due() (n int) {
 
 // Trusted reports whether this node has a publicly trusted certificate. It assumes that a certificate file is trusted.
 func (c *Certificates) Trusted() bool {
-	if c.cfg.CertFile != "" {
-		return true
-	}
 	all := c.Status()
-	return len(all) > 0 && time.Now().Before(all[0].Ends)
+	return len(all) > 0 && c.TrustedAt(all[0].Host)
+}
+
+// TrustedAt is like Trusted for one host.
+func (c *Certificates) TrustedAt(host string) bool {
+	if o := c.orders.Load(); o != nil {
+		cert := o.find(host)
+		return cert != nil && time.Now().Before(cert.Leaf.NotAfter)
+	}
+	return c.cfg.CertFile != ""
 }
 
 // Use gives access to the secrets of the cluster. Until then, only the certificate files are available.

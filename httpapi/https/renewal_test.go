@@ -113,8 +113,9 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	}
 	attempt := func() Status {
 		t.Helper()
-		if w := o.retries[name]; w != nil {
-			w.next = time.Time{} // as if a minute had passed
+		clear(o.tried) // as if the pause had passed
+		if s, _ := o.state(name); s.Pause > 0 {
+			must(t, c.SetNames(t.Context(), []string{name}, nil))
 		}
 		o.renew(t.Context())
 		return c.Status()[0]

@@ -45,6 +45,26 @@ func (s *storage) read(ctx context.Context, do func(*server.Reading)) error {
 	return nil
 }
 
+// readLocal calls do with a view of the local replica, if there is one.
+func readLocal(node Node, do func(*server.Reading)) {
+	if r, err := node.Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root}); err == nil {
+		defer r.Close()
+		do(r)
+	}
+}
+
+// secret returns a copy of a secret's value, or "".
+func secret(r *server.Reading, key string) string {
+	s, _ := r.Secret(key, 0)
+	return strings.Clone(s.Value)
+}
+
+// local returns a value from the local replica, or "".
+func (s *storage) local(key string) (value string) {
+	readLocal(s.node, func(r *server.Reading) { value = secret(r, acmePrefix+key) })
+	return value
+}
+
 func (s *storage) Store(ctx context.Context, key string, value []byte) error {
 	_, err := s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + key, Value: string(value)})
 	return err
@@ -122,7 +142,7 @@ func (s *storage) List(ctx context.Context, key string, recursive bool) (keys []
 
 func (s *storage) Lock(ctx context.Context, name string) error {
 	for {
-		done, err := s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Value: s.owner, Lasts: lockTTL.Milliseconds(), Compare: true})
+		done, err := s.tryLock(ctx, name)
 		if done || err != nil {
 			return err
 		}
@@ -132,6 +152,10 @@ func (s *storage) Lock(ctx context.Context, name string) error {
 			return ctx.Err()
 		}
 	}
+}
+
+func (s *storage) tryLock(ctx context.Context, name string) (locked bool, err error) {
+	return s.node.SetSecret(ctx, fsm.SetSecret{Key: acmePrefix + "locks/" + name, Value: s.owner, Lasts: lockTTL.Milliseconds(), Compare: true})
 }
 
 // Unlock releases a lock. It does nothing if the lock has expired.

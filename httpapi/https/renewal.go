@@ -1,0 +1,166 @@
+package https
+
+import (
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"net/url"
+	"time"
+
+	"github.com/caddyserver/certmagic"
+	"github.com/mholt/acmez/v3/acme"
+
+	"todod/server"
+)
+
+const (
+	// attemptTimeout bounds an attempt to get a certificate. It is shorter than lockTTL.
+	attemptTimeout = 90 * time.Second
+	// renewalInterval is how often a node checks for missing or expiring certificates.
+	renewalInterval = 5 * time.Second
+	// The pause after a refusal grows from minRetry to maxRetry. That makes four attempts in the first hour. Let's Encrypt allows five.
+	minRetry, retryFactor, maxRetry = time.Minute, 4, 24 * time.Hour
+	// adviceInterval is how often the cluster asks the ACME server when to renew a certificate (RFC 9773).
+	adviceInterval = 6 * time.Hour
+	// shortLived is the lifetime below which a certificate is renewed at half time.
+	shortLived = 10 * 24 * time.Hour
+	// schedules is the storage folder with the schedule of each host.
+	schedules = "schedules"
+)
+
+// schedule decides when a host's certificate is ordered. The nodes share it, because they share the account and its rate limits.
+type schedule struct {
+	Error   string        `json:"error,omitempty"`  // why the last order failed
+	Pause   time.Duration `json:"pause,omitempty"`  // after the last refusal
+	Next    time.Time     `json:"next,omitzero"`    // the end of that pause
+	Asked   time.Time     `json:"asked,omitzero"`   // when the ACME server was last asked for advice
+	Advised time.Time     `json:"advised,omitzero"` // when it wants the certificate to be renewed
+}
+
+// after records the result of an order. Only a refusal pauses the whole cluster, because only refusals count against rate limits.
+func (s *schedule) after(err error) {
+	s.Error = reason(err)
+	switch {
+	case err == nil:
+		*s = schedule{Asked: time.Now()}
+	case errors.As(err, new(acme.Problem)):
+		s.Pause = min(max(retryFactor*s.Pause, minRetry), maxRetry)
+		s.Next = time.Now().Add(s.Pause)
+	}
+}
+
+// needsOrder reports whether a certificate is missing or should be renewed.
+func (s schedule) needsOrder(leaf *x509.Certificate) bool {
+	if leaf == nil {
+		return true
+	}
+	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
+	return due(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 || !s.Advised.IsZero() && time.Now().After(s.Advised)
+}
+
+// hasWork reports whether it is time to order or to ask for advice.
+func (s schedule) hasWork(leaf *x509.Certificate) bool {
+	return !time.Now().Before(s.Next) && (s.needsOrder(leaf) || time.Since(s.Asked) > adviceInterval)
+}
+
+// due reports whether a certificate has less than a third of its lifetime left.
+func due(leaf *x509.Certificate) bool {
+	return time.Until(leaf.NotAfter) < leaf.NotAfter.Sub(leaf.NotBefore)/3
+}
+
+// state returns the schedule of a host and its certificate, which may be nil, from the local replica.
+func (o *orders) state(host string) (s schedule, leaf *x509.Certificate) {
+	_ = json.Unmarshal([]byte(o.storage.local(schedules+"/"+host)), &s) // a missing schedule is the zero one
+	if cert := o.find(host); cert != nil {
+		leaf = cert.Leaf
+	}
+	return s, leaf
+}
+
+// renew orders each certificate that is missing or due for renewal, unless its host is in backoff.
+func (o *orders) renew(ctx context.Context) {
+	if len(o.c.shared().names) == 0 { // nobody ran 'todod setup': this node is about to join a cluster
+		return
+	}
+	for _, host := range o.c.publicHosts() {
+		s, leaf := o.state(host)
+		if !s.hasWork(leaf) || s.Error != "" && time.Since(o.tried[host]) < minRetry {
+			continue
+		}
+		o.tried[host] = time.Now()
+		if err := o.attempt(ctx, host); err != nil {
+			o.c.cfg.Logger.Debug("the renewal could not be recorded", "name", host, "err", err)
+		}
+	}
+}
+
+// attempt does the work that a host's schedule asks for, unless another node is doing it or has just done it.
+func (o *orders) attempt(ctx context.Context, host string) error {
+	key := schedules + "/" + host
+	if locked, err := o.storage.tryLock(ctx, key); !locked {
+		return err
+	}
+	defer o.storage.Unlock(ctx, key) // if that fails, the lock expires
+
+	if err := o.storage.read(ctx, func(*server.Reading) {}); err != nil { // catch up with the lock's last holder
+		return err
+	}
+	s, leaf := o.state(host)
+	if !s.hasWork(leaf) {
+		return nil
+	}
+	bounded, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if s.needsOrder(leaf) {
+		before := s.Error
+		s.after(o.order(bounded, host, before == ""))
+		if s.Error == "" {
+			o.c.cfg.Logger.Info("got a certificate", "name", host)
+		} else if s.Error != before {
+			o.c.cfg.Logger.Warn("got no certificate, trying again", "name", host, "err", s.Error)
+		}
+	} else {
+		advice, _ := o.c.client.GetRenewalInfo(bounded, leaf) // without advice, the lifetime decides
+		s = schedule{Asked: time.Now(), Advised: advice.SelectedTime}
+	}
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return o.storage.Store(ctx, key, text)
+}
+
+// order gets a new certificate. A first attempt names the certificate that it replaces, which exempts it from rate limits. Later
+// ones do not, because that may be what the ACME server refused.
+func (o *orders) order(ctx context.Context, host string, first bool) error {
+	cfg := o.config(host)
+	// certmagic names it only for an unwrapped issuer. That one would ask for an e-mail address if there were no account.
+	if !first || !o.storage.Exists(ctx, o.accounts()) {
+		cfg.Issuers[0] = nonInteractiveIssuer{cfg.Issuers[0].(*certmagic.ACMEIssuer)}
+	}
+	return cfg.RenewCertSync(ctx, host, true) // it also obtains a first certificate
+}
+
+// nonInteractiveIssuer is an issuer that never asks for an e-mail address on standard input.
+type nonInteractiveIssuer struct{ *certmagic.ACMEIssuer }
+
+// PreCheck implements certmagic.PreChecker.
+func (s nonInteractiveIssuer) PreCheck(ctx context.Context, names []string, _ bool) error {
+	return s.ACMEIssuer.PreCheck(ctx, names, false)
+}
+
+// reason describes why a request to the ACME server failed. It returns "" for a nil error.
+func reason(err error) string {
+	var refused acme.Problem
+	var lost *url.Error
+	switch {
+	case err == nil:
+		return ""
+	case errors.As(err, &refused):
+		return "the ACME server refused it: " + refused.Detail
+	case errors.As(err, &lost):
+		return "the ACME server does not answer: " + lost.Err.Error()
+	}
+	return err.Error()
+}

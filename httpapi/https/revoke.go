@@ -1,0 +1,118 @@
+package https
+
+import (
+	"context"
+	"crypto"
+	"crypto/rand"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/caddyserver/certmagic"
+	"github.com/mholt/acmez/v3/acme"
+
+	"todod/fsm"
+	"todod/server"
+)
+
+// exposedPrefix is the key prefix of the secrets that hold an exposedKey as JSON.
+const exposedPrefix = "exposed/"
+
+// exposedKey is the private key of a certificate or of an ACME account that was on a stolen disk. The cluster keeps it until the
+// ACME server has revoked it.
+type exposedKey struct {
+	Key     string `json:"key"`               // in PEM
+	Chain   string `json:"chain,omitempty"`   // the certificate, in PEM
+	Account string `json:"account,omitempty"` // the URL of the account
+}
+
+// RevokeAfter calls remove, which deletes the secrets of the cluster. If that succeeds, the nodes revoke the former public
+// certificates and deactivate the ACME account. They keep trying while the ACME server is down.
+func (c *Certificates) RevokeAfter(ctx context.Context, remove func() error) error {
+	node := *c.node.Load()
+	var exposed []string
+	if err := newStorage(node).read(ctx, func(r *server.Reading) { exposed = exposedKeys(r) }); err != nil {
+		return err
+	}
+	if err := remove(); err != nil {
+		return err
+	}
+	for _, value := range exposed {
+		if _, err := node.SetSecret(context.WithoutCancel(ctx), fsm.SetSecret{Key: exposedPrefix + rand.Text(), Value: value}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// exposedKeys returns the keys in certmagic's storage and those that still wait for their revocation, as JSON.
+func exposedKeys(r *server.Reading) (all []string) {
+	for _, key := range r.SecretKeys(exposedPrefix) {
+		all = append(all, secret(r, key))
+	}
+	for _, key := range r.SecretKeys(acmePrefix) {
+		if base, ok := strings.CutSuffix(key, ".key"); ok {
+			var account acme.Account
+			_ = json.Unmarshal([]byte(secret(r, base+".json")), &account) // that of a certificate has no location
+			text, _ := json.Marshal(exposedKey{Key: secret(r, key), Chain: secret(r, base+".crt"), Account: account.Location})
+			all = append(all, string(text))
+		}
+	}
+	return all
+}
+
+// revokeExposed asks the ACME server to revoke each exposed key, and then deletes the key. Several nodes may do so at once.
+func (o *orders) revokeExposed(ctx context.Context) {
+	exposed := map[string]string{}
+	readLocal(o.storage.node, func(r *server.Reading) {
+		for _, key := range r.SecretKeys(exposedPrefix) {
+			exposed[key] = secret(r, key)
+		}
+	})
+	for key, value := range exposed {
+		if time.Since(o.tried[key]) < minRetry {
+			continue
+		}
+		o.tried[key] = time.Now()
+		err := o.revoke(ctx, value)
+		var refused acme.Problem
+		switch {
+		case err == nil || errors.As(err, &refused) && refused.Type == acme.ProblemTypeAlreadyRevoked:
+			o.c.cfg.Logger.Info("revoked a key that was on a stolen disk")
+		case refused.Status/100 == 4 && refused.Status != http.StatusTooManyRequests: // it has expired, or is already deactivated
+			o.c.cfg.Logger.Warn("gave up revoking a key that was on a stolen disk", "err", reason(err))
+		default:
+			o.c.cfg.Logger.Warn("a key that was on a stolen disk is not revoked yet, trying again", "err", reason(err))
+			continue
+		}
+		_, _ = o.storage.node.SetSecret(ctx, fsm.SetSecret{Key: key}) // after a failure, it is revoked again
+	}
+}
+
+// revoke revokes a certificate with its own key (RFC 8555, section 7.6), or deactivates an account (section 7.3.6).
+func (o *orders) revoke(ctx context.Context, value string) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	var e exposedKey
+	if err := json.Unmarshal([]byte(value), &e); err != nil {
+		return err
+	}
+	if e.Account == "" {
+		pair, err := tls.X509KeyPair([]byte(e.Chain), []byte(e.Key))
+		if err != nil {
+			return nil // the certificate for this key was never stored
+		}
+		return o.c.client.RevokeCertificate(ctx, acme.Account{}, pair.Leaf, pair.PrivateKey.(crypto.Signer), acme.ReasonKeyCompromise)
+	}
+	key, err := certmagic.PEMDecodePrivateKey([]byte(e.Key))
+	if err == nil {
+		_, err = o.c.client.GetDirectory(ctx) // UpdateAccount does not fetch it
+	}
+	if err == nil {
+		_, err = o.c.client.UpdateAccount(ctx, acme.Account{Location: e.Account, PrivateKey: key, Status: acme.StatusDeactivated})
+	}
+	return err
+}
