@@ -32,7 +32,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test race fuzz golden lint format bench chaos soak versus planted client check page pictures build install install-test dist deb man clean
+.PHONY: help run demo test race fuzz golden lint format bench chaos plug-test soak versus planted client check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -116,6 +116,10 @@ bench: ## run the Go benchmarks and print how to compare two runs
 # go run ./deploy/chaos -list prints the faults. SEED=n repeats those of an earlier run.
 chaos: ## a minute of faults on real nodes under load, every answer checked
 	go run ./deploy/chaos -seed $(SEED) -for 60s -part 45
+
+# It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
+plug-test: build ## cut the power of each of three machines, and time five clients at the one address
+	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestPullThePlug$$' ./cmd/todod
 
 soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.html)
 	@mkdir -p $(dir $(SOAK))

@@ -10,8 +10,7 @@ import (
 
 // The named settings of the cluster. Each is a row, because the meta row and Settings cannot grow. The names are stored.
 const (
-	SettingAddress     = "address"      // the address at which clients reach the cluster
-	SettingProxy       = "proxy"        // the proxies in front of the cluster
+	SettingAddress     = "address"      // the address at which clients reach the cluster, and its proxies, as JSON
 	SettingAlertAfter  = "alert_after"  // how long a problem lasts before admins get an alert
 	SettingPushContact = "push_contact" // the operator's contact for push services
 	SettingQuota       = "quota_mib"    // the storage quota of each person in MiB, decimal
@@ -23,7 +22,6 @@ var namedSettings = map[string]struct {
 	table byte
 }{
 	SettingAddress:     {2, tabSetting},
-	SettingProxy:       {2, tabSetting},
 	SettingAlertAfter:  {2, tabSetting},
 	SettingPushContact: {2, tabSetting},
 	SettingQuota:       {2, tabDataSetting},

@@ -17,12 +17,12 @@ import (
 func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 	c := req.s.node.Cluster()
 	if !req.admin {
-		return clusterForNonAdmins(&c), nil
+		return req.addAddress(clusterForNonAdmins(&c)), nil
 	}
 	out := api.Cluster{ID: c.ID, Leader: c.Leader, Term: c.Term, Commit: c.Commit, Applied: c.Applied, Snapshot: c.Snapshot,
 		State: string(c.State), Group: c.Group, Folder: c.Folder, Version: c.Version, Reads: c.Reads, GroupVersion: c.GroupVersion,
 		Expect: c.Expect, Sees: c.Sees, Members: make([]api.Member, len(c.Members))}
-	_, out.CA = req.s.cfg.Authority()
+	out = req.addAddress(out)
 	for _, s := range req.s.cfg.Certificates() {
 		out.Certificates = append(out.Certificates, api.Certificate{Host: s.Host, Ends: s.Ends.UTC(), Error: s.Error})
 	}
@@ -74,7 +74,7 @@ func deleteMember(req *request, _ *nothing) (nothing, error) {
 	ctx, cancel := req.bounded()
 	defer cancel()
 	if req.query.is("stolen") {
-		return nothing{}, req.s.node.RemoveStolen(ctx, id, req.principal)
+		return nothing{}, req.s.cfg.RevokeAfter(ctx, func() error { return req.s.node.RemoveStolen(ctx, id, req.principal) })
 	}
 	return nothing{}, req.s.node.RemoveMember(ctx, id)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"todod/httpapi/api"
 	"todod/httpapi/openapi"
 	"todod/server/dial"
 )
@@ -14,9 +15,10 @@ import (
 // cors implements the CORS protocol of the Fetch standard. It allows the configured origins and the origins of cluster members,
 // whose page fails over to this node. Browsers block all other origins.
 type cors struct {
-	named []string
-	node  Node
-	names func() []string // the host names of the cluster, which may lead to any node
+	named   []string
+	node    Node
+	names   func() []string // the host names of the cluster, which may lead to any node
+	address func() *api.ClusterAddress
 }
 
 // allows reports whether a page of an origin may use the API. It reads the members each time, because they change.
@@ -25,7 +27,11 @@ func (c *cors) allows(origin string) bool {
 		return true
 	}
 	host, secure := strings.CutPrefix(origin, dial.HTTPS)
-	return secure && slices.Contains(c.names(), host)
+	if !secure || slices.Contains(c.names(), host) {
+		return secure
+	}
+	a := c.address() // it may have a port
+	return a != nil && a.URL == origin
 }
 
 // memberOrigins returns the origins of the members' pages, as browsers send them.

@@ -18,6 +18,7 @@ type guard struct {
 	origin   *http.CrossOriginProtection
 	hosts    map[string]bool // names of this node, in lower case
 	proxies  []netip.Prefix
+	shared   func(netip.Addr) bool // Config.IsProxy
 	insecure bool
 	accounts func() bool // reports whether the cluster has accounts
 	ignored  func()      // logs once that insecure has no effect any more
@@ -38,7 +39,7 @@ func CheckHost(name string) error {
 }
 
 func newGuard(cfg *Config, accounts func() bool) guard {
-	g := guard{origin: http.NewCrossOriginProtection(), hosts: map[string]bool{}, proxies: cfg.Proxies, insecure: cfg.Insecure, accounts: accounts}
+	g := guard{origin: http.NewCrossOriginProtection(), hosts: map[string]bool{}, proxies: cfg.Proxies, shared: cfg.IsProxy, insecure: cfg.Insecure, accounts: accounts}
 	g.ignored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
 	for _, addr := range cfg.Advertised {
 		host := hostOf(dial.HostPort(addr))

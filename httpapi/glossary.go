@@ -217,7 +217,7 @@ var glossary = plainWords(openapi.Words{
 	"applied":          {Description: "The index of the last log entry that the node applied."},
 	"snapshot":         {Description: "The index of the last log entry in the newest snapshot of the node."},
 	"state":            {Description: "Whether the node belongs to a cluster.", Enum: []any{"empty", "joining", "member", "repairing"}},
-	"host":             {Description: "The host name or IP address that people use for the node. By default the node chooses an address."},
+	"host":             {Description: "The host name or IP address that people use for the cluster. By default the node chooses an address."},
 	"port":             {Description: "The port for HTTPS, 443 by default."},
 	"proxies":          {Description: "IP addresses or networks of proxies that speak HTTPS in place of the node."},
 	"restarts":         {Description: "Whether the node starts again with these addresses."},
@@ -283,6 +283,7 @@ var glossary = plainWords(openapi.Words{
 // plainWords adds the plain fields of todo.Table and the words about accounts to a glossary.
 func plainWords(words openapi.Words) openapi.Words {
 	maps.Copy(words, accountWords)
+	maps.Copy(words, addressWords)
 	maps.Copy(words, reminderWords)
 	for _, f := range todo.Plain() {
 		word := openapi.Schema{Description: f.About}

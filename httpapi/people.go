@@ -79,17 +79,6 @@ func (req *request) sendLink(p fsm.Person, lasts time.Duration) (out api.Link, e
 	return api.Link{Person: p.Name, Link: link, Ends: time.UnixMilli(res.Time).Add(lasts).UTC().Truncate(time.Second)}, nil
 }
 
-// address returns the URL of this node for people.
-func (req *request) address() string {
-	switch {
-	case fromAdminSocket(req.r) && len(req.s.cfg.Advertised) > 0: // requests on the socket have no usable host
-		return dial.URL(req.s.cfg.Advertised[0])
-	case req.isSecure():
-		return "https://" + req.r.Host
-	}
-	return "http://" + req.r.Host
-}
-
 func patchPerson(req *request, in *api.PersonPatch) (out api.Person, err error) {
 	p, err := req.personInPath()
 	if err != nil {

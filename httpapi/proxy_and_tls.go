@@ -35,8 +35,9 @@ type arrival struct {
 }
 
 func (g *guard) arrival(r *http.Request) arrival {
-	proxy := len(g.proxies) > 0 && g.isProxy(remoteIP(r))
-	return arrival{loopback: isLoopback(r), secure: r.TLS != nil, proxy: proxy, forwarded: isProxied(r.Header)}
+	a := arrival{loopback: isLoopback(r), secure: r.TLS != nil, forwarded: isProxied(r.Header)}
+	a.proxy = (a.forwarded || !a.loopback && !a.secure) && g.isProxy(remoteIP(r)) // it matters for no other request
+	return a
 }
 
 // refuse returns an error unless this table allows the request:
@@ -76,7 +77,7 @@ func (g *guard) isProxy(ip netip.Addr) bool {
 			return true
 		}
 	}
-	return false
+	return g.shared != nil && g.shared(ip)
 }
 
 // clientIP returns the address of the client. Behind named proxies it is the last address in X-Forwarded-For that is not such a

@@ -33,9 +33,9 @@ var webPage = formats{"text/html": ""}
 
 var nodeRoutes = []route{
 	{http.MethodGet, "/livez", live, nil, about{id: "live", who: anyone, does: "Check that the process responds", gives: text("OK")}},
-	{http.MethodGet, "/readyz", ready, nil, about{id: "ready", who: anyone, does: "Check that the node can serve requests", how: forwarded, gives: text("OK")}},
+	{http.MethodGet, "/readyz", ready, []string{"for"}, about{id: "ready", who: anyone, does: "Check that the node can serve requests", how: forwarded, gives: text("OK")}},
 	{http.MethodGet, "/ca.pem", getAuthority, nil, about{
-		id: "getAuthority", who: anyone, does: "Read the certificate of the cluster's own authority", more: "Devices that trust it trust this cluster at its private names and addresses, and nothing else that it signs.",
+		id: "getAuthority", who: anyone, does: "Read the certificate of the cluster's own authority", more: "Devices that trust it trust this cluster at its private names and addresses. Its name constraints forbid all others, but some clients ignore them.",
 		gives: formats{"application/x-x509-ca-cert": ""}, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodGet, "/openapi.json", getDescription, nil, about{
@@ -55,7 +55,7 @@ func live(req *request) error { return req.send(http.StatusOK, textPlain, plainO
 
 // ready serves the readiness probe.
 func ready(req *request) error {
-	if err := req.s.node.Ready(); err != nil {
+	if err := req.readiness(); err != nil {
 		f := *asFailure(err)
 		if api.Statuses[f.code] != http.StatusServiceUnavailable {
 			f.code = api.CodeNoLeader // probes expect only 200 or 503

@@ -44,6 +44,14 @@ type Config struct {
 	Certificates func() []https.Status
 	// Pin returns the SHA-256 of the CA that clients must trust, or "" if the node's certificate is publicly trusted.
 	Pin func() string
+	// Address returns the cluster's address, or nil. By default there is none.
+	Address func() *api.ClusterAddress
+	// IsProxy reports whether the cluster trusts a proxy that is not in Proxies. It may be nil.
+	IsProxy func(netip.Addr) bool
+	// ShouldServe answers /readyz?for=, as server.Node.ShouldServe does. By default Node.Ready decides.
+	ShouldServe func(ctx context.Context, shared string) error
+	// RevokeAfter wraps the removal of a stolen node, as https.Certificates.RevokeAfter does. By default nothing is revoked.
+	RevokeAfter func(ctx context.Context, remove func() error) error
 	// Setup changes the addresses of this node for POST /v1/cluster/setup. By default that is refused.
 	Setup func(ctx context.Context, in api.Setup) (api.Addresses, error)
 	Now   func() time.Time // decides what is overdue and which day is today; time.Now by default
@@ -68,6 +76,12 @@ func (c *Config) fill() {
 	}
 	if c.Certificates == nil {
 		c.Certificates = func() []https.Status { return nil }
+	}
+	if c.Address == nil {
+		c.Address = func() *api.ClusterAddress { return nil }
+	}
+	if c.RevokeAfter == nil {
+		c.RevokeAfter = func(_ context.Context, remove func() error) error { return remove() }
 	}
 	if c.Pin == nil {
 		c.Pin = func() string { return "" }
@@ -116,7 +130,7 @@ type Server struct {
 func New(cfg Config) *Server {
 	cfg.fill()
 	s := &Server{cfg: cfg, node: cfg.Node, log: cfg.Logger, metrics: newMetrics(cfg.Metrics),
-		cors: cors{named: cfg.Origins, node: cfg.Node, names: cfg.Names}, gzips: newGzips(), boot: rand.Text()[:8]}
+		cors: cors{named: cfg.Origins, node: cfg.Node, names: cfg.Names, address: cfg.Address}, gzips: newGzips(), boot: rand.Text()[:8]}
 	s.guard = newGuard(&cfg, s.hasAccounts)
 	s.clients = connlimit.New(cfg.maxConnections, cfg.Metrics, s.log)
 	s.transfers = newSlots(maxTransfers)

@@ -101,7 +101,7 @@ func (req *request) sendPage(about pageData, members bool) error {
 	about.Node, about.Members = c.ID, []map[string]string{}
 	var origins []string
 	if members {
-		origins = memberOrigins(req.s.node)
+		origins = policySources(memberOrigins(req.s.node))
 		for _, m := range c.Members {
 			about.Members = append(about.Members, map[string]string{"id": m.ID, "http": m.HTTP})
 		}

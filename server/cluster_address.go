@@ -13,9 +13,6 @@ import (
 	"todod/server/dial"
 )
 
-// addressKey is the key of the secret that holds the ClusterAddress as JSON.
-const addressKey = "address"
-
 // ClusterAddress is the address at which people reach the cluster. It is zero until 'todod setup' has run.
 type ClusterAddress struct {
 	URL     string   `json:"url"`               // https://HOST or https://HOST:PORT
@@ -44,9 +41,15 @@ func (n *Node) ClusterAddress() (a ClusterAddress) {
 	return a
 }
 
-// SetClusterAddress changes the cluster's address. Errors are those of Write.
+// SetClusterAddress changes the cluster's address. It needs cluster version 2. Errors are those of Write.
 func (n *Node) SetClusterAddress(ctx context.Context, a ClusterAddress) error {
-	_, err := n.SetSecret(ctx, fsm.SetSecret{Key: addressKey, Value: string(mustJSON(a))})
+	if err := adminError(n.ChangeAccounts(ctx, fsm.SetSetting{Name: fsm.SettingAddress, Value: string(mustJSON(a))}, fsm.Root)); err != nil {
+		return err
+	}
+	r, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root}) // wait until the local replica has it
+	if err == nil {
+		r.Close()
+	}
 	return err
 }
 
@@ -65,7 +68,7 @@ func (n *Node) URL() string {
 }
 
 func addressIn(v *fsm.View) (a ClusterAddress) {
-	if stored, ok := v.Secret(addressKey, 0); !ok || json.Unmarshal([]byte(stored.Value), &a) != nil {
+	if json.Unmarshal([]byte(v.Setting(fsm.SettingAddress)), &a) != nil {
 		return addressFromNames(v)
 	}
 	if m, ok := v.Member(a.Node); ok {

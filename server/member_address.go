@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"slices"
 	"sync"
 
 	"github.com/hashicorp/raft"
@@ -105,19 +106,23 @@ func (g *group) learnFromLog() {
 	})
 }
 
-// findMembers asks the nodes of --join for the addresses of the members while this node knows no leader.
+// findMembers looks for members at --join and at the cluster's address while this node knows no leader.
 func (g *group) findMembers() {
-	for pause := joinEvery; len(g.node.cfg.Join) > 0 && wait(g.ctx, pause); {
+	for pause := joinEvery; wait(g.ctx, pause); {
 		if g.leaderID() != "" {
 			pause = joinEvery
 			continue
 		}
-		g.node.askForMembers(g.node.cfg.Join)
+		targets := slices.Clip(g.node.cfg.Join)
+		if a := g.node.ClusterAddress(); a.URL != "" && a.Node == "" && len(a.Proxies) == 0 {
+			targets = append(targets, a.URL)
+		}
+		g.node.askForMembers(targets)
 		pause = min(2*pause, downAfter)
 	}
 }
 
-// askForMembers asks the nodes of --join for their peer addresses.
+// askForMembers asks the nodes at targets for their peer addresses.
 func (n *Node) askForMembers(targets []string) {
 	var all sync.WaitGroup
 	for _, addr := range joining.Addrs(targets...) {

@@ -52,6 +52,7 @@ func (n *Node) answerStranger(ctx context.Context, from peer.Question) string {
 	}
 	if s.Hash != "" {
 		a.Proof = jointoken.Proof(s.Hash, jointoken.Member, from.Binding)
+		n.addPreview(&a, from.From, s.Token)
 	}
 	return string(mustJSON(a))
 }

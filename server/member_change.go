@@ -260,7 +260,7 @@ func (l *leadership) recordMember(ctx context.Context, m fsm.Member) error {
 	}
 	res, err := l.proposeCommand(ctx, cmd)
 	if err == nil && res.Code != 0 {
-		err = memberError(res.Code)
+		err = memberError(res.Code, m.ID)
 	}
 	return err
 }
@@ -354,10 +354,10 @@ func configError(err error) error {
 }
 
 // memberError returns why the state machine refused a change of the members.
-func memberError(code todo.Code) error {
+func memberError(code todo.Code, id string) error {
 	switch code {
 	case fsm.MemberKnown:
-		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder: join with an empty folder and a new --id")
+		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): join with an empty folder and a new --id, or TODOD_ID in /etc/todod.env", id)
 	case fsm.TokenInvalid:
 		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token'")
 	}

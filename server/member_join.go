@@ -214,13 +214,18 @@ func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) erro
 	return nil
 }
 
-// mayLeave checks that there is a cluster to join before this node discards its own.
-func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
+// checkUnused returns an error unless this is a cluster of one without data.
+func (g *group) checkUnused() error {
 	conf := g.configuration()
 	if len(conf.Servers) > 1 {
 		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then start it again with an empty folder and a new --id", len(conf.Servers))
 	}
-	if err := g.neverWritten(); err != nil {
+	return g.neverWritten()
+}
+
+// mayLeave checks that there is a cluster to join before this node discards its own.
+func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
+	if err := g.checkUnused(); err != nil {
 		return err
 	}
 	cluster, err := n.clusterOf(ctx, target)

@@ -67,7 +67,7 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 		return nil
 	}
 	if t.Nodes == 0 || t.End < l.g.node.cfg.Now().UnixMilli() {
-		return memberError(fsm.TokenInvalid)
+		return memberError(fsm.TokenInvalid, req.ID)
 	}
 	if err := l.callBack(ctx, req); err != nil {
 		return err

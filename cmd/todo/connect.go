@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"strings"
 	"sync"
@@ -28,7 +29,15 @@ func (a *app) withClient(do command) func(*cobra.Command, []string) error {
 		}
 		defer c.Close()
 		defer tries.giveUp()
-		return tries.explain(c, do(ctx, c, cmd, args))
+		if err := do(ctx, c, cmd, args); err != nil {
+			return tries.explain(c, err)
+		}
+		tries.mu.Lock()
+		silent := maps.Clone(tries.silent)
+		tries.told = true // the command is done
+		tries.mu.Unlock()
+		a.refreshServers(ctx, c, silent)
+		return nil
 	}
 }
 

@@ -87,15 +87,7 @@ func (a *app) saveSession(ctx context.Context, cmd *cobra.Command, c *api.Client
 	if again, err := a.Client(); err == nil {
 		defer again.Close()
 		if cluster, err := again.Cluster(ctx); err == nil {
-			for _, m := range cluster.Members {
-				if at, err := c.At(m.HTTP); err == nil && secrets[at.Addrs()[0]] != secret {
-					secrets[at.Addrs()[0]] = secret
-					if cluster.CA != "" { // the cluster CA signs for nodes that have no other certificate
-						secrets[cli.AuthorityOf+at.Addrs()[0]] = cluster.CA
-					}
-					servers = append(servers, at.Addrs()[0])
-				}
-			}
+			servers = withServers(servers, shareSession(secrets, secret, c, &cluster)...)
 		}
 	}
 	if err := cli.SaveCredentials(a.Credentials, secrets); err != nil {

@@ -43,6 +43,9 @@ func (a *app) addPhone(ctx context.Context, c *api.Client, cmd *cobra.Command, t
 		out.User, out.Password = who.Person.Name, made.Token
 	}
 	public := slices.ContainsFunc(cluster.Certificates, func(s api.Certificate) bool { return s.Host == node.Hostname() && !s.Ends.IsZero() })
+	if cluster.Address != nil {
+		public = !cluster.Address.OwnCA
+	}
 	if node.Scheme == "https" && cluster.CA != "" && !public {
 		out.Trust = node.String() + "/ca.pem"
 	}
@@ -109,13 +112,21 @@ func renderQR(code *qr.QrCode, paint func(sgr, text string) string) string {
 // halfBlocks are the block characters: empty, upper half, lower half and full.
 var halfBlocks = [4]string{" ", "▀", "▄", "█"}
 
-// addressForPhones returns the address of a node that phones can most likely use.
+// addressForPhones returns the cluster's address, or else that of a live node that phones can most likely use.
 func addressForPhones(c *api.Client, cluster *api.Cluster) *url.URL {
 	all := c.Addrs()
 	for _, m := range cluster.Members {
-		if at, err := c.At(m.HTTP); err == nil {
+		at, err := c.At(m.HTTP)
+		switch {
+		case err != nil:
+		case m.Alive == nil || *m.Alive:
 			all = append(all, at.Addrs()...)
+		default:
+			all = slices.DeleteFunc(all, func(node string) bool { return node == at.Addrs()[0] })
 		}
+	}
+	if cluster.Address != nil {
+		all = append([]string{cluster.Address.URL}, all...)
 	}
 	var first *url.URL
 	for _, node := range all {

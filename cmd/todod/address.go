@@ -1,6 +1,7 @@
 package main
 
 import (
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -16,13 +17,15 @@ import (
 // localAddr is an address of this machine.
 type localAddr struct {
 	ip        netip.Addr
-	bridge    bool // it belongs to containers or virtual machines
+	network   netip.Prefix
+	device    string
+	bridge    bool // it may belong to containers or virtual machines
 	temporary bool // it changes every day (RFC 8981)
 	usual     bool // it is the source address of the default route
 }
 
-// localAddrs returns the addresses of this machine.
-func localAddrs() (all []localAddr, err error) {
+// localAddrs returns the addresses of this machine, without the cluster's shared address.
+func localAddrs(shared string) (all []localAddr, err error) {
 	usual := map[netip.Addr]bool{}
 	for _, far := range []string{"198.51.100.1:9", "[2001:db8::1]:9"} {
 		if conn, err := net.Dial("udp", far); err == nil { // sends nothing
@@ -42,9 +45,9 @@ func localAddrs() (all []localAddr, err error) {
 		}
 		_, err = os.Stat(filepath.Join("/sys/class/net", i.Name, "bridge"))
 		for _, a := range addrs {
-			if prefix, e := netip.ParsePrefix(a.String()); e == nil {
+			if prefix, e := netip.ParsePrefix(a.String()); e == nil && prefix.Addr().String() != shared {
 				ip := prefix.Addr().Unmap()
-				all = append(all, localAddr{ip, err == nil, temporary[ip], usual[ip]})
+				all = append(all, localAddr{ip, prefix.Masked(), i.Name, err == nil, temporary[ip], usual[ip]})
 			}
 		}
 	}
@@ -76,6 +79,8 @@ func temporaryAddrs() map[netip.Addr]bool {
 // The kinds of address, from worst to best.
 const (
 	unfit     = iota
+	private6  // some devices lack IPv6
+	public6   // home routers block it, and the cluster's CA cannot sign it
 	private   // a home or office network
 	tailscale // a VPN in 100.64.0.0/10
 	public
@@ -83,8 +88,12 @@ const (
 
 func (a localAddr) kind() int {
 	switch {
-	case a.bridge, a.temporary, !a.ip.IsGlobalUnicast():
+	case a.bridge && !a.usual, a.temporary, !a.ip.IsGlobalUnicast():
 		return unfit
+	case a.ip.Is6() && https.IsPublic(a.ip.String()):
+		return public6
+	case a.ip.Is6():
+		return private6
 	case https.IsPublic(a.ip.String()):
 		return public
 	case netip.MustParsePrefix("100.64.0.0/10").Contains(a.ip):
@@ -93,14 +102,11 @@ func (a localAddr) kind() int {
 	return private
 }
 
-// bestAddr returns the address that other machines can most likely reach. It prefers public addresses, then the address of the
-// default route, then IPv4, because some machines lack IPv6.
+// bestAddr returns the address that other machines can most likely reach. Among those of the best kind, it prefers the
+// address of the default route.
 func bestAddr(all []localAddr) (best netip.Addr, ok bool) {
 	rank := func(a localAddr) (r int) {
-		if r = 4 * a.kind(); a.usual {
-			r += 2
-		}
-		if a.ip.Is4() {
+		if r = 2 * a.kind(); a.usual {
 			r++
 		}
 		return r
@@ -110,4 +116,17 @@ func bestAddr(all []localAddr) (best netip.Addr, ok bool) {
 	}
 	a := slices.MaxFunc(all, func(a, b localAddr) int { return rank(a) - rank(b) })
 	return a.ip, a.kind() != unfit
+}
+
+// isFloating reports whether ip lies in an IPv4 network in which this machine has another primary address. Such an address may
+// move between machines, so a node must not take it as its own.
+func isFloating(all []localAddr, text string) bool {
+	ip, err := netip.ParseAddr(text)
+	primary := map[string]netip.Addr{} // by device; the kernel lists it first
+	for _, a := range all {
+		if a.network.Contains(ip) && !a.network.IsSingleIP() && !primary[a.device].IsValid() {
+			primary[a.device] = a.ip
+		}
+	}
+	return err == nil && ip.Is4() && !ip.IsLoopback() && len(primary) > 0 && !slices.Contains(slices.Collect(maps.Values(primary)), ip)
 }

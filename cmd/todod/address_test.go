@@ -18,7 +18,9 @@ func TestBestAddr(t *testing.T) {
 		{"nothing", nil, ""},
 		{"loopback only", []localAddr{at("127.0.0.1"), at("::1"), at("fe80::1")}, ""},
 		{"a server", []localAddr{at("127.0.0.1"), at("10.0.0.5"), usual(at("203.0.113.7")), usual(at("2606:4700::1"))}, "203.0.113.7"},
-		{"a server with IPv6 alone", []localAddr{usual(at("10.0.0.5")), usual(at("2606:4700::1"))}, "2606:4700::1"},
+		{"a server with IPv6 alone", []localAddr{at("fd00::2"), usual(at("2606:4700::1"))}, "2606:4700::1"},
+		{"at home, with IPv6", []localAddr{usual(at("2606:4700::1")), usual(at("192.168.1.10"))}, "192.168.1.10"},
+		{"a host of virtual machines", []localAddr{bridge(at("172.17.0.1")), usual(bridge(at("192.168.1.10")))}, "192.168.1.10"},
 		{"at home, with Docker", []localAddr{bridge(at("172.17.0.1")), at("10.8.0.1"), usual(at("192.168.1.10")), usual(at("fd00::2"))}, "192.168.1.10"},
 		{"a temporary address", []localAddr{usual(temporary(at("2606:4700::2"))), at("192.168.1.10")}, "192.168.1.10"},
 		{"Tailscale", []localAddr{usual(at("192.168.1.10")), at("100.101.102.103")}, "100.101.102.103"},
@@ -30,7 +32,7 @@ func TestBestAddr(t *testing.T) {
 			t.Errorf("%s: %s, %v, want %q", c.name, got, ok, c.want)
 		}
 	}
-	all, err := localAddrs()
+	all, err := localAddrs("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,7 @@ func TestE2EPublicCertificates(t *testing.T) {
 	if _, code, _ := strings.Cut(link, "#"); strings.Contains(code, ".") {
 		t.Errorf("the link names an authority, but browsers trust the certificate: %s", link)
 	}
-	m[1].run(join, "n2 joined the cluster")
+	m[1].run(join, "Add this DNS record for n2: todo.example.org. 60 IN A 203.0.113.2")
 	m[2].run(join, "n3 joined the cluster")
 	acme.run("curl -s --cacert cert.pem https://203.0.113.4:15000/roots/0 -o root.pem", "")
 	acme.run("curl -s --cacert root.pem https://todo.example.org/readyz", "OK")

@@ -21,6 +21,9 @@ type machine struct {
 	dir  string // where its commands run
 	env  []string
 	node *localnode.Process
+
+	bridge, port string // the switch, and the device that connects the machine to it
+	keepalived   *localnode.Process
 }
 
 // networks counts the calls to newMachines.
@@ -36,7 +39,7 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 		t.Skipf("this machine has no network namespaces: %v %s", err, out)
 	}
 	// Each test needs unique names, because the kernel removes an earlier test's devices shortly after its namespaces.
-	id := fmt.Sprintf("td%d%c", os.Getpid()%100_000, 'a'+networks.Add(1))
+	id := fmt.Sprintf("td%d-%d", os.Getpid()%100_000, networks.Add(1))
 	ip := func(line string, args ...any) {
 		t.Helper()
 		if out, err := exec.Command("ip", strings.Fields(fmt.Sprintf(line, args...))...).CombinedOutput(); err != nil {
@@ -49,6 +52,7 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 	var all []*machine
 	for i := range n {
 		m := &machine{t: t, name: fmt.Sprintf("%sn%d", id, i+1), ip: fmt.Sprintf("%s.%d", network, i+1), dir: t.TempDir()}
+		m.bridge, m.port = id, fmt.Sprintf("%sv%d", id, i+1)
 		ip("netns add %s", m.name)
 		t.Cleanup(func() { ip("netns del %s", m.name) })
 		ip("link add %sv%d type veth peer name eth0 netns %s", id, i+1, m.name)
@@ -61,10 +65,10 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 	return all
 }
 
-// start runs a node as after installation, without address flags.
+// start runs a node as after installation, without address flags. An empty id stands for the host name.
 func (m *machine) start(id string) {
 	m.t.Helper()
-	cmd := m.command("todod serve --id " + id)
+	cmd := m.command("todod serve --id=" + id)
 	log, err := os.OpenFile(filepath.Join(m.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		m.t.Fatal(err)
@@ -81,7 +85,7 @@ func (m *machine) start(id string) {
 		}
 	})
 	waitFor(m.t, id+" to serve", func() error {
-		_, err := m.try("todod status")
+		_, err := m.try("todod members")
 		return err
 	})
 }
@@ -93,7 +97,8 @@ func (m *machine) command(line string) *exec.Cmd {
 		args[0] = program(m.t, args[0])
 	}
 	cmd := exec.Command("ip", append([]string{"netns", "exec", m.name}, args...)...)
-	cmd.Dir, cmd.Env = m.dir, append([]string{"HOME=" + m.dir, "SUDO_USER=ann", "PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE")}, m.env...)
+	cmd.Dir, cmd.Env = m.dir, append([]string{"HOME=" + m.dir, "SUDO_USER=ann", "PATH=" + os.Getenv("PATH"), "GORACE=" + os.Getenv("GORACE"),
+		"TODOD_ETC=" + filepath.Join(m.dir, "etc"), "TODOD_ACME_URL=https://127.0.0.1:1/dir"}, m.env...)
 	return cmd
 }
 

@@ -24,6 +24,7 @@ type serveFlags struct {
 	cfg        server.Config
 	http       string
 	https      string
+	redirect   string
 	cert, key  string
 	acmeURL    string
 	acmeCA     string
@@ -46,6 +47,7 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&c.Data, "data", "./data", "the node's files are in `DIR`/ID")
 	fs.StringVar(&f.http, "http", "127.0.0.1:5454", "`ADDR` for clients. Only loopback addresses speak HTTP; all others need HTTPS and accounts")
 	fs.StringVar(&f.https, "https", "", "`ADDR` for clients that use HTTPS (default none)")
+	fs.StringVar(&f.redirect, "redirect", "", "`ADDR` at which browsers are redirected to the cluster's address, or off (default none)")
 	fs.StringVar(&f.cert, "cert", "", "`FILE` with the certificate for HTTPS and those that signed it, in PEM; read again when it changes")
 	fs.StringVar(&f.key, "key", "", "`FILE` with the key of --cert, in PEM")
 	fs.StringVar(&f.acmeURL, "acme-url", "", "`URL` of the ACME directory that signs certificates for public names and addresses (default Let's Encrypt)")
@@ -184,6 +186,9 @@ func (f *serveFlags) checkAddrs() error {
 	err := cmp.Or(dial.CheckListen("--http", f.http), dial.CheckListen("--raft", c.Raft))
 	if err == nil && f.https != "" {
 		err = dial.CheckListen("--https", f.https)
+	}
+	if err == nil && f.redirect != "" && f.redirect != "off" {
+		err = dial.CheckListen("--redirect", f.redirect)
 	}
 	if err == nil && f.pprof != "" {
 		err = dial.CheckLoopback("--pprof", f.pprof)

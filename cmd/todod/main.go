@@ -37,7 +37,7 @@ unreachable (try again later), 6 not allowed.`,
   todod status --server 127.0.0.1:5454,127.0.0.1:5455
   todod demo`,
 	}
-	root.AddCommand(serveCommand(), setupCommand(env), statusCommand(env), membersCommand(env), eventsCommand(),
+	root.AddCommand(serveCommand(), setupCommand(env), checkAddressCommand(), statusCommand(env), membersCommand(env), eventsCommand(),
 		backupCommand(env), restoreCommand(), verifyCommand(),
 		tokenCommand(env), secretCommand(), joinCommand(), leaveCommand(), removeCommand(env), promoteCommand(env), transferCommand(env), settingsCommand(), userCommand(), auditCommand(), recoverCommand(), demoCommand(env), benchCommand())
 	return root

@@ -48,13 +48,14 @@ func printResult(cmd *cobra.Command, conn *cli.Connection, fact any, format stri
 
 func joinCommand() *cobra.Command {
 	var conn cli.Connection
-	var ports api.Setup
+	var ports setupFlags
 	var nonVoter bool
 	cmd := &cobra.Command{
 		Use: "join [TOKEN | ADDR]", Short: "add the node at --server to another cluster",
 		Long: `join adds the running node at --server to another cluster. 'todod token' prints a token on any node of
 that cluster. Without an argument, join reads it from standard input, so that it stays out of the shell's history.
 If other machines cannot reach this node yet, join first chooses its address, as 'todod setup' does: the one from which the cluster sees it.
+The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
 A node that holds to-dos is refused.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
@@ -63,17 +64,25 @@ A node that holds to-dos is refused.`,
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	addSetupFlags(cmd, &ports)
+	ports.addShared(cmd)
 	cmd.Flags().BoolVar(&nonVoter, "non-voter", false, "join as a full copy without a vote, whose loss stops nothing; for the second of two machines")
 	cmd.RunE = withClient(&conn, conn.One, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		to, err := joinTarget(cmd.InOrStdin(), args)
 		if err != nil {
 			return err
 		}
+		var at api.Addresses
 		if ports.Token = to.Token; to.Token != "" && conn.ViaSocket() {
-			if _, err := setUp(cmd.Context(), c, ports); err != nil {
+			if at, _, err = setUp(cmd.Context(), &conn, ports.Setup); err != nil {
 				return err
 			}
+			if c, err = conn.One(); err != nil { // the socket may have moved
+				return err
+			}
+			defer c.Close()
+			var cancel context.CancelFunc
+			ctx, cancel = conn.Bound(cmd.Context())
+			defer cancel()
 		}
 		before, err := c.Cluster(ctx)
 		if err != nil {
@@ -98,6 +107,7 @@ A node that holds to-dos is refused.`,
 		if err != nil {
 			return err
 		}
+		defer ports.afterJoin(cmd, &conn, c, at)
 		if !conn.JSON() {
 			defer explainRole(ctx, cmd.ErrOrStderr(), c, nonVoter)
 		}

@@ -26,6 +26,7 @@ import (
 // ports holds the listeners for clients: --http, --https and the admin socket.
 type ports struct {
 	http, https net.Listener // https is nil without --https
+	socket      net.Listener // nil without an admin socket
 	all         []net.Listener
 	node        atomic.Pointer[server.Node] // nil until the node is open
 
@@ -74,11 +75,22 @@ func (p *ports) close() {
 	}
 }
 
+// closeSocket stops accepting connections on the admin socket. Open ones stay.
+func (p *ports) closeSocket() {
+	if p.socket != nil {
+		_ = p.socket.Close()
+	}
+}
+
 // serve serves on all listeners. The channel receives each listener's final error.
 func (p *ports) serve(web *http.Server) <-chan error {
 	failed := make(chan error, len(p.all))
 	for _, l := range p.all {
-		go func() { failed <- web.Serve(l) }()
+		go func() {
+			if err := web.Serve(l); !errors.Is(err, net.ErrClosed) { // see closeSocket
+				failed <- err
+			}
+		}()
 	}
 	return failed
 }
@@ -93,6 +105,15 @@ func (p *ports) advertised(f *serveFlags) string {
 		return addr
 	}
 	return dial.HTTPS + strings.TrimSuffix(addr, ":443")
+}
+
+// local returns the address at which programs on this machine reach --http.
+func (p *ports) local() string {
+	addr := p.http.Addr().(*net.TCPAddr)
+	if addr.IP.IsUnspecified() {
+		return fmt.Sprintf("127.0.0.1:%d", addr.Port)
+	}
+	return addr.String()
 }
 
 // renewCertificates obtains and renews the certificates for the advertised address until ctx ends.
@@ -142,7 +163,7 @@ func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	l, err := dial.ListenSocket(path)
 	switch {
 	case err == nil:
-		p.all = append(p.all, l)
+		p.socket, p.all = l, append(p.all, l)
 	case errors.Is(err, syscall.EADDRINUSE):
 		return errors.New("--socket " + path + " is in use by another process: stop it, or give another file")
 	case f.socket != "":

@@ -130,7 +130,9 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	ports.renewCertificates(ctx, cfg.AdvertiseHTTP)
-	setup := &addressChooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, log: log, again: make(chan struct{}, 1)}
+	setup := &addressChooser{f: f, cfg: cfg, node: node, certificates: ports.certificates, ports: ports, log: log, again: make(chan func() error, 1)}
+	go setup.watchAddress(ctx)
+	serveRedirect(f.redirect, node.URL, log)
 	web := newHTTPServer(node, cfg, f, log, reg, setup)
 	failed := ports.serve(web)
 	log.Info("serving", "node", node.ID(), "http", ports.http.Addr().String(), "version", cfg.Version)
@@ -142,12 +144,12 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 		return cleanUpAfterExit(node, web, log)
 	case err := <-failed:
 		return errors.Join(err, node.Close())
-	case <-setup.again:
+	case finish := <-setup.again:
 		log.Info("starting again with other addresses")
 		if err := stop(node, web); err != nil {
 			return withExitCode(err)
 		}
-		return errRestart
+		return cmp.Or(finish(), errRestart)
 	case sig := <-stopping:
 		log.Info("stopping", "signal", sig.String())
 		notifySystemd("STOPPING=1")
@@ -239,6 +241,10 @@ func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.L
 		Authority:      setup.certificates.Authority,
 		Names:          setup.certificates.Names,
 		Certificates:   setup.certificates.Status,
+		Address:        setup.describe,
+		IsProxy:        setup.isProxy,
+		ShouldServe:    n.ShouldServe,
+		RevokeAfter:    setup.certificates.RevokeAfter,
 		Pin:            setup.pin,
 		Setup:          setup.choose,
 		RequestTimeout: cfg.RequestTimeout,

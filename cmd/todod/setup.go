@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"runtime/debug"
@@ -16,6 +17,7 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
+	"todod/server/dial"
 )
 
 const (
@@ -25,88 +27,202 @@ const (
 	clockTimeout = time.Minute
 	// restartTimeout is how long a node may take to restart and obtain a certificate.
 	restartTimeout = 90 * time.Second
+	// leaderTimeout is how long setup waits for a running node to find a leader.
+	leaderTimeout = 5 * time.Second
 )
+
+// setupFlags are the flags of todod setup. join has some of them.
+type setupFlags struct {
+	api.Setup
+	name string
+	yes  bool
+	etc  string
+}
 
 func setupCommand(env func(string) string) *cobra.Command {
 	var conn cli.Connection
-	var in api.Setup
-	var name string
-	var yes bool
+	var f setupFlags
 	cmd := &cobra.Command{
 		Use: "setup [NAME | ADDRESS]", Short: "let people and other machines use the node on this machine",
 		Long: `setup makes the node on this machine ready for other machines. It chooses the address at which they reach it, switches to
 HTTPS, makes the first account, and prints the link for that person and the line with which other machines join.
 
-With the host name of a server, that server gets a certificate that browsers trust. Without a name, setup takes a public address of
-this machine, else one of Tailscale, else that of the local network. Run it again with another name or address to change that.
+The cluster has one address for phones and bookmarks. At home, give --shared-address: it moves to another machine when one
+fails. On the internet, give a NAME with a DNS record for each machine: it gets a certificate that browsers trust. Behind Caddy,
+nginx or a load balancer, give --proxy and a NAME. Otherwise the address is that of this machine, and fails with it.
 
-If Caddy or nginx already serves websites on this machine, name it with --proxy. The node then takes no port for HTTPS.`,
-		Example: `  sudo todod setup todo.example.org
-  sudo todod setup                                        # at home
-  sudo todod setup --proxy 127.0.0.1 todo.example.org     # behind Caddy or nginx`,
+Run setup again to change the address. Without arguments it keeps the cluster's address, and adapts this machine to it. That also
+works without a leader.`,
+		Example: `  sudo todod setup --shared-address 192.168.1.250         # at home
+  sudo todod setup todo.example.org
+  sudo todod setup --proxy 10.0.0.9 todo.example.org      # behind Caddy or nginx`,
 		Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	conn.AddAdminFlags(cmd)
-	addSetupFlags(cmd, &in)
-	cmd.Flags().StringVar(&name, "name", "", "`NAME` of the first person (default yours on this machine)")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	f.addShared(cmd)
+	cmd.Flags().StringVar(&f.Shared, "shared-address", "", "a free `IP` address of the local network, which the machines share by keepalived")
+	cmd.Flags().StringSliceVar(&f.Forget, "forget", nil, "stop using an earlier `NAME` or shared address")
+	cmd.Flags().StringVar(&f.name, "name", "", "`NAME` of the first person (default yours on this machine)")
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask")
 	cmd.RunE = withClient(&conn, conn.Client, func(_ context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		ctx := cmd.Context() // setup may take longer than --timeout
 		if len(args) > 0 {
-			in.Host = args[0]
+			f.Host = args[0]
 		}
-		if err := awaitClock(ctx, time.Now); err != nil {
-			return err
-		}
-		before, err := c.Cluster(ctx)
-		if err != nil {
-			return err
-		}
-		people, err := c.People(ctx)
-		if err != nil {
-			return err
-		}
-		if len(people.People) == 0 && len(before.Members) > 1 && !yes {
-			if err := confirm(cmd, strings.Join(memberNames(before), ", ")+" joined without a token. They stay members, so all of them must be yours."); err != nil {
-				return err
-			}
-		}
-		at, err := setUp(ctx, c, in)
-		if err != nil {
-			return err
-		}
-		var done setupDone
-		done.URL, done.Raft, done.Closed = at.HTTP, at.Raft, at.Closed
-		if len(people.People) == 0 {
-			link, err := c.AddPerson(ctx, api.NewPerson{Name: cmp.Or(name, env("SUDO_USER"), env("USER"), "admin"), Admin: true})
-			if err != nil {
-				return err
-			}
-			done.Link = &link
-		}
-		if done.Join, err = c.MakeToken(ctx, api.MakeToken{}); err != nil {
-			return err
-		}
-		if now, err := c.Cluster(ctx); err == nil {
-			for _, cert := range now.Certificates {
-				if cert.Ends.IsZero() {
-					fmt.Fprintf(cmd.ErrOrStderr(), "browsers will warn about %s, because it has no certificate yet. The node keeps trying: see 'todod status'\n", cli.Safe(cert.Host))
-				}
-			}
-		}
-		if conn.JSON() {
-			return cli.PrintJSON(cmd.OutOrStdout(), done)
-		}
-		_, err = fmt.Fprint(cmd.OutOrStdout(), done.text(&in))
-		return err
+		f.name = cmp.Or(f.name, env("SUDO_USER"), env("USER"), "admin")
+		return f.run(cmd, &conn, c)
 	})
 	return cmd
 }
 
-// addSetupFlags adds the flags that setup and join share.
-func addSetupFlags(cmd *cobra.Command, in *api.Setup) {
-	cmd.Flags().StringSliceVar(&in.Proxies, "proxy", nil, "`IP[,NETWORK...]` of proxies that speak HTTPS in place of the node")
-	cmd.Flags().IntVar(&in.Port, "port", 0, "port for HTTPS (default 443)")
+// addShared adds the flags that setup and join share.
+func (f *setupFlags) addShared(cmd *cobra.Command) {
+	cmd.Flags().StringSliceVar(&f.Proxies, "proxy", nil, "`IP[,NETWORK...]` of proxies that speak HTTPS in place of the node")
+	cmd.Flags().IntVar(&f.Port, "port", 0, "port for HTTPS (default that of the cluster's address, or 443)")
+	cmd.Flags().StringVar(&f.etc, "etc", "/etc", "write the files for keepalived below `DIR`")
+	_ = cmd.Flags().MarkHidden("etc")
+}
+
+func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client) error {
+	ctx := cmd.Context() // setup may take longer than --timeout
+	if err := awaitClock(ctx, time.Now); err != nil {
+		return err
+	}
+	before, err := c.Cluster(ctx)
+	if err != nil {
+		return err
+	}
+	var k *keepalived
+	if f.Shared != "" {
+		if k, err = planKeepalived(ctx, f.etc, f.Shared, &before); err != nil {
+			return err
+		}
+	}
+	if _, err := f.needsAccount(cmd, c, &before); err != nil {
+		return err
+	}
+	at, now, err := setUp(ctx, conn, f.Setup)
+	if err == nil && at.Pending && now.Leader != "" { // the new address has brought the leader back
+		at, now, err = setUp(ctx, conn, f.Setup)
+	}
+	if err != nil {
+		return err
+	}
+	if at.Pending {
+		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("this node is now at %s, but the cluster's address cannot change without a leader: run this command again when there is one", at.Raft)}
+	}
+	if err := shareAddress(ctx, c, cmd.ErrOrStderr(), k, f.etc, at.Local); err != nil {
+		return err
+	}
+	if now.Leader == "" {
+		return printResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. If all machines have moved, add TODOD_JOIN=%[1]s to /etc/todod.env on the others and restart them.", at.Raft)
+	}
+	done := setupDone{URL: cmp.Or(at.URL, at.HTTP), Raft: at.Raft, Closed: at.Closed}
+	if first, err := f.needsAccount(cmd, c, &now); err != nil {
+		return err
+	} else if first {
+		link, err := c.AddPerson(ctx, api.NewPerson{Name: f.name, Admin: true})
+		if err != nil {
+			return err
+		}
+		done.Link = &link
+	}
+	if done.Join, err = c.MakeToken(ctx, api.MakeToken{}); err != nil {
+		return err
+	}
+	if later, err := c.Cluster(ctx); err == nil {
+		now = later
+	}
+	warnOfCertificates(cmd.ErrOrStderr(), at, &now)
+	if conn.JSON() {
+		return cli.PrintJSON(cmd.OutOrStdout(), done)
+	}
+	if a := now.Address; a != nil && len(a.Proxies) == 0 && len(f.Proxies) > 0 { // a cluster below addressVersion stores no proxies
+		if a.Proxies = f.Proxies; slices.ContainsFunc(f.Proxies, onLoopback) {
+			a.Local = at.Local
+		}
+	}
+	_, err = fmt.Fprint(cmd.OutOrStdout(), proxyText(&now), done.text(), closingText(&before, &now, done.Link != nil))
+	return err
+}
+
+// needsAccount reports whether the cluster has no account yet, as far as a leader confirms that. If other nodes joined such a
+// cluster, it asks once whether they may stay.
+func (f *setupFlags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *api.Cluster) (bool, error) {
+	if cluster.Leader == "" {
+		return false, nil
+	}
+	people, err := c.People(cmd.Context())
+	if err != nil || len(people.People) > 0 {
+		return false, err
+	}
+	if len(cluster.Members) > 1 && !f.yes {
+		f.yes = true
+		err = confirm(cmd, strings.Join(memberNames(*cluster), ", ")+" joined without a token. They stay members, so all of them must be yours.")
+	}
+	return true, err
+}
+
+func warnOfCertificates(w io.Writer, at api.Addresses, c *api.Cluster) {
+	if at.Unsigned {
+		fmt.Fprintf(w, "browsers will warn about %s, because the cluster's certificate authority was made for other domains: use an IP address, or --cert\n", cli.Safe(hostOf(at.URL)))
+	}
+	for _, cert := range c.Certificates {
+		if !cert.Ends.IsZero() {
+			continue
+		}
+		fmt.Fprintf(w, "browsers will warn about %s, because it has no certificate yet. The node keeps trying: see 'todod status'\n", cli.Safe(cert.Host))
+		if port := portOf(at.HTTP); port != "443" {
+			fmt.Fprintf(w, "Let's Encrypt connects to port 443 only: forward that port to %s\n", cli.Safe(port))
+		}
+	}
+}
+
+// closingText says what the cluster's address survives, and what is left to do.
+func closingText(before, now *api.Cluster, first bool) string {
+	lines := addressAdvice(now)
+	if a, b := now.Address, before.Address; a != nil && b != nil && len(now.Members) > 1 && a.Shared == "" &&
+		(b.Shared != "" || a.Node == "" && a.URL != b.URL || !slices.Equal(a.Proxies, b.Proxies)) {
+		lines = append(lines, "The address has changed. Run 'sudo todod setup' without arguments on "+strings.Join(memberNames(*now), ", ")+".")
+	}
+	if first {
+		lines = append(lines, "Backups are scheduled only if TODOD_BACKUP_DIR in /etc/todod.env names a folder.")
+	} else {
+		lines = append(lines, "For a new link to sign in, run 'sudo todod user reset NAME'.")
+	}
+	return "\n" + strings.Join(lines, "\n") + "\n"
+}
+
+// afterJoin makes the machine of a new member serve the cluster's address, and prints what is left to do. The join has succeeded
+// whatever happens here.
+func (f *setupFlags) afterJoin(cmd *cobra.Command, conn *cli.Connection, c *api.Client, at api.Addresses) {
+	if at.URL == "" {
+		return
+	}
+	ctx, cancel := context.WithTimeout(cmd.Context(), restartTimeout)
+	defer cancel()
+	var now api.Cluster
+	err := pollUntil(ctx, "the node to catch up", func() (done bool, err error) {
+		now, err = c.Cluster(ctx)
+		return err == nil && now.Address != nil && c.Ready(ctx) == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID }), nil
+	})
+	if err == nil {
+		err = shareAddress(ctx, c, cmd.ErrOrStderr(), nil, f.etc, at.Local)
+	}
+	if err != nil {
+		fmt.Fprintln(cmd.ErrOrStderr(), cli.Safe("this machine does not serve "+at.URL+" yet: "+err.Error()))
+		return
+	}
+	ctx, cancel = context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	_ = pollUntil(ctx, "", func() (bool, error) { // a member counts as down until its first answer
+		if later, err := c.Cluster(ctx); err == nil {
+			now = later
+		}
+		return !slices.ContainsFunc(now.Members, isDown), nil
+	})
+	if !conn.JSON() {
+		fmt.Fprintf(cmd.OutOrStdout(), "\n%s%s\n", proxyText(&now), strings.Join(addressAdvice(&now), "\n"))
+	}
 }
 
 // setupDone is the output of setup.
@@ -118,11 +234,8 @@ type setupDone struct {
 	Join   api.JoinToken `json:"join"`
 }
 
-func (d *setupDone) text(in *api.Setup) string {
+func (d *setupDone) text() string {
 	var b strings.Builder
-	if len(in.Proxies) > 0 {
-		fmt.Fprintf(&b, "Add this to the Caddyfile:\n\n  %s {\n  \treverse_proxy 127.0.0.1:5454\n  }\n\n", cli.Safe(strings.TrimPrefix(d.URL, "https://")))
-	}
 	if d.Link != nil {
 		fmt.Fprintf(&b, "%s, open this link before %s and choose a password:\n\n  %s\n\n", cli.Safe(d.Link.Person), d.Link.Ends.Local().Format("2 Jan 15:04"), cli.Safe(d.Link.Link))
 	} else {
@@ -144,26 +257,48 @@ func memberNames(c api.Cluster) (names []string) {
 	return names
 }
 
-// setUp changes the addresses of the node and waits until it serves there.
-func setUp(ctx context.Context, c *api.Client, in api.Setup) (api.Addresses, error) {
-	at, err := c.Setup(ctx, in)
-	if err != nil || !at.Restarts {
-		return at, err
+// setUp changes the addresses of the node, waits until it serves there, and returns the cluster. That may have no leader.
+func setUp(ctx context.Context, conn *cli.Connection, in api.Setup) (at api.Addresses, now api.Cluster, err error) {
+	c, err := conn.Client()
+	if err != nil {
+		return at, now, err
+	}
+	defer c.Close()
+	if at, err = c.Setup(ctx, in); err != nil {
+		return at, now, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, restartTimeout)
 	defer cancel()
-	return at, pollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
-		now, err := c.Cluster(ctx)
-		if err != nil {
+	giveUp := time.Now().Add(leaderTimeout)
+	err = pollUntil(ctx, "the node to start again: see its log", func() (bool, error) {
+		if now, err = localCluster(ctx, conn); err != nil {
+			giveUp = time.Now().Add(leaderTimeout)
 			return false, nil
 		}
-		for _, m := range now.Members {
-			if m.ID == now.ID && m.HTTP == at.HTTP && m.Raft == at.Raft {
-				return c.Ready(ctx) == nil && now.CA != "" && (in.Token != "" || !slices.ContainsFunc(now.Certificates, certificatePending)), nil
-			}
+		switch {
+		case !slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID && m.HTTP == at.HTTP && m.Raft == at.Raft }):
+			return !at.Restarts, nil
+		case now.Leader == "":
+			return time.Now().After(giveUp), nil
 		}
-		return false, nil
+		return in.Token != "" || (now.CA != "" || !strings.HasPrefix(at.HTTP, dial.HTTPS)) && !slices.ContainsFunc(now.Certificates, certificatePending), nil
 	})
+	return at, now, err
+}
+
+// localCluster asks the node on this machine. It looks for the admin socket each time, because a node with a new ID has a new folder.
+func localCluster(ctx context.Context, conn *cli.Connection) (api.Cluster, error) {
+	if !conn.ViaSocket() {
+		return api.Cluster{}, os.ErrNotExist
+	}
+	c, err := conn.Client()
+	if err != nil {
+		return api.Cluster{}, err
+	}
+	defer c.Close()
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	return c.Cluster(ctx)
 }
 
 // certificatePending reports whether a certificate request is still pending.

@@ -3,11 +3,13 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"os"
@@ -15,6 +17,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -64,140 +67,275 @@ type addressChooser struct {
 	cfg          server.Config
 	node         *server.Node
 	certificates *https.Certificates
+	ports        *ports
 	log          *slog.Logger
-	again        chan struct{} // signals that the node must restart
+	again        chan func() error // asks for a restart, and brings the step to take while the node is closed
+	restarting   atomic.Bool
+	lost         atomic.Bool // the chosen address has left the machine
 }
 
-// choose picks and stores the addresses at which other machines reach this node.
+func (c *addressChooser) dir() string { return filepath.Join(c.cfg.Data, c.node.ID()) }
+
+// choose picks and stores the addresses of this node and of its cluster.
 func (c *addressChooser) choose(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
-	now = api.Addresses{HTTP: c.cfg.AdvertiseHTTP, Raft: c.node.Address()}
-	host, port, _ := net.SplitHostPort(c.f.cfg.Raft)
-	var ip string
 	if in.Token != "" {
-		if ip, err = c.node.SeenFrom(ctx, in.Token); err != nil || dial.IsLoopback(ip) || !dial.IsLoopback(host) {
-			return now, err // the cluster is on this machine, or the node is already reachable
-		}
-	} else if ip, now.Closed, err = c.ownIP(ctx, in.Host, port); err != nil {
+		return c.chooseToJoin(ctx, in)
+	}
+	in.Host = plainHost(in.Host)
+	for i, name := range in.Forget {
+		in.Forget[i] = plainHost(name)
+	}
+	old, cluster := c.node.ClusterAddress(), c.node.Cluster()
+	if err := c.checkSetup(in, old, &cluster); err != nil {
 		return now, err
 	}
-	chosen, err := c.flags(in, ip)
+	a, ip, closed, err := c.plan(ctx, in, old, &cluster)
 	if err != nil {
 		return now, err
 	}
-	if in.Token == "" {
-		if err := c.certificates.AddName(ctx, cmp.Or(in.Host, ip)); err != nil {
+	// One node advertises the cluster's URL as its own: the one that a name was given to, or that has the proxy on its machine.
+	first := c.cfg.AdvertiseHTTP == a.URL || len(in.Proxies) > 0 || in.Host == a.Host() && a.URL != old.URL
+	if len(a.Proxies) > 0 {
+		first = first && (a.Local != "" || cluster.GroupVersion < addressVersion)
+	} else {
+		first = first && a.URL != "" && a.Shared == "" && !isIP(a.Host())
+	}
+	chosen, err := c.flags(in, a, ip, first)
+	if err != nil {
+		return now, err
+	}
+	if a.URL == "" {
+		a = server.ClusterAddress{URL: dial.URL(cmp.Or(chosen["advertise-http"], c.cfg.AdvertiseHTTP)), Node: c.node.ID()}
+	}
+	pending, err := c.storeAddress(ctx, old, a, in.Forget)
+	if err != nil {
+		return now, err
+	}
+	now, err = c.apply(chosen, c.node.ID())
+	now.URL, now.Closed, now.Pending, now.Unsigned = a.URL, closed, pending, len(a.Proxies) == 0 && !c.certificates.Covers(a.Host())
+	return now, err
+}
+
+// plan returns the cluster's next address as nextAddress does, and this node's IP address as ownIP does.
+func (c *addressChooser) plan(ctx context.Context, in api.Setup, old server.ClusterAddress, cluster *server.Cluster) (a server.ClusterAddress, ip, closed string, err error) {
+	all, listing := localAddrs(old.Shared)
+	remote := len(in.Proxies) > 0 && !slices.ContainsFunc(in.Proxies, onLoopback)
+	host := in.Host
+	if isIP(host) && !remote && host != old.Shared && !isFloating(all, host) {
+		ip, host = host, ""
+		if len(cluster.Members) == 1 && old.Shared == "" { // otherwise only this node moves
+			old = server.ClusterAddress{}
+		}
+	} else if listing != nil {
+		return a, "", "", listing
+	}
+	if host == "" && len(in.Proxies) > 0 && old.Node == "" && old.Shared == "" {
+		host = old.Host()
+	}
+	if host == "" && remote {
+		return a, "", "", nodeerr.Refuse(nodeerr.Invalid, "give the name at which people reach the proxy: todod setup --proxy %s NAME", in.Proxies[0])
+	}
+	a = nextAddress(old, in, host)
+	if _, own, err := sharedNetwork(in.Shared, all); in.Shared != "" && err != nil {
+		return a, "", "", err
+	} else if err == nil && len(cluster.Members) == 1 {
+		ip = cmp.Or(ip, own.ip.String())
+	}
+	if ip == "" {
+		if ip, closed, err = c.ownIP(ctx, a, all, len(cluster.Members) > 1); err != nil {
+			return a, "", "", err
+		}
+	}
+	if len(in.Proxies) > 0 && !remote {
+		a.URL, a.Local = httpsURL(cmp.Or(host, ip), portOf(a.URL)), c.ports.local()
+	}
+	if a.Node == c.node.ID() || a.Node != "" && !slices.ContainsFunc(cluster.Members, func(m server.Member) bool { return m.ID == a.Node }) {
+		a = server.ClusterAddress{}
+	}
+	return a, ip, closed, nil
+}
+
+// chooseToJoin adapts this node to the cluster of a token. It takes the IP address from which the members see it.
+func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now api.Addresses, err error) {
+	ip, err := c.node.SeenFrom(ctx, in.Token)
+	if err != nil {
+		return now, err
+	}
+	a, taken, err := c.node.PreviewJoin(ctx, in.Token)
+	if err != nil {
+		return now, err
+	}
+	chosen, id, url := c.f.chosen, c.node.ID(), a.URL
+	// Nothing changes if the cluster is on this machine, or if the operator has made the node reachable.
+	if !dial.IsLoopback(ip) && (dial.IsLoopback(hostOf(c.f.cfg.Raft)) || chosen["raft"] != "") {
+		ownProxy := len(in.Proxies) > 0 && len(a.Proxies) == 0
+		if a.Proxies = append(a.Proxies, in.Proxies...); ownProxy {
+			a.URL = httpsURL(cmp.Or(in.Host, ip), "443")
+		}
+		if chosen, err = c.flags(in, a, ip, ownProxy); err != nil {
 			return now, err
 		}
 	}
-	if now.HTTP == chosen["advertise-http"] && now.Raft == chosen["advertise-raft"] {
+	if taken {
+		if c.f.cfg.ID != "" {
+			return now, nodeerr.Refuse(nodeerr.Conflict, "the cluster already has or had a node %s: start this one with another --id, or set TODOD_ID in /etc/todod.env", id)
+		}
+		if err := c.node.Abandon(ctx); err != nil {
+			return now, err
+		}
+		id = fmt.Sprintf("%.59s-%.4s", id, strings.ToLower(rand.Text())) // a counter would clash when machines join at once
+	}
+	now, err = c.apply(chosen, id)
+	now.URL = url
+	return now, err
+}
+
+// apply restarts the node if its flags or its ID change, and returns the addresses that it will have.
+func (c *addressChooser) apply(chosen map[string]string, id string) (api.Addresses, error) {
+	now := api.Addresses{HTTP: cmp.Or(chosen["advertise-http"], c.cfg.AdvertiseHTTP), Raft: cmp.Or(chosen["advertise-raft"], c.node.Address()),
+		Node: id, Local: c.ports.local(), Restarts: id != c.node.ID() || !maps.Equal(chosen, c.f.chosen)}
+	if !now.Restarts {
 		return now, nil
 	}
-	text, err := json.MarshalIndent(chosen, "", "\t")
-	if err == nil {
-		err = datadir.WriteFile(filepath.Join(c.cfg.Data, c.node.ID()), setupFile, append(text, '\n'))
-	}
-	if err != nil {
-		return now, fmt.Errorf("store the addresses: %w", err)
-	}
-	c.log.Info("chose addresses", "http", chosen["advertise-http"], "raft", chosen["advertise-raft"])
-	c.again <- struct{}{}
-	return api.Addresses{HTTP: chosen["advertise-http"], Raft: chosen["advertise-raft"], Restarts: true, Closed: now.Closed}, nil
+	return now, c.restartWith(chosen, id)
 }
 
-// pin returns the CA fingerprint for links to this node, or "" behind a proxy or with a trusted certificate.
-func (c *addressChooser) pin() string {
-	if len(c.f.proxies) > 0 || c.certificates.Trusted() {
-		return ""
+// restartWith stores flags and asks for a restart. For another ID, the node must have been abandoned.
+func (c *addressChooser) restartWith(chosen map[string]string, id string) error {
+	if c.restarting.Swap(true) {
+		return nodeerr.NodeStopping()
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
-	defer cancel()
-	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
-		c.log.Warn("the link omits the cluster's certificate authority, which does not exist yet", "err", err)
+	if err := writeJSON(c.dir(), setupFile, chosen); err != nil {
+		c.restarting.Store(false)
+		return fmt.Errorf("store the addresses: %w", err)
 	}
-	_, fingerprint := c.certificates.Authority()
-	return fingerprint
-}
-
-// flags returns the serve flags that make this node reachable at ip.
-func (c *addressChooser) flags(in api.Setup, ip string) (map[string]string, error) {
-	chosen := map[string]string{}
-	listen, port, _ := net.SplitHostPort(c.f.cfg.Raft) // already validated
-	if dial.IsLoopback(listen) || c.f.chosen["raft"] != "" {
-		if c.f.given("raft") {
-			return nil, nodeerr.Refuse(nodeerr.Conflict, "other machines cannot reach this node, because it is started with --raft %s: remove that flag, or set it to :%s", c.f.cfg.Raft, port)
+	c.ports.closeSocket() // so that whoever reaches the socket from now on talks to the next process
+	c.log.Info("chose addresses", "node", id, "http", chosen["advertise-http"], "raft", chosen["advertise-raft"])
+	c.again <- func() error {
+		if id == c.node.ID() {
+			return nil
 		}
-		chosen["raft"] = ":" + port
+		return c.replaceFolder(chosen, id)
 	}
-	if _, bound, err := net.SplitHostPort(c.node.Address()); err == nil {
-		port = bound
+	return nil
+}
+
+// replaceFolder replaces the folder of an empty, closed node by a new one with another ID. After a crash at any step, --data has
+// at most one node.
+func (c *addressChooser) replaceFolder(chosen map[string]string, id string) error {
+	aside := filepath.Join(c.cfg.Data, "."+id) // no ID begins with a dot
+	if err := os.Rename(c.dir(), aside); err != nil {
+		return err
 	}
-	if chosen["advertise-raft"] = net.JoinHostPort(ip, port); c.f.given("advertise-raft") {
-		chosen["advertise-raft"] = c.f.cfg.AdvertiseRaft
+	folder, err := datadir.Open(c.cfg.Data, id)
+	if err != nil {
+		return err
 	}
-	host := cmp.Or(in.Host, ip)
-	if strings.Contains(host, ":") {
-		host = "[" + host + "]"
+	return errors.Join(writeJSON(folder.Dir, setupFile, chosen), folder.Close(), os.RemoveAll(aside))
+}
+
+// flags returns the serve flags that make this node reachable at ip and at the cluster's address, without those that the operator
+// has set. With first, the node advertises the cluster's URL.
+func (c *addressChooser) flags(in api.Setup, a server.ClusterAddress, ip string, first bool) (map[string]string, error) {
+	chosen := map[string]string{"advertise-raft": net.JoinHostPort(ip, portOf(c.node.Address()))}
+	if err := c.openUp(chosen, "raft", c.f.cfg.Raft); err != nil {
+		return nil, err
 	}
-	if len(in.Proxies) > 0 { // the proxies serve HTTPS on the default port
-		chosen["proxy"], chosen["allow-host"], chosen["advertise-http"] = strings.Join(in.Proxies, ","), strings.Trim(host, "[]"), dial.HTTPS+host
-		return chosen, nil
+	port := portOf(c.ports.local())
+	if len(a.Proxies) > 0 {
+		chosen["proxy"], chosen["allow-host"] = strings.Join(a.Proxies, ","), a.Host()
+		if !first || !slices.ContainsFunc(a.Proxies, onLoopback) {
+			if err := c.openUp(chosen, "http", c.f.http); err != nil {
+				return nil, err
+			}
+		}
+	} else {
+		common := a.URL != "" && a.Node == "" // then all nodes need the same port
+		if port = cmp.Or(portOf(c.f.https), "443"); in.Port != 0 {
+			port = strconv.Itoa(in.Port)
+		} else if common {
+			port = portOf(a.URL)
+		}
+		if a.Shared != "" && port != portOf(a.URL) {
+			return nil, nodeerr.Refuse(nodeerr.Conflict, "all machines that share %s must use its port: leave out --port", a.URL)
+		}
+		if chosen["https"] = ":" + port; port != portOf(c.f.https) {
+			if err := portFree(port); err != nil {
+				return nil, err
+			}
+		}
+		// An older program refuses a file with this flag, and a cluster below addressVersion may still go back to one.
+		if common && port == "443" && c.node.Cluster().GroupVersion >= addressVersion && (c.f.redirect == ":80" || portFree("80") == nil) {
+			chosen["redirect"] = ":80"
+		}
 	}
-	if in.Port == 0 {
-		in.Port = 443
+	if chosen["advertise-http"] = httpsURL(ip, port); first {
+		chosen["advertise-http"] = a.URL
 	}
-	chosen["https"], chosen["advertise-http"] = ":"+strconv.Itoa(in.Port), dial.URL(fmt.Sprintf("%s%s:%d", dial.HTTPS, host, in.Port))
-	if chosen["https"] == c.f.https { // the node already listens there
-		return chosen, nil
+	maps.DeleteFunc(chosen, func(name, _ string) bool { return c.f.given(name) })
+	return chosen, nil
+}
+
+// openUp makes the node listen on all addresses of the machine in place of a loopback address.
+func (c *addressChooser) openUp(chosen map[string]string, flag, addr string) error {
+	if c.f.given(flag) && dial.IsLoopback(hostOf(addr)) {
+		return nodeerr.Refuse(nodeerr.Conflict, "other machines cannot reach this node, because it is started with --%s %s: remove that flag, or set it to :%s", flag, addr, portOf(addr))
 	}
-	return chosen, portFree(in.Port)
+	chosen[flag] = ":" + portOf(addr)
+	return nil
 }
 
 // portFree returns an error if this node cannot listen on port.
-func portFree(port int) error {
-	l, err := net.Listen("tcp", fmt.Sprintf(":%d", port))
+func portFree(port string) error {
+	l, err := net.Listen("tcp", ":"+port)
 	switch {
 	case err == nil:
 		return l.Close()
 	case errors.Is(err, syscall.EADDRINUSE):
-		return nodeerr.Refuse(nodeerr.Conflict, "another program uses port %d: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443", port)
+		return nodeerr.Refuse(nodeerr.Conflict, "another program uses port %s: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443", port)
 	case errors.Is(err, syscall.EACCES):
-		return nodeerr.Refuse(nodeerr.Conflict, "the node may not use port %d: start it as a service, or choose another port with --port 8443", port)
+		return nodeerr.Refuse(nodeerr.Conflict, "the node may not use port %s: start it as a service, or choose another port with --port 8443", port)
 	}
-	return nodeerr.Refuse(nodeerr.Conflict, "port %d cannot be used: %v", port, nodeerr.Cause(err))
+	return nodeerr.Refuse(nodeerr.Conflict, "port %s cannot be used: %v", port, nodeerr.Cause(err))
 }
 
 func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil }
 
-// ownIP returns the IP address at which peers reach this machine. It uses host if that is an IP address or resolves to this
-// machine, and bestAddr otherwise. closed is a public address of host whose peer port is unreachable.
-func (c *addressChooser) ownIP(ctx context.Context, host, port string) (ip, closed string, err error) {
-	if isIP(host) {
-		return host, "", nil
+// ownIP returns the IP address at which peers reach this machine. A node with peers keeps its address while the machine has it.
+// Next comes one to which the cluster's name resolves, and then bestAddr. closed is a public address of that name whose peer port
+// is unreachable.
+func (c *addressChooser) ownIP(ctx context.Context, a server.ClusterAddress, all []localAddr, peers bool) (ip, closed string, err error) {
+	isOwn := func(ip string) bool {
+		return !isFloating(all, ip) && slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == ip && a.ip.IsGlobalUnicast() })
 	}
-	if host != "" && !strings.Contains(host, ".") {
-		return "", "", nodeerr.Refuse(nodeerr.Invalid, "%s has no domain, so other machines may not find it: try %s.local, or leave out the name", host, host)
-	}
-	all, err := localAddrs()
-	if err != nil {
-		return "", "", err
+	var found []string
+	if host := a.Host(); host != "" && !isIP(host) && a.Shared == "" && (len(a.Proxies) == 0 || slices.ContainsFunc(a.Proxies, onLoopback)) {
+		found = lookUp(ctx, host)
+		slices.SortStableFunc(found, func(x, y string) int { return strings.Count(x, ":") - strings.Count(y, ":") }) // IPv4 first
 	}
 	best, ok := bestAddr(all)
+	current := hostOf(c.node.Address())
+	if peers && isOwn(current) {
+		best, ok = netip.MustParseAddr(current), true
+	} else if i := slices.IndexFunc(found, isOwn); i >= 0 {
+		return found[i], "", nil
+	}
 	if !ok {
 		return "", "", nodeerr.Refuse(nodeerr.Conflict, "this machine has no address that others can reach: connect it to a network, or give an address")
 	}
-	found, _ := net.LookupHost(host) // the DNS record may not exist yet
-	for _, ip := range found {
-		if slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == ip && !a.ip.IsLoopback() }) {
-			return ip, "", nil
-		}
+	if https.IsPublic(best.String()) {
+		return best.String(), "", nil
 	}
 	for _, ip := range found {
-		if https.IsPublic(ip) && !https.IsPublic(best.String()) {
-			if c.reachesThisNode(ctx, best.String(), ip, port) {
+		if https.IsPublic(ip) && !isOwn(ip) {
+			if c.reachesThisNode(ctx, best.String(), ip, portOf(c.node.Address())) {
 				return ip, "", nil
 			}
 			closed = ip
 		}
+	}
+	if peers && isIP(current) && https.IsPublic(current) && !c.lost.Load() { // that of its NAT router
+		return current, "", nil
 	}
 	return best.String(), closed, nil
 }

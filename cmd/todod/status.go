@@ -166,6 +166,7 @@ func (v *view) print(c api.Cluster) error {
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
 			cli.Safe(c.ID+", "+c.State+", "+group), leader, c.Term, c.Commit, c.Snapshot, cli.Safe(versionOf(c)))
+		fmt.Fprint(v.out, addressText(&c))
 		if c.CA != "" {
 			fmt.Fprintf(v.out, "ca      %s (SHA-256 of /ca.pem)\n", cli.Safe(c.CA))
 		}

@@ -7,10 +7,12 @@ import (
 
 // Setup configures how other machines reach a node. The node chooses values for omitted fields.
 type Setup struct {
-	Host    string   `json:"host,omitempty"`    // host name or IP address
-	Port    int      `json:"port,omitempty"`    // for HTTPS, 443 by default
-	Proxies []string `json:"proxies,omitempty"` // IP addresses or networks of proxies that terminate TLS
-	Token   string   `json:"token,omitempty"`   // a join token; the node uses the address that the members see
+	Host    string   `json:"host,omitempty"`           // host name or IP address
+	Port    int      `json:"port,omitempty"`           // for HTTPS, 443 by default
+	Proxies []string `json:"proxies,omitempty"`        // IP addresses or networks of proxies that terminate TLS
+	Token   string   `json:"token,omitempty"`          // a join token; the node uses the address that the members see
+	Shared  string   `json:"shared_address,omitempty"` // an IPv4 address that the machines share
+	Forget  []string `json:"forget,omitempty"`         // names and addresses that the cluster stops using
 }
 
 // Addresses are the advertised addresses of a node.
@@ -20,6 +22,25 @@ type Addresses struct {
 	Restarts bool   `json:"restarts"` // the node restarts to apply them
 	// Closed is the public address that the host name resolves to. It is set only if peers cannot reach the node there.
 	Closed string `json:"closed,omitempty"`
+
+	Node     string `json:"node,omitempty"`       // its ID, which changes if the cluster to join has it already
+	Local    string `json:"local_http,omitempty"` // where programs on its machine reach it
+	URL      string `json:"url,omitempty"`        // the cluster's address
+	Pending  bool   `json:"pending,omitempty"`    // URL was not stored, because there is no leader
+	Unsigned bool   `json:"unsigned,omitempty"`   // the cluster's CA cannot sign the host of URL
+}
+
+// ClusterAddress is the address at which people reach a cluster. Only admins get the fields after OwnCA.
+type ClusterAddress struct {
+	URL   string `json:"url"`    // that of the answering node while Node is down
+	OwnCA bool   `json:"own_ca"` // devices must trust /ca.pem
+
+	Node     string   `json:"node,omitempty"` // set if the address is just this member's own
+	Shared   string   `json:"shared_address,omitempty"`
+	Standbys []string `json:"standbys,omitempty"` // the live members that can hold Shared
+	Proxies  []string `json:"proxies,omitempty"`
+	Local    string   `json:"local_http,omitempty"`   // where a proxy reaches the node on its own machine
+	Lost     string   `json:"lost_address,omitempty"` // the answering node's IP address, if its machine no longer has it
 }
 
 // Setup sets the addresses of this client's only node. The node restarts if they change. Setup requires the admin socket.

@@ -314,7 +314,8 @@ type Cluster struct {
 	Diverged     *Divergence `json:"diverged,omitempty"`
 	CA           string      `json:"ca,omitempty"` // SHA-256 of the certificate at /ca.pem, in hex
 
-	Certificates []Certificate `json:"certificates,omitempty"` // of this node, for public names and addresses
+	Certificates []Certificate   `json:"certificates,omitempty"` // of this node, for public names and addresses
+	Address      *ClusterAddress `json:"address,omitempty"`      // nil before 'todod setup'
 }
 
 // Member is a node of the cluster.

@@ -2,9 +2,10 @@ package https
 
 import (
 	"bytes"
-	"crypto"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"log/slog"
 	"net"
@@ -15,8 +16,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/mholt/acmez/v3/acme"
 
 	"todod/fsm"
 	"todod/server"
@@ -125,9 +124,13 @@ func TestOrdersOfACluster(t *testing.T) {
 	wantClusterCA(t, c, "10.0.0.1", "10.0.0.1")
 	wantClusterCA(t, c, "nas.local", "10.0.0.1")
 
-	// The ACME server advises an early renewal of a revoked certificate.
-	first := o.find(name)
-	must(t, c.client.RevokeCertificate(ctx, acme.Account{}, first.Leaf, first.PrivateKey.(crypto.Signer), acme.ReasonUnspecified))
+	// The ACME server advises an early renewal.
+	advice, err := json.Marshal(map[string]string{"Certificate": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: o.find(name).Leaf.Raw})),
+		"ARIResponse": `{"suggestedWindow": {"start": "2020-01-01T00:00:00Z", "end": "2020-01-02T00:00:00Z"}}`})
+	must(t, err)
+	resp, err := c.client.HTTPClient.Post("https://"+pebble.management+"/set-renewal-info/", "application/json", bytes.NewReader(advice))
+	must(t, err)
+	resp.Body.Close()
 	renew(0, 0)
 	must(t, o.storage.Delete(ctx, schedules)) // as if adviceInterval had passed
 	renew(1, 0)

@@ -21,9 +21,10 @@ const pebble = "github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3"
 
 // acmeServer is a Pebble that skips validation and issues certificates that last a few seconds.
 type acmeServer struct {
-	t         *testing.T
-	dir, addr string
-	process   *exec.Cmd
+	t          *testing.T
+	dir, addr  string
+	management string // the address at which tests control it
+	process    *exec.Cmd
 }
 
 func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
@@ -32,8 +33,11 @@ func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l.Close()
-	s := &acmeServer{t: t, dir: t.TempDir(), addr: l.Addr().String()}
+	defer l.Close()
+	m, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer m.Close()
+	s := &acmeServer{t: t, dir: t.TempDir(), addr: l.Addr().String(), management: m.Addr().String()}
 	install := exec.Command("go", "install", pebble)
 	install.Env = append(os.Environ(), "GOBIN="+s.dir)
 	if out, err := install.CombinedOutput(); err != nil {
@@ -47,7 +51,7 @@ func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, err := json.Marshal(map[string]any{"pebble": map[string]any{"listenAddress": s.addr, "certificate": "cert.pem", "privateKey": "key.pem",
+	config, err := json.Marshal(map[string]any{"pebble": map[string]any{"listenAddress": s.addr, "managementListenAddress": s.management, "certificate": "cert.pem", "privateKey": "key.pem",
 		"profiles": map[string]any{"default": map[string]any{"description": "", "validityPeriod": int(lasts.Seconds())}}}})
 	if err != nil {
 		t.Fatal(err)

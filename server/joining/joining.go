@@ -62,6 +62,10 @@ type Answer struct {
 	Expect  int      // its --bootstrap-expect, while it belongs to no cluster
 	Sees    []string // the sorted IDs that it sees while bootstrapping, its own included
 	Removed []string // those of Question.Members that were removed; nil if the node does not know yet
+
+	// Only a node that has proved a secret gets these.
+	Address json.RawMessage `json:",omitempty"` // a server.ClusterAddress
+	IDTaken bool            `json:",omitempty"` // another member has or had the ID of the asking node
 }
 
 // ErrOtherSecret means that the other node does not know this node's secret.

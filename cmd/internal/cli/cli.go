@@ -82,6 +82,9 @@ func (p Program) Run(ctx context.Context, args []string) int {
 		if strings.Contains(text, " arg(s), ") {
 			text = "too few or too many arguments: " + strings.TrimSuffix(cmd.UseLine(), " [flags]")
 		}
+		if errors.Is(err, api.CodeSignedOut) && cmd.Flag("socket") != nil {
+			text += "; on a node's machine, run this command with sudo"
+		}
 		if code == Usage {
 			text += fmt.Sprintf(" (see '%s --help')", cmd.CommandPath())
 		}

@@ -2,6 +2,7 @@
 
 import { type Child, each, h, signal } from "./view.ts";
 import { requestWithCookie, signOut, signedInAs } from "./session.ts";
+import { clusterURL } from "./cluster.ts";
 import { shortDay } from "./dates.ts";
 import { toast } from "./toast.ts";
 import { type ScreenSpec, scroller } from "./screen.ts";
@@ -56,7 +57,7 @@ function deviceSetup(onCreated: () => void): HTMLElement[] {
     h("p", {}, t.tokensHelp),
     h(
       "div", { class: "phone" },
-      h("dl", {}, ...row(t.address, h("code", {}, location.origin + "/dav/")), ...row(t.name, h("code", {}, signedInAs)), ...row(t.token, h("span", { role: "status" }, h("code", {}, token), " ", h("small", {}, () => (token() ? t.tokenOnce : t.tokenBelow))))),
+      h("dl", {}, ...row(t.address, h("code", {}, () => clusterURL() + "/dav/")), ...row(t.name, h("code", {}, signedInAs)), ...row(t.token, h("span", { role: "status" }, h("code", {}, token), " ", h("small", {}, () => (token() ? t.tokenOnce : t.tokenBelow))))),
       h("img", { src: "/phone.svg", alt: t.addressCode }),
     ),
     h("form", { onsubmit: (event) => void make(event) }, name, h("label", { class: "check" }, readOnly, t.onlyReads), h("button", {}, t.createToken), h("p", { class: "late", role: "alert" }, errorText)),

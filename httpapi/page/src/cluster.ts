@@ -13,6 +13,9 @@ const initialMembers = signal<{ id: string; http: string }[]>([]);
 
 export const members = computed((): Pick<Member, "id" | "http" | "alive" | "last_contact_ms">[] => cluster()?.members ?? initialMembers().map((m) => ({ ...m, alive: true, last_contact_ms: 0 })));
 
+/** clusterURL returns the address that phones should use. */
+export const clusterURL = () => cluster()?.address?.url ?? location.origin;
+
 /** initCluster sets the members from the initial data. */
 export function initCluster(all: { id: string; http: string }[]): void {
   setMembers(all);

@@ -84,6 +84,7 @@ export interface Cluster {
   id: string;
   leader: string;
   members: Member[];
+  address?: { url: string };
 }
 
 export interface Part {

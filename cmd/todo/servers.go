@@ -1,0 +1,84 @@
+package main
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+// shareSession copies a session to the other addresses of its cluster. It returns all of them, the cluster's own first.
+func shareSession(secrets map[string]string, secret string, c *api.Client, cluster *api.Cluster) (servers []string) {
+	var addrs []string
+	if cluster.Address != nil {
+		addrs = append(addrs, cluster.Address.URL)
+	}
+	for _, m := range cluster.Members {
+		addrs = append(addrs, m.HTTP)
+	}
+	for _, addr := range addrs {
+		at, err := c.At(addr)
+		if err != nil {
+			continue
+		}
+		node := at.Addrs()[0]
+		if secrets[node] != secret && cluster.CA != "" { // the cluster's CA signs for nodes that have no other certificate
+			secrets[cli.AuthorityOf+node] = cluster.CA
+		}
+		secrets[node], servers = secret, withServers(servers, node)
+	}
+	return servers
+}
+
+func withServers(servers []string, more ...string) []string {
+	for _, node := range more {
+		if !slices.Contains(servers, node) {
+			servers = append(servers, node)
+		}
+	}
+	return servers
+}
+
+// refreshServers updates the addresses that 'todo login' saved, after one of them did not answer. A failure changes nothing that
+// the next command needs, so it is not reported.
+func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool) {
+	saved := a.config.values["server"]
+	if len(silent) == 0 || saved != strings.Join(a.Servers, ",") {
+		return
+	}
+	secrets := cli.LoadCredentials(a.Credentials)
+	secret := secrets[c.Addrs()[0]]
+	if secret == "" || slices.ContainsFunc(c.Addrs(), func(node string) bool { return secrets[node] != secret }) {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	cluster, err := c.Cluster(ctx)
+	if err != nil || len(cluster.Members) == 0 {
+		return
+	}
+	now := strings.Join(nextServers(c.Addrs(), shareSession(secrets, secret, c, &cluster), silent), ",")
+	if now != saved && cli.SaveCredentials(a.Credentials, secrets) == nil {
+		_ = a.config.set("server", now, false)
+	}
+}
+
+// nextServers adds the cluster's current addresses to the saved ones, and moves the silent ones to the end. It drops a silent IP
+// address that the cluster no longer has. A name stays, because it may work from another network.
+func nextServers(saved, current []string, silent map[string]bool) []string {
+	var first, last []string
+	for _, node := range withServers(saved, current...) {
+		host := (&url.URL{Host: strings.TrimPrefix(node, "https://")}).Hostname()
+		if !silent[node] {
+			first = append(first, node)
+		} else if slices.Contains(current, node) || net.ParseIP(host) == nil {
+			last = append(last, node)
+		}
+	}
+	return append(first, last...)
+}

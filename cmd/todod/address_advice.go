@@ -1,0 +1,154 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+	"todod/httpapi/https"
+)
+
+// lookupTimeout bounds a DNS query.
+const lookupTimeout = 2 * time.Second
+
+// lookUp returns the IP addresses of a host, or none if it has no record.
+func lookUp(ctx context.Context, host string) []string {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	ips, _ := net.DefaultResolver.LookupHost(ctx, host)
+	return ips
+}
+
+// addressText returns the lines of 'todod status' about the cluster's address.
+func addressText(c *api.Cluster) string {
+	if c.Address == nil {
+		return ""
+	}
+	return "address " + strings.Join(append([]string{cli.Safe(c.Address.URL)}, addressAdvice(c)...), "\n        ") + "\n"
+}
+
+// addressAdvice returns sentences that say which machines the cluster's address leads to, and what to do if they are too few.
+func addressAdvice(c *api.Cluster) (lines []string) {
+	if c.Address == nil || c.Group == "" { // only admins get the facts
+		return nil
+	}
+	for _, line := range adviceFor(c, lookUp(context.Background(), hostOf(c.Address.URL))) {
+		lines = append(lines, cli.Safe(line))
+	}
+	return lines
+}
+
+// adviceFor is addressAdvice with the IP addresses to which the cluster's host resolves.
+func adviceFor(c *api.Cluster, records []string) (lines []string) {
+	a, host := c.Address, hostOf(c.Address.URL)
+	switch {
+	case a.Shared != "":
+		lines = sharedAdvice(c)
+		if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) { // a public one is the router's
+			lines = append(lines, "Make this the only DNS record of the name: "+record(host, a.Shared))
+		}
+	case a.Node != "":
+		lines = nodeAdvice(c)
+	case a.Local != "":
+		lines = []string{"The address leads only to the machine with the proxy, and fails with it.", "To survive that, use a load balancer: sudo todod setup --proxy ITS-IP " + host}
+	case len(a.Proxies) > 0:
+		lines = []string{"The address works while the proxy at " + strings.Join(a.Proxies, " or ") + " runs and has all nodes as upstreams."}
+	default:
+		lines = dnsAdvice(c, host, records)
+	}
+	if a.Lost != "" {
+		lines = append(lines, "This machine no longer has the address "+a.Lost+" of "+c.ID+": connect it again, or run 'sudo todod setup'.")
+	}
+	return lines
+}
+
+func isDown(m api.Member) bool { return m.Alive != nil && !*m.Alive }
+
+const (
+	shareRemedy = "To survive that, choose a free address of this network: sudo todod setup --shared-address IP"
+	nameRemedy  = "To survive that, use a name with a DNS record for each machine: sudo todod setup NAME"
+)
+
+func nodeAdvice(c *api.Cluster) []string {
+	a, remedy := c.Address, shareRemedy
+	if ip, err := netip.ParseAddr(hostOf(a.URL)); err != nil || (localAddr{ip: ip}).kind() != private {
+		remedy = nameRemedy
+	}
+	switch i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == a.Node }); {
+	case i < 0:
+		return []string{"Older phones and bookmarks lead to " + a.Node + ", which was removed. Change them, and run 'sudo todod setup'.", remedy}
+	case isDown(c.Members[i]):
+		return []string{"Phones and bookmarks that use " + c.Members[i].HTTP + " fail, because " + a.Node + " is down.", remedy}
+	}
+	return []string{"The address leads only to " + a.Node + ", so phones and bookmarks fail with that machine.", remedy}
+}
+
+func sharedAdvice(c *api.Cluster) (lines []string) {
+	switch a := c.Address; len(a.Standbys) {
+	case 0:
+		lines = []string{"No machine holds " + a.Shared + ", so phones and bookmarks fail."}
+	case 1:
+		lines = []string{a.Shared + " leads only to " + a.Standbys[0] + " for now. No other machine can take it over."}
+	default:
+		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + "."}
+	}
+	for _, m := range c.Members {
+		if !isDown(m) && !slices.Contains(c.Address.Standbys, m.ID) {
+			lines = append(lines, "keepalived does not run for "+m.ID+": run 'sudo todod setup' on its machine.")
+		}
+	}
+	return lines
+}
+
+func dnsAdvice(c *api.Cluster, host string, records []string) []string {
+	var reached, changes []string
+	others := slices.Clone(records)
+	for _, m := range c.Members {
+		ip := hostOf(m.Raft)
+		others = slices.DeleteFunc(others, func(r string) bool { return r == ip })
+		switch has := slices.Contains(records, ip); {
+		case has && isDown(m):
+			changes = append(changes, m.ID+" is down, so some clients hang. Remove this DNS record until it returns: "+record(host, ip))
+		case has:
+			reached = append(reached, m.ID)
+		case !isDown(m) && isIP(ip):
+			changes = append(changes, "Add this DNS record for "+m.ID+": "+record(host, ip))
+		}
+	}
+	switch {
+	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"):
+		return []string{host + " leads only to the machine of that name, so phones and bookmarks fail with it.", shareRemedy}
+	case isIP(host):
+		return []string{"todod does not move " + host + " between the machines. Unless another program does, it leads only to one.", shareRemedy}
+	case len(records) > 0 && len(others) == len(records):
+		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. If that is no router or load balancer, remove its record."}, changes...)
+	}
+	for _, ip := range others {
+		if !strings.Contains(ip, ":") { // an IPv6 address may be the second one of a node
+			changes = append(changes, "No node has the address "+ip+". If its machine is gone, remove this DNS record: "+record(host, ip))
+		}
+	}
+	verdict := " leads to " + strings.Join(reached, ", ") + "."
+	switch len(reached) {
+	case 0:
+		verdict = " leads to no running node."
+	case 1:
+		verdict = " leads only to " + reached[0] + ", so phones and bookmarks fail with that machine."
+	}
+	return append([]string{host + verdict}, changes...)
+}
+
+// record returns a DNS record as in a zone file, with a time to live of a minute.
+func record(host, ip string) string {
+	kind := "A"
+	if strings.Contains(ip, ":") {
+		kind = "AAAA"
+	}
+	return fmt.Sprintf("%s. 60 IN %s %s", host, kind, ip)
+}

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"todod/server/nodeerr"
+)
+
+// Root runs the code in this file, as part of 'todod setup' and 'todod join'. The node has no part in moving the address.
+
+const (
+	addressUnit      = "todod-address.service"
+	keepalivedConfig = "todod/keepalived.conf" // below /etc
+	keepalivedUnit   = "systemd/system/" + addressUnit
+)
+
+const keepalivedConfigText = `# 'todod setup' wrote this file, and replaces it.
+global_defs {
+    vrrp_version 3
+    # Not the usual group, so that other VRRP routers of this network never see these messages.
+    vrrp_mcast_group4 224.0.0.218
+    enable_script_security
+    script_user nobody
+    dynamic_interfaces
+}
+vrrp_script node {
+    script "%[1]s check-address %[2]s %[3]s"
+    interval 1
+    timeout 1
+    fall 2
+    rise 1
+    init_fail
+}
+vrrp_instance todod {
+    interface %[4]s
+    virtual_router_id %[5]d
+    advert_int 0.2
+    # A machine that returns leaves the address where it is.
+    state BACKUP
+    nopreempt
+    # After a partition, clients may have the hardware address of the wrong machine.
+    garp_master_refresh 2
+    virtual_ipaddress {
+        %[3]s/32
+    }
+    track_script {
+        node
+    }
+}
+`
+
+const keepalivedUnitText = `# 'todod setup' wrote this file, and replaces it.
+[Unit]
+Description=todod, the address that the machines share
+Wants=network-online.target
+After=network-online.target todod.service
+PartOf=todod.service
+# Without its check, keepalived would hold the address for no node.
+ConditionFileIsExecutable=%s
+StartLimitIntervalSec=0
+
+[Service]
+ExecStart=%s
+Restart=always
+RestartSec=1
+NoNewPrivileges=yes
+ProtectSystem=full
+ProtectHome=read-only
+
+[Install]
+WantedBy=multi-user.target todod.service
+`
+
+// keepalived is the configuration of the keepalived that holds the shared address. A node supplies only the two addresses.
+type keepalived struct {
+	shared netip.Addr
+	node   netip.AddrPort // where the check reaches the node
+	device string
+	daemon string // the path of keepalived
+	todod  string // the path of this program
+	etc    string
+}
+
+// plainWord matches paths and device names that mean nothing special to keepalived, systemd or a shell.
+var plainWord = regexp.MustCompile(`^[A-Za-z0-9_./+-]+$`)
+
+func findKeepalived() (string, error) {
+	for _, name := range []string{"keepalived", "/usr/sbin/keepalived"} {
+		if path, err := exec.LookPath(name); err == nil {
+			return path, nil
+		}
+	}
+	return "", errors.New("a shared address needs keepalived: install it with 'sudo apt install keepalived', then run 'sudo todod setup' again")
+}
+
+// command returns the command line of keepalived. It shares no file with another keepalived on this machine.
+func (k *keepalived) command() string {
+	return k.daemon + " --dont-fork --vrrp --log-console --no-syslog --use-file " + filepath.Join(k.etc, keepalivedConfig) +
+		" --pid /run/todod-address.pid --vrrp_pid /run/todod-address-vrrp.pid"
+}
+
+// install writes the configuration and the unit, and starts keepalived. Without systemd it prints the command to run.
+func (k *keepalived) install(out io.Writer) (started bool, err error) {
+	router := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
+	action := "start"
+	for name, text := range map[string][]byte{
+		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.todod, k.node, k.shared, k.device, router),
+		keepalivedUnit:   fmt.Appendf(nil, keepalivedUnitText, k.todod, k.command()),
+	} {
+		path := filepath.Join(k.etc, name)
+		if old, _ := os.ReadFile(path); bytes.Equal(old, text) {
+			continue
+		}
+		action = "restart"
+		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)); err != nil {
+			return false, fmt.Errorf("write %s: %w", path, nodeerr.Cause(err))
+		}
+	}
+	if !hasSystemd(k.etc) {
+		_, err := fmt.Fprintf(out, "systemd does not run here. Start this command as root, now and at every boot:\n\n  %s\n\n", k.command())
+		return false, err
+	}
+	return true, systemctl("daemon-reload", "enable "+addressUnit, action+" "+addressUnit)
+}
+
+// removeKeepalived stops todod's keepalived and deletes its files, if there are any.
+func removeKeepalived(etc string) error {
+	unit := filepath.Join(etc, keepalivedUnit)
+	if _, err := os.Stat(unit); err != nil {
+		return nil
+	}
+	if hasSystemd(etc) {
+		if err := systemctl("disable --now " + addressUnit); err != nil {
+			return err
+		}
+	}
+	return errors.Join(os.Remove(unit), os.RemoveAll(filepath.Join(etc, keepalivedConfig)))
+}
+
+// hasSystemd reports whether a running systemd reads the units below etc, as sd_booted(3) does.
+func hasSystemd(etc string) bool {
+	_, err := os.Stat("/run/systemd/system")
+	return err == nil && etc == "/etc"
+}
+
+func systemctl(lines ...string) error {
+	for _, line := range lines {
+		if out, err := exec.Command("systemctl", strings.Fields(line)...).CombinedOutput(); err != nil {
+			return fmt.Errorf("systemctl %s: %w: %s", line, err, bytes.TrimSpace(out))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"todod/httpapi"
+	"todod/httpapi/api"
+	"todod/server"
+	"todod/server/dial"
+	"todod/server/nodeerr"
+)
+
+// addressVersion is the cluster version from which a cluster stores its address.
+const addressVersion = 2
+
+// With these limits, an address fits into a setting of the cluster.
+const (
+	maxHostName = 253
+	maxProxies  = 64
+)
+
+func hostOf(addr string) string { host, _, _ := net.SplitHostPort(dial.HostPort(addr)); return host }
+func portOf(addr string) string { _, port, _ := net.SplitHostPort(dial.HostPort(addr)); return port }
+
+func httpsURL(host, port string) string { return dial.URL(dial.HTTPS + net.JoinHostPort(host, port)) }
+
+// plainHost returns a host name or IP address in the form in which it is stored.
+func plainHost(host string) string {
+	if ip, err := netip.ParseAddr(host); err == nil {
+		return ip.Unmap().String()
+	}
+	return strings.ToLower(strings.TrimSuffix(host, "."))
+}
+
+// onLoopback reports whether a value of --proxy names this machine.
+func onLoopback(proxy string) bool {
+	network, err := httpapi.ParseProxy(proxy)
+	return err == nil && network.Addr().IsLoopback()
+}
+
+// nextAddress returns the cluster's address after a setup. host is the name or address for people, if one was given. A result
+// without a URL stands for this node's own address. Whatever setup does not mention stays.
+func nextAddress(old server.ClusterAddress, in api.Setup, host string) server.ClusterAddress {
+	a, port := old, "443"
+	if old.URL != "" && (len(old.Proxies) > 0) == (len(in.Proxies) > 0) {
+		port = portOf(old.URL)
+	}
+	if in.Port != 0 {
+		port = strconv.Itoa(in.Port)
+	}
+	if slices.Contains(in.Forget, a.Shared) {
+		a.Shared = ""
+	}
+	if slices.Contains(in.Forget, a.Host()) {
+		a = server.ClusterAddress{Shared: a.Shared}
+	}
+	switch {
+	case len(in.Proxies) > 0:
+		return server.ClusterAddress{URL: httpsURL(host, port), Proxies: in.Proxies}
+	case in.Shared != "" && in.Shared != a.Shared:
+		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, in.Shared), port), Shared: in.Shared}
+	case host != "" || a.Shared != "" || a.URL != "" && a.Node == "" && len(a.Proxies) == 0:
+		return server.ClusterAddress{URL: httpsURL(cmp.Or(host, a.Host(), a.Shared), port), Shared: a.Shared}
+	}
+	return a
+}
+
+// checkSetup refuses a request that does not fit the cluster.
+func (c *addressChooser) checkSetup(in api.Setup, old server.ClusterAddress, cluster *server.Cluster) error {
+	known := append(c.certificates.Names(), old.Host(), old.Shared)
+	for _, name := range in.Forget {
+		if name == "" || !slices.Contains(known, name) {
+			return nodeerr.Refuse(nodeerr.Invalid, "%q is no name of this cluster: choose from %s", name, cmp.Or(strings.Join(c.certificates.Names(), ", "), "none"))
+		}
+	}
+	switch {
+	case in.Host != "" && !isIP(in.Host) && !strings.Contains(in.Host, "."):
+		return nodeerr.Refuse(nodeerr.Invalid, "%s has no domain, so other machines may not find it: try %s.local, or leave out the name", in.Host, in.Host)
+	case len(in.Host) > maxHostName || len(in.Proxies) > maxProxies:
+		return nodeerr.Refuse(nodeerr.Invalid, "give a name of at most %d characters, and at most %d proxies", maxHostName, maxProxies)
+	case in.Shared == "":
+		return nil
+	case len(in.Proxies) > 0:
+		return nodeerr.Refuse(nodeerr.Invalid, "a cluster has either a shared address or a proxy: leave out --shared-address or --proxy")
+	case cluster.GroupVersion < addressVersion:
+		return nodeerr.Refuse(nodeerr.Version, "a shared address needs this version of todod on every node: upgrade the others first")
+	}
+	for _, m := range cluster.Members {
+		if hostOf(m.Raft) == in.Shared {
+			return nodeerr.Refuse(nodeerr.Conflict, "%s is the own address of node %s: choose one that no machine has", in.Shared, m.ID)
+		}
+	}
+	return nil
+}
+
+// storeAddress stores the cluster's address and names. Without a leader it only reports whether a change is pending.
+func (c *addressChooser) storeAddress(ctx context.Context, old, a server.ClusterAddress, forget []string) (pending bool, err error) {
+	cluster := c.node.Cluster()
+	if cluster.Leader == "" && len(cluster.Members) > 1 {
+		return len(forget) > 0 || !reflect.DeepEqual(old, a) && (a.Node == "" || a.Node != old.Node), nil
+	}
+	if err := c.certificates.SetNames(ctx, []string{a.Host(), a.Shared}, forget); err != nil {
+		return false, err
+	}
+	if c.node.Cluster().GroupVersion < addressVersion {
+		return false, nil
+	}
+	return false, c.node.SetClusterAddress(ctx, a)
+}
+
+// describe returns the cluster's address for the API, or nil if it has none.
+func (c *addressChooser) describe() *api.ClusterAddress {
+	a := c.node.ClusterAddress()
+	if a.URL == "" {
+		return nil
+	}
+	out := &api.ClusterAddress{URL: c.node.URL(), OwnCA: c.needsOwnCA(), Node: a.Node, Shared: a.Shared, Proxies: a.Proxies, Local: a.Local}
+	if a.Shared != "" {
+		out.Standbys = c.node.Standbys()
+	}
+	if c.lost.Load() {
+		out.Lost = hostOf(c.node.Address())
+	}
+	return out
+}
+
+// needsOwnCA reports whether clients must trust the cluster's CA to follow links.
+func (c *addressChooser) needsOwnCA() bool {
+	return len(c.f.proxies) == 0 && len(c.node.ClusterAddress().Proxies) == 0 && !c.certificates.TrustedAt(hostOf(c.node.URL()))
+}
+
+// pin returns the CA fingerprint for links, or "" behind a proxy or with a trusted certificate.
+func (c *addressChooser) pin() string {
+	if !c.needsOwnCA() {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	if err := c.certificates.Prepare(ctx); err != nil { // the CA is missing right after 'todod remove --stolen'
+		c.log.Warn("the link omits the cluster's certificate authority, which does not exist yet", "err", err)
+	}
+	_, fingerprint := c.certificates.Authority()
+	return fingerprint
+}
+
+// isProxy reports whether the cluster's address names ip as a proxy. A proxy on a member's machine reaches the other nodes from
+// that member's address.
+func (c *addressChooser) isProxy(ip netip.Addr) bool {
+	proxies := c.node.ClusterAddress().Proxies
+	for _, text := range proxies {
+		if network, err := httpapi.ParseProxy(text); err == nil && network.Contains(ip) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(proxies, onLoopback) && slices.ContainsFunc(c.node.Cluster().Members, func(m server.Member) bool { return hostOf(m.Raft) == ip.String() })
+}

@@ -1,0 +1,104 @@
+package main
+
+import (
+	"cmp"
+	"net"
+	"slices"
+	"strings"
+	"text/template"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+	"todod/httpapi/https"
+	"todod/server/dial"
+)
+
+// proxyTemplate is the configuration for Caddy and nginx. Neither keeps idle connections to the nodes: a request on one to a
+// machine without power would hang, while a new connection times out and moves to the next node.
+const proxyTemplate = `{{if .TLS}}The proxy reaches the nodes over the internet, so it uses HTTPS. Save /ca.pem of a node as /etc/todod-ca.pem on its machine.
+
+{{end}}For Caddy, put this into the Caddyfile:
+
+  {{.Site}} {
+      reverse_proxy{{range .Upstreams}} {{.}}{{end}} {
+          lb_try_duration 5s
+          lb_try_interval 50ms
+{{- if gt (len .Upstreams) 1}}
+          lb_policy round_robin
+          health_uri /readyz?for=proxy
+          health_interval 1s
+          health_timeout 1s
+{{- end}}
+{{- if .TLS}}
+          header_up Host {hostport}
+{{- end}}
+          transport http {
+              dial_timeout 500ms
+              keepalive off
+{{- if .TLS}}
+              versions 1.1
+              tls_trusted_ca_certs /etc/todod-ca.pem
+              tls_server_name localhost
+{{- end}}
+          }
+      }
+  }
+
+For nginx, put this into /etc/nginx/conf.d/todod.conf, with the paths of your certificate:
+
+  upstream todod {
+      zone todod 64k;
+{{- range .Upstreams}}
+      server {{.}} fail_timeout=2s;
+{{- end}}
+  }
+  server {
+      listen {{.Port}} ssl;
+      listen [::]:{{.Port}} ssl;
+      server_name {{.Host}};
+      ssl_certificate /etc/letsencrypt/live/{{.Host}}/fullchain.pem;
+      ssl_certificate_key /etc/letsencrypt/live/{{.Host}}/privkey.pem;
+      client_max_body_size 0;
+      location / {
+          proxy_pass http{{if .TLS}}s{{end}}://todod;
+          proxy_http_version 1.1;
+          proxy_request_buffering off;
+          proxy_set_header Host $http_host;
+          proxy_set_header X-Forwarded-For $remote_addr;
+          proxy_set_header X-Forwarded-Proto $scheme;
+          proxy_connect_timeout 500ms;
+          proxy_next_upstream error timeout http_503;
+{{- if .TLS}}
+          proxy_ssl_verify on;
+          proxy_ssl_trusted_certificate /etc/todod-ca.pem;
+          proxy_ssl_server_name on;
+          proxy_ssl_name localhost;
+{{- end}}
+      }
+  }
+
+`
+
+// proxyText returns the configuration of a proxy with all members as upstreams, or "" if the cluster has no proxy.
+func proxyText(c *api.Cluster) string {
+	a := c.Address
+	if a == nil || len(a.Proxies) == 0 {
+		return ""
+	}
+	var upstreams []string
+	for _, m := range c.Members {
+		switch {
+		case m.HTTP == a.URL:
+			upstreams = append(upstreams, cli.Safe(cmp.Or(a.Local, net.JoinHostPort(hostOf(m.Raft), portOf(cli.DefaultServer)))))
+		case m.HTTP != "":
+			upstreams = append(upstreams, cli.Safe(dial.HostPort(m.HTTP)))
+		}
+	}
+	var b strings.Builder
+	url := cli.Safe(a.URL)
+	_ = template.Must(template.New("").Parse(proxyTemplate)).Execute(&b, map[string]any{ // writing to b cannot fail
+		"Site": strings.TrimPrefix(url, dial.HTTPS), "Host": hostOf(url), "Port": portOf(url), "Upstreams": upstreams,
+		"TLS": slices.ContainsFunc(upstreams, func(addr string) bool { return https.IsPublic(hostOf(addr)) }),
+	})
+	return b.String()
+}

@@ -1,0 +1,170 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+	"todod/server/joining"
+	"todod/server/nodeerr"
+)
+
+const (
+	// standbyTimeout is how long keepalived may take to start and to check the node.
+	standbyTimeout = 15 * time.Second
+	// nobody is the user and group ID under which keepalived runs the check.
+	nobody = 65534
+)
+
+// sharedNetwork parses a shared address, and returns this machine's own address in the same network.
+func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAddr, err error) {
+	shared, err = netip.ParseAddr(text)
+	if err != nil || !shared.Is4() || !shared.IsGlobalUnicast() {
+		return shared, own, nodeerr.Refuse(nodeerr.Invalid, "the shared address must be a free IPv4 address of this network, such as 192.168.1.250, not %q", text)
+	}
+	for _, a := range all {
+		if a.ip == shared && (a.usual || !a.network.IsSingleIP()) { // keepalived adds it as a /32
+			return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is this machine's own address: choose one that no machine has", shared)
+		}
+		if a.network.Contains(shared.Prev()) && a.network.Contains(shared.Next()) && (!own.ip.IsValid() || a.usual) {
+			own = a
+		}
+	}
+	if !own.ip.IsValid() {
+		return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is no host address in a network of this machine: machines can only share an address of their common network", shared)
+	}
+	return shared, own, nil
+}
+
+// planKeepalived checks that this machine can hold a shared address for a cluster. It changes nothing.
+func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluster) (*keepalived, error) {
+	all, err := localAddrs("")
+	if err != nil {
+		return nil, err
+	}
+	ip, own, err := sharedNetwork(shared, all)
+	if err != nil {
+		return nil, errors.New(nodeerr.As(err).Detail)
+	}
+	k := &keepalived{shared: ip, device: own.device, etc: etc}
+	if k.daemon, err = findKeepalived(); err != nil {
+		return nil, err
+	}
+	if os.Geteuid() != 0 {
+		return nil, errors.New("only root can set up a shared address: run this command with sudo")
+	}
+	if k.todod, err = os.Executable(); err != nil {
+		return nil, err
+	}
+	for _, word := range []string{k.device, k.daemon, k.todod, k.etc} {
+		if !plainWord.MatchString(word) {
+			return nil, fmt.Errorf("keepalived cannot be configured with %q: use only letters, digits and _ . / + - in that name", word)
+		}
+	}
+	try := exec.CommandContext(ctx, k.todod, "version")
+	try.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
+	if try.Run() != nil {
+		return nil, fmt.Errorf("keepalived runs its check as the user nobody, who cannot run %s: install todod in /usr/local/bin", k.todod)
+	}
+	if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), " "+ip.String()+"/32") && usedByOthers(ctx, ip, cluster) {
+		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
+	}
+	return k, nil
+}
+
+// usedByOthers reports whether a device that is no node of the cluster has an address of the local network.
+func usedByOthers(ctx context.Context, ip netip.Addr, cluster *api.Cluster) bool {
+	port := "443"
+	if cluster.Address != nil {
+		port = portOf(cluster.Address.URL)
+	}
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
+	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
+		return err != nil || who.Group != cluster.Group
+	}
+	table, _ := os.ReadFile("/proc/net/arp") // a device answers ARP even if its firewall drops the connection
+	for line := range strings.Lines(string(table)) {
+		if f := strings.Fields(line); len(f) > 2 && f[0] == ip.String() {
+			return f[2] != "0x0" // the flags of an incomplete entry
+		}
+	}
+	return false
+}
+
+// shareAddress makes this machine a standby for the cluster's shared address. k may be nil, or the result of an earlier plan.
+// local is the loopback address of the node.
+func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepalived, etc, local string) error {
+	cluster, err := c.Cluster(ctx)
+	if err != nil || cluster.Address == nil {
+		return err
+	}
+	if cluster.Address.Shared == "" {
+		if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), " check-address "+local+" ") {
+			return nil // there is none, or it belongs to another node of this machine
+		}
+		return removeKeepalived(etc)
+	}
+	if k == nil {
+		if k, err = planKeepalived(ctx, etc, cluster.Address.Shared, &cluster); err != nil {
+			return err
+		}
+	}
+	if k.node, err = parseLoopback(local); err != nil {
+		return err
+	}
+	if started, err := k.install(out); !started || err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, standbyTimeout)
+	defer cancel()
+	return pollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
+		now, err := c.Cluster(ctx)
+		return err == nil && now.Address != nil && slices.Contains(now.Address.Standbys, now.ID), nil
+	})
+}
+
+// parseLoopback accepts only a loopback address with a port. It refuses an IPv6 zone, which may be any text.
+func parseLoopback(text string) (netip.AddrPort, error) {
+	addr, err := netip.ParseAddrPort(text)
+	if err != nil || !addr.Addr().IsLoopback() || addr.Addr().Zone() != "" {
+		return addr, fmt.Errorf("keepalived must reach the node on a loopback address, not at %q: start the node with --http %s", text, cli.DefaultServer)
+	}
+	return addr, nil
+}
+
+func checkAddressCommand() *cobra.Command {
+	return &cobra.Command{
+		Use: "check-address ADDR IP", Short: "exit with 0 if the local node at ADDR should hold the shared address IP",
+		Example: "  todod check-address 127.0.0.1:5454 192.168.1.250",
+		Hidden:  true, Args: cobra.ExactArgs(2),
+		RunE: func(_ *cobra.Command, args []string) error {
+			client := http.Client{Timeout: 900 * time.Millisecond, Transport: &http.Transport{}} // keepalived waits for a second
+			resp, err := client.Get("http://" + args[0] + "/readyz?for=" + args[1])
+			if err != nil {
+				return err
+			}
+			defer resp.Body.Close()
+			if resp.StatusCode != http.StatusOK {
+				return errors.New("the node answered " + resp.Status)
+			}
+			return nil
+		},
+	}
+}

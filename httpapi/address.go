@@ -1,0 +1,76 @@
+package httpapi
+
+import (
+	"net/netip"
+	"strings"
+
+	"todod/httpapi/api"
+	"todod/httpapi/openapi"
+	"todod/server/dial"
+)
+
+// addressWords is the part of the glossary about the cluster's address.
+var addressWords = openapi.Words{
+	"?for":                {Description: "`proxy` in the health check of a proxy or load balancer. Then a node without a leader also passes, if it can answer stale reads and reaches no ready node. keepalived names the shared address instead.", Examples: []any{"proxy"}},
+	"Cluster.address":     {Description: "The address at which people reach the cluster. Left out before `todod setup`."},
+	"ClusterAddress.url":  {Description: "The URL for links and phones. If it belongs to one node which is down, it is that of the answering node."},
+	"ClusterAddress.node": {Description: "The id of the node whose own address serves as that of the cluster."},
+	"own_ca":              {Description: "Whether devices must trust /ca.pem to use the URL."},
+	"shared_address":      {Description: "The IPv4 address that the machines share by keepalived."},
+	"standbys":            {Description: "The ids of the live nodes whose machines can hold the shared address."},
+	"local_http":          {Description: "The address at which programs on a node's machine reach it."},
+	"lost_address":        {Description: "The IP address that the answering node advertises, if its machine no longer has it."},
+	"forget":              {Description: "Names and addresses that the cluster stops using."},
+	"Addresses.url":       {Description: "The address at which people reach the cluster."},
+	"Addresses.pending":   {Description: "The cluster's address was not changed, because there is no leader."},
+	"unsigned":            {Description: "The cluster's certificate authority cannot sign the host name."},
+}
+
+// address returns the URL for people: that of the cluster, or else the one that the request used.
+func (req *request) address() string {
+	switch a := req.s.cfg.Address(); {
+	case a != nil && (a.Node == "" || !isProxied(req.r.Header)): // a proxy that setup never heard of beats one node's address
+		return a.URL
+	case fromAdminSocket(req.r) && len(req.s.cfg.Advertised) > 0: // requests on the socket have no usable host
+		return dial.URL(req.s.cfg.Advertised[0])
+	case req.isSecure():
+		return "https://" + req.r.Host
+	}
+	return "http://" + req.r.Host
+}
+
+// addAddress adds what every device needs to connect. Admins also see how the address reaches the nodes.
+func (req *request) addAddress(to api.Cluster) api.Cluster {
+	_, to.CA = req.s.cfg.Authority()
+	if to.Address = req.s.cfg.Address(); to.Address == nil {
+		return to
+	}
+	if to.Address.URL = req.address(); !req.admin {
+		to.Address = &api.ClusterAddress{URL: to.Address.URL, OwnCA: to.Address.OwnCA}
+	}
+	return to
+}
+
+// readiness returns why the node is not ready for the caller of /readyz, or nil.
+func (req *request) readiness() error {
+	caller := req.query.text("for")
+	if caller == "" || req.s.cfg.ShouldServe == nil {
+		return req.s.node.Ready()
+	}
+	if _, err := netip.ParseAddr(caller); err != nil || !isLoopback(req.r) || isProxied(req.r.Header) {
+		caller = "" // only keepalived on this machine names the shared address
+	}
+	return req.s.cfg.ShouldServe(req.r.Context(), caller)
+}
+
+// policySources returns origins as sources of a Content-Security-Policy. Its grammar has no IPv6 addresses, so those become any
+// host with that scheme and port.
+func policySources(origins []string) []string {
+	for i, origin := range origins {
+		if scheme, rest, ipv6 := strings.Cut(origin, "["); ipv6 {
+			_, port, _ := strings.Cut(rest, "]")
+			origins[i] = scheme + "*" + port
+		}
+	}
+	return origins
+}

@@ -1,0 +1,79 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"todod/server/diskmeter"
+	"todod/server/nodeerr"
+)
+
+const (
+	// readyPeerTimeout bounds the search for a ready member. Health checks give up after a second.
+	readyPeerTimeout = 300 * time.Millisecond
+	// standbyFor is how long a node counts as a standby after keepalived's last check, which runs every second.
+	standbyFor = 5 * time.Second
+)
+
+// ShouldServe returns nil if clients of the cluster's address should be sent to this node: it is ready, or it can answer stale
+// reads and no member that it reaches is ready. keepalived passes the shared address that it would hold, and a proxy passes "".
+func (n *Node) ShouldServe(ctx context.Context, shared string) error {
+	g, err := n.requireGroup()
+	if err != nil {
+		return err
+	}
+	if shared != "" {
+		if shared != n.ClusterAddress().Shared {
+			return nodeerr.Refuse(nodeerr.Conflict, "the cluster does not share this address: run 'sudo todod setup' on this machine")
+		}
+		n.checked.Store(new(time.Now()))
+	}
+	if err := n.Ready(); err != nil && (g.disk.stalled() != nil || g.reachesReadyMember(ctx)) {
+		return err
+	}
+	return nil
+}
+
+// reachesReadyMember pings the other members. Their last pongs would still name a leader that was just lost.
+func (g *group) reachesReadyMember(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, readyPeerTimeout)
+	defer cancel()
+	var ready atomic.Bool
+	var all sync.WaitGroup
+	for _, s := range g.configuration().Servers {
+		if p, alive := g.peers.state(string(s.ID)); alive {
+			all.Go(func() {
+				var got pong
+				body, err := p.client.Call(ctx, callPing, nil)
+				if err == nil && json.Unmarshal(body, &got) == nil && got.Leader != "" && got.Disk.State != diskmeter.Stalled {
+					ready.Store(true)
+				}
+			})
+		}
+	}
+	all.Wait()
+	return ready.Load() && g.node.Ready() != nil // an election may have ended meanwhile
+}
+
+// isStandby reports whether keepalived runs for this node.
+func (n *Node) isStandby() bool {
+	at := n.checked.Load()
+	return at != nil && time.Since(*at) < standbyFor
+}
+
+// Standbys returns the live members whose machines hold the shared address or can take it over.
+func (n *Node) Standbys() (ids []string) {
+	g := n.group()
+	if g == nil {
+		return nil
+	}
+	for _, m := range g.members() {
+		if p, alive := g.peers.state(m.ID); alive && p.last.Standby || m.ID == n.id && n.isStandby() {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
+}
