@@ -1,0 +1,84 @@
+package todo
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// These numbers are in logs of version 1.
+func TestVersion1Numbers(t *testing.T) {
+	if AllFields != 0x7fff || davFields != 0x38000 {
+		t.Errorf("the masks are %#x and %#x", AllFields, davFields)
+	}
+	for i, field := range []FieldSet{FieldTitle, FieldDate, FieldDone, FieldTime, FieldTZ, FieldPriority, FieldTags, FieldNotes, FieldParent,
+		FieldRepeat, FieldRepeatFrom, FieldRemind, FieldUID, FieldX, FieldStart, FieldFile, FieldAbove, FieldCompleted} {
+		if field != 1<<i {
+			t.Errorf("field %d has the bit %#x", i, field)
+		}
+	}
+	if got := []ListSet{ListTitle, ListColour, ListArchived, ListSort, ListTZ, ListProps}; !slices.Equal(got, []ListSet{1, 2, 4, 8, 16, 32}) {
+		t.Errorf("the list fields are %v", got)
+	}
+	kinds := []Kind{Add, Put, Patch, Delete, DeleteList, Untrash, Purge, Undo, Move, Copy, PatchList, Arrange, UntrashList, PurgeList, Share, AddList, Ring}
+	if !slices.Equal(kinds, []Kind{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 30}) {
+		t.Errorf("the kinds are %v", kinds)
+	}
+	for kind, since := range kindSince {
+		if (since == 1) != (kind >= 1 && kind <= 16) {
+			t.Errorf("kind %d is of version %d", kind, since)
+		}
+	}
+	names := strings.Fields("time tz priority tags notes parent repeat repeat_from remind uid x start file above")
+	for i, f := range Table {
+		if old := i < len(names); old && (f.Name != names[i] || f.Since != 1) || !old && f.Since < 2 {
+			t.Errorf("row %d of Table is %s of version %d: a new field goes last and needs Since", i, f.Name, f.Since)
+		}
+	}
+}
+
+func TestEveryPartHasAVersion(t *testing.T) {
+	for typ, version1 := range map[reflect.Type]string{
+		reflect.TypeFor[Command]():   "Ops Batch Choice Zone Accounts",
+		reflect.TypeFor[Op]():        "Kind List ID Fields If To May Where ListFields IDOf ParentOf At Next Rev",
+		reflect.TypeFor[Fields]():    "Set Title Date Done More",
+		reflect.TypeFor[Next]():      "Date Repeat Shift",
+		reflect.TypeFor[Where]():     "Rel Neighbor",
+		reflect.TypeFor[Condition](): "Match NoneMatch",
+		reflect.TypeFor[ListMore]():  "Title Colour Archived Sort TZ Props Address Deleted Was",
+	} {
+		for _, field := range reflect.VisibleFields(typ) {
+			name := typ.Name() + "." + field.Name
+			listed := slices.ContainsFunc(laterParts, func(p laterPart) bool { return p.name == name && p.since > 1 })
+			if listed == slices.Contains(strings.Fields(version1), field.Name) {
+				t.Errorf("%s must be either of version 1 or in laterParts", name)
+			}
+		}
+	}
+}
+
+// The test turns start into a field of version 3, with a new bit.
+func TestLaterField(t *testing.T) {
+	const later = fieldsEnd
+	start := &Table[11]
+	defer func(was Field) { *start = was }(*start)
+	start.Set, start.Since = later, 3
+	old := Entry{Title: "x", More: &More{Start: "2430-01-01"}}
+	for name, c := range map[string]struct {
+		op    Op
+		since uint8
+		keeps bool
+	}{
+		"an add with a value":   {Op{Kind: Add, Fields: Fields{More: old.More}}, 3, true},
+		"a patch that clears":   {Op{Kind: Patch, Fields: Fields{Set: later}}, 3, false},
+		"a put that names it":   {Op{Kind: Put, Fields: Fields{Set: later}}, 3, false},
+		"an older client's put": {Op{Kind: Put}, 1, true},
+		"an import or a phone":  {Op{Kind: Patch, Fields: Fields{Set: AllFields | davFields}}, 1, true},
+	} {
+		since, e := (&Command{Ops: []Op{{Kind: Delete}, c.op}}).Since(), Changed(&c.op, &old, 0)
+		if since != c.since || (e.More.Get().Start != "") != c.keeps {
+			t.Errorf("%s needs version %d and leaves %q", name, since, e.More.Get().Start)
+		}
+	}
+}
