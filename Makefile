@@ -81,12 +81,13 @@ fuzz: ## each fuzz target for FUZZTIME (1s)
 		done; \
 	done
 
-# Until deploy/CHANGELOG.md names a release, changes edit format 1 in place and make its golden files again.
-# From then on they never change: they stand for the release in the tests of all later ones, which add their own.
-RELEASE ?= v1
-golden: ## make the golden files of RELEASE (v1), which pin its log, replica and backup
+# The golden files of a release never change: they stand for it in the tests of all later ones. Add to RELEASED at a release.
+override RELEASED = v0 v1
+RELEASE ?= v2
+golden: ## make the golden files of the unreleased format, which pin its log, replica and backup
+	$(if $(filter-out $(RELEASED),$(RELEASE)),,$(error format $(RELEASE) is released, so its golden files never change: add a new version))
 	rm -rf fsm/testdata/golden/$(RELEASE)
-	GOLDEN=$(RELEASE) go test ./fsm -count=1 -run '^TestGolden|^TestFuzzSeeds'
+	GOLDEN=$(RELEASE) go test ./fsm -count=1 -run '^TestGolden'
 
 lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
 	go vet ./...
