@@ -24,9 +24,8 @@ func needCurl(t *testing.T) {
 
 var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 
-// withFreeAddrs consistently replaces the addresses in text with free ones.
-func withFreeAddrs(t *testing.T, text string) string {
-	addrs := map[string]string{}
+// withFreeAddrs consistently replaces the addresses in text with free ones, which it keeps in addrs.
+func withFreeAddrs(t *testing.T, addrs map[string]string, text string) string {
 	return loopback.ReplaceAllStringFunc(text, func(a string) string {
 		if addrs[a] == "" {
 			addrs[a] = freeAddr(t)
@@ -91,7 +90,8 @@ func TestReadmes(t *testing.T) {
 				t.Fatal(err)
 			}
 			env := []string{"HOME=" + dir, "XDG_CONFIG_HOME=", "XDG_STATE_HOME=", "XDG_CACHE_HOME="}
-			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, unattended.Replace(text)) }, 3*time.Minute)
+			addrs := map[string]string{}
+			runLines(t, env, dir, lines, func(text string) string { return withFreeAddrs(t, addrs, unattended.Replace(text)) }, 3*time.Minute)
 		})
 	}
 }
