@@ -82,8 +82,8 @@ spec:
             httpGet: {path: /livez, port: 5454, scheme: HTTPS}
             periodSeconds: 10
             failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: 5454, scheme: HTTPS}
+          readinessProbe: # while no node is ready, all pass, so that the Service still serves stale reads
+            httpGet: {path: "/readyz?for=proxy", port: 5454, scheme: HTTPS}
             periodSeconds: 5
           resources:
             requests: {cpu: 50m, memory: 128Mi}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,7 +30,10 @@ type object struct {
 			Spec     struct {
 				ServiceLinks *bool `yaml:"enableServiceLinks"`
 				Containers   []struct {
-					Env []struct{ Name, Value string }
+					Env       []struct{ Name, Value string }
+					Readiness struct {
+						Get struct{ Path string } `yaml:"httpGet"`
+					} `yaml:"readinessProbe"`
 				}
 			}
 		}
@@ -71,6 +75,7 @@ func TestKubernetesRuns(t *testing.T) {
 		t.Error("service links are on, so pods get a TODOD_PORT that is no port")
 	}
 	image := strings.Fields(lastArgs(readDockerfile(t, "Dockerfile")[1], "ENV"))
+	var pods []*process
 	addrs, secret := map[string]string{}, secretFile(t)
 	for i := range set.Spec.Replicas {
 		id := fmt.Sprintf("todod-%d", i)
@@ -86,7 +91,7 @@ func TestKubernetesRuns(t *testing.T) {
 			value := strings.NewReplacer("$(TODOD_ID)", id, ".$(NAMESPACE).svc.cluster.local", "", "/secret/secret", secret).Replace(v.Value)
 			env = append(env, here.all([]string{v.Name + "=" + value})...)
 		}
-		start(t, env, "", program(t, "todod"), "serve")
+		pods = append(pods, start(t, env, "", program(t, "todod"), "serve"))
 	}
 	for i := range set.Spec.Replicas {
 		addr := addrs[fmt.Sprintf("todod-%d.todod-nodes:5454", i)]
@@ -102,4 +107,11 @@ func TestKubernetesRuns(t *testing.T) {
 			t.Error(err)
 		}
 	}
+
+	// The last pod stays in the Service, although it has no leader.
+	pods[1].Kill()
+	pods[2].Kill()
+	last := "http://" + addrs["todod-0.todod-nodes:5454"]
+	waitStatus(t, last+"/readyz", http.StatusServiceUnavailable)
+	waitStatus(t, last+set.Spec.Template.Spec.Containers[0].Readiness.Get.Path, http.StatusOK)
 }

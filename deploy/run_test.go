@@ -109,20 +109,25 @@ func (r *process) terminate() {
 // waitReady waits until the node at addr serves.
 func waitReady(t *testing.T, addr string) {
 	t.Helper()
+	waitStatus(t, "http://"+addr+"/readyz", http.StatusOK)
+}
+
+func waitStatus(t *testing.T, url string, want int) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	err := localnode.Until(ctx, func() error {
-		res, err := http.Get("http://" + addr + "/readyz")
+		res, err := http.Get(url)
 		if err != nil {
 			return err
 		}
 		defer res.Body.Close()
-		if res.StatusCode != 200 {
+		if res.StatusCode != want {
 			return fmt.Errorf("%s", res.Status)
 		}
 		return nil
 	})
 	if err != nil {
-		t.Fatalf("%s is not ready: %v", addr, err)
+		t.Fatalf("%s does not answer %d: %v", url, want, err)
 	}
 }
