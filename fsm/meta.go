@@ -40,7 +40,8 @@ type meta struct {
 	NextMessage    uint64 // number of the next message with reminders
 	Outbox, Failed uint64 // counts of pending and failed messages
 
-	// Clocks counts changes of RemindAt since the file was opened or replaced. It is neither stored nor hashed, and differs
+	// Clocks counts changes of alarm times that MarkRev misses, such as those of preferences, since the file was opened or
+	// replaced. It is neither stored nor hashed, and differs
 	// between nodes, so no command may depend on it. The leader watches it to reschedule alarms.
 	Clocks uint64
 }

@@ -136,7 +136,10 @@ func (r *Replica) storeWatermarks() {
 			s.Put(numKey(tabWatermark, l.Num, 0), appendWatermark(now))
 		}
 	}
-	if restored || tx.ZoneChanged {
+	if len(tx.Renamed) > 0 && r.rules() < 2 { // the leader schedules by name, and version 1 must keep its MarkRev
+		r.meta.Clocks++
+	}
+	if restored || tx.ZoneChanged || len(tx.Renamed) > 0 && r.rules() >= 2 {
 		r.meta.MarkRev = r.meta.Rev
 	}
 }

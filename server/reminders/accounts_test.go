@@ -50,3 +50,17 @@ func TestEverybodysRemindersRing(t *testing.T) {
 		expect(t, "after Bob's preference", c.rang(), first+", 01T10:00 later")
 	})
 }
+
+func TestRenamedListRings(t *testing.T) {
+	for version := range uint64(fsm.MaxVersion) {
+		inCluster(t, func(c *cluster) {
+			c.apply(fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: version + 1}.Encode()})
+			c.do(add("bob", "a", "2000-01-01", "08:00"))
+			c.lead()
+			time.Sleep(time.Hour)
+			c.do(todo.Op{Kind: todo.PatchList, List: "bob", To: "rob"})
+			time.Sleep(8 * time.Hour)
+			expect(t, "after a rename", c.rang(), "01T08:00 a")
+		})
+	}
+}
