@@ -115,7 +115,8 @@ type Note struct{ Action, Of string }
 const (
 	// maxPeople limits the number of people, including dismissed ones. It suits a family or a firm, not a public service.
 	maxPeople = 1000
-	// maxCredentials bounds the sessions and tokens of a person. A new one replaces the least recently used.
+	// maxCredentials bounds the sessions of a person, and their tokens. A new session replaces the least recently used one.
+	// Version 1 counts both together, and replaces either kind.
 	maxCredentials = 100
 	// maxShared limits the lists shared with one person, because every page of View.Lists reads them all.
 	maxShared = 1000
@@ -250,7 +251,7 @@ func (r rows) credential(hash string) (c Credential, ok bool) {
 // credentials returns the credentials of a person, most recently used first.
 func (r rows) credentials(person string) (all []Credential) {
 	prefix := textKey(tabCredentials, person)
-	for _, key := range r.Keys(prefix, after(prefix), maxCredentials+1) {
+	for _, key := range r.Keys(prefix, after(prefix), 2*maxCredentials+1) {
 		if c, ok := r.credential(key[len(prefix):]); ok {
 			all = append(all, c)
 		}
@@ -304,4 +305,6 @@ func (r *Replica) endCredential(c *Credential) {
 	delete(r.credentials, c.Hash)
 	r.store.Delete(textKey(tabCredential, c.Hash))
 	r.store.Delete(textKey(tabCredentials, c.Person) + c.Hash)
+	owner := actor{first: r.meta.First, id: c.Person}
+	r.dropEndedTargets(owner.settings())
 }

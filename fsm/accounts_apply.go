@@ -197,16 +197,33 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	if c.Since, c.Used = now, now; c.End != 0 {
 		c.End += now
 	}
-	for i, old := range r.rows().credentials(c.Person) { // most recently used first
-		if old.expired(now) || i >= maxCredentials-1 {
-			r.endCredential(&old)
-		}
+	if !r.makeRoomFor(c) {
+		return r.result(TokensFull)
 	}
 	r.storeCredential(c)
 	if c.Token {
 		r.audit(c.Person, AuditToken, c.Person, c.Name)
 	}
 	return r.result(todo.OK)
+}
+
+// makeRoomFor ends the expired credentials of c's person, and those that c replaces. It returns false if c is a token too many.
+func (r *Replica) makeRoomFor(c *Credential) bool {
+	kept := 0                                            // of the same kind
+	for i, old := range r.rows().credentials(c.Person) { // most recently used first
+		switch {
+		case old.expired(r.meta.Time), r.rules() < 2 && i >= maxCredentials-1:
+			r.endCredential(&old)
+		case old.Token != c.Token:
+		case kept < maxCredentials-1:
+			kept++
+		case c.Token:
+			return false
+		default:
+			r.endCredential(&old)
+		}
+	}
+	return true
 }
 
 // applySignOut revokes credentials. People may revoke their own, and admins may revoke anybody's.

@@ -166,7 +166,11 @@ func (b *builder) adoptAccounts(cluster rows, m *meta, who string) error {
 		}
 	}
 	b.m.First = cmp.Or(b.m.First, m.First)
-	return b.addAudit(cluster, log)
+	rights, err := b.adoptRights(cluster)
+	if err != nil {
+		return err
+	}
+	return b.addAudit(cluster, append(log, rights...))
 }
 
 func (b *builder) putPerson(p *Person) error {

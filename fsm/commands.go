@@ -135,6 +135,9 @@ const (
 	NoMessage   todo.Code = 92 // there is no such message
 
 	NoMember todo.Code = 115 // the cluster has no such node
+
+	TokensFull    todo.Code = 100 // the person has maxCredentials tokens
+	NotOwnersZone todo.Code = 101 // a guest tried to set the time zone of a list
 )
 
 // Result is the result of a command. It is identical on every node.

@@ -37,6 +37,7 @@ func (v *View) Address(address string) (todo.List, bool) {
 	}
 	for _, l := range v.as.others() {
 		if l.Name = v.as.displayName(l.Name); v.AddressOf(&l) == address {
+			v.addOwnersZone(&l)
 			return l, true
 		}
 	}

@@ -33,6 +33,8 @@ type Reminder struct {
 	Title          string // truncated to maxReminderTitle
 	Date, Time, TZ string // due date and time; for a repeating entry, of the occurrence that rang
 	At             int64  // of the alarm, Unix ms
+
+	num uint64 // of the list; 0 in version 1
 }
 
 const (
@@ -80,6 +82,9 @@ func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
 		targets := r.rows().targets(person.settings())
 		for i := range reminders {
 			reminders[i].List = person.displayName(list.Name)
+			if r.meta.Group >= 2 {
+				reminders[i].num = list.Num
+			}
 		}
 		for i := range targets {
 			if t := &targets[i]; t.Off == "" {
@@ -287,6 +292,11 @@ func (m *Message) append(b []byte) []byte {
 		b = appendBytes(appendUvarints(appendBytes(b, x.List), x.ID), x.Title)
 		b = appendUvarints(appendBytes(appendBytes(appendBytes(b, x.Date), x.Time), x.TZ), uint64(x.At))
 	}
+	if n := len(m.Reminders); n > 0 && m.Reminders[n-1].num != 0 {
+		for i := range m.Reminders {
+			b = appendUvarints(b, m.Reminders[i].num)
+		}
+	}
 	return b
 }
 
@@ -296,6 +306,11 @@ func decodeMessage(b []byte) Message {
 	m.Reminders = make([]Reminder, in.count(7))
 	for i := range m.Reminders {
 		m.Reminders[i] = Reminder{List: in.string(), ID: in.uvarint(), Title: in.string(), Date: in.string(), Time: in.string(), TZ: in.string(), At: in.int()}
+	}
+	if len(in.b) > 0 {
+		for i := range m.Reminders {
+			m.Reminders[i].num = in.uvarint()
+		}
 	}
 	in.must()
 	return m
@@ -307,12 +322,16 @@ func (v *View) Outbox(visit func(m *Message) bool) {
 	v.rows.messages(tabOutbox, visit)
 }
 
-// Undelivered returns the failed messages of the view's principal, oldest first. Next holds the time of failure.
+// Undelivered returns the failed messages of the view's principal, oldest first. Next holds the time of failure. It leaves
+// out reminders of lists that are no longer shared. A scoped token gets no messages.
 func (v *View) Undelivered() (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	v.rows.messages(tabFailed, func(m *Message) bool {
-		if m.Owner == v.as.settings() {
-			all = append(all, *m)
+		if m.Owner != v.as.settings() || v.as.cred.Lists != nil {
+			return true
+		}
+		if left, ok := v.readable(m); ok {
+			all = append(all, left)
 		}
 		return true
 	})
@@ -331,7 +350,7 @@ type ReminderState struct {
 	Epoch, Rev     uint64 // of the newest state
 	MarkRev        uint64 // the last rev that may have changed alarm times
 	Outbox, Failed uint64 // counts of pending and failed messages
-	Clocks         uint64 // changes whenever somebody sets RemindAt
+	Clocks         uint64 // changes with alarm times that MarkRev misses, as when somebody sets RemindAt
 }
 
 // Reminders returns the state of reminders, and a channel that is closed when there is a newer state of the replica.

@@ -9,7 +9,7 @@ import (
 )
 
 // Preference is a setting shared by all of a person's devices, such as the order of their lists. It is the payload of
-// TypePreference, and a row. Only clients interpret the value, except for RemindAt. An empty value deletes the
+// TypePreference, and a row. Only clients interpret the value, except for RemindAt and TimeZone. An empty value deletes the
 // preference. A restore brings back the preferences in the backup and leaves the others unchanged.
 type Preference struct{ Name, Value string }
 
@@ -19,9 +19,16 @@ const MaxPreference = 256 << 10
 // RemindAt names the preference for the time of day (15:04) at which to-dos without a time ring.
 const RemindAt = "remind_at"
 
+// TimeZone names the preference for the time zone, an IANA name, of a person's lists that have none. It needs cluster version 2.
+const TimeZone = "tz"
+
 // Command returns the command with this payload.
 func (p Preference) Command(principal string) Command {
-	return accountCommand(TypePreference, principal, appendBytes(appendBytes(nil, p.Name), p.Value))
+	c := accountCommand(TypePreference, principal, appendBytes(appendBytes(nil, p.Name), p.Value))
+	if p.Name == TimeZone {
+		c.Version = 2
+	}
+	return c
 }
 
 func preferenceKey(person, name string) string { return textKey(tabPreference, person) + "/" + name }
@@ -32,10 +39,13 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	}
 	if key := preferenceKey(by.self(), p.Name); p.Value == "" {
 		r.store.Delete(key)
+		if r.rules() >= 2 && by.self() == by.first { // or the value from before there were accounts would return
+			r.store.Delete(preferenceKey("", p.Name))
+		}
 	} else {
 		r.store.Put(key, append(boltstore.NewRow(len(p.Value)), p.Value...))
 	}
-	if p.Name == RemindAt {
+	if p.Name == RemindAt || p.Name == TimeZone {
 		r.meta.Clocks++
 	}
 	return r.result(todo.OK)
@@ -59,6 +69,17 @@ func (v *View) preference(person, name string) string {
 // RemindAt returns the preference RemindAt of the owner of a list, "" if it was never set.
 func (v *View) RemindAt(list string) string {
 	defer v.guard(debug.SetPanicOnFault(true))
+	return v.ownersPreference(list, RemindAt)
+}
+
+func (v *View) ownersPreference(list, name string) string {
 	owner, _ := v.as.owner(v.Stored(list))
-	return v.preference(cmp.Or(owner, v.meta.First), RemindAt)
+	return v.preference(cmp.Or(owner, v.meta.First), name)
+}
+
+// addOwnersZone sets OwnerTZ of a list that has no time zone.
+func (v *View) addOwnersZone(l *todo.List) {
+	if l.More.Get().TZ == "" && (l.Num != 0 || v.May(l.Name) != todo.NoRight) {
+		l.OwnerTZ = v.ownersPreference(l.Name, TimeZone)
+	}
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"runtime/debug"
+	"slices"
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
@@ -99,25 +100,36 @@ func (r *Replica) applyTarget(t Target, by *actor) Result {
 		return r.result(code)
 	}
 	t.Owner = by.settings()
+	r.dropEndedTargets(t.Owner)
 	r.dropReplacedPushTargets(&t)
 	_, known := r.rows().target(t.Owner, t.ID)
 	switch {
 	case t.Kind == "" && !known:
 		return r.result(NoTarget)
 	case t.Kind == "":
-		r.store.Delete(targetKey(t.Owner, t.ID))
+		r.dropTarget(&t)
 		return r.result(todo.OK)
 	case !known && len(r.rows().targets(t.Owner)) >= MaxTargets:
 		return r.result(TargetsFull)
 	}
 	t.Made, t.Off, t.From, t.Sent, t.Last = r.meta.Time, "", 0, 0, 0
 	r.storeTarget(&t)
+	r.storeMaker(&t, by)
 	r.addMessage(&Message{ID: messageID(t.ID, nil), Owner: t.Owner, Target: t.ID, Next: r.meta.Time})
 	return r.result(todo.OK)
 }
 
-// checkOwnSettings returns todo.OK if the actor may change their own settings.
+// checkOwnSettings returns todo.OK if the actor may change their own settings. These affect all lists, so a scoped token
+// may not.
 func (a *actor) checkOwnSettings() todo.Code {
+	if a.rules >= 2 && a.cred.Lists != nil {
+		return Forbidden
+	}
+	return a.checkWriter()
+}
+
+// checkWriter returns todo.OK if the actor may change anything at all.
+func (a *actor) checkWriter() todo.Code {
 	switch {
 	case a.anonymous():
 		return SignedOut
@@ -148,7 +160,7 @@ func (p Mute) Command(principal string) Command {
 }
 
 func (r *Replica) applyMute(p Mute, by *actor) Result {
-	if code := by.checkOwnSettings(); code != todo.OK {
+	if code := by.checkWriter(); code != todo.OK {
 		return r.result(code)
 	}
 	stored, may := by.list(p.List)
@@ -174,10 +186,12 @@ func (v *View) Target(m *Message) (Target, bool) {
 	return v.rows.target(m.Owner, m.Target)
 }
 
-// Targets returns the targets of the view's principal, with their secrets.
+// Targets returns the targets of the view's principal, with their secrets. A scoped token gets none.
 func (v *View) Targets() []Target {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.rows.targets(v.as.settings())
+	return slices.DeleteFunc(v.rows.targets(v.as.settings()), func(t Target) bool {
+		return v.as.cred.Lists != nil || v.rows.makerEnded(&t, v.now)
+	})
 }
 
 // Muted reports whether the view's principal gets no reminders of a list.

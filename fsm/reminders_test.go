@@ -353,6 +353,12 @@ func TestRemindersReachReadersOfList(t *testing.T) {
 	if got := recipients(); !slices.Equal(got, []string{"t of eve home"}) {
 		t.Errorf("after a mute and a revoked share: got recipients %q, want only eve", got)
 	}
+	withdrawn := n.view()
+	if withdrawn.As(hashOf("joe"), testTime); len(withdrawn.Undelivered()) > 0 {
+		t.Error("joe sees a failed reminder of a list that is no longer shared")
+	}
+	withdrawn.Close()
+	n.do(as("eve", shareOp("home", "joe", todo.Read)))
 	v := n.view()
 	defer v.Close()
 	v.As(hashOf("joe"), testTime)

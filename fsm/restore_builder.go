@@ -19,6 +19,7 @@ type builder struct {
 	*boltstore.Builder
 	kept    bool // the caller of keep owns the file
 	m       meta
+	made    int64  // the time in the log when the backup was made, Unix ms
 	rules   uint64 // the version of the restoring command; 0 while the backup is staged
 	index   []indexRow
 	numbers map[string]uint64 // reserved for lists later in the backup

@@ -176,8 +176,46 @@ func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 		if code != todo.OK {
 			return code, i
 		}
+		if a.rules >= 2 && cmd.Zone != "" && !a.changesOwnLists(op) {
+			cmd.Zone = ""
+		}
 	}
 	return todo.OK, 0
+}
+
+// changesOwnLists reports whether an authorized operation is sure to change only lists of the actor. Only these adopt the time zone
+// of the actor's program.
+func (a *actor) changesOwnLists(op *todo.Op) bool {
+	own := func(stored string) bool { owner, _ := a.owner(stored); return owner == a.self() }
+	switch op.Kind {
+	case todo.Undo:
+		return false
+	case todo.Copy:
+		return own(op.To)
+	case todo.Move:
+		return own(op.To) && own(op.List)
+	}
+	return own(op.List)
+}
+
+// authorizeListOp has the checks of operations on whole lists that version 2 added.
+func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
+	switch owner, _ := a.owner(op.List); op.Kind {
+	case todo.PatchList:
+		f := op.ListFields
+		if f != nil && f.Set&todo.ListTZ != 0 && f.TZ != a.rows.list(op.List).More.Get().TZ && a.may(owner, op.List) != todo.Own {
+			return NotOwnersZone
+		}
+	case todo.UntrashList:
+		if !a.mayUseTrashed(op.List) {
+			return todo.NoTrashedList
+		}
+	case todo.PurgeList:
+		if a.rows.list(op.List).Num == 0 && !a.mayUseTrashed(op.List) {
+			return todo.NoList
+		}
+	}
+	return todo.OK
 }
 
 func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
@@ -186,7 +224,10 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 	if leaves {
 		needs = todo.Read // everybody may leave a list
 	}
-	if op.List, code = a.authorizeList(op.List, needs); code != todo.OK {
+	if op.List, code = a.authorizeList(op.List, needs); code == todo.OK && a.rules >= 2 {
+		code = a.authorizeListOp(op)
+	}
+	if code != todo.OK {
 		return code
 	}
 	switch op.Kind {
@@ -213,7 +254,7 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 			code = Forbidden
 		case !ok || person.Role == Dismissed || person.ID == owner:
 			code = NoPerson
-		case op.May != todo.NoRight && len(a.rows.sharedNums(person.ID)) >= maxShared:
+		case op.May != todo.NoRight && a.sharesFull(op.List, person.ID):
 			code = SharesFull
 		}
 		op.To = person.ID
@@ -241,6 +282,12 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		it := &items[i]
 		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
+		if c := it.ListChange; a.rules >= 2 && c != nil && c.From.TZ != c.To.TZ {
+			needs = todo.Own
+		}
+		if a.rules >= 2 && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {
+			return todo.NoRev
+		}
 		for _, name := range []string{it.List, it.Left().List} {
 			if name == "" {
 				continue

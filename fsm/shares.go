@@ -55,6 +55,30 @@ func sharedKey(person string, num uint64) string {
 	return textKey(tabShared, person) + numKey(tabShared, num)[1:]
 }
 
+// roomForShare reports whether a person can get one more share. At the limit, the share of the list evict makes room. That list is
+// in the trash, where the person can neither see nor leave it.
+func (r rows) roomForShare(person string) (evict uint64, ok bool) {
+	nums := r.sharedNums(person)
+	if len(nums) < maxShared {
+		return 0, true
+	}
+	for _, num := range nums {
+		if r.list(r.names(num).now).Num != num {
+			return num, true
+		}
+	}
+	return 0, false
+}
+
+// sharesFull reports whether the limit of shares forbids giving a person a right to a stored list.
+func (a *actor) sharesFull(stored, person string) bool {
+	if a.rules < 2 {
+		return len(a.rows.sharedNums(person)) >= maxShared
+	}
+	_, room := a.rows.roomForShare(person)
+	return !room && a.rows.shared(a.rows.list(stored).Num, person) == todo.NoRight
+}
+
 // storeSharing writes the rows of a share, or deletes them.
 func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 	key, reverse := numKey(tabShare, s.Num)+s.Person, sharedKey(s.Person, s.Num)
@@ -62,6 +86,11 @@ func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 		r.store.Delete(key)
 		r.store.Delete(reverse)
 		return
+	}
+	if r.rules() >= 2 && r.rows().shared(s.Num, s.Person) == todo.NoRight {
+		if evict, _ := r.rows().roomForShare(s.Person); evict != 0 {
+			r.storeSharing(&todo.Sharing{Num: evict, Person: s.Person}, "")
+		}
 	}
 	r.store.Put(key, append(boltstore.NewRow(1), byte(s.May)))
 	r.store.Put(reverse, boltstore.NewRow(0))

@@ -78,6 +78,8 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabParent, since: 1, scope: scopeList, onRestore: replaced},
 	{letter: tabNames, since: 1, scope: scopeList, onRestore: replaced},
 
+	{letter: tabMaker, since: 2, scope: scopePerson, onRestore: merged},
+	{letter: tabReturned, since: 2, scope: scopeList, onRestore: replaced},
 	{letter: tabAudience, since: 2, scope: scopeIndex, onRestore: emptied},
 
 	{letter: tabSetting, since: 2, scope: scopeCluster, onRestore: merged},

@@ -51,6 +51,8 @@ const (
 	tabNames   = 'w' // list number -> the names of a list that was renamed
 
 	tabAudience = 'I' // ID of a person, rev -> nothing: the changes that concern them; nothing -> the first rev in this index
+	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends
+	tabReturned = 'L' // list number, ID of a person -> list name, right: shares that the last restore brought back
 
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry

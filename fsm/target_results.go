@@ -26,7 +26,7 @@ func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 		t.Tried, t.Error = r.meta.Time, d.Error
 	}
 	if current && gone && t.Kind == pushKind {
-		r.store.Delete(targetKey(t.Owner, t.ID))
+		r.dropTarget(&t)
 	} else {
 		r.storeTarget(&t)
 	}
@@ -39,7 +39,7 @@ func (r *Replica) dropReplacedPushTargets(added *Target) {
 	}
 	for _, t := range r.rows().targets(added.Owner) {
 		if t.Kind == pushKind && (t.Off != "" || t.Address == added.Address) {
-			r.store.Delete(targetKey(t.Owner, t.ID))
+			r.dropTarget(&t)
 		}
 	}
 }
@@ -51,7 +51,7 @@ func (r *Replica) dropAllPushTargets() {
 	}
 	for _, key := range r.rows().Keys(string(tabTarget), after(string(tabTarget)), math.MaxInt) {
 		if t := decodeTarget(r.rows().Get(key)); t.Kind == pushKind {
-			r.store.Delete(targetKey(t.Owner, t.ID))
+			r.dropTarget(&t)
 		}
 	}
 }

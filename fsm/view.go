@@ -22,7 +22,8 @@ type View struct {
 	now   int64     // see As
 }
 
-// View opens a view of the newest state. It fails after Config.Fatal was called.
+// View opens a view of the newest state. It has everybody's lists under their stored names, until As restricts it. It fails
+// after Config.Fatal was called.
 func (r *Replica) View() (*View, error) {
 	in, m, err := r.store.View()
 	if err != nil {
@@ -111,6 +112,7 @@ func (v *View) List(name string) (todo.List, bool) {
 func (v *View) list(name string) todo.List {
 	if v.last.Name != name || name == "" {
 		v.last = v.as.find(name)
+		v.addOwnersZone(&v.last)
 	}
 	return v.last
 }
@@ -119,7 +121,11 @@ func (v *View) list(name string) todo.List {
 // than limit. If prefix begins with todo.TrashPrefix, these are the lists in the trash.
 func (v *View) Lists(prefix, afterName string, limit int) (lists []todo.List, more bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.as.lists(prefix, afterName, limit)
+	lists, more = v.as.lists(prefix, afterName, limit)
+	for i := range lists {
+		v.addOwnersZone(&lists[i])
+	}
+	return lists, more
 }
 
 // Entry returns an entry of a list, if it exists.

@@ -82,8 +82,12 @@ func postRestore(req *request) error {
 	}
 	b := &res.Backup
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(res.Rev, 10)}
+	var shares []api.RestoredShare
+	for _, s := range res.Shares {
+		shares = append(shares, api.RestoredShare{List: s.List, Person: s.Person, May: rightNames[s.May]})
+	}
 	return req.answer(api.Restored{Epoch: res.Epoch, Rev: res.Rev, Lists: b.Lists, Entries: b.Entries,
-		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: cmp.Or(b.Original, b.Hash), NewNames: res.NewNames})
+		Group: b.Group, Made: time.UnixMilli(b.Made).UTC(), SHA256: cmp.Or(b.Original, b.Hash), NewNames: res.NewNames, Shares: shares})
 }
 
 // timedReader reads a body of any length. Each chunk must arrive in time.

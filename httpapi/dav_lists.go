@@ -114,6 +114,9 @@ func patchListProps(d *dav) error {
 			return cmd, nil
 		}
 		op := todo.Op{Kind: todo.PatchList, List: l.Name, ListFields: set.fields()}
+		if r.May(l.Name) != todo.Own { // calendar apps send their zone along with a colour
+			op.ListFields.Set, op.ListFields.TZ = op.ListFields.Set&^todo.ListTZ, ""
+		}
 		if set.renamed && r.May(l.Name) == todo.Own {
 			if name, err := todo.ListName(set.name); err == nil && (name == l.Name || !r.HadList(name)) {
 				op.To, op.ListFields.Title = name, ""

@@ -19,6 +19,9 @@ var (
 // codes returns the error codes of a route.
 func (r *route) codes() []api.Code {
 	codes := []api.Code{api.CodeInvalid, api.CodeMisdirected, api.CodeInternal, api.CodeForbidden}
+	if r.how&reads != 0 && strings.HasPrefix(r.path, listsPrefix) { // for a list that the caller may not read
+		codes = append(codes, api.CodeNotFound)
+	}
 	if r.who != anyone {
 		codes = append(codes, api.CodeSignedOut)
 	}

@@ -132,7 +132,7 @@ func (req *request) noteUTC(list string, rev uint64) {
 		return // the write was done, and this is only advice
 	}
 	defer r.Close()
-	if l, ok := r.List(list); ok && l.More.Get().TZ == "" {
+	if l, ok := r.List(list); ok && l.Zone() == "" {
 		req.header("Todod-Note", "the list has no time zone, so its reminders ring in UTC: set tz with PATCH "+listsPrefix+url.PathEscape(list))
 	}
 }

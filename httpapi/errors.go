@@ -109,6 +109,8 @@ var refusals = [...]struct {
 	fsm.NoTarget:            {api.CodeNotFound, "there is no such target: 'todo reminders' shows yours"},
 	fsm.TargetsFull:         {api.CodeConflict, "you have 16 targets for reminders already: remove one first"},
 	fsm.NoMessage:           {api.CodeNotFound, "the message was delivered or deleted meanwhile"},
+	fsm.TokensFull:          {api.CodeConflict, "you have 100 tokens already: end one first"},
+	fsm.NotOwnersZone:       {api.CodeForbidden, "only the owner sets the time zone of a list: ask the owner, or give the to-do a time zone"},
 	fsm.SharesFull:          {api.CodeConflict, "others share 1,000 lists with that person already"},
 }
 

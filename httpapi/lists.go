@@ -17,7 +17,7 @@ import (
 // getLists sends a page of lists in the byte order of their names. The ETag uses the global rev, because the set of lists has no
 // separate rev.
 var getLists = paged(
-	func(req *request) []string { return []string{"lists", req.query.lists()} },
+	func(req *request) []string { return []string{"lists", req.listPrefix()} },
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.Lists, err error) {
 		if at.stale(r.Epoch(), 0) {
 			return page, errEpoch
@@ -25,7 +25,7 @@ var getLists = paged(
 		if err := req.fresh(true, r.Epoch(), r.Rev()); err != nil {
 			return page, err
 		}
-		lists, more := r.Lists(req.query.lists(), at.text, limit)
+		lists, more := r.Lists(req.listPrefix(), at.text, limit)
 		page.Lists = make([]api.List, len(lists))
 		for i := range lists {
 			page.Lists[i] = wireList(r.View, &lists[i])
@@ -36,33 +36,46 @@ var getLists = paged(
 		return page, nil
 	})
 
-// lists returns the name prefix of the requested lists. With deleted=true it selects lists in the trash.
-func (q *query) lists() string {
-	if q.is("deleted") {
-		return todo.TrashPrefix + q.prefix()
+// listPrefix returns the name prefix of the requested lists. With deleted=true it selects lists in the trash.
+// A signed-in caller may begin it with OWNER/, which also finds the lists that admins inherit.
+func (req *request) listPrefix() string {
+	owner, name := todo.CutOwner(param(&req.query, "prefix", "", func(text string) (string, error) {
+		owner, name := todo.CutOwner(text)
+		owner, err := todo.PersonName(owner)
+		if err != nil || req.principal == "" {
+			return namePrefix(text)
+		}
+		name, err = namePrefix(name)
+		return todo.WithOwner(owner, name), err
+	}))
+	if req.query.is("deleted") {
+		name = todo.TrashPrefix + name
 	}
-	return q.prefix()
+	return todo.WithOwner(owner, name)
 }
 
-// prefix returns the parameter of that name in NFC, as names are stored. It may end in a space.
-func (q *query) prefix() string {
-	return param(q, "prefix", "", func(text string) (string, error) {
-		switch {
-		case len(text) > todo.MaxListName:
-			return "", &todo.Invalid{Reason: "must be at most 128 bytes long"}
-		case !utf8.ValidString(text):
-			return "", &todo.Invalid{Reason: "must be valid UTF-8"}
-		case strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == '/' }):
-			return "", &todo.Invalid{Reason: "must be the beginning of a list's name"}
-		}
-		return todo.NFC(text), nil
-	})
+// prefix returns the parameter of that name, without an owner.
+func (q *query) prefix() string { return param(q, "prefix", "", namePrefix) }
+
+// namePrefix returns the beginning of a list's name in NFC, as names are stored. It may end in a space.
+func namePrefix(text string) (string, error) {
+	switch {
+	case len(text) > todo.MaxListName:
+		return "", &todo.Invalid{Reason: "must be at most 128 bytes long"}
+	case !utf8.ValidString(text):
+		return "", &todo.Invalid{Reason: "must be valid UTF-8"}
+	case strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == '/' }):
+		return "", &todo.Invalid{Reason: "must be the beginning of a list's name"}
+	}
+	return todo.NFC(text), nil
 }
 
 func wireList(v *fsm.View, l *todo.List) api.List {
 	m := l.More.Get()
-	out := api.List{Name: l.OwnName(), Entries: l.Entries, Open: l.Open, Rev: l.Rev, Title: m.Title, Colour: m.Colour, Archived: m.Archived, Sort: m.Sort, TZ: m.TZ}
-	if out.Owner, _ = todo.CutOwner(out.Name); out.Owner != "" {
+	owner, name := todo.CutOwner(l.Name)
+	name = (&todo.List{Name: name}).OwnName()
+	out := api.List{Name: todo.WithOwner(owner, name), Entries: l.Entries, Open: l.Open, Rev: l.Rev, Title: m.Title, Colour: m.Colour, Archived: m.Archived, Sort: m.Sort, TZ: m.TZ}
+	if out.Owner = owner; owner != "" {
 		out.May = rightNames[v.May(out.Name)]
 	}
 	if m.Deleted != 0 {

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -25,17 +26,27 @@ var getPreferences = view(func(_ *request, r *server.Reading) (api.Preferences, 
 })
 
 func wirePreferences(v *fsm.View) api.Preferences {
-	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt)}
+	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt), TZ: v.Preference(fsm.TimeZone)}
 	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
 		if text := v.Preference(name); text != "" {
 			_ = json.Unmarshal([]byte(text), to) // can fail only if somebody edited a backup
 		}
+	}
+	if _, by := v.Who(); by.Lists != nil { // a scoped token learns nothing about other lists
+		out.Lists = slices.DeleteFunc(out.Lists, func(name string) bool { return v.May(name) == todo.NoRight })
+		out.Filters = out.Filters[:0]
 	}
 	return out
 }
 
 func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferences, err error) {
 	var changes []fsm.Preference
+	if tz := in.TZ; tz != nil { // first, because a cluster at version 1 refuses it
+		if _, err := due.Zone(*tz); err != nil && *tz != "" {
+			return out, err
+		}
+		changes = append(changes, fsm.Preference{Name: fsm.TimeZone, Value: *tz})
+	}
 	if in.Lists != nil {
 		changes = append(changes, preference(listOrder, *in.Lists))
 	}

@@ -71,6 +71,10 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	if r.Level == server.Stale {
 		req.header("Todod-Last-Contact", strconv.FormatInt(millis(r.LastContact), 10))
 	}
+	if r.HasAccounts() && strings.HasPrefix(req.route, listsPrefix) && r.May(req.list) == todo.NoRight {
+		defer r.Close()
+		return nil, noList(r.View, req.list)
+	}
 	return r, nil
 }
 

@@ -17,15 +17,16 @@ import (
 type right uint8
 
 const (
-	anyone  right = iota + 1 // no sign-in needed; the response holds no cluster data
-	lists                    // any person; the route covers only the lists that they may access
-	reader                   // anybody who may read the list that the request names
-	writer                   // anybody who may write to it
-	owner                    // its owner
-	person                   // any person, with a session or a token
-	session                  // a person with a session or its page token
-	self                     // a person with a session, not a token or page token; must own the list, if any
-	admin                    // an admin, or root on the admin socket; an admin's token may only read
+	anyone   right = iota + 1 // no sign-in needed; the response holds no cluster data
+	lists                     // any person; the route covers only the lists that they may access
+	reader                    // anybody who may read the list that the request names
+	writer                    // anybody who may write to it
+	owner                     // its owner
+	person                    // any person, with a session or a token
+	allLists                  // a person with a session, or a token that is not limited to some lists
+	session                   // a person with a session or its page token
+	self                      // a person with a session, not a token or page token; must own the list, if any
+	admin                     // an admin, or root on the admin socket; an admin's token may only read
 )
 
 // unknown is a principal that no cluster knows.
@@ -122,7 +123,7 @@ func (req *request) authorize(needs right) error {
 		return err
 	}
 	reads := req.r.Method == http.MethodGet || req.r.Method == http.MethodHead
-	if r.HasAccounts() && !reads && needs != person { // a partitioned node must not honour a revoked right
+	if r.HasAccounts() && !reads && needs > allLists { // a partitioned node must not honour a revoked right
 		r.Close()
 		if r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable}); err != nil {
 			return err
@@ -131,10 +132,12 @@ func (req *request) authorize(needs right) error {
 	defer r.Close()
 	_, by := r.Who()
 	req.person, req.admin = by.Person, r.IsAdmin() && by.Lists == nil
-	tokens := needs == person || needs == admin && reads
+	tokens := needs <= allLists || needs == admin && reads
 	switch {
 	case by.Token && !tokens, req.page && !tokens && needs != session:
 		return fail(api.CodeForbidden, "a token cannot do this: sign in with your password")
+	case needs == allLists && by.Lists != nil:
+		return fail(api.CodeForbidden, "this token is limited to some lists, and this affects all of them: sign in, or use a token without that limit")
 	case needs == admin && !req.admin:
 		return fail(api.CodeForbidden, "only an admin may do this: ask one, or use 'todod' as root on a machine of the cluster")
 	}

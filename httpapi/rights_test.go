@@ -61,6 +61,8 @@ func (r *route) refusal(who *role) int {
 		return http.StatusUnauthorized
 	case r.who == session && who.token.Token, r.who == self && token, r.who == admin && (!who.admin || token && changes):
 		return http.StatusForbidden
+	case r.who == allLists && who.token.Lists != nil:
+		return http.StatusForbidden
 	case who.may == todo.NoRight && needs > todo.NoRight:
 		return http.StatusNotFound
 	case who.token.Lists != nil && r.who == lists && r.how&writes != 0: // it makes no other lists
@@ -346,7 +348,7 @@ func (v *visitor) check(r *route) {
 	switch {
 	case r.how&webDAV != 0: // the examples are not valid WebDAV; see TestDAVWithAccounts
 		good = want == 0 || status >= 400
-	case want == http.StatusNotFound && r.method == http.MethodGet: // a list that does not exist may look empty
+	case want == http.StatusNotFound && r.id == "bookEntries": // the book knows no missing lists
 		good = status == want || status == http.StatusOK
 	case want == 0 && r.isOfLists():
 		good = status < 400 || status == http.StatusConflict

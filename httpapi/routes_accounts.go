@@ -51,9 +51,11 @@ var accountRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/tokens", accept(postCredential), nil, about{
 		id: "newToken", who: self, does: "Make a token for a program",
-		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.",
-		how:  forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
-		fails: []api.Code{api.CodeConflict, api.CodeNotFound},
+		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.\n\n" +
+			"A person has at most 100 tokens; a further one is refused. Of more than 100 sessions, the least recently used ends.\n\n" +
+			"A token with `lists` can neither see nor change targets, failed reminders and saved filters, and changes no preferences.",
+		how: forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
+		fails: []api.Code{api.CodeConflict, api.CodeConflict, api.CodeNotFound},
 	}},
 	{http.MethodDelete, "/v1/tokens/{id}", accept(deleteCredential), nil, about{
 		id: "endToken", who: self, does: "End one of your sessions or tokens", how: forwarded, words: tokenInPath, fails: []api.Code{api.CodeNotFound},

@@ -46,8 +46,8 @@ var preferenceRoutes = []route{
 		id: "getPreferences", who: person, does: "Read what you have set for all your devices", how: reads, gives: preferences,
 	}},
 	{http.MethodPatch, "/v1/preferences", accept(patchPreferences), nil, about{
-		id: "patchPreferences", who: person, does: "Change what you have set for all your devices", more: "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
-		how: forwarded, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences,
+		id: "patchPreferences", who: allLists, does: "Change what you have set for all your devices", more: "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
+		how: forwarded, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences, fails: []api.Code{api.CodeVersion},
 	}},
 }
 
@@ -58,7 +58,7 @@ var pageParams = []string{"limit", "cursor", "consistency"}
 var listRoutes = []route{
 	{http.MethodGet, "/v1/lists", getLists, listsParams, about{
 		id: "listLists", who: lists, does: "Read a page of all lists, ordered by name",
-		more: "The ETag changes with every change of any list.\n\nWith deleted you get the lists in the trash, which can be restored.",
+		more: "The ETag changes with every change of any list.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
 		how:  reads | tagged, gives: api.Lists{Lists: []api.List{bobs}},
 	}},
 	{http.MethodPost, "/v1/lists", postList, nil, about{

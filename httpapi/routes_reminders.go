@@ -20,15 +20,15 @@ var reminderRoutes = []route{
 			Failed: []api.FailedReminder{{Target: topic.ID, Titles: []string{"Dentist"}, Error: "it answered 500", GivenUp: then}}, Muted: []string{"work"}},
 	}},
 	{http.MethodPost, "/v1/reminders/targets", accept(postTarget), nil, about{
-		id: "addTarget", who: person, does: "Get reminders at one more place",
-		more: "A first message goes there at once, and `last_tried` and `last_error` of the target tell its result. A webhook may be an address of Slack, Discord or Gotify. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
+		id: "addTarget", who: allLists, does: "Get reminders at one more place",
+		more: "A first message goes there at once, and `last_tried` and `last_error` of the target tell its result. A webhook may be an address of Slack, Discord or Gotify. A target that a token adds ends with that token. Reminders come from all lists that you see and have not muted. Each message has an ID that stays the same if it is sent again: `webhook-id`, `X-Sequence-ID` of ntfy, or `Message-ID`.",
 		how:  forwarded, body: api.NewTarget{Kind: "ntfy", Address: topic.Address}, gives: api.MadeTarget{Target: topic}, fails: []api.Code{api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
-		id: "deleteTarget", who: person, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
+		id: "deleteTarget", who: allLists, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
-		id: "retryReminders", who: person, does: "Send failed reminders again",
+		id: "retryReminders", who: allLists, does: "Send failed reminders again",
 		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/mute", muteList(true), nil, about{
@@ -48,7 +48,7 @@ var reminderWords = openapi.Words{
 	"Reminders.next":        {Description: "The next reminders, at most 20.", MaxItems: nextReminders},
 	"Reminders.failed":      {Description: "Messages that did not arrive within a day, the oldest first. The newest 1,000 of all people are kept, for 30 days."},
 	"muted":                 {Description: "The lists of which you get no reminders."},
-	"utc":                   {Description: "Lists without a time zone. Their reminders ring in UTC until somebody sets `tz` of the list."},
+	"utc":                   {Description: "Lists without a time zone. Their reminders ring in UTC until the owner sets `tz` of the list or of their preferences."},
 	"push_key":              {Description: "The public key with which a browser subscribes to Web Push."},
 	"Target":                {Description: "A place at which somebody gets reminders."},
 	"Target.id":             {Type: openapi.Types{"string"}, Description: "Identifies the target."},

@@ -52,6 +52,8 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 		return out, &todo.Invalid{Field: "name", Reason: "must name the program or device, in at most 100 bytes"}
 	case in.Days < 0 || in.Days > maxTokenDays:
 		return out, &todo.Invalid{Field: "days", Reason: "must be from 1 to 3650"}
+	case in.Lists != nil && len(in.Lists) == 0:
+		return out, &todo.Invalid{Field: "lists", Reason: "must name a list: leave it out for a token that may use all"}
 	case len(in.Lists) > maxOfLists:
 		return out, &todo.Invalid{Field: "lists", Reason: "must be at most 100"}
 	}

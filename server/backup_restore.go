@@ -31,8 +31,9 @@ type RestoreOptions struct {
 // Restored is the result of a restore.
 type Restored struct {
 	Backup     fsm.BackupInfo
-	Epoch, Rev uint64            // the new state of the cluster: a new epoch, and a rev above all earlier ones
-	NewNames   map[string]string // old name -> new name, for people whose name was already taken
+	Epoch, Rev uint64              // the new state of the cluster: a new epoch, and a rev above all earlier ones
+	NewNames   map[string]string   // old name -> new name, for people whose name was already taken
+	Shares     []fsm.ReturnedShare // of lists that the cluster did not have
 }
 
 // RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
@@ -71,7 +72,7 @@ func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOpt
 	res := Restored{Backup: about, Epoch: to.Epoch, Rev: to.Rev}
 	if about.People > 0 {
 		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: to.Rev, Principal: fsm.Root}); err == nil { // best effort
-			res.NewNames = v.NewNames()
+			res.NewNames, res.Shares = v.NewNames(), v.ReturnedShares()
 			v.Close()
 		}
 	}

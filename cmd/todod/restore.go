@@ -63,6 +63,9 @@ terminal, restore asks first.`,
 			for _, was := range slices.Sorted(maps.Keys(res.NewNames)) {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
 			}
+			for _, s := range res.Shares {
+				fmt.Fprintf(cmd.ErrOrStderr(), "a share came back: %s may %s %s\n", cli.Safe(s.Person), cli.Safe(s.May), cli.Safe(s.List))
+			}
 		}
 		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
 	}

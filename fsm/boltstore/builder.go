@@ -1,6 +1,7 @@
 package boltstore
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"os"
@@ -56,6 +57,15 @@ func (b *Builder) commit() error {
 // Get returns the payload of a row, nil if there is none. It is valid until the next change. It panics as Rows do.
 func (b *Builder) Get(key string) []byte {
 	return mustUnseal(key, b.rows.Get([]byte(key)))
+}
+
+// Keys returns the keys with a prefix, in order.
+func (b *Builder) Keys(prefix string) (keys []string) {
+	c := b.rows.Cursor()
+	for key, _ := c.Seek([]byte(prefix)); key != nil && bytes.HasPrefix(key, []byte(prefix)); key, _ = c.Next() {
+		keys = append(keys, string(key))
+	}
+	return keys
 }
 
 // Insert writes a row built with NewRow. The key must not exist yet.

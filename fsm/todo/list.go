@@ -11,6 +11,15 @@ type List struct {
 	Rev      uint64 // of the last command that changed it; 0: there is no such list
 	Identity uint64 // permanent: assigned at creation and kept in backups; see UID
 	More     *ListMore
+	OwnerTZ  string // the owner's time zone, if the list has none. It is not stored: views of a replica set it
+}
+
+// Zone returns the IANA name of the time zone that applies to the list, "" for UTC.
+func (l *List) Zone() string {
+	if tz := l.More.Get().TZ; tz != "" {
+		return tz
+	}
+	return l.OwnerTZ
 }
 
 // ListMore holds the optional fields of a list. Copies share it: replace it, never change it.
@@ -19,7 +28,7 @@ type ListMore struct {
 	Colour   string // #rrggbb; "" for none
 	Archived bool   // only clients act on it
 	Sort     string // the default order in clients, in the syntax of package filter; "" for none
-	TZ       string // the time zone of floating times and of days, an IANA name; "" is UTC
+	TZ       string // the time zone of floating times and of days, an IANA name; "" for the owner's
 	Props    string // a compact JSON object with properties that only CalDAV clients use; "" for none
 	Address  string // the last part of its address in CalDAV, which never changes; "" is the name
 	Deleted  int64  // of a list in the trash: when it was deleted, Unix ms; otherwise 0

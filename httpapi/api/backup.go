@@ -113,6 +113,15 @@ type Restored struct {
 	SHA256  string    `json:"sha256"` // of the backup
 	// NewNames maps old to new names for people in the backup whose name was already taken in this cluster.
 	NewNames map[string]string `json:"new_names,omitempty"`
+	// Shares came back together with lists that the cluster did not have. Nobody's right to any other list has risen.
+	Shares []RestoredShare `json:"shares,omitempty"`
+}
+
+// RestoredShare is a share that a restore brought back.
+type RestoredShare struct {
+	List   string `json:"list"` // OWNER/NAME
+	Person string `json:"person"`
+	May    string `json:"may"` // read or write
 }
 
 // Restore replaces all lists with those of a backup. A backup of another cluster fails with CodeConflict if there are

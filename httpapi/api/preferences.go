@@ -1,6 +1,9 @@
 package api
 
-import "context"
+import (
+	"context"
+	"net/http"
+)
 
 // Preferences are a person's settings, shared by all their devices.
 type Preferences struct {
@@ -8,6 +11,8 @@ type Preferences struct {
 	Filters []NamedFilter `json:"filters"` // saved filters
 	// RemindAt is the reminder time, as 15:04, for all-day to-dos in the person's own lists. "" means 9:00.
 	RemindAt string `json:"remind_at,omitempty"`
+	// TZ is the IANA name of the time zone for the person's own lists that have none. "" means UTC.
+	TZ string `json:"tz,omitempty"`
 }
 
 // NamedFilter is a saved filter.
@@ -21,6 +26,13 @@ type PreferencesPatch struct {
 	Lists    *[]string      `json:"lists,omitempty"`
 	Filters  *[]NamedFilter `json:"filters,omitempty"`
 	RemindAt *string        `json:"remind_at,omitempty"`
+	TZ       *string        `json:"tz,omitempty"` // needs cluster version 2
+}
+
+// SetTimeZone sets the preference TZ. It needs cluster version 2.
+func (c *Client) SetTimeZone(ctx context.Context, tz string) error {
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{TZ: &tz}, idempotent: true}, nil)
+	return err
 }
 
 // Preferences returns the caller's preferences.

@@ -88,6 +88,10 @@ func readNumber(dec *jsontext.Decoder, to *uint64) error {
 	if err != nil {
 		return err
 	}
+	if string(raw) == "0" && dec.StackPointer().LastToken() == "parent" { // 0 is none
+		*to = 0
+		return nil
+	}
 	if *to, err = Number(string(raw)); err != nil {
 		return reason(err.Error())
 	}

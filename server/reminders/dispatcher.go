@@ -69,7 +69,8 @@ func (p *dispatcher) run(ctx context.Context) {
 // delivery is a message with its target.
 type delivery struct {
 	message fsm.Message
-	target  fsm.Target // without a Kind if it was deleted
+	send    fsm.Message // the part that the recipient may still read
+	target  fsm.Target  // without a Kind if there is nothing to send
 	host    string
 }
 
@@ -95,8 +96,8 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 			if p.busy[m.Number] {
 				return true
 			}
-			t, _ := v.Target(m)
-			d := delivery{message: *m, target: t, host: hostOf(&t)}
+			t, send := v.Deliverable(m, now)
+			d := delivery{message: *m, send: send, target: t, host: hostOf(&t)}
 			if p.hosts[d.host] < maxSendsPerHost {
 				p.busy[m.Number] = true
 				p.hosts[d.host]++
@@ -139,7 +140,7 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	var err error
 	if d.target.Kind != "" && d.target.Off == "" {
 		sending, cancel := context.WithTimeout(ctx, maxDelivery)
-		err = p.Send(sending, &d.target, &d.message)
+		err = p.Send(sending, &d.target, &d.send)
 		cancel()
 	}
 	if ctx.Err() != nil {

@@ -45,9 +45,9 @@ func Zone(name string) (*time.Location, error) {
 	return zone, nil
 }
 
-// ZoneOf returns the time zone of a list, and UTC if it has none or one that this machine does not know.
+// ZoneOf returns the time zone of a list or its owner, and UTC if there is none or one that this machine does not know.
 func ZoneOf(l *todo.List) *time.Location {
-	if zone, err := Zone(l.More.Get().TZ); err == nil {
+	if zone, err := Zone(l.Zone()); err == nil {
 		return zone
 	}
 	return time.UTC

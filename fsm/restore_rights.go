@@ -1,0 +1,125 @@
+package fsm
+
+import (
+	"cmp"
+	"runtime/debug"
+	"slices"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+// From version 2 on, a restore gives nobody a right that the cluster has withdrawn. Lists are matched by identity, because their
+// names and numbers may differ between the backup and the cluster.
+
+// maxReturnedAudit limits the audit records about shares that came back, so that a restore does not displace the rest of the log.
+const maxReturnedAudit = 1000
+
+// ReturnedShare is a share that a restore brought back, together with a list that the cluster did not have.
+type ReturnedShare struct {
+	List string // OWNER/NAME
+	Share
+}
+
+// ReturnedShares returns the shares that the last restore brought back, sorted by list and person.
+func (v *View) ReturnedShares() (all []ReturnedShare) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	names := actor{first: v.meta.First}
+	v.rows.Scan(string(tabReturned), after(string(tabReturned)), func(key string, payload []byte) bool {
+		in := &reader{b: payload}
+		owner, name := names.owner(in.string())
+		all = append(all, ReturnedShare{todo.WithOwner(v.rows.nameOf(owner), name), Share{v.rows.nameOf(key[1+8:]), todo.Right(in.byte())}})
+		in.must()
+		return true
+	})
+	slices.SortFunc(all, func(a, b ReturnedShare) int {
+		return cmp.Or(cmp.Compare(a.List, b.List), cmp.Compare(a.Person, b.Person))
+	})
+	return all
+}
+
+// adoptRights adjusts the shares of the backup and the scopes of the cluster's tokens. It returns audit records.
+func (b *builder) adoptRights(cluster rows) (log []AuditRecord, err error) {
+	if b.rules < 2 || b.m.First == "" {
+		return nil, nil
+	}
+	nums := map[uint64]uint64{} // in the cluster, by identity
+	cluster.Scan(string(tabList), after(string(tabList)), func(key string, payload []byte) bool {
+		l := decodeList(key[1:], payload)
+		nums[l.Identity] = l.Num
+		return true
+	})
+	names := map[uint64]string{} // in the backup, by identity
+	for _, key := range b.Keys(string(tabList)) {
+		l := decodeList(key[1:], b.Get(key))
+		if !l.InTrash() {
+			names[l.Identity] = l.Name
+		}
+		returned, err := b.adoptShares(cluster, &l, nums[l.Identity])
+		if err != nil {
+			return nil, err
+		}
+		log = append(log, returned[:min(len(returned), maxReturnedAudit-len(log))]...)
+	}
+	ended, err := b.adoptScopes(cluster, names)
+	return append(log, ended...), err
+}
+
+// adoptShares lowers the shares of a list to those that it has in the cluster, where its number is num. If num is 0, it records
+// that they came back.
+func (b *builder) adoptShares(cluster rows, l *todo.List, num uint64) (returned []AuditRecord, err error) {
+	prefix := numKey(tabShare, l.Num)
+	for _, key := range b.Keys(prefix) {
+		person, may := key[len(prefix):], decodeRight(b.Get(key))
+		if num != 0 {
+			may = min(may, cluster.shared(num, person))
+		}
+		switch p, _ := cluster.person(person); {
+		case may == todo.NoRight || p.Role == Dismissed:
+			err = cmp.Or(b.Delete(key), b.Delete(sharedKey(person, l.Num)))
+		case num != 0:
+			err = b.Put(key, append(boltstore.NewRow(1), byte(may)))
+		default:
+			returned = append(returned, AuditRecord{Action: auditShare(may), Person: person, Of: l.OwnName()})
+			err = b.Insert(numKey(tabReturned, l.Num)+person, append(appendBytes(boltstore.NewRow(64), l.OwnName()), byte(may)))
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return returned, nil
+}
+
+// adoptScopes makes the scope of each token follow its lists to their names in the backup. It ends tokens with no name left.
+func (b *builder) adoptScopes(cluster rows, names map[uint64]string) (ended []AuditRecord, err error) {
+	cluster.Scan(string(tabCredential), after(string(tabCredential)), func(key string, payload []byte) bool {
+		c := decodeCredential(key, payload)
+		if c.Lists == nil {
+			return true
+		}
+		if c.Lists = b.restoredScope(cluster, &c, names); c.Lists != nil {
+			err = b.Put(key, c.append(boltstore.NewRow(80)))
+		} else {
+			ended = append(ended, AuditRecord{Action: AuditEnd, Person: c.Person, Of: c.Name})
+			err = cmp.Or(b.Delete(key), b.Delete(textKey(tabCredentials, c.Person)+c.Hash))
+		}
+		return err == nil
+	})
+	return ended, err
+}
+
+// restoredScope returns the scope of a token after the restore. It loses a name that the backup gives to another list, unless the
+// token is older than the backup and so had that list too.
+func (b *builder) restoredScope(cluster rows, c *Credential, names map[uint64]string) (scope []string) {
+	for _, name := range c.Lists {
+		if was, ok := names[cluster.list(name).Identity]; ok {
+			name = was
+		} else if other, _ := b.stored(name); other.Num != 0 && c.Since > b.made {
+			continue
+		}
+		if !slices.Contains(scope, name) {
+			scope = append(scope, name)
+		}
+	}
+	return scope
+}

@@ -1,0 +1,117 @@
+package fsm
+
+import (
+	"fmt"
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+func init() {
+	goldenSteps = append(goldenSteps, func(n *node) {
+		n.addPeople("hal", "gus")
+		n.do(as("hal", shareOp("l", "gus", todo.Write)), as("gus", addOp("hal/l", "x")))
+		n.addToken("of gus", "gus")
+		n.addToken("for l", "gus", "hal/l")
+		n.account(hashOf("of gus"), Target{ID: "t", Kind: "webhook", Address: "https://example.org"}, Preference{TimeZone, "Europe/Berlin"})
+		n.do(as("hal", renameOp("l", "m")), as("hal", shareOp("m", "gus", todo.NoRight)))
+	})
+}
+
+func (n *node) addToken(secret, person string, lists ...string) {
+	n.tb.Helper()
+	if code := n.account(hashOf(person), SignIn{Credential: Credential{Hash: hashOf(secret), Person: idOf(person), Token: true, Lists: lists}}); code != todo.OK {
+		n.tb.Fatalf("make a token: code %d", code)
+	}
+}
+
+// A restore keeps the lower right to a list that the cluster still has, under whatever name. It names the other shares.
+func TestRestoreRaisesNoRight(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "bob", "eve")
+	for _, list := range []string{"same", "withdrawn", "lowered", "renamed", "trashed", "purged"} {
+		n.do(as("ann", shareOp(list, "bob", todo.Write)))
+	}
+	n.do(as("ann", shareOp("raised", "bob", todo.Read)), as("ann", shareOp("purged", "eve", todo.Read)), as("ann", addOp("diary", "private")))
+	b := n.backup()
+	n.elapsed += 10
+	for _, op := range []todo.Op{shareOp("withdrawn", "bob", todo.NoRight), shareOp("lowered", "bob", todo.Read), shareOp("raised", "bob", todo.Write),
+		renameOp("renamed", "m"), shareOp("m", "bob", todo.NoRight), shareOp("renamed", "bob", todo.Write),
+		shareOp("trashed", "bob", todo.NoRight), deleteListOp("trashed"), {Kind: todo.PurgeList, List: "purged"}, deleteListOp("diary"), addOp("diary", "new")} {
+		n.do(as("ann", op))
+	}
+	n.addToken("token", "ann", "m", "diary")
+	n.account(Root, SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
+	n.stage(b)
+	n.do(restoreCommand(b, 99))
+	if got := n.listsFor("bob", "") + "; " + n.listsFor("token", ""); got != "ann/lowered ann/purged ann/raised ann/same; renamed" {
+		t.Errorf("Bob and the token have the lists %s", got)
+	}
+	n.flushAndCheck()
+	v := n.view()
+	defer v.Close()
+	v.As(hashOf("bob"), 0)
+	for list, want := range map[string]todo.Right{"same": todo.Write, "lowered": todo.Read, "raised": todo.Read, "purged": todo.Write} {
+		if got := v.May("ann/" + list); got != want {
+			t.Errorf("the right to %s is %d, want %d", list, got, want)
+		}
+	}
+	if got := v.ReturnedShares(); len(got) != 1 || got[0] != (ReturnedShare{"ann/purged", Share{"bob", todo.Write}}) {
+		t.Errorf("the shares that came back are %v", got)
+	}
+}
+
+// At the limit a right can still change, and the share of a deleted list makes room.
+func TestLimitOfShares(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "bob", "eve")
+	for i := range maxShared {
+		n.elapsed += minute
+		n.do(as("ann", shareOp(fmt.Sprint("l", i), "bob", todo.Write)))
+	}
+	for i, step := range []struct {
+		cmd  *Command
+		want todo.Code
+	}{
+		{as("eve", shareOp("a", "bob", todo.Read)), SharesFull}, {as("ann", shareOp("l1", "bob", todo.Read)), todo.OK}, {as("ann", deleteListOp("l7")), todo.OK},
+		{as("eve", shareOp("a", "bob", todo.Read)), todo.OK}, {as("eve", shareOp("b", "bob", todo.Read)), SharesFull},
+	} {
+		if got := n.do(step.cmd)[0].Code; got != step.want {
+			t.Errorf("step %d: code %d, want %d", i, got, step.want)
+		}
+	}
+}
+
+// The index of changes by person is trimmed with the changes.
+func TestAudienceIsTrimmed(t *testing.T) {
+	n := newCurrentNode(t)
+	n.r.limits.changeFew = 1
+	n.addPeople("ann", "bob")
+	n.do(as("ann", shareOp("l", "bob", todo.Write)), as("ann", addOp("l", "x")))
+	n.doAt(2*dayMS, as("bob", addOp("own", "x")))
+	n.flushAndCheck()
+	v := n.view()
+	defer v.Close()
+	if keys := v.rows.Keys(textKey(tabAudience, "\x00"), after(string(tabAudience)), 9); len(keys) != 1 || keys[0] != audienceKey(idOf("bob"), 3) {
+		t.Errorf("the index has %q, want only Bob's last change", keys)
+	}
+}
+
+// The trail of a moved entry does not lead into a deleted private list whose name a shared list has now.
+func TestMovesDoNotFollowReusedNames(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "bob")
+	for _, op := range []todo.Op{shareOp("s", "bob", todo.Write), addOp("s", "x"), {Kind: todo.Move, List: "s", ID: 1, To: "p"},
+		{Kind: todo.Move, List: "p", ID: 1, To: "l"}, deleteListOp("l"), shareOp("l", "bob", todo.Write)} {
+		n.do(as("ann", op))
+	}
+	if res := n.do(as("bob", patchDone("ann/s", 1)))[0]; res.Code != todo.NoEntry || len(res.Items) > 0 {
+		t.Errorf("a write gets %+v", res)
+	}
+	v := n.view()
+	defer v.Close()
+	v.As(hashOf("bob"), 0)
+	if item, ok := v.Moved("ann/s", 1); ok {
+		t.Errorf("a read gets %+v", item)
+	}
+}
