@@ -1,0 +1,221 @@
+package httpapi
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
+
+// Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, restores and restarts.
+// No route, stream, page or delivery shows a to-do to somebody without the right. Followers miss nothing, and every reminder rings
+// once. Every other history begins at cluster version 1.
+//
+// The requests come from the table of routes, so a new route is covered by its example. If that finds no to-dos, add a request to
+// furtherProbes.
+func TestAccountsAreIsolated(t *testing.T) {
+	for seed := range *isolationSeeds {
+		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
+			inHousehold(t, func(h *household) {
+				m := &isolationModel{household: h, rand: rand.New(rand.NewPCG(seed, 1))}
+				defer func() {
+					if h.t.Failed() {
+						h.t.Log("after:\n" + strings.Join(m.story, "\n"))
+					}
+				}()
+				m.run(int(seed%2) * 40)
+			})
+		})
+	}
+}
+
+func (m *isolationModel) run(upgradeAt int) {
+	for _, name := range householders {
+		m.addHook(name).want(http.StatusOK, "")
+		m.addViewer(&modelViewer{name: name, person: name})
+	}
+	for step := range 80 {
+		if step == upgradeAt {
+			m.story, m.upgraded = append(m.story, "upgrade"), true
+			m.upgrade()
+		}
+		m.step()
+		m.checkReminders()
+		for _, v := range m.viewers {
+			m.checkFollower(v, v.followers[0], true)
+			if m.rand.IntN(8) == 0 {
+				m.checkFollower(v, v.followers[1], false)
+			}
+		}
+		m.probe(pickOne(m, m.viewers))
+	}
+}
+
+// checkReminders lets a minute pass.
+func (m *isolationModel) checkReminders() {
+	var want []string
+	for _, todo := range m.todos {
+		for _, v := range m.viewers[:len(householders)] {
+			if time.Until(todo.rings) == 30*time.Second && todo.in != nil && v.uses(todo.in) {
+				want = append(want, v.name+" "+todo.marker)
+			}
+		}
+	}
+	slices.Sort(want)
+	if got := slices.Sorted(slices.Values(m.pass(time.Minute))); !slices.Equal(got, want) {
+		m.t.Fatalf("delivered %q, want %q", got, want)
+	}
+}
+
+var markers = regexp.MustCompile(`marker(\d+)x`)
+
+// checkMarkers fails if a text shows a to-do that the viewer has no right to.
+func (m *isolationModel) checkMarkers(v *modelViewer, what, text string) {
+	for _, found := range markers.FindAllStringSubmatch(text, -1) {
+		if n, _ := strconv.Atoi(found[1]); !slices.ContainsFunc(m.todos[n].lists, v.reads) {
+			m.t.Fatalf("%s shows %s to %s", what, found[0], v.name)
+		}
+	}
+}
+
+// furtherProbes are reads that the examples of the routes do not make.
+var furtherProbes = []string{"/v1/events?since={first}", "/v1/lists/{list}/events?since={first}", "/v1/search?q=marker", "/v1/entries?filter=marker",
+	"/entries?list={list}&date=2000-01-01", "/v1/lists?deleted=true"}
+
+// probe sends every read of the API. If the viewer has no right to the list that it picks, it sends every write to lists too.
+func (m *isolationModel) probe(v *modelViewer) {
+	l, _ := m.pickList()
+	w, _ := m.node.replica.Window()
+	stranger := !v.covers(l) || l.owner != v.person && !l.guests[v.person]
+	send := func(method, target, body string, header ...string) *answer {
+		a := m.as(v.name, method, target, body, header...)
+		m.checkMarkers(v, a.what, fmt.Sprint(a.header, a.body))
+		return a
+	}
+	for _, r := range table() {
+		reads := r.method == http.MethodGet && r.who != admin && (r.who != anyone || !strings.Contains(r.path, ".")) // not static files
+		if reads || stranger && r.who >= reader && r.isOfLists() && r.how&webDAV == 0 {
+			e := newExample(&r, v.calls(l), w.Rev+1)
+			target := strings.Replace(e.target, "/entries/1", fmt.Sprint("/entries/", 1+m.rand.IntN(4)), 1)
+			send(r.method, target, e.body, "Content-Type: "+e.kind)
+		}
+	}
+	fill := strings.NewReplacer("{list}", url.PathEscape(v.calls(l)), "{first}", fmt.Sprint(w.First-1))
+	for _, target := range furtherProbes {
+		if a := send("GET", fill.Replace(target), ""); a.status == http.StatusBadRequest {
+			m.t.Fatalf("%s: %s", a.what, a.body)
+		}
+	}
+	const query = `<calendar-query xmlns="urn:ietf:params:xml:ns:caldav"><prop xmlns="DAV:"><calendar-data xmlns="urn:ietf:params:xml:ns:caldav"/></prop>` +
+		`<filter><comp-filter name="VCALENDAR"/></filter></calendar-query>`
+	home, calendars := send("PROPFIND", "/dav/"+v.person+"/", "", "Depth: 1").body, ""
+	for _, path := range append(calendarPaths.FindAllString(home, -1), "/dav/"+l.owner+"/"+l.name+"/") {
+		calendars += send("REPORT", path, query, "Depth: 1", "Content-Type: application/xml").body
+	}
+	all := send("GET", "/v1/entries", "").body
+	for _, todo := range m.todos {
+		if todo.in != nil && v.uses(todo.in) && !(strings.Contains(all, todo.marker) && strings.Contains(calendars, todo.marker)) {
+			m.t.Fatalf("%s does not find %s", v.name, todo.marker)
+		}
+	}
+	if after, _ := m.node.replica.Window(); after != w {
+		m.t.Fatalf("%s changed something with a request about %s", v.name, v.calls(l))
+	}
+}
+
+var calendarPaths = regexp.MustCompile(`/dav/\w+/[^/<]+/`)
+
+// modelFollower is a client that learns its lists and new to-dos from /v1/events.
+type modelFollower struct {
+	stream *openRequest
+	id     string
+	sure   bool // its position is in version 2, so only a restore may cause a 410
+	names  map[string]bool
+	owed   map[string]*modelList // markers that it has not got yet
+}
+
+// addViewer gives a viewer a follower that stays connected, and one that resumes now and then.
+func (m *isolationModel) addViewer(v *modelViewer) {
+	v.followers, m.viewers = []*modelFollower{m.newFollower(v), m.newFollower(v)}, append(m.viewers, v)
+}
+
+func (m *isolationModel) newFollower(v *modelViewer) *modelFollower {
+	w, _ := m.node.replica.Window()
+	f := &modelFollower{id: fmt.Sprint(w.Epoch, ".", w.Rev), sure: m.upgraded, names: map[string]bool{}, owed: map[string]*modelList{}}
+	for _, l := range m.lists {
+		if v.uses(l) {
+			f.names[v.calls(l)] = true
+		}
+	}
+	return f
+}
+
+func (m *isolationModel) checkFollower(v *modelViewer, f *modelFollower, stays bool) {
+	now := m.newFollower(v)
+	for {
+		if f.stream == nil {
+			f.stream = m.open(v.name, "GET", "/v1/events?since="+f.id, "")
+		}
+		text := f.stream.news()
+		m.checkMarkers(v, "the stream", text)
+		if status := f.stream.Code; status != http.StatusOK {
+			if status != http.StatusGone || (f.sure && !strings.Contains(text, "before a restore")) {
+				m.t.Fatalf("the stream of %s after %s: %s", v.name, f.id, text)
+			}
+			*f = *now
+			return
+		}
+		items, id := parseEvents(m.t, text)
+		for _, it := range items {
+			m.applyEvent(v, f, &it)
+		}
+		if f.id = cmp.Or(id, f.id); f.stream.ctx.Err() == nil {
+			break
+		}
+		f.stream = nil
+	}
+	if !stays {
+		f.stream.end()
+		f.stream = nil
+	}
+	for marker, l := range f.owed {
+		if v.uses(l) || v.scope == nil && v.reads(l) {
+			m.t.Fatalf("the stream of %s missed %s", v.name, marker)
+		}
+	}
+	if !maps.Equal(f.names, now.names) {
+		m.t.Fatalf("by its stream %s has the lists %v, want %v", v.name, f.names, now.names)
+	}
+	f.id, f.sure, f.owed = now.id, now.sure, now.owed
+}
+
+func (m *isolationModel) applyEvent(v *modelViewer, f *modelFollower, it *api.BatchChange) {
+	if it.Op == "patch_list" && it.From != nil {
+		delete(f.names, it.From.List)
+	}
+	if f.names[it.List] = true; it.Op == "delete_list" || it.Op == "purge_list" {
+		delete(f.names, it.List)
+	}
+	if it.Op != "add" {
+		return
+	}
+	marker := it.Entry.Title
+	moved := slices.ContainsFunc(m.todos, func(t *modelTodo) bool { return t.marker == marker && len(t.lists) > 1 }) // a move can look like an add
+	if f.owed[marker] == nil && !moved {
+		m.t.Fatalf("the stream of %s has %s twice, or from before the share", v.name, marker)
+	}
+	delete(f.owed, marker)
+}
