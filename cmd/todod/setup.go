@@ -185,7 +185,7 @@ func closingText(before, now *api.Cluster, first bool) string {
 		lines = append(lines, "The address has changed. Run 'sudo todod setup' without arguments on "+strings.Join(memberNames(*now), ", ")+".")
 	}
 	if first {
-		lines = append(lines, "Backups are scheduled only if TODOD_BACKUP_DIR in /etc/todod.env names a folder.")
+		lines = append(lines, "Keep backups on another machine: 'todod status' shows scheduled ones, and 'todod backup' makes one.")
 	} else {
 		lines = append(lines, "For a new link to sign in, run 'sudo todod user reset NAME'.")
 	}
