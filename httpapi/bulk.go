@@ -140,6 +140,10 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 				}
 				p.Tags = &tags
 			}
+			if p.Remind == nil && clears(p.Date) && clears(p.Time) && clears(p.Repeat) { // the client cannot name each entry's reminders
+				whole, _ := r.Entry(b.list, chosen[i].ID) // a scan leaves the reminders out
+				p.Remind = api.WithoutDate(api.Entry{More: api.More{Remind: whole.Clone().More.Get().Remind}}).Remind
+			}
 			op.Fields = wire.ChangeOf(&p)
 			op.Fields.More = op.Fields.More.Normalized()
 		}
@@ -147,6 +151,9 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 	}
 	return nil
 }
+
+// clears reports whether a field of a patch removes the value.
+func clears(field *string) bool { return field != nil && *field == "" }
 
 // tags returns the tags of an entry after adding and removing those of the request.
 func (b *bulk) tags(has []string) []string {

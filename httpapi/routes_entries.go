@@ -117,7 +117,7 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/lists/{list}/bulk", postBulk, bulkParams, about{
 		id: "bulk", who: writer, does: "Change all entries that a filter finds",
-		more: "All are changed or none, at most 1,000 entries. Entries that are deleted, moved or copied take their subtasks along.",
+		more: "All are changed or none, at most 1,000 entries. Entries that are deleted, moved or copied take their subtasks along. A patch that removes date, time and repeat also removes the reminders that count from the date.",
 		how:  writes, body: api.Bulk{Filter: "done & updated<today-30", Op: "delete"}, gives: api.BulkResult{Rev: 42, IDs: []uint64{1, 7}},
 	}},
 	{http.MethodGet, "/v1/search", searchEntries, searchParams, about{
