@@ -1,9 +1,9 @@
 package main
 
 import (
+	"bufio"
 	"bytes"
 	"cmp"
-	"encoding/csv"
 	"fmt"
 	"io"
 	"os"
@@ -43,19 +43,18 @@ func (a printable[T]) print(cmd *cobra.Command, format string) error {
 		}
 		return nil
 	case "csv":
-		out := csv.NewWriter(w)
-		_ = out.Write(a.head) // out.Error reports failures
+		out := bufio.NewWriter(w)
+		fmt.Fprintln(out, strings.Join(a.head, ",")) // Flush reports failures
 		for _, row := range a.rows {
 			cells := a.cells(row)
 			for i := range cells {
-				if cells[i] = escapeFormula(cells[i]); cli.Terminal(w) {
+				if cells[i] = quoteCell(escapeFormula(cells[i])); cli.Terminal(w) {
 					cells[i] = cli.SafeLines(cells[i])
 				}
 			}
-			_ = out.Write(cells)
+			fmt.Fprintln(out, strings.Join(cells, ","))
 		}
-		out.Flush()
-		return out.Error()
+		return out.Flush()
 	case "table":
 		if a.table != nil {
 			return a.table(w)
@@ -80,10 +79,18 @@ func (a printable[T]) columns(w io.Writer) error {
 
 // escapeFormula escapes a cell so that spreadsheets do not treat it as a formula. Exports do the same.
 func escapeFormula(cell string) string {
-	if cell != "" && strings.ContainsRune("=+-@'\t\r", rune(cell[0])) {
+	if text := strings.TrimLeft(cell, " "); text != "" && strings.ContainsRune("=+-@'\t\r", rune(text[0])) {
 		return "'" + cell
 	}
 	return cell
+}
+
+// quoteCell quotes a cell that has any usual separator. encoding/csv ignores semicolons, at which many spreadsheets split a row.
+func quoteCell(cell string) string {
+	if !strings.ContainsAny(cell, ",;\t\"\r\n") && !strings.HasPrefix(cell, " ") {
+		return cell
+	}
+	return `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
 }
 
 // entryHead names the columns of to-dos in CSV.
