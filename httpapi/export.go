@@ -19,10 +19,14 @@ import (
 )
 
 // getExport sends a list as a file, as it was at one rev. A file that fits into the buffer is sent after the view is
-// closed. A larger one keeps the view open, so each chunk and the whole file have a time limit.
+// closed. A larger one keeps the view open, so each chunk and the whole file have a time limit. Without a list in the
+// path, it sends all lists that the caller owns.
 func getExport(req *request) error {
-	req.query.require("format")
-	list, f, zone := req.list, req.query.format(), req.query.zone()
+	list, f, zone := req.list, format.Find(format.JSON), req.query.zone()
+	if list != "" {
+		req.query.require("format")
+		f = req.query.format(format.Names())
+	}
 	if err := req.query.err; err != nil {
 		return err
 	}
@@ -41,7 +45,10 @@ func getExport(req *request) error {
 	if err != nil {
 		return err
 	}
-	l, exists := r.List(list)
+	l, exists := todo.List{Rev: r.Rev()}, true
+	if list != "" {
+		l, exists = r.List(list)
+	}
 	x := &export{req: req, r: r, list: &l, f: f, until: time.Now().Add(exportTimeout)}
 	defer x.close()
 	if !exists {
@@ -54,13 +61,11 @@ func getExport(req *request) error {
 	h["Content-Type"] = []string{f.Type}
 	h["X-Content-Type-Options"] = noSniff
 	h["Cache-Control"] = noCache
-	h["Content-Disposition"] = []string{`attachment; filename="list` + f.Suffix + `"; filename*=UTF-8''` + url.PathEscape(list) + f.Suffix}
-	enc, err := f.Encoder(x, format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l))})
-	if err == nil {
-		err = x.entries(enc)
-	}
-	if err == nil {
-		err = enc.Close()
+	h["Content-Disposition"] = []string{`attachment; filename="list` + f.Suffix + `"; filename*=UTF-8''` + url.PathEscape(cmp.Or(list, "lists")) + f.Suffix}
+	if list == "" {
+		err = x.allLists()
+	} else {
+		err = x.oneList(format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l))})
 	}
 	if err == nil {
 		x.close() // everything is in the buffer
@@ -76,15 +81,16 @@ func getExport(req *request) error {
 var errTransfers = fail(api.CodeOverloaded, "too many imports and exports are running: try again later")
 
 // format returns the format that the request names, nil for none.
-func (q *query) format() *format.Format {
-	names := format.Names()
+func (q *query) format(names []string) *format.Format {
 	last := len(names) - 1
 	return format.Find(q.oneOf("format", "must be "+strings.Join(names[:last], ", ")+" or "+names[last], names...))
 }
 
-// formatNames returns the names of all formats, for the description.
-func formatNames() (all []any) {
-	for _, name := range format.Names() {
+// formatNames returns the names of the formats of an export, for the description.
+func formatNames() []any { return enumOf(format.Names()) }
+
+func enumOf(names []string) (all []any) {
+	for _, name := range names {
 		all = append(all, name)
 	}
 	return all
@@ -130,6 +136,40 @@ func (x *export) flush() error {
 		rest = rest[n:]
 	}
 	x.buf = x.buf[:0]
+	return nil
+}
+
+// oneList writes x.list as a complete file.
+func (x *export) oneList(head format.Head) error {
+	enc, err := x.f.Encoder(x, head)
+	if err == nil {
+		err = x.entries(enc)
+	}
+	if err != nil {
+		return err
+	}
+	return enc.Close()
+}
+
+// allLists writes the JSON exports of the caller's own lists as the elements of an array.
+func (x *export) allLists() error {
+	x.buf = append(x.buf, `{"format":"todod","version":1,"lists":[`+"\n"...)
+	for after, comma, more := "", "", true; more; {
+		var page []todo.List
+		page, more = x.r.Lists("", after, todo.MaxPage)
+		for i := range page {
+			x.list, after = &page[i], page[i].Name
+			properties := wireList(x.r.View, x.list)
+			if properties.Owner != "" {
+				continue
+			}
+			x.buf, comma = append(x.buf, comma...), ","
+			if err := x.oneList(format.Head{List: x.list.Name, Rev: x.list.Rev, Properties: properties}); err != nil {
+				return err
+			}
+		}
+	}
+	x.buf = append(x.buf, "]}\n"...)
 	return nil
 }
 

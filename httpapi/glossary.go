@@ -284,6 +284,7 @@ var glossary = plainWords(openapi.Words{
 func plainWords(words openapi.Words) openapi.Words {
 	maps.Copy(words, accountWords)
 	maps.Copy(words, addressWords)
+	maps.Copy(words, importReportWords)
 	maps.Copy(words, reminderWords)
 	for _, f := range todo.Plain() {
 		word := openapi.Schema{Description: f.About}

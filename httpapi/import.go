@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"todod/fsm"
@@ -16,11 +17,12 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/xlsx"
 	"todod/server/nodeerr"
 )
 
 // postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a
-// client can safely resend the file.
+// client can safely resend the file. Without a list in the path, each list of the file goes into the list of that name.
 func postImport(req *request) error {
 	im, err := newImporter(req)
 	if err != nil {
@@ -37,12 +39,14 @@ func postImport(req *request) error {
 		return err
 	}
 	defer end()
+	file := &body{from: timedReader{req}}
+	defer req.s.imports.begin(im, file)()
 	req.noTimeLimit()
-	if err := im.run(&body{from: timedReader{req}}); err != nil {
+	if err := im.run(file); err != nil {
 		req.drain()
 		return im.interrupted(err)
 	}
-	report := im.report.api()
+	report := im.fullReport()
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(max(report.Rev, im.saw), 10)}
 	return req.answer(report)
 }
@@ -53,19 +57,22 @@ var errImport = fail(api.CodeTooLarge, "the file must be at most 256 MiB long: s
 func newImporter(req *request) (*importer, error) {
 	q := &req.query
 	opt := format.Options{Zone: q.zone(), DateOrder: q.oneOf("date_order", "must be dmy or mdy", format.DayFirst, format.MonthFirst)}
-	im := &importer{req: req, list: req.list, file: q.format(), dry: q.is("dry_run"), seed: maphash.MakeSeed(), known: map[uint64]target{}, ids: map[uint64]uint64{}}
-	im.names.Taken = im.taken
+	im := &importer{req: req, list: req.list, file: q.format(format.ImportNames()), dry: q.is("dry_run"), seed: maphash.MakeSeed(), known: map[uint64]target{}, ids: map[uint64]uint64{}}
+	im.names.Taken, im.claimed = im.taken, map[todo.Ref]bool{}
+	im.job.Map, im.job.Sheets, opt.Job = q.columnMap(), xlsx.Sheets, &im.job
+	if im.job.Split = req.list == ""; im.job.Split {
+		im.list = param(q, "list", defaultImportList, todo.ListName)
+		req.list = im.list
+	}
 	if q.err != nil {
 		return nil, q.err
 	}
 	l, may, err := req.listHere()
-	switch {
-	case err != nil:
+	if err == nil && !im.job.Split { // otherwise prepareList checks each list
+		err = mayImport(may)
+	}
+	if err != nil {
 		return nil, err
-	case may == todo.NoRight:
-		return nil, fail(api.CodeNotFound, "%s", refusals[todo.NoList].detail)
-	case may < todo.Write:
-		return nil, fail(api.CodeForbidden, "%s", refusals[fsm.Forbidden].detail)
 	}
 	if im.identity = l.Identity; opt.Zone != nil {
 		im.zone = opt.Zone.String()
@@ -77,10 +84,51 @@ func newImporter(req *request) (*importer, error) {
 	return im, err
 }
 
+const (
+	// maxMapped limits the columns that a request maps. No table has more.
+	maxMapped = 256
+	// maxPreview is how many entries a dry run shows.
+	maxPreview = 20
+	// maxFileRemarks limits the remarks about a whole file.
+	maxFileRemarks = 100
+)
+
+// defaultImportList receives the entries for which neither the file nor the request names a list.
+const defaultImportList = "inbox"
+
+// mayImport returns the refusal for a right that does not allow an import, or nil.
+func mayImport(may todo.Right) error {
+	switch {
+	case may == todo.NoRight:
+		return fail(api.CodeNotFound, "%s", refusals[todo.NoList].detail)
+	case may < todo.Write:
+		return fail(api.CodeForbidden, "%s", refusals[fsm.Forbidden].detail)
+	}
+	return nil
+}
+
+// columnMap reads the parameters map=HEADING=FIELD.
+func (q *query) columnMap() map[string]string {
+	fields := map[string]string{}
+	for _, p := range q.params {
+		if p.name != "map" {
+			continue
+		}
+		at := strings.LastIndexByte(p.value, '=')
+		heading, field := strings.TrimSpace(p.value[:max(0, at)]), strings.ToLower(strings.TrimSpace(p.value[at+1:]))
+		if _, twice := fields[heading]; heading == "" || twice || len(fields) == maxMapped {
+			q.err = cmp.Or[error](q.err, &todo.Invalid{Field: "map", Reason: "must be COLUMN=FIELD, once for each column"})
+		}
+		fields[heading] = field
+	}
+	return fields
+}
+
 // body limits the size of the file.
 type body struct {
-	from io.Reader
-	n    int
+	from  io.Reader
+	n     int
+	until time.Time // when the upload must end; zero for never
 }
 
 func (b *body) Read(p []byte) (int, error) {
@@ -89,6 +137,8 @@ func (b *body) Read(p []byte) (int, error) {
 		return 0, errImport
 	}
 	switch {
+	case !b.until.IsZero() && time.Now().After(b.until):
+		return n, fail(api.CodeInvalid, "the file must arrive within %d minutes: send a smaller one", int(largeUpload.Minutes()))
 	case err == nil || err == io.EOF:
 		return n, err
 	case errors.Is(err, os.ErrDeadlineExceeded):
@@ -118,17 +168,19 @@ func (im *importer) run(from io.Reader) error {
 			broken = fail(api.CodeInvalid, "%s", err)
 			continue
 		case isFault && fault.Extra:
-			im.report.add(api.ImportLine{Line: fault.Line, Did: api.DidSkip, Remarks: []string{fault.Reason}})
+			im.report.add(api.ImportLine{File: fault.File, Line: fault.Line, Did: api.DidSkip, Remarks: []string{fault.Reason}})
 			continue
 		case isFault:
-			im.refuse(fault.Line, fault.Reason)
+			im.refuse(api.ImportLine{File: fault.File, Line: fault.Line}, fault.Reason)
 			continue
 		case err != nil:
 			return err
 		}
-		it, err := im.item(e)
+		it, err := im.admit(e)
 		if err != nil {
-			im.refuse(e.Line, err.Error())
+			return err
+		}
+		if it == nil {
 			continue
 		}
 		size += 200 + len(e.Title) + len(e.Notes) + len(e.X)
@@ -145,7 +197,26 @@ func (im *importer) run(from io.Reader) error {
 	if err := im.adopt(); err != nil {
 		return err
 	}
-	return broken
+	if broken != nil {
+		return broken
+	}
+	return im.finishLists()
+}
+
+// admit finds the list of an entry and checks the entry. It returns nil if it has reported the entry as refused.
+func (im *importer) admit(e *format.Entry) (it *item, err error) {
+	im.handled.Add(1)
+	list, refusal, err := im.destination(e.From)
+	if err != nil {
+		return nil, err
+	}
+	if refusal == nil {
+		it, refusal = im.item(list, e)
+	}
+	if refusal != nil {
+		im.refuse(api.ImportLine{File: e.File, Line: e.Line}, refusal.Error())
+	}
+	return it, nil
 }
 
 // interrupted returns the error for an interrupted import, with the report so far.
@@ -155,82 +226,16 @@ func (im *importer) interrupted(err error) error {
 		o.line.Remarks = append(o.line.Remarks, "its parent was not set: the import broke off first")
 		im.report.add(o.line)
 	}
-	report := im.report.api()
+	report := im.fullReport()
 	if report.Rev > 0 {
 		f.detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
 		if f.outcome != nodeerr.Unknown {
 			im.req.applied = true
 		}
 	}
+	if !im.dry && f.outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
+		im.req.applied = true
+	}
 	f.report = &report
 	return &f
-}
-
-// report collects the outcome of each line.
-type report struct {
-	list, format                              string
-	dry                                       bool
-	revs                                      []uint64
-	added, changed, left, refused, skipped, n int
-	notable, plain                            []api.ImportLine
-}
-
-// rev returns the rev of the last change, 0 for none.
-func (r *report) rev() uint64 {
-	if len(r.revs) == 0 {
-		return 0
-	}
-	return r.revs[len(r.revs)-1]
-}
-
-// recordRev records the rev of a command if it changed anything.
-func (r *report) recordRev(res *fsm.Result) {
-	if slices.ContainsFunc(res.Items, func(it todo.Item) bool { return it.Changed }) {
-		r.revs = append(r.revs, res.Rev)
-	}
-}
-
-// count returns the counter for an outcome.
-func (r *report) count(did string) *int {
-	switch did {
-	case api.DidAdd:
-		return &r.added
-	case api.DidChange:
-		return &r.changed
-	case api.DidLeave:
-		return &r.left
-	case api.DidRefuse:
-		return &r.refused
-	}
-	return &r.skipped
-}
-
-func (r *report) add(l api.ImportLine) {
-	*r.count(l.Did)++
-	r.n++
-	to := &r.plain
-	if len(l.Remarks) > 0 {
-		to = &r.notable
-	}
-	if len(*to) < maxReported {
-		*to = append(*to, l)
-	}
-}
-
-// api returns the report as it is sent. If there are too many lines, those with remarks are kept.
-func (r *report) api() api.ImportReport {
-	lines := r.notable
-	if room := maxReported - len(lines); room > 0 {
-		lines = append(lines, r.plain[:min(room, len(r.plain))]...)
-	}
-	slices.SortStableFunc(lines, func(a, b api.ImportLine) int { return a.Line - b.Line })
-	if lines == nil {
-		lines = []api.ImportLine{}
-	}
-	return api.ImportReport{List: r.list, Format: r.format, DryRun: r.dry, Added: r.added, Changed: r.changed, Left: r.left, Refused: r.refused,
-		Skipped: r.skipped, Rev: r.rev(), Revs: r.revs, Lines: lines, Omitted: r.n - len(lines)}
-}
-
-func (im *importer) refuse(line int, reason string) {
-	im.report.add(api.ImportLine{Line: line, Did: api.DidRefuse, Remarks: []string{reason}})
 }

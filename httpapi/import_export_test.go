@@ -161,11 +161,11 @@ func (w *world) sameEntries(a, b string) {
 // Errors are reported by line, and everything else is imported.
 func TestImportReports(t *testing.T) {
 	w := newWorld(t)
-	r := w.importFile("csv", "title,date,time,uid,assignee,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
+	r := w.importFile("csv", "title,date,time,uid,cost,parent\nGood,,,a,p,\n,2030-01-07,,b,,\nBad date,2026-02-30,,c,,\nNo date,,09:30,d,,\nGood,,,a,,\nCopied,,,a,,\nOrphan,,,e,,99\n")
 	if tally(r) != "6 0 0 1 1" {
 		t.Errorf("%+v", r)
 	}
-	want := []string{`1 skipped columns that have no place here were left out: "assignee"`, "2 added", "3 added it has no title", `4 added date "2026-02-30" was left out: it was not understood`,
+	want := []string{`1 skipped columns that have no place here were left out: "cost"`, "2 added", "3 added it has no title", `4 added date "2026-02-30" was left out: it was not understood`,
 		`5 added "09:30" was left out: it needs a date`, "6 refused the file has this to-do twice: line 2 is the same", "7 added it got a new uid: line 2 has the same", "8 added " + noParent}
 	for i, l := range r.Lines {
 		got := strings.TrimSpace(fmt.Sprint(l.Line, " ", l.Did, " ", strings.Join(l.Remarks, "; ")))
@@ -296,7 +296,7 @@ func TestImportMemoryPerEntry(t *testing.T) {
 	const n, most = 50_000, 60
 	before := heap()
 	for i := range n {
-		if _, err := im.item(entry(i+1, strconv.Itoa(i))); err != nil {
+		if _, err := im.item("bob", entry(i+1, strconv.Itoa(i))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -305,7 +305,7 @@ func TestImportMemoryPerEntry(t *testing.T) {
 	}
 	uids := map[string]bool{}
 	for i := range 1000 {
-		it, err := im.item(entry(n+i+1, "the same"))
+		it, err := im.item("bob", entry(n+i+1, "the same"))
 		if err != nil || uids[it.uid] {
 			t.Fatalf("duplicate %d got no uid of its own: %v", i, err)
 		}

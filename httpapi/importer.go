@@ -10,17 +10,19 @@ import (
 	"hash/maphash"
 	"reflect"
 	"slices"
+	"sync/atomic"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/importjob"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
-// importer imports the entries of a file into a list. For each entry it keeps a target, some 40 bytes in a map.
+// importer imports the entries of a file into one list or several. For each entry it keeps a target, some 40 bytes in a map.
 type importer struct {
 	req      *request
 	list     string
@@ -31,10 +33,15 @@ type importer struct {
 	key      string
 	zone     string // the sender's time zone, or "" if not given
 	names    format.Namer
+	job      importjob.Job
+	lists    fileLists
+	handled  atomic.Int64      // entries of the file so far
+	current  string            // the list of the entry that item is checking
+	claimed  map[todo.Ref]bool // entries that were found by a former uid
 
 	seed   maphash.Seed
 	known  map[uint64]target // by the hash of a uid
-	ids    map[uint64]uint64 // hashes of uids by the ids in the file
+	ids    map[uint64]uint64 // hashes of uids by fileID
 	late   []orphan
 	saw    uint64 // the rev of the last view
 	report report
@@ -55,15 +62,16 @@ func (t target) refused() target {
 
 // item is an entry that is being imported.
 type item struct {
-	line    int
-	remarks []string
-	fields  todo.Fields // in their stored form, without the parent
-	set     todo.FieldSet
-	uid     string
-	hash    uint64
-	above   uint64 // hash of the parent's uid, 0 for none
-	parent  string // the parent's uid, if the file has it
-	of      uint64 // id of the parent in the file, if it was not read yet
+	list   string
+	line   api.ImportLine // without the outcome
+	source *format.Entry
+	fields todo.Fields // in their stored form, without the parent
+	set    todo.FieldSet
+	uid    string
+	hash   uint64
+	above  uint64 // hash of the parent's uid, 0 for none
+	parent string // the parent's uid, if the file has it
+	of     uint64 // fileID of the parent, if it was not read yet
 }
 
 // orphan is an entry that comes before its parent in the file.
@@ -72,7 +80,13 @@ type orphan struct {
 	it   *item // holds only the reference to the parent
 }
 
-func (im *importer) hash(uid string) uint64 { return max(1, maphash.String(im.seed, uid)) }
+// hash returns the key of a uid in the current list.
+func (im *importer) hash(uid string) uint64 {
+	return max(1, maphash.Comparable(im.seed, [2]string{im.current, uid}))
+}
+
+// fileID returns the key of an id in the file. Each list of an export counts from 1.
+func (im *importer) fileID(e *format.Entry, id uint64) uint64 { return max(1, im.hash(e.List)^id) }
 
 // taken reports whether an entry with a uid was read already.
 func (im *importer) taken(uid string) bool {
@@ -81,11 +95,15 @@ func (im *importer) taken(uid string) bool {
 }
 
 // item checks an entry of the file and remembers it.
-func (im *importer) item(e *format.Entry) (*item, error) {
+func (im *importer) item(list string, e *format.Entry) (*item, error) {
+	im.current = list
 	if e.UID == "" && e.List == im.list && e.ID != 0 && !e.Created.IsZero() { // the file is a saved API response
 		e.UID = todo.MakeUID(im.identity, e.ID, e.Created.UnixMilli())
 	}
-	it := &item{line: e.Line, remarks: e.Remarks, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
+	it := &item{list: list, source: e, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
+	if it.line = (api.ImportLine{File: e.File, Line: e.Line, Remarks: e.Remarks}); im.job.Split {
+		it.line.List = list
+	}
 	it.hash = im.hash(it.uid)
 	titleHash := uint32(im.hash(e.Title))
 	if first, twice := im.known[it.hash]; twice {
@@ -96,24 +114,24 @@ func (im *importer) item(e *format.Entry) (*item, error) {
 		e.UID, e.ID = "", 0
 		it.uid = im.names.UID(e)
 		it.hash = im.hash(it.uid)
-		it.remarks = append(it.remarks, fmt.Sprintf("it got a new uid: line %d has the same", max(first.line, -first.line)))
+		it.line.Remarks = append(it.line.Remarks, fmt.Sprintf("it got a new uid: line %d has the same", max(first.line, -first.line)))
 	}
 	switch {
 	case it.parent != "":
 		it.above = im.hash(it.parent)
 	case e.Parent != 0:
-		if it.above = im.ids[e.Parent]; it.above == 0 {
-			it.of = e.Parent
+		if it.above = im.ids[im.fileID(e, e.Parent)]; it.above == 0 {
+			it.of = im.fileID(e, e.Parent)
 		}
 	}
 	if e.ID != 0 {
-		im.ids[e.ID] = it.hash
+		im.ids[im.fileID(e, e.ID)] = it.hash
 	}
-	me := target{line: int32(it.line), titleHash: titleHash}
+	me := target{line: int32(e.Line), titleHash: titleHash}
 	im.known[it.hash] = me.refused()
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent = it.uid, 0
-	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: im.list, Fields: wire.FieldsOf(&in)}}, Accounts: im.req.principal != ""}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: wire.FieldsOf(&in)}}, Accounts: im.req.principal != ""}
 	if err := propose.Check(&cmd); err != nil {
 		return nil, err
 	}
@@ -122,6 +140,9 @@ func (im *importer) item(e *format.Entry) (*item, error) {
 		return nil, &todo.Invalid{Field: field, Reason: todo.Lacks(field)}
 	}
 	im.known[it.hash] = me
+	if im.dry && len(im.known) <= maxPreview {
+		it.line.Preview = &in
+	}
 	return it, nil
 }
 
@@ -162,7 +183,7 @@ func (im *importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.
 		Work: func(r *server.Reading) (cmd todo.Command, opt server.WriteOptions, err error) {
 			im.saw, opt.Principal = r.Rev(), im.req.principal
 			if ops := plan(r); !im.dry {
-				cmd = todo.Command{Ops: ops, Batch: true, Zone: im.zone}
+				cmd = todo.Command{Ops: ops, Batch: len(ops) != 1 || ops[0].Kind != todo.AddList, Zone: im.zone}
 			}
 			if im.key != "" { // hash the operations into the key, because a replanned part is a different request
 				sum := sha256.Sum256(append([]byte(im.key+"\x00"), fsm.EncodeTodo(&cmd)...))
@@ -187,18 +208,22 @@ type plan struct {
 // plan compares a part with the list.
 func (im *importer) plan(r *server.Reading, part []*item) *plan {
 	p := &plan{part: part, did: make([]string, len(part)), ids: make([]uint64, len(part)), late: make([]bool, len(part))}
-	made := map[uint64]uint64{} // the operation that adds the entry with a hash, counted from 1
+	made := map[uint64]madeEntry{} // by hash
 	for i, it := range part {
-		old, there := r.UID(im.list, it.uid)
-		op := todo.Op{Kind: todo.Add, List: im.list, Fields: it.fields}
+		parent, parentOf, known := im.parent(r, it, made)
+		old, there := r.UID(it.list, it.uid)
+		if !there && parent != 0 {
+			old, there = im.findFormer(r, it, parent)
+		}
+		op := todo.Op{Kind: todo.Add, List: it.list, Fields: it.fields}
 		if there {
 			op.Kind, op.ID, op.At, op.Fields.Set = todo.Patch, old.ID, old.Rev, it.set
 			if op.MayComplete() {
 				op.Next = &todo.Next{} // an import sets it done, even if it repeats
 			}
 			p.ids[i] = old.ID
+			made[it.hash] = madeEntry{id: old.ID}
 		}
-		parent, parentOf, known := im.parent(r, it, made)
 		switch {
 		case it.set&todo.FieldParent == 0:
 		case known:
@@ -218,26 +243,52 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 		}
 		p.ops, p.item = append(p.ops, op), append(p.item, i)
 		if !there {
-			made[it.hash] = uint64(len(p.ops))
+			made[it.hash] = madeEntry{op: uint64(len(p.ops))}
 		}
 	}
 	return p
 }
 
+// madeEntry is an earlier entry of the part: its id if it exists, or else the operation that adds it, counted from 1.
+type madeEntry struct{ id, op uint64 }
+
+// maxNamesakes limits the subtasks with one title and date that findFormer looks at.
+const maxNamesakes = 200
+
+// findFormer finds a subtask that an earlier release imported below this parent, and gives the item its uid.
+func (im *importer) findFormer(r *server.Reading, it *item, parent uint64) (todo.Entry, bool) {
+	for n := 1; n <= maxNamesakes; n++ {
+		uid := it.source.FormerUID(n)
+		if uid == "" {
+			break
+		}
+		old, there := r.UID(it.list, uid)
+		if !there {
+			break
+		}
+		if ref := (todo.Ref{List: it.list, ID: old.ID}); old.More.Get().Parent == parent && !im.claimed[ref] {
+			im.claimed[ref] = true
+			it.uid, it.fields.More.UID = uid, uid
+			return old, true
+		}
+	}
+	return todo.Entry{}, false
+}
+
 // parent returns the id of an item's parent, or the operation that adds the parent. Both are 0 for a top-level item. known is
 // false if the parent comes later in the file.
-func (im *importer) parent(r *server.Reading, it *item, made map[uint64]uint64) (id, of uint64, known bool) {
+func (im *importer) parent(r *server.Reading, it *item, made map[uint64]madeEntry) (id, of uint64, known bool) {
 	if it.above == 0 {
 		return 0, 0, it.of == 0
 	}
 	if t, ok := im.known[it.above]; ok && t.id != 0 {
 		return t.id, 0, true
 	}
-	if n := made[it.above]; n != 0 {
-		return 0, n, true
+	if m, ok := made[it.above]; ok {
+		return m.id, m.op, true
 	}
 	if it.parent != "" {
-		if e, ok := r.UID(im.list, it.parent); ok {
+		if e, ok := r.UID(it.list, it.parent); ok {
 			return e.ID, 0, true
 		}
 	}
@@ -291,9 +342,13 @@ func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
 		t := im.known[it.hash]
 		t.id = p.ids[i]
 		im.known[it.hash] = t
-		line := api.ImportLine{Line: it.line, Did: p.did[i], ID: p.ids[i], Remarks: it.remarks}
+		line := it.line
+		line.Did, line.ID = p.did[i], p.ids[i]
+		if e := it.source; line.Did == api.DidAdd && (!e.Created.IsZero() || !e.Updated.IsZero() || e.Completed != nil) {
+			im.report.remark("the times of creation, change and completion were left out: added to-dos have the time of the import")
+		}
 		if p.late[i] {
-			im.late = append(im.late, orphan{line, &item{above: it.above, parent: it.parent, of: it.of}})
+			im.late = append(im.late, orphan{line, &item{list: it.list, above: it.above, parent: it.parent, of: it.of}})
 			continue
 		}
 		im.report.add(line)
@@ -355,7 +410,7 @@ func (im *importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 			o.it.above = im.ids[o.it.of]
 		}
 		t := im.known[o.it.above]
-		old, there := r.Entry(im.list, o.line.ID)
+		old, there := r.Entry(o.it.list, o.line.ID)
 		switch {
 		case o.it.above == 0 && o.it.of == 0 || !there && !im.dry: // handled before, or deleted by somebody else
 			continue
@@ -369,7 +424,7 @@ func (im *importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 		if o.line.Did == api.DidLeave {
 			o.line.Did = api.DidChange
 		}
-		op := todo.Op{Kind: todo.Patch, List: im.list, ID: old.ID, At: old.Rev, Fields: todo.Fields{Set: todo.FieldParent, More: &todo.More{Parent: t.id}}}
+		op := todo.Op{Kind: todo.Patch, List: o.it.list, ID: old.ID, At: old.Rev, Fields: todo.Fields{Set: todo.FieldParent, More: &todo.More{Parent: t.id}}}
 		ops, at = append(ops, op), append(at, i)
 	}
 	return ops, at

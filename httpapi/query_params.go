@@ -57,7 +57,7 @@ func (q *query) add(raw string, refuseUnknown bool) error {
 			}
 			continue
 		}
-		if _, twice := q.lookup(name); twice {
+		if _, twice := q.lookup(name); twice && name != "map" { // an import has one for each column
 			return &todo.Invalid{Field: name, Reason: "is given twice"}
 		}
 		value, err := url.QueryUnescape(rawValue)

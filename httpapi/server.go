@@ -121,6 +121,7 @@ type Server struct {
 	turns    sync.Map      // ID of a person -> chan struct{}, which admits one of their followers to catchUps
 
 	transfers *slots // running exports and imports
+	imports   runningImports
 
 	ctx  context.Context // ends the event streams
 	stop context.CancelFunc

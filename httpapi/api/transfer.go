@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"sync"
+	"time"
 )
 
 // Export downloads a list as a file in a format such as json, csv, todotxt or ical. The list is as it was at one rev.
@@ -18,6 +20,11 @@ func (c *Client) Export(ctx context.Context, list, format, tz string, opt ReadOp
 	return c.download(ctx, reading(listPath(list)+"/export", q, opt))
 }
 
+// ExportAll downloads all lists that the caller owns as one JSON file, which ImportAll reads. Otherwise it is like Export.
+func (c *Client) ExportAll(ctx context.Context, opt ReadOptions) (*Download, error) {
+	return c.download(ctx, reading("/v1/export", url.Values{}, opt))
+}
+
 // ImportOptions are the options of an import. The zero value is valid.
 type ImportOptions struct {
 	Key      string           // idempotency key; the client makes one if it is ""
@@ -25,27 +32,73 @@ type ImportOptions struct {
 	DryRun   bool             // only report what would be done
 	Order    string           // of dates such as 5/6/2026: dmy or mdy; detected from the file if it is ""
 	Progress func(sent int64) // called with the bytes sent so far; starts again from 0 at another node
+
+	// Map assigns fields to the columns of a table, by heading or by position (#1 is the first). The field "" leaves a column out.
+	Map map[string]string
+	// Imported is called from another goroutine a few times a second while the node imports the file.
+	Imported func(ImportProgress)
 }
 
 // Import imports a file into a list. If format is "", the node detects it. If a node fails, the client resends the file to the
 // next node, which skips the entries already imported. An interrupted import returns an *Error with a report in its Import field,
 // and the file can safely be sent again. Options.Patience applies only to finding a node. ctx can cancel the import at any time.
 func (c *Client) Import(ctx context.Context, list, format string, from io.ReadSeeker, opt ImportOptions) (ImportReport, Meta, error) {
+	return c.importFile(ctx, listPath(list)+"/import", url.Values{}, format, from, opt)
+}
+
+// ImportAll is like Import, but imports each list of the file into the caller's list of that name. list receives the entries for
+// which the file names no list; "" is inbox.
+func (c *Client) ImportAll(ctx context.Context, list, format string, from io.ReadSeeker, opt ImportOptions) (ImportReport, Meta, error) {
+	q := url.Values{}
+	set(q, "list", list)
+	return c.importFile(ctx, "/v1/import", q, format, from, opt)
+}
+
+func (c *Client) importFile(ctx context.Context, path string, q url.Values, format string, from io.ReadSeeker, opt ImportOptions) (ImportReport, Meta, error) {
 	var out ImportReport
+	key := cmp.Or(opt.Key, NewKey())
 	size, err := from.Seek(0, io.SeekEnd)
 	if err != nil {
 		return out, Meta{}, err
 	}
-	r := call{method: http.MethodPost, path: listPath(list) + "/import", query: url.Values{}, idempotent: true,
-		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {cmp.Or(opt.Key, NewKey())}}}
+	r := call{method: http.MethodPost, path: path, query: q, idempotent: true,
+		header: http.Header{"Content-Type": {"application/octet-stream"}, "Idempotency-Key": {key}}}
 	set(r.query, "format", format)
 	set(r.query, "date_order", opt.Order)
 	set(r.query, "tz", opt.TZ)
 	if opt.DryRun {
 		r.query.Set("dry_run", "true")
 	}
+	for heading, field := range opt.Map {
+		r.query.Add("map", heading+"="+field)
+	}
+	if opt.Imported != nil {
+		polling, stop := context.WithCancel(ctx)
+		var poller sync.WaitGroup
+		defer poller.Wait()
+		defer stop()
+		poller.Go(func() { c.pollImport(polling, key, opt.Imported) })
+	}
 	meta, err := c.upload(ctx, r, upload{from: from, progress: opt.Progress}, size, &out)
 	return out, meta, err
+}
+
+// pollImport asks the current node for the progress of an import until ctx ends. It ignores errors: older nodes lack the route.
+func (c *Client) pollImport(ctx context.Context, key string, report func(ImportProgress)) {
+	r := call{method: http.MethodGet, path: "/v1/import", query: url.Values{"key": {key}}, idempotent: true}
+	for sleep(ctx, 300*time.Millisecond) {
+		var p ImportProgress
+		if _, err := c.try(ctx, c.nodes[c.prefer.Load()], r, nil, &p); err == nil && p.Running {
+			report(p)
+		}
+	}
+}
+
+// ImportProgress is the state of a running import.
+type ImportProgress struct {
+	Running bool  `json:"running"`
+	Handled int64 `json:"handled"`         // entries so far
+	Total   int64 `json:"total,omitempty"` // an estimate, or 0 if there is none
 }
 
 // ImportReport is the result of an import.
@@ -64,6 +117,29 @@ type ImportReport struct {
 	// Lines has the outcome of each entry, in file order. It is limited to 10,000 lines and prefers those with remarks.
 	Lines   []ImportLine `json:"lines"`
 	Omitted int          `json:"omitted,omitempty"` // lines that are not listed
+
+	Program string         `json:"program,omitempty"` // that wrote the file, if it was recognised
+	Columns []ImportColumn `json:"columns,omitempty"`
+	Lists   []ImportList   `json:"lists,omitempty"`   // that the file names, or that ImportAll imported into
+	Remarks []string       `json:"remarks,omitempty"` // about the whole file
+}
+
+// ImportColumn says which field a column of a table became. For other JSON, only keys that were left out are listed.
+type ImportColumn struct {
+	File     string `json:"file,omitempty"`     // as in ImportLine
+	Name     string `json:"name"`               // the heading, or the path of the key
+	Position int    `json:"position,omitempty"` // from 1; 0 if it cannot be mapped
+	Field    string `json:"field,omitempty"`    // "" if it was left out
+	Values   int    `json:"values"`             // cells that are not empty
+	Example  string `json:"example,omitempty"`  // the beginning of the first value
+	Remark   string `json:"remark,omitempty"`
+}
+
+// ImportList is a list of an imported file.
+type ImportList struct {
+	Name    string `json:"name"`
+	Entries int    `json:"entries"`           // that the file has for it
+	Created bool   `json:"created,omitempty"` // ImportAll created it, or would in a dry run
 }
 
 // ImportLine is the outcome of one entry.
@@ -72,6 +148,10 @@ type ImportLine struct {
 	Did     string   `json:"did"`  // added, changed, left, refused or skipped
 	ID      uint64   `json:"id,omitempty"`
 	Remarks []string `json:"remarks,omitempty"` // why it was refused, or what was not understood
+
+	File    string    `json:"file,omitempty"`    // the file of an archive, or the sheet of a workbook
+	List    string    `json:"list,omitempty"`    // set by ImportAll
+	Preview *NewEntry `json:"preview,omitempty"` // the entry as it was read, for the first 20 of a dry run
 }
 
 // Values of ImportLine.Did.

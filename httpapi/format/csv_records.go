@@ -1,7 +1,7 @@
 package format
 
 import (
-	"bytes"
+	"fmt"
 	"io"
 )
 
@@ -10,21 +10,19 @@ import (
 type csvReader struct {
 	*source
 	line  int
-	comma byte // 0 until the first record
+	comma byte
 
 	cells []string
 	cell  []byte
+	size  int // bytes in the cells of the record
 }
 
-// record returns the cells of the next record and its first line number, or io.EOF. It skips empty lines. It truncates a record
-// to maxCells cells of maxCell bytes each.
+// record returns the cells of the next record and its first line number, or io.EOF. It skips empty lines. It truncates a cell
+// to maxCell bytes, which is more than any field holds. The last of more than maxCells cells stands for all that follow.
 func (c *csvReader) record() (cells []string, line int, err error) {
-	if c.comma == 0 {
-		c.findComma()
-	}
 	for {
 		line = c.line
-		c.cells = c.cells[:0]
+		c.cells, c.size = c.cells[:0], 0
 		last, err := c.cellsOfLine()
 		switch {
 		case err != nil:
@@ -37,24 +35,28 @@ func (c *csvReader) record() (cells []string, line int, err error) {
 	}
 }
 
-// findComma detects the separator. It uses Excel's "sep=;" line if present, or else the most frequent separator in the first
-// line.
-func (c *csvReader) findComma() {
-	first, _ := c.Peek(DetectBytes)
-	if i := bytes.IndexAny(first, "\r\n"); i >= 0 {
-		first = first[:i]
-	}
-	if name, ok := bytes.CutPrefix(first, []byte("sep=")); ok && len(name) == 1 {
-		c.comma = name[0]
-		_, _, _ = c.record()
-		return
-	}
-	c.comma = ','
-	for _, other := range []byte(";\t|") {
-		if bytes.Count(first, []byte{other}) > bytes.Count(first, []byte{c.comma}) {
-			c.comma = other
+// row returns the next record as a row. It skips Excel's "sep=;" line.
+func (c *csvReader) row() (row, error) {
+	if c.line == 1 {
+		if head, _ := c.Peek(10); separatorLine.Match(head) {
+			_, _, _ = c.record()
 		}
 	}
+	cells, line, err := c.record()
+	if c.size > maxRecord {
+		return row{line: line, cells: cells[:min(1, len(cells))], fault: tooLong}, err
+	}
+	return limitedRow(line, cells), err
+}
+
+// limitedRow returns a row, with a fault if it has more than maxCells cells.
+func limitedRow(line int, cells []string) row {
+	r := row{line: line, cells: cells}
+	if r.width() > maxCells {
+		r.fault = fmt.Sprintf("the row has more than %d cells: remove the columns that you do not need", maxCells)
+	}
+	r.cells = cells[:min(len(cells), maxCells)]
+	return r
 }
 
 // cellsOfLine reads a record. last reports that nothing follows it.
@@ -64,7 +66,7 @@ func (c *csvReader) cellsOfLine() (last bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		if len(c.cells) < maxCells {
+		if c.size += len(c.cell); c.size <= maxRecord && (len(c.cells) < maxCells || len(c.cells) == maxCells && len(c.cell) > 0) {
 			c.cells = append(c.cells, string(c.text(c.cell)))
 		}
 		if end != endOfCell {
@@ -86,6 +88,9 @@ const (
 func (c *csvReader) oneCell() (cellEnd, error) {
 	c.cell = c.cell[:0]
 	b, err := c.ReadByte()
+	for b == ' ' && b != c.comma && err == nil { // people type a space after the separator
+		b, err = c.ReadByte()
+	}
 	if b == '"' && err == nil {
 		if err := c.quoted(); err != nil {
 			return 0, err

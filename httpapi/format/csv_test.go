@@ -98,15 +98,15 @@ func TestCSVEdgeCases(t *testing.T) {
 	checkEdgeCases(t, Find(CSV), []edgeCase{
 		{"nothing", "", "! line 1: the first line must name the columns, and one of them must be title"},
 		{"only a byte order mark", byteOrderMark, "! line 1: the first line must name the columns, and one of them must be title"},
-		{"no title", "a;b\n1;2\n", "! line 1: the first line must name the columns, and one of them must be title"},
+		{"no title", "a;b\n1;2\n", `! line 1: no column clearly holds the titles: name one of "a", "b" with map=COLUMN=title (todo import --map)`},
 		{"a column twice", "title,Title\na,b\n", `! line 1: columns that have no place here were left out: "Title" / 2 a`},
 		{"a column that is not known", "title,project\na,b\n", "2 a #b"},
-		{"UTF-16", "\xff\xfet\x00i\x00", "! line 1: the first line must name the columns, and one of them must be title"},
+		{"UTF-16", "\xff\xfet\x00i\x00", `! line 1: no column clearly holds the titles: name one of "ti" with map=COLUMN=title (todo import --map)`},
 		{"Windows-1252", head + "Caf\xe9,,\nb\n", "2 Café | the file is not in UTF-8 and was read as Windows-1252 / 3 b"},
 		{"a NUL", head + "a\x00b,,\nb\n", "2 a b / 3 b"},
 		{"a NUL in quotes", head + "\"a\x00\nb\",,\nb\n", "2 a b / 4 b"},
 		{"too many cells", head + "a,,,1\nb\n", `2 a | "1" was left out: it stands in no column / 3 b`},
-		{"10,000 cells", head + strings.Repeat("a,", 10000) + "\nb\n", `2 a | done "a" was left out: it was not understood | priority "a" was left out: it was not understood | "a" was left out: it stands in no column / 3 b`},
+		{"10,000 cells", head + strings.Repeat("a,", 10000) + "\nb\n", `! line 2: the row has more than 256 cells: remove the columns that you do not need / 3 b`},
 		{"a bad boolean", head + "b\n\"a\n\",perhaps,\n", `2 b / 3 a | done "perhaps" was left out: it was not understood`},
 		{"a bad number", head + "a,,high\nb\n", "2 a (1) / 3 b"},
 		{"a quote in the middle", head + "a\"b,,\nb\n", `2 a"b / 3 b`},
@@ -148,11 +148,11 @@ w.writerows(rows + [{"title": rows[0]["title"][1:5]}])
 	}
 }
 
-// Excel turns 21 Dec into 21-Dec. An import picks the next such date and adds a remark.
+// Excel turns 21 Dec into 21-Dec. An import picks the nearest such date and adds a remark.
 func TestCSVDatesWithoutAYear(t *testing.T) {
 	now := time.Date(2026, 12, 18, 9, 0, 0, 0, time.UTC)
 	for cell, want := range map[string]string{"21-Dec": "2026-12-21", "5. Jan": "2027-01-05", "21.12.": "2026-12-21", "21/12": "2026-12-21", "3 février": "2027-02-03", "5/6": "", "soon": ""} {
-		_, dec, err := Open(strings.NewReader("title;priority;due date\na;1.0;"+cell+"\n"), Find(CSV), Options{Now: now})
+		_, dec, err := Open(strings.NewReader("title;priority;date\na;1.0;"+cell+"\n"), Find(CSV), Options{Now: now})
 		if err != nil {
 			t.Fatal(err)
 		}

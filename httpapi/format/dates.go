@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"iter"
 	"regexp"
 	"strconv"
@@ -12,7 +13,10 @@ import (
 )
 
 // wallTime is a date with an optional wall-clock time and zone. A time without a zone is a floating time.
-type wallTime struct{ date, time, tz string }
+type wallTime struct {
+	date, time, tz string
+	at             time.Time // the instant with its offset, if the text has one
+}
 
 // orders is the set of possible readings of a date such as 5/6/2026.
 type orders uint8
@@ -20,10 +24,11 @@ type orders uint8
 const (
 	dayFirst orders = 1 << iota
 	monthFirst
+	evenDotted  // the month is first even in 6.5.2026
 	eitherFirst = dayFirst | monthFirst
 )
 
-var orderNames = map[string]orders{DayFirst: dayFirst, MonthFirst: monthFirst}
+var orderNames = map[string]orders{DayFirst: dayFirst, MonthFirst: monthFirst | evenDotted}
 
 // months are the folded names of the months in English, German and French.
 var months = [12]string{
@@ -69,12 +74,46 @@ func words(text string) iter.Seq[string] {
 	}
 }
 
-var clockForm = regexp.MustCompile(`(?:^|[ t,])([0-9]{1,2})[:h]([0-5][0-9])(?::[0-9]{2}(?:[.,][0-9]+)?)?(?: ?([ap])\.?m\.?)?(?: uhr)? ?(z|[+-][0-9]{2}:?[0-9]{2})?$`)
+var clockForm = regexp.MustCompile(`(?:^|[ t,])([0-9]{1,2})(?:[:h]([0-5][0-9])(?::[0-9]{2}(?:[.,][0-9]+)?)?)?(?: ?([ap])\.?m\.?)?( uhr)?` +
+	` ?\(?(z|utc|gmt|(?:utc|gmt)?[+-][0-9]{1,2}(?::?[0-9]{2})?(?: [a-z]{3,5})?)?\)?$`)
+
+var offsetForm = regexp.MustCompile(`([+-])([0-9]{1,2}?):?([0-9]{2})?(?: |$)`)
+
+// zoneOfOffset converts an offset that cutClock returned.
+func zoneOfOffset(offset string) *time.Location {
+	m := offsetForm.FindStringSubmatch(offset)
+	if m == nil {
+		return time.UTC
+	}
+	hours, _ := strconv.Atoi(m[1] + m[2])
+	minutes, _ := strconv.Atoi(m[1] + m[3])
+	return time.FixedZone("", hours*3600+minutes*60)
+}
+
+// Spreadsheets count days from 1899-12-30. Numbers in this range, the years 1954 to 2173, are taken for such days.
+const minSerial, maxSerial = 20_000, 100_000
+
+// parseTimestamp reads the forms of a time that have no separators: a spreadsheet's day with a fraction, Unix seconds or
+// milliseconds, and 20310304T090000Z.
+func parseTimestamp(text string) (wallTime, bool) {
+	n, ok := parseDecimal(text)
+	switch {
+	case ok && n > minSerial && n < maxSerial && len(text) > 5:
+		at := time.Date(1899, 12, 30, 0, int(n*24*60+0.5), 0, 0, time.UTC)
+		return wallTime{date: day(at), time: at.Format("15:04")}, true
+	case ok && n >= 1e9 && n < 4e9:
+		return wallAt(time.Unix(int64(n), 0).UTC(), time.UTC), true
+	case ok && n >= 1e12 && n < 4e12:
+		return wallAt(time.UnixMilli(int64(n)).UTC(), time.UTC), true
+	}
+	at, err := time.Parse(taskTime, text)
+	return wallAt(at, time.UTC), err == nil
+}
 
 // cutClock splits a trailing time of day off a folded text. clock is "" if there is none.
 func cutClock(text string) (before, clock, offset string) {
 	m := clockForm.FindStringSubmatch(text)
-	if m == nil {
+	if m == nil || m[2]+m[3]+m[4] == "" { // a bare number is no time
 		return text, "", ""
 	}
 	hour, _ := strconv.Atoi(m[1])
@@ -86,15 +125,21 @@ func cutClock(text string) (before, clock, offset string) {
 	if hour > 23 {
 		return text, "", ""
 	}
-	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + m[2], m[4]
+	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + cmp.Or(m[2], "00"), m[5]
 }
 
 // parseWall parses a date with an optional time, as spreadsheets and people write it in English, German and French. The result
 // can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
 // selects one.
 func parseWall(text string, in orders) (w wallTime, can orders, ok bool) {
-	if len(text) > 100 {
+	if len(text) > 100 || strings.HasPrefix(text, "0001-01-01") && len(text) > 10 { // some programs write that for no date
 		return w, 0, false
+	}
+	if isDay(text) {
+		return wallTime{date: text}, 0, true
+	}
+	if w, ok := parseTimestamp(text); ok {
+		return w, 0, true
 	}
 	date, clock, offset := cutClock(strings.TrimSpace(fold.String(text)))
 	var n []int
@@ -112,31 +157,32 @@ func parseWall(text string, in orders) (w wallTime, can orders, ok bool) {
 	}
 	day, can, ok := dayOf(n, month, strings.ContainsRune(date, '.'), in)
 	w = wallTime{date: day.Format(time.DateOnly), time: clock}
-	if offset == "z" {
-		offset = "+0000"
-	}
-	if at, err := time.Parse("2006-01-02 15:04 -0700", w.date+" "+w.time+" "+strings.ReplaceAll(offset, ":", "")); err == nil {
-		at = at.UTC()
-		w = wallTime{at.Format(time.DateOnly), at.Format("15:04"), "UTC"}
+	if offset != "" && ok {
+		at, _ := time.ParseInLocation("2006-01-02 15:04", w.date+" "+w.time, zoneOfOffset(offset))
+		w = wallAt(at, time.UTC)
 	}
 	return w, can, ok
 }
 
-// dayOf builds a date from its numbers. month is nonzero if the month was a word. In a dotted date the day comes first.
+// dayOf builds a date from its numbers. month is nonzero if the month was a word. In a dotted date the day comes first,
+// unless in has evenDotted.
 func dayOf(n []int, month int, dots bool, in orders) (day time.Time, can orders, ok bool) {
 	switch {
 	case month != 0 && len(n) == 2 && n[0] <= 31:
 		day, ok = realDay(n[1], month, n[0])
 	case month != 0 && len(n) == 2:
 		day, ok = realDay(n[0], month, n[1])
-	case len(n) == 1 && n[0] > 20000 && n[0] < 100000: // days since 1899-12-30: the cell has lost its format
+	case len(n) == 1 && n[0] > minSerial && n[0] < maxSerial: // the cell has lost its format
 		return time.Date(1899, 12, 30+n[0], 0, 0, 0, 0, time.UTC), 0, month == 0
 	case len(n) == 1 && n[0] > 19000000 && n[0] < 100000000 && month == 0:
 		day, ok = realDay(n[0]/10000, n[0]/100%100, n[0]%100)
 	case len(n) != 3 || month != 0:
 	case n[0] > 31:
 		day, ok = realDay(n[0], n[1], n[2])
-	case dots:
+	case dots && n[1] > 12:
+		day, ok = realDay(n[2], n[0], n[1])
+		return day, monthFirst | evenDotted, ok
+	case dots && in&evenDotted == 0:
 		day, ok = realDay(n[2], n[1], n[0])
 	default:
 		first, isFirst := realDay(n[2], n[1], n[0])
@@ -144,7 +190,7 @@ func dayOf(n []int, month int, dots bool, in orders) (day time.Time, can orders,
 		switch {
 		case isFirst && isSecond && first.Equal(second):
 			return first, 0, true
-		case isFirst && isSecond && in == monthFirst:
+		case isFirst && isSecond && in&monthFirst != 0:
 			return second, eitherFirst, true
 		case isFirst && isSecond:
 			return first, eitherFirst, true

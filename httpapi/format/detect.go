@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
@@ -21,15 +22,17 @@ func (p *PlainText) Error() string {
 	return "the file is plain text: name the format todotxt to read each line as a to-do"
 }
 
-var (
-	jsonStart        = regexp.MustCompile(`^(\{\s*["}]|\[\s*[{\]])`)
-	titleField       = regexp.MustCompile(`[{,]\s*"title"\s*:`)
-	descriptionField = regexp.MustCompile(`[{,]\s*"description"\s*:`)
-)
+var jsonStart = regexp.MustCompile(`^(\{\s*["}]|\[\s*(\{|\]$))`)
+
+// wrappedJSON matches JSON after a code fence or comments.
+var wrappedJSON = regexp.MustCompile("^(?:(?:```|//|/\\*|#).*\n\\s*)+(?:\\[\\s*)?\\{\\s*\"")
 
 // Detect recognises the format of a file from head, its first DetectBytes bytes. It returns a *PlainText error for plain text and
 // a *Fault for any other file that is not a to-do list.
 func Detect(head []byte) (*Format, error) {
+	if isArchive(head) {
+		return zipFormat, nil
+	}
 	if kind := binary(head); kind != "" {
 		return nil, fatalFault(1, "%s", kind)
 	}
@@ -42,23 +45,22 @@ func Detect(head []byte) (*Format, error) {
 		return nil, fatalFault(1, "the file is empty")
 	case len(text) > 15 && strings.EqualFold(text[:15], "BEGIN:VCALENDAR"):
 		return Find(ICal), nil
+	case wrappedJSON.MatchString(text):
+		return nil, fatalFault(1, "JSON must have no code fence and no comments: remove them")
 	case jsonStart.MatchString(text):
-		switch {
-		case strings.Contains(text, `"tasks#task`):
-			return google, nil
-		case descriptionField.MatchString(text) && !titleField.MatchString(text):
+		if isTaskwarrior(jsonPaths([]byte(text))) {
 			return Find(Task), nil
 		}
 		return Find(JSON), nil
 	}
-	if f := detectTable(text); f != nil {
+	if f := detectText(text); f != nil {
 		return f, nil
 	}
 	if kind := http.DetectContentType(head); kind != "text/plain; charset=utf-8" && strings.HasPrefix(kind, "text/") {
 		return nil, fatalFault(1, "the file is no list of to-dos: it looks like %s", strings.TrimSuffix(kind, "; charset=utf-8"))
 	}
 	plain := &PlainText{}
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(strings.ReplaceAll(text, "\r", "\n")) {
 		if line = strings.TrimSpace(line); line != "" && len(plain.Lines) < 3 {
 			plain.Lines = append(plain.Lines, line)
 		}
@@ -66,22 +68,32 @@ func Detect(head []byte) (*Format, error) {
 	return nil, plain
 }
 
-// detectTable recognises CSV by its column names.
-func detectTable(text string) *Format {
-	r := csvReader{source: newSource(strings.NewReader(text)), line: 1}
-	for n := range maxPreamble {
-		cells, _, err := r.record()
-		if err != nil {
-			return nil
-		}
-		if isTodoist(cells) {
-			return Find(Todoist)
-		}
-		if matchColumns(cells, n == 0) != nil {
-			return Find(CSV)
-		}
+// detectText recognises a table by its header or its regular shape, and Markdown by a check box.
+func detectText(text string) *Format {
+	_, header, rows := findSeparator([]byte(text), nil)
+	checklist := checkItem.MatchString(strings.ReplaceAll(withoutColours(text), "\r", "\n"))
+	switch {
+	case header.reader == &todoist:
+		return Find(Todoist)
+	case header.reader != nil, header.title && header.known > 1 && !(checklist && strings.ContainsAny(text[:1], "#-*")):
+		return Find(CSV)
+	case checklist && !isRegular(rows, header):
+		return markdownFormat
+	case header.title && rows[0].line == 1, isRegular(rows, header):
+		return Find(CSV)
 	}
 	return nil
+}
+
+// isRegular reports whether the first rows have the same number of cells, and are no sentences with commas.
+func isRegular(rows []row, header headerScore) bool {
+	if len(rows) < 2 || header.filled < 2 || checkItem.MatchString(rows[0].cells[0]) {
+		return false
+	}
+	if header.known == 0 && slices.ContainsFunc(rows[0].cells, func(cell string) bool { return strings.HasPrefix(cell, " ") || strings.Contains(cell, ":") }) {
+		return false
+	}
+	return !slices.ContainsFunc(rows[:min(len(rows), 4)], func(r row) bool { return len(r.cells) != len(rows[0].cells) })
 }
 
 // binary returns an error message for a binary file, or "" for text.
@@ -101,8 +113,12 @@ func binary(head []byte) string {
 		return "the file is a PDF: export the list as CSV, iCalendar or JSON instead"
 	case control < 4 || control*50 < len(head):
 		return ""
-	case kind == "application/zip":
-		return "the file is a ZIP archive or a spreadsheet: unpack it, or save the table as CSV"
+	case bytes.HasPrefix(head, []byte("\xd0\xcf\x11\xe0")):
+		return "the file is an old or encrypted office document: save the table as xlsx without a password, or as CSV"
+	case kind == "application/x-gzip":
+		return "the file is compressed with gzip: unpack it"
+	case head[0] != 0 && head[1] == 0 && head[3] == 0, head[1] != 0 && head[0] == 0 && head[2] == 0:
+		return "the file is no text, or UTF-16 without a byte order mark: save it as UTF-8"
 	}
 	return "the file is no text: save it as CSV, iCalendar or JSON"
 }

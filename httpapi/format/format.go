@@ -1,11 +1,12 @@
 // Package format reads and writes lists as files: todod's own JSON, CSV, todo.txt, iCalendar, Taskwarrior's JSON and
-// Todoist's CSV. Google's Tasks.json is read only.
+// Todoist's CSV. It also reads Markdown, xlsx, ZIP archives and the exports of the programs listed in readers.go.
 //
-// Encoders and decoders stream, holding one to-do and little other state. A decoder never drops a to-do because of one unusual
-// value. It keeps the other values and adds a remark.
+// Encoders and most decoders stream, holding one to-do and little other state. A decoder never drops a to-do because of one unusual
+// value. Each value is stored, or named in a remark or a Fault.
 package format
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"iter"
@@ -13,6 +14,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/importjob"
 )
 
 // The names of the formats, as in the query of an export and an import.
@@ -33,6 +35,14 @@ type Entry struct {
 	Line    int           // its first line in the file, counted from 1
 	Remarks []string      // warnings about lost values, one sentence each
 	Lacks   todo.FieldSet // fields that the file cannot hold; an import leaves them unchanged
+	From    string        // the name of its list in the file, "" if it has none
+	File    string        // the file of an archive, or the sheet of a workbook, that holds it
+
+	untagged  bool     // From is too general to become a tag
+	section   string   // its section, column or heading
+	assignees []string // the names of the people responsible for it
+	lineage   string   // identifies its ancestors, if the file has no UIDs
+	exact     bool     // spaces around the title belong to it
 
 	dueText  string         // the due date as written in the file
 	series   string         // ID of its series, for programs that write a task per occurrence
@@ -48,6 +58,10 @@ const (
 	googleFields  = commonFields&^todo.FieldTags | todo.FieldDone | todo.FieldNotes
 	todoistFields = commonFields | todo.FieldPriority | todo.FieldNotes
 	todoTxtFields = commonFields | todo.FieldDone | todo.FieldPriority | todo.FieldRemind | todo.FieldStart
+	plannerFields = todoTxtFields | todo.FieldNotes
+	dueFields     = todo.FieldDate | todo.FieldTime | todo.FieldTZ
+	stepFields    = todo.FieldTitle | todo.FieldDone | todo.FieldParent | todo.FieldUID
+	boardFields   = stepFields | dueFields | todo.FieldTags | todo.FieldNotes | todo.FieldStart
 )
 
 // Head describes the list of an export.
@@ -55,6 +69,8 @@ type Head struct {
 	List string
 	Rev  uint64         // of the list
 	Zone *time.Location // converts dates to midnight for formats that only have instants; nil means UTC
+
+	Properties api.List // its title, colour, order, zone and whether it is archived; only JSON holds them
 }
 
 // Options control how a file is read. The zero value is valid.
@@ -62,6 +78,10 @@ type Options struct {
 	Zone      *time.Location // the zone in which the file was written; nil means UTC
 	Now       time.Time      // reference time for relative dates such as "tomorrow"
 	DateOrder string         // DayFirst or MonthFirst for dates like 5/6/2026; "" infers it from the file
+	Job       *importjob.Job // set by a node for its imports
+
+	file    string // the member of an archive that is being read
+	several bool   // the archive has other members to read
 }
 
 // The values of Options.DateOrder.
@@ -83,9 +103,17 @@ type Fault struct {
 	Reason string // a sentence, without the line number
 	End    bool   // nothing after it can be read
 	Extra  bool   // only a notice: an item other than a to-do was skipped
+	File   string // as in Entry
+
+	foreign bool // the file holds no to-dos at all
 }
 
-func (f *Fault) Error() string { return fmt.Sprintf("line %d: %s", f.Line, f.Reason) }
+func (f *Fault) Error() string {
+	if f.File != "" {
+		return fmt.Sprintf("%s, line %d: %s", f.File, f.Line, f.Reason)
+	}
+	return fmt.Sprintf("line %d: %s", f.Line, f.Reason)
+}
 
 func fault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...)}
@@ -118,7 +146,12 @@ type Format struct {
 }
 
 // Encoder writes the file header and returns an encoder for the to-dos.
-func (f *Format) Encoder(w io.Writer, h Head) (Encoder, error) { return f.encoder(w, h) }
+func (f *Format) Encoder(w io.Writer, h Head) (Encoder, error) {
+	if f.encoder == nil {
+		return nil, fmt.Errorf("the format %s can only be read", f.Name)
+	}
+	return f.encoder(w, h)
+}
 
 // Open returns an iterator over the to-dos of a file in UTF-8, UTF-16 or Windows-1252. Iteration continues after a *Fault without
 // End and stops after any other error. If f is nil, Open uses Detect and returns its errors. A detected format also overrides f
@@ -127,42 +160,87 @@ func Open(r io.Reader, f *Format, opt Options) (*Format, iter.Seq2[*Entry, error
 	if opt.Zone == nil {
 		opt.Zone = time.UTC
 	}
+	if opt.Job == nil {
+		opt.Job = &importjob.Job{}
+	}
 	src := newSource(r)
-	head, err := src.Peek(DetectBytes)
-	if err != nil && err != io.EOF {
+	f, err := chooseFormat(src, f, opt)
+	if f == zipFormat {
+		f, err = openArchive(src, opt.Job)
+	}
+	if err != nil {
 		return nil, nil, err
-	}
-	found, err := Detect(head)
-	if f == nil && err != nil {
-		return nil, nil, err
-	}
-	if kind := binary(head); kind != "" {
-		return nil, nil, fatalFault(1, "%s", kind)
-	}
-	if err == nil && (f == nil || found.Type == f.Type) {
-		f = found
 	}
 	return f, func(yield func(*Entry, error) bool) {
-		(&decodeRun{src: src, yield: yield, last: map[string]*Entry{}}).run(f.decode, opt)
+		(&decodeRun{src: src, opt: opt, yield: yield, last: map[string]*Entry{}}).run(f.decode)
 	}, nil
 }
 
-// formats lists the formats that can be selected by name.
+// chooseFormat returns the format of a file and prepares src for it. named is the caller's choice, or nil.
+func chooseFormat(src *source, named *Format, opt Options) (*Format, error) {
+	head, err := src.Peek(headBytes)
+	if err != nil && err != io.EOF {
+		return nil, err
+	}
+	f, err := Detect(head)
+	_, plain := err.(*PlainText)
+	mapped := len(opt.Job.Map) > 0
+	switch {
+	case f == zipFormat:
+		return f, nil
+	case named == nil && plain && mapped:
+		f = Find(CSV)
+	case err != nil && (named == nil || binary(head) != ""):
+		return nil, err
+	case named == zipFormat || named == xlsxFormat:
+		return nil, fatalFault(1, "the file is text, not %s: leave the format out", named.Name)
+	case named != nil && (err != nil || f.Type != named.Type), named == Find(Task) && jsonPaths(head)[".description"] && !jsonPaths(head)[".title"]:
+		f = named
+	}
+	switch {
+	case f.Name == Task && mapped:
+		f = Find(JSON)
+	case f.Name != Todo && f.Name != ICal && f != markdownFormat:
+	case mapped && !opt.several:
+		return nil, errNoColumns()
+	default:
+		src.own = f.Name == ICal && bytes.Contains(head, []byte("//todod//"))
+		if bytes.Count(head, []byte{'\r'}) > bytes.Count(head, []byte("\r\n"))+bytes.Count(head, []byte("\r\r\n")) {
+			src.acceptCR()
+		}
+	}
+	return f, nil
+}
+
+func errNoColumns() error {
+	return fatalFault(1, "the file is no table and has no columns to map: import it without map")
+}
+
+// formats lists the formats that can be written.
 var formats = []*Format{
 	{Name: JSON, Type: "application/json", Suffix: ".json", encoder: newJSONEncoder, decode: decodeJSON},
 	{Name: CSV, Type: "text/csv; charset=utf-8", Suffix: ".csv", encoder: newCSVEncoder, decode: decodeCSV},
 	{Name: Todo, Type: "text/plain; charset=utf-8", Suffix: ".txt", encoder: newTodoEncoder, decode: decodeTodo},
 	{Name: ICal, Type: "text/calendar; charset=utf-8", Suffix: ".ics", encoder: newICalEncoder, decode: decodeICal},
 	{Name: Task, Type: "application/json", Suffix: ".json", encoder: newTaskEncoder, decode: decodeTask},
-	{Name: Todoist, Type: "text/csv; charset=utf-8", Suffix: ".csv", Tree: true, encoder: newTodoistEncoder, decode: decodeTodoist},
+	{Name: Todoist, Type: "text/csv; charset=utf-8", Suffix: ".csv", Tree: true, encoder: newTodoistEncoder, decode: decodeCSV},
 }
 
-// google reads Google's Tasks.json. It is reported as JSON.
-var google = &Format{Name: JSON, Type: "application/json", decode: decodeGoogle}
+// The formats that can only be read. openArchive supplies the decoder of an archive.
+var (
+	markdownFormat = &Format{Name: "markdown", Type: "text/markdown; charset=utf-8", Suffix: ".md", decode: decodeMarkdown}
+	xlsxFormat     = &Format{Name: "xlsx", Type: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", Suffix: ".xlsx"}
+	zipFormat      = &Format{Name: "zip", Type: "application/zip", Suffix: ".zip"}
+)
+
+// ImportNames returns the names of all formats that can be read.
+func ImportNames() []string {
+	return append(Names(), markdownFormat.Name, xlsxFormat.Name, zipFormat.Name)
+}
 
 // Find returns the format of that name, nil if there is none.
 func Find(name string) *Format {
-	for _, f := range formats {
+	for _, f := range append([]*Format{markdownFormat, xlsxFormat, zipFormat}, formats...) {
 		if f.Name == name {
 			return f
 		}
@@ -170,7 +248,7 @@ func Find(name string) *Format {
 	return nil
 }
 
-// Names returns the names of all formats.
+// Names returns the names of the formats that can be written.
 func Names() []string {
 	names := make([]string, len(formats))
 	for i, f := range formats {

@@ -1,153 +1,113 @@
 package format
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
-	"todod/fsm/todo"
 	"todod/fsm/todo/due"
+	"todod/httpapi/api"
 )
 
-// Google Takeout writes all lists into one Tasks.json. An import merges them into one list. To-dos of the second and later lists
-// are tagged with the name of their list. Open subtasks, notes and repeats are kept.
-
-type googleList struct {
-	Title       string
-	Items       []googleTask
-	Recurrences []struct {
-		ID       string
-		Schedule googleSchedule
-	}
-}
-
-type googleTask struct {
-	ID         string
-	Title      string
-	Notes      string
-	Parent     string
-	Status     string
-	Due        string
-	Completed  string
-	Created    string
-	Updated    string
-	Deleted    bool
-	Visibility string // PAST_HIDDEN for earlier occurrences
-	Series     string `json:"task_recurrence_id"`
-	Scheduled  []struct {
-		Start   string
-		Current bool
-	} `json:"scheduled_time"`
-}
-
-type googleSchedule struct {
-	Zone     string `json:"time_zone"`
-	Interval struct {
-		Every                  int `json:"interval_multiplier"`
-		Daily, Monthly, Yearly any
-		Weekly                 *struct {
-			Days []string `json:"day_of_week"`
-		}
-	}
-}
-
-// decodeGoogle reads the entire file into memory. Such files are small.
-func decodeGoogle(r *source, opt Options, take yieldFunc) error {
-	raw, err := io.ReadAll(io.LimitReader(r, maxWhole+1))
+// googleTasks reads Takeout's Tasks.json, which has all lists, or one list as Google's API returns it.
+var googleTasks = reader{"Google Tasks", []string{".kind=tasks#taskLists", ".kind=tasks#tasks", ".items.kind=tasks#task", ".items.items.kind=tasks#task",
+	".items.kind=tasks#tasks", ".items.kind=tasks#taskList"}, func(in *input) error {
+	root, err := in.document()
 	if err != nil {
 		return err
 	}
-	if len(raw) > maxWhole {
-		return fatalFault(1, "the file is longer than %d MiB", maxWhole>>20)
+	if kind := root.get("kind").text(); kind == "tasks#tasks" || root.get("items.0.kind").peek() == "tasks#task" {
+		googleList(in, root, true)
+		return nil
 	}
-	var file struct{ Items []googleList }
-	err = json.Unmarshal(r.text(raw), &file)
-	if _, one := err.(*json.UnmarshalTypeError); err != nil && !one { // a mistyped field is ignored
-		return fatalFault(1, "the file is not a Tasks.json of Google: %s", err)
+	first := true
+	for list := range root.each("items") {
+		googleList(in, list, first)
+		first = false
 	}
-	line := 1
-	for i, list := range file.Items {
-		for _, task := range list.Items {
-			if task.Deleted || task.Status == "completed" && task.Visibility == "PAST_HIDDEN" {
-				continue
-			}
-			if before, after, found := bytes.Cut(raw, []byte(`"`+task.ID+`"`)); found {
-				raw, line = after, line+bytes.Count(before, []byte{'\n'})
-			} else {
-				raw = nil
-			}
-			e := list.entry(&task, opt.Zone)
-			e.Line = line
-			if i > 0 {
-				e.addTag(list.Title)
-			}
-			if !take(e, nil) {
-				return io.EOF
-			}
+	return nil
+}}
+
+func googleList(in *input, list value, first bool) {
+	name, schedules := list.get("title").text(), list.names("recurrences", "id", "schedule")
+	list.get("kind").use()
+	in.declare(api.List{Name: name})
+	for task := range list.each("items") {
+		e := in.entry(task.line(), googleFields)
+		task.get("kind").use()
+		e.From, e.untagged = name, first
+		e.UID, e.Above, e.Title, e.Notes = task.get("id").text(), task.get("parent").text(), task.get("title").text(), task.get("notes").text()
+		e.Done = oneOf(task.get("status"), map[string]bool{"completed": true, "needsaction": false})
+		if task.get("deleted").truth() || e.Done && task.get("visibility").text() == "PAST_HIDDEN" {
+			task.use()
+			in.skip(e.Line, "%.100q was left out: it is deleted, or a past occurrence of a repeat", e.Title)
+			continue
 		}
+		e.Created, e.Updated = task.get("created").time(), task.get("updated").time()
+		e.completeAt(task.get("completed").time())
+		for link := range task.each("links") {
+			e.addNote(link.get("description").text() + link.get("desc").text() + " " + link.get("link").text())
+		}
+		series := task.get("task_recurrence_id").text()
+		googleWhen(e, task, schedules[series], in.Zone)
+		if rule := googleRule(schedules[series].get("interval")); rule != "" && !e.Done {
+			e.Repeat, e.series = rule, series
+		}
+		in.emit(e)
 	}
-	return io.EOF
 }
 
-func (list *googleList) entry(task *googleTask, zone *time.Location) *Entry {
-	e := &Entry{Above: task.Parent, Lacks: todo.AllFields &^ googleFields}
-	e.UID, e.Title, e.Notes, e.Done = task.ID, task.Title, task.Notes, task.Status == "completed"
-	e.Created, _ = time.Parse(time.RFC3339, task.Created)
-	e.Updated, _ = time.Parse(time.RFC3339, task.Updated)
-	if at, err := time.Parse(time.RFC3339, task.Completed); err == nil && e.Done {
-		e.Completed = &at
-	}
-	e.Date, _, _ = strings.Cut(task.Due, "T") // only the date part is meaningful
-	rule := ""
-	for _, r := range list.Recurrences {
-		if r.ID == task.Series && r.ID != "" {
-			rule = r.Schedule.rule()
-			if own, err := due.Zone(r.Schedule.Zone); err == nil {
-				zone = own
-			}
+func googleWhen(e *Entry, task, schedule value, zone *time.Location) {
+	if at := task.get("due").time(); !at.IsZero() { // only the day counts
+		if e.Date = day(at); isMidnight(at.In(zone)) {
+			e.Date = wallAt(at, zone).date
+		} else if !isMidnight(at) {
+			e.remark("the date %s was read as %s", at.Format(time.RFC3339), e.Date)
 		}
 	}
-	for _, s := range task.Scheduled {
-		if at, err := time.Parse(time.RFC3339, s.Start); err == nil && (s.Current || len(task.Scheduled) == 1) {
-			at = at.In(zone)
-			if e.Date = at.Format(time.DateOnly); at.Format("15:04") != "00:00" {
-				e.Time, e.TZ = at.Format("15:04"), zone.String()
-			}
+	if own, err := due.Zone(schedule.get("time_zone").text()); err == nil {
+		zone = own
+	}
+	only := task.get("scheduled_time.1").raw == ""
+	for s := range task.each("scheduled_time") {
+		if !s.get("current").truth() && !only {
+			continue
+		}
+		if at := s.get("start").time(); !at.IsZero() {
+			e.setDue(wallTime{at: at.In(zone)}.local(zone))
 		}
 	}
-	if !e.Done && rule != "" {
-		e.Repeat, e.series = rule, task.Series
-	}
-	return e
 }
 
-// rule returns a schedule as an RRULE, "" if it is unknown.
-func (s *googleSchedule) rule() string {
-	rule := ""
-	switch in := s.Interval; {
-	case in.Weekly != nil:
-		rule = "FREQ=WEEKLY"
-		days := make([]string, len(in.Weekly.Days))
-		for i, day := range in.Weekly.Days {
-			days[i] = day[:min(2, len(day))]
+// googleRule returns the interval of a schedule as an RRULE, "" if it is unknown.
+func googleRule(interval value) string {
+	for _, freq := range []string{"weekly", "daily", "monthly", "yearly"} {
+		if interval.get(freq).isObject() {
+			return everyN(strings.ToUpper(freq), int(interval.get("interval_multiplier").number())) + byDay(interval.get("weekly.day_of_week"))
 		}
-		if len(days) > 0 {
-			rule += ";BYDAY=" + strings.Join(days, ",")
+	}
+	return ""
+}
+
+// everyN returns the RRULE for every nth day, week, month or year.
+func everyN(freq string, n int) string {
+	if n > 1 {
+		return fmt.Sprintf("FREQ=%s;INTERVAL=%d", freq, n)
+	}
+	return "FREQ=" + freq
+}
+
+// byDay converts an array of English weekdays to a part of an RRULE.
+func byDay(names value) string {
+	var days []string
+	for _, name := range names.members {
+		day := oneOf(name, map[string]string{"monday": "MO", "tuesday": "TU", "wednesday": "WE", "thursday": "TH", "friday": "FR", "saturday": "SA", "sunday": "SU"})
+		if day != "" && len(days) < 7 {
+			days = append(days, day)
 		}
-	case in.Daily != nil:
-		rule = "FREQ=DAILY"
-	case in.Monthly != nil:
-		rule = "FREQ=MONTHLY"
-	case in.Yearly != nil:
-		rule = "FREQ=YEARLY"
-	default:
+	}
+	if days == nil {
 		return ""
 	}
-	if s.Interval.Every > 1 {
-		rule += fmt.Sprintf(";INTERVAL=%d", s.Interval.Every)
-	}
-	return rule
+	return ";BYDAY=" + strings.Join(days, ",")
 }

@@ -19,12 +19,26 @@ import (
 )
 
 // maxRemarks limits the remarks per to-do.
-const maxRemarks = 8
+const maxRemarks = 16
 
 func (e *Entry) remark(format string, args ...any) {
-	if text := strings.Map(visible, fmt.Sprintf(format, args...)); len(e.Remarks) < maxRemarks && !slices.Contains(e.Remarks, text) {
+	text := strings.Map(visible, fmt.Sprintf(format, args...))
+	if len(e.Remarks) >= maxRemarks {
+		text = "further remarks were left out"
+	}
+	if !slices.Contains(e.Remarks, text) {
 		e.Remarks = append(e.Remarks, text)
 	}
+}
+
+// colourCode matches the sequences with which terminals show colours.
+var colourCode = regexp.MustCompile(`\x1b\[[0-9;]*[mK]`)
+
+func withoutColours(text string) string {
+	if !strings.Contains(text, "\x1b") {
+		return text
+	}
+	return colourCode.ReplaceAllString(text, "")
 }
 
 // visible replaces a control character. Remarks contain names from the file, and are printed at terminals.
@@ -162,10 +176,10 @@ func (e *Entry) addTag(text string) {
 // repairTags sorts the tags and drops duplicates and invalid tags.
 func (e *Entry) repairTags() {
 	var tags []string
-	for _, tag := range e.Tags {
-		tag, err := todo.Label(tag)
+	for _, text := range e.Tags {
+		tag, err := todo.Label(text)
 		if err != nil {
-			e.lost("the tag", tag, err)
+			e.lost("the tag", text, err)
 			continue
 		}
 		tags = append(tags, tag)

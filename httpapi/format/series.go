@@ -26,6 +26,7 @@ type yieldFunc func(e *Entry, err error) bool
 // earlier tasks would produce duplicates.
 type decodeRun struct {
 	src     *source
+	opt     Options
 	yield   yieldFunc
 	stopped bool              // yield returned false
 	told    bool              // the remark about Windows-1252 has been added
@@ -34,8 +35,8 @@ type decodeRun struct {
 	full    error // the file has too many to-dos
 }
 
-func (r *decodeRun) run(decode decoder, opt Options) {
-	err := decode(r.src, opt, r.take)
+func (r *decodeRun) run(decode decoder) {
+	err := decode(r.src, r.opt, r.take)
 	for _, e := range slices.SortedFunc(maps.Values(r.last), func(a, b *Entry) int { return cmp.Compare(a.Line, b.Line) }) {
 		r.pass(e, nil)
 	}
@@ -61,6 +62,19 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		r.told = true
 		e.remark("the file is not in UTF-8 and was read as Windows-1252")
 	}
+	if e.Title, e.Notes = withoutColours(e.Title), withoutColours(e.Notes); !r.src.own && !e.exact {
+		e.Title = strings.TrimSpace(e.Title)
+	}
+	if e.Date != "" && !isDay(e.Date) { // an edited export
+		order := orderNames[r.opt.DateOrder]
+		if w, can, ok := parseWall(e.Date, order); ok && (can != eitherFirst || order != 0) {
+			w = w.local(r.opt.Zone)
+			if e.Date = w.date; e.Time == "" {
+				e.setDue(w)
+			}
+		}
+	}
+	e.place(r.opt.Job)
 	e.repair()
 	held := r.last[e.series]
 	if e.series == "" || held == nil && len(r.last) == maxSeries {

@@ -15,10 +15,34 @@ import (
 type source struct {
 	*bufio.Reader
 	converted bool // some text was in Windows-1252
+	own       bool // todod wrote the file, so its texts are kept exactly
 }
 
 func newSource(r io.Reader) *source {
-	return &source{Reader: bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), 32<<10)}
+	return &source{Reader: bufio.NewReaderSize(transform.NewReader(r, unicode.BOMOverride(transform.Nop)), headBytes)}
+}
+
+// acceptCR makes a CR alone end a line.
+func (s *source) acceptCR() { s.Reader = bufio.NewReaderSize(crReader{s.Reader}, headBytes) }
+
+// crReader replaces each CR that no LF follows with LF.
+type crReader struct{ from *bufio.Reader }
+
+func (c crReader) Read(p []byte) (int, error) {
+	n, err := c.from.Read(p)
+	for i, b := range p[:n] {
+		if b != '\r' {
+			continue
+		}
+		next := p[i+1 : n]
+		if len(next) == 0 && err == nil {
+			next, err = c.from.Peek(1)
+		}
+		if len(next) == 0 || next[0] != '\n' {
+			p[i] = '\n'
+		}
+	}
+	return n, err
 }
 
 // text converts b to UTF-8. It reads invalid bytes as Windows-1252, which older programs write. Pass only complete lines or

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/tidwall/gjson"
+
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 )
@@ -197,7 +199,27 @@ func uuidOf(uid string) string {
 type taskDecoder struct{ zone *time.Location }
 
 func decodeTask(r *source, opt Options, take yieldFunc) error {
-	return decodeValues(r, take, taskDecoder{opt.Zone}.entry)
+	return (&input{Options: opt, src: r, take: take}).run(&reader{program: "Taskwarrior", read: func(in *input) error {
+		w := newJSONWalk(in)
+		w.item = func(line int, raw []byte) {
+			e, err := taskDecoder{opt.Zone}.entry(raw)
+			if err != nil {
+				err.(*Fault).Line = line
+				in.report(err)
+				return
+			}
+			for _, note := range gjson.GetBytes(raw, "annotations").Array() {
+				for key, v := range note.ForEach {
+					if key.Str != "entry" && key.Str != "description" {
+						in.leaveOut("annotations."+key.Str, v.String())
+					}
+				}
+			}
+			e.Line = line
+			in.emit(e)
+		}
+		return w.file()
+	}})
 }
 
 // entry reads a task.
@@ -207,8 +229,8 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if as.Status == "deleted" {
-		return nil, skippedFault(0, "a deleted task was left out")
+	if as.Status = strings.ToLower(strings.TrimSpace(as.Status)); as.Status == "deleted" {
+		return nil, skippedFault(0, "the deleted task %.100q was left out", as.Description)
 	}
 	e := &Entry{}
 	for _, name := range taskRead {
@@ -237,12 +259,20 @@ func (t taskDecoder) take(e *Entry, as *task) {
 	if end, err := time.Parse(taskTime, as.End); err == nil && e.Done {
 		e.Completed = &end
 	}
-	e.Priority = map[string]uint8{"H": 1, "M": 5, "L": 9}[as.Priority]
+	e.Priority = map[string]uint8{"H": 1, "M": 5, "L": 9}[strings.ToUpper(as.Priority)]
+	if e.Priority == 0 && as.Priority != "" {
+		e.lost("priority", as.Priority, nil)
+	}
+	if as.Status != "" && !among("|pending|completed|waiting|recurring|", as.Status) {
+		e.lost("status", as.Status, nil)
+	}
 	if at, err := time.Parse(taskTime, as.Due); err == nil {
 		at = at.In(t.zone)
 		if e.Date = at.Format(time.DateOnly); at.Format("150405") != "000000" {
 			e.Time, e.TZ = at.Format("15:04"), t.zone.String()
 		}
+	} else if w, can, ok := parseWall(as.Due, 0); ok && can != eitherFirst {
+		e.setDue(w.local(t.zone))
 	} else if as.Due != "" {
 		e.lost("due", as.Due, nil)
 	}
@@ -258,6 +288,9 @@ func (t taskDecoder) take(e *Entry, as *task) {
 		e.addTag(tag)
 	}
 	e.Notes = notesOf(as)
+	if as.Recur != "" && e.Date == "" {
+		e.remark("the recurrence %.64q was left out: it needs a date", as.Recur)
+	}
 	if as.Recur != "" && !e.Done && e.Date != "" {
 		if e.Repeat = recurrence(as.Recur); e.Repeat == "" {
 			e.remark("the recurrence %.64q was left out", as.Recur)
@@ -337,7 +370,7 @@ func (t taskDecoder) restoreTododFields(e *Entry, as *task) {
 		e.Priority = was.Priority
 	}
 	if says.Description == as.Description {
-		e.Title = was.Title
+		e.Title, e.exact = was.Title, true
 	}
 	if notesOf(says) == notesOf(as) {
 		e.Notes = was.Notes

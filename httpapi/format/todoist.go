@@ -2,16 +2,9 @@ package format
 
 import (
 	"io"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
-
-	"todod/fsm/todo"
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/fold"
-	"todod/fsm/todo/quick"
 )
 
 // Todoist's CSV is a project template. It has a row for each open task, section and note, and it indents subtasks. Dates and
@@ -55,7 +48,10 @@ func (t *todoistEncoder) Encode(e *Entry) error {
 		if i > 0 {
 			row = append(row, ',')
 		}
-		row = appendCell(row, guard(cell))
+		if looksLikeFormula(cell) { // Todoist would show any other guard
+			cell = "'" + cell
+		}
+		row = appendCell(row, cell)
 	}
 	_, err := t.w.Write(append(row, crlf...))
 	return err
@@ -77,194 +73,61 @@ func isLabel(w string) bool { return len(w) > 1 && w[0] == '@' }
 // everyUnits maps RRULE frequencies to the unit after "every".
 var everyUnits = map[string]string{"DAILY": "day", "WEEKLY": "week", "MONTHLY": "month", "YEARLY": "year"}
 
-var simpleRule = regexp.MustCompile(`^FREQ=([A-Z]+)(?:;INTERVAL=([0-9]{1,4}))?$`)
-
 // todoistDate formats the due date and repeat as a phrase that both Todoist and this package can parse.
 func todoistDate(e *Entry) string {
-	when := strings.TrimSpace(e.Date + " " + e.Time)
-	m := simpleRule.FindStringSubmatch(e.Repeat)
-	if m == nil {
-		return when
+	parts := map[string]string{}
+	for part := range strings.SplitSeq(e.Repeat, ";") {
+		name, value, _ := strings.Cut(part, "=")
+		parts[name] = value
 	}
-	every := "every "
-	if e.RepeatFrom == "done" {
-		every = "every! "
+	phrase := todoistEvery(parts, e.Date)
+	if phrase == "" {
+		return strings.TrimSpace(e.Date + " " + e.Time)
 	}
-	if m[2] != "" {
-		every += m[2] + " " + everyUnits[m[1]] + "s"
-	} else {
-		every += everyUnits[m[1]]
+	if phrase = " " + phrase; e.RepeatFrom == "done" {
+		phrase = "!" + phrase
 	}
 	if e.Time != "" {
-		every += " at " + e.Time
+		phrase += " at " + e.Time
 	}
-	return every + " starting " + e.Date
+	phrase += " starting " + e.Date
+	if until := parts["UNTIL"]; len(until) >= 8 {
+		phrase += " until " + until[:4] + "-" + until[4:6] + "-" + until[6:8]
+	}
+	return "every" + phrase
 }
 
-type todoistDecoder struct {
-	opt     Options
-	at      map[string]int // columns by name
-	n       uint64         // task count, used as the id within the file
-	above   []uint64       // possible parents of the next task, by indent
-	section string
-	late    delay // notes may follow a task
-}
+var (
+	weekdayWords = strings.NewReplacer("MO,TU,WE,TH,FR,", "monday, tuesday, wednesday, thursday, friday, ", "MO,TU,WE,TH,FR", "weekday", ",", ", ",
+		"MO", "monday", "TU", "tuesday", "WE", "wednesday", "TH", "thursday", "FR", "friday", "SA", "saturday", "SU", "sunday")
+	ordinals = map[string]string{"1": "1st", "2": "2nd", "3": "3rd", "4": "4th", "5": "5th", "-1": "last"}
+)
 
-func decodeTodoist(r *source, opt Options, take yieldFunc) error {
-	t := &todoistDecoder{opt: opt, late: delay{take: take}}
-	rows := csvReader{source: r, line: 1}
-	for more := true; more; {
-		cells, line, err := rows.record()
-		var e *Entry
-		if err == nil {
-			e, err = t.row(cells, line)
-		}
-		switch {
-		case err != nil && isFatal(err):
-			t.late.next(nil)
-			return err
-		case err != nil:
-			more = take(nil, err)
-		case e != nil:
-			more = t.late.next(e)
-		}
+// todoistEvery returns the words after "every" for the parts of an RRULE, or "" if Todoist has none.
+func todoistEvery(parts map[string]string, date string) string {
+	at, _ := time.Parse(time.DateOnly, date)
+	unit, interval, days, monthDays, place := everyUnits[parts["FREQ"]], parts["INTERVAL"], parts["BYDAY"], parts["BYMONTHDAY"], parts["BYSETPOS"]
+	if place == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
+		monthDays, place = monthDays[len(monthDays)-2:], ""
 	}
-	return io.EOF
-}
-
-func isTodoist(cells []string) bool {
-	has := func(name string) bool {
-		return slices.ContainsFunc(cells, func(cell string) bool { return strings.EqualFold(strings.TrimSpace(cell), name) })
-	}
-	return has("TYPE") && has("CONTENT")
-}
-
-// row reads a row and returns the task that it holds, if any.
-func (t *todoistDecoder) row(cells []string, line int) (*Entry, error) {
-	if t.at == nil {
-		if !isTodoist(cells) {
-			return nil, fatalFault(line, "the first line must name the columns of Todoist, TYPE and CONTENT among them")
-		}
-		t.at = map[string]int{}
-		for i, cell := range cells {
-			t.at[strings.ToUpper(strings.TrimSpace(cell))] = i
-		}
-		return nil, nil
-	}
-	cell := func(names ...string) string {
-		for _, name := range names {
-			if i, ok := t.at[name]; ok && i < len(cells) && cells[i] != "" {
-				if name == "CONTENT" || name == "DESCRIPTION" {
-					return unguard(cells[i])
-				}
-				return unguard(strings.TrimSpace(cells[i]))
-			}
-		}
+	by := parts["BYMONTH"] + "/" + monthDays + "/" + days + place
+	implied := map[string]string{"week": "//" + strings.ToUpper(at.Format("Mon"))[:2], "month": at.Format("/2/"), "year": at.Format("1/2/")}
+	monthly := unit == "month" && interval == "" && parts["BYMONTH"] == ""
+	switch {
+	case unit == "" || parts["COUNT"]+parts["BYYEARDAY"]+parts["BYWEEKNO"] != "":
 		return ""
+	case (unit == "week" || unit == "day") && interval == "" && days != "" && by == "//"+days:
+		return weekdayWords.Replace(days)
+	case monthly && by == "/-1/":
+		return "last day"
+	case monthly && monthDays != "" && days+place == "" && !strings.Contains(monthDays, "-"):
+		return strings.ReplaceAll(monthDays, ",", ", ")
+	case monthly && monthDays == "" && len(days) >= 2 && ordinals[place+days[:len(days)-2]] != "":
+		return ordinals[place+days[:len(days)-2]] + " " + weekdayWords.Replace(days[len(days)-2:])
+	case by != "//" && by != implied[unit]:
+		return ""
+	case interval != "":
+		return interval + " " + unit + "s"
 	}
-	switch kind := strings.ToLower(cell("TYPE")); kind {
-	case "section":
-		t.section, t.above = cell("CONTENT"), nil
-	case "note":
-		if t.late.held == nil {
-			return nil, skippedFault(line, "a note that belongs to no task was left out")
-		}
-		if len(t.late.held.Notes) < maxRecord {
-			t.late.held.Notes = strings.TrimPrefix(t.late.held.Notes+"\n"+cell("CONTENT"), "\n")
-		}
-	case "", "meta":
-	case "task":
-		return t.task(cell, line), nil
-	default:
-		return nil, skippedFault(line, "a row of type %.64q is no task and was left out", kind)
-	}
-	return nil, nil
-}
-
-func (t *todoistDecoder) task(cell func(names ...string) string, line int) *Entry {
-	t.n++
-	e := &Entry{Line: line, Lacks: todo.AllFields &^ todoistFields}
-	e.ID = t.n
-	var words []string
-	for w := range strings.SplitSeq(oneLine(cell("CONTENT")), " ") {
-		if isLabel(w) {
-			e.addTag(w)
-			continue
-		}
-		if strings.HasPrefix(w, `\`) && isLabel(strings.TrimLeft(w, `\`)) {
-			w = w[1:]
-		}
-		words = append(words, w)
-	}
-	e.Title, e.Notes = strings.Join(words, " "), cell("DESCRIPTION")
-	e.addTag(t.section)
-	switch p := strings.TrimSuffix(cell("PRIORITY"), ".0"); p {
-	case "1", "2", "3":
-		e.Priority = p[0] - '0'
-	case "", "4":
-	default:
-		e.lost("PRIORITY", p, nil)
-	}
-	indent, err := strconv.Atoi(strings.TrimSuffix(cell("INDENT"), ".0"))
-	if err != nil && cell("INDENT") != "" {
-		e.lost("INDENT", cell("INDENT"), nil)
-	}
-	indent = max(1, min(indent, len(t.above)+1))
-	t.above = append(t.above[:indent-1], e.ID)
-	if indent > 1 {
-		e.Parent = t.above[indent-2]
-	}
-	t.when(e, cell("DATE", "DUE_DATE", "DEADLINE"), cell("TIMEZONE"))
-	return e
-}
-
-// when parses a natural-language due date.
-func (t *todoistDecoder) when(e *Entry, text, zone string) {
-	text = strings.Join(strings.Fields(text), " ")
-	if text == "" {
-		return
-	}
-	e.dueText = text
-	at := t.opt.Now
-	if own, err := due.Zone(zoneName(zone)); err == nil {
-		at = at.In(own)
-	}
-	if w, can, ok := parseWall(text, orderNames[t.opt.DateOrder]); ok && (can != eitherFirst || t.opt.DateOrder != "") {
-		e.Date, e.Time, e.TZ = w.date, w.time, w.tz
-	}
-	for _, line := range []string{"task " + text, "task on " + text, "task " + inEnglish(text)} {
-		if got := quick.Parse(line, quick.Options{At: at, Order: t.opt.DateOrder}); e.Date == "" && got.Title == "task" {
-			e.Date, e.Time, e.Repeat, e.RepeatFrom = got.Date, got.Time, got.Repeat, got.RepeatFrom
-		}
-	}
-	if e.Date == "" {
-		e.lost("the date", text, nil)
-	}
-	if e.Time != "" && e.TZ == "" {
-		e.TZ = zone
-	}
-}
-
-// todoistWords translates the abbreviations and the German and French words that Todoist accepts but package quick does not.
-var todoistWords = strings.Fields(`ev=every everyday=every_day after=every! tod=today tom=tomorrow
-	jeden=every jede=every jedes=every alle=every tag=day tage=days woche=week wochen=weeks monat=month monate=months jahr=year jahre=years werktag=weekday wochentag=weekday
-	heute=today morgen=tomorrow um=at und=and montag=monday dienstag=tuesday mittwoch=wednesday donnerstag=thursday freitag=friday samstag=saturday sonntag=sunday
-	tous=every toutes=every chaque=every les= le= jour=day jours=days semaine=week semaines=weeks mois=month an=year ans=years
-	aujourd'hui=today demain=tomorrow a=at et=and lundi=monday mardi=tuesday mercredi=wednesday jeudi=thursday vendredi=friday samedi=saturday dimanche=sunday`)
-
-// inEnglish translates a date word by word.
-func inEnglish(text string) string {
-	words := strings.Fields(fold.String(text))
-	for i, w := range words {
-		plain := strings.TrimRight(w, ",.")
-		if m := monthOf(plain); m != 0 {
-			words[i] = time.Month(m).String()
-		}
-		for _, pair := range todoistWords {
-			if from, to, _ := strings.Cut(pair, "="); from == plain {
-				words[i] = strings.ReplaceAll(to, "_", " ") + w[len(plain):]
-			}
-		}
-	}
-	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+	return unit
 }

@@ -13,10 +13,13 @@ func TestTodoistRoundTrip(t *testing.T) {
 		e.List, e.Rev, e.UID, e.Above, e.Parent, e.Depth = "", 0, "", "", 0, 0
 		e.Created, e.Updated, e.Remind, e.X = time.Time{}, time.Time{}, nil, nil
 		e.Priority = min(e.Priority, 3)
-		if strings.Contains(e.Repeat, "BY") || strings.Contains(e.Repeat, "UNTIL") {
+		if strings.Contains(e.Repeat, "BY") { // the rules of genWhen that Todoist has no words for
 			e.Repeat, e.RepeatFrom = "", ""
 		}
-		e.Start = ""
+		e.Start, e.Title = "", strings.TrimSpace(e.Title)
+		if isBlank(e.Notes) {
+			e.Notes = ""
+		}
 		e.Lacks = todo.FieldDone | todo.FieldStart | todo.FieldRemind | todo.FieldX
 	}, func(e *Entry) { e.Done, e.Completed = false, nil })
 }
@@ -36,6 +39,32 @@ func TestTodoistOmitsCompleted(t *testing.T) {
 	got, _ := decode(t, Find(Todoist), encode(t, Find(Todoist), entries))
 	if len(got) != 3 || got[1].Title != "c" || got[1].Parent != got[0].ID || got[2].Parent != 0 {
 		t.Errorf("%+v", got)
+	}
+}
+
+// Todoist's own files have bare numbers and dates. The phrases follow its help on recurring dates. 2031-03-03 is a Monday.
+func TestTodoistExportRows(t *testing.T) {
+	for rule, want := range map[string]string{
+		"":                                 "2031-03-03",
+		"FREQ=WEEKLY;BYDAY=MO":             "every monday starting 2031-03-03",
+		"FREQ=WEEKLY;BYDAY=MO,TH":          `"every monday, thursday starting 2031-03-03"`,
+		"FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR": "every weekday starting 2031-03-03",
+		"FREQ=WEEKLY;INTERVAL=2":           "every 2 weeks starting 2031-03-03",
+		"FREQ=MONTHLY;BYMONTHDAY=3":        "every 3 starting 2031-03-03",
+		"FREQ=MONTHLY;BYMONTHDAY=3,15":     `"every 3, 15 starting 2031-03-03"`,
+		"FREQ=MONTHLY;BYMONTHDAY=-1":       "every last day starting 2031-03-03",
+		"FREQ=MONTHLY;BYDAY=1MO":           "every 1st monday starting 2031-03-03",
+		"FREQ=DAILY;UNTIL=20310401":        "every day starting 2031-03-03 until 2031-04-01",
+	} {
+		e := &Entry{}
+		e.Title, e.Date, e.Priority, e.Repeat = "007", "2031-03-03", 1, rule
+		file := encode(t, Find(Todoist), []*Entry{e})
+		if !strings.HasSuffix(file, "\ntask,007,,1,1,,,"+want+",en,\r\n") {
+			t.Errorf("%s: want %s in\n%s", rule, want, file)
+		}
+		if back, _ := decode(t, Find(Todoist), file); back[0].Repeat != rule {
+			t.Errorf("%s came back as %s", rule, describe(back[0]))
+		}
 	}
 }
 

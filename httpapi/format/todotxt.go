@@ -44,10 +44,11 @@ func (t *todoEncoder) Encode(e *Entry) error {
 	} else if priority != "" {
 		line = append(line, "("+priority+")")
 	}
-	if !e.Created.IsZero() && (!e.Done || e.Completed != nil) { // the first date after an x is the completion date
+	dated := !e.Created.IsZero() && (!e.Done || e.Completed != nil) // the first date after an x is the completion date
+	if dated {
 		line = append(line, day(e.Created))
 	}
-	words, inline := titleWords(e)
+	words, inline := titleWords(e, dated)
 	line = append(line, words...)
 	projects := e.projects()
 	for _, tag := range e.Tags {
@@ -100,6 +101,9 @@ var todoKeys = []todoKey{
 		w, can, ok := parseWall(v, 0)
 		if ok = ok && can == 0; ok {
 			e.Date, e.Time = w.date, cmp.Or(w.time, e.Time)
+		}
+		if ok && !w.at.IsZero() { // decodeRun converts it to the zone of the import
+			e.Date, e.Time = v, ""
 		}
 		return ok
 	}},
@@ -159,8 +163,8 @@ func (e *Entry) recurrence(v string) bool {
 }
 
 // titleWords splits a title into words and escapes those that would be misread. It also returns the tags inside the title, which
-// need not be appended again.
-func titleWords(e *Entry) (words, inline []string) {
+// need not be appended again. dated says that the creation date precedes the title.
+func titleWords(e *Entry, dated bool) (words, inline []string) {
 	words = strings.Split(e.Title, " ")
 	last := len(words) - 1 // an import would strip tags after the last ordinary word
 	for last >= 0 && (isTag(words[last]) || words[last] == "" || isKey(words[last])) {
@@ -172,7 +176,7 @@ func titleWords(e *Entry) (words, inline []string) {
 			inline = append(inline, w[1:])
 			continue
 		}
-		first := i == 0 && (w == "x" || isDay(w) || isLetter(w))
+		first := i == 0 && !dated && (w == "x" || isDay(w) || isLetter(w))
 		if tag || first || isKey(w) || unescapeWord(w) != w {
 			words[i] = fmt.Sprintf("%%%02X%s", w[0], w[1:])
 		}
@@ -216,15 +220,22 @@ func decodeTodo(r *source, _ Options, take yieldFunc) error {
 		}
 		if err != nil {
 			more = take(nil, err)
-		} else if line := strings.TrimRight(string(raw), " \t\r"); strings.TrimSpace(line) != "" {
+		} else if line := strings.TrimRight(withoutColours(string(raw)), " \t\r"); isFence(line) {
+			more = take(nil, skippedFault(lines.line, "the code fence %q was left out", excerpt(line)))
+		} else if !isBlank(line) {
 			more = take(todoEntry(line, lines.line), nil)
 		}
 	}
 	return io.EOF
 }
 
+var otherSpaces = strings.NewReplacer("\u00a0", " ", "\u202f", " ", "\t", " ")
+
 func todoEntry(line string, at int) *Entry {
 	e := &Entry{Line: at, Lacks: todo.AllFields &^ todoTxtFields}
+	if e.exact = strings.Contains(line, " uid:"); !e.exact { // typed or pasted, not exported
+		line = strings.TrimSpace(otherSpaces.Replace(line))
+	}
 	words := strings.Split(line, " ")
 	if words[0] == "x" && len(words) > 1 {
 		e.Done = true

@@ -1,9 +1,13 @@
 package format
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"strconv"
+	"strings"
+
+	"github.com/cespare/xxhash/v2"
 )
 
 // uidSuffix is the suffix of generated UIDs. An import matches to-dos by UID, which makes it idempotent, so it generates a UID for
@@ -24,13 +28,9 @@ func (n *Namer) UID(e *Entry) string {
 	if e.UID != "" {
 		return e.UID
 	}
-	when := e.dueText
-	if when == "" {
-		when = e.Date + e.Time
-	}
-	sum := digest(e.Title, when, e.Above)
+	sum := e.identity(cmp.Or(e.Above, e.lineage))
 	for i := max(1, n.next[sum]); ; i++ {
-		uid := "c" + strconv.Itoa(i) + "-" + sum + uidSuffix
+		uid := nthUID(i, sum)
 		if n.Taken(uid) {
 			continue
 		}
@@ -43,6 +43,27 @@ func (n *Namer) UID(e *Entry) string {
 		return uid
 	}
 }
+
+// FormerUID returns the UID that earlier releases derived for the nth subtask with this title and date, counted from 1. They
+// ignored its parent. It returns "" if the UID of e is derived as it always was.
+func (e *Entry) FormerUID(n int) string {
+	if e.UID != "" || e.lineage == "" {
+		return ""
+	}
+	return nthUID(n, e.identity(e.Above))
+}
+
+// noDue is the dueText of a to-do whose date is not from the file.
+const noDue = "\x00"
+
+func (e *Entry) identity(above string) string {
+	return digest(e.Title, strings.TrimPrefix(cmp.Or(e.dueText, e.Date+e.Time), noDue), above)
+}
+
+func nthUID(n int, sum string) string { return "c" + strconv.Itoa(n) + "-" + sum + uidSuffix }
+
+// hash returns a number other than 0 for a text. It is the same in every release.
+func hash(text string) uint64 { return max(1, xxhash.Sum64String(text)) }
 
 // digest returns a short hexadecimal hash of texts.
 func digest(texts ...string) string {

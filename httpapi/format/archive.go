@@ -1,0 +1,228 @@
+package format
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"iter"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"todod/httpapi/api"
+	"todod/httpapi/internal/importjob"
+)
+
+// A ZIP archive is an Excel workbook, or holds files that are read one by one: Todoist's backup has a CSV file for each project,
+// Vikunja's has data.json, and Notion's has a CSV file for each database. Nothing is unpacked to disk.
+
+func isArchive(head []byte) bool {
+	return bytes.HasPrefix(head, []byte("PK\x03\x04")) || bytes.HasPrefix(head, []byte("PK\x05\x06"))
+}
+
+// member is a file of an archive, or a sheet of a workbook.
+type member struct {
+	name, list string
+	decode     decoder // nil if it cannot hold to-dos
+}
+
+// openArchive reads an archive into memory and checks its limits.
+func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
+	raw, err := readWhole(r, job, "a ZIP archive or a workbook")
+	if err != nil {
+		return nil, err
+	}
+	// The directory is counted before it is parsed, because each record costs memory.
+	if bytes.Count(raw, []byte("PK\x01\x02")) > maxMembers {
+		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
+	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
+		return nil, fatalFault(1, "the ZIP archive is damaged or incomplete: download it again")
+	}
+	size, names := uint64(0), map[string]bool{}
+	for _, f := range archive.File {
+		if size += min(f.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
+			return nil, fatalFault(1, "the archive unpacks to more than %d MiB: unpack it and import the files with to-dos", maxUnpacked>>20)
+		}
+		names[f.Name] = true
+	}
+	if size >= smallFile {
+		if err := reserve(job); err != nil {
+			return nil, err
+		}
+	}
+	f := *zipFormat
+	var members []member
+	switch {
+	case names["xl/workbook.xml"] && job.Sheets != nil:
+		f = *xlsxFormat
+		members, err = sheetsOf(raw, job)
+	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]:
+		err = fatalFault(1, "this kind of office document is not read: save the table as xlsx or CSV")
+	default:
+		members, err = filesOf(archive)
+	}
+	f.decode = func(r *source, opt Options, take yieldFunc) error {
+		return readMembers(&input{Options: opt, src: r, take: take}, members)
+	}
+	return &f, err
+}
+
+var (
+	// nameSuffix matches the id that Todoist or Notion puts after the name of a list.
+	nameSuffix = regexp.MustCompile(` \[[0-9A-Za-z]+\]$| [0-9a-f]{32}(_all)?$`)
+	notionFile = regexp.MustCompile(` [0-9a-f]{32}(_all)?\.(csv|md)$`)
+)
+
+// filesOf returns the files of an archive. It verifies those that will be read, so that a damaged archive stores nothing.
+func filesOf(archive *zip.Reader) (all []member, err error) {
+	listOf := func(name string) string {
+		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
+	}
+	has, complete := map[string]bool{}, map[string]bool{}
+	for _, f := range archive.File {
+		f.Name = strings.ReplaceAll(string((&source{}).text([]byte(f.Name))), `\`, "/")
+		if has[path.Base(f.Name)] = true; strings.HasSuffix(f.Name, "_all.csv") {
+			complete[listOf(f.Name)] = true
+		}
+	}
+	for _, f := range archive.File {
+		base, ext := path.Base(f.Name), strings.ToLower(path.Ext(f.Name))
+		m := member{name: f.Name, list: listOf(f.Name)}
+		switch {
+		case strings.HasSuffix(f.Name, "/") || strings.HasPrefix(f.Name, "__MACOSX/") || base == ".DS_Store":
+			continue
+		case !slices.Contains([]string{".csv", ".tsv", ".json", ".ics", ".md"}, ext), strings.HasPrefix(f.Name, "attachments/"):
+		case has["data.json"] && has["VERSION"] && base != "data.json": // Vikunja's filters and attachments
+		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") && (complete[m.list] || ext == ".md" && len(complete) > 0):
+			// Notion repeats the rows of a database in its views and pages.
+		default:
+			if err := withMember(f, func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {
+				return nil, fatalFault(1, "%.100q in the archive is damaged or encrypted: unpack the archive, or download it again", f.Name)
+			}
+			m.decode = func(outer *source, opt Options, take yieldFunc) error {
+				return withMember(f, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
+			}
+		}
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+func withMember(f *zip.File, read func(io.Reader) error) error {
+	r, err := f.Open()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	return read(r)
+}
+
+// decodeMember reads a file of an archive through src.
+func decodeMember(r io.Reader, src *source, opt Options, take yieldFunc) error {
+	*src = *newSource(r)
+	f, err := chooseFormat(src, nil, opt)
+	if err != nil || f.decode == nil {
+		return noTable(1, "it holds no to-dos in a known format")
+	}
+	return f.decode(src, opt, take)
+}
+
+// sheetsOf returns the sheets of a workbook.
+func sheetsOf(raw []byte, job *importjob.Job) (all []member, err error) {
+	sheets, err := job.Sheets(raw)
+	if err != nil {
+		return nil, fatalFault(1, "%s", err)
+	}
+	for _, sheet := range sheets {
+		m := member{name: sheet.Name, decode: func(src *source, opt Options, take yieldFunc) error {
+			next, stop := iter.Pull2(sheet.Rows)
+			defer stop()
+			line := 0
+			src.own = false
+			return readTable(&input{Options: opt, src: src, take: take}, func() (row, error) {
+				cells, err, more := next()
+				if line++; err != nil {
+					return row{}, fatalFault(line, "%s", err)
+				}
+				if !more {
+					return row{}, io.EOF
+				}
+				return limitedRow(line, cells), nil
+			})
+		}}
+		if !firstSheet.MatchString(sheet.Name) {
+			m.list = sheet.Name
+		}
+		all = append(all, m)
+	}
+	return all, nil
+}
+
+// firstSheet matches the default names of a first sheet, which make no name for a list.
+var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille) ?1$`)
+
+// readMembers reads each member as a list. A member that cannot be read is reported, and the others are imported.
+func readMembers(in *input, members []member) error {
+	readable := slices.DeleteFunc(slices.Clone(members), func(m member) bool { return m.decode == nil })
+	in.several = len(readable) > 1
+	var faults []*Fault
+	for _, m := range readable {
+		err := readMember(in, m)
+		if f, ok := err.(*Fault); ok {
+			f.File = excerpt(m.name)
+			faults = append(faults, f)
+		} else if err != io.EOF || in.stopped {
+			return err
+		}
+	}
+	if len(readable) == 0 {
+		return fatalFault(1, "the archive has no CSV, JSON, iCalendar or Markdown file: unpack it and import the file with the to-dos")
+	}
+	if len(faults) == len(readable) {
+		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.foreign }))]
+	}
+	for _, f := range faults {
+		in.report(&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.foreign})
+	}
+	for _, m := range members {
+		if m.decode == nil {
+			in.report(&Fault{File: excerpt(path.Base(m.name)), Line: 1, Reason: "this file of the archive was left out", Extra: true})
+		}
+	}
+	for heading := range in.Job.Map {
+		if !strings.HasPrefix(heading, "#") && !slices.ContainsFunc(in.Job.Columns, func(c api.ImportColumn) bool { return strings.EqualFold(c.Name, heading) }) {
+			in.skip(1, "no table of the file has the column %.100q to map", heading)
+		}
+	}
+	return io.EOF
+}
+
+func readMember(in *input, m member) error {
+	opt, salt, declared, empty := in.Options, hash(m.name), len(in.Job.Lists), true
+	opt.file = excerpt(path.Base(m.name))
+	err := m.decode(in.src, opt, func(e *Entry, err error) bool {
+		if f, ok := err.(*Fault); ok {
+			f.File = opt.file
+			in.report(f)
+			return !in.stopped
+		}
+		own := *e // the reader may still refer to e as a parent
+		own.File, own.From, own.untagged, empty = opt.file, cmp.Or(e.From, m.list), e.untagged || e.From == "" && !in.several, false
+		for _, id := range []*uint64{&own.ID, &own.Parent} { // ids are unique only within a member
+			if *id != 0 {
+				*id ^= salt
+			}
+		}
+		in.emit(&own)
+		return !in.stopped
+	})
+	if err == io.EOF && empty && len(in.Job.Lists) == declared {
+		in.declare(api.List{Name: m.list})
+	}
+	return err
+}

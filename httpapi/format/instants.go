@@ -1,0 +1,85 @@
+package format
+
+import (
+	"cmp"
+	"time"
+
+	"todod/fsm/todo/due"
+)
+
+// wallAt returns an instant as the clocks of a zone show it.
+func wallAt(at time.Time, zone *time.Location) wallTime {
+	if at.IsZero() {
+		return wallTime{}
+	}
+	local := at.In(zone)
+	return wallTime{date: local.Format(time.DateOnly), time: local.Format("15:04"), tz: zone.String(), at: at}
+}
+
+func isMidnight(t time.Time) bool { return t.Hour() == 0 && t.Minute() == 0 }
+
+// local converts a time with an offset to a zone. Midnight as written means a plain date, and so does a time in UTC that is midnight
+// in the zone.
+func (w wallTime) local(zone *time.Location) wallTime {
+	_, offset := w.at.Zone()
+	switch {
+	case w.at.IsZero() && w.time == "00:00":
+		return wallTime{date: w.date}
+	case w.at.IsZero():
+		return w
+	case isMidnight(w.at):
+		return wallTime{date: w.at.Format(time.DateOnly), at: w.at}
+	case offset == 0 && isMidnight(w.at.In(zone)):
+		return wallTime{date: wallAt(w.at, zone).date, at: w.at}
+	}
+	return wallAt(w.at, zone)
+}
+
+// instant returns the time. zone applies if it was written without an offset.
+func (w wallTime) instant(zone *time.Location) time.Time {
+	if !w.at.IsZero() {
+		return w.at.UTC()
+	}
+	wall, _ := time.Parse("2006-01-02 15:04", w.date+" "+cmp.Or(w.time, "00:00"))
+	return due.Instant(wall, zone).UTC()
+}
+
+// dayNear returns the day of a program that writes days as their first instant in the writer's zone. If that is not the zone of the
+// import, it takes the nearest midnight, which is right from UTC-10 to UTC+13.
+func (e *Entry) dayNear(at time.Time, zone *time.Location) string {
+	switch {
+	case isMidnight(at.In(zone)):
+		return wallAt(at, zone).date
+	case isMidnight(at):
+		return at.Format(time.DateOnly)
+	}
+	near := day(at.Add(13 * time.Hour))
+	e.remark("the day %s is from another time zone and was read as %s", at.Format(time.RFC3339), near)
+	return near
+}
+
+// setDue sets the due date. The UID that is derived from it does not depend on the zone of the import.
+func (e *Entry) setDue(w wallTime) {
+	e.Date, e.Time, e.TZ = w.date, w.time, cmp.Or(w.tz, e.TZ)
+	if !w.at.IsZero() {
+		utc := wallTime{at: w.at.UTC()}.local(time.UTC)
+		e.dueText = utc.date + utc.time
+	}
+}
+
+// remindAt adds a reminder at an instant, unless that is the zero time.
+func (e *Entry) remindAt(at time.Time) {
+	if !at.IsZero() {
+		e.Remind = append(e.Remind, at.UTC().Format(time.RFC3339))
+	}
+}
+
+// completeAt records when a to-do was done.
+func (e *Entry) completeAt(at time.Time) {
+	if e.Done && !at.IsZero() {
+		e.Completed = &at
+	}
+}
+
+// remindAfter adds a reminder relative to the due time.
+func (e *Entry) remindAfter(d time.Duration) { e.Remind = append(e.Remind, formatDuration(d)) }

@@ -1,0 +1,261 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"iter"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/tidwall/gjson"
+	"golang.org/x/net/html"
+)
+
+// document is the JSON of another program, whose parts refer to each other. It records which values a reader has used. All others
+// are reported, so a reader cannot lose a value silently.
+type document struct {
+	in    *input
+	text  string
+	used  []byte // a bit for each byte of text, set where a used value begins
+	lines []int  // the line at each multiple of lineStep
+}
+
+const lineStep = 4096
+
+// value is a value of a document. A missing value reads as empty.
+type value struct {
+	doc *document
+	raw string
+	at  int
+}
+
+// document reads the whole file and returns its top-level value.
+func (in *input) document() (value, error) {
+	raw, err := readWhole(in.src, in.Job, "the JSON of another program")
+	if err != nil {
+		return value{}, err
+	}
+	raw = in.src.text(raw)
+	if syntax := (*json.SyntaxError)(nil); !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) {
+		return value{}, fatalFault(1+bytes.Count(raw[:syntax.Offset], []byte{'\n'}), "must be JSON: %s", syntax)
+	}
+	if bytes.Count(raw, []byte{'{'}) > maxObjects {
+		return value{}, fatalFault(1, "the file has more than %d JSON objects: export fewer lists at a time", maxObjects)
+	}
+	in.doc = &document{in: in, text: string(raw), used: make([]byte, len(raw)/8+1)}
+	line := 1
+	for block := range slices.Chunk(raw, lineStep) {
+		in.doc.lines = append(in.doc.lines, line)
+		line += bytes.Count(block, []byte{'\n'})
+	}
+	return in.doc.root(), nil
+}
+
+func (d *document) root() value {
+	raw := strings.TrimLeft(d.text, " \t\r\n")
+	return value{d, raw, len(d.text) - len(raw)}
+}
+
+// get returns the value at a path of keys that are separated by dots.
+func (v value) get(path string) value {
+	if !v.isObject() {
+		return value{}
+	}
+	return v.part(gjson.Get(v.raw, path))
+}
+
+func (v value) part(r gjson.Result) value { return value{v.doc, r.Raw, v.at + r.Index} }
+func (v value) isObject() bool            { return strings.HasPrefix(v.raw, "{") }
+func (v value) isArray() bool             { return strings.HasPrefix(v.raw, "[") }
+
+// members yields the keys and values of an object, or the elements of an array with the key "".
+func (v value) members(yield func(string, value) bool) {
+	if v.isObject() || v.isArray() {
+		gjson.Parse(v.raw).ForEach(func(key, r gjson.Result) bool { return !v.doc.in.stopped && yield(key.Str, v.part(r)) })
+	}
+}
+
+// each yields the objects of the array at a path, or of v itself if the path is "".
+func (v value) each(path string) iter.Seq[value] {
+	if path != "" {
+		v = v.get(path)
+	}
+	return func(yield func(value) bool) {
+		for _, item := range v.members {
+			if !v.isArray() || item.isObject() && !yield(item) {
+				return
+			}
+		}
+	}
+}
+
+// index groups the objects of the array at a path by their value at key.
+func (v value) index(path, key string) map[string][]value {
+	groups := map[string][]value{}
+	for item := range v.each(path) {
+		if id := item.get(key).text(); id != "" {
+			groups[id] = append(groups[id], item)
+		}
+	}
+	return groups
+}
+
+// claim removes a group from an index and returns it. Repeated ids in a file thus cannot multiply its content.
+func claim(index map[string][]value, id string) []value {
+	defer delete(index, id)
+	return index[id]
+}
+
+// names maps the ids of the objects of the array at a path to their values at name.
+func (v value) names(path, id, name string) map[string]value {
+	all := map[string]value{}
+	for item := range v.each(path) {
+		if found := item.get(name); len(found.raw) <= 1000 {
+			all[item.get(id).text()] = found
+		}
+	}
+	return all
+}
+
+// inOrder sorts objects by the number that rank returns.
+func inOrder(all []value, rank func(value) float64) []value {
+	ranks := make(map[int]float64, len(all))
+	for _, v := range all {
+		ranks[v.at] = rank(v)
+	}
+	slices.SortStableFunc(all, func(a, b value) int { return cmp.Compare(ranks[a.at], ranks[b.at]) })
+	return all
+}
+
+func numberAt(key string) func(value) float64 {
+	return func(v value) float64 { return v.get(key).number() }
+}
+
+// use marks the value as used, with all that it contains.
+func (v value) use() {
+	if v.raw != "" {
+		v.doc.used[v.at/8] |= 1 << (v.at % 8)
+	}
+}
+
+// peek returns a string, a number or a boolean as text, and does not mark it as used.
+func (v value) peek() string {
+	if v.isObject() || v.isArray() {
+		return ""
+	}
+	return gjson.Parse(v.raw).String()
+}
+
+// parsed converts a value, and marks it as used if that succeeds.
+func parsed[T any](v value, parse func(string) (T, bool)) (zero T) {
+	result, ok := parse(v.peek())
+	if !ok {
+		return zero
+	}
+	v.use()
+	return result
+}
+
+func (v value) text() string {
+	return parsed(v, func(s string) (string, bool) { return strings.Clone(s), s != "" })
+}
+
+func (v value) truth() bool { return parsed(v, parseTruth) }
+
+func (v value) number() float64 {
+	return parsed(v, func(s string) (n float64, ok bool) {
+		ok = s != "" && json.Unmarshal([]byte(s), &n) == nil
+		return n, ok
+	})
+}
+
+// oneOf looks a value up, in lower case.
+func oneOf[T any](v value, table map[string]T) T {
+	return parsed(v, func(s string) (T, bool) { result, ok := table[strings.ToLower(s)]; return result, ok })
+}
+
+// time reads an instant. The zone of the import applies if it has no offset.
+func (v value) time() time.Time {
+	return parsed(v, func(s string) (time.Time, bool) {
+		if at, err := time.Parse(time.RFC3339, s); err == nil || s == "" {
+			return at, err == nil
+		}
+		order := orderNames[v.doc.in.DateOrder]
+		w, can, ok := parseWall(s, order)
+		return w.instant(v.doc.in.Zone), ok && (can != eitherFirst || order != 0)
+	})
+}
+
+func (v value) line() int {
+	return v.doc.lines[v.at/lineStep] + strings.Count(v.doc.text[v.at-v.at%lineStep:v.at], "\n")
+}
+
+// isEmpty reports whether a value holds only nulls, zeros, empty strings and false, down to a depth.
+func (v value) isEmpty(depth int) bool {
+	for _, inner := range v.members {
+		if depth == 0 || !inner.isEmpty(depth-1) {
+			return false
+		}
+	}
+	return slices.Contains([]string{"", "0", "false", "0001-01-01T00:00:00Z"}, v.peek())
+}
+
+// findUnread reports the values that are neither used nor empty.
+func (d *document) findUnread(in *input) {
+	var walk func(path string, v value)
+	walk = func(path string, v value) {
+		first := v.at
+		for first < v.at+len(v.raw) && d.used[first/8]&(1<<(first%8)) == 0 {
+			first++
+		}
+		switch {
+		case first == v.at:
+		case first < v.at+len(v.raw) || v.at == d.root().at:
+			for key, inner := range v.members {
+				walk(strings.Trim(path+"."+key, "."), inner)
+			}
+		case !v.isEmpty(4):
+			in.leaveOut(path, cmp.Or(v.peek(), v.raw))
+		}
+	}
+	walk("", d.root())
+}
+
+// plainText converts the HTML of a description to text. It keeps the addresses of links and pictures, and check boxes.
+func plainText(source string) string {
+	if !strings.HasPrefix(strings.TrimSpace(source), "<") {
+		return source
+	}
+	var b strings.Builder
+	link, hidden := "", false
+	for z := html.NewTokenizer(strings.NewReader(source)); z.Next() != html.ErrorToken; {
+		t := z.Token()
+		switch {
+		case t.Type == html.TextToken && !hidden:
+			b.WriteString(t.Data)
+		case t.Data == "style" || t.Data == "script":
+			hidden = t.Type == html.StartTagToken
+		case t.Data == "a" && t.Type == html.EndTagToken && !strings.HasSuffix(b.String(), link):
+			b.WriteString(" (" + link + ")")
+			link = ""
+		case t.Data == "td" && t.Type == html.EndTagToken:
+			b.WriteString(" ")
+		case t.Data == "br", t.Type == html.EndTagToken && among("|p|div|li|tr|pre|h1|h2|h3|h4|", t.Data) && !strings.HasSuffix(b.String(), "\n"):
+			b.WriteString("\n")
+		}
+		for _, attr := range t.Attr {
+			switch attr.Key {
+			case "href":
+				link = attr.Val
+			case "src":
+				b.WriteString(attr.Val)
+			case "data-checked":
+				b.WriteString(map[bool]string{true: "[x] ", false: "[ ] "}[attr.Val == "true"])
+			}
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,327 @@
+package format
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"todod/httpapi/api"
+)
+
+// jsonPaths returns the signature of a JSON file from its beginning: the paths of its keys, "[" if it is an array, and the values
+// of the keys kind and format as PATH=VALUE.
+func jsonPaths(head []byte) map[string]bool {
+	paths := map[string]bool{"[": bytes.HasPrefix(bytes.TrimSpace(head), []byte{'['})}
+	var walk func(path string, v gjson.Result, depth int)
+	walk = func(path string, v gjson.Result, depth int) {
+		if paths[path] = true; strings.HasSuffix(path, ".kind") || path == ".format" {
+			paths[path+"="+v.Str] = true
+		}
+		if v.Type == gjson.JSON && depth < 5 && len(path) < 100 {
+			v.ForEach(func(key, inner gjson.Result) bool {
+				walk(strings.TrimSuffix(path+"."+key.Str, "."), inner, depth+1)
+				return true
+			})
+		}
+	}
+	walk("", gjson.ParseBytes(head), 0)
+	return paths
+}
+
+// isTaskwarrior reports whether a signature is that of `task export`, or of a file written for `task import`.
+func isTaskwarrior(paths map[string]bool) bool {
+	has := func(path string) bool { return paths[path] }
+	return paths[".description"] && (paths[".uuid"] && paths[".entry"] ||
+		slices.ContainsFunc([]string{".uuid", ".entry", ".urgency", ".annotations", ".recur", ".wait", ".status", ".project"}, has) &&
+			!slices.ContainsFunc([]string{".title", ".name", ".task", ".content", ".text", ".summary", ".subject", ".done", ".completed"}, has))
+}
+
+func decodeJSON(r *source, opt Options, take yieldFunc) error {
+	head, _ := r.Peek(headBytes)
+	paths := jsonPaths(head)
+	found := recognise(func(path string) bool { return paths[path] })
+	if found != nil && len(opt.Job.Map) > 0 && !opt.several {
+		return errNoColumns()
+	}
+	return (&input{Options: opt, src: r, take: take}).run(cmp.Or(found, &anyJSON))
+}
+
+// tododJSON reads an export of one list or of all, or a saved answer of the API.
+var tododJSON = reader{"todod", []string{".format=todod", ".list .rev .entries", ".entries.rev .entries.created", ".lists.entries.rev", ".rev .created .list .title"}, func(in *input) error {
+	in.src.own = true
+	w := newJSONWalk(in)
+	w.item = func(line int, raw []byte) {
+		e := &Entry{Line: line}
+		odd, err := readFields(raw, &e.Entry)
+		if err != nil {
+			in.report(fault(line, "%s", err.(*Fault).Reason))
+			return
+		}
+		if len(odd) > 0 {
+			readOddFields(in, e, odd)
+		}
+		e.List = cmp.Or(e.List, w.list.Name)
+		e.From, e.untagged = cmp.Or(w.list.Name, e.List), !w.nested
+		in.emit(e)
+	}
+	return w.file()
+}}
+
+// readOddFields reads the mistyped and unknown fields of an edited export like the cells of a table.
+func readOddFields(in *input, e *Entry, odd map[string]json.RawMessage) {
+	for _, key := range slices.Sorted(maps.Keys(odd)) {
+		name, cell := foldHeading(key), jsonCell(key, gjson.ParseBytes(odd[key]))
+		i := slices.IndexFunc(columns, func(c *column) bool { return c.out != nil && foldHeading(c.name) == name })
+		switch {
+		case cell == "":
+		case i < 0:
+			in.leaveOut(key, cell)
+		case name == "id":
+			if e.ID = idOf(cell); number(e.ID) != strings.TrimSuffix(cell, ".0") {
+				e.lost(key, cell, nil)
+			}
+		default:
+			r := &record{t: &table{in: in, order: orderNames[in.DateOrder], json: true}, slot: &slot{column: columns[i]}}
+			if !columns[i].in(r, e, cell) {
+				e.lost(key, cell, nil)
+			}
+		}
+	}
+}
+
+// anyJSON reads an array of objects as a table whose columns are the keys.
+var anyJSON = reader{read: func(in *input) error {
+	t := &table{in: in, json: true, header: row{line: 1}}
+	var end error
+	next, stop := iter.Pull(func(yield func(row) bool) {
+		w, at := newJSONWalk(in), map[string]int{}
+		w.refuse = func(f *Fault) { w.stopped = !yield(row{line: f.Line, fault: f.Reason}) }
+		w.item = func(line int, raw []byte) { w.stopped = !yield(t.jsonRow(line, raw, at)) }
+		end = w.file()
+	})
+	defer stop()
+	t.next = func() (row, error) {
+		if r, more := next(); more {
+			return r, nil
+		}
+		return row{}, cmp.Or(end, io.EOF)
+	}
+	return t.read()
+}}
+
+// itemKeys are the folded names that an array of to-dos may have.
+const itemKeys = "|entries|tasks|todos|items|cards|reminders|data|results|records|rows|value|"
+
+// jsonRow converts an object to a row. It adds new keys to the header and to at, which has their positions.
+func (t *table) jsonRow(line int, raw []byte, at map[string]int) row {
+	r := row{line: line, cells: make([]string, len(at))}
+	if err := checkObject(raw); err != nil {
+		return row{line: line, fault: err.Reason}
+	}
+	gjson.ParseBytes(raw).ForEach(func(key, v gjson.Result) bool {
+		if v.IsArray() && v.Get("0").IsObject() && among("|entries|tasks|todos|items|cards|", foldHeading(key.Str)) {
+			r.fault = "it is a list in an unknown format, not a to-do: save the array in its key " + excerpt(key.Str) + " as a file of its own"
+			return false
+		}
+		i, known := at[key.Str]
+		if !known && (len(at) == maxCells || len(key.Str) > 256) {
+			t.in.leaveOut(key.Str, v.Raw)
+			return true
+		}
+		if !known {
+			name := strings.Clone(key.Str)
+			i, r.cells, t.header.cells = len(at), append(r.cells, ""), append(t.header.cells, name)
+			at[name] = i
+		}
+		r.cells[i] = jsonCell(key.Str, v)
+		return true
+	})
+	if r.width() == 0 && r.fault == "" {
+		r.fault = "a to-do needs a title"
+	}
+	return r
+}
+
+// jsonCell converts a value to text. An array of plain values becomes a list with commas.
+func jsonCell(key string, v gjson.Result) string {
+	if !v.IsArray() || key == "x" {
+		return v.String()
+	}
+	var parts []string
+	for _, item := range v.Array() {
+		if item.Type == gjson.JSON {
+			return v.Raw
+		}
+		parts = append(parts, item.String())
+	}
+	return strings.Join(parts, ", ")
+}
+
+// checkObject returns a fault unless raw is a JSON object. The fault quotes the text around a syntax error.
+func checkObject(raw []byte) *Fault {
+	if raw[0] != '{' {
+		return &Fault{Reason: "a to-do must be a JSON object"}
+	}
+	if syntax := (*json.SyntaxError)(nil); !json.Valid(raw) && errors.As(json.Unmarshal(raw, new(any)), &syntax) {
+		at := max(0, int(syntax.Offset)-1)
+		from := max(bytes.LastIndexAny(raw[:at], "{,")+1, at-40)
+		to := at + 1 + max(0, bytes.IndexAny(raw[at+1:], ",}"))
+		return &Fault{Reason: excerpt(strings.ToValidUTF8(string(raw[from:to]), "")) + " is not valid JSON: correct or remove it"}
+	}
+	return nil
+}
+
+// jsonWalk finds the to-dos in a stream of JSON: a bare array, an array in an object, or the arrays of an export of all lists.
+type jsonWalk struct {
+	jsonReader
+	in      *input
+	item    func(line int, raw []byte)
+	refuse  func(f *Fault)
+	stopped bool
+
+	list   api.List // the properties of the current list that precede its to-dos
+	nested bool     // the file has several lists
+}
+
+func newJSONWalk(in *input) *jsonWalk {
+	return &jsonWalk{jsonReader: jsonReader{source: in.src, line: 1}, in: in, refuse: func(f *Fault) { in.report(f) }}
+}
+
+func (w *jsonWalk) file() error {
+	c, err := w.space()
+	switch {
+	case err != nil:
+	case c == '[':
+		err = w.sequence(']', w.element)
+	case c == '{':
+		err = w.object()
+	default:
+		err = fatalFault(w.line, "the file must be JSON: an object with entries, or an array of them")
+	}
+	if err != nil {
+		return err
+	}
+	if c, err = w.space(); err == nil {
+		return fatalFault(w.line, "must be JSON: %q does not belong after the end", c)
+	}
+	if _, isFault := err.(*Fault); isFault {
+		return io.EOF
+	}
+	return err
+}
+
+// sequence calls read for each member of an array or object whose opening bracket has been consumed.
+func (w *jsonWalk) sequence(closing byte, read func() error) error {
+	if empty, err := w.skipIf(closing); err != nil || empty {
+		return err
+	}
+	for {
+		if err := read(); err != nil {
+			return err
+		}
+		if w.stopped || w.in.stopped {
+			return io.EOF
+		}
+		c, err := w.space()
+		if err != nil || c == closing {
+			return err
+		}
+		if c != ',' {
+			return fatalFault(w.line, "must be JSON: %q stands where ',' belongs", c)
+		}
+	}
+}
+
+// skipIf consumes the next character if it is want.
+func (w *jsonWalk) skipIf(want byte) (bool, error) {
+	c, err := w.space()
+	if err != nil || c == want {
+		return err == nil, err
+	}
+	return false, w.UnreadByte()
+}
+
+func (w *jsonWalk) element() error {
+	line, raw, err := w.value(maxRecord)
+	switch {
+	case err == nil:
+		w.item(line, raw)
+	case isFatal(err):
+		return err
+	default:
+		w.refuse(err.(*Fault))
+	}
+	return nil
+}
+
+// object reads an object that holds to-dos or lists.
+func (w *jsonWalk) object() error {
+	found, inner := false, w.nested
+	w.list = api.List{}
+	err := w.sequence('}', func() error {
+		name, err := w.name()
+		if err != nil {
+			return err
+		}
+		lists := name == "lists" && w.own && !inner
+		if found || !lists && !among(itemKeys, foldHeading(name)) {
+			return w.field(name)
+		}
+		switch found, err = w.skipIf('['); {
+		case err != nil:
+			return err
+		case !found:
+			return w.field(name)
+		case lists:
+			w.nested = true
+			return w.sequence(']', w.innerList)
+		}
+		w.in.declare(w.list)
+		return w.sequence(']', w.element)
+	})
+	if err == nil && !found {
+		w.in.unused = nil
+		return noTable(w.line, "the file has no to-dos in a known format: they belong into an array, on its own or named entries")
+	}
+	return err
+}
+
+func (w *jsonWalk) innerList() error {
+	if err := w.expect('{'); err != nil {
+		return err
+	}
+	return w.object()
+}
+
+// field reads a value beside the to-dos.
+func (w *jsonWalk) field(name string) error {
+	line, raw, err := w.value(maxRecord)
+	if err != nil {
+		return fatal(err)
+	}
+	to := map[string]any{"list": &w.list.Name, "title": &w.list.Title, "colour": &w.list.Colour, "archived": &w.list.Archived, "sort": &w.list.Sort, "tz": &w.list.TZ}[name]
+	switch v := gjson.ParseBytes(raw); {
+	case name == "version" && w.own && v.Float() != jsonVersion:
+		return fatalFault(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)
+	case among("|format|version|rev|", name), v.String() == "", v.Raw == "{}", v.Raw == "[]":
+	case !w.own || to == nil || len(raw) > 8<<10 || json.Unmarshal(raw, to) != nil:
+		w.in.leaveOut(name, v.String())
+	}
+	return nil
+}
+
+// fatal marks a *Fault as one that stops decoding.
+func fatal(err error) error {
+	if f, ok := err.(*Fault); ok {
+		f.End = true
+	}
+	return err
+}

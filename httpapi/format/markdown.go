@@ -1,0 +1,118 @@
+package format
+
+import (
+	"regexp"
+	"strings"
+
+	"todod/fsm/todo"
+)
+
+// In Markdown, a list item with a check box is a to-do, and indentation makes a subtask. Text that is indented below a to-do becomes
+// its notes. Headings are sections. All other lines are prose, which the report names.
+
+var (
+	checkItem       = regexp.MustCompile(`(?m)^[\pZ\t>]*(?:[-*+•–]|[0-9]{1,9}[.)])[\pZ\t]+\[([\pZxX/-]?)\](?:[\pZ\t]+(.*)|\r?$)`)
+	markdownHeading = regexp.MustCompile(`^ {0,3}#{1,6}[\pZ\t]+(.*?)(?: +#+)?\s*$`)
+	fenceLine       = regexp.MustCompile("^\\s*(```+|~~~+)[\\w-]*\\s*$")
+)
+
+func isFence(line string) bool { return fenceLine.MatchString(line) }
+
+func decodeMarkdown(r *source, opt Options, take yieldFunc) error {
+	return (&input{Options: opt, src: r, take: take}).run(&reader{read: readMarkdown})
+}
+
+// checklist is the state of reading a Markdown file.
+type checklist struct {
+	in      *input
+	open    []indented // the last to-do and its ancestors
+	held    *Entry     // the last to-do, which notes may follow
+	section string
+	unused  int  // the line of the heading, until it has a to-do
+	begun   bool // there was a line with text
+	code    bool // in a code block
+}
+
+type indented struct {
+	*Entry
+	indent int
+}
+
+func readMarkdown(in *input) error {
+	c, lines := &checklist{in: in}, lineReader{source: in.src}
+	defer c.startSection("", 0)
+	for !in.stopped {
+		raw, err := lines.next()
+		switch text := withoutColours(string(raw)); {
+		case err != nil && isFatal(err):
+			return err
+		case err != nil:
+			in.report(err)
+		case !isBlank(text):
+			c.line(text, lines.line)
+			c.begun = true
+		}
+	}
+	return nil
+}
+
+func (c *checklist) line(text string, line int) {
+	if isFence(text) {
+		c.code = !c.code && c.begun // a fence in the first line wraps the whole list
+		return
+	}
+	indent := indentOf(text)
+	for len(c.open) > 0 && indent < c.open[len(c.open)-1].indent+2 { // a marker is at least two columns wide
+		c.open = c.open[:len(c.open)-1]
+	}
+	item, heading := checkItem.FindStringSubmatch(text), markdownHeading.FindStringSubmatch(text)
+	switch {
+	case item != nil && !c.code && !isBlank(item[2]):
+		c.item(item[1], item[2], indent, line)
+	case len(c.open) > 0 && c.open[len(c.open)-1].Entry == c.held:
+		c.held.addNote(text)
+		c.held.Lacks &^= todo.FieldNotes
+	case heading != nil && !c.code:
+		c.startSection(heading[1], line)
+	default:
+		c.in.skip(line, "the text %.100q is no to-do and was left out", strings.TrimSpace(text))
+	}
+}
+
+func (c *checklist) item(mark, title string, indent, line int) {
+	c.in.emit(c.held)
+	e := c.in.entry(line, stepFields)
+	if c.section != "" {
+		e.Lacks &^= todo.FieldTags
+	}
+	e.Title, e.Done, e.section = title, strings.EqualFold(mark, "x"), c.section
+	if mark == "-" || mark == "/" {
+		e.remark("the mark [%s] was read as open", mark)
+	}
+	if len(c.open) > 0 {
+		e.putBelow(c.open[len(c.open)-1].Entry)
+	}
+	c.open, c.held, c.unused = append(c.open[:min(len(c.open), maxNesting)], indented{e, indent}), e, 0
+}
+
+func (c *checklist) startSection(name string, line int) {
+	if c.in.emit(c.held); c.unused != 0 {
+		c.in.skip(c.unused, "the heading %.100q has no to-dos of its own and was left out", c.section)
+	}
+	c.open, c.held, c.section, c.unused = nil, nil, name, line
+}
+
+// indentOf returns the column in which the text of a line begins.
+func indentOf(line string) (n int) {
+	for _, c := range line {
+		switch c {
+		case '\t':
+			n += 4 - n%4
+		case ' ', '\u00a0', '>':
+			n++
+		default:
+			return n
+		}
+	}
+	return n
+}

@@ -1,0 +1,165 @@
+package format
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/httpapi/api"
+)
+
+// microsoft reads tasks of Microsoft To Do as the Graph API returns them: an array, possibly named value, of tasks or of lists with
+// their tasks. Steps are subtasks.
+var microsoft = reader{"Microsoft To Do", []string{".@odata.context", ".value.title .value.status", ".value.displayName .value.tasks", "[ .displayName .tasks",
+	".lists.displayName .lists.tasks", "[ .isReminderOn", "[ .dueDateTime.dateTime", "[ .checklistItems", "[ .importance .body.content"}, func(in *input) error {
+	root, err := in.document()
+	if err != nil {
+		return err
+	}
+	for _, key := range []string{"value", "lists"} {
+		if root.get(key).isArray() {
+			root = root.get(key)
+		}
+	}
+	if root.get("title").raw != "" {
+		microsoftTask(in, root, "")
+	}
+	for item := range root.each("") {
+		if item.get("title").raw+item.get("status").raw != "" {
+			microsoftTask(in, item, "")
+		} else if item.get("tasks").raw != "" {
+			name := item.get("displayName").text()
+			in.declare(api.List{Name: name})
+			for task := range item.each("tasks") {
+				microsoftTask(in, task, name)
+			}
+		}
+	}
+	if in.serial == 0 && len(in.Job.Lists) == 0 && !root.isEmpty(1) {
+		return noTable(1, "the file has no tasks of Microsoft To Do: export the tasks of a list")
+	}
+	return nil
+}}
+
+func microsoftTask(in *input, task value, list string) {
+	e := in.entry(task.line(), plannerFields)
+	e.From, e.UID, e.Title = list, task.get("id").text(), task.get("title").text()
+	e.Done = oneOf(task.get("status"), map[string]bool{"completed": true, "notstarted": false})
+	e.Priority = oneOf(task.get("importance"), priorityWords)
+	e.Created, e.Updated = task.get("createdDateTime").time(), task.get("lastModifiedDateTime").time()
+	e.completeAt(microsoftTime(task.get("completedDateTime")))
+	notes := task.get("body.content").text()
+	if strings.EqualFold(task.get("body.contentType").text(), "html") {
+		notes = plainText("<div>" + notes)
+	}
+	e.addNote(notes)
+	for link := range task.each("linkedResources") {
+		e.addNote(link.get("displayName").text() + " " + link.get("webUrl").text())
+	}
+	for _, category := range task.get("categories").members {
+		e.addTag(category.text())
+	}
+	if at := microsoftTime(task.get("dueDateTime")); !at.IsZero() { // To Do has no due times
+		e.Date = e.dayNear(at, in.Zone)
+	}
+	if at := microsoftTime(task.get("startDateTime")); !at.IsZero() {
+		e.Start = e.dayNear(at, in.Zone)
+	}
+	if on := task.get("isReminderOn"); on.truth() || on.raw == "" {
+		e.remindAt(microsoftTime(task.get("reminderDateTime")))
+	}
+	if !e.Done { // To Do has made a new task for the next occurrence
+		e.Repeat = microsoftRule(task.get("recurrence"))
+	}
+	in.emit(e)
+	for item := range task.each("checklistItems") {
+		step := e.step(item.line(), item.get("displayName").text(), item.get("isChecked").truth())
+		if id := item.get("id").text(); id != "" { // the copies of a repeating task may share the ids of their steps
+			step.UID = digest(step.lineage, id) + uidSuffix
+		}
+		in.emit(step)
+	}
+}
+
+// microsoftTime reads a dateTimeTimeZone. The result is in its zone.
+func microsoftTime(v value) time.Time {
+	zone := time.UTC
+	if own, err := due.Zone(zoneName(v.get("timeZone").peek())); err == nil {
+		zone = own
+		v.get("timeZone").use()
+	}
+	return parsed(v.get("dateTime"), func(s string) (time.Time, bool) {
+		w, can, ok := parseWall(s, 0)
+		return w.instant(zone).In(zone), ok && can != eitherFirst && !strings.HasPrefix(s, "0001")
+	})
+}
+
+// microsoftRule converts a patternedRecurrence to an RRULE. It returns "" if there is none or its type is unknown.
+func microsoftRule(recurrence value) string {
+	p := recurrence.get("pattern")
+	kind := strings.ToUpper(p.get("type").peek())
+	freq := strings.TrimPrefix(strings.TrimPrefix(kind, "ABSOLUTE"), "RELATIVE")
+	if everyUnits[freq] == "" {
+		return ""
+	}
+	p.get("type").use()
+	p.get("index").use() // it is "first" for the types that ignore it
+	interval := int(p.get("interval").number())
+	rule := everyN(freq, interval)
+	if month := p.get("month").number(); freq == "YEARLY" && month > 0 {
+		rule += fmt.Sprint(";BYMONTH=", month)
+	}
+	switch day := int(p.get("dayOfMonth").number()); {
+	case kind == "WEEKLY":
+		rule += byDay(p.get("daysOfWeek"))
+		if first := p.get("firstDayOfWeek").text(); interval > 1 && first != "" {
+			rule += fmt.Sprintf(";WKST=%.2s", strings.ToUpper(first))
+		}
+	case strings.HasPrefix(kind, "RELATIVE"):
+		rule += byDay(p.get("daysOfWeek")) + ";BYSETPOS=" +
+			oneOf(p.get("index"), map[string]string{"": "1", "first": "1", "second": "2", "third": "3", "fourth": "4", "last": "-1"})
+	case kind == "DAILY" || day == 0:
+	case day > 28 && day <= 31: // a shorter month uses its last day
+		rule += ";BYMONTHDAY=" + "28,29,30,31"[:3*(day-27)-1] + ";BYSETPOS=-1"
+	default:
+		rule += fmt.Sprint(";BYMONTHDAY=", day)
+	}
+	switch r := recurrence.get("range"); oneOf(r.get("type"), map[string]string{"noend": "", "enddate": "until", "numbered": "count"}) {
+	case "until":
+		rule += ";UNTIL=" + strings.ReplaceAll(r.get("endDate").text(), "-", "")
+	case "count":
+		rule += ";COUNT=" + r.get("numberOfOccurrences").text()
+	}
+	return rule
+}
+
+// microsoftTable reads the CSV of the tool Microsoft-To-Do-Export. A list is followed by its tasks, and a task by its steps.
+var microsoftTable = reader{"Microsoft To Do", []string{"type id title status note duedate"}, func(in *input) error {
+	var list string
+	var task *Entry
+	for r := range in.table.records(&column{name: "type", other: "type", field: todo.FieldParent, in: accept},
+		&column{name: "date", other: "duedate", field: todo.FieldDate, dated: true, in: func(r *record, e *Entry, cell string) bool {
+			if w, _, ok := parseWall(cell, r.t.order); ok && !w.at.IsZero() {
+				return set(&e.Date, e.dayNear(w.at, in.Zone))
+			}
+			return r.date(e, cell)
+		}}) {
+		kind := foldHeading(r.get("type"))
+		if kind == "list" {
+			list, task = r.get("title"), nil
+			in.declare(api.List{Name: list})
+			r.leaveOutBut("type", "id", "title")
+		} else if e := r.entry(); e != nil {
+			if e.ID, e.From = r.id(), list; kind == "step" && task != nil {
+				e.untagged = true
+				e.putBelow(task)
+			} else if task = e; kind != "task" && kind != "" {
+				e.lost("type", r.get("type"), nil)
+			}
+			in.emit(e)
+		}
+	}
+	return in.table.err
+}}

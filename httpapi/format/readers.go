@@ -1,0 +1,209 @@
+package format
+
+import (
+	"cmp"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/importjob"
+)
+
+// reader reads the tables or the JSON of one program. To add a program, write a file with its reader and list it in readers.
+type reader struct {
+	program string
+	// signatures identify the program's files. A file must have all words of one signature. A word is a folded heading of a
+	// table, or the path of a JSON key without array indexes, such as .cards.name.
+	signatures []string
+	// read passes the to-dos to in.emit. It uses in.table for a table and in.document for JSON. Both report the values that it
+	// does not read.
+	read func(in *input) error
+}
+
+// readers returns the known programs. The first match wins.
+func readers() []*reader {
+	return []*reader{&tododTable, &todoist, &tickTick, &trelloTable, &asana, &jira, &outlook, &microsoftTable,
+		&tododJSON, &googleTasks, &wekan, &trello, &tasksOrg, &microsoft, &vikunja}
+}
+
+// recognise returns the reader for a file with these headings or paths, or nil.
+func recognise(has func(word string) bool) *reader {
+	for _, r := range readers() {
+		for _, signature := range r.signatures {
+			if !slices.ContainsFunc(strings.Fields(signature), func(word string) bool { return !has(word) }) {
+				return r
+			}
+		}
+	}
+	return nil
+}
+
+// input is a file while a reader works on it.
+type input struct {
+	Options
+	src     *source
+	take    yieldFunc
+	stopped bool   // take returned false
+	serial  uint64 // the last id given by entry
+
+	table  *table
+	doc    *document
+	unused []api.ImportColumn // values that were left out and not reported yet
+}
+
+// run runs a reader as a decoder.
+func (in *input) run(r *reader) error {
+	in.Job.Program = cmp.Or(in.Job.Program, r.program)
+	err := r.read(in)
+	if in.doc != nil && err == nil && !in.stopped {
+		in.doc.findUnread(in)
+	}
+	in.reportUnused(1, "values")
+	return cmp.Or(err, io.EOF)
+}
+
+// entry returns a new to-do of a format that holds these fields.
+func (in *input) entry(line int, fields todo.FieldSet) *Entry {
+	e := &Entry{Line: line, Lacks: todo.AllFields &^ fields}
+	in.serial++
+	e.ID = in.serial
+	return e
+}
+
+// step returns an item of the to-do's checklist as its subtask.
+func (e *Entry) step(line int, title string, done bool) *Entry {
+	s := &Entry{Line: line, Lacks: todo.AllFields &^ stepFields, From: e.From, untagged: true}
+	s.Title, s.Done = title, done
+	s.putBelow(e)
+	return s
+}
+
+// putBelow makes the to-do a subtask of an earlier to-do of the file.
+func (e *Entry) putBelow(parent *Entry) {
+	e.Parent, e.lineage = parent.ID, digest(parent.lineage, cmp.Or(parent.UID, strings.TrimSpace(parent.Title)))
+}
+
+// addNote appends a paragraph to the notes.
+func (e *Entry) addNote(text string) {
+	if text = strings.TrimSpace(text); text == "" || len(e.Notes) > todo.MaxNotes { // repair reports the overflow
+		return
+	}
+	if e.Notes != "" {
+		e.Notes += "\n"
+	}
+	e.Notes += text
+}
+
+// archive completes a to-do that another program has put away in the given state.
+func (e *Entry) archive(state string) {
+	if !e.Done {
+		e.Done = true
+		e.remark("it was %s and counts as done", state)
+	}
+}
+
+// place stores the list, the section and the people of a to-do, which have no fields of their own.
+func (e *Entry) place(job *importjob.Job) {
+	if !job.Split && !e.untagged {
+		e.addTag(e.From)
+	}
+	e.addTag(e.section)
+	if people := slices.DeleteFunc(e.assignees, isBlank); len(people) > 0 {
+		e.addNote("Assigned to: " + strings.Join(people, ", "))
+	}
+}
+
+func isBlank(text string) bool { return strings.TrimSpace(text) == "" }
+
+// emit passes a to-do on. It does nothing for nil, or after the import has stopped.
+func (in *input) emit(e *Entry) {
+	if e != nil && isBlank(e.Title) && !isBlank(e.Notes) {
+		e.remark("it has no title and takes the first line of its notes")
+	}
+	in.stopped = in.stopped || e != nil && !in.take(e, nil)
+}
+
+// report passes a non-fatal fault on.
+func (in *input) report(err error) { in.stopped = in.stopped || !in.take(nil, err) }
+
+// skip reports an item that is not imported.
+func (in *input) skip(line int, format string, args ...any) {
+	in.report(skippedFault(line, format, args...))
+}
+
+// declare records a list of the file, so that it is imported even without to-dos.
+func (in *input) declare(list api.List) {
+	if list.Name != "" && len(in.Job.Lists) <= importjob.MaxLists {
+		in.Job.Lists = append(in.Job.Lists, list)
+	}
+}
+
+// leaveOut counts a value that has no field. The report names each kind of value once.
+func (in *input) leaveOut(name, value string) {
+	named := func(c api.ImportColumn) bool { return c.Name == name }
+	if name = excerpt(name); len(in.unused) >= maxCells && !slices.ContainsFunc(in.unused, named) {
+		name = "all further keys"
+	}
+	if i := slices.IndexFunc(in.unused, named); i >= 0 {
+		in.unused[i].Values++
+		return
+	}
+	in.unused = append(in.unused, api.ImportColumn{Name: name, Values: 1, Example: excerpt(value)})
+}
+
+// reportUnused reports the values counted by leaveOut.
+func (in *input) reportUnused(line int, kind string) {
+	in.describe(line, kind, in.unused)
+	in.unused = nil
+}
+
+// describe adds columns to the report, and a notice that names those with values but without a field.
+func (in *input) describe(line int, kind string, columns []api.ImportColumn) {
+	var names []string
+	for _, c := range columns {
+		if c.File = in.file; len(in.Job.Columns) < maxColumns {
+			in.Job.Columns = append(in.Job.Columns, c)
+		}
+		if c.Field == "" && c.Values > 0 {
+			names = append(names, strconv.Quote(c.Name))
+		}
+	}
+	if names != nil {
+		in.skip(line, "%s that have no place here were left out: %s", kind, strings.Join(names, ", "))
+	}
+}
+
+// excerpt shortens a text of the file for the report.
+func excerpt(text string) string {
+	const most = 120
+	if len(text) > most {
+		text = strings.ToValidUTF8(text[:most], "") + "…"
+	}
+	return strings.Clone(strings.TrimSpace(oneLine(text)))
+}
+
+// readWhole reads a file that cannot be streamed. what names it in the error for a file beyond maxWhole.
+func readWhole(r io.Reader, job *importjob.Job, what string) ([]byte, error) {
+	small, err := io.ReadAll(io.LimitReader(r, smallFile))
+	if err != nil || len(small) < smallFile {
+		return small, err
+	}
+	if err := reserve(job); err != nil {
+		return nil, err
+	}
+	all, err := io.ReadAll(io.LimitReader(io.MultiReader(strings.NewReader(string(small)), r), maxWhole+1))
+	if len(all) > maxWhole {
+		return nil, fatalFault(1, "%s may have at most %d MiB: export fewer lists at a time, without attachments", what, maxWhole>>20)
+	}
+	return all, err
+}
+
+func reserve(job *importjob.Job) error {
+	if job.Reserve == nil {
+		return nil
+	}
+	return job.Reserve()
+}

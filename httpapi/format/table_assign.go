@@ -1,0 +1,253 @@
+package format
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// slot is a column of a file.
+type slot struct {
+	at      int
+	heading string
+	forms   []string // see headingForms
+	values  int      // cells that are not empty
+	samples []string
+	largest float64 // of the plain numbers
+
+	column *column // nil if it is left out
+	fixed  bool    // the caller chose the column
+	remark string
+}
+
+func (s *slot) sample(cell string) {
+	if cell == "" {
+		return
+	}
+	if s.values++; len(s.samples) < maxSamples {
+		s.samples = append(s.samples, strings.Clone(cell[:min(len(cell), 200)]))
+	} else if cell = cell[:min(len(cell), 200)]; len(s.samples) < 2*maxSamples && !slices.Contains(s.samples, cell) {
+		s.samples = append(s.samples, strings.Clone(cell)) // a sorted column has other values further down
+	}
+	if n, ok := parseDecimal(cell); ok {
+		s.largest = max(s.largest, n)
+	}
+}
+
+// slot returns the first column of the file that holds a field, or nil.
+func (t *table) slot(field string) *slot {
+	for _, s := range t.slots {
+		if s.column != nil && s.column.name == field {
+			return s
+		}
+	}
+	return nil
+}
+
+// assign gives the columns their fields: first as the caller asks, then by the program's rules, then by headings and values.
+func (t *table) assign(own []*column) error {
+	t.addSlots()
+	for _, s := range t.slots {
+		s.forms = headingForms(s.heading)
+	}
+	if err := t.assignMapped(slices.Concat(own, columns)); err != nil {
+		return err
+	}
+	for _, c := range own {
+		t.match(c, strings.Fields(c.other), 0)
+	}
+	for _, share := range []float64{0.5, 0.001} { // a column in which few values fit is better than none
+		for _, c := range columns {
+			if !slices.ContainsFunc(own, func(o *column) bool { return o.name == c.name && !c.many }) {
+				t.match(c, c.headings(), share)
+			}
+			if c.name == "title" {
+				t.match(c, t.vagueTitles(), share)
+			}
+		}
+	}
+	for _, c := range columns { // todod's own names need no evidence: each bad value gets a remark
+		if c.out != nil && c.name != "completed" {
+			t.match(c, []string{foldHeading(c.name)}, 0)
+		}
+	}
+	if t.slot("title") == nil && len(t.slots) > 0 {
+		return noTable(t.header.line, "no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings())
+	}
+	t.lacks = todo.AllFields
+	for _, s := range t.slots {
+		if s.column != nil {
+			t.lacks &^= s.column.field
+			t.active = append(t.active, s)
+		}
+	}
+	slices.SortStableFunc(t.active, func(a, b *slot) int {
+		return cmp.Compare(slices.Index(applyLast, a.column.name), slices.Index(applyLast, b.column.name))
+	})
+	if t.json { // a missing key means an empty field
+		t.lacks = 0
+	}
+	return nil
+}
+
+// noTable returns the fault for a file or sheet that is not a table of to-dos.
+func noTable(line int, format string, args ...any) error {
+	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true, foreign: true}
+}
+
+func (t *table) headings() string {
+	names := make([]string, len(t.slots))
+	for i, s := range t.slots {
+		names[i] = fmt.Sprintf("%.40q", s.heading)
+	}
+	return fmt.Sprintf("%.500s", strings.Join(names, ", "))
+}
+
+// assignMapped applies Job.Map.
+func (t *table) assignMapped(all []*column) error {
+	for _, heading := range slices.Sorted(maps.Keys(t.in.Job.Map)) {
+		field := t.in.Job.Map[heading]
+		s := t.named(heading)
+		if s == nil && t.in.several { // another table of the file may have it
+			continue
+		}
+		if s == nil {
+			return fatalFault(t.header.line, "the file has no column %.100q to map: its columns are %s", heading, t.headings())
+		}
+		if s.fixed = true; field == "" {
+			continue
+		}
+		i := slices.IndexFunc(all, func(c *column) bool { return c.name == field })
+		if i < 0 {
+			return fatalFault(t.header.line, "%.40q is no field: map a column to one of %s", field, strings.Join(Fields(), ", "))
+		}
+		if other := t.slot(field); other != nil && !all[i].many {
+			return fatalFault(t.header.line, "%.100q and %.100q are both mapped to %s: choose one", other.heading, s.heading, field)
+		}
+		s.column = all[i]
+	}
+	return nil
+}
+
+// named returns the column that a key of Job.Map means, or nil.
+func (t *table) named(heading string) *slot {
+	for _, same := range []func(s *slot) bool{
+		func(s *slot) bool { return s.heading == heading },
+		func(s *slot) bool { return heading == "#"+strconv.Itoa(s.at+1) },
+		func(s *slot) bool { return strings.EqualFold(excerpt(s.heading), heading) },
+	} {
+		if i := slices.IndexFunc(t.slots, same); i >= 0 {
+			return t.slots[i]
+		}
+	}
+	return nil
+}
+
+// match gives c to the free column with the best of these headings, if at least this share of its values fits.
+func (t *table) match(c *column, headings []string, share float64) {
+	for _, name := range headings {
+		for _, s := range t.slots {
+			if s.column != nil || s.fixed || !slices.Contains(s.forms, name) || !c.many && t.slot(c.name) != nil {
+				continue
+			}
+			if share == 0 || t.fit(c, s) >= share {
+				s.column, s.remark = c, ""
+			} else if s.remark == "" && s.values > 0 {
+				s.remark = "its values do not fit the field " + c.name
+			}
+		}
+	}
+}
+
+// fit returns the share of a column's values that a field accepts.
+func (t *table) fit(c *column, s *slot) float64 {
+	switch {
+	case t.ahead.n == 0 || s.forms[0] == "title" && c.name == "title":
+		return 1
+	case s.values == 0 && c.name == "title", s.largest > 1 && (c.name == "done" || c.name == "status") && s.largest < minSerial:
+		return 0
+	case s.values == 0: // a filled column is the better choice
+		return 0.1
+	}
+	probe, n := table{in: t.in, order: dayFirst}, 0
+	for _, cell := range s.samples {
+		if c.name == "title" && isText(cell) || c.name != "title" && c.in(&record{t: &probe, slot: s}, &Entry{}, unguard(cell)) {
+			n++
+		}
+	}
+	return float64(n) / float64(len(s.samples))
+}
+
+// isText reports whether a cell holds more than a number, a date, a truth value or links to pages of Notion.
+func isText(cell string) bool {
+	if _, link, _ := strings.Cut(cell, " ("); strings.Contains(link, "%20") && !strings.HasPrefix(link, "http") || withoutLinks(cell) != cell {
+		return false
+	}
+	_, _, isDate := parseWall(cell, 0)
+	_, err := strconv.ParseBool(cell)
+	return !isDate && (err != nil || len(cell) == 1) && strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsSymbol(r) })
+}
+
+// vagueTitles returns the headings that may name the titles if no column has a clear heading.
+func (t *table) vagueTitles() []string {
+	if len(t.slots) == 0 || t.hasUnknownText() {
+		return nil
+	}
+	if s := t.slots[0]; s.forms[0] == "projectname" && len(slices.Compact(slices.Sorted(slices.Values(s.samples)))) == len(s.samples) {
+		return s.forms // each row is a project
+	}
+	return strings.Fields(vagueTitles)
+}
+
+// hasUnknownText reports whether a column with an unknown heading holds text and stands before all columns that may hold titles.
+func (t *table) hasUnknownText() bool {
+	for _, s := range t.slots {
+		known := s.fixed
+		for _, form := range s.forms {
+			title, ok := knownHeadings()[form]
+			if title && slices.ContainsFunc(s.samples, isText) {
+				return false
+			}
+			known = known || ok
+		}
+		if !known && slices.ContainsFunc(s.samples, isText) {
+			return true
+		}
+	}
+	return false
+}
+
+// columns describes the columns for the report.
+func (t *table) columns() (all []api.ImportColumn) {
+	for _, s := range t.slots {
+		c := api.ImportColumn{Name: excerpt(s.heading), Position: s.at + 1, Values: s.values, Remark: s.remark}
+		if s.values > 0 {
+			c.Example = excerpt(strings.ToValidUTF8(s.samples[0], ""))
+		}
+		if s.column != nil {
+			c.Field = s.column.name
+		}
+		if c.Field == "percent" {
+			c.Remark = fmt.Sprintf("%g%s means done; less progress is not kept", s.complete(), map[float64]string{1: " or 100%"}[s.complete()])
+		}
+		if s.values > 0 || !isBlank(t.header.cells[s.at]) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// complete returns the number that means done in a column of percentages, which may be written as fractions.
+func (s *slot) complete() float64 {
+	if s.largest > 1 {
+		return 100
+	}
+	return 1
+}

@@ -1,0 +1,319 @@
+package format
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"todod/fsm/todo/fold"
+	"todod/fsm/todo/quick"
+)
+
+// record is a row while it becomes a to-do.
+type record struct {
+	row
+	t       *table
+	slot    *slot // the column that is being read
+	decided bool  // a column has said whether the to-do is done
+}
+
+// cell returns the cell of a column without the guard of an export.
+func (r *record) cell(s *slot) string {
+	if s == nil || s.at >= len(r.cells) {
+		return ""
+	}
+	cell := withoutColours(r.cells[s.at])
+	if s.column == nil || s.column.name != "title" && s.column.name != "notes" {
+		cell = strings.TrimSpace(cell)
+	}
+	if r.t.json {
+		return cell
+	}
+	return unguard(cell)
+}
+
+// get returns the value of a field, "" if the table lacks it.
+func (r *record) get(field string) string { return strings.TrimSpace(r.cell(r.t.slot(field))) }
+
+// is reports whether the value of a field is true.
+func (r *record) is(field string) bool {
+	yes, _ := parseTruth(r.get(field))
+	return yes
+}
+
+// id returns a number that identifies the row in its table.
+func (r *record) id() uint64 {
+	if id := r.get("id"); id != "" {
+		return idOf(id)
+	}
+	return hash("\n" + strconv.Itoa(r.line) + r.get("title"))
+}
+
+// idOf converts the id of another program to a number.
+func idOf(text string) uint64 {
+	if n, err := strconv.ParseUint(strings.TrimSuffix(text, ".0"), 10, 64); err == nil || text == "" { // some programs write 7 as 7.0
+		return n
+	}
+	return hash("\x00" + text)
+}
+
+// entry returns the to-do of the row, or nil if there is none.
+func (r *record) entry() *Entry {
+	e := &Entry{Line: r.line, Lacks: r.t.lacks}
+	if r.t.slot("parent") != nil && (r.t.rows != nil || r.get("id") != "") {
+		e.ID = r.id()
+	}
+	for _, r.slot = range r.t.active {
+		c, cell := r.slot.column, r.cell(r.slot)
+		if cell != "" && !c.in(r, e, cell) {
+			e.lost(c.name, cell, nil)
+		}
+	}
+	var stray row
+	for i, cell := range r.cells {
+		if i >= len(r.t.slots) || r.t.slots[i].column == nil && r.t.slots[i].values == 0 { // the first pass did not get this far
+			stray.cells = append(stray.cells, cell)
+		}
+	}
+	if stray.width() > 0 {
+		e.remark("%.100q was left out: it stands in no column", stray.text())
+	}
+	if e.Date+e.UID == "" && len(e.Title) < 15 && among("|total|totals|grandtotal|sum|summe|gesamt|", foldHeading(e.Title)) {
+		e.remark("%q may be the sum of the table, not a to-do", e.Title)
+	}
+	if isBlank(e.Title + e.Date + e.Notes) {
+		// Spreadsheets fill the check boxes of empty rows with FALSE.
+		if slices.ContainsFunc(r.cells, func(cell string) bool { yes, ok := parseTruth(cell); return !isBlank(cell) && (yes || !ok) }) || r.t.json {
+			r.t.in.skip(r.line, "the row %.200q has no title and was left out", r.text())
+		}
+		return nil
+	}
+	return e
+}
+
+// leaveOutBut reports the values of a row that is no to-do, except those of the given fields.
+func (r *record) leaveOutBut(fields ...string) {
+	var rest row
+	for i, cell := range r.cells {
+		if i >= len(r.t.slots) || r.t.slots[i].column != nil && !slices.Contains(fields, r.t.slots[i].column.name) {
+			rest.cells = append(rest.cells, cell)
+		}
+	}
+	if rest.width() > 0 {
+		r.t.in.skip(r.line, "%.200q was left out: the row is no to-do", rest.text())
+	}
+}
+
+func readNotes(r *record, e *Entry, cell string) bool {
+	if e.Notes == "" && (!isBlank(cell) || r.t.in.src.own || r.t.json) {
+		return set(&e.Notes, cell)
+	}
+	e.addNote(cell)
+	return true
+}
+
+// pageLink matches the address that Notion writes after the name of a related page.
+var pageLink = regexp.MustCompile(` \((?:\S*%20\S*\.(?:md|csv|html)|https://(?:\w+\.)?notion\.\S+)\)`)
+
+func withoutLinks(cell string) string {
+	if !strings.Contains(cell, " (") {
+		return cell
+	}
+	return pageLink.ReplaceAllString(cell, "")
+}
+
+func (r *record) tags(e *Entry, cell string) bool {
+	if r.t.json && strings.Contains(cell, `":`) { // objects, not names
+		return false
+	}
+	exact := r.t.in.src.own || r.t.json
+	if r.t.in.src.own && r.t.slot("list") != nil { // todo ls separates tags with spaces
+		cell = strings.ReplaceAll(cell, " ", ",")
+	}
+	if !exact && strings.HasPrefix(cell, "#") {
+		cell = strings.ReplaceAll(cell, " #", ",")
+	}
+	for tag := range strings.FieldsFuncSeq(withoutLinks(cell), func(c rune) bool { return c == ',' || c == '\n' || c == ';' && !exact }) {
+		if tag = strings.TrimSpace(tag); exact && tag != "" && !strings.ContainsAny(tag, " #") {
+			e.Tags = append(e.Tags, tag)
+		} else {
+			e.addTag(tag)
+		}
+	}
+	return true
+}
+
+func (r *record) list(e *Entry, cell string) bool {
+	if e.From = withoutLinks(cell); r.t.in.src.own {
+		e.List = cell
+	}
+	return true
+}
+
+// parent reads the id or the title of another row.
+func (r *record) parent(e *Entry, cell string) bool {
+	if e.Parent = idOf(cell); e.Parent == 0 {
+		return true
+	}
+	ref, ok := r.t.rows[e.Parent]
+	if !ok {
+		ref, ok = r.t.rows[hash(withoutLinks(cell))]
+	}
+	if _, isNumber := parseDecimal(cell); !ok && !isNumber && r.t.rows != nil && r.t.err != nil && len(r.t.rows) < maxParents {
+		e.Parent = 0
+		e.remark("the parent %.100q is not in the file: the to-do was left without one", withoutLinks(cell))
+	}
+	if ok {
+		e.Parent, e.lineage = ref.id, strconv.FormatUint(ref.title, 16)
+		if r.get("list") == "" && ref.list != "" {
+			e.From, e.untagged = ref.list, true
+		}
+	}
+	return true
+}
+
+// The folded words for true and false, and those that mark a to-do as done or open.
+const (
+	trueWords  = "|true|t|1|1.0|yes|y|x|on|checked|wahr|ja|j|ein|vrai|oui|"
+	falseWords = "|false|f|0|0.0|no|n|off|unchecked|falsch|nein|aus|faux|non|"
+	doneWords  = "|done|completed|complete|finished|closed|resolved|fixed|erledigt|abgeschlossen|fertig|termine|terminee|fait|faite|acheve|achevee|"
+	openWords  = "|open|new|notstarted|notdone|notcompleted|notcomplete|incomplete|needsaction|inprogress|started|doing|active|waiting|waitingonothers|waitingonsomeoneelse|" +
+		"deferred|onhold|blocked|backlog|planned|planning|inreview|todo|pending|offen|neu|nichtbegonnen|nichterledigt|inbearbeitung|inarbeit|afaire|encours|pascommence|" +
+		"noncommence|noncommencee|"
+	droppedWords = "|cancelled|canceled|archived|wontdo|abandoned|abgebrochen|archiviert|annule|annulee|"
+)
+
+func among(words, word string) bool {
+	return word != "" && !strings.Contains(word, "|") && strings.Contains(words, "|"+word+"|")
+}
+
+// parseTruth reads a boolean or a check box.
+func parseTruth(cell string) (yes, ok bool) {
+	if cell = strings.TrimSpace(cell); cell == "" || len(cell) > 20 {
+		return false, false
+	}
+	word := strings.Trim(strings.ToLower(cell), "[] \ufe0f")
+	yes = among(trueWords, word) || among("|✓|✔|☑|✅|☒|", word)
+	return yes, yes || among(falseWords, word) || word == "" || among("|-|☐|⬜|❌|", word)
+}
+
+// decide sets whether the to-do is done. The first column that says so wins.
+func (r *record) decide(e *Entry, done bool, cell string) bool {
+	if !r.decided {
+		e.Done, r.decided = done, true
+	} else if e.Done != done {
+		e.remark("%s %.40q was left out: another column contradicts it", r.slot.column.name, cell)
+	}
+	return true
+}
+
+// status reads a boolean, a word or a percentage.
+func (r *record) status(e *Entry, cell string) bool {
+	if yes, ok := parseTruth(cell); ok {
+		return r.decide(e, yes, cell)
+	}
+	if strings.HasSuffix(cell, "%") {
+		return r.percent(e, cell)
+	}
+	word := foldHeading(cell)
+	if among(droppedWords, word) && !r.decided {
+		e.archive(strconv.Quote(cell))
+		return r.decide(e, true, cell)
+	}
+	return (among(doneWords, word) || among(openWords, word)) && r.decide(e, among(doneWords, word), cell)
+}
+
+// done reads a status or the date of completion.
+func (r *record) done(e *Entry, cell string) bool { return r.status(e, cell) || r.completed(e, cell) }
+
+// completed reads the date of completion. Beside a column done, it does not complete the to-do: people reopen it there.
+func (r *record) completed(e *Entry, cell string) bool {
+	var at time.Time
+	if !r.instant(&at, cell) {
+		return false
+	}
+	if done := r.t.slot("done"); done != nil && done != r.slot {
+		r.decided = true
+	}
+	if now := r.t.in.Now; !r.decided && !now.IsZero() && at.After(now.AddDate(0, 0, 2)) {
+		e.remark("it counts as done, but the date %.40q is in the future: map the column to date if it holds deadlines", cell)
+	}
+	if r.decide(e, true, cell); e.Done {
+		e.Completed = &at
+	}
+	return true
+}
+
+func (r *record) percent(e *Entry, cell string) bool {
+	text, signed := strings.CutSuffix(cell, "%")
+	n, ok := parseDecimal(strings.TrimSpace(text))
+	return ok && n <= 100 && r.decide(e, n == 100 || !signed && n == r.slot.complete(), cell)
+}
+
+// parseDecimal reads a number without a sign, with a decimal point or comma.
+func parseDecimal(text string) (float64, bool) {
+	if text == "" || strings.ContainsFunc(text, func(c rune) bool { return (c < '0' || c > '9') && c != '.' && c != ',' }) {
+		return 0, false
+	}
+	n, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64)
+	return n, err == nil
+}
+
+func readArchived(_ *record, e *Entry, cell string) bool {
+	yes, ok := parseTruth(cell)
+	if yes {
+		e.archive("archived")
+	}
+	return ok
+}
+
+// priorityWords maps folded words to priorities.
+var priorityWords = map[string]uint8{"highest": 1, "critical": 1, "urgent": 1, "high": 1, "hoch": 1, "dringend": 1, "haute": 1, "elevee": 1,
+	"medium": 5, "mittel": 5, "moyenne": 5, "normal": 0, "normale": 0, "none": 0, "keine": 0, "aucune": 0,
+	"low": 9, "lowest": 9, "niedrig": 9, "gering": 9, "basse": 9, "faible": 9}
+
+func readPriority(_ *record, e *Entry, cell string) (known bool) {
+	text := fold.String(cell)
+	if e.Priority, known = priorityWords[strings.TrimFunc(text, func(c rune) bool { return !unicode.IsLetter(c) })]; known {
+		return true
+	}
+	n, ok := parseDecimal(strings.TrimPrefix(text, "p"))
+	if ok = ok && n < 256 && n == float64(uint8(n)) && text != "p0"; ok { // P0 is the highest, not none
+		e.Priority = uint8(n)
+	}
+	return ok
+}
+
+// repeat reads an RRULE, or words as in a typed line.
+func (r *record) repeat(e *Entry, cell string) bool {
+	if upper := strings.ToUpper(cell); strings.Contains(upper, "FREQ=") {
+		return set(&e.Repeat, strings.TrimPrefix(upper, "RRULE:"))
+	}
+	if word := foldHeading(cell); among(falseWords+"none|never|once|nie|keine|einmalig|", word) {
+		return true
+	}
+	var got quick.Result
+	for text, typed := range r.asTyped(cell) {
+		typed.Date = e.Date
+		got = quick.Parse("task "+text, typed)
+		if rule, from, ok := quick.ParseRepeat(text, typed); ok {
+			got.Title, got.Repeat, got.RepeatFrom = "task", rule, from
+		}
+		if got.Title == "task" {
+			break
+		}
+	}
+	if got.Title != "task" || got.Repeat == "" {
+		return false
+	}
+	if e.Date == "" && got.Date != "" && r.get("date") == "" {
+		e.Date, e.dueText = got.Date, noDue
+		e.remark("the repeat has no date and begins on %s", e.Date)
+	}
+	e.Repeat, e.RepeatFrom, e.Time = got.Repeat, cmp.Or(got.RepeatFrom, e.RepeatFrom), cmp.Or(e.Time, got.Time)
+	return true
+}

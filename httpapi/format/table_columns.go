@@ -1,0 +1,143 @@
+package format
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// column maps a column of a table to a field of a to-do.
+type column struct {
+	name  string
+	other string                                      // headings that others use, as foldHeading returns them, best first
+	field todo.FieldSet                               // the settable fields that it holds
+	out   func(e *Entry) string                       // nil if the column is not exported
+	in    func(r *record, e *Entry, cell string) bool // false: the cell was not understood
+	many  bool                                        // a file may have several
+	dated bool                                        // it may hold dates
+}
+
+// headings returns the headings of the column, best first. Its name is the best, unless other gives it a lower rank.
+func (c *column) headings() []string {
+	all := strings.Fields(c.other)
+	if slices.Contains(all, c.name) {
+		return all
+	}
+	return slices.Insert(all, 0, foldHeading(c.name))
+}
+
+// vagueTitles are the headings of a column that holds the titles only if no other column could.
+const vagueTitles = "summary content text description beschreibung"
+
+// applyLast lists the columns that depend on others, in the order in which they are applied.
+var applyLast = strings.Fields("tz date time deadline start repeat remind done status percent completed archived")
+
+// columns lists the columns in export order. If a heading matches two columns, the first whose values fit wins.
+var columns = slices.Concat([]*column{
+	{name: "id", other: "nr", out: func(e *Entry) string { return number(e.ID) }, in: accept},
+	{name: "title", other: `task taskname subject todo actionitem action activity chore assignment item what titel aufgabe betreff tatigkeit was bezeichnung
+		titre tache objet intitule tasks todos items actions activities chores aufgaben taches name nom`,
+		field: todo.FieldTitle, out: func(e *Entry) string { return e.Title }, in: func(_ *record, e *Entry, s string) bool { return set(&e.Title, s) }},
+	{name: "done", other: "completed complete iscompleted iscomplete isdone finished checked ischecked erledigt abgeschlossen fertig terminee termine fait faite acheve achevee",
+		field: todo.FieldDone, out: func(e *Entry) string { return strconv.FormatBool(e.Done) }, in: (*record).done, dated: true},
+	{name: "date", other: `duedate due dueon dueby dueat duedatetime deadline deadlinedate datedue completeby tobecompletedby finishby doby targetdate targetcompletiondate
+		targetcompletion expectedcompletiondate plannedcompletiondate fallig falligkeitsdatum falligam falligkeit falligbis faellig faelligkeit faelligkeitsdatum faelligam
+		fertigbis erledigenbis zuerledigenbis frist termin echeance datedecheance dateecheance datelimite enddate finishdate end finish enddatum ende bis
+		date datum dates when bywhen wann`,
+		field: todo.FieldDate, out: func(e *Entry) string { return e.Date }, in: (*record).date, dated: true},
+	{name: "time", other: "duetime uhrzeit zeit heure", field: todo.FieldTime, out: func(e *Entry) string { return e.Time }, in: readTime},
+	{name: "tz", other: "timezone zeitzone fuseauhoraire", field: todo.FieldTZ, out: func(e *Entry) string { return e.TZ },
+		in: func(_ *record, e *Entry, s string) bool { return set(&e.TZ, s) }},
+	{name: "priority", other: "prio prioritylevel importance urgency prioritat prioritaet wichtigkeit priorite", field: todo.FieldPriority,
+		out: func(e *Entry) string { return number(uint64(e.Priority)) }, in: readPriority},
+	{name: "tags", other: "tag label labels category categories kategorie kategorien schlagworter categorie etiquette etiquettes folder foldername ordner dossier",
+		field: todo.FieldTags, out: func(e *Entry) string { return strings.Join(e.Tags, ", ") }, in: (*record).tags, many: true},
+	{name: "notes", other: `note description desc summary comment comments details remarks content body notiz notizen beschreibung kommentar bemerkung bemerkungen
+		remarque remarques commentaire commentaires`, field: todo.FieldNotes, out: func(e *Entry) string { return e.Notes }, in: readNotes, many: true},
+	{name: "parent", other: "parentid parenttask parenttaskid parentitem subtaskof ubergeordneteaufgabe", field: todo.FieldParent,
+		out: func(e *Entry) string { return number(e.Parent) }, in: (*record).parent},
+	{name: "repeat", other: "repeats rrule recurrence recurring frequency wiederholung repetition", field: todo.FieldRepeat,
+		out: func(e *Entry) string { return e.Repeat }, in: (*record).repeat},
+	{name: "repeat_from", field: todo.FieldRepeatFrom, out: func(e *Entry) string { return e.RepeatFrom }, in: func(_ *record, e *Entry, s string) bool {
+		e.RepeatFrom = strings.ToLower(s)
+		return e.RepeatFrom == "done" || e.RepeatFrom == "due"
+	}},
+	{name: "remind", other: "reminder reminders reminderdate erinnerung erinnerungam rappel datederappel", field: todo.FieldRemind,
+		out: func(e *Entry) string { return strings.Join(e.Remind, " ") }, in: (*record).remind, dated: true},
+	{name: "uid", field: todo.FieldUID, out: func(e *Entry) string { return e.UID }, in: func(_ *record, e *Entry, s string) bool { return set(&e.UID, s) }},
+	{name: "x", field: todo.FieldX, out: func(e *Entry) string { return string(e.X) }, in: func(_ *record, e *Entry, s string) bool {
+		return strings.HasPrefix(s, "{") && e.X.UnmarshalJSON([]byte(s)) == nil
+	}},
+	{name: "created", other: "createdat createdon createdtime createddate creationdate datecreated dateadded erstellt erstelltam erstellungsdatum creele datedecreation",
+		out: func(e *Entry) string { return instant(e.Created) }, in: func(r *record, e *Entry, s string) bool { return r.instant(&e.Created, s) }, dated: true},
+	{name: "updated", other: "updatedat lastupdated lastmodified lasteditedtime modified modifiedtime geandert geandertam anderungsdatum modifiele",
+		out: func(e *Entry) string { return instant(e.Updated) }, in: func(r *record, e *Entry, s string) bool { return r.instant(&e.Updated, s) }, dated: true},
+	{name: "completed", other: "completedat completedon completeddate datecompleted completedtime completiondate doneat doneon erledigtam abgeschlossenam dateachevement",
+		field: todo.FieldDone, out: func(e *Entry) string { return optionalInstant(e.Completed) }, in: (*record).completed, dated: true},
+	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.own }},
+}, plainColumns(), []*column{
+	{name: "status", other: "state progress etat statut", field: todo.FieldDone, in: (*record).status},
+	{name: "percent", other: `%complete %completed %done complete% done% completein% completionin% completion% completion percentcomplete percentdone progress progress%
+		%erledigt %abgeschlossen fortschritt %acheve`, field: todo.FieldDone, in: (*record).percent},
+	{name: "archived", other: "archiviert", field: todo.FieldDone, in: readArchived},
+	{name: "remind_time", other: "remindertime erinnerungum heurederappel", in: func(r *record, _ *Entry, s string) bool {
+		return parseClock(s) != "" && (r.cells == nil || r.get("remind") != "")
+	}},
+	{name: "remind_on", other: "reminderonoff erinnerungeinaus", in: acceptTruth},
+	{name: "all_day", other: "isallday alldayevent ganztagig", in: acceptTruth},
+	{name: "list", other: "listname project projects projectname projekt liste projet", field: todo.FieldTags, in: (*record).list},
+	{name: "section", other: "sectioncolumn sectionname columnname bucket bucketname abschnitt", field: todo.FieldTags,
+		in: func(_ *record, e *Entry, s string) bool { return set(&e.section, s) }},
+	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable",
+		in: func(_ *record, e *Entry, s string) bool { e.assignees = []string{s}; return true }},
+})
+
+// accept is the reader of a column that is read with record.get.
+func accept(*record, *Entry, string) bool { return true }
+
+// acceptTruth is the reader of a column that is read with record.is.
+func acceptTruth(_ *record, _ *Entry, cell string) bool {
+	_, ok := parseTruth(cell)
+	return ok
+}
+
+// usual returns a column of the table columns under the headings that a program uses for it.
+func usual(name, headings string) *column {
+	c := *columns[slices.IndexFunc(columns, func(c *column) bool { return c.name == name })]
+	c.other = headings
+	return &c
+}
+
+// plainNames are the names that other programs use for plain fields.
+var plainNames = map[string]string{"start": "startdate starton startat begin startdatum beginn beginntam startam debut datededebut"}
+
+// plainColumns returns the columns of the plain fields of todo.Table.
+func plainColumns() (all []*column) {
+	for _, f := range todo.Plain() {
+		value := func(e *Entry) *string { return api.Field(&e.More, f.Name).(*string) }
+		all = append(all, &column{name: f.Name, other: plainNames[f.Name], field: f.Set, dated: f.Day, out: func(e *Entry) string { return *value(e) },
+			in: func(r *record, e *Entry, cell string) bool {
+				if !f.Day {
+					return set(value(e), cell)
+				}
+				w, ok := r.when(e, cell)
+				if ok && w.time != "" && (w.date != e.Date || w.time != e.Time) {
+					e.remark("the time %s of the %s was left out: only its day is kept", w.time, f.Name)
+				}
+				return ok && set(value(e), w.date)
+			}})
+	}
+	return all
+}
+
+// Fields returns the names of the fields to which an import can map a column.
+func Fields() []string {
+	names := make([]string, len(columns))
+	for i, c := range columns {
+		names[i] = c.name
+	}
+	return names
+}

@@ -1,0 +1,214 @@
+package format
+
+import (
+	"cmp"
+	"iter"
+	"regexp"
+	"strings"
+	"time"
+	"unicode"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/fold"
+	"todod/fsm/todo/quick"
+)
+
+// dateOrderClues collects clues about the order of day and month in a file.
+type dateOrderClues struct {
+	seen     orders // the orders of unambiguous dates
+	weekdays orders // the orders that the weekday column confirms
+	date     string // the first ambiguous date
+	line     int
+}
+
+func (v *dateOrderClues) add(r *record) {
+	for _, s := range r.t.active {
+		if cell := r.cell(s); s.column.dated && cell != "" && !isDay(cell[:min(len(cell), 10)]) {
+			for _, date := range rangeMark.Split(cell, 2) {
+				v.addDate(r, s.column, date)
+			}
+		}
+	}
+}
+
+func (v *dateOrderClues) addDate(r *record, c *column, date string) {
+	first, can, ok := parseWall(date, dayFirst)
+	if !ok || can == 0 {
+		return
+	}
+	if can != eitherFirst {
+		v.seen |= can
+		return
+	}
+	if v.date == "" && c.field&^todo.FieldDone != 0 {
+		v.date, v.line = date, r.line
+	}
+	second, _, _ := parseWall(date, monthFirst)
+	if a, b := weekdayOf(first.date), weekdayOf(second.date); c.name == "date" && a != b {
+		switch weekday := r.get("weekday"); {
+		case strings.EqualFold(weekday, a):
+			v.weekdays |= dayFirst
+		case strings.EqualFold(weekday, b):
+			v.weekdays |= monthFirst
+		}
+	}
+}
+
+// order returns the order that the clues show, or a fault if a date stays ambiguous.
+func (v *dateOrderClues) order() (orders, error) {
+	for _, found := range []orders{v.seen, v.weekdays} {
+		if found != 0 && found&eitherFirst != eitherFirst {
+			return found, nil
+		}
+	}
+	if v.date != "" {
+		return 0, fatalFault(v.line, "the date %.40q can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)", v.date)
+	}
+	return 0, nil
+}
+
+// rangeMark separates the start of a range of dates from its end.
+var rangeMark = regexp.MustCompile(` *(?:→|->) *| – `)
+
+// date reads the due date, or a range from the start to the due date.
+func (r *record) date(e *Entry, cell string) bool {
+	if ends := rangeMark.Split(cell, 2); len(ends) == 2 {
+		start, ok := r.when(e, ends[0])
+		if ok && parseClock(ends[1]) != "" {
+			e.remark("the end %.40q was left out: the to-do is due at the start", ends[1])
+			return r.date(e, ends[0])
+		}
+		return ok && r.date(e, ends[1]) && set(&e.Start, start.date)
+	}
+	w, ok := r.when(e, cell)
+	if ok {
+		e.setDue(w)
+	}
+	return ok
+}
+
+// zone returns the time zone of the row, or else that of the import.
+func (r *record) zone() (zone *time.Location, own bool) {
+	if name := r.get("tz"); name != "" {
+		if zone, err := due.Zone(zoneName(name)); err == nil {
+			return zone, true
+		}
+	}
+	return r.t.in.Zone, false
+}
+
+// when reads a date with an optional time.
+func (r *record) when(e *Entry, cell string) (wallTime, bool) {
+	w, can, ok := parseWall(cell, r.t.order)
+	switch {
+	case !ok:
+		return r.relativeDate(e, cell)
+	case can == eitherFirst && r.t.order == 0:
+		return w, false
+	case can != 0 && can&r.t.order == 0 && r.t.order != 0:
+		e.remark("the date %.40q was read as %s", cell, w.date)
+	}
+	zone, own := r.zone()
+	switch allDay := r.is("all_day"); {
+	case allDay && !w.at.IsZero():
+		return wallTime{date: e.dayNear(w.at, zone), at: w.at}, true
+	case allDay:
+		return wallTime{date: w.date}, true
+	case !w.at.IsZero() && (r.t.instants || own && !isMidnight(w.at.In(zone))):
+		return wallAt(w.at, zone), true
+	}
+	return w.local(zone), true
+}
+
+// asTyped yields the ways to read a cell like a typed line: in English, translated word by word, and in German.
+func (r *record) asTyped(cell string) iter.Seq2[string, quick.Options] {
+	zone, _ := r.zone()
+	english := quick.Options{At: r.t.in.Now.In(zone), Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[r.t.order&eitherFirst]}
+	german := english
+	german.Lang = "de"
+	return func(yield func(string, quick.Options) bool) {
+		if len(cell) <= 256 && yield(strings.ToLower(cell), english) && yield(inEnglish(cell), english) {
+			yield(cell, german)
+		}
+	}
+}
+
+// relativeDate reads a word such as tomorrow, or a date without a year such as Excel's 21-Dec.
+func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
+	if _, isNumber := parseDecimal(cell); r.t.in.Now.IsZero() || isNumber {
+		return w, false
+	}
+	for text, typed := range r.asTyped(cell) {
+		if w, _, ok = nearestDate(text, typed); ok {
+			e.remark("the date %.40q has no year and was read as %s", cell, w.date)
+			break
+		}
+	}
+	return w, ok
+}
+
+// nearestDate reads a typed date. A day without a year is the nearest such day, because a file may hold overdue to-dos.
+func nearestDate(text string, typed quick.Options) (w wallTime, yearless, ok bool) {
+	if rest, past := strings.CutPrefix(text, "yesterday"); past {
+		text, typed.At = "today"+rest, typed.At.AddDate(0, 0, -1)
+	}
+	if w.date, w.time, ok = quick.ParseDate(text, typed); !ok {
+		return w, false, false
+	}
+	typed.At = typed.At.AddDate(0, -6, 0)
+	if earlier, _, ok := quick.ParseDate(text, typed); ok && earlier[4:] == w.date[4:] && strings.ContainsFunc(text, unicode.IsDigit) {
+		w.date, yearless = earlier, !strings.Contains(text, earlier[:4])
+	}
+	return w, yearless, true
+}
+
+// instant reads a timestamp, even if a spreadsheet reformatted it.
+func (r *record) instant(to *time.Time, cell string) bool {
+	if t, err := time.Parse(time.RFC3339Nano, cell); err == nil {
+		*to = t.UTC()
+		return true
+	}
+	w, _, ok := parseWall(cell, r.t.order)
+	if ok {
+		*to = w.instant(time.UTC)
+	}
+	return ok
+}
+
+func readTime(_ *record, e *Entry, cell string) bool {
+	clock := parseClock(cell)
+	return clock != "" && set(&e.Time, clock)
+}
+
+// parseClock reads a time of day. It returns "" for anything else.
+func parseClock(cell string) string {
+	if before, clock, offset := cutClock(strings.TrimSpace(fold.String(cell))); before == "" && offset == "" {
+		return clock
+	}
+	return ""
+}
+
+// remind reads durations and instants as the API has them, or a date. Outlook has the time and a switch in other columns.
+func (r *record) remind(e *Entry, cell string) bool {
+	if on, ok := parseTruth(r.get("remind_on")); ok && !on {
+		e.remark("the reminder %.40q was left out: it is switched off", cell)
+		return true
+	}
+	all := strings.FieldsFunc(strings.ReplaceAll(strings.ToUpper(cell), "TRIGGER:", ""), func(c rune) bool { return unicode.IsSpace(c) || c == ',' || c == ';' })
+	if _, err := due.Reminds(all[:min(1, len(all))]); err == nil {
+		e.Remind = all
+		return true
+	}
+	w, can, ok := parseWall(cell, r.t.order)
+	if !ok || can == eitherFirst && r.t.order == 0 {
+		return false
+	}
+	if w.time = cmp.Or(parseClock(r.get("remind_time")), w.time); w.time == "" {
+		w.time = "09:00"
+		e.remark("the reminder %.40q has no time and rings at %s", cell, w.time)
+	}
+	zone, _ := r.zone()
+	e.remindAt(w.instant(zone))
+	return true
+}

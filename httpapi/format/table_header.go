@@ -1,0 +1,146 @@
+package format
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"unicode"
+
+	"todod/fsm/todo/fold"
+)
+
+// foldHeading reduces a heading to its letters, digits and percent signs, without case and accents.
+func foldHeading(heading string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) || r == '%' {
+			return r
+		}
+		return -1
+	}, fold.String(withoutColours(heading)))
+}
+
+var (
+	headingHint    = regexp.MustCompile(`\s*[(\[][^%]*[)\]]\s*$`)
+	headingSubject = regexp.MustCompile(`^(task|card|item|todo|issue|aufgaben)|(deraufgabe|delatache)$`)
+)
+
+// headingForms returns the folded heading, also without a hint in brackets and without a word for "task". "Task due (UTC)" names
+// the same column as "Due".
+func headingForms(heading string) []string {
+	if len(heading) > 100 {
+		return []string{""}
+	}
+	bare := foldHeading(headingHint.ReplaceAllString(heading, ""))
+	return []string{foldHeading(heading), bare, headingSubject.ReplaceAllString(bare, "")}
+}
+
+// knownHeadings maps each folded heading to whether it can name the titles.
+var knownHeadings = sync.OnceValue(func() map[string]bool {
+	known := map[string]bool{}
+	for _, c := range columns {
+		for _, name := range c.headings() {
+			known[name] = known[name] || c.name == "title"
+		}
+	}
+	for name := range strings.FieldsSeq(vagueTitles) {
+		known[name] = true
+	}
+	delete(known, "x") // more often a tick than a heading
+	return known
+})
+
+// headerScore says how much a row looks like a header.
+type headerScore struct {
+	filled, known int // cells
+	title         bool
+	reader        *reader
+}
+
+func scoreHeader(r row, mapped map[string]string) (s headerScore) {
+	names := map[string]bool{}
+	for _, cell := range r.cells {
+		if isBlank(cell) {
+			continue
+		}
+		s.filled++
+		forms, known := headingForms(cell), false
+		for _, form := range forms {
+			title, ok := knownHeadings()[form]
+			known, s.title = known || ok, s.title || title
+		}
+		for heading, field := range mapped {
+			if strings.EqualFold(heading, strings.TrimSpace(cell)) {
+				known, s.title = true, s.title || field == "title"
+			}
+		}
+		if known && !names[forms[0]] {
+			s.known++
+		}
+		names[forms[0]] = true
+	}
+	s.reader = recognise(func(word string) bool { return names[word] })
+	return s
+}
+
+// findHeader returns the index of the header among the first rows. The first row is a caption only if a later row is clearly the
+// better header.
+func findHeader(rows []row, mapped map[string]string) (at int, best headerScore) {
+	for i, r := range rows {
+		s := scoreHeader(r, mapped)
+		if s.reader != nil {
+			return i, s
+		}
+		wider := s.filled > best.filled && s.known >= best.known &&
+			(s.title && (best.filled == 1 || s.known > best.known) || s.known > max(1, best.known) || best.filled == 1 && !best.title)
+		allKnown := s.title && s.known == s.filled && s.known > best.known && (s.known > 1 || best.filled == 1)
+		if i == 0 || wider || allKnown {
+			at, best = i, s
+		}
+	}
+	return at, best
+}
+
+// firstRows returns the rows that may be the header. The error is nil if more rows follow.
+func firstRows(next rowSource) (rows []row, err error) {
+	for len(rows) < maxPreamble {
+		r, err := next()
+		if err != nil {
+			return rows, err
+		}
+		if r.width() > 0 {
+			r.cells = slices.Clone(r.cells)
+			rows = append(rows, r)
+		}
+	}
+	return rows, nil
+}
+
+var separatorLine = regexp.MustCompile(`^"?(?i:sep)=([^\r\n"])"?[\r\n]`)
+
+// findSeparator returns the separator that Excel's "sep=;" line names, or else the one that gives the best header. It also returns
+// the first rows from that header on.
+func findSeparator(head []byte, mapped map[string]string) (comma byte, best headerScore, table []row) {
+	candidates := []byte(",;\t|")
+	if m := separatorLine.FindSubmatch(head); m != nil {
+		candidates = m[1][:1]
+	}
+	for i, c := range candidates {
+		if i > 0 && bytes.IndexByte(head, c) < 0 {
+			continue
+		}
+		r := csvReader{source: newSource(bytes.NewReader(head)), line: 1, comma: c}
+		rows, _ := firstRows(r.row)
+		at, s := findHeader(rows, mapped)
+		if i == 0 || s.known > best.known || s.known == best.known && s.filled > best.filled {
+			comma, best, table = c, s, rows[at:]
+		}
+	}
+	return comma, best, table
+}
+
+// has reports whether a header has a folded heading.
+func (r row) has(heading string) bool {
+	return slices.ContainsFunc(r.cells, func(cell string) bool { return foldHeading(cell) == heading })
+}

@@ -1,0 +1,89 @@
+package format
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+// tasksOrg reads the backup of the Android app Tasks.org. Times are Unix milliseconds. The file does not name the phone's time zone.
+var tasksOrg = reader{"Tasks.org", []string{".data.tasks.task", ".data .timestamp .version", ".data.caldavAccounts"}, func(in *input) error {
+	root, err := in.document()
+	if err != nil {
+		return err
+	}
+	if !root.get("data.tasks").isArray() {
+		return noTable(1, "the file has no tasks: make a new backup in Tasks.org")
+	}
+	root.get("version").use()
+	root.get("timestamp").use()
+	lists := root.names("data.caldavCalendars", "uuid", "name")
+	for list := range root.each("data.caldavCalendars") {
+		in.declare(api.List{Name: list.get("name").text()})
+	}
+	for item := range root.each("data.tasks") {
+		e := tasksOrgTask(in, item.get("task"), item.line())
+		if item.get("task.deletionDate").number() > 0 {
+			item.use()
+			in.skip(e.Line, "the deleted task %.100q was left out", e.Title)
+			continue
+		}
+		for place := range item.each("caldavTasks") {
+			if place.get("deleted").number() == 0 { // a moved task also has its former place
+				e.UID, e.Above = cmp.Or(place.get("remoteId").text(), e.UID), place.get("remoteParent").text()
+				e.From = lists[place.get("calendar").text()].text()
+			}
+		}
+		for tag := range item.each("tags") {
+			e.addTag(tag.get("name").text())
+		}
+		for comment := range item.each("comments") {
+			e.addNote(comment.get("message").text())
+		}
+		start := millis(item.get("task.hideUntil"))
+		e.Start = wallAt(start, in.Zone).date
+		for alarm := range item.each("alarms") {
+			switch kind := alarm.get("type"); {
+			case kind.isEmpty(0):
+				e.remindAt(millis(alarm.get("time")))
+			case kind.peek() == "1" && !start.IsZero(): // relative to the start
+				kind.use()
+				e.remindAt(start.Truncate(time.Minute).Add(time.Duration(alarm.get("time").number()) * time.Millisecond))
+			case kind.peek() == "2" && e.Date != "": // relative to the due time
+				kind.use()
+				e.remindAfter(time.Duration(alarm.get("time").number()) * time.Millisecond)
+			}
+		}
+		in.emit(e)
+	}
+	return nil
+}}
+
+func tasksOrgTask(in *input, task value, line int) *Entry {
+	e := in.entry(line, plannerFields)
+	e.UID, e.Title, e.Notes = task.get("remoteId").text(), task.get("title").text(), task.get("notes").text()
+	e.Priority = oneOf(task.get("priority"), map[string]uint8{"0": 1, "1": 5, "2": 9, "3": 0})
+	e.Created, e.Updated = millis(task.get("creationDate")), millis(task.get("modificationDate"))
+	completed := millis(task.get("completionDate"))
+	e.Done = task.get("completionDate").number() > 0
+	e.completeAt(completed)
+	at := millis(task.get("dueDate"))
+	if e.setDue(wallAt(at, in.Zone)); at.UnixMilli()%60_000 == 0 { // a time of day is marked by an extra second
+		e.Time = ""
+	}
+	rule := strings.TrimPrefix(task.get("recurrence").text(), "RRULE:")
+	if e.Repeat = strings.Replace(rule, ";FROM=COMPLETION", "", 1); task.get("repeatFrom").number() == 1 || e.Repeat != rule {
+		e.RepeatFrom = "done"
+	}
+	return e
+}
+
+// millis reads Unix milliseconds. 0 means no time, and numbers before 1973 are not milliseconds.
+func millis(v value) time.Time {
+	return parsed(v, func(s string) (time.Time, bool) {
+		n, ok := parseDecimal(s)
+		return time.UnixMilli(int64(n)).UTC(), ok && n > 1e11 && n < 2e14
+	})
+}

@@ -1,0 +1,76 @@
+package format
+
+import (
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+)
+
+// tickTick reads TickTick's backup, a table of all lists. Times are in UTC, beside the zone in which they were entered. The
+// checklist of a task is part of its text.
+var tickTick = reader{"TickTick", []string{"title ischecklist", "title listname isallday", "title timezone isallday", "title foldername listname",
+	"title listname taskid parentid"}, func(in *input) error {
+	t := in.table
+	t.instants = t.header.has("isallday")
+	for r := range t.records(usual("id", "taskid"), usual("notes", "content"), usual("date", "duedate"), usual("remind", "reminder"),
+		&column{name: "priority", other: "priority", field: todo.FieldPriority, in: tickTickPriority},
+		&column{name: "status", other: "status", field: todo.FieldDone, in: tickTickStatus},
+		&column{name: "floating", other: "isfloating", in: acceptTruth},
+		&column{name: "checklist", other: "ischecklist", in: acceptTruth}) {
+		e := r.entry()
+		if e == nil {
+			continue
+		}
+		if e.Start == e.Date { // TickTick's default
+			e.Start = ""
+		}
+		if r.is("floating") {
+			e.TZ = ""
+		}
+		var steps []*Entry
+		if r.is("checklist") {
+			e.ID = r.id()
+			steps = cutChecklist(e)
+		}
+		in.emit(e)
+		for _, step := range steps {
+			in.emit(step)
+		}
+	}
+	return t.err
+}}
+
+func tickTickPriority(r *record, e *Entry, cell string) (ok bool) {
+	n, isNumber := parseDecimal(fold.String(cell))
+	if !isNumber {
+		return readPriority(r, e, cell)
+	}
+	e.Priority, ok = map[float64]uint8{0: 0, 1: 9, 3: 5, 5: 1}[n]
+	return ok
+}
+
+// tickTickStatus reads 0 as open, 1 as completed, 2 as completed and archived, and -1 as "won't do".
+func tickTickStatus(r *record, e *Entry, cell string) bool {
+	switch strings.TrimSuffix(cell, ".0") {
+	case "2":
+		cell = "done"
+	case "-1":
+		cell = "won't do"
+	}
+	return r.status(e, cell)
+}
+
+// cutChecklist turns the lines of the notes that begin with ▫ (open) or ▪ (done) into subtasks.
+func cutChecklist(e *Entry) (steps []*Entry) {
+	text := e.Notes
+	e.Notes = ""
+	for line := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == '\n' || c == '\r' }) {
+		if title := strings.TrimLeft(line, "▫▪\ufe0f"); title != line {
+			steps = append(steps, e.step(e.Line, title, strings.HasPrefix(line, "▪")))
+		} else {
+			e.addNote(line)
+		}
+	}
+	return steps
+}

@@ -1,0 +1,216 @@
+package format
+
+import (
+	"encoding/json"
+	"regexp"
+	"strings"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+	"todod/fsm/todo/quick"
+)
+
+var todoist = reader{"Todoist", []string{"type content"}, readTodoist}
+
+// todoistRows is the state of reading a project.
+type todoistRows struct {
+	in      *input
+	above   []*Entry // possible parents of the next task, by indent
+	held    *Entry   // the last task, which notes may follow
+	section string
+	unused  bool // the section has no task yet
+}
+
+func readTodoist(in *input) error {
+	t := &todoistRows{in: in}
+	for r := range in.table.records(usual("tz", "timezone"), usual("parent", ""), usual("id", ""),
+		&column{name: "type", other: "type", in: accept},
+		&column{name: "indent", other: "indent", field: todo.FieldParent, in: accept},
+		&column{name: "language", other: "datelang deadlinelang", in: accept, many: true},
+		&column{name: "title", other: "content", field: todoistFields, in: todoistContent},
+		&column{name: "priority", other: "priority", in: todoistPriority},
+		&column{name: "assignee", other: "responsible", in: todoistPerson},
+		&column{name: "date", other: "date duedate", field: todo.FieldDate, in: todoistWhen, dated: true},
+		&column{name: "deadline", other: "deadline", field: todo.FieldDate, in: todoistDeadline, dated: true}) {
+		t.row(r)
+	}
+	t.startSection("")
+	return in.table.err
+}
+
+func (t *todoistRows) row(r *record) {
+	switch kind := foldHeading(r.get("type")); {
+	case kind == "task":
+		t.task(r)
+		return
+	case kind == "section":
+		t.startSection(r.get("title"))
+	case kind == "note" && t.held != nil:
+		t.held.addNote(attachment.ReplaceAllStringFunc(r.get("title"), nameAndAddress))
+	case kind == "meta":
+		t.in.skip(r.line, "the setting %.100q was left out", r.get("title"))
+	default:
+		t.in.skip(r.line, "the row %.200q is no task, belongs to none and was left out", r.text())
+		return
+	}
+	r.leaveOutBut("type", "title", "language", "tz", "indent")
+}
+
+func (t *todoistRows) startSection(name string) {
+	if t.in.emit(t.held); t.unused {
+		t.in.leaveOut("sections without tasks", t.section)
+	}
+	t.held, t.above, t.section, t.unused = nil, nil, name, name != ""
+}
+
+func (t *todoistRows) task(r *record) {
+	t.in.emit(t.held)
+	e := r.entry()
+	if t.held = e; e == nil {
+		return
+	}
+	t.in.serial++
+	e.ID, e.section, t.unused = t.in.serial, t.section, false
+	if e.Time == "" {
+		e.TZ = ""
+	}
+	indent, ok := parseDecimal(r.get("indent"))
+	if !ok && r.get("indent") != "" {
+		e.lost("indent", r.get("indent"), nil)
+	}
+	depth := int(max(0, min(indent-1, float64(len(t.above)), maxNesting)))
+	if t.above = append(t.above[:depth], e); depth > 0 {
+		e.putBelow(t.above[depth-1])
+	}
+}
+
+func todoistContent(_ *record, e *Entry, cell string) bool {
+	var words []string
+	for w := range strings.SplitSeq(oneLine(cell), " ") {
+		if isLabel(w) {
+			e.addTag(w)
+			continue
+		}
+		if strings.HasPrefix(w, `\`) && isLabel(strings.TrimLeft(w, `\`)) {
+			w = w[1:]
+		}
+		words = append(words, w)
+	}
+	if e.Title = strings.Join(words, " "); isBlank(e.Title) {
+		e.Title = cell
+	}
+	return true
+}
+
+// todoistPriority reads 1 as the highest priority and 4 as none.
+func todoistPriority(r *record, e *Entry, cell string) bool {
+	ok := readPriority(r, e, cell) && e.Priority <= 4
+	if e.Priority >= 4 {
+		e.Priority = 0
+	}
+	return ok
+}
+
+var (
+	userNumber = regexp.MustCompile(` \([0-9]+\)$`)
+	attachment = regexp.MustCompile(`\[\[file ?\{.*?\}\]\]`)
+)
+
+func todoistPerson(_ *record, e *Entry, cell string) bool {
+	e.assignees = []string{userNumber.ReplaceAllString(cell, "")}
+	return true
+}
+
+// nameAndAddress shortens the attachment of a note.
+func nameAndAddress(text string) string {
+	var file struct {
+		Name string `json:"file_name"`
+		URL  string `json:"file_url"`
+	}
+	if json.Unmarshal([]byte(text[len("[[file"):len(text)-2]), &file) != nil || file.URL == "" {
+		return text
+	}
+	return strings.TrimSpace(file.Name + " " + file.URL)
+}
+
+// todoistDeadline reads the deadline as the due date. If the task has a date too, the deadline goes into the notes.
+func todoistDeadline(r *record, e *Entry, cell string) bool {
+	if e.Date == "" {
+		return todoistWhen(r, e, cell)
+	}
+	e.addNote("Deadline: " + cell)
+	e.remark("the deadline %.40q was put into the notes: a to-do has one date", cell)
+	return true
+}
+
+// todoistWhen reads a date or a repeat in natural language.
+func todoistWhen(r *record, e *Entry, cell string) bool {
+	text := strings.Join(strings.Fields(cell), " ")
+	defer func() { e.dueText = text }()
+	if w, _, ok := parseWall(text, 0); ok {
+		if ok = r.date(e, text); ok && w.at.IsZero() { // Todoist writes 00:00 only for midnight
+			e.Time = w.time
+		}
+		return ok
+	}
+	for words, typed := range r.asTyped(text) {
+		for _, phrase := range todoistPhrases {
+			words = phrase.form.ReplaceAllString(words, phrase.means)
+		}
+		if w, yearless, ok := nearestDate(words, typed); ok {
+			if e.setDue(w); yearless {
+				e.remark("the date %.40q has no year and was read as %s", text, w.date)
+			}
+			return true
+		}
+		for _, line := range []string{"task " + words, "task on " + words} {
+			if got := quick.Parse(line, typed); got.Title == "task" && got.Date != "" {
+				e.Date, e.Time, e.Repeat, e.RepeatFrom = got.Date, got.Time, got.Repeat, got.RepeatFrom
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// todoistPhrases rewrites the phrases that mean something else in Todoist than in a typed line.
+var todoistPhrases = []struct {
+	form  *regexp.Regexp
+	means string
+}{
+	{regexp.MustCompile(`^(every!?) weekend\b`), "$1 saturday"},
+	{regexp.MustCompile(`^(every!?) tomorrow\b`), "$1 morning"}, // jeden Morgen
+	{regexp.MustCompile(`^(every!?) (morning|afternoon|evening|night)( starting|$)`), "$1 day $2$3"},
+	{regexp.MustCompile(` (?:in the )?morning( starting|$)`), " at 09:00$1"},
+	{regexp.MustCompile(` (?:in the )?afternoon( starting|$)`), " at 12:00$1"},
+	{regexp.MustCompile(` (?:in the )?evening( starting|$)`), " at 19:00$1"},
+	{regexp.MustCompile(` (?:at )?night( starting|$)`), " at 22:00$1"},
+	{regexp.MustCompile(`^(every!?) ([0-9]{1,2}(?:, ?[0-9]{1,2})*)\.?( at | starting | until |$)`), "$1 month on day $2$3"},
+	{regexp.MustCompile(`^(every!?) ((?:1st|2nd|3rd|[45]th|last) [a-z]*day)( at | starting | until |$)`), "$1 month on the $2$3"},
+}
+
+// foreignWords translates Todoist's abbreviations, French, and the German words that todoistPhrases needs. Package quick reads
+// all other German.
+var foreignWords = strings.Fields(`ev=every everyday=every_day after=every! tod=today tom=tomorrow
+	jeden=every jede=every jedes=every wochenende=weekend nachmittag=afternoon abend=evening nacht=night gestern=yesterday heute=today morgen=tomorrow
+	tous=every toutes=every chaque=every les= le= jour=day jours=days semaine=week semaines=weeks mois=month an=year ans=years
+	quotidien=every_day hebdomadaire=every_week mensuel=every_month annuel=every_year matin=morning soir=evening hier=yesterday
+	aujourd'hui=today demain=tomorrow a=at et=and lundi=monday mardi=tuesday mercredi=wednesday jeudi=thursday vendredi=friday samedi=saturday dimanche=sunday`)
+
+// inEnglish translates a date word by word.
+func inEnglish(text string) string {
+	words := strings.Fields(fold.String(text))
+	for i, w := range words {
+		plain := strings.TrimRight(w, ",.!")
+		if m := monthOf(plain); m != 0 {
+			words[i] = time.Month(m).String()
+		}
+		for _, pair := range foreignWords {
+			if from, to, _ := strings.Cut(pair, "="); from == plain {
+				words[i] = strings.ReplaceAll(to, "_", " ") + w[len(plain):]
+			}
+		}
+	}
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+}

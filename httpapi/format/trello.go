@@ -1,0 +1,127 @@
+package format
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// trello reads the JSON of a Trello board or card. The board is a list, its lists are sections, and checklists are subtasks.
+var trello = reader{"Trello", []string{".shortLink", ".idBoard", ".idOrganization", ".labelNames", ".cards.idList", ".cards.idBoard", ".cards.name .lists",
+	".actions.idMemberCreator"}, readTrello}
+
+// trelloBoard holds the parts of a board by the ids with which cards refer to them.
+type trelloBoard struct {
+	in                             *input
+	name                           string
+	lists, closed, members, labels map[string]value
+	checklists, comments           map[string][]value
+}
+
+func readTrello(in *input) error {
+	root, err := in.document()
+	if err != nil {
+		return err
+	}
+	b := &trelloBoard{in: in, lists: root.names("lists", "id", "name"), closed: root.names("lists", "id", "closed"), members: root.names("members", "id", "fullName"),
+		labels: root.names("labels", "id", "name"), checklists: root.index("checklists", "idCard"), comments: map[string][]value{}}
+	for action := range root.each("actions") {
+		if foldHeading(action.get("type").peek()) == "commentcard" {
+			card := action.get("data.card.id").text()
+			b.comments[card] = append(b.comments[card], action)
+		}
+	}
+	if !root.get("cards").isArray() {
+		if root.get("idList").peek() == "" {
+			return noTable(1, "the file is neither a board nor a card of Trello: export a board as JSON")
+		}
+		b.card(root)
+		return nil
+	}
+	b.name = root.get("name").text()
+	in.declare(api.List{Name: b.name})
+	places := root.names("lists", "id", "pos")
+	cards := inOrder(slices.Collect(root.each("cards")), numberAt("pos"))
+	for _, card := range inOrder(cards, func(card value) float64 { return places[card.get("idList").text()].number() }) {
+		b.card(card)
+	}
+	return nil
+}
+
+func (b *trelloBoard) card(card value) {
+	e := b.in.entry(card.line(), boardFields|todo.FieldRemind)
+	id, list := card.get("id").text(), card.get("idList").text()
+	e.UID, e.Title, e.Notes, e.Done = id, card.get("name").text(), card.get("desc").text(), card.get("dueComplete").truth()
+	e.From, e.untagged, e.section = b.name, true, b.lists[list].text()
+	if card.get("closed").truth() || b.closed[list].truth() {
+		e.archive("archived")
+	}
+	e.setDue(wallAt(card.get("due").time(), b.in.Zone))
+	e.Start = wallAt(card.get("start").time(), b.in.Zone).date
+	if before := card.get("dueReminder"); e.Date != "" && before.peek() != "-1" {
+		if _, ok := parseDecimal(before.peek()); ok {
+			e.remindAfter(-time.Duration(before.number()) * time.Minute)
+		}
+	}
+	for label := range card.each("labels") {
+		e.addTag(cmp.Or(label.get("name").text(), label.get("color").text()))
+	}
+	e.addTags(lookUp(card.get("idLabels"), b.labels))
+	e.assignees = lookUp(card.get("idMembers"), b.members)
+	for file := range card.each("attachments") {
+		e.addNote(file.get("name").text() + " " + file.get("url").text())
+	}
+	for _, comment := range slices.Backward(claim(b.comments, id)) { // the newest is first
+		e.addNote(comment.get("data.text").text())
+	}
+	b.in.emit(e)
+	checklists := claim(b.checklists, id)
+	if checklists == nil {
+		checklists = slices.Collect(card.each("checklists"))
+	}
+	for _, checklist := range inOrder(checklists, numberAt("pos")) {
+		for _, item := range inOrder(slices.Collect(checklist.each("checkItems")), numberAt("pos")) {
+			step := e.step(item.line(), item.get("name").text(), oneOf(item.get("state"), map[string]bool{"complete": true, "incomplete": false}))
+			step.UID, step.Lacks = item.get("id").text(), step.Lacks&^dueFields
+			step.setDue(wallAt(item.get("due").time(), b.in.Zone))
+			b.in.emit(step)
+		}
+	}
+}
+
+// lookUp returns the names that belong to an array of ids.
+func lookUp(ids value, names map[string]value) (all []string) {
+	for _, id := range ids.members {
+		if name := names[id.peek()].text(); name != "" && len(all) < maxCells {
+			id.use()
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+func (e *Entry) addTags(names []string) {
+	for _, name := range names {
+		e.addTag(name)
+	}
+}
+
+// trelloTable reads the CSV of a Trello board.
+var trelloTable = reader{"Trello", []string{"cardname cardid", "cardname listname", "cardname labels", "cardname archived"}, func(in *input) error {
+	in.table.instants = true
+	return in.table.read(usual("title", "cardname"), usual("section", "listname"), usual("done", "duecomplete"), usual("assignee", "members"),
+		&column{name: "list", other: "boardname", in: func(_ *record, e *Entry, cell string) bool { e.untagged = true; return set(&e.From, cell) }},
+		&column{name: "tags", other: "labels", field: todo.FieldTags, many: true, in: func(r *record, e *Entry, cell string) bool {
+			return r.tags(e, onlyColour.ReplaceAllString(labelColour.ReplaceAllString(cell, "$1$2"), "$1$2"))
+		}})
+}}
+
+// A label is written as "Shop (green)", or as "(green)" if it has no name.
+var (
+	labelColour = regexp.MustCompile(`([^, ]) \([A-Za-z_]+\)(,|$)`)
+	onlyColour  = regexp.MustCompile(`(^|,) *\(([A-Za-z_]+)\)`)
+)

@@ -1,0 +1,106 @@
+package format
+
+import (
+	"cmp"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+// vikunja reads data.json of Vikunja's export: an array of projects with their tasks. Each project is a list, and its buckets are
+// sections. Old versions put the projects into namespaces.
+var vikunja = reader{"Vikunja", []string{"[ .tasks.title", "[ .child_projects", "[ .hex_color .is_archived", "[ .buckets.project_id"}, func(in *input) error {
+	root, err := in.document()
+	for project := range root.each("") {
+		vikunjaProject(in, project, 0)
+	}
+	return err
+}}
+
+func vikunjaProject(in *input, project value, depth int) {
+	if project.get("tasks").raw != "" {
+		name := project.get("title").text()
+		if name == "" {
+			name = project.get("name").text()
+		}
+		in.declare(api.List{Name: name, Archived: project.get("is_archived").truth()})
+		buckets, placed := project.names("buckets", "id", "title"), project.names("task_buckets", "task_id", "bucket_id")
+		parents := map[string]string{} // a file may have a relation on one side only
+		for task := range project.each("tasks") {
+			id := task.get("id").text()
+			for sub := range task.each("related_tasks.subtask") {
+				sub.use()
+				parents[sub.get("id").text()] = id
+			}
+		}
+		for task := range project.each("tasks") {
+			e, id := vikunjaTask(in, task), task.get("id").text()
+			parent := task.get("related_tasks.parenttask.0")
+			parent.use()
+			e.ID, e.Parent = idOf(id), idOf(cmp.Or(parent.get("id").text(), parents[id]))
+			e.From, e.section = name, buckets[cmp.Or(placed[id].text(), task.get("bucket_id").text())].text()
+			if id != "" && !e.Created.IsZero() { // each installation counts from 1
+				e.UID = "vikunja-" + digest(id, instant(e.Created))
+			}
+			in.emit(e)
+		}
+	}
+	for _, key := range []string{"child_projects", "projects", "lists"} {
+		for child := range project.each(key) {
+			if depth < maxProjectDepth {
+				vikunjaProject(in, child, depth+1)
+			}
+		}
+	}
+}
+
+func vikunjaTask(in *input, task value) *Entry {
+	e := in.entry(task.line(), plannerFields)
+	e.Title, e.Done = task.get("title").text(), task.get("done").truth()
+	e.Created, e.Updated = task.get("created").time(), task.get("updated").time()
+	e.completeAt(task.get("done_at").time())
+	e.Priority = oneOf(task.get("priority"), map[string]uint8{"1": 9, "2": 5, "3": 3, "4": 2, "5": 1}) // low, medium, high, urgent, do now
+	e.addNote(plainText(task.get("description").text()))
+	for comment := range task.each("comments") {
+		e.addNote(plainText(comment.get("comment").text()))
+	}
+	for label := range task.each("labels") {
+		e.addTag(label.get("title").text())
+	}
+	for person := range task.each("assignees") {
+		e.assignees = append(e.assignees, cmp.Or(person.get("name").text(), person.get("username").text()))
+	}
+	e.setDue(wallAt(task.get("due_date").time(), in.Zone))
+	e.Start = wallAt(task.get("start_date").time(), in.Zone).date
+	for _, at := range task.get("reminder_dates").members {
+		e.remindAt(at.time())
+	}
+	for r := range task.each("reminders") {
+		if at := r.get("reminder").time(); oneOf(r.get("relative_to"), map[string]bool{"due_date": true}) {
+			e.remindAfter(time.Duration(r.get("relative_period").number()) * time.Second)
+		} else {
+			e.remindAt(at)
+		}
+	}
+	vikunjaRepeat(e, int(task.get("repeat_after").number()), task.get("repeat_mode").number())
+	return e
+}
+
+// vikunjaRepeat sets the repeat. Mode 1 is monthly, whatever the seconds are. Mode 2 counts from completion.
+func vikunjaRepeat(e *Entry, seconds int, mode float64) {
+	const day = 24 * 60 * 60
+	switch {
+	case mode == 1:
+		e.Repeat = "FREQ=MONTHLY"
+	case seconds == 0:
+	case seconds < 0 || seconds%day != 0:
+		e.remark("the repeat after %d seconds was left out: a to-do repeats after whole days", seconds)
+	case seconds%(7*day) == 0:
+		e.Repeat = everyN("WEEKLY", seconds/(7*day))
+	default:
+		e.Repeat = everyN("DAILY", seconds/day)
+	}
+	if mode == 2 {
+		e.RepeatFrom = "done"
+	}
+}

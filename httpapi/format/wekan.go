@@ -1,0 +1,48 @@
+package format
+
+import (
+	"slices"
+
+	"todod/httpapi/api"
+)
+
+// wekan reads the JSON of a Wekan board. The board is a list, its lists are sections, and checklists are subtasks.
+var wekan = reader{"Wekan", []string{"._format", ".cards.listId"}, func(in *input) error {
+	root, err := in.document()
+	if err != nil {
+		return err
+	}
+	if root.get("_format").use(); !root.get("cards").isArray() {
+		return noTable(1, "the file has no cards: export a board of Wekan as JSON")
+	}
+	name := root.get("title").text()
+	in.declare(api.List{Name: name})
+	lists, archived, places := root.names("lists", "_id", "title"), root.names("lists", "_id", "archived"), root.names("lists", "_id", "sort")
+	labels, users := root.names("labels", "_id", "name"), root.names("users", "_id", "username")
+	comments, items := root.index("comments", "cardId"), root.index("checklistItems", "cardId")
+	cards := inOrder(slices.Collect(root.each("cards")), numberAt("sort"))
+	for _, card := range inOrder(cards, func(card value) float64 { return places[card.get("listId").text()].number() }) {
+		e := in.entry(card.line(), boardFields)
+		id, list, end := card.get("_id").text(), card.get("listId").text(), card.get("endAt").time()
+		e.UID, e.Above, e.Title, e.Notes = id, card.get("parentId").text(), card.get("title").text(), card.get("description").text()
+		e.From, e.untagged, e.section = name, true, lists[list].text()
+		e.Done, e.Created = !end.IsZero(), card.get("createdAt").time()
+		if e.completeAt(end); card.get("archived").truth() || archived[list].truth() {
+			e.archive("archived")
+		}
+		e.setDue(wallAt(card.get("dueAt").time(), in.Zone))
+		e.Start = wallAt(card.get("startAt").time(), in.Zone).date
+		e.addTags(lookUp(card.get("labelIds"), labels))
+		e.assignees = lookUp(card.get("assignees"), users)
+		for _, comment := range claim(comments, id) {
+			e.addNote(comment.get("text").text())
+		}
+		in.emit(e)
+		for _, item := range inOrder(claim(items, id), numberAt("sort")) {
+			step := e.step(item.line(), item.get("title").text(), item.get("isFinished").truth())
+			step.UID = item.get("_id").text()
+			in.emit(step)
+		}
+	}
+	return nil
+}}

@@ -1,0 +1,146 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/propose"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/importjob"
+	"todod/server"
+)
+
+// fileLists holds the lists that a file names.
+type fileLists struct {
+	all      []*fileList // in the order of the file
+	byName   map[string]*fileList
+	declared int // how many of Job.Lists are in all
+}
+
+type fileList struct {
+	api.ImportList
+	properties api.List // for a list that the import creates
+	ready      bool     // prepareList has run
+	refusal    error    // why nothing can be imported into it
+}
+
+// importedName makes the name of a list from another program's name. It has no slash, so a file cannot reach into the lists of
+// other people.
+func importedName(text string) string {
+	text = todo.NFC(strings.Map(func(r rune) rune {
+		if r == '/' || unicode.IsControl(r) {
+			return '-'
+		}
+		return r
+	}, strings.TrimSpace(text[:min(len(text), 4*todo.MaxListName)])))
+	name, _ := todo.ListName(strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), todo.MaxListName)], "")))
+	return name
+}
+
+// list returns the list for a name in the file, or nil if the file has too many. usual replaces a name that is unusable.
+func (f *fileLists) list(text, usual string) *fileList {
+	if l := f.byName[text]; l != nil {
+		return l
+	}
+	name := cmp.Or(importedName(text), usual)
+	if f.byName[name] == nil && len(f.all) < importjob.MaxLists {
+		if f.byName == nil {
+			f.byName = map[string]*fileList{}
+		}
+		l := &fileList{ImportList: api.ImportList{Name: name}}
+		if name != text && todo.Title(text) == nil {
+			l.properties.Title = text
+		}
+		f.all, f.byName[name] = append(f.all, l), l
+	}
+	return f.byName[name]
+}
+
+// addDeclared adds the lists that the reader has declared since the last call.
+func (im *importer) addDeclared() {
+	for _, declared := range im.job.Lists[im.lists.declared:] {
+		if l := im.lists.list(declared.Name, im.list); l != nil {
+			declared.Title = cmp.Or(declared.Title, l.properties.Title)
+			l.properties = declared
+		}
+	}
+	im.lists.declared = len(im.job.Lists)
+}
+
+const mayNotWrite = "this token may not write to the list %q"
+
+// destination counts an entry of the file's list from, and returns the list that receives it. refusal concerns only this entry.
+func (im *importer) destination(from string) (list string, refusal, err error) {
+	if from == "" && !im.job.Split {
+		return im.list, nil, nil
+	}
+	im.addDeclared()
+	l := im.lists.list(from, im.list)
+	if l != nil {
+		l.Entries++
+	}
+	switch {
+	case !im.job.Split:
+		return im.list, nil, nil
+	case l == nil:
+		return "", fmt.Errorf("the file has more than %d lists: split it", importjob.MaxLists), nil
+	}
+	if err = im.prepareList(l); l.refusal != nil {
+		refusal = fmt.Errorf(mayNotWrite, l.Name)
+	}
+	return l.Name, refusal, err
+}
+
+// finishLists creates the lists of the file that have no entries. It fails if the caller may write to none of the lists.
+func (im *importer) finishLists() error {
+	im.addDeclared()
+	for _, l := range im.lists.all {
+		if l.ready || !im.job.Split {
+			continue
+		}
+		if err := im.prepareList(l); err != nil {
+			return err
+		}
+		if l.refusal != nil {
+			im.report.remark(fmt.Sprintf(mayNotWrite, l.Name))
+		}
+	}
+	if all := im.lists.all; len(all) > 0 && !slices.ContainsFunc(all, func(l *fileList) bool { return l.refusal == nil }) {
+		return all[0].refusal
+	}
+	return nil
+}
+
+// prepareList checks the caller's right to a list, and creates it if it is missing. An existing list keeps its properties.
+func (im *importer) prepareList(l *fileList) error {
+	if l.ready {
+		return nil
+	}
+	l.ready = true
+	p := &l.properties
+	op, err := patchOf(&api.ListPatch{Title: &p.Title, Colour: &p.Colour, Archived: &p.Archived, Sort: &p.Sort, TZ: &p.TZ})
+	op.Kind, op.List = todo.AddList, l.Name
+	if err = cmp.Or(err, propose.Check(&todo.Command{Ops: []todo.Op{op}})); err != nil {
+		op.ListFields = nil
+		im.report.remark(fmt.Sprintf("the properties of the list %q were left out: %s", l.Name, err))
+	}
+	missing := false
+	res, err := im.propose(func(r *server.Reading) []todo.Op {
+		l.refusal = mayImport(r.May(l.Name))
+		_, exists := r.List(l.Name)
+		if missing = !exists && l.refusal == nil; !missing {
+			return nil
+		}
+		return []todo.Op{op}
+	})
+	if err == nil && res.Code != todo.OK && res.Code != todo.NameTaken {
+		return refused(&res, false)
+	}
+	l.Created = missing && err == nil && res.Code == todo.OK
+	im.saw = max(im.saw, res.Rev)
+	return err
+}

@@ -1,0 +1,117 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+
+	"todod/fsm"
+	"todod/httpapi/api"
+)
+
+func TestImportOfSeveralLists(t *testing.T) {
+	w := newWorld(t)
+	w.add("Work", "Mine", "")
+	const file = "Task,Project\nCall,Work\nCall,Home/Garden\nLoose,\n"
+	const lists = "[{Work 1 false} {Home-Garden 1 true} {rest 1 true}]"
+	if r := w.do("POST", "/v1/import?list=rest&dry_run=true", file).want(http.StatusOK, "").report(); fmt.Sprint(r.Lists) != lists || r.Lines[2].Preview.Title != "Loose" {
+		t.Errorf("%+v", r)
+	}
+	w.do("GET", "/v1/lists/rest", "").problem(api.CodeNotFound, "")
+	if r := w.do("POST", "/v1/import?list=rest", file).want(http.StatusOK, "").report(); fmt.Sprint(r.Lists) != lists || len(r.Revs) != 1 || r.Lines[1].List != "Home-Garden" {
+		t.Errorf("%+v", r)
+	}
+	if r := w.do("POST", "/v1/import?list=rest", file).want(http.StatusOK, "").report(); tally(r) != "0 0 3 0 0" {
+		t.Errorf("again: %+v", r)
+	}
+}
+
+// An export of all lists has the caller's own lists. It recreates them for another account, with subtasks and properties.
+func TestExportOfAllListsImportsAgain(t *testing.T) {
+	p := newPeople(t, "ann", "bob")
+	p.as("ann", "POST", "/v1/lists", `{"name":"empty","title":"Later","colour":"#3366cc","archived":true}`).want(http.StatusCreated, "")
+	for _, list := range []string{"a", "b"} {
+		p.as("ann", "POST", "/v1/lists/"+list+"/import", `[{"id":1,"title":"child","parent":2},{"id":2,"title":"`+list+`"}]`).want(http.StatusOK, "")
+	}
+	p.as("bob", "POST", "/v1/lists/his/entries", `{"title":"shared"}`).want(http.StatusCreated, "")
+	p.as("bob", "PUT", "/v1/lists/his/shares/ann", `{"may":"write"}`)
+	p.as("ann", "GET", "/v1/lists/his?owner=bob", "").want(http.StatusOK, "")
+	file := p.as("ann", "GET", "/v1/export", "").want(http.StatusOK, "").body
+	for person, want := range map[string]string{"ann": "0 0 4 0 0", "bob": "4 0 0 0 0"} {
+		if r := p.as(person, "POST", "/v1/import", file).want(http.StatusOK, "").report(); tally(r) != want || len(r.Lists) != 3 {
+			t.Errorf("%s: %+v", person, r)
+		}
+	}
+	var l api.List
+	var e api.Entry
+	p.as("bob", "GET", "/v1/lists/empty", "").want(http.StatusOK, "").decode(&l)
+	p.as("bob", "GET", "/v1/lists/b/entries/1", "").want(http.StatusOK, "").decode(&e)
+	if l.Title != "Later" || l.Colour != "#3366cc" || !l.Archived || e.Parent != 2 || e.Tags != nil {
+		t.Errorf("%+v\n%+v", l, e)
+	}
+	if r := p.as("ann", "POST", "/v1/import", "title,list\nx,bob/his").want(http.StatusOK, "").report(); r.Lines[0].List != "bob-his" {
+		t.Errorf("a file must not name the list of another person: %+v", r)
+	}
+	p.token("narrow", "ann", fsm.Credential{Lists: []string{"a"}})
+	if r := p.as("narrow", "POST", "/v1/import", "title,list\nx,a\ny,b\nz,new").want(http.StatusOK, "").report(); tally(r) != "1 0 0 2 0" {
+		t.Errorf("a token for one list: %+v", r)
+	}
+	if file := p.as("narrow", "GET", "/v1/export", "").want(http.StatusOK, "").body; strings.Contains(file, `"list":"b"`) {
+		t.Errorf("a token for one list exported\n%s", file)
+	}
+}
+
+// A refusal has the columns, so that a client can offer to map them.
+func TestImportColumnsCanBeCorrected(t *testing.T) {
+	w := newWorld(t)
+	const file = "Thing,Review,Created\nLogo,2031-03-04,2026-01-01\n"
+	var p api.Problem
+	w.do("POST", "/v1/import", file).problem(api.CodeInvalid, "not_applied", "titles").decode(&p)
+	if len(p.Import.Columns) != 3 || p.Import.Columns[0] != (api.ImportColumn{Name: "Thing", Position: 1, Values: 1, Example: "Logo"}) {
+		t.Errorf("%+v", p.Import)
+	}
+	w.do("GET", "/v1/lists/inbox", "").problem(api.CodeNotFound, "")
+	w.do("POST", importPath+"csv&map=Thing", file).problem(api.CodeInvalid, "not_applied", "COLUMN=FIELD")
+	r := w.importFile("csv&map=Thing=title&map=%232=date", file)
+	if tally(r) != "1 0 0 0 0" || r.Columns[1].Field != "date" || !strings.Contains(fmt.Sprint(r.Remarks), "times of creation") {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestSubtasksOfDifferentParentsStayApart(t *testing.T) {
+	w := newWorld(t)
+	trip := func(city string) string { return "TYPE,CONTENT,INDENT\ntask," + city + ",1\ntask,Book hotel,2\n" }
+	// Earlier releases gave a subtask the uid that a top-level to-do gets.
+	w.importFile("csv", "title\nRome\nBook hotel")
+	w.do("PATCH", "/v1/lists/bob/entries/2", `{"parent":1}`).want(http.StatusOK, "")
+	for _, step := range [][2]string{{"Oslo", "2 0 0 0 0"}, {"Bern", "2 0 0 0 0"}, {"Rome", "0 0 2 0 0"}, {"Oslo", "0 0 2 0 0"}} {
+		if r := w.importFile("todoist", trip(step[0])); tally(r) != step[1] {
+			t.Errorf("%s: %+v", step[0], r)
+		}
+	}
+}
+
+func TestImportProgress(t *testing.T) {
+	w := newWorld(t)
+	const key = "0123456789abcdef"
+	var during api.ImportProgress
+	w.node.set(func(g *groupState) {
+		g.beforeWrite = func() { w.do("GET", "/v1/import?key="+key, "").want(http.StatusOK, "").decode(&during) }
+	})
+	w.importFile("csv", "title\n"+strings.Repeat("a\n", 1200), "Idempotency-Key: "+key)
+	if during != (api.ImportProgress{Running: true, Handled: 1000, Total: 1200}) {
+		t.Errorf("%+v", during)
+	}
+	w.do("GET", "/v1/import?key="+key, "").want(http.StatusOK, `{"running":false,"handled":0}`)
+}
+
+func TestOneLargeFileIsInMemoryAtATime(t *testing.T) {
+	w := newWorld(t)
+	const small = `[{"title":"Home","tasks":[{"title":"Vet"}]}]`
+	large := small + strings.Repeat(" ", 3<<20)
+	w.importFile("json", large)
+	w.srv.imports.large.Lock()
+	w.do("POST", importPath+"json", large).problem(api.CodeOverloaded, "not_applied")
+	w.importFile("json", small)
+}

@@ -1,0 +1,104 @@
+package httpapi
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// report collects the outcome of each line.
+type report struct {
+	list, format                              string
+	dry                                       bool
+	revs                                      []uint64
+	added, changed, left, refused, skipped, n int
+	notable, plain                            []api.ImportLine
+	withRemarks                               int // lines, listed or not
+	remarks                                   []string
+}
+
+// rev returns the rev of the last change, 0 for none.
+func (r *report) rev() uint64 {
+	if len(r.revs) == 0 {
+		return 0
+	}
+	return r.revs[len(r.revs)-1]
+}
+
+// recordRev records the rev of a command if it changed anything.
+func (r *report) recordRev(res *fsm.Result) {
+	if slices.ContainsFunc(res.Items, func(it todo.Item) bool { return it.Changed }) {
+		r.revs = append(r.revs, res.Rev)
+	}
+}
+
+// count returns the counter for an outcome.
+func (r *report) count(did string) *int {
+	switch did {
+	case api.DidAdd:
+		return &r.added
+	case api.DidChange:
+		return &r.changed
+	case api.DidLeave:
+		return &r.left
+	case api.DidRefuse:
+		return &r.refused
+	}
+	return &r.skipped
+}
+
+func (r *report) add(l api.ImportLine) {
+	*r.count(l.Did)++
+	r.n++
+	to := &r.plain
+	if len(l.Remarks) > 0 {
+		to = &r.notable
+		r.withRemarks++
+	}
+	if len(*to) < maxReported {
+		*to = append(*to, l)
+	}
+}
+
+// api returns the report as it is sent. If there are too many lines, those with remarks are kept.
+func (r *report) api() api.ImportReport {
+	lines := r.notable
+	if room := maxReported - len(lines); room > 0 {
+		lines = append(lines, r.plain[:min(room, len(r.plain))]...)
+	}
+	slices.SortStableFunc(lines, func(a, b api.ImportLine) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
+	if lines == nil {
+		lines = []api.ImportLine{}
+	}
+	return api.ImportReport{List: r.list, Format: r.format, DryRun: r.dry, Added: r.added, Changed: r.changed, Left: r.left, Refused: r.refused,
+		Skipped: r.skipped, Rev: r.rev(), Revs: r.revs, Lines: lines, Omitted: r.n - len(lines)}
+}
+
+// remark adds a remark about the whole file.
+func (r *report) remark(text string) {
+	if len(r.remarks) < maxFileRemarks && !slices.Contains(r.remarks, text) {
+		r.remarks = append(r.remarks, text)
+	}
+}
+
+// fullReport returns the report with the findings of the reader.
+func (im *importer) fullReport() api.ImportReport {
+	out := im.report.api()
+	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, im.report.remarks
+	if lost := im.report.withRemarks - maxReported; lost > 0 {
+		out.Remarks = append(out.Remarks, fmt.Sprintf("%d more lines have remarks and are not listed", lost))
+	}
+	for _, l := range im.lists.all {
+		out.Lists = append(out.Lists, l.ImportList)
+	}
+	return out
+}
+
+func (im *importer) refuse(line api.ImportLine, reason string) {
+	line.Did, line.Remarks = api.DidRefuse, []string{reason}
+	im.report.add(line)
+}

@@ -1,0 +1,35 @@
+// Package importjob holds the settings and findings that an import shares with the readers of package format.
+package importjob
+
+import (
+	"iter"
+	"sync/atomic"
+
+	"todod/httpapi/api"
+)
+
+// MaxLists limits the lists of one file. The report names each of them.
+const MaxLists = 10_000
+
+// Job is one import. The zero value is valid. Only Total may be used concurrently.
+type Job struct {
+	// Map assigns fields to columns. A key is a heading, or #N for the Nth column. The field "" leaves a column out.
+	Map map[string]string
+	// Split keeps the lists of the file apart. Otherwise their names become tags.
+	Split bool
+	// Sheets opens an xlsx file. The node supplies it, so that the command-line client does not link a spreadsheet library.
+	Sheets func(file []byte) ([]Sheet, error)
+	// Reserve is called before a reader keeps a large file in memory. An error stops the import. It may be nil.
+	Reserve func() error
+
+	Program string             // the program that wrote the file, if it was recognised
+	Columns []api.ImportColumn // the columns and JSON keys that were read or left out
+	Lists   []api.List         // the lists that the file declares, even empty ones
+	Total   atomic.Int64       // the rows counted so far, ahead of the import; 0 if the reader cannot look ahead
+}
+
+// Sheet is a sheet of a workbook.
+type Sheet struct {
+	Name string
+	Rows iter.Seq2[[]string, error] // all rows from the first, with dates in ISO 8601
+}

@@ -1,0 +1,98 @@
+package xlsx
+
+import (
+	"archive/zip"
+	"bytes"
+	"encoding/xml"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+)
+
+// The limits of a workbook. The library keeps all parts in memory, and builds a tree of everything but the rows.
+const (
+	// maxUnpacked limits the bytes of all parts. 100,000 rows of ten columns take about half of it.
+	maxUnpacked = 96 << 20
+	// maxSheets limits the sheets.
+	maxSheets = 256
+	// maxText limits the bytes of all cells. Many cells may refer to one long text.
+	maxText = 256 << 20
+	// maxElements limits the XML elements outside rows. A distinct text takes two.
+	maxElements = 1_000_000
+	// maxInRow limits the XML elements of a row, which has at most 16,384 cells.
+	maxInRow = 100_000
+	// maxDepth limits the nesting of XML elements.
+	maxDepth = 64
+	// maxToken limits the bytes of an XML tag or text. A cell has at most 32,767 characters.
+	maxToken = 1 << 20
+)
+
+// checkLimits checks the size and the XML of all parts. The library takes a syntax error for the end of a sheet.
+func checkLimits(file []byte) error {
+	archive, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
+	if err != nil {
+		return errDamaged
+	}
+	size := uint64(0)
+	for _, part := range archive.File {
+		if size += min(part.UncompressedSize64, maxUnpacked+1); size > maxUnpacked {
+			return fmt.Errorf("the workbook unpacks to more than %d MiB: save the sheet with the to-dos as CSV", maxUnpacked>>20)
+		}
+	}
+	elements := 0
+	for _, part := range archive.File {
+		if err := checkPart(part, &elements); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+var errComplex = errors.New("the workbook has too many texts or styles: save the sheet with the to-dos as CSV")
+
+// checkPart adds the elements of a part to elements.
+func checkPart(part *zip.File, elements *int) error {
+	r, err := part.Open()
+	if err != nil {
+		return errDamaged
+	}
+	defer r.Close()
+	isXML := strings.HasPrefix(part.Name, "xl/") && strings.HasSuffix(part.Name, ".xml")
+	limited := &io.LimitedReader{R: r}
+	dec := xml.NewDecoder(limited)
+	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
+	for depth, inRow, inData := 0, 0, false; ; {
+		limited.N = maxToken
+		token, err := dec.Token()
+		switch {
+		case err == io.EOF && limited.N > 0, err != nil && !isXML && depth == 0:
+			return nil
+		case limited.N == 0:
+			return errComplex
+		case err != nil && isXML:
+			return errDamaged
+		case err != nil: // a picture or a drawing
+			return nil
+		}
+		switch token := token.(type) {
+		case xml.EndElement:
+			depth--
+		case xml.StartElement:
+			if depth++; depth <= 2 {
+				inData = depth == 2 && token.Name.Local == "sheetData"
+			}
+			switch {
+			case !inData:
+				*elements++
+			case depth == 3 && token.Name.Local == "row":
+				inRow = 0
+			default:
+				inRow++
+			}
+			if *elements > maxElements || inRow > maxInRow || depth > maxDepth {
+				return errComplex
+			}
+		}
+	}
+}

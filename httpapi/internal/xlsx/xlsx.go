@@ -1,0 +1,147 @@
+// Package xlsx reads the cells of an Excel workbook as text, in bounded memory and without temporary files.
+package xlsx
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"iter"
+	"regexp"
+	"strings"
+
+	"github.com/xuri/excelize/v2"
+
+	"todod/httpapi/internal/importjob"
+)
+
+// Sheets returns the sheets of a workbook. Its errors are sentences for the person who sent the file.
+func Sheets(file []byte) (sheets []importjob.Sheet, err error) {
+	if err := checkLimits(file); err != nil {
+		return nil, err
+	}
+	defer recoverDamage(&err)
+	// With equal limits excelize makes no temporary files, so the workbook needs no Close.
+	f, err := excelize.OpenReader(bytes.NewReader(file), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: maxUnpacked, ShortDatePattern: "yyyy-mm-dd"})
+	if err != nil {
+		return nil, errDamaged
+	}
+	normaliseFormats(f)
+	book := &workbook{file: f}
+	for _, name := range f.GetSheetList() {
+		sheets = append(sheets, importjob.Sheet{Name: name, Rows: book.rows(name)})
+	}
+	if len(sheets) > maxSheets {
+		return nil, fmt.Errorf("the workbook has more than %d sheets: save the sheet with the to-dos as CSV", maxSheets)
+	}
+	return sheets, nil
+}
+
+var errDamaged = errors.New("the workbook is damaged: open it in a spreadsheet program and save it again")
+
+// recoverDamage turns a panic of the library into an error.
+func recoverDamage(err *error) {
+	if recover() != nil {
+		*err = errDamaged
+	}
+}
+
+type workbook struct {
+	file *excelize.File
+	text int // bytes in the cells read so far
+}
+
+func (b *workbook) rows(sheet string) iter.Seq2[[]string, error] {
+	return func(yield func([]string, error) bool) {
+		rows, err := b.file.Rows(sheet)
+		if err != nil {
+			yield(nil, errDamaged)
+			return
+		}
+		for rows.Next() {
+			if cells, err := b.cells(rows); !yield(cells, err) || err != nil {
+				return
+			}
+		}
+		if rows.Error() != nil {
+			yield(nil, errDamaged)
+		}
+	}
+}
+
+func (b *workbook) cells(rows *excelize.Rows) (cells []string, err error) {
+	defer recoverDamage(&err)
+	if cells, err = rows.Columns(); err != nil {
+		return nil, errDamaged
+	}
+	for _, cell := range cells {
+		if b.text += 1 + len(cell); b.text > maxText {
+			return nil, fmt.Errorf("the cells hold more than %d MiB of text: split the workbook", maxText>>20)
+		}
+	}
+	return cells, nil
+}
+
+// Built-in number formats (ECMA-376 part 1, section 18.8.30).
+const (
+	general  = 0
+	percent  = 10
+	date     = 14
+	clock    = 20
+	dateTime = 22
+)
+
+// normaliseFormats replaces each number format with an unambiguous one of the same kind. A cell that shows 4-Mar or 3/4/31 then
+// reads as 2031-03-04.
+func normaliseFormats(f *excelize.File) {
+	if f.Styles == nil || f.Styles.CellXfs == nil {
+		return
+	}
+	custom := map[int]int{}
+	if f.Styles.NumFmts != nil {
+		for _, format := range f.Styles.NumFmts.NumFmt {
+			custom[format.NumFmtID] = kindOfCode(format.FormatCode)
+		}
+	}
+	f.Styles.NumFmts = nil
+	for _, style := range f.Styles.CellXfs.Xf {
+		if id := style.NumFmtID; id != nil {
+			kind, ok := custom[*id]
+			if !ok {
+				kind = kindOfBuiltIn(*id)
+			}
+			*id = kind
+		}
+	}
+}
+
+func kindOfBuiltIn(id int) int {
+	switch {
+	case id == 9 || id == percent:
+		return percent
+	case id >= 14 && id <= 17, id >= 27 && id <= 31, id == 36, id >= 50 && id <= 58:
+		return date
+	case id >= 18 && id <= 21, id >= 32 && id <= 35:
+		return clock
+	case id == dateTime:
+		return dateTime
+	}
+	return general
+}
+
+// literals matches the parts of a format code that are no placeholders.
+var literals = regexp.MustCompile(`"[^"]*"|\[[^]]*]|\\.|general|standard`)
+
+func kindOfCode(code string) int {
+	code = literals.ReplaceAllString(strings.ToLower(code), "")
+	switch day, hour := strings.ContainsAny(code, "dy"), strings.Contains(code, "h"); {
+	case day && hour:
+		return dateTime
+	case day:
+		return date
+	case hour:
+		return clock
+	case strings.Contains(code, "%"):
+		return percent
+	}
+	return general
+}
