@@ -2,27 +2,29 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
 	"todod/cmd/todo/journal"
+	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
 )
 
 // exportFormat returns the requested format or else infers it from the file name.
 func exportFormat(name, file string) (string, error) {
-	if err := checkFormat(name); err != nil || name != "" {
+	if err := checkFormat(name, format.Names()); err != nil || name != "" {
 		return name, err
 	}
 	for _, name := range format.Names() {
@@ -33,46 +35,72 @@ func exportFormat(name, file string) (string, error) {
 	return format.JSON, nil
 }
 
-func checkFormat(name string) error {
-	if name != "" && !slices.Contains(format.Names(), name) {
-		return cli.UsageError("--format must be one of %s", strings.Join(format.Names(), ", "))
+func checkFormat(name string, names []string) error {
+	if name != "" && !slices.Contains(names, name) {
+		return cli.UsageError("--format must be one of %s", strings.Join(names, ", "))
 	}
 	return nil
 }
 
-func formatFlag(cmd *cobra.Command, name *string, otherwise string) {
-	cmd.Flags().StringVar(name, "format", "", "`FORMAT`: "+strings.Join(format.Names(), ", ")+"; by default "+otherwise)
-	_ = cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(format.Names(), cobra.ShellCompDirectiveNoFileComp))
+func formatFlag(cmd *cobra.Command, name *string, names []string, otherwise string) {
+	cmd.Flags().StringVar(name, "format", "", "`FORMAT`: "+strings.Join(names, ", ")+"; by default "+otherwise)
+	_ = cmd.RegisterFlagCompletionFunc("format", cobra.FixedCompletions(names, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // listAndFile completes a list and then a file.
 func (a *app) listAndFile(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-	if len(args) == 0 && !cli.Given(cmd.Flag("list")) {
+	if len(args) == 0 && !cli.Given(cmd.Flag("list")) && !cli.Given(cmd.Flag("all")) {
 		return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 	return nil, cobra.ShellCompDirectiveDefault
 }
 
+// listUnlessAll checks for a list and then least to one files. With --all there is no list.
+func listUnlessAll(all *bool, least int) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *all && (len(args) < least || len(args) > 1):
+			return cli.UsageError("--all takes a file and no list")
+		case *all:
+			return nil
+		case least == 1:
+			return cobra.ExactArgs(2)(cmd, args)
+		}
+		return cobra.RangeArgs(1, 2)(cmd, args)
+	}
+}
+
 func (a *app) exportCommand() *cobra.Command {
-	var format string
+	var name string
+	var all bool
 	var opt api.ReadOptions
 	cmd := &cobra.Command{
 		Use: "export LIST [FILE]", Short: "write a list to a file or to standard output",
-		Long:    "Writes a list as it is at one moment. An existing file is replaced only once the export is complete. Devices and pipes are written to.",
-		Example: "  todo export bob bob.json\n  todo export bob bob.ics\n  todo export bob --format taskwarrior | task import",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: a.listAndFile,
+		Long: `Writes a list as it is at one moment. An existing file is replaced only once the export is complete. Devices and pipes are written to.
+
+--all in place of LIST writes all lists that you own as one JSON file, which 'todo import --all' reads.`,
+		Example: "  todo export bob bob.json\n  todo export bob bob.ics\n  todo export bob --format taskwarrior | task import\n  todo export --all lists.json",
+		Args:    listUnlessAll(&all, 0), ValidArgsFunction: a.listAndFile,
 	}
-	formatFlag(cmd, &format, "from the name of the file, else json")
+	formatFlag(cmd, &name, format.Names(), "from the name of the file, else json")
+	cmd.Flags().BoolVar(&all, "all", false, "export all lists that you own")
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		file := ""
-		if len(args) == 2 {
-			file = args[1]
+		if len(args) == 2 || all && len(args) == 1 {
+			file = args[len(args)-1]
 		}
-		format, err := exportFormat(format, file)
-		if err != nil {
-			return err
+		var d *api.Download
+		name, err := exportFormat(name, file)
+		switch {
+		case err != nil:
+		case !all:
+			d, err = c.Export(ctx, a.resolveShared(ctx, c, args[0]), name, zone(a.now()), opt)
+		case name != format.JSON:
+			err = cli.UsageError("--all writes only JSON: name a .json file, or export one list as %s", name)
+		default:
+			d, err = c.ExportAll(ctx, opt)
+			err = explainOldNode(err)
 		}
-		d, err := c.Export(ctx, a.resolveShared(ctx, c, args[0]), format, zone(a.now()), opt)
 		if err != nil {
 			return err
 		}
@@ -104,64 +132,136 @@ func (a *app) exportTo(w io.Writer, d io.Reader) error {
 	return err
 }
 
+// explainOldNode explains the answer of a node that lacks the routes for all lists.
+func explainOldNode(err error) error {
+	if e := api.AsError(err); e != nil && e.Status == http.StatusNotFound && e.Import == nil {
+		return errors.New("this node is too old for --all: upgrade it, or name a list")
+	}
+	return err
+}
+
+// importFlags are the flags of todo import.
+type importFlags struct {
+	api.ImportOptions
+	format   string
+	yes, all bool
+	columns  []string
+}
+
 func (a *app) importCommand() *cobra.Command {
-	var format string
-	var yes bool
-	var opt api.ImportOptions
+	var f importFlags
 	cmd := &cobra.Command{
 		Use: "import LIST FILE", Short: "add the to-dos of a file to a list; - is standard input",
-		Long: `Adds the to-dos of a file to a list. The format is recognised from the content. Plain text can be anything,
-so todo shows its first lines and asks before it reads each line as a to-do (todo.txt).
+		Long: `Adds the to-dos of a file to a list. It reads CSV, xlsx, JSON, iCalendar, Markdown checklists, todo.txt, and the exports of
+Todoist, TickTick, Trello, Wekan, Vikunja, Microsoft To Do, Outlook, Google Tasks, Tasks.org, Taskwarrior, Asana and Notion.
+The format is recognised from the content. Plain text can be anything, so todo shows its first lines and asks before it reads
+each line as a to-do (todo.txt).
+
+The report says which column became which field, and names everything that was left out. --map corrects a column.
+--all in place of LIST imports each list of the file into your list of that name. 'todo undo' reverts the whole import.
 
 To-dos that the list has already are updated, so the same file can be imported again, for example after a failure. --dry-run
 shows what would happen.`,
-		Example: "  todo import bob Todoist.csv --dry-run\n  todo import bob todo.txt --format todotxt\n  task export | todo import work -",
-		Args:    cobra.ExactArgs(2), ValidArgsFunction: a.listAndFile,
+		Example: "  todo import bob Todoist.csv --dry-run\n  todo import bob plan.xlsx --map 'Complete by=date'\n  todo import --all backup.zip\n" +
+			"  todo import bob todo.txt --format todotxt\n  task export | todo import work -",
+		Args: listUnlessAll(&f.all, 1), ValidArgsFunction: a.listAndFile,
 	}
-	formatFlag(cmd, &format, "recognised from the file")
-	cmd.Flags().StringVar(&opt.Order, "date-order", "", "how the file writes 5 June: `ORDER` dmy (5/6) or mdy (6/5); by default inferred from its dates")
-	cmd.Flags().BoolVarP(&opt.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
-	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters")
-	yesFlag(cmd, &yes)
+	formatFlag(cmd, &f.format, format.ImportNames(), "recognised from the file")
+	cmd.Flags().BoolVar(&f.all, "all", false, "import each list of the file into a list of its own")
+	cmd.Flags().StringArrayVar(&f.columns, "map", nil, "`COLUMN=FIELD`: read a column as title, date, done, notes, tags or another field; COLUMN= leaves it out (repeatable)")
+	cmd.Flags().StringVar(&f.Order, "date-order", "", "how the file writes 5 June: `ORDER` dmy (5/6) or mdy (6/5); by default inferred from its dates")
+	cmd.Flags().BoolVarP(&f.DryRun, "dry-run", "n", false, "show what would happen, and change nothing")
+	cmd.Flags().StringVar(&f.Key, "key", "", "idempotency `KEY` of 16-128 visible characters")
+	yesFlag(cmd, &f.yes)
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if err := checkFormat(format); err != nil {
+		if err := cmp.Or(checkFormat(f.format, format.ImportNames()), f.readMap(ctx, c)); err != nil {
 			return err
 		}
-		from, err := openImport(cmd, args[1])
+		from, err := openImport(cmd, args[len(args)-1])
 		if err != nil {
 			return err
 		}
 		if f, ok := from.(io.Closer); ok {
 			defer f.Close()
 		}
-		if format == "" {
-			if format, err = detectFormat(cmd, from, yes); err != nil {
+		if f.format == "" && len(f.Map) == 0 {
+			if f.format, err = detectFormat(cmd, from, f.yes); err != nil {
 				return err
 			}
 		}
-		created := false
-		if !opt.DryRun {
-			if created, err = a.confirmCreate(ctx, c, cmd, args[0], yes); err != nil {
-				return err
-			}
-		}
-		opt.TZ = zone(a.now())
-		report, _, err := c.Import(ctx, args[0], format, from, opt)
-		if err != nil {
-			return err
-		}
-		a.printCreated(cmd, created && report.Rev > 0, report.List)
-		if report.Rev > 0 {
-			a.record(cmd, journal.Step{List: report.List, Revs: report.Revs, What: "import " + args[1]})
-		}
-		return a.printReport(cmd, report)
+		return a.importFile(ctx, c, cmd, args, from, &f)
 	})
 	return cmd
 }
 
+// readMap converts the --map flags.
+func (f *importFlags) readMap(ctx context.Context, c *api.Client) error {
+	if len(f.columns) == 0 {
+		return nil
+	}
+	f.Map = map[string]string{}
+	for _, pair := range f.columns {
+		at := strings.LastIndexByte(pair, '=')
+		if _, twice := f.Map[pair[:max(0, at)]]; at < 1 || twice {
+			return cli.UsageError("--map must be COLUMN=FIELD, once for each column, such as --map 'Complete by=date'")
+		}
+		f.Map[pair[:at]] = pair[at+1:]
+	}
+	version, err := c.ClusterVersion(ctx)
+	if err == nil && version < 2 {
+		err = errors.New("--map needs cluster version 2: upgrade all nodes, or rename the column in the file")
+	}
+	return err
+}
+
+// importFile sends the file, records the step for undo and prints the report.
+func (a *app) importFile(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, from io.ReadSeeker, f *importFlags) (err error) {
+	list, file, send, created := args[0], args[len(args)-1], c.Import, false
+	if f.all {
+		list, send = cmp.Or(a.namedList(cmd), listOfFile(file), a.list), c.ImportAll
+	} else if !f.DryRun {
+		if created, err = a.confirmCreate(ctx, c, cmd, list, f.yes); err != nil {
+			return err
+		}
+	}
+	f.TZ = zone(a.now())
+	erase := showProgress(cmd.ErrOrStderr(), &f.ImportOptions)
+	report, _, err := send(ctx, list, f.format, from, f.ImportOptions)
+	erase()
+	if e := api.AsError(err); e != nil && e.Import != nil { // the part that was imported can be undone too
+		report = *e.Import
+	}
+	step := journal.Step{List: report.List, Revs: report.Revs, What: "import " + file}
+	if f.all {
+		err = explainOldNode(err)
+		for _, l := range slices.Backward(report.Lists) {
+			if step.List, step.Lists = l.Name, append(step.Lists, l.Name); l.Created && !f.DryRun {
+				step.Created = append(step.Created, l.Name)
+			}
+		}
+	}
+	if len(step.Revs)+len(step.Created) > 0 {
+		a.record(cmd, step)
+	}
+	if err != nil {
+		return err
+	}
+	a.printCreated(cmd, created && report.Rev > 0, report.List)
+	return a.printReport(cmd, report, f.all)
+}
+
+// listOfFile returns the name of a file as the name of a list, or "" if it makes none.
+func listOfFile(file string) string {
+	name, err := todo.ListName(strings.TrimSuffix(filepath.Base(file), filepath.Ext(file)))
+	if err != nil || file == "-" {
+		return ""
+	}
+	return name
+}
+
 // detectFormat returns "" if the node will detect the file's format, or todo.txt for plain text if the user agrees.
 func detectFormat(cmd *cobra.Command, from io.ReadSeeker, yes bool) (string, error) {
-	head, err := io.ReadAll(io.LimitReader(from, format.DetectBytes))
+	head, err := io.ReadAll(io.LimitReader(from, 8*format.DetectBytes)) // as much as a node looks at
 	if err == nil {
 		_, err = from.Seek(0, io.SeekStart)
 	}
@@ -201,35 +301,4 @@ func openImport(cmd *cobra.Command, file string) (io.ReadSeeker, error) {
 	}
 	all, err := io.ReadAll(in)
 	return bytes.NewReader(all), err
-}
-
-// printReport prints the import counts and the lines that have remarks.
-func (a *app) printReport(cmd *cobra.Command, r api.ImportReport) error {
-	cells := func(l api.ImportLine) []string {
-		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
-	}
-	err := printable[api.ImportLine]{whole: r, rows: r.Lines, head: []string{"line", "did", "id", "remarks"}, cells: cells, text: func(w io.Writer) error {
-		for _, l := range r.Lines {
-			if len(l.Remarks) == 0 {
-				continue
-			}
-			if _, err := fmt.Fprintf(w, "line %d: %s: %s\n", l.Line, cli.Safe(l.Did), cli.Safe(strings.Join(l.Remarks, "; "))); err != nil {
-				return err
-			}
-		}
-		would := ""
-		if r.DryRun {
-			would = "nothing was changed; this would be: "
-		}
-		_, err := fmt.Fprintf(w, "%s: %sadded %d, changed %d, left %d, refused %d, skipped %d\n", cli.Safe(r.List), would, r.Added, r.Changed, r.Left, r.Refused, r.Skipped)
-		return err
-	}}.print(cmd, a.Output)
-	if err == nil && r.Refused > 0 {
-		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
-		if r.DryRun {
-			err = fmt.Errorf("%s would be refused", cli.Count(r.Refused, "to-do", "to-dos"))
-		}
-		return &cli.Error{Code: cli.Failed, Err: err}
-	}
-	return err
 }

@@ -32,6 +32,9 @@ type Step struct {
 	Made    []uint64  `json:"made,omitempty"`   // the revs of an interrupted undo or redo
 	Passed  bool      `json:"passed,omitempty"` // undoing it failed, so the next undo skips it
 	At      time.Time `json:"at"`
+
+	Lists   []string `json:"lists,omitempty"`   // all lists of an import of several
+	Created []string `json:"created,omitempty"` // those that it created; undo deletes them if they are empty
 }
 
 // Journal is the file with the steps, newest first. Several programs may use it at the same time.
@@ -70,11 +73,14 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		if len(s.Undone) > 0 || s.Passed {
 			continue
 		}
-		if len(s.Revs) == 0 {
+		if len(s.Revs)+len(s.Created) == 0 {
 			return s, api.BatchResult{}, errors.Join(fmt.Errorf("%q cannot be undone", s.What), j.skip(s))
 		}
 		res, made, left, err := undoRevs(ctx, c, s.Revs, opt)
 		made = append(slices.Clone(s.Made), made...)
+		if len(left) == 0 {
+			made = append(made, deleteEmpty(ctx, c, s.Created)...)
+		}
 		switch {
 		case len(left) > 0: // interrupted; the next undo resumes
 			return s, res, cmp.Or(j.replace(s, func(s *Step) { s.Revs, s.Made = left, made }), err)
@@ -84,6 +90,20 @@ func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.W
 		return s, res, j.replace(s, func(s *Step) { s.Undone, s.Made = made, nil })
 	}
 	return Step{}, api.BatchResult{}, ErrNothing
+}
+
+// deleteEmpty moves the empty ones of these lists to the trash and returns the revs. A list stays if that fails.
+func deleteEmpty(ctx context.Context, c *api.Client, lists []string) (made []uint64) {
+	for _, name := range lists {
+		l, read, err := c.List(ctx, name, api.ReadOptions{})
+		if err != nil || l.Entries > 0 {
+			continue
+		}
+		if meta, err := c.DeleteList(ctx, name, api.WriteOptions{IfMatch: read.ETag}); err == nil && meta.Rev > 0 {
+			made = append(made, meta.Rev)
+		}
+	}
+	return made
 }
 
 // Redo reapplies the most recently undone step.
@@ -110,7 +130,9 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 
 // steps returns this cluster's steps for list, or for all lists if list is "".
 func (j Journal) steps(list string) []Step {
-	return slices.DeleteFunc(j.Steps(), func(s Step) bool { return s.Cluster != j.Cluster || list != "" && s.List != list })
+	return slices.DeleteFunc(j.Steps(), func(s Step) bool {
+		return s.Cluster != j.Cluster || list != "" && s.List != list && !slices.Contains(s.Lists, list)
+	})
 }
 
 // undoRevs undoes revs in reverse order and returns the new revs in made. It skips a rev that conflicts or has expired, and

@@ -1,0 +1,98 @@
+package main
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+// showProgress makes an import show its progress, if w is a terminal. erase removes the line.
+func showProgress(w io.Writer, opt *api.ImportOptions) (erase func()) {
+	const clearLine = "\r\x1b[K"
+	shown := false
+	if cli.Terminal(w) {
+		opt.Imported = func(p api.ImportProgress) {
+			switch shown = true; {
+			case p.Handled == 0:
+				fmt.Fprint(w, clearLine+"reading the file")
+			case p.Total == 0:
+				fmt.Fprintf(w, clearLine+"importing: %d to-dos", p.Handled)
+			default:
+				fmt.Fprintf(w, clearLine+"importing: %d of %d rows (%d%%)", p.Handled, p.Total, 100*p.Handled/p.Total)
+			}
+		}
+	}
+	return func() {
+		if shown {
+			fmt.Fprint(w, clearLine)
+		}
+	}
+}
+
+// printReport prints the import counts and the lines that have remarks.
+func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) error {
+	cells := func(l api.ImportLine) []string {
+		return []string{strconv.Itoa(l.Line), l.Did, id(l.ID), strings.Join(l.Remarks, "; ")}
+	}
+	err := printable[api.ImportLine]{whole: r, rows: r.Lines, head: []string{"line", "did", "id", "remarks"}, cells: cells, text: func(w io.Writer) error {
+		return writeReport(w, &r, all)
+	}}.print(cmd, a.Output)
+	if err == nil && r.Refused > 0 {
+		err = fmt.Errorf("%s refused, the others were imported", cli.Count(r.Refused, "to-do was", "to-dos were"))
+		if r.DryRun {
+			err = fmt.Errorf("%s would be refused", cli.Count(r.Refused, "to-do", "to-dos"))
+		}
+		return &cli.Error{Code: cli.Failed, Err: err}
+	}
+	return err
+}
+
+func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
+	w := bufio.NewWriter(to)
+	say := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(fmt.Sprintf(format, args...))) }
+	if r.Program != "" && r.Program != "todod" {
+		say("read as an export of %s", r.Program)
+	}
+	var mapped, remarks []string
+	for _, c := range r.Columns {
+		if pair := c.Name + "=" + c.Field; c.Field != "" && c.Field != c.Name && !slices.Contains(mapped, pair) {
+			mapped = append(mapped, pair)
+		}
+		if c.Remark != "" {
+			remarks = append(remarks, fmt.Sprintf("column %q: %s", c.Name, c.Remark))
+		}
+	}
+	if mapped != nil {
+		say("columns: %s (--map changes them)", strings.Join(mapped, ", "))
+	}
+	for _, remark := range append(remarks, r.Remarks...) {
+		say("%s", remark)
+	}
+	for _, l := range r.Lines {
+		if len(l.Remarks) > 0 {
+			say("%s %d: %s: %s", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did, strings.Join(l.Remarks, "; "))
+		}
+	}
+	subject, would := r.List, ""
+	if all {
+		subject = cli.Count(len(r.Lists), "list", "lists")
+		for _, l := range r.Lists {
+			say("%s%s: %s", l.Name, map[bool]string{true: " (new)"}[l.Created], cli.Count(l.Entries, "to-do", "to-dos"))
+		}
+	} else if len(r.Lists) > 1 {
+		say("the file has %d lists: 'todo import --all FILE' keeps them apart", len(r.Lists))
+	}
+	if r.DryRun {
+		would = "nothing was changed; this would be: "
+	}
+	say("%s: %sadded %d, changed %d, left %d, refused %d, skipped %d", subject, would, r.Added, r.Changed, r.Left, r.Refused, r.Skipped)
+	return w.Flush()
+}
