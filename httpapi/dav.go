@@ -120,10 +120,8 @@ func (d *dav) path(escaped string) error {
 		}
 		*to = name
 	}
-	if text, ok := strings.CutPrefix(todo.UIDOf(d.file), slashPrefix); ok {
-		if uid, err := base64.RawURLEncoding.DecodeString(text); err == nil && bytes.ContainsRune(uid, '/') {
-			d.file = string(uid) + ".ics"
-		}
+	if file, ok := decodedFile(d.file); ok {
+		d.file = file
 	}
 	return nil
 }
@@ -134,10 +132,27 @@ const slashPrefix = "uid64-"
 
 // fileSegment returns the last segment of the address of a to-do.
 func fileSegment(file string) string {
-	if strings.ContainsRune(file, '/') {
+	if needsEncoding(file) {
 		return slashPrefix + base64.RawURLEncoding.EncodeToString([]byte(todo.UIDOf(file))) + ".ics"
 	}
 	return caldav.Segment(file)
+}
+
+// needsEncoding reports whether a file name has a slash, or could be mistaken for an encoded name.
+func needsEncoding(file string) bool {
+	_, encoded := decodedFile(file)
+	return encoded || strings.ContainsRune(file, '/')
+}
+
+// decodedFile returns the file name that fileSegment has encoded in a segment.
+func decodedFile(segment string) (file string, ok bool) {
+	text, ok := strings.CutPrefix(todo.UIDOf(segment), slashPrefix)
+	if !ok {
+		return "", false
+	}
+	uid, err := base64.RawURLEncoding.DecodeString(text)
+	file = string(uid) + ".ics"
+	return file, err == nil && needsEncoding(file)
 }
 
 // open opens the view that the request reads.

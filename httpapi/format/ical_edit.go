@@ -3,6 +3,7 @@ package format
 import (
 	"bytes"
 	"cmp"
+	"reflect"
 	"slices"
 	"time"
 
@@ -14,7 +15,7 @@ import (
 // may differ from after in its dates, its reminders and x. If next is true, before was completed and after has the next date
 // and rule of its series. clock is that of the list. The result is nil if the change needs nothing more.
 func EditObject(before, after *Entry, next bool, clock due.Clock) *Entry {
-	ed := edit{before: before, after: after, clock: clock}
+	ed := edit{before: before, after: after, clock: cmp.Or(clock, defaultClock())}
 	if !ed.needed(next) {
 		return nil
 	}
@@ -33,7 +34,7 @@ func EditObject(before, after *Entry, next bool, clock due.Clock) *Entry {
 		ed.todoSet.anchor = ed.anchor
 	}
 	if after.Done != before.Done {
-		ed.status()
+		ed.status(next)
 	}
 	if next {
 		ed.next()
@@ -59,22 +60,39 @@ func sameDates(a, b *Entry) bool {
 // needed reports whether x may have to follow the change.
 func (ed *edit) needed(next bool) bool {
 	a, b := ed.before, ed.after
-	has := func(key string) bool { return bytes.Contains(b.X, []byte(`"`+key)) }
-	switch {
-	case b.Date == "" && b.Time+b.Repeat != "", b.Time == "" && b.TZ != "": // the list refuses these
+	if b.Date == "" && b.Time+b.Repeat != "" || b.Time == "" && b.TZ != "" { // the list refuses these
 		return false
-	case !has(icalField) && !has(startField):
+	}
+	if sameDates(a, b) && a.Repeat == b.Repeat && a.Done == b.Done && slices.Equal(a.Remind, b.Remind) && !bytes.Contains(b.X, []byte(otherField)) {
+		return false
+	}
+	was, is := icalXOf(a.X), icalXOf(b.X)
+	if was.rest, is.rest = "", ""; reflect.DeepEqual(is, icalX{}) {
 		return next && seriesOf(a).Anchor != seriesOf(b).Anchor
 	}
-	return has(otherField) || !sameDates(a, b) || a.Repeat != b.Repeat || a.Done != b.Done || !slices.Equal(a.Remind, b.Remind)
+	return reflect.DeepEqual(was, is) // otherwise the change brings its own object
 }
 
-func (ed *edit) status() {
-	if !ed.after.Done {
-		ed.master.setStatus("NEEDS-ACTION")
+// status completes the to-do, or opens it at its current occurrence, even if that was finished or excluded.
+func (ed *edit) status(next bool) {
+	if ed.after.Done {
+		ed.master.setStatus("COMPLETED")
 		return
 	}
-	ed.master.setStatus("COMPLETED")
+	if ed.master.setStatus("NEEDS-ACTION"); next || ed.rule() == "" {
+		return
+	}
+	if override, _ := ed.current(); override != nil {
+		override.setStatus("NEEDS-ACTION")
+	}
+	at := ed.regular()
+	ed.retarget(at, func(id moment, override bool) moment {
+		if !override && at.dueDate(id) == at.due.date() {
+			return moment{}
+		}
+		return id
+	})
+	ed.fold()
 }
 
 // texts passes changed fields on to the overrides that had the same value as the series.
