@@ -1,0 +1,39 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+func init() {
+	goldenSteps = append(goldenSteps, func(n *node) {
+		moveToWaitingSubtask(n)
+		op := patchDone("dav to", 1)
+		op.Derived = &todo.Fields{Set: todo.FieldDate | todo.FieldX, Date: "2031-03-04", More: &todo.More{X: `{"dtstart":""}`}}
+		n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
+	})
+}
+
+func moveToWaitingSubtask(n *node) {
+	parent, child := addOp("dav from", "parent"), addOp("dav to", "child")
+	parent.Fields.More, child.Fields.More = &todo.More{UID: "p", File: "name"}, &todo.More{Above: "p"}
+	n.do(todoCommand(parent), todoCommand(child), todoCommand(todo.Op{Kind: todo.Move, List: "dav from", ID: 1, To: "dav to"}))
+}
+
+// Only under the rules of version 2 does a moved entry keep its file name and get its waiting subtasks.
+func TestMovedFile(t *testing.T) {
+	for current, n := range map[bool]*node{false: newNode(t), true: newCurrentNode(t)} {
+		moveToWaitingSubtask(n)
+		v := n.view()
+		child, _ := v.Entry("dav to", 1)
+		_, named := v.File("dav to", "name")
+		if named != current || (child.More.Parent == 2) != current {
+			t.Errorf("at version %d the name stayed: %v; the subtask has %+v", v.Version(), named, child.More)
+		}
+		if row, ok := v.TrashedFile("dav from", "name"); !ok || row.ID != 2 {
+			t.Errorf("the old list has %+v", row)
+		}
+		v.Close()
+	}
+}
