@@ -69,3 +69,20 @@ func TestDAVWithAccounts(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 }
+
+// Over the quota a client learns why it cannot add a to-do, and can still complete one.
+func TestDAVOverQuota(t *testing.T) {
+	p := newPeople(t, "ann")
+	p.as("ann", "MKCALENDAR", "/dav/me/home/", "").want(201, "")
+	put := func(uid, line string) *answer {
+		return p.as("ann", "PUT", "/dav/me/home/"+uid, vtodo("UID:"+uid, "DUE:24310303", "RRULE:FREQ=DAILY", "X-A:"+strings.Repeat("a", 45<<10), line), calendarType)
+	}
+	for uid := range strings.SplitSeq("abcdefghijklmnopqrstuvwx", "") {
+		put(uid, "").want(201, "")
+	}
+	p.change(fsm.SetSetting{Name: fsm.SettingQuota, Value: "1"}, fsm.Root)
+	if a := put("y", "").want(507, ""); !strings.Contains(a.body, "<D:quota-not-exceeded/>") {
+		t.Error(a.body)
+	}
+	put("a", "STATUS:COMPLETED").want(204, "")
+}

@@ -188,7 +188,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd 
 		finish.ID, finish.IDOf = old.ID, 0
 		was = davEntry(r, l, old)
 	}
-	p.object.Clock = listClock(r, l)
+	p.object.Clock, p.object.Regular = listClock(r, l), r.Version() < 2
 	e := p.object.Entry(was)
 	op.Fields = p.fields(e, was)
 	// Only a patch advances a series, so the to-do is stored as open and then completed.

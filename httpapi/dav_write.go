@@ -49,6 +49,9 @@ func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.
 	if res.Code == fsm.Forbidden {
 		return res, davFail(http.StatusForbidden, caldav.DAV, "need-privileges")
 	}
+	if res.Code == fsm.OverQuota { // RFC 4331, section 6
+		return res, davFail(http.StatusInsufficientStorage, caldav.DAV, "quota-not-exceeded")
+	}
 	if res.Code != todo.OK {
 		return res, refused(&res, false)
 	}

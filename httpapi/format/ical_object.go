@@ -40,6 +40,9 @@ type Object struct {
 	At    time.Time // time of that completion; zero if not given
 	Ended bool      // the whole series is cancelled or over, so it must not advance
 	Clock due.Clock // of the list; the caller may set it for alarms that refer to a floating start
+	// Regular makes Entry use the dates of the series, even if its first occurrence was moved. Set it if EditObject will not be
+	// called on completion, because the series would then keep the time of that occurrence.
+	Regular bool
 
 	todos *todoSet
 	zones map[string][]string
@@ -113,6 +116,7 @@ func objectOf(e *Entry) *Object {
 
 // read returns the fields that the object describes. A reminder of old at the due time stays an instant.
 func (o *Object) read(old *Entry) *vtodo {
+	o.todos.unmoved = o.Regular
 	v := o.todos.read(o.Clock, func(instant string) bool { return old != nil && slices.Contains(old.Remind, instant) })
 	e, keep := v.e, v.e.keep
 	e.Priority, e.keep = fromDAV(e.Priority), nil
@@ -133,7 +137,7 @@ func (o *Object) Entry(old *Entry) *Entry {
 	if sent == nil {
 		return o.merge(old, nil)
 	}
-	sent.Clock = o.Clock
+	sent.Clock, sent.Regular = o.Clock, o.Regular
 	seen := sent.read(old)
 	e, echo := o.merge(old, seen), sent.merge(old, seen)
 	e.Updated, e.Created = echo.Updated, echo.Created

@@ -24,8 +24,9 @@ type todoSet struct {
 	overrides []*component // with a RECURRENCE-ID
 	anchor    recur.Anchor // of the RRULE, if it fits both dates or neither
 
-	dav bool // it comes from a CalDAV client, not from a file
-	own bool // todod wrote the file
+	dav     bool // it comes from a CalDAV client, not from a file
+	own     bool // todod wrote the file
+	unmoved bool // see Object.Regular
 }
 
 // regular returns the dates of the master. Some programs write DTSTART instead of DUE.
@@ -139,7 +140,7 @@ func (s *todoSet) spanOf(override *component, regular span) span {
 // current returns the override of the first occurrence, or nil, and the dates of that occurrence.
 func (s *todoSet) current() (*component, span) {
 	regular := s.regular()
-	if len(s.overrides) > 0 && s.rule() != "" {
+	if len(s.overrides) > 0 && !s.unmoved && s.rule() != "" {
 		for _, c := range s.overrides {
 			if regular.dueDate(s.id(c)) == regular.due.date() {
 				return c, s.spanOf(c, regular)
