@@ -5,7 +5,7 @@ import "net/http"
 // davPath stands for all paths below /dav/: see dav.go.
 const davPath = "/dav/{path}"
 
-// davRoutes are the routes of the CalDAV server. OpenAPI cannot describe WebDAV, so README.md does.
+// davRoutes are the routes of the CalDAV server. OpenAPI cannot describe WebDAV, so deploy/docs/caldav.md does.
 var davRoutes = []route{
 	{"OPTIONS", davPath, serveDAV(optionsDAV), nil, about{id: "davOptions", who: anyone, does: "Tell a CalDAV client what the server can do", how: webDAV}},
 	{"PROPFIND", davPath, serveDAV(propfind), nil, about{id: "davFind", who: lists, does: "Read properties of the home, of lists and of to-dos", how: webDAV}},
