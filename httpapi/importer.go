@@ -211,7 +211,7 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 	made := map[uint64]madeEntry{} // by hash
 	for i, it := range part {
 		parent, parentOf, known := im.parent(r, it, made)
-		old, there := r.UID(it.list, it.uid)
+		old, there := entryByUID(r, it.list, it.uid)
 		if !there && parent != 0 {
 			old, there = im.findFormer(r, it, parent)
 		}
@@ -288,7 +288,7 @@ func (im *importer) parent(r *server.Reading, it *item, made map[uint64]madeEntr
 		return m.id, m.op, true
 	}
 	if it.parent != "" {
-		if e, ok := r.UID(it.list, it.parent); ok {
+		if e, ok := entryByUID(r, it.list, it.parent); ok {
 			return e.ID, 0, true
 		}
 	}
