@@ -51,7 +51,9 @@ var ErrNothing = errors.New("no step is left")
 func (j Journal) Steps() []Step {
 	var all []Step
 	content, err := os.ReadFile(j.File)
-	if err != nil || json.Unmarshal(content, &all) != nil {
+	if errors.Is(err, os.ErrNotExist) {
+		all = j.format0Steps()
+	} else if err != nil || json.Unmarshal(content, &all) != nil {
 		return nil
 	}
 	return slices.DeleteFunc(all, func(s Step) bool { return j.Now().Sub(s.At) > kept })
