@@ -48,7 +48,7 @@ func (f *Follower) changes(v *View, since uint64, limit, size int, only *Names) 
 	s := sight{v: v, past: &f.past, followed: &f.names}
 	upto = max(since, v.meta.Rev)
 	v.scanChanges(v.as.cred.Person, since, func(rev uint64, payload []byte) bool {
-		if c, ok := changeOf(&f.names, rev, payload); ok && s.show(&c, only) {
+		if c, ok := changeOf(&f.names, rev, &reader{b: payload}); ok && s.show(&c, only) {
 			changes = append(changes, c)
 		}
 		if size -= len(payload); len(changes) >= limit || size <= 0 {

@@ -21,11 +21,12 @@ type Change struct {
 	private  bool      // the cluster has accounts
 }
 
-func decodeChange(rev uint64, b []byte) Change {
-	in := &reader{b: b}
-	c := Change{Rev: rev, Time: in.int(), audience: in.audience(), Items: in.items()}
-	in.bad = in.bad || c.audience != nil && len(c.audience.lists) != len(c.Items)
-	in.must()
+func decodeChange(rev uint64, b []byte) Change { return (&reader{b: b}).change(rev) }
+
+func (r *reader) change(rev uint64) Change {
+	c := Change{Rev: rev, Time: r.int(), audience: r.audience(), Items: r.items()}
+	r.bad = r.bad || c.audience != nil && len(c.audience.lists) != len(c.Items)
+	r.must()
 	return c
 }
 
@@ -68,11 +69,11 @@ func (v *View) Changes(list string, since uint64, limit, size int) (changes []Ch
 }
 
 // changeOf decodes a change. ok is false if it is about other lists only; most of these are not even decoded.
-func changeOf(names *Names, rev uint64, payload []byte) (c Change, ok bool) {
-	if names.Same(rev) && !bytes.Contains(payload, []byte(names.now)) {
+func changeOf(names *Names, rev uint64, in *reader) (c Change, ok bool) {
+	if names.Same(rev) && !bytes.Contains(in.b, []byte(names.now)) {
 		return c, false
 	}
-	c = decodeChange(rev, payload)
+	c = in.change(rev)
 	return c, slices.ContainsFunc(c.Items, func(it todo.Item) bool { return names.concerns(rev, &it) })
 }
 
@@ -107,6 +108,7 @@ type Delta struct {
 	Entries  []todo.Entry // changed entries, in the view's state
 	Gone     []uint64     // IDs of entries that are no longer in the list
 	Replaced bool         // another list has the name now: read all of it
+	Cut      bool         // one change exceeds LimitPages: also read all entries with higher IDs than the last of Entries
 }
 
 // Delta returns what changed in a list after a rev, under whatever name it had. It stops once it has limit entries or
@@ -125,11 +127,17 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 	if d.Upto = max(since, v.meta.Rev); l.Num != 0 && l.Rev <= since {
 		return d, true
 	}
-	ids, seen := []uint64(nil), map[uint64]bool{}
+	ids, seen, budget := []uint64(nil), map[uint64]bool{}, v.pages
 	owner, _ := v.as.owner(names.now)
 	v.scanChanges(owner, since, func(rev uint64, payload []byte) bool {
 		size -= len(payload)
-		c, _ := changeOf(&names, rev, payload)
+		c, concerns := changeOf(&names, rev, &reader{b: payload, buf: &entryBuffer{}}) // only IDs are needed, so no text is copied
+		if concerns {
+			if budget.size += len(payload); budget.full() && len(ids) > 0 {
+				d.Upto = rev - 1
+				return false
+			}
+		}
 		for i := range c.Items {
 			it := &c.Items[i]
 			if it.Kind == todo.Ring { // it changed nothing in the entry
@@ -152,16 +160,28 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		}
 		return true
 	})
+	if budget.full() {
+		slices.Sort(ids) // for Cut
+	}
+	v.fillDelta(&d, l.Num, ids)
+	return d, true
+}
+
+// fillDelta adds the entries with the given IDs, or that they are gone.
+func (v *View) fillDelta(d *Delta, num uint64, ids []uint64) {
+	budget, buf := v.pages, &entryBuffer{}
 	for _, id := range ids {
-		e, there := v.rows.entry(l.Num, id)
-		switch {
-		case !there:
+		switch row := v.rows.Get(numKey(tabEntry, num, id)); {
+		case row == nil:
 			d.Gone = append(d.Gone, id)
-		case e.Rev <= d.Upto:
-			d.Entries = append(d.Entries, e)
+		case buf.decode(row).Rev > d.Upto:
+		case budget.full() && slices.IsSorted(ids):
+			d.Cut = true
+		default:
+			d.Entries = append(d.Entries, buf.entry.Clone())
+			budget.size += len(row)
 		}
 	}
-	return d, true
 }
 
 // storeChange records what a rev changed, and deletes the oldest changes beyond the limits.

@@ -206,14 +206,15 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 		e = t.Entry
 	}
 	prefix := numKey(tabHistory, num, id)
-	from := prefix
+	from, budget := prefix, v.pages
 	if below != 0 {
 		from = numKey(tabHistory, num, id, ^below+1)
 	}
 	v.rows.Scan(from, after(prefix), func(key string, payload []byte) bool {
-		if len(page) == limit {
+		if len(page) == limit || budget.full() {
 			return false
 		}
+		budget.size += len(payload)
 		t := decodeTrace(payload)
 		if v.as.first != "" {
 			t.Who = v.rows.nameOf(t.Who)
@@ -221,7 +222,7 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 		page = append(page, Trace{^lastNum(key), t})
 		return true
 	})
-	if len(page) == limit {
+	if len(page) == limit || budget.full() {
 		return page, true, true
 	}
 	return append(page, Trace{0, todo.Trace{Kind: todo.Add, At: e.Created, Who: v.adder(list, &e)}}), false, true

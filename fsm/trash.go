@@ -196,16 +196,18 @@ func (v *View) Trash(list string, afterID uint64, limit int) (page []todo.Trashe
 	if num == 0 {
 		return nil, false
 	}
+	budget := v.pages
 	v.rows.Scan(numKey(tabTrash, num, afterID+1), after(numKey(tabTrash, num)), func(_ string, payload []byte) bool {
 		t := decodeTrashed(payload)
 		if t.Kind != todo.Deleted {
-			return true // it was moved to another list
+			return !budget.ended() // it was moved to another list
 		}
-		if len(page) == limit {
+		if len(page) == limit || budget.full() {
 			more = true
 			return false
 		}
 		page = append(page, t)
+		budget.size += len(payload)
 		return true
 	})
 	return page, more
@@ -228,7 +230,7 @@ func (v *View) TrashOfAll(place string, limit int) (page []ListedTrash, more boo
 		names[all[i].Num] = all[i].Name
 	}
 	prefix := numKey(tabQueue, 0)
-	below := after(prefix)
+	below, budget := after(prefix), v.pages
 	if place != "" {
 		below = prefix + place
 	}
@@ -237,16 +239,17 @@ func (v *View) TrashOfAll(place string, limit int) (page []ListedTrash, more boo
 		num, id := binary.BigEndian.Uint64([]byte(at[8:16])), lastNum(key)
 		list, exists := names[num]
 		if !exists || id == 0 {
-			return true
+			return !budget.ended()
 		}
 		t, _ := v.rows.trashed(num, id)
 		if t.Kind != todo.Deleted {
-			return true // it was moved to another list
+			return !budget.ended() // it was moved to another list
 		}
-		if more = len(page) == limit; more {
+		if more = len(page) == limit || budget.full(); more {
 			return false
 		}
 		page = append(page, ListedTrash{List: list, Trashed: t, Place: at})
+		budget.size += t.Entry.Size()
 		return true
 	})
 	return page, more

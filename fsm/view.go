@@ -17,9 +17,10 @@ type View struct {
 	rows  rows
 	meta  *meta
 	store *boltstore.Store
-	last  todo.List // cache of the last list lookup, including a miss; most calls use the same list
-	as    actor     // the view's principal, see As
-	now   int64     // see As
+	last  todo.List  // cache of the last list lookup, including a miss; most calls use the same list
+	as    actor      // the view's principal, see As
+	pages pageBudget // see LimitPages
+	now   int64      // see As
 }
 
 // View opens a view of the newest state. It has everybody's lists under their stored names, until As restricts it. It fails
@@ -206,15 +207,16 @@ func (v *View) Entries(list string, q Query) (page []todo.Entry, more bool) {
 
 // Page is like Entries, but calls visit for each entry. An entry stays valid as described for Scan.
 func (v *View) Page(list string, q *Query, visit func(e *todo.Entry)) (more bool) {
-	n := 0
+	n, budget := 0, v.pages
 	v.Scan(list, q, func(e *todo.Entry) bool {
 		if q.Done != nil && e.Done != *q.Done {
-			return true
+			return !budget.ended()
 		}
-		if more = n == q.Limit; more {
+		if more = n == q.Limit || budget.full(); more {
 			return false
 		}
 		n++
+		budget.size += e.Size()
 		visit(e)
 		return true
 	})

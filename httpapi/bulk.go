@@ -22,15 +22,16 @@ var bulkParams = []string{"tz"}
 // bulk is one change to all entries of a list that a filter finds, applied as one command.
 type bulk struct {
 	api.Bulk
-	list string
-	kind todo.Kind
-	expr *filter.Expr
-	zone *time.Location // nil means the zone of the list
-	now  time.Time
+	server *Server
+	list   string
+	kind   todo.Kind
+	expr   *filter.Expr
+	zone   *time.Location // nil means the zone of the list
+	now    time.Time
 }
 
 func postBulk(req *request) error {
-	b := &bulk{list: req.list, now: req.s.cfg.Now(), zone: req.query.zone()}
+	b := &bulk{server: req.s, list: req.list, now: req.s.cfg.Now(), zone: req.query.zone()}
 	if err := decode(req, &b.Bulk); err != nil {
 		return err
 	}
@@ -168,15 +169,15 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 	list, _ := r.List(b.list)
 	match := b.expr.Bind(filter.Context{Now: b.now, Zone: cmp.Or(b.zone, due.ZoneOf(&list)), HasSub: func(id uint64) bool { return r.HasSubtasks(b.list, id) }})
 	var chosen []todo.Entry
-	rows := 0
+	slot := b.server.scanSlot(ctx, r.View)
+	defer slot.leave()
 	r.Scan(b.list, &fsm.Query{}, func(e *todo.Entry) bool {
 		if match.Match(e) {
 			m := e.More.Get() // without the texts, which may be large
 			short := todo.Entry{ID: e.ID, Rev: e.Rev, More: &todo.More{Parent: m.Parent, Tags: m.Tags}}
 			chosen = append(chosen, short.Clone())
 		}
-		rows++
-		return len(chosen) <= todo.MaxBatch && (rows%1024 != 0 || ctx.Err() == nil)
+		return len(chosen) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
 	})
 	if ctx.Err() != nil {
 		return nil, fail(api.CodeOverloaded, "there was not enough time to search the whole list: narrow the filter, or allow more time")

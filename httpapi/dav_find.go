@@ -88,6 +88,9 @@ func (d *dav) entries(l *todo.List, visit func(*davResource) error) (err error) 
 	base := d.home + caldav.Segment(d.view.AddressOf(l)) + "/"
 	d.view.Scan(l.Name, &fsm.Query{}, func(e *todo.Entry) bool {
 		err = visit(&davResource{href: base + fileSegment(l.File(e)), list: l, entry: e})
+		if err == nil && d.r.Context().Err() != nil { // the client has left
+			err = errTooMuch
+		}
 		return err == nil
 	})
 	return err

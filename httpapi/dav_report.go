@@ -139,7 +139,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 	base := d.home + caldav.Segment(d.address) + "/"
 	gone, changed := map[uint64]bool{}, map[uint64]bool{}
 	for since < l.Rev {
-		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, syncRead)
+		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, pageBytes)
 		if !ok || delta.Replaced {
 			return errToken
 		}

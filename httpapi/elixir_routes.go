@@ -54,7 +54,7 @@ func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error
 		buf.WriteByte(' ')
 		buf.WriteString(e.Title)
 		if buf.Len() >= flushText {
-			gone = req.flushLines(buf.Bytes()) != nil
+			gone = req.sendPiece(textPlain, buf.Bytes()) != nil
 			buf.Reset()
 		}
 		return !gone
@@ -63,15 +63,16 @@ func (req *request) sendLines(r *server.Reading, list string, q fsm.Query) error
 		return nil
 	}
 	if req.started() {
-		_ = req.flushLines(buf.Bytes())
+		_ = req.sendPiece(textPlain, buf.Bytes())
 		return nil
 	}
 	return req.send(http.StatusOK, textPlain, buf.Bytes())
 }
 
-func (req *request) flushLines(b []byte) error {
+// sendPiece sends the next part of an answer.
+func (req *request) sendPiece(kind []string, b []byte) error {
 	if !req.started() {
-		req.w.Header()["Content-Type"] = textPlain
+		req.w.Header()["Content-Type"] = kind
 		req.w.Header()["X-Content-Type-Options"] = noSniff
 		req.w.Header()["Cache-Control"] = noCache
 	}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"bytes"
+	"context"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -200,11 +201,21 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	if err := req.fresh(exists, r.Epoch(), l.Rev); err != nil {
 		return err
 	}
+	ctx := context.Background()
+	if q.Done != nil { // only then may it skip many rows
+		bounded, cancel := req.bounded()
+		defer cancel()
+		ctx = bounded
+	}
+	r.LimitPages(ctx, pageBytes)
 	b, last := wire.BeginEntries(buf.AvailableBuffer(), req.list, l.Rev), fsm.Position{}
 	more := r.Page(req.list, &q, func(e *todo.Entry) {
 		b = wire.AppendNext(b, r.Epoch(), req.list, e)
 		last = fsm.Position{Date: e.Date, ID: e.ID}
 	})
+	if ctx.Err() != nil {
+		return errTooMuch
+	}
 	next := ""
 	if more {
 		next = cursor{epoch: r.Epoch(), query: hashEntries(&q), list: l.Num, id: last.ID, text: last.Date}.String()

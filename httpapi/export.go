@@ -186,17 +186,19 @@ func (x *export) entries(enc format.Encoder) error {
 func (x *export) each(do func(e *todo.Entry) error) error {
 	var at todo.Position
 	for page := make([]todo.Entry, 0, todo.MaxPage); ; page = page[:0] {
+		size, full := 0, false
 		x.r.InOrder(x.list.Name, at, func(e todo.Entry) bool {
-			page = append(page, e)
-			return len(page) < todo.MaxPage
+			page, size = append(page, e), size+e.Size()
+			full = len(page) == todo.MaxPage || size >= pageBytes
+			return !full
 		})
 		for i := range page {
 			if err := do(&page[i]); err != nil {
 				return err
 			}
 		}
-		if len(page) < todo.MaxPage {
-			return nil
+		if err := x.req.r.Context().Err(); !full || err != nil {
+			return err
 		}
 		at = page[len(page)-1].Position()
 	}

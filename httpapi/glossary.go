@@ -46,7 +46,7 @@ var glossary = plainWords(openapi.Words{
 	"x":           {Type: object, Description: "An object of properties for clients, at most 96 KiB. It is kept as sent."},
 	"due":         {Description: "When it is due, made of date, time and tz: 2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
 	"completed":   {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
-	"next":        {Description: "The cursor of the next page. Absent on the last page."},
+	"next":        {Description: "The cursor of the next page. Absent on the last page. A page ends before its limit once it holds about 2 MiB."},
 	"if_match":    {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
 	"commands":    {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
 	"op":          {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge"}},

@@ -31,6 +31,10 @@ const (
 	// flushText is how many bytes of a long text answer are collected before they are written.
 	flushText = 32 << 10
 
+	// pageBytes is the size of stored rows at which a page ends. A hundred to-dos with the longest notes fit.
+	pageBytes = 2 << 20
+	// rowBytes of an entry count as one row for slotRows.
+	rowBytes = 128
 	// maxScan limits the rows scanned for one filtered page, about 5 ms. The next page continues the scan.
 	maxScan = 20_000
 	// maxSort limits the rows scanned for a sort. It covers the largest list, about 0.3 s.
@@ -41,7 +45,7 @@ const (
 	dateScanShare = 20
 	// listRows is the cost of finding a list, in rows.
 	listRows = 3
-	// slotRows is how many rows a request may scan without a scanSlot. Such a scan is negligible.
+	// slotRows is how many rows a request may scan without a scanSlot, and then in each turn.
 	slotRows = 4096
 
 	// headerTimeout and bodyTimeout limit how long a client may take to send a header and a body. A slow client

@@ -26,12 +26,17 @@ var getLists = paged(
 			return page, err
 		}
 		lists, more := r.Lists(req.listPrefix(), at.text, limit)
+		for i, size := 0, 0; i < len(lists)-1; i++ {
+			if size += len(lists[i].Name) + len(lists[i].More.Get().Title); size >= pageBytes {
+				lists, more = lists[:i+1], true
+			}
+		}
 		page.Lists = make([]api.List, len(lists))
 		for i := range lists {
 			page.Lists[i] = wireList(r.View, &lists[i])
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: lists[limit-1].Name}.String()
+			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: lists[len(lists)-1].Name}.String()
 		}
 		return page, nil
 	})

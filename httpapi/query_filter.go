@@ -195,7 +195,7 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 			return err
 		}
 	}
-	s := &scanSlot{ctx: ctx, slots: req.s.slots}
+	s := req.s.scanSlot(ctx, r.View)
 	defer s.leave()
 	f := newFinder(c, r.View, s, &req.s.cfg)
 	if list != "" {

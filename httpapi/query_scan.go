@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"container/heap"
-	"context"
 	"slices"
 	"time"
 
@@ -54,7 +53,7 @@ type finder struct {
 	heads   heads   // results of a sorted query
 	page    []found // results in storage order
 	scanned int     // rows so far
-	pause   int     // the number of rows at which to ask for the scanSlot again
+	size    int     // bytes of the page
 	more    bool
 	last    place  // the last row scanned, in storage order
 	date    []byte // of the last row
@@ -62,7 +61,7 @@ type finder struct {
 }
 
 func newFinder(c *choice, v *fsm.View, scanSlot *scanSlot, cfg *Config) *finder {
-	f := &finder{choice: c, view: v, scanSlot: scanSlot, last: c.after, pause: slotRows, maxScan: cfg.maxScan, maxSort: cfg.maxSort, asked: c.Query}
+	f := &finder{choice: c, view: v, scanSlot: scanSlot, last: c.after, maxScan: cfg.maxScan, maxSort: cfg.maxSort, asked: c.Query}
 	f.bind(cmp.Or(c.zone, time.UTC))
 	if c.order != nil {
 		f.dateScan = newDateScan(f)
@@ -126,7 +125,7 @@ func (f *finder) inOnly(list string) {
 
 // inList scans a list, and reports whether the page needs more.
 func (f *finder) inList(list string) bool {
-	if !f.count(listRows) {
+	if !f.count(listRows, listRows) {
 		return false
 	}
 	if f.list = list; list != f.last.list {
@@ -162,7 +161,7 @@ func (f *finder) inOrder(q *fsm.Query) bool {
 }
 
 // count adds to the rows scanned and reports whether the scan may continue.
-func (f *finder) count(rows int) bool {
+func (f *finder) count(rows, cost int) bool {
 	if f.keys == nil && f.scanned >= f.maxScan {
 		f.more = true
 		return false
@@ -171,15 +170,17 @@ func (f *finder) count(rows int) bool {
 		f.err = fail(api.CodeInvalid, "sort is limited to %d entries: narrow the query by date, list or list name prefix", f.maxSort)
 		return false
 	}
-	if f.scanned += rows; f.scanned >= f.pause {
-		f.pause = f.scanned + slotRows
-		f.err = f.scanSlot.take()
+	f.scanned += rows
+	f.err = f.scanSlot.spend(cost)
+	if f.err != nil && f.keys == nil && f.scanSlot.turns > 0 { // the next page continues
+		f.err, f.more = nil, true
+		return false
 	}
 	return f.err == nil
 }
 
 func (f *finder) visit(e *todo.Entry) bool {
-	if !f.count(1) {
+	if !f.count(1, rowsOf(e)) {
 		return false
 	}
 	holds := (f.Done == nil || e.Done == *f.Done) && (f.match == nil || f.match.Match(e))
@@ -187,14 +188,29 @@ func (f *finder) visit(e *todo.Entry) bool {
 	case holds && f.keys != nil:
 		f.sortIn(e)
 		return true
-	case holds && len(f.page) == f.Limit:
+	case holds && f.full():
 		f.more = true
 		return false
 	case holds:
-		f.page = append(f.page, found{f.list, e.Clone()})
+		f.keep(f.list, e.Clone())
 	}
 	f.last.at.ID, f.date = e.ID, append(f.date[:0], e.Date...)
 	return true
+}
+
+func (f *finder) full() bool { return len(f.page) == f.Limit || f.size >= pageBytes }
+
+// keep adds a copy of an entry to the page. Large fields that are not asked for take no room.
+func (f *finder) keep(list string, e todo.Entry) {
+	if f.fields != nil && e.More != nil {
+		if !slices.Contains(f.fields, "notes") {
+			e.More.Notes = ""
+		}
+		if !slices.Contains(f.fields, "x") {
+			e.More.X = ""
+		}
+	}
+	f.page, f.size = append(f.page, found{list, e}), f.size+e.Size()
 }
 
 // sortIn keeps the entry if its key is among the smallest after the previous page. It keeps one extra entry to detect whether
@@ -243,46 +259,12 @@ func (f *finder) end() (page []found, next *place, err error) {
 		return f.page, next, nil
 	}
 	slices.SortFunc(f.heads, func(a, b *head) int { return bytes.Compare(a.key, b.key) })
-	if len(f.heads) > f.Limit {
-		f.heads = f.heads[:f.Limit]
-		next = &place{key: string(f.heads[f.Limit-1].key)}
-	}
-	for _, h := range f.heads {
-		if e, ok := f.view.Entry(h.list, h.id); ok { // from the same view
-			page = append(page, found{h.list, e})
+	for i, h := range f.heads {
+		if f.full() {
+			return f.page, &place{key: string(f.heads[i-1].key)}, nil
 		}
+		e, _ := f.view.Entry(h.list, h.id) // from the same view
+		f.keep(h.list, e)
 	}
-	return page, next, nil
+	return f.page, nil, nil
 }
-
-// scanSlot limits how many requests scan many rows at once, so that the node can still do everything else.
-type scanSlot struct {
-	ctx   context.Context // of the request, with its deadline
-	slots chan struct{}
-	taken bool
-}
-
-// take waits for the slot. It fails when the request has run out of time.
-func (s *scanSlot) take() error {
-	if s.taken {
-		if s.ctx.Err() != nil {
-			return errTooMuch
-		}
-		return nil
-	}
-	select {
-	case s.slots <- struct{}{}:
-		s.taken = true
-		return nil
-	case <-s.ctx.Done():
-		return errTooMuch
-	}
-}
-
-func (s *scanSlot) leave() {
-	if s.taken {
-		<-s.slots
-	}
-}
-
-var errTooMuch = fail(api.CodeOverloaded, "this node is searching too many entries: narrow the request to a date or a list, or try again later")

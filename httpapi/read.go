@@ -39,7 +39,16 @@ func paged[Out any](query func(*request) []string, do func(req *request, r *serv
 			return err
 		}
 		at.query = hash
-		return view(func(req *request, r *server.Reading) (Out, error) { return do(req, r, limit, at) })(req)
+		return view(func(req *request, r *server.Reading) (Out, error) {
+			ctx, cancel := req.bounded()
+			defer cancel()
+			r.LimitPages(ctx, pageBytes)
+			out, err := do(req, r, limit, at)
+			if err == nil && ctx.Err() != nil {
+				err = errTooMuch
+			}
+			return out, err
+		})(req)
 	}
 }
 

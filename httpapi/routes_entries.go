@@ -122,9 +122,9 @@ var entryRoutes = []route{
 	}},
 	{http.MethodGet, "/v1/search", searchEntries, searchParams, about{
 		id: "search", who: lists, does: "Search titles, tags and notes for words",
-		more: "Every word must be there, at least its beginning. Case and accents do not matter. The best matches come first.",
+		more: "Every word must be there, at least its beginning. Case and accents do not matter. The best matches come first. Only pages after the first end early by their size.",
 		how:  reads, gives: api.Search{Rev: 42, Entries: []api.Entry{dentist}}, needs: []string{"q"},
-		words: openapi.Words{"q": {Description: "The words to look for.", MinLength: 1, Examples: []any{"oat mil"}}, "list": {Description: "Only entries of this list.", MaxLength: todo.MaxListName}},
+		words: openapi.Words{"q": {Description: "The words to look for, at most 16.", MinLength: 1, Examples: []any{"oat mil"}}, "list": {Description: "Only entries of this list.", MaxLength: todo.MaxListName}},
 	}},
 	{http.MethodPost, "/v1/batch", postBatch, doParams, about{
 		id: "batch", who: writer, does: "Apply several commands, all or none",

@@ -1,26 +1,39 @@
 package httpapi
 
 import (
+	"fmt"
+	"net/http"
+
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
-	"todod/httpapi/api"
 	"todod/httpapi/internal/wire"
 	"todod/httpapi/search"
 	"todod/server"
 )
 
-var searchParams = []string{"q", "list", "done", "limit", "consistency"}
+var searchParams = []string{"q", "list", "done", "limit", "cursor", "consistency"}
+
+// searchPlace is the text in the cursor of a search: score, rev and list of the last match.
+const searchPlace = "%d %d %q"
 
 // searchEntries finds entries by words.
 func searchEntries(req *request) error {
 	p := &req.query
 	p.require("q")
-	q := search.Query{Words: fold.Words(p.text("q")), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
+	q := search.Query{Words: param(p, "q", nil, searchWords), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
 	if p.err != nil {
 		return p.err
 	}
-	if len(q.Words) == 0 {
-		return &todo.Invalid{Field: "q", Reason: "must have a word: letters or digits"}
+	hash := hashQuery(append([]string{"search", q.List, flagText(q.Done)}, q.Words...)...)
+	at, err := p.cursor(hash)
+	if err != nil {
+		return err
+	}
+	if at.query = hash; at.epoch != 0 {
+		q.After = &search.Hit{ID: at.id}
+		if _, err := fmt.Sscanf(at.text, searchPlace, &q.After.Score, &q.After.Rev, &q.After.List); err != nil {
+			return errCursor
+		}
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()
@@ -28,18 +41,64 @@ func searchEntries(req *request) error {
 	if err != nil {
 		return err
 	}
-	slot := &scanSlot{ctx: ctx, slots: req.s.slots}
-	defer slot.leave()
-	q.Pause = slot.take
-	page, more, err := search.Search(r.View, q)
-	out := api.Search{Rev: r.Rev(), Entries: make([]api.Entry, len(page)), More: more, Near: len(page) > 0 && page[0].Near}
-	epoch := r.Epoch()
-	r.Close()
+	defer r.Close()
+	if at.stale(r.Epoch(), 0) {
+		return errEpoch
+	}
+	hits, near, err := func() ([]search.Hit, bool, error) {
+		slot := req.s.scanSlot(ctx, r.View)
+		defer slot.leave() // before a slow client can hold it
+		q.Pause = slot.take
+		return search.Hits(r.View, q)
+	}()
 	if err != nil {
 		return err
 	}
-	for i := range page {
-		out.Entries[i] = wire.Entry(epoch, page[i].List, &page[i].Entry)
+	return req.sendHits(r, hits, near, q.Limit, at)
+}
+
+// searchWords returns the different words of a query, folded.
+func searchWords(text string) ([]string, error) {
+	all := map[string]bool{}
+	fold.EachWord(fold.Append(nil, text), func(word []byte, _ int) { all[string(word)] = true })
+	switch {
+	case len(all) == 0:
+		return nil, &todo.Invalid{Field: "q", Reason: "must have a word: letters or digits"}
+	case len(all) > fold.MaxWords:
+		return nil, &todo.Invalid{Field: "q", Reason: fmt.Sprintf("must have at most %d words: leave some out", fold.MaxWords)}
 	}
-	return req.answer(out)
+	return fold.Words(text), nil
+}
+
+// sendHits sends an api.Search. A page after a cursor ends at pageBytes. A first page is sent in pieces of that size
+// instead, because older clients know no cursor here and could not get the rest.
+func (req *request) sendHits(r *server.Reading, hits []search.Hit, near bool, limit int, at cursor) error {
+	b, sent := fmt.Appendf(nil, `{"rev":%d,"entries":[`, r.Rev()), 0
+	for ; sent < min(limit, len(hits)) && (at.epoch == 0 || len(b) < pageBytes); sent++ {
+		if len(b) >= pageBytes {
+			if req.sendPiece(applicationJSON, b) != nil {
+				return nil // the client has left
+			}
+			b = b[:0]
+		}
+		if sent > 0 {
+			b = append(b, ',')
+		}
+		e, _ := r.Entry(hits[sent].List, hits[sent].ID)
+		b = wire.AppendEntry(b, r.Epoch(), hits[sent].List, &e)
+	}
+	if b = fmt.Appendf(b, `],"more":%t`, sent < len(hits)); near {
+		b = append(b, `,"near":true`...)
+	}
+	if sent < len(hits) {
+		last := hits[sent-1]
+		at.epoch, at.id, at.text = r.Epoch(), last.ID, fmt.Sprintf(searchPlace, last.Score, last.Rev, last.List)
+		b = fmt.Appendf(b, `,"next":"%s"`, at)
+	}
+	r.Close()
+	if b = append(b, "}\n"...); req.started() {
+		_ = req.sendPiece(applicationJSON, b)
+		return nil
+	}
+	return req.send(http.StatusOK, applicationJSON, b)
 }

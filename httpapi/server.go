@@ -10,7 +10,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/netip"
-	"runtime"
 	"runtime/debug"
 	"sync"
 	"time"
@@ -111,6 +110,7 @@ type Server struct {
 	fixed   staticResponses
 	clients *connlimit.Limiter
 	slots   chan struct{} // one token for each scanSlot
+	lanes   [scanLanes]chan struct{}
 
 	passwords *signin.Passwords
 	noting    sync.Mutex // held by note
@@ -137,7 +137,7 @@ func New(cfg Config) *Server {
 	s.transfers = newSlots(maxTransfers)
 	s.routes = newRoutes(table(), s.metrics)
 	s.fixed = newStaticResponses(s.routes.table)
-	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	s.makeScanSlots()
 	s.passwords = signin.NewPasswords()
 	s.feeds = feed.Hub{Source: s.node, Log: s.log, MaxBytes: feedBytes}
 	s.streams, s.catchUps = newSlots(uint64(max(1, cfg.maxConnections/2))), make(chan struct{}, maxCatchUps)
@@ -214,11 +214,11 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 	if me.ends != nil {
 		me.ends.setHeaders(req.w.Header())
 	}
+	req.identify() // first, because an invalid request without a principal gets 401
 	req.query.known = me.params
 	if err := req.query.add(req.r.URL.RawQuery, res.strict); err != nil {
 		return err
 	}
-	req.identify()
 	if err := req.readPath(res); err != nil {
 		if me.who == anyone && req.isAnonymous() {
 			return getSignIn(req) // the address may be that of a shared list

@@ -85,6 +85,7 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 	if epoch != 0 && (epoch != r.Epoch() || !r.Window().Has(from.rev)) {
 		return errSync
 	}
+	r.LimitPages(req.r.Context(), pageBytes)
 	l, _ := r.List(list)
 	out := synced{epoch: r.Epoch(), list: list, rev: l.Rev}
 	next := from
@@ -104,6 +105,9 @@ func (req *request) readSync(buf *bytes.Buffer, opt server.ReadOptions, list str
 			out.reset = true
 		default:
 			out.entries, out.gone, next.rev = d.Entries, d.Gone, d.Upto
+			if d.Cut { // the rest of the list follows as in an initial download
+				next.id = d.Entries[len(d.Entries)-1].ID
+			}
 		}
 	}
 	out.more = next.id > 0 || l.Rev > next.rev

@@ -24,7 +24,7 @@ var getTrash = paged(
 			page.Trash[i] = wireTrashed(r.Epoch(), req.list, &rows[i])
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: rows[limit-1].Entry.ID}.String()
+			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: rows[len(rows)-1].Entry.ID}.String()
 		}
 		return page, nil
 	})
@@ -46,7 +46,7 @@ var getAllTrash = paged(
 			page.Trash[i] = wireTrashed(r.Epoch(), rows[i].List, &rows[i].Trashed)
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: rows[limit-1].Place}.String()
+			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: rows[len(rows)-1].Place}.String()
 		}
 		return page, nil
 	})
@@ -88,7 +88,7 @@ var getHistory = paged(
 			page.Changes[i] = api.EntryChange{Rev: t.Rev, Time: time.UnixMilli(t.At).UTC(), By: t.Who, Op: wire.OpName(t.Kind), Fields: fieldChanges(&t.Trace)}
 		}
 		if more {
-			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: traces[limit-1].Count}.String()
+			page.Next = cursor{epoch: r.Epoch(), query: at.query, list: l.Num, id: traces[len(traces)-1].Count}.String()
 		}
 		return page, nil
 	})

@@ -142,12 +142,12 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 }
 
 func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first []found) {
-	looked := 0
+	looked, size := 0, 0
 	take := func(list string, e *todo.Entry) bool {
-		if looked++; !e.Done {
-			first = append(first, found{list, e.Clone()})
+		if looked++; !e.Done && size < pageBytes {
+			first, size = append(first, found{list, e.Clone()}), size+e.Size()
 		}
-		return looked < firstLook
+		return looked < firstLook && size < pageBytes
 	}
 	if list != "" {
 		r.InOrder(list, todo.Position{}, func(e todo.Entry) bool { return take(list, &e) && len(first) < firstRows })

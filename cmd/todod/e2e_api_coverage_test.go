@@ -225,6 +225,9 @@ func (d *day) queries() {
 	}
 	d.read("/v1/entries", all...)
 	d.page("/v1/search", []string{"q", "küche KIT", "list", home, "done", "false", "limit", "5"}, "Clean the kitchen")
+	found, _, err := d.c.Search(d.t.Context(), api.SearchQuery{Text: "the", List: home, Limit: 1}, api.ReadOptions{})
+	d.ok(err)
+	d.read("/v1/search", "q", "the", "list", home, "cursor", found.Next)
 	d.page("/v1/search", []string{"q", "old bill", "list", home, "done", "true"}, "Old bill")
 	tag := d.sendOK("GET", entriesPath(home), "").header.Get("ETag")
 	d.send(304, "GET", entriesPath(home), "", "If-None-Match", tag)

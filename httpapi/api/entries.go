@@ -220,10 +220,11 @@ func (c *Client) Bulk(ctx context.Context, list string, b Bulk, opt WriteOptions
 // SearchQuery is a search for entries whose title, tags or notes have all words of Text, or words that begin with
 // them.
 type SearchQuery struct {
-	Text  string
-	List  string // "" for all
-	Done  *bool
-	Limit int // 100 by default, 1,000 at most
+	Text   string
+	List   string // "" for all
+	Done   *bool
+	Limit  int    // 100 by default, 1,000 at most
+	Cursor string // Next of the previous page; older nodes send none
 }
 
 // Search returns the best matches.
@@ -233,7 +234,7 @@ func (c *Client) Search(ctx context.Context, q SearchQuery, opt ReadOptions) (Se
 	if q.Done != nil {
 		v.Set("done", strconv.FormatBool(*q.Done))
 	}
-	page(v, q.Limit, "")
+	page(v, q.Limit, q.Cursor)
 	return read[Search](ctx, c, "/v1/search", v, opt)
 }
 

@@ -160,6 +160,7 @@ type Search struct {
 	Entries []Entry `json:"entries"`
 	More    bool    `json:"more"`
 	Near    bool    `json:"near,omitempty"` // no entry has the words; these have similar ones
+	Next    string  `json:"next,omitempty"`
 }
 
 // Command is a command of a batch. Op is add, put, patch, delete, delete_list, move, copy, place, restore or purge.

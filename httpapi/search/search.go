@@ -25,8 +25,8 @@ var _ View = (*fsm.View)(nil)
 const (
 	// pageLists is how many lists are read at a time.
 	pageLists = 1000
-	// pauseRows is how many entries are read between two calls of Query.Pause.
-	pauseRows = 4096
+	// pauseRows is how many entries are read between two calls of Query.Pause. Every rowBytes of an entry count as one.
+	pauseRows, rowBytes = 4096, 128
 )
 
 // Query describes a search.
@@ -35,6 +35,7 @@ type Query struct {
 	List  string   // "" for all
 	Done  *bool    // nil for both
 	Limit int
+	After *Hit         // the last match of the previous page; nil for the first page
 	Pause func() error // called periodically during a long search; an error ends the search
 }
 
@@ -48,31 +49,38 @@ type Found struct {
 // Search returns the best matches in a view and reports whether there are more. If nothing matches, it tries similar words while
 // time remains. It returns only errors from q.Pause.
 func Search(v View, q Query) (page []Found, more bool, err error) {
+	best, near, err := Hits(v, q)
+	for _, h := range best[:min(len(best), q.Limit)] {
+		if e, ok := v.Entry(h.List, h.ID); ok {
+			page = append(page, Found{h.List, e, near})
+		}
+	}
+	return page, len(best) > q.Limit, err
+}
+
+// Hits is Search without reading the entries. It returns up to one match more than the limit, and whether they are only
+// fuzzy matches.
+func Hits(v View, q Query) (best []Hit, near bool, err error) {
 	s := &scan{view: v, Query: &q}
 	wanted := terms(q.Words)
-	best, err := s.find(wanted)
-	if err != nil {
+	if best, err = s.find(wanted); err != nil {
 		return nil, false, err
 	}
-	near := len(best) == 0
-	if near {
+	if !s.matched {
 		if wanted, ok := s.similar(wanted); ok {
 			best, _ = s.find(wanted)
+			near = len(best) > 0
 		}
 	}
-	for _, h := range best[:min(len(best), q.Limit)] {
-		if e, ok := v.Entry(h.list, h.id); ok {
-			page = append(page, Found{h.list, e, near})
-		}
-	}
-	return page, len(best) > q.Limit, nil
+	return best, near, nil
 }
 
 // scan iterates over the entries in the scope of a query.
 type scan struct {
 	*Query
-	view View
-	rows int
+	view    View
+	rows    int  // since the last pause
+	matched bool // on this page or an earlier one
 }
 
 func (s *scan) each(visit func(list string, e *todo.Entry)) error {
@@ -83,7 +91,7 @@ func (s *scan) each(visit func(list string, e *todo.Entry)) error {
 		lists, more := s.view.Lists("", after, pageLists)
 		for i := range lists {
 			after = lists[i].Name
-			if err := s.in(after, visit); err != nil {
+			if err := cmp.Or(s.in(after, visit), s.count(1)); err != nil {
 				return err
 			}
 		}
@@ -95,9 +103,7 @@ func (s *scan) each(visit func(list string, e *todo.Entry)) error {
 
 func (s *scan) in(list string, visit func(list string, e *todo.Entry)) (err error) {
 	s.view.Scan(list, &fsm.Query{}, func(e *todo.Entry) bool {
-		if s.rows++; s.rows%pauseRows == 0 {
-			err = s.Pause()
-		}
+		err = s.count(max(1, e.Size()/rowBytes))
 		if s.Done == nil || e.Done == *s.Done {
 			visit(list, e)
 		}
@@ -106,19 +112,29 @@ func (s *scan) in(list string, visit func(list string, e *todo.Entry)) (err erro
 	return err
 }
 
-// hit is an entry that matches.
-type hit struct {
-	score int
-	rev   uint64
-	list  string
-	id    uint64
+func (s *scan) count(rows int) error {
+	if s.rows += rows; s.rows < pauseRows {
+		return nil
+	}
+	s.rows = 0
+	return s.Pause()
+}
+
+// Hit is the place of a matching entry in the order of a search.
+type Hit struct {
+	Score int
+	Rev   uint64
+	List  string
+	ID    uint64
 }
 
 // compare sorts by how well entries match, then by the latest change.
-func compare(a, b hit) int { return cmp.Or(b.score-a.score, cmp.Compare(b.rev, a.rev)) }
+func compare(a, b Hit) int {
+	return cmp.Or(b.Score-a.Score, cmp.Compare(b.Rev, a.Rev), cmp.Compare(a.List, b.List), cmp.Compare(a.ID, b.ID))
+}
 
 // find returns the best matches, up to one more than the limit.
-func (s *scan) find(wanted []term) (best []hit, err error) {
+func (s *scan) find(wanted []term) (best []Hit, err error) {
 	limit := s.Limit + 1
 	keep := func() {
 		slices.SortStableFunc(best, compare)
@@ -127,8 +143,9 @@ func (s *scan) find(wanted []term) (best []hit, err error) {
 	cut := false // best[limit-1] is the worst that can be on the page
 	texts := newTexts(wanted)
 	err = s.each(func(list string, e *todo.Entry) {
-		h := hit{texts.score(e, wanted), e.Rev, list, e.ID}
-		if h.score == 0 || cut && compare(best[limit-1], h) <= 0 {
+		h := Hit{texts.score(e, wanted), e.Rev, list, e.ID}
+		s.matched = s.matched || h.Score > 0
+		if h.Score == 0 || s.After != nil && compare(h, *s.After) <= 0 || cut && compare(best[limit-1], h) <= 0 {
 			return
 		}
 		if best = append(best, h); len(best) == 2*limit {

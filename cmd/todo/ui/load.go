@@ -2,6 +2,7 @@ package ui
 
 import (
 	"context"
+	"iter"
 	"strconv"
 	"strings"
 	"time"
@@ -61,20 +62,27 @@ func (m *model) load() tea.Cmd {
 			found, _, l.err = m.client.Search(ctx, api.SearchQuery{Text: search, Limit: maxRows}, anyNode)
 			l.entries, l.more = found.Entries, found.More
 		case l.list != "":
-			var found api.Entries
-			found, _, l.err = m.client.Entries(ctx, l.list, q, anyNode)
-			l.entries, l.more = found.Entries, found.Next != ""
+			l.entries, l.more, l.err = firstRows(m.client.AllEntries(ctx, l.list, q, anyNode))
 		default:
 			q.Filter, q.Sort = viewFilter(place, q.Filter), []string{"due"}
-			var found api.FoundEntries
-			found, _, l.err = m.client.FindEntries(ctx, "", q, anyNode)
-			l.entries, l.more = found.Entries, found.Next != ""
+			l.entries, l.more, l.err = firstRows(m.client.AllFound(ctx, "", q, anyNode))
 		}
 		if l.err == nil && l.of != nil {
 			l.open = m.reread(ctx, l.of.Entry)
 		}
 		return l
 	}
+}
+
+// firstRows returns up to maxRows to-dos, which may take several pages, and whether there are more.
+func firstRows(all iter.Seq2[api.Entry, error]) (rows []api.Entry, more bool, err error) {
+	for e, err := range all {
+		if err != nil || len(rows) == maxRows {
+			return rows, err == nil, err
+		}
+		rows = append(rows, e)
+	}
+	return rows, false, nil
 }
 
 // viewFilter returns the filter for a view of all lists.

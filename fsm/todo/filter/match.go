@@ -76,8 +76,18 @@ func (c *clock) overdue(e *todo.Entry) bool {
 // Matcher is a filter bound to a time and a zone. It is not safe for concurrent use.
 type Matcher struct {
 	clock
-	root   *test
-	folded []byte // scratch buffer for fold
+	root *test
+
+	// The texts of the current entry, each folded once for all terms.
+	title, notes folded
+	tags         []folded
+	entry        int // counts the calls of Match
+}
+
+// folded is a text without case and accents.
+type folded struct {
+	text  []byte
+	entry int // that it belongs to
 }
 
 // test is a node with its entry-independent values precomputed.
@@ -116,7 +126,10 @@ func (m *Matcher) bind(n *node) *test {
 }
 
 // Match reports whether an entry matches the filter.
-func (m *Matcher) Match(e *todo.Entry) bool { return m.match(m.root, e) }
+func (m *Matcher) Match(e *todo.Entry) bool {
+	m.entry++
+	return m.match(m.root, e)
+}
 
 func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	switch t.kind {
@@ -133,7 +146,7 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	more := e.More.Get()
 	switch t.kind {
 	case isTag:
-		return slices.ContainsFunc(more.Tags, func(tag string) bool { return bytes.Equal(m.fold(tag), t.needle) })
+		return m.inTags(more.Tags, t.needle, bytes.Equal)
 	case isText:
 		return m.contains(t, e, more)
 	case isHas:
@@ -147,20 +160,34 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 	}
 }
 
-// fold returns s without case and accents. The result is valid until the next call.
-func (m *Matcher) fold(s string) []byte {
-	m.folded = fold.Append(m.folded[:0], s)
-	return m.folded
+// fold returns a text of the current entry without case and accents, and caches it.
+func (m *Matcher) fold(cache *folded, s string) []byte {
+	if cache.entry != m.entry {
+		cache.text, cache.entry = fold.Append(cache.text[:0], s), m.entry
+	}
+	return cache.text
+}
+
+func (m *Matcher) inTags(tags []string, needle []byte, matches func(tag, needle []byte) bool) bool {
+	for i, tag := range tags {
+		if i == len(m.tags) {
+			m.tags = append(m.tags, folded{})
+		}
+		if matches(m.fold(&m.tags[i], tag), needle) {
+			return true
+		}
+	}
+	return false
 }
 
 func (m *Matcher) contains(t *test, e *todo.Entry, more *todo.More) bool {
-	if t.field != fieldNotes && bytes.Contains(m.fold(e.Title), t.needle) {
+	if t.field != fieldNotes && bytes.Contains(m.fold(&m.title, e.Title), t.needle) {
 		return true
 	}
-	if t.field != fieldTitle && more.Notes != "" && bytes.Contains(m.fold(more.Notes), t.needle) {
+	if t.field != fieldTitle && more.Notes != "" && bytes.Contains(m.fold(&m.notes, more.Notes), t.needle) {
 		return true
 	}
-	return t.field == anywhere && slices.ContainsFunc(more.Tags, func(tag string) bool { return bytes.Contains(m.fold(tag), t.needle) })
+	return t.field == anywhere && m.inTags(more.Tags, t.needle, bytes.Contains)
 }
 
 func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {

@@ -12,6 +12,7 @@ import { focusRow, rowList } from "./row.ts";
 import { toast } from "./toast.ts";
 import { type ScreenSpec, scroller } from "./screen.ts";
 import { putEntry, storedEntries } from "./store.ts";
+import { getUpTo } from "./data/pages.ts";
 import { t } from "./messages.ts";
 import type { Entry, Preferences, Problem } from "./types.ts";
 
@@ -101,7 +102,7 @@ export function filterScreen(): ScreenSpec {
   const rows = scroller();
   const text = () => route().query.get("f") ?? "";
   const trimmed = () => text().trim();
-  const { found, errorText, search } = debouncedSearch(150, (filter, signal) => get<SearchResult>("/v1/entries", { filter, tz: zone, sort: "due,order", limit: "500" }, { signal, timeout: 3000 }));
+  const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order" }, { signal, timeout: 3000 }));
   const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => toggleSavedFilter(trimmed()) }, () => (isSaved(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
   form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || t.filterHelp)));

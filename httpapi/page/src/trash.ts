@@ -1,7 +1,7 @@
 // The trash screen: lists and to-dos deleted in the last 30 days, newest first.
 
 import { each, effect, h, signal } from "./view.ts";
-import { get } from "./client.ts";
+import { getUpTo } from "./data/pages.ts";
 import { editEntries, editList } from "./changes.ts";
 import { instantText } from "./dates.ts";
 import { listDot, listTitle } from "./row.ts";
@@ -21,10 +21,10 @@ export function trashScreen(): ScreenSpec {
   const list = h("ul", { class: "list" });
   const deleted = signal<List[]>([]);
   const load = async () => {
-    const page = await get<{ lists: List[] }>("/v1/lists", { deleted: "true", limit: "1000" }).catch(() => ({ lists: [] }));
+    const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => ({ lists: [] }));
     const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
     deleted.set([...newest.values()].reverse());
-    const all = await get<{ trash: Trashed[] }>("/v1/trash", { limit: "1000" }).catch(() => ({ trash: [] }));
+    const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => ({ trash: [] }));
     trash.set(all.trash.filter((e) => !e.with));
   };
   let timer = 0;
