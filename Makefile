@@ -32,7 +32,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test race fuzz golden lint format bench chaos plug-test soak versus planted client check page pictures build install install-test dist deb man clean
+.PHONY: help run demo test race fuzz golden lint format bench chaos plug-test soak versus planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -91,7 +91,7 @@ golden: ## make the golden files of the unreleased format, which pin its log, re
 
 lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/lint, and the page's types and style
 	go vet ./...
-	go vet -tags next ./...
+	go vet -tags next,compat ./...
 	GOOS=darwin GOARCH=arm64 go vet ./...
 	GOOS=linux GOARCH=arm GOARM=6 go vet ./...
 	GOOS=freebsd GOARCH=amd64 go build ./cmd/todod ./cmd/todo
@@ -133,12 +133,16 @@ versus: build ## compare todod with etcd on this machine
 planted: ## plant bugs, one at a time, and check that the tests find each
 	go run ./deploy/planted
 
+# Needs the git history. The released programs stay in bin/compat.
+compat: ## run the released programs and their data against this checkout
+	$(GOTEST) -tags compat ./deploy/compat
+
 # A module of its own, so that only this fetches the generator. If that fails, it says so and succeeds.
 client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
 check: SEED = $(TESTSEED)
-check: lint test race client chaos ## what CI runs: lint, test, race, client, chaos
+check: lint test race client compat chaos ## what CI runs: lint, test, race, client, compat, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.
 page: ## make the web page from httpapi/page/src

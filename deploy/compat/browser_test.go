@@ -1,0 +1,71 @@
+//go:build compat
+
+package compat_test
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"todod/httpapi/api"
+)
+
+// Changes wait in the page of the release while its node is down. The page of the new node sends them. Format 0 had no page.
+func TestWaitingBrowserChanges(t *testing.T) {
+	t.Parallel()
+	if _, err := exec.LookPath("chromium"); err != nil {
+		t.Skip("needs chromium")
+	}
+	p, n := newPerson(t), start(t, format1, 1)[0]
+	p.call(n, "POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
+	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.Flag("disable-dev-shm-usage", true), chromedp.WSURLReadTimeout(patience))...)
+	defer cancel()
+	tab, end := chromedp.NewContext(allocator)
+	defer end()
+	check(t, chromedp.Do(tab))
+	tab, giveUp := context.WithTimeout(tab, 5*time.Minute)
+	defer giveUp()
+	wait := func(js string) {
+		t.Helper()
+		waitFor(t, js, func() bool {
+			is, _ := chromedp.Run(tab, chromedp.Evaluate[bool]("(async () => !!await ("+js+"))()", chromedp.EvalAwaitPromise))
+			return is
+		})
+	}
+	waiting := func(count int) {
+		t.Helper()
+		wait(fmt.Sprintf(`new Promise(done => indexedDB.open("todod").onsuccess = ({target: {result: db}}) =>
+			db.transaction("changes").objectStore("changes").count().onsuccess = e => (db.close(), done(e.target.result === %d)))`, count))
+	}
+	page := chromedp.Navigate("http://" + n.HTTP + "/list/home")
+	check(t, chromedp.Do(tab, page))
+	wait(`document.querySelector(".row .tick") && navigator.serviceWorker.ready`)
+	n.Kill()
+	wait(`document.querySelector(".row .tick input").click() ?? true`)
+	waiting(1)
+	wait(`document.querySelector("form.add input").focus() ?? true`)
+	check(t, chromedp.Do(tab, chromedp.KeyEvent("Bread 2430-01-07 #shop\r")))
+	waiting(2)
+	const script = `[...document.scripts].filter(s => !s.type.includes("json")).map(s => s.text).join()`
+	wait(`sessionStorage.old = ` + script)
+	check(t, chromedp.Do(tab, chromedp.Navigate("about:blank")))
+
+	restart(t, n, current)
+	waitVersion(t, n, 1)
+	check(t, chromedp.Do(tab, page))
+	wait(`sessionStorage.old !== ` + script)
+	waiting(0)
+	var got []string
+	for _, e := range get[api.Entries](p, n, "/v1/lists/home/entries").Entries {
+		got = append(got, fmt.Sprint(e.Title, " ", e.Done, " ", e.Date, e.Tags))
+	}
+	if want := "Milk true [], Bread false 2430-01-07[shop]"; strings.Join(got, ", ") != want {
+		t.Errorf("got %q, want %s", got, want)
+	}
+}
