@@ -3,7 +3,8 @@
 import { type Child, each, h, signal } from "./view.ts";
 import { requestWithCookie, signOut, signedInAs } from "./session.ts";
 import { clusterURL } from "./cluster.ts";
-import { shortDay } from "./dates.ts";
+import { shortDay, zone } from "./dates.ts";
+import { preferences, useDeviceZone } from "./preferences.ts";
 import { toast } from "./toast.ts";
 import { type ScreenSpec, scroller } from "./screen.ts";
 import { t } from "./messages.ts";
@@ -64,6 +65,13 @@ function deviceSetup(onCreated: () => void): HTMLElement[] {
   ];
 }
 
+function ownZone(): HTMLElement {
+  const use = async () => toast((await useDeviceZone()) || t.changed(t.ownZone));
+  const hidden = () => (preferences().tz ?? zone) === zone; // a missing zone is set without asking
+  const button = h("button", { class: "link", hidden, onclick: () => void use() }, t.useZone(zone));
+  return h("div", { class: "own-zone" }, h("p", {}, () => t.ownZoneHelp(preferences().tz ?? "UTC")), button);
+}
+
 export function accountScreen(): ScreenSpec {
   const rows = scroller();
   const all = signal<Credential[]>([]);
@@ -82,6 +90,7 @@ export function accountScreen(): ScreenSpec {
   rows.append(h(
     "div", { class: "account" },
     section(t.sessions, credentialList(false), h("button", { class: "link", onclick: () => void signOut() }, t.signOut(signedInAs()))),
+    section(t.ownZone, ownZone()),
     section(t.password, passwordForm()),
     section(t.tokens, ...deviceSetup(() => void load()), credentialList(true)),
   ));

@@ -88,6 +88,8 @@ export const en = {
   setWhen: "When", setList: "To another list",
   more: "More", changeOrder: "Change order", moveUp: "Move up", moveDown: "Move down", indent: "Make it a subtask", outdent: "Move out one level",
   print: "Print", help: "Help", apiDocs: "API documentation",
+  ownZone: "Time zone", useZone: (zone: string) => `Use ${zone}`,
+  ownZoneHelp: (zone: string) => `Your lists without a time zone of their own use ${zone}.`,
   signOut: (name: string) => `Sign out (${name})`, signOutLoses: (n: number) => `${n} change${s(n)} of yours ${n === 1 ? "is" : "are"} not stored yet and would be lost. Sign out anyway?`,
   reminderOf: (title: string) => `Reminder: ${title}`, remindHere: "Show reminders on this device", remindersBlocked: "This browser does not allow notifications. Allow them in its settings for this site.",
   remindersHere: "Reminders come to this device, also when this page is closed", remindersOpen: "Reminders show while this page is open",

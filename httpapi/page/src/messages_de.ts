@@ -87,6 +87,8 @@ export const de: Messages = {
   setWhen: "Wann", setList: "In eine andere Liste",
   more: "Mehr", changeOrder: "Reihenfolge ändern", moveUp: "Nach oben", moveDown: "Nach unten", indent: "Zur Teilaufgabe machen", outdent: "Wieder heraus",
   print: "Drucken", help: "Hilfe", apiDocs: "API-Dokumentation",
+  ownZone: "Zeitzone", useZone: (zone) => `${zone} verwenden`,
+  ownZoneHelp: (zone) => `Für deine Listen ohne eigene Zeitzone gilt ${zone}.`,
   signOut: (name) => `Abmelden (${name})`, signOutLoses: (n) => `${n} Änderung${n === 1 ? "" : "en"} von dir ${n === 1 ? "ist" : "sind"} noch nicht gespeichert und ${n === 1 ? "ginge" : "gingen"} verloren. Trotzdem abmelden?`,
   reminderOf: (title) => `Erinnerung: ${title}`, remindHere: "Auf diesem Gerät erinnern", remindersBlocked: "Dieser Browser erlaubt keine Mitteilungen. In seinen Einstellungen für diese Seite lässt sich das ändern.",
   remindersHere: "Dieses Gerät erinnert, auch wenn diese Seite geschlossen ist", remindersOpen: "Erinnerungen erscheinen, solange diese Seite offen ist",

@@ -1,7 +1,8 @@
-// The user's list order and saved filters. The cluster stores them, so they are the same on all devices.
+// The user's list order, saved filters and time zone. The cluster stores them, so they are the same on all devices.
 
 import { computed, signal } from "./view.ts";
-import { get, request } from "./client.ts";
+import { clusterVersion, get, request } from "./client.ts";
+import { zone } from "./dates.ts";
 import { lists } from "./store.ts";
 import { t } from "./messages.ts";
 import type { List, Preferences, Problem } from "./types.ts";
@@ -10,11 +11,18 @@ export const preferences = signal<Preferences>({ lists: [], filters: [] });
 
 let localWrites = 0; // a read that started before the latest write is discarded
 
-/** readPreferences loads the preferences from the cluster. */
+/** readPreferences loads the preferences from the cluster. A user without a time zone gets this device's. */
 export async function readPreferences(): Promise<void> {
   const seen = localWrites;
   const latest = await get<Preferences>("/v1/preferences").catch(() => undefined);
   if (latest && seen === localWrites) preferences.set(latest);
+  // Browsers that hide their zone report UTC.
+  if (latest && !latest.tz && zone !== "UTC") await useDeviceZone();
+}
+
+/** useDeviceZone makes this device's time zone that of the user. It returns an error message, or "". */
+export async function useDeviceZone(): Promise<string> {
+  return (await clusterVersion().catch(() => 0)) >= 2 ? updatePreferences({ tz: zone }) : t.failed;
 }
 
 /** updatePreferences applies a change optimistically and reverts it on failure. It returns an error message, or "". */

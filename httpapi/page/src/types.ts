@@ -52,6 +52,7 @@ export interface ListFields {
 
 /** The user's settings for all devices. */
 export interface Preferences {
+  tz?: string;
   lists: string[];
   filters: { name: string; filter: string }[];
 }

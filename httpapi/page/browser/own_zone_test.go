@@ -1,0 +1,32 @@
+package browser_test
+
+import (
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/chromedp/kb"
+)
+
+// The first visit sets the person's time zone. A visit from another zone only offers to change it.
+func TestOwnZone(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, invite(t, node, "ann"))
+	moveTo := func(name string) {
+		devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: name})
+	}
+	stored := func(name string) {
+		b.wait(`(fetch("/v1/preferences").then((r) => r.json()).then((p) => (window.storedZone = p.tz)), window.storedZone === "` + name + `")`)
+	}
+	moveTo("America/Los_Angeles")
+	b.wait(`document.activeElement.id === "password"`)
+	b.keys(password + kb.Enter)
+	b.wait(`document.querySelector(".add")`)
+	stored("America/Los_Angeles")
+	moveTo("Asia/Tokyo")
+	b.visit("/account")
+	b.waitText(".own-zone", "America/Los_Angeles")
+	b.saveScreenshot("account")
+	b.click(".own-zone button")
+	stored("Asia/Tokyo")
+}
