@@ -113,8 +113,8 @@ var glossary = plainWords(openapi.Words{
 	"List.title":      {Description: "Shown in place of the name."},
 	"ListPatch.title": {Description: "Shown in place of the name.", MaxLength: todo.MaxTitle},
 	"List.deleted":    {Description: "When it was deleted, in UTC. Only lists in the trash have it."},
-	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: that of the person who last changed it with todo, or with tz.", Examples: []any{"Europe/Zurich"}},
-	"ListPatch.tz":    {Description: "The time zone of its days and of times without a zone, by its IANA name.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: the last one that its owner sent with a change, or set with tz. Without one, the owner's preference tz applies.", Examples: []any{"Europe/Zurich"}},
+	"ListPatch.tz":    {Description: "The time zone of its days and of times without a zone, by its IANA name. Only the owner may change it.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
 	"ListPatch.name":  {Description: "The new name. No other list may have or have had it.", MinLength: 1, MaxLength: todo.MaxListName},
 
 	// Preferences.

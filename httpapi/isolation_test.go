@@ -212,6 +212,9 @@ func (m *isolationModel) applyEvent(v *modelViewer, f *modelFollower, it *api.Ba
 	if it.Op != "add" {
 		return
 	}
+	if it.Entry == nil {
+		m.t.Fatalf("the stream of %s has an add without an entry", v.name)
+	}
 	marker := it.Entry.Title
 	moved := slices.ContainsFunc(m.todos, func(t *modelTodo) bool { return t.marker == marker && len(t.lists) > 1 }) // a move can look like an add
 	if f.owed[marker] == nil && !moved {

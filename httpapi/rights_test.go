@@ -365,7 +365,9 @@ func (v *visitor) check(r *route) {
 		v.c.t.Errorf("%s by %s at n%d was answered with %d and changed the list", r.id, v.what, v.node+1, status)
 	}
 	if want == 0 && r.method != http.MethodGet && !v.cutOff() {
-		v.newList()
+		if r.isOfLists() && r.who != lists && status < 400 || v.c.changedAt(v.list) != before { // a person may share only so often in a day
+			v.newList()
+		}
 		if r.id == "signOut" {
 			v.secret = v.c.signIn(v.role)
 		}

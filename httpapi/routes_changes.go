@@ -17,6 +17,7 @@ var (
 const streamDoc = "An event id is EPOCH.REV. After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
 	"Changes are kept for 24 hours and up to 128 MiB (the setting `events_mib`), but always the last 1,000. An older id, or one from before a restore, is answered with 410: " +
 	"read the lists again, and follow from the Todod-Index of that answer.\n\n" +
+	"The events of a shared list begin at the share, and end with `delete_list`. Changes from cluster version 1 are answered with 410 if your right to them is in doubt.\n\n" +
 	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. Then an id that does not exist is answered with 400, and a missing leader with 503. " +
 	"A quiet stream sends a comment every 10 s. A client that reads too slowly is disconnected."
 
