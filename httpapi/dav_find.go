@@ -72,7 +72,7 @@ func (d *dav) eachChild(top *davResource, visit func(*davResource) error) (err e
 	}
 	for last, more := "", true; more && err == nil; {
 		var lists []todo.List
-		lists, more = d.view.Lists("", last, todo.MaxPage)
+		lists, more = d.view.Lists("", last, todo.DefaultPage)
 		for i := range lists {
 			if err = visit(&davResource{href: d.home + caldav.Segment(d.view.AddressOf(&lists[i])) + "/", list: &lists[i]}); err != nil {
 				break

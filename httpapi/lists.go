@@ -26,10 +26,8 @@ var getLists = paged(
 			return page, err
 		}
 		lists, more := r.Lists(req.listPrefix(), at.text, limit)
-		for i, size := 0, 0; i < len(lists)-1; i++ {
-			if size += len(lists[i].Name) + len(lists[i].More.Get().Title); size >= pageBytes {
-				lists, more = lists[:i+1], true
-			}
+		if fit := listsWithin(lists, pageBytes); len(fit) < len(lists) {
+			lists, more = fit, true
 		}
 		page.Lists = make([]api.List, len(lists))
 		for i := range lists {
@@ -40,6 +38,16 @@ var getLists = paged(
 		}
 		return page, nil
 	})
+
+// listsWithin returns the first lists, up to the one with which their texts reach size bytes.
+func listsWithin(lists []todo.List, size int) []todo.List {
+	for i := range lists {
+		if size -= len(lists[i].Name) + len(lists[i].More.Get().Title); size <= 0 {
+			return lists[:i+1]
+		}
+	}
+	return lists
+}
 
 // listPrefix returns the name prefix of the requested lists. With deleted=true it selects lists in the trash.
 // A signed-in caller may begin it with OWNER/, which also finds the lists that admins inherit.

@@ -19,9 +19,10 @@ import (
 )
 
 const (
-	firstLists = 500  // lists embedded in the page
-	firstRows  = 100  // to-dos embedded in the page
-	firstLook  = 2000 // to-dos scanned to find them
+	firstLists = 500       // lists embedded in the page
+	firstRows  = 100       // to-dos embedded in the page
+	firstBytes = 256 << 10 // of those lists, and of those to-dos
+	firstLook  = 2000      // to-dos scanned to find them
 )
 
 const homeText = "todod keeps to-do lists on several machines. Open this address in a browser to see yours.\n\nDocumentation of the API: /docs\nThe same for programs: /openapi.json\nYour lists: /v1/lists\n"
@@ -123,6 +124,7 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	b = append(b, `,"last":"`...)
 	b = append(wire.AppendETagText(b, r.Epoch(), r.Rev()), `","lists":`...)
 	all, _ := r.Lists("", "", firstLists)
+	all = listsWithin(all, firstBytes)
 	lists := make([]api.List, len(all))
 	for i := range all {
 		lists[i] = wireList(r.View, &all[i])
@@ -144,10 +146,10 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 func firstEntries(r *server.Reading, lists []todo.List, list, day string) (first []found) {
 	looked, size := 0, 0
 	take := func(list string, e *todo.Entry) bool {
-		if looked++; !e.Done && size < pageBytes {
+		if looked++; !e.Done && size < firstBytes {
 			first, size = append(first, found{list, e.Clone()}), size+e.Size()
 		}
-		return looked < firstLook && size < pageBytes
+		return looked < firstLook && size < firstBytes
 	}
 	if list != "" {
 		r.InOrder(list, todo.Position{}, func(e todo.Entry) bool { return take(list, &e) && len(first) < firstRows })

@@ -90,7 +90,7 @@ func BenchmarkLargestReads(b *testing.B) {
 		{"reminders", "GET /v1/reminders"},
 		{"book", "GET /entries?list=big&date=2018-12-19"},
 		{"page", "GET /list/big"},
-		{"export", list + "export"},
+		{"export", list + "export?format=ical"},
 		{"backup", "GET /v1/backup"},
 		{"propfind", "PROPFIND /dav/me/"},
 		{"report", "REPORT /dav/me/big/ <sync-collection" + data + "</sync-collection>"},
