@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -181,7 +180,7 @@ func BenchmarkStream(b *testing.B) {
 		for _, c := range []struct{ name, query, until string }{{"open", "", "id: "}, {"resume", "?since=1", `"last"`}} {
 			b.Run(fmt.Sprint(c.name, "/", others), func(b *testing.B) {
 				b.ReportAllocs()
-				before := processCPU(b)
+				before := loopbackCPU()
 				for b.Loop() {
 					ctx, end := context.WithCancel(localContext)
 					req := httptest.NewRequestWithContext(ctx, "GET", "http://127.0.0.1/v1/events"+c.query, nil)
@@ -192,17 +191,8 @@ func BenchmarkStream(b *testing.B) {
 						b.Fatal(w.Body)
 					}
 				}
-				b.ReportMetric(float64(processCPU(b)-before)/float64(b.N), "cpu-ns/op")
+				b.ReportMetric(float64(loopbackCPU()-before)/float64(b.N), "cpu-ns/op")
 			})
 		}
 	}
-}
-
-// processCPU returns the CPU time of this process in ns.
-func processCPU(b *testing.B) int64 {
-	var used syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &used); err != nil {
-		b.Fatal(err)
-	}
-	return used.Utime.Nano() + used.Stime.Nano()
 }

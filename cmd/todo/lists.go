@@ -67,7 +67,7 @@ func (a *app) listsCommand() *cobra.Command {
 		Example: "  todo lists\n  todo lists --archived\n  todo lists --deleted\n  todo lists --prefix b --output json",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	cmd.Flags().StringVar(&prefix, "prefix", "", "only names that begin with `TEXT`")
+	cmd.Flags().StringVar(&prefix, "prefix", "", "only names that begin with `TEXT`; OWNER/ also finds a removed person's lists for admins")
 	cmd.Flags().BoolVar(&archived, "archived", false, "include archived lists")
 	cmd.Flags().BoolVar(&deleted, "deleted", false, "show the lists in the trash, which 'todo lists restore' brings back")
 	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
@@ -132,7 +132,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 	f.StringVar(&title, "title", "", "`TITLE` to show instead of the name; '' removes it")
 	f.StringVar(&colour, "colour", "", "`COLOUR` like #ff8800; '' removes it")
 	f.StringVar(&sort, "sort", "", "`FIELD[,FIELD...]` to sort it by; '' is the order of 'todo order'")
-	f.StringVar(&tz, "tz", "", "time `ZONE` in which its days begin, like Europe/Berlin; a change from another zone sets it again")
+	f.StringVar(&tz, "tz", "", "time `ZONE` in which its days begin, like Europe/Berlin; the owner's change from another zone sets it again")
 	f.BoolVar(&archive, "archive", false, "hide the list")
 	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)

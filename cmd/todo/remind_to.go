@@ -59,6 +59,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 		if err != nil {
 			return err
 		}
+		a.adoptZone(ctx, c)
 		made.Target = awaitFirstResult(ctx, c, made.Target)
 		return a.reportTarget(cmd, &made)
 	})

@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) ownZoneCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "zone [ZONE]", Short: "show or choose the time zone of your lists that have none",
+		Long: `Shows or sets your time zone. It applies to your lists that have no zone of their own, such as those made on a phone.
+If you have none yet, 'todo login' and 'todo remind-to' set it to the zone of this computer.`,
+		Example: "  todo reminders zone\n  todo reminders zone Europe/Berlin", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			if err := setOwnZone(ctx, c, args[0]); err != nil {
+				return err
+			}
+		}
+		p, err := c.Preferences(ctx)
+		switch {
+		case err != nil:
+			return err
+		case a.Output == "json" || a.Output == "ndjson":
+			return cli.PrintJSON(cmd.OutOrStdout(), map[string]string{"tz": p.TZ})
+		case p.TZ == "":
+			p.TZ = "UTC"
+		}
+		_, err = fmt.Fprintf(cmd.OutOrStdout(), "your lists without a time zone use %s\n", cli.Safe(p.TZ))
+		return err
+	})
+	return cmd
+}
+
+func setOwnZone(ctx context.Context, c *api.Client, name string) error {
+	if err := checkZone(name, os.DirFS(zoneFolder)); err != nil {
+		return err
+	}
+	version, err := c.ClusterVersion(ctx)
+	if err != nil {
+		return err
+	}
+	if version < 2 {
+		return fmt.Errorf("this needs version 2 of the cluster, which is at %d: upgrade all nodes, or use 'todo list LIST --tz ZONE'", version)
+	}
+	return c.SetTimeZone(ctx, name)
+}
+
+// adoptZone makes this computer's time zone that of the person, if they have none. It skips UTC, which servers use wherever
+// their people live.
+func (a *app) adoptZone(ctx context.Context, c *api.Client) {
+	name := zone(a.now())
+	if name == "" || name == "UTC" || name == "Etc/UTC" || name == "Etc/GMT+0" {
+		return
+	}
+	if p, err := c.Preferences(ctx); err == nil && p.TZ == "" {
+		_ = setOwnZone(ctx, c, name) // the command has done its own job, and a later one tries again
+	}
+}
