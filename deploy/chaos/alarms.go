@@ -24,6 +24,7 @@ type alarms struct {
 
 // webhook is a webhook that records the messages for each reminder.
 type webhook struct {
+	r    *run
 	mu   sync.Mutex
 	ids  map[string][]string // message IDs, by title
 	more int                 // reminders that messages counted but did not list
@@ -35,12 +36,14 @@ const hookTimeout = 10 * time.Second
 func (r *run) listenForReminders() {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	r.must(err)
-	r.hook = &webhook{ids: map[string][]string{}}
+	r.hook = &webhook{r: r, ids: map[string][]string{}}
 	s := &http.Server{Handler: r.hook, ReadTimeout: hookTimeout}
 	go func() { _ = s.Serve(l) }() // until the run ends
 	context.AfterFunc(r.ctx, func() { s.Close() })
-	_, err = r.client(r.members()...).AddTarget(r.ctx, api.NewTarget{Kind: "webhook", Address: "http://" + l.Addr().String()})
-	r.must(err)
+	for _, person := range listOwners {
+		_, err = r.http.client(person, r.members()...).AddTarget(r.ctx, api.NewTarget{Kind: "webhook", Address: "http://" + l.Addr().String() + "/" + person})
+		r.must(err)
+	}
 }
 
 func (h *webhook) ServeHTTP(_ http.ResponseWriter, req *http.Request) {
@@ -57,6 +60,9 @@ func (h *webhook) ServeHTTP(_ http.ResponseWriter, req *http.Request) {
 	defer h.mu.Unlock()
 	h.more += in.Data.More
 	for _, one := range in.Data.Reminders {
+		if req.URL.Path != "/"+ownerIn(one.Title) {
+			h.r.violation("%s was sent to the target %s", one.Title, req.URL.Path)
+		}
 		h.ids[one.Title] = append(h.ids[one.Title], req.Header.Get("Webhook-Id"))
 	}
 }
@@ -70,7 +76,7 @@ func (l *load) remind() *alarms {
 	random := rand.New(rand.NewPCG(l.r.opt.seed, 1<<34+uint64(l.part)))
 	l.done.Go(func() {
 		for n := 0; l.ctx.Err() == nil; n++ {
-			a.add(fmt.Sprintf("alarm.%d.%d", l.part, n), time.Duration(2+random.IntN(8))*time.Second)
+			a.add(listOf(listOwners[n%len(listOwners)], fmt.Sprintf("alarm.%d.%d", l.part, n)), time.Duration(2+random.IntN(8))*time.Second)
 			l.r.sleep(time.Minute / time.Duration(l.r.opt.alarms))
 		}
 	})
@@ -81,7 +87,7 @@ func (l *load) remind() *alarms {
 func (a *alarms) add(title string, in time.Duration) {
 	at := time.Now().Add(in).UTC().Truncate(time.Second)
 	c := a.l.r.client(a.l.r.members()...)
-	e, _, err := c.AddEntry(a.l.ctx, "alarms", api.NewEntry{Title: title, More: api.More{Remind: []string{at.Format(time.RFC3339)}}}, api.WriteOptions{})
+	e, _, err := c.AddEntry(a.l.ctx, listOf(ownerIn(title), "alarms"), api.NewEntry{Title: title, More: api.More{Remind: []string{at.Format(time.RFC3339)}}}, api.WriteOptions{})
 	if err == nil && e.Created.Before(at) {
 		a.mu.Lock()
 		defer a.mu.Unlock()
@@ -89,15 +95,13 @@ func (a *alarms) add(title string, in time.Duration) {
 	}
 }
 
-// check waits until the follower has seen every acknowledged reminder fire, and checks that none fired twice.
-func (a *alarms) check(f *follower) {
+// check waits until the followers have seen every acknowledged reminder fire, and checks that none fired twice.
+func (a *alarms) check(followers []*follower) {
 	r := a.l.r
 	var rang map[string]int
 	r.await("all reminders to ring", func() error {
 		rang, a.late = map[string]int{}, nil
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		for _, c := range f.told {
+		for _, c := range changesOf(followers) {
 			for _, it := range c.Items {
 				if it.Reminder != nil {
 					rang[it.Entry.Title]++

@@ -69,13 +69,16 @@ func TestSchedule(t *testing.T) {
 
 // feedFollower feeds changes to a follower.
 func feedFollower(r *run, ids ...string) {
-	f := &follower{l: r.load, stop: func() {}, first: 1, last: 1, id: "1", told: map[uint64]api.Change{}}
+	f := &follower{l: r.load, person: owner, stop: func() {}, first: 1, last: 1, id: "1", told: map[uint64]api.Change{}}
 	for _, id := range ids {
 		rev, _ := strconv.ParseUint(id[2:], 10, 64)
 		f.receive("n1", api.Change{ID: id, Rev: rev, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &api.Entry{Title: "x"}}}})
 	}
-	if r.numFindings() == 0 {
-		f.check()
+	r.load.followers = []*follower{f}
+	if err := r.load.missingChange(); err != nil {
+		r.violation("%v", err)
+	} else if r.numFindings() == 0 {
+		r.load.checkFollowers()
 	}
 }
 
@@ -114,14 +117,18 @@ func TestFindings(t *testing.T) {
 			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "boot.1", `{"type":"node_up"}`)
 			r.watch.checkEvent(&node{Node: &localnode.Node{ID: "n1"}}, "other.1", `{"type":"node_up"}`)
 		}, ""},
-		"a read at a higher rev":          {judge(answered(200, "7", ""), 6), ""},
-		"a read that goes back":           {judge(answered(200, "5", ""), 6), "shows rev 5"},
-		"an answer without a rev":         {judge(answered(200, "", ""), 0), "without Todod-Index"},
-		"a refusal with its outcome":      {judge(answered(503, "", `{"outcome":"not_applied"}`), 0), ""},
-		"an internal error":               {judge(answered(500, "", `{"outcome":"unknown"}`), 0), "500"},
-		"an invalid outcome":              {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
-		"changes in order":                {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
-		"a change is missing":             {func(r *run) { feedFollower(r, "7.2", "7.4") }, "the change 7.4 after 7.2"},
+		"a read at a higher rev":     {judge(answered(200, "7", ""), 6), ""},
+		"a read that goes back":      {judge(answered(200, "5", ""), 6), "shows rev 5"},
+		"an answer without a rev":    {judge(answered(200, "", ""), 0), "without Todod-Index"},
+		"a refusal with its outcome": {judge(answered(503, "", `{"outcome":"not_applied"}`), 0), ""},
+		"an internal error":          {judge(answered(500, "", `{"outcome":"unknown"}`), 0), "500"},
+		"an invalid outcome":         {judge(answered(503, "", `{"outcome":"perhaps"}`), 0), "perhaps"},
+		"changes in order":           {func(r *run) { feedFollower(r, "7.2", "7.3") }, ""},
+		"a change is missing":        {func(r *run) { r.load.revs[4] = "x"; feedFollower(r, "7.2", "7.4") }, "nobody got rev 3"},
+		"a change of another account": {func(r *run) {
+			f := &follower{l: r.load, person: "kim", told: map[uint64]api.Change{}}
+			f.receive("n1", api.Change{ID: "7.2", Rev: 2, Items: []api.BatchChange{{List: listOf("lee", "a")}}})
+		}, "showed kim a change of of-lee-a"},
 		"a change is sent twice":          {func(r *run) { feedFollower(r, "7.2", "7.2") }, "the change 7.2 after 7.2"},
 		"a change of another epoch":       {func(r *run) { feedFollower(r, "7.2", "8.3") }, "the change 8.3 after 7.2"},
 		"a change that was acknowledged":  {func(r *run) { r.load.revs[2] = `POST /x {"title":"x"}`; feedFollower(r, "7.2") }, ""},

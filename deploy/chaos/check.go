@@ -18,7 +18,7 @@ const checkTime = 3 * time.Minute
 func (r *run) check() {
 	r.begin("check")
 	l := r.load
-	l.alarms.check(l.followers[0])
+	l.alarms.check(l.followers[:len(listOwners)])
 	l.caldav.check()
 	l.guests.check()
 	r.sameHashes()
@@ -32,9 +32,7 @@ func (r *run) check() {
 	if err := l.lists.Check(history.Lists, checkTime, filepath.Join(r.dir, "lists.html")); err != nil {
 		r.violation("lists: %v", err)
 	}
-	for _, f := range l.followers {
-		f.check()
-	}
+	l.checkFollowers()
 	r.watch.checkLeaders()
 	for _, n := range r.all {
 		r.must(n.Crashed())
@@ -124,6 +122,11 @@ func (r *run) checkTitles(b *book, list int, all []api.Entry) {
 
 // deleteLists deletes a part's lists so that long runs do not fill the disk. It recreates some to check that IDs are not reused.
 func (r *run) deleteLists() {
+	ctx, cancel := r.timeoutContext()
+	defer cancel()
+	if _, err := r.client(r.members()...).PurgeList(ctx, r.load.greedyList(), api.WriteOptions{}); !errors.Is(err, api.CodeNotFound) {
+		r.must(err)
+	}
 	for _, list := range r.load.mover.lists {
 		r.delete(list)
 	}

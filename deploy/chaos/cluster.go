@@ -46,11 +46,7 @@ func except(nodes []*node, without ...*node) []*node {
 }
 
 // client returns a client for the given nodes. It retries a request until it is answered.
-func (r *run) client(nodes ...*node) *api.Client {
-	c, err := api.NewClient(addrs(nodes), api.Options{Transport: r.http})
-	r.must(err)
-	return c
-}
+func (r *run) client(nodes ...*node) *api.Client { return r.http.client("", nodes...) }
 
 // cluster returns the cluster as a node sees it.
 func (r *run) cluster(n *node) (api.Cluster, error) {

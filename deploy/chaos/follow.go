@@ -3,8 +3,10 @@ package main
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,10 +15,11 @@ import (
 	"todod/httpapi/api"
 )
 
-// follower reads the change stream of all lists. It switches nodes at random and resumes after the last change. It must receive
+// follower reads the change stream of a person's lists. It switches nodes at random and resumes after the last change. It must receive
 // every change exactly once and in order.
 type follower struct {
 	l      *load
+	person string
 	stay   time.Duration // how long it stays at a node, at most
 	random *rand.Rand
 	stop   context.CancelFunc
@@ -30,8 +33,9 @@ type follower struct {
 }
 
 // follow starts a follower.
-func (l *load) follow(n uint64, stay time.Duration) *follower {
-	f := &follower{l: l, stay: stay, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<32+n)), told: map[uint64]api.Change{}}
+func (l *load) follow(person string, stay time.Duration) {
+	n := uint64(10*l.part + len(l.followers))
+	f := &follower{l: l, person: person, stay: stay, random: rand.New(rand.NewPCG(l.r.opt.seed, 1<<32+n)), told: map[uint64]api.Change{}}
 	ctx, stop := context.WithCancel(l.r.ctx)
 	f.stop = stop
 	f.done.Go(func() {
@@ -40,15 +44,14 @@ func (l *load) follow(n uint64, stay time.Duration) *follower {
 			f.streamFrom(ctx, all[f.random.IntN(len(all))])
 		}
 	})
-	return f
+	l.followers = append(l.followers, f)
 }
 
 // streamFrom follows one node for a while.
 func (f *follower) streamFrom(ctx context.Context, n *node) {
 	ctx, cancel := context.WithTimeout(ctx, 50*time.Millisecond+time.Duration(f.random.Int64N(int64(f.stay))))
 	defer cancel()
-	c, err := api.NewClient([]string{n.HTTP}, api.Options{Transport: f.l.web.client.Transport})
-	f.l.r.must(err)
+	c := f.l.web.client.Transport.(ownerTransport).client(f.person, n)
 	if f.id == "" {
 		if _, meta, err := c.Lists(ctx, "", 1, "", api.ReadOptions{}); err == nil {
 			f.mu.Lock()
@@ -71,37 +74,74 @@ func (f *follower) receive(node string, c api.Change) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	before, _, known := strings.Cut(f.id, ".")
-	if c.Rev != f.last+1 || known && before != epoch || rev != strconv.FormatUint(c.Rev, 10) || len(c.Items) == 0 {
+	if c.Rev <= f.last || known && before != epoch || rev != strconv.FormatUint(c.Rev, 10) || len(c.Items) == 0 {
 		f.l.r.violation("%s sent the change %s after %s: %+v", node, c.ID, f.id, c)
+	}
+	for _, it := range c.Items {
+		if ownerIn(it.List) != f.person {
+			f.l.r.violation("%s showed %s a change of %s", node, f.person, it.List)
+		}
+	}
+	if f.person == greedy && len(c.Items) > 0 { // too large to keep
+		c.Items = []api.BatchChange{{List: c.Items[0].List}}
 	}
 	f.last, f.id, f.told[c.Rev] = c.Rev, c.ID, c
 }
 
-// check waits until the follower has all acknowledged changes, and compares them.
-func (f *follower) check() {
-	defer f.stop()
-	f.l.mu.Lock()
-	defer f.l.mu.Unlock()
-	newest := uint64(0)
-	for rev := range f.l.revs {
+// changesOf returns the changes that any of the followers got, by rev.
+func changesOf(followers []*follower) map[uint64]api.Change {
+	all := map[uint64]api.Change{}
+	for _, f := range followers {
+		f.mu.Lock()
+		maps.Copy(all, f.told)
+		f.mu.Unlock()
+	}
+	return all
+}
+
+// checkFollowers waits until every rev up to the last acknowledged one has reached all followers of its owner, and compares
+// the changes with the writes.
+func (l *load) checkFollowers() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.r.await("the followers to get all changes", l.missingChange)
+	for _, f := range l.followers {
+		f.stop()
+		f.done.Wait()
+		for rev, c := range f.told {
+			if what, known := l.revs[rev]; known && !matchesWrite(what, c) {
+				l.r.violation("rev %d is %s, and a follower got %+v", rev, what, c.Items)
+			}
+		}
+		l.r.count("changes followed", len(f.told))
+	}
+}
+
+// missingChange names the first change that a follower still lacks.
+func (l *load) missingChange() error {
+	first, newest := uint64(0), uint64(0)
+	for rev := range l.revs {
 		newest = max(newest, rev)
 	}
-	f.l.r.await("a follower to get all changes", func() error {
+	for _, f := range l.followers {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if f.id == "" || f.last < newest {
-			return fmt.Errorf("it is at %d, the newest is %d", f.last, newest)
-		}
-		return nil
-	})
-	f.stop()
-	f.done.Wait()
-	for rev, what := range f.l.revs {
-		if c, told := f.told[rev]; rev > f.first && (!told || !matchesWrite(what, c)) {
-			f.l.r.violation("rev %d is %s, and a follower got %+v", rev, what, c.Items)
+		if first = max(first, f.first); f.id == "" {
+			return fmt.Errorf("a follower of %s has not begun", f.person)
 		}
 	}
-	f.l.r.count("changes followed", len(f.told))
+	for rev := first + 1; rev <= newest; rev++ {
+		got := slices.IndexFunc(l.followers, func(f *follower) bool { return f.told[rev].Rev == rev })
+		if got < 0 {
+			return fmt.Errorf("nobody got rev %d %s", rev, l.revs[rev])
+		}
+		for _, f := range l.followers {
+			if f.person == l.followers[got].person && f.told[rev].Rev != rev {
+				return fmt.Errorf("a follower of %s is at %d and lacks rev %d", f.person, f.last, rev)
+			}
+		}
+	}
+	return nil
 }
 
 // matchesWrite reports whether the write could have caused the change.

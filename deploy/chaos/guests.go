@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/x509"
@@ -20,7 +21,7 @@ import (
 	"todod/httpapi/api"
 )
 
-// The test cluster has accounts. owner owns all lists and is the default sender of requests. The owner briefly shares some lists
+// The test cluster has accounts. owner owns the lists that listOf does not name, and is the default sender of requests. The owner briefly shares some lists
 // with one guest each. Guests read and write them over HTTPS with short-lived tokens.
 
 const owner = "ann"
@@ -38,18 +39,27 @@ const (
 	visited = 3
 )
 
-// ownerTransport authenticates requests as the owner, unless they already have an Authorization header.
+// ownerTransport authenticates requests as the owner of the list in the path, unless they already have an Authorization header.
 type ownerTransport struct {
 	*http.Transport
-	r *run
+	r      *run
+	person string // sends all requests, if set
 }
 
 func (t ownerTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Header.Get("Authorization") == "" {
 		req = req.Clone(req.Context())
-		req.Header.Set("Authorization", t.r.authorization(owner))
+		req.Header.Set("Authorization", t.r.authorization(cmp.Or(t.person, ownerIn(req.URL.Path))))
 	}
 	return t.Transport.RoundTrip(req)
+}
+
+// client returns a client that sends all requests as a person.
+func (t ownerTransport) client(person string, nodes ...*node) *api.Client {
+	t.person = person
+	c, err := api.NewClient(addrs(nodes), api.Options{Transport: t})
+	t.r.must(err)
+	return c
 }
 
 // authorization returns the header with a person's session, which every node accepts.
@@ -62,7 +72,7 @@ func (r *run) authorization(name string) string {
 func (r *run) signUp(n *node) {
 	ctx, cancel := r.timeoutContext()
 	defer cancel()
-	for _, name := range append([]string{owner}, guestNames[:]...) {
+	for _, name := range slices.Concat(listOwners, guestNames[:], []string{greedy}) {
 		link, err := r.client(n).AddPerson(ctx, api.NewPerson{Name: name})
 		r.must(err)
 		_, code, _ := strings.Cut(link.Link, "#")

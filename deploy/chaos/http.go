@@ -39,7 +39,7 @@ func newHTTPClient(r *run) *httpClient {
 				return nil, err
 			}
 			return &lossyConn{conn, addr, w}, nil
-		}}, r}}
+		}}, r, ""}}
 	return w
 }
 

@@ -36,7 +36,7 @@ type load struct {
 	done sync.WaitGroup
 
 	regs, lists history.History
-	followers   []*follower
+	followers   []*follower // first one for each of listOwners
 	mover       *mover
 	alarms      *alarms
 	caldav      *phone
@@ -55,7 +55,12 @@ type load struct {
 func newLoad(r *run, part int) *load {
 	l := &load{r: r, part: part, web: newHTTPClient(r), revs: map[uint64]string{}, refused: map[string]bool{}}
 	l.ctx, l.stop = context.WithCancel(r.ctx)
-	l.followers = []*follower{l.follow(uint64(2*part), 600*time.Millisecond), l.follow(uint64(2*part+1), 20*time.Second)}
+	for _, person := range listOwners {
+		l.follow(person, 600*time.Millisecond)
+	}
+	l.follow(owner, 20*time.Second)
+	l.follow(greedy, 5*time.Second)
+	l.done.Go(l.beGreedy)
 	l.mover = l.startMover()
 	l.alarms = l.remind()
 	l.caldav = l.phone()

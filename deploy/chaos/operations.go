@@ -140,7 +140,7 @@ func (l *load) book(i int) *book {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.books[i] == nil || l.books[i].spent() {
-		l.books[i] = &book{name: fmt.Sprintf("book-%d-%d-", l.part, len(l.all)), deleted: [2]map[uint64]bool{{}, {}}}
+		l.books[i] = &book{name: listOf(listOwners[i%len(listOwners)], fmt.Sprintf("book-%d-%d-", l.part, len(l.all))), deleted: [2]map[uint64]bool{{}, {}}}
 		l.all = append(l.all, l.books[i])
 	}
 	l.books[i].uses++
@@ -195,7 +195,7 @@ func (c *client) add(b *book, in history.ListOp) (out history.ListResult, outcom
 func (c *client) addToBoth(b *book, in history.ListOp) (out history.ListResult, outcome string) {
 	body := fmt.Sprintf(`{"commands":[{"op":"add","list":%q,"title":%q},{"op":"add","list":%q,"title":%q}]}`,
 		b.listName(0), in.Title, b.listName(1), in.Title)
-	a, outcome := c.write(http.MethodPost, "/v1/batch", body)
+	a, outcome := c.write(http.MethodPost, "/v1/batch", body, "Authorization", c.l.r.authorization(ownerIn(b.name)))
 	if outcome == history.Done {
 		for i, change := range decode[api.BatchResult](c.l.r, a).Results {
 			out.IDs[i%2] = change.ID
