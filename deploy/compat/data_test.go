@@ -183,7 +183,7 @@ func TestOldClientWorks(t *testing.T) {
 func TestClusterOfFormat0(t *testing.T) {
 	t.Parallel()
 	p, nodes := newPerson(t), start(t, format0, 3)
-	recover := func(code int, n *localnode.Node, args ...string) string {
+	runRecover := func(code int, n *localnode.Node, args ...string) string {
 		return p.run(code, current, "todod", append([]string{"recover", "--data", n.Data, "--id", n.ID}, args...)...)
 	}
 	behind := nodes[2]
@@ -192,25 +192,25 @@ func TestClusterOfFormat0(t *testing.T) {
 	p.use(format0, nodes[0], "home")
 	want := p.everything(nodes[0])
 	wantIn(t, p.run(73, current, "todod", behind.Command()...), "recover --show", "recover --join")
-	wantIn(t, recover(4, behind, "--yes"), "stop all")
+	wantIn(t, runRecover(4, behind, "--yes"), "stop all")
 
 	best, most := behind, []int{0, 0}
 	for _, n := range nodes {
 		n.Kill()
 	}
 	for _, n := range nodes {
-		_, text, _ := strings.Cut(recover(0, n, "--show"), "last entry")
+		_, text, _ := strings.Cut(runRecover(0, n, "--show"), "last entry")
 		last := []int{0, 0}
 		_, err := fmt.Sscanf(text, " term %d, index %d", &last[0], &last[1])
 		if check(t, err); slices.Compare(last, most) >= 0 {
 			best, most = n, last
 		}
 	}
-	recover(0, best, "--yes")
+	runRecover(0, best, "--yes")
 	restart(t, best, current)
 	for _, n := range nodes {
 		if n != best {
-			recover(0, n, "--join", regexp.MustCompile(`todod\d-\S+`).FindString(p.run(0, current, "todod", "token", "--server", best.HTTP)))
+			runRecover(0, n, "--join", regexp.MustCompile(`todod\d-\S+`).FindString(p.run(0, current, "todod", "token", "--server", best.HTTP)))
 			restart(t, n, current)
 		}
 		p.wantEverything(n, want, true)
