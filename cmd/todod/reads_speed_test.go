@@ -91,6 +91,7 @@ func BenchmarkLargestReads(b *testing.B) {
 		{"book", "GET /entries?list=big&date=2018-12-19"},
 		{"page", "GET /list/big"},
 		{"export", list + "export?format=ical"},
+		{"exportall", "GET /v1/export"},
 		{"backup", "GET /v1/backup"},
 		{"propfind", "PROPFIND /dav/me/"},
 		{"report", "REPORT /dav/me/big/ <sync-collection" + data + "</sync-collection>"},
