@@ -200,7 +200,7 @@ type Delivery struct {
 	Result       DeliveryResult
 	Named        uint64 // with Delivered: the number of reminders sent
 	Again        int64  // when to try again, with Postponed: Unix ms
-	Error        string
+	Error        string // with Delivered: why the message was dropped without an attempt
 }
 
 // DeliveryResult is the outcome of an attempt. It is stored in the log: never renumber.

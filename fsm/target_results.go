@@ -16,7 +16,8 @@ const pushKind = "push"
 func (r *Replica) recordAttempt(m *Message, d *Delivery) {
 	t, ok := r.rows().target(m.Owner, m.Target)
 	gone, current := d.Result == TargetOff, r.rules() >= 2
-	if !ok || !gone && (!current || t.Off != "") {
+	dropped := d.Result == Delivered && d.Error != ""
+	if !ok || dropped || !gone && (!current || t.Off != "") {
 		return
 	}
 	if gone {
@@ -56,14 +57,18 @@ func (r *Replica) dropAllPushTargets() {
 	}
 }
 
-// Postponed returns the messages of the view's principal that failed and wait for another attempt. It returns the next most.
+// Postponed returns the messages of the view's principal that failed and wait for another attempt. It returns no more
+// than most, and none for a scoped token.
 func (v *View) Postponed(most int) (all []Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
+	if v.as.cred.Lists != nil {
+		return nil
+	}
 	owner := v.as.settings()
 	v.rows.ScanShared(string(tabOutbox), after(string(tabOutbox)), func(_ string, payload []byte) bool {
 		in := reader{b: payload} // other people's messages are not decoded
 		if _, _, of := in.uvarint(), in.bytes(), in.bytes(); string(of) == owner {
-			if m := decodeMessage(payload); m.Tries > 0 {
+			if m, ok := v.readable(new(decodeMessage(payload))); ok && m.Tries > 0 {
 				all = append(all, m)
 			}
 		}

@@ -64,3 +64,38 @@ func TestEndedPushTargetsAreDeleted(t *testing.T) {
 	n.do(new(SetSecret{Key: SecretPushKey, Value: "new"}.Command()))
 	want("after a new key", "d:;")
 }
+
+func TestPostponedMessagesFollowRights(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "bob")
+	n.do(as("ann", addReminderOp("diary", "secret")), as("ann", shareOp("diary", "bob", todo.Read)), as("bob", addOp("shop", "x")))
+	n.addToken("scoped", "bob", "shop")
+	n.account(hashOf("bob"), Target{ID: "a", Kind: "ntfy"})
+	record := func(result DeliveryResult, reason string) {
+		m := n.outbox()[0]
+		n.do(new(Delivery{Next: uint64(m.Next), Number: m.Number, Result: result, Named: 1, Again: testTime + minute, Error: reason}.Command("")))
+	}
+	viewOf := func(secret string) *View {
+		v := n.view()
+		t.Cleanup(v.Close)
+		v.As(hashOf(secret), 0)
+		return v
+	}
+	record(Delivered, "")
+	n.elapsed = 1000
+	n.fire(1000, "diary", 1)
+	record(Postponed, "no answer")
+	for secret, want := range map[string]int{"bob": 1, "ann": 0, "scoped": 0} {
+		if got := viewOf(secret).Postponed(10); len(got) != want {
+			t.Errorf("%s sees %+v", secret, got)
+		}
+	}
+	n.do(as("ann", shareOp("diary", "bob", todo.NoRight)))
+	if got := viewOf("bob").Postponed(10); len(got) != 0 {
+		t.Errorf("without the share, bob sees %+v", got)
+	}
+	record(Delivered, "nothing to send")
+	if got := viewOf("bob").Targets()[0].Error; got != "no answer" {
+		t.Errorf("a dropped message changed the last error to %q", got)
+	}
+}

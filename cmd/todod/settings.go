@@ -28,7 +28,7 @@ var clusterSettings = []setting{
 	numberSetting("events_mib", "MiB of changes that are kept for clients that follow them", todo.MaxEventsMiB, func(s *api.Settings) *uint64 { return &s.EventsMiB }),
 	{"quota_mib", "MiB that the lists of each person may hold, or off; only with accounts", 2, quotaText, setQuota},
 	textSetting("alert_after", "how long a node is down before admins get an alert, 1s to 168h", "5m", func(s *api.Settings) **string { return &s.AlertAfter }),
-	textSetting("push_contact", "your mailto: or https: address for push services, or none", "none", func(s *api.Settings) **string { return &s.PushContact }),
+	textSetting("push_contact", "your mailto: or https: address for push services, or none; without it or a public address, Apple devices get no push", "none", func(s *api.Settings) **string { return &s.PushContact }),
 }
 
 func numberSetting(name, what string, most uint64, in func(*api.Settings) *uint64) setting {

@@ -148,6 +148,9 @@ func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	}
 	now, _ := p.Now()
 	out := outcome(&d.message, err, now)
+	if d.target.Kind == "" {
+		out.Error = "nothing to send"
+	}
 	if p.Metrics != nil && d.target.Kind != "" {
 		p.Metrics.Deliveries.WithLabelValues(d.target.Kind, resultNames[out.Result]).Inc()
 	}
