@@ -7,6 +7,7 @@ import (
 
 // accountWords is the part of the glossary about people and rights.
 var accountWords = openapi.Words{
+	"used_bytes":          {Description: "The bytes that count towards the storage quota of the person. Only admins and that person get it."},
 	"?owner":              {Description: "In a cluster with accounts: the name of the person who owns the list. Default: you. The list has that name and a / before its own in answers, and you can use that name in place of the parameter.", MaxLength: todo.MaxPersonName, Examples: []any{"ann"}},
 	"owner":               {Description: "The person who shares the list with you. Absent for your own lists."},
 	"List.may":            {Description: "What you may do with a list of somebody else.", Enum: []any{"read", "write", "own"}},

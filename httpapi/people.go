@@ -24,10 +24,15 @@ func wirePerson(p *fsm.Person) *api.Person {
 	return &api.Person{Name: p.Name, Role: p.Role.String(), Since: time.UnixMilli(p.Since).UTC()}
 }
 
-var getPeople = view(func(_ *request, r *server.Reading) (api.People, error) {
+var getPeople = view(func(req *request, r *server.Reading) (api.People, error) {
+	me, by := r.Who()
 	out := api.People{People: []api.Person{}}
 	for _, p := range r.People() {
-		out.People = append(out.People, *wirePerson(&p))
+		person := *wirePerson(&p)
+		if req.admin || p.ID == me.ID && by.Lists == nil {
+			person.UsedBytes = r.StorageUsed(p.ID)
+		}
+		out.People = append(out.People, person)
 	}
 	return out, nil
 })

@@ -14,6 +14,8 @@ type Person struct {
 	Name  string    `json:"name"`
 	Role  string    `json:"role"` // member, admin or dismissed
 	Since time.Time `json:"since"`
+	// UsedBytes counts towards the storage quota. Only People has it, for admins and for the person.
+	UsedBytes int64 `json:"used_bytes,omitempty"`
 }
 
 // People lists everybody with an account, by name.
