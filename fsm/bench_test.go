@@ -40,6 +40,7 @@ func newLoad(tb testing.TB, lists int, keyed bool) *load {
 		}
 	})
 	l := &load{r: r, rng: rand.New(rand.NewPCG(1, 2)), lists: lists, keyed: keyed}
+	l.apply(versionCommand(MaxVersion))
 	l.session = l.apply(&Command{Type: TypeSession, Version: 1, Payload: Session{"n1", "boot"}.Encode()})[0].Value
 	return l
 }
@@ -57,7 +58,7 @@ func (l *load) add() *Command {
 	l.number++
 	list := fmt.Sprintf("list-%d", l.rng.IntN(l.lists))
 	date := fmt.Sprintf("2018-12-%02d", 1+l.rng.IntN(28))
-	c := &Command{Type: TypeTodo, Version: 1, Principal: l.by, Session: l.session, Number: l.number,
+	c := &Command{Type: TypeTodo, Version: MaxVersion, Principal: l.by, Session: l.session, Number: l.number,
 		Low: uint64(max(1, int64(l.number)-inFlight)), Payload: EncodeTodo(&todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list,
 			Fields: todo.Fields{Title: benchTitle, Date: date}}}})}
 	if l.keyed {

@@ -153,7 +153,7 @@ func TestAccountsModel(t *testing.T) {
 	dir := t.TempDir()
 	genCalled := rapid.SampledFrom([]string{"a", "a", "b", "ann/a", "bob/a", "eve/a", "ann/b", "bob/b"})
 	rapid.Check(t, func(t *rapid.T) {
-		plain, packed := rapidNode(t, dir), rapidNode(t, dir)
+		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()
 			packed.r.Abandon()

@@ -172,7 +172,7 @@ func (m *model) restored(saved *model) *model {
 func TestModel(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
-		plain, packed := rapidNode(t, dir), rapidNode(t, dir)
+		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()
 			packed.r.Abandon()

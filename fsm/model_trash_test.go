@@ -348,7 +348,7 @@ func genTrashOps(t *rapid.T, m *trashModel) []todo.Op {
 func TestTrashModel(t *testing.T) {
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
-		plain, packed := rapidNode(t, dir), rapidNode(t, dir)
+		plain, packed := rapidPair(t, dir)
 		defer func() {
 			plain.r.Abandon()
 			packed.r.Abandon()

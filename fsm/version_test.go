@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"pgregory.net/rapid"
+
 	"todod/fsm/todo"
 )
 
@@ -158,4 +160,13 @@ func TestCanPropose(t *testing.T) {
 			t.Errorf("type %d, version %d: %v", f.c.Type, f.c.Version, err)
 		}
 	}
+}
+
+// rapidPair returns two nodes at the same random version.
+func rapidPair(t *rapid.T, dir string) (a, b *node) {
+	a, b = rapidNode(t, dir), rapidNode(t, dir)
+	rise := versionCommand(rapid.Uint64Range(1, releaseVersion).Draw(t, "version"))
+	a.do(rise)
+	b.do(rise)
+	return a, b
 }
