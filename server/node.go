@@ -41,6 +41,7 @@ type Node struct {
 	port          *peer.Port
 	current       atomic.Pointer[group] // nil before the node belongs to a cluster
 	writeGate     tasks.Gate
+	largeWrites   chan struct{} // one token for each that is under way
 	bootstrapSeen atomic.Pointer[[]string]
 	logEnd        atomic.Pointer[uint64] // the last index of the log when it was opened
 	duplicate     peer.RefusalTracker    // other nodes report a second process of this one
@@ -80,7 +81,8 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	n := &Node{cfg: cfg, id: f.State.ID, boot: rand.Text(), log: cfg.Logger.With("node", f.State.ID),
-		events: events.New(), folder: f, duplicate: peer.RefusalTracker{Gap: downAfter, Lasts: duplicateFor}, membership: make(chan struct{}, 1), ended: make(chan struct{})}
+		largeWrites: make(chan struct{}, maxLargeWrites),
+		events:      events.New(), folder: f, duplicate: peer.RefusalTracker{Gap: downAfter, Lasts: duplicateFor}, membership: make(chan struct{}, 1), ended: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.setClusterID(f.State.Group)
 	n.removals = joining.NewRemovals(f.State.Peers)

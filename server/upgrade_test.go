@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"todod/fsm"
+	"todod/fsm/todo"
 	"todod/server/nodeerr"
 )
 
@@ -296,6 +298,22 @@ func TestNewClusterBeginsAtTheNewestVersion(t *testing.T) {
 		s.await("the first write", func() bool { _, err := s.add("n1", "bob", WriteOptions{}); return err == nil })
 		if got := s.leader().Cluster().GroupVersion; got != fsm.MaxVersion {
 			t.Errorf("the first write was at version %d", got)
+		}
+	})
+}
+
+func TestLargeBatchIsNotProposedAtVersion1(t *testing.T) {
+	withVersions(t, func(v *versionSim) {
+		ctx, follower := context.Background(), v.node(v.followers()[0])
+		child := todo.Op{Kind: todo.Add, List: "t", ParentOf: 1, Fields: todo.Fields{Title: "x"}}
+		tree := todo.Command{Batch: true, Ops: append(addCommand("t", "top").Ops, slices.Repeat([]todo.Op{child}, 999)...)}
+		made, err := v.leader().Write(ctx, tree, WriteOptions{})
+		if err != nil || made.Code != todo.OK {
+			v.t.Fatal(made.Code, err)
+		}
+		copies := todo.Command{Batch: true, Ops: slices.Repeat([]todo.Op{{Kind: todo.Copy, List: "t", ID: 1, To: "u"}}, 3)}
+		if res, err := follower.Write(ctx, copies, WriteOptions{}); err != nil || res.Code != todo.TooMany || res.Rev != made.Rev {
+			v.t.Errorf("code %d at rev %d, %v", res.Code, res.Rev, err)
 		}
 	})
 }

@@ -31,6 +31,15 @@ func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (f
 	if err := propose.Check(&cmd); err != nil {
 		return fsm.Result{}, err
 	}
+	if mayBeLarge(&cmd) {
+		var cancel context.CancelFunc
+		ctx, cancel = n.deadline(ctx)
+		defer cancel()
+		if err := n.beginLargeWrite(ctx); err != nil {
+			return fsm.Result{}, err
+		}
+		defer n.endLargeWrite()
+	}
 	if refusal, exceeds, err := n.checkBounds(ctx, &cmd, opt); exceeds || err != nil {
 		return refusal, err
 	}
