@@ -45,19 +45,17 @@ func undoOf(res Result) *Command { return todoCommand(todo.Op{Kind: todo.Undo, R
 
 var copyTree = todo.Op{Kind: todo.Copy, List: "t", ID: 1, To: "u"}
 
-func init() {
-	goldenSteps = append(goldenSteps, func(n *node) {
-		byRoot := func(ops ...todo.Op) *Command {
-			c := todoCommand(ops...)
-			c.Principal = Root
-			return c
-		}
-		n.want(todo.OK, keyed(byRoot(notesOp(todo.Add, "t", 0, strings.Repeat("n", 16000))), "a key of root"))
-		n.want(todo.OK, byRoot(patchDone("t", 1)))
-		n.want(todo.TooLarge, byRoot(slices.Repeat([]todo.Op{copyTree}, 140)...))
-		n.account(Root, SetSetting{SettingQuota, "1"})
-		n.want(OverQuota, byRoot(slices.Repeat([]todo.Op{copyTree}, 70)...))
-	})
+func goldenBounds(n *node) {
+	byRoot := func(ops ...todo.Op) *Command {
+		c := todoCommand(ops...)
+		c.Principal = Root
+		return c
+	}
+	n.want(todo.OK, keyed(byRoot(notesOp(todo.Add, "t", 0, strings.Repeat("n", 16000))), "a key of root"))
+	n.want(todo.OK, byRoot(patchDone("t", 1)))
+	n.want(todo.TooLarge, byRoot(slices.Repeat([]todo.Op{copyTree}, 140)...))
+	n.account(Root, SetSetting{SettingQuota, "1"})
+	n.want(OverQuota, byRoot(slices.Repeat([]todo.Op{copyTree}, 70)...))
 }
 
 func TestBatchesCountSubtasks(t *testing.T) {

@@ -187,9 +187,8 @@ func writeGolden(t *testing.T, dir string) {
 	}
 }
 
-// goldenSteps end goldenHistory. The test file of a feature appends one in its init function. By then ann is an admin and eve
-// a plain person. Nobody is signed in.
-var goldenSteps []func(n *node)
+// goldenSteps end goldenHistory with the features of later versions. By then ann is an admin, and nobody is signed in.
+var goldenSteps = []func(n *node){goldenBounds, goldenRoles, goldenRights, goldenCalendars}
 
 // goldenHistory applies a command of every type and version that this release proposes.
 func goldenHistory(n *node) {

@@ -6,10 +6,8 @@ import (
 	"todod/fsm/todo"
 )
 
-func init() {
-	goldenSteps = append(goldenSteps, func(n *node) {
-		n.do(joinAs("copy1", NonVoter), joinAs("copy2", NonVoter), new(Promote{"copy1"}.Command(Root)))
-	})
+func goldenRoles(n *node) {
+	n.do(joinAs("copy1", NonVoter), joinAs("copy2", NonVoter), new(Promote{"copy1"}.Command(Root)))
 }
 
 func joinAs(id string, status Status) *Command {

@@ -7,15 +7,13 @@ import (
 	"todod/fsm/todo"
 )
 
-func init() {
-	goldenSteps = append(goldenSteps, func(n *node) {
-		n.addPeople("hal", "gus")
-		n.do(as("hal", shareOp("l", "gus", todo.Write)), as("gus", addOp("hal/l", "x")))
-		n.addToken("of gus", "gus")
-		n.addToken("for l", "gus", "hal/l")
-		n.account(hashOf("of gus"), Target{ID: "t", Kind: "webhook", Address: "https://example.org"}, Preference{TimeZone, "Europe/Berlin"})
-		n.do(as("hal", renameOp("l", "m")), as("hal", shareOp("m", "gus", todo.NoRight)))
-	})
+func goldenRights(n *node) {
+	n.addPeople("hal", "gus")
+	n.do(as("hal", shareOp("l", "gus", todo.Write)), as("gus", addOp("hal/l", "x")))
+	n.addToken("of gus", "gus")
+	n.addToken("for l", "gus", "hal/l")
+	n.account(hashOf("of gus"), Target{ID: "t", Kind: "webhook", Address: "https://example.org"}, Preference{TimeZone, "Europe/Berlin"})
+	n.do(as("hal", renameOp("l", "m")), as("hal", shareOp("m", "gus", todo.NoRight)))
 }
 
 func (n *node) addToken(secret, person string, lists ...string) {

@@ -6,13 +6,11 @@ import (
 	"todod/fsm/todo"
 )
 
-func init() {
-	goldenSteps = append(goldenSteps, func(n *node) {
-		moveToWaitingSubtask(n)
-		op := patchDone("dav to", 1)
-		op.Derived = &todo.Fields{Set: todo.FieldDate | todo.FieldX, Date: "2031-03-04", More: &todo.More{X: `{"dtstart":""}`}}
-		n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
-	})
+func goldenCalendars(n *node) {
+	moveToWaitingSubtask(n)
+	op := patchDone("dav to", 1)
+	op.Derived = &todo.Fields{Set: todo.FieldDate | todo.FieldX, Date: "2031-03-04", More: &todo.More{X: `{"dtstart":""}`}}
+	n.do(new(TodoCommand(&todo.Command{Ops: []todo.Op{op}})))
 }
 
 func moveToWaitingSubtask(n *node) {
