@@ -88,7 +88,8 @@ var entryRoutes = []route{
 		how:  reads | tagged, gives: api.FoundEntries{Rev: 42, Entries: []api.Entry{dentist}},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/entries/{id}", putEntry, doParams, about{
-		id: "putEntry", who: writer, does: "Replace all fields of an entry", more: "It never creates an entry, and the uid stays unless you give another one. If the entry repeats, done moves it to its next date, as in a patch.",
+		id: "putEntry", who: writer, does: "Replace all fields of an entry", more: "It never creates an entry, and the uid stays unless you give another one. If the entry repeats, done moves it to its next date, as in a patch. " +
+			"A field that is newer than cluster version 1 stays unless you give it.",
 		how: writes | tagged, body: api.NewEntry{Title: "Dentist", Date: "2018-12-20"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, doParams, about{
@@ -117,7 +118,7 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/lists/{list}/bulk", postBulk, bulkParams, about{
 		id: "bulk", who: writer, does: "Change all entries that a filter finds",
-		more: "All are changed or none, at most 1,000 entries. Entries that are deleted, moved or copied take their subtasks along. A patch that removes date, time and repeat also removes the reminders that count from the date.",
+		more: "All are changed or none, at most 1,000 entries with their subtasks, and 2 MiB. Entries that are deleted, moved or copied take their subtasks along. A patch that removes date, time and repeat also removes the reminders that count from the date.",
 		how:  writes, body: api.Bulk{Filter: "done & updated<today-30", Op: "delete"}, gives: api.BulkResult{Rev: 42, IDs: []uint64{1, 7}},
 	}},
 	{http.MethodGet, "/v1/search", searchEntries, searchParams, about{
@@ -127,7 +128,7 @@ var entryRoutes = []route{
 		words: openapi.Words{"q": {Description: "The words to look for, at most 16.", MinLength: 1, Examples: []any{"oat mil"}}, "list": {Description: "Only entries of this list.", MaxLength: todo.MaxListName}},
 	}},
 	{http.MethodPost, "/v1/batch", postBatch, doParams, about{
-		id: "batch", who: writer, does: "Apply several commands, all or none",
+		id: "batch", who: writer, does: "Apply several commands, all or none", more: "They may change 1,000 entries, subtasks included, and 2 MiB.",
 		how: writes, body: api.Batch{Commands: []api.Command{{Op: "add", List: "bob", EntryPatch: api.EntryPatch{Title: &dentist.Title}}, {Op: "delete", List: "alice", ID: 3}}},
 		gives: api.BatchResult{Rev: 42, Results: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}, {Op: "delete", List: "alice", ID: 3}}},
 		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodePrecondition},

@@ -11,7 +11,12 @@ import (
 // membership exercises the operator's routes.
 func (d *day) membership() {
 	ctx := d.t.Context()
-	_, err := d.c.SetSettings(ctx, api.Settings{TrashDays: 90, EventsMiB: 64})
+	named, err := d.c.SetSettings(ctx, api.Settings{QuotaMiB: new(uint64(512)), AlertAfter: new("10m"), PushContact: new("mailto:ann@example.org")})
+	d.ok(err)
+	if named.QuotaMiB == nil || named.AlertAfter == nil || named.PushContact == nil {
+		d.t.Errorf("a setting is missing: %+v", named)
+	}
+	_, err = d.c.SetSettings(ctx, api.Settings{TrashDays: 90, EventsMiB: 64, QuotaMiB: new(uint64(0)), AlertAfter: new(""), PushContact: new("")})
 	d.ok(err)
 	for _, n := range d.nodes { // settings have no rev that a stale read could wait for
 		waitFor(d.t, "the settings at "+n.ID, func() error {
