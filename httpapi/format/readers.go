@@ -83,7 +83,7 @@ func (e *Entry) step(line int, title string, done bool) *Entry {
 
 // putBelow makes the to-do a subtask of an earlier to-do of the file.
 func (e *Entry) putBelow(parent *Entry) {
-	e.Parent, e.lineage = parent.ID, digest(parent.lineage, cmp.Or(parent.UID, strings.TrimSpace(parent.Title)))
+	e.Parent, e.lineage = parent.ID, digest(parent.lineage, strings.TrimSpace(clip(cmp.Or(parent.UID, parent.Title))))
 }
 
 // addNote appends a paragraph to the notes.
@@ -107,13 +107,18 @@ func (e *Entry) archive(state string) {
 
 // place stores the list, the section and the people of a to-do, which have no fields of their own.
 func (e *Entry) place(job *importjob.Job) {
-	if !job.Split && !e.untagged {
+	if e.From = clip(e.From); !job.Split && !e.untagged {
 		e.addTag(e.From)
 	}
-	e.addTag(e.section)
+	e.addTag(clip(e.section))
 	if people := slices.DeleteFunc(e.assignees, isBlank); len(people) > 0 {
 		e.addNote("Assigned to: " + strings.Join(people, ", "))
 	}
+}
+
+// clip shortens a name that many to-dos refer to. It keeps more than a list name or a tag can hold.
+func clip(name string) string {
+	return strings.ToValidUTF8(name[:min(len(name), 4*todo.MaxListName)], "")
 }
 
 func isBlank(text string) bool { return strings.TrimSpace(text) == "" }

@@ -152,8 +152,8 @@ func (t *table) prepare(own []*column) error {
 	if _, isFault := t.err.(*Fault); t.err != nil && t.err != io.EOF && !isFault || t.json && len(t.header.cells) == 0 && t.ahead.n == 0 {
 		return t.err
 	}
-	if t.err != nil {
-		t.in.Job.Total.Add(int64(t.ahead.n))
+	if t.err != nil && !t.in.several {
+		t.in.Job.Total.Store(int64(t.ahead.n))
 	}
 	err := t.assign(own)
 	if err == nil {
@@ -212,7 +212,7 @@ func (t *table) survey() error {
 			clues.add(rec)
 		}
 		if t.rows != nil && len(t.rows) < maxParents {
-			ref := rowRef{rec.id(), hash(rec.get("title")), excerptOfList(rec.get("list"))}
+			ref := rowRef{rec.id(), hash(rec.get("title")), strings.Clone(clip(withoutLinks(rec.get("list"))))}
 			if t.rows[ref.id] = ref; t.rows[ref.title].id == 0 {
 				t.rows[ref.title] = ref
 			}
@@ -223,10 +223,4 @@ func (t *table) survey() error {
 		t.order, err = clues.order()
 	}
 	return err
-}
-
-// excerptOfList returns as much of a list's name as a list or a tag can hold.
-func excerptOfList(name string) string {
-	name = withoutLinks(name)
-	return strings.Clone(strings.ToValidUTF8(name[:min(len(name), 4*todo.MaxListName)], ""))
 }
