@@ -62,6 +62,8 @@ func (d *day) remainingSteps() {
 	d.trashAndUndo()
 	d.listSettings()
 	d.exportAndImport()
+	d.importsOfOtherFiles()
+	d.allLists()
 	d.quickAdd()
 	d.syncAndWatch()
 	d.pageAndReminders()

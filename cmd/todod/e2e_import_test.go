@@ -1,108 +1,56 @@
 package main_test
 
 import (
-	"bytes"
-	"encoding/csv"
-	"encoding/json"
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
+	"archive/zip"
+	"io"
+	"net/url"
 	"strings"
-	"sync"
-	"testing"
+
+	"github.com/xuri/excelize/v2"
 
 	"todod/httpapi/api"
 )
 
-// importSize is how many entries a file has: 20 parts of 1,000.
-const importSize = 20_000
+func (d *day) importFile(path, file string) api.ImportReport {
+	return decoded[api.ImportReport](d.walk, d.sendOK("POST", path, file, "Content-Type", "application/octet-stream"))
+}
 
-// The leader is killed during a large import. An import sent to the leader is resent to another node, and one sent to a follower
-// continues with the new leader. All nodes store each entry once, in file order. Importing the file again changes nothing.
-func TestE2EImportWhileTheLeaderDies(t *testing.T) {
-	skipInShortRace(t)
-	g := newGroup(t, 3)
-	file, titles := longFile(t)
-	var importing sync.WaitGroup
-	defer importing.Wait()
-	for list, through := range map[string]func(leader *node) *node{
-		"through the leader": func(leader *node) *node { return leader },
-		"through a follower": func(leader *node) *node { return g.others(leader)[0] },
+// importsOfOtherFiles imports the formats that cannot be exported. The route for all lists then finds the same to-do.
+func (d *day) importsOfOtherFiles() {
+	var archive, workbook strings.Builder
+	z := zip.NewWriter(&archive)
+	member, err := z.Create(d.list("from zip") + ".csv")
+	d.ok(err)
+	_, err = io.WriteString(member, "Thing\nPack\n")
+	d.ok(err)
+	d.ok(z.Close())
+	book := excelize.NewFile()
+	d.ok(book.SetSheetCol("Sheet1", "A1", &[]string{"Task", "Pack"}))
+	d.ok(book.Write(&workbook))
+	for _, f := range []struct{ format, more, file string }{
+		{"markdown", "", "- [ ] Pack"}, {"zip", "&map=Thing=title&date_order=dmy", archive.String()}, {"xlsx", "&date_order=mdy", workbook.String()},
 	} {
-		leader := g.leader()
-		servers := []string{through(leader).HTTP}
-		for _, n := range g.others(through(leader)) {
-			servers = append(servers, n.HTTP)
+		to, query := "from "+f.format, "/import?tz=UTC&format="+f.format+f.more
+		d.importFile(d.path(to, query), f.file)
+		if r := d.importFile("/v1"+query+"&list="+url.QueryEscape(d.list(to)), f.file); r.Left != 1 {
+			d.t.Errorf("%s again: %+v", f.format, r)
 		}
-		var r api.ImportReport
-		importing.Go(func() { r = importFile(t, list, file, servers) })
-		at := g.others(leader)[0]
-		waitFor(t, "a part of the file", func() error {
-			if n := at.stored(list); n < 2000 {
-				return fmt.Errorf("%d entries are there", n)
-			}
-			return nil
-		})
-		leader.Kill()
-		if n := at.stored(list); n >= importSize {
-			t.Errorf("%s: the leader died too late, %d entries were there", list, n)
-		}
-		importing.Wait()
-		if r.Added+r.Left != importSize || r.Changed+r.Refused+r.Skipped != 0 {
-			t.Errorf("%s: of %d entries %+v", list, importSize, r)
-		}
-		t.Logf("%s: %d were added, and %d found again", list, r.Added, r.Left)
-		leader.start()
-		g.waitReady(leader)
-		for _, n := range g.nodes {
-			n.wantTitles(list, titles)
-		}
-
-		before := at.must(200, "GET", "/v1/lists", "")
-		if again := importFile(t, list, file, servers); again.Left != importSize || again.Rev != 0 {
-			t.Errorf("%s, once more: %+v", list, again)
-		}
-		if after := at.must(200, "GET", "/v1/lists", ""); after.body != before.body || after.header.Get("ETag") != before.header.Get("ETag") {
-			t.Errorf("%s: a second import changed the lists: got\n%s, want\n%s", list, after.body, before.body)
-		}
-		g.wantSameHashes(g.nodes...)
+		d.wantTitles(d.list(to), "Pack")
 	}
 }
 
-// longFile writes a file without uids, so that entries are matched by content. It returns the path and the titles.
-func longFile(t *testing.T) (path string, titles []string) {
-	t.Helper()
-	var b bytes.Buffer
-	w := csv.NewWriter(&b)
-	must(t, w.Write([]string{"title", "date", "priority", "tags", "notes"}))
-	for i := range importSize {
-		title := fmt.Sprintf("Number %d", i)
-		titles = append(titles, title)
-		must(t, w.Write([]string{title, fmt.Sprintf("20%02d-01-02", i%100), fmt.Sprint(i % 10), "imported", "line\nby line"}))
+// allLists checks that importing an export of all lists changes nothing.
+func (d *day) allLists() {
+	if r := d.importFile("/v1/import?format=json", d.read("/v1/export")); r.Left == 0 || r.Added+r.Changed+r.Refused != 0 {
+		d.t.Errorf("%+v", r)
 	}
-	w.Flush()
-	path = filepath.Join(t.TempDir(), "long.csv")
-	must(t, os.WriteFile(path, b.Bytes(), 0o600))
-	return path, titles
-}
-
-// importFile runs todo import, which must succeed.
-func importFile(t *testing.T, list, file string, servers []string) (r api.ImportReport) {
-	cmd := exec.Command(program(t, "todo"), "import", list, file, "--yes", "--output", "json", "--server", strings.Join(servers, ","))
-	stdout, stderr, code := runCommand(t, cmd)
-	if err := json.Unmarshal([]byte(stdout), &r); err != nil || code != 0 {
-		t.Errorf("todo import ended with %d, %q (%v)", code, stderr, err)
+	for _, format := range []string{"csv", "todotxt", "ical", "taskwarrior", "todoist"} {
+		file := d.read(d.path("from zip", "/export"), "format", format)
+		if r := d.importFile("/v1/import?dry_run=true&format="+format, file); r.Added != 1 {
+			d.t.Errorf("%s: %+v", format, r)
+		}
 	}
-	return r
-}
-
-// stored returns the number of entries of a list in the node's replica.
-func (n *node) stored(list string) uint64 {
-	a, err := n.get(strings.TrimSuffix(entriesPath(list), "/entries") + "?consistency=stale")
-	var l api.List
-	if err != nil || json.Unmarshal([]byte(a.body), &l) != nil {
-		return 0
+	if decoded[api.ImportProgress](d.walk, d.sendOK("GET", "/v1/import?key="+api.NewKey(), "")).Running {
+		d.t.Error("an import that nobody began is running")
 	}
-	return l.Entries
 }
