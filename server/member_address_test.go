@@ -37,7 +37,7 @@ func TestMembersChangeAddresses(t *testing.T) {
 				}
 				for id := range c.to {
 					if _, err := s.start(id, func(cfg *Config) {
-						cfg.Join = c.join
+						cfg.Join, cfg.BootstrapExpect = c.join, 3 // the flag with which they began
 						if c.names {
 							cfg.AdvertiseRaft = id + ":70"
 						}

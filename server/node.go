@@ -122,9 +122,6 @@ func (c *Config) check() error {
 	if c.BootstrapExpect < 0 || c.BootstrapExpect == 1 && len(c.Join) == 0 {
 		c.BootstrapExpect = 0
 	}
-	if c.BootstrapExpect > len(c.Join)+1 {
-		return fmt.Errorf("--bootstrap-expect %d needs the HTTP addresses of the other nodes in --join", c.BootstrapExpect)
-	}
 	return nil
 }
 
@@ -163,6 +160,8 @@ func (n *Node) start() error {
 	case s.Phase == datadir.Joining:
 		n.tasks.Go(func() { n.joinCluster(s.Targets) })
 		return nil
+	case s.Phase == datadir.Empty && n.cfg.BootstrapExpect > len(n.cfg.Join)+1:
+		return fmt.Errorf("--bootstrap-expect %d needs the HTTP addresses of the other nodes in --join", n.cfg.BootstrapExpect)
 	case s.Phase == datadir.Empty && n.cfg.BootstrapExpect > 0:
 		n.tasks.Go(n.bootstrap)
 		return nil
