@@ -123,7 +123,9 @@ func (req *request) authorize(needs right) error {
 		return err
 	}
 	reads := req.r.Method == http.MethodGet || req.r.Method == http.MethodHead
-	if r.HasAccounts() && !reads && needs > allLists { // a partitioned node must not honour a revoked right
+	// Setup must work without a leader. The right of the admin socket cannot be revoked.
+	local := req.route == "/v1/cluster/setup" && fromAdminSocket(req.r)
+	if r.HasAccounts() && !reads && needs > allLists && !local { // a partitioned node must not honour a revoked right
 		r.Close()
 		if r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable}); err != nil {
 			return err

@@ -28,6 +28,7 @@ func (d *day) membership() {
 		})
 	}
 	d.read("/v1/cluster/settings")
+	d.send(200, "GET", "/readyz?for=proxy", "")
 
 	if a := d.send(410, "POST", "/v1/cluster/members", ""); a.header.Get("Deprecation") == "" {
 		d.t.Error("the route for nodes without a key is not deprecated")
