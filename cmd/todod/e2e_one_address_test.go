@@ -221,7 +221,9 @@ func TestE2EMachinesMove(t *testing.T) {
 	m[0].moveTo("10.77.0.11")
 	m[1].await("todod status --check", "address https://10.77.0.11\n")
 	m[2].run("todo add home Milk", "Milk")
-	m[2].run("todo config server", "https://10.77.0.2,https://10.77.0.3,https://10.77.0.11\n")
+	if saved := m[2].run("todo config server", "https://10.77.0.11"); strings.Count(saved, "https://") != 3 {
+		t.Errorf("todo did not replace the old address: %s", saved)
+	}
 
 	for i, at := range m {
 		at.node.Kill()

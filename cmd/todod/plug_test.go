@@ -174,6 +174,7 @@ func (h *household) addBrowsers() {
 			must(h.t, chromedp.Cancel(tab))
 		}
 	}
+	h.t.Cleanup(func() { _ = chromedp.Cancel(h.tab) }) // a killed browser would still write to its profile
 }
 
 // startBrowser starts Chromium and opens the bookmark of the list.
@@ -182,7 +183,7 @@ func (h *household) startBrowser(profile string) (context.Context, error) {
 		chromedp.UserDataDir(filepath.Join(h.laptop.dir, profile)), chromedp.Env("HOME="+h.laptop.dir), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("no-proxy-server", true), chromedp.Flag("host-resolver-rules", "MAP "+siteName+" "+h.at))...)
 	tab, _ := chromedp.NewContext(allocator)
-	h.t.Cleanup(func() { _ = chromedp.Cancel(tab); stop() })
+	h.t.Cleanup(stop)
 	return tab, chromedp.Do(tab, chromedp.Navigate(h.url+"/list/home"))
 }
 
