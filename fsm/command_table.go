@@ -68,6 +68,12 @@ var commandTable = [...]commandSpec{
 	})},
 
 	TypeSetting: {2, adminSessions, (*Replica).applySetting},
+	TypeAlert: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applyAlert(in.alert())
+	})},
+	TypeChooseAlerts: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyChooseAlerts(ChooseAlerts{Target: in.string(), On: in.bool()}, by)
+	})},
 	TypePromote: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applyPromote(in.string())
 	})},

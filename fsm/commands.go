@@ -39,7 +39,9 @@ const (
 
 	TypeSetting Type = 25 // changes a named setting of the cluster
 
-	TypePromote Type = 38 // lets a non-voter get a vote
+	TypePromote      Type = 38 // lets a non-voter get a vote
+	TypeAlert        Type = 39 // tells admins that a problem has begun or is over
+	TypeChooseAlerts Type = 40 // turns alerts on or off for a target
 )
 
 // Command is one command of a log entry.

@@ -24,6 +24,7 @@ type Message struct {
 
 	Reminders []Reminder // none in the first message of a target
 	More      uint64     // number of reminders omitted from Reminders
+	Alert     *Alert     // in place of reminders
 }
 
 // Reminder describes an entry whose alarm rang.
@@ -283,10 +284,16 @@ func (r rows) message(table byte, next int64, number uint64) (m Message, ok bool
 	return decodeMessage(b), true
 }
 
+// contentAlert marks an Alert at the end of a row without reminders. Other contents get other numbers.
+const contentAlert = 1
+
 func (m *Message) append(b []byte) []byte {
 	b = appendBytes(appendBytes(appendBytes(appendUvarints(b, m.Number), m.ID), m.Owner), m.Target)
 	b = appendBytes(appendUvarints(b, uint64(m.Next), m.Tries), m.Error)
 	b = appendUvarints(b, m.More, uint64(len(m.Reminders)))
+	if m.Alert != nil {
+		return m.Alert.append(append(b, contentAlert))
+	}
 	for i := range m.Reminders {
 		x := &m.Reminders[i]
 		b = appendBytes(appendUvarints(appendBytes(b, x.List), x.ID), x.Title)
@@ -304,6 +311,9 @@ func decodeMessage(b []byte) Message {
 	in := &reader{b: b}
 	m := Message{Number: in.uvarint(), ID: in.string(), Owner: in.string(), Target: in.string(), Next: in.int(), Tries: in.uvarint(), Error: in.string(), More: in.uvarint()}
 	m.Reminders = make([]Reminder, in.count(7))
+	if len(m.Reminders) == 0 && len(in.b) > 0 && in.byte() == contentAlert {
+		m.Alert = new(in.alert())
+	}
 	for i := range m.Reminders {
 		m.Reminders[i] = Reminder{List: in.string(), ID: in.uvarint(), Title: in.string(), Date: in.string(), Time: in.string(), TZ: in.string(), At: in.int()}
 	}

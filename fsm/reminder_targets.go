@@ -26,6 +26,8 @@ type Target struct {
 	// The last delivery attempt, since cluster version 2.
 	Tried int64  // Unix ms; 0 before the first
 	Error string // "" if the message arrived
+
+	Alerts AlertChoice // set by ChooseAlerts
 }
 
 // The limits of targets and messages.
@@ -38,7 +40,7 @@ const (
 
 // Command returns the command with this payload.
 func (t Target) Command(principal string) Command {
-	t.Tried, t.Error = 0, "" // only the row has them
+	t.Tried, t.Error, t.Alerts = 0, "", 0 // only the row has them
 	return accountCommand(TypeTarget, principal, t.append(nil))
 }
 
@@ -47,17 +49,17 @@ func (t *Target) append(b []byte) []byte {
 		b = appendBytes(b, text)
 	}
 	b = appendUvarints(b, uint64(t.Made), uint64(t.From), t.Sent, t.Last)
-	if t.Tried == 0 {
+	if t.Tried == 0 && t.Alerts == 0 {
 		return b
 	}
-	return appendBytes(appendUvarints(b, uint64(t.Tried)), t.Error)
+	return append(appendBytes(appendUvarints(b, uint64(t.Tried)), t.Error), byte(t.Alerts))
 }
 
 func (r *reader) target() Target {
 	t := Target{Owner: r.string(), ID: r.string(), Kind: r.string(), Address: r.string(), Secret: r.string(), Off: r.string(),
 		Made: r.int(), From: r.int(), Sent: r.uvarint(), Last: r.uvarint()}
 	if len(r.b) > 0 {
-		t.Tried, t.Error = r.int(), r.string()
+		t.Tried, t.Error, t.Alerts = r.int(), r.string(), AlertChoice(r.byte())
 	}
 	return t
 }

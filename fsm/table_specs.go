@@ -82,6 +82,7 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabReturned, since: 2, scope: scopeList, onRestore: replaced},
 	{letter: tabAudience, since: 2, scope: scopeIndex, onRestore: emptied},
 
+	{letter: tabAlert, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabSetting, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabDataSetting, since: 2, scope: scopeCluster, onRestore: replaced, record: recRow, valid: validDataSetting},
 	{letter: tabUsage, since: 2, scope: scopeCluster, onRestore: emptied},

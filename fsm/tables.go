@@ -54,6 +54,7 @@ const (
 	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends
 	tabReturned = 'L' // list number, ID of a person -> list name, right: shares that the last restore brought back
 
+	tabAlert       = 'X' // kind/node -> an alert whose problem lasts
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry
 	tabUsage       = 'Q' // pool, ID of a person -> the rows and bytes that they hold

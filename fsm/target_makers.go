@@ -56,7 +56,7 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
 	send, ok := v.readable(m)
-	if !ok || v.rows.makerEnded(&t, now.UnixMilli()) {
+	if !ok || v.rows.makerEnded(&t, now.UnixMilli()) || v.withdrawn(m, &t) {
 		return Target{}, send
 	}
 	return t, send

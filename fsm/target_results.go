@@ -40,6 +40,9 @@ func (r *Replica) dropReplacedPushTargets(added *Target) {
 	}
 	for _, t := range r.rows().targets(added.Owner) {
 		if t.Kind == pushKind && (t.Off != "" || t.Address == added.Address) {
+			if t.Address == added.Address {
+				added.Alerts = t.Alerts
+			}
 			r.dropTarget(&t)
 		}
 	}

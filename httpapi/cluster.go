@@ -30,6 +30,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, NonVoter: m.NonVoter, Alive: m.Alive,
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
 		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
+		setUpkeep(&out.Members[i], m.Upkeep)
 	}
 	if d := c.Diverged; d != nil {
 		out.Diverged = &api.Divergence{Index: d.Index, Agreed: d.Agreed, Hashes: map[string]api.Hash{}}
@@ -38,6 +39,13 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		}
 	}
 	return out, nil
+}
+
+func setUpkeep(m *api.Member, u server.Upkeep) {
+	m.BackupsScheduled, m.BackupError, m.CertificateError, m.CertificateExpired = u.Backups, u.BackupError, u.CertificateError, u.CertificateExpired
+	if u.LastBackup != 0 {
+		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()
+	}
 }
 
 // clusterForNonAdmins returns the status for non-admins: just enough for the web page to fail over to another node.

@@ -29,7 +29,9 @@ const (
 var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, error) {
 	out := api.Reminders{Targets: []api.Target{}, Next: []api.NextReminder{}, Failed: []api.FailedReminder{}, Muted: []string{}, PushKey: deliver.PublicPushKey(r.View, req.s.cfg.Now())}
 	for _, t := range r.Targets() {
-		out.Targets = append(out.Targets, wireTarget(&t))
+		one := wireTarget(&t)
+		one.Alerts = r.Version() >= 2 && r.GetsAlerts(&t)
+		out.Targets = append(out.Targets, one)
 	}
 	for _, m := range r.Undelivered() {
 		out.Failed = append(out.Failed, api.FailedReminder{Target: m.Target, Titles: titlesIn(&m), Error: m.Error, GivenUp: time.UnixMilli(m.Next).UTC()})
@@ -60,6 +62,9 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 })
 
 func titlesIn(m *fsm.Message) []string {
+	if m.Alert != nil {
+		return []string{m.Alert.Title}
+	}
 	titles := []string{}
 	for _, one := range m.Reminders {
 		titles = append(titles, one.Title)
@@ -121,6 +126,14 @@ func postTarget(req *request, in *api.NewTarget) (out api.MadeTarget, err error)
 func deleteTarget(req *request, _ *nothing) (none nothing, err error) {
 	_, err = req.changeAccounts(fsm.Target{ID: req.vars.id}, req.principal)
 	return none, err
+}
+
+// chooseAlerts returns a handler that turns alerts on or off for a target of the caller.
+func chooseAlerts(on bool) handler {
+	return accept(func(req *request, _ *nothing) (none nothing, err error) {
+		_, err = req.changeAccounts(fsm.ChooseAlerts{Target: req.vars.id, On: on}, req.principal)
+		return none, err
+	})
 }
 
 // postRetry resends the caller's undelivered messages.

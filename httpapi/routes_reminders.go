@@ -27,6 +27,13 @@ var reminderRoutes = []route{
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
 		id: "deleteTarget", who: allLists, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
 	}},
+	{http.MethodPut, "/v1/reminders/targets/{id}/alerts", chooseAlerts(true), nil, about{
+		id: "startAlerts", who: allLists, does: "Get alerts about the cluster at a place", more: "Only admins get them. They are on by default for ntfy and mail.",
+		how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodDelete, "/v1/reminders/targets/{id}/alerts", chooseAlerts(false), nil, about{
+		id: "stopAlerts", who: allLists, does: "Get no alerts about the cluster at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
 		id: "retryReminders", who: allLists, does: "Send failed reminders again",
 		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
@@ -55,6 +62,7 @@ var reminderWords = openapi.Words{
 	"MadeTarget.id":         {Type: openapi.Types{"string"}, Description: "Identifies the target."},
 	"kind":                  {Description: "How messages are sent there.", Enum: []any{"webhook", "ntfy", "mail", "push"}},
 	"address":               {Description: "A URL or a mail address."},
+	"alerts":                {Description: "The target gets alerts about the cluster. Only `GET /v1/reminders` reports this."},
 	"off":                   {Description: "Why nothing is sent there any more. Absent while the target is on."},
 	"NewTarget.secret":      {Description: "For mail the server, as in smtps://USER:PASSWORD@smtp.example.org. For ntfy an access token, if the topic needs one. For a webhook the key that signs it (Standard Webhooks); by default a new one. For push the keys p256dh and auth, with a space between them. No answer ever has it."},
 	"MadeTarget.secret":     {Description: "The new key that signs the webhooks. It is shown only once."},

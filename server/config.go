@@ -11,6 +11,7 @@ import (
 	"todod/server/datadir"
 	"todod/server/dial"
 	"todod/server/nodeerr"
+	"todod/server/reminders"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
@@ -51,6 +52,10 @@ type Config struct {
 	PrivateTargets bool // send reminders to private networks and to this machine too
 	HoldVersion    bool // keep the cluster's version from rising, so that nodes can return to the older release
 
+	// Certificates describes a problem with the certificates that this node shows to clients, "" for none. It is optional, and
+	// called once a second.
+	Certificates func() (problem string, expired bool)
+
 	// Fatal is called synchronously when the node cannot continue. It should exit before anything else touches a failed disk.
 	Fatal func(*nodeerr.Exit)
 
@@ -70,6 +75,7 @@ type Config struct {
 	step     func(context.Context, string)                            // called wherever a node may crash; optional
 	machine  func(raft.BatchingFSM) raft.BatchingFSM                  // wraps the state machine
 	reads    uint64                                                   // replaces fsm.MaxVersion
+	send     reminders.Sender                                         // replaces the delivery of messages
 	// keepStuck turns off some workarounds of package raftguard.
 	keepStuck bool
 }

@@ -109,14 +109,9 @@ func (d *diskWatch) othersHealthy() bool {
 
 // needNoProbes reports whether no peer needs a recent write of this node's disk for othersHealthy.
 func (h *peerHealth) needNoProbes() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, p := range h.nodes {
-		if p.alive() && (!p.last.RareProbes || p.last.Disk.Oldest >= hangingWrite.Milliseconds()) {
-			return false
-		}
-	}
-	return true
+	return !h.any(func(p *peerState) bool {
+		return !p.last.RareProbes || p.last.Disk.Oldest >= hangingWrite.Milliseconds()
+	})
 }
 
 // majorityFull reports whether fewer than a majority of the voters has room. It is false while no majority is up, since

@@ -124,6 +124,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.tasks.Go(g.staging.watch)
 	g.tasks.Go(g.divergence.watch)
 	g.tasks.Go(g.scrub)
+	g.tasks.Go(g.watchProblems)
 	return g, nil
 }
 

@@ -39,7 +39,9 @@ type Node struct {
 	folder        *datadir.Folder
 	schedule      *backups.Schedule
 	port          *peer.Port
-	current       atomic.Pointer[group] // nil before the node belongs to a cluster
+	current       atomic.Pointer[group]  // nil before the node belongs to a cluster
+	certificates  atomic.Pointer[Upkeep] // the last result of Config.Certificates
+	noLeaderAlert atomic.Int64           // State.NoLeaderAlert, for readers that must not wait for the disk
 	writeGate     tasks.Gate
 	largeWrites   chan struct{} // one token for each that is under way
 	bootstrapSeen atomic.Pointer[[]string]
@@ -86,6 +88,7 @@ func Open(cfg Config) (*Node, error) {
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.setClusterID(f.State.Group)
 	n.removals = joining.NewRemovals(f.State.Peers)
+	n.noLeaderAlert.Store(f.State.NoLeaderAlert)
 	n.schedule = n.newSchedule()
 	n.metrics = newMetrics(cfg.Metrics, n)
 	n.openPort(listener)

@@ -68,6 +68,8 @@ type pong struct {
 	Version   string           `json:"version"`
 	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
 	Disk      diskmeter.Health `json:"disk"`
+	Upkeep    Upkeep           `json:"upkeep,omitzero"`
+	Alerted   bool             `json:"alerted,omitempty"` // it has told admins that there is no leader
 	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
 	RareProbes bool          `json:"rare,omitempty"`
 	Holds      bool          `json:"holds,omitempty"`
@@ -89,6 +91,7 @@ func (g *group) pong(ping []byte) pong {
 	p := pong{Now: g.node.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.leaderID(),
 		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
 	p.Standby = g.node.isStandby()
+	p.Upkeep, p.Alerted = g.node.upkeep(), g.node.noLeaderAlert.Load() != 0
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
 	p.Holds, p.Stuck = g.node.cfg.HoldVersion, g.applier.stuck()
@@ -322,8 +325,8 @@ func (h *peerHealth) describe(to *Member) {
 		to.Applied, _ = h.g.replica.Applied()
 		to.Version, to.Reads = h.g.node.cfg.Version, h.g.node.maxVersion()
 		to.Holds, to.Stuck = h.g.node.cfg.HoldVersion, h.g.applier.stuck()
-		h := h.g.disk.Health()
-		to.Disk, to.Free = h.State, h.Free
+		disk := h.g.disk.Health()
+		to.Disk, to.Free, to.Upkeep = disk.State, disk.Free, h.g.node.upkeep()
 		return
 	}
 	p, _ := h.state(to.ID)
@@ -333,7 +336,7 @@ func (h *peerHealth) describe(to *Member) {
 	}
 	alive = !p.down
 	to.Contact, to.Applied, to.Version = time.Since(p.lastHeard), p.last.Applied, p.last.Version
-	to.Reads, to.RoundTrip = p.last.Reads, p.roundTrip
+	to.Reads, to.RoundTrip, to.Upkeep = p.last.Reads, p.roundTrip, p.last.Upkeep
 	if alive {
 		to.Disk, to.Free = p.last.Disk.State, p.last.Disk.Free
 		to.Holds, to.Stuck = p.last.Holds, p.last.Stuck
@@ -349,6 +352,18 @@ func (h *peerHealth) state(id string) (p peerState, alive bool) {
 		p = *known
 	}
 	return p, p.alive()
+}
+
+// any reports whether a condition holds for a peer that is alive.
+func (h *peerHealth) any(holds func(*peerState) bool) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, p := range h.nodes {
+		if p.alive() && holds(p) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *peerState) alive() bool {

@@ -15,11 +15,9 @@ const pushKeyCheck = 2 * time.Second
 // remind fires and delivers reminders while this node leads.
 func (l *leadership) remind() {
 	n := l.g.node
-	courier := deliver.New(n.cfg.PrivateTargets, n.cfg.Now, l.g.replica)
-	courier.Address = n.URL
-	l.done.Go(func() { l.keepPushKey(courier) })
+	l.done.Go(func() { l.keepPushKey(l.g.courier()) })
 	reminders.Run(l.ctx, reminders.Leader{
-		Replica: l.g.replica, Send: courier.Send, Log: n.log, Metrics: n.metrics.reminders,
+		Replica: l.g.replica, Send: l.g.sender(), Log: n.log, Metrics: n.metrics.reminders,
 		Now: func() (time.Time, error) { return n.cfg.Now(), l.g.clockError() },
 		Propose: func(typ fsm.Type, list string, payload []byte, done func(fsm.Result, error)) {
 			l.accept(&pipeline.Request{Cmd: fsm.Command{Type: typ, Version: 1, Payload: payload}, List: list, Done: done})
@@ -39,4 +37,18 @@ func (l *leadership) keepPushKey(courier *deliver.Client) {
 			return
 		}
 	}
+}
+
+func (g *group) courier() *deliver.Client {
+	c := deliver.New(g.node.cfg.PrivateTargets, g.node.cfg.Now, g.replica)
+	c.Address = g.node.URL
+	return c
+}
+
+// sender returns the function that delivers messages from this node.
+func (g *group) sender() reminders.Sender {
+	if send := g.node.cfg.send; send != nil {
+		return send
+	}
+	return g.courier().Send
 }

@@ -53,6 +53,7 @@ type Member struct {
 	Version   string          // of its todod
 	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
 	Disk      diskmeter.State // "" if unknown, as for a member that is down
+	Upkeep    Upkeep          // as last reported
 	Free      int64           // free bytes on its disk, 0 if unknown
 
 	Holds bool          // it runs with Config.HoldVersion

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -17,6 +18,7 @@ import (
 func (a *app) remindToCommand() *cobra.Command {
 	var t api.NewTarget
 	var smtp, token string
+	var alerts bool
 	cmd := &cobra.Command{
 		Use: "remind-to ADDRESS", Short: "choose where reminders go",
 		Long: `Sends your reminders to one more place: a topic of ntfy, which shows them on phones, a mail address, or a webhook, also one of
@@ -37,6 +39,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 	f.StringVar(&t.Kind, "kind", "", "`KIND`: ntfy, mail or webhook (default by the address)")
 	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
 	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
+	f.BoolVar(&alerts, "alerts", false, "also send an admin's alerts about the cluster to a webhook; ntfy and mail get them by default")
 	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if t.Address = args[0]; t.Kind == "" {
@@ -60,8 +63,12 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			return err
 		}
 		a.adoptZone(ctx, c)
+		var alertsErr error
+		if alerts {
+			alertsErr = setAlerts(ctx, c, made.ID, true)
+		}
 		made.Target = awaitFirstResult(ctx, c, made.Target)
-		return a.reportTarget(cmd, &made)
+		return cmp.Or(a.reportTarget(cmd, &made), alertsErr) // the target exists, and its secret is shown only once
 	})
 	return cmd
 }

@@ -38,7 +38,10 @@ func (d *day) pageAndReminders() {
 	} {
 		a := d.send(status, "POST", "/v1/reminders/targets", body)
 		if status == 200 {
-			d.send(204, "DELETE", "/v1/reminders/targets/"+decoded[api.MadeTarget](d.walk, a).ID, "")
+			target := "/v1/reminders/targets/" + decoded[api.MadeTarget](d.walk, a).ID
+			d.send(204, "PUT", target+"/alerts", "")
+			d.send(204, "DELETE", target+"/alerts", "")
+			d.send(204, "DELETE", target, "")
 		}
 	}
 	d.send(200, "POST", "/v1/reminders/retry", "")

@@ -70,8 +70,45 @@ func memberProblem(m api.Member, up bool, commit uint64, now time.Time) string {
 		return "disk " + cli.Safe(m.Disk)
 	case m.StuckMS > 0:
 		return fmt.Sprintf("stuck applying the log for %v", time.Duration(m.StuckMS)*time.Millisecond)
+	case m.CertificateExpired:
+		return "certificate expired"
+	case m.BackupError != "":
+		return "backups fail"
 	case m.Applied+maxBehind < commit:
 		return fmt.Sprintf("%d entries behind", commit-m.Applied)
 	}
 	return ""
+}
+
+// upkeepLines returns the lines of status about the certificates of other members, and about scheduled backups.
+func upkeepLines(c api.Cluster) (lines []string) {
+	var backups, unknown []string
+	for _, m := range c.Members {
+		if m.CertificateError != "" && m.ID != c.ID {
+			lines = append(lines, "https   "+m.ID+": "+m.CertificateError)
+		}
+		if m.BackupsScheduled {
+			backups = append(backups, "backup  "+m.ID+", "+backupText(m))
+		} else if m.Reads < 2 { // an older node, or one that has not answered
+			unknown = append(unknown, m.ID)
+		}
+	}
+	switch {
+	case len(unknown) > 0:
+		backups = append(backups, "backup  not known for "+strings.Join(unknown, ", "))
+	case len(backups) == 0 && len(c.Members) > 0:
+		backups = []string{"backup  none scheduled: see --backup-dir of 'todod serve'"}
+	}
+	return append(lines, backups...)
+}
+
+func backupText(m api.Member) string {
+	text := "no good one known"
+	if !m.LastBackup.IsZero() {
+		text = "last good one " + m.LastBackup.Local().Format("2 Jan 2006 15:04")
+	}
+	if m.BackupError != "" {
+		text += "; the last attempt failed: " + m.BackupError
+	}
+	return text
 }

@@ -115,6 +115,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	cfg := f.cfg
 	cfg.AdvertiseHTTP = cmp.Or(cfg.AdvertiseHTTP, ports.advertised(f))
 	cfg.Version, cfg.Logger, cfg.Metrics, cfg.Insecure = cli.Version(), log, reg, f.insecure
+	cfg.Certificates = ports.certificates.Problem
 	if err := chaosHooks(&cfg); err != nil {
 		return err
 	}

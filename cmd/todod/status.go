@@ -22,7 +22,8 @@ func statusCommand(env func(string) string) *cobra.Command {
 	return viewCommand(env, "status", "print the health of the cluster, its leader and its members", `
 
 The first line is the verdict. "healthy" means that all members are alive, up to date and have a good disk;
-"degraded" that there is a leader, but a member is down, behind or has a bad disk.
+"degraded" that there is a leader, but a member is down, behind or has a bad disk, its backups fail, or its
+certificate has expired.
 "can lose" is how many more nodes may fail before writes stop.
 
 Exits with 5 if the node knows no leader, and with --check also with 1 if the cluster is degraded.`, true)
@@ -172,6 +173,9 @@ func (v *view) print(c api.Cluster) error {
 		}
 		for _, cert := range c.Certificates {
 			fmt.Fprintf(v.out, "https   %s\n", cli.Safe(certificateText(&cert)))
+		}
+		for _, line := range upkeepLines(c) {
+			fmt.Fprintln(v.out, cli.Safe(line))
 		}
 		if c.Expect > 0 {
 			fmt.Fprintf(v.out, "sees    %d of the %d nodes that --bootstrap-expect waits for\n", len(c.Sees), c.Expect)

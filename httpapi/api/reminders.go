@@ -32,7 +32,8 @@ type Target struct {
 	Kind    string    `json:"kind"` // webhook, ntfy, mail or push
 	Address string    `json:"address"`
 	Since   time.Time `json:"since"`
-	Off     string    `json:"off,omitempty"` // why the target was disabled
+	Off     string    `json:"off,omitempty"`    // why the target was disabled
+	Alerts  bool      `json:"alerts,omitempty"` // it gets alerts about the cluster; set by Reminders
 
 	// The last attempt to send a message. Clusters of version 1 do not record it.
 	LastTried time.Time `json:"last_tried,omitzero"`
@@ -96,6 +97,16 @@ func (c *Client) AddTarget(ctx context.Context, t NewTarget) (out MadeTarget, er
 // DeleteTarget removes a destination for reminders.
 func (c *Client) DeleteTarget(ctx context.Context, id string) error {
 	return c.delete(ctx, "/v1/reminders/targets/"+url.PathEscape(id))
+}
+
+// SetAlerts turns alerts about the cluster on or off for a target. Only admins get them. It needs cluster version 2.
+func (c *Client) SetAlerts(ctx context.Context, id string, on bool) error {
+	method := http.MethodDelete
+	if on {
+		method = http.MethodPut
+	}
+	_, err := c.do(ctx, call{method: method, path: "/v1/reminders/targets/" + url.PathEscape(id) + "/alerts"}, nil)
+	return err
 }
 
 // RetryReminders resends the failed messages.

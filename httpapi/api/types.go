@@ -334,6 +334,12 @@ type Member struct {
 	Disk          string `json:"disk"`            // ok, slow, low, stalled; "" if not known
 	DiskFree      int64  `json:"disk_free_bytes"` // as last reported
 
+	BackupsScheduled   bool      `json:"backups_scheduled,omitempty"`
+	LastBackup         time.Time `json:"last_backup,omitzero"` // the last good scheduled one
+	BackupError        string    `json:"backup_error,omitempty"`
+	CertificateError   string    `json:"certificate_error,omitempty"`
+	CertificateExpired bool      `json:"certificate_expired,omitempty"`
+
 	HoldsVersion bool  `json:"holds_version,omitempty"` // it runs with --hold-version
 	StuckMS      int64 `json:"stuck_ms,omitempty"`      // how long it has made no progress applying the log, if that is too long
 }

@@ -101,6 +101,7 @@ func (c *Certificates) Status() []Status {
 	if c.cfg.CertFile != "" {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		c.reload()
 		leaf := c.fromFile.Leaf
 		return []Status{{Host: cmp.Or(strings.Join(leaf.DNSNames, " "), leaf.Subject.CommonName), Ends: leaf.NotAfter, due: due(leaf)}}
 	}

@@ -54,7 +54,7 @@ type Schedule struct {
 	Config
 	last     atomic.Int64
 	failures atomic.Int64
-	failing  bool // used by Run alone
+	failure  atomic.Value // string
 }
 
 // Last returns when the newest backup was made, in Unix ms; 0 if there is none.
@@ -62,6 +62,15 @@ func (s *Schedule) Last() int64 { return s.last.Load() }
 
 // Failures returns how many backups failed.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
+
+// Failure returns why the last attempt failed, "" if it did not.
+func (s *Schedule) Failure() string {
+	why, _ := s.failure.Load().(string)
+	return why
+}
+
+// Due reports whether the newest backup is older than the schedule allows.
+func (s *Schedule) Due() bool { return s.left() <= 0 }
 
 // MakeDir creates the backup folder. Call it at startup, when an operator will see the error.
 func MakeDir(dir string) error {
@@ -124,14 +133,16 @@ func wait(ctx context.Context, d time.Duration) bool {
 
 // report logs each failure. The first in a row is an event too.
 func (s *Schedule) report(err error) {
+	why := ""
 	if err != nil {
+		why = err.Error()
 		s.failures.Add(1)
 		s.Log.Error("scheduled backup failed, trying again", "dir", s.Dir, "err", err)
 	}
-	if err == nil || !s.failing {
+	if err == nil || s.Failure() == "" {
 		s.Event(err == nil)
 	}
-	s.failing = err != nil
+	s.failure.Store(why)
 }
 
 // makeBackup makes a backup and deletes old ones.

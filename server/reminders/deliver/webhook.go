@@ -28,13 +28,23 @@ func NewSecret() string {
 
 // payload is the body of a webhook, in the form that Standard Webhooks recommends.
 type payload struct {
-	Type string    `json:"type"` // "reminder", or "test" for a target's first message
+	Type string    `json:"type"` // "reminder", "alert", or "test" for a target's first message
 	Time time.Time `json:"timestamp"`
 	Data struct {
 		Reminders []reminder `json:"reminders"`
 		More      uint64     `json:"more,omitempty"` // reminders that are left out
+		Alert     *alert     `json:"alert,omitempty"`
 	} `json:"data"`
 	*chatFields // nil for Web Push
+}
+
+type alert struct {
+	Kind  string    `json:"kind"`
+	Node  string    `json:"node,omitempty"`
+	Over  bool      `json:"over"`
+	Title string    `json:"title"`
+	Text  string    `json:"text"`
+	Since time.Time `json:"since"`
 }
 
 type reminder struct {
@@ -52,7 +62,9 @@ type reminder struct {
 func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte {
 	p := payload{Type: "reminder", Time: now.UTC().Truncate(time.Second), chatFields: chat}
 	p.Data.Reminders, p.Data.More = make([]reminder, len(m.Reminders)), m.More
-	if len(m.Reminders) == 0 {
+	if a := m.Alert; a != nil {
+		p.Type, p.Data.Alert = "alert", &alert{a.Kind, a.Node, a.Over, a.Title, a.Text, time.UnixMilli(a.Since).UTC()}
+	} else if len(m.Reminders) == 0 {
 		p.Type = "test"
 	}
 	for i := range m.Reminders {

@@ -1,0 +1,39 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) alertsCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "alerts ID on|off", Short: "choose where an admin gets alerts about the cluster",
+		Long: `Turns alerts on or off for the place with this id, which 'todo reminders' shows. Admins get an alert when a node stays down,
+there is no leader, a backup fails, a disk is almost full or a certificate is not renewed, and one when that is over.
+Alerts are on by default for ntfy and mail, and off for webhooks and browsers.`,
+		Example: "  todo reminders alerts k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		says, ok := map[string]string{"on": "alerts go there while you are an admin", "off": "no alerts go there"}[args[1]]
+		if !ok {
+			return cli.UsageError("give on or off, not %q", args[1])
+		}
+		err := setAlerts(ctx, c, args[0], args[1] == "on")
+		if err == nil {
+			fmt.Fprintln(cmd.OutOrStdout(), says)
+		}
+		return err
+	})
+	return cmd
+}
+
+func setAlerts(ctx context.Context, c *api.Client, target string, on bool) error {
+	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
+		return errors.New("alerts need version 2 of the cluster: upgrade todod on all its nodes first")
+	}
+	return c.SetAlerts(ctx, target, on)
+}

@@ -1,0 +1,33 @@
+package https
+
+import "time"
+
+// fileWarning is how long before its end a certificate from a file counts as a problem. Another program renews it on its own
+// schedule.
+const fileWarning = 7 * 24 * time.Hour
+
+// Problem describes a certificate of this node that has expired or is not being renewed. It returns "" if there is none.
+func (c *Certificates) Problem() (text string, expired bool) {
+	return problemOf(c.Status(), c.cfg.CertFile != "", time.Now())
+}
+
+func problemOf(all []Status, fromFile bool, now time.Time) (text string, expired bool) {
+	for _, s := range all {
+		ends, why := s.Ends.UTC().Format("2 Jan 2006 15:04 MST"), ""
+		if s.Error != "" {
+			why = ": " + s.Error
+		}
+		switch {
+		case !s.due: // another node may have renewed it since this one failed
+		case s.Ends.IsZero():
+			if s.Error != "" {
+				text = s.Host + " has no certificate" + why
+			}
+		case now.After(s.Ends):
+			return "the certificate for " + s.Host + " expired on " + ends + why, true
+		case s.Error != "" || fromFile && s.Ends.Sub(now) < fileWarning:
+			text = "the certificate for " + s.Host + " expires on " + ends + why
+		}
+	}
+	return text, false
+}

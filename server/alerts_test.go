@@ -1,0 +1,150 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/fsm"
+)
+
+// alertSim is a cluster with one target, and an alert_after of 8 s.
+type alertSim struct {
+	*sim
+	offline atomic.Bool // the target cannot be reached
+	mu      sync.Mutex
+	got     []string // "SENDER: TITLE. TEXT"
+}
+
+func withAlerts(t *testing.T, size int, set func(*Config), test func(*alertSim)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &alertSim{sim: newSim(t)}
+		s.set = func(c *Config) {
+			set(c)
+			c.send = func(_ context.Context, _ *fsm.Target, m *fsm.Message) error {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				if m.Alert != nil && s.offline.Load() {
+					return errors.New("no route")
+				} else if m.Alert != nil {
+					s.got = append(s.got, fmt.Sprintf("%s: %s. %s", c.ID, m.Alert.Title, m.Alert.Text))
+				}
+				return nil
+			}
+		}
+		s.startCluster(size)
+		for _, cmd := range []fsm.AccountCommand{fsm.Target{ID: "t", Kind: "ntfy"}, fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"}} {
+			if err := adminError(s.node("n1").ChangeAccounts(t.Context(), cmd, fsm.Root)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(2 * time.Second)
+		test(s)
+	})
+}
+
+// within waits, and expects exactly one new alert for each text.
+func (s *alertSim) within(seconds time.Duration, want ...string) {
+	s.t.Helper()
+	time.Sleep(seconds * time.Second)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.EqualFunc(s.got, want, strings.Contains) {
+		s.t.Errorf("got the alerts %q, want %q", s.got, want)
+	}
+	s.got = nil
+}
+
+func TestAlertForANodeThatIsDown(t *testing.T) {
+	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
+		s.crash("n3")
+		s.within(6)
+		s.mustStart("n3", nil) // a reboot
+		s.within(4)
+		s.crash("n1")
+		s.within(11, "node n1 is down")
+		old := s.resolve("leader")
+		s.crash(old)
+		s.mustStart(old, nil)
+		s.within(13)
+		s.mustStart("n1", nil)
+		s.within(11, "node n1 is back")
+		s.crash("n1")
+		s.within(11, "node n1 is down")
+		if err := s.node("n2").RemoveMember(context.Background(), "n1"); err != nil {
+			s.t.Fatal(err)
+		}
+		s.within(3, "node n1 is no longer a member")
+	})
+}
+
+func TestAlertWithoutALeader(t *testing.T) {
+	withAlerts(t, 5, func(*Config) {}, func(s *alertSim) {
+		s.offline.Store(true)
+		for _, id := range []string{"n4", "n5", "n1"} {
+			s.crash(id)
+		}
+		s.within(14)
+		s.offline.Store(false)
+		s.within(10, "n2: todod: the cluster has no leader. Node n2 finds 2 of 5 voters up.")
+		s.crash("n3")
+		s.crash("n2") // neither a restart nor a node with a lower ID repeats it
+		s.mustStart("n2", nil)
+		s.mustStart("n1", nil)
+		s.within(13)
+		for _, id := range []string{"n3", "n4", "n5"} {
+			s.mustStart(id, nil)
+		}
+		s.within(10, "the cluster has a leader again")
+	})
+}
+
+// Alerts that could not be sent while the problem lasted must not arrive after its end.
+func TestLateAlertIsDropped(t *testing.T) {
+	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
+		s.offline.Store(true)
+		s.isolate("n3")
+		s.within(24) // the third attempt comes a minute after the second
+		s.net.heal()
+		s.within(5)
+		s.offline.Store(false)
+		s.within(60, "node n3 is back")
+	})
+}
+
+func TestAlertsForUpkeep(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "backups")
+	var refused atomic.Bool
+	withAlerts(t, 3, func(c *Config) {
+		c.Certificates = func() (string, bool) { return map[bool]string{true: "the CA refuses"}[refused.Load()], false }
+		if c.ID == "n2" {
+			c.BackupDir, c.BackupEvery = dir, 4*time.Second
+		}
+	}, func(s *alertSim) {
+		s.disks["n3"].free.Store(0)
+		s.within(12, "the disk of node n3 is almost full")
+		s.disks["n3"].free.Store(plenty)
+		s.within(12, "the disk of node n3 has room again")
+		refused.Store(true)
+		s.within(12, "the CA refuses")
+		refused.Store(false)
+		s.within(12, "the certificates are in order again")
+		if err := os.Rename(dir, dir+".away"); err != nil {
+			s.t.Fatal(err)
+		}
+		s.within(16, "backups fail on node n2. Error: the backup cannot be written")
+		if err := os.Rename(dir+".away", dir); err != nil {
+			s.t.Fatal(err)
+		}
+		s.within(8, "backups no longer fail on node n2")
+	})
+}
