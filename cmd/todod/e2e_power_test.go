@@ -1,3 +1,7 @@
+// The FUSE library does not compile for 32-bit systems.
+
+//go:build amd64 || arm64
+
 package main_test
 
 import (
