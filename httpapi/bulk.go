@@ -127,7 +127,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 	}
 	// Each operation carries the new values, so Apply would refuse the command. It would also be too large for the log.
 	if f := wire.ChangeOf(&b.EntryPatch); len(chosen)*(&todo.Entry{Title: f.Title, More: f.More}).Size() > todo.MaxBatchBytes {
-		return fail(api.CodeConflict, "%s", refusals[todo.TooLarge].detail)
+		return refusal(todo.TooLarge)
 	}
 	cmd.Ops = make([]todo.Op, 0, len(chosen))
 	for i := range chosen {
@@ -183,7 +183,7 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 		return nil, fail(api.CodeOverloaded, "there was not enough time to search the whole list: narrow the filter, or allow more time")
 	}
 	if len(chosen) > todo.MaxBatch {
-		return nil, fail(api.CodeConflict, "%s", refusals[todo.TooMany].detail)
+		return nil, refusal(todo.TooMany)
 	}
 	if b.kind == todo.Patch {
 		return chosen, nil

@@ -23,6 +23,9 @@ type failure struct {
 	outcome nodeerr.Outcome // of a write
 	leader  string
 	detail  string            // one sentence for a person
+	reason  string            // see refusalReasons
+	field   string            // of CodeInvalid
+	command *int              // the index of the refused command of a batch
 	allow   string            // the Allow header of CodeMethod
 	current *todo.Item        // the current entry
 	epoch   uint64            // of current
@@ -120,13 +123,12 @@ func refused(res *fsm.Result, batch bool) *failure {
 	if int(res.Code) >= len(refusals) || refusals[res.Code].code == "" {
 		return &failure{code: api.CodeInternal, outcome: nodeerr.NotApplied, cause: fmt.Errorf("refused with code %d", res.Code)}
 	}
-	r := refusals[res.Code]
-	f := fail(r.code, "%s", r.detail)
+	f := refusal(res.Code)
 	if len(res.Items) > 0 {
 		f.current, f.epoch = &res.Items[0], res.Epoch
 	}
 	if batch && res.Code < fsm.KeyReused {
-		f.detail = fmt.Sprintf("commands[%d]: %s", res.At, r.detail)
+		f.detail, f.command = fmt.Sprintf("commands[%d]: %s", res.At, f.detail), new(int(res.At))
 	}
 	if res.Code == fsm.NumberClosed {
 		f.outcome = nodeerr.Unknown
@@ -136,7 +138,9 @@ func refused(res *fsm.Result, batch bool) *failure {
 
 // noList returns the error for a missing list, with its new name if it was renamed.
 func noList(v *fsm.View, list string) *failure {
-	return fail(api.CodeNotFound, "%s%s", refusals[todo.NoList].detail, renameHint(v, list))
+	f := refusal(todo.NoList)
+	f.detail += renameHint(v, list)
+	return f
 }
 
 // renameHint returns ": it is called NAME now" if list is the former name of a list, or else "".
@@ -166,7 +170,7 @@ func asFailure(err error) *failure {
 		return f
 	}
 	if inv, ok := errors.AsType[*todo.Invalid](err); ok {
-		return fail(api.CodeInvalid, "%s", inv.Error())
+		return invalidField(inv)
 	}
 	e := nodeerr.As(err)
 	f := &failure{code: api.CodeInternal, outcome: e.Outcome, leader: e.Leader, detail: e.Detail}
@@ -235,7 +239,7 @@ func (req *request) fail(err error) {
 		return
 	}
 	p := api.Problem{Type: "about:blank", Title: http.StatusText(status), Status: status,
-		Detail: f.detail, Code: string(f.code), Leader: f.leader}
+		Detail: f.detail, Code: string(f.code), Leader: f.leader, Reason: f.reason, Field: f.field, Command: f.command}
 	if write {
 		p.Outcome = f.outcome.String()
 	}
@@ -267,7 +271,7 @@ func missing(v *fsm.View, list string, id uint64) error {
 		if _, there := v.List(list); !there {
 			return noList(v, list)
 		}
-		return fail(api.CodeNotFound, "%s", refusals[todo.NoEntry].detail)
+		return refusal(todo.NoEntry)
 	}
 	f := fail(api.CodeMoved, "%s", refusals[todo.Moved].detail)
 	f.current, f.epoch = &item, v.Epoch()

@@ -284,6 +284,10 @@ var glossary = plainWords(openapi.Words{
 	"current":       {Description: "With 409, 410 and 412: the current entry, in the list where it is now."},
 	"Problem.type":  {Description: "Always about:blank. code tells errors apart."},
 	"Problem.title": {Description: "The name of the status."},
+
+	"Problem.reason":  {Description: "Tells refusals with the same code apart, such as no_list, no_entry, uid_taken or over_quota. It is stable. New ones may be added."},
+	"Problem.field":   {Description: "With 400: the field or parameter whose value is wrong."},
+	"Problem.command": {Description: "The index of the refused command of a batch, from 0."},
 })
 
 // plainWords adds the plain fields of todo.Table and the words about accounts to a glossary.

@@ -204,7 +204,7 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	who, ok := r.Linked(link)
 	r.Close()
 	if !ok {
-		return out, fail(api.CodeGone, "%s", refusals[fsm.LinkInvalid].detail)
+		return out, refusal(fsm.LinkInvalid)
 	}
 	if in.Password == "" {
 		return api.Session{Person: wirePerson(&who)}, nil

@@ -49,7 +49,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	case who.ID == "":
 		return out, fail(api.CodeForbidden, "a token belongs to a person: sign in as one")
 	case in.Name == "" || len(in.Name) > maxTokenName:
-		return out, &todo.Invalid{Field: "name", Reason: "must name the program or device, in at most 100 bytes"}
+		return out, &todo.Invalid{Field: "name", Reason: "must be 1 to 100 bytes long: say which program or device gets the token"}
 	case in.Days < 0 || in.Days > maxTokenDays:
 		return out, &todo.Invalid{Field: "days", Reason: "must be from 1 to 3650"}
 	case in.Lists != nil && len(in.Lists) == 0:

@@ -103,6 +103,9 @@ export interface Problem {
   status: number;
   code: string;
   detail: string;
+  reason?: string; // older nodes send neither reason, field nor command
+  field?: string;
+  command?: number;
   outcome?: string;
   current?: Entry;
 }

@@ -1,0 +1,35 @@
+package httpapi
+
+import (
+	"fmt"
+	"testing"
+
+	"todod/httpapi/api"
+)
+
+// A client can tell why and where a request was refused without reading the sentence.
+func TestProblemNamesReasonFieldAndCommand(t *testing.T) {
+	w := newWorld(t)
+	w.do("POST", "/v1/lists/bob/entries", `{"title":"Milk","uid":"milk"}`)
+	const add = `{"op":"add","list":"bob","title":"Tea"}`
+	for _, c := range []struct{ method, path, body, want string }{
+		{"POST", "/v1/lists/bob/entries", `{"title":"Tea","uid":"milk"}`, "conflict uid_taken  -"},
+		{"POST", "/v1/lists/bob/entries", `{"title":"Tea","parent":9}`, "conflict no_parent  -"},
+		{"POST", "/v1/lists/bob/entries", `{"title":" "}`, "invalid  title -"},
+		{"GET", "/v1/lists/bob/entries/9", "", "not_found no_entry  -"},
+		{"GET", "/v1/lists/eve/entries/1", "", "not_found no_list  -"},
+		{"GET", "/v1/entries?filter=due%3C", "", "invalid  filter -"},
+		{"POST", "/v1/batch", `{"commands":[{"op":"delete","list":"bob","id":9},` + add + `]}`, "not_found no_entry  0"},
+		{"POST", "/v1/batch", `{"commands":[` + add + `,{"op":"patch","list":"bob","id":1,"time":"25:00"}]}`, "invalid  time 1"},
+	} {
+		var p api.Problem
+		w.do(c.method, c.path, c.body).decode(&p)
+		at := "-"
+		if p.Command != nil {
+			at = fmt.Sprint(*p.Command)
+		}
+		if got := fmt.Sprint(p.Code, " ", p.Reason, " ", p.Field, " ", at); got != c.want {
+			t.Errorf("%s %s %s\n got %s\nwant %s", c.method, c.path, c.body, got, c.want)
+		}
+	}
+}
