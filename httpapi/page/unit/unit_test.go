@@ -1,0 +1,39 @@
+// Package unit_test runs the table tests of the page's pure modules. esbuild bundles each NAME.test.ts, and Node.js runs it.
+package unit_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/evanw/esbuild/pkg/api"
+)
+
+func TestModules(t *testing.T) {
+	node, err := exec.LookPath("node")
+	if err != nil {
+		if os.Getenv("CI") == "true" {
+			t.Fatal("these tests need node")
+		}
+		t.Skip("these tests need node")
+	}
+	files, err := filepath.Glob("*.test.ts")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found no tests: %v", err)
+	}
+	for _, file := range files {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			script := filepath.Join(t.TempDir(), "test.mjs")
+			res := api.Build(api.BuildOptions{EntryPoints: []string{file}, Outfile: script, Bundle: true, Write: true,
+				Platform: api.PlatformNode, Format: api.FormatESModule, Sourcemap: api.SourceMapInline})
+			for _, m := range res.Errors {
+				t.Fatal(m.Text)
+			}
+			if out, err := exec.CommandContext(t.Context(), node, "--enable-source-maps", script).CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+		})
+	}
+}
