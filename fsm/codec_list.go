@@ -13,6 +13,8 @@ const (
 	listTZ       = 7
 	listProps    = 8
 	listAddress  = 9
+	listSections = 10
+	listView     = 11
 )
 
 // appendList appends the row of a list: the mandatory numbers, then optional fields.
@@ -48,6 +50,8 @@ func appendListMore(b []byte, m *todo.ListMore) []byte {
 	b = appendText(b, listTZ, m.TZ)
 	b = appendText(b, listProps, m.Props)
 	b = appendText(b, listAddress, m.Address)
+	b = appendText(b, listSections, m.Sections)
+	b = appendText(b, listView, m.View)
 	return append(b, 0)
 }
 
@@ -73,6 +77,10 @@ func (r *reader) listMore() (m todo.ListMore) {
 			m.Props = in.rest()
 		case listAddress:
 			m.Address = in.rest()
+		case listSections:
+			m.Sections = in.rest()
+		case listView:
+			m.View = in.rest()
 		default:
 			r.unknown = true
 			in.b = nil

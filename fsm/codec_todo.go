@@ -242,6 +242,7 @@ const (
 	opList  = 20
 
 	opDerived = 11
+	opSection = 21
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -266,6 +267,9 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListMore(appendUvarints(nil, uint64(f.Set)), &f.ListMore)))
 	}
+	if c := op.Section; c != nil {
+		b = appendText(b, opSection, string(appendBytes(appendBytes(nil, c.From), c.To)))
+	}
 	return append(b, 0)
 }
 
@@ -285,6 +289,8 @@ func (r *reader) operands(op *todo.Op) {
 		case opList:
 			op.ListFields = &todo.ListFields{Set: todo.ListSet(in.small())}
 			op.ListFields.ListMore = in.listMore()
+		case opSection:
+			op.Section = &todo.SectionChange{From: in.string(), To: in.string()}
 		case opWhere:
 			op.Where.Rel = todo.Rel(in.small())
 			op.Where.Neighbor = in.uvarint()

@@ -82,7 +82,7 @@ func (c *cost) count(it *Item) {
 		c.extra++
 	}
 	if l := it.ListChange; l != nil {
-		c.changed += len(l.From.Props) + len(l.To.Props) + len(l.From.Title) + len(l.To.Title)
+		c.changed += len(l.From.Props) + len(l.To.Props) + len(l.From.Title) + len(l.To.Title) + len(l.From.Sections) + len(l.To.Sections)
 	}
 }
 

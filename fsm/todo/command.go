@@ -109,12 +109,14 @@ type Op struct {
 	Next           *Next   // of a Put or Patch that completes a repeating to-do
 	Derived        *Fields // of a Put or Patch: a patch that the proposer computed from its result, applied after Next
 	Rev            uint64  // of Undo: the rev to undo
+
+	Section *SectionChange // of PatchList
 }
 
 // Known reports whether this program knows the kind of the operation and all fields that it sets.
 func (op *Op) Known() bool {
 	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own &&
-		(op.Derived == nil || op.Derived.Set < fieldsEnd) && (op.ListFields == nil || op.ListFields.Set < listSetEnd)
+		(op.Derived == nil || op.Derived.Set < fieldsEnd)
 }
 
 // MayComplete reports whether the operation may complete an entry.

@@ -23,6 +23,9 @@ const (
 	// MaxEntryTags limits the tags of an entry, and MaxTag the code points of each tag.
 	MaxEntryTags = 32
 	MaxTag       = 64
+	// MaxSections limits the listed sections of a list, and MaxSection the code points of a section's name.
+	MaxSections = 50
+	MaxSection  = 64
 	// MaxDepth limits the nesting depth of entries.
 	MaxDepth = 5
 	// MaxDescendants limits the descendants of an entry, so that one command can change all of them.

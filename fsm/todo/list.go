@@ -33,6 +33,9 @@ type ListMore struct {
 	Address  string // the last part of its address in CalDAV, which never changes; "" is the name
 	Deleted  int64  // of a list in the trash: when it was deleted, Unix ms; otherwise 0
 	Was      uint64 // of the old name of a renamed list: the number of that list; otherwise 0
+
+	Sections string // the names of its sections in their order, separated by line feeds; "" for none
+	View     string // how clients show it by default: Board, or "" for a list
 }
 
 // Get returns the fields, all zero if m is nil.
@@ -54,7 +57,7 @@ func (m ListMore) orNil() *ListMore {
 // ListSet is a set of fields of a list.
 type ListSet uint8
 
-// The settable fields of a list.
+// The settable fields of a list. They use all bits, so a further field needs a second mask.
 const (
 	ListTitle ListSet = 1 << iota
 	ListColour
@@ -62,8 +65,8 @@ const (
 	ListSort
 	ListTZ
 	ListProps
-
-	listSetEnd
+	ListSections
+	ListView
 )
 
 // ListFields are the settable fields of a list. Set names those that a PatchList changes. Only an AddList uses the address.
@@ -90,7 +93,7 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 	}
 	is := Item{Kind: PatchList, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.List}}
 	was := list.More.Get()
-	more := op.ListFields.set(was)
+	more := op.Section.apply(op.ListFields.set(was))
 	renamed := op.To != "" && op.To != op.List
 	if more == was && !renamed {
 		return is, OK
@@ -118,7 +121,7 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 // differs returns the fields in which m and o differ.
 func (m ListMore) differs(o ListMore) (set ListSet) {
 	for field, differ := range map[ListSet]bool{ListTitle: m.Title != o.Title, ListColour: m.Colour != o.Colour, ListArchived: m.Archived != o.Archived, ListSort: m.Sort != o.Sort, ListTZ: m.TZ != o.TZ,
-		ListProps: m.Props != o.Props} {
+		ListProps: m.Props != o.Props, ListSections: m.Sections != o.Sections, ListView: m.View != o.View} {
 		if differ {
 			set |= field
 		}
@@ -158,6 +161,12 @@ func (f *ListFields) set(m ListMore) ListMore {
 	}
 	if f.Set&ListProps != 0 {
 		m.Props = f.Props
+	}
+	if f.Set&ListSections != 0 {
+		m.Sections = f.Sections
+	}
+	if f.Set&ListView != 0 {
+		m.View = f.View
 	}
 	return m
 }

@@ -19,6 +19,13 @@ type laterPart struct {
 // laterParts has a row for each such part. TestEveryPartHasAVersion names a missing one.
 var laterParts = []laterPart{
 	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
+	{"Op.Section", 2, func(_ *Command, op *Op) bool { return op.Section != nil }},
+	{"ListMore.Sections", 2, func(_ *Command, op *Op) bool {
+		return op.ListFields != nil && (op.ListFields.Set&ListSections != 0 || op.ListFields.Sections != "")
+	}},
+	{"ListMore.View", 2, func(_ *Command, op *Op) bool {
+		return op.ListFields != nil && (op.ListFields.Set&ListView != 0 || op.ListFields.View != "")
+	}},
 }
 
 // Since returns the lowest cluster version that can express the command. It looks at values as well as at Fields.Set,

@@ -147,7 +147,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 		op.To, err = PersonName(op.To)
 		return err
 	case PatchList, AddList:
-		return op.checkList()
+		return cmp.Or(op.checkList(), op.checkSections())
 	case Arrange:
 		if op.ID != 0 && op.Where.Neighbor == op.ID {
 			return invalid("place", "must name another entry than the one that is put there")
