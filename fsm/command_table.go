@@ -74,6 +74,9 @@ var commandTable = [...]commandSpec{
 	TypeChooseAlerts: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
 		return r.applyChooseAlerts(ChooseAlerts{Target: in.string(), On: in.bool()}, by)
 	})},
+	TypeProbeTarget: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyProbeTarget(ProbeTarget{Target: in.string()}, by)
+	})},
 	TypePromote: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applyPromote(in.string())
 	})},

@@ -42,6 +42,8 @@ const (
 	TypePromote      Type = 38 // lets a non-voter get a vote
 	TypeAlert        Type = 39 // tells admins that a problem has begun or is over
 	TypeChooseAlerts Type = 40 // turns alerts on or off for a target
+
+	TypeProbeTarget Type = 60 // sends a test message to a target
 )
 
 // Command is one command of a log entry.
@@ -135,6 +137,8 @@ const (
 	NoTarget    todo.Code = 90 // there is no such target of reminders
 	TargetsFull todo.Code = 91 // the person has MaxTargets targets
 	NoMessage   todo.Code = 92 // there is no such message
+
+	TargetBusy todo.Code = 130 // the target has had maxMinute messages in this minute
 
 	NoMember todo.Code = 115 // the cluster has no such node
 

@@ -22,10 +22,13 @@ const RemindAt = "remind_at"
 // TimeZone names the preference for the time zone, an IANA name, of a person's lists that have none. It needs cluster version 2.
 const TimeZone = "tz"
 
+// DefaultRemind names the preference for the reminder of typed to-dos with a time, as in -PT15M. It needs cluster version 2.
+const DefaultRemind = "default_remind"
+
 // Command returns the command with this payload.
 func (p Preference) Command(principal string) Command {
 	c := accountCommand(TypePreference, principal, appendBytes(appendBytes(nil, p.Name), p.Value))
-	if p.Name == TimeZone {
+	if p.Name == TimeZone || p.Name == DefaultRemind {
 		c.Version = 2
 	}
 	return c

@@ -150,9 +150,13 @@ func (b *body) Read(p []byte) (int, error) {
 // run imports the file part by part. If it cannot be read to its end, everything before the fault is imported.
 func (im *importer) run(from io.Reader) error {
 	f, entries, err := format.Open(from, im.file, im.opt)
-	switch err.(type) {
+	switch fault := err.(type) {
 	case nil:
-	case *format.PlainText, *format.Fault:
+	case *format.PlainText:
+		im.report.needs = "format"
+		return fail(api.CodeInvalid, "%s", err)
+	case *format.Fault:
+		im.report.needs = fault.Needs
 		return fail(api.CodeInvalid, "%s", err)
 	default:
 		return err
@@ -165,12 +169,14 @@ func (im *importer) run(from io.Reader) error {
 		fault, isFault := err.(*format.Fault)
 		switch {
 		case isFault && fault.End:
-			broken = fail(api.CodeInvalid, "%s", err)
+			broken, im.report.needs = fail(api.CodeInvalid, "%s", err), fault.Needs
 			continue
 		case isFault && fault.Extra:
+			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
 			im.report.add(api.ImportLine{File: fault.File, Line: fault.Line, Did: api.DidSkip, Remarks: []string{fault.Reason}})
 			continue
 		case isFault:
+			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
 			im.refuse(api.ImportLine{File: fault.File, Line: fault.Line}, fault.Reason)
 			continue
 		case err != nil:

@@ -12,7 +12,7 @@ import (
 
 // report collects the outcome of each line.
 type report struct {
-	list, format                              string
+	list, format, needs                       string
 	dry                                       bool
 	revs                                      []uint64
 	added, changed, left, refused, skipped, n int
@@ -89,6 +89,7 @@ func (r *report) remark(text string) {
 func (im *importer) fullReport() api.ImportReport {
 	out := im.report.api()
 	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, im.report.remarks
+	out.Needs = im.report.needs
 	if lost := im.report.withRemarks - maxReported; lost > 0 {
 		out.Remarks = append(out.Remarks, fmt.Sprintf("%d more lines have remarks and are not listed", lost))
 	}

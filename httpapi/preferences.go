@@ -27,6 +27,7 @@ var getPreferences = view(func(_ *request, r *server.Reading) (api.Preferences, 
 
 func wirePreferences(v *fsm.View) api.Preferences {
 	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt), TZ: v.Preference(fsm.TimeZone)}
+	out.DefaultRemind = v.Preference(fsm.DefaultRemind)
 	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
 		if text := v.Preference(name); text != "" {
 			_ = json.Unmarshal([]byte(text), to) // can fail only if somebody edited a backup
@@ -46,6 +47,13 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 			return out, err
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.TimeZone, Value: *tz})
+	}
+	if in.DefaultRemind != nil {
+		remind, err := defaultReminder(*in.DefaultRemind)
+		if err != nil {
+			return out, err
+		}
+		changes = append(changes, fsm.Preference{Name: fsm.DefaultRemind, Value: remind})
 	}
 	if in.Lists != nil {
 		changes = append(changes, preference(listOrder, *in.Lists))

@@ -38,7 +38,7 @@ func postQuick(req *request, in *api.Quick) (out api.QuickResult, err error) {
 	for i, p := range res.Parts {
 		out.Parts[i] = api.QuickPart{Text: p.Text, As: string(p.As)}
 	}
-	return out, nil
+	return out, req.addDefaultReminder(&out.Entry)
 }
 
 // readQuick sets the fields of a new entry from its typed line. The result depends on the clock, so an idempotency key must cover
@@ -82,7 +82,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	in.Tags = append(in.Tags, said.Tags...)
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)
-	return cmd, nil
+	return cmd, req.addDefaultReminder(&in.NewEntry)
 }
 
 // readLine parses a line relative to the time and zone in which it was typed.

@@ -128,6 +128,14 @@ func deleteTarget(req *request, _ *nothing) (none nothing, err error) {
 	return none, err
 }
 
+func testTarget(req *request, _ *nothing) (none nothing, err error) {
+	res, err := req.changeAccounts(fsm.ProbeTarget{Target: req.vars.id}, req.principal)
+	if res.Code == fsm.TargetBusy {
+		err = fail(api.CodeConflict, "the target has had five messages in this minute: try again in a minute")
+	}
+	return none, err
+}
+
 // chooseAlerts returns a handler that turns alerts on or off for a target of the caller.
 func chooseAlerts(on bool) handler {
 	return accept(func(req *request, _ *nothing) (none nothing, err error) {

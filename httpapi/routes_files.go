@@ -42,6 +42,7 @@ var importReportWords = openapi.Words{
 	"ImportReport.columns":   {Description: "Which column became which field, and which keys of JSON were left out."},
 	"ImportReport.lists":     {Description: "The lists of the file."},
 	"ImportReport.remarks":   {Description: "Remarks about the whole file."},
+	"ImportReport.needs":     {Description: "The parameter without which the file, or a table in it, cannot be read. Plain text needs format, dates such as 5/6/2026 need date_order, and a table without clear titles needs map.", Enum: []any{"format", "date_order", "map"}},
 	"ImportColumn.file":      {Description: "The file of an archive, or the sheet of a workbook."},
 	"ImportColumn.name":      {Description: "The heading of the column, or the path of the key."},
 	"ImportColumn.position":  {Description: "The place of the column, from 1. Absent if it cannot be mapped."},

@@ -27,6 +27,11 @@ var reminderRoutes = []route{
 	{http.MethodDelete, "/v1/reminders/targets/{id}", accept(deleteTarget), nil, about{
 		id: "deleteTarget", who: allLists, does: "Get no more reminders at a place", how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound},
 	}},
+	{http.MethodPost, "/v1/reminders/targets/{id}/test", accept(testTarget), nil, about{
+		id: "testTarget", who: allLists, does: "Send a test message to a place",
+		more: "`last_tried` of the target is absent until the message was tried. A target that was turned off is turned on again. A target gets at most five messages a minute. Send no body.",
+		how:  forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+	}},
 	{http.MethodPut, "/v1/reminders/targets/{id}/alerts", chooseAlerts(true), nil, about{
 		id: "startAlerts", who: allLists, does: "Get alerts about the cluster at a place", more: "Only admins get them. They are on by default for ntfy and mail.",
 		how: forwarded, words: targetInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
@@ -74,6 +79,8 @@ var reminderWords = openapi.Words{
 	"given_up":              {Description: "When the message was given up, in UTC."},
 	"messages":              {Description: "How many messages are sent again."},
 
+	"default_remind":         {Description: "The reminder of to-dos that you type with a time, as a duration. It applies to a `quick` line without `remind`. It needs cluster version 2.", Examples: []any{"-PT15M"}},
+	"keep_days":              {Description: "How many days deleted entries and lists stay in the trash."},
 	"last_tried":             {Description: "When a message was last sent there, in UTC. Absent before the first attempt has ended."},
 	"last_error":             {Description: "Why that message did not arrive. Absent if it did."},
 	"push_warning":           {Description: "Which devices get no Web Push from this cluster, and what to do."},

@@ -41,6 +41,7 @@ var getAllTrash = paged(
 			return page, errEpoch
 		}
 		rows, more := r.TrashOfAll(at.text, limit)
+		page.KeepDays = r.Settings().TrashDays
 		page.Trash = make([]api.Trashed, len(rows))
 		for i := range rows {
 			page.Trash[i] = wireTrashed(r.Epoch(), rows[i].List, &rows[i].Trashed)

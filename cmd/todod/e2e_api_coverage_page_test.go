@@ -39,6 +39,7 @@ func (d *day) pageAndReminders() {
 		a := d.send(status, "POST", "/v1/reminders/targets", body)
 		if status == 200 {
 			target := "/v1/reminders/targets/" + decoded[api.MadeTarget](d.walk, a).ID
+			d.send(204, "POST", target+"/test", "")
 			d.send(204, "PUT", target+"/alerts", "")
 			d.send(204, "DELETE", target+"/alerts", "")
 			d.send(204, "DELETE", target, "")

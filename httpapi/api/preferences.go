@@ -13,6 +13,8 @@ type Preferences struct {
 	RemindAt string `json:"remind_at,omitempty"`
 	// TZ is the IANA name of the time zone for the person's own lists that have none. "" means UTC.
 	TZ string `json:"tz,omitempty"`
+	// DefaultRemind is the reminder that typed to-dos with a time get, as in -PT15M. "" means none.
+	DefaultRemind string `json:"default_remind,omitempty"`
 }
 
 // NamedFilter is a saved filter.
@@ -27,6 +29,14 @@ type PreferencesPatch struct {
 	Filters  *[]NamedFilter `json:"filters,omitempty"`
 	RemindAt *string        `json:"remind_at,omitempty"`
 	TZ       *string        `json:"tz,omitempty"` // needs cluster version 2
+
+	DefaultRemind *string `json:"default_remind,omitempty"` // needs cluster version 2
+}
+
+// SetDefaultReminder sets the preference DefaultRemind. It needs cluster version 2.
+func (c *Client) SetDefaultReminder(ctx context.Context, remind string) error {
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{DefaultRemind: &remind}, idempotent: true}, nil)
+	return err
 }
 
 // SetTimeZone sets the preference TZ. It needs cluster version 2.

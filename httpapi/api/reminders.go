@@ -99,6 +99,11 @@ func (c *Client) DeleteTarget(ctx context.Context, id string) error {
 	return c.delete(ctx, "/v1/reminders/targets/"+url.PathEscape(id))
 }
 
+// TestTarget queues a test message. LastTried of the target is zero until that was tried. It needs cluster version 2.
+func (c *Client) TestTarget(ctx context.Context, id string) error {
+	return c.post(ctx, "/v1/reminders/targets/"+url.PathEscape(id)+"/test", nil, nil)
+}
+
 // SetAlerts turns alerts about the cluster on or off for a target. Only admins get them. It needs cluster version 2.
 func (c *Client) SetAlerts(ctx context.Context, id string, on bool) error {
 	method := http.MethodDelete

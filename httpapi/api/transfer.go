@@ -122,6 +122,8 @@ type ImportReport struct {
 	Columns []ImportColumn `json:"columns,omitempty"`
 	Lists   []ImportList   `json:"lists,omitempty"`   // that the file names, or that ImportAll imported into
 	Remarks []string       `json:"remarks,omitempty"` // about the whole file
+	// Needs names the parameter without which the file, or a table in it, was refused: format, date_order or map.
+	Needs string `json:"needs,omitempty"`
 }
 
 // ImportColumn says which field a column of a table became. For other JSON, only keys that were left out are listed.

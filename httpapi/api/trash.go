@@ -28,6 +28,8 @@ type Trash struct {
 type FoundTrash struct {
 	Trash []Trashed `json:"trash"`
 	Next  string    `json:"next,omitempty"`
+
+	KeepDays uint64 `json:"keep_days,omitempty"` // how long the trash keeps things; older nodes omit it
 }
 
 // Trash returns a page of the deleted entries of a list, by id. A limit of 0 means 100.

@@ -187,7 +187,7 @@ func readMembers(in *input, members []member) error {
 		return faults[max(0, slices.IndexFunc(faults, func(f *Fault) bool { return !f.foreign }))]
 	}
 	for _, f := range faults {
-		in.report(&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.foreign})
+		in.report(&Fault{File: f.File, Line: f.Line, Reason: f.Reason, Extra: f.foreign, Needs: f.Needs})
 	}
 	for _, m := range members {
 		if m.decode == nil {

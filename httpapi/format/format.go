@@ -104,6 +104,7 @@ type Fault struct {
 	End    bool   // nothing after it can be read
 	Extra  bool   // only a notice: an item other than a to-do was skipped
 	File   string // as in Entry
+	Needs  string // the parameter of an import that would resolve it, if any
 
 	foreign bool // the file holds no to-dos at all
 }
@@ -122,6 +123,12 @@ func fault(line int, format string, args ...any) error {
 // fatalFault returns a fault that stops decoding.
 func fatalFault(line int, format string, args ...any) error {
 	return &Fault{Line: line, Reason: fmt.Sprintf(format, args...), End: true}
+}
+
+// needing marks a fault as one that a parameter of the import resolves.
+func needing(parameter string, fault error) error {
+	fault.(*Fault).Needs = parameter
+	return fault
 }
 
 // skippedFault returns the notice for a skipped item that is not a to-do.

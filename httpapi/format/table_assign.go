@@ -79,7 +79,7 @@ func (t *table) assign(own []*column) error {
 		}
 	}
 	if t.slot("title") == nil && len(t.slots) > 0 {
-		return noTable(t.header.line, "no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings())
+		return needing("map", noTable(t.header.line, "no column clearly holds the titles: name one of %s with map=COLUMN=title (todo import --map)", t.headings()))
 	}
 	t.lacks = todo.AllFields
 	for _, s := range t.slots {

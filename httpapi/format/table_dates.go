@@ -63,7 +63,7 @@ func (v *dateOrderClues) order() (orders, error) {
 		}
 	}
 	if v.date != "" {
-		return 0, fatalFault(v.line, "the date %.40q can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)", v.date)
+		return 0, needing("date_order", fatalFault(v.line, "the date %.40q can be read as day/month and as month/day: say which with date_order=dmy or date_order=mdy (todo import --date-order)", v.date))
 	}
 	return 0, nil
 }

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) defaultReminderCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "default BEFORE|none", Short: "choose the reminder that typed to-dos with a time get",
+		Long:    "Sets the reminder of each to-do with a time that you type from now on, on any device. 0 rings when it is due.",
+		Example: "  todo reminders default 15m\n  todo reminders default none", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		remind, says := reminderOf(args[0]), "to-dos that you type with a time get this reminder"
+		if args[0] == "none" {
+			remind, says = "", "to-dos get no reminder unless you set one"
+		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
+			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
+		}
+		if !cli.AtVersion(ctx, c, 2) {
+			return errors.New("a default reminder needs version 2 of the cluster: upgrade todod on all its nodes first")
+		}
+		err := c.SetDefaultReminder(ctx, remind)
+		if err == nil {
+			fmt.Fprintln(cmd.OutOrStdout(), says)
+		}
+		return err
+	})
+	return cmd
+}
+
+func (a *app) testTargetCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "test ID", Short: "send a test message to a place",
+		Long:    "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. A place that was turned off is turned on again.",
+		Example: "  todo reminders test k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if !cli.AtVersion(ctx, c, 2) {
+			return errors.New("a test needs version 2 of the cluster: upgrade todod on all its nodes first")
+		}
+		if err := c.TestTarget(ctx, args[0]); err != nil {
+			return err
+		}
+		switch t := awaitFirstResult(ctx, c, api.Target{ID: args[0]}); {
+		case t.LastError != "":
+			return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("the test message failed: %s", t.LastError)}
+		case t.LastTried.IsZero():
+			fmt.Fprintln(cmd.OutOrStdout(), "the test message is on its way: 'todo reminders' shows if it fails")
+		default:
+			fmt.Fprintln(cmd.OutOrStdout(), "the test message arrived")
+		}
+		return nil
+	})
+	return cmd
+}

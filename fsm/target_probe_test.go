@@ -1,0 +1,46 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+func goldenProbe(n *node) {
+	n.account(Root, Target{ID: "probed", Kind: "ntfy", Address: "https://example.org"}, ProbeTarget{"probed"}, Preference{DefaultRemind, "-PT15M"})
+}
+
+func TestProbeTarget(t *testing.T) {
+	n := newCurrentNode(t)
+	n.addPeople("ann", "eve")
+	probe := func(person string) todo.Code { return n.do(new(ProbeTarget{"a"}.Command(hashOf(person))))[0].Code }
+	n.account(hashOf("eve"), Target{ID: "a", Kind: "ntfy"})
+	n.do(deliveryCommand(&n.outbox()[0], TargetOff, 0))
+	if code := probe("ann"); code != NoTarget {
+		t.Errorf("the target of somebody else: %v", code)
+	}
+	for range maxMinute {
+		if code := probe("eve"); code != todo.OK {
+			t.Fatal(code)
+		}
+	}
+	if code := probe("eve"); code != TargetBusy {
+		t.Errorf("the sixth message of a minute: %v", code)
+	}
+	n.elapsed += minute
+	if code := probe("eve"); code != todo.OK {
+		t.Errorf("a minute later: %v", code)
+	}
+	ids := map[string]bool{}
+	for _, m := range n.outbox() {
+		ids[m.ID] = true
+	}
+	if len(ids) != maxMinute+1 { // services drop a message whose ID they know
+		t.Errorf("%d different messages, want %d", len(ids), maxMinute+1)
+	}
+	v := n.view()
+	defer v.Close()
+	if target, _ := v.Target(&n.outbox()[0]); target.Off != "" || target.Tried != 0 || target.Error != "" {
+		t.Errorf("the target keeps its old result: %+v", target)
+	}
+}
