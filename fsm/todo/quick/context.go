@@ -205,7 +205,7 @@ func (l *line) leftover(w []string, runs []run) string {
 		}
 		_, isDay := ordinal(word)
 		unit := word != "day" && units[strings.TrimSuffix(word, "s")].freq != ""
-		if isDay || unit || word == unsure || solid[word] || unreadDate(word) || germanDays[word[:min(2, len(word))]] && (len(word) == 2 || word[2] == '/') && next < len(runs) && runs[next].from == i+1 && slices.Contains(w[i:], "uhr") {
+		if next < len(runs) && isHoliday(w[i:runs[next].from]) || isHoliday(w[i:]) || isDay || unit || word == unsure || solid[word] || unreadDate(word) || germanDays[word[:min(2, len(word))]] && (len(word) == 2 || word[2] == '/') && next < len(runs) && runs[next].from == i+1 && slices.Contains(w[i:], "uhr") {
 			at := l.words[l.rest[i]]
 			return l.text[at.first:at.last]
 		}
@@ -238,6 +238,8 @@ func (l *line) classify(w []string, r *run) standing {
 		return r.orPlain(held)
 	case behind == "":
 		return free
+	case r.hasClock && l.namesZone(w, end), r.hasDay && (behind == "last" || shifts[behind]) && units[at(w, end+1)].freq != "":
+		return r.orPlain(held) // 9am Berlin time; monday 9am last week
 	case !r.dated() && before == "":
 		return free // a priority
 	case joins[behind] && r.sure >= 2:

@@ -1,11 +1,13 @@
 package quick
 
+import "strings"
+
 // german is the table for Options.Lang "de". The names of months are in calendar.go, because they count in every language.
 var german = language{
 	dotOrdinals: true,
 	verbEndings: []string{"en", "ern", "eln", "tun"},
 	shortDays:   dictionary(`mo=monday, di=tuesday, mi=wednesday, do=thursday, fr=friday, sa=saturday, so=sunday`),
-	words: withPartsOfDays(dictionary(`
+	words: withPartsOfDays(declined(dictionary(`
 		heute=today, morgen=tomorrow, übermorgen|uebermorgen=day after tomorrow, gestern=yesterday, vorgestern=2 days ago
 		montag=monday, dienstag=tuesday, mittwoch=wednesday, donnerstag=thursday, freitag=friday, samstag|sonnabend=saturday, sonntag=sunday
 		montags=mondays, dienstags=tuesdays, mittwochs=wednesdays, donnerstags=thursdays, freitags=fridays, samstags|sonnabends=saturdays
@@ -19,18 +21,16 @@ var german = language{
 		stündlich=hourly, täglich|taeglich|tgl=daily, wöchentlich|woechentlich=weekly, monatlich=monthly, jährlich|jaehrlich=yearly
 		zweiwöchentlich|vierzehntägig|vierzehntäglich|14-tägig|14-täglich=fortnightly, vierteljährlich|quartalsweise=quarterly
 		halbjährlich=every 6 months, einmal=once, zweimal=twice, dreimal=3 times, viermal=4 times, fünfmal=5 times, zehnmal=10 times
-		mehrmals=several times, mal=times, pro=per
+		sechsmal=6 times, siebenmal=7 times, achtmal=8 times, neunmal=9 times, fast|beinahe=almost, mehrmals=several times, mal=times, pro=per
 		ein|eine|einer|einem|einen=a, eins=one, zwei=two, drei=three, vier=four, fünf=five, sechs=six, sieben=seven, acht=eight, neun=nine
 		zehn=ten, elf=eleven, zwölf=twelve, vierzehn=14, fünfzehn=15, zwanzig=20, dreißig=30
-		erste|ersten|erster=1st, zweite|zweiten|zweiter|zweites=second, dritte|dritten|dritter|drittes=3rd, vierte|vierten|vierter=4th
-		letzte|letzten|letzter|letztes=last, vorigen|vorige|vergangenen|vergangene|vorletzten|vorletzte=previous
-		nächste|nächsten|nächster|nächstes|naechste|naechsten=next, diese|diesen|dieser|dieses=this
-		übernächste|übernächsten|übernächster|übernächstes=following, mitte=mid, ende=end of, anfang=start of
+		erst~=1st, zweit~=second, dritt~=3rd, viert~=4th, fünft~=5th, letzt~=last, vorig~|vergangen~|vorletzt~|vorherig~=previous
+		nächst~|naechst~=next, dies~=this, übernächst~|uebernaechst~|folgend~|darauffolgend~=following, mitte=mid, ende=end of, anfang=start of
 		um=at, gegen=around, ab=starting, fällig|spätestens=due
-		der|die|das|den|dem=the, mein|meine|meinen|unser|unsere=my, für=for, mit=with, ohne=without, von|vom|aus=from, vor=before, nach=after
+		der|die|das|den|dem=the, mein|meine|meinen|unser|unsere=my, für=for, mit=with, ohne=without, von|vom|aus=from, vor=before, nach|frühestens=after, zeit=time
 		seit=since, zwischen=between, und=and, oder=or, außer=except, nicht=not, vielleicht=maybe, ist=is, war=was, bitte=please
 		bei|beim=near, im|ins=in, zu|zum|zur|auf=to, wegen|über=about, wenn|falls=if
-		kapitel=chapter, seite=page, raum|zimmer=room, teil=part, folge=episode, rechnung=invoice, größe=size, guten|gute=good`)),
+		kapitel=chapter, seite=page, raum|zimmer=room, teil=part, folge=episode, rechnung=invoice, größe=size, guten|gute=good`))),
 	idioms: idioms(`
 		guten morgen = greeting
 		heute morgen|früh|vormittag = this morning
@@ -54,7 +54,7 @@ var german = language{
 		in anderthalb|eineinhalb stunden = in 90 minutes
 		in einem halben jahr = in 6 months
 		heute|morgen in NUMBER|einer tagen|woche|wochen = $3 $4 from $1
-		nächsten|nächster|naechsten|kommenden|kommender DAY = upcoming $2
+		nächsten|nächster|nächstem|naechsten|kommenden|kommender|kommendem DAY = upcoming $2
 		kommende|kommenden|kommendes (woche|monat|jahr|wochenende) = next
 		nach erledigung = after completion
 		NUMBER tage|wochen|monate lang = for $1 $2
@@ -67,7 +67,7 @@ var german = language{
 		(um|gegen) NUMBER vor NUMBER = $1 minutes to $3
 		ein uhr = 1 uhr
 		immer (DAY) = every
-		an (werktagen|wochentagen) = on
+		an (werktagen|wochentagen|diesem) = on
 		DAY bis DAY = $1 to $3
 		DAY den|dem|der (DIGITS) = $1
 		bis zum|spätestens = bis
@@ -78,6 +78,22 @@ var german = language{
 		DAY und DAY = $1 and $3
 		DAY (DIGITS|DAY|um|früh|abend|nachmittag|vormittag) = $1
 		(und|EDGE) DAY (EDGE) = $1`),
+}
+
+// declined replaces each stem that ends in ~ with all forms of its adjective.
+func declined(words map[string]string) map[string]string {
+	all := map[string]string{}
+	for word, english := range words {
+		stem, isStem := strings.CutSuffix(word, "~")
+		if !isStem {
+			all[word] = english
+			continue
+		}
+		for ending := range set("e em en er es") {
+			all[stem+ending] = english
+		}
+	}
+	return all
 }
 
 // withPartsOfDays adds compounds such as "Freitagabend".

@@ -69,6 +69,22 @@ func TestPhraseIsReadWholeOrKept(t *testing.T) {
 			Call 2 day after tomorrow
 			Club every month on monday
 			Dentist 21-12 at 9am
+			Call tomorrow 9am Pacific
+			Call tomorrow 9am eastern time
+			Call tomorrow 9am UTC+2
+			Call tomorrow 9am Europe/Berlin
+			Call tomorrow 5pm New York time with Ann
+			Call 9am their time
+			Run tomorrow 9am Central Park => Run Central Park | 2031-03-06 09:00
+			Tomorrow 5pm story time => story time | 2031-03-06 17:00
+			Notes monday 9am last week
+			Dinner christmas eve 5pm
+			Dinner 5pm on christmas day
+			Dinner thanksgiving at 5pm
+			Party New Year's Eve 8pm
+			Church good friday 9am
+			Write christmas cards 5pm => Write christmas cards | 2031-03-05 17:00
+			Shop for christmas, tomorrow 5pm => Shop for christmas | 2031-03-06 17:00
 			Pay the other half tomorrow => Pay the other half | 2031-03-06
 			Read chapter 2 friday => Read chapter 2 | 2031-03-07
 			Things to do tomorrow => Things to do | 2031-03-06`)
@@ -126,6 +142,20 @@ func TestGerman(t *testing.T) {
 		Gießen alle! 3 Tage => Gießen | 2031-03-05 | FREQ=DAILY;INTERVAL=3 from done
 		Gießen alle 3 Tage nach Erledigung => Gießen | 2031-03-05 | FREQ=DAILY;INTERVAL=3 from done
 		Gießen einmal pro Woche => Gießen | 2031-03-05 | FREQ=WEEKLY
+		Anruf ab nächstem Montag => Anruf | 2031-03-10
+		Anruf an diesem Freitag => Anruf | 2031-03-07
+		Protokoll von letztem Montag
+		Notiz zu vergangenem Freitag
+		Notiz vorletzter Montag
+		Anruf ab übernächstem Montag
+		Anruf jeden fünften Montag im Monat => Anruf | 2031-03-31 | FREQ=MONTHLY;BYDAY=5MO
+		Anruf frühestens Freitag
+		Anruf fast täglich
+		Tropfen sechsmal täglich
+		Anruf morgen 9 Uhr MEZ
+		Anruf morgen 9 Uhr New Yorker Zeit
+		Essen Heiligabend 17 Uhr
+		Kirche Ostermontag um 9 Uhr
 		Guten Morgen sagen
 		Yoga am Morgen
 		Kuchen für Sonntag

@@ -1,0 +1,44 @@
+package quick
+
+import (
+	"regexp"
+	"slices"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Time zones and holidays are not read. The parser only recognises them, because a time beside one is not a local time of today.
+
+var (
+	zoneForm = regexp.MustCompile(`^((utc|gmt)[+-][0-9:]+|(africa|america|asia|australia|europe|pacific)/.+|mez|mesz|ortszeit|eest|aedt|nz[sd]t|hkt|sgt|kst|msk)$`)
+	// regions name a time zone at the end of a line. Like owners, they also name one before "time".
+	regions = set("eastern central mountain pacific")
+	owners  = set("local my your his her our their meiner deiner ihrer unserer eurer deutscher")
+
+	holidays = set(`christmas xmas easter thanksgiving halloween year's year’s valentine's valentine’s heiligabend weihnachten weihnachtstag silvester neujahr
+		ostern karfreitag ostersonntag ostermontag himmelfahrt pfingsten pfingstsonntag pfingstmontag rosenmontag nikolaus muttertag vatertag valentinstag`)
+	partsOfHolidays = set("eve day morning afternoon evening night")
+)
+
+// namesZone reports whether a time zone begins at word i: "UTC+2", "Pacific", "New York time".
+func (l *line) namesZone(w []string, i int) bool {
+	if zoneForm.MatchString(w[i]) || regions[w[i]] && i == len(w)-1 {
+		return true
+	}
+	const longestName = 3
+	for end := min(len(w), i+longestName); i < end; i++ {
+		first, _ := utf8.DecodeRuneInString(l.text[l.words[l.rest[i]].first:])
+		if !unicode.IsUpper(first) && !regions[w[i]] && !owners[w[i]] {
+			return false
+		}
+		if at(w, i+1) == "time" {
+			return true
+		}
+	}
+	return false
+}
+
+// isHoliday reports whether the words are only a holiday: "christmas eve", but not "christmas cards".
+func isHoliday(w []string) bool {
+	return holidays[w[0]] && !slices.ContainsFunc(w[1:], func(word string) bool { return word != "" && !partsOfHolidays[word] })
+}
