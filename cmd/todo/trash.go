@@ -13,18 +13,24 @@ import (
 
 func (a *app) trashCommand() *cobra.Command {
 	var opt api.ReadOptions
+	var empty, yes bool
 	cmd := &cobra.Command{
 		Use: "trash [LIST]", Short: "show the to-dos that were removed from a list",
-		Long:    "Shows the to-dos that were removed from a list. They are kept for 30 days unless the cluster is set otherwise. 'todo restore' brings them back, 'todo rm --purge' deletes them permanently.",
-		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge",
+		Long:    "Shows the to-dos that were removed from a list. They are kept for 30 days unless the cluster is set otherwise. 'todo restore' brings them back, 'todo rm --purge' deletes some permanently, and --empty all of them.",
+		Example: "  todo trash bob\n  todo restore bob 3\n  todo rm bob 3 --purge\n  todo trash bob --empty",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
 	}
+	cmd.Flags().BoolVar(&empty, "empty", false, "delete all to-dos in the list's trash permanently")
+	yesFlag(cmd, &yes)
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		list, err := a.oneList(args, false)
 		if err != nil {
 			return err
 		}
 		list = a.resolveShared(ctx, c, list)
+		if empty {
+			return a.emptyTrash(ctx, c, cmd, list, yes)
+		}
 		all := api.Trash{List: list, Trash: []api.Trashed{}}
 		for t, err := range c.AllTrash(ctx, list, opt) {
 			if err != nil {

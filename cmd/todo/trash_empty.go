@@ -1,0 +1,64 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+// purgeBatch is the number of to-dos that one request tries to delete: the limit of a batch.
+const purgeBatch = 1000
+
+// emptyTrash permanently deletes the to-dos that are in a list's trash when it asks. Those removed later stay.
+func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool) error {
+	with := map[uint64]uint64{}
+	for t, err := range c.AllTrash(ctx, list, api.ReadOptions{}) {
+		if err != nil {
+			return err
+		}
+		with[t.ID] = t.With
+	}
+	if len(with) == 0 {
+		fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")
+		return nil
+	}
+	what := fmt.Sprintf("%s in the trash of %s", cli.Count(len(with), "to-do", "to-dos"), cli.Safe(list))
+	if err := confirmPurge(cmd, yes, "Delete "+what+" permanently?"); err != nil {
+		return err
+	}
+	var commands []api.Command
+	for id, parent := range with {
+		if _, goesWithParent := with[parent]; !goesWithParent {
+			commands = append(commands, api.Command{Op: "purge", List: list, ID: id})
+		}
+	}
+	for part := range slices.Chunk(commands, purgeBatch) {
+		if err := purgeAll(ctx, c, part); err != nil {
+			return err
+		}
+	}
+	a.recordIrreversible(cmd, list, "trash --empty")
+	return a.printGone(cmd, "deleted "+what+" permanently", affected{List: list})
+}
+
+// purgeAll sends the commands as one batch. It halves a batch that is too large, or has a to-do that has left the trash.
+func purgeAll(ctx context.Context, c *api.Client, commands []api.Command) error {
+	_, _, err := c.Batch(ctx, api.Batch{Commands: commands}, api.WriteOptions{})
+	gone := errors.Is(err, api.CodeNotFound)
+	switch {
+	case len(commands) == 1 && gone:
+		return nil
+	case len(commands) == 1, !gone && !errors.Is(err, api.CodeConflict):
+		return err
+	}
+	if err := purgeAll(ctx, c, commands[:len(commands)/2]); err != nil {
+		return err
+	}
+	return purgeAll(ctx, c, commands[len(commands)/2:])
+}
