@@ -3,6 +3,7 @@ package format
 import (
 	"fmt"
 	"io"
+	"slices"
 )
 
 // csvReader reads RFC 4180 records leniently. It accepts any separator, bare LF or CR line endings, and quotes within a cell.
@@ -15,6 +16,7 @@ type csvReader struct {
 	cells []string
 	cell  []byte
 	size  int // bytes in the cells of the record
+	stray int // the line in which a quote from an earlier line ended in the middle of a cell, or 0
 }
 
 // record returns the cells of the next record and its first line number, or io.EOF. It skips empty lines. It truncates a cell
@@ -22,7 +24,7 @@ type csvReader struct {
 func (c *csvReader) record() (cells []string, line int, err error) {
 	for {
 		line = c.line
-		c.cells, c.size = c.cells[:0], 0
+		c.cells, c.size, c.stray = c.cells[:0], 0, 0
 		last, err := c.cellsOfLine()
 		switch {
 		case err != nil:
@@ -46,7 +48,11 @@ func (c *csvReader) row() (row, error) {
 	if c.size > maxRecord {
 		return row{line: line, cells: cells[:min(1, len(cells))], fault: tooLong}, err
 	}
-	return limitedRow(line, cells), err
+	r := limitedRow(line, cells)
+	if c.stray != 0 {
+		r.fault = fmt.Sprintf("a quote joins the lines %d to %d, and they were left out: close it at the end of its cell, and double the quotes inside", line, c.stray)
+	}
+	return r, err
 }
 
 // limitedRow returns a row, with a fault if it has more than maxCells cells.
@@ -91,10 +97,12 @@ func (c *csvReader) oneCell() (cellEnd, error) {
 	for b == ' ' && b != c.comma && err == nil { // people type a space after the separator
 		b, err = c.ReadByte()
 	}
+	from, closed := c.line, -1 // closed is the length of the quoted part
 	if b == '"' && err == nil {
 		if err := c.quoted(); err != nil {
 			return 0, err
 		}
+		closed = len(c.cell)
 		b, err = c.ReadByte()
 	}
 	for ; err == nil; b, err = c.ReadByte() {
@@ -110,6 +118,12 @@ func (c *csvReader) oneCell() (cellEnd, error) {
 				_, _ = c.ReadByte()
 			}
 			return endOfRecord, nil
+		}
+		if closed >= 0 && b != ' ' && b != '\t' { // the quotes do not enclose the cell, so they are text
+			c.cell, closed = slices.Concat([]byte{'"'}, c.cell[:closed], []byte{'"'}, c.cell[closed:]), -1
+			if c.line > from {
+				c.stray = c.line
+			}
 		}
 		c.keep(b)
 	}
