@@ -31,13 +31,15 @@ type decodeRun struct {
 	stopped bool              // yield returned false
 	told    bool              // the remark about Windows-1252 has been added
 	last    map[string]*Entry // the last open to-do of each series so far
+	number  map[*Entry]int    // their places in the file, where many to-dos may share a line
 	n       int
 	full    error // the file has too many to-dos
 }
 
 func (r *decodeRun) run(decode decoder) {
+	r.number = map[*Entry]int{}
 	err := decode(r.src, r.opt, r.take)
-	for _, e := range slices.SortedFunc(maps.Values(r.last), func(a, b *Entry) int { return cmp.Compare(a.Line, b.Line) }) {
+	for _, e := range slices.SortedFunc(maps.Values(r.last), func(a, b *Entry) int { return cmp.Compare(r.number[a], r.number[b]) }) {
 		r.pass(e, nil)
 	}
 	if err = cmp.Or(r.full, err); err != io.EOF {
@@ -80,12 +82,14 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	if e.series == "" || held == nil && len(r.last) == maxSeries {
 		return r.pass(e, nil)
 	}
+	r.number[e] = r.n
 	if held != nil && (e.template || !held.template && e.Date < held.Date) {
 		e, held = held, e
 	}
 	if r.last[e.series] = e; held == nil {
 		return true
 	}
+	delete(r.number, held)
 	if held.template {
 		return r.pass(nil, skippedFault(held.Line, "the template of a recurring task was left out: the tasks that it made are taken"))
 	}
