@@ -74,8 +74,9 @@ func words(text string) iter.Seq[string] {
 	}
 }
 
+// clockForm matches a time at the end of a text. JavaScript writes the name of the zone after the offset.
 var clockForm = regexp.MustCompile(`(?:^|[ t,])([0-9]{1,2})(?:[:h]([0-5][0-9])(?::[0-9]{2}(?:[.,][0-9]+)?)?)?(?: ?([ap])\.?m\.?)?( uhr)?` +
-	` ?\(?(z|utc|gmt|(?:utc|gmt)?[+-][0-9]{1,2}(?::?[0-9]{2})?(?: [a-z]{3,5})?)?\)?$`)
+	` ?\(?(z|utc|gmt|(?:utc|gmt)?[+-][0-9]{1,2}(?::?[0-9]{2})?(?: [a-z]{3,5}| \([^()]+)?)?\)?$`)
 
 var offsetForm = regexp.MustCompile(`([+-])([0-9]{1,2}?):?([0-9]{2})?(?: |$)`)
 
