@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"todod/httpapi/api"
+	"todod/httpapi/openapi"
 )
 
 // pageRoutes are the addresses of the web page. All send the same document, with the rows that belong to the address.
@@ -20,6 +21,14 @@ var pageRoutes = []route{
 	{http.MethodGet, "/trash", getPage, nil, about{id: "getTrashPage", who: anyone, does: "The web page: what was deleted", gives: webPage}},
 	{http.MethodGet, "/group", getPage, nil, about{id: "getGroupPage", who: anyone, does: "The web page: the nodes", gives: webPage}},
 	{http.MethodGet, "/account", getPage, nil, about{id: "getAccountPage", who: anyone, does: "The web page: your account", gives: webPage}},
+	{http.MethodGet, "/settings/{screen}", getPage, nil, about{
+		id: "getSettingsPage", who: anyone, does: "The web page: a screen for settings", gives: webPage,
+		words: openapi.Words{"screen": {Description: "The name of the screen.", MinLength: 1, Examples: []any{"reminders"}}},
+	}},
+	{http.MethodGet, "/screens.js", getScreens, []string{"v"}, about{
+		id: "getScreens", who: anyone, does: "The script with the rarely used screens of the web page", how: fixed, gives: formats{"text/javascript": ""},
+		words: openapi.Words{"v": {Description: "The version of the script. A node with another version answers 404."}}, fails: []api.Code{api.CodeNotFound},
+	}},
 	{http.MethodGet, "/phone.svg", getPhoneCode, nil, about{id: "getPhoneCode", who: anyone, does: "The address at which phones find your to-dos, as a QR code", gives: formats{"image/svg+xml": ""}}},
 	{http.MethodGet, "/shell", getShell, nil, about{id: "getShell", who: anyone, does: "The web page without data, for a start without a connection", gives: webPage}},
 	{http.MethodGet, "/sw.js", pageFile("sw.js", "text/javascript"), nil, about{id: "getServiceWorker", who: anyone, does: "The service worker of the web page", how: fixed, gives: formats{"text/javascript": ""}}},

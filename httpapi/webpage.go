@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	qr "github.com/piglig/go-qr"
 
@@ -77,8 +78,9 @@ type pageData struct {
 
 // pagePerson identifies the owner of the data that the page stores in the browser.
 type pagePerson struct {
-	ID   string `json:"id"`
-	Name string `json:"name"`
+	ID    string `json:"id"`
+	Name  string `json:"name"`
+	Admin bool   `json:"admin,omitempty"`
 }
 
 // signedInPerson returns the signed-in person and a page token that is valid at any node.
@@ -87,7 +89,7 @@ func (req *request) signedInPerson(r *server.Reading) (about pageData) {
 	if who.ID == "" || by.Token {
 		return about
 	}
-	about.Person = &pagePerson{who.ID, who.Name}
+	about.Person = &pagePerson{who.ID, who.Name, r.IsAdmin()}
 	about.Token = signin.NewPageToken(who.ID, by.Hash, r.Now().Add(pageTokenFor))
 	return about
 }
@@ -182,4 +184,19 @@ func getPhoneCode(req *request) error {
 func pageFile(name, kind string) handler {
 	file := newStaticResponse(page.File(name))
 	return func(req *request) error { return req.sendStatic(file, []string{kind}) }
+}
+
+var screensScript = sync.OnceValue(func() staticResponse { return newStaticResponse(page.File("screens.js")) })
+
+// getScreens sends the script with the rarely used screens. It fits only the page of the same release, which names it by the
+// start of its SHA-256 hash, as the ETag does.
+func getScreens(req *request) error {
+	script := screensScript()
+	if version, given := req.query.lookup("v"); given {
+		if version != script.tag {
+			return fail(api.CodeNotFound, "this node has another release of the web page: reload the page")
+		}
+		req.w.Header().Set("Cache-Control", "max-age=31536000, immutable")
+	}
+	return req.sendStatic(script, []string{"text/javascript; charset=utf-8"})
 }

@@ -80,10 +80,11 @@ func (d *day) addEntries() {
 	}
 	d.sendOK("GET", "/", "")
 	d.sendOK("GET", "/phone.svg", "")
-	for _, page := range []string{"upcoming", "lists", "list/bob", "list/bob/1", "search", "filter", "trash", "group", "shell"} {
+	d.send(404, "GET", "/screens.js?v=0", "")
+	for _, page := range []string{"upcoming", "lists", "list/bob", "list/bob/1", "search", "filter", "trash", "group", "settings/import", "shell"} {
 		d.sendOK("GET", "/"+page, "", "Accept", "text/html")
 	}
-	for _, path := range []string{"/openapi.json", "/docs", "/sw.js", "/icon.svg", "/manifest.webmanifest"} {
+	for _, path := range []string{"/openapi.json", "/docs", "/sw.js", "/screens.js", "/icon.svg", "/manifest.webmanifest"} {
 		d.send(304, "GET", path, "", "If-None-Match", d.sendOK("GET", path, "").header.Get("ETag"))
 	}
 

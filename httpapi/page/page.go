@@ -29,8 +29,12 @@ func Load() (*Page, error) {
 	if !ok {
 		return nil, fmt.Errorf("page.html has no place for its data: run make page")
 	}
+	screens, err := File("screens.js")
+	if err != nil {
+		return nil, err
+	}
 	p := &Page{before: before, after: after}
-	p.policy = "default-src 'none'; script-src " + hash(html, "<script>", "</script>") + "; style-src " + hash(html, "<style>", "</style>") +
+	p.policy = "default-src 'none'; script-src " + hash(html, "<script>", "</script>") + " " + source(screens) + "; style-src " + hash(html, "<style>", "</style>") +
 		"; img-src 'self'; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'" +
 		"; require-trusted-types-for 'script'; trusted-types todod; connect-src 'self'"
 	return p, nil
@@ -40,6 +44,11 @@ func Load() (*Page, error) {
 func hash(html []byte, begin, end string) string {
 	_, rest, _ := bytes.Cut(html, []byte(begin))
 	text, _, _ := bytes.Cut(rest, []byte(end))
+	return source(text)
+}
+
+// source returns the source expression that allows a script or style by its hash.
+func source(text []byte) string {
 	sum := sha256.Sum256(text)
 	return "'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'"
 }

@@ -5,6 +5,7 @@ package main
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -59,39 +60,69 @@ func build(src string) (map[string][]byte, error) {
 		}
 		out[name] = content
 	}
-	parts := map[string]string{}
-	for name, entry := range map[string]string{"SCRIPT": "main.ts", "STYLE": "page.css", "sw.js": "sw.ts"} {
-		text, err := bundle(filepath.Join(src, entry))
-		if err != nil {
-			return nil, err
-		}
-		parts[name] = text
+	src, err := filepath.Abs(src)
+	if err != nil {
+		return nil, err
+	}
+	code, scriptErr := bundleScripts(src)
+	sheet, styleErr := bundle(src, `import "./page.css"`, api.FormatIIFE)
+	worker, workerErr := bundle(src, `import "./sw.ts"`, api.FormatIIFE)
+	if err := errors.Join(scriptErr, styleErr, workerErr); err != nil {
+		return nil, err
 	}
 	html, err := os.ReadFile(filepath.Join(src, "page.html"))
 	if err != nil {
 		return nil, err
 	}
-	out["page.html"] = []byte(strings.NewReplacer("SCRIPT", parts["SCRIPT"], "STYLE", parts["STYLE"]).Replace(string(html)))
-	out["sw.js"] = []byte(parts["sw.js"])
+	out["page.html"] = []byte(strings.NewReplacer("SCRIPT", code.main, "STYLE", sheet.style+code.style).Replace(string(html)))
+	out["sw.js"] = []byte(worker.script)
+	out["screens.js"] = []byte(code.screens)
 	sum, err := hash(src)
 	out["source.sha256"] = []byte(sum + "\n")
 	return out, err
 }
 
-func bundle(entry string) (string, error) {
+// bundled is the output of esbuild.
+type bundled struct {
+	script, style string
+	meta          metafile
+}
+
+// bundle bundles the code of an entry point, whose imports are relative to the absolute path src.
+func bundle(src, entry string, format api.Format, plugins ...api.Plugin) (out bundled, err error) {
 	res := api.Build(api.BuildOptions{
-		EntryPoints: []string{entry}, Bundle: true, Format: api.FormatIIFE, Charset: api.CharsetUTF8, LegalComments: api.LegalCommentsNone,
+		Stdin: &api.StdinOptions{Contents: entry, ResolveDir: src}, AbsWorkingDir: src, Outfile: "out.js", Plugins: plugins,
+		Bundle: true, Format: format, Charset: api.CharsetUTF8, LegalComments: api.LegalCommentsNone,
 		MinifyWhitespace: true, MinifyIdentifiers: true, MinifySyntax: true, Metafile: true,
 		Engines: []api.Engine{{Name: api.EngineChrome, Version: "123"}, {Name: api.EngineFirefox, Version: "120"}, {Name: api.EngineSafari, Version: "17.5"}},
 	})
-	var errs []error
-	for _, m := range append(res.Errors, res.Warnings...) {
-		errs = append(errs, fmt.Errorf("bundle %s: %s", entry, m.Text))
+	if problems := append(res.Errors, res.Warnings...); len(problems) > 0 {
+		return out, errors.New(strings.Join(api.FormatMessages(problems, api.FormatMessagesOptions{}), ""))
 	}
-	if errs != nil {
-		return "", errors.Join(errs...)
+	for _, file := range res.OutputFiles {
+		if text := strings.TrimSpace(string(file.Contents)); filepath.Ext(file.Path) == ".css" {
+			out.style = text
+		} else {
+			out.script = text
+		}
 	}
-	return strings.TrimSpace(string(res.OutputFiles[0].Contents)), checkCycles(res.Metafile)
+	if err := json.Unmarshal([]byte(res.Metafile), &out.meta); err != nil {
+		return out, fmt.Errorf("read esbuild's metafile: %w", err)
+	}
+	return out, checkCycles(res.Metafile)
+}
+
+// metafile is the part of esbuild's metafile that has the imports of each module.
+type metafile struct {
+	Inputs map[string]struct {
+		Imports []struct{ Path, Kind string }
+	}
+}
+
+// jsString returns a JavaScript string literal.
+func jsString(text string) []byte {
+	literal, _ := json.Marshal(text) // encoding a string cannot fail
+	return literal
 }
 
 // hash returns the hash of all source files, with their names.

@@ -10,13 +10,9 @@ import (
 
 // checkCycles returns an error that names an import cycle in esbuild's metafile, if there is one. A module in a cycle may read
 // a constant before it is set, which stops the page from starting. Imports of types and dynamic imports cannot cause that.
-func checkCycles(metafile string) error {
-	var meta struct {
-		Inputs map[string]struct {
-			Imports []struct{ Path, Kind string }
-		}
-	}
-	if err := json.Unmarshal([]byte(metafile), &meta); err != nil {
+func checkCycles(text string) error {
+	var meta metafile
+	if err := json.Unmarshal([]byte(text), &meta); err != nil {
 		return fmt.Errorf("read esbuild's metafile: %w", err)
 	}
 	seen := map[string]bool{}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/evanw/esbuild/pkg/api"
 )
 
 func TestImportCycleFailsTheBuild(t *testing.T) {
@@ -19,7 +21,7 @@ func TestImportCycleFailsTheBuild(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		_, err := bundle(filepath.Join(dir, "a.ts"))
+		_, err := bundle(dir, `import "./a.ts"`, api.FormatIIFE)
 		if cycle != (err != nil) || cycle && !strings.Contains(err.Error(), "b.ts -> ") {
 			t.Errorf("%s: %v", second, err)
 		}

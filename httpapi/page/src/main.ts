@@ -24,7 +24,9 @@ import { sidebar, tabBar } from "./navigation.ts";
 import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId, takeSnapshot } from "./store.ts";
 import { connected, subscribe } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
-import { accountScreen } from "./account.ts";
+import { initRole } from "./data/role.ts";
+import { policy } from "./ui/on_demand.ts";
+import { screenOnDemand } from "./ui/screen_loader.ts";
 import { today, zone } from "./dates.ts";
 import { trashScreen } from "./trash.ts";
 import { t } from "./messages.ts";
@@ -46,7 +48,6 @@ function screenFor({ view, list, query }: Route): ScreenSpec {
     case "filter": return filterScreen();
     case "trash": return trashScreen();
     case "group": return clusterScreen();
-    case "account": return accountScreen();
     default: return todayScreen();
   }
 }
@@ -57,7 +58,7 @@ function render(): void {
   const panel = h("div", { class: "panel" });
   const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
-  renderKeyed(sheet, computed(() => screenKey(route())), () => renderScreen(screenFor(route())));
+  renderKeyed(sheet, computed(() => screenKey(route())), () => screenOnDemand(route()) ?? renderScreen(screenFor(route())));
   renderKeyed(panel, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));
   effect(() => void document.body.classList.toggle("wide", route().open !== undefined));
   main.append(sheet, conflictPrompts((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), toastBar(), selectionBar());
@@ -84,6 +85,7 @@ async function run(start: InitialData): Promise<void> {
   selectDatabase(start.person?.id ?? "");
   initToken(start.token ?? "");
   signedInAs.set(start.person?.name ?? "");
+  initRole(start.person);
   initStore(start);
   if (start.preferences) preferences.set(start.preferences);
   initCluster(start.members ?? []);
@@ -137,12 +139,6 @@ async function run(start: InitialData): Promise<void> {
   saveSnapshots();
 }
 
-const policy = (window as { trustedTypes?: { createPolicy(name: string, rules: object): { createScriptURL(url: string): string } } }).trustedTypes?.createPolicy("todod", {
-  createScriptURL(url: string) {
-    if (url === "/sw.js") return url;
-    throw new TypeError(url);
-  },
-});
 navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it
 
 void run(JSON.parse(document.getElementById("start")!.textContent || "{}") as InitialData);

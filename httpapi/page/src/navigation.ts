@@ -1,7 +1,7 @@
 // Navigation: the sidebar, and the tab bar on phones.
 
 import { type Child, each, effect, h, icon, onCleanup, signal } from "./view.ts";
-import { signedInAs } from "./session.ts";
+import { screenLinks } from "./ui/screen_loader.ts";
 import { clusterPanel, clusterSummary } from "./cluster.ts";
 import { listDialog } from "./list_dialog.ts";
 import { listLinks } from "./ui/list_links.ts";
@@ -55,7 +55,7 @@ export function secondaryLinks(): HTMLElement[] {
   });
   return [
     h("h2", { hidden: () => preferences().filters.length === 0 }, t.Filters), savedFilters,
-    h("ul", { class: "apart" }, link(["trash", "trash", t.Trash, "/trash"]), h("li", { hidden: () => !signedInAs() }, h("a", { href: "/account", "aria-current": current("account") }, icon("person"), h("span", {}, signedInAs))),
+    h("ul", { class: "apart" }, link(["trash", "trash", t.Trash, "/trash"]), ...screenLinks(),
       h("li", { hidden: () => pushEnabled() || !globalThis.Notification }, h("button", { onclick: () => void allowReminders() }, icon("bell"), h("span", {}, t.showReminders)))),
   ];
 }

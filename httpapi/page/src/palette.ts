@@ -15,6 +15,7 @@ import { undoLast } from "./toast.ts";
 import { lists } from "./store.ts";
 import { setSingleKeys, singleKeys } from "./data/single_keys.ts";
 import { dialog, promptText } from "./ui/dialog.ts";
+import { offeredScreens } from "./ui/screen_loader.ts";
 import { signOut, signedInAs } from "./session.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
@@ -99,6 +100,7 @@ export function palette(): void {
     { text: t.Search, hint: "/", run: () => navigate("/search") },
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
     { text: t.Trash, run: () => navigate("/trash") },
+    ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
     { text: t.Nodes, run: () => navigate("/group") },
     { text: t.Undo, hint: "u", run: undoLast },
     ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowReminders() }]),

@@ -9,7 +9,18 @@ interface WorkerEvent extends Event {
 const shell = "/shell";
 const timeout = 3000; // ms for the node to answer
 
-const cacheShell = async () => (await caches.open("page")).add(new Request(shell, { cache: "no-store" })); // add rejects error responses
+const keptScreens = 3; // versions of screens.js; tabs that were opened before an upgrade need theirs
+
+/** cacheShell caches the page, and the script that it loads on demand. */
+async function cacheShell(): Promise<void> {
+  const cache = await caches.open("page");
+  await cache.add(new Request(shell, { cache: "no-store" })); // add rejects error responses
+  const path = /\/screens\.js\?v=\w+/.exec(await (await cache.match(shell))!.text())?.[0];
+  const screens = await caches.open("screens");
+  if (!path || (await screens.match(path))) return;
+  await screens.add(path).catch(() => {}); // a node of another release may answer; the next visit tries again
+  for (const old of (await screens.keys()).slice(0, -keptScreens)) await screens.delete(old);
+}
 
 addEventListener("install", (event) => (event as WorkerEvent).waitUntil(cacheShell()));
 

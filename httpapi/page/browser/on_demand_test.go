@@ -1,0 +1,84 @@
+package browser_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"sync/atomic"
+	"testing"
+
+	"github.com/chromedp/cdproto/page"
+)
+
+// Screens that are loaded on demand work offline, and when other releases answer at the page's address.
+func TestScreensOnDemand(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk today")
+	const (
+		link   = `.side a[href="/settings/import"]`
+		loaded = `getComputedStyle(document.querySelector(".settings")).display === "grid"`
+	)
+
+	// The proxy stands for one address before several nodes. It answers for the script as long as refusals are left.
+	var refusals, status, requests atomic.Int32
+	forward := &httputil.ReverseProxy{}
+	forward.Rewrite = func(r *httputil.ProxyRequest) {
+		r.SetURL(&url.URL{Scheme: "http", Host: node.HTTP})
+		r.Out.Header.Del("Origin")
+	}
+	forward.ErrorHandler = func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) }
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/screens.js" {
+			if requests.Add(1); refusals.Add(-1) >= 0 {
+				w.WriteHeader(int(status.Load()))
+				_, _ = w.Write([]byte(`document.title = "foreign script"; window.foreign = true`))
+				return
+			}
+		}
+		forward.ServeHTTP(w, r)
+	}))
+	t.Cleanup(proxy.Close)
+	openWithoutWorker := func(t *testing.T, answer, times int32) *tab { // as over plain HTTP
+		status.Store(answer)
+		refusals.Store(times)
+		b := openIn(t, browser, proxy.URL, "/docs")
+		devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `delete Navigator.prototype.serviceWorker`})
+		b.visit("/")
+		b.waitRows("Milk")
+		return b
+	}
+
+	t.Run("another release answers first", func(t *testing.T) {
+		b := openWithoutWorker(t, http.StatusNotFound, 2)
+		if n := requests.Load(); n != 0 {
+			t.Errorf("the first list asked for the script %d times, want 0", n)
+		}
+		b.click(link)
+		b.wait(loaded)
+	})
+	t.Run("all nodes were upgraded", func(t *testing.T) {
+		b := openWithoutWorker(t, http.StatusNotFound, 1000)
+		b.click(link)
+		b.waitText("main [role=alert]", "todod was updated")
+		refusals.Store(0)
+		b.click("main [role=alert] button")
+		b.wait(loaded + ` && performance.getEntriesByType("navigation")[0].type === "reload"`)
+	})
+	t.Run("a foreign script does not run", func(t *testing.T) {
+		b := openWithoutWorker(t, http.StatusOK, 1)
+		b.click(link)
+		b.waitText("main [role=alert]", "needs a connection")
+		b.click("main [role=alert] button")
+		b.wait(loaded + ` && !window.foreign`)
+	})
+	t.Run("offline", func(t *testing.T) {
+		b := open(t, node, "/")
+		waitFor(t, "1", func() string { return b.eval(`caches.open("screens").then((c) => c.keys()).then((all) => all.length)`) })
+		waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
+		node.Kill()
+		b.visit("/settings/import")
+		b.wait(loaded)
+	})
+}

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/evanw/esbuild/pkg/api"
+)
+
+// The page has two scripts. The main script is main.ts with its static imports, and is part of the document. screens.js has
+// every module that is only reached through import(). They meet in the global object todod: see src/ui/on_demand.ts.
+const (
+	onDemand = "on-demand:" // marks an import() of the main script
+	shared   = "shared:"    // marks an import of screens.js from the main script
+)
+
+// scripts are the two scripts, and the styles that the modules of the main script import.
+type scripts struct{ main, style, screens string }
+
+// bundleScripts bundles both scripts from the absolute path src.
+func bundleScripts(src string) (out scripts, err error) {
+	first, err := bundle(src, `import "./main.ts"`, api.FormatIIFE, markOnDemand(src))
+	if err != nil {
+		return out, err
+	}
+	var entry strings.Builder
+	entry.WriteString("todod.modules = {")
+	for _, module := range first.onDemandModules() {
+		if _, static := first.meta.Inputs[module]; static {
+			return out, fmt.Errorf("%s is imported both statically and with import(): choose one", module)
+		}
+		fmt.Fprintf(&entry, "%q: () => import(%q),", module, "./"+module)
+	}
+	entry.WriteString("}")
+
+	// Only the ES module format names what it imports. Only CommonJS keeps exported variables live without real modules.
+	named, err := bundle(src, entry.String(), api.FormatESModule, markShared(src, first.meta))
+	if err != nil {
+		return out, err
+	}
+	screens, err := bundle(src, entry.String(), api.FormatCommonJS, markShared(src, first.meta))
+	if err != nil {
+		return out, err
+	}
+	out.screens = fmt.Sprintf("(require=>{\"use strict\";%s\ntodod.style=%s})(name=>todod.shared[name])\n", strings.ReplaceAll(screens.script, `("`+shared, `("`), jsString(screens.style))
+
+	exports, err := exportShared(named.script)
+	if err != nil {
+		return out, err
+	}
+	main, err := bundle(src, `import "./main.ts";`+exports, api.FormatIIFE, markOnDemand(src))
+	sum := sha256.Sum256([]byte(out.screens))
+	out.main = strings.NewReplacer(`import("`+onDemand, `todod.load("`, "SCREENS_VERSION", fmt.Sprintf("%x", sum[:8])).Replace(main.script)
+	out.style = main.style
+	return out, err
+}
+
+// moduleName returns the imported file, relative to src.
+func moduleName(src string, args api.OnResolveArgs) (string, error) {
+	name, err := filepath.Rel(src, filepath.Join(args.ResolveDir, args.Path))
+	return filepath.ToSlash(name), err
+}
+
+func onResolve(resolve func(api.OnResolveArgs) (api.OnResolveResult, error)) api.Plugin {
+	return api.Plugin{Name: "todod", Setup: func(b api.PluginBuild) { b.OnResolve(api.OnResolveOptions{Filter: `\.ts$`}, resolve) }}
+}
+
+// markOnDemand keeps the targets of import() out of the bundle.
+func markOnDemand(src string) api.Plugin {
+	return onResolve(func(args api.OnResolveArgs) (api.OnResolveResult, error) {
+		if args.Kind != api.ResolveJSDynamicImport {
+			return api.OnResolveResult{}, nil
+		}
+		name, err := moduleName(src, args)
+		return api.OnResolveResult{Path: onDemand + name, External: true}, err
+	})
+}
+
+// markShared keeps the modules of the main script out of the bundle, so that their state exists once.
+func markShared(src string, main metafile) api.Plugin {
+	return onResolve(func(args api.OnResolveArgs) (api.OnResolveResult, error) {
+		name, err := moduleName(src, args)
+		if _, ok := main.Inputs[name]; !ok || err != nil {
+			return api.OnResolveResult{}, err
+		}
+		if args.Kind == api.ResolveJSDynamicImport {
+			return api.OnResolveResult{}, fmt.Errorf("%s is part of the main script: import it statically", name)
+		}
+		return api.OnResolveResult{Path: shared + name, External: true}, nil
+	})
+}
+
+// onDemandModules returns the targets of import(), sorted.
+func (b *bundled) onDemandModules() []string {
+	modules := map[string]bool{}
+	for _, input := range b.meta.Inputs {
+		for _, imported := range input.Imports {
+			if name, ok := strings.CutPrefix(imported.Path, onDemand); ok {
+				modules[name] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(modules))
+}
+
+var sharedImport = regexp.MustCompile(`import(?:\{([^}]*)\}from)?"` + shared + `([^"]+)"`)
+
+// exportShared returns code that publishes exactly the names that a minified ES module imports from the main script.
+func exportShared(script string) (string, error) {
+	imports := sharedImport.FindAllStringSubmatch(script, -1)
+	if len(imports) != strings.Count(script, `"`+shared) {
+		return "", errors.New("a module that is loaded on demand must import from the main script by name: import { a, b } from ...")
+	}
+	names := map[string][]string{}
+	for _, found := range imports {
+		for binding := range strings.SplitSeq(found[1], ",") {
+			if name, _, _ := strings.Cut(binding, " "); name != "" {
+				names[found[2]] = append(names[found[2]], name)
+			}
+		}
+	}
+	var head, table strings.Builder
+	for i, module := range slices.Sorted(maps.Keys(names)) {
+		fmt.Fprintf(&head, "import * as m%d from %q;", i, "./"+module)
+		fmt.Fprintf(&table, "%q: {", module)
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names[module]))) {
+			fmt.Fprintf(&table, "get %s() { return m%d.%s },", name, i, name)
+		}
+		table.WriteString("},")
+	}
+	return head.String() + "todod.shared = {" + table.String() + "}", nil
+}

@@ -1,0 +1,15 @@
+// The parts that the screens for settings share.
+
+import { type ScreenSpec, scroller } from "../screen.ts";
+import { type Child, h } from "../view.ts";
+import "./settings.css";
+
+/** settingsScreen returns a screen of sections. name is a class for the screen's own styles. */
+export function settingsScreen(name: string, title: string, ...sections: Child[]): ScreenSpec {
+  const rows = scroller();
+  rows.append(h("div", { class: `settings ${name}` }, ...sections));
+  return { title: () => title, rows, order: () => [] };
+}
+
+export const section = (title: string, ...children: Child[]): HTMLElement =>
+  h("section", {}, h("h2", {}, title), ...children);

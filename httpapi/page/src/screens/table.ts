@@ -1,0 +1,21 @@
+// The screens that are loaded on demand. A row gives a screen its address and its place in the navigation and the
+// command palette. This is the only module of this folder in the main script.
+
+import type { ScreenSpec } from "../screen.ts";
+import { signedInAs } from "../session.ts";
+import { texts } from "../ui/texts.ts";
+
+export type ScreenRow = [
+  path: "/account" | `/settings/${string}`,
+  icon: string,
+  title: string | (() => string),
+  load: () => Promise<{ screen(): ScreenSpec }>,
+  offered?: () => unknown, // the default is always
+];
+
+// biome-ignore format: one screen a line
+export const screenTable: ScreenRow[] = [
+  ["/settings/reminders", "bell", texts("Reminders", "Erinnerungen"), () => import("./reminders.ts")],
+  ["/settings/import", "file", texts("Import and export", "Import und Export"), () => import("./import_export.ts")],
+  ["/account", "person", signedInAs, () => import("./account.ts"), signedInAs],
+];

@@ -1,0 +1,2 @@
+// A module imports its styles with: import "./name.css";
+declare module "*.css";
