@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"iter"
 	"path"
 	"regexp"
 	"slices"
@@ -139,22 +138,7 @@ func sheetsOf(raw []byte, job *importjob.Job) (all []member, err error) {
 		return nil, fatalFault(1, "%s", err)
 	}
 	for _, sheet := range sheets {
-		m := member{name: sheet.Name, decode: func(src *source, opt Options, take yieldFunc) error {
-			next, stop := iter.Pull2(sheet.Rows)
-			defer stop()
-			line := 0
-			src.own = false
-			return readTable(&input{Options: opt, src: src, take: take}, func() (row, error) {
-				cells, err, more := next()
-				if line++; err != nil {
-					return row{}, fatalFault(line, "%s", err)
-				}
-				if !more {
-					return row{}, io.EOF
-				}
-				return limitedRow(line, cells), nil
-			})
-		}}
+		m := member{name: sheet.Name, decode: decodeSheet(sheet)}
 		if !firstSheet.MatchString(sheet.Name) {
 			m.list = sheet.Name
 		}
@@ -164,7 +148,7 @@ func sheetsOf(raw []byte, job *importjob.Job) (all []member, err error) {
 }
 
 // firstSheet matches the default names of a first sheet, which make no name for a list.
-var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille) ?1$`)
+var firstSheet = regexp.MustCompile(`^(Sheet|Tabelle|Tabellenblatt|Feuil|Feuille)( ?1)?$`)
 
 // readMembers reads each member as a list. A member that cannot be read is reported, and the others are imported.
 func readMembers(in *input, members []member) error {

@@ -140,12 +140,16 @@ func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
 		return w, false
 	}
 	for text, typed := range r.asTyped(cell) {
-		if w, _, ok = nearestDate(text, typed); ok {
+		switch w, yearless, ok := nearestDate(text, typed); {
+		case yearless:
 			e.remark("the date %.40q has no year and was read as %s", cell, w.date)
-			break
+			return w, true
+		case ok:
+			e.remark("the date %.40q was read as %s", cell, w.date)
+			return w, true
 		}
 	}
-	return w, ok
+	return w, false
 }
 
 // nearestDate reads a typed date. A day without a year is the nearest such day, because a file may hold overdue to-dos.

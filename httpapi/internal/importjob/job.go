@@ -30,6 +30,8 @@ type Job struct {
 
 // Sheet is a sheet of a workbook.
 type Sheet struct {
-	Name string
-	Rows iter.Seq2[[]string, error] // all rows from the first, with dates in ISO 8601
+	Name   string
+	Hidden bool
+	Notes  map[int][]string           // the comments of cells and the addresses of their links, by the number of the row
+	Rows   iter.Seq2[[]string, error] // all rows from the first, with dates in ISO 8601
 }

@@ -22,6 +22,8 @@ const (
 	maxElements = 1_000_000
 	// maxInRow limits the XML elements of a row, which has at most 16,384 cells.
 	maxInRow = 100_000
+	// maxMergedColumn is the last column whose merged cells are filled. A table has no more columns.
+	maxMergedColumn = 256
 	// maxDepth limits the nesting of XML elements.
 	maxDepth = 64
 	// maxToken limits the bytes of an XML tag or text. A cell has at most 32,767 characters.

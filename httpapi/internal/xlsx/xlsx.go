@@ -27,16 +27,23 @@ func Sheets(file []byte) (sheets []importjob.Sheet, err error) {
 	}
 	normaliseFormats(f)
 	book := &workbook{file: f}
-	for _, name := range f.GetSheetList() {
-		sheets = append(sheets, importjob.Sheet{Name: name, Rows: book.rows(name)})
-	}
-	if len(sheets) > maxSheets {
+	if len(f.GetSheetList()) > maxSheets {
 		return nil, fmt.Errorf("the workbook has more than %d sheets: save the sheet with the to-dos as CSV", maxSheets)
+	}
+	parts := book.targets("xl/workbook.xml")
+	for _, s := range f.WorkBook.Sheets.Sheet {
+		more, err := book.extrasOf(s.Name, resolve("xl/workbook.xml", parts[s.ID]))
+		if err != nil {
+			return nil, err
+		}
+		sheets = append(sheets, importjob.Sheet{Name: s.Name, Hidden: s.State != "" && s.State != "visible", Notes: more.notes, Rows: book.rows(s.Name, more.merged)})
 	}
 	return sheets, nil
 }
 
 var errDamaged = errors.New("the workbook is damaged: open it in a spreadsheet program and save it again")
+
+var errTooMuchText = fmt.Errorf("the cells hold more than %d MiB of text: split the workbook", maxText>>20)
 
 // recoverDamage turns a panic of the library into an error.
 func recoverDamage(err *error) {
@@ -46,19 +53,20 @@ func recoverDamage(err *error) {
 }
 
 type workbook struct {
-	file *excelize.File
-	text int // bytes in the cells read so far
+	file   *excelize.File
+	text   int // bytes in the cells read so far
+	extras int // elements that extrasOf has read
 }
 
-func (b *workbook) rows(sheet string) iter.Seq2[[]string, error] {
+func (b *workbook) rows(sheet string, merged map[int][]mergedCell) iter.Seq2[[]string, error] {
 	return func(yield func([]string, error) bool) {
 		rows, err := b.file.Rows(sheet)
 		if err != nil {
 			yield(nil, errDamaged)
 			return
 		}
-		for rows.Next() {
-			if cells, err := b.cells(rows); !yield(cells, err) || err != nil {
+		for fill := (filler{merged: merged, open: map[int]mergedCell{}}); rows.Next(); {
+			if cells, err := b.cells(rows, &fill); !yield(cells, err) || err != nil {
 				return
 			}
 		}
@@ -68,14 +76,15 @@ func (b *workbook) rows(sheet string) iter.Seq2[[]string, error] {
 	}
 }
 
-func (b *workbook) cells(rows *excelize.Rows) (cells []string, err error) {
+func (b *workbook) cells(rows *excelize.Rows, fill *filler) (cells []string, err error) {
 	defer recoverDamage(&err)
 	if cells, err = rows.Columns(); err != nil {
 		return nil, errDamaged
 	}
+	cells = fill.next(cells)
 	for _, cell := range cells {
 		if b.text += 1 + len(cell); b.text > maxText {
-			return nil, fmt.Errorf("the cells hold more than %d MiB of text: split the workbook", maxText>>20)
+			return nil, errTooMuchText
 		}
 	}
 	return cells, nil

@@ -1,0 +1,66 @@
+package format
+
+import (
+	"io"
+	"iter"
+	"maps"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/internal/importjob"
+)
+
+// decodeSheet returns the decoder of a sheet. The comments and links of a row go into the notes of its to-do.
+func decodeSheet(sheet importjob.Sheet) decoder {
+	return func(src *source, opt Options, take yieldFunc) error {
+		if sheet.Hidden { // such sheets hold the choices of drop-down lists
+			return noTable(1, "the sheet is hidden and was left out: show it to import it")
+		}
+		next, stop := iter.Pull2(sheet.Rows)
+		defer stop()
+		src.own = false
+		line, notes := 0, maps.Clone(sheet.Notes)
+		in := &input{Options: opt, src: src, take: func(e *Entry, err error) bool {
+			if e != nil {
+				e.addCellNotes(notes[e.Line])
+				delete(notes, e.Line)
+			}
+			return take(e, err)
+		}}
+		err := readTable(in, func() (row, error) {
+			cells, err, more := next()
+			if line++; err != nil {
+				return row{}, fatalFault(line, "%s", err)
+			}
+			if !more {
+				return row{}, io.EOF
+			}
+			return limitedRow(line, cells), nil
+		})
+		if err == io.EOF {
+			for _, line := range slices.Sorted(maps.Keys(notes)) {
+				in.skip(line, "the comment or link %.100q belongs to no to-do and was left out", strings.Join(notes[line], ", "))
+			}
+		}
+		return err
+	}
+}
+
+// addCellNotes adds the texts that the to-do does not have yet. A cell often shows the address of its link.
+func (e *Entry) addCellNotes(texts []string) {
+	if len(texts) == 0 {
+		return
+	}
+	has := map[string]bool{}
+	for word := range strings.FieldsSeq(e.Title + " " + e.Notes) {
+		has[word] = true
+	}
+	for _, text := range texts {
+		if !has[text] {
+			e.addNote(text)
+			e.Lacks &^= todo.FieldNotes
+		}
+		has[text] = true
+	}
+}
