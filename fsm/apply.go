@@ -214,6 +214,13 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	to := r.audienceOf(changed)
 	r.storeTxn(by)
+	if by.namesPeople() {
+		if to != nil && len(to.people) == 1 {
+			by.cache.list = changed[0].List // it is not shared, so addedBy has nothing to look up
+		} else {
+			r.storeAddTraces(rev, by.id)
+		}
+	}
 	r.storeTraces(rev, by.id)
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
 	r.storeChange(rev, changed, to)

@@ -13,6 +13,7 @@ type audience struct {
 	lists  []itemLists // one for each item
 	people []listener  // by ID. Each has a row in tabAudience. Owners have no nums
 	tokens []listener  // scoped tokens by hash, only for changes to a list itself
+	by     string      // the ID of the author, "" for a node
 }
 
 // itemLists holds the numbers of an item's list, and of the list that its entry was moved or copied from.
@@ -62,6 +63,7 @@ func (r *Replica) audienceOf(items []todo.Item) *audience {
 			b.addItem(&items[i])
 		}
 	}
+	b.by = r.by.id
 	return &b.audience
 }
 
@@ -194,7 +196,7 @@ func (a *audience) append(b []byte) []byte {
 			b = appendUvarints(appendUvarints(appendBytes(b, l.id), uint64(len(l.nums))), l.nums...)
 		}
 	}
-	return b
+	return appendBytes(b, a.by)
 }
 
 func (r *reader) audience() *audience {
@@ -206,7 +208,7 @@ func (r *reader) audience() *audience {
 	for i := range a.lists {
 		a.lists[i] = itemLists{r.uvarint(), r.uvarint()}
 	}
-	a.people, a.tokens = r.listeners(), r.listeners()
+	a.people, a.tokens, a.by = r.listeners(), r.listeners(), r.string()
 	return a
 }
 

@@ -100,7 +100,9 @@ func (s *sight) show(c *Change, only *Names) bool {
 		s.v.as.nameItem(&it)
 		items = append(items, it)
 	}
-	c.Items = items
+	if c.Items = items; follows && s.v.as.first != "" {
+		c.By = s.v.as.personName(c.By)
+	}
 	return follows
 }
 

@@ -16,6 +16,7 @@ type Change struct {
 	Rev   uint64
 	Time  int64 // Unix ms
 	Items []todo.Item
+	By    string // the author: a name in the view of a principal, else an ID. "" without accounts, in version 1, and for reminders
 
 	audience *audience // nil if none was stored
 	private  bool      // the cluster has accounts
@@ -27,6 +28,9 @@ func (r *reader) change(rev uint64) Change {
 	c := Change{Rev: rev, Time: r.int(), audience: r.audience(), Items: r.items()}
 	r.bad = r.bad || c.audience != nil && len(c.audience.lists) != len(c.Items)
 	r.must()
+	if c.audience != nil {
+		c.By = c.audience.by
+	}
 	return c
 }
 
@@ -164,6 +168,9 @@ func (v *View) Delta(list string, since uint64, limit, size int) (d Delta, ok bo
 		slices.Sort(ids) // for Cut
 	}
 	v.fillDelta(&d, l.Num, ids)
+	for i := range d.Entries {
+		v.nameEntry(list, &d.Entries[i], nil)
+	}
 	return d, true
 }
 
@@ -195,7 +202,7 @@ func (r *Replica) storeChange(rev uint64, items []todo.Item, to *audience) {
 		size += 64 + len(items[i].List) + len(items[i].Entry.Title)
 	}
 	if to != nil {
-		size += 48 * len(to.people)
+		size += 32 + 48*len(to.people)
 	}
 	row := appendItems(to.append(appendUvarints(boltstore.NewRow(size), uint64(r.meta.Time))), items)
 	r.indexChange(rev, to)

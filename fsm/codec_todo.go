@@ -226,6 +226,8 @@ const (
 	moreCompleted = 100
 	morePlace     = 101
 	moreAdder     = 102
+	moreCompleter = 103
+	moreAddedBy   = 104 // only in results
 )
 
 // The optional operands of todo.Op. They are stored: never renumber.
@@ -335,6 +337,8 @@ func appendMore(b []byte, m *todo.More) []byte {
 		b = appendText(b, morePlace, string(appendUvarints(nil, m.Place.Hi, m.Place.Lo)))
 	}
 	b = appendText(b, moreAdder, m.Adder)
+	b = appendText(b, moreCompleter, m.Completer)
+	b = appendText(b, moreAddedBy, m.AddedBy)
 	return append(b, 0)
 }
 
@@ -358,6 +362,10 @@ func (r *reader) more() *todo.More {
 			in.bad = in.bad || m.Place == todo.Place{}
 		case number == moreAdder:
 			m.Adder = in.rest()
+		case number == moreCompleter:
+			m.Completer = in.rest()
+		case number == moreAddedBy:
+			m.AddedBy = in.rest()
 		default:
 			r.unknown = true
 			in.b = nil

@@ -16,6 +16,7 @@ var allFields = todo.More{Notes: "upper left\nbring the card", Time: "09:30", TZ
 
 func drawMore(t *rapid.T) *todo.More {
 	m, all := todo.More{}, allFields
+	all.Section, all.Assignee, all.Rotation, all.Completer, all.AddedBy = "Dairy", "ann", []string{"eve", "ann"}, "eve", "bob"
 	for i := range reflect.TypeFor[todo.More]().NumField() {
 		if rapid.Bool().Draw(t, "set") {
 			reflect.ValueOf(&m).Elem().Field(i).Set(reflect.ValueOf(all).Field(i))

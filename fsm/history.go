@@ -216,10 +216,9 @@ func (v *View) History(list string, id, below uint64, limit int) (page []Trace, 
 		}
 		budget.size += len(payload)
 		t := decodeTrace(payload)
-		if v.as.first != "" {
-			t.Who = v.rows.nameOf(t.Who)
+		if v.as.nameTrace(&t); t.Kind != todo.Add { // the creation is derived from the entry
+			page = append(page, Trace{^lastNum(key), t})
 		}
-		page = append(page, Trace{^lastNum(key), t})
 		return true
 	})
 	if len(page) == limit || budget.full() {

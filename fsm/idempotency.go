@@ -121,7 +121,7 @@ func shorten(cmd *todo.Command, res *Result, most int) *Result {
 	short := *res
 	if isSingleAdd(cmd, res) {
 		item := res.Items[0]
-		item.Entry.Title, item.Entry.Date, item.Entry.More = "", "", nil
+		item.Entry.Title, item.Entry.Date, item.Entry.More = "", "", peopleOnly(item.Entry.More)
 		short.Items = []todo.Item{item}
 		return &short
 	}
@@ -153,7 +153,10 @@ func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
 	in.must()
 	res.Replayed = true
 	if isSingleAdd(cmd, &res) {
-		res.Items[0].Entry = todo.Added(res.Items[0].Entry, &cmd.Ops[0].Fields)
+		e := &res.Items[0].Entry
+		people := e.More
+		*e = todo.Added(*e, &cmd.Ops[0].Fields)
+		e.More = withPeople(e.More, people)
 	}
 	return res
 }

@@ -62,22 +62,31 @@ func messageID(target string, first []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// queueMessages queues messages about a list's alarms for everybody who can read the list and has not muted it.
+// queueMessages queues messages about a list's alarms for everybody who can read the list and has not muted it. The
+// alarms of an assigned entry may go to one person only: see remindsOnly.
 func (r *Replica) queueMessages(list *todo.List, rang []todo.Item) {
-	var reminders []Reminder
+	var all []Reminder
+	var only []string // for each of all
 	for i := range rang {
 		it := &rang[i]
 		if r.meta.Time-it.Alarm.At > tooLate {
 			continue
 		}
 		e, m := &it.Entry, it.Entry.More.Get()
-		reminders = append(reminders, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
+		only = append(only, r.by.remindsOnly(list, e))
+		all = append(all, Reminder{ID: e.ID, Title: truncateTitle(e.Title), Date: it.Alarm.Date, Time: m.Time, TZ: m.TZ, At: it.Alarm.At})
 	}
-	if len(reminders) == 0 {
+	if len(all) == 0 {
 		return
 	}
 	for _, person := range r.readers(list) {
-		if r.rows().muted(list.Num, person.settings()) {
+		var reminders []Reminder
+		for i := range all {
+			if only[i] == "" || only[i] == person.id {
+				reminders = append(reminders, all[i])
+			}
+		}
+		if len(reminders) == 0 || r.rows().muted(list.Num, person.settings()) {
 			continue
 		}
 		targets := r.rows().targets(person.settings())

@@ -17,6 +17,7 @@ type actor struct {
 	id    string // of the person; Root; or "" for the cluster itself
 	cred  Credential
 	rules uint64 // the version of the command; in a view, of the cluster
+	cache nameCache
 }
 
 // ownedPrefix begins the stored names of lists that do not belong to the first person. No name in a request can have it.
@@ -231,6 +232,8 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		return code
 	}
 	switch op.Kind {
+	case todo.Add, todo.Put, todo.Patch:
+		a.storePeople(op)
 	case todo.Move, todo.Copy:
 		op.To, code = a.authorizeList(op.To, needsTo)
 	case todo.PatchList, todo.UntrashList: // the list stays with its owner
@@ -373,8 +376,9 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 	return true
 }
 
-// nameItem replaces the stored names in an item by those that the actor uses.
+// nameItem replaces the stored names and IDs in an item by the names that the actor uses.
 func (a *actor) nameItem(it *todo.Item) {
+	a.nameEntry(it.List, &it.Entry, nil)
 	switch it.List = a.displayName(it.List); {
 	case a.first == "" || it.Origin.List == "":
 	case it.Kind == todo.Share:

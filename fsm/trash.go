@@ -206,6 +206,7 @@ func (v *View) Trash(list string, afterID uint64, limit int) (page []todo.Trashe
 			more = true
 			return false
 		}
+		v.nameEntry(list, &t.Entry, nil)
 		page = append(page, t)
 		budget.size += len(payload)
 		return true
@@ -248,6 +249,7 @@ func (v *View) TrashOfAll(place string, limit int) (page []ListedTrash, more boo
 		if more = len(page) == limit || budget.full(); more {
 			return false
 		}
+		v.nameEntry(list, &t.Entry, nil)
 		page = append(page, ListedTrash{List: list, Trashed: t, Place: at})
 		budget.size += t.Entry.Size()
 		return true

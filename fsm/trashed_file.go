@@ -30,11 +30,14 @@ func (v *View) TrashedFile(list, file string) (last todo.Trashed, ok bool) {
 		left -= len(payload)
 		return left > 0
 	})
+	v.nameEntry(list, &last.Entry, nil)
 	return last, ok
 }
 
 // Trashed returns the row of an entry in the trash of a list.
 func (v *View) Trashed(list string, id uint64) (todo.Trashed, bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	return v.rows.trashed(v.list(list).Num, id)
+	t, ok := v.rows.trashed(v.list(list).Num, id)
+	v.nameEntry(list, &t.Entry, nil)
+	return t, ok
 }

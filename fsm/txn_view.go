@@ -24,6 +24,9 @@ func (v *applyView) decide(cmd *todo.Command, by *actor, m *meta, bounded bool) 
 	}
 	v.rows, v.meta = by.rows, m
 	v.txn.Rules, v.txn.Bounded = by.rules, bounded
+	if v.txn.By = ""; by.namesPeople() {
+		v.txn.By = by.id
+	}
 	return v.txn.Do(*cmd, m.Time, m.Rev+1)
 }
 
@@ -122,7 +125,10 @@ func (v *applyView) Trace(num, id, rev uint64) (t todo.Trace, ok bool) {
 	if payload == nil {
 		return t, false
 	}
-	return v.rows.trace(traceKey(key, payload)), true
+	if t = v.rows.trace(traceKey(key, payload)); t.Kind == todo.Add { // only for the activity
+		return todo.Trace{}, false
+	}
+	return t, true
 }
 
 func (v *applyView) Change(rev uint64) ([]todo.Item, bool) {

@@ -21,6 +21,8 @@ type View struct {
 	as    actor      // the view's principal, see As
 	pages pageBudget // see LimitPages
 	now   int64      // see As
+
+	called, stored string // cache for nameEntry: two names of one list
 }
 
 // View opens a view of the newest state. It has everybody's lists under their stored names, until As restricts it. It fails
@@ -136,7 +138,9 @@ func (v *View) Entry(list string, id uint64) (todo.Entry, bool) {
 	if num == 0 {
 		return todo.Entry{}, false
 	}
-	return v.rows.entry(num, id)
+	e, ok := v.rows.entry(num, id)
+	v.nameEntry(list, &e, nil)
+	return e, ok
 }
 
 // UID returns the entry of a list with a UID, if it exists.
@@ -155,6 +159,7 @@ func (v *View) UID(list, uid string) (todo.Entry, bool) {
 	if row != nil && !found {
 		boltstore.PanicCorrupt(errors.New("the index by uid names a missing entry"))
 	}
+	v.nameEntry(list, &e, nil)
 	return e, found && l.UID(&e) == uid
 }
 
@@ -170,6 +175,7 @@ func (v *View) File(list, file string) (todo.Entry, bool) {
 		if !found {
 			boltstore.PanicCorrupt(errors.New("the index by file name names a missing entry"))
 		}
+		v.nameEntry(list, &e, nil)
 		return e, true
 	}
 	e, ok := v.UID(list, todo.UIDOf(file))
@@ -236,10 +242,15 @@ func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 		return
 	}
 	buf := &entryBuffer{}
+	decode := func(row []byte) *todo.Entry {
+		e := buf.decode(row)
+		v.nameEntry(list, e, &buf.more)
+		return e
+	}
 	if q.Date == "" && q.From == "" && q.To == "" {
 		from := numKey(tabEntry, num, q.After.ID+1)
 		v.rows.ScanShared(from, after(numKey(tabEntry, num)), func(_ string, payload []byte) bool {
-			return visit(buf.decode(payload))
+			return visit(decode(payload))
 		})
 		return
 	}
@@ -259,7 +270,7 @@ func (v *View) Scan(list string, q *Query, visit func(e *todo.Entry) bool) {
 		if row == nil {
 			boltstore.PanicCorrupt(errors.New("the index by date names a missing entry"))
 		}
-		return visit(buf.decode(row))
+		return visit(decode(row))
 	})
 }
 
@@ -293,7 +304,10 @@ func (v *View) HasSubtasks(list string, id uint64) bool {
 func (v *View) InOrder(list string, after todo.Position, visit func(e todo.Entry) bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if num := v.list(list).Num; num != 0 {
-		v.rows.inOrder(num, after, visit)
+		v.rows.inOrder(num, after, func(e todo.Entry) bool {
+			v.nameEntry(list, &e, nil)
+			return visit(e)
+		})
 	}
 }
 

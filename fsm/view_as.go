@@ -17,7 +17,7 @@ import (
 // A view without a principal shows everything and uses stored names.
 func (v *View) As(principal string, now int64) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	v.last, v.now = todo.List{}, max(now, v.meta.Time)
+	v.last, v.called, v.now = todo.List{}, "", max(now, v.meta.Time)
 	return v.as.authenticate(principal, v.rows, v.meta, v.now, nil) && !v.as.anonymous()
 }
 

@@ -97,7 +97,7 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 	}
 	op.Fields = fields
 	if op.Kind != todo.Patch {
-		op.Fields.Set = 0 // only a patch uses Set; equal requests must give equal commands
+		op.Fields.Set &= todo.KeptFields // all others are always set; equal requests must give equal commands
 	}
 	if c.IfMatch != "" {
 		op.If.Match, err = parseETags("if_match", c.IfMatch, false)

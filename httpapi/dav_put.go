@@ -197,10 +197,13 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd 
 		at := todo.More{Completed: max(op.Fields.More.Get().Completed, p.object.At.UnixMilli())}
 		finish.Fields = todo.Fields{Set: todo.FieldDone | todo.FieldCompleted, Done: true, More: at.Normalized()}
 		op.Fields.Done = false
-		return todo.Command{Ops: []todo.Op{op, finish}, Batch: true}
+		return todo.Command{Ops: append([]todo.Op{op, finish}, keepTurn(r, l, old, e.Date)...), Batch: true}
 	}
 	if old != nil && unchanged(&op, old) {
 		return cmd
+	}
+	if old != nil && advancedByClient(l, old, &op.Fields, p.s.cfg.Now()) {
+		return completeFirst(op)
 	}
 	if old != nil && p.object.Ended {
 		op.Next = &todo.Next{}
@@ -215,7 +218,7 @@ const davFields = todo.FieldTitle | todo.FieldNotes | todo.FieldDone | todo.Fiel
 // fields returns the fields of a to-do for a command. was is nil for a new to-do.
 func (p *davPut) fields(e, was *format.Entry) todo.Fields {
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
-	in.UID, in.Parent = p.object.UID, 0
+	in.UID, in.Parent, in.Assignee, in.Rotation = p.object.UID, 0, "", nil
 	f := wire.FieldsOf(&in)
 	more := *f.More.Get()
 	more.Above = e.Above

@@ -62,8 +62,8 @@ func onEntry[In any](operation func(*In) (todo.Op, error)) handler {
 
 // The handlers that change one entry.
 var (
-	putEntry = onEntry(func(in *api.NewEntry) (todo.Op, error) {
-		return todo.Op{Kind: todo.Put, Fields: wire.FieldsOf(in)}, nil
+	putEntry = onEntry(func(in *wire.Put) (todo.Op, error) {
+		return todo.Op{Kind: todo.Put, Fields: in.Fields()}, nil
 	})
 	patchEntry = onEntry(func(in *api.EntryPatch) (todo.Op, error) {
 		return todo.Op{Kind: todo.Patch, Fields: wire.ChangeOf(in)}, nil

@@ -294,6 +294,7 @@ var glossary = plainWords(openapi.Words{
 func plainWords(words openapi.Words) openapi.Words {
 	maps.Copy(words, accountWords)
 	maps.Copy(words, addressWords)
+	maps.Copy(words, assigneeWords)
 	maps.Copy(words, importReportWords)
 	maps.Copy(words, reminderWords)
 	for _, f := range todo.Plain() {

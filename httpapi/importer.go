@@ -130,7 +130,7 @@ func (im *importer) item(list string, e *format.Entry) (*item, error) {
 	me := target{line: int32(e.Line), titleHash: titleHash}
 	im.known[it.hash] = me.refused()
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
-	in.UID, in.Parent = it.uid, 0
+	in.UID, in.Parent, in.Assignee, in.Rotation = it.uid, 0, "", nil // keptFields adds the people
 	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: wire.FieldsOf(&in)}}, Accounts: im.req.principal != ""}
 	if err := propose.Check(&cmd); err != nil {
 		return nil, err
@@ -153,7 +153,7 @@ func (im *importer) importPart(part []*item) error {
 		res, err := im.propose(func(r *server.Reading) []todo.Op {
 			p = im.plan(r, part)
 			return p.ops
-		}, todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved)
+		}, todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.BadAssignee, todo.BadRotation)
 		if err != nil {
 			return err
 		}
@@ -215,9 +215,12 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 		if !there && parent != 0 {
 			old, there = im.findFormer(r, it, parent)
 		}
-		op := todo.Op{Kind: todo.Add, List: it.list, Fields: it.fields}
+		if !there {
+			old = todo.Entry{}
+		}
+		op := todo.Op{Kind: todo.Add, List: it.list, Fields: im.keptFields(r, it, &old)}
 		if there {
-			op.Kind, op.ID, op.At, op.Fields.Set = todo.Patch, old.ID, old.Rev, it.set
+			op.Kind, op.ID, op.At, op.Fields.Set = todo.Patch, old.ID, old.Rev, it.set|op.Fields.Set
 			if op.MayComplete() {
 				op.Next = &todo.Next{} // an import sets it done, even if it repeats
 			}
@@ -346,6 +349,9 @@ func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
 		line.Did, line.ID = p.did[i], p.ids[i]
 		if e := it.source; line.Did == api.DidAdd && (!e.Created.IsZero() || !e.Updated.IsZero() || e.Completed != nil) {
 			im.report.remark("the times of creation, change and completion were left out: added to-dos have the time of the import")
+		}
+		if e := it.source; line.Did == api.DidAdd && e.AddedBy+e.CompletedBy != "" {
+			im.report.remark("who added and completed the to-dos was left out: they count as the work of whoever imports them")
 		}
 		if p.late[i] {
 			im.late = append(im.late, orphan{line, &item{list: it.list, above: it.above, parent: it.parent, of: it.of}})

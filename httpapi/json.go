@@ -13,6 +13,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 )
 
@@ -57,7 +58,7 @@ func decode[T any](req *request, in *T) error {
 func checkRepeatFrom(body any) error {
 	from := ""
 	switch in := body.(type) {
-	case *api.NewEntry:
+	case *wire.Put:
 		from = in.RepeatFrom
 	case *api.AddEntry:
 		from = in.RepeatFrom

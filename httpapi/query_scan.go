@@ -74,6 +74,7 @@ func (f *finder) bind(zone *time.Location) {
 	f.zone = zone
 	context := filter.Context{Now: f.now, Zone: zone, HasSub: func(id uint64) bool { return f.view.HasSubtasks(f.list, id) }}
 	if f.expr != nil {
+		context.People = filterPeople(f.view, &f.list)
 		f.match = f.expr.Bind(context)
 	}
 	if f.order != nil {

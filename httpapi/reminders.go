@@ -76,6 +76,10 @@ func titlesIn(m *fsm.Message) []string {
 func addNext(out *api.Reminders, r *server.Reading, l *todo.List, left *int) {
 	next, clock, floats := out.Next, due.ClockOf(l, r.RemindAt(l.Name)), false
 	r.Ringing(l.Name, 0, func(e *todo.Entry, m todo.Watermark) bool {
+		if r.RemindsOther(l.Name, e) {
+			*left--
+			return *left > 0
+		}
 		if a, ok := alarm.Next(e, m, clock); ok {
 			next = append(next, api.NextReminder{List: l.Name, ID: e.ID, Title: strings.Clone(e.Title), At: time.UnixMilli(a.At).UTC(), Date: strings.Clone(a.Date)})
 			floats = floats || a.Wall != 0

@@ -22,6 +22,8 @@ func (d *day) pageAndReminders() {
 	}
 	d.send(204, "DELETE", d.path("evening", "/entries/1"), "")
 	d.send(204, "DELETE", d.path("evening", "/entries/2"), "")
+	d.wantPagesOfOne(d.path("evening", "/activity"), "changes", 2)
+	d.read(d.path("evening", "/activity"), "by", "eve")
 	d.read("/v1/trash")
 	if page := decoded[api.FoundTrash](d.walk, d.sendOK("GET", "/v1/trash?limit=1", "")); page.Next == "" {
 		d.t.Error("the trash has one page")

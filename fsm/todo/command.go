@@ -39,6 +39,10 @@ const (
 	Renames Code = 26 // the rev to undo renamed a list
 
 	TooLarge Code = 27 // the command would change more than MaxBatchBytes, or read too much
+
+	BadAssignee Code = 40 // the new assignee may not write the list
+	BadRotation Code = 41 // a new person of the rotation may not write the list, or is in it twice
+	NoRepeat    Code = 42 // the entry would have a rotation without a repeat
 )
 
 // Kind is the type of an operation.

@@ -73,7 +73,9 @@ func (m *More) withCompleted(completed int64) *More {
 		return m
 	}
 	c := *m.Get()
-	c.Completed = completed
+	if c.Completed = completed; completed == 0 {
+		c.Completer = ""
+	}
 	return c.Normalized()
 }
 
@@ -104,6 +106,8 @@ func Consistent(e *Entry) (field string, ok bool) {
 		return "repeat", false
 	case m.RepeatFrom != FromDue && m.Repeat == "":
 		return "repeat_from", false
+	case len(m.Rotation) > 0 && m.Repeat == "":
+		return "rotation", false
 	case e.Date == "" && anyRelative(m.Remind):
 		return "remind", false
 	}
@@ -115,7 +119,7 @@ func Lacks(field string) string {
 	switch field {
 	case "tz":
 		return "needs a time"
-	case "repeat_from":
+	case "repeat_from", "rotation":
 		return "needs a repeat"
 	}
 	return "needs a date"

@@ -31,6 +31,9 @@ const (
 	FieldFile
 	FieldAbove
 	FieldCompleted
+	FieldSection
+	FieldAssignee
+	FieldRotation
 
 	fieldsEnd
 
@@ -40,6 +43,8 @@ const (
 	// AllFields has the fields that a Put always replaces: those of version 1, without the CalDAV-only fields. It never
 	// grows, because a client or a file format that does not know a field must not erase it.
 	AllFields = FieldStart<<1 - 1
+	// KeptFields are the fields of the API that a Put or an import changes only if it names them.
+	KeptFields = FieldSection | FieldAssignee | FieldRotation
 	// laterFields are newer than version 1. A Put replaces them only if Fields.Set names them.
 	laterFields = ^(AllFields | davFields)
 )
@@ -60,10 +65,15 @@ type More struct {
 	Start      string   // the day to start work, as 2006-01-02
 	File       string   // its file name in CalDAV; "" is the UID with .ics
 	Above      string   // the UID of its parent, as long as the list has no such to-do
+	Section    string   // the heading under which it is shown
+	Assignee   string   // the person who is to do it. People are stored by ID; requests and answers have names
+	Rotation   []string // the people who take turns, in order; needs a repeat
 
 	Completed int64  // last completion, Unix ms; 0: not done, or unknown. Setting it to 0 has no effect
 	Place     Place  // zero: the to-do was never moved, and is sorted by its ID. It is not settable
 	Adder     string // ID of the person who added it; "" is the owner of the list. It is not settable
+	Completer string // the person who caused Completed; "" if unknown. It is not settable
+	AddedBy   string // only in answers: the name of the person who added it
 }
 
 // Field is a row of Table.
@@ -97,6 +107,9 @@ var Table = [...]Field{
 	{Set: FieldStart, Since: 1, Name: "start", Of: func(m *More) any { return &m.Start }, Day: true, About: "the day on which one means to begin"},
 	{Set: FieldFile, Since: 1, Name: "file", Of: func(m *More) any { return &m.File }, DAV: true},
 	{Set: FieldAbove, Since: 1, Name: "above", Of: func(m *More) any { return &m.Above }, DAV: true},
+	{Set: FieldSection, Since: 2, Name: "section", Of: func(m *More) any { return &m.Section }},
+	{Set: FieldAssignee, Since: 2, Name: "assignee", Of: func(m *More) any { return &m.Assignee }},
+	{Set: FieldRotation, Since: 2, Name: "rotation", Of: func(m *More) any { return &m.Rotation }},
 }
 
 // Plain returns the rows of the plain fields.
@@ -137,7 +150,7 @@ func (m *More) Normalized() *More {
 	if m == nil {
 		return nil
 	}
-	empty := m.Completed == 0 && m.Place == Place{} && m.Adder == ""
+	empty := m.Completed == 0 && m.Place == Place{} && m.Adder == "" && m.Completer == "" && m.AddedBy == ""
 	for i := range Table {
 		switch v := Table[i].Of(m).(type) {
 		case *[]string:
@@ -203,7 +216,7 @@ func copyTo(to, from any) {
 // clone returns a copy that shares no memory with m.
 func (m *More) clone() *More {
 	c := *m
-	c.Adder = strings.Clone(c.Adder)
+	c.Adder, c.Completer, c.AddedBy = strings.Clone(c.Adder), strings.Clone(c.Completer), strings.Clone(c.AddedBy)
 	for i := range Table {
 		switch v := Table[i].Of(&c).(type) {
 		case *string:
@@ -219,7 +232,7 @@ func (m *More) clone() *More {
 }
 
 // set returns old with the named fields copied from f. Removing the time also removes the zone, and removing the repeat
-// resets RepeatFrom. Setting the parent clears Above.
+// resets RepeatFrom and the rotation. Setting the parent clears Above.
 func (old *More) set(names FieldSet, f *More) *More {
 	m, f := *old.Get(), f.Get()
 	for i := range Table {
@@ -232,6 +245,9 @@ func (old *More) set(names FieldSet, f *More) *More {
 	}
 	if m.Repeat == "" && names&FieldRepeat != 0 && names&FieldRepeatFrom == 0 {
 		m.RepeatFrom = FromDue
+	}
+	if m.Repeat == "" && names&FieldRepeat != 0 && names&FieldRotation == 0 {
+		m.Rotation = nil
 	}
 	if names&FieldParent != 0 && names&FieldAbove == 0 {
 		m.Above = ""
@@ -254,7 +270,7 @@ func (m *More) differs(o *More) (set FieldSet) {
 
 // same reports whether m and o are equal in every field.
 func (m *More) same(o *More) bool {
-	return m.Completed == o.Completed && m.Place == o.Place && m.Adder == o.Adder && m.differs(o) == 0
+	return m.Completed == o.Completed && m.Place == o.Place && m.Adder == o.Adder && m.Completer == o.Completer && m.differs(o) == 0
 }
 
 func (m *More) checkPlain() error {

@@ -49,6 +49,9 @@ func differ(old, now *Entry) (from, to Fields) {
 	if a.Completed != b.Completed {
 		f.Completed, t.Completed = a.Completed, b.Completed
 	}
+	if a.Completer != b.Completer {
+		f.Completer, t.Completer = a.Completer, b.Completer
+	}
 	if a.Place != b.Place {
 		f.Place, t.Place = a.Place, b.Place
 	}
@@ -93,6 +96,9 @@ func (t *Trace) revert(e Entry) Entry {
 	m := *e.More.set(set, from).Get()
 	if from.Completed != to.Completed {
 		m.Completed = from.Completed
+	}
+	if from.Completer != to.Completer {
+		m.Completer = from.Completer
 	}
 	if from.Place != to.Place {
 		m.Place = from.Place

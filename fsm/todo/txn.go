@@ -47,6 +47,7 @@ type Txn struct {
 
 	Rules   uint64 // the version of the rules that Do applies; 0 means 1
 	Bounded bool   // Do refuses a command beyond the bounds in bounds.go
+	By      string // the ID of the command's sender, who is recorded as Completer; "" for none
 
 	Lists       []List     // names whose list changed, with the new state
 	Entries     []TxnEntry // entries that changed
@@ -231,6 +232,12 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	list.Rev = rev
 	e := Added(Entry{ID: list.LastID, Done: op.Fields.Done, Rev: rev, Created: now, Updated: now}, &op.Fields)
+	if e.Done {
+		e.More = e.More.completedBy(tx.By)
+	}
+	if code := tx.checkPeople(&list, &e, nil); code != OK {
+		return Item{}, code
+	}
 	above := tx.resolveParent(&list, &e)
 	if code := tx.checkResolvedParent(&list, &e, nil, above); code != OK {
 		return Item{}, code
@@ -260,13 +267,21 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 	if op.MayComplete() && tx.reopened[entryKey{list.Num, e.ID}] {
 		return is, OK // the command completed a repeating ancestor, which reopens this entry
 	}
+	if code := tx.checkPeople(&list, &e, &old); code != OK {
+		return is, code
+	}
+	if e.Done && !old.Done {
+		e.More = e.More.completedBy(tx.By)
+	}
 	due := e
 	repeats := e.Done && !old.Done && e.More.Get().Repeat != ""
 	if repeats {
 		if op.Next == nil { // it did not repeat yet when the command was computed
 			return is, Outdated
 		}
-		e = e.nextOccurrence(op.Next)
+		if e = e.nextOccurrence(op.Next); !e.Done {
+			e.More = tx.passTurn(&list, e.More)
+		}
 	}
 	if op.Derived != nil {
 		e = e.With(op.Derived)
@@ -326,7 +341,9 @@ func Changed(op *Op, old *Entry, now int64) Entry {
 
 // checkEntry checks an entry against the other entries of its list. old is nil for a new entry.
 func (tx *Txn) checkEntry(list *List, e, old *Entry) Code {
-	if _, ok := Consistent(e); !ok {
+	if field, ok := Consistent(e); field == "rotation" {
+		return NoRepeat
+	} else if !ok {
 		return Inconsistent
 	}
 	if code := tx.checkUnique(list, e, old); code != OK {

@@ -243,7 +243,8 @@ func TestUndoDeleteWithoutParent(t *testing.T) {
 // A Trace has every settable field, and also Completed and Place.
 func TestTraceHasAllFields(t *testing.T) {
 	whole := More{Notes: "n", Time: "09:30", TZ: "Europe/Berlin", Priority: 1, Tags: []string{"t"}, Parent: 7, Repeat: "FREQ=DAILY",
-		RepeatFrom: FromDone, Remind: []string{"-PT15M"}, UID: "c", File: "f", Above: "u", Completed: 5, X: "{}", Place: Place{1, 2}}
+		RepeatFrom: FromDone, Remind: []string{"-PT15M"}, UID: "c", File: "f", Above: "u", Completed: 5, X: "{}", Place: Place{1, 2},
+		Section: "s", Assignee: "a", Rotation: []string{"a", "b"}, Completer: "b"}
 	for _, f := range Plain() {
 		*f.Of(&whole).(*string) = "2026-12-20"
 	}
@@ -251,7 +252,7 @@ func TestTraceHasAllFields(t *testing.T) {
 		one := More{}
 		reflect.ValueOf(&one).Elem().Field(i).Set(reflect.ValueOf(whole).Field(i))
 		name := reflect.TypeFor[More]().Field(i).Name
-		if name == "Adder" { // it never changes
+		if name == "Adder" || name == "AddedBy" { // they never change
 			continue
 		}
 		for _, states := range [][2]Entry{{{}, {More: &one}}, {{More: &one}, {}}} {
@@ -263,7 +264,7 @@ func TestTraceHasAllFields(t *testing.T) {
 			if back := trace.revert(states[1]); !back.Same(&states[0]) {
 				t.Errorf("%s is not undone: %+v", name, back.More)
 			}
-			if settable := name != "Completed" && name != "Place"; (trace.Changed() != 0) != settable {
+			if settable := name != "Completed" && name != "Completer" && name != "Place"; (trace.Changed() != 0) != settable {
 				t.Errorf("%s counts as %b", name, trace.Changed())
 			}
 		}

@@ -254,7 +254,10 @@ func (m *More) check(label func(string) (string, error)) (*More, error) {
 	}
 	c.Remind = slices.Clone(m.Remind)
 	slices.Sort(c.Remind)
-	err = cmp.Or(Notes(m.Notes), UID(m.UID), renamed(UID(m.Above), "above"), fileName("file", m.File), m.checkPlain())
+	err = cmp.Or(Notes(m.Notes), UID(m.UID), renamed(UID(m.Above), "above"), fileName("file", m.File), m.checkPlain(), c.checkNames())
+	if err == nil && m.Section != "" {
+		c.Section, err = SectionName(m.Section)
+	}
 	switch {
 	case err != nil:
 		return nil, err

@@ -21,6 +21,9 @@ type Entry struct {
 	More
 	Due       string     `json:"due,omitempty"`       // from date, time and tz: 2006-01-02, or 2006-01-02T15:04:05, with an offset if it has a time zone
 	Completed *time.Time `json:"completed,omitempty"` // when it was done
+
+	AddedBy     string `json:"added_by,omitempty"`     // "" for the owner of a list that is not shared
+	CompletedBy string `json:"completed_by,omitempty"` // who completed it last
 }
 
 // NewEntry is the body of a POST or a PUT of an entry.
@@ -82,6 +85,11 @@ type More struct {
 	UID        string          `json:"uid,omitempty"`         // unique in the list
 	X          json.RawMessage `json:"x,omitempty"`           // properties for clients
 	Start      string          `json:"start,omitempty"`       // the planned start date
+
+	// These need cluster version 2. A PUT that leaves them out keeps them.
+	Section  string   `json:"section,omitempty"`  // the heading under which it is shown
+	Assignee string   `json:"assignee,omitempty"` // the name of a person who may write the list
+	Rotation []string `json:"rotation,omitempty"` // the people who take turns; needs a repeat
 }
 
 // List has the properties of a list.
@@ -152,6 +160,9 @@ type EntryPatch struct {
 	UID        *string         `json:"uid,omitempty"`
 	X          json.RawMessage `json:"x,omitempty"`
 	Start      *string         `json:"start,omitempty"`
+	Section    *string         `json:"section,omitempty"`
+	Assignee   *string         `json:"assignee,omitempty"`
+	Rotation   *[]string       `json:"rotation,omitempty"`
 }
 
 // Search holds the best matches of a search. More reports whether there are further matches.
@@ -241,6 +252,7 @@ type Change struct {
 	ID    string        `json:"-"` // of the event; continue after it at any node
 	Rev   uint64        `json:"rev"`
 	Time  time.Time     `json:"time"`
+	By    string        `json:"by,omitempty"` // who made it
 	Items []BatchChange `json:"items"`
 }
 

@@ -35,6 +35,8 @@ type Entry struct {
 	Line    int           // its first line in the file, counted from 1
 	Remarks []string      // warnings about lost values, one sentence each
 	Lacks   todo.FieldSet // fields that the file cannot hold; an import leaves them unchanged
+	Names   todo.FieldSet // those of todo.KeptFields that an import sets even if they are empty
+	People  []string      // who is responsible for it, as another program names them
 	From    string        // the name of its list in the file, "" if it has none
 	File    string        // the file of an archive, or the sheet of a workbook, that holds it
 

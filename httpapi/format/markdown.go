@@ -86,6 +86,7 @@ func (c *checklist) item(mark, title string, indent, line int) {
 		e.Lacks &^= todo.FieldTags
 	}
 	e.Title, e.Done, e.section = title, strings.EqualFold(mark, "x"), c.section
+	e.People = mentioned(title)
 	if mark == "-" || mark == "/" {
 		e.remark("the mark [%s] was read as open", mark)
 	}

@@ -105,7 +105,7 @@ func (e *Entry) archive(state string) {
 	}
 }
 
-// place stores the list, the section and the people of a to-do, which have no fields of their own.
+// place stores the list, the section and the people of a to-do as tags and notes.
 func (e *Entry) place(job *importjob.Job) {
 	if e.From = clip(e.From); !job.Split && !e.untagged {
 		e.addTag(e.From)
@@ -113,6 +113,9 @@ func (e *Entry) place(job *importjob.Job) {
 	e.addTag(clip(e.section))
 	if people := slices.DeleteFunc(e.assignees, isBlank); len(people) > 0 {
 		e.addNote("Assigned to: " + strings.Join(people, ", "))
+		if e.People == nil {
+			e.People = people
+		}
 	}
 }
 

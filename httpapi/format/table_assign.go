@@ -152,6 +152,9 @@ func (t *table) named(heading string) *slot {
 
 // match gives c to the free column with the best of these headings, if at least this share of its values fits.
 func (t *table) match(c *column, headings []string, share float64) {
+	if c.own && !t.in.src.own {
+		return
+	}
 	for _, name := range headings {
 		for _, s := range t.slots {
 			if s.column != nil || s.fixed || !slices.Contains(s.forms, name) || !c.many && t.slot(c.name) != nil {

@@ -63,7 +63,7 @@ func idOf(text string) uint64 {
 
 // entry returns the to-do of the row, or nil if there is none.
 func (r *record) entry() *Entry {
-	e := &Entry{Line: r.line, Lacks: r.t.lacks}
+	e := &Entry{Line: r.line, Lacks: r.t.lacks, Names: r.t.keptColumns()}
 	if r.t.slot("parent") != nil && (r.t.rows != nil || r.get("id") != "") {
 		e.ID = r.id()
 	}

@@ -18,6 +18,7 @@ type column struct {
 	in    func(r *record, e *Entry, cell string) bool // false: the cell was not understood
 	many  bool                                        // a file may have several
 	dated bool                                        // it may hold dates
+	own   bool                                        // only the tables of todod have it
 }
 
 // headings returns the headings of the column, best first. Its name is the best, unless other gives it a lower rank.
@@ -78,7 +79,7 @@ var columns = slices.Concat([]*column{
 	{name: "completed", other: "completedat completedon completeddate datecompleted completedtime completiondate doneat doneon erledigtam abgeschlossenam dateachevement",
 		field: todo.FieldDone, out: func(e *Entry) string { return optionalInstant(e.Completed) }, in: (*record).completed, dated: true},
 	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.own }},
-}, plainColumns(), []*column{
+}, plainColumns(), peopleColumns, []*column{
 	{name: "status", other: "state progress etat statut", field: todo.FieldDone, in: (*record).status},
 	{name: "percent", other: `%complete %completed %done complete% done% completein% completionin% completion% completion percentcomplete percentdone progress progress%
 		%erledigt %abgeschlossen fortschritt %acheve`, field: todo.FieldDone, in: (*record).percent},
@@ -91,8 +92,6 @@ var columns = slices.Concat([]*column{
 	{name: "list", other: "listname project projects projectname projekt liste projet", field: todo.FieldTags, in: (*record).list},
 	{name: "section", other: "sectioncolumn sectionname columnname bucket bucketname abschnitt", field: todo.FieldTags,
 		in: func(_ *record, e *Entry, s string) bool { return set(&e.section, s) }},
-	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable",
-		in: func(_ *record, e *Entry, s string) bool { e.assignees = []string{s}; return true }},
 })
 
 // accept is the reader of a column that is read with record.get.

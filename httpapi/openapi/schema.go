@@ -166,7 +166,7 @@ func (s *Schemas) field(t reflect.Type, owner, name string) *Schema {
 		s.Missing = append(s.Missing, owner+"."+name)
 		return field
 	}
-	if word.Type != nil && field.Type != nil && !slices.Equal(word.Type, field.Type) {
+	if word.Type != nil && field.Type != nil && !slices.Equal(word.Type, field.Type) && !slices.Equal(word.Type, nullable(field).Type) {
 		s.Missing = append(s.Missing, owner+"."+name+" (the word for "+name+" means another type)")
 	}
 	return refine(&word, field)
@@ -206,7 +206,7 @@ func refine(word, under *Schema) *Schema {
 // nullable returns a schema that also allows null.
 func nullable(of *Schema) *Schema {
 	out := *of
-	if out.Type != nil {
+	if out.Type != nil && !slices.Contains(out.Type, "null") {
 		out.Type = append(slices.Clone(out.Type), "null")
 	}
 	if out.Enum != nil {

@@ -12,6 +12,7 @@
 //	p1 ... p9  p0  p<=3  priority>5        1 is the highest; p0 has none
 //	#home  #"next week"  tag:home          a tag
 //	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid start
+//	assignee:me  assignee:eve              assigned to the caller, or to a person; also has: and no: assignee or rotation
 //	parent:7  parent:0  id<=20             subtasks of entry 7; top-level entries
 //	milk  "oat milk"  title:milk  notes:x  a text anywhere in title, notes and tags, or in one of them
 //	done:true  done:false                  as done and open
@@ -62,12 +63,13 @@ const (
 	isNot
 	isDone
 	isOverdue
-	isTag    // text
-	isText   // text, and an optional field to search
-	isHas    // field
-	isParent // num
-	isDay    // field op day
-	isNumber // field op num
+	isTag      // text
+	isText     // text, and an optional field to search
+	isHas      // field
+	isParent   // num
+	isDay      // field op day
+	isNumber   // field op num
+	isAssignee // text
 )
 
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
@@ -107,6 +109,8 @@ const (
 	fieldUpdated
 	fieldCompleted
 	fieldOrder
+	fieldAssignee
+	fieldRotation
 	fieldHas
 	fieldNo
 )
@@ -126,7 +130,7 @@ var fieldNames = append(plainNames(), []fieldName{
 	{"id", fieldID}, {"title", fieldTitle}, {"notes", fieldNotes}, {"date", fieldDate}, {"due", fieldDue}, {"time", fieldTime},
 	{"done", fieldDone}, {"p", fieldPriority}, {"tag", fieldTag}, {"parent", fieldParent}, {"sub", fieldSub}, {"repeat", fieldRepeat},
 	{"remind", fieldRemind}, {"uid", fieldUID}, {"created", fieldCreated}, {"updated", fieldUpdated}, {"completed", fieldCompleted},
-	{"has", fieldHas}, {"no", fieldNo},
+	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"has", fieldHas}, {"no", fieldNo},
 	{"priority", fieldPriority}, {"tags", fieldTag}, {"subs", fieldSub},
 }...)
 
@@ -156,7 +160,7 @@ func (f field) isDay() bool {
 
 // HasNames returns the fields that has: and no: accept.
 func HasNames() []string {
-	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid")
+	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid assignee rotation")
 	for _, f := range plain {
 		names = append(names, f.Name)
 	}
@@ -199,7 +203,8 @@ func (f field) String() string {
 // has reports whether has: and no: accept the field.
 func (f field) has() bool {
 	switch f {
-	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID:
+	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID,
+		fieldAssignee, fieldRotation:
 		return true
 	}
 	return f >= plainField
@@ -328,6 +333,8 @@ func (n *node) append(b []byte) []byte {
 			return appendText(b, n.text, false)
 		}
 		return appendText(fmt.Appendf(b, "%s:", n.field), n.text, true)
+	case isAssignee:
+		return appendText(append(b, "assignee:"...), n.text, true)
 	case isHas:
 		return fmt.Appendf(b, "has:%s", n.field)
 	case isParent:

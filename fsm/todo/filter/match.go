@@ -18,6 +18,7 @@ type Context struct {
 	Zone *time.Location // the caller's time zone; nil for UTC
 	// HasSub reports whether an entry has subtasks. If it is nil, no entry has any.
 	HasSub func(id uint64) bool
+	People People
 }
 
 // clock is a Context with the local time and date precomputed.
@@ -151,6 +152,8 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 		return m.contains(t, e, more)
 	case isHas:
 		return m.has(t.field, e, more)
+	case isAssignee:
+		return m.People.assigned(more, t.text)
 	case isParent:
 		return more.Parent == t.num
 	case isNumber:
@@ -211,6 +214,10 @@ func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {
 		return len(more.Remind) > 0
 	case fieldParent:
 		return more.Parent != 0
+	case fieldAssignee:
+		return m.People.assigned(more, "")
+	case fieldRotation:
+		return len(more.Rotation) > 0
 	case fieldSub:
 		return m.HasSub != nil && m.HasSub(e.ID)
 	case fieldCompleted:

@@ -19,6 +19,7 @@ func AppendChange(b []byte, epoch uint64, c *fsm.Change, items []todo.Item) []by
 	b = strconv.AppendUint(b, c.Rev, 10)
 	b = append(b, `,"time":`...)
 	b = appendTime(b, c.Time)
+	b = appendField(b, `,"by":`, c.By)
 	b = append(b, `,"items":[`...)
 	for i := range items {
 		if i > 0 {

@@ -55,6 +55,9 @@ func AppendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	if completed := e.More.Get().Completed; completed != 0 {
 		b = appendTime(append(b, `,"completed":`...), completed)
 	}
+	if m := e.More; m != nil {
+		b = appendField(appendField(b, `,"added_by":`, m.AddedBy), `,"completed_by":`, m.Completer)
+	}
 	return append(b, '}')
 }
 
@@ -154,7 +157,7 @@ func Entry(epoch uint64, list string, e *todo.Entry) api.Entry {
 	if m == nil {
 		return w
 	}
-	w.More = wireMore(m)
+	w.More, w.AddedBy, w.CompletedBy = wireMore(m), m.AddedBy, m.Completer
 	if m.Completed != 0 {
 		at := time.UnixMilli(m.Completed).UTC()
 		w.Completed = &at

@@ -77,16 +77,39 @@ func convert(to, from any) {
 	}
 }
 
-// FieldsOf returns the fields of a new entry.
+// FieldsOf returns the fields of a new entry. Set names the kept fields that have a value.
 func FieldsOf(in *api.NewEntry) todo.Fields {
 	f := todo.Fields{Title: in.Title, Date: in.Date, Done: in.Done}
 	if v := reflect.ValueOf(&in.More).Elem(); !v.IsZero() { // most entries have no optional fields
 		f.More = new(todo.More)
 		for i := range wireFields {
-			convert(wireFields[i].row.Of(f.More), v.Field(wireFields[i].more).Addr().Interface())
+			row, value := wireFields[i].row, v.Field(wireFields[i].more)
+			convert(row.Of(f.More), value.Addr().Interface())
+			if row.Set&todo.KeptFields != 0 && value.Len() > 0 {
+				f.Set |= row.Set
+			}
 		}
 		f.More = f.More.Normalized()
 	}
+	return f
+}
+
+// Put is the body of a PUT. It tells a kept field that is left out from one that is null or empty.
+type Put struct {
+	api.NewEntry
+	Section  *string   `json:"section"`
+	Assignee *string   `json:"assignee"`
+	Rotation *[]string `json:"rotation"`
+}
+
+// Fields returns the fields of the PUT. Set names the kept fields that it has.
+func (p *Put) Fields() todo.Fields {
+	f, kept := FieldsOf(&p.NewEntry), todo.Fields{}
+	m := *f.More.Get()
+	take(&kept, todo.FieldSection, p.Section, &m.Section)
+	take(&kept, todo.FieldAssignee, p.Assignee, &m.Assignee)
+	take(&kept, todo.FieldRotation, p.Rotation, &m.Rotation)
+	f.Set, f.More = kept.Set, m.Normalized()
 	return f
 }
 

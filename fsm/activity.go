@@ -1,0 +1,110 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"runtime/debug"
+
+	"todod/fsm/todo"
+)
+
+// The activity of a list is the history of all its entries, by rev. It has no table of its own.
+
+const (
+	// maxActivityScan limits the keys that one page of activity looks at. They belong to all lists.
+	maxActivityScan = 20_000
+	// maxTracedAdds is the size of the largest command whose new entries appear in the activity. An import would bury the rest.
+	maxTracedAdds = 100
+)
+
+// storeAddTraces records the entries that a command added to shared lists. Undo and the history of an entry ignore these rows.
+func (r *Replica) storeAddTraces(rev uint64, who string) {
+	added := func(e *todo.TxnEntry) bool { return !e.Existed && !e.Gone && e.Back == 0 }
+	count := 0
+	for i := range r.txn.Entries {
+		if added(&r.txn.Entries[i]) {
+			count++
+		}
+	}
+	if count > maxTracedAdds {
+		return
+	}
+	num, shared := uint64(0), false
+	for i := range r.txn.Entries {
+		e := &r.txn.Entries[i]
+		if !added(e) {
+			continue
+		}
+		if e.Num != num {
+			num, shared = e.Num, r.rows().first(numKey(tabShare, e.Num)) != ""
+		}
+		if shared {
+			r.addTrace(e.Num, e.Entry.ID, &todo.Trace{Rev: rev, At: r.meta.Time, Who: who, Kind: todo.Add})
+		}
+	}
+}
+
+// Activity is a change of an entry of a list. Its Kind is Add, Patch, Delete, Untrash, or Move if the entry left the list.
+type Activity struct {
+	ID    uint64
+	Title string // the present title of the entry, or its last one in this list
+	todo.Trace
+}
+
+// ActivityPlace is where a page of activity ends. The zero value is before the newest change.
+type ActivityPlace struct{ Rev, Num, ID uint64 }
+
+// Activity returns the changes to the entries of a list that come after a place, newest first. Unless by is "", it returns only
+// those of the person with that name. next is zero after the last page. A page may be short or empty and still have a successor.
+func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []Activity, next ActivityPlace) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	l := v.list(list)
+	if l.Num == 0 {
+		return nil, next
+	}
+	below := numKey(tabTraces, l.Rev+1)
+	if from.Rev != 0 {
+		below = numKey(tabTraces, from.Rev, from.Num, from.ID)
+	}
+	budget, scanned, last := v.pages, 0, from
+	v.rows.ScanBack(below, string(tabTraces), func(key string, payload []byte) bool {
+		if scanned++; scanned > maxActivityScan || budget.full() {
+			next = last
+			return false
+		}
+		history := traceKey(key, payload)
+		at := ActivityPlace{binary.BigEndian.Uint64([]byte(key[1:9])), binary.BigEndian.Uint64([]byte(key[9:17])), lastNum(key)}
+		if at.Num == l.Num {
+			a, size, ok := v.activity(at, history, by)
+			if ok && len(page) == limit {
+				next = last
+				return false
+			}
+			if budget.size += size; ok {
+				page = append(page, a)
+			}
+		}
+		last = at
+		return true
+	})
+	return page, next
+}
+
+// activity reads one change, and returns about how many bytes that took. ok is false if somebody else made it, or if the entry
+// was deleted permanently.
+func (v *View) activity(at ActivityPlace, key, by string) (a Activity, size int, ok bool) {
+	a = Activity{ID: at.ID, Trace: v.rows.trace(key)}
+	size = (&todo.Entry{More: a.From.More}).Size() + (&todo.Entry{More: a.To.More}).Size()
+	if v.as.nameTrace(&a.Trace); by != "" && a.Who != by {
+		return a, size, false
+	}
+	e, ok := v.rows.entry(at.Num, at.ID)
+	if !ok {
+		var t todo.Trashed
+		if t, ok = v.rows.trashed(at.Num, at.ID); t.Kind == todo.MovedAway && t.Rev == a.Rev {
+			a.Kind = todo.Move
+		}
+		e = t.Entry
+	}
+	a.Title = e.Title
+	return a, size + len(e.Title), ok
+}

@@ -1,0 +1,78 @@
+package todo
+
+import "slices"
+
+// MaxRotation limits the people who take turns at a to-do.
+const MaxRotation = 16
+
+// People is implemented by a View that has accounts. Without it nobody can be assigned.
+type People interface {
+	// MayBeAssigned reports whether the person with an ID may write a list.
+	MayBeAssigned(list *List, person string) bool
+}
+
+func (tx *Txn) mayBeAssigned(list List, person string) bool {
+	people, ok := tx.view.(People)
+	return ok && people.MayBeAssigned(&list, person)
+}
+
+// checkPeople checks the people that an entry names and that old does not. Somebody who has lost the right stays stored, so
+// a client may send back what it has read. old is nil for a new entry.
+func (tx *Txn) checkPeople(list *List, e, old *Entry) Code {
+	now, was := e.More.Get(), old.more()
+	if now.Assignee != "" && now.Assignee != was.Assignee && !tx.mayBeAssigned(*list, now.Assignee) {
+		return BadAssignee
+	}
+	for i, person := range now.Rotation {
+		if slices.Contains(now.Rotation[:i], person) || !slices.Contains(was.Rotation, person) && !tx.mayBeAssigned(*list, person) {
+			return BadRotation
+		}
+	}
+	return OK
+}
+
+// passTurn assigns the next occurrence of an entry to the next person of its rotation who may write the list. That is the first
+// one if the assignee is not in the rotation. If there is none, the assignee stays.
+func (tx *Txn) passTurn(list *List, m *More) *More {
+	at := slices.Index(m.Rotation, m.Assignee)
+	for i := range m.Rotation {
+		if next := m.Rotation[(at+1+i)%len(m.Rotation)]; tx.mayBeAssigned(*list, next) {
+			c := *m
+			c.Assignee = next
+			return &c
+		}
+	}
+	return m
+}
+
+// completedBy returns m with Completer replaced.
+func (m *More) completedBy(person string) *More {
+	if m.Get().Completer == person {
+		return m
+	}
+	c := *m.Get()
+	c.Completer = person
+	return c.Normalized()
+}
+
+// checkNames validates the assignee and the rotation, and normalises their names in place.
+func (m *More) checkNames() (err error) {
+	if m.Assignee != "" {
+		if m.Assignee, err = PersonName(m.Assignee); err != nil {
+			return renamed(err, "assignee")
+		}
+	}
+	if len(m.Rotation) == 1 || len(m.Rotation) > MaxRotation {
+		return invalid("rotation", "must have 2 to %d people", MaxRotation)
+	}
+	m.Rotation = slices.Clone(m.Rotation)
+	for i := range m.Rotation {
+		if m.Rotation[i], err = PersonName(m.Rotation[i]); err != nil {
+			return renamed(err, "rotation")
+		}
+		if slices.Contains(m.Rotation[:i], m.Rotation[i]) {
+			return invalid("rotation", "must not name a person twice")
+		}
+	}
+	return nil
+}

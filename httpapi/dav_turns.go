@@ -1,0 +1,53 @@
+package httpapi
+
+import (
+	"time"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/fsm/todo/recur"
+	"todod/server"
+)
+
+// CalDAV clients know nothing of rotations. These functions make one tick on a phone pass exactly one turn.
+
+// advancedByClient reports whether a client has moved an open to-do with a rotation to exactly its next date. Apps such as
+// Tasks.org complete a repeating to-do that way. Some count from the due date, and some from today.
+func advancedByClient(l *todo.List, old *todo.Entry, to *todo.Fields, now time.Time) bool {
+	if len(old.More.Get().Rotation) == 0 || old.Done || to.Done || to.Date == old.Date || to.More.Get().Repeat == "" {
+		return false
+	}
+	zone, err := due.Zone(old.More.TZ)
+	if err != nil {
+		zone = due.ZoneOf(l)
+	}
+	times := []time.Time{now}
+	if at, ok := due.At(old, zone); ok && at.Before(now) && old.More.RepeatFrom == todo.FromDue {
+		times = append(times, at)
+	}
+	for _, done := range times {
+		if next, _, ok, _ := recur.Next(old, done.In(zone)); ok && next == to.Date {
+			return true
+		}
+	}
+	return false
+}
+
+// completeFirst returns a command that completes a to-do, which passes the turn, and then stores what the client sent.
+func completeFirst(sent todo.Op) todo.Command {
+	tick := todo.Op{Kind: todo.Patch, List: sent.List, ID: sent.ID, At: sent.At, Fields: todo.Fields{Set: todo.FieldDone, Done: true}}
+	return todo.Command{Ops: []todo.Op{tick, sent}, Batch: true}
+}
+
+// keepTurn returns an operation that undoes the rotation if a client completes an occurrence that is over. It has sent its
+// tick again, or somebody else was faster. old is nil for a new to-do.
+func keepTurn(r *server.Reading, l *todo.List, old *todo.Entry, date string) []todo.Op {
+	if old == nil {
+		return nil
+	}
+	m := old.More.Get()
+	if len(m.Rotation) == 0 || m.Completed == 0 || date >= old.Date || !r.MayBeAssigned(l.Name, m.Assignee) {
+		return nil
+	}
+	return []todo.Op{{Kind: todo.Patch, List: l.Name, ID: old.ID, Fields: todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: m.Assignee}}}}
+}

@@ -1,0 +1,62 @@
+package format
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/tidwall/gjson"
+
+	"todod/fsm/todo"
+)
+
+// peopleColumns are the columns about people. Only todod's own tables are read as names of accounts.
+var peopleColumns = []*column{
+	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable", field: todo.FieldAssignee,
+		out: func(e *Entry) string { return guard(e.Assignee) }, in: func(r *record, e *Entry, s string) bool {
+			if r.t.in.src.own {
+				return set(&e.Assignee, s)
+			}
+			e.People = strings.FieldsFunc(s, isNameSeparator)
+			e.assignees = []string{s}
+			return true
+		}},
+	{name: "rotation", field: todo.FieldRotation, own: true, out: func(e *Entry) string { return guard(strings.Join(e.Rotation, " ")) },
+		in: func(_ *record, e *Entry, s string) bool { e.Rotation = strings.Fields(s); return true }},
+	{name: "added_by", out: func(e *Entry) string { return guard(e.AddedBy) }, own: true,
+		in: func(_ *record, e *Entry, s string) bool { return set(&e.AddedBy, s) }},
+	{name: "completed_by", out: func(e *Entry) string { return guard(e.CompletedBy) }, own: true,
+		in: func(_ *record, e *Entry, s string) bool { return set(&e.CompletedBy, s) }},
+}
+
+func isNameSeparator(r rune) bool { return r == ',' || r == ';' }
+
+// keptColumns returns the kept fields that a table of todod has columns for. An empty cell clears them.
+func (t *table) keptColumns() (names todo.FieldSet) {
+	if t.in.src.own {
+		for _, s := range t.active {
+			names |= s.column.field & todo.KeptFields
+		}
+	}
+	return names
+}
+
+// keptKeys returns the kept fields that a JSON object has keys for.
+func keptKeys(object []byte) (names todo.FieldSet) {
+	for i := range todo.Table {
+		if f := &todo.Table[i]; f.Set&todo.KeptFields != 0 && gjson.GetBytes(object, f.Name).Exists() {
+			names |= f.Set
+		}
+	}
+	return names
+}
+
+// mention matches @name as a word of its own, which excludes mail addresses.
+var mention = regexp.MustCompile(`(?:^|[\s(])@([\pL\pN](?:[\pL\pN._-]*[\pL\pN])?)`)
+
+// mentioned returns the names that a text mentions as @name.
+func mentioned(text string) (names []string) {
+	for _, match := range mention.FindAllStringSubmatch(text, todo.MaxRotation) {
+		names = append(names, match[1])
+	}
+	return names
+}

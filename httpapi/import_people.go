@@ -1,0 +1,108 @@
+package httpapi
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/format"
+	"todod/server"
+)
+
+// keptFields returns the fields of an item with the people who can be assigned in this cluster. Set has the kept fields that the file
+// names. old is the entry that the item replaces, or the zero value.
+func (im *importer) keptFields(r *server.Reading, it *item, old *todo.Entry) todo.Fields {
+	f, e := it.fields, it.source
+	f.Set |= e.Names & todo.KeptFields
+	if f.Set == 0 && e.Assignee == "" && len(e.Rotation)+len(e.People) == 0 {
+		return f
+	}
+	m, was := *f.More.Get(), old.More.Get()
+	if e.Assignee != "" {
+		f.Set &^= todo.FieldAssignee // an unknown name must not clear it
+		m.Assignee = im.person(r, it.list, e.Assignee, []string{was.Assignee})
+	}
+	if e.Assignee == "" && r.HasAccounts() { // else the notes have the names
+		m.Assignee = im.firstPerson(r, it.list, e)
+	}
+	if len(e.Rotation) > 0 {
+		f.Set &^= todo.FieldRotation
+		m.Rotation = im.rotation(r, it.list, e.Rotation, was.Rotation, m.Repeat)
+	}
+	if m.Assignee != "" {
+		f.Set |= todo.FieldAssignee
+	}
+	if m.Rotation != nil {
+		f.Set |= todo.FieldRotation
+	}
+	if r.Version() < 2 {
+		f.Set, m.Section = 0, ""
+	}
+	f.More = m.Normalized()
+	return f
+}
+
+// person returns the name of an account if it may be assigned or is among those stored already. Otherwise it reports the name
+// and returns "".
+func (im *importer) person(r *server.Reading, list, given string, stored []string) string {
+	name, err := todo.PersonName(given)
+	switch {
+	case r.Version() < 2:
+		im.report.remark("assignees were left out: upgrade all nodes, then import the file again")
+	case err == nil && (slices.Contains(stored, name) || r.MayBeAssigned(list, name)):
+		return name
+	default:
+		im.report.remark(fmt.Sprintf("%.100q was not assigned: nobody of that name may write the list; share it with them, then import the file again", given))
+	}
+	return ""
+}
+
+// firstPerson returns the first of the people of another program who has an account that may be assigned, or "".
+func (im *importer) firstPerson(r *server.Reading, list string, e *format.Entry) (first string) {
+	for _, given := range e.People[:min(len(e.People), todo.MaxRotation)] {
+		if given = strings.TrimSpace(given); given == "" {
+			continue
+		}
+		name := im.person(r, list, accountOf(r, list, given), nil)
+		switch {
+		case name == "" || name == first:
+		case first != "":
+			im.report.remark("a to-do has one assignee: of several people, the first was assigned")
+		default:
+			if first = name; !strings.EqualFold(name, given) {
+				im.report.remark(fmt.Sprintf("%.100q was assigned as %s", given, name))
+			}
+		}
+	}
+	return first
+}
+
+// accountOf returns the writer of a list whom a full name or a mail address stands for, or else given.
+func accountOf(r *server.Reading, list, given string) string {
+	local, _, _ := strings.Cut(given, "@")
+	words := strings.Fields(local)
+	if len(words) == 0 {
+		return given
+	}
+	for _, text := range []string{given, strings.Join(words, "."), strings.Join(words, "-"), strings.Join(words, "_"), strings.Join(words, ""), words[0]} {
+		if name, err := todo.PersonName(text); err == nil && r.MayBeAssigned(list, name) {
+			return name
+		}
+	}
+	return given
+}
+
+// rotation returns the people of a rotation who can be assigned, or nil if that is no valid rotation.
+func (im *importer) rotation(r *server.Reading, list string, given, stored []string, repeat string) (names []string) {
+	for _, text := range given[:min(len(given), todo.MaxRotation)] {
+		if name := im.person(r, list, text, stored); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) < 2 || len(given) > todo.MaxRotation || repeat == "" {
+		im.report.remark(fmt.Sprintf("a rotation was left out: it needs a repeat, and 2 to %d people who may write the list", todo.MaxRotation))
+		return nil
+	}
+	return names
+}
