@@ -63,9 +63,13 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 		}
 		list = a.resolveShared(ctx, c, list)
 		p, err := a.patch(cmd)
+		if err == nil {
+			err = checkVersion(ctx, c, &p)
+		}
 		if err != nil {
 			return err
 		}
+		beginRotation(&p, "")
 		if named && !yes && interactive(cmd) {
 			if _, err := a.confirmCreate(ctx, c, cmd, list, yes); err != nil {
 				return err

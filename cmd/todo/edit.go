@@ -59,6 +59,9 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 			clear = append(clear, "date", "time", "tz", "repeat")
 		}
 		p, err := a.patch(cmd, clear...)
+		if err == nil {
+			err = checkVersion(ctx, c, &p)
+		}
 		if err != nil {
 			return err
 		}
@@ -82,6 +85,13 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	list, id, err := a.oneTodo(ctx, c, cmd, args)
 	if err != nil {
 		return err
+	}
+	if do.Rotation != nil {
+		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
+		if err != nil {
+			return err
+		}
+		beginRotation(&do.EntryPatch, e.Assignee)
 	}
 	if repeat := cmd.Flag("repeat"); noDate || repeat.Changed && do.Date == nil {
 		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
@@ -165,6 +175,10 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		fmt.Fprintln(cmd.ErrOrStderr(), "nothing was changed")
 		return nil
 	}
+	if err := checkVersion(ctx, c, &p); err != nil {
+		return fmt.Errorf("%w: %s", err, resendHint(list, id, file))
+	}
+	beginRotation(&p, before.Assignee)
 	opt.TZ = zone(a.now())
 	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)
 	switch {

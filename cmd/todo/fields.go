@@ -40,7 +40,7 @@ func stringField(name, label, usage string, read func(a *app, value string) stri
 func asTyped(_ *app, value string) string { return value }
 
 // settable lists the fields in the order in which the editor shows them.
-var settable = append([]field{
+var settable = slices.Concat([]field{
 	stringField("title", "Title", "", asTyped),
 	{"done", "Done", "done", "", func(e api.Entry) string { return map[bool]string{true: "yes", false: "no"}[e.Done] },
 		func(_ *app, p *api.EntryPatch, v string) error {
@@ -104,7 +104,7 @@ var settable = append([]field{
 		}},
 	stringField("uid", "UID", "`UID` for calendars and imports", asTyped),
 	stringField("notes", "", "`TEXT`; - reads it from standard input", asTyped),
-}, plainFields()...)
+}, plainFields(), peopleFields)
 
 // plainFields returns a field for each element of todo.Plain.
 func plainFields() (all []field) {

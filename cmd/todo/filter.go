@@ -91,6 +91,7 @@ space (and) and | (or), in this order of precedence; parentheses group. The term
   p1 ... p9  p0  p<=3  priority>5        1 is the highest; p0 has none
   #home  #"next week"  tag:home          a tag
   has:notes  no:date                     a field is set; is not set
+  assignee:me  assignee:eve              assigned to you; to somebody else
   parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
   milk  "oat milk"                       text in title, notes or tags
   title:milk  notes:milk                 text in one of them

@@ -179,6 +179,9 @@ func describe(e api.Entry) string {
 	if e.Repeat != "" {
 		b.WriteString(" " + show.Repeat(e.Repeat, e.RepeatFrom))
 	}
+	if e.Assignee != "" {
+		b.WriteString(" for " + cli.Safe(e.Assignee))
+	}
 	if e.Parent != 0 {
 		fmt.Fprintf(&b, " below %d", e.Parent)
 	}
@@ -197,7 +200,9 @@ func describeOutcome(what string, e api.Entry) string {
 	}
 	line := what + ": " + cli.Safe(e.Title)
 	if what == didDone && !e.Done {
-		line += ". Next: " + show.When(&e)
+		if line += ". Next: " + show.When(&e); e.Assignee != "" {
+			line += ", for " + cli.Safe(e.Assignee)
+		}
 	}
 	return line
 }

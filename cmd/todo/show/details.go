@@ -74,7 +74,7 @@ func (t Whole) Lines(opt Options) []string {
 	}
 	field("list", fmt.Sprintf("%s, id %d", t.List, t.ID))
 	if t.Completed != nil {
-		field("done", t.Completed.In(opt.Now.Location()).Format("Mon 2 Jan 2006 15:04"))
+		field("done", strings.TrimSuffix(t.Completed.In(opt.Now.Location()).Format("Mon 2 Jan 2006 15:04")+" by "+t.CompletedBy, " by "))
 	}
 	field("due", When(&t.Entry))
 	for _, f := range todo.Plain() {
@@ -83,6 +83,9 @@ func (t Whole) Lines(opt Options) []string {
 	if t.Repeat != "" {
 		field("repeats", Repeat(t.Repeat, t.RepeatFrom))
 	}
+	field("assignee", t.Assignee)
+	field("turns", strings.Join(t.Rotation, ", "))
+	field("added by", t.AddedBy)
 	if t.Priority > 0 {
 		field("priority", fmt.Sprint(t.Priority))
 	}
@@ -156,6 +159,8 @@ func formatValue(field string, raw json.RawMessage) string {
 		return "(none)"
 	case field == "remind" && json.Unmarshal(raw, &texts) == nil:
 		return formatReminders(texts)
+	case field == "rotation" && json.Unmarshal(raw, &texts) == nil:
+		return strings.Join(texts, ", ")
 	case field == "repeat" && json.Unmarshal(raw, &text) == nil:
 		return Repeat(text, "")
 	case json.Unmarshal(raw, &text) == nil:

@@ -149,6 +149,9 @@ func (p *printer) line(r row, c columns) string {
 	}
 	indent := strings.Repeat("  ", r.depth)
 	parts = append(parts, part{sgr, indent + cli.Safe(e.Title), true, false})
+	if e.Assignee != "" {
+		parts = append(parts, part{sgr: faint, text: "[" + cli.Safe(e.Assignee) + "]", more: true})
+	}
 	for _, tag := range e.Tags {
 		parts = append(parts, part{tagged, "#" + cli.Safe(tag), true, true})
 	}

@@ -1,0 +1,73 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/show"
+	"todod/httpapi/api"
+)
+
+func (a *app) activityCommand() *cobra.Command {
+	var opt api.ReadOptions
+	var by string
+	var limit uint
+	cmd := &cobra.Command{
+		Use: "activity [LIST]", Short: "show who did what in a list, newest first",
+		Long:    "Shows who changed the to-dos of a list in the last 90 days. New to-dos appear only in a shared list.",
+		Example: "  todo activity home\n  todo activity home --by eve --limit 10",
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
+	}
+	cmd.Flags().StringVar(&by, "by", "", "only the changes of the person `NAME`")
+	cmd.Flags().UintVar(&limit, "limit", 50, "show at most `N`; 0 for all")
+	for _, name := range []string{"by", "limit"} {
+		_ = cmd.RegisterFlagCompletionFunc(name, cobra.NoFileCompletions)
+	}
+	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		list, err := a.oneList(args, false)
+		if err != nil {
+			return err
+		}
+		all := api.Activity{Changes: []api.ActivityChange{}}
+		for change, err := range c.AllActivity(ctx, a.resolveShared(ctx, c, list), by, opt) {
+			if err != nil {
+				return err
+			}
+			if all.Changes = append(all.Changes, change); len(all.Changes) == int(limit) {
+				break
+			}
+		}
+		table := printable[api.ActivityChange]{whole: all, rows: all.Changes, head: []string{"rev", "when", "by", "id", "title", "what"},
+			cells: func(ch api.ActivityChange) []string {
+				return []string{id(ch.Rev), a.local(ch.Time), cmp.Or(ch.By, "-"), id(ch.ID), ch.Title, describeActivity(&ch)}
+			}}
+		table.text = func(io.Writer) error {
+			if len(all.Changes) == 0 {
+				fmt.Fprintln(cmd.ErrOrStderr(), "no changes")
+				return nil
+			}
+			return a.page(cmd, table.columns)
+		}
+		return table.print(cmd, a.Output)
+	})
+}
+
+// maxActivityText limits the description of one change, in columns. 'todo history' has the whole text.
+const maxActivityText = 100
+
+func describeActivity(ch *api.ActivityChange) string {
+	switch {
+	case ch.Op == "move":
+		return "moved to another list"
+	case ch.Op == "patch" && ch.Completes():
+		return didDone
+	case ch.Op == "patch" && len(ch.Fields) == 0:
+		return "reordered"
+	}
+	return cli.Cut(cli.Safe(show.Change(ch.EntryChange)), maxActivityText)
+}
