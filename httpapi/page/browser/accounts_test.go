@@ -54,8 +54,8 @@ func TestSignIn(t *testing.T) {
 	b.waitRows("Milk", "Bread")
 }
 
-// A page that opens while its own node is down has no token for the others. It shows its cache, offers another node, and sends
-// its changes when its node is back.
+// A tab that reloads while its own node is down goes on at another. A new tab has no token for the others. It shows its cache,
+// offers another node, and sends its changes when its node is back.
 func TestStartWithoutTokenWhileNodeIsDown(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 3)
@@ -67,13 +67,20 @@ func TestStartWithoutTokenWhileNodeIsDown(t *testing.T) {
 	waitFor(t, "Milk", func() string { return b.eval(cachedTitlesJS) })
 	nodes[0].Kill()
 	b.visit("/")
+	b.keys("a")
+	b.write("Tea")
+	b.keys(kb.Enter)
+	waitFor(t, "Milk|Tea", func() string { return stored(t, nodes[1], "home", "title") })
+	waitFor(t, "Milk,Tea", func() string { return b.eval(cachedTitlesJS) })
+	b.eval(`sessionStorage.clear()`)
+	b.visit("/")
 	b.waitText(".toast.off.on", "Sign in at node n")
 	b.keys("a")
 	b.write("Bread")
 	b.keys(kb.Enter)
-	b.waitRows("Milk", "Bread")
+	b.waitRows("Milk", "Tea", "Bread")
 	if err := nodes[0].Start(); err != nil {
 		t.Fatal(err)
 	}
-	waitFor(t, "Milk|Bread", func() string { return stored(t, nodes[1], "home", "title") })
+	waitFor(t, "Milk|Tea|Bread", func() string { return stored(t, nodes[1], "home", "title") })
 }

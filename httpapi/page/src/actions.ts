@@ -1,7 +1,8 @@
 // The selection, and the actions on to-dos that shortcuts, menus and buttons share.
 
 import { computed, signal, untrack } from "./view.ts";
-import { type EntryEdit, editEntries, entries, findEntry, positionOf, rowKey } from "./changes.ts";
+import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo } from "./changes.ts";
+import { type Shown, hold, holds, isTheirTick, withHold } from "./data/holds.ts";
 import { today } from "./dates.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "./store.ts";
@@ -14,8 +15,8 @@ export const focusedKey = signal("");
 export const selectedKeys = signal<ReadonlySet<string>>(new Set());
 /** Whether the user pressed Select. A click on a row then selects it instead of opening it. */
 export const selecting = signal(false);
-/** The keys of to-dos just completed here. Their rows stay for a moment, so that the user can undo a mistake. */
-export const recentlyDone = signal<ReadonlySet<string>>(new Set());
+/** The to-dos that were just completed, by row key. Their rows stay for a moment. */
+export const recentlyDone = holds;
 
 /** The to-dos of the current screen, in display order. */
 export const screenEntries = signal<() => Entry[]>(() => []);
@@ -38,23 +39,45 @@ function outermost(todos: Entry[]): Entry[] {
 export function actionTargets(): Entry[] {
   return untrack(() => {
     const rows = screenEntries()();
-    if (isSelecting()) return rows.filter((e) => selectedKeys().has(rowKey(e)));
+    if (isSelecting()) return rows.filter((e) => selectedKeys().has(rowKey(e)) && (e as Shown).copy !== "past");
     const { open } = route();
     const one = rows.find((e) => rowKey(e) === focusedKey()) ?? (open && findEntry(open.list, open.id));
-    return one ? [one] : [];
+    return one && (one as Shown).copy !== "past" ? [one] : [];
   });
 }
 
-export function toggleDone(todos: Entry[]): void {
-  if (!todos.length) return;
-  const done = todos.some((e) => !e.done);
-  const keys = todos.map(rowKey);
-  if (done) {
-    recentlyDone.set(new Set([...recentlyDone(), ...keys]));
-    setTimeout(() => recentlyDone.set(new Set([...recentlyDone()].filter((k) => !keys.includes(k)))), 5000);
+/** actual returns the to-do of which a row shows an occurrence. */
+const actual = (e: Shown) => (e.copy && findEntry(e.list, e.id)) || e;
+
+/** withSubtasks adds the open subtasks that are completed with to-dos. Repeating to-dos and their subtasks go on by themselves. */
+function withSubtasks(todos: Entry[]): Entry[] {
+  const children = Map.groupBy(entries().filter((e) => e.parent && !e.repeat), (e) => keyOf(e.list, e.parent!));
+  const all = new Map(todos.map((e) => [keyOf(e.list, e.id), e]));
+  for (const [key, e] of all) if (!e.repeat) for (const child of children.get(key) ?? []) all.set(keyOf(child.list, child.id), child);
+  return [...all.values()].filter((e) => !e.done);
+}
+
+/** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
+export function toggleDone(rows: Shown[]): void {
+  const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e));
+  const open = todos.filter((e) => !e.done);
+  if (open.length) {
+    const all = withSubtasks(open);
+    hold(all, true);
+    return editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
   }
-  const one = todos[0].title;
-  editEntries(todos.map((e) => [e, { set: { done } }]), !done ? t.reopened(one) : todos.length === 1 ? t.completed(one) : t.completedMany(todos.length));
+  const ticks = new Set<string>();
+  const reopen = todos.filter((e) => {
+    const tick = lastTick(e);
+    const withChildren = holds().has(rowKey(e)) && tick?.edits![0].id === e.id && tick.edits!.some((edit) => findEntry(edit.list, edit.id)?.parent === e.id);
+    const shown = holds().get(rowKey(e))?.before.completed ?? "";
+    const advances = e.repeat && (!tick?.rev || (e.copy && tick.edits!.some((edit) => edit.id === e.id && edit.occurrence === shown)));
+    if (!tick || !(withChildren || advances)) return !e.copy;
+    ticks.add(tick.key);
+    return false;
+  });
+  for (const key of ticks) undo(key);
+  if (reopen.length) editEntries(reopen.map((e) => [e, { set: { done: false } }]), t.reopened(reopen[0].title));
 }
 
 export function deleteEntries(todos: Entry[]): void {
@@ -64,8 +87,12 @@ export function deleteEntries(todos: Entry[]): void {
 /** withoutDate returns a patch that clears the date and the fields that depend on it. Absolute reminders stay. */
 const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat: "", repeat_from: "", remind: (e.remind ?? []).filter((r) => !r.includes("P")) });
 
-export function setFields(todos: Entry[], fields: Fields): void {
-  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length));
+/** postpones reports whether fields give a repeating to-do another day and the same rule. Only one occurrence moves then. */
+const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.repeat && e.repeat_from !== "done" && date && date !== e.date && repeat === e.repeat);
+
+export function setFields(rows: Entry[], fields: Fields): void {
+  const todos = rows.map(actual);
+  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length), todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
 }
 
 export function moveToList(todos: Entry[], to: string): void {
@@ -75,7 +102,7 @@ export function moveToList(todos: Entry[], to: string): void {
 }
 
 export function moveAllToToday(overdue: Entry[]): void {
-  editEntries(overdue.map((e) => [e, { set: { date: today() } }]), t.movedAll(overdue.length));
+  editEntries(overdue.map((e) => [e, { set: { date: today() } }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
 }
 
 /** moveNextTo moves a to-do before or after target, under the same parent. */

@@ -1,65 +1,25 @@
 // The queue of the user's changes. Each is shown optimistically, persisted in IndexedDB, and sent in order until the cluster stores it.
 
 import { computed, signal, until } from "./view.ts";
-import { type Reply, Unreachable, newKey, request } from "./client.ts";
+import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, person, request } from "./client.ts";
+import { ownUids, rowKey } from "./data/holds.ts";
+import { lineOptions } from "./data/line_options.ts";
+import { problemText } from "./data/problems.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./data/queue.ts";
+import { texts } from "./data/queue_texts.ts";
 import { dbDelete, dbGetAll, dbPut } from "./storage.ts";
-import { merge, oldValues } from "./merge.ts";
+import { oldValues } from "./merge.ts";
 import { renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
-import { applyEvent, epoch, keyOf, putEntry, setPosition, storedEntries, storedEntry, storedPosition } from "./store.ts";
-import type { Entry, Fields, Item, ListFields, Place, Problem, Quick } from "./types.ts";
-import { dateOrder, zone } from "./dates.ts";
+import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
+import type { Entry, Fields, Item, List, Place, Problem, Quick } from "./types.ts";
+import { zone } from "./dates.ts";
 import { t } from "./messages.ts";
 
-/** One command of a batch. */
-interface Edit {
-  op: "patch" | "delete" | "place" | "move" | "restore" | "add";
-  list: string;
-  id: number;
-  uid?: string; // of a to-do that had no id yet
-  set?: Fields;
-  old?: Fields;
-  place?: Place;
-  to?: string;
-}
-
-/** A typed line that becomes a to-do. */
-interface QuickAdd {
-  list: string;
-  text: string;
-  literal: string[];
-  shown: Fields; // displayed until the to-do is stored
-  day?: string; // the default date
-  parent?: number;
-}
-
-/** A change to a list itself. */
-interface ListEdit {
-  op: "add" | "patch" | "delete" | "restore";
-  list: string;
-  set?: ListFields;
-  as?: string; // the name to restore it under, if its own is taken
-}
-
-/** A queued change. It has one of typed, edits, whole and undo. It is stored in IndexedDB, so its field names must not change. */
-export interface Change {
-  key: string; // the idempotency key, and the uid of a new to-do
-  n: number; // the position in the queue
-  at: string;
-  says: string; // a description for the user
-  typed?: QuickAdd;
-  edits?: Edit[];
-  whole?: ListEdit;
-  undo?: string; // the key of the change that it undoes
-  rev?: number; // of the change that it undoes
-  body?: unknown; // the request body, once sent; a retry with the same key must repeat it
-  epoch?: string; // the store's epoch when the change was made
-  stuck?: string; // why the change is blocked until the user retries or discards it
-  kind?: "clash" | "lost" | "backup"; // others changed the same fields, deleted the to-do, or restored a backup
-}
+export { type Change, rowKey };
 
 const queue = signal<Change[]>([]);
-let undoStack: { key: string; rev: number; says: string }[] = []; // newest last
+let undoStack: Change[] = []; // stored changes with their revs, newest last
 let counter = Date.now();
 
 /** The changes that wait to be stored. */
@@ -68,104 +28,86 @@ export const pending = () => queue().filter((c) => !c.stuck);
 export const blockedChanges = () => queue().filter((c) => c.stuck);
 /** The blocked changes whose fields were also changed elsewhere. */
 export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash");
-/** Callbacks that report the outcome of a change. toast.ts sets them. */
-export const outcomeHandlers: { saved(change: Change, entry?: Entry): void; failed(text: string): void } = { saved() {}, failed() {} };
+/** Callbacks that report the outcome of a change. toast.ts sets them. made is called for a change that is stored or has to wait. */
+export const outcomeHandlers = {
+  made(_change: Change, _entry?: Entry): void {},
+  failed(_text: string): void {},
+  numbered(_provisional: number, _entry: Entry): void {},
+};
 
-export const isOwnUid = (uid?: string) => uid !== undefined && ownUids.has(uid);
-const ownUids = new Set<string>(); // the uids that this page generated
+export const isOwnUid = (uid?: string) => ownUids.has(uid);
 
-/** rowKey identifies a to-do before and after it gets its id. */
-export const rowKey = (e: Entry) => (isOwnUid(e.uid) ? e.uid! : keyOf(e.list, e.id));
-
-const drafts = new WeakMap<QuickAdd, Entry>();
-
-/** draftOf returns the placeholder to-do for a typed line. It is cached, so that its row is not rendered again. */
-function draftOf(key: string, typed: QuickAdd): Entry {
-  const known = drafts.get(typed);
-  if (known) return known;
-  const e: Entry = { title: typed.text, done: false, ...typed.shown, list: typed.list, id: 0, rev: 0, uid: key };
-  drafts.set(typed, e);
-  return e;
-}
-
+const overlay = computed(() => overlayEntries(storedEntries(), inEffect(queue())));
 /** entries returns the stored to-dos with the pending changes applied. */
-export const entries = computed(() => {
-  const all = storedEntries();
-  const changes = pending();
-  if (changes.length === 0) return all;
-  const byKey = new Map(all.map((e) => [keyOf(e.list, e.id), e]));
-  const uids = new Map(all.filter((e) => isOwnUid(e.uid)).map((e) => [e.uid!, e]));
-  for (const c of changes) {
-    if (c.typed && !uids.has(c.key)) {
-      const e = draftOf(c.key, c.typed);
-      byKey.set(c.key, e);
-      uids.set(c.key, e);
-    }
-    for (const edit of c.edits ?? []) overlay(byKey, edit, uids.get(edit.uid ?? ""));
-  }
-  return [...byKey.values()];
-});
+export const entries = () => overlay().entries;
+/** pendingDeletions returns the to-dos whose deletion is not stored yet, newest first. */
+export const pendingDeletions = () => overlay().deleted;
 
-function overlay(all: Map<string, Entry>, edit: Edit, added?: Entry): void {
-  const key = added && added.id === 0 ? added.uid! : keyOf(edit.list, added?.id ?? edit.id);
-  const e = all.get(key);
-  if (!e) return;
-  if (edit.op === "patch") all.set(key, { ...e, ...edit.set, ...(edit.set?.date && { due: undefined }) });
-  if (edit.op === "delete") all.delete(key);
-  if (edit.op === "move") all.set(key, { ...e, list: edit.to! });
+function setQueue(all: Change[]): void {
+  queue.set(all);
+  const ofLists = inEffect(all).filter((c) => c.whole || (c.typed && !c.lists?.[0]?.[1] && !storedLists().has(c.typed.list)));
+  if (ofLists.length || listChanges().length) listChanges.set(ofLists);
 }
 
 export const findEntry = (list: string, id: number) => entries().find((e) => e.list === list && e.id === id);
 
 /** pendingKeys returns the keys of the to-dos with a pending change. */
-export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [c.key, ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
+export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
 
-function enqueue(change: Partial<Change> & { says: string }): Change {
-  const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), ...change };
-  ownUids.add(c.key);
-  queue.set([...queue(), c]);
+function enqueue(change: Partial<Change> & { says: string }): void {
+  const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
+  if (c.typed) ownUids.add(uidOf(c));
+  setQueue([...queue(), c]);
   void dbPut("changes", c.key, c);
+  setTimeout(() => pending().includes(c) && outcomeHandlers.made(c), outage() || !navigator.onLine ? 0 : 1000);
   void sendQueue();
-  return c;
 }
 
-export const quickAdd = (typed: QuickAdd) => enqueue({ says: typed.text, typed });
+/** The row key of the to-do that the user typed last. */
+export const lastAdded = signal("");
+
+export function quickAdd(typed: QuickAdd): void {
+  const key = newKey();
+  enqueue({ key, says: typed.text, typed });
+  lastAdded.set(key);
+}
 
 /** An EntryEdit is a to-do and an operation on it. */
 export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
 
-/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. */
-export function editEntries(all: EntryEdit[], says: string): void {
-  const edits = all.map(([e, action]): Edit => {
+/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change. */
+export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"]): void {
+  const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
     const name = { list: e.list, id: e.id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
-    return "set" in action ? { op: "patch", ...name, set: action.set, old: oldValues(e, action.set) } : { ...name, ...action };
+    if (!("set" in action)) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }) };
+    const { set } = action;
+    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
   });
-  enqueueBatches(edits, says);
+  if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);
+  enqueueBatches(edits, says, scope);
 }
 
 const maxBatch = 1000; // the API's limit on commands in a batch
 
-function enqueueBatches(edits: Edit[], says: string): void {
+function enqueueBatches(edits: Edit[], says: string, scope?: Change["scope"]): void {
   const count = Math.ceil(edits.length / maxBatch);
-  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, edits: edits.splice(0, maxBatch) });
+  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, scope: scope && undefined, edits: edits.splice(0, maxBatch) });
 }
 
 /** addAll adds to-dos whose fields are known. */
 export const addAll = (list: string, all: Fields[], says: string) => enqueueBatches(all.map((set) => ({ op: "add", list, id: 0, set })), says);
 
 /** editList changes a list itself. */
-export const editList = (whole: ListEdit, says: string) => void enqueue({ says, whole });
+export const editList = (whole: ListEdit, says: string) => enqueue({ says, whole });
 
 /** renameListInQueue points unsent changes at the new name of a list. */
 export function renameListInQueue(from: string, to: string): void {
-  for (const c of queue()) {
-    if (c.body) continue;
-    const typed = c.typed?.list === from ? { ...c.typed, list: to } : c.typed;
-    const edits = c.edits?.map((e) => ({ ...e, list: e.list === from ? to : e.list, ...(e.to === from && { to }) }));
-    const whole = c.whole?.list === from && c.whole.op !== "add" ? { ...c.whole, list: to } : c.whole;
-    update(c, { typed, edits, whole });
-  }
+  for (const c of queue()) if (!c.body) update(c, renamed(c, from, to));
 }
+
+/** lastTick returns this page's newest change that completed a to-do, if it can still be undone. */
+export const lastTick = (e: Entry) =>
+  [...undoStack, ...inEffect(queue())].findLast((c) => c.edits?.some((edit) => edit.set?.done && (edit.uid ? edit.uid === e.uid : edit.list === e.list && edit.id === e.id)));
 
 /** undo reverts the change with the given key, or the newest change. It returns false if there is none. */
 export function undo(key?: string): boolean {
@@ -184,31 +126,42 @@ export function undo(key?: string): boolean {
 
 /** dequeue removes a change from the queue and from IndexedDB. */
 export function dequeue(c: Change): void {
-  queue.set(queue().filter((other) => other.key !== c.key));
+  setQueue(queue().filter((other) => other.key !== c.key));
   void dbDelete("changes", c.key);
 }
+
+/** drop removes a change that had no effect, and the undo that waits for it. */
+function drop(c: Change): void {
+  for (const other of queue()) if (other.key === c.key || other.undo === c.key) dequeue(other);
+}
+
+const isUndone = (c: Change) => queue().some((other) => other.undo === c.key);
+
+/** block leaves a refused change for the user to retry or discard. */
+const block = (c: Change, stuck: string, kind?: Change["kind"]) => (isUndone(c) ? drop(c) : update(c, { body: undefined, stuck, kind }));
 
 function update(c: Change, more: Partial<Change>): void {
   if (!queue().includes(c)) return; // it was undone in the meantime
   Object.assign(c, more);
-  queue.set([...queue()]);
+  setQueue([...queue()]);
   void dbPut("changes", c.key, c);
 }
 
 /** retry queues a blocked change again, overwriting remote changes. It first restores a deleted to-do. */
-export function retry(c: Change): void {
-  const edits = c.edits?.map((e) => ({ ...e, old: undefined }));
+export function retry(blocked: Change): void {
+  const c = followed(blocked, storedLists());
+  const edits = c.edits?.map((e) => (c.kind || e.occurrence === undefined ? { ...e, old: undefined } : e));
   const restores = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
-  const typed = c.typed && /parent|subtasks/.test(c.stuck!) ? { ...c.typed, parent: undefined } : c.typed; // the node refused the parent
-  enqueue({ says: c.says, at: c.at, typed, whole: c.whole, edits: edits && [...restores, ...edits] });
+  const typed = c.typed && (c.lists ? c.refusedParent : /parent|subtasks/.test(c.stuck!)) ? { ...c.typed, parent: undefined } : c.typed; // older pages kept only the node's sentence
+  enqueue({ says: c.says, at: c.at, scope: c.scope, whole: c.whole, edits: edits && [...restores, ...edits], ...(typed && { typed, n: c.n, uid: uidOf(c) }) });
   dequeue(c); // last, so that closing the page in between loses nothing
 }
 
 /** resumeQueue loads and sends the changes left by an earlier visit. */
 export async function resumeQueue(): Promise<void> {
-  const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
-  for (const c of saved) ownUids.add(c.key);
-  if (saved.length) queue.set([...saved, ...queue()]);
+  const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
+  for (const c of saved) for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
+  if (saved.length) setQueue([...saved, ...queue()]);
   void sendQueue();
 }
 
@@ -223,7 +176,7 @@ async function sendQueue(): Promise<void> {
       await sendOne(c);
     } catch (error) {
       if (error instanceof Unreachable) await until(connected); // connecting reveals whether a backup was restored meanwhile
-      else update(c, { stuck: (error as Problem).detail ?? String(error) });
+      else update(c, { stuck: error instanceof Error ? String(error) : problemText(error) });
     }
   }
   sending = false;
@@ -231,35 +184,89 @@ async function sendQueue(): Promise<void> {
 
 /** predatesRestore reports whether a backup was restored after the change was made. The user must confirm such a change. */
 const predatesRestore = (c: Change, current = epoch()) => Boolean(c.epoch && current && c.epoch !== current);
-const blockAfterRestore = (c: Change) => update(c, { body: undefined, stuck: "backup", kind: "backup" });
+const blockAfterRestore = (c: Change) => block(c, "backup", "backup");
+
+const maxListIds = 100; // the API's limit on the header Todod-Lists
+
+/** write sends the request of a change. From cluster version 2 on, the node refuses it if one of its names now means another list. */
+function write(c: Change, method: string, path: string, body: unknown): Promise<Reply> {
+  const ids = c.lists?.map(([, id]) => id) ?? [];
+  return request(method, path, { timeout, key: c.key, body, lists: knownVersion >= 2 && ids.every(Boolean) && ids.length <= maxListIds ? ids.join() : undefined });
+}
 
 async function sendOne(c: Change): Promise<void> {
   if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
+  if (c.undo) {
+    if (c.rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
+    update(c, { body: { rev: c.rev } });
+    return handleReply(c, await write(c, "POST", "/v1/undo", c.body));
+  }
+  if (!knownVersion) await clusterVersion();
+  if (!queue().includes(c)) return;
+  if (!c.body) {
+    if (isUndone(c)) return drop(c);
+    const now = followed(c, storedLists());
+    if (now !== c) update(c, now);
+    if (lacksToDo(c)) return;
+  }
   if (c.typed) return sendQuickAdd(c, c.typed);
   if (c.whole) return sendListEdit(c, c.whole);
-  if (c.undo) {
-    const rev = c.rev ?? undoStack.find((d) => d.key === c.undo)?.rev;
-    if (rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
-    return handleReply(c, await request("POST", "/v1/undo", { timeout, key: c.key, body: { rev } }));
+  if (!c.body && !prepareBatch(c)) return drop(c);
+  const scope = c.scope && knownVersion >= 2 ? `&scope=${c.scope}` : "";
+  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(zone)}${scope}`, c.body));
+}
+
+/** lacksToDo handles a change that names a to-do whose add or move was refused or undone. It reports whether the change cannot be sent. */
+function lacksToDo(c: Change): boolean {
+  const missing = references(c).filter((id) => id! < 0);
+  if (missing.length === 0) return false;
+  const cause = blockedChanges().find((other) => missing.includes(-other.n) || other.edits?.some((edit) => missing.includes(edit.as)));
+  const rest = c.edits?.filter((edit) => !references({ ...c, edits: [edit] }).some((id) => id! < 0));
+  if (cause) block(c, cause.stuck!);
+  else if (c.typed) update(c, { typed: { ...c.typed, parent: undefined } });
+  else {
+    update(c, { edits: rest });
+    outcomeHandlers.failed(texts.neverStored(c.says));
   }
-  if (!c.body && !prepareBatch(c)) return dequeue(c);
-  handleReply(c, await request("POST", `/v1/batch?tz=${encodeURIComponent(zone)}`, { timeout, key: c.key, body: c.body }));
+  return cause !== undefined;
+}
+
+/** number replaces provisional ids by those of the stored to-dos. */
+function number(stored: [provisional: number | undefined, entry?: Entry][]): void {
+  const ids = new Map<number | undefined, number>();
+  for (const [id, e] of stored) {
+    if (!id || !e) continue;
+    ids.set(id, e.id);
+    outcomeHandlers.numbered(id, e);
+  }
+  for (const c of ids.size ? queue() : []) if (references(c).some((id) => ids.has(id))) update(c, withIds(c, ids));
+}
+
+/** followRename resends a refused change if one of its lists has another name now. It reports whether it did. */
+async function followRename(c: Change, reply: Reply): Promise<boolean> {
+  if (reply.status !== 404 || !c.lists?.length) return false;
+  await readLists();
+  const now = followed(c, storedLists());
+  if (now !== c) resend(now);
+  return now !== c;
 }
 
 async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
-  const line = { tz: zone, date_order: dateOrder, at: c.at, literal: typed.literal.length ? typed.literal : undefined };
+  const line = { ...(await lineOptions()), at: c.at, literal: typed.literal.length ? typed.literal : undefined };
   if (!c.body) {
     let date: string | undefined;
     if (typed.day) {
       const parsed = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, text: typed.text } });
       if (parsed.status === 200 && !(parsed.body as Quick).entry.date) date = typed.day;
     }
-    update(c, { body: { ...line, quick: typed.text, uid: c.key, date, parent: typed.parent } });
+    update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent } });
     if (!c.body) return;
   }
-  const reply = await request("POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, { timeout, key: c.key, body: c.body });
-  if (reply.status === 409 && (reply.body as Problem).detail.endsWith("that uid")) return dequeue(c); // an earlier attempt succeeded
-  handleReply(c, reply);
+  const reply = await write(c, "POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, c.body);
+  const { reason, detail, current } = (reply.body ?? {}) as Partial<Problem>;
+  if (reply.status !== 409 || (reason ? reason !== "uid_taken" : !detail?.endsWith("that uid"))) return handleReply(c, reply); // older nodes give no reason
+  number([[-c.n, current ?? storedEntries().find((e) => e.uid === uidOf(c))]]); // an earlier attempt succeeded
+  dequeue(c);
 }
 
 async function sendListEdit(c: Change, { op, list, set, as }: ListEdit): Promise<void> {
@@ -271,41 +278,30 @@ async function sendListEdit(c: Change, { op, list, set, as }: ListEdit): Promise
     restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
   }[op];
   update(c, { body: body ?? {} }); // from here on it may be stored, and undo must ask the node
-  const reply = await request(method, to, { timeout, key: c.key, body });
+  const reply = await write(c, method, to, body);
   const { name, ...rest } = set ?? {};
   if (reply.status < 300) {
     if (name) void renameInListOrder(list, name);
     return handleSuccess(c, reply);
   }
-  dequeue(c);
+  if (await followRename(c, reply)) return;
+  drop(c);
   // The rename was refused: a deleted list may still hold the name, or another user owns the list. Set only the title instead.
   if (op === "patch" && name && [400, 403, 409].includes(reply.status)) editList({ op, list, set: { ...rest, title: rest.title || name } }, c.says);
-  else outcomeHandlers.failed((reply.body as Problem | undefined)?.detail ?? String(reply.status));
+  else outcomeHandlers.failed(problemText(reply.body));
 }
 
 /** prepareBatch merges the edits with the current to-dos and builds the request body. It returns false if nothing is left to send. */
 function prepareBatch(c: Change): boolean {
-  const edits: Edit[] = [];
-  const commands = c.edits!.flatMap((edit): object[] => {
-    const current = edit.uid ? storedEntries().find((e) => e.uid === edit.uid) : storedEntry(edit.list, edit.id);
-    const { op, place, to } = edit;
-    const id = current?.id ?? edit.id;
-    const list = current?.list ?? edit.list;
-    if (op !== "patch") {
-      edits.push(edit);
-      return [op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to }];
-    }
-    const { set, conflict } = current && edit.old ? merge(current, edit.set!, edit.old) : { set: edit.set!, conflict: {} };
-    if (Object.keys(conflict).length) enqueue({ says: c.says, stuck: "clash", kind: "clash", edits: [{ op, list, id, set: conflict }] });
-    if (Object.keys(set).length === 0) return [];
-    edits.push({ ...edit, set });
-    return [{ op, list, id, ...set, if_match: current?.etag && edit.old ? `"${current.etag}"` : undefined }];
-  });
+  const find = ({ uid, list, id }: Edit) => storedEntry(list, id) ?? (uid ? storedEntries().find((e) => e.uid === uid) : undefined);
+  const { commands, edits, clashes } = planBatch(c.edits!, find);
+  for (const edit of clashes) enqueue({ says: c.says, scope: c.scope, stuck: "clash", kind: "clash", edits: [edit] });
   if (commands.length) update(c, { edits, body: { commands } });
   return commands.length > 0;
 }
 
-function handleReply(c: Change, reply: Reply): void {
+async function handleReply(c: Change, reply: Reply): Promise<void> {
+  if (reply.status === 404 && (await followRename(c, reply))) return;
   const problem = reply.body as Problem | undefined;
   switch (reply.status) {
     case 200:
@@ -313,6 +309,7 @@ function handleReply(c: Change, reply: Reply): void {
       return handleSuccess(c, reply);
     case 412: // the to-do changed meanwhile: merge again
       if (predatesRestore(c, problem?.current?.etag?.split(".")[0])) return blockAfterRestore(c);
+      holdTicked([problem?.current]);
       if (problem?.current) putEntry(problem.current);
       return resend(c);
     case 410:
@@ -321,11 +318,11 @@ function handleReply(c: Change, reply: Reply): void {
         const at = failedCommandIndex(problem);
         putEntry(current);
         c.edits[at] = { ...c.edits[at], list: current.list, id: current.id };
-        return resend(c);
+        return resend({ ...c, lists: listsOf(c, storedLists()) });
       }
       break;
     case 403: // an earlier attempt may have succeeded before the list was unshared
-      if (c.typed && storedEntries().some((e) => e.uid === c.key)) return dequeue(c);
+      if (c.typed && storedEntries().some((e) => e.uid === uidOf(c))) return dequeue(c);
       break;
     case 404:
       if (c.edits) return resendWithout(c, failedCommandIndex(problem));
@@ -333,29 +330,32 @@ function handleReply(c: Change, reply: Reply): void {
     case 422: // another tab used the key with a different body
       if (c.edits) return resend(c);
   }
-  const reason = problem?.detail?.replace(/^commands\[\d+\]: /, "") ?? String(reply.status);
+  const reason = problemText(problem);
   if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // dropping these loses no user input
-    dequeue(c);
-    outcomeHandlers.failed(reason);
-  } else update(c, { body: undefined, stuck: reason });
+    drop(c);
+    return outcomeHandlers.failed(reason);
+  }
+  c.refusedParent = reply.status === 409 && ["no_parent", "too_deep", "too_many_subtasks", undefined].includes(problem?.reason);
+  block(c, reason);
 }
 
 /** failedCommandIndex returns the index of the refused command of a batch. */
-const failedCommandIndex = (problem?: Problem) => Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
+const failedCommandIndex = (problem?: Problem) => problem?.command ?? Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
 
 /** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
 function resendWithout(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
-  if (lost.op === "patch") enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
+  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
   if (c.edits!.length) resend(c);
-  else dequeue(c);
+  else drop(c);
 }
 
 /** resend queues a change under a new idempotency key, because its body will differ. */
 function resend(c: Change): void {
   const key = newKey();
-  const next = { ...c, key, body: undefined };
-  queue.set([next, ...queue().map((other) => (other.undo === c.key ? { ...other, undo: key } : other))]);
+  const next = { ...c, key, body: undefined, uid: c.typed && uidOf(c) };
+  setQueue([next, ...queue()]);
+  for (const other of queue()) if (other.undo === c.key) update(other, { undo: key });
   void dbPut("changes", key, next);
   dequeue(c); // last, so that closing the page in between loses nothing
 }
@@ -363,13 +363,22 @@ function resend(c: Change): void {
 function handleSuccess(c: Change, reply: Reply): void {
   const rev = Number(reply.header("Todod-Rev"));
   const result = reply.body as (Entry & { results?: Item[] }) | undefined;
-  const items: Item[] = c.whole ? [{ op: `${c.whole.op}_list`, list: c.whole.as ?? c.whole.list }] : result?.results ?? (result?.id ? [{ op: "add", list: result.list, id: result.id, entry: result }] : []);
+  const list = c.whole && (reply.body as List | undefined);
+  const items: Item[] = c.whole
+    ? [{ op: `${c.whole.op}_list`, list: list?.name ?? c.whole.as ?? c.whole.list, ...(list && c.whole.set?.name && { from: { list: c.whole.list } }) }]
+    : result?.results ?? (result?.id ? [{ op: "add", list: result.list, id: result.id, entry: result }] : []);
   for (const edit of c.edits ?? []) if (edit.op === "place") storePosition(edit);
   applyEvent({ rev: rev || Number(reply.header("Todod-Index")), items }, isOwnUid);
-  if (c.undo) undoStack = undoStack.filter((d) => d.key !== c.undo);
-  else if (rev && !c.whole?.set?.name) undoStack.push({ key: c.key, rev, says: c.says });
-  dequeue(c);
-  outcomeHandlers.saved(c, items[0]?.entry);
+  if (list || c.whole?.op === "delete") putList(items[0].list, list);
+  if (c.typed && !storedLists().has(c.typed.list)) putList(c.typed.list, { name: c.typed.list, entries: 1, open: 1, rev });
+  number(c.typed ? [[-c.n, items[0]?.entry]] : (c.edits ?? []).map((edit, i) => [edit.as, items[i]?.entry]));
+  const undoing = queue().find((other) => other.undo === c.key);
+  const undoable = rev && !c.whole?.set?.name;
+  if (undoing && undoable) update(undoing, { rev });
+  else if (undoable && !c.undo) undoStack.push({ ...c, rev, body: undefined });
+  if (rev) dequeue(c);
+  else drop(c);
+  if (!undoing) outcomeHandlers.made(c, items[0]?.entry);
 }
 
 /** storePosition keeps a moved to-do in its new position until the list's order is read again. */

@@ -1,6 +1,7 @@
 // The HTTP client, with retries, hedging and failover. Any node can serve any request.
 
 import { signal } from "./view.ts";
+import { leave } from "./storage.ts";
 import type { Problem } from "./types.ts";
 
 const hedgeDelay = 500; // ms without a reply before the next node is tried too
@@ -11,6 +12,7 @@ interface RequestOptions {
   body?: unknown;
   key?: string; // the idempotency key; makes it safe to send a write to several nodes
   readOnly?: boolean; // marks a POST that changes nothing, so it can be hedged too
+  lists?: string; // the ids of the lists that a write may change; needs cluster version 2
   signal?: AbortSignal;
   timeout?: number; // ms after which retries stop; unlimited if unset
 }
@@ -26,6 +28,10 @@ export class Unreachable extends Error {}
 
 const renewEvery = 300_000; // ms; a page token lasts 15 minutes
 let token = ""; // the page token, which every node accepts; "" without accounts
+/** The id of the user for whom this page was loaded; "" without accounts. */
+export let person = "";
+/** The version of the cluster, as of the last read; 0 before the first. */
+export let knownVersion = 0;
 let renewing: Promise<boolean> | undefined;
 
 const nodes = [location.origin];
@@ -64,11 +70,28 @@ export function candidates(): string[] {
   return [...nodes.slice(first), ...nodes.slice(0, first)];
 }
 
-/** initToken sets the page token and renews it periodically. */
-export function initToken(first: string): void {
-  token = first;
+/** takeToken uses a page token, unless it is somebody else's. The tab keeps it, to reload while its own node is down. */
+function takeToken(offered: string): boolean {
+  if (offered.split("_")[1] !== person) return false;
+  token = offered;
+  try {
+    sessionStorage.setItem("token", token);
+  } catch { /* full or blocked */ }
+  return true;
+}
+
+/** initToken sets the user and the page token, and renews the token periodically. */
+export function initToken(first: string, user: string): void {
+  person = user;
+  try {
+    first ||= sessionStorage.getItem("token") ?? "";
+  } catch { /* blocked */ }
+  takeToken(first);
   setInterval(() => token && renewToken(), renewEvery);
 }
+
+/** personHeader makes a node refuse a request if somebody else is signed in. Older nodes do not allow it across origins. */
+export const personHeader = (origin = location.origin): Record<string, string> => (person && (origin === location.origin || knownVersion >= 2) ? { "Todod-Person": person } : {});
 
 /** authHeader returns the Authorization header, if there is a token. */
 export const authHeader = (): Record<string, string> => (token ? { Authorization: "Bearer " + token } : {});
@@ -87,7 +110,11 @@ async function fetchToken(): Promise<boolean> {
       const res = await fetch(origin + "/v1/session/token", { method: "POST", headers: own ? {} : authHeader(), credentials: own ? "same-origin" : "omit", cache: "no-store", signal: AbortSignal.timeout(attemptTimeout) });
       if (res.status === 401) refused.push(origin);
       if (res.status !== 200) continue;
-      token = ((await res.json()) as { token: string }).token;
+      if (!takeToken(((await res.json()) as { token: string }).token)) { // somebody else has signed in
+        if (person) leave("/");
+        else location.reload();
+        return false;
+      }
       signInAt.set("");
       return true;
     } catch { /* try the next node */ }
@@ -183,18 +210,31 @@ function tryNodes(method: string, path: string, opt: RequestOptions, startedAt: 
   });
 }
 
+/** anySignal is AbortSignal.any, which Firefox has only since version 124. */
+function anySignal(signals: AbortSignal[]): AbortSignal {
+  const all = new AbortController();
+  for (const one of signals) {
+    if (one.aborted) all.abort();
+    one.addEventListener("abort", () => all.abort(), { signal: all.signal });
+  }
+  return all.signal;
+}
+
 async function send(origin: string, method: string, path: string, opt: RequestOptions, stop: AbortSignal, isRetry = false): Promise<Reply> {
-  const headers = authHeader();
+  const headers = { ...authHeader(), ...personHeader(origin) };
+  if (/^\/v1\/lists(\/[^/?]*(\/restore)?)?(\?|$)/.test(path)) headers.Prefer = "list-ids";
+  if (opt.lists) headers["Todod-Lists"] = opt.lists;
   if (opt.key) headers["Idempotency-Key"] = opt.key;
   if (opt.body !== undefined) headers["Content-Type"] = "application/json";
   if (method === "GET" && minIndex) headers["Todod-Min-Index"] = String(minIndex);
   const signals = [stop, AbortSignal.timeout(attemptTimeout), ...(opt.signal ? [opt.signal] : [])];
   const body = opt.body === undefined ? undefined : JSON.stringify(opt.body);
-  const res = await fetch(origin + path, { method, headers, body, cache: "no-store", credentials: "omit", signal: AbortSignal.any(signals) });
+  const res = await fetch(origin + path, { method, headers, body, cache: "no-store", credentials: "omit", signal: anySignal(signals) });
   const text = await res.text();
   if (res.status === 401 && !isRetry && (await renewToken())) return send(origin, method, path, opt, stop, true);
   const json = /json/.test(res.headers.get("Content-Type") ?? "");
   raiseMinIndex(Number(res.headers.get("Todod-Index")));
+  if (res.headers.has("Todod-Consistency")) knownVersion = Number(res.headers.get("Todod-Cluster-Version")) || 1;
   return { status: res.status, body: json && text ? JSON.parse(text) : undefined, header: (name) => res.headers.get(name) ?? "" };
 }
 

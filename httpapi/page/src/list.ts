@@ -3,16 +3,18 @@
 import { computed, effect, h, icon, signal } from "./view.ts";
 import { signedInAs } from "./session.ts";
 import { addField } from "./add_field.ts";
-import { editList, entries, positionOf, rowKey } from "./changes.ts";
+import { editList, entries, positionOf } from "./changes.ts";
+import { knownVersion } from "./client.ts";
+import { doneAs, withHold } from "./data/holds.ts";
+import { texts } from "./data/queue_texts.ts";
 import { createList, listDialog } from "./list_dialog.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller } from "./screen.ts";
-import { mayWrite, sharesOf } from "./sharing.ts";
+import { sharesOf } from "./sharing.ts";
 import { secondaryLinks } from "./navigation.ts";
 import { type RowItem, listTitle, rowList } from "./row.ts";
 import { listLinks } from "./ui/list_links.ts";
 import { listPath } from "./route.ts";
-import { lists, readList, trashedLists } from "./store.ts";
-import { recentlyDone } from "./actions.ts";
+import { lists, mayWrite, readList, trashedLists } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
@@ -36,13 +38,13 @@ export function listScreen(list: string, by: string): ScreenSpec {
   const loading = signal(true);
   void readList(list, by === "done").catch(() => {}).finally(() => loading.set(false));
   const inList = computed(() => entries().filter((e) => e.list === list));
-  const done = computed(() => inList().filter((e) => e.done && !recentlyDone().has(rowKey(e))).sort((a, b) => (b.completed ?? "").localeCompare(a.completed ?? "")).map((e) => ({ e })));
+  const done = computed(() => inList().flatMap(doneAs).sort((a, b) => (b.completed ?? "").localeCompare(a.completed ?? "")).map((e) => ({ e })));
   const shown = computed((): RowItem[] => {
     if (by === "done") return done();
     const open = inList().filter(isListed);
-    return by === "day" ? open.sort(byTime).map((e) => ({ e })) : tree(open);
+    return by === "day" ? open.map(withHold).sort(byTime).map((e) => ({ e })) : tree(open);
   });
-  const counts = () => ({ open: inList().filter((e) => !e.done).length, done: Math.max(done().length, (lists().get(list)?.entries ?? 0) - (lists().get(list)?.open ?? 0)) });
+  const counts = () => ({ open: inList().filter((e) => !e.done).length, done: Math.max(done().length, (lists().get(list)?.entries ?? 0) - (lists().get(list)?.open ?? 0) + done().filter((s) => s.e.copy).length) });
   const path = listPath(list);
   const field = addField({ list });
   effect(() => void (field.hidden = !mayWrite(list)));
@@ -51,7 +53,11 @@ export function listScreen(list: string, by: string): ScreenSpec {
   const shares = signal<string[]>([]);
   if (signedInAs() && !sharedWithMe) effect(() => void (lists().has(list) && sharesOf(list).then((all) => shares.set(all.map((s) => s.person)))));
   const restoreButton = h("button", { class: "link", hidden: () => !isTrashed() || sharedWithMe, onclick: () => editList({ op: "restore", list }, t.wasPutBack(list)) }, t.putBack);
-  const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), () => (!isTrashed() ? t.emptyList : sharedWithMe ? t.unshared : t.goneList + " "));
+  const emptyText = () => {
+    if (sharedWithMe && !lists().has(list)) return trashedLists().get(list) === false && knownVersion > 2 ? texts.listDeleted(list.split("/")[0]) : t.unshared;
+    return isTrashed() ? t.goneList + " " : by === "done" ? texts.nothingDone : t.emptyList;
+  };
+  const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);
   placeholder.append(restoreButton);
   rows.append(rowList(shown, rows, listTitle(list)), placeholder);
   if (!by) rows.append(collapsible(rows, t.doneCount, () => counts().done, done, () => void readList(list, true).catch(() => {})));

@@ -1,7 +1,7 @@
 // The entry point. It renders the data embedded in the document, then loads the rest and subscribes to changes.
 
 import { computed, effect, flush, h, until } from "./view.ts";
-import { dbGet, dbPut, selectDatabase } from "./storage.ts";
+import { dbGet, selectDatabase } from "./storage.ts";
 import { initToken, sleep } from "./client.ts";
 import { isOwnUid, renameListInQueue, resumeQueue } from "./changes.ts";
 import { conflictPrompts } from "./conflicts.ts";
@@ -21,9 +21,10 @@ import { selectionBar } from "./selection.ts";
 import { signedInAs } from "./session.ts";
 import { type ScreenSpec, renderKeyed, renderScreen, scroller } from "./screen.ts";
 import { sidebar, tabBar } from "./navigation.ts";
-import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId, takeSnapshot } from "./store.ts";
+import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, listHandlers, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId } from "./store.ts";
 import { connected, subscribe } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
+import { saveSnapshots } from "./data/snapshots.ts";
 import { initRole } from "./data/role.ts";
 import { policy } from "./ui/on_demand.ts";
 import { screenOnDemand } from "./ui/screen_loader.ts";
@@ -66,29 +67,19 @@ function render(): void {
   markRows(main);
 }
 
-/** saveSnapshots periodically saves the store, so that the page can start offline. */
-function saveSnapshots(): void {
-  let savedId = "";
-  const save = () => {
-    if (savedId === lastEventId) return;
-    savedId = lastEventId;
-    void dbPut("picture", "all", { ...takeSnapshot(savedId), preferences: preferences() });
-  };
-  document.addEventListener("visibilitychange", () => document.hidden && save());
-  const whenIdle = () => (window.requestIdleCallback ?? setTimeout)(save); // Safari has no idle callbacks
-  setInterval(whenIdle, 15_000);
-  whenIdle();
-}
-
 async function run(start: InitialData): Promise<void> {
   useTheme();
   selectDatabase(start.person?.id ?? "");
-  initToken(start.token ?? "");
+  initToken(start.token ?? "", start.person?.id ?? "");
   signedInAs.set(start.person?.name ?? "");
   initRole(start.person);
   initStore(start);
   if (start.preferences) preferences.set(start.preferences);
   initCluster(start.members ?? []);
+  listHandlers.renamed = (from, to) => {
+    renameListInQueue(from, to);
+    keepDraft(() => renameListInRoute(from, to));
+  };
   interceptLinks();
   listenForInput();
   render();
@@ -114,13 +105,7 @@ async function run(start: InitialData): Promise<void> {
     inBackground: remindsInBackground,
     onEvent(change, id) {
       if (change) applyEvent(change, isOwnUid);
-      for (const item of change?.items ?? []) {
-        const { op, list, from } = item;
-        if (op === "reminder") void showReminder(item);
-        if (op !== "patch_list" || !from) continue;
-        renameListInQueue(from.list, list);
-        keepDraft(() => renameListInRoute(from.list, list));
-      }
+      for (const item of change?.items ?? []) if (item.op === "reminder") void showReminder(item);
       setLastEventId(id);
     },
     restart() {

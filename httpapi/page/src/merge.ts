@@ -23,10 +23,13 @@ interface Merged {
   conflict: Fields; // the fields that both sides changed, with the local values
 }
 
-/** merge splits a change into fields to send and fields in conflict. It drops fields that already have the new value. */
-export function merge(current: Entry, set: Fields, old: Fields): Merged {
+/**
+ * merge splits a change into fields to send and fields in conflict. It drops fields that already have the new value. A tick of a
+ * repeating to-do names its occurrence by the completion before it. Older pages named it by its date.
+ */
+export function merge(current: Entry, set: Fields, old: Fields, occurrence?: string): Merged {
   const out: Merged = { set: {}, conflict: {} };
-  if (set.done && old.date !== undefined && !same(current.date, old.date)) {
+  if (set.done && (occurrence === undefined ? old.date !== undefined && !same(current.date, old.date) : !same(current.completed, occurrence))) {
     const { done: _, ...rest } = set;
     set = rest; // this occurrence was completed elsewhere
   }

@@ -1,18 +1,20 @@
 // To-do rows: rendering, state classes and keyboard focus.
 
-import { type Row, each, effect, h, icon, setProp, signal, virtualize } from "./view.ts";
+import { type Row, each, effect, h, icon, setProp, signal, untrack, virtualize } from "./view.ts";
 import { focusedKey, isSelecting, recentlyDone, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
-import { conflicts, pendingKeys, rowKey } from "./changes.ts";
-import { due, shortDay, timeText, today } from "./dates.ts";
+import { conflicts, lastAdded, pendingKeys, rowKey } from "./changes.ts";
+import { type Shown, withHold } from "./data/holds.ts";
+import { due, instantText, shortDay, timeText, today } from "./dates.ts";
 import { dragHandle } from "./drag.ts";
 import { pendingLongerThan } from "./cluster.ts";
 import { entryPath, route } from "./route.ts";
-import { addedRemotely, keyOf, lists } from "./store.ts";
+import { addedRemotely, keyOf, lists, mayWrite } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
+import "./ui/rows.css";
 
 export interface RowItem {
-  e: Entry;
+  e: Shown;
   depth?: number; // the subtask level; set only if the list is shown in manual order
   byTime?: boolean; // show the time instead of the day, which is in the heading
   withList?: boolean;
@@ -25,8 +27,11 @@ export function listTitle(list: string): string {
   return owner ? `${title} (${owner})` : title;
 }
 
-/** defaultColour hashes a list name to a colour from 1 to 8. The constants give common names different colours. */
-const defaultColour = (list: string) => ([...list].reduce((sum, letter) => (6 * sum + letter.charCodeAt(0)) % 101, 0) % 8) + 1;
+/** defaultColour returns a colour from 1 to 8. It follows from the id of a list, which ends in a serial number. Older nodes send no id. */
+function defaultColour(list: string): number {
+  const id = lists().get(list)?.id;
+  return ((id ? parseInt(id.slice(-1), 16) + 7 : [...list].reduce((sum, letter) => (6 * sum + letter.charCodeAt(0)) % 101, 0)) % 8) + 1;
+}
 
 /** listDot returns a dot in the colour of a list. */
 export function listDot(list: () => string): HTMLElement {
@@ -40,20 +45,26 @@ export function listDot(list: () => string): HTMLElement {
 
 const icons = (e: Entry): string[] => [...(e.remind?.length ? ["bell"] : []), ...(e.repeat ? ["again"] : []), ...(e.notes ? ["note"] : [])];
 
-/** checkbox returns a native checkbox that shows the priority until it is checked. */
-export function checkbox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Entry): void } {
-  const box = h("input", { type: "checkbox", onchange });
+/** checkbox returns a native checkbox that shows the priority until it is checked. When disabled, it still takes the focus for its row. */
+export function checkbox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Shown): void } {
+  const entry = signal<Shown | undefined>(undefined);
+  const isDisabled = (e = entry()) => e !== undefined && (e.copy === "past" || !mayWrite(e.list));
+  const onclick = (event: MouseEvent) => (event.detail > 1 || isDisabled()) && event.preventDefault(); // a double click ticks once
+  const box = h("input", { type: "checkbox", onclick, "aria-disabled": () => isDisabled() && "true", onchange: (event) => (onchange(event), render()) });
   const face = h("b", { "aria-hidden": "true" });
-  const node = h("span", { class: "tick" }, box, face);
-  return {
-    node,
-    update(e) {
-      box.checked = e.done;
-      setProp(box, "aria-label", e.title);
-      face.replaceChildren(e.done ? icon("tick") : e.priority ? String(e.priority) : "");
-    },
+  const render = () => {
+    const e = entry() && withHold(entry()!);
+    if (!e) return;
+    box.checked = e.done;
+    setProp(box, "aria-label", e.title);
+    if (e.done !== (face.firstElementChild !== null) || !e.done) face.replaceChildren(e.done ? icon("tick") : e.priority ? String(e.priority) : "");
   };
+  effect(render);
+  return { node: h("span", { class: "tick" }, box, face), update: entry.set };
 }
+
+/** doneNote says who completed a to-do, and when. */
+const doneNote = (e: Entry) => (e.done && e.completed ? [h("small", { class: "by" }, [e.completed_by, instantText(e.completed)].filter(Boolean).join(", "))] : []);
 
 function makeRow(): Row<RowItem> {
   let current: RowItem;
@@ -90,7 +101,7 @@ function makeRow(): Row<RowItem> {
       tags.textContent = (e.tags ?? []).map((tag) => "#" + tag).join(" ");
       tick.update(e);
       list.set(e.list);
-      meta.replaceChildren(...icons(e).map(icon), ...(item.withList ? inList : []));
+      meta.replaceChildren(...doneNote(e), ...icons(e).map(icon), ...(item.withList ? inList : []));
     },
   };
 }
@@ -100,11 +111,24 @@ const renderedRows = signal<RowItem[]>([]);
 
 const rowHeight = () => (innerWidth <= 700 ? 48 : 36);
 
+/** reveal scrolls to a row of a list, by its index. */
+function reveal(list: HTMLElement, scroller: HTMLElement, index: number): void {
+  if (index < 0) return;
+  if (list.classList.contains("long")) scroller.scrollTop = list.offsetTop + index * rowHeight() - scroller.clientHeight / 2;
+  else list.children[index]?.scrollIntoView({ block: "nearest" });
+}
+
 /** rowList renders to-dos as rows. Long lists are virtualized. */
 export function rowList(items: () => RowItem[], scroller: HTMLElement, label?: string): HTMLElement {
   const list = h("ul", { class: "list", "aria-label": label });
   const visible = virtualize(list, scroller, items, rowHeight);
-  each(list, () => visible().rows, (s) => rowKey(s.e), makeRow);
+  each(list, () => visible().rows.map((s) => (withHold(s.e) === s.e ? s : { ...s, e: withHold(s.e) })), (s) => rowKey(s.e), makeRow);
+  let added = untrack(lastAdded);
+  effect(() => {
+    if (added === lastAdded()) return;
+    added = lastAdded();
+    queueMicrotask(() => reveal(list, scroller, items().findIndex((s) => rowKey(s.e) === added)));
+  });
   effect(() => {
     const { rows, first, all } = visible();
     list.classList.toggle("long", all > rows.length);

@@ -14,10 +14,19 @@ let name = "todod";
 /** selectDatabase selects the user's database. Users who share a browser must not see or send each other's data. */
 export const selectDatabase = (person: string) => void (name = person ? `todod-${person}` : "todod");
 
-/** deleteDatabase deletes the user's database. */
+/** leave hides the user's data at once, and opens another address. */
+export function leave(url: string): void {
+  document.body.hidden = true;
+  try {
+    sessionStorage.clear();
+  } catch { /* blocked */ }
+  location.replace(url);
+}
+
+/** deleteDatabase deletes the user's database. That also makes the user's other tabs leave. */
 export async function deleteDatabase(): Promise<void> {
-  (await opened)?.close();
-  indexedDB.deleteDatabase(name);
+  (await opened?.catch(() => undefined))?.close();
+  globalThis.indexedDB?.deleteDatabase(name);
 }
 
 function database(): Promise<IDBDatabase> {
@@ -27,7 +36,13 @@ function database(): Promise<IDBDatabase> {
       request.result.createObjectStore("changes");
       request.result.createObjectStore("picture");
     };
-    request.onsuccess = () => resolve(request.result);
+    request.onsuccess = () => {
+      request.result.onversionchange = () => { // the user has signed out in another tab
+        request.result.close();
+        leave("/");
+      };
+      resolve(request.result);
+    };
     request.onerror = () => reject(request.error);
   }));
 }

@@ -2,12 +2,14 @@
 
 import { computed, signal } from "./view.ts";
 import { Unreachable, get, request, resetMinIndex } from "./client.ts";
+import { hold, holds, rowKey } from "./data/holds.ts";
+import { type Change, keyOf, overlayLists } from "./data/queue.ts";
 import type { ChangeEvent } from "./stream.ts";
 import type { Entry, InitialData, Item, List, Preferences } from "./types.ts";
 
 const maxEntries = 20_000; // to-dos loaded in advance; beyond that, a list is loaded when it is opened
 
-export const keyOf = (list: string, id: number | string) => `${list}/${id}`;
+export { keyOf };
 
 const entries = new Map<string, Entry>();
 const tombstones = new Map<string, number>(); // the rev of each deletion, so that an older reply cannot bring the to-do back
@@ -15,10 +17,16 @@ const positions = new Map<string, number>(); // the position of each to-do in it
 const changed = signal(0);
 let changes = 0;
 
-/** The lists, by name. */
-export const lists = signal<Map<string, List>>(new Map());
-/** Lists that were deleted while this page was open. */
-export const trashedLists = signal<ReadonlySet<string>>(new Set());
+/** The lists that the cluster has stored, by name. */
+export const storedLists = signal<Map<string, List>>(new Map());
+/** The waiting changes that create, edit or delete a list. changes.ts sets them. */
+export const listChanges = signal<Change[]>([]);
+/** lists returns the lists by name, with the waiting changes applied. */
+export const lists = computed(() => overlayLists(storedLists(), listChanges()));
+/** mayWrite reports whether the user may change the to-dos of a list. The first to-do creates a missing list, but not another user's. */
+export const mayWrite = (list: string) => (lists().get(list)?.may ?? (list.includes("/") && !lists().has(list) && fullyLoaded() ? "read" : "")) !== "read";
+/** Lists that disappeared while this page was open. The value is true if the user only lost access. */
+export const trashedLists = signal<ReadonlyMap<string, boolean>>(new Map());
 /** Whether all open to-dos have been read. */
 export const fullyLoaded = signal(false);
 /** The keys of to-dos that another client added in the last minute. */
@@ -37,7 +45,7 @@ export const storedEntries = computed(() => {
 export const storedEntry = (list: string, id: number) => entries.get(keyOf(list, id));
 
 /** storedPosition returns the sort key of a to-do within its list. New to-dos sort last. */
-export const storedPosition = (e: Entry) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + (e.id || 1e9);
+export const storedPosition = (e: Entry) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + Math.abs(e.id);
 
 /** putEntry stores a to-do, unless the same or a newer revision is known. */
 export function putEntry(e: Entry): void {
@@ -70,7 +78,7 @@ export function setPosition(e: Entry, position: number): void {
 /** initStore loads the data embedded in the document. */
 export function initStore(start: InitialData): void {
   lastEventId = start.last ?? lastEventId;
-  if (start.lists) lists.set(new Map(start.lists.map((l) => [l.name, l])));
+  if (start.lists) storedLists.set(new Map(start.lists.map((l) => [l.name, l])));
   start.entries?.forEach(putEntry);
   if (start.order) setOrder(start.order, start.entries!.map((e) => e.id));
 }
@@ -101,14 +109,17 @@ export async function readAll(): Promise<void> {
   fullyLoaded.set(true);
 }
 
-async function readLists(): Promise<void> {
+/** readLists reads all lists. It recognises a renamed list by its id. */
+export async function readLists(): Promise<void> {
   const all: List[] = [];
   for (let cursor = ""; ; ) {
     const page: { lists: List[]; next?: string } = await get("/v1/lists", { limit: "1000", ...(cursor && { cursor }) });
     all.push(...page.lists);
     if (!(cursor = page.next ?? "")) break;
   }
-  lists.set(new Map(all.map((l) => [l.name, l])));
+  const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
+  for (const { id, name } of all) if (id && (names.get(id) ?? name) !== name) rename(names.get(id)!, name);
+  storedLists.set(new Map(all.map((l) => [l.name, l])));
 }
 
 const newestRead = new Map<string, symbol>(); // by list; only this read knows the current order
@@ -153,20 +164,33 @@ function rename(from: string, to: string): void {
   for (const e of [...entries.values()]) {
     if (e.list !== from) continue;
     entries.delete(keyOf(from, e.id));
-    entries.set(keyOf(to, e.id), { ...e, list: to });
+    putEntry({ ...e, list: to }); // a newer revision may be known under the new name
     positions.set(keyOf(to, e.id), storedPosition(e));
   }
-  lists.set(new Map([...lists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
+  storedLists.set(new Map([...storedLists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
   touch();
+  listHandlers.renamed(from, to);
+}
+
+/** Callbacks that report changes of lists. main.ts sets them. */
+export const listHandlers = { renamed(_from: string, _to: string): void {} };
+
+/** putList stores a list that a node has returned, or forgets a deleted one. */
+export function putList(name: string, list?: List): void {
+  const all = new Map(storedLists());
+  if (list) all.set(name, list);
+  else all.delete(name);
+  storedLists.set(all);
 }
 
 /** applyToList applies a change to a list itself. */
-function applyToList({ op, list, from }: Item, rev: number): void {
-  const trashed = new Set(trashedLists());
-  if (op === "patch_list" && from) rename(from.list, list);
-  else if (op === "delete_list" || op === "purge_list") {
+function applyToList({ op, list, from, unshared }: Item, rev: number): void {
+  const trashed = new Map(trashedLists());
+  if (op === "patch_list" && from) {
+    if (!storedLists().has(list) || !storedLists().has(from.list)) rename(from.list, list); // otherwise a newer list has the old name
+  } else if (op === "delete_list" || op === "purge_list") {
     for (const e of entries.values()) if (e.list === list) remove(list, e.id, rev);
-    trashed.add(list);
+    trashed.set(list, Boolean(unshared));
   } else if (op === "restore_list" || (op === "share" && !lists().has(list))) {
     for (const key of tombstones.keys()) if (key.startsWith(list + "/")) tombstones.delete(key);
     void readList(list).catch(() => {});
@@ -196,6 +220,7 @@ function mayReorder({ op, entry }: Item): boolean {
 /** applyEvent applies a stored change. isOwnUid reports whether this page added a to-do. */
 export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => boolean): void {
   let listsChanged = false;
+  holdTicked(change.items.map((item) => item.entry));
   for (const item of change.items) {
     if (mayReorder(item)) readOrderSoon(item.list);
     if (!item.id) {
@@ -204,9 +229,17 @@ export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => bool
     } else if (item.entry) applyToEntry(item, isOwnUid);
     else if (item.op === "delete" || item.op === "purge") remove(item.list, item.id, change.rev); // newer nodes may send other operations
     if (item.from?.id && item.op === "move") remove(item.from.list, item.from.id, change.rev);
-    if (item.id && !lists().has(item.list)) listsChanged = true;
+    if (item.id && !storedLists().has(item.list)) listsChanged = true;
   }
   if (listsChanged) void readLists().catch(() => {});
+}
+
+/** holdTicked keeps the rows of to-dos that somebody else has just completed. Call it before storing them. */
+export function holdTicked(todos: (Entry | undefined)[]): void {
+  hold(todos.flatMap((e) => {
+    const known = e?.completed && Date.now() - Date.parse(e.completed) < 60_000 && storedEntry(e.list, e.id);
+    return known && !known.done && known.rev < e.rev && e.completed! > (known.completed ?? "") && !holds().has(rowKey(e)) ? [known] : [];
+  }), false);
 }
 
 function applyToEntry(item: Item, isOwnUid: (uid?: string) => boolean): void {
@@ -230,7 +263,8 @@ export interface Snapshot {
 }
 
 export function takeSnapshot(at: string): Snapshot {
-  return { complete: fullyLoaded(), last: at, lists: [...lists().values()], entries: [...entries.values()].filter((e) => !e.done).slice(0, maxEntries), places: [...positions] };
+  const since = new Date(Date.now() - 86_400_000).toISOString(); // for "done today"
+  return { complete: fullyLoaded(), last: at, lists: [...storedLists().values()], entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries), places: [...positions] };
 }
 
 /** isValidSnapshot reports whether a saved snapshot has the expected shape. */
@@ -244,12 +278,12 @@ const maxMissed = 1000; // changes since the last visit; with more of them it is
 /** canResumeFrom reports whether the stream can bring a snapshot up to date. It may miss events of a renamed list, so names must match. */
 export function canResumeFrom(snap: Snapshot): boolean {
   const [[epochNow, now], [epochThen, then]] = [lastEventId.split("."), snap.last.split(".")];
-  return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.map((l) => l.name).join("/") === [...lists().keys()].join("/");
+  return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.map((l) => l.name).join("/") === [...storedLists().keys()].join("/");
 }
 
 /** resumeFrom loads the to-dos of a snapshot. The stream delivers the later changes. */
 export function resumeFrom(snap: Snapshot): void {
-  loadSnapshot({ ...snap, last: lastEventId, lists: [...lists().values()] });
+  loadSnapshot({ ...snap, last: lastEventId, lists: [...storedLists().values()] });
   fullyLoaded.set(true);
 }
 

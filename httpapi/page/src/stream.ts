@@ -2,6 +2,7 @@
 
 import { effect, signal, until } from "./view.ts";
 import { authHeader, candidates, currentNode, outage, raiseMinIndex, renewToken, sleep, switchToNode } from "./client.ts";
+import { steady } from "./ui/steady.ts";
 import type { Item } from "./types.ts";
 
 const idleTimeout = 15_000; // ms: a node sends something every 10 s
@@ -76,6 +77,7 @@ export function subscribe(subscriber: Subscriber): void {
       };
       for await (const batch of lines(res.body)) {
         resetWatchdog();
+        await steady();
         batch.forEach(parseLine);
       }
       return true;

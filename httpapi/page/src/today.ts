@@ -1,13 +1,14 @@
 // The Today and Upcoming screens.
 
 import { computed, each, h } from "./view.ts";
-import { moveAllToToday, recentlyDone } from "./actions.ts";
+import { moveAllToToday } from "./actions.ts";
 import { addField } from "./add_field.ts";
-import { entries, rowKey } from "./changes.ts";
+import { entries } from "./changes.ts";
+import { doneAs, withHold } from "./data/holds.ts";
 import { addDays, dayAt, due, fullDay, longDay, mondayOf, today } from "./dates.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller, section } from "./screen.ts";
 import { route } from "./route.ts";
-import { fullyLoaded, lists } from "./store.ts";
+import { fullyLoaded, lists, mayWrite } from "./store.ts";
 import { grid } from "./calendar.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
@@ -21,8 +22,11 @@ const rangeTabs = (first: string, path: string, on: string) => [
 const hasStarted = (e: Entry) => !e.start || e.start <= today();
 const withList = (byTime: boolean) => (e: Entry) => ({ e, withList: true, byTime });
 
+/** dated returns the to-dos that have a row under their day. */
+const dated = computed(() => entries().filter((e) => e.date && isListed(e)).map(withHold));
+
 /** dueToday returns the to-dos that are due today or overdue. */
-export const dueToday = computed(() => entries().filter((e) => e.date && isListed(e) && hasStarted(e) && due(e).day <= today()).sort(byTime));
+export const dueToday = computed(() => dated().filter((e) => hasStarted(e) && due(e).day <= today()).sort(byTime));
 
 /** sharedText returns the text that another app sent through the Web Share Target API. */
 function sharedText(): string {
@@ -36,7 +40,8 @@ export function todayScreen(): ScreenSpec {
   const rows = scroller();
   const overdue = computed(() => dueToday().filter((e) => due(e).day < today()));
   const todays = computed(() => dueToday().filter((e) => due(e).day === today()));
-  const done = computed(() => entries().filter((e) => e.done && e.completed && dayAt(e.completed) === today() && !recentlyDone().has(rowKey(e))));
+  const done = computed(() => entries().filter((e) => e.completed && dayAt(e.completed) === today()).flatMap(doneAs));
+  const movable = () => overdue().filter((e) => !e.done && mayWrite(e.list));
   const overdueRows = computed(() => overdue().map(withList(false)));
   const todayRows = computed(() => todays().map(withList(true)));
   const doneRows = computed(() => done().map(withList(false)));
@@ -45,7 +50,7 @@ export function todayScreen(): ScreenSpec {
     return t.nothingToday(openEntries().filter((e) => due(e).day === addDays(today(), 1)).length);
   };
   rows.append(
-    section(rows, t.Overdue, overdueRows, h("button", { onclick: () => moveAllToToday(overdue().filter((e) => !e.done)) }, t.moveAll)),
+    section(rows, t.Overdue, overdueRows, h("button", { hidden: () => movable().length === 0, onclick: () => moveAllToToday(movable()) }, t.moveAll)),
     section(rows, t.Today, todayRows),
     emptyState(() => dueToday().length > 0, emptyText),
     collapsible(rows, t.doneToday, () => done().length, doneRows),
@@ -61,7 +66,7 @@ export function todayScreen(): ScreenSpec {
 }
 
 /** upcoming returns the to-dos that are due after today. */
-export const upcoming = computed(() => entries().filter((e) => e.date && isListed(e) && due(e).day > today()).sort(byTime));
+export const upcoming = computed(() => dated().filter((e) => due(e).day > today()).sort(byTime));
 
 /** The Monday from which Upcoming groups by week instead of by day. It is more than 14 days away. */
 const firstWeek = computed(() => mondayOf(addDays(today(), 21)));

@@ -27,17 +27,20 @@ export interface Entry extends Fields {
   uid?: string;
   due?: string;
   completed?: string;
+  completed_by?: string;
   created?: string;
 }
 
 export interface List {
   name: string;
+  id?: string; // it outlasts a rename; older nodes do not send it
   entries: number;
   open: number;
   rev: number;
   title?: string;
   colour?: string;
   archived?: boolean;
+  shared?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
   may?: "read" | "write" | "own"; // the user's access to a shared list
   deleted?: string;
@@ -70,6 +73,7 @@ export interface Item {
   id?: number;
   entry?: Entry;
   from?: { list: string; id?: number };
+  unshared?: boolean; // of delete_list: the user only lost access
   reminder?: { at: string; date?: string };
 }
 

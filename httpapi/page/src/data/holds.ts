@@ -1,0 +1,57 @@
+// Holds: a row that was just ticked stays in place and ticked for a moment, whoever ticked it.
+
+import type { Entry } from "../types.ts";
+import { steady } from "../ui/steady.ts";
+import { signal } from "../view.ts";
+import { keyOf } from "./queue.ts";
+
+const holdTime = { mine: 5000, theirs: 3000 }; // ms
+
+/** The uids of the to-dos that this page added. */
+export const ownUids = new Set<string | undefined>();
+
+/** A Shown is a to-do as a row shows it. A repeating to-do stays open, so its completed occurrence is a copy. */
+export interface Shown extends Entry {
+  copy?: "held" | "past"; // in place of the to-do, or among the done ones
+}
+
+/** rowKey identifies a row before and after its to-do gets its id. */
+export const rowKey = (e: Shown): string =>
+  (e.uid && ownUids.has(e.uid) ? e.uid : keyOf(e.list, e.id)) + (e.copy === "past" ? "/done" : "");
+
+interface Hold {
+  before: Entry; // the to-do before the tick
+  mine: boolean;
+}
+
+/** The holds, by row key. */
+export const holds = signal<ReadonlyMap<string, Hold>>(new Map());
+
+/** hold keeps the rows of to-dos that are being completed. */
+export function hold(todos: Entry[], mine: boolean): void {
+  if (todos.length === 0) return;
+  const added = new Map(todos.map((before) => [rowKey(before), { before, mine }]));
+  holds.set(new Map([...holds(), ...added]));
+  const release = async (): Promise<void> => {
+    await steady();
+    holds.set(new Map([...holds()].filter(([key, one]) => added.get(key) !== one)));
+  };
+  setTimeout(release, mine ? holdTime.mine : holdTime.theirs);
+}
+
+/** withHold returns the occurrence that was just completed in place of a repeating to-do, and otherwise the to-do. */
+export function withHold(e: Shown): Shown {
+  const before = holds().size > 0 && e.repeat && !e.done && holds().get(rowKey(e))?.before;
+  if (!before || (e.completed ?? "") <= (before.completed ?? "")) return e;
+  const { date, time, tz, due, start } = before;
+  return { ...e, date, time, tz, due, start, done: true, copy: "held" };
+}
+
+/** doneAs returns the row of a to-do among the done ones, if it has one. That of a repeating to-do is its last occurrence. */
+export function doneAs(e: Entry): Shown[] {
+  if (!(e.done || (e.repeat && e.completed)) || holds().has(rowKey(e))) return [];
+  return [e.done ? e : { ...e, done: true, date: undefined, time: undefined, copy: "past" }];
+}
+
+/** isTheirTick reports whether somebody else has just ticked a to-do. A tap on it was meant to tick it too. */
+export const isTheirTick = (e: Shown): boolean => e.done && holds().get(rowKey(e))?.mine === false;

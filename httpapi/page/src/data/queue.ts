@@ -1,0 +1,226 @@
+// The rules of the queue as pure functions: how waiting changes are shown, how they follow their lists and to-dos, and what is sent.
+
+import { merge } from "../merge.ts";
+import type { Entry, Fields, List, ListFields, Place } from "../types.ts";
+
+export const keyOf = (list: string, id: number | string): string => `${list}/${id}`;
+
+/** One command of a batch. A negative id is provisional: it names a to-do that an earlier change adds or moves. */
+export interface Edit {
+  op: "patch" | "delete" | "place" | "move" | "restore" | "add";
+  list: string;
+  id: number;
+  uid?: string; // of a to-do that this page added
+  set?: Fields;
+  old?: Fields;
+  etag?: string; // of the to-do that the user saw
+  occurrence?: string; // of a tick: when the user saw the repeating to-do last completed, "" for never
+  place?: Place;
+  to?: string;
+  as?: number; // of a move: the provisional id in the other list
+}
+
+/** A typed line that becomes a to-do. */
+export interface QuickAdd {
+  list: string;
+  text: string;
+  literal: string[];
+  shown: Fields; // displayed until the to-do is stored
+  day?: string; // the default date
+  parent?: number;
+}
+
+/** A change to a list itself. */
+export interface ListEdit {
+  op: "add" | "patch" | "delete" | "restore";
+  list: string;
+  set?: ListFields;
+  as?: string; // the name to restore it under, if its own is taken
+}
+
+/**
+ * A queued change. It has one of typed, edits, whole and undo. It is stored in IndexedDB, so its field names must not
+ * change, and a new field must be optional.
+ */
+export interface Change {
+  key: string; // the idempotency key
+  uid?: string; // of the typed to-do, if that is not the key
+  n: number; // the position in the queue; negated, the provisional id of the typed to-do
+  at: string;
+  says: string; // a description for the user
+  person?: string; // the id of the user who made it
+  lists?: [name: string, id: string][]; // the lists that it changes; the id is "" if it is unknown
+  scope?: "occurrence" | "series"; // what a new date of a repeating to-do moves
+  typed?: QuickAdd;
+  edits?: Edit[];
+  whole?: ListEdit;
+  undo?: string; // the key of the change that it undoes
+  rev?: number; // of the change that it undoes
+  body?: unknown; // the request body, once sent; a retry with the same key must repeat it
+  epoch?: string; // the store's epoch when the change was made
+  stuck?: string; // why the change is blocked until the user retries or discards it
+  refusedParent?: boolean; // a retry adds the typed to-do at the top level
+  kind?: "clash" | "lost" | "backup"; // others changed the same fields, deleted the to-do, or restored a backup
+}
+
+export const uidOf = (c: Change): string => c.uid ?? c.key;
+
+/** inEffect returns the changes that the user expects to see: neither blocked nor undone. */
+export function inEffect(queue: Change[]): Change[] {
+  const undone = new Set(queue.map((c) => c.undo));
+  return queue.filter((c) => !c.stuck && !c.undo && !undone.has(c.key));
+}
+
+const drafts = new WeakMap<QuickAdd, Entry>();
+
+/** draftOf returns the placeholder to-do for a typed line. It is cached, so that its row is not rendered again. */
+function draftOf(c: Change, typed: QuickAdd): Entry {
+  const { list, text: title, shown, parent } = typed;
+  const e = drafts.get(typed) ?? { title, done: false, ...shown, parent, list, id: -c.n, rev: 0, uid: uidOf(c) };
+  drafts.set(typed, e);
+  return e;
+}
+
+/** A Deletion is a to-do whose deletion is not stored yet. */
+export type Deletion = Entry & { deleted: string };
+
+/** overlayEntries applies changes to the stored to-dos. */
+export function overlayEntries(stored: Entry[], changes: Change[]): { entries: Entry[]; deleted: Deletion[] } {
+  if (changes.length === 0) return { entries: stored, deleted: [] };
+  const all = new Map(stored.map((e) => [keyOf(e.list, e.id), e]));
+  const wanted = new Set(changes.flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]));
+  const uids = new Map(stored.filter((e) => e.uid && wanted.has(e.uid)).map((e) => [e.uid, keyOf(e.list, e.id)]));
+  const deleted = new Map<string, Deletion>();
+  const moved = new Set<string>();
+  const deletedLists = new Set<string>();
+  const put = (e: Entry): void => {
+    all.set(keyOf(e.list, e.id), e);
+    if (e.uid) uids.set(e.uid, keyOf(e.list, e.id));
+  };
+  for (const c of changes) {
+    if (c.typed && !uids.has(uidOf(c))) put(draftOf(c, c.typed));
+    if (c.whole?.op === "delete") deletedLists.add(c.whole.list);
+    if (c.whole?.op === "restore") deletedLists.delete(c.whole.list);
+    for (const { op, list, id, uid, set, to, as } of c.edits ?? []) {
+      const key = uids.get(uid) ?? keyOf(list, id);
+      const e = all.get(key);
+      if (!e) continue;
+      if (op === "patch") {
+        const completed = set?.done && !e.done && { completed: c.at, completed_by: undefined };
+        all.set(key, { ...e, ...set, ...(set?.date && { due: undefined }), ...completed });
+      }
+      if (op === "delete") deleted.set(key, { ...e, deleted: c.at });
+      if (op === "restore") deleted.delete(key);
+      if (op === "move" && to && to !== e.list) {
+        moved.add(key);
+        put({ ...e, list: to, id: as ?? -c.n, parent: undefined });
+      }
+    }
+  }
+  const leaves = (e: Entry | undefined, depth = 0): boolean => {
+    if (!e || depth > 5) return false;
+    const key = keyOf(e.list, e.id);
+    if (deleted.has(key) || moved.has(key) || deletedLists.has(e.list)) return true;
+    return Boolean(e.parent) && leaves(all.get(keyOf(e.list, e.parent ?? 0)), depth + 1); // subtasks go with their parent
+  };
+  const entries = [...all.values()];
+  const shrinks = deleted.size + moved.size + deletedLists.size > 0;
+  return { entries: shrinks ? entries.filter((e) => !leaves(e)) : entries, deleted: [...deleted.values()].reverse() };
+}
+
+/** overlayLists applies changes to the stored lists. A list keeps its name until the rename is stored. */
+export function overlayLists(stored: Map<string, List>, changes: Change[]): Map<string, List> {
+  let all = stored;
+  for (const { whole, typed } of changes) {
+    const name = whole?.list ?? typed?.list ?? "";
+    const list = all.get(name);
+    const creates = !list && (whole ? whole.op === "add" : typed && !name.includes("/"));
+    if (!creates && !(whole && list)) continue;
+    if (all === stored) all = new Map(stored);
+    const { name: newName, ...set } = whole?.set ?? {};
+    const title = set.title || newName || list?.title;
+    if (whole?.op === "delete") all.delete(name);
+    else all.set(name, { entries: 0, open: 0, rev: 0, ...list, ...set, name, title });
+  }
+  return all;
+}
+
+/** listsOf returns the names and ids of the lists that a change needs. */
+export function listsOf(c: Partial<Change>, lists: Map<string, List>): [string, string][] {
+  const whole = c.whole?.op === "patch" || c.whole?.op === "delete" ? c.whole.list : undefined;
+  const names = new Set([c.typed?.list, whole, ...(c.edits ?? []).flatMap((edit) => [edit.list, edit.to])]);
+  return [...names].flatMap((name) => (name ? [[name, lists.get(name)?.id ?? ""] as [string, string]] : []));
+}
+
+/** renamed returns a change that names a list by its new name. */
+export function renamed(c: Change, from: string, to: string): Change {
+  const name = (list: string): string => (list === from ? to : list);
+  return {
+    ...c,
+    lists: c.lists?.map(([list, id]) => [name(list), id]),
+    typed: c.typed?.list === from ? { ...c.typed, list: to } : c.typed,
+    edits: c.edits?.map((edit) => ({ ...edit, list: name(edit.list), to: edit.to && name(edit.to) })),
+    whole: c.whole && c.whole.op !== "add" ? { ...c.whole, list: name(c.whole.list) } : c.whole,
+  };
+}
+
+/** followed returns a change that names its lists as they are called now. If none was renamed, that is c itself. */
+export function followed(c: Change, lists: Map<string, List>): Change {
+  let now = c;
+  for (const [name, id] of c.lists ?? []) {
+    const list = id && lists.get(name)?.id !== id && [...lists.values()].find((l) => l.id === id);
+    if (list) now = renamed(now, name, list.name);
+  }
+  return now;
+}
+
+/** references returns the ids of all to-dos that a change names. */
+export function references({ typed, edits = [] }: Change): (number | undefined)[] {
+  return [typed?.parent, ...edits.flatMap(({ id, set, place }) => [id, set?.parent, place?.before, place?.after])];
+}
+
+/** withIds returns a change in which provisional ids are replaced by the ids that the cluster gave. */
+export function withIds(c: Change, ids: Map<number | undefined, number>): Change {
+  const replace = <T extends object | undefined>(fields: T): T =>
+    fields &&
+    (Object.fromEntries(
+      Object.entries(fields).map(([name, value]) => [
+        name,
+        (/^(id|parent|before|after)$/.test(name) && ids.get(value)) || value,
+      ]),
+    ) as T);
+  const edits = c.edits?.map((e) => ({ ...replace(e), set: replace(e.set), old: replace(e.old), place: replace(e.place) }));
+  return { ...c, typed: replace(c.typed), edits };
+}
+
+/** A Plan is a batch after the merge with the current to-dos. Each command has the index of its edit. */
+export interface Plan {
+  commands: object[];
+  edits: Edit[];
+  clashes: Edit[]; // fields that others changed too
+}
+
+/** planBatch merges edits with the current to-dos. If a to-do is not loaded, the node checks that it is still as the user saw it. */
+export function planBatch(edits: Edit[], find: (edit: Edit) => Entry | undefined): Plan {
+  const plan: Plan = { commands: [], edits: [], clashes: [] };
+  const patched = new Set<string>();
+  for (const edit of edits) {
+    const current = edit.op === "add" ? undefined : find(edit);
+    const { op, place, to, old } = edit;
+    const { list, id } = current ?? edit;
+    if (op !== "patch") {
+      plan.edits.push(edit);
+      plan.commands.push(op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to });
+      continue;
+    }
+    const mine = edit.set ?? {};
+    const { set, conflict } = current && old ? merge(current, mine, old, edit.occurrence) : { set: mine, conflict: {} };
+    if (Object.keys(conflict).length) plan.clashes.push({ op, list, id, set: conflict });
+    if (Object.keys(set).length === 0) continue;
+    const etag = old && !patched.has(keyOf(list, id)) && (current ?? edit).etag;
+    patched.add(keyOf(list, id));
+    plan.edits.push({ ...edit, set });
+    plan.commands.push({ op, list, id, ...set, if_match: etag ? `"${etag}"` : undefined });
+  }
+  return plan;
+}

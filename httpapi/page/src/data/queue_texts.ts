@@ -1,0 +1,31 @@
+// The UI strings about waiting changes, ticks and rights.
+
+import { texts as choose } from "../ui/texts.ts";
+
+const en = {
+  readOnly: "You may only read this list.",
+  nothingDone: "Nothing is done yet.",
+  listDeleted: (owner: string): string => `${owner} has deleted this list.`,
+  neverStored: (what: string): string => `Left out, because its to-do was not stored. ${what}`,
+  postponed: (title: string): string => `${title}: only this time`,
+  everyTime: "Every time",
+  needsNode: (id: string): string => `Only node ${id} can do this for this page, and it does not answer. Try again later.`,
+  unreachable: "No node in reach",
+  trashOffline: "The rest of the trash needs a connection.",
+  homeScreen: "For reminders on an iPhone or iPad, tap Share, then Add to Home Screen, and open todod from there.",
+};
+
+const de: typeof en = {
+  readOnly: "Du darfst diese Liste nur lesen.",
+  nothingDone: "Noch ist nichts erledigt.",
+  listDeleted: (owner) => `${owner} hat diese Liste gelöscht.`,
+  neverStored: (what) => `Ausgelassen, weil die Aufgabe nicht gespeichert wurde. ${what}`,
+  postponed: (title) => `${title}: nur dieses Mal`,
+  everyTime: "Jedes Mal",
+  needsNode: (id) => `Das kann für diese Seite nur Knoten ${id}, und er antwortet nicht. Versuch es später noch einmal.`,
+  unreachable: "Kein Knoten erreichbar",
+  trashOffline: "Der Rest des Papierkorbs braucht eine Verbindung.",
+  homeScreen: "Für Erinnerungen auf iPhone oder iPad: Tipp auf Teilen, dann auf Zum Home-Bildschirm, und öffne todod dort.",
+};
+
+export const texts = choose(en, de);
