@@ -1,15 +1,88 @@
-// The screen for import and export.
+// The screen for import, export and backup.
 
+import { isAdmin } from "../data/role.ts";
+import { download } from "../data/transfer.ts";
+import { zone } from "../dates.ts";
+import { t } from "../messages.ts";
+import { orderedLists } from "../preferences.ts";
+import { route } from "../route.ts";
+import { listTitle } from "../row.ts";
 import type { ScreenSpec } from "../screen.ts";
-import { texts } from "../ui/texts.ts";
-import { h } from "../view.ts";
-import { settingsScreen } from "./settings.ts";
+import { mayWrite } from "../sharing.ts";
+import { effect, h, signal, untrack } from "../view.ts";
+import { choice, labelled, submitTo, task } from "./controls.ts";
+import { importSection } from "./import.ts";
+import { text } from "./import_texts.ts";
+import { section, settingsScreen } from "./settings.ts";
 
-const t = texts(
-  { title: "Import and export", help: "Use the command line: todo import, todo export" },
-  { title: "Import und Export", help: "Benutze die Kommandozeile: todo import, todo export" },
-);
+function exportSection(first = ""): HTMLElement {
+  const chosen = signal(first);
+  const list = choice("list", [], "", chosen.set);
+  effect(() => {
+    const all = orderedLists().map((l) =>
+      h("option", { value: l.name }, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")),
+    );
+    list.replaceChildren(h("option", { value: "" }, text.allLists), ...all);
+    list.value = untrack(chosen);
+    list.selectedIndex = Math.max(0, list.selectedIndex);
+    chosen.set(list.value);
+  });
+  const format = choice("format", Object.entries(text.formats), "json");
+  effect(() => {
+    format.disabled = !chosen();
+    if (format.disabled) format.value = "json";
+  });
+  const path = () =>
+    chosen()
+      ? `/v1/lists/${encodeURIComponent(chosen())}/export?${new URLSearchParams({ format: format.value, tz: zone })}`
+      : "/v1/export";
+  const job = task();
+  const form = h(
+    "form",
+    { class: "line export", onsubmit: submitTo(job, () => download(path())) },
+    labelled(t.list, list),
+    labelled(text.format, format),
+  );
+  form.append(h("button", { class: "button" }, text.download));
+  return section(
+    text.export,
+    form,
+    h("small", { hidden: () => chosen() !== "" }, text.exportHelp),
+    h("progress", { "aria-label": text.download, hidden: () => !job.running() }),
+    job.error,
+  );
+}
+
+function backupSection(): HTMLElement {
+  const job = task();
+  const button = h(
+    "button",
+    { class: "button backup", onclick: () => job.run(() => download("/v1/backup")) },
+    text.downloadBackup,
+  );
+  const bar = h("progress", { "aria-label": text.downloadBackup, hidden: () => !job.running() });
+  return section(text.backup, h("p", { class: "soft" }, text.backupHelp), button, bar, job.error);
+}
 
 export function screen(): ScreenSpec {
-  return settingsScreen("import-export", t.title, h("p", {}, t.help));
+  const list = route().query.get("list") ?? undefined;
+  const importer = importSection(list && mayWrite(list) ? list : undefined);
+  const spec = settingsScreen("controls", text.title, importer.node, exportSection(list), isAdmin() && backupSection());
+  acceptDrops(spec.rows, importer.take);
+  return spec;
+}
+
+function acceptDrops(area: HTMLElement, take: (files: FileList) => void): void {
+  area.addEventListener("dragover", (event) => {
+    if (!event.dataTransfer?.types.includes("Files")) return;
+    event.preventDefault();
+    area.classList.add("over");
+  });
+  area.addEventListener("dragleave", () => area.classList.remove("over"));
+  area.addEventListener("drop", (event) => {
+    if (!event.dataTransfer?.files.length) return;
+    event.preventDefault();
+    area.classList.remove("over");
+    take(event.dataTransfer.files);
+  });
 }

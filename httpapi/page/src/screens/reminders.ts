@@ -1,15 +1,264 @@
-// The screen for reminders.
+// The screen for reminders: what rings next, the defaults, the targets and the failed messages.
 
-import type { ScreenSpec } from "../screen.ts";
-import { texts } from "../ui/texts.ts";
-import { h } from "../view.ts";
-import { settingsScreen } from "./settings.ts";
+import { request } from "../client.ts";
+import { problemText } from "../data/problems.ts";
+import { reminderText } from "../dates.ts";
+import { t } from "../messages.ts";
+import { preferences, updatePreferences } from "../preferences.ts";
+import { allowReminders, mute, pushEnabled } from "../reminders.ts";
+import { entryPath } from "../route.ts";
+import { listTitle } from "../row.ts";
+import { renderKeyed, type ScreenSpec } from "../screen.ts";
+import { toast } from "../toast.ts";
+import type { Preferences } from "../types.ts";
+import { each, effect, h, onCleanup, signal } from "../view.ts";
+import { choice, hideWhen, labelled, send, type Task, task } from "./controls.ts";
+import { text } from "./reminders_texts.ts";
+import { section, settingsScreen } from "./settings.ts";
+import { targetForm } from "./target_form.ts";
 
-const t = texts(
-  { title: "Reminders", help: "The command line chooses where reminders go. See: todo help" },
-  { title: "Erinnerungen", help: "Die Kommandozeile bestimmt, wohin Erinnerungen gehen. Siehe: todo help" },
-);
+declare module "../types.ts" {
+  interface Preferences {
+    remind_at?: string;
+    default_remind?: string;
+  }
+}
+
+interface Target {
+  id: string;
+  kind: string;
+  address: string;
+  off?: string;
+  last_tried?: string;
+  last_error?: string;
+}
+
+interface Undelivered {
+  target: string;
+  titles: string[];
+  error: string;
+  given_up?: string;
+  next_try?: string;
+}
+
+interface Reminders {
+  targets: Target[];
+  next: { list: string; id: number; title: string; at: string }[];
+  failed: Undelivered[];
+  waiting?: Undelivered[];
+  muted: string[];
+  utc?: string[];
+  push_warning?: string;
+}
+
+/** The state of the screen. */
+interface Model {
+  all(): Reminders | undefined;
+  /** Whether the cluster is at version 2, which records results and has tests and a default reminder. */
+  current(): boolean;
+  refresh(): Promise<void>;
+  error(): string;
+}
+
+const pollEvery = { waiting: 500, idle: 10_000 }; // ms; events do not report deliveries
+
+function follow(): Model {
+  const [all, current, error] = [signal<Reminders | undefined>(undefined), signal(false), signal("")];
+  let [timer, reads, open] = [0, 0, true];
+  const refresh = async () => {
+    const read = ++reads;
+    clearTimeout(timer);
+    const reply = await request("GET", "/v1/reminders", { timeout: 5000 }).catch(() => undefined);
+    if (read !== reads || !open) return;
+    error.set(reply?.status === 200 ? "" : reply ? problemText(reply.body) : t.offline(0));
+    if (reply?.status === 200) {
+      current.set(Number(reply.header("Todod-Cluster-Version")) >= 2);
+      all.set(reply.body as Reminders);
+    }
+    const waiting = current() && !document.hidden && all()?.targets.some((target) => !target.last_tried && !target.off);
+    fastPolls = waiting ? fastPolls + 1 : 0; // a target of version 1 has no result until its next message
+    timer = window.setTimeout(refresh, waiting && fastPolls < 30 ? pollEvery.waiting : pollEvery.idle);
+  };
+  let fastPolls = 0;
+  onCleanup(() => {
+    open = false;
+    clearTimeout(timer);
+  });
+  void refresh();
+  const refreshNow = () => {
+    fastPolls = 0;
+    return refresh();
+  };
+  return { all, current, refresh: refreshNow, error };
+}
+
+/** whenChanged fills a list again when its data differs. */
+function whenChanged<T>(name: string, items: () => T[], row: (item: T) => HTMLElement): HTMLElement {
+  const list = h("ul", { class: name });
+  renderKeyed(
+    list,
+    () => JSON.stringify(items()),
+    () => items().map(row),
+  );
+  return list;
+}
+
+function upcoming({ all, refresh }: Model): HTMLElement {
+  const next = whenChanged(
+    "next",
+    () => all()?.next ?? [],
+    (r) =>
+      h(
+        "li",
+        {},
+        h("a", { class: "link", href: entryPath(r.list, r.id), "data-entry": "true", dir: "auto" }, r.title),
+        h("small", {}, `${reminderText(r.at)} · ${listTitle(r.list)}`),
+      ),
+  );
+  const muted = whenChanged(
+    "muted",
+    () => all()?.muted ?? [],
+    (list) =>
+      h(
+        "li",
+        {},
+        h("span", { class: "soft" }, text.muted(listTitle(list))),
+        h("button", { class: "link", onclick: () => mute(list, false).then(refresh) }, text.unmute),
+      ),
+  );
+  const none = h("p", { class: "soft", hidden: () => all()?.next.length !== 0 }, text.noNext);
+  const utc = h("p", { class: "note", hidden: () => !all()?.utc?.length }, () =>
+    text.inUTC((all()?.utc ?? []).map(listTitle).join(", ")),
+  );
+  return section(text.next, next, none, utc, muted);
+}
+
+const usualOffsets = ["PT0S", "-PT5M", "-PT10M", "-PT15M", "-PT30M", "-PT1H", "-PT2H", "-P1D"];
+
+function defaults({ current, refresh }: Model): HTMLElement {
+  const save = async (change: Partial<Preferences>) => {
+    toast((await updatePreferences(change)) || text.saved);
+    await refresh();
+  };
+  const timed = choice("default-remind", [["", text.noReminder]], "", (value) => save({ default_remind: value }));
+  const allDay = h("input", { name: "remind-at", type: "time" });
+  let timer = 0;
+  allDay.addEventListener("change", () => {
+    clearTimeout(timer); // each typed digit is a change
+    timer = window.setTimeout((value: string) => value && save({ remind_at: value }), 600, allDay.value);
+  });
+  effect(() => {
+    const { default_remind: chosen = "", remind_at: at } = preferences();
+    const offsets = [...new Set([...usualOffsets, chosen])].filter(Boolean);
+    timed.replaceChildren(timed.options[0], ...offsets.map((value) => h("option", { value }, reminderText(value))));
+    timed.value = chosen;
+    timed.disabled = !current();
+    if (document.activeElement !== allDay) allDay.value = at || "09:00";
+  });
+  return section(
+    text.defaults,
+    h("div", { class: "line" }, labelled(text.timed, timed), labelled(text.allDay, allDay)),
+  );
+}
+
+/** nameOf returns the address of a target. That of a webhook or a browser is a secret, and long, so only its host is shown. */
+function nameOf({ kind, address }: Target): string {
+  const host = /^https?:\/\/([^/?#]*)/.exec(address)?.[1] ?? address;
+  return kind === "push" ? `${text.browser} (${host})` : kind === "webhook" ? `Webhook (${host})` : address;
+}
+
+function stateOf(target: Target, current: boolean): (string | HTMLElement)[] {
+  const error = target.off || target.last_error;
+  if (error)
+    return [h("span", { class: "late" }, target.off ? text.off : text.failing, " ", h("span", { lang: "en" }, error))];
+  return [target.last_tried ? text.arrived(reminderText(target.last_tried)) : current ? text.sending : ""];
+}
+
+function targetRows(model: Model, job: Task): HTMLElement {
+  const rows = h("ul", { class: "targets" });
+  const make = (target: Target) => {
+    const [path, name] = [`/v1/reminders/targets/${target.id}`, nameOf(target)];
+    const action = (label: string, method: string, to: string) =>
+      h(
+        "button",
+        {
+          class: "link",
+          "aria-label": `${label}: ${name}`,
+          onclick: () => job.run(() => send(method, to).then(model.refresh)),
+        },
+        label,
+      );
+    const state = h("small", { role: "status" });
+    const test = action(text.test, "POST", `${path}/test`);
+    const update = (now: Target) => {
+      test.hidden = !model.current();
+      const next = h("span", {}, ...stateOf(now, model.current()));
+      if (next.textContent !== state.textContent) state.replaceChildren(next);
+    };
+    return {
+      node: h("li", {}, h("div", {}, h("span", {}, name), state), test, action(text.remove, "DELETE", path)),
+      update,
+    };
+  };
+  each(
+    rows,
+    () => model.all()?.targets ?? [],
+    (target) => target.id,
+    make,
+  );
+  return rows;
+}
+
+function targets(model: Model): HTMLElement {
+  const job = task();
+  const none = h("p", { class: "soft", hidden: () => model.all()?.targets.length !== 0 }, text.noTargets);
+  const here = h(
+    "button",
+    {
+      class: "button",
+      hidden: () => pushEnabled() || !globalThis.Notification,
+      onclick: () => allowReminders().then(model.refresh),
+    },
+    t.remindHere,
+  );
+  const hasBrowsers = () => model.all()?.targets.some((target) => target.kind === "push");
+  const warning = h("small", { lang: "en", hidden: () => !hasBrowsers() }, () => model.all()?.push_warning ?? "");
+  return section(text.targets, targetRows(model, job), none, job.error, here, warning, targetForm(model.refresh));
+}
+
+const maxFailures = 50; // shown, the newest first
+
+function failures({ all, refresh }: Model): HTMLElement {
+  const messages = () => [...(all()?.waiting ?? []), ...(all()?.failed ?? []).toReversed()].slice(0, maxFailures);
+  const row = (m: Undelivered) => {
+    const target = all()?.targets.find(({ id }) => id === m.target);
+    const when = m.given_up ? text.givenUp(reminderText(m.given_up)) : text.nextTry(reminderText(m.next_try ?? ""));
+    const about = h("small", {}, target ? `${nameOf(target)}: ` : "", h("span", { lang: "en" }, m.error));
+    return h(
+      "li",
+      {},
+      h("div", {}, h("span", { dir: "auto" }, m.titles.join(", ") || text.testMessage), about),
+      h("small", {}, when),
+    );
+  };
+  const job = task();
+  const retry = () => job.run(() => send("POST", "/v1/reminders/retry").then(refresh));
+  const again = h("button", { class: "button", hidden: () => !all()?.failed.length, onclick: retry }, text.sendAgain);
+  const box = section(text.failed, whenChanged("failed", messages, row), again, job.error);
+  hideWhen(box, () => messages().length === 0);
+  return box;
+}
 
 export function screen(): ScreenSpec {
-  return settingsScreen("reminders", t.title, h("p", {}, t.help));
+  const model = follow();
+  const error = h("p", { class: "late", role: "alert" }, model.error);
+  return settingsScreen(
+    "controls",
+    text.title,
+    error,
+    targets(model),
+    failures(model),
+    upcoming(model),
+    defaults(model),
+  );
 }

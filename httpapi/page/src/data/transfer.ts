@@ -1,0 +1,139 @@
+// Uploads, downloads, and the undo of an import. Files can be large, so none of this goes through the queue of changes.
+
+import { authHeader, clusterVersion, currentNode, newKey, renewToken, request } from "../client.ts";
+import type { Fields } from "../types.ts";
+
+export interface ImportColumn {
+  file?: string;
+  name: string;
+  position?: number;
+  field?: string;
+  values: number;
+  example?: string;
+  remark?: string;
+}
+
+export interface ImportLine {
+  line: number;
+  did: string;
+  remarks?: string[];
+  file?: string;
+  list?: string;
+  preview?: Fields;
+}
+
+export interface ImportReport {
+  list: string;
+  added: number;
+  changed: number;
+  left: number;
+  refused: number;
+  skipped: number;
+  revs?: number[];
+  lines: ImportLine[];
+  program?: string;
+  columns?: ImportColumn[];
+  lists?: { name: string; entries: number; created?: boolean }[];
+  remarks?: string[];
+  needs?: string;
+}
+
+export interface ImportProgress {
+  running: boolean;
+  handled: number;
+  total?: number;
+}
+
+/** The outcome of an upload. An import that broke off has both fields. */
+export interface ImportResult {
+  report?: ImportReport;
+  error?: unknown;
+}
+
+/** fetchFile sends one request without a time limit to a node that has just answered. */
+async function fetchFile(
+  path: string,
+  init: RequestInit = {},
+  headers: Record<string, string> = {},
+): Promise<Response> {
+  // While the cluster is being upgraded, only the page's own node is known to have these routes.
+  const origin = (await clusterVersion()) >= 2 ? currentNode() : location.origin;
+  const send = () =>
+    fetch(origin + path, { ...init, headers: { ...authHeader(), ...headers }, cache: "no-store", credentials: "omit" });
+  const reply = await send();
+  return reply.status === 401 && (await renewToken()) ? send() : reply;
+}
+
+/** problemOf returns the Problem of a reply. A proxy may answer without one. */
+const problemOf = (reply: Response) => reply.json().catch(() => ({ code: reply.status === 413 ? "too_large" : "" }));
+
+/** upload imports a file, or previews it. It is not repeated after a failure, because the first attempt's revs would be unknown. */
+export async function upload(
+  path: string,
+  file: File,
+  signal?: AbortSignal,
+  onProgress?: (p: ImportProgress) => void,
+): Promise<ImportResult> {
+  const key = newKey();
+  let running = true;
+  const poll = async () => {
+    if (!running) return;
+    const reply = await request("GET", `/v1/import?key=${key}`, { timeout: 1000 }).catch(() => undefined);
+    const progress = reply?.body as ImportProgress | undefined;
+    if (running && progress?.running) onProgress?.(progress);
+    setTimeout(poll, 300);
+  };
+  if (onProgress) setTimeout(poll, 300);
+  try {
+    const reply = await fetchFile(
+      path,
+      { method: "POST", body: file, signal },
+      { "Content-Type": "application/octet-stream", "Idempotency-Key": key },
+    );
+    if (reply.ok) return { report: await reply.json() };
+    const problem = await problemOf(reply);
+    return { report: problem.import, error: problem };
+  } catch (error) {
+    return { error };
+  } finally {
+    running = false;
+  }
+}
+
+/** download saves the answer to a request as a file, once it is complete. It throws a Problem or an Error. */
+export async function download(path: string): Promise<void> {
+  const reply = await fetchFile(path);
+  if (!reply.ok) throw await problemOf(reply);
+  const [, plain = "todod", encoded] =
+    /filename="(.*?)"(?:; filename\*=UTF-8''(.*))?/.exec(reply.headers.get("Content-Disposition") ?? "") ?? [];
+  const link = document.createElement("a");
+  link.download = encoded ? decodeURIComponent(encoded) : plain;
+  link.href = URL.createObjectURL(await reply.blob());
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+/** What is left to undo of an import. */
+export interface ImportUndo {
+  revs: number[];
+  lists: string[]; // that the import created
+  kept: boolean; // something was changed since, and stays
+}
+
+/** undoImport undoes the revs from the last to the first, then deletes the created lists that are empty. After an error, call it again. */
+export async function undoImport(left: ImportUndo): Promise<void> {
+  for (; left.revs.length; left.revs.pop()) {
+    const rev = left.revs.at(-1);
+    const reply = await request("POST", "/v1/undo", { key: newKey(), body: { rev }, timeout: 30_000 });
+    if (reply.status !== 200 && reply.status !== 409) throw reply.body;
+    const results = (reply.body as { results?: { op: string }[] } | undefined)?.results;
+    left.kept ||= reply.status === 409 || Boolean(results?.some((result) => result.op === "keep"));
+  }
+  for (; left.lists.length; left.lists.pop()) {
+    const list = left.lists[left.lists.length - 1];
+    const read = await request("GET", `/v1/lists/${encodeURIComponent(list)}`, { timeout: 10_000 });
+    if (read.status !== 200 || (read.body as { entries: number }).entries > 0) continue;
+    const commands = [{ op: "delete_list", list, if_match: read.header("ETag") }];
+    await request("POST", "/v1/batch", { key: newKey(), body: { commands }, timeout: 10_000 });
+  }
+}

@@ -1,0 +1,251 @@
+// The steps of an import: choose a file, correct the preview, import, and undo.
+
+import { problemText } from "../data/problems.ts";
+import type { ImportColumn } from "../data/transfer.ts";
+import { t } from "../messages.ts";
+import { orderedLists } from "../preferences.ts";
+import { listTitle } from "../row.ts";
+import { renderKeyed } from "../screen.ts";
+import { mayWrite } from "../sharing.ts";
+import { lists } from "../store.ts";
+import type { Problem } from "../types.ts";
+import { each, effect, h, signal, untrack } from "../view.ts";
+import { choice, hideWhen, labelled } from "./controls.ts";
+import * as job from "./import_job.ts";
+import { counts, previewRows, receivingLists, remarks, stored } from "./import_report.ts";
+import { text } from "./import_texts.ts";
+import { section } from "./settings.ts";
+
+const button = (label: string, onclick: () => unknown) => h("button", { class: "button", onclick }, label);
+
+function progressBar(label: string): HTMLElement {
+  const bar = h("progress", { "aria-label": label });
+  effect(() => {
+    const { handled = 0, total = 0 } = job.progress() ?? {};
+    if (total) bar.value = handled / total;
+    else bar.removeAttribute("value");
+  });
+  const handled = () => job.progress()?.handled;
+  return h(
+    "div",
+    {},
+    h("small", {}, label, " ", () => (handled() ? text.todos(handled() ?? 0) : "")),
+    bar,
+  );
+}
+
+/** failure words a refused file. Only the node knows what is wrong with a file, and says it in English. */
+function failure(error: unknown): (string | HTMLElement)[] {
+  const { code, detail, field } = error as Partial<Problem>;
+  if (code !== "invalid" || field === "list") return [problemText(error)];
+  return [`${text.unreadable} `, h("span", { lang: "en" }, detail ?? "")];
+}
+
+function destination(): HTMLElement[] {
+  const { list } = job.choices();
+  const [ownLists, newList] = ["/file", "/new"]; // no list has such a name
+  const current = signal(list === undefined ? ownLists : lists().has(list) ? list : newList);
+  const name = h("input", {
+    name: "new-list",
+    value: current() === newList ? list : job.nameOfFile(),
+    autocomplete: "off",
+    onchange: () => choose(newList),
+  });
+  const choose = (value: string) => {
+    current.set(value);
+    name.value = job.listName(name.value.trim() || job.nameOfFile());
+    void job.preview({ list: value === ownLists ? undefined : value === newList ? name.value : value });
+  };
+  const known = orderedLists().flatMap((l): [string, string][] =>
+    mayWrite(l.name) ? [[l.name, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")]] : [],
+  );
+  const nameField = labelled(text.newName, name);
+  hideWhen(nameField, () => current() !== newList);
+  return [
+    labelled(
+      text.into,
+      choice("into", [[ownLists, text.listsOfFile], [newList, text.newList], ...known], current(), choose),
+    ),
+    nameField,
+  ];
+}
+
+function dateOrder(): HTMLElement {
+  const field = labelled(
+    text.dates,
+    choice("date-order", Object.entries(text.orders), job.choices().dateOrder ?? "", (dateOrder) =>
+      job.preview({ dateOrder }),
+    ),
+  );
+  hideWhen(field, () => job.result().report?.needs !== "date_order" && job.choices().dateOrder === undefined);
+  return field;
+}
+
+/** mapColumn gives a column a field. Only notes and tags can come from several columns. */
+function mapColumn(key: string, field: string): void {
+  const others = Object.entries(job.choices().map).filter(
+    ([, other]) => other !== field || ["", "notes", "tags"].includes(field),
+  );
+  void job.preview({ map: Object.fromEntries([...others, [key, field]]) });
+}
+
+function columnMenus(): HTMLElement {
+  const keyOf = (c: ImportColumn) => job.columnKey(c, job.columns());
+  const mappable = () => [
+    ...new Map(job.columns().flatMap((c) => (c.position ? [[keyOf(c), c] as const] : []))).values(),
+  ];
+  const rows = h("ul", { class: "columns" });
+  each(rows, mappable, keyOf, (column) => {
+    const [key, name] = [keyOf(column), column.name || text.column(column.position ?? 0)];
+    const select = choice(key, Object.entries(text.fields), "", (field) => mapColumn(key, field));
+    select.ariaLabel = name;
+    const update = ({ field = "" }: ImportColumn) => {
+      if (![...select.options].some((option) => option.value === field))
+        select.append(h("option", { value: field }, field));
+      select.value = field;
+    };
+    return {
+      node: h(
+        "li",
+        {},
+        h("div", {}, h("span", { dir: "auto" }, name), h("small", { dir: "auto" }, column.example ?? "")),
+        select,
+      ),
+      update,
+    };
+  });
+  return h("div", { class: "stack", hidden: () => mappable().length === 0 }, h("h3", {}, text.columns), rows);
+}
+
+/** whenResult fills an element from the newest result. */
+function whenResult(node: HTMLElement, make: () => (Node | string)[]): HTMLElement {
+  effect(() => {
+    job.result();
+    node.replaceChildren(...untrack(make));
+  });
+  return node;
+}
+
+function question(): HTMLElement[] {
+  const { report, error } = job.result();
+  const needs = text.needs[report?.needs ?? ""];
+  if (report?.needs === "format")
+    return [h("p", { class: "note" }, needs), button(text.readLines, () => job.preview({ format: "todotxt" }))];
+  if (needs) return [h("p", { class: "note" }, needs)];
+  return error ? [h("p", { class: "late" }, ...failure(error)), button(t.retry, () => job.preview())] : [];
+}
+
+function previewStep(): HTMLElement[] {
+  const good = () => (job.result().error ? undefined : job.result().report);
+  const amount = () => (good()?.added ?? 0) + (good()?.changed ?? 0);
+  const ready = () => !job.previewing() && (amount() > 0 || Boolean(good()?.lists?.some((l) => l.created)));
+  const program = () => (good()?.program && good()?.program !== "todod" ? text.readAs(good()?.program ?? "") : "");
+  const summary = () => {
+    const report = good();
+    return report
+      ? [
+          h("h3", {}, counts(report)),
+          receivingLists(report, job.choices().list !== undefined, false),
+          ...remarks(report),
+        ]
+      : [];
+  };
+  const start = h("button", { class: "button main", disabled: () => !ready(), onclick: job.runImport }, () =>
+    text.start(amount()),
+  );
+  const bar = progressBar(text.reading);
+  hideWhen(bar, () => !job.previewing());
+  const firstRows = () => {
+    const report = good();
+    return report && stored(report) ? previewRows(report) : [];
+  };
+  return [
+    h("p", { tabindex: -1 }, h("strong", { dir: "auto" }, job.file()?.name ?? ""), " ", h("small", {}, program)),
+    h("div", { class: "line" }, ...destination(), dateOrder()),
+    whenResult(h("div", { class: "stack", role: "alert" }), question),
+    columnMenus(),
+    whenResult(h("div", { class: "stack" }), firstRows),
+    whenResult(h("div", { class: "stack summary" }), summary),
+    h(
+      "div",
+      { class: "line go" },
+      bar,
+      start,
+      button(t.cancel, () => job.begin()),
+    ),
+  ];
+}
+
+function reportStep(): HTMLElement[] {
+  const { report, error } = job.result();
+  const canUndo = job.toUndo.revs.length + job.toUndo.lists.length > 0;
+  const again = () => {
+    job.step.set("preview");
+    void job.preview();
+  };
+  return [
+    error ? h("p", { class: "late", tabindex: -1 }, ...failure(error), " ", text.brokeOff) : undefined,
+    report && (!error || canUndo)
+      ? h("p", { tabindex: -1 }, h("strong", {}, `${text.imported}: `), counts(report))
+      : undefined,
+    ...(report ? [receivingLists(report, job.choices().list !== undefined, true), ...remarks(report)] : []),
+    job.undoError() ? h("p", { class: "late", role: "alert" }, problemText(job.undoError())) : undefined,
+    h(
+      "div",
+      { class: "line" },
+      error ? button(t.retry, again) : undefined,
+      canUndo && button(text.undo, job.runUndo),
+      button(text.another, () => job.begin()),
+    ),
+  ].filter((node) => node !== undefined);
+}
+
+/** importSection returns the import, and the function that starts it with dropped files. list is the list to suggest. */
+export function importSection(list?: string): { node: HTMLElement; take(files: FileList): void } {
+  const refusal = signal("");
+  const take = (files?: FileList | null) => {
+    if (job.busy() || !files?.length) return;
+    refusal.set(
+      files.length > 1
+        ? text.oneFile
+        : files[0].size > job.maxFile
+          ? text.tooLarge
+          : files[0].size
+            ? ""
+            : text.emptyFile,
+    );
+    if (!refusal()) job.begin(files[0], list);
+  };
+  const picker = h("input", { type: "file", hidden: true });
+  picker.addEventListener("change", () => {
+    take(picker.files);
+    picker.value = ""; // so that the same file can be chosen again
+  });
+  const chooseStep = () => [
+    h("p", { class: "soft" }, text.importHelp),
+    h(
+      "div",
+      { class: "line dropzone" },
+      h("button", { class: "button main", onclick: () => picker.click() }, text.choose),
+      h("span", {}, text.orDrop),
+    ),
+  ];
+  const steps: Record<job.Step, () => HTMLElement[]> = {
+    choose: chooseStep,
+    preview: previewStep,
+    importing: () => [progressBar(text.importing)],
+    done: reportStep,
+    undoing: () => [progressBar(text.undoing)],
+    undone: () => [h("p", { tabindex: -1 }, job.toUndo.kept ? text.undoneKept : text.undone), ...chooseStep()],
+  };
+  const body = h("div", { class: "stack import" });
+  const render = () => {
+    // The pressed button is gone, so the focus goes to the outcome. A screen reader then reads it.
+    queueMicrotask(
+      () => document.activeElement === document.body && body.querySelector<HTMLElement>("[tabindex], button")?.focus(),
+    );
+    return steps[job.step()]();
+  };
+  renderKeyed(body, () => `${job.step()} ${job.round()}`, render);
+  return { node: section(text.import, picker, body, h("p", { class: "late", role: "alert" }, refusal)), take };
+}

@@ -1,0 +1,129 @@
+// The state of an import. It outlives the screen, so that one can look at the lists and come back to undo it.
+
+import {
+  type ImportColumn,
+  type ImportProgress,
+  type ImportResult,
+  type ImportUndo,
+  undoImport,
+  upload,
+} from "../data/transfer.ts";
+import { zone } from "../dates.ts";
+import { lists } from "../store.ts";
+import { signal } from "../view.ts";
+
+export const maxFile = 256 << 20; // bytes; the limit of the API
+
+/** What the user has chosen for a file. */
+export interface Choices {
+  list?: string; // the one list for everything; unset to keep the lists of the file
+  format?: string;
+  dateOrder?: string;
+  map: Record<string, string>; // the field for each columnKey
+}
+
+export type Step = "choose" | "preview" | "importing" | "done" | "undoing" | "undone";
+
+export const step = signal<Step>("choose");
+export const file = signal<File | undefined>(undefined);
+/** Counts the files that were chosen. */
+export const round = signal(0);
+export const choices = signal<Choices>({ map: {} });
+/** The last preview, or the report of the import. */
+export const result = signal<ImportResult>({});
+/** The columns of the last preview that had any, so that a wrong choice can be corrected. */
+export const columns = signal<ImportColumn[]>([]);
+export const previewing = signal(false);
+export const progress = signal<ImportProgress | undefined>(undefined);
+export const undoError = signal<unknown>(undefined);
+export let toUndo: ImportUndo = { revs: [], lists: [], kept: false };
+
+/** listName turns text into a valid name for a new list, of at most 128 bytes. */
+export function listName(text: string): string {
+  const letters = [
+    ...text
+      .replace(/[/\p{Cc}]/gu, "-")
+      .trim()
+      .normalize(),
+  ].slice(0, 128);
+  while (new TextEncoder().encode(letters.join("")).length > 128) letters.pop();
+  return /^\.*$/.test(letters.join("")) ? "inbox" : letters.join("").trim();
+}
+
+export const nameOfFile = (): string => listName(file()?.name.replace(/\.[^.]*$/, "") ?? "");
+
+/** columnKey names a column by its heading, or by its position if the heading is missing or ambiguous. */
+export function columnKey(column: ImportColumn, all: ImportColumn[]): string {
+  const heading = (c: ImportColumn) => c.name.trim().toLowerCase();
+  const twice = all.some(
+    (other) => other !== column && other.file === column.file && heading(other) === heading(column),
+  );
+  return twice || /^(#\d*)?$/.test(heading(column)) ? `#${column.position}` : column.name;
+}
+
+function address(dryRun: boolean): string {
+  const { list, format, dateOrder, map } = choices();
+  const query = new URLSearchParams({ tz: zone });
+  if (list === undefined) query.set("list", nameOfFile());
+  if (format) query.set("format", format);
+  if (dateOrder) query.set("date_order", dateOrder);
+  if (dryRun) query.set("dry_run", "true");
+  for (const [column, field] of Object.entries(map)) query.append("map", `${column}=${field}`);
+  return `${list === undefined ? "/v1" : `/v1/lists/${encodeURIComponent(list)}`}/import?${query}`;
+}
+
+let stopPreview = new AbortController();
+
+/** preview changes some choices and reads the file again without storing anything. */
+export async function preview(change: Partial<Choices> = {}): Promise<void> {
+  choices.set({ ...choices(), ...change });
+  stopPreview.abort();
+  stopPreview = new AbortController();
+  const [chosen, { signal: stopped }] = [file(), stopPreview];
+  if (!chosen) return;
+  previewing.set(true);
+  progress.set(undefined);
+  const read = await upload(address(true), chosen, stopped, (p) => stopped.aborted || progress.set(p));
+  if (stopped.aborted) return;
+  if (read.report?.columns) columns.set(read.report.columns);
+  result.set(read);
+  previewing.set(false);
+}
+
+/** begin starts over with a file, or without one. */
+export function begin(chosen?: File, list?: string): void {
+  file.set(chosen);
+  round.set(round() + 1);
+  choices.set({ list, map: {} });
+  result.set({});
+  columns.set([]);
+  undoError.set(undefined);
+  step.set(chosen ? "preview" : "choose");
+  void preview();
+}
+
+/** busy reports whether a write is running that must not be interrupted. */
+export const busy = (): boolean => step() === "importing" || step() === "undoing";
+addEventListener("beforeunload", (event) => busy() && event.preventDefault());
+
+export async function runImport(): Promise<void> {
+  const [chosen, { list }] = [file(), choices()];
+  if (!chosen || step() !== "preview") return;
+  const isNew = list !== undefined && !lists().has(list);
+  step.set("importing");
+  progress.set(undefined);
+  const done = await upload(address(false), chosen, undefined, progress.set);
+  const revs = [...(done.report?.revs ?? [])];
+  const created = done.report?.lists?.filter((l) => l.created).map((l) => l.name) ?? [];
+  toUndo = { revs, lists: isNew && revs.length ? [list] : created, kept: false };
+  result.set(done);
+  step.set("done");
+}
+
+export async function runUndo(): Promise<void> {
+  if (step() !== "done") return;
+  step.set("undoing");
+  progress.set(undefined);
+  undoError.set(await undoImport(toUndo).catch((error: unknown) => error ?? {}));
+  step.set(undoError() ? "done" : "undone");
+}

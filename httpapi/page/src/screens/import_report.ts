@@ -1,0 +1,96 @@
+// Shows the report of an import or of its preview.
+
+import type { ImportLine, ImportReport } from "../data/transfer.ts";
+import { dueText } from "../dates.ts";
+import { language, t } from "../messages.ts";
+import { repeatText } from "../repeat.ts";
+import { listPath } from "../route.ts";
+import { listTitle } from "../row.ts";
+import { lists } from "../store.ts";
+import { h } from "../view.ts";
+import { text } from "./import_texts.ts";
+
+const maxRemarks = 200; // shown; a report has up to 10,000
+
+export const stored = (r: ImportReport): number => r.added + r.changed + r.left;
+
+/** counts is "12 new, 3 already there". */
+export function counts(r: ImportReport): string {
+  const names = Object.entries(text.counts) as [keyof typeof text.counts, string][];
+  const parts = names.filter(([name]) => r[name]).map(([name, word]) => `${r[name].toLocaleString(language)} ${word}`);
+  return parts.join(", ") || text.nothing;
+}
+
+/** receivingLists shows the lists that get to-dos. After the import they are links. */
+export function receivingLists(r: ImportReport, oneList: boolean, done: boolean): HTMLElement {
+  const all = oneList ? [{ name: r.list, entries: stored(r), created: !lists().has(r.list) }] : (r.lists ?? []);
+  const rows = all.slice(0, maxRemarks).map((l) => {
+    const name = done
+      ? h("a", { class: "link", href: listPath(l.name), dir: "auto" }, listTitle(l.name))
+      : h("span", { dir: "auto" }, listTitle(l.name));
+    return h(
+      "li",
+      {},
+      name,
+      h("small", {}, text.todos(l.entries) + (done ? "" : `, ${l.created ? text.isNew : text.exists}`)),
+    );
+  });
+  return h(
+    "ul",
+    { class: "receiving" },
+    ...rows,
+    all.length > maxRemarks && h("li", {}, text.moreRemarks(all.length - maxRemarks)),
+  );
+}
+
+function previewRow({ preview: e = {}, list }: ImportLine, withList: boolean): HTMLElement {
+  const tags = (e.tags ?? []).map((tag) => `#${tag}`);
+  const facts = [
+    e.done && t.Done,
+    dueText(e),
+    repeatText(e),
+    e.priority && `p${e.priority}`,
+    ...tags,
+    withList && list,
+  ];
+  const notes = e.notes && h("small", { dir: "auto" }, e.notes.length > 120 ? `${e.notes.slice(0, 120)} …` : e.notes);
+  return h(
+    "li",
+    {},
+    h("div", {}, h("span", { dir: "auto" }, e.title ?? ""), notes || undefined),
+    h("small", {}, facts.filter(Boolean).join(" · ")),
+  );
+}
+
+/** previewRows shows the first to-dos as they were read. */
+export function previewRows(r: ImportReport): HTMLElement[] {
+  const rows = r.lines.filter((line) => line.preview).map((line) => previewRow(line, (r.lists?.length ?? 0) > 1));
+  const note = rows.length < stored(r) ? text.firstOf(rows.length, stored(r)) : "";
+  return rows.length
+    ? [h("h3", {}, `${text.preview} `, h("small", {}, note)), h("ul", { class: "read" }, ...rows)]
+    : [];
+}
+
+/** remarks shows what was left out or not understood. The node words these in English. */
+export function remarks(r: ImportReport): HTMLElement[] {
+  const place = (l: ImportLine) => [l.file, text.line(l.line)].filter(Boolean).join(", ");
+  const all = [
+    ...(r.remarks ?? []).map((remark) => ["", remark]),
+    ...(r.columns ?? []).flatMap((c) => (c.remark ? [[c.name, c.remark]] : [])),
+    ...r.lines.flatMap((line) => (line.remarks?.length ? [[place(line), line.remarks.join("; ")]] : [])),
+  ];
+  const rows = all
+    .slice(0, maxRemarks)
+    .map(([where, remark]) => h("li", {}, h("div", {}, h("small", {}, where), h("span", { lang: "en" }, remark))));
+  if (all.length > maxRemarks) rows.push(h("li", {}, text.moreRemarks(all.length - maxRemarks)));
+  return all.length
+    ? [
+        h(
+          "details",
+          { open: all.length <= 5 || r.refused > 0 },
+          h("summary", {}, text.remarks(all.length)),
+          h("ul", {}, ...rows),
+        ),
+      ]
+    : [];
+}

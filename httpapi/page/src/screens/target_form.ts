@@ -1,0 +1,99 @@
+// The form that adds a target for reminders.
+
+import { newKey } from "../client.ts";
+import { problemText } from "../data/problems.ts";
+import { renderKeyed } from "../screen.ts";
+import type { Problem } from "../types.ts";
+import { h, signal } from "../view.ts";
+import { choice, labelled, send, submitTo, task } from "./controls.ts";
+import { text } from "./reminders_texts.ts";
+
+type Kind = keyof typeof text.kinds;
+
+const input = (name: string, type = "text", value = "", placeholder = "") =>
+  h("input", {
+    name,
+    type,
+    value,
+    placeholder,
+    autocomplete: type === "password" ? "new-password" : "off",
+    autocapitalize: "off",
+    spellcheck: "false",
+  });
+
+function fieldsOf(kind: Kind): HTMLElement[] {
+  const suggestion = kind === "ntfy" ? `https://ntfy.sh/todod-${newKey().slice(0, 16)}` : "";
+  const address = labelled(
+    text.address[kind],
+    input("address", "text", suggestion, kind === "mail" ? "ann@example.org" : "https://"),
+  );
+  const help = h("small", {}, text.help[kind]);
+  if (kind === "webhook") return [address, help];
+  if (kind === "ntfy") return [address, help, labelled(text.token, input("token", "password"))];
+  const security = choice("scheme", Object.entries({ smtps: "TLS (465)", smtp: "STARTTLS (587)" }), "smtps");
+  return [
+    address,
+    help,
+    h(
+      "div",
+      { class: "line" },
+      labelled(text.server, input("server", "text", "", "smtp.example.org")),
+      labelled(text.security, security),
+    ),
+    h(
+      "div",
+      { class: "line" },
+      labelled(text.login, input("login")),
+      labelled(text.password, input("password", "password")),
+    ),
+  ];
+}
+
+function targetOf(kind: Kind, form: HTMLFormElement): { kind: Kind; address: string; secret?: string } {
+  const data = new FormData(form);
+  const raw = (name: string) => String(data.get(name) ?? "");
+  const value = (name: string) => raw(name).trim();
+  const user =
+    value("login") || raw("password")
+      ? `${encodeURIComponent(value("login") || value("address"))}:${encodeURIComponent(raw("password"))}@`
+      : "";
+  const secret = kind === "mail" ? `${value("scheme")}://${user}${value("server")}` : value("token");
+  return { kind, address: value("address"), secret: secret || undefined };
+}
+
+/** targetForm returns the form. onAdded is called once the cluster has stored a target. */
+export function targetForm(onAdded: () => Promise<unknown>): HTMLElement {
+  const [kind, added, secret] = [signal<Kind>("ntfy"), signal(0), signal("")];
+  const job = task((error) =>
+    (error as Problem | undefined)?.code === "invalid" ? text.invalid[kind()] : problemText(error),
+  );
+  const add = async () => {
+    secret.set("");
+    secret.set((await send<{ secret?: string }>("POST", "/v1/reminders/targets", targetOf(kind(), form))).secret ?? "");
+    added.set(added() + 1);
+    await onAdded();
+  };
+  const fields = h("div", { class: "stack" });
+  renderKeyed(
+    fields,
+    () => `${kind()} ${added()}`,
+    () => fieldsOf(kind()),
+  );
+  const kinds = choice("kind", Object.entries(text.kinds), kind(), (value) => kind.set(value as Kind));
+  const key = h(
+    "p",
+    { class: "note", role: "status", hidden: () => !secret() },
+    `${text.secret} `,
+    h("code", {}, secret),
+  );
+  const form = h(
+    "form",
+    { class: "stack target", onsubmit: submitTo(job, add) },
+    key,
+    labelled(text.kind, kinds),
+    fields,
+    job.error,
+  );
+  form.append(h("button", { class: "button main" }, text.add));
+  return form;
+}
