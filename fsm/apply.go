@@ -223,6 +223,10 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	r.storeTraces(rev, by.id)
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
+	if m.Group >= 2 {
+		r.followSnoozes()
+		r.queueNotices(cmd, changed, to)
+	}
 	r.storeChange(rev, changed, to)
 	return res
 }

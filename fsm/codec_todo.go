@@ -160,6 +160,7 @@ const (
 	batchFlag  = 1
 	choiceFlag = 2
 	zoneFlag   = 4
+	quietFlag  = 8
 )
 
 func commandFlags(cmd *todo.Command) (f byte) {
@@ -171,6 +172,9 @@ func commandFlags(cmd *todo.Command) (f byte) {
 	}
 	if cmd.Zone != "" {
 		f |= zoneFlag
+	}
+	if cmd.Quiet {
+		f |= quietFlag
 	}
 	return f
 }
@@ -186,6 +190,7 @@ func DecodeTodo(b []byte) (cmd todo.Command, err error) {
 	if f&zoneFlag != 0 {
 		cmd.Zone = r.string()
 	}
+	cmd.Quiet = f&quietFlag != 0
 	r.bad = r.bad || f != commandFlags(&cmd)
 	cmd.Ops = make([]todo.Op, r.count(10))
 	for i := range cmd.Ops {

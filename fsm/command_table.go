@@ -77,6 +77,21 @@ var commandTable = [...]commandSpec{
 	TypeProbeTarget: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
 		return r.applyProbeTarget(ProbeTarget{Target: in.string()}, by)
 	})},
+	TypeSnooze: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applySnooze(Snooze{List: in.string(), ID: in.uvarint(), Until: in.int()}, by)
+	})},
+	TypeWake: {2, adminSessions, payload(func(r *Replica, _ *reader, _ *actor) Result {
+		return r.applyWake()
+	})},
+	TypeSummary: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
+		return r.applySummary(in.summary())
+	})},
+	TypeNotify: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyNotify(Notify{List: in.string(), On: NoticeKind(in.byte())}, by)
+	})},
+	TypeChooseNotices: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyChooseNotices(ChooseNotices{Target: in.string(), On: in.bool()}, by)
+	})},
 	TypePromote: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applyPromote(in.string())
 	})},
@@ -88,6 +103,11 @@ func (t Type) spec() commandSpec {
 		return commandSpec{}
 	}
 	return commandTable[t]
+}
+
+// Command returns a command of a node itself, in the lowest version that has the type.
+func (t Type) Command(payload []byte) Command {
+	return Command{Type: t, Version: t.spec().since, Payload: payload}
 }
 
 // senders says who may send a command. Nodes and Root may send all.

@@ -43,6 +43,12 @@ const (
 	TypeAlert        Type = 39 // tells admins that a problem has begun or is over
 	TypeChooseAlerts Type = 40 // turns alerts on or off for a target
 
+	TypeSnooze        Type = 50 // sets or ends somebody's snooze of an entry
+	TypeWake          Type = 51 // rings the snoozes that are due
+	TypeSummary       Type = 52 // sends somebody's daily summary
+	TypeNotify        Type = 53 // chooses which notices of a list somebody gets
+	TypeChooseNotices Type = 54 // turns notices on or off for a target
+
 	TypeProbeTarget Type = 60 // sends a test message to a target
 )
 
@@ -141,6 +147,10 @@ const (
 	TargetBusy todo.Code = 130 // the target has had maxMinute messages in this minute
 
 	NoMember todo.Code = 115 // the cluster has no such node
+
+	SnoozeTime   todo.Code = 120 // the end of a snooze is past, or more than SnoozeDays ahead
+	SnoozeOfDone todo.Code = 121 // the entry to snooze is done
+	SnoozesFull  todo.Code = 122 // the person has MaxSnoozes snoozes
 
 	TokensFull    todo.Code = 100 // the person has maxCredentials tokens
 	NotOwnersZone todo.Code = 101 // a guest tried to set the time zone of a list

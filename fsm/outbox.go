@@ -25,6 +25,8 @@ type Message struct {
 	Reminders []Reminder // none in the first message of a target
 	More      uint64     // number of reminders omitted from Reminders
 	Alert     *Alert     // in place of reminders
+	Notices   []Notice   // in place of reminders; More then counts omitted notices
+	Summary   string     // the date of the daily summary that Notices holds; "" for other messages
 }
 
 // Reminder describes an entry whose alarm rang.
@@ -180,7 +182,7 @@ func (r *Replica) collect(t *Target, identity uint64, reminders []Reminder) {
 // addMessage puts a message into the outbox, or marks it as failed if the outbox is full.
 func (r *Replica) addMessage(m *Message) {
 	r.meta.NextMessage++
-	if m.Number = r.meta.NextMessage; r.meta.Outbox >= maxOutbox {
+	if m.Number = r.meta.NextMessage; r.meta.Outbox >= maxOutbox || m.Notices != nil && r.meta.Outbox >= maxOutboxForNotices {
 		m.Error = "too many messages were waiting"
 		r.giveUp(m)
 		return
@@ -208,7 +210,7 @@ func (r *Replica) giveUp(m *Message) {
 type Delivery struct {
 	Next, Number uint64 // of the message
 	Result       DeliveryResult
-	Named        uint64 // with Delivered: the number of reminders sent
+	Named        uint64 // with Delivered: the number of reminders or notices sent
 	Again        int64  // when to try again, with Postponed: Unix ms
 	Error        string // with Delivered: why the message was dropped without an attempt
 }
@@ -272,6 +274,9 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		if rest := m.Reminders[min(d.Named, uint64(len(m.Reminders))):]; len(rest) > 0 { // added after sending
 			r.addMessage(&Message{ID: messageID(m.Target, []byte(m.ID)), Owner: m.Owner, Target: m.Target, Next: r.meta.Time, Reminders: rest, More: m.More})
 		}
+		if rest := m.Notices[min(d.Named, uint64(len(m.Notices))):]; len(rest) > 0 {
+			r.addMessage(&Message{ID: messageID(m.Target, []byte(m.ID)), Owner: m.Owner, Target: m.Target, Next: r.meta.Time, Notices: rest, More: m.More})
+		}
 	case Postponed:
 		m.Next = d.Again
 		r.store.Insert(messageKey(tabOutbox, &m), m.append(boltstore.NewRow(256)))
@@ -293,8 +298,11 @@ func (r rows) message(table byte, next int64, number uint64) (m Message, ok bool
 	return decodeMessage(b), true
 }
 
-// contentAlert marks an Alert at the end of a row without reminders. Other contents get other numbers.
-const contentAlert = 1
+// One of these numbers marks what follows in a row without reminders.
+const (
+	contentAlert   = 1
+	contentNotices = 2
+)
 
 func (m *Message) append(b []byte) []byte {
 	b = appendBytes(appendBytes(appendBytes(appendUvarints(b, m.Number), m.ID), m.Owner), m.Target)
@@ -302,6 +310,9 @@ func (m *Message) append(b []byte) []byte {
 	b = appendUvarints(b, m.More, uint64(len(m.Reminders)))
 	if m.Alert != nil {
 		return m.Alert.append(append(b, contentAlert))
+	}
+	if m.Notices != nil {
+		return appendNotices(appendBytes(append(b, contentNotices), m.Summary), m.Notices)
 	}
 	for i := range m.Reminders {
 		x := &m.Reminders[i]
@@ -320,8 +331,13 @@ func decodeMessage(b []byte) Message {
 	in := &reader{b: b}
 	m := Message{Number: in.uvarint(), ID: in.string(), Owner: in.string(), Target: in.string(), Next: in.int(), Tries: in.uvarint(), Error: in.string(), More: in.uvarint()}
 	m.Reminders = make([]Reminder, in.count(7))
-	if len(m.Reminders) == 0 && len(in.b) > 0 && in.byte() == contentAlert {
-		m.Alert = new(in.alert())
+	if len(m.Reminders) == 0 && len(in.b) > 0 {
+		switch in.byte() {
+		case contentAlert:
+			m.Alert = new(in.alert())
+		case contentNotices:
+			m.Summary, m.Notices = in.string(), in.notices()
+		}
 	}
 	for i := range m.Reminders {
 		m.Reminders[i] = Reminder{List: in.string(), ID: in.uvarint(), Title: in.string(), Date: in.string(), Time: in.string(), TZ: in.string(), At: in.int()}

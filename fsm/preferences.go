@@ -9,7 +9,7 @@ import (
 )
 
 // Preference is a setting shared by all of a person's devices, such as the order of their lists. It is the payload of
-// TypePreference, and a row. Only clients interpret the value, except for RemindAt and TimeZone. An empty value deletes the
+// TypePreference, and a row. Only clients interpret the value, except for RemindAt, SummaryAt and TimeZone. An empty value deletes the
 // preference. A restore brings back the preferences in the backup and leaves the others unchanged.
 type Preference struct{ Name, Value string }
 
@@ -28,7 +28,7 @@ const DefaultRemind = "default_remind"
 // Command returns the command with this payload.
 func (p Preference) Command(principal string) Command {
 	c := accountCommand(TypePreference, principal, appendBytes(appendBytes(nil, p.Name), p.Value))
-	if p.Name == TimeZone || p.Name == DefaultRemind {
+	if p.Name == SummaryAt || p.Name == TimeZone || p.Name == DefaultRemind {
 		c.Version = 2
 	}
 	return c
@@ -47,6 +47,9 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 		}
 	} else {
 		r.store.Put(key, append(boltstore.NewRow(len(p.Value)), p.Value...))
+	}
+	if p.Name == SummaryAt && r.rules() >= 2 {
+		r.planSummary(by.settings())
 	}
 	if p.Name == RemindAt || p.Name == TimeZone {
 		r.meta.Clocks++

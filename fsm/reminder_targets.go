@@ -28,6 +28,9 @@ type Target struct {
 	Error string // "" if the message arrived
 
 	Alerts AlertChoice // set by ChooseAlerts
+
+	Notices bool // it gets notices and the daily summary; needs cluster version 2
+	window  noticeWindow
 }
 
 // The limits of targets and messages.
@@ -40,8 +43,12 @@ const (
 
 // Command returns the command with this payload.
 func (t Target) Command(principal string) Command {
-	t.Tried, t.Error, t.Alerts = 0, "", 0 // only the row has them
-	return accountCommand(TypeTarget, principal, t.append(nil))
+	t.Tried, t.Error, t.Alerts, t.window = 0, "", 0, noticeWindow{} // only the row has them
+	c := accountCommand(TypeTarget, principal, t.append(nil))
+	if t.Notices {
+		c.Version = 2
+	}
+	return c
 }
 
 func (t *Target) append(b []byte) []byte {
@@ -49,10 +56,14 @@ func (t *Target) append(b []byte) []byte {
 		b = appendBytes(b, text)
 	}
 	b = appendUvarints(b, uint64(t.Made), uint64(t.From), t.Sent, t.Last)
-	if t.Tried == 0 && t.Alerts == 0 {
+	if t.Tried == 0 && t.Alerts == 0 && !t.Notices {
 		return b
 	}
-	return append(appendBytes(appendUvarints(b, uint64(t.Tried)), t.Error), byte(t.Alerts))
+	b = append(appendBytes(appendUvarints(b, uint64(t.Tried)), t.Error), byte(t.Alerts))
+	if !t.Notices {
+		return b
+	}
+	return appendUvarints(b, uint64(t.window.from), t.window.sent, t.window.last)
 }
 
 func (r *reader) target() Target {
@@ -60,6 +71,9 @@ func (r *reader) target() Target {
 		Made: r.int(), From: r.int(), Sent: r.uvarint(), Last: r.uvarint()}
 	if len(r.b) > 0 {
 		t.Tried, t.Error, t.Alerts = r.int(), r.string(), AlertChoice(r.byte())
+	}
+	if t.Notices = len(r.b) > 0; t.Notices {
+		t.window = noticeWindow{r.int(), r.uvarint(), r.uvarint()}
 	}
 	return t
 }

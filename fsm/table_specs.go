@@ -82,6 +82,12 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabReturned, since: 2, scope: scopeList, onRestore: replaced},
 	{letter: tabAudience, since: 2, scope: scopeIndex, onRestore: emptied},
 
+	{letter: tabNotify, since: 2, scope: scopeList, onRestore: replaced, record: recRow, valid: validNotify},
+	{letter: tabSnooze, since: 2, scope: scopeCluster, onRestore: emptied},
+	{letter: tabSnoozer, since: 2, scope: scopeIndex, onRestore: emptied},
+	{letter: tabWake, since: 2, scope: scopeIndex, onRestore: emptied},
+	{letter: tabSummary, since: 2, scope: scopePerson, onRestore: merged},
+
 	{letter: tabAlert, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabSetting, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabDataSetting, since: 2, scope: scopeCluster, onRestore: replaced, record: recRow, valid: validDataSetting},

@@ -54,6 +54,12 @@ const (
 	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends
 	tabReturned = 'L' // list number, ID of a person -> list name, right: shares that the last restore brought back
 
+	tabNotify  = 'Z' // list number, ID of a person -> the notices that they get, unless that is the default
+	tabSnooze  = 'z' // list number, ID, ID of a person -> when to remind them, name of the list
+	tabSnoozer = '6' // ID of a person, a slash, a key in tabSnooze -> nothing: their snoozes
+	tabWake    = '7' // time, a key in tabSnooze -> nothing: all snoozes by their end
+	tabSummary = '8' // ID of a person -> the date of their last daily summary, when they set its time
+
 	tabAlert       = 'X' // kind/node -> an alert whose problem lasts
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry

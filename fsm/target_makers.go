@@ -56,30 +56,32 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
 	send, ok := v.readable(m)
-	if !ok || v.rows.makerEnded(&t, now.UnixMilli()) || v.withdrawn(m, &t) {
+	if !ok || v.rows.makerEnded(&t, now.UnixMilli()) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
 		return Target{}, send
 	}
 	return t, send
 }
 
-// readable returns a message without the reminders that its recipient may no longer read. ok is false if that leaves nothing.
+// readable returns a message without the reminders and notices that its recipient may no longer read. ok is false if that leaves
+// nothing.
 func (v *View) readable(m *Message) (left Message, ok bool) {
-	to := actor{rows: v.rows, first: v.meta.First, id: m.Owner}
-	to.id = to.self()
-	if p, _ := v.rows.person(to.id); p.Role == Dismissed {
+	to, active := v.rows.recipient(m.Owner, v.meta.First)
+	if !active {
 		return left, false
 	}
 	left = *m
 	left.Reminders = slices.DeleteFunc(slices.Clone(m.Reminders), func(x Reminder) bool { return !to.readsReminder(&x) })
-	return left, len(left.Reminders) > 0 || len(m.Reminders) == 0
+	left.Notices = slices.DeleteFunc(slices.Clone(m.Notices), func(x Notice) bool { return !to.getsNotice(&x) })
+	return left, len(left.Reminders)+len(left.Notices) > 0 || len(m.Reminders)+len(m.Notices) == 0
 }
 
 func (a *actor) readsReminder(x *Reminder) bool {
-	if owner, _ := todo.CutOwner(x.List); owner == "" {
+	owner, _ := todo.CutOwner(x.List)
+	if owner == "" {
 		return true
 	}
 	if x.num != 0 {
-		return a.rows.shared(x.num, a.id) != todo.NoRight
+		return a.rows.shared(x.num, a.id) != todo.NoRight || a.inheritsList(x.num, x.List)
 	}
 	// Version 1 stored only the name. Entry IDs are not reused under a name, so the ID tells whether it is the same list.
 	stored, may := a.list(x.List)

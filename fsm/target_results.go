@@ -41,7 +41,7 @@ func (r *Replica) dropReplacedPushTargets(added *Target) {
 	for _, t := range r.rows().targets(added.Owner) {
 		if t.Kind == pushKind && (t.Off != "" || t.Address == added.Address) {
 			if t.Address == added.Address {
-				added.Alerts = t.Alerts
+				added.Alerts, added.Notices = t.Alerts, added.Notices || t.Notices
 			}
 			r.dropTarget(&t)
 		}

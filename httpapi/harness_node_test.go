@@ -258,6 +258,9 @@ func (n *testNode) ChangeAccounts(_ context.Context, cmd fsm.AccountCommand, pri
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	c := cmd.Command(principal)
+	if err := n.replica.CanPropose(&c); err != nil {
+		return fsm.Result{}, nodeerr.Refuse(nodeerr.Version, "%v", err)
+	}
 	return n.apply(&c), n.writeErr
 }
 func (n *testNode) CountSignIn(_ context.Context, a attempts.Attempt) (time.Duration, error) {

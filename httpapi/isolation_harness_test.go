@@ -28,6 +28,7 @@ type household struct {
 	secrets map[string]string // sessions and tokens by name
 	sendErr error             // of deliveries; guarded by node.mu
 	sent    []string          // TARGET TITLE of each delivered reminder; guarded by node.mu
+	notices []string          // TARGET WHAT TITLE of each delivered notice; guarded by node.mu
 }
 
 var householders = []string{"ada", "ann", "bob"}
@@ -72,7 +73,7 @@ func (h *household) start() {
 		reminders.Run(h.srv.ctx, reminders.Leader{Replica: replica, Log: slog.New(slog.DiscardHandler), Send: h.deliver,
 			Now: func() (time.Time, error) { return time.Now(), nil },
 			Propose: func(typ fsm.Type, _ string, payload []byte, reply func(fsm.Result, error)) {
-				reply(h.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil)
+				reply(h.apply(typ.Command(payload)), nil)
 			}})
 	}()
 	h.stop = func() {
@@ -91,6 +92,11 @@ func (h *household) deliver(_ context.Context, to *fsm.Target, m *fsm.Message) e
 	for _, r := range m.Reminders {
 		if h.sendErr == nil {
 			h.sent = append(h.sent, strings.TrimPrefix(to.Address, hookPrefix)+" "+r.Title)
+		}
+	}
+	for _, x := range m.Notices {
+		if h.sendErr == nil {
+			h.notices = append(h.notices, strings.TrimPrefix(to.Address, hookPrefix)+" "+x.What.String()+" "+x.Title)
 		}
 	}
 	return h.sendErr

@@ -53,6 +53,7 @@ type modelViewer struct {
 	scope        *modelList          // of a token: only owner and name are set
 	had          map[*modelList]bool // the lists that have had this name since the token was made
 	followers    []*modelFollower
+	subscribed   bool // to notices and the summary
 }
 
 type modelBackup struct {

@@ -54,6 +54,8 @@ func (m *isolationModel) run(upgradeAt int) {
 		}
 		m.step()
 		m.checkReminders()
+		m.checkNotices()
+		m.subscribe()
 		for _, v := range m.viewers {
 			m.checkFollower(v, v.followers[0], true)
 			if m.rand.IntN(8) == 0 {

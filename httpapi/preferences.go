@@ -28,6 +28,7 @@ var getPreferences = view(func(_ *request, r *server.Reading) (api.Preferences, 
 func wirePreferences(v *fsm.View) api.Preferences {
 	out := api.Preferences{Lists: []string{}, Filters: []api.NamedFilter{}, RemindAt: v.Preference(fsm.RemindAt), TZ: v.Preference(fsm.TimeZone)}
 	out.DefaultRemind = v.Preference(fsm.DefaultRemind)
+	out.SummaryAt = v.Preference(fsm.SummaryAt)
 	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
 		if text := v.Preference(name); text != "" {
 			_ = json.Unmarshal([]byte(text), to) // can fail only if somebody edited a backup
@@ -54,6 +55,12 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 			return out, err
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.DefaultRemind, Value: remind})
+	}
+	if at := in.SummaryAt; at != nil {
+		if *at != "" && due.Time(*at) != nil {
+			return out, &todo.Invalid{Field: fsm.SummaryAt, Reason: "must be a time of day like 07:00, or empty for no summary"}
+		}
+		changes = append(changes, fsm.Preference{Name: fsm.SummaryAt, Value: *at})
 	}
 	if in.Lists != nil {
 		changes = append(changes, preference(listOrder, *in.Lists))

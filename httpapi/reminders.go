@@ -46,6 +46,7 @@ var getReminders = view(func(req *request, r *server.Reading) (api.Reminders, er
 		}
 		out.PushWarning = deliver.PushWarning(r.View, address)
 	}
+	out.Snoozed = wireSnoozes(r.View)
 	left := remindersRead
 	for last, more := "", true; more && left > 0; {
 		var lists []todo.List
@@ -67,6 +68,9 @@ func titlesIn(m *fsm.Message) []string {
 	}
 	titles := []string{}
 	for _, one := range m.Reminders {
+		titles = append(titles, one.Title)
+	}
+	for _, one := range m.Notices {
 		titles = append(titles, one.Title)
 	}
 	return titles
@@ -104,7 +108,7 @@ func earliest(next []api.NextReminder) []api.NextReminder {
 }
 
 func wireTarget(t *fsm.Target) api.Target {
-	out := api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off, LastError: t.Error}
+	out := api.Target{ID: t.ID, Kind: t.Kind, Address: t.Address, Since: time.UnixMilli(t.Made).UTC(), Off: t.Off, LastError: t.Error, Notices: t.Notices}
 	if t.Tried != 0 {
 		out.LastTried = time.UnixMilli(t.Tried).UTC()
 	}
@@ -113,7 +117,7 @@ func wireTarget(t *fsm.Target) api.Target {
 
 // postTarget adds a target for the caller. It generates a missing webhook secret, which appears only in this response.
 func postTarget(req *request, in *api.NewTarget) (out api.MadeTarget, err error) {
-	t := fsm.Target{ID: strings.ToLower(fsm.NewID())[:12], Kind: in.Kind, Address: in.Address, Secret: in.Secret}
+	t := fsm.Target{ID: strings.ToLower(fsm.NewID())[:12], Kind: in.Kind, Address: in.Address, Secret: in.Secret, Notices: in.Notices}
 	if t.Kind == deliver.Webhook && t.Secret == "" {
 		t.Secret = deliver.NewSecret()
 		out.Secret = t.Secret

@@ -263,6 +263,9 @@ func newExample(r *route, list string, rev uint64) example {
 	e.target += "?" + query.Encode()
 	e.target = strings.NewReplacer("/bob", "/"+url.PathEscape(list), "=bob", "="+url.QueryEscape(list)).Replace(e.target)
 	e.body = strings.NewReplacer(`"bob"`, `"`+list+`"`, `"alice"`, `"`+list+`"`, `"rev":42`, fmt.Sprint(`"rev":`, rev)).Replace(e.body)
+	if r.id == "snoozeEntry" { // its time must lie ahead
+		e.body = snoozeFor(time.Hour)
+	}
 	return e
 }
 

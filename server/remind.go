@@ -20,7 +20,7 @@ func (l *leadership) remind() {
 		Replica: l.g.replica, Send: l.g.sender(), Log: n.log, Metrics: n.metrics.reminders,
 		Now: func() (time.Time, error) { return n.cfg.Now(), l.g.clockError() },
 		Propose: func(typ fsm.Type, list string, payload []byte, done func(fsm.Result, error)) {
-			l.accept(&pipeline.Request{Cmd: fsm.Command{Type: typ, Version: 1, Payload: payload}, List: list, Done: done})
+			l.accept(&pipeline.Request{Cmd: typ.Command(payload), List: list, Done: done})
 		},
 	})
 }

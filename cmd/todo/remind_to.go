@@ -40,6 +40,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 	f.StringVar(&smtp, "smtp", "", "`URL` of the mail server, smtps://USER:PASSWORD@HOST or smtp://... for STARTTLS; better given in TODO_SMTP")
 	f.StringVar(&token, "ntfy-token", "", "access `TOKEN` for a protected topic of ntfy; better given in TODO_NTFY_TOKEN")
 	f.BoolVar(&alerts, "alerts", false, "also send an admin's alerts about the cluster to a webhook; ntfy and mail get them by default")
+	f.BoolVar(&t.Notices, "notices", false, "also send notices of shared lists and your daily summary there")
 	_ = cmd.RegisterFlagCompletionFunc("kind", cobra.FixedCompletions([]string{"ntfy", "mail", "webhook"}, cobra.ShellCompDirectiveNoFileComp))
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if t.Address = args[0]; t.Kind == "" {
@@ -57,6 +58,11 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			}
 		case "ntfy":
 			t.Secret = token
+		}
+		if t.Notices {
+			if err := needVersion2(ctx, c, "getting notices"); err != nil {
+				return err
+			}
 		}
 		made, err := c.AddTarget(ctx, t)
 		if err != nil {

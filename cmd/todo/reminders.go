@@ -51,7 +51,7 @@ sets another time. One that repeats reminds at each date until it is done.`,
 				return []string{r.At.Format(time.RFC3339), r.List, fmt.Sprint(r.ID), r.Title, r.Date}
 			}}.print(cmd, a.Output)
 	})
-	cmd.AddCommand(a.remindAtCommand(), a.defaultReminderCommand(), a.testTargetCommand(), a.ownZoneCommand(), a.failedCommand(), a.retryCommand(), a.muteCommand("mute", true), a.muteCommand("unmute", false), a.removeTargetCommand(), a.alertsCommand())
+	cmd.AddCommand(a.remindAtCommand(), a.defaultReminderCommand(), a.testTargetCommand(), a.ownZoneCommand(), a.failedCommand(), a.retryCommand(), a.muteCommand("mute", true), a.muteCommand("unmute", false), a.removeTargetCommand(), a.alertsCommand(), a.noticesCommand(), a.summaryCommand())
 	return cmd
 }
 
@@ -63,7 +63,10 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 	if err := cli.Table(w, rows); err != nil {
 		return err
 	}
-	if len(rows) == 0 {
+	if err := a.snoozesText(w, all.Snoozed); err != nil {
+		return err
+	}
+	if len(rows)+len(all.Snoozed) == 0 {
 		fmt.Fprintln(w, "no reminder is set: 'todo add --remind' or 'todo edit --remind' sets one")
 	}
 	fmt.Fprintln(w)
@@ -74,6 +77,10 @@ func (a *app) remindersText(w io.Writer, all *api.Reminders) error {
 			off = "off: " + t.Off
 		} else if t.LastError != "" {
 			off = "failing: " + t.LastError
+		} else if t.Alerts && t.Notices {
+			off = "with alerts and notices"
+		} else if t.Notices {
+			off = "with notices"
 		} else if t.Alerts {
 			off = "with alerts"
 		}

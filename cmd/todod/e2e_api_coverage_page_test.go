@@ -3,6 +3,7 @@ package main_test
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"todod/httpapi/api"
 )
@@ -13,13 +14,17 @@ func (d *day) pageAndReminders() {
 	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","archived":false}`, list))
 	d.read("/v1/preferences") // these two have no rev to wait for, so they are read before they change
 	d.read("/v1/reminders")
-	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00"}`, list))
+	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","summary_at":"07:00"}`, list))
 	d.send(204, "PUT", d.path("evening", "/mute"), "")
 	d.send(204, "DELETE", d.path("evening", "/mute"), "")
 
 	for _, title := range []string{"Bread", "Milk"} {
 		d.send(201, "POST", d.path("evening", "/entries"), fmt.Sprintf(`{"title":%q}`, title))
 	}
+	d.read(d.path("evening", "/notify"))
+	d.send(204, "PUT", d.path("evening", "/notify"), `{"on":["added","done"]}`)
+	d.send(204, "PUT", d.path("evening", "/entries/1/snooze"), fmt.Sprintf(`{"until":%q}`, time.Now().Add(time.Hour).Format(time.RFC3339)))
+	d.send(204, "DELETE", d.path("evening", "/entries/1/snooze"), "")
 	d.send(204, "DELETE", d.path("evening", "/entries/1"), "")
 	d.send(204, "DELETE", d.path("evening", "/entries/2"), "")
 	d.wantPagesOfOne(d.path("evening", "/activity"), "changes", 2)
@@ -33,7 +38,7 @@ func (d *day) pageAndReminders() {
 
 	nowhere := freeAddr(d.t) // a first message goes to each target
 	for body, status := range map[string]int{
-		`{"kind":"ntfy","address":"https://` + nowhere + `/x"}`:                                                      200,
+		`{"kind":"ntfy","address":"https://` + nowhere + `/x","notices":true}`:                                       200,
 		`{"kind":"webhook","address":"https://` + nowhere + `/x","secret":"whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"}`: 200,
 		`{"kind":"mail","address":"ann@example.org","secret":"smtps://ann:x@` + nowhere + `"}`:                       200,
 		`{"kind":"push","address":"https://push.example/x","secret":"keys of no browser"}`:                           400,
@@ -44,6 +49,8 @@ func (d *day) pageAndReminders() {
 			d.send(204, "POST", target+"/test", "")
 			d.send(204, "PUT", target+"/alerts", "")
 			d.send(204, "DELETE", target+"/alerts", "")
+			d.send(204, "PUT", target+"/notices", "")
+			d.send(204, "DELETE", target+"/notices", "")
 			d.send(204, "DELETE", target, "")
 		}
 	}

@@ -136,15 +136,16 @@ type Command struct {
 	// the request is sent again, so such requests are compared by Choice. "": the client sent the operations.
 	Choice string
 	Zone   string // the sender's time zone, stored in the lists that the command changes; "" for none
+	Quiet  bool   // it causes no notices, as in an import
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// AsRequested returns the command without the parts that may differ on a retry: the time zone and computed values. It reports
-// whether it removed anything.
+// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet and computed values. It
+// reports whether it removed anything.
 func (c Command) AsRequested() (Command, bool) {
-	less := c.Choice != "" || c.Zone != ""
-	if c.Zone = ""; c.Choice != "" {
+	less := c.Choice != "" || c.Zone != "" || c.Quiet
+	if c.Zone, c.Quiet = "", false; c.Choice != "" {
 		c.Ops = nil
 	}
 	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil }) {

@@ -11,6 +11,8 @@ type Preferences struct {
 	Filters []NamedFilter `json:"filters"` // saved filters
 	// RemindAt is the reminder time, as 15:04, for all-day to-dos in the person's own lists. "" means 9:00.
 	RemindAt string `json:"remind_at,omitempty"`
+	// SummaryAt is the time of day, as 15:04 in TZ, of the person's daily summary. "" means none.
+	SummaryAt string `json:"summary_at,omitempty"`
 	// TZ is the IANA name of the time zone for the person's own lists that have none. "" means UTC.
 	TZ string `json:"tz,omitempty"`
 	// DefaultRemind is the reminder that typed to-dos with a time get, as in -PT15M. "" means none.
@@ -25,10 +27,11 @@ type NamedFilter struct {
 
 // PreferencesPatch changes the fields that are not nil.
 type PreferencesPatch struct {
-	Lists    *[]string      `json:"lists,omitempty"`
-	Filters  *[]NamedFilter `json:"filters,omitempty"`
-	RemindAt *string        `json:"remind_at,omitempty"`
-	TZ       *string        `json:"tz,omitempty"` // needs cluster version 2
+	Lists     *[]string      `json:"lists,omitempty"`
+	Filters   *[]NamedFilter `json:"filters,omitempty"`
+	RemindAt  *string        `json:"remind_at,omitempty"`
+	SummaryAt *string        `json:"summary_at,omitempty"` // needs cluster version 2
+	TZ        *string        `json:"tz,omitempty"`         // needs cluster version 2
 
 	DefaultRemind *string `json:"default_remind,omitempty"` // needs cluster version 2
 }

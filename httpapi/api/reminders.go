@@ -18,6 +18,7 @@ type Reminders struct {
 
 	PushWarning string            `json:"push_warning,omitempty"` // which devices get no Web Push, and what to do
 	Waiting     []WaitingReminder `json:"waiting,omitempty"`
+	Snoozed     []Snoozed         `json:"snoozed,omitempty"`
 }
 
 // Alarm is a reminder that rang. Date identifies the occurrence, because a repeating entry rings for each of its dates.
@@ -32,8 +33,9 @@ type Target struct {
 	Kind    string    `json:"kind"` // webhook, ntfy, mail or push
 	Address string    `json:"address"`
 	Since   time.Time `json:"since"`
-	Off     string    `json:"off,omitempty"`    // why the target was disabled
-	Alerts  bool      `json:"alerts,omitempty"` // it gets alerts about the cluster; set by Reminders
+	Off     string    `json:"off,omitempty"`     // why the target was disabled
+	Alerts  bool      `json:"alerts,omitempty"`  // it gets alerts about the cluster; set by Reminders
+	Notices bool      `json:"notices,omitempty"` // it gets notices and the daily summary
 
 	// The last attempt to send a message. Clusters of version 1 do not record it.
 	LastTried time.Time `json:"last_tried,omitzero"`
@@ -45,6 +47,7 @@ type NewTarget struct {
 	Kind    string `json:"kind"`
 	Address string `json:"address"`
 	Secret  string `json:"secret,omitempty"`
+	Notices bool   `json:"notices,omitempty"` // needs cluster version 2
 }
 
 // MadeTarget is a new target. Secret is the signing key for its webhooks. It is shown once.

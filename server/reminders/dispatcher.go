@@ -164,7 +164,7 @@ var resultNames = [...]string{fsm.Delivered: "delivered", fsm.Postponed: "postpo
 
 // outcome converts the result of a delivery attempt into the command that records it.
 func outcome(m *fsm.Message, err error, now time.Time) fsm.Delivery {
-	out := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.Delivered, Named: uint64(len(m.Reminders))}
+	out := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.Delivered, Named: uint64(len(m.Reminders) + len(m.Notices))}
 	if err == nil {
 		return out
 	}
@@ -188,9 +188,7 @@ func outcome(m *fsm.Message, err error, now time.Time) fsm.Delivery {
 // record proposes the outcome of an attempt until it is applied, or until the leadership ends.
 func (p *dispatcher) record(ctx context.Context, d fsm.Delivery) {
 	for ctx.Err() == nil {
-		applied := make(chan error, 1)
-		p.Propose(fsm.TypeDelivery, "", d.Encode(), func(_ fsm.Result, err error) { applied <- err })
-		if <-applied == nil {
+		if p.commit(fsm.TypeDelivery, d.Encode()) == nil {
 			return
 		}
 		wait(ctx, retryPause, nil, nil)

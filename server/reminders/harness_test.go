@@ -92,7 +92,7 @@ func (c *cluster) lead() {
 				reply(fsm.Result{}, errors.New("overloaded"))
 				return
 			}
-			go func() { reply(c.apply(fsm.Command{Type: typ, Version: 1, Payload: payload}), nil) }()
+			go func() { reply(c.apply(typ.Command(payload)), nil) }()
 		},
 		Send: func(_ context.Context, t *fsm.Target, m *fsm.Message) error {
 			c.mu.Lock()
@@ -100,6 +100,9 @@ func (c *cluster) lead() {
 			var titles []string
 			for _, r := range m.Reminders {
 				titles = append(titles, r.Title)
+			}
+			for _, x := range m.Notices {
+				titles = append(titles, strings.TrimSpace(fmt.Sprint(x.What, " ", x.List, ":", x.Title, " ", x.Time)))
 			}
 			c.sent = append(c.sent, fmt.Sprintf("%s %s %s %s", time.Now().UTC().Format("02T15:04:05"), t.ID, m.ID[:4], strings.Join(titles, "+")))
 			if c.answer != nil {

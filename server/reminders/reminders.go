@@ -47,11 +47,13 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 	return m
 }
 
-// Run fires alarms and delivers messages until the context ends.
+// Run fires alarms and snoozes, computes daily summaries and delivers messages until the context ends.
 func Run(ctx context.Context, l Leader) {
 	var done sync.WaitGroup
 	done.Go(func() { newScheduler(l).run(ctx) })
 	done.Go(func() { newDispatcher(l).run(ctx) })
+	done.Go(func() { l.endSnoozes(ctx) })
+	done.Go(func() { l.sendSummaries(ctx) })
 	done.Wait()
 }
 

@@ -28,6 +28,8 @@ func noticeOf(m *fsm.Message, base string) notice {
 	switch count := uint64(len(m.Reminders)) + m.More; {
 	case m.Alert != nil:
 		return notice{title: m.Alert.Title, link: base, lines: []line{{text: m.Alert.Text}}}
+	case len(m.Notices) > 0:
+		return wordNotices(m, base)
 	case count == 0:
 		return notice{title: "Reminders from todod", link: base, lines: []line{{"Reminders of your to-dos come here from now on.", base}}}
 	case count == 1 && m.More == 0:

@@ -28,12 +28,14 @@ func NewSecret() string {
 
 // payload is the body of a webhook, in the form that Standard Webhooks recommends.
 type payload struct {
-	Type string    `json:"type"` // "reminder", "alert", or "test" for a target's first message
+	Type string    `json:"type"` // "reminder", "notice", "summary", "alert", or "test" for a target's first message
 	Time time.Time `json:"timestamp"`
 	Data struct {
-		Reminders []reminder `json:"reminders"`
-		More      uint64     `json:"more,omitempty"` // reminders that are left out
-		Alert     *alert     `json:"alert,omitempty"`
+		Reminders []reminder   `json:"reminders,omitzero"` // nil only beside Notices
+		Date      string       `json:"date,omitempty"`     // of a summary
+		Notices   []wireNotice `json:"notices,omitempty"`
+		More      uint64       `json:"more,omitempty"` // reminders or notices that are left out
+		Alert     *alert       `json:"alert,omitempty"`
 	} `json:"data"`
 	*chatFields // nil for Web Push
 }
@@ -64,6 +66,11 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 	p.Data.Reminders, p.Data.More = make([]reminder, len(m.Reminders)), m.More
 	if a := m.Alert; a != nil {
 		p.Type, p.Data.Alert = "alert", &alert{a.Kind, a.Node, a.Over, a.Title, a.Text, time.UnixMilli(a.Since).UTC()}
+	} else if len(m.Notices) > 0 {
+		p.Type, p.Data.Reminders, p.Data.Notices = "notice", nil, wireNotices(m.Notices, base)
+		if p.Data.Date = m.Summary; m.Summary != "" {
+			p.Type = "summary"
+		}
 	} else if len(m.Reminders) == 0 {
 		p.Type = "test"
 	}

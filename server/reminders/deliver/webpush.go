@@ -48,9 +48,8 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	}
 	short, base := *m, c.address()
 	text := bodyOf(&short, c.Now(), base, nil)
-	for len(text) > maxPush && len(short.Reminders) > 1 {
-		last := len(short.Reminders) - 1
-		short.Reminders, short.More = short.Reminders[:last], short.More+1
+	for len(text) > maxPush && len(short.Reminders)+len(short.Notices) > 1 { // a message has only one of the two
+		short.Reminders, short.Notices, short.More = withoutLast(short.Reminders), withoutLast(short.Notices), short.More+1
 		text = bodyOf(&short, c.Now(), base, nil)
 	}
 	key, err := ecdh.P256().GenerateKey(rand.Reader)
@@ -67,13 +66,17 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if err != nil {
 		return err
 	}
+	urgency := "high"
+	if len(m.Notices) > 0 {
+		urgency = "normal" // a phone with a low battery may wait
+	}
 	// There is no Topic, because FCM keeps only four topics for an offline device. The notification's tag hides a duplicate.
 	err = c.post(ctx, t.Address, http.Header{
 		"Content-Encoding": {"aes128gcm"},
 		"Content-Type":     {"application/octet-stream"},
 		"Authorization":    {signed},
 		"Ttl":              {"86400"},
-		"Urgency":          {"high"},
+		"Urgency":          {urgency},
 	}, body)
 	if failed, ok := err.(*reminders.Failed); ok {
 		failed.Gone = failed.Gone || failed.Status == http.StatusNotFound // the subscription has ended
@@ -83,6 +86,8 @@ func (c *Client) push(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	}
 	return err
 }
+
+func withoutLast[T any](all []T) []T { return all[:max(len(all)-1, 0)] }
 
 // encrypt encrypts a text for a browser (RFC 8291) as a single record of RFC 8188.
 func encrypt(text []byte, browser *ecdh.PublicKey, auth []byte, key *ecdh.PrivateKey, salt []byte) ([]byte, error) {

@@ -1,0 +1,147 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+var noticeKinds = []string{"assigned", "added", "done"}
+
+func (a *app) notifyCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "notify LIST [assigned] [added] [done] | notify LIST none", Short: "show or choose what you are told about a shared list",
+		Long: `Shows or chooses which changes of other people you are told about: a to-do was assigned to you, added, or done. The default is
+assigned. The other two are collected for a minute. Notices go only to the places for which you turned them on, with
+'todo remind-to --notices' or 'todo reminders notices'.`,
+		Example: "  todo notify shopping\n  todo notify shopping assigned added\n  todo notify shopping none", Args: cobra.MinimumNArgs(1)}
+	cmd.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 0 {
+			return a.listNames(cmd, args, prefix)
+		}
+		return append(slices.Clone(noticeKinds), "none"), cobra.ShellCompDirectiveNoFileComp
+	}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		on := strings.FieldsFunc(strings.Join(args[1:], ","), func(r rune) bool { return r == ',' })
+		if slices.Equal(on, []string{"none"}) {
+			on = nil
+		}
+		if i := slices.IndexFunc(on, func(kind string) bool { return !slices.Contains(noticeKinds, kind) }); i >= 0 {
+			return cli.UsageError("give any of assigned, added and done, or only none, not %q", on[i])
+		}
+		if err := needVersion2(ctx, c, "getting notices"); err != nil {
+			return err
+		}
+		list := a.resolveShared(ctx, c, args[0])
+		if len(args) > 1 {
+			if err := c.SetNotify(ctx, list, on...); err != nil {
+				return err
+			}
+		}
+		now, err := c.Notify(ctx, list)
+		if err != nil {
+			return err
+		}
+		if len(now.On) > 0 {
+			warnAboutNotices(ctx, c, cmd, list)
+		}
+		return a.report(cmd, now, fmt.Sprintf("notices of %s: %s", list, cmp.Or(strings.Join(now.On, ", "), "none")))
+	})
+	return cmd
+}
+
+func (a *app) noticesCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "notices ID on|off", Short: "choose where notices and the daily summary go",
+		Long:    "Turns notices and the daily summary on or off for the place with this id, which 'todo reminders' shows. They are off by default.",
+		Example: "  todo reminders notices k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		says, ok := map[string]string{"on": "notices and your daily summary go there", "off": "no notices and no daily summary go there"}[args[1]]
+		if !ok {
+			return cli.UsageError("give on or off, not %q", args[1])
+		}
+		if err := needVersion2(ctx, c, "getting notices"); err != nil {
+			return err
+		}
+		if err := c.SetNotices(ctx, args[0], args[1] == "on"); err != nil {
+			return err
+		}
+		return a.report(cmd, map[string]any{"id": args[0], "notices": args[1] == "on"}, says)
+	})
+	return cmd
+}
+
+func (a *app) summaryCommand() *cobra.Command {
+	cmd := &cobra.Command{Use: "summary [TIME|off]", Short: "show or choose when you get the to-dos of the day",
+		Long: `Shows or sets the time of your daily summary, in the zone that 'todo reminders zone' shows. It lists what is due today or overdue,
+without muted lists and without what is assigned to others. Nothing is sent on an empty day.`,
+		Example: "  todo reminders summary 7:00\n  todo reminders summary off", Args: cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			if err := a.setSummary(ctx, c, args[0]); err != nil {
+				return err
+			}
+		}
+		p, err := c.Preferences(ctx)
+		if err != nil {
+			return err
+		}
+		says := "you get no daily summary"
+		if p.SummaryAt != "" {
+			says = fmt.Sprintf("you get a daily summary at %s (%s)", p.SummaryAt, cmp.Or(p.TZ, "UTC"))
+			warnAboutNotices(ctx, c, cmd, "")
+		}
+		return a.report(cmd, map[string]string{"summary_at": p.SummaryAt, "tz": p.TZ}, says)
+	})
+	return cmd
+}
+
+func (a *app) setSummary(ctx context.Context, c *api.Client, text string) error {
+	at := ""
+	if clock, err := time.Parse("15:04", text); err == nil {
+		at = clock.Format("15:04")
+	} else if text != "off" {
+		return cli.UsageError("give a time of day like 7:00, or off, not %q", text)
+	}
+	if err := needVersion2(ctx, c, "a daily summary"); err != nil {
+		return err
+	}
+	if at != "" {
+		a.adoptZone(ctx, c)
+	}
+	return c.SummaryAt(ctx, at)
+}
+
+// warnAboutNotices warns if no target gets notices, or if the list is muted.
+func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, list string) {
+	switch all, err := c.Reminders(ctx); {
+	case err != nil: // this is only advice
+	case slices.Contains(all.Muted, list):
+		fmt.Fprintf(cmd.ErrOrStderr(), "you muted %s, so you get no notices of it: 'todo reminders unmute %[1]s' turns them on\n", cli.Safe(list))
+	case !slices.ContainsFunc(all.Targets, func(t api.Target) bool { return t.Notices && t.Off == "" }):
+		fmt.Fprintln(cmd.ErrOrStderr(), "nothing is sent yet: add a place with 'todo remind-to --notices ADDRESS', or choose one with 'todo reminders notices ID on'")
+	}
+}
+
+// needVersion2 returns an error if the cluster is too old for a feature. Its older nodes would only say that they lack the route.
+func needVersion2(ctx context.Context, c *api.Client, feature string) error {
+	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
+		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%s needs version 2 of the cluster: upgrade todod on all its nodes first", feature)}
+	}
+	return nil
+}
+
+// report prints a result as JSON if that was asked for, or else as one line.
+func (a *app) report(cmd *cobra.Command, whole any, line string) error {
+	if a.Output == "json" || a.Output == "ndjson" {
+		return cli.PrintJSON(cmd.OutOrStdout(), whole)
+	}
+	_, err := fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(line))
+	return err
+}

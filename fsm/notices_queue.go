@@ -1,0 +1,217 @@
+package fsm
+
+import (
+	"slices"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+const (
+	// MaxNotices limits the notices in one message. The rest are only counted. Each write rewrites the message that collects them.
+	MaxNotices = 50
+	// maxOutboxForNotices is the size of the outbox from which notices fail. The rest is reserved for reminders and alerts.
+	maxOutboxForNotices = maxOutbox / 2
+)
+
+// noticeWindow is the minute in which a target collects notices. It is separate from that of reminders, so that notices never
+// delay an alarm.
+type noticeWindow struct {
+	from int64  // Unix ms
+	sent uint64 // messages that did not wait for its end
+	last uint64 // number of the message at its end, 0 for none
+}
+
+// news holds the notices of one command for one person.
+type news struct {
+	owner   string // as in actor.settings
+	notices []Notice
+	more    uint64
+	urgent  bool // it has an assignment
+}
+
+// listAudience is a list with the people who get its notices.
+type listAudience struct {
+	list   *todo.List
+	choice map[string]NoticeKind // by person; people with the default are absent
+	told   map[string]string     // by person: their name for the list, or "" if they get nothing of it
+	extra  []string              // people who chose more than the default, in the order of the rows
+}
+
+// queueNotices tells people about the changes in r.txn. A command on lists that only its author reads costs no lookup, and any other
+// list without subscribers costs one.
+func (r *Replica) queueNotices(cmd *todo.Command, changed []todo.Item, to *audience) {
+	if to == nil || len(to.people) == 1 && to.people[0].id == r.by.id || cmd.Quiet || cmd.Ops[0].Kind == todo.Undo || r.rules() < 2 {
+		return
+	}
+	q := noticeQueue{r: r, moved: movedAssignees(changed)}
+	for i := range r.txn.Entries {
+		q.addEntry(&r.txn.Entries[i])
+	}
+	for _, n := range q.news {
+		for _, t := range r.rows().targets(n.owner) {
+			if t.Notices && t.Off == "" {
+				r.sendNews(&t, n)
+			}
+		}
+	}
+}
+
+// noticeQueue works out who gets which notices of a command.
+type noticeQueue struct {
+	r       *Replica
+	moved   map[todo.Ref]string
+	lists   []*listAudience
+	news    []*news // in a fixed order, because messages are numbered
+	byOwner map[string]*news
+}
+
+// addEntry adds at most one notice of an entry for each person. An assignment comes first.
+func (q *noticeQueue) addEntry(e *todo.TxnEntry) {
+	if e.Gone || e.Back != 0 {
+		return
+	}
+	kind, assignee := noticeKindOf(e), q.newAssignee(e)
+	if kind == 0 && assignee == "" {
+		return
+	}
+	l := q.audience(e.Num)
+	if on, chosen := l.choice[assignee]; assignee == "" || chosen && on&NoticeAssigned == 0 {
+		assignee = ""
+	} else {
+		q.tell(assignee, l, &e.Entry, NoticeAssigned)
+	}
+	for _, person := range l.extra {
+		if l.choice[person]&kind != 0 && person != assignee {
+			q.tell(person, l, &e.Entry, kind)
+		}
+	}
+}
+
+// noticeKindOf returns NoticeAdded, NoticeDone or 0. A repeating entry stays open and gets a new time of completion.
+func noticeKindOf(e *todo.TxnEntry) NoticeKind {
+	switch {
+	case !e.Existed:
+		return NoticeAdded
+	case !e.Old.Done && (e.Entry.Done || e.Entry.More.Get().Completed > e.Old.More.Get().Completed):
+		return NoticeDone
+	}
+	return 0
+}
+
+// newAssignee returns the ID of the person to whom the command assigned an open entry, or "". A move assigns nothing.
+func (q *noticeQueue) newAssignee(e *todo.TxnEntry) string {
+	now := e.Entry.More.Get().Assignee
+	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now {
+		return ""
+	}
+	list := q.audience(e.Num).list
+	if q.moved[todo.Ref{List: list.Name, ID: e.Entry.ID}] == now || !q.r.by.mayBeAssigned(list, now) {
+		return ""
+	}
+	return now
+}
+
+// movedAssignees returns the assignees that entries had when a command moved them, by their new places.
+func movedAssignees(changed []todo.Item) (moved map[todo.Ref]string) {
+	for i := range changed {
+		if it := &changed[i]; it.Kind == todo.Move && it.Changed && it.Entry.More.Get().Assignee != "" {
+			if moved == nil {
+				moved = map[todo.Ref]string{}
+			}
+			moved[todo.Ref{List: it.List, ID: it.Entry.ID}] = it.Entry.More.Assignee
+		}
+	}
+	return moved
+}
+
+func (q *noticeQueue) audience(num uint64) *listAudience {
+	if i := slices.IndexFunc(q.lists, func(l *listAudience) bool { return l.list.Num == num }); i >= 0 {
+		return q.lists[i]
+	}
+	l, lists := &listAudience{list: &todo.List{Num: num}}, q.r.txn.Lists
+	if i := slices.IndexFunc(lists, func(l todo.List) bool { return l.Num == num }); i >= 0 {
+		l.list = &lists[i]
+	}
+	prefix := notifyKey(num, "")
+	q.r.rows().Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+		person, on := key[len(prefix):], decodeNotify(payload)
+		if person == "" {
+			person = q.r.meta.First
+		}
+		if l.choice == nil {
+			l.choice = map[string]NoticeKind{}
+		}
+		if l.choice[person] = on; on&^defaultNotices != 0 {
+			l.extra = append(l.extra, person)
+		}
+		return true
+	})
+	q.lists = append(q.lists, l)
+	return l
+}
+
+// nameFor returns a person's name for a list. It returns "" for the author, and if the person may not read the list or has muted it.
+func (q *noticeQueue) nameFor(person string, l *listAudience) string {
+	name, known := l.told[person]
+	if known {
+		return name
+	}
+	to, active := q.r.rows().recipient(person, q.r.meta.First)
+	if active && person != q.r.by.id && l.list.Name != "" && !l.list.InTrash() && to.reads(l.list.Name) && !to.rows.muted(l.list.Num, to.settings()) {
+		name = to.displayName(l.list.Name)
+	}
+	if l.told == nil {
+		l.told = map[string]string{}
+	}
+	l.told[person] = name
+	return name
+}
+
+func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind NoticeKind) {
+	name := q.nameFor(person, l)
+	if name == "" {
+		return
+	}
+	owner := (&actor{first: q.r.meta.First, id: person}).settings()
+	n := q.byOwner[owner]
+	if n == nil {
+		if q.byOwner == nil {
+			q.byOwner = map[string]*news{}
+		}
+		n = &news{owner: owner}
+		q.byOwner[owner], q.news = n, append(q.news, n)
+	}
+	if n.urgent = n.urgent || kind == NoticeAssigned; len(n.notices) == MaxNotices {
+		n.more++
+		return
+	}
+	author, _ := q.r.rows().person(q.r.by.id)
+	n.notices = append(n.notices, Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: author.Name, num: l.list.Num})
+}
+
+// sendNews queues the notices of the current rev for a target. An assignment is sent at once, up to maxMinute times a minute.
+// Everything else waits for the end of that minute.
+func (r *Replica) sendNews(t *Target, n *news) {
+	w, now := &t.window, r.meta.Time
+	if now-w.from >= minute {
+		*w = noticeWindow{from: now}
+	}
+	id := messageID(t.ID, appendUvarints([]byte("notice"), r.meta.Epoch, r.meta.Rev))
+	m := Message{ID: id, Owner: t.Owner, Target: t.ID, Next: w.from + minute + minuteMargin, Notices: n.notices, More: n.more}
+	if n.urgent && w.sent < maxMinute {
+		w.sent++
+		m.Next = now
+		r.addMessage(&m)
+	} else if waiting, ok := r.rows().message(tabOutbox, m.Next, w.last); ok {
+		room := min(MaxNotices-len(waiting.Notices), len(m.Notices))
+		waiting.Notices = append(waiting.Notices, m.Notices[:room]...)
+		waiting.More += m.More + uint64(len(m.Notices)-room)
+		r.store.Put(messageKey(tabOutbox, &waiting), waiting.append(boltstore.NewRow(256)))
+		return
+	} else {
+		r.addMessage(&m)
+		w.last = m.Number
+	}
+	r.storeTarget(t)
+}

@@ -1,0 +1,114 @@
+package fsm
+
+import (
+	"runtime/debug"
+
+	"todod/fsm/boltstore"
+	"todod/fsm/todo"
+)
+
+// SummaryAt names the preference for the time of day (15:04) of a person's daily summary, in their TimeZone. It needs cluster
+// version 2.
+const SummaryAt = "summary_at"
+
+// Summary is the payload of TypeSummary: what is due for a person on one day. The leader computes it, because that needs time
+// zones. Apply accepts one for each person and date.
+type Summary struct {
+	Owner   string // as in Target
+	Date    string // in the person's time zone
+	Notices []Notice
+	More    uint64 // entries that are left out
+}
+
+// Add adds an entry of a list, or only counts it if the summary is full. date and clock say when it is due for the person.
+func (s *Summary) Add(l *todo.List, e *todo.Entry, date, clock string) {
+	if len(s.Notices) == MaxNotices {
+		s.More++
+		return
+	}
+	x := Notice{What: NoticeDue, List: l.Name, ID: e.ID, Title: truncateTitle(e.Title), Date: date, Time: clock, num: l.Num}
+	if date < s.Date {
+		x.What = NoticeOverdue
+	}
+	s.Notices = append(s.Notices, x)
+}
+
+// Encode returns the payload.
+func (s Summary) Encode() []byte {
+	return appendNotices(appendUvarints(appendBytes(appendBytes(nil, s.Owner), s.Date), s.More), s.Notices)
+}
+
+func (r *reader) summary() Summary {
+	return Summary{Owner: r.string(), Date: r.string(), More: r.uvarint(), Notices: r.notices()}
+}
+
+// SummaryPlan says when a person gets the daily summary.
+type SummaryPlan struct {
+	Owner  string // as in Target
+	At, TZ string // their preferences
+	Last   string // the date of the last summary, even an empty one
+	Since  int64  // summaries up to this instant stay silent, Unix ms: then At was set, or a backup was restored
+}
+
+func (r rows) summaryPlan(owner string) SummaryPlan {
+	p := SummaryPlan{Owner: owner}
+	if in := (&reader{b: r.Get(textKey(tabSummary, owner))}); in.b != nil {
+		p.Last, p.Since = in.string(), in.int()
+		in.must()
+	}
+	return p
+}
+
+func (r *Replica) storeSummaryPlan(p *SummaryPlan) {
+	r.store.Put(textKey(tabSummary, p.Owner), appendUvarints(appendBytes(boltstore.NewRow(24), p.Last), uint64(p.Since)))
+}
+
+// planSummary records that a person has set SummaryAt. A time that is already past then means tomorrow.
+func (r *Replica) planSummary(owner string) {
+	p := r.rows().summaryPlan(owner)
+	p.Since = r.meta.Time
+	r.storeSummaryPlan(&p)
+	r.meta.Clocks++
+}
+
+// applySummary queues a summary, unless the person had one for that date or a later one. An empty summary sends nothing.
+func (r *Replica) applySummary(s Summary) Result {
+	p := r.rows().summaryPlan(s.Owner)
+	if s.Date <= p.Last {
+		return r.result(todo.OK)
+	}
+	p.Last = s.Date
+	r.storeSummaryPlan(&p)
+	for _, t := range r.rows().targets(s.Owner) {
+		if t.Notices && t.Off == "" && len(s.Notices) > 0 {
+			r.addMessage(&Message{ID: messageID(t.ID, []byte("summary"+s.Date)), Owner: t.Owner, Target: t.ID, Next: r.meta.Time,
+				Summary: s.Date, Notices: s.Notices, More: s.More})
+		}
+	}
+	return r.result(todo.OK)
+}
+
+// SummaryPlans returns the plans of all people who want a daily summary.
+func (v *View) SummaryPlans() (all []SummaryPlan) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	people := []Person{{}} // without accounts
+	if v.meta.First != "" {
+		people = v.rows.people()
+	}
+	for _, person := range people {
+		if at := v.preference(person.ID, SummaryAt); at != "" && person.Role != Dismissed {
+			p := v.rows.summaryPlan((&actor{first: v.meta.First, id: person.ID}).settings())
+			p.At, p.TZ, p.Since = at, v.preference(person.ID, TimeZone), max(p.Since, int64(v.meta.Quiet))
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// AsRecipient restricts the view to the person who gets a summary, as As does for their sessions.
+func (v *View) AsRecipient(p *SummaryPlan) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	v.last = todo.List{}
+	v.as, _ = v.rows.recipient(p.Owner, v.meta.First)
+	v.as.rules = v.meta.Group
+}

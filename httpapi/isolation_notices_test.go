@@ -1,0 +1,60 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+// takeNotices returns the notices that were delivered since the last call, sorted.
+func (h *household) takeNotices() (all []string) {
+	h.node.mu.Lock()
+	defer h.node.mu.Unlock()
+	all, h.notices = h.notices, nil
+	slices.Sort(all)
+	return all
+}
+
+// subscribe lets everybody ask for all notices of all their lists, a summary and a snooze.
+func (m *isolationModel) subscribe() {
+	if !m.upgraded {
+		return
+	}
+	for _, v := range m.viewers[:len(householders)] {
+		if !v.subscribed {
+			v.subscribed = true
+			var all api.Reminders
+			m.must(v.name, "GET", "/v1/reminders", "").decode(&all)
+			m.must(v.name, "PUT", "/v1/reminders/targets/"+all.Targets[0].ID+"/notices", "")
+			m.must(v.name, "PATCH", "/v1/preferences", `{"summary_at":"`+time.Now().Add(time.Duration(10+m.rand.IntN(25))*time.Minute).UTC().Format("15:04")+`"}`)
+		}
+		for _, l := range m.lists {
+			if v.uses(l) {
+				m.must(v.name, "PUT", listsPrefix+url.PathEscape(v.calls(l))+"/notify", `{"on":["assigned","added","done"]}`)
+			}
+		}
+	}
+	// A snooze that never ends in this test. The probes read it after its to-do has moved, or its share is gone.
+	if v := pickOne(m, m.viewers); len(m.todos) > 0 {
+		if todo := pickOne(m, m.todos); todo.in != nil && v.uses(todo.in) {
+			m.must(v.name, "PUT", fmt.Sprintf("%s%s/entries/%d/snooze", listsPrefix, url.PathEscape(v.calls(todo.in)), todo.id), snoozeFor(24*time.Hour))
+		}
+	}
+}
+
+// checkNotices fails if a notice or a summary went to somebody who has no right to its to-do now. A notice waits for 61 seconds, so
+// one more step lies between the change and the delivery.
+func (m *isolationModel) checkNotices() {
+	for _, line := range m.takeNotices() {
+		name, _, _ := strings.Cut(line, " ")
+		at := slices.Index(householders, name)
+		if at < 0 {
+			m.t.Fatalf("a token got the notice %q", line)
+		}
+		m.checkMarkers(m.viewers[at], "a notice", line)
+	}
+}

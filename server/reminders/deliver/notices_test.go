@@ -1,0 +1,67 @@
+package deliver
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"todod/fsm"
+)
+
+var (
+	assigned = fsm.Notice{What: fsm.NoticeAssigned, List: "ann/home", ID: 7, Title: "Bins", By: "ann"}
+	summary  = &fsm.Message{ID: message.ID, Summary: "2031-03-04", More: 1, Notices: []fsm.Notice{
+		{What: fsm.NoticeDue, List: "home", ID: 1, Title: "Dentist", Date: "2031-03-04", Time: "09:00"},
+		{What: fsm.NoticeOverdue, List: "home", ID: 2, Title: "Rent", Date: "2031-03-01"}}}
+)
+
+func TestBodiesOfNoticesAndSummaries(t *testing.T) {
+	s, last := target(t, http.StatusNoContent)
+	for m, want := range map[*fsm.Message]string{
+		{Notices: []fsm.Notice{assigned}}: `{"type":"notice","timestamp":"2021-02-25T15:02:10Z","data":{"notices":[{"list":"ann/home","id":7,"title":"Bins","what":"assigned","by":"ann"}]},` +
+			`"text":"Bins\nassigned to you by ann, ann/home"`,
+		summary: `{"type":"summary","timestamp":"2021-02-25T15:02:10Z","data":{"date":"2031-03-04","notices":[` +
+			`{"list":"home","id":1,"title":"Dentist","what":"due","date":"2031-03-04","time":"09:00"},{"list":"home","id":2,"title":"Rent","what":"overdue","date":"2031-03-01"}],"more":1},` +
+			`"text":"Tue 4 Mar: 3 to do\nDentist (09:00, home)\nRent (overdue since Sat 1 Mar, home)\nand 1 more"`,
+	} {
+		if err := courier(true).Send(t.Context(), &fsm.Target{Kind: Webhook, Address: s.URL, Secret: NewSecret()}, m); err != nil || !strings.HasPrefix(last.body, want) {
+			t.Errorf("got %s, want %s: %v", last.body, want, err)
+		}
+	}
+}
+
+func manyNotices(text string) *fsm.Message {
+	return &fsm.Message{ID: message.ID, More: 7, Notices: slices.Repeat([]fsm.Notice{{What: fsm.NoticeAdded, List: "l", ID: 1, Title: text, By: "ann"}}, fsm.MaxNotices)}
+}
+
+func TestServicesShowNamesInNoticesAsText(t *testing.T) {
+	c := courier(true)
+	c.Address = func() string { return "https://todo.example.org" }
+	for name, s := range map[string]service{"slack": slack, "discord": discord, "gotify": gotify, "ntfy": ntfyServer} {
+		address, shown := s.listen(t, http.StatusBadRequest)
+		to := &fsm.Target{Kind: Webhook, Address: address, Secret: NewSecret()}
+		if name == "ntfy" {
+			to.Kind = Ntfy
+		}
+		const text = "@everyone <!channel> *a* _b_ &amp;"
+		err := c.Send(t.Context(), to, &fsm.Message{ID: message.ID, Notices: []fsm.Notice{{What: fsm.NoticeDone, List: "_l_", ID: 7, Title: text, By: "_eve_"}}})
+		if want := text + "\ndone by _eve_, _l_\nhttps://todo.example.org/list/_l_/7"; err != nil || *shown != want {
+			t.Errorf("%s shows %q, want %q: %v", name, *shown, want, err)
+		}
+		title := strings.Repeat("&*", 100)
+		err = c.Send(t.Context(), to, manyNotices(title))
+		if listed := strings.Count(*shown, title); err != nil || listed == 0 || !strings.HasSuffix(*shown, fmt.Sprintf("and %d more", 57-listed)) {
+			t.Errorf("%s shows 57 notices as %q: %v", name, *shown, err)
+		}
+	}
+}
+
+func TestPushOfNoticesFitsFirefoxOnAndroid(t *testing.T) {
+	p := newPusher(t)
+	mozilla, _ := service(p.mozilla).listen(t, http.StatusRequestEntityTooLarge)
+	if err := p.send(mozilla, manyNotices(strings.Repeat("🦷", 50))); err != nil {
+		t.Error(err)
+	}
+}
