@@ -9,7 +9,8 @@ import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffec
 import { texts } from "./data/queue_texts.ts";
 import { dbDelete, dbGetAll, dbPut } from "./storage.ts";
 import { oldValues } from "./merge.ts";
-import { renameInListOrder } from "./preferences.ts";
+import { withDefaultReminder } from "./data/default_reminder.ts";
+import { preferences, renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
 import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, List, Place, Problem, Quick } from "./types.ts";
@@ -80,7 +81,7 @@ export function editEntries(all: EntryEdit[], says: string, scope?: Change["scop
   const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
     const name = { list: e.list, id: e.id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
     if (!("set" in action)) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }) };
-    const { set } = action;
+    const set = withDefaultReminder(e, action.set, preferences().default_remind);
     return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
   });
   if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);

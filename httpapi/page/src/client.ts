@@ -13,6 +13,7 @@ interface RequestOptions {
   key?: string; // the idempotency key; makes it safe to send a write to several nodes
   readOnly?: boolean; // marks a POST that changes nothing, so it can be hedged too
   lists?: string; // the ids of the lists that a write may change; needs cluster version 2
+  ifMatch?: string;
   signal?: AbortSignal;
   timeout?: number; // ms after which retries stop; unlimited if unset
 }
@@ -224,6 +225,7 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   const headers = { ...authHeader(), ...personHeader(origin) };
   if (/^\/v1\/lists(\/[^/?]*(\/restore)?)?(\?|$)/.test(path)) headers.Prefer = "list-ids";
   if (opt.lists) headers["Todod-Lists"] = opt.lists;
+  if (opt.ifMatch) headers["If-Match"] = opt.ifMatch;
   if (opt.key) headers["Idempotency-Key"] = opt.key;
   if (opt.body !== undefined) headers["Content-Type"] = "application/json";
   if (method === "GET" && minIndex) headers["Todod-Min-Index"] = String(minIndex);

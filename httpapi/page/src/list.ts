@@ -12,6 +12,7 @@ import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries
 import { sharesOf } from "./sharing.ts";
 import { secondaryLinks } from "./navigation.ts";
 import { type RowItem, listTitle, rowList } from "./row.ts";
+import { archivedLists } from "./ui/archived_lists.ts";
 import { listLinks } from "./ui/list_links.ts";
 import { listPath } from "./route.ts";
 import { lists, mayWrite, readList, trashedLists } from "./store.ts";
@@ -81,7 +82,7 @@ export function listsScreen(): ScreenSpec {
   };
   const more = h("div", { class: "secondary" }, ...secondaryLinks(), h("ul", { class: "lists" }, h("li", {}, h("a", { href: "/group" }, icon("all"), h("span", {}, t.Nodes)))));
   more.querySelectorAll("ul").forEach((list) => list.classList.add("lists"));
-  rows.append(listLinks(), emptyState(() => lists().size > 0, () => t.noLists), more);
+  rows.append(listLinks(), archivedLists(), emptyState(() => lists().size > 0, () => t.noLists), more);
   const field = h("form", { class: "add", onsubmit: open }, h("div", { class: "line" }, icon("plus"), name));
   return { title: () => t.AllLists, note: () => t.toDo(openEntries().length), field, rows, order: () => [] };
 }

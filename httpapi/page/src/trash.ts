@@ -1,4 +1,4 @@
-// The trash screen: lists and to-dos deleted in the last 30 days, newest first.
+// The trash screen: lists and to-dos that were deleted, newest first.
 
 import { each, effect, h, signal } from "./view.ts";
 import { getUpTo } from "./data/pages.ts";
@@ -7,6 +7,9 @@ import { instantText } from "./dates.ts";
 import { listDot, listTitle } from "./row.ts";
 import { type ScreenSpec, emptyState, scroller } from "./screen.ts";
 import { keyOf, lists, storedEntries } from "./store.ts";
+import { toast } from "./toast.ts";
+import { texts } from "./ui/texts.ts";
+import "./ui/trash.css";
 import { t } from "./messages.ts";
 import type { Entry, List } from "./types.ts";
 
@@ -15,16 +18,23 @@ interface Trashed extends Entry {
   with?: number; // set on a subtask that is restored together with its parent
 }
 
+const text = texts(
+  { none: "Empty.", empty: "Empty the trash …", kept: (days: number) => `kept for ${days} day${days === 1 ? "" : "s"}` },
+  { none: "Leer.", empty: "Papierkorb leeren …", kept: (days) => `bleibt ${days} Tag${days === 1 ? "" : "e"}` },
+);
+
 export function trashScreen(): ScreenSpec {
   const rows = scroller();
   const trash = signal<Trashed[] | undefined>(undefined);
   const list = h("ul", { class: "list" });
   const deleted = signal<List[]>([]);
+  const days = signal(0); // older nodes do not say
   const load = async () => {
     const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => ({ lists: [] }));
     const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
     deleted.set([...newest.values()].reverse());
     const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => ({ trash: [] }));
+    days.set((all as { keep_days?: number }).keep_days ?? days());
     trash.set(all.trash.filter((e) => !e.with));
   };
   let timer = 0;
@@ -46,6 +56,8 @@ export function trashScreen(): ScreenSpec {
     const node = h("li", { class: "row gone" }, h("time", {}, instantText(l.deleted!)), h("span", {}, listDot(() => l.name)), h("div", { class: "content" }, h("span", { dir: "auto" }, title)), h("div", { class: "meta" }, h("span", {}, t.listWith(l.entries)), h("button", { onclick: restore }, t.putBack)));
     return { node, update() {} };
   });
-  rows.append(listRows, list, emptyState(() => deleted().length > 0 || trash()?.length !== 0, () => t.emptyTrash));
-  return { title: () => t.Trash, rows, order: () => [] };
+  const empty = () => import("./screens/empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
+  rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
+  rows.append(listRows, list, emptyState(() => deleted().length > 0 || trash()?.length !== 0, () => text.none));
+  return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), rows, order: () => [] };
 }

@@ -40,6 +40,7 @@ export interface List {
   title?: string;
   colour?: string;
   archived?: boolean;
+  tz?: string;
   shared?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
   may?: "read" | "write" | "own"; // the user's access to a shared list
@@ -51,11 +52,15 @@ export interface ListFields {
   name?: string;
   title?: string;
   colour?: string;
+  archived?: boolean;
+  tz?: string;
 }
 
 /** The user's settings for all devices. */
 export interface Preferences {
   tz?: string;
+  remind_at?: string;
+  default_remind?: string;
   lists: string[];
   filters: { name: string; filter: string }[];
 }

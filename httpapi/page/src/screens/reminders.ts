@@ -17,13 +17,6 @@ import { text } from "./reminders_texts.ts";
 import { section, settingsScreen } from "./settings.ts";
 import { targetForm } from "./target_form.ts";
 
-declare module "../types.ts" {
-  interface Preferences {
-    remind_at?: string;
-    default_remind?: string;
-  }
-}
-
 interface Target {
   id: string;
   kind: string;

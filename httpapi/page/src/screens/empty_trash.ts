@@ -1,0 +1,104 @@
+// The dialog that empties the trash of the user's own lists.
+
+import { newKey, request } from "../client.ts";
+import { getUpTo } from "../data/pages.ts";
+import { problemText } from "../data/problems.ts";
+import { t } from "../messages.ts";
+import { epoch, lists } from "../store.ts";
+import { toast } from "../toast.ts";
+import type { List } from "../types.ts";
+import { dialog } from "../ui/dialog.ts";
+import { texts } from "../ui/texts.ts";
+import { h } from "../view.ts";
+import { task } from "./controls.ts";
+
+const count = (n: number, one: string, many: string) => (n ? `${n} ${n === 1 ? one : many}` : "");
+
+const text = texts(
+  {
+    title: "Empty the trash?",
+    what: (todos: number, all: number) =>
+      `${[count(todos, "to-do", "to-dos"), count(all, "list", "lists")].filter(Boolean).join(" and ")} will be deleted permanently. This cannot be undone.`,
+    others: "The trash of other people's lists stays.",
+    confirm: "Delete permanently",
+    emptied: "The trash was emptied.",
+    nameInUse: "A deleted list stays while another list has its name. Rename that one, then empty the trash again.",
+  },
+  {
+    title: "Papierkorb leeren?",
+    what: (todos, all) =>
+      `Endgültig gelöscht wird: ${[count(todos, "Aufgabe", "Aufgaben"), count(all, "Liste", "Listen")].filter(Boolean).join(" und ")}. Das lässt sich nicht rückgängig machen.`,
+    others: "Der Papierkorb von Listen anderer bleibt.",
+    confirm: "Endgültig löschen",
+    emptied: "Der Papierkorb ist geleert.",
+    nameInUse:
+      "Eine gelöschte Liste bleibt, solange eine andere so heißt. Benenn diese um und leer den Papierkorb noch einmal.",
+  },
+);
+
+interface Trashed {
+  list: string;
+  id: number;
+  with?: number; // set on a subtask that is purged with its parent
+}
+
+const most = 100_000; // to-dos, and lists, in one go
+const maxBatch = 1000;
+const timeout = 30_000;
+
+/** purge deletes to-dos from the trash. A batch is refused as a whole if one is gone or their subtasks are too many, so it is then halved. */
+async function purge(some: Trashed[]): Promise<void> {
+  const commands = some.map(({ list, id }) => ({ op: "purge", list, id }));
+  const reply = await request("POST", "/v1/batch", { key: newKey(), body: { commands }, timeout });
+  if (reply.status === 200 || (reply.status === 404 && some.length === 1)) return;
+  if (some.length === 1 || ![404, 409].includes(reply.status)) throw reply.body;
+  await purge(some.slice(0, some.length >> 1));
+  await purge(some.slice(some.length >> 1));
+}
+
+/** purgeList deletes a list from the trash. Without the condition, the request would delete a living list of the same name. */
+async function purgeList({ name, rev }: List, inEpoch: string): Promise<boolean> {
+  const reply = await request("DELETE", `/v1/lists/${encodeURIComponent(name)}?purge=true`, {
+    key: newKey(),
+    ifMatch: `"${inEpoch}.${rev}"`,
+    timeout,
+  });
+  if (reply.status >= 300 && reply.status !== 404 && reply.status !== 412) throw reply.body;
+  return reply.status !== 412;
+}
+
+/** emptyTrash asks, then deletes what the trash held when it asked. */
+export async function emptyTrash(onChange: () => unknown): Promise<void> {
+  const inEpoch = epoch();
+  const read = Promise.all([
+    getUpTo<"trash", Trashed>(most, "trash", "/v1/trash"),
+    getUpTo<"lists", List>(most, "lists", "/v1/lists", { deleted: "true" }),
+  ]);
+  const [{ trash }, { lists: deleted }] = await read.catch((error: unknown) => Promise.reject(problemText(error)));
+  const own = trash.filter((e) => lists().has(e.list) && !lists().get(e.list)?.owner);
+  const ownLists = deleted.filter((l) => !l.owner).sort((a, b) => b.rev - a.rev); // of several with one name, a purge takes the newest
+  if (own.length + ownLists.length === 0) return toast(text.others);
+  const job = task();
+  const run = async () => {
+    const roots = own.filter((e) => !e.with);
+    for (let at = 0; at < roots.length; at += maxBatch) await purge(roots.slice(at, at + maxBatch));
+    let all = true;
+    for (const list of ownLists) all = (await purgeList(list, inEpoch)) && all;
+    box.close();
+    toast(all ? text.emptied : text.nameInUse);
+  };
+  const body = h(
+    "div",
+    { class: "settings controls" },
+    h("p", {}, text.what(own.length, ownLists.length), own.length < trash.length && ` ${text.others}`),
+    h(
+      "div",
+      { class: "line" },
+      h("button", { class: "button", onclick: () => box.close() }, t.cancel),
+      h("button", { class: "button late", onclick: () => job.run(run).then(onChange) }, text.confirm),
+    ),
+    h("progress", { "aria-label": text.confirm, hidden: () => !job.running() }),
+    job.error,
+  );
+  const box = dialog(text.title, h("h2", {}, text.title), body);
+}
