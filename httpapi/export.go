@@ -65,7 +65,8 @@ func getExport(req *request) error {
 	if list == "" {
 		err = x.allLists()
 	} else {
-		err = x.oneList(format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l))})
+		err = x.oneList(format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l)),
+			Properties: api.List{Sections: wireSections(l.More.Get()), View: l.More.Get().View}})
 	}
 	if err == nil {
 		x.close() // everything is in the buffer

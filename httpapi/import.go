@@ -203,10 +203,10 @@ func (im *importer) run(from io.Reader) error {
 	if err := im.adopt(); err != nil {
 		return err
 	}
-	if broken != nil {
-		return broken
+	if broken == nil {
+		broken = im.finishLists()
 	}
-	return im.finishLists()
+	return cmp.Or(broken, im.listSections())
 }
 
 // admit finds the list of an entry and checks the entry. It returns nil if it has reported the entry as refused.

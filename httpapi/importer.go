@@ -35,6 +35,7 @@ type importer struct {
 	names    format.Namer
 	job      importjob.Job
 	lists    fileLists
+	sections fileSections
 	handled  atomic.Int64      // entries of the file so far
 	current  string            // the list of the entry that item is checking
 	claimed  map[todo.Ref]bool // entries that were found by a former uid
@@ -346,6 +347,9 @@ func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
 		t := im.known[it.hash]
 		t.id = p.ids[i]
 		im.known[it.hash] = t
+		if p.did[i] != api.DidLeave {
+			im.noteSection(it)
+		}
 		line := it.line
 		line.Did, line.ID = p.did[i], p.ids[i]
 		if e := it.source; line.Did == api.DidAdd && (!e.Created.IsZero() || !e.Updated.IsZero() || e.Completed != nil) {

@@ -42,7 +42,7 @@ var getLists = paged(
 // listsWithin returns the first lists, up to the one with which their texts reach size bytes.
 func listsWithin(lists []todo.List, size int) []todo.List {
 	for i := range lists {
-		if size -= len(lists[i].Name) + len(lists[i].More.Get().Title); size <= 0 {
+		if size -= len(lists[i].Name) + len(lists[i].More.Get().Title) + len(lists[i].More.Get().Sections); size <= 0 {
 			return lists[:i+1]
 		}
 	}
@@ -88,6 +88,7 @@ func wireList(v *fsm.View, l *todo.List) api.List {
 	owner, name := todo.CutOwner(l.Name)
 	name = (&todo.List{Name: name}).OwnName()
 	out := api.List{Name: todo.WithOwner(owner, name), Entries: l.Entries, Open: l.Open, Rev: l.Rev, Title: m.Title, Colour: m.Colour, Archived: m.Archived, Sort: m.Sort, TZ: m.TZ}
+	out.Sections, out.View = wireSections(m), m.View
 	if out.Owner = owner; owner != "" {
 		out.May = rightNames[v.May(out.Name)]
 	}
@@ -136,20 +137,25 @@ func patchList(req *request) error {
 	return req.changeList(http.StatusOK, op)
 }
 
-// changeList applies an operation to the list in the path and responds with the updated list from the local replica.
+// changeList applies an operation to the list in the path and responds with the updated list.
 func (req *request) changeList(status int, op todo.Op) error {
 	res, err := req.writeHere(op)
 	if err != nil {
 		return err
 	}
+	return req.sendList(status, res.Items[0].List, res.Rev)
+}
+
+// sendList responds with a list from the local replica, once that has the rev.
+func (req *request) sendList(status int, name string, rev uint64) error {
 	ctx, cancel := req.bounded()
 	defer cancel()
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale, MinRev: res.Rev})
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale, MinRev: rev})
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	l, ok := r.List(res.Items[0].List)
+	l, ok := r.List(name)
 	if !ok { // another request has deleted or renamed it since
 		return req.sendStatus(http.StatusNoContent)
 	}
@@ -176,6 +182,9 @@ func patchOf(p *api.ListPatch) (todo.Op, error) {
 	if p.Archived != nil {
 		f.Set |= todo.ListArchived
 		f.Archived = *p.Archived
+	}
+	if err := sectionFields(&f, p); err != nil {
+		return op, err
 	}
 	if f.Sort != "" {
 		order, err := filter.ParseOrder(f.Sort)

@@ -188,7 +188,7 @@ func (c *testCluster) signIn(who *role) string {
 // list makes a list of Ann with to-dos 1 to 3, and 4 in the trash. A list that had the name before is in the trash too. It returns the
 // rev that added the to-dos.
 func (c *testCluster) list(name, ann string) (rev uint64) {
-	add := todo.Op{Kind: todo.Add, List: name, Fields: todo.Fields{Title: "a secret of " + name}}
+	add := todo.Op{Kind: todo.Add, List: name, Fields: todo.Fields{Title: "a secret of " + name, More: &todo.More{Section: "Dairy"}}}
 	for i, ops := range [][]todo.Op{
 		{{Kind: todo.AddList, List: name}}, {{Kind: todo.DeleteList, List: name}}, {add, add, add, add}, {{Kind: todo.Delete, List: name, ID: 4}},
 		{{Kind: todo.Share, List: name, To: "will", May: todo.Write}}, {{Kind: todo.Share, List: name, To: "rita", May: todo.Read}},

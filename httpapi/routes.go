@@ -144,7 +144,7 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 	if !rs.router.Match(r, &match) {
 		return rs.none, vars{}
 	}
-	return rs.byPath[match.Route.GetName()], vars{match.Vars["list"], cmp.Or(match.Vars["id"], match.Vars["who"])}
+	return rs.byPath[match.Route.GetName()], vars{match.Vars["list"], cmp.Or(match.Vars["id"], match.Vars["who"], match.Vars["name"])}
 }
 
 // refuse returns the error for a method or path that does not exist.

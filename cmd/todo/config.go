@@ -40,7 +40,7 @@ var settings = map[string]struct {
 	"date-order":  {"how you write 5 June: dmy (5/6), mdy (6/5) or ymd; by default from LC_TIME", oneOf("dmy", "mdy", "ymd")},
 	"lang":        {"the language of typed dates: en or de; by default from LANG", oneOf("en", "de")},
 	"consistency": {"how fresh answers must be, as in --consistency", oneOf(levels...)},
-	"view":        {"the layout of 'todo ls': date, tree or table", oneOf(views...)},
+	"view":        {"the layout of 'todo ls': date, tree, table or sections", oneOf(views...)},
 }
 
 func oneOf(words ...string) func(string) error {

@@ -102,6 +102,7 @@ var settable = slices.Concat([]field{
 			p.Remind = &all
 			return nil
 		}},
+	stringField("section", "Section", "`NAME` of its section in the list", asTyped),
 	stringField("uid", "UID", "`UID` for calendars and imports", asTyped),
 	stringField("notes", "", "`TEXT`; - reads it from standard input", asTyped),
 }, plainFields(), peopleFields)

@@ -92,6 +92,7 @@ space (and) and | (or), in this order of precedence; parentheses group. The term
   #home  #"next week"  tag:home          a tag
   has:notes  no:date                     a field is set; is not set
   assignee:me  assignee:eve              assigned to you; to somebody else
+  section:Dairy  no:section              in that section; in none
   parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
   milk  "oat milk"                       text in title, notes or tags
   title:milk  notes:milk                 text in one of them

@@ -114,7 +114,7 @@ func (a *app) restoreListCommand() *cobra.Command {
 
 func (a *app) listCommand() *cobra.Command {
 	var p api.ListPatch
-	var title, colour, sort, tz, name string
+	var title, colour, sort, tz, name, view string
 	var archive bool
 	var opt api.WriteOptions
 	cmd := &cobra.Command{
@@ -133,6 +133,7 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 	f.StringVar(&colour, "colour", "", "`COLOUR` like #ff8800; '' removes it")
 	f.StringVar(&sort, "sort", "", "`FIELD[,FIELD...]` to sort it by; '' is the order of 'todo order'")
 	f.StringVar(&tz, "tz", "", "time `ZONE` in which its days begin, like Europe/Berlin; the owner's change from another zone sets it again")
+	f.StringVar(&view, "view", "", "`VIEW` in which the web page opens it: list or board")
 	f.BoolVar(&archive, "archive", false, "hide the list")
 	f.StringVar(&name, "rename", "", "new `NAME`, never used by any list before; ids and history stay")
 	ifMatchFlag(cmd, &opt)
@@ -144,13 +145,18 @@ sorted, its name. An archived list is kept but hidden. 'todo rm LIST --all' dele
 		for flag, value := range map[string]struct {
 			to   **string
 			from *string
-		}{"title": {&p.Title, &title}, "colour": {&p.Colour, &colour}, "sort": {&p.Sort, &sort}, "tz": {&p.TZ, &tz}, "rename": {&p.Name, &name}} {
+		}{"title": {&p.Title, &title}, "colour": {&p.Colour, &colour}, "sort": {&p.Sort, &sort}, "tz": {&p.TZ, &tz}, "rename": {&p.Name, &name}, "view": {&p.View, &view}} {
 			if f.Changed(flag) {
 				*value.to = value.from
 			}
 		}
 		if tz != "" {
 			if err := checkZone(tz, os.DirFS(zoneFolder)); err != nil {
+				return err
+			}
+		}
+		if p.View != nil {
+			if err := needSections(ctx, c); err != nil {
 				return err
 			}
 		}

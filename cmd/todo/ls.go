@@ -18,7 +18,7 @@ import (
 const noTodos = "no to-dos"
 
 // views are the layouts of 'todo ls'.
-var views = []string{"date", "tree", "table"}
+var views = []string{"date", "tree", "table", "sections"}
 
 // levels are the values of --consistency.
 var levels = []string{"linearizable", "auto", "stale"}
@@ -31,7 +31,8 @@ func (a *app) lsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls [LIST]", Short: "show the to-dos of a list",
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
-Elsewhere they are a table in the order of the list; its columns stay the same in later versions.`,
+A list with sections is grouped by those instead. Elsewhere they are a table in the order of the list; its
+columns stay the same in later versions.`,
 		Example: `  todo ls bob
   todo ls                                # the default list
   todo ls --all --overdue                # all lists
@@ -63,7 +64,7 @@ Elsewhere they are a table in the order of the list; its columns stay the same i
 }
 
 func viewFlag(cmd *cobra.Command, view *string) {
-	cmd.Flags().StringVar(view, "view", "", "`VIEW`: date, tree or table")
+	cmd.Flags().StringVar(view, "view", "", "`VIEW`: date, tree, table or sections")
 	_ = cmd.RegisterFlagCompletionFunc("view", cobra.FixedCompletions(views, cobra.ShellCompDirectiveNoFileComp))
 }
 
@@ -86,14 +87,20 @@ func (a *app) oneList(args []string, all bool) (string, error) {
 
 // showList reads and prints the to-dos of a list, or of all lists if list is "".
 func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, sel selection, opt api.ReadOptions, view string) error {
-	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
-		view = "date"
-	}
-	if (a.Output == "text" || a.Output == "table") && view != "date" && sel.q.Sort == nil && list != "" {
-		known, _, err := c.List(ctx, list, opt)
-		if err != nil && !errors.Is(err, api.CodeNotFound) {
+	var known api.List
+	ofOneList := (a.Output == "text" || a.Output == "table") && list != ""
+	if ofOneList && view != "date" {
+		var err error
+		if known, _, err = c.List(ctx, list, opt); err != nil && !errors.Is(err, api.CodeNotFound) {
 			return err
 		}
+	}
+	if view == "" && cli.Terminal(cmd.OutOrStdout()) {
+		if view = "date"; known.Sections != nil {
+			view = "sections"
+		}
+	}
+	if ofOneList && view != "date" && sel.q.Sort == nil {
 		sel.q.Sort = []string{cmp.Or(known.Sort, "order")}
 	}
 	whole, found, err := a.read(ctx, c, list, sel, opt)
@@ -111,7 +118,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 				return nil
 			}
 		}
-		return a.layOut(cmd, view, found)
+		return a.layOut(cmd, view, found, known.SectionNames())
 	})
 	if later > 0 && err == nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), show.StartLater(later))
@@ -120,12 +127,17 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 }
 
 // layOut prints to-dos in one of the views.
-func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry) error {
+func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, sections []string) error {
 	if len(entries) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		return nil
 	}
 	lay := map[string]func(io.Writer, []api.Entry, show.Options) error{"date": show.Days, "tree": show.Tree}[view]
+	if view == "sections" {
+		lay = func(w io.Writer, entries []api.Entry, opt show.Options) error {
+			return show.Sections(w, entries, sections, opt)
+		}
+	}
 	if lay == nil {
 		lay = show.Table
 	}

@@ -179,6 +179,9 @@ func describe(e api.Entry) string {
 	if e.Repeat != "" {
 		b.WriteString(" " + show.Repeat(e.Repeat, e.RepeatFrom))
 	}
+	if e.Section != "" {
+		b.WriteString(" in " + cli.Safe(e.Section))
+	}
 	if e.Assignee != "" {
 		b.WriteString(" for " + cli.Safe(e.Assignee))
 	}

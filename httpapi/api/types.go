@@ -107,6 +107,9 @@ type List struct {
 	Sort     string `json:"sort,omitempty"`     // the default order of its entries
 	TZ       string `json:"tz,omitempty"`       // the time zone of its days and of times without a zone
 
+	Sections *[]string `json:"sections,omitempty"` // in their order, nil for none; see SectionNames
+	View     string    `json:"view,omitempty"`     // ViewBoard, or "" for a plain list
+
 	Deleted *time.Time `json:"deleted,omitempty"` // when it was deleted, if it is in the trash
 }
 
@@ -119,6 +122,10 @@ type ListPatch struct {
 	Archived *bool   `json:"archived,omitempty"`
 	Sort     *string `json:"sort,omitempty"`
 	TZ       *string `json:"tz,omitempty"`
+
+	// These need cluster version 2.
+	Sections *[]string `json:"sections,omitempty"` // the order of the sections; it changes no entry
+	View     *string   `json:"view,omitempty"`     // ViewList or ViewBoard
 }
 
 // Lists is a page of lists. Next is the cursor of the next page, or "".

@@ -188,7 +188,7 @@ func readMembers(in *input, members []member) error {
 
 func readMember(in *input, m member) error {
 	opt, salt, declared, empty := in.Options, hash(m.name), len(in.Job.Lists), true
-	opt.file = excerpt(path.Base(m.name))
+	opt.file, opt.list = excerpt(path.Base(m.name)), m.list
 	err := m.decode(in.src, opt, func(e *Entry, err error) bool {
 		if f, ok := err.(*Fault); ok {
 			f.File = opt.file

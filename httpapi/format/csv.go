@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
 )
 
@@ -24,6 +25,9 @@ var tododTable = reader{"todod", []string{"id title done date repeatfrom uid"}, 
 	for _, c := range columns {
 		if name := foldHeading(c.name); c.out != nil && in.table.header.has(name) {
 			own = append(own, usual(c.name, name))
+			if c == sectionColumn {
+				own[len(own)-1].field = todo.FieldSection // it makes no tag
+			}
 		}
 	}
 	return in.table.read(own...)

@@ -72,7 +72,7 @@ type Head struct {
 	Rev  uint64         // of the list
 	Zone *time.Location // converts dates to midnight for formats that only have instants; nil means UTC
 
-	Properties api.List // its title, colour, order, zone and whether it is archived; only JSON holds them
+	Properties api.List // its title, colour, order, zone, sections, view and whether it is archived; only JSON holds them
 }
 
 // Options control how a file is read. The zero value is valid.
@@ -83,6 +83,7 @@ type Options struct {
 	Job       *importjob.Job // set by a node for its imports
 
 	file    string // the member of an archive that is being read
+	list    string // the name of its list, if it names none itself
 	several bool   // the archive has other members to read
 }
 

@@ -34,6 +34,9 @@ type jsonHead struct {
 	Archived bool   `json:"archived,omitempty"`
 	Sort     string `json:"sort,omitempty"`
 	TZ       string `json:"tz,omitempty"`
+
+	Sections []string `json:"sections,omitempty"`
+	View     string   `json:"view,omitempty"`
 }
 
 type jsonEncoder struct {
@@ -43,7 +46,7 @@ type jsonEncoder struct {
 
 func newJSONEncoder(w io.Writer, h Head) (Encoder, error) {
 	p := h.Properties
-	head, err := marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev, p.Title, p.Colour, p.Archived, p.Sort, p.TZ})
+	head, err := marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev, p.Title, p.Colour, p.Archived, p.Sort, p.TZ, p.SectionNames(), p.View})
 	if err == nil {
 		_, err = fmt.Fprintf(w, `%s,"entries":[`, head[:len(head)-1])
 	}

@@ -285,6 +285,7 @@ func (w *jsonWalk) object() error {
 			return w.sequence(']', w.innerList)
 		}
 		w.in.declare(w.list)
+		w.in.declareSections(w.list.Name, w.list.SectionNames(), w.list.View == api.ViewBoard)
 		return w.sequence(']', w.element)
 	})
 	if err == nil && !found {
@@ -307,12 +308,13 @@ func (w *jsonWalk) field(name string) error {
 	if err != nil {
 		return fatal(err)
 	}
-	to := map[string]any{"list": &w.list.Name, "title": &w.list.Title, "colour": &w.list.Colour, "archived": &w.list.Archived, "sort": &w.list.Sort, "tz": &w.list.TZ}[name]
+	to := map[string]any{"list": &w.list.Name, "title": &w.list.Title, "colour": &w.list.Colour, "archived": &w.list.Archived, "sort": &w.list.Sort, "tz": &w.list.TZ,
+		"sections": &w.list.Sections, "view": &w.list.View}[name]
 	switch v := gjson.ParseBytes(raw); {
 	case name == "version" && w.own && v.Float() != jsonVersion:
 		return fatalFault(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)
 	case among("|format|version|rev|", name), v.String() == "", v.Raw == "{}", v.Raw == "[]":
-	case !w.own || to == nil || len(raw) > 8<<10 || json.Unmarshal(raw, to) != nil:
+	case !w.own || to == nil || len(raw) > 20<<10 || json.Unmarshal(raw, to) != nil:
 		w.in.leaveOut(name, v.String())
 	}
 	return nil

@@ -80,6 +80,7 @@ func (e *Entry) repair() {
 		e.Priority = 9
 	}
 	e.repairTags()
+	e.repairSection()
 	e.repairReminders()
 	e.UID, e.Above = fitUID(e.UID), fitUID(e.Above)
 	x, ok := object(e.X, e.keep)

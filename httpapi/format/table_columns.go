@@ -80,6 +80,7 @@ var columns = slices.Concat([]*column{
 		field: todo.FieldDone, out: func(e *Entry) string { return optionalInstant(e.Completed) }, in: (*record).completed, dated: true},
 	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.own }},
 }, plainColumns(), peopleColumns, []*column{
+	sectionColumn,
 	{name: "status", other: "state progress etat statut", field: todo.FieldDone, in: (*record).status},
 	{name: "percent", other: `%complete %completed %done complete% done% completein% completionin% completion% completion percentcomplete percentdone progress progress%
 		%erledigt %abgeschlossen fortschritt %acheve`, field: todo.FieldDone, in: (*record).percent},
@@ -90,8 +91,6 @@ var columns = slices.Concat([]*column{
 	{name: "remind_on", other: "reminderonoff erinnerungeinaus", in: acceptTruth},
 	{name: "all_day", other: "isallday alldayevent ganztagig", in: acceptTruth},
 	{name: "list", other: "listname project projects projectname projekt liste projet", field: todo.FieldTags, in: (*record).list},
-	{name: "section", other: "sectioncolumn sectionname columnname bucket bucketname abschnitt", field: todo.FieldTags,
-		in: func(_ *record, e *Entry, s string) bool { return set(&e.section, s) }},
 })
 
 // accept is the reader of a column that is read with record.get.

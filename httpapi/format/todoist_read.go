@@ -19,7 +19,8 @@ type todoistRows struct {
 	above   []*Entry // possible parents of the next task, by indent
 	held    *Entry   // the last task, which notes may follow
 	section string
-	unused  bool // the section has no task yet
+	all     []string // the sections so far
+	board   bool
 }
 
 func readTodoist(in *input) error {
@@ -36,6 +37,7 @@ func readTodoist(in *input) error {
 		t.row(r)
 	}
 	t.startSection("")
+	in.declareSections("", t.all, t.board)
 	return in.table.err
 }
 
@@ -48,6 +50,8 @@ func (t *todoistRows) row(r *record) {
 		t.startSection(r.get("title"))
 	case kind == "note" && t.held != nil:
 		t.held.addNote(attachment.ReplaceAllStringFunc(r.get("title"), nameAndAddress))
+	case kind == "meta" && r.get("title") == "view_style=board":
+		t.board = true
 	case kind == "meta":
 		t.in.skip(r.line, "the setting %.100q was left out", r.get("title"))
 	default:
@@ -58,10 +62,10 @@ func (t *todoistRows) row(r *record) {
 }
 
 func (t *todoistRows) startSection(name string) {
-	if t.in.emit(t.held); t.unused {
-		t.in.leaveOut("sections without tasks", t.section)
+	if t.in.emit(t.held); len(t.all) <= maxCells {
+		t.all = append(t.all, clip(name))
 	}
-	t.held, t.above, t.section, t.unused = nil, nil, name, name != ""
+	t.held, t.above, t.section = nil, nil, name
 }
 
 func (t *todoistRows) task(r *record) {
@@ -71,7 +75,7 @@ func (t *todoistRows) task(r *record) {
 		return
 	}
 	t.in.serial++
-	e.ID, e.section, t.unused = t.in.serial, t.section, false
+	e.ID, e.section = t.in.serial, t.section
 	if e.Time == "" {
 		e.TZ = ""
 	}

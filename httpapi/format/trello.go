@@ -44,6 +44,13 @@ func readTrello(in *input) error {
 	}
 	b.name = root.get("name").text()
 	in.declare(api.List{Name: b.name})
+	var sections []string
+	for _, list := range inOrder(slices.Collect(root.each("lists")), numberAt("pos")) {
+		if !list.get("closed").truth() {
+			sections = append(sections, list.get("name").text())
+		}
+	}
+	in.declareSections(b.name, sections, true)
 	places := root.names("lists", "id", "pos")
 	cards := inOrder(slices.Collect(root.each("cards")), numberAt("pos"))
 	for _, card := range inOrder(cards, func(card value) float64 { return places[card.get("idList").text()].number() }) {

@@ -2,6 +2,7 @@ package format
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"todod/httpapi/api"
@@ -25,6 +26,7 @@ func vikunjaProject(in *input, project value, depth int) {
 		}
 		in.declare(api.List{Name: name, Archived: project.get("is_archived").truth()})
 		buckets, placed := project.names("buckets", "id", "title"), project.names("task_buckets", "task_id", "bucket_id")
+		filled := map[string]bool{}    // the titles of the buckets with tasks
 		parents := map[string]string{} // a file may have a relation on one side only
 		for task := range project.each("tasks") {
 			id := task.get("id").text()
@@ -42,8 +44,16 @@ func vikunjaProject(in *input, project value, depth int) {
 			if id != "" && !e.Created.IsZero() { // each installation counts from 1
 				e.UID = "vikunja-" + digest(id, instant(e.Created))
 			}
+			filled[e.section] = true
 			in.emit(e)
 		}
+		var sections []string
+		for _, bucket := range inOrder(slices.Collect(project.each("buckets")), numberAt("position")) {
+			if title := bucket.get("title").peek(); filled[title] {
+				sections = append(sections, title)
+			}
+		}
+		in.declareSections(name, sections, false)
 	}
 	for _, key := range []string{"child_projects", "projects", "lists"} {
 		for child := range project.each(key) {

@@ -83,6 +83,7 @@ func (t Whole) Lines(opt Options) []string {
 	if t.Repeat != "" {
 		field("repeats", Repeat(t.Repeat, t.RepeatFrom))
 	}
+	field("section", t.Section)
 	field("assignee", t.Assignee)
 	field("turns", strings.Join(t.Rotation, ", "))
 	field("added by", t.AddedBy)

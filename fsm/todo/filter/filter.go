@@ -13,6 +13,7 @@
 //	#home  #"next week"  tag:home          a tag
 //	has:notes  no:date                     date due time tag priority notes repeat remind parent sub completed uid start
 //	assignee:me  assignee:eve              assigned to the caller, or to a person; also has: and no: assignee or rotation
+//	section:Dairy  no:section              in that section, or in none
 //	parent:7  parent:0  id<=20             subtasks of entry 7; top-level entries
 //	milk  "oat milk"  title:milk  notes:x  a text anywhere in title, notes and tags, or in one of them
 //	done:true  done:false                  as done and open
@@ -70,6 +71,7 @@ const (
 	isDay      // field op day
 	isNumber   // field op num
 	isAssignee // text
+	isSection  // text
 )
 
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
@@ -111,6 +113,7 @@ const (
 	fieldOrder
 	fieldAssignee
 	fieldRotation
+	fieldSection
 	fieldHas
 	fieldNo
 )
@@ -130,7 +133,7 @@ var fieldNames = append(plainNames(), []fieldName{
 	{"id", fieldID}, {"title", fieldTitle}, {"notes", fieldNotes}, {"date", fieldDate}, {"due", fieldDue}, {"time", fieldTime},
 	{"done", fieldDone}, {"p", fieldPriority}, {"tag", fieldTag}, {"parent", fieldParent}, {"sub", fieldSub}, {"repeat", fieldRepeat},
 	{"remind", fieldRemind}, {"uid", fieldUID}, {"created", fieldCreated}, {"updated", fieldUpdated}, {"completed", fieldCompleted},
-	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"has", fieldHas}, {"no", fieldNo},
+	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"section", fieldSection}, {"has", fieldHas}, {"no", fieldNo},
 	{"priority", fieldPriority}, {"tags", fieldTag}, {"subs", fieldSub},
 }...)
 
@@ -160,7 +163,7 @@ func (f field) isDay() bool {
 
 // HasNames returns the fields that has: and no: accept.
 func HasNames() []string {
-	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid assignee rotation")
+	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid assignee rotation section")
 	for _, f := range plain {
 		names = append(names, f.Name)
 	}
@@ -204,7 +207,7 @@ func (f field) String() string {
 func (f field) has() bool {
 	switch f {
 	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID,
-		fieldAssignee, fieldRotation:
+		fieldAssignee, fieldRotation, fieldSection:
 		return true
 	}
 	return f >= plainField
@@ -335,6 +338,8 @@ func (n *node) append(b []byte) []byte {
 		return appendText(fmt.Appendf(b, "%s:", n.field), n.text, true)
 	case isAssignee:
 		return appendText(append(b, "assignee:"...), n.text, true)
+	case isSection:
+		return appendText(append(b, "section:"...), n.text, true)
 	case isHas:
 		return fmt.Appendf(b, "has:%s", n.field)
 	case isParent:

@@ -81,6 +81,7 @@ type Matcher struct {
 
 	// The texts of the current entry, each folded once for all terms.
 	title, notes folded
+	section      folded
 	tags         []folded
 	entry        int // counts the calls of Match
 }
@@ -113,7 +114,7 @@ func (m *Matcher) bind(n *node) *test {
 		t.kids = append(t.kids, m.bind(kid))
 	}
 	switch n.kind {
-	case isTag, isText:
+	case isTag, isText, isSection:
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
 		t.date = n.day.on(m.now)
@@ -152,6 +153,8 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 		return m.contains(t, e, more)
 	case isHas:
 		return m.has(t.field, e, more)
+	case isSection:
+		return bytes.Equal(m.fold(&m.section, more.Section), t.needle)
 	case isAssignee:
 		return m.People.assigned(more, t.text)
 	case isParent:
@@ -216,6 +219,8 @@ func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {
 		return more.Parent != 0
 	case fieldAssignee:
 		return m.People.assigned(more, "")
+	case fieldSection:
+		return more.Section != ""
 	case fieldRotation:
 		return len(more.Rotation) > 0
 	case fieldSub:

@@ -232,7 +232,7 @@ func (p *parser) value(f field, o op) *node {
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(9)})
 	case fieldID:
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(anyNumber)})
-	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee:
+	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee, fieldSection:
 		if o != equal && o != unequal {
 			p.fail(at, "%s has no order: only = and != can come after it", f)
 		}
@@ -256,6 +256,8 @@ func (p *parser) exactly(f field) *node {
 	case fieldTag:
 		p.accept("#")
 		return p.textOf(node{kind: isTag})
+	case fieldSection:
+		return p.textOf(node{kind: isSection})
 	case fieldAssignee:
 		return p.assignee()
 	case fieldParent:

@@ -25,7 +25,15 @@ type Job struct {
 	Program string             // the program that wrote the file, if it was recognised
 	Columns []api.ImportColumn // the columns and JSON keys that were read or left out
 	Lists   []api.List         // the lists that the file declares, even empty ones
+	Layouts []Layout           // the sections that the file declares, even empty ones
 	Total   atomic.Int64       // the rows of the file; 0 if the reader cannot look ahead
+}
+
+// Layout is the order of the sections of a list.
+type Layout struct {
+	List     string // "" if the file does not name it
+	Sections []string
+	Board    bool
 }
 
 // Sheet is a sheet of a workbook.

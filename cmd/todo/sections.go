@@ -1,0 +1,146 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/show"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// sectionRow is a line of 'todo sections'.
+type sectionRow struct {
+	Name string `json:"name"`
+	Open int    `json:"open"` // its open to-dos, with their subtasks
+}
+
+func (a *app) sectionsCommand() *cobra.Command {
+	var opt api.ReadOptions
+	cmd := &cobra.Command{
+		Use: "sections [LIST]", Short: "show the sections of a list, or change them",
+		Long: `Shows the sections of a list in their order. They are headings in 'todo ls', and headings or the columns of a board on
+the web page. 'todo add' and 'todo edit' put a to-do into a section with --section.`,
+		Example: `  todo sections add shopping Fruit Dairy
+  todo add shopping Milk --section Dairy
+  todo sections shopping
+  todo sections rename shopping Dairy Fridge
+  todo list shopping --view board        # on the web page`,
+		Args: cobra.MaximumNArgs(1), ValidArgsFunction: a.listNames,
+	}
+	a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		list, err := a.oneList(args, false)
+		if err != nil {
+			return err
+		}
+		return a.printSections(ctx, c, cmd, a.resolveShared(ctx, c, list), opt)
+	})
+	cmd.AddCommand(
+		a.sectionChange("add LIST NAME...", "add sections at the end", cobra.MinimumNArgs(2), orderSections(appendNames)),
+		a.sectionChange("order LIST NAME...", "put sections first, in this order", cobra.MinimumNArgs(2), orderSections(prependNames)),
+		a.sectionChange("rename LIST NAME NEW", "rename a section, or merge it into another", cobra.ExactArgs(3), renameSection),
+		a.sectionChange("rm LIST NAME", "delete a section and keep its to-dos", cobra.ExactArgs(2), deleteSection))
+	return cmd
+}
+
+// sectionEdit changes the sections of a list. names are the arguments after the list.
+type sectionEdit func(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) (api.Meta, error)
+
+// sectionChange returns a subcommand that changes sections and then prints them.
+func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit sectionEdit) *cobra.Command {
+	var opt api.WriteOptions
+	cmd := &cobra.Command{Use: use, Short: short, Args: count, ValidArgsFunction: a.listNames}
+	cmd.Example = map[string]string{"add": "  todo sections add shopping Fruit Dairy", "order": "  todo sections order shopping Dairy Fruit",
+		"rename": "  todo sections rename shopping Dairy Fridge", "rm": "  todo sections rm shopping Dairy"}[cmd.Name()]
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
+		names := slices.Clone(args[1:])
+		for i := range names {
+			if names[i], err = todo.SectionName(names[i]); err != nil {
+				return cli.UsageError("%w", err)
+			}
+		}
+		if err := needSections(ctx, c); err != nil {
+			return err
+		}
+		list := a.resolveShared(ctx, c, args[0])
+		meta, err := edit(ctx, c, list, names, opt)
+		if err != nil {
+			return err
+		}
+		a.recordRev(cmd, list, meta.Rev, "sections "+cmd.Name()+" "+list)
+		if err := a.printSections(ctx, c, cmd, list, api.ReadOptions{}); err != nil { // the change is stored, so this is no failure
+			fmt.Fprintln(cmd.ErrOrStderr(), "todo: the change is stored, but the sections could not be read: "+cli.Safe(err.Error()))
+		}
+		return nil
+	})
+}
+
+// needSections fails below cluster version 2.
+func needSections(ctx context.Context, c *api.Client) error {
+	return checkVersion(ctx, c, &api.EntryPatch{Section: new("")})
+}
+
+func renameSection(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) (api.Meta, error) {
+	_, meta, err := c.RenameSection(ctx, list, names[0], names[1], opt)
+	return meta, err
+}
+
+func deleteSection(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) (api.Meta, error) {
+	return c.DeleteSection(ctx, list, names[0], opt)
+}
+
+// orderSections returns the edit that stores a new order. It creates a missing list, as 'todo add' does.
+func orderSections(order func(listed, names []string) []string) sectionEdit {
+	return func(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) (api.Meta, error) {
+		l, meta, err := c.List(ctx, list, api.ReadOptions{})
+		change := c.PatchList
+		if owner, _ := todo.CutOwner(list); owner == "" && errors.Is(err, api.CodeNotFound) {
+			change = c.AddList
+		} else if err != nil {
+			return meta, err
+		}
+		_, meta, err = change(ctx, list, api.ListPatch{Sections: new(order(l.SectionNames(), names))}, opt)
+		return meta, err
+	}
+}
+
+// appendNames returns listed, followed by the names that it lacks.
+func appendNames(listed, names []string) (all []string) {
+	for _, name := range slices.Concat(listed, names) {
+		if !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+func prependNames(listed, names []string) []string { return appendNames(names, listed) }
+
+// printSections prints the listed sections, and those that only open to-dos name.
+func (a *app) printSections(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, opt api.ReadOptions) error {
+	l, _, err := c.List(ctx, list, opt)
+	if err != nil {
+		return err
+	}
+	_, open, err := a.read(ctx, c, list, selection{q: api.EntriesQuery{Done: new(false)}}, opt)
+	if err != nil {
+		return err
+	}
+	rows := []sectionRow{}
+	for _, s := range show.BySection(open, l.SectionNames())[1:] {
+		rows = append(rows, sectionRow{s.Name, len(s.Nodes)})
+	}
+	out := printable[sectionRow]{whole: map[string]any{"list": l.Name, "sections": rows}, rows: rows, head: []string{"open", "section"},
+		cells: func(r sectionRow) []string { return []string{strconv.Itoa(r.Open), r.Name} }}
+	if out.text = out.columns; len(rows) == 0 {
+		out.text = func(io.Writer) error { fmt.Fprintln(cmd.ErrOrStderr(), "no sections"); return nil }
+	}
+	return out.print(cmd, a.Output)
+}

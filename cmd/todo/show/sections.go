@@ -1,0 +1,57 @@
+package show
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+// Section is a section with its to-dos. Each subtask follows its parent, whatever section it names itself.
+type Section struct {
+	Name  string // "" for the to-dos without a section
+	Nodes []Node
+}
+
+// BySection groups to-dos. Those without a section come first, then the listed sections, then the others by name.
+func BySection(entries []api.Entry, listed []string) []Section {
+	nodes, name := map[string][]Node{}, ""
+	var others []string
+	for _, n := range Nest(entries) {
+		if n.Depth == 0 {
+			name = n.Section
+		}
+		if nodes[name] == nil && name != "" && !slices.Contains(listed, name) {
+			others = append(others, name)
+		}
+		nodes[name] = append(nodes[name], n)
+	}
+	slices.Sort(others)
+	var all []Section
+	for _, name := range slices.Concat([]string{""}, listed, others) {
+		all = append(all, Section{name, nodes[name]})
+	}
+	return all
+}
+
+// Sections writes open to-dos in their order under the names of their sections, and how many are done. It leaves out empty sections.
+func Sections(w io.Writer, entries []api.Entry, listed []string, opt Options) error {
+	p := printer{opt: opt}
+	open := slices.DeleteFunc(slices.Clone(entries), func(e api.Entry) bool { return e.Done })
+	for _, s := range BySection(open, listed) {
+		if len(s.Nodes) > 0 && s.Name != "" {
+			p.gap()
+			p.lines = append(p.lines, opt.paint(head, cli.Cut(cli.Safe(s.Name), opt.Width)))
+		}
+		for _, n := range s.Nodes {
+			p.add(opt.item(n.Entry), n.Depth, false)
+		}
+	}
+	if done := len(entries) - len(open); done > 0 {
+		p.gap()
+		p.lines = append(p.lines, opt.paint(faint, fmt.Sprintf("%d done", done)))
+	}
+	return p.flush(w)
+}

@@ -1,0 +1,103 @@
+package httpapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"todod/fsm/todo"
+	"todod/httpapi/internal/importjob"
+	"todod/server"
+)
+
+// fileSections holds the sections that an import adds to each list, by the name of the list.
+type fileSections map[string]*importjob.Layout
+
+// add appends the names that a list does not have yet. It keeps one more than a list can hold, so that the excess is noticed.
+func (f *fileSections) add(list string, board bool, names ...string) {
+	if *f == nil {
+		*f = fileSections{}
+	}
+	if (*f)[list] == nil {
+		(*f)[list] = &importjob.Layout{List: list}
+	}
+	l := (*f)[list]
+	l.Board = l.Board || board
+	l.Sections = appendSections(l.Sections, names, todo.MaxSections+1)
+}
+
+// appendSections appends the names that are missing, up to a length of most.
+func appendSections(all, names []string, most int) []string {
+	for _, name := range names {
+		if len(all) < most && !slices.Contains(all, name) {
+			all = append(all, name)
+		}
+	}
+	return all
+}
+
+// noteSection records the section of an entry that was added or changed.
+func (im *importer) noteSection(it *item) {
+	if name := it.fields.More.Get().Section; name != "" {
+		im.sections.add(it.list, false, name)
+	}
+}
+
+// listSections appends the sections of the file to those of each list: first in the order that the file declares, then in the order
+// of its entries.
+func (im *importer) listSections() error {
+	var all fileSections
+	for _, l := range im.job.Layouts {
+		if !im.job.Split {
+			all.add(im.list, l.Board, l.Sections...)
+		} else if to := im.lists.list(l.List, im.list); to != nil && to.ready && to.refusal == nil {
+			all.add(to.Name, l.Board, l.Sections...)
+		}
+	}
+	for list, l := range im.sections {
+		all.add(list, false, l.Sections...)
+	}
+	for _, list := range slices.Sorted(maps.Keys(all)) {
+		res, err := im.propose(func(r *server.Reading) []todo.Op { return im.planSections(r, all[list]) })
+		switch {
+		case err != nil:
+			return err
+		case res.Code != todo.OK && res.Code != todo.NoList: // a list that was deleted meanwhile needs no sections
+			return refused(&res, false)
+		}
+		im.report.recordRev(&res)
+	}
+	return nil
+}
+
+// planSections returns the operation that adds the sections of a file to a list, if it lacks any. Only a list that the import has
+// created becomes a board.
+func (im *importer) planSections(r *server.Reading, from *importjob.Layout) []todo.Op {
+	if r.Version() < 2 {
+		im.report.remark("sections were not set: upgrade all nodes, then import the file again")
+		return nil
+	}
+	list, exists := r.List(from.List)
+	was := list.More.Get()
+	names := appendSections(was.SectionNames(), from.Sections, todo.MaxSections+1)
+	if len(names) > todo.MaxSections {
+		names = names[:todo.MaxSections]
+		im.report.remark(fmt.Sprintf("a list keeps the order of %d sections: further ones are shown last, if they have to-dos", todo.MaxSections))
+	}
+	f := &todo.ListFields{}
+	if len(names) > len(was.SectionNames()) {
+		f.Set = todo.ListSections
+		f.Sections, _ = todo.JoinSections(names) // the readers have checked them
+	}
+	created := im.identity == 0
+	if im.job.Split {
+		created = im.lists.byName[from.List].Created
+	}
+	if from.Board && created {
+		f.Set, f.View = f.Set|todo.ListView, todo.Board
+	}
+	if f.Set == 0 || !exists {
+		return nil
+	}
+	return []todo.Op{{Kind: todo.PatchList, List: from.List, ListFields: f}}
+}

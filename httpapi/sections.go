@@ -1,0 +1,144 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/openapi"
+	"todod/server"
+)
+
+var sectionRoutes = []route{
+	{http.MethodPatch, "/v1/lists/{list}/sections/{name}", patchSection, nil, about{
+		id: "renameSection", who: writer, does: "Rename a section",
+		more: "The list and its entries, open or done, get the new name in one change that can be undone. A section with more than 999 entries is refused with 409. If the list has a section with the new name, the two merge. Entries in the trash keep the old name.\n\nTo add a section or change their order, patch `sections` of the list.",
+		how:  writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: bobs, words: sectionInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}/sections/{name}", deleteSection, nil, about{
+		id: "deleteSection", who: writer, does: "Delete a section and keep its entries",
+		more: "Its entries have no section afterwards. It is one change that can be undone, for at most 999 entries.",
+		how:  writes | matches, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+}
+
+var sectionInPath = openapi.Words{"name": {Description: "The name of a section.", MinLength: 1, MaxLength: todo.MaxSection, Examples: []any{"Dairy"}}}
+
+// sectionWords is the part of the glossary about the sections of a list.
+var sectionWords = openapi.Words{
+	"sections": {Description: "The names of its sections, in order. Entries may name other sections too: clients show those last. It needs cluster version 2.",
+		MaxItems: todo.MaxSections, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxSection}},
+	"List.view":         {Description: "board if clients show the sections as columns by default. Absent for a plain list."},
+	"ListPatch.view":    {Description: "How clients show the list by default. It needs cluster version 2.", Enum: []any{api.ViewList, api.ViewBoard}},
+	"SectionPatch.name": {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
+}
+
+// sectionFields adds the sections and the view of a patch to f.
+func sectionFields(f *todo.ListFields, p *api.ListPatch) (err error) {
+	if p.View != nil {
+		if f.Set |= todo.ListView; *p.View != api.ViewList {
+			f.View = *p.View
+		}
+	}
+	if p.Sections != nil {
+		f.Set |= todo.ListSections
+		f.Sections, err = todo.JoinSections(*p.Sections)
+	}
+	return err
+}
+
+// wireSections returns the value of api.List.Sections.
+func wireSections(m todo.ListMore) *[]string {
+	if m.Sections == "" {
+		return nil
+	}
+	return new(m.SectionNames())
+}
+
+func patchSection(req *request) error {
+	var in api.SectionPatch
+	if err := decode(req, &in); err != nil {
+		return err
+	}
+	to, err := todo.SectionName(in.Name)
+	if err != nil {
+		return &todo.Invalid{Field: "name", Reason: err.(*todo.Invalid).Reason}
+	}
+	res, err := req.renameSection(to)
+	if err != nil {
+		return err
+	}
+	return req.sendList(http.StatusOK, req.list, res.Rev)
+}
+
+func deleteSection(req *request) error {
+	if _, err := req.renameSection(""); err != nil {
+		return err
+	}
+	return req.sendStatus(http.StatusNoContent)
+}
+
+// sectionRename is the command that renames or deletes a section. Like a bulk change, it is planned on a view.
+type sectionRename struct {
+	server *Server
+	list   todo.Op // the operation on the list itself
+	found  bool    // the list or one of its entries had the section
+}
+
+// renameSection gives the section in the path a new name, or deletes it if that is "".
+func (req *request) renameSection(to string) (res fsm.Result, err error) {
+	from, err := url.PathUnescape(req.vars.id)
+	if err != nil {
+		return res, &todo.Invalid{Field: "section", Reason: "must be escaped as in a URL"}
+	}
+	if from, err = todo.SectionName(from); err != nil {
+		return res, err
+	}
+	s := &sectionRename{server: req.s, list: todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}}}
+	if s.list.If, err = conditions(req.r.Header); err != nil {
+		return res, err
+	}
+	choice, err := fingerprint(req.list, s.list.Section, s.list.If)
+	if err != nil {
+		return res, err
+	}
+	req.choose = s.choose
+	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
+	if res, err = req.write(todo.Command{Choice: choice}); err == nil && !s.found && !res.Elided && !changed(res.Items) {
+		req.applied = false
+		return res, fail(api.CodeNotFound, "the list has no section %q", from)
+	}
+	return res, err
+}
+
+// choose makes an operation for the list and one for each entry of the section.
+func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo.Command) error {
+	name, change := s.list.List, s.list.Section
+	cmd.Ops = []todo.Op{s.list}
+	if r.May(name) < todo.Write { // Apply refuses it
+		return nil
+	}
+	fields := todo.Fields{Set: todo.FieldSection, More: (&todo.More{Section: change.To}).Normalized()}
+	slot := s.server.scanSlot(ctx, r.View)
+	defer slot.leave()
+	r.Scan(name, &fsm.Query{}, func(e *todo.Entry) bool {
+		if e.More.Get().Section == change.From {
+			cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Patch, List: name, ID: e.ID, At: e.Rev, Fields: fields})
+		}
+		return len(cmd.Ops) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
+	})
+	list, _ := r.List(name)
+	s.found = len(cmd.Ops) > 1 || slices.Contains(list.More.Get().SectionNames(), change.From)
+	switch {
+	case ctx.Err() != nil:
+		return fail(api.CodeOverloaded, "there was not enough time to search the whole list: try again, or allow more time")
+	case len(cmd.Ops) > todo.MaxBatch:
+		return fail(api.CodeConflict, "the section has more than %d to-dos, open and done: delete some, or move them to another section first", todo.MaxBatch-1)
+	}
+	return nil
+}
