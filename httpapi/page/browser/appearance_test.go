@@ -97,6 +97,7 @@ func TestScreensAreAccessible(t *testing.T) {
 			default:
 				b.followLink("/list/Home")
 				b.click(`header button[aria-label="Edit list"]`)
+				b.click(sharingButton)
 				b.waitText(".shares", "eve")
 			}
 			b.saveScreenshot(fmt.Sprintf("%d-%d-%s", i, look.width, look.colours))
@@ -107,7 +108,7 @@ func TestScreensAreAccessible(t *testing.T) {
 				t.Errorf("%s, %d wide, %s: %s", path, look.width, look.colours, got)
 			}
 		}
-		b.keys(kb.Escape)
+		b.keys(kb.Escape + kb.Escape)
 		signedOut.size(look.width, look.height, look.colours)
 		signedOut.saveScreenshot(fmt.Sprintf("signin-%d-%s", look.width, look.colours))
 		if got := signedOut.violations(axe); got != "" {

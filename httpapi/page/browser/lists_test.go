@@ -7,6 +7,8 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
+const sharingButton = `dialog button[name="sharing"]`
+
 // A list can be created, renamed, coloured, deleted and brought back, and other tabs follow it.
 func TestEditLists(t *testing.T) {
 	t.Parallel()
@@ -79,9 +81,10 @@ func TestPreferences(t *testing.T) {
 	}
 	waitFor(t, "abc", lists(b))
 	b.click(`header button[aria-label="Edit list"]`)
+	b.click(sharingButton)
 	b.eval(`[...document.querySelectorAll("dialog button")].find(e => e.textContent === "Move up").click()`)
 	waitFor(t, "acb", lists(b))
-	b.keys(kb.Escape)
+	b.keys(kb.Escape + kb.Escape)
 	b.eval(`(() => { // as dragging does
 		const [a, , last] = document.querySelectorAll(".side .lists li");
 		a.dispatchEvent(new DragEvent("dragstart"));
@@ -137,7 +140,7 @@ func TestMoveListOffline(t *testing.T) {
 	b := open(t, node, "/list/b")
 	b.wait(`document.querySelectorAll(".side .lists li a span").length === 2`)
 	b.click(`header button[aria-label="Edit list"]`)
-	b.wait(`document.querySelector("dialog input")`)
+	b.click(sharingButton)
 	b.setOffline(true)
 	b.eval(`[...document.querySelectorAll("dialog button")].find(e => e.textContent === "Move up").click()`)
 	b.waitText(".toast:not(.off) span", "Could not be stored")

@@ -222,7 +222,8 @@ func TestPasteLines(t *testing.T) {
 		want = append(want, fmt.Sprint("Thing ", i))
 		lines += fmt.Sprintf("Thing %d tomorrow\r\n", i)
 	}
-	b.eval(fmt.Sprintf(`(() => { const data = new DataTransfer(); data.setData("text/plain", %q); document.activeElement.dispatchEvent(new ClipboardEvent("paste", {clipboardData: data, bubbles: true, cancelable: true})) })()`, lines))
+	b.paste(lines)
+	b.click(`.paste .main[aria-disabled="false"]`)
 	b.waitRows(want...)
 	waitFor(t, strings.Join(want, "|"), func() string { return stored(t, node, "shop", "title") })
 	if got := strings.Count(stored(t, node, "shop", "date"), day(1)); got != 10 {

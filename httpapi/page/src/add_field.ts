@@ -2,12 +2,15 @@
 
 import { effect, flush, h, icon, setProp } from "./view.ts";
 import { setting } from "./storage.ts";
-import { addAll, quickAdd } from "./changes.ts";
+import { quickAdd } from "./changes.ts";
 import { fullDay, timeText } from "./dates.ts";
 import { orderedLists } from "./preferences.ts";
 import { parseLine } from "./quick.ts";
 import { repeatText } from "./repeat.ts";
-import { mayWrite } from "./sharing.ts";
+import { keepTyped } from "./data/drafts.ts";
+import type { PasteTarget } from "./screens/paste.ts";
+import { toast } from "./toast.ts";
+import { isShared, mayWrite } from "./sharing.ts";
 import { listTitle } from "./row.ts";
 import { lists } from "./store.ts";
 import { t } from "./messages.ts";
@@ -19,9 +22,15 @@ interface Options {
   text?: string;
 }
 
-/** The target list on screens that show several lists. Another user's list is the default only if the user chose it. */
+/** The target list on screens that show several lists. A shared list is the default only if the user chose it. */
 const lastUsedList = setting("list");
-export const defaultList = () => (lists().has(lastUsedList()) || lists().size === 0 ? lastUsedList() : "") || orderedLists().find((l) => !l.archived && !l.owner)?.name || "home";
+export function defaultList(): string {
+  const chosen = lastUsedList();
+  if (chosen && ((lists().has(chosen) && mayWrite(chosen)) || lists().size === 0)) return chosen;
+  let unused = "home";
+  for (let n = 1; lists().has(unused); n++) unused = t.privateList + (n > 1 ? ` ${n}` : "");
+  return orderedLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
+}
 
 /** joinDateAndTime merges adjacent date and time parts, so that they are highlighted as one. */
 function joinDateAndTime(parts: Part[]): Part[] {
@@ -37,7 +46,9 @@ function joinDateAndTime(parts: Part[]): Part[] {
 
 /** addField returns the quick-add form. */
 export function addField(opt: Options = {}): HTMLElement {
-  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: () => (opt.list ? t.addTo(listTitle(opt.list)) : t.add), value: opt.text });
+  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: () => (opt.list ? t.addTo(listTitle(opt.list)) : t.add) });
+  const dropDraft = keepTyped(input, `add ${opt.list ?? ""}`);
+  if (opt.text && !input.value.includes(opt.text)) input.value = `${input.value} ${opt.text}`.trim();
   const marks = h("div", { class: "marks", "aria-hidden": "true" });
   const preview = h("div", { class: "preview", hidden: true });
   const form = h("form", { class: "add", onsubmit: (event) => (event.preventDefault(), submit()) }, h("div", { class: "line" }, icon("plus"), h("div", { class: "typed" }, input, marks)), preview);
@@ -54,6 +65,7 @@ export function addField(opt: Options = {}): HTMLElement {
     quickAdd({ list, text, literal, shown, day: opt.day?.() });
     if (!opt.list) lastUsedList.set(list);
     input.value = "";
+    dropDraft();
     onInput();
   };
 
@@ -108,13 +120,8 @@ export function addField(opt: Options = {}): HTMLElement {
     event.preventDefault(); // the first Backspace only turns the part into plain text
     keepLiteral(part.text);
   });
-  input.addEventListener("paste", (event) => {
-    const lines = event.clipboardData?.getData("text").split(/\r?\n/).map((line) => line.trim()).filter(Boolean) ?? [];
-    if (lines.length < 2) return;
-    event.preventDefault();
-    void addLines(lines, opt);
-  });
-  if (opt.text) void parse();
+  onPastedLines(input, () => ({ list: opt.list ?? defaultList(), day: opt.day?.() }));
+  void parse();
   return form;
 }
 
@@ -128,7 +135,8 @@ export function keepDraft(rerender: () => void): void {
   const after = field();
   if (!after || !before || after === before) return;
   after.value = before.value;
-  after.dispatchEvent(new Event("input"));
+  before.value = "";
+  for (const input of [before, after]) input.dispatchEvent(new Event("input")); // the draft moves too
   if (focused) after.focus();
 }
 
@@ -137,21 +145,18 @@ function listChooser(): HTMLElement {
   const select = h("select", { "aria-label": t.list, onchange: () => lastUsedList.set(select.value) });
   effect(() => {
     const names = [...new Set([...orderedLists().map((l) => l.name).filter(mayWrite), defaultList()])];
-    select.replaceChildren(...names.map((name) => h("option", { value: name }, listTitle(name))));
+    select.replaceChildren(...names.map((name) => h("option", { value: name }, listTitle(name), isShared(name) && ` (${t.shared})`)));
     setProp(select, "value", defaultList());
   });
   return h("label", { class: "to" }, t.to + " ", select);
 }
 
-/** addLines adds a to-do for each pasted line, in one batch. If parsing fails, the remaining lines are queued one by one. */
-async function addLines(lines: string[], opt: Options): Promise<void> {
-  const [list, day] = [opt.list ?? defaultList(), opt.day?.()];
-  const all: Fields[] = [];
-  for (const line of lines.length <= 500 ? lines : []) { // parsing more takes long, and nothing is persisted meanwhile
-    const quick = await parseLine(line).catch(() => undefined);
-    if (!quick) break;
-    all.push({ ...quick.entry, date: quick.entry.date ?? day });
-  }
-  addAll(list, all, t.addedMany(all.length));
-  for (const text of lines.slice(all.length)) quickAdd({ list, text, literal: [], shown: { date: day }, day });
+/** onPastedLines shows a preview when several lines are pasted into a field. */
+export function onPastedLines(input: HTMLInputElement, target: () => PasteTarget): void {
+  input.addEventListener("paste", (event) => {
+    const text = event.clipboardData?.getData("text") ?? "";
+    if (!/[\r\n]/.test(text.trim())) return;
+    event.preventDefault();
+    void import("./screens/paste.ts").then((m) => m.previewLines(text, target()), toast);
+  });
 }

@@ -1,7 +1,7 @@
 // A week or a month as a grid of days.
 
 import { effect, h, signal } from "./view.ts";
-import { addDays, dayNumber, due, longDay, mondayOf, monthName, timeText, today, weekday } from "./dates.ts";
+import { addDays, dayNumber, due, longDay, monthName, timeText, today, weekStart, weekday } from "./dates.ts";
 import { entryPath } from "./route.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
@@ -13,7 +13,7 @@ export function grid(by: string, entries: () => Entry[]): HTMLElement {
   const days = h("ul", { class: `grid ${by}` });
   const pageBy = (to: number) => () => shownDay.set(by === "week" ? addDays(shownDay(), 7 * to) : addDays(shownDay().slice(0, 8) + "15", 30 * to));
   effect(() => {
-    const first = mondayOf(by === "week" ? shownDay() : shownDay().slice(0, 8) + "01");
+    const first = weekStart(by === "week" ? shownDay() : shownDay().slice(0, 8) + "01");
     const month = shownDay().slice(0, 7);
     const count = by === "week" ? 7 : addDays(first, 35).slice(0, 7) === month ? 42 : 35;
     const byDay = Map.groupBy(entries(), (e) => due(e).day);

@@ -1,16 +1,13 @@
 // Date arithmetic and formatting. A day is a string such as 2026-12-18, which sorts chronologically.
 
 import { signal } from "./view.ts";
+import { dateLocale, dateOrder, firstWeekday, hour12 } from "./data/locale.ts";
 import { language, t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
 export const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
 
-/** The order of day, month and year in the browser's locale. The node needs it to parse 5/6. */
-export const dateOrder = (() => {
-  const parts = Intl.DateTimeFormat(navigator.language).formatToParts(new Date()).map((p) => p.type[0]);
-  return parts.filter((p) => "dmy".includes(p)).join("") === "mdy" ? "mdy" : parts.indexOf("y") < parts.indexOf("d") ? "ymd" : "dmy";
-})();
+export { dateOrder };
 
 const pad = (n: number) => String(n).padStart(2, "0");
 const dayOf = (d: Date) => `${d.getFullYear()}-${pad(d.getMonth() + 1)}-${pad(d.getDate())}`;
@@ -28,16 +25,22 @@ export function addDays(day: string, days: number): string {
   return dayOf(d);
 }
 
-const daysBetween = (a: string, b: string) => Math.round((dateOf(b).getTime() - dateOf(a).getTime()) / 86_400_000);
+export const daysBetween = (a: string, b: string) => Math.round((dateOf(b).getTime() - dateOf(a).getTime()) / 86_400_000);
 
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(d: Date, options: Intl.DateTimeFormatOptions): string {
   const key = JSON.stringify(options);
   let f = formats.get(key);
-  if (!f) formats.set(key, (f = new Intl.DateTimeFormat(language === "de" ? "de" : "en-GB", options)));
-  return f.format(d).replace(",", "");
+  if (!f) formats.set(key, (f = new Intl.DateTimeFormat(dateLocale, options)));
+  return dateLocale === "en-US" ? f.format(d) : f.format(d).replace(",", "");
 }
+
+/** dateText formats a day. */
+export const dateText = (day: string, options: Intl.DateTimeFormatOptions) => format(dateOf(day), options);
+
+/** weekdayName returns the full name of a weekday. Monday is 0. */
+export const weekdayName = (n: number) => dateText(addDays("2024-01-01", n), { weekday: "long" });
 
 /** due returns the day and time of a to-do in the user's time zone. */
 export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: string; time: string } {
@@ -48,7 +51,19 @@ export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: stri
   return { day: dayOf(at), time: `${pad(at.getHours())}:${pad(at.getMinutes())}` };
 }
 
-export const timeText = (time: string) => time.replace(/^0/, "");
+/** timeText is "15:30" or "3:30 PM". */
+export function timeText(time: string): string {
+  const hour = parseInt(time);
+  return hour12 && time ? `${hour % 12 || 12}${time.slice(2)} ${hour < 12 ? "AM" : "PM"}` : time.replace(/^0/, "");
+}
+
+/** readClock is the inverse of timeText, and also reads "5pm". It returns "" for other text, and if AM or PM is in doubt. */
+export function readClock(text: string): string {
+  const [, digits, minutes, half] = /^(\d\d?)(?::([0-5]\d))? ?(?:([ap])m)?$/i.exec(text) ?? [];
+  const hour = Number(digits);
+  if (half) return hour >= 1 && hour <= 12 ? `${pad((hour % 12) + (/p/i.test(half) ? 12 : 0))}:${minutes ?? "00"}` : "";
+  return minutes && hour < 24 && (!hour12 || hour > 12 || digits[0] === "0") ? `${pad(hour)}:${minutes}` : "";
+}
 
 /** yearOption adds the year to a format if the day is more than 180 days away. */
 const yearOption = (day: string, how: "numeric" | "2-digit") => (Math.abs(daysBetween(today(), day)) > 180 ? { year: how } : {});
@@ -62,18 +77,20 @@ export function shortDay(day: string): string {
   if (days === 0) return t.today;
   if (days === 1) return t.tomorrow;
   if (days < 0 && days > -7) return format(dateOf(day), { weekday: "short" }) + " " + dateOf(day).getDate();
-  return format(dateOf(day), { day: "numeric", month: "short", ...yearOption(day, "2-digit") });
+  return format(dateOf(day), { day: "numeric", month: "short", ...yearOption(day, dateLocale === "en-US" ? "numeric" : "2-digit") });
 }
 
 /** fullDay is "Fri 18 Dec", for a preview. */
 export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", day: "numeric", month: "short", ...yearOption(day, "numeric") });
 
+/** dayText is "today", "tomorrow" or "Sun 20 Dec". */
+export const dayText = (day: string) => (day === today() ? t.today : day === addDays(today(), 1) ? t.tomorrow : fullDay(day));
+
 /** dueText is "today, 11:00" or "Sun 20 Dec". */
 export function dueText(e: Pick<Entry, "date" | "time" | "tz" | "due">): string {
   const { day, time } = due(e);
   if (!day) return "";
-  const name = day === today() ? t.today : day === addDays(today(), 1) ? t.tomorrow : fullDay(day);
-  return time ? `${name}, ${timeText(time)}` : name;
+  return time ? `${dayText(day)}, ${timeText(time)}` : dayText(day);
 }
 
 export const weekday = (day: string) => format(dateOf(day), { weekday: "short" });
@@ -82,6 +99,9 @@ export const monthName = (day: string) => format(dateOf(day), { month: "long", y
 
 /** mondayOf returns the Monday on or before a day. */
 export const mondayOf = (day: string) => addDays(day, -((dateOf(day).getDay() + 6) % 7));
+
+/** weekStart returns the first day of the user's week that has a day. */
+export const weekStart = (day: string) => addDays(day, -((dateOf(day).getDay() + 7 - firstWeekday) % 7));
 
 /** dayAt returns the local day of an instant. */
 export const dayAt = (instant: string) => dayOf(new Date(instant));
@@ -94,7 +114,7 @@ export function instantText(instant: string): string {
   return day === addDays(today(), -1) ? t.yesterday : shortDay(day);
 }
 
-export const timeOf = (d: Date) => `${d.getHours()}:${pad(d.getMinutes())}`;
+export const timeOf = (d: Date) => timeText(`${pad(d.getHours())}:${pad(d.getMinutes())}`);
 
 const units = { W: "week", D: "day", H: "hour", M: "minute", S: "second" } as Record<string, string>;
 

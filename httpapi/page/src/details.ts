@@ -1,15 +1,19 @@
 // The detail panel of a to-do. It opens beside the list, or full screen on phones.
 
-import { computed, each, effect, h, icon, onCleanup, signal, untrack } from "./view.ts";
+import { computed, each, effect, h, icon, signal, untrack } from "./view.ts";
 import { signedInAs } from "./session.ts";
 import { get } from "./client.ts";
-import { type Change, entries, findEntry, positionOf, quickAdd } from "./changes.ts";
-import { deleteEntries, moveToList, setFields, toggleDone } from "./actions.ts";
+import { type Change, entries, findEntry, positionOf, quickAdd, rowKey } from "./changes.ts";
+import { deleteEntries, focusedKey, moveToList, setFields, toggleDone } from "./actions.ts";
 import { conflictPrompts } from "./conflicts.ts";
-import { due, dueText, fullDay, instantText, reminderText, today } from "./dates.ts";
+import { due, dueText, fullDay, instantText, reminderText } from "./dates.ts";
 import { menu } from "./menu.ts";
-import { parseSchedule } from "./quick.ts";
-import { repeatText, simpleRepeat, simpleRepeats } from "./repeat.ts";
+import { onPastedLines } from "./add_field.ts";
+import { keepTyped } from "./data/drafts.ts";
+import { editRepeat, editWhen, onDay } from "./data/schedule.ts";
+import { editor } from "./ui/editor.ts";
+import { withLinks } from "./ui/links.ts";
+import { repeatText, simpleRepeats } from "./repeat.ts";
 import { closeEntry } from "./route.ts";
 import { offerNotifications } from "./reminders.ts";
 import { checkbox, listDot, listTitle } from "./row.ts";
@@ -18,38 +22,6 @@ import { renderKeyed } from "./screen.ts";
 import { keyOf, lists, putEntry } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry, Fields } from "./types.ts";
-
-/** editor returns a text field that commits on blur. Remote changes do not overwrite it while it has the focus. */
-function editor(tag: "input" | "textarea", entry: () => Entry, value: (e: Entry) => string, commit: (text: string, e: Entry) => unknown, props: { "aria-label": string; placeholder?: string; class?: string; maxlength?: number; list?: string }): HTMLInputElement | HTMLTextAreaElement {
-  const field = h(tag, { ...props, dir: "auto", autocomplete: "off" });
-  let base: Entry | undefined; // the to-do when editing began; conflicts are detected against it
-  effect(() => {
-    const text = value(entry());
-    if (document.activeElement !== field) field.value = text;
-  });
-  const end = () => {
-    const from = base;
-    base = undefined;
-    if (from && field.value !== value(from)) void commit(field.value, from);
-  };
-  onCleanup(end); // not every browser sends blur when the panel closes
-  field.addEventListener("focus", () => (base = untrack(entry)));
-  field.addEventListener("blur", () => {
-    end();
-    field.value = value(untrack(entry));
-  });
-  field.addEventListener("keydown", (event) => {
-    const { key, ctrlKey, metaKey, isComposing } = event as KeyboardEvent;
-    if (isComposing) return;
-    if (key === "Escape") field.value = value(base ?? untrack(entry));
-    if (key === "Escape" || (key === "Enter" && (tag === "input" || ctrlKey || metaKey || props.class === "title"))) {
-      event.preventDefault();
-      event.stopPropagation();
-      field.blur();
-    }
-  });
-  return field;
-}
 
 function selectField(label: string, value: () => string, options: () => [string, string][], onSelect: (value: string) => void): HTMLSelectElement {
   const select = h("select", { "aria-label": label, onchange: () => (onSelect(select.value), (select.value = value())) });
@@ -62,22 +34,6 @@ function selectField(label: string, value: () => string, options: () => [string,
   return select;
 }
 
-/** setWhen sets the date, time and repeat from typed text. If only the time was edited, the date stays, even a past one. */
-async function setWhen(text: string, e: Entry): Promise<void> {
-  const { day } = due(e);
-  const shown = dueText({ date: day });
-  const onlyTime = day && text.startsWith(shown) && /^,? *\d\d?([:.]\d\d)? *([ap]m)?$/.test(text.slice(shown.length));
-  const fields = day && text.trim() === shown ? { date: day, time: "", tz: "" } : await parseSchedule(onlyTime ? text.replace(shown, day) : text);
-  if (fields) setFields([e], fields);
-}
-
-async function setRepeat(text: string, e: Entry): Promise<void> {
-  if (!text.trim()) return setFields([e], { repeat: "", repeat_from: "" });
-  const fields = simpleRepeat(text) ?? (await parseSchedule(text));
-  if (fields?.repeat) setFields([e], { repeat: fields.repeat, repeat_from: fields.repeat_from, ...(!e.date && { date: fields.date ?? today() }) });
-  else if (fields) toast(t.notARepeat(text));
-}
-
 const reminderPresets = ["PT0S", "-PT15M", "-PT1H", "-P1D", "-P1W"];
 const maxReminders = 8; // per to-do
 
@@ -88,12 +44,15 @@ function reminders(e: () => Entry): HTMLElement {
     const options = (): [string, string][] => [
       ["", all()[i] ? t.removeReminder : i ? t.anotherReminder : t.never],
       ...[...new Set([...reminderPresets, ...all()])].filter((r) => r === all()[i] || !all().includes(r)).map((r): [string, string] => [r, reminderText(r)]),
+      ["other", t.otherTime],
     ];
-    return selectField(t.remind, () => all()[i] ?? "", options, (remind) => {
-      if (remind && !e().date) return toast(t.remindNeedsDate);
-      setFields([e()], { remind: all().toSpliced(i, 1, remind).filter(Boolean) });
+    const set = (remind: string) => {
+      if (remind.includes("P") && !e().date) return toast(t.remindNeedsDate);
+      setFields([e()], { remind: [...new Set(all().toSpliced(i, 1, remind))].filter(Boolean) });
       if (remind) offerNotifications();
-    });
+    };
+    const ask = () => void import("./screens/reminder_time.ts").then((m) => m.askReminder(e(), all()[i], set), toast);
+    return selectField(t.remind, () => all()[i] ?? "", options, (remind) => (remind === "other" ? ask() : set(remind)));
   };
   const box = h("div");
   each(box, () => [...Array(Math.min(all().length + 1, maxReminders)).keys()], String, (i) => ({ node: menuAt(i), update() {} }));
@@ -102,6 +61,24 @@ function reminders(e: () => Entry): HTMLElement {
 
 const parseTags = (text: string) => [...new Set(text.split(/[\s,]+/).map((tag) => tag.replace(/^#/, "")).filter(Boolean))].sort();
 
+// The limits are checked here, because maxlength would cut pasted text without a word.
+function saveTags(text: string, from: Entry): void {
+  const tags = parseTags(text);
+  if (tags.length > 32 || tags.some((tag) => [...tag].length > 64)) throw t.tagsTooLong;
+  setFields([from], { tags });
+}
+
+function saveTitle(text: string, from: Entry): void {
+  const title = text.replace(/[\s\p{Cc}]+/gu, " ").trim();
+  if ([...title].length > 1000) throw t.titleTooLong;
+  if (title) setFields([from], { title });
+}
+
+function saveNotes(notes: string, from: Entry): void {
+  if (new Blob([notes]).size > 16 << 10) throw t.notesTooLong;
+  setFields([from], { notes: notes.replace(/(?![\t\n\r])\p{Cc}/gu, " ") });
+}
+
 /** entryPanel returns the detail panel of a to-do. */
 export function entryPanel(list: string, id: number): HTMLElement {
   const known = computed(() => findEntry(list, id));
@@ -109,6 +86,10 @@ export function entryPanel(list: string, id: number): HTMLElement {
   if (!untrack(known)) void get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`).then(putEntry, () => missing.set(true));
   void get<{ entries: Entry[] }>(`/v1/lists/${encodeURIComponent(list)}/entries`, { parent: String(id), done: "true" }).then((page) => page.entries.forEach(putEntry), () => {});
   const panel = h("aside", { "aria-label": t.todo });
+  const aimKeys = () => void (untrack(known) && focusedKey.set(rowKey(untrack(known)!))); // shortcuts act on the to-do that the panel shows
+  panel.addEventListener("pointerdown", aimKeys);
+  focusedKey.set("");
+  aimKeys();
   let last: Entry | undefined; // the last known state, in case the to-do is deleted
   const state = () => {
     last = known() ?? last;
@@ -128,30 +109,31 @@ const panelHeader = (list: string, more: HTMLElement[]) =>
 
 function details(list: string, id: number, e: () => Entry): HTMLElement[] {
   const listMenu = selectField(t.list, () => e().list, () => [...lists().keys()].map((name) => [name, listTitle(name)]), (to) => (moveToList([untrack(e)], to), closeEntry()));
-  const property = (name: keyof Fields & string, label: string, node: HTMLElement) => [h("dt", {}, label), h("dd", { "data-field": name }, node)];
-  const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", onchange: () => setFields([untrack(e)], { date: date.value }) });
-  const pick = h("button", { "aria-label": t.calendar, onclick: () => ((date.value = untrack(e).date ?? ""), date.showPicker()) }, icon("today"));
-  const whenInput = editor("input", e, dueText, setWhen, { "aria-label": t.when, placeholder: t.noDate });
+  const property = (name: keyof Fields & string, label: string, ...nodes: HTMLElement[]) => [h("dt", {}, label), h("dd", { "data-field": name }, ...nodes)];
+  const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", onchange: () => setFields([untrack(e)], onDay(untrack(e), date.value)) });
+  const pick = h("button", { "aria-label": t.calendar, onclick: () => ((date.value = due(untrack(e)).day), date.showPicker()) }, icon("today"));
+  const [whenInput, whenProblem] = editor(e, { name: "date", label: t.when, hint: t.noDate, show: dueText, save: editWhen });
   const rows = [
-    property("date", t.when, h("span", { class: "with" }, whenInput, date, pick)),
+    property("date", t.when, h("span", { class: "with" }, whenInput, date, pick), whenProblem),
     property("remind", t.remind, reminders(e)),
-    property("repeat", t.repeat, editor("input", e, repeatText, setRepeat, { "aria-label": t.repeat, placeholder: t.never, list: "repeats" })),
+    property("repeat", t.repeat, ...editor(e, { name: "repeat", label: t.repeat, hint: t.never, suggestions: "repeats", show: repeatText, save: editRepeat })),
     property("priority", t.priority, selectField(t.priority, () => String(e().priority ?? 0), () => [0, 1, 2, 3, 4].map((n) => [String(n), t.priorities(n)]), (v) => setFields([untrack(e)], { priority: Number(v) }))),
-    property("tags", t.tags, editor("input", e, (e) => (e.tags ?? []).map((tag) => "#" + tag).join(" "), (text, from) => setFields([from], { tags: parseTags(text) }), { "aria-label": t.tags, placeholder: t.none })),
+    property("tags", t.tags, ...editor(e, { name: "tags", label: t.tags, hint: t.none, show: (e) => (e.tags ?? []).map((tag) => "#" + tag).join(" "), save: saveTags })),
   ];
-  const title = editor("textarea", e, (e) => e.title, (text, from) => text.trim() && setFields([from], { title: text.replace(/\s+/g, " ").trim() }), { "aria-label": t.title, class: "title", maxlength: 1000 });
+  const [title, titleProblem] = editor(e, { name: "title", label: t.title, show: (e) => e.title, save: saveTitle });
   const tick = checkbox(() => toggleDone([untrack(e)]));
   effect(() => tick.update(e()));
-  const notes = editor("textarea", e, (e) => e.notes ?? "", (text, from) => setFields([from], { notes: text }), { "aria-label": t.notes, placeholder: t.addNotes, class: "notes", maxlength: 16000 });
+  const notes = editor(e, { name: "notes", label: t.notes, hint: t.addNotes, show: (e) => e.notes ?? "", save: saveNotes });
   const links = h("p", { class: "links" });
-  effect(() => links.replaceChildren(...[...(e().notes ?? "").matchAll(/https?:\/\/[^\s<>"]+[^\s<>".,;:!?)]/g)].map(([url]) => h("a", { href: url, target: "_blank", rel: "noreferrer" }, url.replace(/^https?:\/\//, "")))));
+  effect(() => links.replaceChildren(...withLinks(`${e().title}\n${e().notes ?? ""}`).filter((piece) => piece instanceof Node)));
   return [
     panelHeader(list, [h("label", {}, listDot(() => list), listMenu), menu(e), h("button", { "aria-label": t.Delete, onclick: () => (deleteEntries([untrack(e)]), closeEntry()) }, icon("trash"))]),
     h("div", { class: () => `head p${Math.min(e().priority ?? 0, 4)}` }, tick.node, title),
+    titleProblem,
     conflictPrompts((c) => affects(c, list, id)),
     h("dl", {}, ...rows.flat()),
     h("datalist", { id: "repeats" }, ...simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }))),
-    notes,
+    ...notes,
     links,
     subtasks(e),
     historySection(list, id, e),
@@ -171,18 +153,21 @@ function subtasks(e: () => Entry): HTMLElement {
       update(o) {
         current = o;
         tick.update(o);
-        link.textContent = o.title;
+        link.replaceChildren(...withLinks(o.title));
         link.href = `/list/${encodeURIComponent(o.list)}/${o.id}`;
         node.className = o.done ? "done" : "";
       },
     };
   });
   const input = h("input", { class: "draft", placeholder: t.addSubtask, "aria-label": t.addSubtask, autocomplete: "off" });
+  const dropDraft = keepTyped(input, `subtask ${untrack(e).list}/${untrack(e).id}`);
+  onPastedLines(input, () => ({ list: untrack(e).list, parent: untrack(e) }));
   const submit = (event: Event) => {
     event.preventDefault();
     const text = input.value.trim();
     if (text) quickAdd({ list: untrack(e).list, text, literal: [], shown: { title: text, parent: untrack(e).id }, parent: untrack(e).id });
     input.value = "";
+    dropDraft();
   };
   const count = () => (all().length ? t.someDone(all().filter((o) => o.done).length, all().length) : "");
   return h("div", {}, h("h3", {}, t.subtasks, h("small", {}, count)), list, h("form", { class: "small", onsubmit: submit }, input));
@@ -223,7 +208,7 @@ function historySection(list: string, id: number, e: () => Entry): HTMLElement {
     timer = window.setTimeout(async () => {
       const history = await get<History>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}/history`, { limit: "8" }).catch(() => undefined);
       const changes = history?.changes ?? [];
-      const lines = changes.map((c) => [instantText(c.time) + (c.by && c.by !== signedInAs() ? `, ${c.by}` : ""), changeText(c)]).filter(([, text]) => text);
+      const lines = changes.map((c) => [instantText(c.time) + (c.by && c.by !== signedInAs() ? `, ${c.by}` : ""), changeText(c)]).filter(([, text], i, all) => text && !(text === t.notes && all[i - 1]?.[1] === text && changes[i - 1].by === changes[i].by)); // notes are saved while they are typed
       const { created } = untrack(e);
       if (created && changes.at(-1)?.op !== "add") lines.push([instantText(created), t.wasAdded]);
       rows.replaceChildren(...lines.map(([time, text]) => h("li", {}, h("time", {}, time), h("span", {}, text))));

@@ -61,8 +61,8 @@ function onKeyDown(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
   if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : palette();
   const isCheckbox = target.matches("input[type=checkbox]");
-  if (event.ctrlKey || event.metaKey || event.altKey || event.isComposing || document.querySelector("dialog[open]")) return;
-  if (target.matches("input, textarea, select") && !isCheckbox) return void (event.key === "Escape" && target.blur());
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
+  if (target.matches("input, textarea, select") && !isCheckbox) return void (event.key === "Escape" && (event.preventDefault(), target.blur())); // a search field would clear itself
   const row = target.closest("li.row");
   if (event.key === "ArrowDown" || event.key === "ArrowUp") {
     event.preventDefault();
@@ -97,6 +97,8 @@ function onKeyDown(event: KeyboardEvent): void {
 }
 
 export function listenForInput(): void {
+  // Keys that an input method handles reach no listener. Safari sends the confirming Enter after the composition, with code 229.
+  addEventListener("keydown", (event) => (event.isComposing || event.keyCode === 229) && event.stopPropagation(), true);
   document.addEventListener("keydown", onKeyDown);
   selectByClicks();
 }

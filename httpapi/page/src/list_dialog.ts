@@ -3,6 +3,7 @@
 import { h } from "./view.ts";
 import { signedInAs } from "./session.ts";
 import { editList } from "./changes.ts";
+import { keepTyped } from "./data/drafts.ts";
 import { dialog } from "./ui/dialog.ts";
 import { moveList, orderedLists } from "./preferences.ts";
 import { toast } from "./toast.ts";
@@ -23,7 +24,11 @@ function nameAndTitle(text: string): { name: string; title: string } {
   return { name, title: name === text ? "" : text };
 }
 
-const findList = (text: string) => [...lists().keys()].find((list) => listTitle(list) === text || list === text);
+/** findList returns the list with a name or title. Case counts only between lists that differ in nothing else. */
+export function findList(text: string): string | undefined {
+  const find = (same: (name: string) => boolean) => [...lists().keys()].find((list) => same(listTitle(list)) || same(list));
+  return find((name) => name === text) ?? find((name) => name.toLowerCase() === text.normalize().toLowerCase());
+}
 
 /** createList opens the list with this name, and creates it if necessary. */
 export function createList(text: string, colour = ""): void {
@@ -50,7 +55,7 @@ function colourPicker(current: string): HTMLElement {
   return h("fieldset", { class: "colours" }, h("legend", {}, t.colour), ...all.map(choice));
 }
 
-/** personalSettings returns the per-user controls of a list: its position and whether it is muted. */
+/** personalSettings returns the per-user controls of a list: its position and whether it is muted. They act at once. */
 function personalSettings(list: string): HTMLElement[] {
   const muteBox = h("input", { type: "checkbox", checked: muted().has(list), onchange: () => void mute(list, muteBox.checked) });
   const move = (by: 1 | -1) => {
@@ -73,11 +78,21 @@ function sharedDialog(list: string, owner: string): void {
   );
 }
 
+/** sharingDialog opens the controls that act at once, and so have no place beside Cancel. */
+function sharingDialog(list: string): void {
+  const title = `${sharingTitle()}: ${listTitle(list)}`;
+  const form = h("form", {}, signedInAs() ? sharingEditor(list) : undefined, ...personalSettings(list));
+  const box = dialog(title, h("h2", { dir: "auto" }, title), form, h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close)));
+}
+
+const sharingTitle = () => (signedInAs() ? t.shareAndArrange : t.arrange);
+
 /** listDialog opens the dialog for a list, or for a new list. */
 export function listDialog(list?: string): void {
   const owner = list && ownerOf(list);
   if (owner) return sharedDialog(list, owner);
   const name = h("input", { name: "name", value: list && listTitle(list), maxlength: 100, autocomplete: "off" });
+  const dropDraft = keepTyped(name, `list ${list ?? ""}`);
   const errorText = h("p", { class: "late", role: "alert" });
   const save = (event: Event) => {
     event.preventDefault();
@@ -85,6 +100,7 @@ export function listDialog(list?: string): void {
     const colour = form.querySelector<HTMLInputElement>("[name=colour]:checked")!.value;
     const other = findList(text);
     if (!text || (other !== undefined && other !== list)) return void (errorText.textContent = text ? t.listExists : t.nameMissing);
+    dropDraft();
     box.close();
     if (list) saveList(list, text, colour);
     else createList(text, colour);
@@ -94,11 +110,11 @@ export function listDialog(list?: string): void {
     editList({ op: "delete", list: list! }, t.deleted(listTitle(list!)));
     navigate("/lists");
   };
-  const more = list ? [...personalSettings(list), ...(signedInAs() ? [sharingEditor(list)] : [])] : [];
+  const more = list ? [h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"))] : [];
   const form = h(
     "form", { onsubmit: save },
     h("label", {}, t.name, name), errorText, colourPicker((list && lists().get(list)?.colour) ?? ""), ...more,
-    h("div", { class: "buttons" }, h("button", { class: "main" }, list ? t.save : t.create), h("button", { type: "button", onclick: () => box.close() }, t.cancel), list ? h("button", { type: "button", class: "late", onclick: remove }, t.deleteList) : undefined),
+    h("div", { class: "buttons" }, h("button", { class: "main" }, list ? t.save : t.create), h("button", { type: "button", onclick: () => (dropDraft(), box.close()) }, t.cancel), list ? h("button", { type: "button", class: "late", onclick: remove }, t.deleteList) : undefined),
   );
   const box = dialog(list ? t.editList : t.newList, h("h2", {}, list ? t.editList : t.newList), form);
   name.select();

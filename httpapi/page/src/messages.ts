@@ -1,5 +1,6 @@
 // The English UI strings. Their type is the type of every translation, so a missing string does not compile.
 
+import { language } from "./data/locale.ts";
 import { de } from "./messages_de.ts";
 
 const days = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
@@ -50,6 +51,9 @@ export const en = {
   priorities: (n: number) => (n === 0 ? "none" : n === 1 ? "1, the highest" : String(n)),
   whenHint: "When? For example: friday 9am", addNotes: "Add notes",
   notADate: (text: string) => `“${text}” is not a date. Try “friday 9am” or “18 Dec”.`,
+  otherTime: "another time …", titleTooLong: "A title has at most 1,000 characters. Move the rest to the notes.", tagsTooLong: "A to-do has at most 32 tags, of 64 characters each.",
+  notesTooLong: "Notes have room for about 16,000 letters. Shorten them.", readAs: (filter: string) => `Read as: ${filter}`,
+  shared: "shared", privateList: "Private", shareAndArrange: "Sharing, order and reminders", arrange: "Order and reminders",
   subtasks: "Subtasks", addSubtask: "Add a subtask", someDone: (done: number, all: number) => `${done} of ${all} done`,
   history: "What changed", wasAdded: "added", wasDeleted: "deleted", wasRestored: "put back",
   fromTo: (field: string, from: string, to: string) => (!from ? `${field}: ${to}` : !to ? `${field} removed` : `${field} from ${from} to ${to}`),
@@ -58,7 +62,7 @@ export const en = {
   tooDeep: "Subtasks can be nested five levels deep", noAbove: "There is no to-do above it",
   words: "Words", searchHint: "Search titles, tags and notes", noMatch: "No to-do has these words.", addInstead: (text: string) => `Add “${text}” as a to-do`,
   nearMatches: "No to-do has these words. These come close:",
-  filterHint: "!done & #call", filterHelp: "Words like overdue, today, p1, #tag, due<today+7, joined by & or |", saveFilter: "Keep this filter", dropFilter: "Remove this filter",
+  filterHint: "!done & #call", filterHelp: "Join overdue, today, 7 days, no date, p1, #tag or due<friday with & or |. Other words are searched as text.", saveFilter: "Keep this filter", dropFilter: "Remove this filter",
   noFilterMatch: "No to-do matches.",
   emptyTrash: "Empty. What you delete stays here for 30 days.", putBack: "Put back", wasPutBack: (title: string) => `Put back: ${title}`,
   palette: "Go to a list, or do something", noCommand: "No list or command matches.",
@@ -91,7 +95,9 @@ export const en = {
   mute: (list: string) => `No reminders for ${list}`, unmute: (list: string) => `Reminders for ${list}`, isMuted: (list: string) => `You get no reminders for ${list}`, isUnmuted: (list: string) => `You get reminders for ${list}`,
   repeats: {
     every: (n: number, unit: "day" | "week" | "month" | "year") => (n === 1 ? `every ${unit}` : `every ${n} ${unit}s`),
-    on: (what: string) => ` on ${what}`, days, last: "last day", afterDone: " after it is done",
+    on: (what: string) => ` on ${what}`, onThe: (what: string) => ` on the ${what}`, days, last: "last", lastDay: "last day", weekday: "weekday", and: " and ", of: " of ",
+    nth: (n: number) => n + ((n % 100 < 11 || n % 100 > 13) && ["", "st", "nd", "rd"][n % 10] || "th"),
+    until: (day: string) => ` until ${day}`, times: (n: number) => `, ${n} times`, afterDone: " after completion",
   },
   keyHelp: [
     ["j k ↑ ↓", "choose"], ["a", "add"], ["e", "edit the title"], ["space", "done, or not"], ["Enter Esc", "open, close"], ["t", "when"], ["1-9 0", "priority, none"],
@@ -102,7 +108,7 @@ export const en = {
 
 export type Messages = typeof en;
 
-export const language = navigator.language.startsWith("de") ? "de" : "en";
+export { language };
 export const t: Messages = language === "de" ? de : en;
 
 document.documentElement.lang = language;

@@ -3,15 +3,15 @@
 import { effect, h, setProp } from "./view.ts";
 import { addDays, fullDay, mondayOf, today } from "./dates.ts";
 import { setting } from "./storage.ts";
-import { listDialog } from "./list_dialog.ts";
+import { findList, listDialog } from "./list_dialog.ts";
 import { actionTargets, deleteEntries, moveToList, setFields, toggleDone } from "./actions.ts";
 import { editEntries } from "./changes.ts";
 import { orderedLists } from "./preferences.ts";
-import { parseSchedule } from "./quick.ts";
+import { onDay, setWhen } from "./data/schedule.ts";
 import { listPath, navigate, route } from "./route.ts";
 import { listTitle } from "./row.ts";
 import { allowReminders, mute, muted, pushEnabled } from "./reminders.ts";
-import { undoLast } from "./toast.ts";
+import { toast, undoLast } from "./toast.ts";
 import { lists } from "./store.ts";
 import { setSingleKeys, singleKeys } from "./data/single_keys.ts";
 import { dialog, promptText } from "./ui/dialog.ts";
@@ -27,8 +27,8 @@ interface Command {
 }
 
 /** commandDialog lists commands and filters them as the user types. other may add a command for the typed text. */
-function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined): void {
-  const input = h("input", { role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
+function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined, value = ""): void {
+  const input = h("input", { value, role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
   const list = h("ul", { role: "listbox", id: "commands", "aria-label": label });
   const box = dialog(label, input, list);
   let active = 0;
@@ -60,13 +60,15 @@ function commandDialog(label: string, commands: Command[], other?: (text: string
 
 const listCommands = (run: (name: string) => void): Command[] => orderedLists().map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
 
-export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listCommands((name) => moveToList(todos, name)), (text) => (lists().has(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(todos, text) }));
+export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listCommands((name) => moveToList(todos, name)), (text) => (findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(todos, text) }));
 
 /** promptDate sets the date of to-dos from a preset or from typed text. */
-export function promptDate(todos: Entry[]): void {
+export function promptDate(todos: Entry[], refused = "", why = ""): void {
   const days = [[t.today, today()], [t.tomorrow, addDays(today(), 1)], [t.nextWeek, mondayOf(addDays(today(), 7))], [t.noDate, ""]];
-  const presets = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => setFields(todos, { date }) }));
-  commandDialog(t.whenHint, presets, (text) => ({ text, run: () => parseSchedule(text).then((fields) => fields && setFields(todos, fields)) }));
+  const presets = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => Map.groupBy(todos, (e) => onDay(e, date).date).forEach((all, date) => setFields(all, { date })) }));
+  const askAgain = (text: string) => (error: string) => (document.querySelector("dialog[open]") ? toast(error) : promptDate(todos, text, error));
+  commandDialog(t.whenHint, presets, (text) => ({ text, run: () => setWhen(todos, text).catch(askAgain(text)) }), refused);
+  if (why) document.querySelector("dialog[open] input")!.after(h("p", { class: "late", role: "alert" }, why));
 }
 
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));

@@ -4,8 +4,9 @@ import { computed, signal } from "./view.ts";
 import { clusterVersion, get, request } from "./client.ts";
 import { zone } from "./dates.ts";
 import { lists } from "./store.ts";
-import { t } from "./messages.ts";
-import type { List, Preferences, Problem } from "./types.ts";
+import { problemText } from "./data/problems.ts";
+import { language, t } from "./messages.ts";
+import type { List, Preferences } from "./types.ts";
 
 export const preferences = signal<Preferences>({ lists: [], filters: [] });
 
@@ -33,14 +34,17 @@ export async function updatePreferences(change: Partial<Preferences>): Promise<s
   const reply = await request("PATCH", "/v1/preferences", { body: change, timeout: 5000 }).catch(() => undefined);
   if (reply?.status === 200) return "";
   preferences.set(before);
-  return (reply?.body as Problem | undefined)?.detail ?? t.failed;
+  return reply ? problemText(reply.body) : t.failed;
 }
+
+const alphabet = new Intl.Collator(language, { numeric: true });
+const shownName = (l: List) => l.title ?? l.name.replace(/.*\//, "");
 
 /** orderedLists returns all lists in the user's order. Lists without a position follow by name. */
 export const orderedLists = computed((): List[] => {
   const places = new Map(preferences().lists.map((name, i) => [name, i]));
   const place = (l: List) => places.get(l.name) ?? places.size;
-  return [...lists().values()].sort((a, b) => place(a) - place(b));
+  return [...lists().values()].sort((a, b) => place(a) - place(b) || alphabet.compare(shownName(a), shownName(b)));
 });
 
 /** renameInListOrder keeps the position of a renamed list. */

@@ -1,25 +1,47 @@
-// Formats repeat rules (RRULE, RFC 5545) as text. Unusual rules are shown verbatim.
+// Formats repeat rules (RRULE, RFC 5545) in words that the node can read back. Unusual rules are shown verbatim.
 
+import { dateText, weekdayName } from "./dates.ts";
 import { t } from "./messages.ts";
 import type { Fields } from "./types.ts";
 
 const units = { DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" } as const;
 const codes = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
+/** daysText words the BY parts of a rule. It returns undefined if it has no words for them. */
+function daysText({ FREQ, BYDAY = "", BYMONTHDAY = "", BYMONTH, BYSETPOS }: Record<string, string>): string | undefined {
+  const w = t.repeats;
+  const nth = (n: string) => (n === "-1" ? w.last : w.nth(Number(n)));
+  const inYear = (day: string, more = {}) => dateText(`2000-${BYMONTH.padStart(2, "0")}-${day.padStart(2, "0")}`, { month: "long", ...more });
+  const days = BYMONTHDAY.replace(/^28,(29,)?(?=\d+$)/, BYSETPOS === "-1" ? "" : "$&"); // the 30th, or the last day of a shorter month
+  const places = [...BYDAY.matchAll(/(-1|\d)(\D\D)/g)].map(([, n, day]) => `${nth(n)} ${weekdayName(codes.indexOf(day))}`);
+  if (BYMONTH && (FREQ !== "YEARLY" || BYMONTH.includes(","))) return undefined;
+  if (BYDAY === "MO,TU,WE,TH,FR" && /^(-1|\d)$/.test(BYSETPOS) && FREQ === "MONTHLY" && !days) return w.onThe(`${nth(BYSETPOS)} ${w.weekday}`);
+  const plain = /^((-1|\d)?[A-Z]{2},)*$|^(-1,|\d+,)*$|^,$/.test(BYDAY + days + ","); // weekdays or days of the month, but not both
+  if (!plain || (BYSETPOS && days === BYMONTHDAY)) return undefined;
+  if (FREQ === "YEARLY" && BYMONTH) return /^\d+$/.test(days) ? w.on(inYear(days, { day: "numeric" })) : places.length === 1 && !BYDAY.includes(",") ? w.onThe(places[0] + w.of + inYear("1")) : undefined;
+  if (!BYDAY && !days) return "";
+  if (FREQ === "WEEKLY" || (FREQ === "DAILY" && !days)) return w.on(BYDAY.split(",").map((day) => w.days[codes.indexOf(day)]).join(", "));
+  if (FREQ !== "MONTHLY" || (BYDAY && places.length !== BYDAY.split(",").length)) return undefined;
+  return w.onThe((days ? days.split(",").map((day) => (day === "-1" ? w.lastDay : nth(day))) : places).join(w.and));
+}
+
 export function repeatText({ repeat: rule, repeat_from }: Fields): string {
   if (!rule) return "";
-  const parts = new Map(rule.split(";").map((part) => part.split("=") as [string, string]));
-  const unit = units[parts.get("FREQ") as keyof typeof units];
-  const known = ["FREQ", "INTERVAL", "BYDAY", "BYMONTHDAY", "WKST"];
-  const days = parts.get("BYDAY")?.split(",") ?? [];
-  if (!unit || [...parts.keys()].some((name) => !known.includes(name)) || days.some((d) => !codes.includes(d))) return rule;
-  const on = [...days.map((d) => t.repeats.days[codes.indexOf(d)]), ...(parts.get("BYMONTHDAY")?.split(",") ?? []).map((d) => (d === "-1" ? t.repeats.last : d + "."))];
-  return t.repeats.every(Number(parts.get("INTERVAL") ?? 1), unit) + (on.length ? t.repeats.on(on.join(", ")) : "") + (repeat_from === "done" ? t.repeats.afterDone : "");
+  const parts: Record<string, string> = Object.fromEntries(rule.split(";").map((part) => part.split("=")));
+  const unit = units[parts.FREQ as keyof typeof units];
+  const days = unit && !/BYWEEKNO|BYYEARDAY/.test(rule) ? daysText(parts) : undefined;
+  if (days === undefined) return rule;
+  const until = parts.UNTIL && dateText(parts.UNTIL.replace(/(....)(..)(..).*/, "$1-$2-$3"), { day: "numeric", month: "short", year: "numeric" });
+  const end = until ? t.repeats.until(until) : parts.COUNT ? t.repeats.times(Number(parts.COUNT)) : "";
+  return t.repeats.every(Number(parts.INTERVAL ?? 1), unit) + days + end + (repeat_from === "done" ? t.repeats.afterDone : "");
 }
 
 /** simpleRepeats returns the repeats of every n days, weeks, months and years. */
 export const simpleRepeats = (n: number): Fields[] =>
   ["", "done"].flatMap((repeat_from) => Object.keys(units).map((unit) => ({ repeat: `FREQ=${unit}` + (n > 1 ? `;INTERVAL=${n}` : ""), repeat_from })));
 
-/** simpleRepeat is the inverse of repeatText for simple repeats. The node parses all others, in English only. */
-export const simpleRepeat = (text: string) => simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
+/** simpleRepeat is the inverse of repeatText for simple repeats. The node parses all others, and fits a rule to a date that not every month has. */
+export function simpleRepeat(text: string, date: string): Fields | undefined {
+  const found = simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
+  return date.slice(8) > "28" && /MONTH|YEAR/.test(found?.repeat ?? "") ? undefined : found;
+}

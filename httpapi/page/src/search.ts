@@ -13,8 +13,10 @@ import { toast } from "./toast.ts";
 import { type ScreenSpec, scroller } from "./screen.ts";
 import { putEntry, storedEntries } from "./store.ts";
 import { getUpTo } from "./data/pages.ts";
+import { filterOf } from "./data/filter_words.ts";
+import { problemText } from "./data/problems.ts";
 import { t } from "./messages.ts";
-import type { Entry, Preferences, Problem } from "./types.ts";
+import type { Entry, Preferences } from "./types.ts";
 
 interface SearchResult {
   entries: Entry[];
@@ -40,8 +42,7 @@ function debouncedSearch(delay: number, query: (text: string, stop: AbortSignal)
         errorText.set("");
       } catch (error) {
         if (error instanceof DOMException) return;
-        const problem = error as Problem;
-        errorText.set(problem.detail ?? t.offline(0));
+        errorText.set(problemText(error));
       }
     }, immediately ? 0 : delay);
   };
@@ -101,11 +102,11 @@ function toggleSavedFilter(text: string): void {
 export function filterScreen(): ScreenSpec {
   const rows = scroller();
   const text = () => route().query.get("f") ?? "";
-  const trimmed = () => text().trim();
+  const trimmed = () => filterOf(text().trim());
   const { found, errorText, search } = debouncedSearch(150, (filter, signal) => getUpTo<"entries", Entry>(500, "entries", "/v1/entries", { filter, tz: zone, sort: "due,order" }, { signal, timeout: 3000 }));
   const saveButton = h("button", { type: "button", class: "link", hidden: () => !trimmed() || errorText() !== "", onclick: () => toggleSavedFilter(trimmed()) }, () => (isSaved(trimmed()) ? t.dropFilter : t.saveFilter));
   const [form, input] = searchField(t.filter, t.filterHint, text, "filter", [saveButton]);
-  form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || t.filterHelp)));
+  form.append(h("div", { class: "preview", role: "status" }, h("span", { class: () => (errorText() ? "late" : "") }, () => errorText() || (trimmed() === text().trim() ? t.filterHelp : t.readAs(trimmed())))));
   const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
   rows.append(rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), h("p", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, t.noFilterMatch));
   input.addEventListener("input", () => navigate("/filter?f=" + encodeURIComponent(input.value), { replace: true }));

@@ -19,6 +19,9 @@ export const sharesOf = (list: string) => get<{ shares: Share[] }>(path(list)).t
 /** ownerOf returns the owner of a shared list, or "" for the user's own list. */
 export const ownerOf = (list: string) => lists().get(list)?.owner ?? "";
 
+/** isShared reports whether other people can read a list. */
+export const isShared = (list: string) => Boolean(ownerOf(list) || (lists().get(list) as { shared?: boolean } | undefined)?.shared);
+
 /** mayWrite reports whether the user may change the to-dos of a list. */
 export const mayWrite = (list: string) => lists().get(list)?.may !== "read";
 

@@ -1,22 +1,30 @@
 // Modal dialogs.
 
+import { keepTyped } from "../data/drafts.ts";
+import { syncHistory } from "../route.ts";
 import { h } from "../view.ts";
 
-/** dialog opens a modal dialog. The browser restores the focus when it closes. */
+/** dialog opens a modal dialog. Back closes it. The browser then restores the focus. */
 export function dialog(label: string, ...children: HTMLElement[]): HTMLDialogElement {
   const box = h("dialog", { "aria-label": label }, ...children);
-  box.addEventListener("close", () => box.remove());
+  box.addEventListener("close", () => {
+    box.remove();
+    syncHistory();
+  });
   box.addEventListener("click", (event) => event.target === box && box.close());
   document.body.append(box);
   box.showModal();
+  syncHistory();
   return box;
 }
 
 /** promptText asks for a line of text. */
 export function promptText(label: string, value: string, done: (text: string) => unknown): void {
   const input = h("input", { "aria-label": label, value, autocomplete: "off" });
+  const dropDraft = keepTyped(input, `${label} ${value}`);
   const onsubmit = (event: Event): void => {
     event.preventDefault();
+    dropDraft();
     box.close();
     done(input.value);
   };

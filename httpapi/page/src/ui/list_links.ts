@@ -1,12 +1,14 @@
 // The links to all lists, in the sidebar and on the screen of lists.
 
+import { t } from "../messages.ts";
 import { moveList, orderedLists } from "../preferences.ts";
 import { listPath, route } from "../route.ts";
 import { listDot, listTitle } from "../row.ts";
 import { openEntries } from "../screen.ts";
+import { isShared } from "../sharing.ts";
 import { fullyLoaded, lists } from "../store.ts";
 import { toast } from "../toast.ts";
-import { computed, each, h } from "../view.ts";
+import { computed, each, h, icon } from "../view.ts";
 
 /** listCounts returns how many open to-dos each list has. */
 const listCounts = computed(() => {
@@ -56,6 +58,7 @@ export function listLinks(): HTMLElement {
           { href: listPath(l.name), "aria-current": on },
           listDot(() => l.name),
           name,
+          h("small", { role: "img", "aria-label": t.shared, title: t.shared, hidden: () => !isShared(l.name) }, icon("person")),
           h("b", {}, () => listCounts().get(l.name) ?? 0),
         ),
       );

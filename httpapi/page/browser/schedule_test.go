@@ -1,0 +1,121 @@
+package browser_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/localnode"
+)
+
+// scheduled adds a to-do and opens it. It returns a function that reads its date, time, zone and repeat.
+func scheduled(b *tab, node *localnode.Node, fields map[string]any) func() string {
+	b.t.Helper()
+	fields["title"] = fmt.Sprint("Chore ", time.Now().UnixNano())
+	id := call(b.t, node, "POST", "/v1/lists/home/entries", fields)["id"]
+	b.eval(fmt.Sprintf(`(a => (a.href = "/list/home/%v", document.body.append(a), a.click(), a.remove()))(document.createElement("a"))`, id))
+	b.waitValue("aside .title", fields["title"].(string))
+	return func() (text string) {
+		e := call(b.t, node, "GET", fmt.Sprint("/v1/lists/home/entries/", id), nil)
+		for _, name := range []string{"date", "time", "tz", "repeat", "repeat_from"} {
+			if e[name] != nil {
+				text += fmt.Sprint(" ", e[name])
+			}
+		}
+		return text
+	}
+}
+
+// 3 March 2040 is a Saturday.
+func TestScheduleKeepsItsOtherParts(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/")
+	type fields = map[string]any
+	for _, c := range []struct {
+		name              string
+		before            fields
+		field, text, want string
+	}{
+		{"a day keeps the time", fields{"date": day(0), "time": "20:00"}, "date", "tomorrow", day(1) + " 20:00"},
+		{"also if the node reads it", fields{"date": day(0), "time": "20:00"}, "date", "in 3 days", day(3) + " 20:00"},
+		{"a time keeps the day", fields{"date": "2040-03-03"}, "date", "5pm", "2040-03-03 17:00"},
+		{"also in words", fields{"date": "2040-03-03"}, "date", "at noon", "2040-03-03 12:00"},
+		{"an early time stays early", fields{"date": "2040-03-03", "time": "03:30"}, "date", "5 Mar 2040, 3:30", "2040-03-05 03:30"},
+		{"deleting the time removes it", fields{"date": day(1), "time": "20:00"}, "date", "tomorrow", day(1)},
+		{"a repeat brings its day and time", fields{"date": "2040-03-03"}, "repeat", "every monday 7pm", "2040-03-05 19:00 FREQ=WEEKLY;BYDAY=MO"},
+		{"a repeat keeps the time", fields{"date": "2040-03-03", "time": "08:00"}, "repeat", "every other week", "2040-03-03 08:00 FREQ=WEEKLY;INTERVAL=2"},
+	} {
+		b.step(t, c.name, func(t *testing.T) {
+			schedule := scheduled(b, node, c.before)
+			b.replace(c.field, c.text)
+			waitFor(t, " "+c.want, schedule)
+		})
+	}
+	b.step(t, "a wrong weekday is named, and the text stays", func(t *testing.T) {
+		schedule := scheduled(b, node, fields{"date": "2040-03-03"})
+		b.replace("date", "Sat 4 Mar 2040")
+		b.waitText(`[data-field="date"] .unsaved`, "that date is Sunday, 4 March 2040")
+		b.waitValue(`[data-field="date"] input`, "Sat 4 Mar 2040")
+		b.saveScreenshot("refused")
+		b.replace("date", "Sun 4 Mar 2040")
+		waitFor(t, " 2040-03-04", schedule)
+	})
+	b.step(t, "a reminder takes any time", func(t *testing.T) {
+		scheduled(b, node, fields{"date": "2040-03-03"})
+		choose := func() {
+			b.eval(`(e => (e.value = "other", e.dispatchEvent(new Event("change"))))(document.querySelector('[data-field="remind"] select:last-child'))`)
+			b.wait(`document.activeElement.closest(".reminder-time")`)
+		}
+		choose()
+		b.keys(kb.End + kb.Backspace + "5" + kb.Enter)
+		b.waitValue(`[data-field="remind"] select`, "-PT35M")
+		choose()
+		b.click(`.reminder-time div + div [type="radio"]`)
+		b.eval(`document.querySelector('.reminder-time [type="time"]').value = "06:45"`)
+		b.click(".reminder-time .main")
+		want := fmt.Sprintf("[-PT35M %s]", time.Date(2040, 3, 3, 6, 45, 0, 0, zone).UTC().Format(time.RFC3339))
+		path := "/v1/lists/home/entries/" + b.eval(`location.pathname.split("/")[3]`)
+		waitFor(t, want, func() string { return fmt.Sprint(call(t, node, "GET", path, nil)["remind"]) })
+	})
+	b.step(t, "simple days need no connection", func(t *testing.T) {
+		schedule := scheduled(b, node, fields{"date": "2040-03-03", "time": "08:00"})
+		b.setOffline(true)
+		b.replace("date", "Tomorrow")
+		b.waitValue(`[data-field="date"] input`, "tomorrow, 8:00")
+		b.setOffline(false)
+		waitFor(t, " "+day(1)+" 08:00", schedule)
+	})
+}
+
+// The page words a repeat so that the node reads the same rule from it.
+func TestRepeatsAreWordedAndReadBack(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/")
+	rules := []struct{ date, rule, english, german string }{
+		{"2040-03-05", "FREQ=WEEKLY;UNTIL=20410201;BYDAY=MO,WE", "every week on Mon, Wed until 1 Feb 2041", "jede Woche am Mo, Mi bis 1. Feb. 2041"},
+		{"2040-03-01", "FREQ=MONTHLY;BYMONTHDAY=1,22", "every month on the 1st and 22nd", "jeden Monat am 1. und 22."},
+		{"2040-03-30", "FREQ=MONTHLY;BYMONTHDAY=28,29,30;BYSETPOS=-1", "every month on the 30th", "jeden Monat am 30."},
+		{"2040-03-31", "FREQ=MONTHLY;BYMONTHDAY=-1", "every month on the last day", "jeden Monat am letzten Tag"},
+		{"2040-03-13", "FREQ=MONTHLY;INTERVAL=2;BYDAY=2TU", "every 2 months on the 2nd Tuesday", "alle 2 Monate am 2. Dienstag"},
+		{"2040-03-30", "FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1", "every month on the last weekday", "jeden Monat am letzten Werktag"},
+		{"2040-03-03", "FREQ=DAILY;COUNT=10", "every day, 10 times", "jeden Tag, 10 Mal"},
+		{"2040-05-13", "FREQ=YEARLY;BYDAY=2SU;BYMONTH=5", "every year on the 2nd Sunday of May", "jedes Jahr am 2. Sonntag im Mai"},
+	}
+	for i, language := range []string{"en-GB", "de-DE"} {
+		b.setLanguage(language)
+		b.visit("/")
+		for _, c := range rules {
+			text := []string{c.english, c.german}[i]
+			b.step(t, text, func(t *testing.T) {
+				schedule := scheduled(b, node, map[string]any{"date": c.date})
+				b.replace("repeat", text+" ")
+				waitFor(t, " "+c.date+" "+c.rule, schedule)
+				b.waitValue(`[data-field="repeat"] input`, text)
+			})
+		}
+	}
+}

@@ -1,0 +1,39 @@
+// Text that was typed and is not saved yet. It belongs to the tab, and outlives a reload, Back and a new sign-in.
+
+import { signedInAs } from "../session.ts";
+import { untrack } from "../view.ts";
+
+/** A Draft is the text of a field, and the stored text that it replaces. */
+export interface Draft {
+  text: string;
+  base?: string;
+}
+
+const memory = new Map<string, Draft | undefined>(); // sessionStorage may be blocked or full
+const storageKey = (key: string): string => `draft ${untrack(signedInAs)} ${key}`;
+
+export function readDraft(key: string): Draft | undefined {
+  try {
+    return memory.has(key) ? memory.get(key) : JSON.parse(sessionStorage.getItem(storageKey(key)) ?? "");
+  } catch {
+    return undefined;
+  }
+}
+
+/** writeDraft saves a draft, or removes it. */
+export function writeDraft(key: string, draft?: Draft): void {
+  memory.set(key, draft);
+  try {
+    if (draft) sessionStorage.setItem(storageKey(key), JSON.stringify(draft));
+    else sessionStorage.removeItem(storageKey(key));
+  } catch {
+    // It stays in memory.
+  }
+}
+
+/** keepTyped restores the draft of a field and saves what is typed. It returns a function that drops the draft. */
+export function keepTyped(field: HTMLInputElement, key: string): () => void {
+  field.value = readDraft(key)?.text ?? field.value;
+  field.addEventListener("input", () => writeDraft(key, field.value ? { text: field.value } : undefined));
+  return () => writeDraft(key);
+}

@@ -1,0 +1,124 @@
+// The preview of pasted lines. Nothing is added until the user has seen how each line was read.
+
+import { addAll, findEntry } from "../changes.ts";
+import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
+import { fullDay, timeText } from "../dates.ts";
+import { t } from "../messages.ts";
+import { parseLine } from "../quick.ts";
+import { repeatText } from "../repeat.ts";
+import { listTitle } from "../row.ts";
+import { isShared } from "../sharing.ts";
+import { toast } from "../toast.ts";
+import type { Entry, Fields } from "../types.ts";
+import { dialog } from "../ui/dialog.ts";
+import { texts } from "../ui/texts.ts";
+import { h, signal } from "../view.ts";
+import "./paste.css";
+
+export interface PasteTarget {
+  list: string;
+  day?: string; // the default date
+  parent?: Entry;
+}
+
+const maxLines = 1000; // one batch, so that one Undo takes all back
+const maxLevels = 5;
+const maxTitle = 1000; // characters
+
+const words = texts(
+  {
+    title: (n: number) => (n === 1 ? "Add 1 to-do" : `Add ${n} to-dos`),
+    read: "Read dates, tags and priorities",
+    asTyped: "Keep as typed",
+    readIt: "Read it",
+    offline: "There is no connection, so some lines are added as they are.",
+    tooMany: "You can paste 1,000 lines at a time. Save more as a file, and import it.",
+  },
+  {
+    title: (n: number) => (n === 1 ? "1 Aufgabe hinzufügen" : `${n} Aufgaben hinzufügen`),
+    read: "Datum, Tags und Priorität erkennen",
+    asTyped: "So lassen",
+    readIt: "Erkennen",
+    offline: "Ohne Verbindung werden einige Zeilen so hinzugefügt, wie sie sind.",
+    tooMany: "Du kannst 1000 Zeilen auf einmal einfügen. Speichere mehr als Datei und importiere sie.",
+  },
+);
+
+/** asTyped returns a line as a title. An overlong one is kept in the notes. */
+function asTyped(text: string): Fields {
+  const title = text.replace(/\p{Cc}+/gu, " ");
+  const letters = [...title];
+  return letters.length > maxTitle ? { title: `${letters.slice(0, maxTitle - 1).join("")}…`, notes: title } : { title };
+}
+
+function detailsText(f: Fields): string {
+  const when = f.date && fullDay(f.date) + (f.time ? `, ${timeText(f.time)}` : "");
+  const tags = (f.tags ?? []).map((tag) => `#${tag}`);
+  return [when, repeatText(f), ...tags, f.priority && `p${f.priority}`].filter(Boolean).join(" · ");
+}
+
+function previewRow(line: PastedLine, readAll: () => boolean) {
+  const parsed = signal<Fields | undefined>(undefined);
+  const literal = signal(false);
+  const fields = (): Fields => (readAll() && !literal() && parsed()) || asTyped(line.text);
+  const toggle = h(
+    "button",
+    {
+      type: "button",
+      class: "link",
+      hidden: () => !readAll() || !detailsText(parsed() ?? {}),
+      onclick: () => literal.set(!literal()),
+    },
+    () => (literal() ? words.readIt : words.asTyped),
+  );
+  const title = h("bdi", {}, () => fields().title ?? "");
+  const done = h("input", { type: "checkbox", checked: line.done, "aria-label": `${t.Done}: ${line.text}` });
+  const details = h("small", {}, () => detailsText(fields()));
+  const node = h("li", {}, done, h("span", {}, title, " ", details), toggle);
+  node.style.paddingLeft = `${10 + 22 * line.depth}px`;
+  return { node, line, parsed, fields, done };
+}
+
+const levelOf = (e?: Entry): number => (e ? 1 + levelOf(e.parent ? findEntry(e.list, e.parent) : undefined) : 0);
+
+/** previewLines shows the to-dos that pasted text would become, and adds them if the user agrees. */
+export async function previewLines(text: string, { list, day, parent }: PasteTarget): Promise<void> {
+  const lines = pastedLines(text, Math.max(0, maxLevels - 1 - levelOf(parent)));
+  if (lines.length === 0) return;
+  if (lines.length > maxLines) return toast(words.tooMany);
+  const [readAll, parsing, note] = [signal(true), signal(true), signal("")];
+  const rows = lines.map((line) => previewRow(line, readAll));
+  const waits = (): boolean => readAll() && parsing();
+  const onsubmit = (event: Event): void => {
+    event.preventDefault();
+    if (waits()) return;
+    box.close();
+    const all = rows.map(({ line, fields, done }) => ({
+      ...(line.parent === undefined ? { date: day, parent: parent?.id } : { parent_of: line.parent }),
+      ...fields(),
+      ...(done.checked && { done: true }),
+    }));
+    addAll(list, all, all.length === 1 ? t.added(lines[0].text) : t.addedMany(all.length));
+  };
+  const title = words.title(lines.length);
+  const read = h("input", { type: "checkbox", checked: true, onchange: () => readAll.set(read.checked) });
+  const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, title);
+  const place = [parent?.title ?? listTitle(list), isShared(list) && t.shared, day && fullDay(day)];
+  const form = h(
+    "form",
+    { class: "paste", onsubmit },
+    h("h2", { dir: "auto" }, t.addTo(place.filter(Boolean).join(", "))),
+    h("ul", {}, ...rows.map((row) => row.node)),
+    h("label", { class: "check" }, read, words.read),
+    h("p", { role: "status" }, note),
+    h("div", { class: "buttons" }, add, h("button", { type: "button", onclick: () => box.close() }, t.cancel)),
+  );
+  const box = dialog(title, form);
+  add.focus();
+  const unread = rows.values();
+  const parse = async (): Promise<void> => {
+    for (const row of unread) if (box.open && !note()) row.parsed.set((await parseLine(row.line.text)).entry);
+  };
+  await Promise.all([1, 2, 3].map(() => parse().catch(() => note.set(words.offline)))); // three requests at a time
+  parsing.set(false);
+}

@@ -1,0 +1,121 @@
+// A text field for one property of a to-do. Its text stays a draft until it is accepted.
+
+import { pendingKeys, rowKey } from "../changes.ts";
+import { readDraft, writeDraft } from "../data/drafts.ts";
+import { t } from "../messages.ts";
+import { toast } from "../toast.ts";
+import type { Entry } from "../types.ts";
+import { effect, h, onCleanup, setProp, signal, untrack } from "../view.ts";
+import "./editor.css";
+import { texts } from "./texts.ts";
+
+export interface Property {
+  name: "title" | "notes" | "tags" | "date" | "repeat";
+  label: string;
+  hint?: string;
+  suggestions?: string; // the id of a datalist
+  show(e: Entry): string;
+  /** save stores the text. from is the to-do as it was when editing began. It throws a sentence to refuse the text. */
+  save(text: string, from: Entry): unknown;
+}
+
+const saveAfter = 2000; // ms without typing, after which notes are saved
+const notSaved = texts("Not saved yet.", "Noch nicht gespeichert.");
+
+/** fitHeight lets a text area grow with its text, in browsers that cannot do it with CSS. */
+function fitHeight(field: HTMLElement): void {
+  if (!field.matches("textarea") || CSS.supports("field-sizing", "content")) return;
+  requestAnimationFrame(() => {
+    const panel = field.closest("aside");
+    const top = panel?.scrollTop;
+    field.style.height = "0";
+    field.style.height = `${field.scrollHeight}px`;
+    panel?.scrollTo({ top });
+  });
+}
+
+/** editor returns a field that saves when it loses the focus, and the line that says why its text is not saved. */
+export function editor(entry: () => Entry, p: Property): [field: HTMLElement, problem: HTMLElement] {
+  const { name } = p;
+  const prose = name === "title" || name === "notes";
+  const props = { "aria-label": p.label, placeholder: p.hint, list: p.suggestions, dir: "auto", autocomplete: "off" };
+  const field = h(prose ? "textarea" : "input", { ...props, class: prose && name, "aria-describedby": `why-${name}` });
+  const now = (): Entry => untrack(entry);
+  const key = `${name} ${now().list}/${now().id || now().uid}`;
+  const problem = signal("");
+  let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
+  let saving: string | undefined;
+  let timer = 0;
+
+  const show = (): void => {
+    if (!base && field.value !== p.show(now())) field.value = p.show(now());
+    fitHeight(field);
+  };
+  const dropDraft = (): void => {
+    base = undefined;
+    writeDraft(key);
+    problem.set("");
+    if (document.activeElement !== field) show();
+  };
+  const save = async (): Promise<void> => {
+    const text = field.value;
+    if (!base || saving === text) return;
+    saving = text;
+    try {
+      const result = text !== p.show(base) && p.save(text, base);
+      if (result instanceof Promise) await result;
+      if (field.value === text) dropDraft();
+    } catch (reason) {
+      if (!field.isConnected) toast(String(reason));
+      else if (field.value === text) problem.set(String(reason));
+    }
+    saving = undefined;
+  };
+  // A save while typing waits for the one before it, and leaves a conflict to the last one. So nothing piles up.
+  const saveNotes = (): void => {
+    if (!base || p.show(now()) !== p.show(base)) return;
+    if (untrack(pendingKeys).has(rowKey(now()))) timer = window.setTimeout(saveNotes, saveAfter);
+    else void save();
+  };
+
+  const draft = readDraft(key);
+  if (draft) {
+    base = prose ? { ...now(), [name]: draft.base } : now();
+    field.value = draft.text;
+    if (prose) queueMicrotask(save);
+    else problem.set(notSaved); // half of a date would be a wrong date
+  }
+  effect(() => {
+    entry();
+    show();
+  });
+  effect(() => setProp(field, "aria-invalid", problem() && problem() !== notSaved ? "true" : undefined));
+  field.addEventListener("input", () => {
+    base ??= now();
+    writeDraft(key, { text: field.value, base: p.show(base) });
+    problem.set("");
+    fitHeight(field);
+    clearTimeout(timer);
+    if (name === "notes") timer = window.setTimeout(saveNotes, saveAfter);
+  });
+  const leave = (): void => {
+    clearTimeout(timer);
+    if (!base) show();
+    else if (!untrack(problem)) void save();
+  };
+  // A field that keeps the focus while the window loses it is still being edited.
+  field.addEventListener("blur", () => (prose || document.activeElement !== field) && leave());
+  onCleanup(leave); // not every browser sends blur when the panel closes
+  field.addEventListener("keydown", (event) => {
+    const { key, ctrlKey, metaKey } = event as KeyboardEvent;
+    const enter = key === "Enter" && (name !== "notes" || ctrlKey || metaKey);
+    if (!enter && key !== "Escape") return;
+    event.preventDefault();
+    event.stopPropagation();
+    if (enter) problem.set("");
+    field.blur();
+  });
+  const discard = h("button", { class: "link", onclick: dropDraft }, t.discard);
+  const why = h("span", { id: `why-${name}`, role: "alert" }, problem);
+  return [field, h("p", { class: "unsaved", hidden: () => !problem() }, why, " ", discard)];
+}
