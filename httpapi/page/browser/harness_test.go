@@ -81,7 +81,7 @@ const unusedFeatures = "Translate,WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOm
 // startBrowser starts a Chromium that keeps its files in a folder.
 func startBrowser(dir string, more ...chromedp.ExecAllocatorOption) (browser context.Context, end func(), err error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.NoSandbox, chromedp.UserDataDir(dir),
-		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
+		chromedp.Flag("disable-dev-shm-usage", true), chromedp.Flag("accept-lang", "en-GB"), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("disable-features", unusedFeatures), chromedp.Env("TZ="+zone.String(), "LANGUAGE=en_GB"))
 	allocator, cancel := chromedp.NewExecAllocator(context.Background(), append(options, more...)...)
 	browser, endBrowser := chromedp.NewContext(allocator)

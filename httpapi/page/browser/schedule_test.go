@@ -103,7 +103,7 @@ func TestRepeatsAreWordedAndReadBack(t *testing.T) {
 		{"2040-03-13", "FREQ=MONTHLY;INTERVAL=2;BYDAY=2TU", "every 2 months on the 2nd Tuesday", "alle 2 Monate am 2. Dienstag"},
 		{"2040-03-30", "FREQ=MONTHLY;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1", "every month on the last weekday", "jeden Monat am letzten Werktag"},
 		{"2040-03-03", "FREQ=DAILY;COUNT=10", "every day, 10 times", "jeden Tag, 10 Mal"},
-		{"2040-05-13", "FREQ=YEARLY;BYDAY=2SU;BYMONTH=5", "every year on the 2nd Sunday of May", "jedes Jahr am 2. Sonntag im Mai"},
+		{"2040-05-13", "FREQ=YEARLY;BYMONTH=5;BYDAY=2SU", "every year on the 2nd Sunday of May", "jedes Jahr am 2. Sonntag im Mai"},
 	}
 	for i, language := range []string{"en-GB", "de-DE"} {
 		b.setLanguage(language)
