@@ -2,6 +2,7 @@
 
 import { h } from "./view.ts";
 import { signedInAs } from "./session.ts";
+import { sleep } from "./client.ts";
 import { editList } from "./changes.ts";
 import { keepTyped } from "./data/drafts.ts";
 import { dialog } from "./ui/dialog.ts";
@@ -55,25 +56,24 @@ function colourPicker(current: string): HTMLElement {
   return h("fieldset", { class: "colours" }, h("legend", {}, t.colour), ...all.map(choice));
 }
 
-/** personalSettings returns the per-user controls of a list: its position and whether it is muted. They act at once. */
-function personalSettings(list: string): HTMLElement[] {
-  const muteBox = h("input", { type: "checkbox", checked: muted().has(list), onchange: () => void mute(list, muteBox.checked) });
+const muteBox = (list: string, onchange = (_: boolean) => {}) =>
+  h("label", { class: "check" }, h("input", { type: "checkbox", name: "mute", checked: muted().has(list), onchange: (event) => onchange((event.target as HTMLInputElement).checked) }), t.noReminders);
+
+/** moveButtons returns the buttons that move a list in the user's order. They act at once. */
+function moveButtons(list: string): HTMLElement {
   const move = (by: 1 | -1) => {
     const all = orderedLists().map((l) => l.name);
     const at = all.indexOf(list) + by;
     if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
   };
-  return [
-    h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown)),
-    h("label", { class: "check" }, muteBox, t.noReminders),
-  ];
+  return h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown));
 }
 
 /** sharedDialog opens the dialog for another user's list. */
 function sharedDialog(list: string, owner: string): void {
   const onLeave = () => leaveList(list).then(() => box.close(), (error) => toast(String(error)));
   const box = dialog(
-    listTitle(list), h("h2", { dir: "auto" }, listTitle(list)), h("p", {}, t.sharedBy(owner, mayWrite(list))), h("form", {}, ...personalSettings(list)),
+    listTitle(list), h("h2", { dir: "auto" }, listTitle(list)), h("p", {}, t.sharedBy(owner, mayWrite(list))), h("form", {}, moveButtons(list), muteBox(list, (on) => void mute(list, on))),
     h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close), h("button", { class: "late", onclick: () => void onLeave() }, t.leaveList)),
   );
 }
@@ -81,11 +81,11 @@ function sharedDialog(list: string, owner: string): void {
 /** sharingDialog opens the controls that act at once, and so have no place beside Cancel. */
 function sharingDialog(list: string): void {
   const title = `${sharingTitle()}: ${listTitle(list)}`;
-  const form = h("form", {}, signedInAs() ? sharingEditor(list) : undefined, ...personalSettings(list));
+  const form = h("form", {}, signedInAs() ? sharingEditor(list) : undefined, moveButtons(list));
   const box = dialog(title, h("h2", { dir: "auto" }, title), form, h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close)));
 }
 
-const sharingTitle = () => (signedInAs() ? t.shareAndArrange : t.arrange);
+const sharingTitle = () => (signedInAs() ? t.shareAndArrange : t.changeOrder);
 
 /** listDialog opens the dialog for a list, or for a new list. */
 export function listDialog(list?: string): void {
@@ -102,15 +102,17 @@ export function listDialog(list?: string): void {
     if (!text || (other !== undefined && other !== list)) return void (errorText.textContent = text ? t.listExists : t.nameMissing);
     dropDraft();
     box.close();
-    if (list) saveList(list, text, colour);
-    else createList(text, colour);
+    if (!list) return createList(text, colour);
+    const quiet = form.querySelector<HTMLInputElement>("[name=mute]")!.checked;
+    if (quiet === muted().has(list)) saveList(list, text, colour);
+    else void Promise.race([mute(list, quiet), sleep(2000)]).finally(() => saveList(list, text, colour)); // first, because it goes by the old name
   };
   const remove = () => {
     box.close();
     editList({ op: "delete", list: list! }, t.deleted(listTitle(list!)));
     navigate("/lists");
   };
-  const more = list ? [h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"))] : [];
+  const more = list ? [muteBox(list), h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"))] : [];
   const form = h(
     "form", { onsubmit: save },
     h("label", {}, t.name, name), errorText, colourPicker((list && lists().get(list)?.colour) ?? ""), ...more,

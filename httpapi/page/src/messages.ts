@@ -53,7 +53,7 @@ export const en = {
   notADate: (text: string) => `“${text}” is not a date. Try “friday 9am” or “18 Dec”.`,
   otherTime: "another time …", titleTooLong: "A title has at most 1,000 characters. Move the rest to the notes.", tagsTooLong: "A to-do has at most 32 tags, of 64 characters each.",
   notesTooLong: "Notes have room for about 16,000 letters. Shorten them.", readAs: (filter: string) => `Read as: ${filter}`,
-  shared: "shared", privateList: "Private", shareAndArrange: "Sharing, order and reminders", arrange: "Order and reminders",
+  shared: "shared", privateList: "Private", shareAndArrange: "Sharing and order",
   subtasks: "Subtasks", addSubtask: "Add a subtask", someDone: (done: number, all: number) => `${done} of ${all} done`,
   history: "What changed", wasAdded: "added", wasDeleted: "deleted", wasRestored: "put back",
   fromTo: (field: string, from: string, to: string) => (!from ? `${field}: ${to}` : !to ? `${field} removed` : `${field} from ${from} to ${to}`),

@@ -51,7 +51,7 @@ export const de: Messages = {
   notADate: (text) => `„${text}“ ist kein Datum. Versuch „Freitag 9 Uhr“ oder „18.12.“.`,
   otherTime: "andere Zeit …", titleTooLong: "Ein Titel hat höchstens 1000 Zeichen. Schreib den Rest in die Notizen.", tagsTooLong: "Eine Aufgabe hat höchstens 32 Tags mit je 64 Zeichen.",
   notesTooLong: "Notizen haben Platz für etwa 16.000 Buchstaben. Kürze sie.", readAs: (filter) => `Gelesen als: ${filter}`,
-  shared: "geteilt", privateList: "Privat", shareAndArrange: "Teilen, Reihenfolge und Erinnerungen", arrange: "Reihenfolge und Erinnerungen",
+  shared: "geteilt", privateList: "Privat", shareAndArrange: "Teilen und Reihenfolge",
   subtasks: "Teilaufgaben", addSubtask: "Teilaufgabe hinzufügen", someDone: (done, all) => `${done} von ${all} erledigt`,
   history: "Was sich änderte", wasAdded: "hinzugefügt", wasDeleted: "gelöscht", wasRestored: "wiederhergestellt",
   fromTo: (field, from, to) => (!from ? `${field}: ${to}` : !to ? `${field} entfernt` : `${field} von ${from} auf ${to}`),

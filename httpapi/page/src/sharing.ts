@@ -20,7 +20,7 @@ export const sharesOf = (list: string) => get<{ shares: Share[] }>(path(list)).t
 export const ownerOf = (list: string) => lists().get(list)?.owner ?? "";
 
 /** isShared reports whether other people can read a list. */
-export const isShared = (list: string) => Boolean(ownerOf(list) || (lists().get(list) as { shared?: boolean } | undefined)?.shared);
+export const isShared = (list: string) => Boolean(ownerOf(list) || lists().get(list)?.shared);
 
 /** mayWrite reports whether the user may change the to-dos of a list. */
 export const mayWrite = (list: string) => lists().get(list)?.may !== "read";

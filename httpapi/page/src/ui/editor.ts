@@ -41,7 +41,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const props = { "aria-label": p.label, placeholder: p.hint, list: p.suggestions, dir: "auto", autocomplete: "off" };
   const field = h(prose ? "textarea" : "input", { ...props, class: prose && name, "aria-describedby": `why-${name}` });
   const now = (): Entry => untrack(entry);
-  const key = `${name} ${now().list}/${now().id || now().uid}`;
+  const key = `${name} ${now().list}/${now().id > 0 ? now().id : now().uid}`;
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
   let saving: string | undefined;
