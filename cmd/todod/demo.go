@@ -26,7 +26,7 @@ const (
 )
 
 func demoCommand(env func(string) string) *cobra.Command {
-	var noPause bool
+	var noPause, web bool
 	cmd := &cobra.Command{
 		Use: "demo", Short: "kill the leader of three nodes under load, and count what is left",
 		Long: `demo starts three nodes on this machine, adds to-dos through all of them and kills the leader
@@ -34,16 +34,20 @@ with SIGKILL. It shows for how long no write was acknowledged, and starts the de
 Then the next leader falls silent, by SIGSTOP, as if its cable were pulled. At the end the demo
 compares what was acknowledged with what each node has stored. It exits with 0 only if they are equal.
 
-At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and deletes their files.`,
-		Example: "  todod demo\n  todod demo --no-pause",
+At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and deletes their files.
+
+With --web it prints the address of the web page's cluster screen, and writes at a lower rate. The cluster
+keeps running after the last step. Kill any node then, and watch: it starts again a few seconds later.`,
+		Example: "  todod demo\n  todod demo --no-pause\n  todod demo --web",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	cmd.Flags().BoolVar(&noPause, "no-pause", false, "do not wait for Enter")
+	cmd.Flags().BoolVar(&web, "web", false, "print the address of the cluster screen, and keep running until Ctrl-C")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		// A closed terminal or pipe ends the demo as Ctrl-C does, so that it can clean up.
 		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGHUP, syscall.SIGPIPE)
 		defer stop()
-		d := &demo{out: cmd.OutOrStdout(), paint: cli.Paint(cmd.OutOrStdout(), env), drawn: cli.Terminal(cmd.OutOrStdout())}
+		d := &demo{web: web, out: cmd.OutOrStdout(), paint: cli.Paint(cmd.OutOrStdout(), env), drawn: cli.Terminal(cmd.OutOrStdout())}
 		if d.drawn && !noPause && cli.Terminal(cmd.InOrStdin()) {
 			d.enter = cmd.InOrStdin()
 		}
@@ -53,6 +57,7 @@ At a terminal it waits for Enter between the steps. Ctrl-C stops the nodes and d
 }
 
 type demo struct {
+	web    bool // print the address of the cluster screen, and keep running
 	out    io.Writer
 	paint  func(sgr, text string) string
 	drawn  bool      // draw the nodes as boxes, for a terminal
@@ -68,10 +73,13 @@ func (d *demo) run(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("make a temporary folder: %w", err)
 	}
+	passed := false
 	defer func() {
 		// Signals must not interrupt the cleanup.
 		signal.Ignore(os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
-		if ctx.Err() != nil {
+		if ctx.Err() != nil && passed {
+			err = nil // Ctrl-C is how --web ends
+		} else if ctx.Err() != nil {
 			err = errors.New("interrupted: the nodes are stopped and their folder is deleted")
 		}
 		for _, n := range d.nodes {
@@ -89,6 +97,9 @@ func (d *demo) run(ctx context.Context) (err error) {
 		if err = errors.Join(err, ctx.Err()); err != nil {
 			return err
 		}
+	}
+	if passed = true; d.web {
+		return d.keepRunning(ctx)
 	}
 	return nil
 }
@@ -116,6 +127,10 @@ func (d *demo) start(ctx context.Context, dir string) error {
 		return err
 	}
 	d.draw(ctx)
+	if d.web {
+		d.load.rate = webRate
+		return d.printScreen(ctx)
+	}
 	return nil
 }
 
@@ -139,7 +154,7 @@ func (d *demo) write(ctx context.Context) error {
 
 // show starts the load and prints where the list processes live.
 func (d *demo) show(ctx context.Context) error {
-	d.title(fmt.Sprintf("A load: %d writes a second, through all three nodes", demoRate))
+	d.title(fmt.Sprintf("A load: %.0f writes a second, through all three nodes", d.load.rate))
 	d.load.start(context.WithoutCancel(ctx), demoConns) // it continues in the next steps
 	sleepFor(ctx, time.Second)
 	d.draw(ctx)
