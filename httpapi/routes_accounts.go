@@ -20,6 +20,7 @@ var (
 var accountRoutes = []route{
 	{http.MethodGet, "/signin", getSignIn, nil, about{id: "getSignInPage", who: anyone, does: "The page to sign in", gives: webPage}},
 	{http.MethodGet, "/welcome", getWelcome, nil, about{id: "getWelcomePage", who: anyone, does: "The page of a one-time link", gives: webPage}},
+	{http.MethodGet, "/first-account", getFirstAccount, nil, about{id: "getFirstAccountPage", who: anyone, does: "The page that creates the first account", gives: webPage}},
 	{http.MethodGet, "/v1/session", accept(getSession), nil, about{
 		id: "getSession", who: person, does: "Read who is signed in", gives: api.Session{Person: &ann},
 	}},

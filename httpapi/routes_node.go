@@ -29,6 +29,7 @@ var pageRoutes = []route{
 		id: "getScreens", who: anyone, does: "The script with the rarely used screens of the web page", how: fixed, gives: formats{"text/javascript": ""},
 		words: openapi.Words{"v": {Description: "The version of the script. A node with another version answers 404."}}, fails: []api.Code{api.CodeNotFound},
 	}},
+	qrRoute,
 	{http.MethodGet, "/phone.svg", getPhoneCode, nil, about{id: "getPhoneCode", who: anyone, does: "The address at which phones find your to-dos, as a QR code", gives: formats{"image/svg+xml": ""}}},
 	{http.MethodGet, "/shell", getShell, nil, about{id: "getShell", who: anyone, does: "The web page without data, for a start without a connection", gives: webPage}},
 	{http.MethodGet, "/sw.js", pageFile("sw.js", "text/javascript"), nil, about{id: "getServiceWorker", who: anyone, does: "The service worker of the web page", how: fixed, gives: formats{"text/javascript": ""}}},

@@ -27,6 +27,14 @@ func getWelcome(req *request) error {
 	return req.sendSignIn(func(p *pages.Pages) *pages.Page { return &p.Welcome })
 }
 
+// getFirstAccount sends a form that grants nothing by itself. It calls POST /v1/people, as 'todod user add' does.
+func getFirstAccount(req *request) error {
+	if req.s.hasAccounts() {
+		return getSignIn(req)
+	}
+	return req.sendSignIn(func(p *pages.Pages) *pages.Page { return &p.FirstAccount })
+}
+
 func (req *request) sendSignIn(which func(*pages.Pages) *pages.Page) error {
 	all := req.s.fixed.signIn()
 	if all.err != nil {

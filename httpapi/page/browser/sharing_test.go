@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
-	qr "github.com/piglig/go-qr"
 
 	"todod/cmd/localnode"
 )
@@ -95,36 +94,28 @@ func TestShareAList(t *testing.T) {
 	eve.waitText("main", "This list is no longer shared with you.")
 }
 
-// People change their password, create tokens and sign out. A signed-out person gets the sign-in page.
+// People change their password and sign out. A signed-out person gets the sign-in page.
 func TestAccountScreen(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)
 	b := withAccounts(t, nodes)["eve"]
+	call(t, nodes[0], "POST", "/v1/session", map[string]string{"name": "eve", "password": password, "device": "Old laptop"})
 	b.click(`.side a[href="/account"]`)
-	b.waitText(".account", "this browser")
+	b.waitText(".account .sessions", "this browser")
+	b.waitText(".account .sessions", "Old laptop")
+	b.waitText(".account .tokens", "created: ") // not "last used"
 	b.click(`input[autocomplete="current-password"]`)
 	b.write("wrong password")
 	b.keys(kb.Tab)
 	b.write("four other words here")
 	b.keys(kb.Enter)
-	b.waitText(".account .late", "old is not your password")
+	b.waitText(".account .late", "The old password is wrong.")
 	b.click(`input[autocomplete="current-password"]`)
 	b.eval(`document.activeElement.select()`)
 	b.write(password)
 	b.keys(kb.Enter)
 	b.waitText(".toast.on", "Your password was changed.")
-	b.click(`input[aria-label="Name of the phone or program"]`)
-	b.write("Phone")
-	b.keys(kb.Enter)
-	b.waitText(".phone", "tdd_")
-	b.wait(`document.querySelector(".phone img").naturalWidth`)
-	if got, err := qr.Decode(b.screenshot()); got != b.url+"/dav/" {
-		t.Errorf("the QR code on the page says %q, %v", got, err)
-	}
-	b.saveScreenshot("account")
-	b.size(390, 844, "dark")
-	b.saveScreenshot("phone")
-	b.size(1280, 800, "light")
+	b.wait(`document.querySelectorAll(".account .sessions li").length === 1`)
 	b.eval(`[...document.querySelectorAll(".account button")].find(e => e.textContent.startsWith("Sign out")).click()`)
 	b.wait(`location.pathname === "/signin" && document.querySelector("#name")`)
 	b.visit("/upcoming")

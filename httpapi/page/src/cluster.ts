@@ -5,6 +5,7 @@ import { currentNode, lastFailover, nodeName, outage, request, setMembers } from
 import { pending } from "./changes.ts";
 import { timeOf } from "./dates.ts";
 import { t } from "./messages.ts";
+import type { ClusterStatus } from "./data/health.ts";
 import type { Cluster, Member } from "./types.ts";
 
 const cluster = signal<Cluster | undefined>(undefined);
@@ -15,6 +16,12 @@ export const members = computed((): Pick<Member, "id" | "http" | "alive" | "last
 
 /** clusterURL returns the address that phones should use. */
 export const clusterURL = () => cluster()?.address?.url ?? location.origin;
+
+/** ownAuthority returns the fingerprint of the certificate that devices must trust to use clusterURL, or "". */
+export function ownAuthority(): string {
+  const c = cluster() as ClusterStatus | undefined;
+  return (c?.address?.own_ca && c.ca) || "";
+}
 
 /** initCluster sets the members from the initial data. */
 export function initCluster(all: { id: string; http: string }[]): void {
@@ -28,32 +35,35 @@ export function pendingLongerThan(ms: number): boolean {
   return oldest !== undefined && clock() - Date.parse(oldest.at) > ms;
 }
 
+/** readCluster reads the cluster status. It returns undefined if no node answers. */
+export async function readCluster(): Promise<Cluster | undefined> {
+  const reply = await request("GET", "/v1/cluster", { timeout: 3000 }).catch(() => undefined);
+  if (reply?.status !== 200) return undefined;
+  const latest = reply.body as Cluster;
+  if (latest.members.map((m) => m.http).sort().join() !== members().map((m) => m.http).sort().join()) reloadWhenHidden();
+  cluster.set(latest);
+  setMembers(latest.members);
+  return latest;
+}
+
 /** pollCluster reads the cluster status every 10 s, and at once after an outage or a failover. */
 export function pollCluster(): void {
-  const poll = async () => {
-    const reply = await request("GET", "/v1/cluster", { timeout: 3000 }).catch(() => undefined);
-    if (reply?.status !== 200) return;
-    const latest = reply.body as Cluster;
-    if (latest.members.map((m) => m.http).sort().join() !== members().map((m) => m.http).sort().join()) reloadWhenHidden();
-    cluster.set(latest);
-    setMembers(latest.members);
-  };
   effect(() => {
     outage();
     lastFailover();
-    void poll();
+    void readCluster();
   });
   let ticks = 0;
   setInterval(() => {
     if (pending().length) clock.set(Date.now());
-    if (++ticks % 20 === 0 && !document.hidden) void poll();
+    if (++ticks % 20 === 0 && !document.hidden) void readCluster();
   }, 500);
 }
 
 /** reloadWhenHidden reloads the page once it is hidden and idle. Its Content-Security-Policy blocks members that joined later. */
 function reloadWhenHidden(): void {
   document.addEventListener("visibilitychange", () => {
-    const typing = [...document.querySelectorAll<HTMLInputElement>("input, textarea")].some((field) => field.matches(".draft") && field.value);
+    const typing = [...document.querySelectorAll<HTMLInputElement>("input, textarea")].some((field) => field.matches(".draft") && field.value) || document.querySelector(".handover"); // a link or command is shown only once
     if (document.hidden && !typing && pending().length === 0) location.reload();
   });
 }

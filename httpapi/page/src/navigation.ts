@@ -1,6 +1,7 @@
 // Navigation: the sidebar, and the tab bar on phones.
 
 import { type Child, each, effect, h, icon, onCleanup, signal } from "./view.ts";
+import { noAccountsNote } from "./ui/no_accounts.ts";
 import { screenLinks } from "./ui/screen_loader.ts";
 import { clusterPanel, clusterSummary } from "./cluster.ts";
 import { listDialog } from "./list_dialog.ts";
@@ -57,6 +58,7 @@ export function secondaryLinks(): HTMLElement[] {
     h("h2", { hidden: () => preferences().filters.length === 0 }, t.Filters), savedFilters,
     h("ul", { class: "apart" }, link(["trash", "trash", t.Trash, "/trash"]), ...screenLinks(),
       h("li", { hidden: () => pushEnabled() || !globalThis.Notification }, h("button", { onclick: () => void allowReminders() }, icon("bell"), h("span", {}, t.showReminders)))),
+    noAccountsNote(),
   ];
 }
 

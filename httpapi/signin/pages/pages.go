@@ -1,4 +1,4 @@
-// Package pages has the two pages on which people type a password: /signin and /welcome.
+// Package pages has the pages on which people type a password: /signin, /welcome and /first-account.
 package pages
 
 import (
@@ -24,12 +24,21 @@ var (
 type words struct {
 	Lang, Title, Intro, Name, Password, Hint, Button, NoScript string
 
-	Welcome  bool
-	Problems map[string]string // by API error code; %d is a number of minutes
+	Lost, LostAdmin string // whom to ask for a lost password
+
+	Kind     string            // signin, welcome or first
+	Problems map[string]string // by API error code, after "first:" for the creation of an account; %d is a number of minutes
 }
 
 var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "This page needs JavaScript.",
+	Hint:      "At least 8 characters. Several words are easy to remember and hard to guess.",
+	Lost:      "Lost your password? Ask an admin, such as the person who invited you, for a new link.",
+	LostAdmin: "If you are the only admin, run this on a machine of the cluster:",
 	Problems: map[string]string{
+		"first:invalid":    "A name is one short word without / and :, such as ann.",
+		"first:forbidden":  "Only a browser on the machine that runs todod can create the first account. Or run there: todod user add NAME",
+		"first:signed_out": "There is an account already. Reload the page to sign in.",
+
 		"offline":    "The server does not answer. Try again.",
 		"signed_out": "Name or password is wrong.",
 		"locked":     "Too many wrong passwords. Try again in %d min.",
@@ -40,7 +49,14 @@ var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "T
 	}}
 
 var german = words{Lang: "de", Name: "Name", Password: "Passwort", NoScript: "Diese Seite braucht JavaScript.",
+	Hint:      "Mindestens 8 Zeichen. Mehrere Wörter merkt man sich leicht, und sie sind schwer zu erraten.",
+	Lost:      "Passwort vergessen? Bitte einen Admin um einen neuen Link, etwa die Person, die dich eingeladen hat.",
+	LostAdmin: "Wenn nur du Admin bist, führe auf einem Rechner des Clusters das aus:",
 	Problems: map[string]string{
+		"first:invalid":    "Ein Name ist ein kurzes Wort ohne / und :, etwa anna.",
+		"first:forbidden":  "Das erste Konto kann nur ein Browser auf dem Rechner anlegen, auf dem todod läuft. Oder führe dort aus: todod user add NAME",
+		"first:signed_out": "Es gibt schon ein Konto. Lade die Seite neu, um dich anzumelden.",
+
 		"offline":    "Der Server antwortet nicht. Versuch es noch einmal.",
 		"signed_out": "Name oder Passwort ist falsch.",
 		"locked":     "Zu viele falsche Passwörter. Versuch es in %d min noch einmal.",
@@ -56,8 +72,8 @@ type Page struct {
 	Policy string
 }
 
-// Pages are both pages in one language.
-type Pages struct{ SignIn, Welcome Page }
+// Pages are the pages in one language.
+type Pages struct{ SignIn, Welcome, FirstAccount Page }
 
 // Load returns the pages in English and in German.
 func Load() (en, de Pages, err error) {
@@ -65,8 +81,8 @@ func Load() (en, de Pages, err error) {
 	if err != nil {
 		return en, de, fmt.Errorf("parse the sign-in page: %w", err)
 	}
-	render := func(w words, welcome bool, title, intro, hint, button string) (p Page) {
-		w.Welcome, w.Title, w.Intro, w.Hint, w.Button = welcome, title, intro, hint, button
+	render := func(w words, kind, title, intro, button string) (p Page) {
+		w.Kind, w.Title, w.Intro, w.Button = kind, title, intro, button
 		var b bytes.Buffer
 		if e := t.Execute(&b, w); e != nil {
 			err = fmt.Errorf("make the sign-in page: %w", e)
@@ -76,10 +92,12 @@ func Load() (en, de Pages, err error) {
 			"; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 		return p
 	}
-	en.SignIn = render(english, false, "Sign in", "", "", "Sign in")
-	en.Welcome = render(english, true, "Choose a password", "You sign in with it from now on.", "At least 8 characters. Several words are easy to remember and hard to guess.", "Continue")
-	de.SignIn = render(german, false, "Anmelden", "", "", "Anmelden")
-	de.Welcome = render(german, true, "Wähl ein Passwort", "Damit meldest du dich künftig an.", "Mindestens 8 Zeichen. Mehrere Wörter merkt man sich leicht, und sie sind schwer zu erraten.", "Weiter")
+	en.SignIn = render(english, "signin", "Sign in", "", "Sign in")
+	en.Welcome = render(english, "welcome", "Choose a password", "You sign in with it from now on.", "Continue")
+	en.FirstAccount = render(english, "first", "Create the first account", "You become the admin and keep all lists. From then on, everybody has to sign in.", "Create account")
+	de.SignIn = render(german, "signin", "Anmelden", "", "Anmelden")
+	de.Welcome = render(german, "welcome", "Wähl ein Passwort", "Damit meldest du dich künftig an.", "Weiter")
+	de.FirstAccount = render(german, "first", "Erstes Konto anlegen", "Du wirst Admin und behältst alle Listen. Danach müssen sich alle anmelden.", "Konto anlegen")
 	return en, de, err
 }
 

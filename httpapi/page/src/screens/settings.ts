@@ -1,5 +1,6 @@
 // The parts that the screens for settings share.
 
+import { dayAt, fullDay, timeOf } from "../dates.ts";
 import { type ScreenSpec, scroller } from "../screen.ts";
 import { type Child, h } from "../view.ts";
 import "./settings.css";
@@ -13,3 +14,6 @@ export function settingsScreen(name: string, title: string, ...sections: Child[]
 
 export const section = (title: string, ...children: Child[]): HTMLElement =>
   h("section", {}, h("h2", {}, title), ...children);
+
+/** dayAndTime formats an instant with both its day and its time. */
+export const dayAndTime = (instant: string): string => `${fullDay(dayAt(instant))}, ${timeOf(new Date(instant))}`;

@@ -1,6 +1,7 @@
 // The screens that are loaded on demand. A row gives a screen its address and its place in the navigation and the
 // command palette. This is the only module of this folder in the main script.
 
+import { isAdmin } from "../data/role.ts";
 import type { ScreenSpec } from "../screen.ts";
 import { signedInAs } from "../session.ts";
 import { texts } from "../ui/texts.ts";
@@ -17,5 +18,8 @@ export type ScreenRow = [
 export const screenTable: ScreenRow[] = [
   ["/settings/reminders", "bell", texts("Reminders", "Erinnerungen"), () => import("./reminders.ts")],
   ["/settings/import", "file", texts("Import and export", "Import und Export"), () => import("./import_export.ts")],
-  ["/account", "person", signedInAs, () => import("./account.ts"), signedInAs],
+  ["/settings/phone", "phone", texts("Connect a phone", "Telefon verbinden"), () => import("./phone.ts")],
+  ["/settings/people", "people", texts("People", "Personen"), () => import("./people.ts"), isAdmin],
+  ["/settings/cluster", "nodes", "Cluster", () => import("./cluster.ts"), isAdmin],
+  ["/account", "person", () => signedInAs() || texts("Account", "Konto"), () => import("./account.ts"), signedInAs],
 ];

@@ -1,0 +1,44 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+
+	"todod/httpapi/api"
+)
+
+// The page for the first account opens no way in: other sites, rebound names and proxies cannot do what it does.
+func TestFirstAccountPage(t *testing.T) {
+	w := newWorld(t, func(c *Config) { c.Hosts = []string{"todo.example"} })
+	form := w.do("GET", "/first-account", "", asBrowser).want(200, "")
+	if policy := form.header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") || !strings.Contains(form.body, "Create the first account") {
+		t.Errorf("the form has the policy %s:\n%s", policy, form.body)
+	}
+	for _, c := range []struct {
+		code   api.Code
+		header []string
+	}{
+		{api.CodeForbidden, []string{"Origin: https://other.example", "Sec-Fetch-Site: cross-site"}},
+		{api.CodeForbidden, []string{"Origin: http://localhost:8080", "Sec-Fetch-Site: same-site"}}, // another program on this machine
+		{api.CodeForbidden, []string{"Origin: https://other.example"}},                              // an old browser
+		{api.CodeMisdirected, []string{"Host: other.example", "Origin: http://other.example", "Sec-Fetch-Site: same-origin"}},
+		{api.CodeForbidden, []string{"Host: todo.example", "Forwarded: for=203.0.113.5", "Sec-Fetch-Site: same-origin"}},
+	} {
+		w.do("POST", "/v1/people", `{"name":"mallory"}`, c.header...).problem(c.code, "not_applied")
+	}
+	w.do("POST", "/v1/people", `{"name":"ann"}`, "Sec-Fetch-Site: same-origin").want(200, "")
+	if page := w.do("GET", "/first-account", "", asBrowser).body; !strings.Contains(page, "<h1>Sign in</h1>") {
+		t.Errorf("with an account, the page is %s", page)
+	}
+}
+
+// The rows of a QR code are a square that begins with a finder pattern (ISO 18004).
+func TestQRCode(t *testing.T) {
+	w := newWorld(t)
+	rows := strings.Fields(w.do("POST", "/qr.txt", strings.Repeat("a", maxQRText), "Content-Type: text/plain").want(200, "").has("Cache-Control", "no-store").body)
+	if len(rows) != len(rows[0]) || !strings.HasPrefix(rows[0], "11111110") || !strings.HasPrefix(rows[2], "10111010") {
+		t.Errorf("got %d rows, beginning with %s", len(rows), rows[:3])
+	}
+	w.do("POST", "/qr.txt", strings.Repeat("a", maxQRText+1), "Content-Type: text/plain").line(400, "1 to 500 bytes")
+	w.do("POST", "/qr.txt", "", "Content-Type: text/plain").line(400, "1 to 500 bytes")
+}

@@ -1,0 +1,92 @@
+// The verdict on a cluster, by the same rules as `todod status`.
+
+import type { Cluster, Member } from "../types.ts";
+
+/** NodeStatus is a member as an admin sees it. */
+export interface NodeStatus extends Member {
+  raft: string;
+  applied: number;
+  version: string;
+  reads: number;
+  disk: string;
+  disk_free_bytes: number;
+  backups_scheduled?: boolean;
+  last_backup?: string;
+  backup_error?: string;
+  certificate_error?: string;
+  certificate_expired?: boolean;
+  stuck_ms?: number;
+}
+
+/** ClusterStatus is the cluster as an admin sees it at one node. */
+export interface ClusterStatus extends Cluster {
+  term: number;
+  commit: number;
+  members: NodeStatus[];
+  diverged?: object;
+  ca?: string;
+  address?: { url: string; own_ca: boolean };
+  certificates?: { host: string; ends?: string; error?: string }[];
+}
+
+export type Fault = "down" | "disk" | "stuck" | "certificate" | "backup" | "behind";
+
+export interface Health {
+  verdict: "healthy" | "degraded" | "leaderless";
+  alive: number; // voters
+  voters: number;
+  canLose: number; // how many more voters may fail before writes stop
+  faults: { node: string; fault: Fault }[];
+}
+
+const maxBehind = 5000; // log entries; a busy cluster commits that many between two reports of a member
+
+export const isUp = (c: ClusterStatus, m: NodeStatus): boolean => m.id === c.id || m.alive === true;
+
+/** lagOf returns how many committed log entries a member has not applied. */
+export const lagOf = (c: ClusterStatus, m: NodeStatus): number => Math.max(0, c.commit - m.applied);
+
+export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
+  if (!isUp(c, m)) return "down";
+  if (m.disk && m.disk !== "ok") return "disk";
+  if (m.stuck_ms) return "stuck";
+  if (m.certificate_expired) return "certificate";
+  if (m.backup_error) return "backup";
+  return lagOf(c, m) > maxBehind ? "behind" : undefined;
+}
+
+/** leaderOf returns the leader, or "". A follower names a dead leader until the next election begins. */
+export const leaderOf = (c: ClusterStatus): string => c.members.find((m) => m.id === c.leader && isUp(c, m))?.id ?? "";
+
+export function healthOf(c: ClusterStatus): Health {
+  const voters = c.members.filter((m) => m.voter);
+  const alive = voters.filter((m) => isUp(c, m)).length;
+  const faults = c.members.flatMap((m) => {
+    const fault = faultOf(c, m);
+    return fault ? [{ node: m.id, fault }] : [];
+  });
+  const verdict = !leaderOf(c) ? "leaderless" : faults.length || c.diverged ? "degraded" : "healthy";
+  const canLose = Math.max(0, alive - Math.floor(voters.length / 2) - 1);
+  return { verdict, alive, voters: voters.length, canLose, faults };
+}
+
+export interface ClusterEvent {
+  kind: "down" | "up" | "joined" | "left" | "leads";
+  node: string;
+  term: number;
+}
+
+/** eventsBetween returns what has changed between two views of the cluster. */
+export function eventsBetween(before: ClusterStatus, after: ClusterStatus): ClusterEvent[] {
+  const events: ClusterEvent[] = [];
+  const add = (kind: ClusterEvent["kind"], node: string): number => events.push({ kind, node, term: after.term });
+  for (const m of after.members) {
+    const old = before.members.find(({ id }) => id === m.id);
+    if (!old) add("joined", m.id);
+    else if (isUp(before, old) !== isUp(after, m)) add(isUp(after, m) ? "up" : "down", m.id);
+  }
+  for (const old of before.members) if (!after.members.some(({ id }) => id === old.id)) add("left", old.id);
+  const leader = leaderOf(after);
+  if (leader && (leader !== leaderOf(before) || after.term > before.term)) add("leads", leader);
+  return events;
+}

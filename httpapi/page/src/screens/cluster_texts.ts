@@ -1,0 +1,128 @@
+// The strings of the cluster screen.
+
+import { texts } from "../ui/texts.ts";
+
+const s = (n: number): string => (n === 1 ? "" : "s");
+
+export const t = texts(
+  {
+    title: "Cluster",
+    onlyAdmins: "Only admins see the details of the cluster.",
+    verdicts: { healthy: "Healthy", degraded: "Degraded", leaderless: "No leader" },
+    silent: "No node answers",
+    silentHelp: "The picture shows the last known state.",
+    up: (alive: number, all: number): string => `${alive} of ${all} voting node${s(all)} up.`,
+    canLose: (n: number): string =>
+      n ? `Changes go on if ${n} more fail${n === 1 ? "s" : ""}.` : "Changes stop if one fails.",
+    electing: "Changes wait for the election.",
+    minority: (n: number): string => `Lists can be read. Changes wait until ${n} are up.`,
+    diverged: "The nodes' data differ. Run todod status for what to do.",
+    seenBy: (id: string, term: number, commit: number): string =>
+      `As ${id} sees it: term ${term}, commit index ${commit}`,
+    faults: {
+      down: "is down",
+      disk: "has a slow or full disk",
+      stuck: "is stuck applying the log",
+      certificate: "has an expired certificate",
+      backup: "fails to make backups",
+      behind: "is far behind",
+    },
+    nodes: "Nodes",
+    roles: { leader: "leader", follower: "follower", nonVoter: "non-voter", down: "down" },
+    lag: (n: number): string => (n ? `${n} log ${n === 1 ? "entry" : "entries"} behind` : "up to date"),
+    free: (size: string): string => `${size} free`,
+    processes: (n: number): string => `${n} list process${n === 1 ? "" : "es"}`,
+    handled: (n: number): string => `${n} request${s(n)} handled`,
+    transfer: "Make leader",
+    events: "While you watched",
+    noEvents: "Nothing has changed yet.",
+    happened: {
+      down: (id: string): string => `${id} went down`,
+      up: (id: string): string => `${id} is back`,
+      joined: (id: string): string => `${id} joined`,
+      left: (id: string): string => `${id} left`,
+      leads: (id: string, term: number): string => `${id} leads in term ${term}`,
+    },
+    backups: "Last backup",
+    noBackups: "No node makes scheduled backups. The option --backup-dir of todod serve turns them on.",
+    unknownBackup: "not known",
+    noGoodBackup: "no good one yet",
+    failed: (why: string): string => `The last attempt failed: ${why}`,
+    certificate: "Certificate",
+    validUntil: (day: string): string => `valid until ${day}`,
+    noCertificate: "none yet",
+    expired: "expired",
+    ownAuthority:
+      "The cluster signs its own certificates. Devices must trust the authority with this SHA-256 fingerprint:",
+    proxy: "The nodes have no public certificate of their own. This page came over HTTPS.",
+    noHTTPS: "None: this page came over plain HTTP. “sudo todod setup” turns on HTTPS.",
+    join: "Add a node",
+    joinHelp: "Three nodes survive the loss of one. Install todod on another machine, and run the join command there.",
+    joinLocal: "Other machines cannot reach this cluster yet. First run this on its machine:",
+    joinButton: "Create a join command",
+    command: "Command",
+    joinEnds: (nodes: number, when: string): string =>
+      `It works for ${nodes} machine${s(nodes)}, until ${when}. Keep it secret: whoever joins can read all lists.`,
+  },
+  {
+    title: "Cluster",
+    onlyAdmins: "Nur Admins sehen die Einzelheiten des Clusters.",
+    verdicts: { healthy: "Gesund", degraded: "Beeinträchtigt", leaderless: "Kein Leader" },
+    silent: "Kein Knoten antwortet",
+    silentHelp: "Das Bild zeigt den letzten bekannten Stand.",
+    up: (alive, all) => `${alive} von ${all} stimmberechtigten Knoten ${alive === 1 ? "läuft" : "laufen"}.`,
+    canLose: (n) =>
+      n
+        ? `Änderungen gehen weiter, wenn noch ${n} ${n === 1 ? "ausfällt" : "ausfallen"}.`
+        : "Fällt einer aus, warten Änderungen.",
+    electing: "Änderungen warten auf die Wahl.",
+    minority: (n) => `Listen sind lesbar. Änderungen warten, bis ${n} laufen.`,
+    diverged: "Die Daten der Knoten weichen voneinander ab. todod status sagt, was zu tun ist.",
+    seenBy: (id, term, commit) => `Aus der Sicht von ${id}: Term ${term}, Commit-Index ${commit}`,
+    faults: {
+      down: "ist ausgefallen",
+      disk: "hat eine langsame oder volle Festplatte",
+      stuck: "hängt beim Anwenden des Logs",
+      certificate: "hat ein abgelaufenes Zertifikat",
+      backup: "kann nicht sichern",
+      behind: "liegt weit zurück",
+    },
+    nodes: "Knoten",
+    roles: { leader: "Leader", follower: "Follower", nonVoter: "ohne Stimme", down: "ausgefallen" },
+    lag: (n) => (n ? `${n} ${n === 1 ? "Log-Eintrag" : "Log-Einträge"} zurück` : "auf dem Stand"),
+    free: (size) => `${size} frei`,
+    processes: (n) => `${n} Listenprozess${n === 1 ? "" : "e"}`,
+    handled: (n) => `${n} Anfrage${n === 1 ? "" : "n"} bearbeitet`,
+    transfer: "Zum Leader machen",
+    events: "Seit du zusiehst",
+    noEvents: "Noch hat sich nichts geändert.",
+    happened: {
+      down: (id) => `${id} ist ausgefallen`,
+      up: (id) => `${id} ist zurück`,
+      joined: (id) => `${id} ist beigetreten`,
+      left: (id) => `${id} ist ausgetreten`,
+      leads: (id, term) => `${id} führt in Term ${term}`,
+    },
+    backups: "Letzte Sicherung",
+    noBackups: "Kein Knoten sichert regelmäßig. Die Option --backup-dir von todod serve schaltet das ein.",
+    unknownBackup: "nicht bekannt",
+    noGoodBackup: "noch keine gelungene",
+    failed: (why) => `Der letzte Versuch schlug fehl: ${why}`,
+    certificate: "Zertifikat",
+    validUntil: (day) => `gültig bis ${day}`,
+    noCertificate: "noch keines",
+    expired: "abgelaufen",
+    ownAuthority:
+      "Der Cluster signiert seine Zertifikate selbst. Geräte müssen der Stelle mit diesem SHA-256-Fingerabdruck vertrauen:",
+    proxy: "Die Knoten haben kein eigenes öffentliches Zertifikat. Diese Seite kam über HTTPS.",
+    noHTTPS: "Keines: Diese Seite kam über einfaches HTTP. „sudo todod setup“ schaltet HTTPS ein.",
+    join: "Knoten hinzufügen",
+    joinHelp:
+      "Drei Knoten überstehen den Ausfall von einem. Installiere todod auf einem weiteren Rechner und führe dort den Befehl aus.",
+    joinLocal: "Andere Rechner erreichen diesen Cluster noch nicht. Führe zuerst auf seinem Rechner das aus:",
+    joinButton: "Befehl zum Beitreten erzeugen",
+    command: "Befehl",
+    joinEnds: (nodes, when) =>
+      `Er gilt für ${nodes} Rechner, bis ${when}. Halte ihn geheim: Wer beitritt, kann alle Listen lesen.`,
+  },
+);

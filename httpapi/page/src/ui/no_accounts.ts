@@ -1,0 +1,16 @@
+// The note in the navigation of a cluster without accounts.
+
+import { members } from "../cluster.ts";
+import { signedInAs } from "../session.ts";
+import { h } from "../view.ts";
+import { texts } from "./texts.ts";
+import "./no_accounts.css";
+
+export function noAccountsNote(): HTMLElement {
+  const [text, link] = texts(
+    ["Everybody who opens this page can read all lists.", "Create accounts"],
+    ["Alle, die diese Seite öffnen, können alle Listen lesen.", "Konten anlegen"],
+  );
+  const hidden = (): boolean => Boolean(signedInAs()) || members().length === 0; // a signed-out page knows no members
+  return h("p", { class: "no-accounts", hidden }, text, " ", h("a", { class: "link", href: "/settings/people" }, link));
+}
