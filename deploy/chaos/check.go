@@ -19,6 +19,7 @@ func (r *run) check() {
 	r.begin("check")
 	l := r.load
 	l.alarms.check(l.followers[:len(listOwners)])
+	l.chores.check()
 	l.caldav.check()
 	l.guests.check()
 	r.sameHashes()

@@ -72,7 +72,7 @@ func (r *run) authorization(name string) string {
 func (r *run) signUp(n *node) {
 	ctx, cancel := r.timeoutContext()
 	defer cancel()
-	for _, name := range slices.Concat(listOwners, guestNames[:], []string{greedy}) {
+	for _, name := range slices.Concat(listOwners, guestNames[:], housemates, []string{greedy}) {
 		link, err := r.client(n).AddPerson(ctx, api.NewPerson{Name: name})
 		r.must(err)
 		_, code, _ := strings.Cut(link.Link, "#")

@@ -39,6 +39,7 @@ type load struct {
 	followers   []*follower // first one for each of listOwners
 	mover       *mover
 	alarms      *alarms
+	chores      *chores
 	caldav      *phone
 	guests      *guests
 	rev         atomic.Uint64 // the highest rev that an answer showed
@@ -63,6 +64,7 @@ func newLoad(r *run, part int) *load {
 	l.done.Go(l.beGreedy)
 	l.mover = l.startMover()
 	l.alarms = l.remind()
+	l.chores = l.takeTurns()
 	l.caldav = l.phone()
 	l.guests = l.invite()
 	for i := range r.opt.clients {
