@@ -194,9 +194,12 @@ func (a *actor) remindsOnly(list *todo.List, e *todo.Entry) string {
 // RemindsOther reports whether the reminders of an entry from Ringing go only to somebody other than the view's principal.
 func (v *View) RemindsOther(list string, e *todo.Entry) bool {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if e.More.Get().Assignee == "" {
+	return e.More.Get().Assignee != "" && v.as.remindsOther(v.Stored(list), e)
+}
+
+func (a *actor) remindsOther(stored string, e *todo.Entry) bool {
+	if id := e.More.Get().Assignee; id == "" || id == a.self() {
 		return false
 	}
-	only := v.as.remindsOnly(&todo.List{Name: v.Stored(list), Num: v.list(list).Num}, e)
-	return only != "" && only != v.as.self()
+	return a.remindsOnly(&todo.List{Name: stored, Num: a.rows.listNum(stored)}, e) != ""
 }

@@ -134,6 +134,13 @@ func TestRemindersGoToAssignee(t *testing.T) {
 		if slices.Sort(got); strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", what, got, want)
 		}
+		v := n.view()
+		defer v.Close()
+		v.As(hashOf("ann"), testTime+n.elapsed)
+		changes, _, _ := v.Changes("home", v.Rev()-1, 1, 1<<20)
+		if got := len(changes[0].Items); got != strings.Count(want, "ann:") {
+			t.Errorf("%s: ann's stream has %d reminders", what, got)
+		}
 	}
 	ring("kid has no target", "ann:b eve:a eve:b joe:b joe:c")
 	n.do(as("ann", shareOp("home", "joe", todo.Read)))

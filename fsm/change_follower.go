@@ -111,6 +111,9 @@ func (s *sight) restrict(c *Change, i int, it *todo.Item) bool {
 	if s.v.as.first == "" {
 		return true
 	}
+	if it.Kind == todo.Ring && s.v.as.cred.Person != "" && s.v.as.remindsOther(it.List, &it.Entry) {
+		return false
+	}
 	shared, scoped := s.access(c, i, false)
 	origin := shared && scoped
 	if it.Origin.ID != 0 {
