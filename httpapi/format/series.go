@@ -97,19 +97,6 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	return r.pass(held, nil)
 }
 
-// delay holds back a to-do until the next one begins, because the records in between may belong to it.
-type delay struct {
-	take yieldFunc
-	held *Entry
-}
-
-// next emits the held to-do and holds e instead.
-func (d *delay) next(e *Entry) bool {
-	before := d.held
-	d.held = e
-	return before == nil || d.take(before, nil)
-}
-
 // skip advances a repeating to-do by n occurrences.
 func (e *Entry) skip(n int) {
 	rule := e.Repeat
