@@ -38,16 +38,31 @@ func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 // run runs a line that must appear in the manual, and checks that the output contains a text.
 func (r *runbook) run(line, says string) string {
 	r.t.Helper()
-	if !slices.Contains(r.lines, line) {
-		r.t.Fatalf("the manual has no line %q", line)
-	}
-	r.left = slices.DeleteFunc(r.left, func(l string) bool { return l == line })
+	r.tried(line)
 	id, command, _ := strings.Cut(line, "$ ")
 	out := r.on[id].run(strings.ReplaceAll(command, "todod1-...", r.token), says)
 	if token := regexp.MustCompile(`todod1-\w+`).FindString(out); token != "" {
 		r.token = token
 	}
 	return out
+}
+
+// tried checks that the manual has a line, and removes it from those that are left.
+func (r *runbook) tried(line string) {
+	r.t.Helper()
+	if !slices.Contains(r.lines, line) {
+		r.t.Fatalf("the manual has no line %q", line)
+	}
+	r.left = slices.DeleteFunc(r.left, func(l string) bool { return l == line })
+}
+
+// backUpOverSSH runs the manual's line for an off-site backup and renames the result to file. The remote command runs locally.
+func (r *runbook) backUpOverSSH(on *machine, file string) {
+	r.t.Helper()
+	const line = `sudo todod backup - | ssh elsewhere "cat > todod-$(date +%F).backup"`
+	r.tried("n1$ " + line)
+	on.write("off-site.sh", "set -e\nsudo() { shift; "+program(r.t, "todod")+` "$@"; }; ssh() { sh -c "$2"; }`+"\n"+line+"\nmv todod-*.backup "+file+"\n")
+	on.run("sh off-site.sh", "")
 }
 
 // reinstall gives a machine an empty disk and a freshly installed node.
@@ -145,7 +160,7 @@ func TestE2ERunbook(t *testing.T) {
 	healthy("2")
 	person.run("todo ls home", "Milk")
 
-	m[0].run("sudo todod backup lists.backup", "")
+	r.backUpOverSSH(m[0], "lists.backup")
 	m[1].node.Kill()
 	m[2].node.Kill()
 	m[0].reinstall("n1")
@@ -153,6 +168,12 @@ func TestE2ERunbook(t *testing.T) {
 	r.run("n1$ sudo todod setup todo.example.org", "Users connect at https://todo.example.org")
 	signIn(r.run("n1$ sudo todod user reset ann", "https://"))
 	person.run("todo ls home", "Milk")
+
+	m[1].reinstall("n2") // two machines: the second is a copy without a vote
+	r.run("n1$ sudo todod token", "todod1-")
+	r.run("n2$ sudo todod join --non-voter todod1-...", "n2 joined the cluster")
+	m[1].node.Kill()
+	person.run("todo add home Bread", "Bread")
 	if len(r.left) > 0 {
 		t.Errorf("lines of the manual that were not tried: %q", r.left)
 	}
