@@ -11,6 +11,7 @@ import { entryPath, route } from "./route.ts";
 import { addedRemotely, keyOf, lists, mayWrite } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
+import { withLinks } from "./ui/links.ts";
 import "./ui/rows.css";
 
 export interface RowItem {
@@ -96,7 +97,7 @@ function makeRow(): Row<RowItem> {
       time.className = overdue ? "late" : "";
       node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "") + (item.depth === undefined ? "" : " ordered");
       node.dataset.key = rowKey(e);
-      title.textContent = e.title;
+      title.replaceChildren(...withLinks(e.title));
       title.href = e.id ? entryPath(e.list, e.id) : "/";
       tags.textContent = (e.tags ?? []).map((tag) => "#" + tag).join(" ");
       tick.update(e);

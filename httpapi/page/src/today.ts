@@ -5,7 +5,7 @@ import { moveAllToToday } from "./actions.ts";
 import { addField } from "./add_field.ts";
 import { entries } from "./changes.ts";
 import { doneAs, withHold } from "./data/holds.ts";
-import { addDays, dayAt, due, fullDay, longDay, mondayOf, today } from "./dates.ts";
+import { addDays, dayAt, due, fullDay, longDay, today, weekStart } from "./dates.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller, section } from "./screen.ts";
 import { route } from "./route.ts";
 import { fullyLoaded, lists, mayWrite } from "./store.ts";
@@ -68,13 +68,13 @@ export function todayScreen(): ScreenSpec {
 /** upcoming returns the to-dos that are due after today. */
 export const upcoming = computed(() => dated().filter((e) => due(e).day > today()).sort(byTime));
 
-/** The Monday from which Upcoming groups by week instead of by day. It is more than 14 days away. */
-const firstWeek = computed(() => mondayOf(addDays(today(), 21)));
+/** The day from which Upcoming groups by week instead of by day. It is more than 14 days away. */
+const firstWeek = computed(() => weekStart(addDays(today(), 21)));
 
 export function upcomingScreen(by: string): ScreenSpec {
   const rows = scroller();
   const byDay = (day: string) => day < firstWeek();
-  const groups = computed(() => Map.groupBy(upcoming(), (e) => (byDay(due(e).day) ? due(e).day : mondayOf(due(e).day))));
+  const groups = computed(() => Map.groupBy(upcoming(), (e) => (byDay(due(e).day) ? due(e).day : weekStart(due(e).day))));
   const label = (day: string) => (byDay(day) ? longDay(day) : `${fullDay(day)} – ${fullDay(addDays(day, 6))}`);
   if (by) rows.append(grid(by, () => [...dueToday(), ...upcoming()]));
   else {

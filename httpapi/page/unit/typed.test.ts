@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import "./american_browser.ts";
+import { filterOf } from "../src/data/filter_words.ts";
+import { pastedLines } from "../src/data/pasted_lines.ts";
+import { repeatText } from "../src/repeat.ts";
+
+test("pastedLines", () => {
+  const brief = (text: string) => pastedLines(text, 2).map((l) => `${l.parent ?? "-"}${l.done ? "x" : " "}${l.text}`).join("|");
+  for (const [text, want] of [
+    ["a\r\n\r\nb\rc", "- a|- b|- c"],
+    ["- a\n* b\n•c\n-5 degrees\n*bold*\n-", "- a|- b|- c|- -5 degrees|- *bold*"],
+    ["- [ ] a\n- [X] b\n☑ c\n☐ d\n[x](http://a.example)\n- [ ]", "- a|-xb|-xc|- d|- [x](http://a.example)"],
+    ["1. a\n2. b\n3) c", "- a|- b|- c"],
+    ["3. März\n1. Mai", "- 3. März|- 1. Mai"],
+    ["  a\n  b\n\tc\n   d\ne", "- a|- b|1 c|1 d|- e"],
+    ["a\n b\n  c\n   d\n  e", "- a|0 b|1 c|1 d|1 e"], // d would be too deep
+  ]) assert.equal(brief(text), want);
+});
+
+test("filterOf", () => {
+  for (const [typed, want] of [
+    ["No date & !@errand", "no:date & !#errand"],
+    ["(next 7 days)|overdue", "((due>=today & due<today+7))|overdue"],
+    ['"no date" 1 day', '"no date" (due>=today & due<today+1)'],
+    ["ann@example.org #recurring due<today + 7 days", "ann@example.org #recurring due<today + 7 days"],
+  ]) assert.equal(filterOf(typed), want);
+});
+
+test("repeatText", () => {
+  for (const [repeat, want = repeat] of [
+    ["FREQ=MONTHLY;BYMONTHDAY=1,2,3,11,12,13,21", "every month on the 1st and 2nd and 3rd and 11th and 12th and 13th and 21st"],
+    ["FREQ=MONTHLY;BYDAY=1MO,-1FR", "every month on the 1st Monday and last Friday"],
+    ["FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1", "every year on February 29"],
+    ["FREQ=DAILY;UNTIL=20310401T080000Z", "every day until Apr 1, 2031"],
+    // Words would say something else than these rules.
+    ["FREQ=MONTHLY;BYMONTHDAY=-2"],
+    ["FREQ=MONTHLY;BYDAY=FR;BYMONTHDAY=13"],
+    ["FREQ=MONTHLY;BYDAY=SA,SU;BYSETPOS=1"],
+    ["FREQ=WEEKLY;BYMONTH=6;BYDAY=MO"],
+    ["FREQ=YEARLY;BYWEEKNO=20"],
+  ]) assert.equal(repeatText({ repeat }), want);
+});
