@@ -52,9 +52,18 @@ func (s *todoSet) rule() string {
 // series returns the series that the rule alone describes.
 func (s *todoSet) series() *recur.Series {
 	d := s.regular().dates()
-	x, _ := marshal(map[string]any{startField: d.StartTime, seriesField: recur.Series{Anchor: cmp.Or(s.anchor, recur.StartRule)}})
+	x, _ := marshal(map[string]any{startField: d.StartTime, seriesField: recur.Series{Anchor: cmp.Or(s.anchor, recur.StartRule), StartShift: s.startShift()}})
 	series, _ := recur.SeriesOf(&todo.Entry{Date: d.Date, More: &todo.More{Time: d.Time, TZ: d.TZ, Start: d.Start, Repeat: s.rule(), X: string(x)}})
 	return series
+}
+
+// startShift returns recur.Series.StartShift. It is 0 for a rule that names no days.
+func (s *todoSet) startShift() int {
+	at := s.regular()
+	if !at.start.set || !strings.Contains(s.master.word("RRULE"), "BY") {
+		return 0
+	}
+	return daysBetween(at.start.in(at.due.tz).date(), at.start.date())
 }
 
 // occurrences returns a function that reports whether the rule gives a due date. The master's own date counts.

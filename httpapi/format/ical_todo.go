@@ -213,6 +213,7 @@ func (v *vtodo) when() {
 	if p := v.props["RRULE"]; p != nil && (!v.dav || v.rule() != "") {
 		e.Repeat, e.RepeatFrom = p.value, v.text(ownPrefix+"REPEAT-FROM")
 		e.repairRepeat()
+		v.series.StartShift = v.startShift()
 		if v.regular().dates().Start != "" {
 			v.series.Anchor = v.todoSet.series().Anchor
 		}
@@ -237,7 +238,7 @@ func (v *vtodo) keepSeries() {
 	if v.e.Start+s.Regular.Start == "" || evenRule.MatchString(v.e.Repeat) {
 		s.Anchor = ""
 	}
-	if s.Anchor != "" || len(s.Moved)+len(s.Triggers) > 0 {
+	if s.Anchor != "" || s.StartShift != 0 || len(s.Moved)+len(s.Triggers) > 0 {
 		v.e.keepInX(seriesField, s)
 	}
 }

@@ -45,6 +45,9 @@ type Series struct {
 	Regular  Dates              `json:"regular,omitzero"`   // the current occurrence by the rule; stored only if it was moved
 	Moved    map[string]Dates   `json:"moved,omitempty"`    // by the regular due date
 	Triggers map[string]Trigger `json:"triggers,omitempty"` // by reminder
+	// StartShift is how many days later the start is in its own time zone than in that of the due time. A calendar program's rule
+	// names the days of the former.
+	StartShift int `json:"start_shift,omitempty"`
 
 	rule     *Rule           // nil if the to-do does not repeat
 	excluded map[string]bool // due dates
@@ -53,6 +56,9 @@ type Series struct {
 // excludedDays is the prefix of the iCalendar line that lists the due dates excluded from a series. More.X stores it as
 // {"ical":["EXDATE..."]}.
 const excludedDays = "EXDATE;VALUE=DATE:"
+
+// maxZoneDays is the most days by which the dates of one instant differ between time zones.
+const maxZoneDays = 2
 
 // SeriesOf returns the series of a to-do, with Anchor and Regular set. A rule that fits only one of the start and the due
 // date applies to that one. If the rule is invalid or lacks a date, SeriesOf returns an error and a series without a rule.
@@ -83,6 +89,10 @@ func SeriesOf(e *todo.Entry) (*Series, error) {
 	}
 	s.rule = &rule
 	s.Anchor = s.anchor(byClient, m.RepeatFrom)
+	if lead := s.Regular.lead(); s.StartShift < -maxZoneDays || s.StartShift > maxZoneDays || m.RepeatFrom == todo.FromDone ||
+		lead > 0 && s.Anchor == OwnRule || s.StartShift != 0 && !rule.fits(dayNumber(s.Regular.Date)-lead+s.StartShift) {
+		s.StartShift = 0
+	}
 	return s, nil
 }
 
@@ -155,8 +165,8 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 		}
 		r, d, lead := *s.rule, s.Regular, s.Regular.lead()
 		back, clock := 0, d.Time // the rule applies to this time, so many days before the due date
-		if s.Anchor == StartRule || lead == 0 {
-			back, clock = lead, d.StartTime
+		if s.Anchor == StartRule || lead == 0 || s.StartShift != 0 {
+			back, clock = lead-s.StartShift, d.StartTime
 		}
 		excluded := map[int]bool{}
 		for date := range s.excluded {
@@ -165,7 +175,7 @@ func (s *Series) After(day string) iter.Seq2[Dates, Rule] {
 		for from, passed := midnight(dayNumber(d.Date)-back), midnight(dayNumber(day)-back); ; {
 			next, steps, ok := r.next(from, passed, excluded)
 			date := next.AddDate(0, 0, back)
-			if !ok || r.count > 0 && steps >= r.count || !r.until.allows(next, clock, d.TZ) || date.Year() > lastYear {
+			if !ok || r.count > 0 && steps >= r.count || !r.until.allows(next.AddDate(0, 0, -s.StartShift), clock, d.TZ) || date.Year() > lastYear {
 				return
 			}
 			from, r.count, d.Date = next, max(0, r.count-steps), date.Format(time.DateOnly)
