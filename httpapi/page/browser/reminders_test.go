@@ -91,6 +91,12 @@ func TestWebPushShowsReminders(t *testing.T) {
 	}
 	push(`{"type":"reminder","timestamp":"2026-12-24T07:00:00Z","data":{"reminders":[{"list":"at home","id":7,"title":"Dentist","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]}}`, "Dentist /list/at%20home/7")
 	push(`{"type":"test","timestamp":"2026-12-24T07:00:00Z","data":{"reminders":[]}}`, "Dentist /list/at%20home/7|todod /")
+	b.eval(`navigator.serviceWorker.ready.then((r) => r.getNotifications()).then((all) => all.forEach((n) => n.close()))`)
+	const bins = `{"list":"ann/home","id":3,"title":"Bins","what":"assigned","by":"ann"}`
+	push(`{"type":"notice","data":{"notices":[`+bins+`]}}`, "Bins /list/ann%2Fhome/3")
+	push(`{"type":"notice","data":{"notices":[`+bins+`,{"list":"ann/home","id":4,"title":"Milk","what":"done","by":"eve"}]}}`, "2 changes in your lists /list/ann%2Fhome")
+	push(`{"type":"summary","data":{"date":"2026-12-24","notices":[{"list":"home","id":4,"title":"Milk","what":"overdue","date":"2026-12-20"}],"more":2}}`,
+		"2 changes in your lists /list/ann%2Fhome|Thu, Dec 24: 3 to do /")
 }
 
 // Clicking a notification closes it and opens its to-do in the existing tab. Headless Chromium has nothing to click, so the test

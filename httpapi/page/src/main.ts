@@ -14,7 +14,7 @@ import { listScreen, listsScreen } from "./list.ts";
 import { useTheme } from "./palette.ts";
 import { preferences, readPreferences } from "./preferences.ts";
 import { type Route, interceptLinks, renameListInRoute, route } from "./route.ts";
-import { readReminders, remindsInBackground, showReminder } from "./reminders.ts";
+import { followReminders, readReminders, remindsInBackground } from "./reminders.ts";
 import { markRows } from "./row.ts";
 import { toastBar } from "./toast.ts";
 import { selectionBar } from "./selection.ts";
@@ -105,7 +105,7 @@ async function run(start: InitialData): Promise<void> {
     inBackground: remindsInBackground,
     onEvent(change, id) {
       if (change) applyEvent(change, isOwnUid);
-      for (const item of change?.items ?? []) if (item.op === "reminder") void showReminder(item);
+      for (const item of change?.items ?? []) followReminders(item);
       setLastEventId(id);
     },
     restart() {

@@ -1,17 +1,20 @@
 // Reminders: the open page shows them itself, and Web Push shows them when it is closed.
 
 import { signal } from "./view.ts";
-import { get, request, sleep } from "./client.ts";
+import { get, knownVersion, request, sleep } from "./client.ts";
+import { type Snooze, setSnoozes, snoozeTexts, snoozes } from "./data/snoozes.ts";
+import { today } from "./dates.ts";
 import { hasOldKey, subscribe, subscription, targetOf, type PushSettings } from "./push.ts";
 import { entryPath } from "./route.ts";
 import { listTitle } from "./row.ts";
 import { toast } from "./toast.ts";
 import { storedEntry } from "./store.ts";
 import { t } from "./messages.ts";
-import type { Item } from "./types.ts";
+import type { Entry, Item } from "./types.ts";
 
 interface Reminders extends PushSettings {
   muted: string[];
+  snoozed?: Snooze[];
 }
 
 /** The lists whose reminders the user has muted. */
@@ -29,11 +32,12 @@ const worker = () => navigator.serviceWorker?.ready;
 
 let reads = 0;
 
-/** readReminders loads the muted lists and checks whether this browser gets Web Push. */
-export async function readReminders(): Promise<Reminders> {
+/** readReminders loads the muted lists and the snoozes, and checks whether this browser gets Web Push. */
+export async function readReminders(consistency = "stale"): Promise<Reminders> {
   const readNumber = ++reads;
-  const settings: Reminders = await get("/v1/reminders", {});
+  const settings: Reminders = await get("/v1/reminders", { consistency });
   if (readNumber === reads) muted.set(new Set(settings.muted)); // only the latest read counts
+  if (readNumber === reads) setSnoozes(settings.snoozed ?? [], (s) => ring({ ...s, ...storedEntry(s.list, s.id) }, s.until));
   if (globalThis.Notification?.permission === "granted") lock ??= navigator.locks.request("reminders", () => new Promise(() => holdsLock.set(true)));
   const own = await subscription();
   const target = targetOf(settings, own);
@@ -61,13 +65,29 @@ async function firstError(): Promise<string | undefined> {
 let rereading: Promise<unknown> | undefined;
 
 /** showReminder shows a reminder, unless its list is muted or its to-do is done. Web Push uses the same tag, so the browser shows one of both. */
-export async function showReminder({ list, id, entry, reminder }: Item): Promise<void> {
+async function showReminder({ list, entry, reminder }: Item): Promise<void> {
   await (rereading ??= readReminders().catch(() => {}).finally(() => (rereading = undefined))); // another device may have muted the list
   if (!entry || !reminder || muted().has(list) || (storedEntry(list, entry.id) ?? entry).done) return;
-  if (globalThis.Notification?.permission !== "granted") return toast(t.reminderOf(entry.title));
-  const body = [entry.time, listTitle(list)].filter(Boolean).join(", ");
-  await (await worker())?.showNotification(entry.title, { body, icon: "/icon.svg", tag: `${list}/${id}/${Date.parse(reminder.at)}`, data: entryPath(list, entry.id) });
+  await ring({ ...entry, list }, reminder.at);
 }
+
+/** ring shows a reminder. The service worker handles its buttons. */
+async function ring({ list, id, title, date = "", time }: Pick<Entry, "list" | "id" | "title" | "date" | "time">, at: string): Promise<void> {
+  if (globalThis.Notification?.permission !== "granted") return toast(t.reminderOf(title));
+  const body = [time, listTitle(list)].filter(Boolean).join(", ");
+  const actions = (["snooze", "tomorrow"] as const).filter((action) => (action === "snooze" ? knownVersion >= 2 : date <= today())).map((action) => ({ action, title: snoozeTexts[action] }));
+  await (await worker())?.showNotification(title, { body, icon: "/icon.svg", tag: `${list}/${id}/${Date.parse(at)}`, data: entryPath(list, id), ...{ actions } });
+}
+
+/** followReminders shows the reminder of an event, or reads the snoozes again if the event may have ended or moved one. */
+export function followReminders(item: Item): void {
+  const { list, id } = item.from ?? item;
+  if (item.op === "reminder") void showReminder(item);
+  else if (snoozes().some((s) => s.list === list && s.id === (id ?? s.id))) void readReminders("linearizable").catch(() => {});
+}
+
+// Snoozes from other devices, and from the buttons of a notification, make no event.
+setInterval(() => reads && (holdsLock() || !document.hidden) && readReminders().catch(() => {}), 60_000);
 
 /** allowReminders asks for notification permission and subscribes to Web Push. It must be called from a user gesture. */
 export async function allowReminders(): Promise<void> {

@@ -49,12 +49,18 @@ interface Reminder {
   at: string;
 }
 
+interface Notice extends Omit<Reminder, "at"> {
+  what: string;
+  by?: string;
+}
+
 interface PushEvent extends WorkerEvent {
-  data: { json(): { data: { reminders: Reminder[]; more?: number; alert?: { title: string; text: string } } } };
+  data: { json(): { data: { reminders?: Reminder[]; notices?: Notice[]; date?: string; more?: number; alert?: { title: string; text: string } } } };
 }
 
 interface NotificationEvent extends WorkerEvent {
   notification: Notification;
+  action: string;
 }
 
 interface Tab {
@@ -71,18 +77,53 @@ const german = navigator.language.startsWith("de");
 const maxNotifications = 5; // per message; more reminders are shown as one summary
 
 const day = (date: string) => new Date(date + "T12:00").toLocaleDateString(undefined, { weekday: "short", day: "numeric", month: "short" });
-const show = (title: string, body: string, tag: string, path: string) => registration.showNotification(title, { body, tag, icon: "/icon.svg", data: path });
+const show = (title: string, body: string, tag: string, path: string, options: object = {}) => registration.showNotification(title, { body, tag, icon: "/icon.svg", data: path, ...options });
+const pathOf = ({ list, id }: Notice | Reminder) => `/list/${encodeURIComponent(list)}/${id}`;
+
+/** dayFromNow returns the local date after some days. */
+function dayFromNow(days: number): string {
+  const now = new Date();
+  return new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + days)).toISOString().slice(0, 10);
+}
+
+/** buttons returns the options for the buttons of a reminder. A to-do that is due later is not offered tomorrow. */
+function buttons({ date = "" }: Reminder): object {
+  const snooze = { action: "snooze", title: german ? "In einer Stunde erinnern" : "Remind me in an hour" };
+  const tomorrow = { action: "tomorrow", title: german ? "Auf morgen verschieben" : "Move to tomorrow" };
+  return { actions: date <= dayFromNow(0) ? [snooze, tomorrow] : [snooze] };
+}
+
+function noticeText({ what, by = "admin", date = "", time, list }: Notice): string {
+  const since = what === "overdue" ? day(date) : "";
+  const texts: Record<string, string | undefined> = german
+    ? { assigned: `dir zugewiesen von ${by}`, added: `hinzugefügt von ${by}`, done: `erledigt von ${by}`, due: time, overdue: `überfällig seit ${since}` }
+    : { assigned: `assigned to you by ${by}`, added: `added by ${by}`, done: `done by ${by}`, due: time, overdue: `overdue since ${since}` };
+  return [texts[what], list].filter(Boolean).join(", ");
+}
+
+/** showNotices shows one notification for a message with notices. With a date, it is the daily summary. */
+function showNotices(notices: Notice[], more: number, date?: string): Promise<void> {
+  const [first] = notices;
+  const count = notices.length + more;
+  const tag = date ? "summary/" + date : `notice/${first.list}/${first.id}/${first.what}`;
+  const options = { renotify: !date }; // the next turn at a chore has the same tag
+  if (count === 1 && !date) return show(first.title, noticeText(first), tag, pathOf(first), options);
+  const title = date ? `${day(date)}: ${count} ${german ? "zu tun" : "to do"}` : `${count} ${german ? "Änderungen in deinen Listen" : "changes in your lists"}`;
+  const oneList = !date && !more && notices.every((n) => n.list === first.list);
+  return show(title, notices.map((n) => `${n.title} (${noticeText(n)})`).join("\n"), tag, oneList ? `/list/${encodeURIComponent(first.list)}` : "/", options);
+}
 
 /** Each message must show something, or the browser stops delivering them. */
 addEventListener("push", (event) => {
-  const { reminders, more = 0, alert } = (event as PushEvent).data.json().data;
+  const { reminders = [], notices, date, more = 0, alert } = (event as PushEvent).data.json().data;
+  if (notices) return (event as PushEvent).waitUntil(showNotices(notices, more, date));
   if (alert) return (event as PushEvent).waitUntil(show(alert.title, alert.text, "alert/" + alert.title, "/"));
   const count = reminders.length + more;
   const all = !count
     ? [show("todod", german ? "Dieses Gerät erinnert jetzt an deine Aufgaben." : "This device now reminds you of your to-dos.", "first", "/")]
     : count > maxNotifications || more
       ? [show(german ? `${count} Erinnerungen` : `${count} reminders`, reminders.map((r) => r.title).join(", "), "many/" + reminders[0].at, "/")]
-      : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, `/list/${encodeURIComponent(r.list)}/${r.id}`));
+      : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, pathOf(r), buttons(r)));
   (event as PushEvent).waitUntil(Promise.all(all));
 });
 
@@ -98,10 +139,23 @@ addEventListener("pushsubscriptionchange", (event) => {
   (event as WorkerEvent).waitUntil(renew());
 });
 
+/** putOff runs a button of a reminder, with the session's cookie, and reports whether that worked. */
+async function putOff(action: string, path: string): Promise<boolean> {
+  const url = path.replace(/^\/list\/(.+)\/(\d+)$/, "/v1/lists/$1/entries/$2");
+  const send = async (method: string, to: string, body: object, headers = {}) => (await fetch(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
+  if (action === "snooze") return send("PUT", url + "/snooze", { until: new Date(Date.now() + 3_600_000).toISOString() });
+  const read = await fetch(url, { cache: "no-store" });
+  const { done, date = "" } = await read.json();
+  if (done || date > dayFromNow(0)) return true; // somebody has completed or moved it since it rang
+  return read.ok && send("PATCH", url, { date: dayFromNow(1) }, { "If-Match": read.headers.get("ETag")!.replace(/^W\//, "") });
+}
+
 /** A click opens the to-do, in a tab of the page if there is one. */
 addEventListener("notificationclick", (event) => {
-  const { notification } = event as NotificationEvent;
+  const { notification, action } = event as NotificationEvent;
   notification.close();
+  const failed = () => show(notification.title, german ? "Das hat nicht geklappt. Öffne die Aufgabe." : "That did not work. Open the to-do.", notification.tag, notification.data);
+  if (action) return (event as NotificationEvent).waitUntil(putOff(action, notification.data).then((ok) => (ok ? undefined : failed()), failed));
   const open = async () => {
     const tabs = await clients.matchAll({ type: "window", includeUncontrolled: true });
     const tab = tabs.find((t) => !/^\/(docs|signin|welcome)\b/.test(new URL(t.url).pathname)); // these are other pages

@@ -13,6 +13,7 @@ import { toast } from "../toast.ts";
 import type { Preferences } from "../types.ts";
 import { each, effect, h, onCleanup, signal } from "../view.ts";
 import { choice, hideWhen, labelled, send, type Task, task } from "./controls.ts";
+import { noticeBox, snoozeSection, summarySection } from "./notices.ts";
 import { text } from "./reminders_texts.ts";
 import { section, settingsScreen } from "./settings.ts";
 import { targetForm } from "./target_form.ts";
@@ -24,6 +25,7 @@ interface Target {
   off?: string;
   last_tried?: string;
   last_error?: string;
+  notices?: boolean;
 }
 
 interface Undelivered {
@@ -183,13 +185,22 @@ function targetRows(model: Model, job: Task): HTMLElement {
       );
     const state = h("small", { role: "status" });
     const test = action(text.test, "POST", `${path}/test`);
+    const notices = noticeBox(target.id, name, model.refresh);
     const update = (now: Target) => {
+      notices.update(now);
+      notices.node.hidden = !model.current();
       test.hidden = !model.current();
       const next = h("span", {}, ...stateOf(now, model.current()));
       if (next.textContent !== state.textContent) state.replaceChildren(next);
     };
     return {
-      node: h("li", {}, h("div", {}, h("span", {}, name), state), test, action(text.remove, "DELETE", path)),
+      node: h(
+        "li",
+        {},
+        h("div", {}, h("span", {}, name), state, notices.node),
+        test,
+        action(text.remove, "DELETE", path),
+      ),
       update,
     };
   };
@@ -245,13 +256,17 @@ function failures({ all, refresh }: Model): HTMLElement {
 export function screen(): ScreenSpec {
   const model = follow();
   const error = h("p", { class: "late", role: "alert" }, model.error);
+  const summary = summarySection(() => model.all()?.targets);
+  hideWhen(summary, () => !model.current());
   return settingsScreen(
     "controls",
     text.title,
     error,
     targets(model),
     failures(model),
+    snoozeSection(),
     upcoming(model),
     defaults(model),
+    summary,
   );
 }

@@ -1,0 +1,193 @@
+// The controls for notices, the daily summary and snoozes.
+
+import { get } from "../client.ts";
+import { problemText } from "../data/problems.ts";
+import { snoozes } from "../data/snoozes.ts";
+import { reminderText, zone } from "../dates.ts";
+import { t } from "../messages.ts";
+import { preferences } from "../preferences.ts";
+import { muted, offerNotifications, readReminders } from "../reminders.ts";
+import { entryPath } from "../route.ts";
+import { listTitle } from "../row.ts";
+import { toast } from "../toast.ts";
+import type { Preferences } from "../types.ts";
+import { dialog } from "../ui/dialog.ts";
+import { each, effect, h, type Row } from "../view.ts";
+import { hideWhen, labelled, send } from "./controls.ts";
+import { text } from "./notices_texts.ts";
+import { section } from "./settings.ts";
+import "./notices.css";
+
+declare module "../types.ts" {
+  interface Preferences {
+    summary_at?: string;
+  }
+}
+
+interface Target {
+  off?: string;
+  notices?: boolean;
+}
+
+const hour = 3_600_000; // ms
+const fresh = "linearizable"; // these settings have no rev to wait for
+const listRoute = (list: string): string => `/v1/lists/${encodeURIComponent(list)}`;
+const complain = (error: unknown): void => toast(problemText(error));
+
+/** snooze reminds the user of a to-do in an hour, or with on = false ends that. */
+export async function snooze({ list, id }: { list: string; id: number }, on: boolean): Promise<void> {
+  const until = new Date(Math.floor(Date.now() / 1000) * 1000 + hour).toISOString();
+  if (on) offerNotifications();
+  try {
+    await send(on ? "PUT" : "DELETE", `${listRoute(list)}/entries/${id}/snooze`, on ? { until } : undefined);
+    await readReminders(fresh);
+    toast(on ? text.snoozedUntil(reminderText(until)) : text.ended);
+  } catch (error) {
+    complain(error);
+  }
+}
+
+let saving: Promise<unknown> = Promise.resolve();
+
+/** save runs writes one after the other, so that the last click counts. If one fails, it says why and calls revert. */
+function save(write: () => Promise<unknown>, revert: () => void, fail: (error: unknown) => void = complain): void {
+  saving = saving.then(write).catch((error: unknown) => {
+    revert();
+    fail(error);
+  });
+}
+
+/** noticeBox returns the checkbox that sends notices and the daily summary to a target. */
+export function noticeBox(id: string, name: string, reread: () => Promise<unknown>): Row<Target> {
+  let writes = 0; // while there are some, a read may be older than the box
+  const onchange = () => {
+    const on = box.checked;
+    const write = () => send(on ? "PUT" : "DELETE", `/v1/reminders/targets/${id}/notices`).then(reread);
+    writes++;
+    save(
+      () => write().finally(() => writes--),
+      () => (box.checked = !on),
+    );
+  };
+  const box = h("input", { type: "checkbox", name: "notices", "aria-label": `${text.also}: ${name}`, onchange });
+  const update = (target: Target) => {
+    if (writes === 0) box.checked = !!target.notices;
+  };
+  return { node: h("label", { class: "check notices" }, box, text.also), update };
+}
+
+function summaryChoice(): HTMLElement {
+  const stored = () => preferences().summary_at ?? "";
+  const show = () => {
+    on.checked = stored() !== "";
+    at.value = stored() || at.value || "07:00";
+  };
+  const change = () => {
+    if (!at.value) return show();
+    const body = { summary_at: on.checked ? at.value : "", ...(!preferences().tz && { tz: zone }) };
+    const write = async () => {
+      preferences.set(await send<Preferences>("PATCH", "/v1/preferences", body));
+      toast(text.saved);
+    };
+    if (body.summary_at !== stored()) save(write, show);
+  };
+  const on = h("input", { type: "checkbox", name: "summary", onchange: change });
+  // The field reports a change after each digit, and a passing value such as 01:00 could use up today's summary.
+  const at = h("input", {
+    type: "time",
+    name: "summary_at",
+    onblur: change,
+    onkeydown: (event) => event.key === "Enter" && change(),
+  });
+  effect(show);
+  const time = h(
+    "div",
+    { class: "summary-time", hidden: () => !stored() },
+    labelled(text.summaryAt(preferences().tz ?? zone), at),
+  );
+  return h("div", {}, h("label", { class: "check" }, on, text.summary), time, h("small", {}, text.summaryHelp));
+}
+
+const reachable = (targets: Target[]): boolean => targets.some((target) => target.notices && !target.off);
+
+/** summarySection returns the part of the reminders screen that sets the daily summary. */
+export function summarySection(targets: () => Target[] | undefined): HTMLElement {
+  const arrives = () => !preferences().summary_at || !targets() || reachable(targets() ?? []);
+  return section(text.title, summaryChoice(), h("p", { class: "note", hidden: arrives }, text.tickAbove));
+}
+
+/** snoozeSection returns the list of the user's snoozes. It is hidden while there are none. */
+export function snoozeSection(): HTMLElement {
+  const rows = h("ul", { class: "snoozes" });
+  each(
+    rows,
+    snoozes,
+    (s) => JSON.stringify(s),
+    (s) => {
+      const about = h("small", {}, `${reminderText(s.until)} · ${listTitle(s.list)}`);
+      const what = h(
+        "div",
+        {},
+        h("a", { class: "link", href: entryPath(s.list, s.id), "data-entry": "true", dir: "auto" }, s.title),
+        about,
+      );
+      return {
+        node: h(
+          "li",
+          {},
+          what,
+          h(
+            "button",
+            { class: "link", "aria-label": `${text.endSnooze}: ${s.title}`, onclick: () => void snooze(s, false) },
+            text.endSnooze,
+          ),
+        ),
+        update() {},
+      };
+    },
+  );
+  const box = section(text.snoozed, rows);
+  hideWhen(box, () => snoozes().length === 0);
+  void readReminders().catch(() => {}); // the screen reports that itself
+  return box;
+}
+
+/** notifyDialog opens the dialog that chooses the user's notices of a list. */
+export async function notifyDialog(list: string): Promise<void> {
+  const path = `${listRoute(list)}/notify`;
+  const read = await Promise.all([get<{ on: string[] }>(path, { consistency: fresh }), readReminders(fresh)]).catch(
+    complain,
+  );
+  if (!read) return;
+  const [{ on }, { targets }] = read;
+  const error = h("p", { class: "late", role: "alert" }); // a toast would lie behind the dialog
+  const boxes = Object.keys(text.kinds).map((kind) => {
+    const onchange = () => {
+      const checked = box.checked;
+      error.textContent = "";
+      const write = () => send("PUT", path, { on: boxes.filter((b) => b.checked).map((b) => b.name) });
+      const fail = (why: unknown) => (error.textContent = problemText(why));
+      save(write, () => (box.checked = !checked), fail);
+    };
+    const box: HTMLInputElement = h("input", { type: "checkbox", name: kind, checked: on.includes(kind), onchange });
+    return box;
+  });
+  const title = text.ofList(listTitle(list));
+  const settings = h("a", { href: "/settings/reminders", onclick: () => popup.close() }, text.choosePlace);
+  const body = h(
+    "div",
+    { class: "settings controls" },
+    h(
+      "fieldset",
+      { class: "notices" },
+      h("legend", {}, text.when),
+      ...Object.values(text.kinds).map((label, i) => h("label", { class: "check" }, boxes[i], label)),
+    ),
+    h("small", {}, text.collected),
+    muted().has(list) && h("p", { class: "note" }, text.muted),
+    !reachable(targets as Target[]) && h("p", { class: "note" }, text.nowhere, " ", settings),
+    error,
+    h("button", { class: "button main", onclick: () => popup.close() }, t.Close),
+  );
+  const popup = dialog(title, h("h2", { dir: "auto" }, title), body);
+}

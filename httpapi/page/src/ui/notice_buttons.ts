@@ -1,0 +1,41 @@
+// The buttons that lead to snoozes and notices. A snooze only reminds the user again, and a new date counts for everybody.
+
+import { setFields } from "../actions.ts";
+import { knownVersion } from "../client.ts";
+import { snoozes, snoozeTexts as text } from "../data/snoozes.ts";
+import { addDays, due, instantText, today } from "../dates.ts";
+import { signedInAs } from "../session.ts";
+import { mayWrite } from "../store.ts";
+import { toast } from "../toast.ts";
+import type { Entry } from "../types.ts";
+import { h, untrack } from "../view.ts";
+import { texts } from "./texts.ts";
+import "./notice_buttons.css";
+
+/** laterButtons returns the buttons for the details of a to-do. */
+export function laterButtons(e: () => Entry): HTMLElement {
+  const until = () => snoozes().find((s) => s.list === e().list && s.id === e().id)?.until;
+  const toggle = () => import("../screens/notices.ts").then((m) => m.snooze(untrack(e), !untrack(until)), toast);
+  const postpone = () => setFields([untrack(e)], { date: addDays(today(), 1) });
+  return h(
+    "div",
+    { class: "buttons later", hidden: () => e().done || e().id <= 0 },
+    h("button", { onclick: toggle, hidden: () => knownVersion === 1 }, () =>
+      until() ? `${text.end} ${instantText(until() ?? "")}` : text.snooze,
+    ),
+    h("button", { onclick: postpone, hidden: () => !mayWrite(e().list) || due(e()).day > today() }, text.tomorrow),
+  );
+}
+
+/** noticesButton returns the button of a list's dialog that opens its notices. Without accounts there is nobody else. */
+export function noticesButton(list: string): HTMLElement | false {
+  const onclick = (event: Event) => {
+    (event.target as Element).closest("dialog")?.close();
+    import("../screens/notices.ts").then((m) => m.notifyDialog(list), toast);
+  };
+  return (
+    signedInAs() !== "" &&
+    knownVersion !== 1 &&
+    h("button", { type: "button", onclick }, texts("Notices …", "Mitteilungen …"))
+  );
+}
