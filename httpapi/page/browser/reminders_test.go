@@ -86,7 +86,8 @@ func TestWebPushShowsReminders(t *testing.T) {
 	push := func(data, want string) {
 		waitFor(t, want, func() string {
 			devTools(b, serviceworker.DeliverPushMessage, serviceworker.DeliverPushMessageParams{Origin: b.url, RegistrationID: id, Data: data})
-			return b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + notificationsJS + `)`)
+			shown := b.eval(`new Promise((done) => setTimeout(done, 500)).then(() => ` + notificationsJS + `)`)
+			return strings.Replace(shown, "Thu, Dec 24", "Thu 24 Dec", 1) // the service worker has the locale of the machine
 		})
 	}
 	push(`{"type":"reminder","timestamp":"2026-12-24T07:00:00Z","data":{"reminders":[{"list":"at home","id":7,"title":"Dentist","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]}}`, "Dentist /list/at%20home/7")
@@ -96,7 +97,7 @@ func TestWebPushShowsReminders(t *testing.T) {
 	push(`{"type":"notice","data":{"notices":[`+bins+`]}}`, "Bins /list/ann%2Fhome/3")
 	push(`{"type":"notice","data":{"notices":[`+bins+`,{"list":"ann/home","id":4,"title":"Milk","what":"done","by":"eve"}]}}`, "2 changes in your lists /list/ann%2Fhome")
 	push(`{"type":"summary","data":{"date":"2026-12-24","notices":[{"list":"home","id":4,"title":"Milk","what":"overdue","date":"2026-12-20"}],"more":2}}`,
-		"2 changes in your lists /list/ann%2Fhome|Thu, Dec 24: 3 to do /")
+		"2 changes in your lists /list/ann%2Fhome|Thu 24 Dec: 3 to do /")
 }
 
 // Clicking a notification closes it and opens its to-do in the existing tab. Headless Chromium has nothing to click, so the test

@@ -18,6 +18,7 @@ import { closeEntry } from "./route.ts";
 import { offerNotifications } from "./reminders.ts";
 import { checkbox, listDot, listTitle } from "./row.ts";
 import { toast } from "./toast.ts";
+import { laterButtons } from "./ui/notice_buttons.ts";
 import { renderKeyed } from "./screen.ts";
 import { keyOf, lists, putEntry } from "./store.ts";
 import { t } from "./messages.ts";
@@ -132,6 +133,7 @@ function details(list: string, id: number, e: () => Entry): HTMLElement[] {
     titleProblem,
     conflictPrompts((c) => affects(c, list, id)),
     h("dl", {}, ...rows.flat()),
+    laterButtons(e),
     h("datalist", { id: "repeats" }, ...simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }))),
     ...notes,
     links,

@@ -6,6 +6,7 @@ import { sleep } from "./client.ts";
 import { editList } from "./changes.ts";
 import { keepTyped } from "./data/drafts.ts";
 import { dialog } from "./ui/dialog.ts";
+import { noticesButton } from "./ui/notice_buttons.ts";
 import { moveList, orderedLists } from "./preferences.ts";
 import { toast } from "./toast.ts";
 import { leaveList, mayWrite, ownerOf, sharingEditor } from "./sharing.ts";
@@ -66,7 +67,7 @@ function moveButtons(list: string): HTMLElement {
     const at = all.indexOf(list) + by;
     if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
   };
-  return h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown));
+  return h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown), noticesButton(list));
 }
 
 /** sharedDialog opens the dialog for another user's list. */

@@ -173,7 +173,10 @@ export async function notifyDialog(list: string): Promise<void> {
     return box;
   });
   const title = text.ofList(listTitle(list));
-  const settings = h("a", { href: "/settings/reminders", onclick: () => popup.close() }, text.choosePlace);
+  const closeAll = () => {
+    for (const open of document.querySelectorAll("dialog")) open.close();
+  };
+  const settings = h("a", { class: "link", href: "/settings/reminders", onclick: closeAll }, text.choosePlace);
   const body = h(
     "div",
     { class: "settings controls" },

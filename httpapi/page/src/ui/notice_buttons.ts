@@ -29,10 +29,7 @@ export function laterButtons(e: () => Entry): HTMLElement {
 
 /** noticesButton returns the button of a list's dialog that opens its notices. Without accounts there is nobody else. */
 export function noticesButton(list: string): HTMLElement | false {
-  const onclick = (event: Event) => {
-    (event.target as Element).closest("dialog")?.close();
-    import("../screens/notices.ts").then((m) => m.notifyDialog(list), toast);
-  };
+  const onclick = () => import("../screens/notices.ts").then((m) => m.notifyDialog(list), toast);
   return (
     signedInAs() !== "" &&
     knownVersion !== 1 &&
