@@ -75,6 +75,11 @@ export function clusterSummary(): HTMLElement {
   const all = h("i", { "aria-hidden": "true" });
   const text = h("span");
   effect(() => {
+    if (outage() === "offline") { // what the page last heard of the nodes may no longer hold
+      all.replaceChildren();
+      text.textContent = t.offline(0);
+      return;
+    }
     const up = members().filter(isUp).length;
     all.replaceChildren(...members().map((m) => h("u", { class: isUp(m) ? "" : "gone" })));
     text.textContent = up === members().length ? t.stored(up) : t.up(up, members().length);
