@@ -112,10 +112,11 @@ func (r *Replica) rename(p *Person, name string, by *actor) bool {
 	return true
 }
 
-// reset deletes the password and credentials of p, and replaces its one-time link with to.Link, which may be empty.
+// reset deletes the password, credentials and public links of p, and replaces its one-time link with to.Link, which may be empty.
 func (r *Replica) reset(p, to *Person) {
 	p.Link, p.LinkEnd = to.Link, r.meta.Time+to.LinkEnd
 	p.Password = ""
+	r.endLinks(p.ID)
 	r.endCredentials(p.ID, func(*Credential) bool { return true })
 }
 
@@ -267,6 +268,7 @@ func (r *Replica) applySignOut(out *SignOut, by *actor) Result {
 			r.storePerson(&p)
 		}
 	}
+	r.endLinks(person)
 	r.audit(by.id, AuditEndAll, person, "")
 	return r.result(todo.OK)
 }

@@ -11,7 +11,6 @@ func goldenAlerts(n *node) {
 	n.account(Root, Target{ID: "alerts", Kind: "webhook", Address: "https://example.org"}, ChooseAlerts{"alerts", true},
 		Alert{Kind: "node_down", Node: "n2", Title: "down", Text: "Start it.", Since: 1},
 		Alert{Kind: "disk_low", Node: "n2", Title: "full"}, Alert{Kind: "disk_low", Node: "n2", Over: true})
-	goldenProbe(n)
 }
 
 func TestWhoGetsAlerts(t *testing.T) {

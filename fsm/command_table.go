@@ -74,6 +74,12 @@ var commandTable = [...]commandSpec{
 	TypeChooseAlerts: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
 		return r.applyChooseAlerts(ChooseAlerts{Target: in.string(), On: in.bool()}, by)
 	})},
+	TypeMakeLink: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyMakeLink(in.makeLink(), by)
+	})},
+	TypeEndLink: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applyEndLink(EndLink{List: in.string(), ID: in.string()}, by)
+	})},
 	TypeProbeTarget: {2, anybody, payload(func(r *Replica, in *reader, by *actor) Result {
 		return r.applyProbeTarget(ProbeTarget{Target: in.string()}, by)
 	})},

@@ -50,6 +50,8 @@ const (
 	TypeChooseNotices Type = 54 // turns notices on or off for a target
 
 	TypeProbeTarget Type = 60 // sends a test message to a target
+	TypeMakeLink    Type = 61 // makes a public link or a feed
+	TypeEndLink     Type = 62 // revokes one
 )
 
 // Command is one command of a log entry.
@@ -145,6 +147,9 @@ const (
 	NoMessage   todo.Code = 92 // there is no such message
 
 	TargetBusy todo.Code = 130 // the target has had maxMinute messages in this minute
+	NoLink     todo.Code = 131 // there is no such link or feed
+	LinksFull  todo.Code = 132 // the list has MaxListLinks links, or the person maxOwnLinks
+	FeedsFull  todo.Code = 133 // the person has MaxFeeds feeds
 
 	NoMember todo.Code = 115 // the cluster has no such node
 

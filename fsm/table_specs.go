@@ -94,6 +94,8 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabUsage, since: 2, scope: scopeCluster, onRestore: emptied},
 	{letter: tabPayer, since: 2, scope: scopeIndex, onRestore: emptied},
 	{letter: tabHeld, since: 2, scope: scopeIndex, onRestore: emptied},
+	{letter: tabLink, since: 2, scope: scopeCluster, onRestore: merged},
+	{letter: tabOwnLinks, since: 2, scope: scopeIndex, onRestore: merged},
 	{letter: tabGrants, since: 2, scope: scopePerson, onRestore: merged},
 })
 

@@ -67,6 +67,9 @@ const (
 	tabPayer       = 'U' // list number -> who pays for its storage; no number -> how far the storage is counted
 	tabHeld        = 'V' // pool, ID of a person, a slash, a key in tabOrder or tabTraces -> nothing: what they hold, oldest first
 	tabGrants      = '5' // ID of a person -> when they have all their grants again
+
+	tabLink     = '3' // hash of a secret -> a public link or a feed
+	tabOwnLinks = '4' // ID of a person, a slash, hash -> nothing: the links and feeds that they made
 )
 
 // rows reads the rows of one state.

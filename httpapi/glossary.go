@@ -297,6 +297,7 @@ func plainWords(words openapi.Words) openapi.Words {
 	maps.Copy(words, assigneeWords)
 	maps.Copy(words, importReportWords)
 	maps.Copy(words, reminderWords)
+	maps.Copy(words, linkWords)
 	maps.Copy(words, sectionWords)
 	maps.Copy(words, noticeWords)
 	for _, f := range todo.Plain() {

@@ -22,6 +22,7 @@ type isolationModel struct {
 	lists   []*modelList // every list that ever existed
 	todos   []*modelTodo // by the number in the marker
 	viewers []*modelViewer
+	links   []*modelLink
 	backup  *modelBackup
 }
 

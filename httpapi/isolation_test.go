@@ -54,6 +54,7 @@ func (m *isolationModel) run(upgradeAt int) {
 		}
 		m.step()
 		m.checkReminders()
+		m.checkLinks()
 		m.checkNotices()
 		m.subscribe()
 		for _, v := range m.viewers {

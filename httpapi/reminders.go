@@ -137,10 +137,7 @@ func deleteTarget(req *request, _ *nothing) (none nothing, err error) {
 }
 
 func testTarget(req *request, _ *nothing) (none nothing, err error) {
-	res, err := req.changeAccounts(fsm.ProbeTarget{Target: req.vars.id}, req.principal)
-	if res.Code == fsm.TargetBusy {
-		err = fail(api.CodeConflict, "the target has had five messages in this minute: try again in a minute")
-	}
+	_, err = req.changeAccounts(fsm.ProbeTarget{Target: req.vars.id}, req.principal)
 	return none, err
 }
 

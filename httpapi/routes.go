@@ -99,7 +99,7 @@ func (res *resource) pattern() string {
 func (res *resource) prepare(m *metrics) {
 	res.strict = isV1(res.path)
 	res.hasList = strings.Contains(res.path, "{list}")
-	res.hasEntry = res.hasList && strings.Contains(res.path, "{id}")
+	res.hasEntry = res.hasList && strings.Contains(res.path, "{id}") && !strings.Contains(res.path, "/links/")
 	for name, me := range res.methods {
 		me.counts = m.counts(res.path, name)
 	}
@@ -144,7 +144,7 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 	if !rs.router.Match(r, &match) {
 		return rs.none, vars{}
 	}
-	return rs.byPath[match.Route.GetName()], vars{match.Vars["list"], cmp.Or(match.Vars["id"], match.Vars["who"], match.Vars["name"])}
+	return rs.byPath[match.Route.GetName()], vars{match.Vars["list"], cmp.Or(match.Vars["id"], match.Vars["who"], match.Vars["secret"], match.Vars["name"])}
 }
 
 // refuse returns the error for a method or path that does not exist.

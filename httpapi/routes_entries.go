@@ -29,7 +29,7 @@ var (
 // glossary and new error codes in codeDescriptions. TestAllIsDescribed names what is missing.
 func table() []route {
 	var all []route
-	for _, part := range [][]route{entryRoutes, trashRoutes, activityRoutes, listRoutes, sectionRoutes, preferenceRoutes, transferRoutes, changeRoutes, reminderRoutes, noticeRoutes, accountRoutes, clusterRoutes, deprecatedRoutes, nodeRoutes, pageRoutes, davRoutes} {
+	for _, part := range [][]route{entryRoutes, trashRoutes, activityRoutes, listRoutes, sectionRoutes, preferenceRoutes, transferRoutes, changeRoutes, reminderRoutes, linkRoutes, noticeRoutes, accountRoutes, clusterRoutes, deprecatedRoutes, nodeRoutes, pageRoutes, davRoutes} {
 		all = append(all, part...)
 	}
 	for i := range all {

@@ -55,6 +55,7 @@ func (d *day) pageAndReminders() {
 		}
 	}
 	d.send(200, "POST", "/v1/reminders/retry", "")
+	d.linksAndFeeds()
 
 	for _, page := range []string{"/account", "/signin", "/welcome"} {
 		d.send(200, "GET", page, "")

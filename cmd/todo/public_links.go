@@ -1,0 +1,149 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
+)
+
+func (a *app) linkCommand() *cobra.Command {
+	var l api.NewPublicLink
+	var end string
+	cmd := &cobra.Command{
+		Use: "link LIST [NAME]", Short: "make a link with which anybody can read a list, or show its links",
+		Long: `Makes a link to a read-only page of your list, and prints it once. Whoever has it needs no account. NAME reminds you who got it.
+Without NAME it shows the links of the list. The page names no people.`,
+		Example: "  todo link shopping Grandma --days 30\n  todo link shopping\n  todo link shopping --end 5b7e8f603f2a9c1d",
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: a.listNames,
+	}
+	cmd.Flags().IntVar(&l.Days, "days", 0, "expire after this many `DAYS` (default never)")
+	cmd.Flags().BoolVar(&l.Notes, "notes", false, "the page also shows notes")
+	cmd.Flags().StringVar(&end, "end", "", "revoke the link with this `ID`")
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if err := checkLinkCommand(ctx, c, cmd, len(args) == 2, "days", "notes"); err != nil {
+			return err
+		}
+		switch list := args[0]; {
+		case end != "":
+			return printEnded(cmd, end, c.EndLink(ctx, list, end))
+		case len(args) == 2:
+			l.Name = args[1]
+			made, err := c.MakeLink(ctx, list, l)
+			return a.printMadeLink(cmd, made, err)
+		default:
+			all, err := c.Links(ctx, list)
+			if err != nil {
+				return err
+			}
+			return linkTable(all, all.Links, "the list has no links", []string{"id", "name", "notes", "ends"}, func(l api.PublicLink) []string {
+				ends := "never"
+				if !l.Ends.IsZero() {
+					ends = l.Ends.In(a.now().Location()).Format(time.DateOnly)
+				}
+				return []string{l.ID, l.Name, strconv.FormatBool(l.Notes), ends}
+			}).print(cmd, a.Output)
+		}
+	})
+	return cmd
+}
+
+func (a *app) feedCommand() *cobra.Command {
+	var f api.NewFeed
+	var end string
+	cmd := &cobra.Command{
+		Use: "feed [NAME]", Short: "make a calendar feed for Google Calendar or Outlook, or show yours",
+		Long: `Makes an address to which a calendar can subscribe, and prints it once. It has an event for each open to-do with a date.
+Without NAME it shows your feeds.
+
+Google Calendar and Outlook.com fetch it from the internet, up to a day late. They cannot reach a cluster that is only at home.`,
+		Example: "  todo feed To-dos\n  todo feed Urgent --only work,home --filter p1\n  todo feed\n  todo feed --end 5b7e8f603f2a9c1d",
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	cmd.Flags().StringSliceVar(&f.Lists, "only", nil, "`LIST[,LIST...]` that it has (default all)")
+	cmd.Flags().StringVar(&f.Filter, "filter", "", "only to-dos that match this `FILTER`")
+	cmd.Flags().StringVar(&end, "end", "", "revoke the feed with this `ID`")
+	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if err := checkLinkCommand(ctx, c, cmd, len(args) == 1, "only", "filter"); err != nil {
+			return err
+		}
+		switch {
+		case end != "":
+			return printEnded(cmd, end, c.EndFeed(ctx, end))
+		case len(args) == 1:
+			f.Name = args[0]
+			for i, list := range f.Lists {
+				f.Lists[i] = a.resolveShared(ctx, c, list)
+			}
+			made, err := c.MakeFeed(ctx, f)
+			return a.printMadeLink(cmd, made, err)
+		default:
+			all, err := c.Feeds(ctx)
+			if err != nil {
+				return err
+			}
+			return linkTable(all, all.Feeds, "you have no feeds", []string{"id", "name", "lists", "filter"}, func(f api.Feed) []string {
+				lists := strings.Join(f.Lists, ",")
+				if f.Lists == nil {
+					lists = "(all)"
+				}
+				return []string{f.ID, f.Name, lists, f.Filter}
+			}).print(cmd, a.Output)
+		}
+	})
+	return cmd
+}
+
+// checkLinkCommand refuses flags that would have no effect, and clusters without links. options apply only when making one.
+func checkLinkCommand(ctx context.Context, c *api.Client, cmd *cobra.Command, makes bool, options ...string) error {
+	if makes && cmd.Flags().Changed("end") {
+		return cli.UsageError("--end takes no NAME")
+	}
+	for _, option := range options {
+		if !makes && cmd.Flags().Changed(option) {
+			return cli.UsageError("--%s needs a NAME for the new %s", option, cmd.Name())
+		}
+	}
+	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
+		return errors.New("links and feeds need version 2 of the cluster: upgrade todod on all its nodes first")
+	}
+	return nil
+}
+
+func (a *app) printMadeLink(cmd *cobra.Command, made api.MadeLink, err error) error {
+	switch {
+	case err != nil:
+	case a.JSON():
+		err = cli.PrintJSON(cmd.OutOrStdout(), made)
+	default:
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), cli.Safe(made.Link))
+	}
+	return err
+}
+
+func printEnded(cmd *cobra.Command, id string, err error) error {
+	if err == nil {
+		_, err = fmt.Fprintln(cmd.OutOrStdout(), "ended "+cli.Safe(id))
+	}
+	return err
+}
+
+func linkTable[Row any](whole any, rows []Row, none string, head []string, cells func(Row) []string) printable[Row] {
+	p := printable[Row]{whole: whole, rows: rows, head: head, cells: cells}
+	p.text = func(w io.Writer) error {
+		if len(rows) > 0 {
+			return p.columns(w)
+		}
+		_, err := fmt.Fprintln(w, none)
+		return err
+	}
+	return p
+}

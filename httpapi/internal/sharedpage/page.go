@@ -1,0 +1,131 @@
+// Package sharedpage renders a list for somebody who has a read-only link. The page has no script.
+package sharedpage
+
+import (
+	"bytes"
+	"crypto/sha256"
+	_ "embed" // for the files below
+	"encoding/base64"
+	"fmt"
+	"html/template"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+var (
+	//go:embed page.html
+	document string
+	//go:embed page.css
+	style string
+)
+
+// List is everything that a link reveals.
+type List struct {
+	Title    string
+	Sections []string // in their order; those that only to-dos name come last
+	Items    []Item   // in their order
+	More     bool     // the list has further to-dos
+}
+
+// Item is a to-do.
+type Item struct {
+	ID, Parent            uint64
+	Title, Notes, Section string
+	Date, Time, TZ        string // 2006-01-02, 15:04 and an IANA name; each may be ""
+	Tags                  []string
+	Done, Repeats         bool
+}
+
+type words struct {
+	Lang, ReadOnly, Empty, Done, Repeats, More, Date string
+}
+
+var (
+	english = words{"en", "You can read this list, but not change it.", "Nothing is left to do.", "Done", "repeats", "The list has more to-dos than this page shows.", "2 Jan 2006"}
+	german  = words{"de", "Du kannst diese Liste lesen, aber nicht ändern.", "Es ist nichts mehr zu tun.", "Erledigt", "wiederholt sich", "Die Liste hat mehr Aufgaben, als diese Seite zeigt.", "2.1.2006"}
+)
+
+// Policy is the Content-Security-Policy of the page.
+var Policy = func() string {
+	sum := sha256.Sum256([]byte(style))
+	return "default-src 'none'; style-src 'sha256-" + base64.StdEncoding.EncodeToString(sum[:]) + "'; img-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
+}()
+
+var parsed = sync.OnceValues(func() (*template.Template, error) { return template.New("page").Parse(document) })
+
+// row is a to-do with its subtasks, as the template shows it.
+type row struct {
+	Title, Notes, Facts string
+	Below               []*row
+}
+
+type group struct {
+	Name string
+	Rows []*row
+}
+
+// Render returns the page, in German if acceptLanguage prefers that.
+func Render(l *List, acceptLanguage string) ([]byte, error) {
+	w := &english
+	if strings.HasPrefix(acceptLanguage, "de") {
+		w = &german
+	}
+	open, done := arrange(l, w)
+	var b bytes.Buffer
+	t, err := parsed()
+	if err == nil {
+		err = t.Execute(&b, map[string]any{"Words": w, "Style": template.CSS(style), "Title": l.Title, "More": l.More, "Open": open, "Done": done})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("render a shared list: %w", err)
+	}
+	return b.Bytes(), nil
+}
+
+// arrange puts open subtasks below their open parents, and the other open to-dos into sections.
+func arrange(l *List, w *words) (open []group, done []*row) {
+	rows, bySection := map[uint64]*row{}, map[string][]*row{}
+	for i := range l.Items {
+		it := &l.Items[i]
+		if r := (&row{Title: it.Title, Notes: it.Notes, Facts: w.facts(it)}); it.Done {
+			done = append(done, r)
+		} else {
+			rows[it.ID] = r
+		}
+	}
+	order := append([]string{""}, l.Sections...)
+	for _, it := range l.Items {
+		switch parent := rows[it.Parent]; {
+		case it.Done:
+		case parent != nil:
+			parent.Below = append(parent.Below, rows[it.ID])
+		default:
+			if bySection[it.Section] = append(bySection[it.Section], rows[it.ID]); !slices.Contains(order, it.Section) {
+				order = append(order, it.Section)
+			}
+		}
+	}
+	for _, name := range order {
+		if len(bySection[name]) > 0 {
+			open = append(open, group{name, bySection[name]})
+		}
+	}
+	return open, done
+}
+
+// facts is "4 Mar 2031 09:00 · repeats · #health".
+func (w *words) facts(it *Item) string {
+	var facts []string
+	if day, err := time.Parse(time.DateOnly, it.Date); err == nil {
+		facts = append(facts, strings.TrimSpace(day.Format(w.Date)+" "+it.Time+" "+it.TZ))
+	}
+	if it.Repeats {
+		facts = append(facts, w.Repeats)
+	}
+	for _, tag := range it.Tags {
+		facts = append(facts, "#"+tag)
+	}
+	return strings.Join(facts, " · ")
+}

@@ -1,0 +1,80 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"todod/httpapi/api"
+)
+
+// modelLink is a link to a list, or a feed.
+type modelLink struct {
+	maker    *modelViewer
+	list     *modelList // nil for a feed of all lists
+	feed     bool
+	path, id string
+	revoked  bool
+}
+
+// changeLinks lets anybody try to make a link or a feed, or to revoke one.
+func (m *isolationModel) changeLinks() {
+	v, feed := pickOne(m, m.viewers), m.rand.IntN(2) == 0
+	l, exists := m.pickList()
+	session := v.scope == nil
+	if len(m.links) >= 8 || len(m.links) > 0 && m.rand.IntN(4) == 0 {
+		link := pickOne(m, m.links)
+		path, reaches := "/v1/feeds/", true
+		if !link.feed {
+			path, reaches = listsPrefix+url.PathEscape(v.calls(link.list))+"/links/", link.list.live()
+		}
+		a := m.as(v.name, "DELETE", path+link.id, "")
+		if ends := v == link.maker && reaches && !link.revoked; ends != (a.status == http.StatusNoContent) {
+			m.t.Fatalf("%s: %d %s", a.what, a.status, a.body)
+		} else if ends {
+			link.revoked = true
+		}
+		return
+	}
+	link := &modelLink{maker: v, list: l, feed: feed}
+	path, body, may := listsPrefix+url.PathEscape(v.calls(l))+"/links", `{"name":"x"}`, exists && l.owner == v.person
+	if feed && m.rand.IntN(2) == 0 {
+		path, link.list, may = "/v1/feeds", nil, true
+	} else if feed {
+		path, body, may = "/v1/feeds", `{"name":"x","lists":["`+v.calls(l)+`"]}`, exists && v.reads(l)
+	}
+	a := m.as(v.name, "POST", path, body)
+	if (a.status == http.StatusOK) != (may && session && m.upgraded) {
+		m.t.Fatalf("%s %s: %d %s", a.what, body, a.status, a.body)
+	}
+	if a.status == http.StatusOK {
+		var made api.MadeLink
+		a.decode(&made)
+		link.id, link.path = made.ID, strings.TrimPrefix(made.Link, "http://127.0.0.1")
+		m.links, m.story = append(m.links, link), append(m.story, a.what+" "+body)
+	}
+}
+
+// checkLinks fails unless each link shows exactly the present to-dos of its lists, as far as its maker may read them.
+func (m *isolationModel) checkLinks() {
+	m.changeLinks()
+	for _, link := range m.links {
+		var want []string
+		status := http.StatusOK
+		if link.revoked || !link.feed && !link.list.live() {
+			status = http.StatusNotFound
+		}
+		for _, todo := range m.todos {
+			if status == http.StatusOK && todo.in != nil && link.maker.uses(todo.in) && (link.list == nil || link.list == todo.in) {
+				want = append(want, todo.marker)
+			}
+		}
+		a := m.as("", "GET", link.path, "")
+		got := markers.FindAllString(a.body, -1)
+		if a.status != status || fmt.Sprint(slices.Sorted(slices.Values(got))) != fmt.Sprint(slices.Sorted(slices.Values(want))) {
+			m.t.Fatalf("%s of %s: %d with %v, want %d with %v", link.path, link.maker.name, a.status, got, status, want)
+		}
+	}
+}

@@ -1,0 +1,201 @@
+package httpapi
+
+import (
+	"net/http"
+	"strings"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/fsm/todo/filter"
+	"todod/httpapi/api"
+	"todod/httpapi/openapi"
+	"todod/httpapi/signin"
+	"todod/server"
+)
+
+const exampleSecret = "mfrggzdfmy2tqnrzgezdgnbvgy"
+
+var (
+	grandma      = api.PublicLink{ID: "5b7e8f603f2a9c1d", Name: "Grandma", Since: then, Ends: then.AddDate(0, 0, 30)}
+	linkInPath   = openapi.Words{"id": {Description: "The id of a link or feed.", MinLength: 1, MaxLength: 16, Examples: []any{grandma.ID}}}
+	secretInPath = openapi.Words{"secret": {Description: "The secret of the link.", MinLength: 1, Examples: []any{exampleSecret}}}
+)
+
+var linkRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/links", getLinks, readParams, about{
+		id: "listLinks", who: self, does: "Read the read-only links to a list", how: reads, gives: api.PublicLinks{Links: []api.PublicLink{grandma}},
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/links", accept(postLink), nil, about{
+		id: "makeLink", who: self, does: "Make a link with which anybody can read a list",
+		more: "The link is shown once. It follows its list through renames. A list has at most 10 links, and a person 200.",
+		how:  forwarded, body: api.NewPublicLink{Name: grandma.Name, Days: 30},
+		gives: api.MadeLink{ID: grandma.ID, Link: "https://todo.example.org/shared/" + exampleSecret, Ends: grandma.Ends},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}/links/{id}", accept(deleteLink), nil, about{
+		id: "endLink", who: self, does: "Revoke a link to a list", more: "From then on every node answers it with 404.", how: forwarded, words: linkInPath,
+		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodGet, "/v1/feeds", getFeeds, readParams, about{
+		id: "listFeeds", who: self, does: "Read your calendar feeds", how: reads, gives: api.Feeds{Feeds: []api.Feed{{ID: grandma.ID, Name: "To-dos", Since: then}}},
+		fails: []api.Code{api.CodeVersion},
+	}},
+	{http.MethodPost, "/v1/feeds", accept(postFeed), nil, about{
+		id: "makeFeed", who: self, does: "Make a calendar feed of your to-dos",
+		more: "Google Calendar, Outlook and other calendars subscribe to the link, which is shown once. A person has at most 10 feeds.",
+		how:  forwarded, body: api.NewFeed{Name: "To-dos", Lists: []string{"bob"}, Filter: "p1"},
+		gives: api.MadeLink{ID: grandma.ID, Link: "https://todo.example.org/feed/" + exampleSecret + ".ics"},
+		fails: []api.Code{api.CodeNotFound, api.CodeConflict, api.CodeVersion},
+	}},
+	{http.MethodDelete, "/v1/feeds/{id}", accept(deleteLink), nil, about{
+		id: "endFeed", who: self, does: "Revoke a calendar feed", how: forwarded, words: linkInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodGet, "/shared/{secret}", getSharedPage, nil, about{
+		id: "getSharedPage", who: anyone, does: "Read a list through a link", more: "The page has up to 1,000 to-dos, and names no people.",
+		how: forwarded, gives: webPage, words: secretInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodGet, "/feed/{secret}.ics", getFeed, nil, about{
+		id: "getFeed", who: anyone, does: "Read a calendar feed",
+		more: "It has an event for each open to-do from 30 days ago to a year ahead, at most the nearest 2,000. A node that cannot read them answers 503.",
+		how:  forwarded, gives: formats{"text/calendar": ""}, words: secretInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+}
+
+// linkWords is the part of the glossary about links and feeds.
+var linkWords = func() openapi.Words {
+	id := openapi.Schema{Type: openapi.Types{"string"}, Description: "Identifies the link or feed. It is not its secret."}
+	ends := openapi.Schema{Description: "When the link ends, in UTC. Absent if it lasts until it is revoked."}
+	name := openapi.Schema{Description: "Says who has the link. Its page does not show it.", MinLength: 1, MaxLength: maxTokenName}
+	notes := openapi.Schema{Type: truth, Description: "Whether the page shows the notes of to-dos."}
+	calendar := openapi.Schema{Description: "The name of the calendar.", MinLength: 1, MaxLength: maxTokenName}
+	chosen := openapi.Schema{Description: "Which to-dos the feed has, in the language of the parameter filter. Default: all.", MaxLength: filter.MaxBytes}
+	return openapi.Words{
+		"MadeLink.id": id, "PublicLink.id": id, "Feed.id": id, "MadeLink.ends": ends, "PublicLink.ends": ends,
+		"NewPublicLink.name": name, "PublicLink.name": name, "NewPublicLink.notes": notes, "PublicLink.notes": notes,
+		"NewFeed.name": calendar, "Feed.name": calendar, "NewFeed.filter": chosen, "Feed.filter": chosen,
+		"NewPublicLink.days": {Description: "How many days it lasts. Default: until it is revoked.", Minimum: openapi.Int(0), Maximum: openapi.Int(maxTokenDays)},
+		"MadeLink.link":      {Description: "The address, with its secret. It is shown only once."},
+		"NewFeed.lists":      {Description: "The lists of the feed. Default: all that you can read, now or later.", MaxItems: maxOfLists},
+		"Feed.lists":         {Description: "The lists of the feed that you can still read. Absent for a feed of all lists."},
+		"PublicLinks.links":  {Description: "The links that have not ended, the oldest first.", MaxItems: fsm.MaxListLinks},
+		"Feeds.feeds":        {Description: "Your feeds, the oldest first.", MaxItems: fsm.MaxFeeds},
+	}
+}()
+
+var errLinksVersion = fail(api.CodeVersion, "links and feeds need version 2 of the cluster: upgrade todod on all its nodes")
+
+var getLinks = view(func(req *request, r *server.Reading) (out api.PublicLinks, err error) {
+	switch _, exists := r.List(req.list); {
+	case r.Version() < 2:
+		return out, errLinksVersion
+	case !exists:
+		return out, noList(r.View, req.list)
+	case r.May(req.list) != todo.Own:
+		return out, refusal(fsm.Forbidden)
+	}
+	out.Links = []api.PublicLink{}
+	for _, p := range r.Links(req.list) {
+		one := api.PublicLink{ID: p.ID(), Name: p.Name, Notes: p.Notes, Since: time.UnixMilli(p.Made).UTC()}
+		if p.End != 0 {
+			one.Ends = time.UnixMilli(p.End).UTC()
+		}
+		out.Links = append(out.Links, one)
+	}
+	return out, nil
+})
+
+var getFeeds = view(func(_ *request, r *server.Reading) (out api.Feeds, err error) {
+	if r.Version() < 2 {
+		return out, errLinksVersion
+	}
+	out.Feeds = []api.Feed{}
+	for _, p := range r.Links("") {
+		one := api.Feed{ID: p.ID(), Name: p.Name, Filter: p.Filter, Since: time.UnixMilli(p.Made).UTC()}
+		if lists, all := r.LinkedLists(&p); !all {
+			one.Lists = append([]string{}, lists...)
+		}
+		out.Feeds = append(out.Feeds, one)
+	}
+	return out, nil
+})
+
+func postLink(req *request, in *api.NewPublicLink) (api.MadeLink, error) {
+	if in.Days < 0 || in.Days > maxTokenDays {
+		return api.MadeLink{}, &todo.Invalid{Field: "days", Reason: "must be from 1 to 3650, or be left out"}
+	}
+	lasts := time.Duration(in.Days) * 24 * time.Hour
+	return req.makeLink(fsm.MakeLink{Name: in.Name, Notes: in.Notes, Lasts: lasts.Milliseconds(), Lists: []string{req.list}}, "/shared/", "")
+}
+
+func postFeed(req *request, in *api.NewFeed) (out api.MadeLink, err error) {
+	if in.Lists != nil && (len(in.Lists) == 0 || len(in.Lists) > maxOfLists) {
+		return out, &todo.Invalid{Field: "lists", Reason: "must name 1 to 100 lists: leave it out for a feed of all"}
+	}
+	cmd := fsm.MakeLink{Feed: true, Name: in.Name, Filter: strings.TrimSpace(in.Filter), Lists: make([]string, len(in.Lists))}
+	for i, list := range in.Lists {
+		if cmd.Lists[i], err = req.listName(list); err != nil {
+			return out, err
+		}
+	}
+	if cmd.Filter != "" {
+		if _, err := filter.Parse(cmd.Filter); err != nil {
+			return out, err
+		}
+	}
+	return req.makeLink(cmd, "/feed/", ".ics")
+}
+
+// makeLink stores the hash of a new secret. The secret itself is only in the answer.
+func (req *request) makeLink(cmd fsm.MakeLink, prefix, suffix string) (out api.MadeLink, err error) {
+	if cmd.Name = strings.TrimSpace(cmd.Name); len(cmd.Name) > maxTokenName || todo.Title(cmd.Name) != nil {
+		return out, &todo.Invalid{Field: "name", Reason: "must be one line of 1 to 100 bytes"}
+	}
+	secret := signin.NewSecret()
+	cmd.Hash = fsm.HashSecret(secret)
+	res, err := req.changeAccounts(cmd, req.principal)
+	if err != nil {
+		return out, err
+	}
+	out = api.MadeLink{ID: (&fsm.PublicLink{Hash: cmd.Hash}).ID(), Link: req.address() + prefix + secret + suffix}
+	if cmd.Lasts != 0 {
+		out.Ends = time.UnixMilli(res.Time + cmd.Lasts).UTC()
+	}
+	req.w.Header()["Cache-Control"] = noStore
+	return out, nil
+}
+
+// deleteLink revokes a link, or a feed if the path names no list.
+func deleteLink(req *request, _ *nothing) (none nothing, err error) {
+	_, err = req.changeAccounts(fsm.EndLink{List: req.list, ID: req.vars.id}, req.principal)
+	return none, err
+}
+
+var errNoSuchLink = fail(api.CodeNotFound, "this link does not exist, or has ended: ask for a new one")
+
+// readThroughLink calls read with the view of the maker of the link in the path. The lookup is always linearizable, so that no node
+// honours a revoked link. Any failure becomes a 503, because calendars keep their events after that.
+func (req *request) readThroughLink(feed bool, read func(*fsm.View, *fsm.PublicLink, *scanSlot) error) error {
+	h := req.w.Header()
+	h["Cache-Control"], h["Referrer-Policy"], h["X-Robots-Tag"] = noStore, noReferrer, []string{"noindex"}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	r, err := req.s.node.Read(ctx, server.ReadOptions{Level: server.Linearizable, Principal: fsm.Root})
+	if err == nil {
+		defer r.Close()
+		if r.Version() < 2 {
+			return errLinksVersion
+		}
+		p, ok := r.AsMakerOf(fsm.HashSecret(req.vars.id))
+		if !ok || p.Feed != feed {
+			return errNoSuchLink
+		}
+		slot := req.s.scanSlot(ctx, r.View)
+		defer slot.leave()
+		if err = read(r.View, &p, slot); err == nil || err == errNoSuchLink {
+			return err
+		}
+	}
+	return fail(api.CodeNoLeader, "the to-dos cannot be read at the moment: try again later")
+}
