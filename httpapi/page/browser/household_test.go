@@ -142,9 +142,11 @@ func shareAndRemind(t *testing.T, ann, eve *tab) {
 	importFile("garden.csv", "Task,Project\nMow,Garden\nPaint the fence,Garden\n", "Import 2 to-dos")
 	ann.click(`.side a[href="/list/Garden"]`)
 	ann.click(`header button[aria-label="Edit list"]`)
+	ann.click(`dialog [name="sharing"]`)
 	ann.wait(`document.querySelector('.shares option[value="eve"]')`)
 	ann.pick(`.shares select:has([value="eve"])`, "eve")
-	ann.press("Save")
+	ann.wait(`document.querySelector('.shares select[aria-label="eve"]')`)
+	ann.visit("/")
 	eve.click(`.side a[href="/list/ann%2FGarden"]`)
 	eve.waitRows("Mow", "Paint the fence")
 	if got := eve.eval(`document.querySelectorAll('.side a[href^="/list/"]').length`); got != "1" {
