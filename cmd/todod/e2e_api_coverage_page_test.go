@@ -14,7 +14,7 @@ func (d *day) pageAndReminders() {
 	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","archived":false}`, list))
 	d.read("/v1/preferences") // these two have no rev to wait for, so they are read before they change
 	d.read("/v1/reminders")
-	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","summary_at":"07:00"}`, list))
+	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","tz":"","default_remind":"","summary_at":"07:00"}`, list))
 	d.send(204, "PUT", d.path("evening", "/mute"), "")
 	d.send(204, "DELETE", d.path("evening", "/mute"), "")
 

@@ -8,6 +8,7 @@ import { keepTyped } from "./data/drafts.ts";
 import { dialog } from "./ui/dialog.ts";
 import { noticesButton } from "./ui/notice_buttons.ts";
 import { moveList, orderedLists } from "./preferences.ts";
+import { listButtons } from "./ui/list_buttons.ts";
 import { toast } from "./toast.ts";
 import { leaveList, mayWrite, ownerOf, sharingEditor } from "./sharing.ts";
 import { mute, muted } from "./reminders.ts";
@@ -113,7 +114,7 @@ export function listDialog(list?: string): void {
     editList({ op: "delete", list: list! }, t.deleted(listTitle(list!)));
     navigate("/lists");
   };
-  const more = list ? [muteBox(list), h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"))] : [];
+  const more = list ? [muteBox(list), h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"), ...listButtons(list))] : [];
   const form = h(
     "form", { onsubmit: save },
     h("label", {}, t.name, name), errorText, colourPicker((list && lists().get(list)?.colour) ?? ""), ...more,

@@ -26,7 +26,7 @@ addEventListener("install", (event) => (event as WorkerEvent).waitUntil(cacheShe
 
 addEventListener("fetch", (event) => {
   const { request } = event as WorkerEvent;
-  if (request.mode !== "navigate" || /^\/(docs|v1)/.test(new URL(request.url).pathname)) return;
+  if (request.mode !== "navigate" || /^\/(docs|v1|shared\/|feed\/)/.test(new URL(request.url).pathname)) return;
   const open = async () => {
     try {
       const reply = await fetch(request, { signal: AbortSignal.timeout(timeout) });
@@ -158,7 +158,7 @@ addEventListener("notificationclick", (event) => {
   if (action) return (event as NotificationEvent).waitUntil(putOff(action, notification.data).then((ok) => (ok ? undefined : failed()), failed));
   const open = async () => {
     const tabs = await clients.matchAll({ type: "window", includeUncontrolled: true });
-    const tab = tabs.find((t) => !/^\/(docs|signin|welcome)\b/.test(new URL(t.url).pathname)); // these are other pages
+    const tab = tabs.find((t) => !/^\/(docs|signin|welcome|shared)\b/.test(new URL(t.url).pathname)); // these are other pages
     if (!tab) return clients.openWindow(notification.data);
     tab.postMessage({ open: notification.data });
     return tab.focus();

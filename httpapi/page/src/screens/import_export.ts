@@ -13,6 +13,7 @@ import { effect, h, signal, untrack } from "../view.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { importSection } from "./import.ts";
 import { text } from "./import_texts.ts";
+import { feedSection } from "./public_links.ts";
 import { section, settingsScreen } from "./settings.ts";
 
 function exportSection(first = ""): HTMLElement {
@@ -67,7 +68,14 @@ function backupSection(): HTMLElement {
 export function screen(): ScreenSpec {
   const list = route().query.get("list") ?? undefined;
   const importer = importSection(list && mayWrite(list) ? list : undefined);
-  const spec = settingsScreen("controls", text.title, importer.node, exportSection(list), isAdmin() && backupSection());
+  const spec = settingsScreen(
+    "controls",
+    text.title,
+    importer.node,
+    exportSection(list),
+    feedSection(),
+    isAdmin() && backupSection(),
+  );
   acceptDrops(spec.rows, importer.take);
   return spec;
 }

@@ -1,0 +1,203 @@
+// Read-only links to a list, and calendar feeds. Both are addresses with a secret that is shown once.
+
+import { dayAt, fullDay } from "../dates.ts";
+import { t } from "../messages.ts";
+import { orderedLists, preferences } from "../preferences.ts";
+import { listTitle } from "../row.ts";
+import { renderKeyed } from "../screen.ts";
+import { requestWithCookie, signedInAs } from "../session.ts";
+import { dialog } from "../ui/dialog.ts";
+import { texts } from "../ui/texts.ts";
+import { type Child, each, h, signal } from "../view.ts";
+import { choice, labelled, submitTo, task } from "./controls.ts";
+import { copyable, isLocal } from "./copy.ts";
+import { section } from "./settings.ts";
+
+const text = texts(
+  {
+    links: (list: string) => `Links to ${list}`,
+    linksHelp:
+      "Whoever has a link can read this list without an account. It does not say who added, has or did a to-do.",
+    whose: "Who gets it",
+    lasts: "It works for",
+    days: { 7: "a week", 30: "a month", 365: "a year", 0: "as long as you like" },
+    notes: "Also show notes",
+    withNotes: "with notes",
+    until: (day: string) => `until ${day}`,
+    makeLink: "Make a link",
+    address: "Address",
+    once: "Copy it now. It is not shown again.",
+    local: "This address works only on this computer. Set the cluster up for other devices first.",
+    end: "Revoke",
+    nameMissing: "Give it a name, so that you can tell it from others later.",
+    feeds: "Calendar feed",
+    feedsHelp:
+      "Shows your open to-dos in Google Calendar, Outlook or Apple Calendar. Add the address there as a subscription (“From URL”). Whoever has it can read their titles.",
+    feedsLate:
+      "Google and Outlook.com fetch it from the internet, up to a day late. They cannot reach todod if it runs only in your home network.",
+    calendar: "Name of the calendar",
+    todos: "To-dos",
+    all: "all",
+    mine: "assigned to me",
+    noLists: "its lists are gone",
+    makeFeed: "Make a feed",
+  },
+  {
+    links: (list) => `Links zu ${list}`,
+    linksHelp:
+      "Wer einen Link hat, kann diese Liste ohne Konto lesen. Wer eine Aufgabe angelegt, übernommen oder erledigt hat, steht nicht dabei.",
+    whose: "Wer ihn bekommt",
+    lasts: "Er gilt",
+    days: { 7: "eine Woche", 30: "einen Monat", 365: "ein Jahr", 0: "so lange du willst" },
+    notes: "Auch Notizen zeigen",
+    withNotes: "mit Notizen",
+    until: (day) => `bis ${day}`,
+    makeLink: "Link erstellen",
+    address: "Adresse",
+    once: "Kopier sie jetzt. Sie wird nicht noch einmal gezeigt.",
+    local: "Diese Adresse geht nur auf diesem Rechner. Richte den Cluster zuerst für andere Geräte ein.",
+    end: "Widerrufen",
+    nameMissing: "Gib einen Namen an, damit du es später wiedererkennst.",
+    feeds: "Kalender-Abo",
+    feedsHelp:
+      "Zeigt deine offenen Aufgaben in Google Kalender, Outlook oder Apple Kalender. Füg die Adresse dort als Abo hinzu („Per URL“). Wer sie hat, kann die Titel lesen.",
+    feedsLate:
+      "Google und Outlook.com holen es aus dem Internet, bis zu einen Tag später. Läuft todod nur im Heimnetz, erreichen sie es nicht.",
+    calendar: "Name des Kalenders",
+    todos: "Aufgaben",
+    all: "alle",
+    mine: "mir zugewiesen",
+    noLists: "seine Listen gibt es nicht mehr",
+    makeFeed: "Abo erstellen",
+  },
+);
+
+/** A link or a feed, as the node lists it. */
+interface Secret {
+  id: string;
+  name: string;
+  notes?: boolean;
+  ends?: string;
+  lists?: string[];
+  filter?: string;
+}
+
+interface Editor {
+  path: string;
+  name: HTMLInputElement;
+  fields: Child[];
+  button: string;
+  options(): object;
+  about(item: Secret): (string | false | undefined)[];
+}
+
+/** editor lists, makes and revokes the links or feeds below a path. */
+function editor({ path, name, fields, button, options, about }: Editor): HTMLElement[] {
+  const [all, made] = [signal<Secret[]>([]), signal<{ id: string; link: string } | undefined>(undefined)];
+  const job = task();
+  const load = async () => {
+    const { links, feeds } = await requestWithCookie<{ links?: Secret[]; feeds?: Secret[] }>("GET", path);
+    all.set(links ?? feeds ?? []);
+  };
+  const make = async () => {
+    if (!name.value.trim()) throw text.nameMissing;
+    made.set(await requestWithCookie("POST", path, { name: name.value.trim(), ...options() }));
+    name.value = "";
+    await load();
+  };
+  const end = async ({ id }: Secret) => {
+    await requestWithCookie("DELETE", `${path}/${id}`);
+    if (made()?.id === id) made.set(undefined);
+    await load();
+  };
+  const rows = h("ul", { class: "secrets" });
+  const row = (item: Secret) => {
+    const revoke = h(
+      "button",
+      { class: "link", "aria-label": `${text.end}: ${item.name}`, onclick: () => job.run(() => end(item)) },
+      text.end,
+    );
+    const facts = h("small", {}, about(item).filter(Boolean).join(", "));
+    return { node: h("li", {}, h("div", {}, h("span", { dir: "auto" }, item.name), facts), revoke), update() {} };
+  };
+  each(rows, all, (item) => item.id, row);
+  const shown = h("div", { class: "stack made", role: "status" });
+  const link = () => made()?.link ?? "";
+  renderKeyed(shown, link, () =>
+    link()
+      ? [
+          h(
+            "div",
+            { class: "note" },
+            copyable(text.address, link()),
+            h("small", {}, text.once, isLocal(link()) && ` ${text.local}`),
+          ),
+        ]
+      : [],
+  );
+  const first = task();
+  void first.run(load);
+  const form = h(
+    "form",
+    { class: "stack", onsubmit: submitTo(job, make) },
+    ...fields,
+    job.error,
+    h("button", { class: "button" }, button),
+  );
+  return [rows, first.error, shown, form];
+}
+
+const nameField = () => h("input", { name: "secret-name", maxlength: 50, autocomplete: "off" });
+
+/** linksDialog opens the dialog for the links to one of the user's own lists. */
+export function linksDialog(list: string): void {
+  const [name, notes] = [nameField(), h("input", { type: "checkbox", name: "notes" })];
+  const days = choice("days", Object.entries(text.days), "30");
+  const parts = editor({
+    path: `/v1/lists/${encodeURIComponent(list)}/links`,
+    name,
+    fields: [
+      h("div", { class: "line" }, labelled(text.whose, name), labelled(text.lasts, days)),
+      h("label", { class: "check" }, notes, text.notes),
+    ],
+    button: text.makeLink,
+    options: () => ({ days: Number(days.value), notes: notes.checked }),
+    about: (link) => [link.ends && text.until(fullDay(dayAt(link.ends))), link.notes && text.withNotes],
+  });
+  const title = text.links(listTitle(list));
+  const body = h("div", { class: "settings controls" }, h("p", { class: "soft" }, text.linksHelp), ...parts);
+  const box = dialog(
+    title,
+    h("h2", { dir: "auto" }, title),
+    body,
+    h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close)),
+  );
+}
+
+export function feedSection(): HTMLElement {
+  const name = nameField();
+  const titles = () =>
+    orderedLists().map((l): [string, string] => [l.name, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")]);
+  const list = choice("feed-list", [["", t.AllLists], ...titles()], "");
+  const saved = preferences().filters.map((f): [string, string] => [f.filter, f.name]);
+  const filters: [string, string][] = [
+    ["", text.all],
+    ...(signedInAs() ? [["assignee:me", text.mine] as [string, string]] : []),
+    ...saved,
+  ];
+  const filter = choice("feed-filter", filters, "");
+  const parts = editor({
+    path: "/v1/feeds",
+    name,
+    fields: [
+      h("div", { class: "line" }, labelled(text.calendar, name), labelled(t.list, list), labelled(text.todos, filter)),
+    ],
+    button: text.makeFeed,
+    options: () => ({ lists: list.value ? [list.value] : undefined, filter: filter.value || undefined }),
+    about: (feed) => [
+      feed.lists ? feed.lists.map(listTitle).join(", ") || text.noLists : t.AllLists,
+      feed.filter && (new Map(filters).get(feed.filter) ?? feed.filter),
+    ],
+  });
+  return section(text.feeds, h("p", { class: "soft" }, text.feedsHelp), h("small", {}, text.feedsLate), ...parts);
+}

@@ -1,0 +1,17 @@
+// The buttons of a list's dialog that open rarely used dialogs.
+
+import { toast } from "../toast.ts";
+import { h } from "../view.ts";
+import { texts } from "./texts.ts";
+
+const button = (name: string, text: string, open: () => Promise<void>): HTMLElement =>
+  h("button", { type: "button", name, onclick: () => open().catch((error) => toast(String(error))) }, text);
+
+export const listButtons = (list: string): HTMLElement[] => [
+  button("links", texts("Read-only links …", "Links zum Lesen …"), async () =>
+    (await import("../screens/public_links.ts")).linksDialog(list),
+  ),
+  button("settings", texts("Time zone, archive …", "Zeitzone, Archiv …"), async () =>
+    (await import("../screens/list_settings.ts")).listSettings(list),
+  ),
+];
