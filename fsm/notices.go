@@ -144,8 +144,11 @@ func (a *actor) getsNotice(x *Notice) bool {
 		return false
 	}
 	e, there := a.rows.entry(x.num, x.ID)
-	if x.What == NoticeDone {
+	switch x.What {
+	case NoticeDone:
 		return !there || e.More.Get().Completed != 0
+	case NoticeAssigned:
+		return e.More.Get().Assignee == a.id
 	}
 	return there
 }

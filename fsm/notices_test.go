@@ -155,6 +155,7 @@ func TestChangesWithoutNotices(t *testing.T) {
 		t.Errorf("queued %+v", waiting)
 	}
 	n.do(as("ann", addOp("l", "a present for eve")), as("ann", todo.Op{Kind: todo.Move, List: "l", ID: 4, To: "private"}))
+	n.do(as("ann", assignTo("l", 1, "bob")), as("ann", assignTo("l", 1, "ann")))
 	n.do(as("ann", patchDone("l", 1)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 1, Fields: todo.Fields{Set: todo.FieldDone}}))
 	n.wantSent(pastWindow, "")
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// While a node of release 0.1.0 is a member, assignees, turns and sections are refused and everything else works. After the upgrade,
-// the writers of that release keep them.
+// While a node of release 0.1.0 is a member, assignees, turns, sections, notices and snoozes are refused and everything else works.
+// After the upgrade, the writers of that release keep them.
 func TestFieldsOfVersion2(t *testing.T) {
 	t.Parallel()
 	u := &upgrade{t: t, nodes: start(t, format1, 2)}
@@ -32,6 +32,9 @@ func TestFieldsOfVersion2(t *testing.T) {
 			{"POST", "/v1/lists/home/bulk", `{"filter":"open","op":"patch","assignee":"bob"}`},
 			{"PATCH", "/v1/lists/home", `{"sections":["Outside"],"view":"board"}`},
 			{"PATCH", "/v1/lists/home/sections/Outside", `{"name":"Garden"}`}, {"DELETE", "/v1/lists/home/sections/Outside"},
+			{"PUT", bins + "/snooze", `{"until":"2430-01-07T09:00:00Z"}`}, {"PUT", "/v1/lists/home/notify", `{"on":["done"]}`},
+			{"PATCH", "/v1/preferences", `{"summary_at":"07:00"}`}, {"PUT", "/v1/reminders/targets/any/notices"},
+			{"POST", "/v1/reminders/targets", `{"kind":"webhook","address":"http://` + old.HTTP + `/hook","notices":true}`},
 		} {
 			status, answer := 0, ""
 			waitFor(t, "an answer", func() bool { status, answer = ann.try(upgraded, r[0], r[1], r[2]); return !unavailable(status) })
@@ -40,6 +43,7 @@ func TestFieldsOfVersion2(t *testing.T) {
 			}
 		}
 		wantIn(t, ann.run(4, current, "todo", "edit", "home", "1", "--assignee", "bob"), "upgrade")
+		wantIn(t, ann.run(4, current, "todo", "snooze", "home", "1"), "upgrade")
 		ann.call(upgraded, "PUT", bins, `{`+plain+`,"notes":"`+leader.ID+`"}`)
 		wantIn(t, ann.call(upgraded, "POST", "/v1/lists/"+leader.ID+"/import?format=json", `{"format":"todod","entries":[{`+plain+`,`+kept+`}]}`), `"added":1`, "upgrade")
 		wantIn(t, ann.call(upgraded, "GET", "/v1/lists/home/activity", ""), `"by":"ann"`)

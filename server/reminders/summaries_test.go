@@ -85,7 +85,8 @@ func TestDailySummary(t *testing.T) {
 // In 2000, the clocks of Berlin went from 2:00 to 3:00 on 26 March.
 func TestSummaryWithoutAccountsWhenClocksChange(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		time.Sleep(time.Until(time.Date(2000, 3, 24, 12, 0, 0, 0, time.UTC)))
+		c.skew.Store(int64(time.Until(time.Date(2000, 3, 24, 0, 0, 0, 0, time.UTC)))) // so day 03 of the attempts is 26 March
+		time.Sleep(12 * time.Hour)
 		c.upgrade()
 		c.do(dueOn("l", "a", "2000-03-01", todo.More{}))
 		c.lead()
@@ -94,7 +95,7 @@ func TestSummaryWithoutAccountsWhenClocksChange(t *testing.T) {
 		time.Sleep(72 * time.Hour)
 		c.asPerson("", fsm.Preference{Name: fsm.SummaryAt})
 		time.Sleep(24 * time.Hour)
-		expect(t, "summaries", c.delivered(), "25T01:30:00 t overdue l:a\n26T01:30:00 t overdue l:a\n27T00:30:00 t overdue l:a")
+		expect(t, "summaries", c.delivered(), "02T01:30:00 t overdue l:a\n03T01:30:00 t overdue l:a\n04T00:30:00 t overdue l:a")
 	})
 }
 

@@ -62,7 +62,7 @@ func TestNoticesAndSnoozes(t *testing.T) {
 	eve.visit("/list/ann%2Fhome/1")
 	eve.waitText(".later", "Remind me in an hour")
 	eve.click(".later button")
-	eve.waitText(".later", "End the snooze until")
+	eve.waitText(".later", "Cancel reminder")
 	waitFor(t, "true", snoozed)
 	eve.checkLook(axe, "snoozed")
 	eve.click(".later button + button")

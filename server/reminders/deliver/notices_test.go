@@ -3,6 +3,8 @@ package deliver
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -29,6 +31,18 @@ func TestBodiesOfNoticesAndSummaries(t *testing.T) {
 		if err := courier(true).Send(t.Context(), &fsm.Target{Kind: Webhook, Address: s.URL, Secret: NewSecret()}, m); err != nil || !strings.HasPrefix(last.body, want) {
 			t.Errorf("got %s, want %s: %v", last.body, want, err)
 		}
+	}
+}
+
+func TestMailOfASummary(t *testing.T) {
+	box := newMailbox(t)
+	box.Address = func() string { return "https://todo.example.org" }
+	to := &fsm.Target{Kind: Mail, Address: "a@example.org", Secret: box.hosts.Replace("smtps://ann:two%20words@IMPLICIT")}
+	err := box.Send(t.Context(), to, summary)
+	text, _ := os.ReadFile(filepath.Join(box.dir, to.Address))
+	const want = "Tue 4 Mar: 3 to do\nDentist (09:00, home)\nRent (overdue since Sat 1 Mar, home)\nhttps://todo.example.org\nand 1 more\n"
+	if err != nil || !strings.HasSuffix(string(text), want) {
+		t.Errorf("got %q: %v", text, err)
 	}
 }
 

@@ -11,8 +11,8 @@ export interface Snooze {
 }
 
 export const snoozeTexts = texts(
-  { snooze: "Remind me in an hour", tomorrow: "Move to tomorrow", end: "End the snooze until" },
-  { snooze: "In einer Stunde erinnern", tomorrow: "Auf morgen verschieben", end: "Doch nicht erinnern:" },
+  { snooze: "Remind me in an hour", tomorrow: "Move to tomorrow", end: "Cancel reminder" },
+  { snooze: "In einer Stunde erinnern", tomorrow: "Auf morgen verschieben", end: "Doch nicht erinnern" },
 );
 
 export const snoozes = signal<Snooze[]>([]);

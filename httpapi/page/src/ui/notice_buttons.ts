@@ -21,7 +21,7 @@ export function laterButtons(e: () => Entry): HTMLElement {
     "div",
     { class: "buttons later", hidden: () => e().done || e().id <= 0 },
     h("button", { onclick: toggle, hidden: () => knownVersion === 1 }, () =>
-      until() ? `${text.end} ${instantText(until() ?? "")}` : text.snooze,
+      until() ? `${text.end} (${instantText(until() ?? "")})` : text.snooze,
     ),
     h("button", { onclick: postpone, hidden: () => !mayWrite(e().list) || due(e()).day > today() }, text.tomorrow),
   );
