@@ -41,7 +41,11 @@ func (req *request) sendSignIn(which func(*pages.Pages) *pages.Page) error {
 		return &failure{code: api.CodeInternal, cause: all.err}
 	}
 	page := which(&all.en)
-	if strings.HasPrefix(req.r.Header.Get("Accept-Language"), "de") {
+	language := req.r.Header.Get("Accept-Language")
+	if chosen, err := req.r.Cookie("todod-language"); err == nil { // the web page sets it
+		language = chosen.Value
+	}
+	if strings.HasPrefix(language, "de") {
 		page = which(&all.de)
 	}
 	h := req.w.Header()

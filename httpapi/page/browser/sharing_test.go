@@ -62,6 +62,7 @@ func TestShareAList(t *testing.T) {
 	ann.waitRows("Milk")
 
 	ann.click(`header button[aria-label="Edit list"]`)
+	ann.click(sharingButton)
 	ann.waitText(".shares", "Only you.")
 	choose := func(b *tab, label, value string) {
 		b.t.Helper()

@@ -27,7 +27,8 @@ export function filterOf(typed: string): string {
   const phrases = language === "de" ? [...english, ...german] : english;
   const translate = (text: string): string =>
     phrases.reduce(
-      (out, [from, to]) => out.replace(new RegExp(`(?<=^|[\\s()&|!<>=])(?<![+-] *)(?:${from})(?=$|[\\s()&|<>=])`, "gi"), to),
+      (out, [from, to]) =>
+        out.replace(new RegExp(`(?<=^|[\\s()&|!<>=])(?<![+-] *)(?:${from})(?=$|[\\s()&|<>=])`, "gi"), to),
       text,
     );
   return typed

@@ -1,7 +1,7 @@
 // Changes of a schedule from typed text. Only the parts that the text names change.
 
 import { setFields } from "../actions.ts";
-import { addDays, dayText, daysBetween, due, longDay, readClock, timeText, today, zone } from "../dates.ts";
+import { addDays, daysBetween, dayText, due, longDay, readClock, timeText, today, zone } from "../dates.ts";
 import { t } from "../messages.ts";
 import { parseLine } from "../quick.ts";
 import { simpleRepeat } from "../repeat.ts";
@@ -67,7 +67,9 @@ async function readWhen(text: string, e: Entry): Promise<Fields> {
   if (fields) return fields;
   const hasWeekday = t.repeats.days.some((name) => text.toLowerCase().startsWith(name.toLowerCase()));
   const date = hasWeekday && /\d/.test(rest) && (await parse(rest.replace(/^\S+/, ""), {}));
-  throw date && date.parts.some((part) => part.as === "date") ? wrongWeekday(longDay(date.entry.date ?? "")) : t.notADate(text);
+  throw date && date.parts.some((part) => part.as === "date")
+    ? wrongWeekday(longDay(date.entry.date ?? ""))
+    : t.notADate(text);
 }
 
 /** setWhen changes the schedule of to-dos as a text says. It throws a sentence, and then changes none. */

@@ -39,7 +39,9 @@ const cookieLasts = 400 * 86_400; // seconds; the most that browsers allow
 export function screen(): ScreenSpec {
   const selects: [Signal<string>, HTMLSelectElement][] = [];
   const menu = (name: keyof typeof chosen, values: string[], text: (value: string, i: number) => string) => {
-    const options = values.map((value, i) => h("option", { value, selected: value === chosen[name]() }, text(value, i)));
+    const options = values.map((value, i) =>
+      h("option", { value, selected: value === chosen[name]() }, text(value, i)),
+    );
     const select = h("select", { name }, h("option", { value: "" }, words.browser), ...options);
     selects.push([chosen[name], select]);
     return h("label", {}, words[name], select);

@@ -21,5 +21,6 @@ export const screenTable: ScreenRow[] = [
   ["/settings/phone", "phone", texts("Connect a phone", "Telefon verbinden"), () => import("./phone.ts")],
   ["/settings/people", "people", texts("People", "Personen"), () => import("./people.ts"), isAdmin],
   ["/settings/cluster", "nodes", "Cluster", () => import("./cluster.ts"), isAdmin],
+  ["/settings/language", "today", texts("Language and dates", "Sprache und Datum"), () => import("./language.ts")],
   ["/account", "person", () => signedInAs() || texts("Account", "Konto"), () => import("./account.ts"), signedInAs],
 ];

@@ -58,7 +58,11 @@ export function listLinks(): HTMLElement {
           { href: listPath(l.name), "aria-current": on },
           listDot(() => l.name),
           name,
-          h("small", { role: "img", "aria-label": t.shared, title: t.shared, hidden: () => !isShared(l.name) }, icon("person")),
+          h(
+            "small",
+            { role: "img", "aria-label": t.shared, title: t.shared, hidden: () => !isShared(l.name) },
+            icon("person"),
+          ),
           h("b", {}, () => listCounts().get(l.name) ?? 0),
         ),
       );
