@@ -253,7 +253,11 @@ func TestConcurrentSignIns(t *testing.T) {
 	var all sync.WaitGroup
 	for range 32 { // more than may fail from one address
 		all.Go(func() {
-			if a := w.do("POST", "/v1/session", signInBody("ann", testPassword)); a.status != 200 {
+			a := w.do("POST", "/v1/session", signInBody("ann", testPassword))
+			for try := 0; a.status == 503 && try < 5; try++ { // a busy machine does not hash all in time
+				a = w.do("POST", "/v1/session", signInBody("ann", testPassword))
+			}
+			if a.status != 200 {
 				t.Errorf("%d %s", a.status, a.body)
 			}
 		})

@@ -63,7 +63,7 @@ func TestScheduledBackupsRotate(t *testing.T) {
 		}
 		// Files of others in the folder are kept, even if they are named like scheduled backups.
 		by := s.backup("n1")
-		mine := map[string][]byte{"notes.txt": []byte("x"), "todod-n1-20000101T000000Z-3.backup": by, "todod-n1-of-mine.backup": by,
+		mine := map[string][]byte{"notes.txt": []byte("x"), "todod-n1-19991231T000000Z-3.backup": by, "todod-n1-of-mine.backup": by,
 			"todod-n1-20000101T000000Z-9.backup": []byte("no backup"), ".todod-n1-notes.tmp": []byte("x")}
 		copied, err := os.ReadFile(filepath.Join(dir, first[0]))
 		if err != nil {

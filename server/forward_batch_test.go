@@ -12,7 +12,7 @@ import (
 
 // Batches whose answers together exceed the frame size between peers are answered, and the stream to the leader stays open.
 func TestLargeForwardRepliesKeepStreamOpen(t *testing.T) {
-	const entries, batches = 1000, 9
+	const entries, batches = 200, 42 // 0.8 MB each, within the bounds of a command
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
 		s.startCluster(3)
