@@ -16,6 +16,10 @@ func (d *day) sections() {
 	d.sendOK("PATCH", d.path("columns", ""), `{"view":"list"}`)
 	d.sendOK("PATCH", d.path("board", ""), `{"sections":["Next","Now/Soon"],"view":"board"}`)
 	e := d.entry(d.c.AddEntry(ctx, list, api.NewEntry{Title: "Paint", More: api.More{Section: "Now/Soon"}}, api.WriteOptions{}))
+	d.sendOK("PUT", d.path("board", "/entries/1"), `{"title":"Paint","section":"A"}`)
+	d.sendOK("PATCH", d.path("board", "/entries/1"), `{"section":"B"}`)
+	d.sendOK("POST", d.path("board", "/bulk"), `{"filter":"section:B","op":"patch","section":"C"}`)
+	d.sendOK("POST", "/v1/batch", `{"commands":[{"op":"patch","list":"`+list+`","id":1,"section":"Now/Soon"}]}`)
 	l, _, err := d.c.RenameSection(ctx, list, "Now/Soon", "Doing", api.WriteOptions{})
 	d.ok(err)
 	if e = d.entry(d.c.Entry(ctx, list, e.ID, api.ReadOptions{})); e.Section != "Doing" || !slices.Equal(l.SectionNames(), []string{"Next", "Doing"}) {

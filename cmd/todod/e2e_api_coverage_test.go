@@ -61,6 +61,7 @@ func (d *day) remainingSteps() {
 	d.batches()
 	d.trashAndUndo()
 	d.listSettings()
+	d.sections()
 	d.exportAndImport()
 	d.importsOfOtherFiles()
 	d.allLists()

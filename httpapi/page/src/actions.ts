@@ -105,16 +105,18 @@ export function moveAllToToday(overdue: Entry[]): void {
   editEntries(overdue.map((e) => [e, { set: { date: today() } }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
 }
 
-/** moveNextTo moves a to-do before or after target, under the same parent. */
+/** moveNextTo moves a to-do before or after target, under the same parent and in the same section. */
 export function moveNextTo(e: Entry, target: Entry, where: "before" | "after"): void {
   const parent = target.parent ?? 0;
-  const reparent: EntryEdit[] = parent === (e.parent ?? 0) ? [] : [[e, { set: { parent } }]];
+  const section = target.section ?? "";
+  const set = { ...(parent !== (e.parent ?? 0) && { parent }), ...(section !== (e.section ?? "") && { section }) };
+  const reparent: EntryEdit[] = Object.keys(set).length ? [[e, { set }]] : [];
   editEntries([...reparent, [e, { op: "place", place: { [where]: target.id } }]], t.changed(e.title));
 }
 
-/** siblings returns the open to-dos with the same parent as e, in list order. */
+/** siblings returns the open to-dos with the same parent and section as e, in list order. */
 function siblings(e: Entry): Entry[] {
-  return entries().filter((o) => o.list === e.list && !o.done && (o.parent ?? 0) === (e.parent ?? 0) && o.id).sort((a, b) => positionOf(a) - positionOf(b));
+  return entries().filter((o) => o.list === e.list && !o.done && (o.parent ?? 0) === (e.parent ?? 0) && (e.parent || (o.section ?? "") === (e.section ?? "")) && o.id).sort((a, b) => positionOf(a) - positionOf(b));
 }
 
 /** moveBy moves a to-do up or down among its siblings. */

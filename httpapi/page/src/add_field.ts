@@ -19,6 +19,7 @@ import type { Fields, Part, Quick } from "./types.ts";
 interface Options {
   list?: string; // if unset, the user chooses the list
   day?: () => string; // the default date; a function, because it changes at midnight
+  section?: () => string; // of the list
   text?: string;
 }
 
@@ -46,7 +47,7 @@ function joinDateAndTime(parts: Part[]): Part[] {
 
 /** addField returns the quick-add form. */
 export function addField(opt: Options = {}): HTMLElement {
-  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: () => (opt.list ? t.addTo(listTitle(opt.list)) : t.add) });
+  const input = h("input", { class: "draft", enterkeyhint: "done", autocomplete: "off", "aria-label": t.add, placeholder: () => (opt.list ? t.addTo(opt.section?.() || listTitle(opt.list)) : t.add) });
   const dropDraft = keepTyped(input, `add ${opt.list ?? ""}`);
   if (opt.text && !input.value.includes(opt.text)) input.value = `${input.value} ${opt.text}`.trim();
   const marks = h("div", { class: "marks", "aria-hidden": "true" });
@@ -62,7 +63,7 @@ export function addField(opt: Options = {}): HTMLElement {
     const list = opt.list ?? defaultList();
     const known = parsed?.text === input.value ? parsed.quick.entry : {};
     const shown: Fields = { title: text, ...known, date: known.date ?? opt.day?.() };
-    quickAdd({ list, text, literal, shown, day: opt.day?.() });
+    quickAdd({ list, text, literal, shown, day: opt.day?.(), section: opt.section?.() || undefined });
     if (!opt.list) lastUsedList.set(list);
     input.value = "";
     dropDraft();
@@ -120,7 +121,7 @@ export function addField(opt: Options = {}): HTMLElement {
     event.preventDefault(); // the first Backspace only turns the part into plain text
     keepLiteral(part.text);
   });
-  onPastedLines(input, () => ({ list: opt.list ?? defaultList(), day: opt.day?.() }));
+  onPastedLines(input, () => ({ list: opt.list ?? defaultList(), day: opt.day?.(), section: opt.section?.() || undefined }));
   void parse();
   return form;
 }

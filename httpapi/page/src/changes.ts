@@ -12,7 +12,7 @@ import { oldValues } from "./merge.ts";
 import { withDefaultReminder } from "./data/default_reminder.ts";
 import { preferences, renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
-import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
+import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
 import type { Entry, Fields, Item, List, Place, Problem, Quick } from "./types.ts";
 import { zone } from "./dates.ts";
 import { t } from "./messages.ts";
@@ -260,7 +260,7 @@ async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
       const parsed = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, text: typed.text } });
       if (parsed.status === 200 && !(parsed.body as Quick).entry.date) date = typed.day;
     }
-    update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent } });
+    update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent, section: typed.section } });
     if (!c.body) return;
   }
   const reply = await write(c, "POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, c.body);
@@ -270,11 +270,11 @@ async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
   dequeue(c);
 }
 
-async function sendListEdit(c: Change, { op, list, set, as }: ListEdit): Promise<void> {
+async function sendListEdit(c: Change, { op, list, set, as, section }: ListEdit): Promise<void> {
   const path = `/v1/lists/${encodeURIComponent(list)}`;
   const [method, to, body] = {
     add: ["POST", "/v1/lists", { name: list, ...set }] as const,
-    patch: ["PATCH", path, set] as const,
+    patch: !section ? (["PATCH", path, set] as const) : ([section.to ? "PATCH" : "DELETE", `${path}/sections/${encodeURIComponent(section.from)}`, section.to ? { name: section.to } : undefined] as const),
     delete: ["DELETE", path] as const,
     restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
   }[op];
@@ -283,6 +283,7 @@ async function sendListEdit(c: Change, { op, list, set, as }: ListEdit): Promise
   const { name, ...rest } = set ?? {};
   if (reply.status < 300) {
     if (name) void renameInListOrder(list, name);
+    if (section) await Promise.all([readList(list), readLists()]).catch(() => {}); // later edits are merged with the renamed to-dos
     return handleSuccess(c, reply);
   }
   if (await followRename(c, reply)) return;

@@ -5,6 +5,7 @@ import { type Change, blockedChanges, dequeue, findEntry, retry } from "./change
 import { dueText, reminderText } from "./dates.ts";
 import { repeatText } from "./repeat.ts";
 import { t } from "./messages.ts";
+import { sectionTexts } from "./ui/sections.ts";
 import type { Fields } from "./types.ts";
 
 const isLongField = (name: string) => name === "notes" || name === "title";
@@ -18,7 +19,7 @@ function fieldText(name: string, e: Fields): string {
   return Array.isArray(value) ? value.join(" ") : String(value ?? "");
 }
 
-const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, done: t.Done };
+const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, done: t.Done, section: sectionTexts.Section };
 
 function conflictPrompt(c: Change): HTMLElement {
   const box = (title: string, message: string, no: string, yes: string) =>

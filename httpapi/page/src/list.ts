@@ -13,6 +13,7 @@ import { sharesOf } from "./sharing.ts";
 import { secondaryLinks } from "./navigation.ts";
 import { type RowItem, listTitle, rowList } from "./row.ts";
 import { archivedLists } from "./ui/archived_lists.ts";
+import { editSections, listedSections, sectionTexts, sectioned } from "./ui/sections.ts";
 import { listLinks } from "./ui/list_links.ts";
 import { listPath } from "./route.ts";
 import { lists, mayWrite, readList, trashedLists } from "./store.ts";
@@ -34,7 +35,9 @@ function tree(all: Entry[]): RowItem[] {
   return out;
 }
 
-export function listScreen(list: string, by: string): ScreenSpec {
+export function listScreen(list: string, asked: string): ScreenSpec {
+  const usual = lists().get(list)?.view ?? "list";
+  const by = asked || usual;
   const rows = scroller();
   const loading = signal(true);
   void readList(list, by === "done").catch(() => {}).finally(() => loading.set(false));
@@ -47,7 +50,9 @@ export function listScreen(list: string, by: string): ScreenSpec {
   });
   const counts = () => ({ open: inList().filter((e) => !e.done).length, done: Math.max(done().length, (lists().get(list)?.entries ?? 0) - (lists().get(list)?.open ?? 0) + done().filter((s) => s.e.copy).length) });
   const path = listPath(list);
-  const field = addField({ list });
+  const sections = by === "day" || by === "done" ? undefined : sectioned(list, shown, rows, by === "board");
+  const tab = (text: string, name: string) => ({ text, href: name === usual ? path : `${path}?by=${name}`, on: by === name });
+  const field = addField({ list, section: sections?.target });
   effect(() => void (field.hidden = !mayWrite(list)));
   const isTrashed = () => trashedLists().has(list) && !lists().has(list);
   const sharedWithMe = list.includes("/");
@@ -60,16 +65,21 @@ export function listScreen(list: string, by: string): ScreenSpec {
   };
   const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);
   placeholder.append(restoreButton);
-  rows.append(rowList(shown, rows, listTitle(list)), placeholder);
-  if (!by) rows.append(collapsible(rows, t.doneCount, () => counts().done, done, () => void readList(list, true).catch(() => {})));
+  rows.append(sections?.node ?? rowList(shown, rows, listTitle(list)), placeholder);
+  if (by === "list") rows.append(collapsible(rows, t.doneCount, () => counts().done, done, () => void readList(list, true).catch(() => {})));
   return {
     title: () => listTitle(list),
     note: () => t.toDo(counts().open) + (counts().done ? `, ${t.doneCount(counts().done)}` : "") + (shares().length ? `, ${t.sharedWith(shares().join(", "))}` : ""),
-    tabs: [{ text: t.List, href: path, on: !by }, { text: t.byDay, href: path + "?by=day", on: by === "day" }, { text: t.Done, href: path + "?by=done", on: by === "done" }],
-    button: h("button", { class: "icon", "aria-label": t.editList, title: t.editList, hidden: () => !lists().has(list), onclick: () => listDialog(list) }, icon("dots")),
+    tabs: [tab(t.List, "list"), tab(sectionTexts.Board, "board"), tab(t.byDay, "day"), tab(t.Done, "done")],
+    tabsOnPhone: listedSections(list).length > 0 || [usual, by].includes("board"),
+    button: h(
+      "div", { class: "tools-more" },
+      h("button", { class: "icon", "aria-label": sectionTexts.Sections, title: sectionTexts.Sections, hidden: () => !lists().has(list) || !mayWrite(list), onclick: () => editSections(list) }, icon("board")),
+      h("button", { class: "icon", "aria-label": t.editList, title: t.editList, hidden: () => !lists().has(list), onclick: () => listDialog(list) }, icon("dots")),
+    ),
     field,
     rows,
-    order: () => shown().map((s) => s.e),
+    order: () => (sections?.groups().flatMap((group) => group.items) ?? shown()).map((s) => s.e),
   };
 }
 

@@ -21,7 +21,7 @@ import { selectionBar } from "./selection.ts";
 import { signedInAs } from "./session.ts";
 import { type ScreenSpec, renderKeyed, renderScreen, scroller } from "./screen.ts";
 import { sidebar, tabBar } from "./navigation.ts";
-import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, listHandlers, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId } from "./store.ts";
+import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, lists, listHandlers, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId } from "./store.ts";
 import { connected, subscribe } from "./stream.ts";
 import { todayScreen, upcomingScreen } from "./today.ts";
 import { saveSnapshots } from "./data/snapshots.ts";
@@ -57,7 +57,7 @@ function render(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
   const panel = h("div", { class: "panel" });
-  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")}`;
+  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${lists().get(list)?.view === "board"}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
   renderKeyed(sheet, computed(() => screenKey(route())), () => screenOnDemand(route()) ?? renderScreen(screenFor(route())));
   renderKeyed(panel, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));

@@ -15,6 +15,7 @@ export interface Fields {
   repeat_from?: string;
   remind?: string[];
   start?: string;
+  section?: string;
 }
 
 export interface Entry extends Fields {
@@ -40,6 +41,8 @@ export interface List {
   title?: string;
   colour?: string;
   archived?: boolean;
+  sections?: string[];
+  view?: "list" | "board";
   tz?: string;
   shared?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
@@ -50,6 +53,8 @@ export interface List {
 /** The editable fields of a list. */
 export interface ListFields {
   name?: string;
+  sections?: string[];
+  view?: "list" | "board";
   title?: string;
   colour?: string;
   archived?: boolean;

@@ -2,6 +2,7 @@
 
 import { merge } from "../merge.ts";
 import type { Entry, Fields, List, ListFields, Place } from "../types.ts";
+import { renamedSections, type SectionRename } from "./sections.ts";
 
 export const keyOf = (list: string, id: number | string): string => `${list}/${id}`;
 
@@ -28,6 +29,7 @@ export interface QuickAdd {
   shown: Fields; // displayed until the to-do is stored
   day?: string; // the default date
   parent?: number;
+  section?: string;
 }
 
 /** A change to a list itself. */
@@ -36,6 +38,7 @@ export interface ListEdit {
   list: string;
   set?: ListFields;
   as?: string; // the name to restore it under, if its own is taken
+  section?: SectionRename; // of a patch, in place of set
 }
 
 /**
@@ -75,8 +78,18 @@ const drafts = new WeakMap<QuickAdd, Entry>();
 
 /** draftOf returns the placeholder to-do for a typed line. It is cached, so that its row is not rendered again. */
 function draftOf(c: Change, typed: QuickAdd): Entry {
-  const { list, text: title, shown, parent } = typed;
-  const e = drafts.get(typed) ?? { title, done: false, ...shown, parent, list, id: -c.n, rev: 0, uid: uidOf(c) };
+  const { list, text: title, shown, parent, section } = typed;
+  const e = drafts.get(typed) ?? {
+    title,
+    done: false,
+    ...shown,
+    parent,
+    section,
+    list,
+    id: -c.n,
+    rev: 0,
+    uid: uidOf(c),
+  };
   drafts.set(typed, e);
   return e;
 }
@@ -101,6 +114,10 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
     if (c.typed && !uids.has(uidOf(c))) put(draftOf(c, c.typed));
     if (c.whole?.op === "delete") deletedLists.add(c.whole.list);
     if (c.whole?.op === "restore") deletedLists.delete(c.whole.list);
+    const rename = c.whole?.section;
+    for (const [key, e] of rename ? all : []) {
+      if (e.list === c.whole?.list && e.section === rename?.from) all.set(key, { ...e, section: rename?.to });
+    }
     for (const { op, list, id, uid, set, to, as } of c.edits ?? []) {
       const key = uids.get(uid) ?? keyOf(list, id);
       const e = all.get(key);
@@ -138,6 +155,7 @@ export function overlayLists(stored: Map<string, List>, changes: Change[]): Map<
     if (!creates && !(whole && list)) continue;
     if (all === stored) all = new Map(stored);
     const { name: newName, ...set } = whole?.set ?? {};
+    if (whole?.section) set.sections = renamedSections(list?.sections ?? [], whole.section);
     const title = set.title || newName || list?.title;
     if (whole?.op === "delete") all.delete(name);
     else all.set(name, { entries: 0, open: 0, rev: 0, ...list, ...set, name, title });
@@ -189,7 +207,12 @@ export function withIds(c: Change, ids: Map<number | undefined, number>): Change
         (/^(id|parent|before|after)$/.test(name) && ids.get(value)) || value,
       ]),
     ) as T);
-  const edits = c.edits?.map((e) => ({ ...replace(e), set: replace(e.set), old: replace(e.old), place: replace(e.place) }));
+  const edits = c.edits?.map((e) => ({
+    ...replace(e),
+    set: replace(e.set),
+    old: replace(e.old),
+    place: replace(e.place),
+  }));
   return { ...c, typed: replace(c.typed), edits };
 }
 

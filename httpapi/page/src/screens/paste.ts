@@ -19,6 +19,7 @@ export interface PasteTarget {
   list: string;
   day?: string; // the default date
   parent?: Entry;
+  section?: string;
 }
 
 const maxLines = 1000; // one batch, so that one Undo takes all back
@@ -82,7 +83,7 @@ function previewRow(line: PastedLine, readAll: () => boolean) {
 const levelOf = (e?: Entry): number => (e ? 1 + levelOf(e.parent ? findEntry(e.list, e.parent) : undefined) : 0);
 
 /** previewLines shows the to-dos that pasted text would become, and adds them if the user agrees. */
-export async function previewLines(text: string, { list, day, parent }: PasteTarget): Promise<void> {
+export async function previewLines(text: string, { list, day, parent, section }: PasteTarget): Promise<void> {
   const lines = pastedLines(text, Math.max(0, maxLevels - 1 - levelOf(parent)));
   if (lines.length === 0) return;
   if (lines.length > maxLines) return toast(words.tooMany);
@@ -94,7 +95,7 @@ export async function previewLines(text: string, { list, day, parent }: PasteTar
     if (waits()) return;
     box.close();
     const all = rows.map(({ line, fields, done }) => ({
-      ...(line.parent === undefined ? { date: day, parent: parent?.id } : { parent_of: line.parent }),
+      ...(line.parent === undefined ? { date: day, parent: parent?.id, section } : { parent_of: line.parent }),
       ...fields(),
       ...(done.checked && { done: true }),
     }));
@@ -103,7 +104,7 @@ export async function previewLines(text: string, { list, day, parent }: PasteTar
   const title = words.title(lines.length);
   const read = h("input", { type: "checkbox", checked: true, onchange: () => readAll.set(read.checked) });
   const add = h("button", { class: "main", "aria-disabled": () => String(waits()) }, title);
-  const place = [parent?.title ?? listTitle(list), isShared(list) && t.shared, day && fullDay(day)];
+  const place = [parent?.title ?? listTitle(list), section, isShared(list) && t.shared, day && fullDay(day)];
   const form = h(
     "form",
     { class: "paste", onsubmit },

@@ -1,0 +1,220 @@
+package browser_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/localnode"
+)
+
+// waitSections waits until the page shows sections, each as NAME:TITLE,TITLE.
+func (b *tab) waitSections(want string) {
+	b.t.Helper()
+	waitFor(b.t, want, func() string {
+		return b.eval(`[...document.querySelectorAll(".sections section")].filter(s => s.checkVisibility()).map(s =>
+			s.dataset.section + ":" + [...s.querySelectorAll(".content > a")].map(a => a.textContent)).join(" ")`)
+	})
+}
+
+// storedSections returns the view and the sections of a list, and its to-dos as TITLE:SECTION.
+func storedSections(t testing.TB, node *localnode.Node, list string) func() string {
+	return func() string {
+		l := call(t, node, "GET", "/v1/lists/"+list, nil)
+		out := fmt.Sprintf("%v%v", l["view"], l["sections"])
+		for _, e := range call(t, node, "GET", "/v1/lists/"+list+"/entries?sort=order", nil)["entries"].([]any) {
+			out += fmt.Sprintf(" %v:%v", e.(map[string]any)["title"], e.(map[string]any)["section"])
+		}
+		return strings.ReplaceAll(out, "<nil>", "")
+	}
+}
+
+func cardOf(list string, id int) string { return fmt.Sprintf(`li.row[data-key="%s/%d"]`, list, id) }
+
+func (b *tab) mouseAt(kind input.DispatchMouseEventType, x, y float64) {
+	b.t.Helper()
+	devTools(b, input.DispatchMouseEvent, input.DispatchMouseEventParams{Type: kind, X: x, Y: y, Button: input.MouseButtonLeft, ClickCount: 1})
+}
+
+// holdOver drags an element by mouse to dy pixels below the centre of another, and returns the function that releases it.
+func (b *tab) holdOver(from, to string, dy float64) (release func()) {
+	b.t.Helper()
+	x, y := b.centre(from)
+	toX, toY := b.centre(to)
+	b.mouseAt(input.DispatchMouseEventTypeMouseMoved, x, y)
+	b.mouseAt(input.DispatchMouseEventTypeMousePressed, x, y)
+	b.mouseAt(input.DispatchMouseEventTypeMouseMoved, x+8, y+8)
+	b.mouseAt(input.DispatchMouseEventTypeMouseMoved, toX, toY+dy)
+	b.wait(`document.querySelector(".section-drop")`)
+	return func() { b.mouseAt(input.DispatchMouseEventTypeMouseReleased, toX, toY+dy) }
+}
+
+func (b *tab) fingerAt(kind input.DispatchTouchEventType, xy ...float64) {
+	b.t.Helper()
+	points := []*input.TouchPoint{}
+	if xy != nil {
+		points = append(points, &input.TouchPoint{X: xy[0], Y: xy[1]})
+	}
+	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
+}
+
+// checkSectionsLook runs axe-core at both sizes. A board scrolls sideways on purpose.
+func (b *tab) checkSectionsLook(axe, name string) {
+	b.t.Helper()
+	for i, colours := range []string{"dark", "light", "light", "dark"} {
+		if i > 1 && os.Getenv("PICTURES") == "" {
+			break
+		}
+		width := []int64{390, 1280}[i%2]
+		b.size(width, []int64{844, 800}[i%2], colours)
+		b.saveScreenshot(fmt.Sprintf("%s-%d-%s", name, width, colours))
+		got := b.violations(axe)
+		if width < 400 {
+			got += strings.TrimSuffix(b.eval(layoutProblemsJS), map[string]string{"board": "it scrolls sideways"}[name])
+		}
+		if got != "" {
+			b.t.Errorf("%s, %d wide, %s: %s", name, width, colours, got)
+		}
+	}
+}
+
+const sectionsButton = `header button[aria-label="Sections"]`
+
+func TestSections(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 1)
+	node, axe := nodes[0], axeCore(t)
+	tabs := withAccounts(t, nodes)
+	b := tabs["eve"]
+	step := func(name string, run func(t *testing.T)) {
+		t.Run(name, func(sub *testing.T) {
+			b.t = sub
+			defer func() { b.t = t }()
+			run(sub)
+		})
+	}
+	// newBoard makes a list with the to-dos 1 to 5. Number 3 is a subtask, and the list does not know the section of number 5.
+	newBoard := func(t *testing.T, list, view string) func() string {
+		call(t, node, "POST", "/v1/lists", map[string]any{"name": list, "sections": []string{"Next", "Doing", "Waiting"}, "view": view})
+		for _, e := range []map[string]any{{"title": "Sand", "section": "Next", "date": day(1), "priority": 1, "tags": []string{"hall"}, "notes": "Grit 120"},
+			{"title": "Paint", "section": "Next"}, {"title": "Tape", "parent": 2}, {"title": "Wire", "section": "Doing"}, {"title": "Roof", "section": "<b>Some day"}} {
+			call(t, node, "POST", "/v1/lists/"+list+"/entries", e)
+		}
+		b.visit("/list/" + list)
+		b.waitSections("Next:Sand,Paint,Tape Doing:Wire Waiting: <b>Some day:Roof")
+		return storedSections(t, node, list)
+	}
+
+	step("a plain list gets sections, also offline", func(t *testing.T) {
+		add(t, node, "shop", "Soap")
+		stored := storedSections(t, node, "shop")
+		b.visit("/list/shop")
+		b.click(sectionsButton)
+		b.wait(`document.activeElement.matches("dialog form input")`)
+		b.keys("Fruit" + kb.Enter + "Dairy" + kb.Enter + "Dairy" + kb.Enter)
+		b.waitText("dialog [role=alert]", "already")
+		b.click(`dialog [aria-label="Move Dairy up"]`)
+		waitFor(t, "[Dairy Fruit] Soap:", stored)
+		b.checkSectionsLook(axe, "dialog")
+		b.keys(kb.Escape)
+
+		b.setOffline(true)
+		b.click(`[aria-label="Add to Dairy"]`)
+		b.keys("Milk" + kb.Enter)
+		b.waitSections(":Soap Dairy:Milk Fruit:")
+		b.click(sectionsButton)
+		b.click(`dialog [aria-label="Name of Dairy"]`)
+		b.keys(kb.End + "/Eggs" + kb.Enter + kb.Escape)
+		b.waitSections(":Soap Dairy/Eggs:Milk Fruit:")
+		b.eval(`document.querySelector('[aria-label="Milk"]').focus()`)
+		b.keys("L")
+		b.waitSections(":Soap Dairy/Eggs: Fruit:Milk")
+		b.setOffline(false)
+		waitFor(t, "[Dairy/Eggs Fruit] Soap: Milk:Fruit", stored)
+
+		b.click(sectionsButton)
+		b.click(`dialog [aria-label="Delete Fruit"]`)
+		waitFor(t, "[Dairy/Eggs] Soap: Milk:", stored)
+		b.click("dialog [role=status] button")
+		b.click("dialog .check input")
+		waitFor(t, "board[Dairy/Eggs Fruit] Soap: Milk:Fruit", stored)
+		b.keys(kb.Escape)
+		b.wait(`document.querySelector(".rows.board")`)
+		b.waitSections(":Soap Dairy/Eggs: Fruit:Milk")
+	})
+
+	step("headings", func(t *testing.T) {
+		stored := newBoard(t, "flat", "list")
+		b.waitText(".sections section:last-child h2", "<b>Some day")
+		b.checkSectionsLook(axe, "headings")
+		b.holdOver(cardOf("flat", 1)+" .grip", cardOf("flat", 4), 8)()
+		waitFor(t, "[Next Doing Waiting] Paint:Next Tape: Wire:Doing Sand:Doing Roof:<b>Some day", stored)
+	})
+
+	step("a board by mouse", func(t *testing.T) {
+		stored := newBoard(t, "mouse", "board")
+		b.checkSectionsLook(axe, "board")
+		release := b.holdOver(cardOf("mouse", 1), `[data-section="Waiting"]`, 0)
+		b.saveScreenshot("dragging")
+		b.keys(kb.Escape)
+		release()
+		b.holdOver(cardOf("mouse", 2), `[data-section="Waiting"]`, 0)()
+		b.waitSections("Next:Sand Doing:Wire Waiting:Paint,Tape <b>Some day:Roof")
+		b.holdOver(cardOf("mouse", 1), cardOf("mouse", 3), -4)() // between a card and its subtask
+		waitFor(t, "board[Next Doing Waiting] Paint:Waiting Sand:Waiting Tape: Wire:Doing Roof:<b>Some day", stored)
+		b.waitSections("Next: Doing:Wire Waiting:Paint,Tape,Sand <b>Some day:Roof")
+		b.wait(`!document.querySelector("aside")`)
+		b.keys("u") // one drag is one change
+		waitFor(t, "board[Next Doing Waiting] Sand:Next Paint:Waiting Tape: Wire:Doing Roof:<b>Some day", stored)
+		call(t, node, "PATCH", "/v1/lists/mouse/sections/Doing", map[string]string{"name": "Now"})
+		b.waitSections("Next:Sand Now:Wire Waiting:Paint,Tape <b>Some day:Roof")
+		b.click(cardOf("mouse", 4))
+		b.wait(`document.querySelector("aside .title")?.value === "Wire"`)
+		b.keys(kb.Escape)
+		b.click(`header nav a`)
+		b.wait(`document.querySelector(".sections") && !document.querySelector(".rows.board")`)
+	})
+
+	step("a board by keyboard", func(t *testing.T) {
+		stored := newBoard(t, "keys", "board")
+		b.keys("jL")
+		b.waitSections("Next:Paint,Tape Doing:Sand,Wire Waiting: <b>Some day:Roof")
+		b.keys("JJ" + kb.ArrowLeft)
+		b.wait(`document.activeElement.ariaLabel === "Tape"`)
+		b.keys("H")
+		waitFor(t, "board[Next Doing Waiting] Paint: Tape: Wire:Doing Sand:Doing Roof:<b>Some day", stored)
+		b.wait(`document.activeElement.ariaLabel === "Tape"`)
+		b.keys("ll")
+		b.wait(`document.activeElement.ariaLabel === "Roof"`)
+	})
+
+	step("a reader moves nothing", func(t *testing.T) {
+		b.eval(`fetch("/v1/lists/keys/shares/ann", {method: "PUT", headers: {"Content-Type": "application/json"}, body: '{"may":"read"}'})`)
+		ann := tabs["ann"]
+		ann.t = t
+		ann.visit("/list/eve%2Fkeys")
+		const want = ":Paint,Tape Next: Doing:Wire,Sand Waiting: <b>Some day:Roof"
+		ann.waitSections(want)
+		ann.keys("jL")
+		ann.waitSections(want)
+		ann.wait(`![...document.querySelectorAll('.rows button, ` + sectionsButton + `')].some(e => e.checkVisibility())`)
+	})
+
+	step("a board by finger", func(t *testing.T) {
+		b.size(390, 844, "light")
+		devTools(b, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true})
+		stored := newBoard(t, "finger", "board")
+		x, y := b.centre(cardOf("finger", 1) + " .grip")
+		b.fingerAt(input.DispatchTouchEventTypeTouchStart, x, y)
+		b.fingerAt(input.DispatchTouchEventTypeTouchMove, x, y+40)
+		b.fingerAt(input.DispatchTouchEventTypeTouchMove, 380, y+200) // the edge scrolls the board to its end
+		b.wait(`(rows => rows.scrollLeft + rows.clientWidth > rows.scrollWidth - 2)(document.querySelector(".rows"))`)
+		b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+		waitFor(t, "board[Next Doing Waiting] Paint:Next Tape: Wire:Doing Roof:<b>Some day Sand:<b>Some day", stored)
+	})
+}

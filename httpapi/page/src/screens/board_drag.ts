@@ -1,0 +1,134 @@
+// Dragging to-dos within and between sections. A finger holds the grip. A mouse may hold a card anywhere.
+
+import { moveNextTo, setFields } from "../actions.ts";
+import { rowKey } from "../changes.ts";
+import type { RowItem } from "../row.ts";
+import { mayWrite } from "../store.ts";
+import type { Entry } from "../types.ts";
+import type { Sectioned } from "../ui/sections.ts";
+import { h } from "../view.ts";
+
+const threshold = 5; // px; a shorter move is a click
+const scrollMargin = 40; // px; dragging this close to an edge scrolls
+const scrollStep = 10; // px for each frame
+
+/** Drop is where a dragged to-do would land. Without a neighbour, the section has no other to-do. */
+interface Drop {
+  section: HTMLElement;
+  top: number; // of the line that shows it, in the viewport
+  neighbour?: Entry;
+  before?: boolean;
+}
+
+const itemsOf = (view: Sectioned): RowItem[] => view.groups().flatMap((group) => group.items);
+
+/** subtree returns a to-do with the subtasks that follow it. */
+function subtree(items: RowItem[], key: string): RowItem[] {
+  const from = items.findIndex(({ e }) => rowKey(e) === key);
+  if (from < 0) return [];
+  const end = items.findIndex(({ depth = 0 }, at) => at > from && depth <= (items[from].depth ?? 0));
+  return items.slice(from, end < 0 ? undefined : end);
+}
+
+function sectionAt(view: Sectioned, x: number, y: number): HTMLElement | undefined {
+  const all = [...view.node.querySelectorAll<HTMLElement>("section")].filter((section) => section.offsetHeight > 0);
+  const reaches = (box: DOMRect): boolean => (view.board ? x < box.right : y < box.bottom);
+  return all.find((section) => reaches(section.getBoundingClientRect())) ?? all.at(-1);
+}
+
+function dropAt(view: Sectioned, key: string, x: number, y: number): Drop | undefined {
+  const items = itemsOf(view);
+  const dragged = subtree(items, key);
+  const section = sectionAt(view, x, y);
+  if (!section || !dragged.length) return undefined;
+  const own = new Set(dragged.map(({ e }) => rowKey(e)));
+  const rows = [...section.querySelectorAll<HTMLElement>("li.row")].filter((row) => !own.has(row.dataset.key ?? ""));
+  const over = rows.find((row) => y < row.getBoundingClientRect().bottom) ?? rows.at(-1);
+  if (!over) return { section, top: (section.querySelector("ul") ?? section).getBoundingClientRect().top };
+  const box = over.getBoundingClientRect();
+  const at = items.findIndex(({ e }) => rowKey(e) === over.dataset.key);
+  const root = items.findLast(({ depth }, index) => index <= at && !depth);
+  const before = y < box.top + box.height / 2;
+  if (!root || !view.board || dragged[0].depth || (before && root === items[at])) {
+    return { section, top: before ? box.top : box.bottom, neighbour: items[at]?.e, before };
+  }
+  // A card never becomes a subtask by dragging: it lands after the other card's subtasks.
+  const block = new Set(subtree(items, rowKey(root.e)).map(({ e }) => rowKey(e)));
+  const last = rows.findLast((row) => block.has(row.dataset.key ?? "")) ?? over;
+  return { section, top: last.getBoundingClientRect().bottom, neighbour: root.e };
+}
+
+function land(e: Entry, { section, neighbour, before }: Drop): void {
+  const name = section.dataset.section ?? "";
+  if (neighbour) moveNextTo(e, neighbour, before ? "before" : "after");
+  else if (e.parent || name !== (e.section ?? "")) setFields([e], { section: name, ...(e.parent && { parent: 0 }) });
+}
+
+function scrollNearEdges(scroller: HTMLElement, x: number, y: number): void {
+  const box = scroller.getBoundingClientRect();
+  const step = (at: number, from: number, to: number): number =>
+    at < from + scrollMargin ? -scrollStep : at > to - scrollMargin ? scrollStep : 0;
+  scroller.scrollBy(step(x, box.left, box.right), step(y, box.top, box.bottom));
+}
+
+/** drag follows a pointer until it is released. Escape cancels. */
+function drag(view: Sectioned, row: HTMLElement, start: PointerEvent): void {
+  const key = row.dataset.key ?? "";
+  const entry = (): Entry | undefined => subtree(itemsOf(view), key)[0]?.e;
+  const line = h("div", { class: "section-drop" });
+  const ghost = h("div", { class: "section-ghost", dir: "auto" }, entry()?.title);
+  const listeners = new AbortController();
+  let { clientX: x, clientY: y } = start;
+  let frame = 0;
+  const draw = (): void => {
+    scrollNearEdges(view.scroller, x, y);
+    const drop = dropAt(view, key, x, y);
+    const box = drop?.section.getBoundingClientRect();
+    line.hidden = !drop;
+    Object.assign(line.style, { left: `${box?.left}px`, width: `${box?.width}px`, top: `${drop?.top}px` });
+    ghost.style.translate = `${Math.min(x, innerWidth - ghost.offsetWidth - 16)}px ${y}px`;
+    frame = requestAnimationFrame(draw);
+  };
+  const move = (event: PointerEvent): void => {
+    if (event.pointerId !== start.pointerId) return;
+    ({ clientX: x, clientY: y } = event);
+    if (frame || Math.hypot(x - start.clientX, y - start.clientY) < threshold) return;
+    view.scroller.setPointerCapture(event.pointerId); // the release is then no click on the to-do
+    view.scroller.classList.add("dragging");
+    row.classList.add("dragged");
+    document.body.append(line, ghost);
+    draw();
+  };
+  const end = (event: Event): void => {
+    if (event instanceof PointerEvent && event.pointerId !== start.pointerId) return;
+    const drop = frame && event.type === "pointerup" && view.node.isConnected && dropAt(view, key, x, y);
+    const e = entry();
+    listeners.abort();
+    cancelAnimationFrame(frame);
+    line.remove();
+    ghost.remove();
+    row.classList.remove("dragged");
+    view.scroller.classList.remove("dragging");
+    if (drop && e) land(e, drop);
+  };
+  const options = { signal: listeners.signal };
+  addEventListener("pointermove", move, options);
+  addEventListener("pointerup", end, options);
+  addEventListener("pointercancel", end, options);
+  addEventListener("keydown", (event) => event.key === "Escape" && end(event), options);
+}
+
+/** dragBetweenSections replaces the dragging of drag.ts, which knows only one list of rows. */
+export function dragBetweenSections(view: Sectioned): void {
+  const onPointerDown = (event: PointerEvent): void => {
+    const target = event.target as Element;
+    const row = target.closest<HTMLElement>("li.row");
+    const card = view.board && event.pointerType === "mouse" && !target.closest(".tick");
+    if (!row || event.button !== 0 || !mayWrite(view.list) || !(card || target.closest(".grip"))) return;
+    if (!card) event.preventDefault();
+    event.stopPropagation();
+    drag(view, row, event);
+  };
+  view.node.addEventListener("pointerdown", onPointerDown, true);
+  view.node.addEventListener("dragstart", (event) => view.board && event.preventDefault()); // the title is a link
+}

@@ -1,0 +1,207 @@
+// The dialog that adds, renames, orders and deletes the sections of a list. Each change is made at once.
+
+import "./sections_dialog.css";
+import { editList, entries, undo } from "../changes.ts";
+import { clusterVersion, knownVersion } from "../client.ts";
+import { problemText } from "../data/problems.ts";
+import { groupBySection } from "../data/sections.ts";
+import { t } from "../messages.ts";
+import { lists } from "../store.ts";
+import { toast } from "../toast.ts";
+import { dialog } from "../ui/dialog.ts";
+import { listedSections, sectionTexts } from "../ui/sections.ts";
+import { texts } from "../ui/texts.ts";
+import { computed, each, flush, h, icon, type Row, scope, signal } from "../view.ts";
+
+const maxSections = 50; // the API's limits
+const maxName = 64; // code points
+
+const words = texts(
+  {
+    name: (name: string): string => `Name of ${name}`,
+    up: (name: string): string => `Move ${name} up`,
+    down: (name: string): string => `Move ${name} down`,
+    remove: (name: string): string => `Delete ${name}`,
+    removed: (name: string): string => `Deleted the section ${name}. Its to-dos stay.`,
+    renamed: (from: string, to: string): string => `Renamed ${from} to ${to}.`,
+    merged: (from: string, to: string): string => `Merged ${from} into ${to}.`,
+    newName: "New section",
+    add: "Add",
+    asBoard: "Open this list as a board, for everybody",
+    exists: "The list has this section already. Choose another name.",
+    badName: `A name has 1 to ${maxName} characters, and is not . or .. alone.`,
+    full: `A list has at most ${maxSections} sections. Delete or merge some first.`,
+    upgrade: "Sections need a newer todod on every node. Ask an admin to upgrade them.",
+  },
+  {
+    name: (name) => `Name von ${name}`,
+    up: (name) => `${name} nach oben`,
+    down: (name) => `${name} nach unten`,
+    remove: (name) => `${name} löschen`,
+    removed: (name) => `Abschnitt ${name} gelöscht. Seine Aufgaben bleiben.`,
+    renamed: (from, to) => `${from} heißt jetzt ${to}.`,
+    merged: (from, to) => `${from} wurde mit ${to} zusammengelegt.`,
+    newName: "Neuer Abschnitt",
+    add: "Hinzufügen",
+    asBoard: "Diese Liste als Board öffnen, für alle",
+    exists: "Diesen Abschnitt gibt es schon. Wähle einen anderen Namen.",
+    badName: `Ein Name hat 1 bis ${maxName} Zeichen und ist nicht nur . oder ..`,
+    full: `Eine Liste hat höchstens ${maxSections} Abschnitte. Lösche zuerst einige oder lege sie zusammen.`,
+    upgrade: "Abschnitte brauchen ein neueres todod auf allen Knoten. Bitte einen Admin um das Update.",
+  },
+);
+
+/** nameOf returns a typed text as the cluster would store it, or "" if it is no valid name. */
+function nameOf(text: string): string {
+  const name = text
+    .replace(/[\s\p{Cc}]+/gu, " ")
+    .trim()
+    .normalize();
+  return [...name].length > maxName || name === "." || name === ".." ? "" : name;
+}
+
+/** Editor is the state of the dialog. */
+interface Editor {
+  list: string;
+  names(): string[]; // the listed sections, then those that only to-dos name
+  refuse(text: string): void;
+  report(text: string): void; // of a change that can be undone
+}
+
+function setOrder({ list }: Editor, names: string[]): void {
+  editList({ op: "patch", list, set: { sections: names.slice(0, maxSections) } }, t.changed(sectionTexts.Sections));
+}
+
+function rename(editor: Editor, from: string, to: string): void {
+  const says = !to ? words.removed(from) : (editor.names().includes(to) ? words.merged : words.renamed)(from, to);
+  editList({ op: "patch", list: editor.list, section: { from, to } }, says);
+  editor.report(says);
+}
+
+/** sectionRow returns the controls of the section at an index. Rows are keyed by index, so a rename keeps the focus. */
+function sectionRow(editor: Editor, at: number): Row<number> {
+  const name = (): string => editor.names()[at] ?? "";
+  let from = ""; // the name when typing began; others may reorder the sections meanwhile
+  const commit = (): void => {
+    const [old, to] = [from, nameOf(input.value)];
+    if (!old || !editor.names().includes(old)) return;
+    if (!to) {
+      editor.refuse(words.badName);
+      return;
+    }
+    from = "";
+    if (to !== old) rename(editor, old, to);
+    input.value = name();
+  };
+  const input = h("input", {
+    type: "text",
+    dir: "auto",
+    autocomplete: "off",
+    "aria-label": () => words.name(name()),
+    value: (): string => (name() && from ? input.value : name()),
+    oninput: () => {
+      from ||= name();
+    },
+    onchange: commit,
+    onblur: () => {
+      if (input.value === from) from = "";
+    },
+  });
+  const mover = (by: 1 | -1, label: (name: string) => string, arrow: string): HTMLElement => {
+    const other = (): string | undefined => editor.names()[at + by];
+    const onclick = (): void => {
+      const swapped = other();
+      if (!swapped) return;
+      setOrder(
+        editor,
+        editor
+          .names()
+          .with(at, swapped)
+          .with(at + by, name()),
+      );
+      flush();
+      node.parentElement?.children[at + by]?.querySelector<HTMLElement>(`[data-by="${by}"]`)?.focus();
+    };
+    const disabled = (): string => String(!other());
+    return h("button", { "data-by": by, "aria-label": () => label(name()), "aria-disabled": disabled, onclick }, arrow);
+  };
+  const onclick = (event: MouseEvent): unknown => event.detail < 2 && rename(editor, name(), ""); // a double click deletes one
+  const remove = h("button", { "aria-label": () => words.remove(name()), onclick }, icon("trash"));
+  const node = h("li", {}, input, mover(-1, words.up, "↑"), mover(1, words.down, "↓"), remove);
+  return { node, update(): void {} };
+}
+
+function addForm(editor: Editor): HTMLElement {
+  const input = h("input", { type: "text", dir: "auto", "aria-label": words.newName, placeholder: words.newName });
+  const onsubmit = (event: Event): void => {
+    event.preventDefault();
+    const [name, names] = [nameOf(input.value), editor.names()];
+    const problem = !name ? words.badName : names.includes(name) ? words.exists : "";
+    editor.refuse(problem || (names.length >= maxSections ? words.full : ""));
+    if (problem || names.length >= maxSections) return;
+    setOrder(editor, [...names, name]);
+    input.value = "";
+  };
+  return h("form", { onsubmit }, input, h("button", {}, words.add));
+}
+
+function controls(list: string): HTMLElement[] {
+  const [refusal, done] = [signal(""), signal("")];
+  const names = computed(() => {
+    const tops = entries().filter((e) => e.list === list && !e.done && !e.parent);
+    const groups = groupBySection(
+      tops.map((e) => ({ e })),
+      listedSections(list),
+    );
+    return groups.slice(1).map(({ name }) => name);
+  });
+  const show = (refused: string, text: string): void => {
+    refusal.set(refused);
+    done.set(text);
+  };
+  const editor: Editor = { list, names, refuse: (text) => show(text, ""), report: (text) => show("", text) };
+  const rows = h("ul", { onclick: (event) => (event.target as Element).matches("[data-by]") && show("", "") });
+  each(
+    rows,
+    () => [...names().keys()],
+    String,
+    (at) => sectionRow(editor, at),
+  );
+  const setView = (): void => {
+    show("", "");
+    editList({ op: "patch", list, set: { view: board.checked ? "board" : "list" } }, t.changed(sectionTexts.Board));
+  };
+  const board = h("input", { type: "checkbox", checked: () => lists().get(list)?.view === "board", onchange: setView });
+  const onUndo = (): void => {
+    show("", "");
+    undo();
+  };
+  return [
+    rows,
+    addForm(editor),
+    h("p", { class: "late", role: "alert" }, refusal),
+    h(
+      "p",
+      { role: "status" },
+      done,
+      " ",
+      h("button", { class: "link", hidden: () => !done(), onclick: onUndo }, t.Undo),
+    ),
+    h("label", { class: "check" }, board, words.asBoard),
+  ];
+}
+
+/** sectionsDialog opens the dialog, unless the cluster has nodes that do not know sections. */
+export async function sectionsDialog(list: string): Promise<void> {
+  try {
+    if (knownVersion < 2 && !listedSections(list).length && (await clusterVersion()) < 2) return toast(words.upgrade);
+  } catch (error) {
+    return toast(problemText(error));
+  }
+  const [nodes, dispose] = scope(() => controls(list));
+  const close = h("button", { onclick: () => box.close() }, t.Close);
+  const box = dialog(sectionTexts.Sections, h("h2", {}, sectionTexts.Sections), ...nodes, close);
+  box.classList.add("sections-dialog");
+  box.addEventListener("close", dispose);
+  box.querySelector<HTMLElement>("form input")?.focus();
+}
