@@ -131,6 +131,9 @@ func EncodeTodo(cmd *todo.Command) []byte {
 	if cmd.Zone != "" {
 		b = appendBytes(b, cmd.Zone)
 	}
+	if len(cmd.Lists) > 0 {
+		b = appendUvarints(appendUvarints(b, uint64(len(cmd.Lists))), cmd.Lists...)
+	}
 	b = binary.AppendUvarint(b, uint64(len(cmd.Ops)))
 	for i := range cmd.Ops {
 		op := &cmd.Ops[i]
@@ -161,6 +164,7 @@ const (
 	choiceFlag = 2
 	zoneFlag   = 4
 	quietFlag  = 8
+	listsFlag  = 16
 )
 
 func commandFlags(cmd *todo.Command) (f byte) {
@@ -172,6 +176,9 @@ func commandFlags(cmd *todo.Command) (f byte) {
 	}
 	if cmd.Zone != "" {
 		f |= zoneFlag
+	}
+	if len(cmd.Lists) > 0 {
+		f |= listsFlag
 	}
 	if cmd.Quiet {
 		f |= quietFlag
@@ -189,6 +196,11 @@ func DecodeTodo(b []byte) (cmd todo.Command, err error) {
 	}
 	if f&zoneFlag != 0 {
 		cmd.Zone = r.string()
+	}
+	if f&listsFlag != 0 {
+		for range r.count(1) {
+			cmd.Lists = append(cmd.Lists, r.uvarint())
+		}
 	}
 	cmd.Quiet = f&quietFlag != 0
 	r.bad = r.bad || f != commandFlags(&cmd)

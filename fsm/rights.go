@@ -360,7 +360,7 @@ func (a *actor) restrictItem(it *todo.Item, readsList, readsOrigin bool) bool {
 	if it.Kind == todo.Share {
 		person := it.Origin.List
 		if !readsList {
-			it.Kind, it.Origin = todo.DeleteList, todo.Ref{}
+			it.Kind, it.Origin, it.Unshared = todo.DeleteList, todo.Ref{}, true
 		}
 		return readsList || person == a.id
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // bulkParams are the query parameters of a bulk change.
-var bulkParams = []string{"tz"}
+var bulkParams = []string{"tz", "scope"}
 
 // bulk is one change to all entries of a list that a filter finds, applied as one command.
 type bulk struct {

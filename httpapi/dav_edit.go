@@ -18,16 +18,27 @@ func editsEntries(cmd *todo.Command) bool {
 // objectEditor returns the function that keeps calendar objects in agreement with edited fields. With onlyNext it handles only
 // the step to the next occurrence. It is nil below version 2, whose commands cannot carry the result.
 func objectEditor(r *server.Reading, onlyNext bool) propose.Derive {
+	return scopedEditor(r, onlyNext, "")
+}
+
+// scopedEditor is objectEditor for a request that says what new dates of repeating to-dos move.
+func scopedEditor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive {
 	if r.Version() < 2 {
 		return nil
 	}
 	return func(list string, before, after *todo.Entry, next bool) *todo.Entry {
 		m := *after.More.Get()
-		if !next && (onlyNext || m.X == "") || m.X+m.Start == "" {
+		postpones := !next && scope == format.Occurrence && m.Repeat != ""
+		if !postpones && (!next && (onlyNext || m.X == "") || m.X+m.Start == "") {
 			return nil
 		}
 		l, _ := r.List(list)
-		edited := format.EditObject(davEntry(r, &l, before), davEntry(r, &l, after), next, listClock(r, &l))
+		var edited *format.Entry
+		if was, is := davEntry(r, &l, before), davEntry(r, &l, after); next {
+			edited = format.EditObject(was, is, true, listClock(r, &l))
+		} else {
+			edited = format.EditInScope(was, is, scope, listClock(r, &l))
+		}
 		if edited == nil {
 			return nil
 		}

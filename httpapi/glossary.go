@@ -162,6 +162,7 @@ var glossary = plainWords(openapi.Words{
 	"?sort":        {Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
 	"?fields":      {Description: "The fields to send, separated by commas. Default: all.", Examples: []any{"id,title"}},
 	"?tz":          {Description: "The time zone that decides which day is today, by its IANA name. Default: that of the list.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+	"?scope":       {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
 	"?prefix":      {Description: "Only lists whose names begin with this.", MaxLength: todo.MaxListName},
 	"?consistency": {Description: "How fresh the answer must be. linearizable sees every write that was acknowledged before the read began. stale is the node's own copy, always available. auto is linearizable while there is a leader, else stale.", Enum: []any{"linearizable", "stale", "auto"}},
 	"Entry":        {Description: "One to-do. Fields without a value are absent."},
@@ -191,6 +192,8 @@ var glossary = plainWords(openapi.Words{
 
 	// Lists.
 	"name":         {Description: "The name of the list.", MinLength: 1, MaxLength: todo.MaxListName},
+	"List.id":      {Description: "Stays the same when the list is renamed or restored, and is the same for everybody. It is sent only if the request has `Prefer: list-ids`."},
+	"unshared":     {Type: truth, Description: "With delete_list: the list still exists, but is no longer shared with you."},
 	"List.entries": {Description: "How many entries it has."},
 	"open":         {Description: "How many of them are open."},
 	"lists":        {Description: "Lists in the byte order of their names."},

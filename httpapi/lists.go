@@ -31,7 +31,7 @@ var getLists = paged(
 		}
 		page.Lists = make([]api.List, len(lists))
 		for i := range lists {
-			page.Lists[i] = wireList(r.View, &lists[i])
+			page.Lists[i] = req.wireList(r.View, &lists[i])
 		}
 		if more {
 			page.Next = cursor{epoch: r.Epoch(), query: at.query, text: lists[len(lists)-1].Name}.String()
@@ -104,7 +104,7 @@ var getList = view(func(req *request, r *server.Reading) (api.List, error) {
 	if !ok {
 		return api.List{}, noList(r.View, req.list)
 	}
-	return wireList(r.View, &l), req.fresh(true, r.Epoch(), l.Rev)
+	return req.wireList(r.View, &l), req.fresh(true, r.Epoch(), l.Rev)
 })
 
 // postList creates an empty list.
@@ -163,7 +163,7 @@ func (req *request) sendList(status int, name string, rev uint64) error {
 	if status == http.StatusCreated {
 		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(l.Name)}
 	}
-	return req.sendJSON(status, applicationJSON, wireList(r.View, &l))
+	return req.sendJSON(status, applicationJSON, req.wireList(r.View, &l))
 }
 
 // patchOf returns the operation of a patch.

@@ -104,7 +104,8 @@ func (req *request) readPath(res *resource) (err error) {
 			return err
 		}
 	}
-	if res.hasEntry {
+	provisional := strings.HasPrefix(req.vars.id, "-") && strings.HasPrefix(res.path, "/list/") // only the page knows such a to-do
+	if res.hasEntry && !provisional {
 		if req.id, err = strict.Number(req.vars.id); err != nil {
 			return &todo.Invalid{Field: "id", Reason: err.Error()}
 		}

@@ -17,6 +17,7 @@ var (
 	listsParams = []string{"prefix", "deleted", "limit", "cursor", "consistency"}
 	readParams  = []string{"consistency"}
 	doParams    = []string{"tz"}
+	editParams  = []string{"tz", "scope"}
 	dropParams  = []string{"purge"}
 	asParams    = []string{"as"}
 	bookAdding  = []string{"list", "date", "title"}
@@ -92,7 +93,7 @@ var entryRoutes = []route{
 			"A field that is newer than cluster version 1 stays unless you give it.",
 		how: writes | tagged, body: api.NewEntry{Title: "Dentist", Date: "2018-12-20"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
-	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, doParams, about{
+	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, editParams, about{
 		id: "patchEntry", who: writer, does: "Change some fields of an entry",
 		more: "The body is a JSON merge patch (RFC 7396). Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.",
 		how:  writes | tagged, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
@@ -127,7 +128,7 @@ var entryRoutes = []route{
 		how:  reads, gives: api.Search{Rev: 42, Entries: []api.Entry{dentist}}, needs: []string{"q"},
 		words: openapi.Words{"q": {Description: "The words to look for, at most 16.", MinLength: 1, Examples: []any{"oat mil"}}, "list": {Description: "Only entries of this list.", MaxLength: todo.MaxListName}},
 	}},
-	{http.MethodPost, "/v1/batch", postBatch, doParams, about{
+	{http.MethodPost, "/v1/batch", postBatch, editParams, about{
 		id: "batch", who: writer, does: "Apply several commands, all or none", more: "They may change 1,000 entries, subtasks included, and 2 MiB.",
 		how: writes, body: api.Batch{Commands: []api.Command{{Op: "add", List: "bob", EntryPatch: api.EntryPatch{Title: &dentist.Title}}, {Op: "delete", List: "alice", ID: 3}}},
 		gives: api.BatchResult{Rev: 42, Results: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}, {Op: "delete", List: "alice", ID: 3}}},

@@ -225,6 +225,11 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 		}
 		return err
 	}
+	if me.who != anyone {
+		if err := req.checkPerson(); err != nil {
+			return err
+		}
+	}
 	if err := req.authorize(me.who); err != nil {
 		return err
 	}

@@ -129,7 +129,7 @@ func appendInitialData(b []byte, r *server.Reading, list, day string) []byte {
 	all = listsWithin(all, firstBytes)
 	lists := make([]api.List, len(all))
 	for i := range all {
-		lists[i] = wireList(r.View, &all[i])
+		lists[i] = listWithID(r.View, &all[i])
 	}
 	text, _ := json.Marshal(lists) // encoding strings and numbers cannot fail
 	b = append(append(b, text...), `,"preferences":`...)

@@ -10,6 +10,8 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
+	"todod/httpapi/api"
+	"todod/httpapi/format"
 	"todod/server"
 )
 
@@ -17,6 +19,9 @@ import (
 func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	opt := server.WriteOptions{Principal: req.principal}
 	if opt.Key, err = idempotencyKey(req.r.Header); err != nil {
+		return res, err
+	}
+	if cmd.Lists, err = req.expectedLists(); err != nil {
 		return res, err
 	}
 	ctx := req.r.Context()
@@ -76,6 +81,7 @@ func idempotencyKey(h http.Header) (string, error) {
 // enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	reader := req.query.zone()
+	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
 	if err := req.query.err; err != nil {
 		return fsm.Result{}, err
 	}
@@ -94,12 +100,15 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	p := server.Proposal{Level: server.Stale, Principal: req.principal, Work: func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
 		worked := cmd
 		worked.Ops = slices.Clone(cmd.Ops)
+		if scope != "" && r.Version() < 2 {
+			return worked, opt, fail(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
+		}
 		if req.choose != nil {
 			if err := req.choose(ctx, r, &worked); err != nil {
 				return worked, opt, err
 			}
 		}
-		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, objectEditor(r, false))
+		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, scopedEditor(r, false, scope))
 		return worked, opt, err
 	}, Again: func(res *fsm.Result) bool {
 		// Do not retry an operation that is pinned to a rev.

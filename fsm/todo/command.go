@@ -137,15 +137,18 @@ type Command struct {
 	Choice string
 	Zone   string // the sender's time zone, stored in the lists that the command changes; "" for none
 	Quiet  bool   // it causes no notices, as in an import
+	// Lists has the identities of the lists that the sender means. An operation that names another list, or a missing
+	// one, is refused with NoList. nil allows all.
+	Lists []uint64
 
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet and computed values. It
-// reports whether it removed anything.
+// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists and computed
+// values. It reports whether it removed anything.
 func (c Command) AsRequested() (Command, bool) {
-	less := c.Choice != "" || c.Zone != "" || c.Quiet
-	if c.Zone, c.Quiet = "", false; c.Choice != "" {
+	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil
+	if c.Zone, c.Quiet, c.Lists = "", false, nil; c.Choice != "" {
 		c.Ops = nil
 	}
 	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil }) {
@@ -173,6 +176,7 @@ type Item struct {
 	Origin  Ref  // of Move and Copy: the original entry; of PatchList: the former name of the list; of Share: the ID of the person
 	Changed bool // false: the operation changed nothing
 
+	Unshared   bool        // of a DeleteList: the reader only lost their share. Not stored
 	ListChange *ListChange // of a PatchList that changed something
 	Alarm      *Alarm      // of a Ring
 }

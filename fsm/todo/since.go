@@ -18,6 +18,7 @@ type laterPart struct {
 
 // laterParts has a row for each such part. TestEveryPartHasAVersion names a missing one.
 var laterParts = []laterPart{
+	{"Command.Lists", 2, func(c *Command, _ *Op) bool { return c.Lists != nil }},
 	{"Command.Quiet", 2, func(c *Command, _ *Op) bool { return c.Quiet }},
 	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
 	{"Op.Section", 2, func(_ *Command, op *Op) bool { return op.Section != nil }},

@@ -117,6 +117,9 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 			resolved := resolve(*op, items)
 			op = &resolved
 		}
+		if !tx.expects(cmd.Lists, op) {
+			return Decision{Code: NoList, At: i}
+		}
 		item, code := tx.op(op, now, rev)
 		if over := tx.checkBounds(&item); over != OK {
 			return Decision{Code: over, At: i}

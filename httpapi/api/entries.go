@@ -17,7 +17,14 @@ type WriteOptions struct {
 	IfMatch     string // fail unless the current state has one of these ETags
 	IfNoneMatch string // fail if it has one of these; "*" is any
 	TZ          string // for PutEntry, PatchEntry, Batch and Bulk: the zone that determines today; the list's by default
+	Scope       string // for PatchEntry, Batch and Bulk: what a new date of a repeating entry moves; needs cluster version 2
 }
+
+// The values of WriteOptions.Scope. Without one, a new date moves the series, unless the current occurrence was moved before.
+const (
+	ScopeOccurrence = "occurrence" // the later occurrences keep their dates
+	ScopeSeries     = "series"     // the series goes on from the new date
+)
 
 // ReadOptions are options of a read. The zero value is a linearizable read.
 type ReadOptions struct {
@@ -260,6 +267,7 @@ func write[T any](ctx context.Context, c *Client, method, path string, in any, o
 	set(h, "If-Match", opt.IfMatch)
 	set(h, "If-None-Match", opt.IfNoneMatch)
 	set(q, "tz", opt.TZ)
+	set(q, "scope", opt.Scope)
 	meta, err = c.do(ctx, call{method: method, path: path, query: q, header: h, in: in, idempotent: true}, &out)
 	return out, meta, err
 }

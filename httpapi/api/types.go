@@ -95,6 +95,7 @@ type More struct {
 // List has the properties of a list.
 type List struct {
 	Name    string `json:"name"`
+	ID      string `json:"id,omitempty"` // outlasts a rename; sent only with Prefer: list-ids
 	Entries uint64 `json:"entries"`
 	Open    uint64 `json:"open"`
 	Rev     uint64 `json:"rev"`
@@ -245,6 +246,7 @@ type BatchChange struct {
 	Entry *Entry    `json:"entry,omitempty"`
 	From  *EntryRef `json:"from,omitempty"`
 
+	Unshared bool   `json:"unshared,omitempty"` // of delete_list: the list still exists, but not for this person
 	Reminder *Alarm `json:"reminder,omitempty"`
 }
 

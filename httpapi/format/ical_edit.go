@@ -16,6 +16,11 @@ import (
 // and rule of its series. clock is that of the list. The result is nil if the change needs nothing more.
 func EditObject(before, after *Entry, next bool, clock due.Clock) *Entry {
 	ed := edit{before: before, after: after, clock: cmp.Or(clock, defaultClock())}
+	return ed.apply(next)
+}
+
+func (ed *edit) apply(next bool) *Entry {
+	before, after := ed.before, ed.after
 	if !ed.needed(next) {
 		return nil
 	}
@@ -50,6 +55,7 @@ type edit struct {
 	*todoSet
 	before, after *Entry
 	anchor        recur.Anchor // of the repeat of after
+	scope         Scope
 	clock         due.Clock
 }
 
@@ -68,7 +74,7 @@ func (ed *edit) needed(next bool) bool {
 	}
 	was, is := icalXOf(a.X), icalXOf(b.X)
 	if was.rest, is.rest = "", ""; reflect.DeepEqual(is, icalX{}) {
-		return next && seriesOf(a).Anchor != seriesOf(b).Anchor
+		return next && seriesOf(a).Anchor != seriesOf(b).Anchor || ed.scopeMatters()
 	}
 	return reflect.DeepEqual(was, is) // otherwise the change brings its own object
 }
@@ -141,16 +147,20 @@ func (ed *edit) fitRule(to span) span {
 	return to
 }
 
-// dates applies a change of the dates or the rule. If the current occurrence was moved, new dates move it again.
+// dates applies a change of the dates or the rule. If the current occurrence was moved, new dates move it again, unless the
+// scope is the series.
 func (ed *edit) dates() {
 	a, b := ed.before, ed.after
-	if sameDates(a, b) && a.Repeat == b.Repeat {
+	if sameDates(a, b) && a.Repeat == b.Repeat && !ed.scopeMatters() {
 		return
 	}
 	from, followed := ed.regular(), ed.rule() != ""
 	override, current := ed.current()
 	to := ed.edited(current)
-	if current.dates() != from.dates() && a.Repeat == b.Repeat {
+	if ed.scope == Occurrence && followed || ed.scope == "" && current.dates() != from.dates() && a.Repeat == b.Repeat {
+		if override == nil {
+			override = ed.addOverride()
+		}
 		ed.setSpan(override, to)
 		return
 	}

@@ -127,7 +127,9 @@ func (p *planner) change(op *todo.Op, e *state) error {
 		}
 		if pinned = true; !e.Done {
 			e.Entry, derived = p.derived(op.List, &done, e.Entry, true)
-			set, op.Next.Date = differing(&asked, &e.Entry)|todo.FieldStart|todo.FieldRemind, e.Date // subtasks follow Next.Date
+			if set = differing(&asked, &e.Entry) | todo.FieldDate | todo.FieldStart | todo.FieldRemind; derived {
+				keepRhythm(op.Next, &done, &e.Entry)
+			}
 		}
 	}
 	if op.Derived = nil; derived && set != 0 {
@@ -140,6 +142,17 @@ func (p *planner) change(op *todo.Op, e *state) error {
 		}
 	}
 	return nil
+}
+
+// keepRhythm adjusts next, which subtasks follow, to the distance between the regular dates of two occurrences. Otherwise
+// each moved occurrence would shift the subtasks permanently.
+func keepRhythm(next *todo.Next, done, following *todo.Entry) {
+	was, _ := recur.SeriesOf(done)
+	is, _ := recur.SeriesOf(following)
+	from, _ := time.Parse(time.DateOnly, next.Date)
+	next.Date = movedDate(done.Date, was.Regular.Date, is.Regular.Date)
+	to, _ := time.Parse(time.DateOnly, next.Date)
+	next.Shift += int64(to.Sub(from) / time.Second)
 }
 
 // derived returns the result of Derive if there is a valid one, and otherwise after.

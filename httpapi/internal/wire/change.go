@@ -51,6 +51,9 @@ func appendItem(b []byte, epoch uint64, item *todo.Item) []byte {
 		}
 		b = append(b, '}')
 	}
+	if item.Unshared {
+		b = append(b, `,"unshared":true`...)
+	}
 	if a := item.Alarm; a != nil {
 		b = appendTime(append(b, `,"reminder":{"at":`...), a.At)
 		if a.Date != "" {

@@ -1,0 +1,64 @@
+package httpapi
+
+import (
+	"strconv"
+	"strings"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/server"
+)
+
+// A client that sends changes long after they were made says for whom and for which lists they were meant.
+
+// checkPerson refuses a request whose header Todod-Person names somebody else than its credentials do.
+func (req *request) checkPerson() error {
+	want := req.r.Header["Todod-Person"]
+	if want == nil {
+		return nil
+	}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if who, _ := r.Who(); len(want) != 1 || who.ID != want[0] {
+		return fail(api.CodeSignedOut, "this request was meant for another person: sign in as that person")
+	}
+	return nil
+}
+
+// expectedLists returns the identities in the header Todod-Lists.
+func (req *request) expectedLists() (ids []uint64, err error) {
+	for _, value := range req.r.Header["Todod-Lists"] {
+		for text := range strings.SplitSeq(value, ",") {
+			id, err := strconv.ParseUint(trim(text), 16, 64)
+			if ids = append(ids, id); err != nil || id == 0 || len(ids) > todo.MaxExpectedLists {
+				return nil, &todo.Invalid{Field: "Todod-Lists", Reason: "must be 1 to 100 ids of lists, with commas between them"}
+			}
+		}
+	}
+	return ids, nil
+}
+
+// listWithID is wireList with the id of the list.
+func listWithID(v *fsm.View, l *todo.List) api.List {
+	out := wireList(v, l)
+	out.ID = strconv.FormatUint(l.Identity, 16)
+	return out
+}
+
+// wireList returns a list, with its id if the request has Prefer: list-ids. Older nodes ignore that preference.
+func (req *request) wireList(v *fsm.View, l *todo.List) api.List {
+	for _, value := range req.r.Header["Prefer"] {
+		for pref := range strings.SplitSeq(value, ",") {
+			if strings.EqualFold(trim(pref), "list-ids") {
+				return listWithID(v, l)
+			}
+		}
+	}
+	return wireList(v, l)
+}
