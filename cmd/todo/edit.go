@@ -27,6 +27,8 @@ func (a *app) editCommand() *cobra.Command {
 EDITOR) and stores what you changed there. If somebody else changed the to-do meanwhile, nothing is stored; your text is kept, and
 --file sends it again.
 
+--date moves the whole series of a to-do that repeats; 'todo postpone' moves one occurrence.
+
 --filter changes all to-dos that match, as one change. At a terminal it lists them and asks first.`,
 		Example: `  todo edit bob 1
   todo edit bob 1 --title 'Dentist, bring the x-rays'
@@ -67,6 +69,11 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 		}
 		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
 		retags := len(do.AddTags)+len(do.RemoveTags) > 0
+		if p.Date != nil && *p.Date != "" {
+			if version, _ := c.ClusterVersion(ctx); version >= 2 { // if this fails, the write says why
+				opt.Scope = api.ScopeSeries
+			}
+		}
 		if many.requested() {
 			if isEmptyPatch(p) && !retags {
 				return cli.UsageError("--filter needs a flag that changes a field")

@@ -62,7 +62,7 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("list", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 	})
-	root.AddCommand(a.addCommand(), a.lsCommand(), a.showCommand(), a.doneCommand(), a.undoneCommand(), a.editCommand(), a.rmCommand(),
+	root.AddCommand(a.addCommand(), a.lsCommand(), a.showCommand(), a.doneCommand(), a.undoneCommand(), a.editCommand(), a.postponeCommand(), a.rmCommand(),
 		a.mvCommand(), a.orderCommand(), a.listsCommand(), a.listCommand(), a.sectionsCommand(), a.filterCommand(), a.searchCommand(), a.statsCommand(),
 		a.watchCommand(), a.trashCommand(), a.restoreCommand(), a.historyCommand(), a.activityCommand(), a.mineCommand(), a.undoCommand(), a.redoCommand(), a.exportCommand(), a.importCommand(),
 		a.uiCommand(), a.configCommand(), a.loginCommand(), a.logoutCommand(), a.passwordCommand(), a.shareCommand(), a.tokenCommand(), a.linkCommand(), a.feedCommand(), a.snoozeCommand(), a.notifyCommand(), a.remindToCommand(), a.remindersCommand())

@@ -74,7 +74,17 @@ func (m *model) add(text, list string, parent uint64) tea.Cmd {
 
 func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
 	return m.change(e.List, "edit "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
-		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, p, api.WriteOptions{TZ: m.TZ})
+		opt := api.WriteOptions{TZ: m.TZ}
+		if e.Repeat != "" && p.Date != nil && *p.Date != e.Date && p.Repeat == nil { // another day postpones one occurrence
+			version, err := m.client.ClusterVersion(ctx)
+			if err != nil {
+				return "", api.Meta{}, err
+			}
+			if version >= 2 {
+				opt.Scope = api.ScopeOccurrence
+			}
+		}
+		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, p, opt)
 		return strings.TrimSpace("changed: " + got.Title + "  " + show.When(&got) + "  " + m.marks(&got)), meta, err
 	})
 }

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"context"
+	"errors"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo/quick"
+	"todod/httpapi/api"
+)
+
+func (a *app) postponeCommand() *cobra.Command {
+	var to string
+	var opt api.WriteOptions
+	var many bulk
+	cmd := &cobra.Command{
+		Use: "postpone [LIST] ID... | postpone [LIST] WORD...", Short: "move to-dos to another day, and keep the rhythm of repeats",
+		Long: `Moves to-dos to another day. Of a to-do that repeats, only the current occurrence moves, and the later ones keep
+their days. 'todo edit --date' moves the whole series.`,
+		Example: "  todo postpone bob 1\n  todo postpone bob 1 3-5 --to 'friday 9am'\n  todo postpone bob --filter overdue --to today",
+		Args:    cobra.ArbitraryArgs, ValidArgsFunction: a.listAndIDNames,
+	}
+	cmd.Flags().StringVar(&to, "to", "tomorrow", "the new `DATE`, with or without a time")
+	_ = cmd.RegisterFlagCompletionFunc("to", cobra.NoFileCompletions)
+	many.flags(cmd)
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		date, clock, ok := quick.ParseDate(to, a.quickOptions())
+		if !ok {
+			return cli.UsageError("--to must be a date like 2018-12-19, tomorrow or \"friday 9am\"")
+		}
+		patch := api.EntryPatch{Date: &date}
+		if clock != "" {
+			patch.Time = &clock
+		}
+		version, err := c.ClusterVersion(ctx)
+		if err != nil {
+			return err
+		}
+		if version < 2 {
+			return &cli.Error{Code: cli.Conflict, Err: errors.New("postponing needs cluster version 2: upgrade all nodes, or use 'todo edit --date', which moves a whole series")}
+		}
+		opt.Scope, opt.TZ = api.ScopeOccurrence, zone(a.now())
+		if many.requested() {
+			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, "postponed", opt)
+		}
+		list, ids, err := a.listAndTodos(ctx, c, cmd, args)
+		if err != nil {
+			return err
+		}
+		if len(ids) == 0 {
+			return cli.UsageError("no to-dos selected: give ids, or --filter")
+		}
+		return a.batch(ctx, c, cmd, list, ids, api.Command{Op: "patch", EntryPatch: patch}, "postponed", opt)
+	})
+}
