@@ -92,7 +92,7 @@ const maxBatch = 1000; // the API's limit on commands in a batch
 
 function enqueueBatches(edits: Edit[], says: string, scope?: Change["scope"]): void {
   const count = Math.ceil(edits.length / maxBatch);
-  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, scope: scope && undefined, edits: edits.splice(0, maxBatch) });
+  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, scope, edits: edits.splice(0, maxBatch) });
 }
 
 /** addAll adds to-dos whose fields are known. */

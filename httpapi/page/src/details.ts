@@ -12,6 +12,7 @@ import { onPastedLines } from "./add_field.ts";
 import { keepTyped } from "./data/drafts.ts";
 import { editRepeat, editWhen, onDay } from "./data/schedule.ts";
 import { editor } from "./ui/editor.ts";
+import { lockUnlessWritable } from "./ui/read_only.ts";
 import { withLinks } from "./ui/links.ts";
 import { repeatText, simpleRepeats } from "./repeat.ts";
 import { closeEntry } from "./route.ts";
@@ -20,7 +21,7 @@ import { checkbox, listDot, listTitle } from "./row.ts";
 import { toast } from "./toast.ts";
 import { laterButtons } from "./ui/notice_buttons.ts";
 import { renderKeyed } from "./screen.ts";
-import { keyOf, lists, putEntry } from "./store.ts";
+import { keyOf, lists, mayWrite, putEntry } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry, Fields } from "./types.ts";
 
@@ -100,6 +101,7 @@ export function entryPanel(list: string, id: number): HTMLElement {
     if (known()) return details(list, id, () => known() ?? last!);
     return [panelHeader(list, []), conflictPrompts((c) => affects(c, list, id)), h("p", { class: "empty" }, state() === "gone" && t.goneEntry)];
   });
+  lockUnlessWritable(panel, list, () => [known(), lists()]);
   return panel;
 }
 
@@ -109,10 +111,10 @@ const panelHeader = (list: string, more: HTMLElement[]) =>
   h("div", { class: "top" }, ...(more.length ? more : [h("span", {}, listDot(() => list), listTitle(list))]), h("button", { "aria-label": t.Close, onclick: closeEntry }, icon("close")));
 
 function details(list: string, id: number, e: () => Entry): HTMLElement[] {
-  const listMenu = selectField(t.list, () => e().list, () => [...lists().keys()].map((name) => [name, listTitle(name)]), (to) => (moveToList([untrack(e)], to), closeEntry()));
+  const listMenu = selectField(t.list, () => e().list, () => [...lists().keys()].filter((name) => name === list || mayWrite(name)).map((name) => [name, listTitle(name)]), (to) => (moveToList([untrack(e)], to), closeEntry()));
   const property = (name: keyof Fields & string, label: string, ...nodes: HTMLElement[]) => [h("dt", {}, label), h("dd", { "data-field": name }, ...nodes)];
-  const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", onchange: () => setFields([untrack(e)], onDay(untrack(e), date.value)) });
-  const pick = h("button", { "aria-label": t.calendar, onclick: () => ((date.value = due(untrack(e)).day), date.showPicker()) }, icon("today"));
+  const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", value: () => due(e()).day, onclick: () => date.showPicker?.(), onchange: () => setFields([untrack(e)], onDay(untrack(e), date.value)) });
+  const pick = h("button", { "aria-label": t.calendar, onclick: () => date.click() }, icon("today"));
   const [whenInput, whenProblem] = editor(e, { name: "date", label: t.when, hint: t.noDate, show: dueText, save: editWhen });
   const rows = [
     property("date", t.when, h("span", { class: "with" }, whenInput, date, pick), whenProblem),
@@ -194,6 +196,8 @@ function changeText(change: History["changes"][number]): string {
   if (change.op === "restore") return t.wasRestored;
   const { title, done, ...others } = change.fields;
   if (done) return done.to ? t.Done : t.open;
+  const { from, to } = others.completed ?? {}; // a repeating to-do stays open
+  if (from || to) return String(to ?? "") > String(from ?? "") ? t.Done : t.open;
   return Object.entries(title ? { title, ...others } : others).filter(([name]) => fieldNames[name]).map(([name, { from, to }]) => (name === "notes" || name === "parent" ? fieldNames[name] : t.fromTo(fieldNames[name], valueText(name, from), valueText(name, to)))).join(", ");
 }
 

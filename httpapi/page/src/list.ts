@@ -60,7 +60,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
   if (signedInAs() && !sharedWithMe) effect(() => void (lists().has(list) && sharesOf(list).then((all) => shares.set(all.map((s) => s.person)))));
   const restoreButton = h("button", { class: "link", hidden: () => !isTrashed() || sharedWithMe, onclick: () => editList({ op: "restore", list }, t.wasPutBack(list)) }, t.putBack);
   const emptyText = () => {
-    if (sharedWithMe && !lists().has(list)) return trashedLists().get(list) === false && knownVersion > 2 ? texts.listDeleted(list.split("/")[0]) : t.unshared;
+    if (sharedWithMe && !lists().has(list)) return trashedLists().get(list) === false && knownVersion >= 2 ? texts.listDeleted(list.split("/")[0]) : t.unshared;
     return isTrashed() ? t.goneList + " " : by === "done" ? texts.nothingDone : t.emptyList;
   };
   const placeholder = emptyState(() => shown().length > 0 || (loading() && !isTrashed()), emptyText);

@@ -9,6 +9,7 @@ import { listLinks } from "./ui/list_links.ts";
 import { preferences } from "./preferences.ts";
 import { get } from "./client.ts";
 import { allowReminders, pushEnabled } from "./reminders.ts";
+import { texts as queueTexts } from "./data/queue_texts.ts";
 import { route } from "./route.ts";
 import { zone } from "./dates.ts";
 import { fullyLoaded, storedEntries } from "./store.ts";
@@ -57,7 +58,8 @@ export function secondaryLinks(): HTMLElement[] {
   return [
     h("h2", { hidden: () => preferences().filters.length === 0 }, t.Filters), savedFilters,
     h("ul", { class: "apart" }, link(["trash", "trash", t.Trash, "/trash"]), ...screenLinks(),
-      h("li", { hidden: () => pushEnabled() || !globalThis.Notification }, h("button", { onclick: () => void allowReminders() }, icon("bell"), h("span", {}, t.showReminders)))),
+      h("li", { hidden: () => pushEnabled() || !globalThis.Notification }, h("button", { onclick: () => void allowReminders() }, icon("bell"), h("span", {}, t.showReminders))),
+      h("li", { class: "hint", hidden: "Notification" in globalThis || !("standalone" in navigator) }, queueTexts.homeScreen)),
     noAccountsNote(),
   ];
 }

@@ -4,6 +4,7 @@ import { h, icon } from "./view.ts";
 import { actionTargets, deleteEntries, endSelection, focusedKey, isSelecting, screenEntries, selectedKeys, toggleDone } from "./actions.ts";
 import { rowKey } from "./changes.ts";
 import { chooseList, promptDate } from "./palette.ts";
+import { mayWrite } from "./store.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
@@ -37,7 +38,7 @@ export function selectByClicks(): void {
 export function selectionBar(): HTMLElement {
   const count = () => (selectedKeys().size ? screenEntries()().filter((e) => selectedKeys().has(rowKey(e))).length : 0);
   const button = (symbol: string, text: string, act: (todos: Entry[]) => void) =>
-    h("button", { disabled: () => count() === 0, onclick: () => act(actionTargets()) }, icon(symbol), text);
+    h("button", { disabled: () => count() === 0 || !screenEntries()().some((e) => selectedKeys().has(rowKey(e)) && mayWrite(e.list)), onclick: () => act(actionTargets()) }, icon(symbol), text);
   const andEnd = (act: (todos: Entry[]) => void) => (todos: Entry[]) => (act(todos), endSelection());
   return h(
     "div", { class: "selection", role: "group", "aria-label": t.select, hidden: () => !isSelecting() },

@@ -1,12 +1,14 @@
 // The trash screen: lists and to-dos that were deleted, newest first.
 
 import { each, effect, h, signal } from "./view.ts";
+import { outage } from "./client.ts";
+import { texts as queueTexts } from "./data/queue_texts.ts";
 import { getUpTo } from "./data/pages.ts";
-import { editEntries, editList } from "./changes.ts";
+import { editEntries, editList, pendingDeletions } from "./changes.ts";
 import { instantText } from "./dates.ts";
 import { listDot, listTitle } from "./row.ts";
 import { type ScreenSpec, emptyState, scroller } from "./screen.ts";
-import { keyOf, lists, storedEntries } from "./store.ts";
+import { keyOf, lists, mayWrite, storedEntries } from "./store.ts";
 import { toast } from "./toast.ts";
 import { texts } from "./ui/texts.ts";
 import "./ui/trash.css";
@@ -30,22 +32,26 @@ export function trashScreen(): ScreenSpec {
   const deleted = signal<List[]>([]);
   const days = signal(0); // older nodes do not say
   const load = async () => {
-    const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => ({ lists: [] }));
+    const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => undefined);
+    if (!page) return;
     const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
     deleted.set([...newest.values()].reverse());
-    const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => ({ trash: [] }));
+    const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => undefined);
+    if (!all) return;
     days.set((all as { keep_days?: number }).keep_days ?? days());
     trash.set(all.trash.filter((e) => !e.with));
   };
   let timer = 0;
   effect(() => {
     storedEntries();
+    outage();
     lists();
     clearTimeout(timer);
     timer = window.setTimeout(load, 50);
   });
-  each(list, () => trash() ?? [], (e) => keyOf(e.list, e.id), (e) => {
-    const restoreButton = h("button", { onclick: () => editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title)) }, t.putBack);
+  const shown = (): Trashed[] => [...pendingDeletions(), ...(trash() ?? []).filter((e) => !pendingDeletions().some((o) => o.list === e.list && o.id === e.id))];
+  each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
+    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title)) }, t.putBack);
     const node = h("li", { class: "row gone" }, h("time", {}, instantText(e.deleted)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, e.title)), h("div", { class: "meta" }, h("span", {}, listTitle(e.list)), listDot(() => e.list), restoreButton));
     return { node, update() {} };
   });
@@ -58,6 +64,7 @@ export function trashScreen(): ScreenSpec {
   });
   const empty = () => import("./screens/empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
   rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
-  rows.append(listRows, list, emptyState(() => deleted().length > 0 || trash()?.length !== 0, () => text.none));
+  rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0, () => text.none));
+  rows.append(emptyState(() => trash() !== undefined || outage() !== "offline", () => queueTexts.trashOffline));
   return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), rows, order: () => [] };
 }

@@ -59,6 +59,20 @@ form.addEventListener("submit", async (event) => {
   else at("password").select();
 });
 
+// The page keeps each person's waiting changes in a database of their own.
+globalThis.indexedDB?.databases?.().then((all) => {
+  for (const { name } of all.filter((db) => db.name.startsWith("todod-"))) {
+    const open = indexedDB.open(name);
+    open.onupgradeneeded = () => open.transaction.abort(); // a sign-out has just deleted it
+    open.onerror = (event) => event.preventDefault();
+    open.onsuccess = () => {
+      const count = open.result.transaction("changes").objectStore("changes").count();
+      count.onsuccess = () => (at("waiting").hidden &&= count.result === 0);
+      open.result.close();
+    };
+  }
+}, () => {});
+
 if (form.dataset.kind === "welcome") {
   form.hidden = true;
   ask("/v1/welcome", { code }).then((who) => {

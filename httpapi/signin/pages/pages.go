@@ -24,6 +24,7 @@ var (
 type words struct {
 	Lang, Title, Intro, Name, Password, Hint, Button, NoScript string
 
+	Waiting         string // changes wait in this browser
 	Lost, LostAdmin string // whom to ask for a lost password
 
 	Kind     string            // signin, welcome or first
@@ -32,6 +33,7 @@ type words struct {
 
 var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "This page needs JavaScript.",
 	Hint:      "At least 8 characters. Several words are easy to remember and hard to guess.",
+	Waiting:   "Some changes in this browser are not stored yet. They go out when the person who made them signs in.",
 	Lost:      "Lost your password? Ask an admin, such as the person who invited you, for a new link.",
 	LostAdmin: "If you are the only admin, run this on a machine of the cluster:",
 	Problems: map[string]string{
@@ -50,6 +52,7 @@ var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "T
 
 var german = words{Lang: "de", Name: "Name", Password: "Passwort", NoScript: "Diese Seite braucht JavaScript.",
 	Hint:      "Mindestens 8 Zeichen. Mehrere Wörter merkt man sich leicht, und sie sind schwer zu erraten.",
+	Waiting:   "Einige Änderungen in diesem Browser sind noch nicht gespeichert. Sie werden gesendet, sobald sich die Person anmeldet, von der sie stammen.",
 	Lost:      "Passwort vergessen? Bitte einen Admin um einen neuen Link, etwa die Person, die dich eingeladen hat.",
 	LostAdmin: "Wenn nur du Admin bist, führe auf einem Rechner des Clusters das aus:",
 	Problems: map[string]string{

@@ -10,7 +10,6 @@ const en = {
   postponed: (title: string): string => `${title}: only this time`,
   everyTime: "Every time",
   needsNode: (id: string): string => `Only node ${id} can do this for this page, and it does not answer. Try again later.`,
-  unreachable: "No node in reach",
   trashOffline: "The rest of the trash needs a connection.",
   homeScreen: "For reminders on an iPhone or iPad, tap Share, then Add to Home Screen, and open todod from there.",
 };
@@ -23,7 +22,6 @@ const de: typeof en = {
   postponed: (title) => `${title}: nur dieses Mal`,
   everyTime: "Jedes Mal",
   needsNode: (id) => `Das kann für diese Seite nur Knoten ${id}, und er antwortet nicht. Versuch es später noch einmal.`,
-  unreachable: "Kein Knoten erreichbar",
   trashOffline: "Der Rest des Papierkorbs braucht eine Verbindung.",
   homeScreen: "Für Erinnerungen auf iPhone oder iPad: Tipp auf Teilen, dann auf Zum Home-Bildschirm, und öffne todod dort.",
 };
