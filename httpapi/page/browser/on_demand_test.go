@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/cdproto/page"
 )
 
@@ -23,6 +25,7 @@ func TestScreensOnDemand(t *testing.T) {
 
 	// The proxy stands for one address before several nodes. It answers for the script as long as refusals are left.
 	var refusals, status, requests atomic.Int32
+	var olderNode atomic.Bool
 	forward := &httputil.ReverseProxy{}
 	forward.Rewrite = func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: node.HTTP})
@@ -36,6 +39,10 @@ func TestScreensOnDemand(t *testing.T) {
 				_, _ = w.Write([]byte(`document.title = "foreign script"; window.foreign = true`))
 				return
 			}
+		}
+		if r.URL.Path == "/settings/import" && olderNode.Load() {
+			http.NotFound(w, r)
+			return
 		}
 		forward.ServeHTTP(w, r)
 	}))
@@ -73,11 +80,16 @@ func TestScreensOnDemand(t *testing.T) {
 		b.click("main [role=alert] button")
 		b.wait(loaded + ` && !window.foreign`)
 	})
-	t.Run("offline", func(t *testing.T) {
-		b := open(t, node, "/")
+	t.Run("an older node, then none", func(t *testing.T) {
+		b := openIn(t, browser, proxy.URL, "/")
 		waitFor(t, "1", func() string { return b.eval(`caches.open("screens").then((c) => c.keys()).then((all) => all.length)`) })
 		waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
+		olderNode.Store(true)
+		b.visit("/settings/import")
+		b.wait(loaded)
+		olderNode.Store(false)
 		node.Kill()
+		devTools(b, network.ClearBrowserCache, cdp.Empty{}) // leaves only the service worker's cache
 		b.visit("/settings/import")
 		b.wait(loaded)
 	})

@@ -31,6 +31,7 @@ addEventListener("fetch", (event) => {
     try {
       const reply = await fetch(request, { signal: AbortSignal.timeout(timeout) });
       if (reply.status >= 502) return (await caches.match(shell)) ?? reply; // from a proxy whose node is down
+      if (reply.status === 404 && new URL(request.url).pathname.startsWith("/settings/")) return (await caches.match(shell)) ?? reply; // from an older node
       (event as WorkerEvent).waitUntil(cacheShell().catch(() => {})); // keep the cached page up to date
       return reply;
     } catch {
