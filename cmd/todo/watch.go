@@ -72,6 +72,9 @@ func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 	}
 	paint := cli.Paint(w, a.env)
 	at := change.Time.In(a.now().Location()).Format("15:04:05")
+	if change.By != "" {
+		at += " " + cli.Safe(change.By)
+	}
 	for _, item := range change.Items {
 		if _, err := fmt.Fprintf(w, "%s %s\n", paint("2", at), describeChange(item)); err != nil {
 			return err
