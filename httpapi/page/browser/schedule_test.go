@@ -34,6 +34,8 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 	node := start(t, 1)[0]
 	b := open(t, node, "/")
 	type fields = map[string]any
+	// 0:30 on 5 March in Kiritimati, at UTC+14, is on the 4th almost everywhere else.
+	farAway := time.Date(2040, 3, 4, 10, 30, 0, 0, time.UTC).In(zone).Format(time.DateOnly)
 	for _, c := range []struct {
 		name              string
 		before            fields
@@ -41,6 +43,7 @@ func TestScheduleKeepsItsOtherParts(t *testing.T) {
 	}{
 		{"a day keeps the time", fields{"date": day(0), "time": "20:00"}, "date", "tomorrow", day(1) + " 20:00"},
 		{"also if the node reads it", fields{"date": day(0), "time": "20:00"}, "date", "in 3 days", day(3) + " 20:00"},
+		{"and its zone", fields{"date": "2040-03-03", "time": "00:30", "tz": "Pacific/Kiritimati"}, "date", farAway, "2040-03-05 00:30 Pacific/Kiritimati"},
 		{"a time keeps the day", fields{"date": "2040-03-03"}, "date", "5pm", "2040-03-03 17:00"},
 		{"also in words", fields{"date": "2040-03-03"}, "date", "at noon", "2040-03-03 12:00"},
 		{"an early time stays early", fields{"date": "2040-03-03", "time": "03:30"}, "date", "5 Mar 2040, 3:30", "2040-03-05 03:30"},

@@ -95,8 +95,16 @@ function enqueueBatches(edits: Edit[], says: string, scope?: Change["scope"]): v
   for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, scope, edits: edits.splice(0, maxBatch) });
 }
 
-/** addAll adds to-dos whose fields are known. */
-export const addAll = (list: string, all: Fields[], says: string) => enqueueBatches(all.map((set) => ({ op: "add", list, id: 0, set })), says);
+/** addAll adds up to 1,000 to-dos whose fields are known. parent_of is the index of an earlier one. */
+export function addAll(list: string, all: Edit["set"][], says: string): void {
+  const edits = all.map((fields, i): Edit => {
+    const uid = newKey();
+    ownUids.add(uid);
+    return { op: "add", list, id: 0, uid, as: -(counter + i), set: { ...withDefaultReminder({}, fields!, preferences().default_remind), uid } };
+  });
+  counter += all.length;
+  enqueue({ says, edits });
+}
 
 /** editList changes a list itself. */
 export const editList = (whole: ListEdit, says: string) => enqueue({ says, whole });
@@ -327,7 +335,7 @@ async function handleReply(c: Change, reply: Reply): Promise<void> {
       if (c.typed && storedEntries().some((e) => e.uid === uidOf(c))) return dequeue(c);
       break;
     case 404:
-      if (c.edits) return resendWithout(c, failedCommandIndex(problem));
+      if (c.edits && c.edits[0].op !== "add") return resendWithout(c, failedCommandIndex(problem));
       break;
     case 422: // another tab used the key with a different body
       if (c.edits) return resend(c);

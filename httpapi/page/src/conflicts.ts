@@ -21,9 +21,15 @@ function fieldText(name: string, e: Fields): string {
 
 const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, done: t.Done, section: sectionTexts.Section };
 
+/** typedText shows the titles and notes in a blocked change, so that the user can copy them before discarding it. */
+function typedText(c: Change): HTMLElement | undefined {
+  const text = c.edits?.flatMap(({ set }) => [set?.title, set?.notes]).filter(Boolean).join("\n");
+  return text ? h("pre", { dir: "auto", tabindex: 0 }, text) : undefined;
+}
+
 function conflictPrompt(c: Change): HTMLElement {
   const box = (title: string, message: string, no: string, yes: string) =>
-    h("section", { class: "conflict" }, h("h3", {}, title), h("p", { dir: "auto" }, message), h("button", { class: "main", onclick: () => dequeue(c) }, no), h("button", { onclick: () => retry(c) }, yes));
+    h("section", { class: "conflict" }, h("h3", {}, title), h("p", { dir: "auto" }, message), c.kind !== "clash" && typedText(c), h("button", { class: "main", onclick: () => dequeue(c) }, no), h("button", { onclick: () => retry(c) }, yes));
   if (c.kind === "clash") {
     const { list, id, set } = c.edits![0];
     const current = findEntry(list, id);

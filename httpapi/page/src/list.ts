@@ -7,6 +7,7 @@ import { editList, entries, positionOf } from "./changes.ts";
 import { knownVersion } from "./client.ts";
 import { doneAs, withHold } from "./data/holds.ts";
 import { texts } from "./data/queue_texts.ts";
+import { keepTyped } from "./data/drafts.ts";
 import { createList, listDialog } from "./list_dialog.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller } from "./screen.ts";
 import { sharesOf } from "./sharing.ts";
@@ -86,8 +87,10 @@ export function listScreen(list: string, asked: string): ScreenSpec {
 export function listsScreen(): ScreenSpec {
   const rows = scroller();
   const name = h("input", { class: "draft", "aria-label": t.newList, placeholder: t.newList, maxlength: 128, autocomplete: "off" });
+  const dropDraft = keepTyped(name, "list ");
   const open = (event: Event) => {
     event.preventDefault();
+    dropDraft();
     if (name.value.trim()) createList(name.value.trim());
   };
   const more = h("div", { class: "secondary" }, ...secondaryLinks(), h("ul", { class: "lists" }, h("li", {}, h("a", { href: "/group" }, icon("all"), h("span", {}, t.Nodes)))));

@@ -12,13 +12,13 @@ export interface Edit {
   list: string;
   id: number;
   uid?: string; // of a to-do that this page added
-  set?: Fields;
+  set?: Fields & { uid?: string; parent_of?: number }; // only an add has these two
   old?: Fields;
   etag?: string; // of the to-do that the user saw
   occurrence?: string; // of a tick: when the user saw the repeating to-do last completed, "" for never
   place?: Place;
   to?: string;
-  as?: number; // of a move: the provisional id in the other list
+  as?: number; // of a move or an add: the provisional id
 }
 
 /** A typed line that becomes a to-do. */
@@ -121,6 +121,10 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
     for (const { op, list, id, uid, set, to, as } of c.edits ?? []) {
       const key = uids.get(uid) ?? keyOf(list, id);
       const e = all.get(key);
+      if (op === "add" && as && !e) {
+        const parent = c.edits?.[set?.parent_of ?? -1]?.as ?? set?.parent;
+        put({ title: "", done: false, ...set, parent, list, id: as, rev: 0 });
+      }
       if (!e) continue;
       if (op === "patch") {
         const completed = set?.done && !e.done && { completed: c.at, completed_by: undefined };

@@ -66,8 +66,8 @@ async function readWhen(text: string, e: Entry): Promise<Fields> {
   const fields = await askNode(rest, e);
   if (fields) return fields;
   const hasWeekday = t.repeats.days.some((name) => text.toLowerCase().startsWith(name.toLowerCase()));
-  const date = hasWeekday && /\d/.test(rest) && (await parse(rest.replace(/^\S+/, ""), {}));
-  throw date && date.parts.some((part) => part.as === "date")
+  const date = hasWeekday && /\d/.test(rest) ? await parse(rest.replace(/^\S+/, ""), {}) : undefined;
+  throw date?.parts.some((part) => part.as === "date")
     ? wrongWeekday(longDay(date.entry.date ?? ""))
     : t.notADate(text);
 }
