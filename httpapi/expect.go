@@ -48,6 +48,7 @@ func (req *request) expectedLists() (ids []uint64, err error) {
 func listWithID(v *fsm.View, l *todo.List) api.List {
 	out := wireList(v, l)
 	out.ID = strconv.FormatUint(l.Identity, 16)
+	out.Shared = out.Owner == "" && len(v.Shares(out.Name)) > 0
 	return out
 }
 

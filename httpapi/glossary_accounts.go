@@ -9,6 +9,7 @@ import (
 var accountWords = openapi.Words{
 	"used_bytes":          {Description: "The bytes that count towards the storage quota of the person. Only admins and that person get it."},
 	"?owner":              {Description: "In a cluster with accounts: the name of the person who owns the list. Default: you. The list has that name and a / before its own in answers, and you can use that name in place of the parameter.", MaxLength: todo.MaxPersonName, Examples: []any{"ann"}},
+	"List.shared":         {Description: "You share this list of yours with somebody. It is sent only with Prefer: list-ids."},
 	"owner":               {Description: "The person who shares the list with you. Absent for your own lists."},
 	"List.may":            {Description: "What you may do with a list of somebody else.", Enum: []any{"read", "write", "own"}},
 	"who":                 {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}},

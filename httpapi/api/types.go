@@ -99,8 +99,9 @@ type List struct {
 	Entries uint64 `json:"entries"`
 	Open    uint64 `json:"open"`
 	Rev     uint64 `json:"rev"`
-	Owner   string `json:"owner,omitempty"` // of a list that somebody else shares; its name is OWNER/NAME
-	May     string `json:"may,omitempty"`   // read or write, for such a list
+	Owner   string `json:"owner,omitempty"`  // of a list that somebody else shares; its name is OWNER/NAME
+	May     string `json:"may,omitempty"`    // read or write, for such a list
+	Shared  bool   `json:"shared,omitempty"` // the caller owns and shares it; sent only with ID
 
 	Title    string `json:"title,omitempty"`    // shown in place of the name
 	Colour   string `json:"colour,omitempty"`   // #rrggbb

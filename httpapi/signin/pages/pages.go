@@ -42,6 +42,7 @@ var english = words{Lang: "en", Name: "Name", Password: "Password", NoScript: "T
 		"first:signed_out": "There is an account already. Reload the page to sign in.",
 
 		"offline":    "The server does not answer. Try again.",
+		"other":      "That did not work. Try again later, or ask who runs this server.",
 		"signed_out": "Name or password is wrong.",
 		"locked":     "Too many wrong passwords. Try again in %d min.",
 		"no_leader":  "The servers cannot sign anybody in at the moment. Try again soon.",
@@ -61,6 +62,7 @@ var german = words{Lang: "de", Name: "Name", Password: "Passwort", NoScript: "Di
 		"first:signed_out": "Es gibt schon ein Konto. Lade die Seite neu, um dich anzumelden.",
 
 		"offline":    "Der Server antwortet nicht. Versuch es noch einmal.",
+		"other":      "Das hat nicht geklappt. Versuch es später noch einmal, oder frag, wer diesen Server betreibt.",
 		"signed_out": "Name oder Passwort ist falsch.",
 		"locked":     "Zu viele falsche Passwörter. Versuch es in %d min noch einmal.",
 		"no_leader":  "Die Server können gerade niemanden anmelden. Versuch es bald noch einmal.",
