@@ -65,7 +65,7 @@ func (b *tab) followLink(path string) {
 // anywhere on their row opens the to-do.
 const layoutProblemsJS = `[...document.querySelectorAll("a, button, input, select, summary, textarea")].filter(e => e.checkVisibility({visibilityProperty: true, opacityProperty: true}) && !e.matches(".row .content a")).map(e => [e, e.getBoundingClientRect()])
 	.filter(([e, r]) => r.width && r.right > 0 && (Math.min(r.width, r.height) < 24 || e.type === "checkbox" && e.closest(".row") && r.height < 48)).map(([e, r]) => e.outerHTML.slice(0, 80) + Math.round(r.width) + "x" + Math.round(r.height))
-	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
+	.concat(document.documentElement.scrollWidth > innerWidth || [...document.querySelectorAll(".rows:not(.board)")].some(e => e.scrollWidth > e.clientWidth) ? ["it scrolls sideways"] : []).join("\n")`
 
 // Every screen fits a phone and has large enough touch targets. axe-core finds no violation of WCAG 2.2 A and AA in any
 // size or colour scheme. PICTURES=DIR saves the screenshots.

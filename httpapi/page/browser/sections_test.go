@@ -2,7 +2,6 @@ package browser_test
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
@@ -63,26 +62,6 @@ func (b *tab) fingerAt(kind input.DispatchTouchEventType, xy ...float64) {
 	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
 }
 
-// checkSectionsLook runs axe-core at both sizes. A board scrolls sideways on purpose.
-func (b *tab) checkSectionsLook(axe, name string) {
-	b.t.Helper()
-	for i, colours := range []string{"dark", "light", "light", "dark"} {
-		if i > 1 && os.Getenv("PICTURES") == "" {
-			break
-		}
-		width := []int64{390, 1280}[i%2]
-		b.size(width, []int64{844, 800}[i%2], colours)
-		b.saveScreenshot(fmt.Sprintf("%s-%d-%s", name, width, colours))
-		got := b.violations(axe)
-		if width < 400 {
-			got += strings.TrimSuffix(b.eval(layoutProblemsJS), map[string]string{"board": "it scrolls sideways"}[name])
-		}
-		if got != "" {
-			b.t.Errorf("%s, %d wide, %s: %s", name, width, colours, got)
-		}
-	}
-}
-
 const sectionsButton = `header button[aria-label="Sections"]`
 
 func TestSections(t *testing.T) {
@@ -120,7 +99,7 @@ func TestSections(t *testing.T) {
 		b.waitText("dialog [role=alert]", "already")
 		b.click(`dialog [aria-label="Move Dairy up"]`)
 		waitFor(t, "[Dairy Fruit] Soap:", stored)
-		b.checkSectionsLook(axe, "dialog")
+		b.checkLook(axe, "dialog")
 		b.keys(kb.Escape)
 
 		b.setOffline(true)
@@ -151,14 +130,22 @@ func TestSections(t *testing.T) {
 	step("headings", func(t *testing.T) {
 		stored := newBoard(t, "flat", "list")
 		b.waitText(".sections section:last-child h2", "<b>Some day")
-		b.checkSectionsLook(axe, "headings")
+		b.checkLook(axe, "headings")
 		b.holdOver(cardOf("flat", 1)+" .grip", cardOf("flat", 4), 8)()
 		waitFor(t, "[Next Doing Waiting] Paint:Next Tape: Wire:Doing Sand:Doing Roof:<b>Some day", stored)
+		b.click(cardOf("flat", 3) + " .content")
+		b.wait(`document.querySelector("aside .title")?.value === "Tape" && !document.querySelector('aside [data-field="section"]').checkVisibility()`)
+		b.keys("[") // a former subtask stays in the section of its parent
+		waitFor(t, "[Next Doing Waiting] Paint:Next Tape:Next Wire:Doing Sand:Doing Roof:<b>Some day", stored)
+		b.eval(`document.querySelector('aside [data-field="section"] select').focus()`)
+		b.keys("W")
+		b.waitSections("Next:Paint Doing:Wire,Sand Waiting:Tape <b>Some day:Roof")
+		b.waitText("aside .history", "Waiting")
 	})
 
 	step("a board by mouse", func(t *testing.T) {
 		stored := newBoard(t, "mouse", "board")
-		b.checkSectionsLook(axe, "board")
+		b.checkLook(axe, "board")
 		release := b.holdOver(cardOf("mouse", 1), `[data-section="Waiting"]`, 0)
 		b.saveScreenshot("dragging")
 		b.keys(kb.Escape)
@@ -191,6 +178,29 @@ func TestSections(t *testing.T) {
 		b.wait(`document.activeElement.ariaLabel === "Tape"`)
 		b.keys("ll")
 		b.wait(`document.activeElement.ariaLabel === "Roof"`)
+	})
+
+	step("long sections", func(t *testing.T) {
+		addMany(t, node, "long", 510, map[string]any{"section": "A"})
+		addMany(t, node, "long", 510, map[string]any{"section": "B"})
+		for _, view := range []string{"list", "board"} {
+			b.visit("/list/long?by=" + view)
+			b.wait(`[...document.querySelectorAll(".sections h2 small")].filter(e => e.checkVisibility() && e.textContent === "510").length === 2`)
+			b.keys(kb.End)
+			b.wait(`document.activeElement.closest('` + cardOf("long", 1020) + `')?.getBoundingClientRect().bottom < innerHeight`)
+			b.saveScreenshot(view)
+		}
+		b.keys("H")
+		b.wait(`document.activeElement.closest('[data-section="A"] ` + cardOf("long", 1020) + `')`)
+	})
+
+	step("a cluster at version 1 gets no sections", func(t *testing.T) {
+		old := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--hold-version") })[0]
+		add(t, old, "home", "Milk")
+		b := open(t, old, "/list/home?by=board")
+		b.waitSections(":Milk")
+		b.click(".new-section")
+		b.waitText(".toasts", "upgrade")
 	})
 
 	step("a reader moves nothing", func(t *testing.T) {

@@ -23,6 +23,7 @@ import { laterButtons } from "./ui/notice_buttons.ts";
 import { renderKeyed } from "./screen.ts";
 import { keyOf, lists, mayWrite, putEntry } from "./store.ts";
 import { t } from "./messages.ts";
+import { listedSections, sectionTexts } from "./ui/sections.ts";
 import type { Entry, Fields } from "./types.ts";
 
 function selectField(label: string, value: () => string, options: () => [string, string][], onSelect: (value: string) => void): HTMLSelectElement {
@@ -116,11 +117,15 @@ function details(list: string, id: number, e: () => Entry): HTMLElement[] {
   const date = h("input", { type: "date", class: "calendar", tabindex: -1, "aria-hidden": "true", value: () => due(e()).day, onclick: () => date.showPicker?.(), onchange: () => setFields([untrack(e)], onDay(untrack(e), date.value)) });
   const pick = h("button", { "aria-label": t.calendar, onclick: () => date.click() }, icon("today"));
   const [whenInput, whenProblem] = editor(e, { name: "date", label: t.when, hint: t.noDate, show: dueText, save: editWhen });
+  const sectionOptions = () => ["", ...listedSections(list)].map((name): [string, string] => [name, name || sectionTexts.none]);
+  const sectionRows = property("section", sectionTexts.Section, selectField(sectionTexts.Section, () => e().section ?? "", sectionOptions, (section) => setFields([untrack(e)], { section })));
+  effect(() => sectionRows.forEach((node) => (node.hidden = findEntry(list, e().parent ?? 0)?.done === false || (!e().section && !listedSections(list).length))));
   const rows = [
     property("date", t.when, h("span", { class: "with" }, whenInput, date, pick), whenProblem),
     property("remind", t.remind, reminders(e)),
     property("repeat", t.repeat, ...editor(e, { name: "repeat", label: t.repeat, hint: t.never, suggestions: "repeats", show: repeatText, save: editRepeat })),
     property("priority", t.priority, selectField(t.priority, () => String(e().priority ?? 0), () => [0, 1, 2, 3, 4].map((n) => [String(n), t.priorities(n)]), (v) => setFields([untrack(e)], { priority: Number(v) }))),
+    sectionRows,
     property("tags", t.tags, ...editor(e, { name: "tags", label: t.tags, hint: t.none, show: (e) => (e.tags ?? []).map((tag) => "#" + tag).join(" "), save: saveTags })),
   ];
   const [title, titleProblem] = editor(e, { name: "title", label: t.title, show: (e) => e.title, save: saveTitle });
@@ -181,7 +186,7 @@ interface History {
   changes: { time: string; by?: string; op: string; fields: Record<string, { from: unknown; to: unknown }> }[];
 }
 
-const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, done: t.Done };
+const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, done: t.Done, section: sectionTexts.Section };
 
 function valueText(name: string, value: unknown): string {
   if (!value) return "";

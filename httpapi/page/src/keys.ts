@@ -20,7 +20,7 @@ function actAndFocusNext(act: (todos: Entry[]) => void): void {
   const next = rest[0] ?? all.findLast((e) => !todos.includes(e));
   act(todos);
   endSelection();
-  if (next) focusRow(next, all);
+  if (next) focusRow(next);
 }
 
 const withSingleTarget = (act: (e: Entry) => void) => () => {

@@ -57,7 +57,7 @@ function render(): void {
   const main = h("main", { id: "main" });
   const sheet = h("div", { class: "sheet" });
   const panel = h("div", { class: "panel" });
-  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${lists().get(list)?.view === "board"}`;
+  const screenKey = ({ view, list, query }: Route) => `${view} ${list} ${query.get("by")} ${lists().get(list)?.view === "board"} ${!lists().get(list)?.sections?.length}`;
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
   renderKeyed(sheet, computed(() => screenKey(route())), () => screenOnDemand(route()) ?? renderScreen(screenFor(route())));
   renderKeyed(panel, () => (route().open ? `${route().open!.list}/${route().open!.id}` : ""), () => (route().open ? [entryPanel(route().open!.list, route().open!.id)] : []));

@@ -119,16 +119,21 @@ function reveal(list: HTMLElement, scroller: HTMLElement, index: number): void {
   else list.children[index]?.scrollIntoView({ block: "nearest" });
 }
 
+/** For each list of rows, the function that scrolls to the row with a key, if the list has it. */
+const revealers = new WeakMap<Element, (key: string) => void>();
+
 /** rowList renders to-dos as rows. Long lists are virtualized. */
 export function rowList(items: () => RowItem[], scroller: HTMLElement, label?: string): HTMLElement {
   const list = h("ul", { class: "list", "aria-label": label });
   const visible = virtualize(list, scroller, items, rowHeight);
   each(list, () => visible().rows.map((s) => (withHold(s.e) === s.e ? s : { ...s, e: withHold(s.e) })), (s) => rowKey(s.e), makeRow);
+  const revealKey = (key?: string) => reveal(list, scroller, items().findIndex((s) => rowKey(s.e) === key));
+  revealers.set(list, revealKey);
   let added = untrack(lastAdded);
   effect(() => {
     if (added === lastAdded()) return;
     added = lastAdded();
-    queueMicrotask(() => reveal(list, scroller, items().findIndex((s) => rowKey(s.e) === added)));
+    queueMicrotask(() => revealKey(added));
   });
   effect(() => {
     const { rows, first, all } = visible();
@@ -176,10 +181,10 @@ export function moveFocus(by: 1 | -1, extend = false): void {
   const to = all[from < 0 ? (by > 0 ? 0 : all.length - 1) : from + by];
   if (!to) return;
   if (extend) selectedKeys.set(new Set([...selectedKeys(), ...(from < 0 ? [] : [rowKey(all[from])]), rowKey(to)]));
-  focusRow(to, all);
+  focusRow(to);
 }
 
-export function focusRow(e: Entry, all = screenEntries()()): void {
+export function focusRow(e: Entry): void {
   const find = () => document.querySelector<HTMLElement>(`li.row[data-key="${CSS.escape(rowKey(e))}"] input`);
   focusedKey.set(rowKey(e));
   const box = find();
@@ -188,9 +193,6 @@ export function focusRow(e: Entry, all = screenEntries()()): void {
     box.closest("li")!.scrollIntoView({ block: "nearest" });
     return;
   }
-  const list = document.querySelector<HTMLElement>("ul.long"); // its row is not in the document yet
-  if (!list) return;
-  const scroller = list.closest(".rows")!;
-  scroller.scrollTop = list.offsetTop + all.indexOf(e) * rowHeight() - scroller.clientHeight / 2;
-  requestAnimationFrame(() => requestAnimationFrame(() => find()?.focus({ preventScroll: true })));
+  for (const list of document.querySelectorAll("ul.long")) revealers.get(list)!(rowKey(e)); // its row is not in the document yet
+  requestAnimationFrame(() => requestAnimationFrame(() => find()?.focus()));
 }

@@ -82,7 +82,7 @@ export function searchScreen(text: string): ScreenSpec {
   input.addEventListener("keydown", (event) => {
     if (event.key !== "ArrowDown" && event.key !== "Enter") return;
     event.preventDefault();
-    if (order()[0]) focusRow(order()[0], order());
+    if (order()[0]) focusRow(order()[0]);
   });
   search(text, true);
   queueMicrotask(() => input.focus());
