@@ -29,6 +29,8 @@ func TestFieldsOfVersion2(t *testing.T) {
 		for _, r := range [][3]string{
 			{"PATCH", bins, `{"assignee":"bob"}`}, {"PATCH", bins, `{"rotation":["ann","bob"]}`}, {"PATCH", bins, `{"section":"Outside"}`},
 			{"PUT", bins, `{` + plain + `,"assignee":null}`}, {"POST", "/v1/lists/home/entries", `{` + plain + `,` + kept + `}`},
+			{"PATCH", "/v1/lists/home", `{"sections":["Outside"]}`}, {"PATCH", "/v1/lists/home", `{"view":"board"}`},
+			{"PATCH", "/v1/lists/home/sections/Outside", `{"name":"Yard"}`}, {"DELETE", "/v1/lists/home/sections/Outside", ""},
 			{"POST", "/v1/lists/home/bulk", `{"filter":"open","op":"patch","assignee":"bob"}`},
 			{"PATCH", "/v1/lists/home", `{"sections":["Outside"],"view":"board"}`},
 			{"PATCH", "/v1/lists/home/sections/Outside", `{"name":"Garden"}`}, {"DELETE", "/v1/lists/home/sections/Outside"},
