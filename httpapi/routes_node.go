@@ -13,6 +13,7 @@ var pageRoutes = []route{
 		id: "getHome", who: anyone, does: "The web page: what is due today", more: "Clients that do not ask for text/html get a short text.", gives: formats{"text/html": "", "text/plain": homeText},
 	}},
 	{http.MethodGet, "/upcoming", getPage, nil, about{id: "getUpcomingPage", who: anyone, does: "The web page: what is due later", gives: webPage}},
+	{http.MethodGet, "/mine", getPage, nil, about{id: "getMinePage", who: anyone, does: "The web page: what is assigned to you", gives: webPage}},
 	{http.MethodGet, "/lists", getPage, nil, about{id: "getListsPage", who: anyone, does: "The web page: all lists", gives: webPage}},
 	{http.MethodGet, "/list/{list}", getPage, nil, about{id: "getListPage", who: anyone, does: "The web page: a list", gives: webPage}},
 	{http.MethodGet, "/list/{list}/{id}", getPage, nil, about{id: "getEntryPage", who: anyone, does: "The web page: a to-do beside its list", gives: webPage}},

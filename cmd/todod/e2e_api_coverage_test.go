@@ -83,7 +83,7 @@ func (d *day) addEntries() {
 	d.sendOK("GET", "/phone.svg", "")
 	d.sendOK("POST", "/qr.txt", "https://todo.example/", "Content-Type", "text/plain")
 	d.send(404, "GET", "/screens.js?v=0", "")
-	for _, page := range []string{"upcoming", "lists", "list/bob", "list/bob/1", "search", "filter", "trash", "group", "settings/import", "first-account", "shell"} {
+	for _, page := range []string{"upcoming", "mine", "lists", "list/bob", "list/bob/1", "search", "filter", "trash", "group", "settings/import", "first-account", "shell"} {
 		d.sendOK("GET", "/"+page, "", "Accept", "text/html")
 	}
 	for _, path := range []string{"/openapi.json", "/docs", "/sw.js", "/screens.js", "/icon.svg", "/manifest.webmanifest"} {

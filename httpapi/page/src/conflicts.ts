@@ -4,6 +4,7 @@ import { effect, h } from "./view.ts";
 import { type Change, blockedChanges, dequeue, findEntry, retry } from "./changes.ts";
 import { dueText, reminderText } from "./dates.ts";
 import { repeatText } from "./repeat.ts";
+import { peopleTexts } from "./ui/assignee.ts";
 import { t } from "./messages.ts";
 import { sectionTexts } from "./ui/sections.ts";
 import type { Fields } from "./types.ts";
@@ -19,7 +20,7 @@ function fieldText(name: string, e: Fields): string {
   return Array.isArray(value) ? value.join(" ") : String(value ?? "");
 }
 
-const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, done: t.Done, section: sectionTexts.Section };
+const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, assignee: peopleTexts.assignee, rotation: peopleTexts.rotation, done: t.Done, section: sectionTexts.Section };
 
 /** typedText shows the titles and notes in a blocked change, so that the user can copy them before discarding it. */
 function typedText(c: Change): HTMLElement | undefined {

@@ -22,6 +22,7 @@ import { toast } from "./toast.ts";
 import { laterButtons } from "./ui/notice_buttons.ts";
 import { renderKeyed } from "./screen.ts";
 import { keyOf, lists, mayWrite, putEntry } from "./store.ts";
+import { peopleRows, peopleTexts } from "./ui/assignee.ts";
 import { t } from "./messages.ts";
 import { listedSections, sectionTexts } from "./ui/sections.ts";
 import type { Entry, Fields } from "./types.ts";
@@ -139,7 +140,7 @@ function details(list: string, id: number, e: () => Entry): HTMLElement[] {
     h("div", { class: () => `head p${Math.min(e().priority ?? 0, 4)}` }, tick.node, title),
     titleProblem,
     conflictPrompts((c) => affects(c, list, id)),
-    h("dl", {}, ...rows.flat()),
+    h("dl", {}, ...rows.flat(), ...peopleRows(e)),
     laterButtons(e),
     h("datalist", { id: "repeats" }, ...simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }))),
     ...notes,
@@ -182,20 +183,25 @@ function subtasks(e: () => Entry): HTMLElement {
   return h("div", {}, h("h3", {}, t.subtasks, h("small", {}, count)), list, h("form", { class: "small", onsubmit: submit }, input));
 }
 
-interface History {
-  changes: { time: string; by?: string; op: string; fields: Record<string, { from: unknown; to: unknown }> }[];
+export interface EntryChange {
+  time: string;
+  by?: string;
+  op: string;
+  fields: Record<string, { from: unknown; to: unknown }>;
 }
 
-const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, done: t.Done, section: sectionTexts.Section };
+const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, assignee: peopleTexts.assignee, rotation: peopleTexts.rotation, done: t.Done, section: sectionTexts.Section };
 
 function valueText(name: string, value: unknown): string {
   if (!value) return "";
   if (name === "date") return fullDay(String(value));
+  if (name === "rotation") return (value as string[]).join(", ");
   if (name === "remind") return (value as string[]).map(reminderText).join(", ");
   return name === "repeat" ? repeatText({ repeat: String(value) }) : String(value).slice(0, 40);
 }
 
-function changeText(change: History["changes"][number]): string {
+/** changeText describes a change of a to-do. It is empty for fields that the page does not show. */
+export function changeText(change: EntryChange): string {
   if (change.op === "add") return t.wasAdded;
   if (change.op === "delete") return t.wasDeleted;
   if (change.op === "restore") return t.wasRestored;
@@ -217,7 +223,7 @@ function historySection(list: string, id: number, e: () => Entry): HTMLElement {
     rev = e().rev;
     clearTimeout(timer);
     timer = window.setTimeout(async () => {
-      const history = await get<History>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}/history`, { limit: "8" }).catch(() => undefined);
+      const history = await get<{ changes: EntryChange[] }>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}/history`, { limit: "8" }).catch(() => undefined);
       const changes = history?.changes ?? [];
       const lines = changes.map((c) => [instantText(c.time) + (c.by && c.by !== signedInAs() ? `, ${c.by}` : ""), changeText(c)]).filter(([, text], i, all) => text && !(text === t.notes && all[i - 1]?.[1] === text && changes[i - 1].by === changes[i].by)); // notes are saved while they are typed
       const { created } = untrack(e);

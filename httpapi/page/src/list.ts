@@ -18,6 +18,7 @@ import { editSections, listedSections, sectionTexts, sectioned } from "./ui/sect
 import { listLinks } from "./ui/list_links.ts";
 import { listPath } from "./route.ts";
 import { lists, mayWrite, readList, trashedLists } from "./store.ts";
+import { activityButton } from "./ui/assignee.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
@@ -75,6 +76,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
     tabsOnPhone: listedSections(list).length > 0 || [usual, by].includes("board"),
     button: h(
       "div", { class: "tools-more" },
+      activityButton(list, () => lists().has(list) && (sharedWithMe || shares().length > 0)),
       h("button", { class: "icon", "aria-label": sectionTexts.Sections, title: sectionTexts.Sections, hidden: () => !lists().has(list) || !mayWrite(list), onclick: () => editSections(list) }, icon("board")),
       h("button", { class: "icon", "aria-label": t.editList, title: t.editList, hidden: () => !lists().has(list), onclick: () => listDialog(list) }, icon("dots")),
     ),

@@ -30,6 +30,7 @@ import { policy } from "./ui/on_demand.ts";
 import { screenOnDemand } from "./ui/screen_loader.ts";
 import { today, zone } from "./dates.ts";
 import { trashScreen } from "./trash.ts";
+import { mineScreen } from "./ui/mine.ts";
 import { t } from "./messages.ts";
 import type { InitialData } from "./types.ts";
 
@@ -43,6 +44,7 @@ function screenFor({ view, list, query }: Route): ScreenSpec {
   const by = query.get("by") ?? "";
   switch (view) {
     case "upcoming": return upcomingScreen(by);
+    case "mine": return mineScreen();
     case "lists": return listsScreen();
     case "list": return listScreen(list, by);
     case "search": return searchScreen(query.get("q") ?? "");

@@ -15,6 +15,8 @@ import { zone } from "./dates.ts";
 import { fullyLoaded, storedEntries } from "./store.ts";
 import { openEntries } from "./screen.ts";
 import { dueToday, upcoming } from "./today.ts";
+import { signedInAs } from "./session.ts";
+import { countMine, mineTitle } from "./ui/mine.ts";
 import { t } from "./messages.ts";
 
 type NavItem = [view: string, symbol: string, text: string, path: string, count?: () => number];
@@ -22,6 +24,7 @@ type NavItem = [view: string, symbol: string, text: string, path: string, count?
 const navItems: NavItem[] = [
   ["today", "today", t.Today, "/", () => dueToday().filter((e) => !e.done).length],
   ["upcoming", "next", t.Upcoming, "/upcoming", () => upcoming().filter((e) => !e.done).length],
+  ["mine", "person", mineTitle, "/mine", countMine],
   ["lists", "all", t.AllLists, "/lists", () => openEntries().length],
 ];
 
@@ -70,7 +73,7 @@ export function sidebar(): HTMLElement {
   return h(
     "nav", { class: "side", "aria-label": t.Lists },
     h("a", { class: "find", href: "/search" }, icon("find"), h("span", {}, t.Search), h("kbd", {}, "/")),
-    h("ul", {}, ...navItems.map((p) => link(p))),
+    h("ul", {}, ...navItems.filter(([view]) => view !== "mine" || signedInAs()).map((p) => link(p))),
     h("h2", {}, t.Lists, h("button", { "aria-label": t.newList, title: t.newList, onclick: () => listDialog() }, icon("plus"))), listLinks(),
     ...secondaryLinks(),
     cluster,
@@ -81,5 +84,5 @@ const subviews: Record<string, string> = { lists: "list", search: "filter" };
 
 export function tabBar(): HTMLElement {
   const tab = (view: string, symbol: string, text: string, path: string) => h("a", { href: path, "aria-current": () => (route().view === view || route().view === subviews[view] ? "page" : undefined) }, icon(symbol), text);
-  return h("nav", { class: "bar", "aria-label": t.Views }, tab("today", "today", t.Today, "/"), tab("upcoming", "next", t.Upcoming, "/upcoming"), tab("lists", "lists", t.Lists, "/lists"), tab("search", "find", t.Search, "/search"));
+  return h("nav", { class: "bar", "aria-label": t.Views }, tab("today", "today", t.Today, "/"), tab("upcoming", "next", t.Upcoming, "/upcoming"), signedInAs() !== "" && tab("mine", "person", mineTitle, "/mine"), tab("lists", "lists", t.Lists, "/lists"), tab("search", "find", t.Search, "/search"));
 }

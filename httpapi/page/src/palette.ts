@@ -17,6 +17,7 @@ import { setSingleKeys, singleKeys } from "./data/single_keys.ts";
 import { dialog, promptText } from "./ui/dialog.ts";
 import { offeredScreens } from "./ui/screen_loader.ts";
 import { signOut, signedInAs } from "./session.ts";
+import { mineTitle } from "./ui/mine.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
@@ -97,6 +98,7 @@ export function palette(): void {
     { text: t.newList, run: () => listDialog() },
     { text: t.Today, hint: "g t", run: () => navigate("/") },
     { text: t.Upcoming, hint: "g u", run: () => navigate("/upcoming") },
+    ...(signedInAs() ? [{ text: mineTitle, run: () => navigate("/mine") }] : []),
     { text: t.AllLists, hint: "g l", run: () => navigate("/lists") },
     ...listCommands((name) => navigate(listPath(name))),
     { text: t.Search, hint: "/", run: () => navigate("/search") },

@@ -2,7 +2,7 @@
 
 import { signal } from "./view.ts";
 
-type View = "today" | "upcoming" | "lists" | "list" | "search" | "filter" | "trash" | "group" | "account";
+type View = "today" | "upcoming" | "mine" | "lists" | "list" | "search" | "filter" | "trash" | "group" | "account";
 
 export interface Route {
   view: View;

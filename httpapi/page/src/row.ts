@@ -9,6 +9,7 @@ import { dragHandle } from "./drag.ts";
 import { pendingLongerThan } from "./cluster.ts";
 import { entryPath, route } from "./route.ts";
 import { addedRemotely, keyOf, lists, mayWrite } from "./store.ts";
+import { assigneeMark } from "./ui/assignee.ts";
 import { t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 import { withLinks } from "./ui/links.ts";
@@ -80,6 +81,8 @@ function makeRow(): Row<RowItem> {
   const content = h("div", { class: "content" }, title, tags);
   const meta = h("div", { class: "meta" });
   const list = signal("");
+  const assigned = signal<Entry | undefined>(undefined);
+  const assignee = assigneeMark(assigned);
   const inList = [h("span", {}, () => listTitle(list())), listDot(list)];
   const node = h("li", {}, time, tick.node, content, meta, dragHandle(() => current.e));
   node.addEventListener("focusin", () => focusedKey.set(rowKey(current.e)));
@@ -102,7 +105,8 @@ function makeRow(): Row<RowItem> {
       tags.textContent = (e.tags ?? []).map((tag) => "#" + tag).join(" ");
       tick.update(e);
       list.set(e.list);
-      meta.replaceChildren(...doneNote(e), ...icons(e).map(icon), ...(item.withList ? inList : []));
+      assigned.set(e.assignee && !e.done ? e : undefined);
+      meta.replaceChildren(...doneNote(e), ...(e.assignee ? [assignee] : []), ...icons(e).map(icon), ...(item.withList ? inList : []));
     },
   };
 }

@@ -55,6 +55,12 @@ export function putEntry(e: Entry): void {
   touch();
 }
 
+/** replaceEntry is putEntry for a to-do whose people may have new names. That changes no revision. */
+export function replaceEntry(e: Entry): void {
+  if (storedEntry(e.list, e.id)?.rev === e.rev) entries.delete(keyOf(e.list, e.id));
+  putEntry(e);
+}
+
 export function remove(list: string, id: number, rev: number): void {
   const key = keyOf(list, id);
   if ((entries.get(key)?.rev ?? 0) > rev) return;

@@ -15,6 +15,8 @@ export interface Fields {
   repeat_from?: string;
   remind?: string[];
   start?: string;
+  assignee?: string;
+  rotation?: string[];
   section?: string;
 }
 

@@ -1,0 +1,136 @@
+// The dialog that shows who did what in a list.
+
+import { get } from "../client.ts";
+import { writersOf } from "../data/people.ts";
+import { problemText } from "../data/problems.ts";
+import { dayAt, dayText, timeOf } from "../dates.ts";
+import { changeText, type EntryChange } from "../details.ts";
+import { t as common } from "../messages.ts";
+import { entryPath } from "../route.ts";
+import { listTitle } from "../row.ts";
+import { peopleTexts } from "../ui/assignee.ts";
+import { dialog } from "../ui/dialog.ts";
+import { texts } from "../ui/texts.ts";
+import { effect, h, icon, scope, signal } from "../view.ts";
+import "./activity.css";
+
+interface Change extends EntryChange {
+  id: number;
+  title: string;
+}
+
+const pageSize = 50;
+const maxRequests = 10; // for one page; a node may answer with empty pages in a busy cluster
+
+const t = texts(
+  {
+    who: "Whose changes",
+    all: "Everybody",
+    none: "No changes in the last 90 days.",
+    more: "Show older changes",
+    moved: "Moved to another list",
+    changed: "Changed",
+  },
+  {
+    who: "Wessen Änderungen",
+    all: "Alle",
+    none: "Keine Änderungen in den letzten 90 Tagen.",
+    more: "Ältere Änderungen zeigen",
+    moved: "In eine andere Liste verschoben",
+    changed: "Geändert",
+  },
+);
+
+/** completes reports whether a change completed its to-do. One that repeats stays open, so only the time of completion tells. */
+function completes({ fields: { completed } }: Change): boolean {
+  return Date.parse(String(completed?.to)) > (Date.parse(String(completed?.from)) || 0);
+}
+
+function row(list: string, change: Change): HTMLElement {
+  const gone = change.op === "delete" || change.op === "move";
+  const title = h("b", { dir: "auto" }, change.title);
+  const what = change.op === "move" ? t.moved : completes(change) ? common.Done : changeText(change) || t.changed;
+  const line = h("span", {}, change.by && h("bdi", {}, change.by), change.by && ": ", what);
+  const text = gone
+    ? h("div", {}, title, line)
+    : h("a", { href: entryPath(list, change.id), "data-entry": "yes" }, title, line);
+  return h("li", {}, h("time", { datetime: change.time }, timeOf(new Date(change.time))), text);
+}
+
+/** showActivity opens the changes of a list, newest first. */
+export function showActivity(list: string): void {
+  const changes = signal<Change[]>([]);
+  const next = signal<string | undefined>(undefined); // "" after the last page
+  const busy = signal(false);
+  const problem = signal("");
+  let reads = 0;
+  const read = async (by: string, cursor: string): Promise<void> => {
+    const number = ++reads;
+    const found: Change[] = [];
+    const before = cursor ? changes() : [];
+    busy.set(true);
+    problem.set("");
+    try {
+      for (let left = maxRequests; left > 0 && found.length === 0; left--) {
+        const query = { limit: String(pageSize), ...(by && { by }), ...(cursor && { cursor }) };
+        const page = await get<{ changes: Change[]; next?: string }>(
+          `/v1/lists/${encodeURIComponent(list)}/activity`,
+          query,
+        );
+        if (number !== reads) return;
+        found.push(...page.changes);
+        cursor = page.next ?? "";
+        if (!cursor) break;
+      }
+      changes.set([...before, ...found]);
+      next.set(cursor);
+    } catch (error) {
+      if (number !== reads) return;
+      changes.set(before);
+      next.set(cursor || undefined);
+      problem.set(problemText(error));
+    }
+    busy.set(false);
+  };
+  const [content, dispose] = scope(() => {
+    const person = h("select", { "aria-label": t.who, onchange: () => read(person.value, "") });
+    effect(() => {
+      const chosen = person.value;
+      person.replaceChildren(
+        ...["", ...(writersOf(list) ?? [])].map((name) =>
+          h("option", { value: name, selected: name === chosen }, name || t.all),
+        ),
+      );
+    });
+    const days = h("div", { onclick: (event) => (event.target as Element).closest("a") && box.close() });
+    effect(() => {
+      const byDay = [...Map.groupBy(changes(), (change) => dayAt(change.time))];
+      days.replaceChildren(
+        ...byDay.flatMap(([day, some]) => [
+          h("h3", {}, dayText(day)),
+          h("ol", {}, ...some.map((change) => row(list, change))),
+        ]),
+      );
+    });
+    const more = (): unknown => busy() || read(person.value, next() ?? "");
+    return h(
+      "div",
+      { class: "activity", "aria-busy": () => String(busy()) },
+      h(
+        "div",
+        { class: "activity-top" },
+        h("h2", {}, `${peopleTexts.activity}: `, h("bdi", {}, listTitle(list))),
+        person,
+        h("button", { class: "icon", "aria-label": common.Close, onclick: () => box.close() }, icon("close")),
+      ),
+      days,
+      h("p", { role: "status" }, () => problem() || (next() === "" && changes().length === 0 ? t.none : "")),
+      h("button", { class: "link", hidden: () => !next() && !problem(), onclick: more }, () =>
+        problem() ? common.retry : t.more,
+      ),
+    );
+  });
+  const box = dialog(peopleTexts.activity, content);
+  box.addEventListener("close", dispose);
+  void read("", "");
+}
