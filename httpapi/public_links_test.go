@@ -102,7 +102,7 @@ func TestPublicLinks(t *testing.T) {
 		h.must("ann", "DELETE", "/v1/lists/shop/links/"+left.Links[0].ID, "")
 		h.as("ann", "DELETE", "/v1/lists/shop/links/"+left.Links[0].ID, "").problem(api.CodeNotFound, "not_applied")
 		h.restore(backup)
-		h.as("", "GET", withNotes, "").want(404, "")
+		h.as("", "GET", withNotes, "", "Accept-Language: de").line(404, "Bitte um einen neuen")
 		h.as("", "GET", feed, "").want(200, "")
 	})
 }

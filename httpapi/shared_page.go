@@ -3,10 +3,12 @@ package httpapi
 import (
 	"cmp"
 	"net/http"
+	"strings"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
+	"todod/httpapi/api"
 	"todod/httpapi/internal/sharedpage"
 )
 
@@ -24,10 +26,14 @@ func getSharedPage(req *request) error {
 		list, err = req.s.sharedList(v, names[0], p.Notes, slot)
 		return err
 	})
+	language := req.r.Header.Get("Accept-Language")
+	if err == errNoSuchLink && strings.HasPrefix(language, "de") {
+		return fail(api.CodeNotFound, "Diesen Link gibt es nicht oder nicht mehr. Bitte um einen neuen.")
+	}
 	if err != nil {
 		return err
 	}
-	html, err := sharedpage.Render(&list, req.r.Header.Get("Accept-Language"))
+	html, err := sharedpage.Render(&list, language)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 // linksAndFeeds makes a link and a feed, reads them at every node, and revokes them. No log or metric has their secrets.
 func (d *day) linksAndFeeds() {
 	ctx, list := d.t.Context(), d.list("public")
-	d.sendOK("POST", entriesPath(list), `{"quick":"Candles today p1"}`)
+	d.send(201, "POST", entriesPath(list), `{"quick":"Candles today p1"}`)
 	link := decoded[api.MadeLink](d.walk, d.sendOK("POST", d.path("public", "/links"), `{"name":"Grandma","days":30,"notes":true}`))
 	feed, err := d.c.MakeFeed(ctx, api.NewFeed{Name: "To-dos", Lists: []string{list}, Filter: "p1"})
 	d.ok(err)

@@ -1,6 +1,7 @@
 package browser_test
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -9,8 +10,11 @@ import (
 	"testing"
 
 	permission "github.com/chromedp/cdproto/browser"
+	"github.com/chromedp/cdproto/dom"
 	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/target"
+	"github.com/chromedp/chromedp"
 
 	"todod/cmd/localnode"
 )
@@ -26,6 +30,29 @@ func (b *tab) dropFile(name, content string) {
 	data := &input.DragData{Items: []*input.DragDataItem{}, Files: []string{path}, DragOperationsMask: 1}
 	for _, kind := range []input.DispatchDragEventType{"dragEnter", "dragOver", "drop"} {
 		devTools(b, input.DispatchDragEvent, input.DispatchDragEventParams{Type: kind, X: x, Y: y, Data: data})
+	}
+	b.waitText(".import", name)
+}
+
+// chooseFile presses the button of the import, and answers the browser's dialog with a file.
+func (b *tab) chooseFile(name, content string) {
+	b.t.Helper()
+	path := filepath.Join(b.t.TempDir(), name)
+	if err := os.WriteFile(path, []byte(content), 0o644); err != nil {
+		b.t.Fatal(err)
+	}
+	devTools(b, page.Enable, page.EnableParams{})
+	devTools(b, page.SetInterceptFileChooserDialog, page.SetInterceptFileChooserDialogParams{Enabled: true})
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
+	defer cancel()
+	opened := chromedp.Events(ctx, page.FileChooserOpened)
+	b.press("Choose a file")
+	for event, err := range opened {
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		devTools(b, dom.SetFileInputFiles, dom.SetFileInputFilesParams{Files: []string{path}, BackendNodeID: event.BackendNodeID})
+		break
 	}
 	b.waitText(".import", name)
 }
@@ -194,5 +221,31 @@ func TestImportAndExport(t *testing.T) {
 	status := ann.eval(`fetch("/v1/restore", {method: "POST", headers: {"Content-Type": "application/octet-stream"}, body: Uint8Array.from(atob(` + string(bytes) + `), c => c.charCodeAt(0))}).then(r => r.status)`)
 	if got := listNames(t, node, ""); status != "200" || got != "Küche|Money" || !strings.HasSuffix(name, ".backup") {
 		t.Errorf("restoring %s gave %s and the lists %s", name, status, got)
+	}
+}
+
+// A file of several parts is imported and undone at another node, after the page's own has died. What somebody changed since stays.
+func TestLargeImportAtAnotherNode(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 3)
+	b := open(t, nodes[0], "/settings/import")
+	b.waitText(".import", "Choose a file")
+	nodes[0].Kill()
+	var file strings.Builder
+	for i := range 2100 {
+		fmt.Fprintf(&file, "- [ ] Box %d\n", i+1)
+	}
+	waitFor(t, "<nil>", func() string { _, err := try(t, nodes[1], "GET", "/v1/lists", nil); return fmt.Sprint(err) })
+	b.chooseFile("Move.md", file.String())
+	b.waitText(".import", "the first 20 of 2,100 to-dos")
+	b.eval(`new MutationObserver(() => window.sawProgress ||= Boolean(document.querySelector('progress[aria-label="Importing …"]'))).observe(document.body, {childList: true, subtree: true})`)
+	b.press("Import 2,100 to-dos")
+	b.waitText(".import", "Imported: 2,100 new")
+	b.wait(`window.sawProgress`)
+	call(t, nodes[1], "PATCH", "/v1/lists/Move/entries/7", map[string]string{"title": "Books"})
+	b.press("Undo the import")
+	b.waitText(".import", "What somebody has changed since stays")
+	if got := stored(t, nodes[1], "Move", "title"); got != "Books" {
+		t.Errorf("after the undo: %.100s", got)
 	}
 }

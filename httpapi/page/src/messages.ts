@@ -64,7 +64,7 @@ export const en = {
   nearMatches: "No to-do has these words. These come close:",
   filterHint: "!done & #call", filterHelp: "Join overdue, today, 7 days, no date, p1, #tag or due<friday with & or |. Other words are searched as text.", saveFilter: "Keep this filter", dropFilter: "Remove this filter",
   noFilterMatch: "No to-do matches.",
-  emptyTrash: "Empty. What you delete stays here for 30 days.", putBack: "Put back", wasPutBack: (title: string) => `Put back: ${title}`,
+  putBack: "Put back", wasPutBack: (title: string) => `Put back: ${title}`,
   palette: "Go to a list, or do something", noCommand: "No list or command matches.",
   keys: "Keys", singleKeys: "Single keys", theme: "Colours", themes: { "": "as the system", light: "light", dark: "dark" } as Record<string, string>,
   stored: (n: number) => (n === 1 ? "Stored on this node" : `Stored on ${n} nodes`),

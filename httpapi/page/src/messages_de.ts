@@ -62,7 +62,7 @@ export const de: Messages = {
   nearMatches: "Keine Aufgabe hat diese Wörter. Ähnlich sind:",
   filterHint: "offen & #anruf", filterHelp: "Verbinde überfällig, heute, 7 Tage, kein Datum, p1 oder #tag mit & oder |. Andere Wörter werden als Text gesucht.", saveFilter: "Filter behalten", dropFilter: "Filter entfernen",
   noFilterMatch: "Keine Aufgabe passt.",
-  emptyTrash: "Leer. Gelöschtes bleibt 30 Tage hier.", putBack: "Zurückholen", wasPutBack: (title) => `Zurückgeholt: ${title}`,
+  putBack: "Zurückholen", wasPutBack: (title) => `Zurückgeholt: ${title}`,
   palette: "Zu einer Liste gehen oder etwas tun", noCommand: "Nichts heißt so.",
   keys: "Tasten", singleKeys: "Einzelne Tasten", theme: "Farben", themes: { "": "wie das System", light: "hell", dark: "dunkel" },
   stored: (n) => (n === 1 ? "Auf diesem Knoten gespeichert" : `Auf ${n} Knoten gespeichert`),

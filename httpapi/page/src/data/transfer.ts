@@ -19,7 +19,7 @@ export interface ImportLine {
   remarks?: string[];
   file?: string;
   list?: string;
-  preview?: Fields;
+  preview?: Fields & { assignee?: string };
 }
 
 export interface ImportReport {

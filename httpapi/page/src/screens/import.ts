@@ -57,7 +57,7 @@ function destination(): HTMLElement[] {
     void job.preview({ list: value === ownLists ? undefined : value === newList ? name.value : value });
   };
   const known = orderedLists().flatMap((l): [string, string][] =>
-    mayWrite(l.name) ? [[l.name, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")]] : [],
+    mayWrite(l.name) ? [[l.name, listTitle(l.name)]] : [],
   );
   const nameField = labelled(text.newName, name);
   hideWhen(nameField, () => current() !== newList);

@@ -20,9 +20,7 @@ function exportSection(first = ""): HTMLElement {
   const chosen = signal(first);
   const list = choice("list", [], "", chosen.set);
   effect(() => {
-    const all = orderedLists().map((l) =>
-      h("option", { value: l.name }, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")),
-    );
+    const all = orderedLists().map((l) => h("option", { value: l.name }, listTitle(l.name)));
     list.replaceChildren(h("option", { value: "" }, text.allLists), ...all);
     list.value = untrack(chosen);
     list.selectedIndex = Math.max(0, list.selectedIndex);
@@ -73,8 +71,8 @@ export function screen(): ScreenSpec {
     text.title,
     importer.node,
     exportSection(list),
-    feedSection(),
     isAdmin() && backupSection(),
+    feedSection(),
   );
   acceptDrops(spec.rows, importer.take);
   return spec;

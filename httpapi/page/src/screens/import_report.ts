@@ -51,7 +51,9 @@ function previewRow({ preview: e = {}, list }: ImportLine, withList: boolean): H
     repeatText(e),
     e.priority && `p${e.priority}`,
     ...tags,
+    e.assignee,
     withList && list,
+    e.section,
   ];
   const notes = e.notes && h("small", { dir: "auto" }, e.notes.length > 120 ? `${e.notes.slice(0, 120)} …` : e.notes);
   return h(

@@ -142,7 +142,7 @@ function editor({ path, name, fields, button, options, about }: Editor): HTMLEle
     { class: "stack", onsubmit: submitTo(job, make) },
     ...fields,
     job.error,
-    h("button", { class: "button" }, button),
+    h("button", { class: "button main" }, button),
   );
   return [rows, first.error, shown, form];
 }
@@ -170,14 +170,13 @@ export function linksDialog(list: string): void {
     title,
     h("h2", { dir: "auto" }, title),
     body,
-    h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close)),
+    h("div", { class: "buttons" }, h("button", { onclick: () => box.close() }, t.Close)),
   );
 }
 
 export function feedSection(): HTMLElement {
   const name = nameField();
-  const titles = () =>
-    orderedLists().map((l): [string, string] => [l.name, listTitle(l.name) + (l.owner ? ` (${l.owner})` : "")]);
+  const titles = () => orderedLists().map((l): [string, string] => [l.name, listTitle(l.name)]);
   const list = choice("feed-list", [["", t.AllLists], ...titles()], "");
   const saved = preferences().filters.map((f): [string, string] => [f.filter, f.name]);
   const filters: [string, string][] = [
