@@ -57,9 +57,10 @@ func TestAdminScreens(t *testing.T) {
 	b.waitText(role(own, "down"), "down")
 	b.waitText(".verdict.degraded", own.ID+" is down. 2 of 3 voting nodes up. Changes stop if one fails.")
 	next, last := first, third
-	if call(t, first, "GET", "/v1/cluster", nil)["leader"] == third.ID {
+	if b.text(".node.leader h3 span") == third.ID {
 		next, last = third, first
 	}
+	waitFor(t, next.ID, func() string { return fmt.Sprint(call(t, last, "GET", "/v1/cluster", nil)["leader"]) })
 	add(t, next, "shopping", "Bread")
 	b.waitText(role(next, "leader")+" .processes", "eve/shopping")
 	b.waitText(".events", own.ID+" went down")
@@ -110,6 +111,7 @@ func connectPhone(t *testing.T, b *tab, node *localnode.Node, axe, fingerprint s
 		return String(url).endsWith("/v1/cluster") ? Response.json({...await reply.json(), address: {url: "https://todo.example:8443", own_ca: true}}) : reply;
 	})(fetch))`)
 	b.click(`.side a[href="/account"]`)
+	b.waitText(".account .sessions", "this browser") // the list moves the link
 	b.click(`.account a[href="/settings/phone"]`)
 	b.waitText(".phone .steps", fingerprint)
 	if got := b.scan() + " " + copied("Server"); got != "https://todo.example:8443 todo.example:8443" {
