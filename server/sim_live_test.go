@@ -203,6 +203,7 @@ func TestLivenessChecksDetectFaults(t *testing.T) {
 					conf := r.ReloadableConfig()
 					if planted {
 						conf.HeartbeatTimeout, conf.ElectionTimeout = time.Minute, time.Minute
+						w.node(id).group().peers.suspicion.Store(&suspicion{}) // so that no other suspicion starts
 					}
 					if err := r.ReloadConfig(conf); err != nil {
 						t.Fatal(err)
