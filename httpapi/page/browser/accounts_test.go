@@ -83,4 +83,13 @@ func TestStartWithoutTokenWhileNodeIsDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitFor(t, "Milk|Tea|Bread", func() string { return stored(t, nodes[1], "home", "title") })
+
+	// With its new token the tab can also sign out at another node.
+	b.waitQueue(0)
+	nodes[0].Kill()
+	b.eval(`document.activeElement.blur()`)
+	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.wait(`document.querySelector("dialog input")`)
+	b.keys("Sign out" + kb.Enter)
+	b.wait(`location.pathname === "/signin" && location.origin !== "` + b.url + `" && document.querySelector("#password")`)
 }

@@ -2,7 +2,7 @@
 
 import { computed, signal, until } from "./view.ts";
 import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, person, request } from "./client.ts";
-import { ownUids, rowKey } from "./data/holds.ts";
+import { ownUids, rowKey, waitingTicks } from "./data/holds.ts";
 import { lineOptions } from "./data/line_options.ts";
 import { problemText } from "./data/problems.ts";
 import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./data/queue.ts";
@@ -46,6 +46,8 @@ export const pendingDeletions = () => overlay().deleted;
 
 function setQueue(all: Change[]): void {
   queue.set(all);
+  waitingTicks.clear();
+  for (const c of all) for (const edit of c.edits ?? []) if (edit.set?.done) waitingTicks.add(edit.uid ?? keyOf(edit.list, edit.id));
   const ofLists = inEffect(all).filter((c) => c.whole || (c.typed && !c.lists?.[0]?.[1] && !storedLists().has(c.typed.list)));
   if (ofLists.length || listChanges().length) listChanges.set(ofLists);
 }

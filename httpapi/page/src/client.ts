@@ -236,7 +236,7 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   if (res.status === 401 && !isRetry && (await renewToken())) return send(origin, method, path, opt, stop, true);
   const json = /json/.test(res.headers.get("Content-Type") ?? "");
   raiseMinIndex(Number(res.headers.get("Todod-Index")));
-  if (res.headers.has("Todod-Consistency")) knownVersion = Number(res.headers.get("Todod-Cluster-Version")) || 1;
+  if (res.headers.has("Todod-Consistency")) knownVersion = Math.max(knownVersion, Number(res.headers.get("Todod-Cluster-Version")), 1);
   return { status: res.status, body: json && text ? JSON.parse(text) : undefined, header: (name) => res.headers.get(name) ?? "" };
 }
 

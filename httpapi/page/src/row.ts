@@ -5,6 +5,7 @@ import { focusedKey, isSelecting, recentlyDone, screenEntries, selectedKeys, tog
 import { conflicts, lastAdded, pendingKeys, rowKey } from "./changes.ts";
 import { type Shown, withHold } from "./data/holds.ts";
 import { due, instantText, shortDay, timeText, today } from "./dates.ts";
+import { outage } from "./client.ts";
 import { dragHandle } from "./drag.ts";
 import { pendingLongerThan } from "./cluster.ts";
 import { entryPath, route } from "./route.ts";
@@ -135,7 +136,8 @@ export function rowList(items: () => RowItem[], scroller: HTMLElement, label?: s
   revealers.set(list, revealKey);
   let added = untrack(lastAdded);
   effect(() => {
-    if (added === lastAdded()) return;
+    const covered = outage() && untrack(pendingKeys).has(added); // by the notice that has just appeared
+    if (added === lastAdded() && !covered) return;
     added = lastAdded();
     queueMicrotask(() => revealKey(added));
   });

@@ -2,7 +2,7 @@
 
 import { computed, signal } from "./view.ts";
 import { Unreachable, get, request, resetMinIndex } from "./client.ts";
-import { hold, holds, rowKey } from "./data/holds.ts";
+import { hold, holds, rowKey, waitingTicks } from "./data/holds.ts";
 import { type Change, keyOf, overlayLists } from "./data/queue.ts";
 import type { ChangeEvent } from "./stream.ts";
 import type { Entry, InitialData, Item, List, Preferences } from "./types.ts";
@@ -244,7 +244,7 @@ export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => bool
 export function holdTicked(todos: (Entry | undefined)[]): void {
   hold(todos.flatMap((e) => {
     const known = e?.completed && Date.now() - Date.parse(e.completed) < 60_000 && storedEntry(e.list, e.id);
-    return known && !known.done && known.rev < e.rev && e.completed! > (known.completed ?? "") && !holds().has(rowKey(e)) ? [known] : [];
+    return known && !known.done && known.rev < e.rev && e.completed! > (known.completed ?? "") && !holds().has(rowKey(e)) && !waitingTicks.has(rowKey(e)) ? [known] : [];
   }), false);
 }
 

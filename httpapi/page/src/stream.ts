@@ -38,6 +38,11 @@ export function subscribe(subscriber: Subscriber): void {
   const visible = signal(!document.hidden);
   const wanted = () => visible() || subscriber.inBackground();
   document.addEventListener("visibilitychange", () => visible.set(!document.hidden));
+  addEventListener("pagehide", () => { // a page in the back/forward cache runs no timers, and would keep its connection
+    visible.set(false);
+    stop.abort();
+  });
+  addEventListener("pageshow", () => visible.set(!document.hidden));
   effect(() => {
     clearTimeout(hiddenTimer);
     if (!wanted()) hiddenTimer = window.setTimeout(() => stop.abort(), hiddenTimeout);

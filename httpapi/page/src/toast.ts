@@ -3,7 +3,7 @@
 import { effect, h, icon, signal } from "./view.ts";
 import { knownVersion, nodeName, outage, signInAt } from "./client.ts";
 import { texts } from "./data/queue_texts.ts";
-import { entryPath, navigate, route } from "./route.ts";
+import { openEntry, route } from "./route.ts";
 import { storageError } from "./storage.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, pending, undo } from "./changes.ts";
 import { due, dueText, fullDay } from "./dates.ts";
@@ -28,7 +28,7 @@ export function toast(text: string, key?: string, postponed?: Entry): void {
 
 outcomeHandlers.failed = (text) => toast(text);
 outcomeHandlers.numbered = (provisional, e) => {
-  if (route().open?.id === provisional) navigate(entryPath(e.list, e.id), { under: history.state?.under, replace: true });
+  if (route().open?.id === provisional) openEntry(e.list, e.id);
 };
 outcomeHandlers.made = (change: Change, entry?: Entry) => {
   if (change.undo) return toast(t.undid(change.says));

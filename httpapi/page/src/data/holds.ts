@@ -10,6 +10,9 @@ const holdTime = { mine: 5000, theirs: 3000 }; // ms
 /** The uids of the to-dos that this page added. */
 export const ownUids = new Set<string | undefined>();
 
+/** The row keys of the to-dos whose tick waits in the queue. They are shown as done already. */
+export const waitingTicks = new Set<string>();
+
 /** A Shown is a to-do as a row shows it. A repeating to-do stays open, so its completed occurrence is a copy. */
 export interface Shown extends Entry {
   copy?: "held" | "past"; // in place of the to-do, or among the done ones

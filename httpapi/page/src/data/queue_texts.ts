@@ -9,7 +9,8 @@ const en = {
   neverStored: (what: string): string => `Left out, because its to-do was not stored. ${what}`,
   postponed: (title: string): string => `${title}: only this time`,
   everyTime: "Every time",
-  needsNode: (id: string): string => `Only node ${id} can do this for this page, and it does not answer. Try again later.`,
+  needsNode: (id: string): string =>
+    `Only node ${id} can do this for this page, and it does not answer. Try again later.`,
   trashOffline: "The rest of the trash needs a connection.",
   homeScreen: "For reminders on an iPhone or iPad, tap Share, then Add to Home Screen, and open todod from there.",
 };
@@ -21,9 +22,11 @@ const de: typeof en = {
   neverStored: (what) => `Ausgelassen, weil die Aufgabe nicht gespeichert wurde. ${what}`,
   postponed: (title) => `${title}: nur dieses Mal`,
   everyTime: "Jedes Mal",
-  needsNode: (id) => `Das kann für diese Seite nur Knoten ${id}, und er antwortet nicht. Versuch es später noch einmal.`,
+  needsNode: (id) =>
+    `Das kann für diese Seite nur Knoten ${id}, und er antwortet nicht. Versuch es später noch einmal.`,
   trashOffline: "Der Rest des Papierkorbs braucht eine Verbindung.",
-  homeScreen: "Für Erinnerungen auf iPhone oder iPad: Tipp auf Teilen, dann auf Zum Home-Bildschirm, und öffne todod dort.",
+  homeScreen:
+    "Für Erinnerungen auf iPhone oder iPad: Tipp auf Teilen, dann auf Zum Home-Bildschirm, und öffne todod dort.",
 };
 
 export const texts = choose(en, de);
