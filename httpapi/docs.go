@@ -21,6 +21,7 @@ type staticResponses struct {
 	description func() staticResponse
 	docs        func() staticResponse
 	app         func() (*page.Page, error) // the web page
+	germanApp   func() (*page.Page, error)
 	signIn      func() signInPages
 }
 
@@ -46,6 +47,7 @@ func newStaticResponses(table []route) staticResponses {
 	return staticResponses{
 		description: sync.OnceValue(func() staticResponse { return newStaticResponse(json.Marshal(describe(table))) }),
 		app:         sync.OnceValues(page.Load),
+		germanApp:   sync.OnceValues(page.LoadGerman),
 		signIn:      sync.OnceValue(loadSignInPages),
 		docs: sync.OnceValue(func() staticResponse {
 			html, policy, err := openapi.Page(describe(table))

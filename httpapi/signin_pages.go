@@ -41,11 +41,7 @@ func (req *request) sendSignIn(which func(*pages.Pages) *pages.Page) error {
 		return &failure{code: api.CodeInternal, cause: all.err}
 	}
 	page := which(&all.en)
-	language := req.r.Header.Get("Accept-Language")
-	if chosen, err := req.r.Cookie("todod-language"); err == nil { // the web page sets it
-		language = chosen.Value
-	}
-	if strings.HasPrefix(language, "de") {
+	if req.wantsGerman() {
 		page = which(&all.de)
 	}
 	h := req.w.Header()
@@ -53,4 +49,12 @@ func (req *request) sendSignIn(which func(*pages.Pages) *pages.Page) error {
 	h["Content-Security-Policy"] = []string{page.Policy}
 	h["Referrer-Policy"] = noReferrer
 	return req.send(http.StatusOK, textHTML, page.HTML)
+}
+
+// wantsGerman reports whether a browser gets pages in German. The choice in the web page's cookie comes before the browser's own.
+func (req *request) wantsGerman() bool {
+	if chosen, err := req.r.Cookie("todod-language"); err == nil {
+		return chosen.Value == "de"
+	}
+	return strings.HasPrefix(req.r.Header.Get("Accept-Language"), "de")
 }

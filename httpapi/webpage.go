@@ -96,7 +96,11 @@ func (req *request) signedInPerson(r *server.Reading) (about pageData) {
 
 // sendPage sends the document. members is false for signed-out visitors, who must not learn the node addresses.
 func (req *request) sendPage(about pageData, members bool) error {
-	doc, err := req.s.fixed.app()
+	load := req.s.fixed.app
+	if req.wantsGerman() {
+		load = req.s.fixed.germanApp
+	}
+	doc, err := load()
 	if err != nil {
 		return &failure{code: api.CodeInternal, cause: err}
 	}

@@ -19,15 +19,20 @@ type Page struct {
 	policy        string // without the addresses that the page may connect to
 }
 
-// Load returns the page.
-func Load() (*Page, error) {
-	html, err := File("page.html")
+// Load returns the page in English.
+func Load() (*Page, error) { return load("page.html") }
+
+// LoadGerman returns the page in German.
+func LoadGerman() (*Page, error) { return load("page.de.html") }
+
+func load(name string) (*Page, error) {
+	html, err := File(name)
 	if err != nil {
 		return nil, err
 	}
 	before, after, ok := bytes.Cut(html, []byte("START"))
 	if !ok {
-		return nil, fmt.Errorf("page.html has no place for its data: run make page")
+		return nil, fmt.Errorf("%s has no place for its data: run make page", name)
 	}
 	screens, err := File("screens.js")
 	if err != nil {

@@ -40,6 +40,9 @@ func TestLocale(t *testing.T) {
 		firstWeekday("Mo")
 		b.followLink("/list/home/1")
 		b.waitValue(whenInput, "Di. 6. März 2040, 3:30")
+		b.eval(`document.cookie = "todod-language=; path=/; max-age=0"`) // as after a long absence
+		b.refresh()
+		b.wait(`document.documentElement.lang === "de" && document.querySelector("h1")`)
 		b.visit("/signin")
 		b.waitText("h1", "Anmelden")
 	})
@@ -63,7 +66,7 @@ func TestLocale(t *testing.T) {
 		b.waitText(".preview .late", "Dieser Filter wurde nicht verstanden")
 	})
 	b.step(t, "a locale that is none means English", func(t *testing.T) {
-		b.eval(`localStorage.clear()`)
+		b.eval(`(localStorage.clear(), document.cookie = "todod-language=; path=/; max-age=0")`)
 		devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `Object.defineProperty(navigator, "language", {value: "C"})`})
 		b.visit("/list/home/1")
 		b.waitValue(whenInput, "Tue 6 Mar 2040, 3:30")

@@ -74,7 +74,9 @@ func build(src string) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	out["page.html"] = []byte(strings.NewReplacer("SCRIPT", code.main, "STYLE", sheet.style+code.style).Replace(string(html)))
+	for language, name := range documents {
+		out[name] = []byte(strings.NewReplacer("SCRIPT", code.main[language], "STYLE", sheet.style+code.style).Replace(string(html)))
+	}
 	out["sw.js"] = []byte(worker.script)
 	out["screens.js"] = []byte(code.screens)
 	sum, err := hash(src)

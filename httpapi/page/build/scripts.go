@@ -21,7 +21,10 @@ const (
 )
 
 // scripts are the two scripts, and the styles that the modules of the main script import.
-type scripts struct{ main, style, screens string }
+type scripts struct {
+	main           map[string]string // by language
+	style, screens string
+}
 
 // bundleScripts bundles both scripts from the absolute path src.
 func bundleScripts(src string) (out scripts, err error) {
@@ -54,11 +57,27 @@ func bundleScripts(src string) (out scripts, err error) {
 	if err != nil {
 		return out, err
 	}
-	main, err := bundle(src, `import "./main.ts";`+exports, api.FormatIIFE, markOnDemand(src))
 	sum := sha256.Sum256([]byte(out.screens))
-	out.main = strings.NewReplacer(`import("`+onDemand, `todod.load("`, "SCREENS_VERSION", fmt.Sprintf("%x", sum[:8])).Replace(main.script)
-	out.style = main.style
-	return out, err
+	link := strings.NewReplacer(`import("`+onDemand, `todod.load("`, "SCREENS_VERSION", fmt.Sprintf("%x", sum[:8]))
+	out.main = map[string]string{}
+	for language := range documents {
+		main, err := bundle(src, `import "./main.ts";`+exports, api.FormatIIFE, markOnDemand(src), inLanguage(language))
+		if err != nil {
+			return out, err
+		}
+		out.main[language], out.style = link.Replace(main.script), main.style
+	}
+	return out, nil
+}
+
+// documents has the file of each language.
+var documents = map[string]string{"en": "page.html", "de": "page.de.html"}
+
+// inLanguage sets the constant LANGUAGE, so that esbuild drops the messages of the other language.
+func inLanguage(language string) api.Plugin {
+	return api.Plugin{Name: "language", Setup: func(b api.PluginBuild) {
+		b.InitialOptions.Define = map[string]string{"LANGUAGE": string(jsString(language))}
+	}}
 }
 
 // moduleName returns the imported file, relative to src.

@@ -109,6 +109,6 @@ export const en = {
 export type Messages = typeof en;
 
 export { language };
-export const t: Messages = language === "de" ? de : en;
+export const t: Messages = LANGUAGE === "de" ? de : en;
 
 document.documentElement.lang = language;

@@ -23,7 +23,27 @@ function browserLocale(): Intl.Locale & { getWeekInfo?(): WeekInfo; weekInfo?: W
 
 const browser = browserLocale();
 
-export const language: "en" | "de" = (chosen.language() || browser.language) === "de" ? "de" : "en";
+declare global {
+  /** The language of this document, in the main script only. The build drops code for the other language. */
+  const LANGUAGE: "en" | "de";
+}
+
+export const language: "en" | "de" = LANGUAGE;
+
+/** sendLanguage puts the chosen language into the cookie from which the node chooses the document. */
+export function sendLanguage(): void {
+  const days = chosen.language() ? 400 : 0;
+  // biome-ignore lint/suspicious/noDocumentCookie: cookieStore needs HTTPS
+  document.cookie = `todod-language=${chosen.language()}; path=/; samesite=lax; max-age=${days * 86_400}`;
+}
+
+// Safari keeps a script's cookie for only a week, so each visit renews it.
+if (chosen.language()) {
+  const isSent = (): boolean => document.cookie.includes(`todod-language=${chosen.language()}`);
+  const wasSent = isSent();
+  sendLanguage();
+  if (chosen.language() !== language && !wasSent && isSent()) location.reload();
+}
 
 function browserOrder(): string {
   const parts = new Intl.DateTimeFormat(browser).formatToParts(0);

@@ -1,6 +1,6 @@
 // The screen on which the user chooses the language and the formats of dates for this device.
 
-import { chosen } from "../data/locale.ts";
+import { chosen, sendLanguage } from "../data/locale.ts";
 import { fullDay, timeText, today, weekdayName } from "../dates.ts";
 import { t } from "../messages.ts";
 import type { ScreenSpec } from "../screen.ts";
@@ -34,8 +34,6 @@ const words = texts(
   },
 );
 
-const cookieLasts = 400 * 86_400; // seconds; the most that browsers allow
-
 export function screen(): ScreenSpec {
   const selects: [Signal<string>, HTMLSelectElement][] = [];
   const menu = (name: keyof typeof chosen, values: string[], text: (value: string, i: number) => string) => {
@@ -49,9 +47,7 @@ export function screen(): ScreenSpec {
   const onsubmit = (event: Event): void => {
     event.preventDefault();
     for (const [setting, select] of selects) setting.set(select.value);
-    const language = chosen.language();
-    // biome-ignore lint/suspicious/noDocumentCookie: cookieStore needs HTTPS. The node reads this for the sign-in pages.
-    document.cookie = `todod-language=${language}; path=/; samesite=lax; max-age=${language ? cookieLasts : 0}`;
+    sendLanguage();
     location.reload();
   };
   const form = h(
