@@ -161,6 +161,13 @@ func TestPhonesPassOneTurn(t *testing.T) {
 	p.as("ann", "POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, moved.Rev)).want(200, "")
 	p.as("ann", "GET", binsOfAnn, "").wantTurn("02 eve ann")
 	put("09").wantTurn("09 eve ann") // postponed
+
+	// Postponing one occurrence through the API passes no turn, nor does a phone that sends the result back.
+	p.as("ann", "PATCH", binsOfAnn+"?scope=occurrence", `{"date":"2431-03-10"}`).wantTurn("10 eve ann")
+	object := p.phone("ann", "GET", "/dav/ann/home/bins.ics", "").body
+	p.phone("ann", "PUT", "/dav/ann/home/bins.ics", strings.ReplaceAll(object, "SUMMARY:Bins", "SUMMARY:Paper")).want(204, "")
+	p.as("ann", "GET", binsOfAnn, "").wantTurn("10 eve ann")
+	p.as("ann", "PATCH", binsOfAnn, `{"done":true}`).contains(`"assignee":"joe"`)
 }
 
 func TestFilterByAssignee(t *testing.T) {

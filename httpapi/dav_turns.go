@@ -4,33 +4,17 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
-	"todod/fsm/todo/recur"
+	"todod/fsm/todo/propose"
 	"todod/server"
 )
 
 // CalDAV clients know nothing of rotations. These functions make one tick on a phone pass exactly one turn.
 
 // advancedByClient reports whether a client has moved an open to-do with a rotation to exactly its next date. Apps such as
-// Tasks.org complete a repeating to-do that way. Some count from the due date, and some from today.
+// Tasks.org complete a repeating to-do that way.
 func advancedByClient(l *todo.List, old *todo.Entry, to *todo.Fields, now time.Time) bool {
-	if len(old.More.Get().Rotation) == 0 || old.Done || to.Done || to.Date == old.Date || to.More.Get().Repeat == "" {
-		return false
-	}
-	zone, err := due.Zone(old.More.TZ)
-	if err != nil {
-		zone = due.ZoneOf(l)
-	}
-	times := []time.Time{now}
-	if at, ok := due.At(old, zone); ok && at.Before(now) && old.More.RepeatFrom == todo.FromDue {
-		times = append(times, at)
-	}
-	for _, done := range times {
-		if next, _, ok, _ := recur.Next(old, done.In(zone)); ok && next == to.Date {
-			return true
-		}
-	}
-	return false
+	return len(old.More.Get().Rotation) > 0 && !old.Done && !to.Done && to.Date != old.Date && to.More.Get().Repeat != "" &&
+		propose.IsNextDate(l, old, to.Date, now)
 }
 
 // completeFirst returns a command that completes a to-do, which passes the turn, and then stores what the client sent.
