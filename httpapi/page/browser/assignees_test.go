@@ -71,6 +71,8 @@ func TestTakeTurns(t *testing.T) {
 	eve.wait(`document.querySelectorAll("dialog li").length === 2`)
 	eve.click("dialog li a")
 	eve.wait(`!document.querySelector("dialog")`)
+	eve.click(`aside button[aria-label="Close"]`)
+	eve.checkLook(axe, "list")
 
 	// A new name and a lost right change no rev. Names stay text.
 	send(ann, "PATCH", "/v1/people/ann", `{"name":"<b>anna"}`)

@@ -41,15 +41,10 @@ const t = texts(
   },
 );
 
-/** completes reports whether a change completed its to-do. One that repeats stays open, so only the time of completion tells. */
-function completes({ fields: { completed } }: Change): boolean {
-  return Date.parse(String(completed?.to)) > (Date.parse(String(completed?.from)) || 0);
-}
-
 function row(list: string, change: Change): HTMLElement {
   const gone = change.op === "delete" || change.op === "move";
   const title = h("b", { dir: "auto" }, change.title);
-  const what = change.op === "move" ? t.moved : completes(change) ? common.Done : changeText(change) || t.changed;
+  const what = change.op === "move" ? t.moved : changeText(change) || t.changed;
   const line = h("span", {}, change.by && h("bdi", {}, change.by), change.by && ": ", what);
   const text = gone
     ? h("div", {}, title, line)

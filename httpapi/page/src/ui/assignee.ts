@@ -60,7 +60,7 @@ export function activityButton(list: string, shown: () => boolean): HTMLElement 
   const label = peopleTexts.activity;
   return h(
     "button",
-    { class: "icon", "aria-label": label, title: label, hidden: () => !shown(), onclick },
+    { class: "icon show-activity", "aria-label": label, title: label, hidden: () => !shown(), onclick },
     icon("people"),
   );
 }
