@@ -228,7 +228,7 @@ func TestEventsRespectRights(t *testing.T) {
 	p.as("ann", "DELETE", "/v1/lists/plan/shares/eve", "").want(204, "")
 	add("plan", "no longer shared")
 	p.as("eve", "POST", "/v1/lists/own/entries", `{"title":"mine"}`).want(201, "")
-	for _, want := range []string{`[{"op":"delete_list","list":"ann/plan"}]`, "mine"} { // for her the list is gone
+	for _, want := range []string{`[{"op":"delete_list","list":"ann/plan","unshared":true}]`, "mine"} { // for her the list is gone
 		if got := strings.Join(eve(), "\n"); !strings.Contains(got, want) {
 			t.Errorf("eve gets %s, want %s", got, want)
 		}
