@@ -127,6 +127,18 @@ func TestTicks(t *testing.T) {
 		call(t, node, "GET", "/v1/lists/Attic", nil)
 	})
 
+	run("typing goes on while a new to-do is stored", "notes", nil, func(t *testing.T, b *tab, want func(string, string)) {
+		b.setOffline(true)
+		b.addLine("Letter")
+		b.click("main li.row a")
+		b.click("aside .notes")
+		b.write("Dear ")
+		b.setOffline(false)
+		want("title", "Letter")
+		b.keys("Max" + kb.Escape) // outside of a field, x deletes
+		want("notes", "Dear Max")
+	})
+
 	var many []map[string]any
 	for i := range 25 {
 		many = append(many, map[string]any{"title": fmt.Sprint("Thing ", i)})
@@ -184,15 +196,16 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 		].forEach((c, n) => tx.objectStore("changes").put({key: key(n), n: 1e12 + n, at: new Date().toISOString(), says: "", ...c}, key(n)));
 		tx.oncomplete = done;
 	})`)
-	// The page also has to do without what Firefox 120 and iPhones lack.
+	// The page also has to do without what Firefox 120, iPhones and a cluster of version 1 lack.
 	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
 		delete AbortSignal.any;
 		delete window.Notification;
 		delete HTMLInputElement.prototype.showPicker;
 		navigator.standalone = false;
-		const send = fetch;
+		const send = fetch, get = Headers.prototype.get;
+		Headers.prototype.get = function (name) { return name === "Todod-Cluster-Version" ? null : get.call(this, name) };
 		window.sent = [];
-		window.fetch = (url, init) => (init?.headers?.["Idempotency-Key"] && sent.push(init.headers["Idempotency-Key"] + init.body), send(url, init));`})
+		window.fetch = (url, init) => (init?.headers?.["Idempotency-Key"] && sent.push(init.headers["Idempotency-Key"] + init.body, url, ...Object.keys(init.headers)), send(url, init));`})
 	b.visit("/list/home/1")
 	b.waitQueue(0)
 	waitFor(t, "1|<nil>|3", func() string { return stored(t, node, "home", "priority") })
@@ -200,6 +213,14 @@ func TestChangesOfTheReleasedPage(t *testing.T) {
 	call(t, node, "GET", "/v1/lists/work", nil)
 	if got := b.eval(`sent[0]`); got != strings.Repeat("0", 32)+`{"commands":[{"op":"patch","list":"home","id":1,"priority":1}]}` {
 		t.Errorf("sent %s", got)
+	}
+
+	b.visit("/list/home/2")
+	b.wait(`document.querySelector("aside .title")`)
+	b.setDate(day(3))
+	waitFor(t, "<nil>|"+day(3)+"|<nil>", func() string { return stored(t, node, "home", "date") })
+	if got := b.eval(`sent`); strings.Contains(got, "scope") || strings.Contains(got, "Todod-Lists") {
+		t.Errorf("sent to a cluster of version 1: %s", got)
 	}
 
 	b.waitText(".side", "Add to Home Screen")

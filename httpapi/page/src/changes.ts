@@ -52,7 +52,15 @@ function setQueue(all: Change[]): void {
   if (ofLists.length || listChanges().length) listChanges.set(ofLists);
 }
 
-export const findEntry = (list: string, id: number) => entries().find((e) => e.list === list && e.id === id);
+const provisionalUids = new Map<number, string | undefined>();
+
+/** findEntry returns a to-do. A provisional id goes on finding it after it is stored, so that its open panel keeps the focus. */
+export function findEntry(list: string, id: number): Entry | undefined {
+  const uid = provisionalUids.get(id);
+  const found = entries().find((e) => e.list === list && (e.id === id || (uid && e.uid === uid)));
+  if (found && id < 0) provisionalUids.set(id, found.uid);
+  return found;
+}
 
 /** pendingKeys returns the keys of the to-dos with a pending change. */
 export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
@@ -81,7 +89,8 @@ export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } |
 /** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change. */
 export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"]): void {
   const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
-    const name = { list: e.list, id: e.id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
+    const { id } = (provisionalUids.has(e.id) && findEntry(e.list, e.id)) || e; // it may have been stored during the edit
+    const name = { list: e.list, id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
     if (!("set" in action)) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }) };
     const set = withDefaultReminder(e, action.set, preferences().default_remind);
     return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };

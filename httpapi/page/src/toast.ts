@@ -28,7 +28,8 @@ export function toast(text: string, key?: string, postponed?: Entry): void {
 
 outcomeHandlers.failed = (text) => toast(text);
 outcomeHandlers.numbered = (provisional, e) => {
-  if (route().open?.id === provisional) openEntry(e.list, e.id);
+  const typing = document.activeElement?.matches("aside textarea, aside input"); // another address renders the panel again
+  if (route().open?.id === provisional && !typing) openEntry(e.list, e.id);
 };
 outcomeHandlers.made = (change: Change, entry?: Entry) => {
   if (change.undo) return toast(t.undid(change.says));
