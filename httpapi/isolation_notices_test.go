@@ -38,10 +38,23 @@ func (m *isolationModel) subscribe() {
 			}
 		}
 	}
+	m.completeInSharedLists()
 	// A snooze that never ends in this test. The probes read it after its to-do has moved, or its share is gone.
 	if v := pickOne(m, m.viewers); len(m.todos) > 0 {
 		if todo := pickOne(m, m.todos); todo.in != nil && v.uses(todo.in) {
 			m.must(v.name, "PUT", fmt.Sprintf("%s%s/entries/%d/snooze", listsPrefix, url.PathEscape(v.calls(todo.in)), todo.id), snoozeFor(24*time.Hour))
+		}
+	}
+}
+
+// completeInSharedLists completes a to-do that has rung in each shared list, so that a notice is waiting when the next step
+// withdraws a share. The to-do repeats, so it stays open.
+func (m *isolationModel) completeInSharedLists() {
+	seen := map[*modelList]bool{}
+	for _, todo := range m.todos {
+		if l := todo.in; l != nil && l.live() && len(l.guests) > 0 && !seen[l] && todo.rings.Before(time.Now()) {
+			seen[l] = true
+			m.must(l.owner, "PATCH", fmt.Sprintf("%s%s/entries/%d", listsPrefix, url.PathEscape(l.name), todo.id), `{"repeat":"FREQ=DAILY","remind":[],"done":true}`)
 		}
 	}
 }

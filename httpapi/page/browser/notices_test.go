@@ -71,7 +71,7 @@ func TestNoticesAndSnoozes(t *testing.T) {
 
 	// The buttons of a notification. Headless Chromium has nothing to click, so the service worker gets synthetic events.
 	allowNotifications(t, eve)
-	call(t, node, "PATCH", entry, map[string]any{"date": day(0)})
+	call(t, node, "PATCH", entry, map[string]any{"date": day(0), "repeat": "FREQ=WEEKLY"})
 	own := devTools(eve, target.GetTargetInfo, target.GetTargetInfoParams{}).TargetInfo.BrowserContextID
 	for _, info := range devTools(eve, target.GetTargets, target.GetTargetsParams{}).TargetInfos {
 		if info.Type != "service_worker" || info.BrowserContextID != own {
@@ -94,7 +94,8 @@ func TestNoticesAndSnoozes(t *testing.T) {
 	eve.checkLook(axe, "summary")
 
 	// The open page rings a snooze by itself. A slow machine may load the page too late, so the test repeats the snooze.
-	call(t, node, "DELETE", entry+"/snooze", nil)
+	call(t, node, "PATCH", entry, map[string]any{"done": true}) // this ends the snooze
+	waitFor(t, day(7), field(entry, "date"))                    // the button has moved only one occurrence
 	waitFor(t, "Bins /list/ann%2Fhome/1", func() string {
 		ended := snoozed() == "false"
 		shown := eve.eval(`new Promise((done) => setTimeout(done, 300)).then(() => String(window.shown ?? ""))`)

@@ -146,9 +146,10 @@ async function putOff(action: string, path: string): Promise<boolean> {
   const send = async (method: string, to: string, body: object, headers = {}) => (await fetch(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
   if (action === "snooze") return send("PUT", url + "/snooze", { until: new Date(Date.now() + 3_600_000).toISOString() });
   const read = await fetch(url, { cache: "no-store" });
-  const { done, date = "" } = await read.json();
+  const { done, repeat, repeat_from: from, date = "" } = await read.json();
+  const keepsRhythm = repeat && from !== "done" && Number(read.headers.get("Todod-Cluster-Version")) >= 2;
   if (done || date > dayFromNow(0)) return true; // somebody has completed or moved it since it rang
-  return read.ok && send("PATCH", url, { date: dayFromNow(1) }, { "If-Match": read.headers.get("ETag")!.replace(/^W\//, "") });
+  return read.ok && send("PATCH", url + (keepsRhythm ? "?scope=occurrence" : ""), { date: dayFromNow(1) }, { "If-Match": read.headers.get("ETag")!.replace(/^W\//, "") });
 }
 
 /** A click opens the to-do, in a tab of the page if there is one. */
