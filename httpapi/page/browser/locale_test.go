@@ -5,6 +5,8 @@ import (
 
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/localnode"
 )
 
 const whenInput = `[data-field="date"] input`
@@ -71,4 +73,21 @@ func TestLocale(t *testing.T) {
 		b.visit("/list/home/1")
 		b.waitValue(whenInput, "Tue 6 Mar 2040, 3:30")
 	})
+}
+
+// Older nodes refuse the field lang, so the page sends it only from cluster version 2 on.
+func TestGermanBeforeVersion2(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--hold-version") })[0]
+	b := open(t, node, "/docs")
+	b.setLanguage("de-DE")
+	b.visit("/list/haus")
+	b.click(addInput)
+	b.write("Zahnarzt morgen")
+	b.keys(kb.Enter)
+	waitStored(t, node, "haus", "title", "Zahnarzt morgen")
+	b.click(`li.row a[href="/list/haus/1"]`)
+	b.click(whenInput)
+	b.replace("date", "morgen 9:00") // the page reads this itself
+	waitStored(t, node, "haus", "date", day(1))
 }
