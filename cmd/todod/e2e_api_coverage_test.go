@@ -62,6 +62,7 @@ func (d *day) remainingSteps() {
 	d.trashAndUndo()
 	d.listSettings()
 	d.sections()
+	d.assignees()
 	d.exportAndImport()
 	d.importsOfOtherFiles()
 	d.allLists()
