@@ -133,6 +133,7 @@ func TestImportAndExport(t *testing.T) {
 	node, people, axe := nodes[0], withAccounts(t, nodes), axeCore(t)
 	b := people["eve"]
 	add(t, node, "Money", "Pay rent")
+	b.waitText(".side .lists", "Money") // it moves the links below it
 	b.click(`.side a[href="/settings/import"]`)
 	b.waitText(".import", "Choose a file")
 	b.checkLook(axe, "start")
@@ -161,6 +162,7 @@ func TestImportAndExport(t *testing.T) {
 	// The import can still be undone after a look at the list. What was there before stays.
 	b.click(`.receiving a[href="/list/Garden"]`)
 	b.waitRows("<b>Paint</b> the fence", "Mow")
+	b.waitText(".side .lists", "Garden")
 	b.click(`.side a[href="/settings/import"]`)
 	b.press("Undo the import")
 	b.waitText(".import", "The import was undone.")
@@ -244,7 +246,7 @@ func TestLargeImportAtAnotherNode(t *testing.T) {
 	b.wait(`window.sawProgress`)
 	call(t, nodes[1], "PATCH", "/v1/lists/Move/entries/7", map[string]string{"title": "Books"})
 	b.press("Undo the import")
-	b.waitText(".import", "What somebody has changed since stays")
+	b.waitText(".import", "The import was undone.")
 	if got := stored(t, nodes[1], "Move", "title"); got != "Books" {
 		t.Errorf("after the undo: %.100s", got)
 	}

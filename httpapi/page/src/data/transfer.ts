@@ -117,7 +117,6 @@ export async function download(path: string): Promise<void> {
 export interface ImportUndo {
   revs: number[];
   lists: string[]; // that the import created
-  kept: boolean; // something was changed since, and stays
 }
 
 /** undoImport undoes the revs from the last to the first, then deletes the created lists that are empty. After an error, call it again. */
@@ -125,9 +124,7 @@ export async function undoImport(left: ImportUndo): Promise<void> {
   for (; left.revs.length; left.revs.pop()) {
     const rev = left.revs.at(-1);
     const reply = await request("POST", "/v1/undo", { key: newKey(), body: { rev }, timeout: 30_000 });
-    if (reply.status !== 200 && reply.status !== 409) throw reply.body;
-    const results = (reply.body as { results?: { op: string }[] } | undefined)?.results;
-    left.kept ||= reply.status === 409 || Boolean(results?.some((result) => result.op === "keep"));
+    if (reply.status !== 200 && reply.status !== 409) throw reply.body; // 409: all of it was changed since, and stays
   }
   for (; left.lists.length; left.lists.pop()) {
     const list = left.lists[left.lists.length - 1];

@@ -36,7 +36,7 @@ export const columns = signal<ImportColumn[]>([]);
 export const previewing = signal(false);
 export const progress = signal<ImportProgress | undefined>(undefined);
 export const undoError = signal<unknown>(undefined);
-export let toUndo: ImportUndo = { revs: [], lists: [], kept: false };
+export let toUndo: ImportUndo = { revs: [], lists: [] };
 
 /** listName turns text into a valid name for a new list, of at most 128 bytes. */
 export function listName(text: string): string {
@@ -115,7 +115,7 @@ export async function runImport(): Promise<void> {
   const done = await upload(address(false), chosen, undefined, progress.set);
   const revs = [...(done.report?.revs ?? [])];
   const created = done.report?.lists?.filter((l) => l.created).map((l) => l.name) ?? [];
-  toUndo = { revs, lists: isNew && revs.length ? [list] : created, kept: false };
+  toUndo = { revs, lists: isNew && revs.length ? [list] : created };
   result.set(done);
   step.set("done");
 }
