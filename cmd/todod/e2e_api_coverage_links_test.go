@@ -12,11 +12,11 @@ import (
 func (d *day) linksAndFeeds() {
 	ctx, list := d.t.Context(), d.list("public")
 	d.send(201, "POST", entriesPath(list), `{"quick":"Candles today p1"}`)
+	d.read(d.path("public", "/links")) // these two have no rev to wait for, so they are read before they change
+	d.read("/v1/feeds")
 	link := decoded[api.MadeLink](d.walk, d.sendOK("POST", d.path("public", "/links"), `{"name":"Grandma","days":30,"notes":true}`))
 	feed, err := d.c.MakeFeed(ctx, api.NewFeed{Name: "To-dos", Lists: []string{list}, Filter: "p1"})
 	d.ok(err)
-	d.read(d.path("public", "/links"))
-	d.read("/v1/feeds")
 	secrets := []string{path.Base(link.Link), strings.TrimSuffix(path.Base(feed.Link), ".ics")}
 	paths := []string{"/shared/" + secrets[0], "/feed/" + secrets[1] + ".ics"}
 	for _, path := range paths {
