@@ -236,7 +236,7 @@ func (r *reader) etags() []todo.ETag {
 	return tags
 }
 
-// The field numbers of todo.More: first the fields of todo.Table in order, then the read-only fields. They are stored:
+// The field numbers of todo.More: first the fields of todo.FieldTable in order, then the read-only fields. They are stored:
 // never renumber.
 const (
 	moreFirst     = 1
@@ -334,9 +334,9 @@ func appendMore(b []byte, m *todo.More) []byte {
 	if m == nil {
 		return b
 	}
-	for i := range todo.Table {
+	for i := range todo.FieldTable {
 		number := byte(moreFirst + i)
-		switch v := todo.Table[i].Of(m).(type) {
+		switch v := todo.FieldTable[i].Of(m).(type) {
 		case *string:
 			b = appendText(b, number, *v)
 		case *[]string:
@@ -370,8 +370,8 @@ func (r *reader) more() *todo.More {
 	r.bad = r.bad || len(r.b) > 0 && r.b[0] == 0 // an empty todo.More is not stored
 	r.fields(func(number byte, in *reader) {
 		switch i := int(number) - moreFirst; {
-		case i < len(todo.Table):
-			in.value(todo.Table[i].Of(m))
+		case i < len(todo.FieldTable):
+			in.value(todo.FieldTable[i].Of(m))
 		case number == moreCompleted:
 			m.Completed = int64(in.nonzero())
 		case number == morePlace:

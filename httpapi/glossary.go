@@ -293,7 +293,7 @@ var glossary = plainWords(openapi.Words{
 	"Problem.command": {Description: "The index of the refused command of a batch, from 0."},
 })
 
-// plainWords adds the plain fields of todo.Table and the words about accounts to a glossary.
+// plainWords adds the plain fields of todo.FieldTable and the words about accounts to a glossary.
 func plainWords(words openapi.Words) openapi.Words {
 	maps.Copy(words, accountWords)
 	maps.Copy(words, addressWords)

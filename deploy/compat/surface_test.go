@@ -136,8 +136,8 @@ func TestRoutesAndMetricsStay(t *testing.T) {
 	}
 }
 
-// raised matches apidiff's report of a version or a limit with another value, or of todo.Table with another number of rows.
-var raised = regexp.MustCompile(`(?:\.(?:Max\w+|\w*Version): value changed from |/todo\.Table: changed from \[)(\d+)(?: to |\]Field to \[)(\d+)(?:\]Field)?$`)
+// raised matches apidiff's report of a version or a limit with another value.
+var raised = regexp.MustCompile(`\.(?:Max\w+|\w*Version): value changed from (\d+) to (\d+)$`)
 
 func TestGoNamesStay(t *testing.T) {
 	var stderr strings.Builder

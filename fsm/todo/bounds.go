@@ -19,8 +19,8 @@ func (e *Entry) Size() int {
 	if e.More == nil {
 		return size
 	}
-	for i := range Table {
-		switch v := Table[i].Of(e.More).(type) {
+	for i := range FieldTable {
+		switch v := FieldTable[i].Of(e.More).(type) {
 		case *string:
 			size += len(*v)
 		case *[]string:

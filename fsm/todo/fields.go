@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Adding a plain field takes three lines here: its bit, its place in More and its row in Table with Since. The log, the history,
+// Adding a plain field takes three lines here: its bit, its place in More and its row in FieldTable with Since. The log, the history,
 // patches, JSON, CSV, filters and the flags of todo use these. Its type in the API is in httpapi/api/types.go.
 
 // FieldSet is a set of settable fields of a to-do.
@@ -76,7 +76,7 @@ type More struct {
 	AddedBy   string // only in answers: the name of the person who added it
 }
 
-// Field is a row of Table.
+// Field is a row of FieldTable.
 type Field struct {
 	Set  FieldSet
 	Name string          // in JSON, CSV, filters and flags
@@ -91,8 +91,8 @@ type Field struct {
 	Since uint8 // the cluster version that introduced it
 }
 
-// Table has the settable fields of More, in the order of their bits. JSON has the same order.
-var Table = [...]Field{
+// FieldTable has the settable fields of More, in the order of their bits. JSON has the same order.
+var FieldTable = []Field{
 	{Set: FieldTime, Since: 1, Name: "time", Of: func(m *More) any { return &m.Time }},
 	{Set: FieldTZ, Since: 1, Name: "tz", Of: func(m *More) any { return &m.TZ }},
 	{Set: FieldPriority, Since: 1, Name: "priority", Of: func(m *More) any { return &m.Priority }},
@@ -112,11 +112,16 @@ var Table = [...]Field{
 	{Set: FieldRotation, Since: 2, Name: "rotation", Of: func(m *More) any { return &m.Rotation }},
 }
 
+// Table has the rows of FieldTable that version 1 has. Its length is part of its type, so it cannot grow.
+//
+// Deprecated: Use FieldTable.
+var Table = [14]Field(FieldTable)
+
 // Plain returns the rows of the plain fields.
 func Plain() (rows []*Field) {
-	for i := range Table {
-		if Table[i].About != "" {
-			rows = append(rows, &Table[i])
+	for i := range FieldTable {
+		if FieldTable[i].About != "" {
+			rows = append(rows, &FieldTable[i])
 		}
 	}
 	return rows
@@ -151,8 +156,8 @@ func (m *More) Normalized() *More {
 		return nil
 	}
 	empty := m.Completed == 0 && m.Place == Place{} && m.Adder == "" && m.Completer == "" && m.AddedBy == ""
-	for i := range Table {
-		switch v := Table[i].Of(m).(type) {
+	for i := range FieldTable {
+		switch v := FieldTable[i].Of(m).(type) {
 		case *[]string:
 			if len(*v) == 0 {
 				*v = nil
@@ -217,8 +222,8 @@ func copyTo(to, from any) {
 func (m *More) clone() *More {
 	c := *m
 	c.Adder, c.Completer, c.AddedBy = strings.Clone(c.Adder), strings.Clone(c.Completer), strings.Clone(c.AddedBy)
-	for i := range Table {
-		switch v := Table[i].Of(&c).(type) {
+	for i := range FieldTable {
+		switch v := FieldTable[i].Of(&c).(type) {
 		case *string:
 			*v = strings.Clone(*v)
 		case *[]string:
@@ -235,9 +240,9 @@ func (m *More) clone() *More {
 // resets RepeatFrom and the rotation. Setting the parent clears Above.
 func (old *More) set(names FieldSet, f *More) *More {
 	m, f := *old.Get(), f.Get()
-	for i := range Table {
-		if names&Table[i].Set != 0 {
-			copyTo(Table[i].Of(&m), Table[i].Of(f))
+	for i := range FieldTable {
+		if names&FieldTable[i].Set != 0 {
+			copyTo(FieldTable[i].Of(&m), FieldTable[i].Of(f))
 		}
 	}
 	if m.Time == "" && names&FieldTime != 0 && names&FieldTZ == 0 {
@@ -260,9 +265,9 @@ func (old *More) set(names FieldSet, f *More) *More {
 
 // differs returns the settable fields in which m and o differ.
 func (m *More) differs(o *More) (set FieldSet) {
-	for i := range Table {
-		if !isSame(Table[i].Of(m), Table[i].Of(o)) {
-			set |= Table[i].Set
+	for i := range FieldTable {
+		if !isSame(FieldTable[i].Of(m), FieldTable[i].Of(o)) {
+			set |= FieldTable[i].Set
 		}
 	}
 	return set
@@ -274,8 +279,8 @@ func (m *More) same(o *More) bool {
 }
 
 func (m *More) checkPlain() error {
-	for i := range Table {
-		if f := &Table[i]; f.Day && f.Text(m) != "" {
+	for i := range FieldTable {
+		if f := &FieldTable[i]; f.Day && f.Text(m) != "" {
 			if err := Date(f.Text(m)); err != nil {
 				return renamed(err, f.Name)
 			}

@@ -1,6 +1,6 @@
 package todo
 
-// Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in Table.
+// Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in FieldTable.
 
 // kindSince has the version of each kind of operation, 0 for unknown kinds.
 var kindSince = [256]uint8{
@@ -37,8 +37,8 @@ func (c *Command) Since() uint8 {
 	for i := range c.Ops {
 		op := &c.Ops[i]
 		since = max(since, kindSince[op.Kind])
-		for j := range Table {
-			if f := &Table[j]; f.Since > since && (op.Fields.Set&f.Set != 0 || !isZero(f.Of(op.Fields.More.Get()))) {
+		for j := range FieldTable {
+			if f := &FieldTable[j]; f.Since > since && (op.Fields.Set&f.Set != 0 || !isZero(f.Of(op.Fields.More.Get()))) {
 				since = f.Since
 			}
 		}

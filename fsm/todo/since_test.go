@@ -31,9 +31,9 @@ func TestVersion1Numbers(t *testing.T) {
 		}
 	}
 	names := strings.Fields("time tz priority tags notes parent repeat repeat_from remind uid x start file above")
-	for i, f := range Table {
+	for i, f := range FieldTable {
 		if old := i < len(names); old && (f.Name != names[i] || f.Since != 1) || !old && f.Since < 2 {
-			t.Errorf("row %d of Table is %s of version %d: a new field goes last and needs Since", i, f.Name, f.Since)
+			t.Errorf("row %d of FieldTable is %s of version %d: a new field goes last and needs Since", i, f.Name, f.Since)
 		}
 	}
 }
@@ -61,7 +61,7 @@ func TestEveryPartHasAVersion(t *testing.T) {
 // The test turns start into a field of version 3, with a new bit.
 func TestLaterField(t *testing.T) {
 	const later = fieldsEnd
-	start := &Table[11]
+	start := &FieldTable[11]
 	defer func(was Field) { *start = was }(*start)
 	start.Set, start.Since = later, 3
 	old := Entry{Title: "x", More: &More{Start: "2430-01-01"}}

@@ -6,7 +6,7 @@ import (
 )
 
 // Field returns a pointer to the field with the given JSON name in the struct that body points to. It panics if there is none.
-// Programs use it for the plain fields of todo.Table, which they know only by name.
+// Programs use it for the plain fields of todo.FieldTable, which they know only by name.
 func Field(body any, name string) any {
 	v := reflect.ValueOf(body).Elem()
 	for _, f := range reflect.VisibleFields(v.Type()) {

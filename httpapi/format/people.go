@@ -42,8 +42,8 @@ func (t *table) keptColumns() (names todo.FieldSet) {
 
 // keptKeys returns the kept fields that a JSON object has keys for.
 func keptKeys(object []byte) (names todo.FieldSet) {
-	for i := range todo.Table {
-		if f := &todo.Table[i]; f.Set&todo.KeptFields != 0 && gjson.GetBytes(object, f.Name).Exists() {
+	for i := range todo.FieldTable {
+		if f := &todo.FieldTable[i]; f.Set&todo.KeptFields != 0 && gjson.GetBytes(object, f.Name).Exists() {
 			names |= f.Set
 		}
 	}

@@ -112,7 +112,7 @@ func usual(name, headings string) *column {
 // plainNames are the names that other programs use for plain fields.
 var plainNames = map[string]string{"start": "startdate starton startat begin startdatum beginn beginntam startam debut datededebut"}
 
-// plainColumns returns the columns of the plain fields of todo.Table.
+// plainColumns returns the columns of the plain fields of todo.FieldTable.
 func plainColumns() (all []*column) {
 	for _, f := range todo.Plain() {
 		value := func(e *Entry) *string { return api.Field(&e.More, f.Name).(*string) }

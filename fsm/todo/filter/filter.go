@@ -118,7 +118,7 @@ const (
 	fieldNo
 )
 
-// The plain fields of todo.Table are numbered consecutively from plainField.
+// The plain fields of todo.FieldTable are numbered consecutively from plainField.
 const plainField field = 64
 
 var plain = todo.Plain()

@@ -10,10 +10,10 @@ import (
 	"todod/httpapi/api"
 )
 
-// This file converts the fields of todo.Table between API types and commands. The fields of api.More and api.EntryPatch are
+// This file converts the fields of todo.FieldTable between API types and commands. The fields of api.More and api.EntryPatch are
 // matched to rows by their JSON names.
 
-// wireField locates a field of todo.Table in the API types.
+// wireField locates a field of todo.FieldTable in the API types.
 type wireField struct {
 	row         *todo.Field
 	more, patch int    // the index in api.More and in api.EntryPatch
@@ -29,8 +29,8 @@ var wireFields = func() (all []wireField) {
 		}
 		panic(t.String() + " has no field " + name)
 	}
-	for i := range todo.Table {
-		row := &todo.Table[i]
+	for i := range todo.FieldTable {
+		row := &todo.FieldTable[i]
 		if row.DAV {
 			continue
 		}
