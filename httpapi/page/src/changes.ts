@@ -140,7 +140,8 @@ export function undo(key?: string): boolean {
   const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
   if (!target) return false;
   undoStack = undoStack.filter((d) => d !== target);
-  enqueue({ says: target.says, undo: target.key, rev: target.rev });
+  const before = target.rev ? undefined : target.edits?.flatMap((edit) => storedEntry(edit.list, edit.id) ?? []);
+  enqueue({ says: target.says, undo: target.key, rev: target.rev, before });
   return true;
 }
 

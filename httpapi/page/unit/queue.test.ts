@@ -23,6 +23,7 @@ const shown: [name: string, queue: Change[], want: string][] = [
   ["a deletion takes the subtasks", [edits(1, remove)], "home/3 Milk, work/3 Report"],
   ["a deletion that is put back", [edits(1, remove), edits(2, { ...remove, op: "restore" })], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report"],
   ["a deletion that is undone", [edits(1, remove), change(2, { undo: "k1" })], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report"],
+  ["an undo whose change is stored already", [change(2, { undo: "k1", before: [todo("home", 4, "Jam")] })], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report, home/4 Jam"],
   ["a blocked deletion", [{ ...edits(1, remove), stuck: "no" }], "home/1 Trip, home/2 Pack, home/3 Milk, work/3 Report"],
   ["a moved to-do does not take the id of another", [edits(1, { op: "move", list: "home", id: 3, to: "work", as: -5 }), edits(2, rename("work", -5))], "home/1 Trip, home/2 Pack, work/3 Report, work/-5 New"],
   ["a deleted list", [change(1, { whole: { op: "delete", list: "home" } })], "work/3 Report"],

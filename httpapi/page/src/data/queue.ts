@@ -59,6 +59,7 @@ export interface Change {
   whole?: ListEdit;
   undo?: string; // the key of the change that it undoes
   rev?: number; // of the change that it undoes
+  before?: Entry[]; // shown until the undo is stored, although the change that it undoes is stored first
   body?: unknown; // the request body, once sent; a retry with the same key must repeat it
   epoch?: string; // the store's epoch when the change was made
   stuck?: string; // why the change is blocked until the user retries or discards it
@@ -71,7 +72,7 @@ export const uidOf = (c: Change): string => c.uid ?? c.key;
 /** inEffect returns the changes that the user expects to see: neither blocked nor undone. */
 export function inEffect(queue: Change[]): Change[] {
   const undone = new Set(queue.map((c) => c.undo));
-  return queue.filter((c) => !c.stuck && !c.undo && !undone.has(c.key));
+  return queue.filter((c) => !c.stuck && !undone.has(c.key));
 }
 
 const drafts = new WeakMap<QuickAdd, Entry>();
@@ -111,6 +112,7 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
     if (e.uid) uids.set(e.uid, keyOf(e.list, e.id));
   };
   for (const c of changes) {
+    c.before?.forEach(put);
     if (c.typed && !uids.has(uidOf(c))) put(draftOf(c, c.typed));
     if (c.whole?.op === "delete") deletedLists.add(c.whole.list);
     if (c.whole?.op === "restore") deletedLists.delete(c.whole.list);
