@@ -63,6 +63,7 @@ func (d *day) remainingSteps() {
 	d.listSettings()
 	d.sections()
 	d.assignees()
+	d.postponing()
 	d.exportAndImport()
 	d.importsOfOtherFiles()
 	d.allLists()
