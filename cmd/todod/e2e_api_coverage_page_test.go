@@ -22,7 +22,7 @@ func (d *day) pageAndReminders() {
 		d.send(201, "POST", d.path("evening", "/entries"), fmt.Sprintf(`{"title":%q}`, title))
 	}
 	d.read(d.path("evening", "/notify"))
-	d.send(204, "PUT", d.path("evening", "/notify"), `{"on":["added","done"]}`)
+	d.send(204, "PUT", d.path("evening", "/notify"), `{"on":["assigned","added","done"]}`)
 	d.send(204, "PUT", d.path("evening", "/entries/1/snooze"), fmt.Sprintf(`{"until":%q}`, time.Now().Add(time.Hour).Format(time.RFC3339)))
 	d.send(204, "DELETE", d.path("evening", "/entries/1/snooze"), "")
 	d.send(204, "DELETE", d.path("evening", "/entries/1"), "")
