@@ -1,11 +1,15 @@
 package httpapi
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 
+	"todod/fsm"
+	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/server"
 )
 
 // 20 December 2430 is a Friday.
@@ -79,5 +83,43 @@ func TestPostponedOccurrence(t *testing.T) {
 	w.do("PATCH", path, `{"done":true}`).want(200, "")
 	if got := w.entry("/v1/lists/bob/entries/2").Date; got != "2431-01-19" {
 		t.Errorf("the subtask is due on %s", got)
+	}
+}
+
+// laggingNode is a follower that applies the leader's writes only when a read demands them. It serves one request at a time.
+type laggingNode struct {
+	*testNode
+	leader  *testNode
+	missing []todo.Command
+}
+
+func (n *laggingNode) Write(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
+	n.missing = append(n.missing, cmd)
+	return n.leader.Write(ctx, cmd, opt)
+}
+
+func (n *laggingNode) Read(ctx context.Context, opt server.ReadOptions) (*server.Reading, error) {
+	for ; len(n.missing) > 0 && (opt.Level != server.Stale || opt.MinRev > 0); n.missing = n.missing[1:] {
+		if _, err := n.testNode.Write(ctx, n.missing[0], server.WriteOptions{}); err != nil {
+			return nil, err
+		}
+	}
+	return n.testNode.Read(ctx, opt)
+}
+
+// The page sends changes that were made offline without a pause between them.
+func TestPostponeAtALaggingFollower(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *Config) { c.Node = &laggingNode{testNode: c.Node.(*testNode), leader: newTestNode(t)} })
+	const path = "/v1/lists/bob/entries/1"
+	w.do("POST", "/v1/lists/bob/entries", `{"title":"Rent","date":"2430-12-20","repeat":"FREQ=MONTHLY"}`).want(201, "")
+	w.do("PATCH", path+"?scope=occurrence", `{"date":"2430-12-25"}`).want(200, "")
+	w.do("PATCH", path, `{"title":"Loan"}`).want(200, "")
+	if file := w.do("GET", "/v1/lists/bob/export?format=ical", "").want(200, "").body; strings.Count(file, "\nSUMMARY:Loan") != 2 {
+		t.Errorf("want the new title in the series and in its moved occurrence:\n%s", file)
+	}
+	w.do("PATCH", path, `{"done":true}`).want(200, "")
+	if got := w.entry(path).Date; got != "2431-01-20" {
+		t.Errorf("the next date is %s, want 2431-01-20", got)
 	}
 }

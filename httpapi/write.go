@@ -78,7 +78,8 @@ func idempotencyKey(h http.Header) (string, error) {
 
 // propose submits a command to the cluster. If the command completes repeating entries, propose first computes their next dates,
 // because only the request has the client's time zone. It also adapts the calendar objects of edited entries. A stale read is
-// enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries.
+// enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries. So does a scope: Apply cannot
+// tell that it was ignored because this node did not know of the repeat yet.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	reader := req.query.zone()
 	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
@@ -114,10 +115,21 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		// Do not retry an operation that is pinned to a rev.
 		return res.Code == todo.Outdated && (req.choose != nil || cmd.Ops[res.At].At == 0)
 	}}
-	if req.choose != nil {
+	if req.choose != nil || scope != "" {
 		p.Level = server.Linearizable
 	}
-	return server.Propose(ctx, req.s.node, p)
+	res, err := server.Propose(ctx, req.s.node, p)
+	if err == nil && res.Code == todo.OK && scope != "" {
+		req.awaitRev(ctx, res.Rev) // the next edit at this node must see the moved occurrence
+	}
+	return res, err
+}
+
+// awaitRev waits until the local replica has a rev, or the context ends.
+func (req *request) awaitRev(ctx context.Context, rev uint64) {
+	if r, err := req.s.node.Read(ctx, server.ReadOptions{Level: server.Stale, MinRev: rev, Principal: req.principal}); err == nil {
+		r.Close()
+	}
 }
 
 // listHere returns the list in the path from the local replica, and the caller's right to it.
