@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 
 	"todod/fsm"
@@ -54,9 +55,12 @@ var refusalReasons = map[todo.Code]string{
 	fsm.SharesFull:          "shares_full",
 }
 
+// refusedFields has the value of Problem.Field for the refusals that one field causes.
+var refusedFields = map[todo.Code]string{todo.BadAssignee: "assignee", todo.BadRotation: "rotation", todo.NoRepeat: "rotation"}
+
 // refusal returns the error for a result code.
 func refusal(code todo.Code) *failure {
-	return &failure{code: refusals[code].code, detail: refusals[code].detail, reason: refusalReasons[code]}
+	return &failure{code: refusals[code].code, detail: refusals[code].detail, reason: refusalReasons[code], field: refusedFields[code]}
 }
 
 // invalidField returns the error for a field that is wrong in itself.
@@ -67,6 +71,9 @@ func invalidField(inv *todo.Invalid) *failure {
 	var name string
 	if _, err := fmt.Sscanf(f.field, "commands[%d].%s", &at, &name); err == nil {
 		f.command, f.field = &at, name
+	}
+	if name, err := strconv.Unquote(f.field); err == nil { // the sentence quotes an unknown name
+		f.field = name
 	}
 	return f
 }

@@ -289,7 +289,7 @@ var glossary = plainWords(openapi.Words{
 	"Problem.title": {Description: "The name of the status."},
 
 	"Problem.reason":  {Description: "Tells refusals with the same code apart, such as no_list, no_entry, uid_taken or over_quota. It is stable. New ones may be added."},
-	"Problem.field":   {Description: "With 400: the field or parameter whose value is wrong."},
+	"Problem.field":   {Description: "The field or parameter whose value is wrong: with 400, and with 409 for an assignee or a rotation."},
 	"Problem.command": {Description: "The index of the refused command of a batch, from 0."},
 })
 

@@ -433,6 +433,6 @@ type Problem struct {
 	Current *Entry        `json:"current,omitempty"` // for 409, 410 and 412: the current entry, in the list where it is now
 	Import  *ImportReport `json:"import,omitempty"`  // for an interrupted import
 	Reason  string        `json:"reason,omitempty"`  // tells refusals with one code apart, such as uid_taken
-	Field   string        `json:"field,omitempty"`   // for 400: the field or parameter that is wrong
+	Field   string        `json:"field,omitempty"`   // for 400 and some 409: the field or parameter that is wrong
 	Command *int          `json:"command,omitempty"` // the index of the refused command of a batch
 }
