@@ -146,9 +146,25 @@ func Change(ch api.EntryChange) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(ch.Fields)) {
 		f := ch.Fields[name]
+		if name == "x" && len(ch.Fields) > 1 && maps.Equal(ownKeys(f.From), ownKeys(f.To)) {
+			continue
+		}
 		parts = append(parts, fmt.Sprintf("%s: %s -> %s", name, formatValue(name, f.From), formatValue(name, f.To)))
 	}
 	return strings.Join(parts, "; ")
+}
+
+// ownKeys returns the value of x without the calendar data, which the node rewrites when other fields change.
+func ownKeys(x json.RawMessage) map[string]string {
+	var all map[string]json.RawMessage
+	_ = json.Unmarshal(x, &all) // x is an object or null
+	own := map[string]string{}
+	for key, value := range all {
+		if !strings.HasPrefix(key, "ical_") {
+			own[key] = string(value)
+		}
+	}
+	return own
 }
 
 // formatValue formats a field's JSON value for display: text without quotes, reminders and repeats in words, and (none) for null.
