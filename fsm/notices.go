@@ -16,7 +16,8 @@ type Notice struct {
 	By         string // the name of the author; "" for Root, and in a summary
 	Date, Time string // when the entry is due; only in a summary
 
-	num uint64 // of the list
+	num       uint64 // of the list
+	completed int64  // when the entry was completed, Unix ms; only with NoticeDone
 }
 
 // NoticeKind is the reason for a notice, or a set of reasons. It is stored: never renumber.
@@ -50,6 +51,9 @@ func appendNotices(b []byte, all []Notice) []byte {
 		for _, text := range [...]string{x.List, x.Title, x.By, x.Date, x.Time} {
 			b = appendBytes(b, text)
 		}
+		if x.What == NoticeDone {
+			b = appendUvarints(b, uint64(x.completed))
+		}
 	}
 	return b
 }
@@ -58,6 +62,9 @@ func (r *reader) notices() []Notice {
 	all := make([]Notice, r.count(8))
 	for i := range all {
 		all[i] = Notice{What: NoticeKind(r.byte()), num: r.uvarint(), ID: r.uvarint(), List: r.string(), Title: r.string(), By: r.string(), Date: r.string(), Time: r.string()}
+		if all[i].What == NoticeDone {
+			all[i].completed = r.int()
+		}
 	}
 	return all
 }
@@ -146,7 +153,9 @@ func (a *actor) getsNotice(x *Notice) bool {
 	e, there := a.rows.entry(x.num, x.ID)
 	switch x.What {
 	case NoticeDone:
-		return !there || e.More.Get().Completed != 0
+		// An undo gives a repeating entry the time of its previous completion. A later time belongs to a later occurrence.
+		m := e.More.Get()
+		return !there || m.Completed == x.completed || m.Repeat != "" && m.Completed > x.completed
 	case NoticeAssigned:
 		return e.More.Get().Assignee == a.id
 	}

@@ -187,7 +187,11 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 		return
 	}
 	author, _ := q.r.rows().person(q.r.by.id)
-	n.notices = append(n.notices, Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: author.Name, num: l.list.Num})
+	x := Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: author.Name, num: l.list.Num}
+	if kind == NoticeDone {
+		x.completed = e.More.Get().Completed
+	}
+	n.notices = append(n.notices, x)
 }
 
 // sendNews queues the notices of the current rev for a target. An assignment is sent at once, up to maxMinute times a minute.

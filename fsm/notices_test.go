@@ -207,3 +207,19 @@ func TestChoiceOfNoticesSurvivesTrashAndRestore(t *testing.T) {
 	n.do(as("ann", todo.Op{Kind: todo.UntrashList, List: "l", To: "back"}), as("ann", addOp("back", "milk")))
 	n.wantSent(pastWindow, "eve: ann added milk in ann/back")
 }
+
+func TestTickThatWasTakenBackIsNotAnnounced(t *testing.T) {
+	n := newFamily(t)
+	n.account(hashOf("eve"), Notify{"ann/l", NoticeDone})
+	n.do(as("ann", choreOp("l", "Bins", ""), addOp("l", "Milk")))
+	n.do(n.tick("ann", "l", 1, "2030-01-02"))
+	n.wantSent(pastWindow, "eve: ann done Bins in ann/l")
+
+	rev := n.do(n.tick("ann", "l", 1, "2030-01-03"))[0].Rev
+	n.do(as("ann", todo.Op{Kind: todo.Undo, Rev: rev}))
+	n.do(as("ann", patchDone("l", 2)), as("ann", todo.Op{Kind: todo.Patch, List: "l", ID: 2, Fields: todo.Fields{Set: todo.FieldDone}}))
+	n.elapsed += 1000
+	n.do(as("bob", patchDone("ann/l", 2)))
+	n.crash()
+	n.wantSent(pastWindow, "eve: bob done Milk in ann/l")
+}

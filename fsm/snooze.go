@@ -171,7 +171,10 @@ func (r *Replica) followSnoozes() {
 	}
 }
 
-func staysSnoozed(old, now *todo.Entry) bool { return !now.Done && now.Date == old.Date }
+// staysSnoozed also compares the times of completion, because an occurrence may have been postponed to the date of the next one.
+func staysSnoozed(old, now *todo.Entry) bool {
+	return !now.Done && now.Date == old.Date && now.More.Get().Completed <= old.More.Get().Completed
+}
 
 // movedTo changes a snooze to the place to which its entry has moved, and returns the entry there.
 func (r rows) movedTo(s *snooze) (todo.Entry, bool) {

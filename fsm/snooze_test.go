@@ -74,6 +74,15 @@ func TestSnoozeFollowsItsEntry(t *testing.T) {
 	n.flushAndCheck()
 }
 
+func TestSnoozeEndsWithATickThatKeepsTheDate(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("ann", choreOp("l", "Bins", "")))
+	n.account(hashOf("eve"), n.snoozeFor("ann/l", 1, 1000))
+	n.wantSnoozed("eve", "ann/l 1")
+	n.do(n.tick("ann", "l", 1, n.entryFor("ann", "l", 1).Date))
+	n.wantSnoozed("eve", "")
+}
+
 func TestSnoozeEndsWithTheRightAndWithARestore(t *testing.T) {
 	n := newFamily(t)
 	n.do(as("ann", addOp("l", "a")))
