@@ -122,7 +122,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 	}
 	defer b.drop()
 	b.Set = m.Set
-	if err := b.adopt(rows{in}); err != nil {
+	if err := b.adopt(rows{in}, state.(*meta).First); err != nil {
 		return m, err
 	}
 	s.setMeta(&b.m, state.(*meta))
@@ -137,13 +137,13 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 	return m, nil
 }
 
-// adopt copies the rows of the cluster that a restore preserves.
-func (b *builder) adopt(cluster rows) (err error) {
+// adopt copies the rows of the cluster that a restore preserves. first is the ID of the cluster's first person.
+func (b *builder) adopt(cluster rows, first string) (err error) {
 	for _, table := range tableSpecs {
 		if table.onRestore != merged {
 			continue
 		}
-		if err := b.adoptTable(cluster, table.letter); err != nil {
+		if err := b.adoptTable(cluster, table.letter, first); err != nil {
 			return err
 		}
 	}
@@ -160,8 +160,12 @@ func (b *builder) adopt(cluster rows) (err error) {
 }
 
 // adoptTable copies the rows of a table that the backup does not have.
-func (b *builder) adoptTable(cluster rows, table byte) (err error) {
+func (b *builder) adoptTable(cluster rows, table byte, first string) (err error) {
+	rekeys := b.rules >= 2 && first != "" && b.m.First != "" && b.m.First != first
 	cluster.Scan(string(table), after(string(table)), func(key string, payload []byte) bool {
+		if rekeys {
+			key, payload = b.keepOwner(cluster, key, payload, first)
+		}
 		if b.Get(key) == nil {
 			err = b.Insert(key, append(boltstore.NewRow(len(payload)), payload...))
 		}

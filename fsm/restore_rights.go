@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"runtime/debug"
 	"slices"
+	"strings"
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
@@ -122,4 +123,30 @@ func (b *builder) restoredScope(cluster rows, c *Credential, names map[uint64]st
 		}
 	}
 	return scope
+}
+
+// keepOwner rewrites a row of the cluster for a backup with another first person. The first person's rows have the owner "" (see
+// actor.settings), so the backup's first person would otherwise get the targets of the cluster's.
+func (b *builder) keepOwner(cluster rows, key string, payload []byte, first string) (string, []byte) {
+	table := key[0]
+	if !slices.Contains([]byte{tabTarget, tabMaker, tabSummary, tabPreference}, table) {
+		return key, payload
+	}
+	was, _, _ := strings.Cut(key[1:], "/")
+	var owner string
+	switch {
+	case was == "":
+		owner = first
+	case was != b.m.First || table == tabPreference: // only preferences from before the accounts have the owner ""
+		return key, payload
+	}
+	key = textKey(table, owner) + key[1+len(was):]
+	if table == tabTarget {
+		t := decodeTarget(payload)
+		t.Owner = owner
+		payload = t.append(nil)
+	} else if newer := cluster.Get(key); table == tabPreference && newer != nil {
+		payload = newer
+	}
+	return key, payload
 }
