@@ -47,6 +47,7 @@ func TestLogReportsFaults(t *testing.T) {
 		if err := use(l); err == nil || len(reported) != 1 {
 			t.Errorf("%s from a damaged disk: %v, reported %v", what, err, reported)
 		}
+		_ = l.entries.Close() // it prepares the next segment in the background; the damaged bolt file cannot be closed
 	}
 }
 

@@ -49,7 +49,7 @@ func startFirefox(t *testing.T) *firefox {
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // the end of the test kills it
 	f := &firefox{t: t}
-	for end := time.Now().Add(2 * time.Minute); f.conn == nil; time.Sleep(50 * time.Millisecond) {
+	for end, poll := time.Now().Add(2*time.Minute), time.Tick(50*time.Millisecond); f.conn == nil; <-poll {
 		if port, _ := os.ReadFile(filepath.Join(profile, "MarionetteActivePort")); len(port) > 0 {
 			f.conn, _ = net.Dial("tcp", "127.0.0.1:"+string(port))
 		}
