@@ -71,7 +71,9 @@ func TestNoticesAndSnoozes(t *testing.T) {
 
 	// The buttons of a notification. Headless Chromium has nothing to click, so the service worker gets synthetic events.
 	allowNotifications(t, eve)
-	call(t, node, "PATCH", entry, map[string]any{"date": day(0), "repeat": "FREQ=WEEKLY"})
+	weekly := inKiritimati(t, day(0))
+	weekly["repeat"] = "FREQ=WEEKLY"
+	call(t, node, "PATCH", entry, weekly)
 	own := devTools(eve, target.GetTargetInfo, target.GetTargetInfoParams{}).TargetInfo.BrowserContextID
 	for _, info := range devTools(eve, target.GetTargets, target.GetTargetsParams{}).TargetInfos {
 		if info.Type != "service_worker" || info.BrowserContextID != own {
@@ -87,15 +89,15 @@ func TestNoticesAndSnoozes(t *testing.T) {
 			}
 		}
 	}
-	waitFor(t, day(1), field(entry, "date"))
+	waitFor(t, inKiritimati(t, day(1))["date"].(string), field(entry, "date"))
 	waitFor(t, "true", snoozed)
 	eve.visit("/settings/reminders")
 	eve.waitText(".snoozes", "Bins")
 	eve.checkLook(axe, "summary")
 
 	// The open page rings a snooze by itself. A slow machine may load the page too late, so the test repeats the snooze.
-	call(t, node, "PATCH", entry, map[string]any{"done": true}) // this ends the snooze
-	waitFor(t, day(7), field(entry, "date"))                    // the button has moved only one occurrence
+	call(t, node, "PATCH", entry, map[string]any{"done": true})                // this ends the snooze
+	waitFor(t, inKiritimati(t, day(7))["date"].(string), field(entry, "date")) // the button has moved only one occurrence
 	waitFor(t, "Bins /list/ann%2Fhome/1", func() string {
 		ended := snoozed() == "false"
 		shown := eve.eval(`new Promise((done) => setTimeout(done, 300)).then(() => String(window.shown ?? ""))`)

@@ -3,7 +3,7 @@
 import { computed, signal, untrack } from "./view.ts";
 import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo } from "./changes.ts";
 import { type Shown, hold, holds, isTheirTick, withHold } from "./data/holds.ts";
-import { today } from "./dates.ts";
+import { onDay, today } from "./dates.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "./store.ts";
 import { t } from "./messages.ts";
@@ -102,7 +102,7 @@ export function moveToList(todos: Entry[], to: string): void {
 }
 
 export function moveAllToToday(overdue: Entry[]): void {
-  editEntries(overdue.map((e) => [e, { set: { date: today() } }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
+  editEntries(overdue.map((e) => [e, { set: onDay(e, today()) }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
 }
 
 /** moveNextTo moves a to-do before or after target, under the same parent and in the same section. */

@@ -51,6 +51,9 @@ export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: stri
   return { day: dayOf(at), time: `${pad(at.getHours())}:${pad(at.getMinutes())}` };
 }
 
+/** onDay moves a to-do to a day of the user's calendar, at its time. In the to-do's own zone that may be another date. */
+export const onDay = (e: Entry, day: string) => ({ date: day && e.date ? addDays(e.date, daysBetween(due(e).day, day)) : day });
+
 /** timeText is "15:30" or "3:30 PM". */
 export function timeText(time: string): string {
   const hour = parseInt(time);

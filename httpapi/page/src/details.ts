@@ -6,11 +6,11 @@ import { get } from "./client.ts";
 import { type Change, entries, findEntry, positionOf, quickAdd, rowKey } from "./changes.ts";
 import { deleteEntries, focusedKey, moveToList, setFields, toggleDone } from "./actions.ts";
 import { conflictPrompts } from "./conflicts.ts";
-import { due, dueText, fullDay, instantText, reminderText } from "./dates.ts";
+import { due, dueText, fullDay, instantText, onDay, reminderText, timeText } from "./dates.ts";
 import { menu } from "./menu.ts";
 import { onPastedLines } from "./add_field.ts";
-import { keepTyped } from "./data/drafts.ts";
-import { editRepeat, editWhen, onDay } from "./data/schedule.ts";
+import { draftKey, keepTyped } from "./data/drafts.ts";
+import { editRepeat, editWhen } from "./data/schedule.ts";
 import { editor } from "./ui/editor.ts";
 import { lockUnlessWritable } from "./ui/read_only.ts";
 import { withLinks } from "./ui/links.ts";
@@ -170,7 +170,7 @@ function subtasks(e: () => Entry): HTMLElement {
     };
   });
   const input = h("input", { class: "draft", placeholder: t.addSubtask, "aria-label": t.addSubtask, autocomplete: "off" });
-  const dropDraft = keepTyped(input, `subtask ${untrack(e).list}/${untrack(e).id}`);
+  const dropDraft = keepTyped(input, draftKey("subtask", untrack(e)));
   onPastedLines(input, () => ({ list: untrack(e).list, parent: untrack(e) }));
   const submit = (event: Event) => {
     event.preventDefault();
@@ -195,6 +195,7 @@ const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: 
 function valueText(name: string, value: unknown): string {
   if (!value) return "";
   if (name === "date") return fullDay(String(value));
+  if (name === "time") return timeText(String(value));
   if (name === "rotation") return (value as string[]).join(", ");
   if (name === "remind") return (value as string[]).map(reminderText).join(", ");
   return name === "repeat" ? repeatText({ repeat: String(value) }) : String(value).slice(0, 40);

@@ -1,13 +1,13 @@
 // The command palette, the prompts for a date, title or list, and the keyboard help.
 
 import { effect, h, setProp } from "./view.ts";
-import { addDays, fullDay, mondayOf, today } from "./dates.ts";
+import { addDays, fullDay, mondayOf, onDay, today } from "./dates.ts";
 import { setting } from "./storage.ts";
 import { findList, listDialog } from "./list_dialog.ts";
 import { actionTargets, deleteEntries, moveToList, setFields, toggleDone } from "./actions.ts";
 import { editEntries } from "./changes.ts";
 import { orderedLists } from "./preferences.ts";
-import { onDay, setWhen } from "./data/schedule.ts";
+import { setWhen } from "./data/schedule.ts";
 import { listPath, navigate, route } from "./route.ts";
 import { listTitle } from "./row.ts";
 import { allowReminders, mute, muted, pushEnabled } from "./reminders.ts";

@@ -82,8 +82,7 @@ const show = (title: string, body: string, tag: string, path: string, options: o
 const pathOf = ({ list, id }: Notice | Reminder) => `/list/${encodeURIComponent(list)}/${id}`;
 
 /** dayFromNow returns the local date after some days. */
-function dayFromNow(days: number): string {
-  const now = new Date();
+function dayFromNow(days: number, now = new Date()): string {
   return new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + days)).toISOString().slice(0, 10);
 }
 
@@ -146,10 +145,12 @@ async function putOff(action: string, path: string): Promise<boolean> {
   const send = async (method: string, to: string, body: object, headers = {}) => (await fetch(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
   if (action === "snooze") return send("PUT", url + "/snooze", { until: new Date(Date.now() + 3_600_000).toISOString() });
   const read = await fetch(url, { cache: "no-store" });
-  const { done, repeat, repeat_from: from, date = "" } = await read.json();
+  const { done, repeat, repeat_from: from, date = "", time, tz, due } = await read.json();
+  const shown = time && tz ? dayFromNow(0, new Date(due)) : date; // in the to-do's own zone it may be another date
+  const ahead = date ? (Date.parse(date) - Date.parse(shown)) / 86_400_000 : 0;
   const keepsRhythm = repeat && from !== "done" && Number(read.headers.get("Todod-Cluster-Version")) >= 2;
-  if (done || date > dayFromNow(0)) return true; // somebody has completed or moved it since it rang
-  return read.ok && send("PATCH", url + (keepsRhythm ? "?scope=occurrence" : ""), { date: dayFromNow(1) }, { "If-Match": read.headers.get("ETag")!.replace(/^W\//, "") });
+  if (done || shown > dayFromNow(0)) return true; // somebody has completed or moved it since it rang
+  return read.ok && send("PATCH", url + (keepsRhythm ? "?scope=occurrence" : ""), { date: dayFromNow(1 + ahead) }, { "If-Match": read.headers.get("ETag")!.replace(/^W\//, "") });
 }
 
 /** A click opens the to-do, in a tab of the page if there is one. */

@@ -1,6 +1,8 @@
 // Text that was typed and is not saved yet. It belongs to the tab, and outlives a reload, Back and a new sign-in.
 
 import { signedInAs } from "../session.ts";
+import { lists } from "../store.ts";
+import type { Entry } from "../types.ts";
 import { untrack } from "../view.ts";
 
 /** A Draft is the text of a field, and the stored text that it replaces. */
@@ -11,6 +13,10 @@ export interface Draft {
 
 const memory = new Map<string, Draft | undefined>(); // sessionStorage may be blocked or full
 const storageKey = (key: string): string => `draft ${untrack(signedInAs)} ${key}`;
+
+/** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
+export const draftKey = (field: string, e: Entry): string =>
+  `${field} ${untrack(lists).get(e.list)?.id ?? e.list}/${e.uid ?? e.id}`;
 
 export function readDraft(key: string): Draft | undefined {
   try {

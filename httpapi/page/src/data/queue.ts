@@ -130,7 +130,8 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
       if (!e) continue;
       if (op === "patch") {
         const completed = set?.done && !e.done && { completed: c.at, completed_by: undefined };
-        all.set(key, { ...e, ...set, ...(set?.date && { due: undefined }), ...completed });
+        const due = set?.date && e.due && !set.time ? set.date + e.due.slice(10) : undefined; // keeps the zone's offset
+        all.set(key, { ...e, ...set, ...(set?.date && { due }), ...completed });
       }
       if (op === "delete") deleted.set(key, { ...e, deleted: c.at });
       if (op === "restore") deleted.delete(key);

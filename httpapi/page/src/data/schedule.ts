@@ -1,7 +1,7 @@
 // Changes of a schedule from typed text. Only the parts that the text names change.
 
 import { setFields } from "../actions.ts";
-import { addDays, daysBetween, dayText, due, longDay, readClock, timeText, today, zone } from "../dates.ts";
+import { addDays, dayText, due, longDay, onDay, readClock, timeText, today, zone } from "../dates.ts";
 import { t } from "../messages.ts";
 import { parseLine } from "../quick.ts";
 import { simpleRepeat } from "../repeat.ts";
@@ -12,11 +12,6 @@ const wrongWeekday = texts(
   (day: string) => `The weekday does not fit: that date is ${day}. Correct it or leave it out.`,
   (day: string) => `Der Wochentag passt nicht: Das Datum ist ${day}. Korrigier ihn oder lass ihn weg.`,
 );
-
-/** onDay moves a to-do to a day of the user's calendar, at its time. In the to-do's own zone that may be another date. */
-export const onDay = (e: Entry, day: string): Fields => ({
-  date: day && e.date ? addDays(e.date, daysBetween(due(e).day, day)) : day,
-});
 
 /** at moves a to-do to a day and a time of the user. A to-do with a fixed zone gets the user's. */
 const at = (e: Entry, day: string, time?: string): Fields =>
@@ -48,7 +43,9 @@ async function askNode(text: string, e: Entry): Promise<Fields | undefined> {
     const rule = quick.parts.filter((part) => part.as === "repeat").map((part) => part.text);
     date = (await parse(rule.join(" "), { at: new Date(`${day}T00:00`).toISOString() }))?.entry.date;
   }
-  return { ...at(e, date ?? day, time), ...(repeat && { repeat, repeat_from }) };
+  // A rule names days of the to-do's zone. If its day is not the user's, the to-do gets the user's zone.
+  const here = repeat?.includes("BY") && e.tz && day !== e.date && { date, time: time ?? due(e).time, tz: zone };
+  return { ...(here || at(e, date ?? day, time)), ...(repeat && { repeat, repeat_from }) };
 }
 
 /** readWhen returns the change that a text such as "friday", "5pm" or "friday 9am" makes. It throws a sentence. */

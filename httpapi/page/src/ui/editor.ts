@@ -1,7 +1,7 @@
 // A text field for one property of a to-do. Its text stays a draft until it is accepted.
 
 import { pendingKeys, rowKey } from "../changes.ts";
-import { readDraft, writeDraft } from "../data/drafts.ts";
+import { draftKey, readDraft, writeDraft } from "../data/drafts.ts";
 import { t } from "../messages.ts";
 import { toast } from "../toast.ts";
 import type { Entry } from "../types.ts";
@@ -41,7 +41,7 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const props = { "aria-label": p.label, placeholder: p.hint, list: p.suggestions, dir: "auto", autocomplete: "off" };
   const field = h(prose ? "textarea" : "input", { ...props, class: prose && name, "aria-describedby": `why-${name}` });
   const now = (): Entry => untrack(entry);
-  const key = `${name} ${now().list}/${now().id > 0 ? now().id : now().uid}`;
+  const key = draftKey(name, now());
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
   let saving: string | undefined;

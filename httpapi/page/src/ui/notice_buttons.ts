@@ -3,7 +3,7 @@
 import { setFields } from "../actions.ts";
 import { knownVersion } from "../client.ts";
 import { snoozes, snoozeTexts as text } from "../data/snoozes.ts";
-import { addDays, due, instantText, today } from "../dates.ts";
+import { addDays, due, instantText, onDay, today } from "../dates.ts";
 import { signedInAs } from "../session.ts";
 import { mayWrite } from "../store.ts";
 import { toast } from "../toast.ts";
@@ -16,7 +16,7 @@ import "./notice_buttons.css";
 export function laterButtons(e: () => Entry): HTMLElement {
   const until = () => snoozes().find((s) => s.list === e().list && s.id === e().id)?.until;
   const toggle = () => import("../screens/notices.ts").then((m) => m.snooze(untrack(e), !untrack(until)), toast);
-  const postpone = () => setFields([untrack(e)], { date: addDays(today(), 1) });
+  const postpone = () => setFields([untrack(e)], onDay(untrack(e), addDays(today(), 1)));
   return h(
     "div",
     { class: "buttons later", hidden: () => e().done || e().id <= 0 },

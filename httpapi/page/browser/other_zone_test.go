@@ -1,0 +1,92 @@
+package browser_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+// inKiritimati returns the fields of a to-do at 0:30 in Kiritimati, at UTC+14, that the browser shows on a day.
+// Its own date is later than that day.
+func inKiritimati(t *testing.T, shown string) map[string]any {
+	t.Helper()
+	midnight, _ := time.ParseInLocation(time.DateOnly, shown, time.FixedZone("", 14*60*60))
+	for days := range 3 {
+		at := midnight.AddDate(0, 0, days).Add(30 * time.Minute)
+		if at.In(zone).Format(time.DateOnly) == shown {
+			return map[string]any{"date": at.Format(time.DateOnly), "time": "00:30", "tz": "Pacific/Kiritimati"}
+		}
+	}
+	t.Fatalf("no day in Kiritimati begins on %s in %s", shown, zone)
+	return nil
+}
+
+// The days that a user chooses are those of the user's calendar, also for a to-do with another zone.
+func TestDaysOfAnotherZone(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/")
+	on := func(shown string) string {
+		return " " + inKiritimati(t, shown)["date"].(string) + " 00:30 Pacific/Kiritimati"
+	}
+	b.step(t, "move all to today, and then to tomorrow", func(t *testing.T) {
+		b.visit("/")
+		fields := inKiritimati(t, day(-3))
+		fields["title"] = "Call"
+		call(t, node, "POST", "/v1/lists/work/entries", fields)
+		b.press("Move all to today")
+		waitStored(t, node, "work", "date", inKiritimati(t, day(0))["date"].(string))
+
+		schedule := scheduled(b, node, inKiritimati(t, day(0)))
+		b.setOffline(true)
+		defer b.setOffline(false)
+		b.click("aside .later button:last-child")
+		b.wait(`document.querySelector("[data-field=date] input").value.startsWith("tomorrow")`)
+		b.setOffline(false)
+		waitFor(t, on(day(1)), schedule)
+	})
+	b.step(t, "a weekday of a repeat", func(t *testing.T) {
+		schedule := scheduled(b, node, inKiritimati(t, "2040-03-03")) // a Saturday
+		clock := time.Date(2040, 3, 3, 10, 30, 0, 0, time.UTC).In(zone).Format("15:04")
+		b.replace("repeat", "every monday")
+		here := b.eval(`Intl.DateTimeFormat().resolvedOptions().timeZone`)
+		waitFor(t, " 2040-03-05 "+clock+" "+here+" FREQ=WEEKLY;BYDAY=MO", schedule)
+	})
+	b.step(t, "the history has the user's clock", func(t *testing.T) {
+		b.setLanguage("en-US")
+		b.visit("/")
+		scheduled(b, node, map[string]any{"date": "2040-03-03", "time": "15:30"})
+		b.replace("date", "9:15 AM")
+		b.waitText("aside .history", "Time from 3:30 PM to 9:15 AM")
+	})
+}
+
+// A half-typed subtask belongs to its to-do, whatever id the to-do has and whatever its list is called.
+func TestDraftsFollowTheirToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home")
+	b.waitRows("Milk")
+	b.setOffline(true)
+	b.addLine("Trip")
+	b.waitRows("Milk", "Trip")
+	b.eval(rowJS("Trip") + `.querySelector("a").click()`)
+	b.click("aside .draft")
+	b.write("Pack the")
+	b.setOffline(false)
+	waitStored(t, node, "home", "title", "Milk|Trip")
+	b.visit("/list/home/2")
+	b.waitValue("aside .draft", "Pack the")
+
+	const name = "Summer holidays by the sea"
+	call(t, node, "PATCH", "/v1/lists/home", map[string]any{"name": name})
+	b.waitText("h1", name)
+	b.waitValue("aside .draft", "Pack the")
+	b.size(1280, 800, "light") // beside the panel, the count gives way to the name
+	b.wait(`((h1) => h1.scrollWidth <= h1.clientWidth)(document.querySelector("h1")) || !document.querySelector("h1 + p").clientWidth`)
+	b.click("aside .draft")
+	b.keys(kb.End + " tent" + kb.Enter)
+	waitStored(t, node, "Summer%20holidays%20by%20the%20sea", "title", "Milk|Trip|Pack the tent")
+}
