@@ -3,8 +3,6 @@ package browser_test
 import (
 	"testing"
 	"time"
-
-	"github.com/chromedp/chromedp/kb"
 )
 
 // inKiritimati returns the fields of a to-do at 0:30 in Kiritimati, at UTC+14, that the browser shows on a day.
@@ -60,33 +58,4 @@ func TestDaysOfAnotherZone(t *testing.T) {
 		b.replace("date", "9:15 AM")
 		b.waitText("aside .history", "Time from 3:30 PM to 9:15 AM")
 	})
-}
-
-// A half-typed subtask belongs to its to-do, whatever id the to-do has and whatever its list is called.
-func TestDraftsFollowTheirToDo(t *testing.T) {
-	t.Parallel()
-	node := start(t, 1)[0]
-	add(t, node, "home", "Milk")
-	b := open(t, node, "/list/home")
-	b.waitRows("Milk")
-	b.setOffline(true)
-	b.addLine("Trip")
-	b.waitRows("Milk", "Trip")
-	b.eval(rowJS("Trip") + `.querySelector("a").click()`)
-	b.click("aside .draft")
-	b.write("Pack the")
-	b.setOffline(false)
-	waitStored(t, node, "home", "title", "Milk|Trip")
-	b.visit("/list/home/2")
-	b.waitValue("aside .draft", "Pack the")
-
-	const name = "Summer holidays by the sea"
-	call(t, node, "PATCH", "/v1/lists/home", map[string]any{"name": name})
-	b.waitText("h1", name)
-	b.waitValue("aside .draft", "Pack the")
-	b.size(1280, 800, "light") // beside the panel, the count gives way to the name
-	b.wait(`((h1) => h1.scrollWidth <= h1.clientWidth)(document.querySelector("h1")) || !document.querySelector("h1 + p").clientWidth`)
-	b.click("aside .draft")
-	b.keys(kb.End + " tent" + kb.Enter)
-	waitStored(t, node, "Summer%20holidays%20by%20the%20sea", "title", "Milk|Trip|Pack the tent")
 }

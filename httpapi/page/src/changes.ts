@@ -183,11 +183,12 @@ export async function resumeQueue(): Promise<void> {
   const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
   for (const c of saved) for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
   if (saved.length) setQueue([...saved, ...queue()]);
+  sending = false;
   void sendQueue();
 }
 
 const timeout = 10_000; // ms for one request; after that the queue waits for the stream to connect
-let sending = false;
+let sending = true; // until resumeQueue, so that no new change overtakes those of an earlier visit
 
 async function sendQueue(): Promise<void> {
   if (sending) return;
