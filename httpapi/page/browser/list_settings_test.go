@@ -80,6 +80,8 @@ func TestListSettingsAndTrash(t *testing.T) {
 	add(t, node, "again", "Alive")
 	b.visit("/trash")
 	b.waitText("header p", "kept for 7 days")
+	b.size(390, 844, "light") // the button and the count leave a name its line
+	b.wait(`[...document.querySelectorAll(".row.gone .content")].every((name) => name.clientWidth > 150)`)
 	b.checkLook(axe, "trash")
 	b.press("Empty the trash …")
 	b.waitText("dialog", "2 to-dos and 2 lists will be deleted permanently")

@@ -59,7 +59,7 @@ export function trashScreen(): ScreenSpec {
   each(listRows, deleted, (l) => `${l.name} ${l.deleted}`, (l) => {
     const title = l.title ?? l.name;
     const restore = () => editList({ op: "restore", list: l.name, as: lists().has(l.name) ? `${l.name} 2` : undefined }, t.wasPutBack(title));
-    const node = h("li", { class: "row gone" }, h("time", {}, instantText(l.deleted!)), h("span", {}, listDot(() => l.name)), h("div", { class: "content" }, h("span", { dir: "auto" }, title)), h("div", { class: "meta" }, h("span", {}, t.listWith(l.entries)), h("button", { onclick: restore }, t.putBack)));
+    const node = h("li", { class: "row gone" }, h("time", {}, instantText(l.deleted!)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, title)), h("div", { class: "meta" }, h("span", {}, t.listWith(l.entries)), listDot(() => l.name), h("button", { onclick: restore }, t.putBack)));
     return { node, update() {} };
   });
   const empty = () => import("./screens/empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
