@@ -62,6 +62,12 @@ func TestLocale(t *testing.T) {
 			b.replace("date", c[0])
 			b.waitValue(whenInput, c[1])
 		}
+		// A second text that is entered before the node has read the first builds on it.
+		b.eval(`window.realFetch = fetch, window.gate = Promise.withResolvers(), window.fetch = (...a) => gate.promise.then(() => realFetch(...a))`)
+		b.replace("date", "4. März 2040")
+		b.replace("date", "12 Uhr")
+		b.eval(`gate.resolve(), window.fetch = realFetch`)
+		b.waitValue(whenInput, "So. 4. März 2040, 12:00")
 		b.followLink("/filter?f=offen%20%26%20(7%20Tage%20%7C%20kein%20Datum)%20%26%20M%C3%BCll")
 		b.waitText(".preview", "Gelesen als: open & ((due>=today")
 		b.followLink("/filter?f=f%C3%A4llig%3C")

@@ -44,7 +44,8 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   const key = draftKey(name, now());
   const problem = signal("");
   let base: Entry | undefined; // set while there is a draft; conflicts are detected against it
-  let saving: string | undefined;
+  let saving = false;
+  let queued: string | undefined;
   let timer = 0;
 
   const show = (): void => {
@@ -59,17 +60,25 @@ export function editor(entry: () => Entry, p: Property): [field: HTMLElement, pr
   };
   const save = async (): Promise<void> => {
     const text = field.value;
-    if (!base || saving === text) return;
-    saving = text;
+    if (!base) return;
+    if (saving) {
+      queued = text; // it builds on the result of the running save
+      return;
+    }
+    saving = true;
     try {
       const result = text !== p.show(base) && p.save(text, base);
       if (result instanceof Promise) await result;
       if (field.value === text) dropDraft();
+      else base &&= now();
     } catch (reason) {
       if (!field.isConnected) toast(String(reason));
       else if (field.value === text) problem.set(String(reason));
     }
-    saving = undefined;
+    const again = queued !== text && queued === field.value;
+    saving = false;
+    queued = undefined;
+    if (again) void save();
   };
   // A save while typing waits for the one before it, and leaves a conflict to the last one. So nothing piles up.
   const saveNotes = (): void => {
