@@ -90,18 +90,21 @@ func ballast(n *node) string { return filepath.Join(n.Data, "ballast") }
 
 // fill fills a small disk until at most leave bytes are free. It may be called again after the node frees space.
 func (r *run) fill(n *node, leave int64) {
-	var st syscall.Statfs_t
-	r.must(syscall.Statfs(n.Data, &st))
 	file, err := os.OpenFile(ballast(n), os.O_CREATE|os.O_RDWR, 0o600)
 	r.must(err)
 	defer file.Close()
-	has, err := file.Seek(0, io.SeekEnd)
-	r.must(err)
-	for size := int64(st.Bavail)*int64(st.Bsize) - leave; size > 0; size -= 64 << 10 {
-		// ENOSPC means that the node used some space meanwhile.
-		if err := allocate(file, has, size); !errors.Is(err, syscall.ENOSPC) {
-			r.must(err)
+	for {
+		var st syscall.Statfs_t
+		r.must(syscall.Statfs(n.Data, &st))
+		size := int64(st.Bavail)*int64(st.Bsize) - leave
+		if size <= 0 {
 			return
+		}
+		has, err := file.Seek(0, io.SeekEnd)
+		r.must(err)
+		// ENOSPC means that the node used some space meanwhile. The step is then lost, so steps are small.
+		if err := allocate(file, has, min(size, 16<<20)); !errors.Is(err, syscall.ENOSPC) {
+			r.must(err)
 		}
 	}
 }
