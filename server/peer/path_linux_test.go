@@ -23,7 +23,9 @@ func dropPackets(t *testing.T, conn net.Conn) {
 	var failed error
 	if err := raw.Control(func(fd uintptr) {
 		failed = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: 1, Filter: &nothing[0]})
-	}); err != nil || failed != nil {
+	}); errors.Is(failed, unix.EPERM) {
+		t.Skip("this user may not filter a socket")
+	} else if err != nil || failed != nil {
 		t.Fatal(err, failed)
 	}
 }
