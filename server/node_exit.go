@@ -75,7 +75,11 @@ func (n *Node) replicaDamaged(err error) {
 		n.end(noOtherReplica(err))
 		return
 	}
-	n.log.Error("the replica is damaged", "err", err)
+	attrs := []any{"err", err}
+	if found := (interface{ FoundIn() string })(nil); errors.As(err, &found) {
+		attrs = append(attrs, "in", found.FoundIn())
+	}
+	n.log.Error("the replica is damaged", attrs...)
 	n.tasks.Go(func() {
 		ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
 		n.HandOver(ctx)

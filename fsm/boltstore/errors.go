@@ -41,7 +41,29 @@ type storageError struct{ error }
 // PanicCorrupt panics with an ErrCorrupt that Guard recovers. The cause is kept as text only, so that the error
 // does not match the errors of a damaged or newer log entry.
 func PanicCorrupt(cause error) {
-	panic(storageError{fmt.Errorf("%v: %w", cause, ErrCorrupt)})
+	panic(storageError{foundIn{fmt.Errorf("%v: %w", cause, ErrCorrupt), callers()}})
+}
+
+// foundIn is an error with the functions that found it. They tell which table has the damaged row.
+type foundIn struct {
+	error
+	functions string
+}
+
+func (f foundIn) Unwrap() error   { return f.error }
+func (f foundIn) FoundIn() string { return f.functions }
+
+// callers returns the names of the nearest callers of PanicCorrupt.
+func callers() string {
+	var pcs [12]uintptr
+	var names []string
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(3, pcs[:])])
+	for more := true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		names = append(names, strings.TrimPrefix(f.Function, "todod/"))
+	}
+	return strings.Join(names, " < ")
 }
 
 // Guard turns the panics of a damaged file into an error. Defer it in every function that reads the file:

@@ -1,0 +1,18 @@
+package boltstore
+
+import (
+	"errors"
+	"strings"
+	"testing"
+)
+
+func TestDamageNamesItsReader(t *testing.T) {
+	defer func() {
+		err := AsError(recover())
+		var found foundIn
+		if !errors.Is(err, ErrCorrupt) || !errors.As(err, &found) || !strings.HasPrefix(found.FoundIn(), "fsm/boltstore.mustUnseal < ") {
+			t.Errorf("%v, found in %q", err, found.FoundIn())
+		}
+	}()
+	mustUnseal("e", []byte("not a sealed row"))
+}
