@@ -134,7 +134,7 @@ var sharedImport = regexp.MustCompile(`import(?:\{([^}]*)\}from)?"` + shared + `
 func exportShared(script string) (string, error) {
 	imports := sharedImport.FindAllStringSubmatch(script, -1)
 	if len(imports) != strings.Count(script, `"`+shared) {
-		return "", errors.New("a module that is loaded on demand must import from the main script by name: import { a, b } from ...")
+		return "", errors.New("a module that is loaded on demand must import from the main script by name, as in import { a, b }")
 	}
 	names := map[string][]string{}
 	for _, found := range imports {
