@@ -109,7 +109,12 @@ func (r *run) background(kind string, f fault) (end func()) {
 			r.net.Set(a, b, link)
 		}
 	}
-	return r.net.Heal
+	// A replica of 100 MB does not pass such a link within waitTimeout. No fault that cuts links lasts this long.
+	timer := time.AfterFunc(waitTimeout/3, r.net.Heal)
+	return func() {
+		timer.Stop()
+		r.net.Heal()
+	}
 }
 
 // slowClients starts clients that keep a node waiting. Some never finish their request, and others do not read the response.
