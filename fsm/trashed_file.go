@@ -21,7 +21,7 @@ func (v *View) TrashedFile(list, file string) (last todo.Trashed, ok bool) {
 	}
 	stem := strings.TrimSuffix(file, ".ics")
 	text, id, left := []byte(stem), todo.IDInUID(stem), maxTrashSearch
-	v.rows.Scan(numKey(tabTrash, l.Num), after(numKey(tabTrash, l.Num)), func(key string, payload []byte) bool {
+	v.rows.Scan(numKey(tabTrash, l.Num, 0), after(numKey(tabTrash, l.Num)), func(key string, payload []byte) bool {
 		if lastNum(key) == id || bytes.Contains(payload, text) {
 			if t := decodeTrashed(payload); l.File(&t.Entry) == file && t.Rev >= last.Rev {
 				last, ok = t, true

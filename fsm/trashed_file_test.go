@@ -35,3 +35,23 @@ func TestMovedFile(t *testing.T) {
 		v.Close()
 	}
 }
+
+// The row that counts a list's trash is no entry, even if its key or its bytes match the name.
+func TestTrashedFileSkipsTheCount(t *testing.T) {
+	n := newCurrentNode(t)
+	for id := range uint64('a') {
+		n.do(todoCommand(todo.Op{Kind: todo.Add, List: "home", Fields: todo.Fields{Title: "x"}}), todoCommand(deleteOp("home", id+1)))
+	}
+	v := n.view()
+	defer v.Close()
+	for _, file := range []string{"a.ics", ".ics"} {
+		if row, ok := v.TrashedFile("home", file); ok {
+			t.Errorf("%s is entry %d", file, row.Entry.ID)
+		}
+	}
+	l := v.list("home") // the first list has number 1, like its first entry
+	first, _ := v.Trashed("home", 1)
+	if row, ok := v.TrashedFile("home", l.File(&first.Entry)); !ok || row.Entry.ID != 1 {
+		t.Errorf("the file of entry 1: entry %d, %t", row.Entry.ID, ok)
+	}
+}
