@@ -31,6 +31,8 @@ var guestNames = [...]string{"bob", "eve"}
 const (
 	// shareRest is how long the owner waits before each change of a share, at most.
 	shareRest = 700 * time.Millisecond
+	// sharesOfGuest slows the shares of a long run, so that the owner stays below the limit of 1,000 a day.
+	sharesOfGuest = 400
 	// tokenLasts is the maximum lifetime of a guest's token. tokenRest is how long the guest keeps using a revoked token.
 	tokenLasts, tokenRest = 3 * time.Second, 200 * time.Millisecond
 	// devices is how many clients each guest has.
@@ -257,7 +259,7 @@ func (g *guests) share(c *client, s *sharedList) {
 		method, body string
 		during       stage
 	}{{http.MethodPut, `{"may":"write"}`, opening}, {http.MethodDelete, "", closing}} {
-		g.l.r.sleep(time.Duration(c.random.Int64N(int64(shareRest))))
+		g.l.r.sleep(time.Duration(c.random.Int64N(int64(max(shareRest, g.l.r.opt.most/sharesOfGuest)))))
 		s.at.Store(int32(change.during))
 		a, outcome := c.write(change.method, path, change.body)
 		if outcome != history.Done {
