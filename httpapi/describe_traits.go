@@ -56,10 +56,8 @@ func (r *route) acceptedHeaders() (names []string) {
 		names = append(names, "If-None-Match")
 	}
 	if r.how&writes != 0 {
-		names = append(names, "Idempotency-Key", "Todod-Lists")
-	}
-	if r.who != anyone {
-		names = append(names, "Todod-Person")
+		// Every route checks Todod-Person. Listing it on one without parameters would change the methods of generated clients.
+		names = append(names, "Idempotency-Key", "Todod-Lists", "Todod-Person")
 	}
 	if r.how&reads != 0 {
 		names = append(names, "Todod-Min-Index")
