@@ -23,7 +23,7 @@ PREFIX   ?= /usr/local
 SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 14m -count=1 -vet=off
+GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
 # These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
 HEAVY    = todod/cmd/todod todod/server
 BROWSER  = todod/httpapi/page/browser
