@@ -123,7 +123,7 @@ chaos: ## a minute of faults on real nodes under load, every answer checked
 	go run ./deploy/chaos -seed $(SEED) -for 60s -part 45
 
 # It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
-plug-test: build ## cut the power of each of three machines, and time five clients at the one address
+plug-test: build ## cut the power of each of three machines, and time the clients at the one address
 	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestPullThePlug$$' ./cmd/todod
 
 soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.html)

@@ -85,6 +85,9 @@ func (r *route) headers() (names []string) {
 	if r.how&(reads|writes|indexed) != 0 {
 		names = append(names, "Todod-Index")
 	}
+	if r.how&follows != 0 {
+		names = append(names, "Preference-Applied")
+	}
 	if r.how&reads != 0 {
 		names = append(names, "Todod-Consistency", "Todod-Last-Contact", "Todod-Cluster-Version")
 	}
@@ -135,7 +138,7 @@ var requestHeaders = []openapi.Parameter{
 	{Name: "Todod-Min-Index", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)},
 		Description: "Wait until the node has this revision, or fail with 503 and code `behind`. With `consistency=stale` this is a cheap way to read your own writes."},
 	{Name: "Prefer", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"wait=2"}},
-		Description: "`wait=N`: answer within N seconds (RFC 7240). The limit of the node, 5 s by default, also applies. `list-ids`: give each list its `id`."},
+		Description: "`wait=N`: answer within N seconds (RFC 7240). The limit of the node, 5 s by default, also applies. `list-ids`: give each list its `id`. `heartbeat=N`: a quiet stream of changes sends a comment every N seconds, from 1 to 10."},
 	{Name: "Todod-Person", In: "header", Schema: str(), Description: "The id of the person for whom the request is meant. If somebody else is signed in, the answer is 401."},
 	{Name: "Todod-Lists", In: "header", Schema: str(),
 		Description: "The ids of up to 100 lists, with commas between them. If the write names any other list, or one that does not exist, the answer is 404 and nothing changes. It needs cluster version 2."},
@@ -154,6 +157,7 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},
 		Description: "The version of the cluster. Nodes that know only version 1 omit it, and refuse request fields of later versions."},
 	{Name: "Idempotency-Replayed", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"true"}}, Description: "The request was applied before. This is its answer again, without the body if that was large."},
+	{Name: "Preference-Applied", Schema: str(), Description: "`heartbeat=N`, if the stream does as `Prefer` asked."},
 	{Name: "Deprecation", Schema: str(), Description: "Since when the route is deprecated (RFC 9745)."},
 	{Name: "Sunset", Schema: str(), Description: "The earliest date at which the route is removed (RFC 8594)."},
 	{Name: "Link", Schema: str(), Description: "With rel=deprecation: the description of the replacement."},

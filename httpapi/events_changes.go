@@ -30,11 +30,15 @@ func (req *request) follow(list string) error {
 		return err
 	}
 	defer leave()
-	f := follower{req: req, list: list, epoch: w.Epoch, at: at, done: req.r.Context().Done()}
+	f := follower{req: req, list: list, epoch: w.Epoch, at: at, done: req.r.Context().Done(), heartbeat: req.s.cfg.Heartbeat}
 	if err := f.begin(); err != nil {
 		return err
 	}
 	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(w.Rev, 10)}
+	if every := preferredTime(req.r.Header["Prefer"], "heartbeat"); every > 0 && every <= f.heartbeat {
+		f.heartbeat = every
+		req.w.Header().Set("Preference-Applied", "heartbeat="+strconv.Itoa(int(every.Seconds())))
+	}
 	if req.beginStream(); req.r.Method != http.MethodHead {
 		f.run()
 	}

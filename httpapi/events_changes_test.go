@@ -160,6 +160,29 @@ func TestHeartbeatCarriesPosition(t *testing.T) {
 	}
 }
 
+// A client may ask for more heartbeats, but not for fewer. The answer says if it gets them.
+func TestPreferredHeartbeat(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *Config) { c.Heartbeat = time.Minute })
+	for prefer, want := range map[string]string{"heartbeat=1": "heartbeat=1", `wait=2, Heartbeat="5"`: "heartbeat=5", "heartbeat=0": "", "heartbeat=61": "", "heartbeat=0.1": "", "wait=1": ""} {
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodHead, "http://"+w.addr+"/v1/events", nil)
+		req.Header.Set("Prefer", prefer)
+		resp, err := http.DefaultClient.Do(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body.Close()
+		if got := resp.Header.Get("Preference-Applied"); resp.StatusCode != http.StatusOK || got != want {
+			t.Errorf("%s: status %d, applied %q, want %q", prefer, resp.StatusCode, got, want)
+		}
+	}
+	s := w.streamOf("/v1/events", "", "Prefer: heartbeat=1") // it ends long before a minute has passed
+	nextEvent(t, s)
+	if got := nextEvent(t, s); got[0] != ": still here" {
+		t.Errorf("%q", got)
+	}
+}
+
 // streamReader follows changes over connections that keep breaking, and records the revs that it receives.
 type streamReader struct {
 	path, id string

@@ -24,6 +24,8 @@ type follower struct {
 	at      uint64 // the client has everything up to this rev
 	done    <-chan struct{}
 
+	heartbeat time.Duration // between two comments of a quiet stream
+
 	unsent []byte // events that were read from the replica
 	upto   uint64 // the rev up to which unsent is complete
 }
@@ -80,7 +82,7 @@ func (f *follower) run() {
 	case <-f.done:
 		return
 	}
-	beat := time.NewTimer(s.cfg.Heartbeat)
+	beat := time.NewTimer(f.heartbeat)
 	defer beat.Stop()
 	live := false // it has caught up with the feed at least once
 	for ok := f.sendID("retry: 1000\n") && f.sendRead(); ok; {
@@ -112,7 +114,7 @@ func (f *follower) wait(w *feed.Wake, beat *time.Timer) bool {
 		f.at = f.feed.EndWait(w, f.topic, f.at)
 		return true
 	case <-beat.C:
-		beat.Reset(f.req.s.cfg.Heartbeat)
+		beat.Reset(f.heartbeat)
 		f.at = f.feed.EndWait(w, f.topic, f.at)
 		return f.signedIn() && f.sendID(": still here\n")
 	case <-f.done:

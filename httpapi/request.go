@@ -131,19 +131,19 @@ func (req *request) listName(text string) (string, error) {
 // Prefer: wait=N (RFC 7240, section 4.3).
 func (req *request) bounded() (context.Context, context.CancelFunc) {
 	limit := req.s.cfg.RequestTimeout
-	if wait := preferredWait(req.r.Header["Prefer"]); wait > 0 && wait < limit {
+	if wait := preferredTime(req.r.Header["Prefer"], "wait"); wait > 0 && wait < limit {
 		limit = wait
 	}
 	return context.WithTimeout(req.r.Context(), limit)
 }
 
-// preferredWait returns the first wait=N of a Prefer header, or 0. A preference that it cannot read is ignored, as the
-// RFC requires.
-func preferredWait(values []string) time.Duration {
+// preferredTime returns the seconds of the first preference with a name, such as wait=N, or 0. A preference that it cannot
+// read is ignored, as the RFC requires.
+func preferredTime(values []string, want string) time.Duration {
 	for _, value := range values {
 		for pref := range strings.SplitSeq(value, ",") {
 			name, n, _ := strings.Cut(pref, "=")
-			if !strings.EqualFold(trim(name), "wait") {
+			if !strings.EqualFold(trim(name), want) {
 				continue
 			}
 			n, _, _ = strings.Cut(n, ";")

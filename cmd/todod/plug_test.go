@@ -38,8 +38,8 @@ type household struct {
 	url, trust    string
 	at            string // the IP address of url
 	token, titles string
-	tab           context.Context
-	alerts        sync.Map // the messages that the admin got
+	tab, idle     context.Context // one writes, the other only shows changes
+	alerts        sync.Map        // the messages that the admin got
 }
 
 // Each machine loses power in turn, while it leads and holds the shared address. Every client starts one write at that moment, and
@@ -159,22 +159,24 @@ verify = %[5]q
 	h.laptop.run("vdirsyncer -c vdirsyncer.conf discover", "")
 }
 
-// addBrowsers signs in twice: in a tab that stays open, and in a browser that is closed again.
+// addBrowsers signs in three times: in two tabs that stay open, and in a browser that is closed again.
 func (h *household) addBrowsers() {
 	h.laptop.run("mkdir -p .pki/nssdb", "")
 	h.laptop.run("certutil -d sql:.pki/nssdb -N --empty-password", "")
 	h.laptop.run("certutil -d sql:.pki/nssdb -A -t CP,, -n test -i "+h.trust, "")
-	for _, profile := range []string{"closed", "open"} {
+	for _, profile := range []string{"closed", "idle", "open"} {
 		tab, err := h.startBrowser(profile)
 		must(h.t, err)
 		must(h.t, typeInto(tab, "#name", "ann"))
 		must(h.t, typeInto(tab, "#password", "correct horse battery staple"+kb.Enter))
 		must(h.t, typeInto(tab, "input.draft", ""))
-		if h.tab = tab; profile == "closed" {
+		if profile == "closed" {
 			must(h.t, chromedp.Cancel(tab))
+			continue
 		}
+		h.idle, h.tab = h.tab, tab
+		h.t.Cleanup(func() { _ = chromedp.Cancel(tab) }) // a killed browser would still write to its profile
 	}
-	h.t.Cleanup(func() { _ = chromedp.Cancel(h.tab) }) // a killed browser would still write to its profile
 }
 
 // startBrowser starts Chromium and opens the bookmark of the list.
@@ -261,14 +263,26 @@ func addInTab(tab context.Context, title string) error {
 	return err
 }
 
-// writeAll lets all clients add a to-do at once, and returns the time that each took.
+// awaitText waits until a tab shows a text.
+func awaitText(tab context.Context, text string) error {
+	return poll(waitTimeout, func() error {
+		shown, err := chromedp.Run(tab, chromedp.Evaluate[string]("document.body.textContent"))
+		if err == nil && !strings.Contains(shown, text) {
+			err = fmt.Errorf("the tab does not show %s", text)
+		}
+		return err
+	})
+}
+
+// writeAll lets all clients add a to-do at once, and returns the time that each took. The idle tab waits for the to-do of curl.
 func (h *household) writeAll(round string) map[string]time.Duration {
 	var restarted context.Context
 	failure := func(_ string, err error) error { return err }
 	clients := map[string]func(title string) error{
-		"curl": func(title string) error { return failure(h.curl(` --json {"title":"` + title + `"}`)) },
-		"todo": func(title string) error { return failure(h.laptop.try("todo add home " + title)) },
-		"tab":  func(title string) error { return addInTab(h.tab, title) },
+		"curl":     func(title string) error { return failure(h.curl(` --json {"title":"` + title + `"}`)) },
+		"todo":     func(title string) error { return failure(h.laptop.try("todo add home " + title)) },
+		"tab":      func(title string) error { return addInTab(h.tab, title) },
+		"idle tab": func(string) error { return awaitText(h.idle, "curl-"+round) },
 		"vdirsyncer": func(title string) error {
 			h.laptop.write("phone/"+title+".ics", "BEGIN:VCALENDAR\r\nVERSION:2.0\r\nPRODID:test\r\nBEGIN:VTODO\r\nUID:"+title+"\r\nSUMMARY:"+title+"\r\nEND:VTODO\r\nEND:VCALENDAR\r\n")
 			return failure(h.laptop.try("vdirsyncer -c vdirsyncer.conf sync"))
@@ -284,7 +298,9 @@ func (h *household) writeAll(round string) map[string]time.Duration {
 	var mu sync.Mutex
 	var all sync.WaitGroup
 	for name, add := range clients {
-		h.titles += " " + name + "-" + round
+		if name != "idle tab" {
+			h.titles += " " + name + "-" + round
+		}
 		all.Go(func() {
 			err := add(name + "-" + round)
 			// Debian's Caddy cannot pass a request with a body on after a failed dial (caddyserver/caddy#7546).

@@ -5,7 +5,7 @@ import { leave } from "./storage.ts";
 import type { Problem } from "./types.ts";
 
 const hedgeDelay = 500; // ms without a reply before the next node is tried too
-const attemptTimeout = 6000; // ms
+export const attemptTimeout = 6000; // ms
 const backoff = { first: 50, last: 5000 }; // ms between two rounds over all nodes
 
 interface RequestOptions {
@@ -126,7 +126,7 @@ async function fetchToken(): Promise<boolean> {
 }
 
 /** switchToNode makes origin the current node and records the failover. */
-export function switchToNode(origin: string, startedAt: number): void {
+function switchToNode(origin: string, startedAt: number): void {
   if (origin === currentNode()) return;
   lastFailover.set({ from: currentNode(), to: origin, at: new Date(), took: performance.now() - startedAt });
   currentNode.set(origin);
@@ -135,19 +135,61 @@ export function switchToNode(origin: string, startedAt: number): void {
 /** request sends a request and retries with backoff until a node gives a final reply. */
 export async function request(method: string, path: string, opt: RequestOptions = {}): Promise<Reply> {
   const startedAt = performance.now();
+  const writes = method !== "GET" && !opt.readOnly;
+  const failed = new Map<string, Reply | undefined>(); // the last failure of each node
+  const attempt = async (origin: string, stop: AbortSignal): Promise<Reply | undefined> => {
+    const reply = await send(origin, method, path, opt, stop).catch(() => undefined);
+    if (stop.aborted || (reply && !isRetryable(reply.status))) return reply;
+    failed.set(origin, reply);
+    const minority = [...failed.values()].some((one) => (one?.body as Problem | undefined)?.code === "no_leader");
+    if (failed.size >= nodes.length && performance.now() - startedAt > 1000) outage.set(minority ? "minority" : "offline");
+    return undefined;
+  };
+  const minPause = () => Math.max(0, ...[...failed.values()].map((one) => (one?.status === 429 ? 1000 * Number(one.header("Retry-After")) : 0)));
+  const reply = await askNodes(attempt, { ...opt, hedge: !writes || opt.key !== undefined, minPause });
+  if (writes || outage() === "offline") outage.set(""); // a successful read does not prove a majority
+  return reply;
+}
+
+interface AskOptions extends Pick<RequestOptions, "signal" | "timeout"> {
+  hedge: boolean; // whether the next node may be asked while others have not replied
+  minPause?(): number; // ms before the next round
+}
+
+/**
+ * askNodes calls attempt for one node after the other, in rounds, and returns the first result. Its node becomes the current one, and
+ * the other attempts are aborted. With hedging a silent node delays neither the next node nor the next round, which skips it.
+ */
+export async function askNodes<T>(attempt: (origin: string, stop: AbortSignal) => Promise<T | undefined>, opt: AskOptions): Promise<T> {
+  const startedAt = performance.now();
+  const running = new Map<string, { stop: AbortController; ended: Promise<void> }>();
+  let result: T | undefined;
+  let finish: () => void;
+  const finished = new Promise<void>((resolve) => (finish = resolve));
+  const start = (origin: string, from: string): Promise<void> => {
+    const stop = new AbortController();
+    const ended = attempt(origin, opt.signal ? anySignal([stop.signal, opt.signal]) : stop.signal).then((got) => {
+      running.delete(origin);
+      if (!got || stop.signal.aborted || opt.signal?.aborted) return stop.abort();
+      result = got;
+      for (const other of running.values()) other.stop.abort();
+      if (currentNode() === from) switchToNode(origin, startedAt); // a late reply must not undo a newer failover
+      finish();
+    });
+    running.set(origin, { stop, ended });
+    return ended;
+  };
   for (let pause = backoff.first; ; pause = Math.min(2 * pause, backoff.last)) {
-    const reply = await tryNodes(method, path, opt, startedAt);
-    if (reply && !isRetryable(reply.status)) {
-      const writes = method !== "GET" && !opt.readOnly;
-      if (writes || outage() === "offline") outage.set(""); // a successful read does not prove a majority
-      return reply;
+    const from = currentNode();
+    for (const origin of candidates()) {
+      if (opt.signal?.aborted) throw new DOMException("", "AbortError");
+      if (!result && !running.has(origin)) await Promise.race([finished, start(origin, from), ...(opt.hedge ? [sleep(hedgeDelay)] : [])]);
     }
-    if (opt.signal?.aborted) throw new DOMException("", "AbortError");
-    const minority = reply && (reply.body as Problem | undefined)?.code === "no_leader";
-    if (performance.now() - startedAt > 1000) outage.set(minority ? "minority" : "offline");
-    const wait = Math.max(pause, reply?.status === 429 ? 1000 * Number(reply.header("Retry-After")) : 0);
-    if (opt.timeout && performance.now() - startedAt + wait > opt.timeout) throw new Unreachable();
-    await sleep(wait);
+    const wait = Math.max(pause, opt.minPause?.() ?? 0);
+    const lastRound = opt.timeout && performance.now() - startedAt + wait > opt.timeout;
+    await Promise.race([finished, lastRound ? Promise.all([...running.values()].map((one) => one.ended)) : sleep(wait)]);
+    if (result) return result;
+    if (lastRound && !opt.signal?.aborted) throw new Unreachable();
   }
 }
 
@@ -167,50 +209,6 @@ export function sleep(ms: number): Promise<void> {
 /** isRetryable reports whether a request may succeed later. A 401 may, after a new token or a new sign-in. */
 const isRetryable = (status: number) => status === 401 || status === 429 || status >= 502 && status <= 504;
 
-/** tryNodes tries each node once and returns the first final reply. It moves on after a failure or, if that is safe, after hedgeDelay. */
-function tryNodes(method: string, path: string, opt: RequestOptions, startedAt: number): Promise<Reply | undefined> {
-  const from = currentNode();
-  const all = candidates();
-  const safe = method === "GET" || opt.readOnly || opt.key !== undefined;
-  const stop = new AbortController();
-  return new Promise((resolve) => {
-    let next = 0;
-    let inFlight = 0;
-    let last: Reply | undefined;
-    let timer = 0;
-    const end = (reply?: Reply) => {
-      clearTimeout(timer);
-      stop.abort();
-      resolve(reply);
-    };
-    const start = () => {
-      clearTimeout(timer);
-      if (next === all.length) return void (inFlight === 0 && end(last));
-      const origin = all[next++];
-      inFlight++;
-      send(origin, method, path, opt, stop.signal).then(
-        (reply) => {
-          inFlight--;
-          if (stop.signal.aborted) return;
-          if (isRetryable(reply.status)) {
-            last = reply;
-            return start();
-          }
-          if (currentNode() === from) switchToNode(origin, startedAt); // a late reply must not undo a newer failover
-          end(reply);
-        },
-        () => {
-          inFlight--;
-          if (opt.signal?.aborted) end();
-          else if (!stop.signal.aborted) start();
-        },
-      );
-      if (safe) timer = window.setTimeout(start, hedgeDelay);
-    };
-    start();
-  });
-}
-
 /** anySignal is AbortSignal.any, which Firefox has only since version 124. */
 function anySignal(signals: AbortSignal[]): AbortSignal {
   const all = new AbortController();
@@ -229,7 +227,7 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   if (opt.key) headers["Idempotency-Key"] = opt.key;
   if (opt.body !== undefined) headers["Content-Type"] = "application/json";
   if (method === "GET" && minIndex) headers["Todod-Min-Index"] = String(minIndex);
-  const signals = [stop, AbortSignal.timeout(attemptTimeout), ...(opt.signal ? [opt.signal] : [])];
+  const signals = [stop, AbortSignal.timeout(attemptTimeout)];
   const body = opt.body === undefined ? undefined : JSON.stringify(opt.body);
   const res = await fetch(origin + path, { method, headers, body, cache: "no-store", credentials: "omit", signal: anySignal(signals) });
   const text = await res.text();

@@ -1,11 +1,12 @@
 // The client for server-sent events. It uses fetch, because EventSource hides the status code and cannot fail over.
 
 import { effect, signal, until } from "./view.ts";
-import { authHeader, candidates, currentNode, outage, raiseMinIndex, renewToken, sleep, switchToNode } from "./client.ts";
+import { askNodes, attemptTimeout, authHeader, currentNode, outage, raiseMinIndex, renewToken, sleep } from "./client.ts";
 import { steady } from "./ui/steady.ts";
 import type { Item } from "./types.ts";
 
-const idleTimeout = 15_000; // ms: a node sends something every 10 s
+const idleTimeout = 2000; // ms: a node sends something every second
+const slowIdleTimeout = 15_000; // ms: an older node does so every 10 s
 const hiddenTimeout = 2000; // ms that a hidden page keeps its stream
 
 export interface ChangeEvent {
@@ -30,10 +31,9 @@ interface Subscriber {
 export function subscribe(subscriber: Subscriber): void {
   let stop = new AbortController();
   let hiddenTimer = 0;
-  let streamNode = currentNode();
+  let streamNode = "";
   effect(() => {
-    if (currentNode() !== streamNode) stop.abort(); // requests have failed over, so follow them
-    streamNode = currentNode();
+    if (connected() && currentNode() !== streamNode) stop.abort(); // requests have failed over, so follow them
   });
   const visible = signal(!document.hidden);
   const wanted = () => visible() || subscriber.inBackground();
@@ -47,24 +47,25 @@ export function subscribe(subscriber: Subscriber): void {
     clearTimeout(hiddenTimer);
     if (!wanted()) hiddenTimer = window.setTimeout(() => stop.abort(), hiddenTimeout);
   });
-  const read = async (origin: string, startedAt: number) => {
+  const open = async (origin: string, signal: AbortSignal): Promise<[string, Response] | undefined> => {
+    const headers = { ...authHeader(), Prefer: "heartbeat=1", ...(subscriber.lastEventId() && { "Last-Event-ID": subscriber.lastEventId() }) };
+    const res = await Promise.race([fetch(origin + "/v1/events", { headers, cache: "no-store", credentials: "omit", signal }).catch(() => {}), sleep(attemptTimeout)]);
+    if (res?.status === 401) await renewToken();
+    return res && [200, 400, 410].includes(res.status) ? [origin, res] : undefined;
+  };
+  /** read follows one stream and reports whether it ended in order. */
+  const read = async () => {
     stop = new AbortController();
     let watchdog = 0;
-    const resetWatchdog = () => {
-      clearTimeout(watchdog);
-      watchdog = window.setTimeout(() => stop.abort(), idleTimeout);
-    };
-    resetWatchdog();
     try {
-      const res = await fetch(origin + "/v1/events", { headers: { ...authHeader(), ...(subscriber.lastEventId() && { "Last-Event-ID": subscriber.lastEventId() }) }, cache: "no-store", credentials: "omit", signal: stop.signal });
-      if (res.status === 410 || res.status === 400) {
+      const [origin, res] = await askNodes(open, { hedge: true, signal: stop.signal });
+      if (!res.ok) {
         await subscriber.restart();
         return true;
       }
-      if (res.status === 401) await renewToken();
-      if (!res.ok || !res.body) return false;
+      const resetWatchdog = () => (watchdog = window.setTimeout(() => stop.abort(), res.headers.has("Preference-Applied") ? idleTimeout : slowIdleTimeout));
+      resetWatchdog();
       streamNode = origin;
-      switchToNode(origin, startedAt);
       connected.set(true);
       if (outage() === "offline") outage.set("");
       let event: Record<string, string> = {};
@@ -80,10 +81,11 @@ export function subscribe(subscriber: Subscriber): void {
           event[line.slice(0, colon)] = line.slice(colon + 1).trimStart();
         }
       };
-      for await (const batch of lines(res.body)) {
-        resetWatchdog();
-        await steady();
+      for await (const batch of lines(res.body!)) {
+        clearTimeout(watchdog);
+        if (batch.some((line) => line.startsWith("data:"))) await steady();
         batch.forEach(parseLine);
+        resetWatchdog();
       }
       return true;
     } catch {
@@ -96,14 +98,9 @@ export function subscribe(subscriber: Subscriber): void {
   };
   void (async () => {
     for (let pause = 50; ; pause = Math.min(2 * pause, 5000)) {
+      await until(wanted);
       const startedAt = performance.now();
-      const from = currentNode();
-      for (const origin of candidates()) {
-        await until(wanted);
-        if (currentNode() === from && !(await read(origin, startedAt))) continue;
-        pause = 25;
-        break;
-      }
+      if ((await read()) || performance.now() - startedAt > idleTimeout) pause = 25;
       await sleep(pause);
     }
   })();
