@@ -75,7 +75,7 @@ type alerter struct {
 func (g *group) watchProblems() {
 	a := &alerter{g: g}
 	defer a.endSending()
-	for wait(g.ctx, alertTick) {
+	for wait(g.ctx, untilTick(alertTick)) {
 		g.node.checkCertificates()
 		if g.replica.GroupVersion() < alertVersion {
 			continue

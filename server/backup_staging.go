@@ -84,7 +84,7 @@ func (s *backupStaging) hasBackup(v stagedQuery) bool {
 // watch deletes backups that are no longer needed.
 func (s *backupStaging) watch() {
 	s.loadExisting()
-	for wait(s.g.ctx, time.Second) {
+	for wait(s.g.ctx, untilTick(time.Second)) {
 		s.dropUnneeded()
 	}
 }

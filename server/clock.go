@@ -48,7 +48,7 @@ func (g *group) clockError() error {
 
 // watchClock transfers leadership while this node's clock is too far off.
 func (l *leadership) watchClock() {
-	for wait(l.ctx, time.Second) {
+	for wait(l.ctx, untilTick(time.Second)) {
 		if l.g.clockError() == nil {
 			continue
 		}

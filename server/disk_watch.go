@@ -47,7 +47,7 @@ func newDiskWatch(g *group) (d *diskWatch, err error) {
 
 // watch acts on the state of the disk until the group stops. It never waits for the disk.
 func (d *diskWatch) watch() {
-	for wait(d.g.ctx, diskmeter.TickEvery) {
+	for wait(d.g.ctx, untilTick(diskmeter.TickEvery)) {
 		was, now := d.Tick()
 		if now.State != was.State {
 			d.g.node.event(events.Disk(now.State), d.g.node.id, d.g.raft.CurrentTerm())

@@ -152,7 +152,7 @@ func (l *leadership) proposeCommand(ctx context.Context, cmd fsm.Command) (fsm.R
 // sweep deletes the rows of deleted lists and counts stored ones, a bounded number at a time.
 func (l *leadership) sweep() {
 	for {
-		pause := time.Second
+		pause := untilTick(time.Second)
 		if l.g.replica.NeedsSweep() {
 			pause = 20 * time.Millisecond
 			_, _ = l.propose(l.ctx, fsm.TypeSweep, fsm.Sweep{Rows: sweepRows}.Encode()) // the loop retries

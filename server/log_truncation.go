@@ -5,7 +5,7 @@ import "github.com/hashicorp/raft"
 // truncateLog makes Raft take a snapshot and truncate the log when the log gets long. A snapshot costs a replica flush. Raft's
 // own threshold is not used. It counts from zero after each restart, so a node that restarts often would never reach it.
 func (g *group) truncateLog() {
-	for tried := uint64(0); wait(g.ctx, compactEvery); {
+	for tried := uint64(0); wait(g.ctx, untilTick(compactEvery)); {
 		first, err1 := g.logs.FirstIndex()
 		last, err2 := g.logs.LastIndex()
 		if err1 != nil || err2 != nil {

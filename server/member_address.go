@@ -110,7 +110,7 @@ func (g *group) learnFromLog() {
 func (g *group) findMembers() {
 	for pause := joinEvery; wait(g.ctx, pause); {
 		if g.leaderID() != "" {
-			pause = joinEvery
+			pause = untilTick(joinEvery)
 			continue
 		}
 		targets := slices.Clip(g.node.cfg.Join)

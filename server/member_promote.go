@@ -11,7 +11,7 @@ import (
 // promoteMembers promotes new members that have caught up, and finishes removals that an earlier leader began.
 func (l *leadership) promoteMembers() {
 	for {
-		change, pause := l.g.leaderChanged(), pingEvery
+		change, pause := l.g.leaderChanged(), untilTick(pingEvery)
 		removed := l.removedMembers()
 		for _, s := range l.g.configuration().Servers {
 			switch {

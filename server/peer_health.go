@@ -111,7 +111,7 @@ func (g *group) pong(ping []byte) pong {
 func (h *peerHealth) run() {
 	for {
 		change := h.g.leaderChanged()
-		pause := pingEvery
+		pause := untilTick(pingEvery)
 		if !h.g.learnAddresses(h.g.configuration()) {
 			pause = promoteEvery
 		}
@@ -188,11 +188,11 @@ func (h *peerHealth) watch(id string) {
 func (h *peerHealth) pingLoop(ctx context.Context, p *peerState) {
 	again := pingAgain
 	for ctx.Err() == nil {
-		pause := pingEvery
+		var pause time.Duration
 		// An exiting process closes its streams before its listener. A connection made in between breaks, and only the
 		// next one is refused.
 		if err := h.ping(ctx, p); err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-			again = pingAgain
+			pause, again = untilTick(pingEvery), pingAgain
 		} else {
 			pause = min(again, pingEvery)
 			again = 2 * pause

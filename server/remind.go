@@ -32,7 +32,7 @@ func (l *leadership) keepPushKey(courier *deliver.Client) {
 			_, _ = l.propose(l.ctx, fsm.TypeSecret, key.Command().Payload) // the next round tries again
 		}
 		select {
-		case <-time.After(pushKeyCheck):
+		case <-time.After(untilTick(pushKeyCheck)):
 		case <-l.ctx.Done():
 			return
 		}

@@ -29,7 +29,7 @@ func (g *group) checkVersion(c *fsm.Command) error {
 func (l *leadership) upgrade() {
 	for {
 		l.raiseVersion()
-		if !wait(l.ctx, upgradeEvery) {
+		if !wait(l.ctx, untilTick(upgradeEvery)) {
 			return
 		}
 	}

@@ -64,7 +64,9 @@ var (
 
 // NewTransport starts a transport. Attach must follow.
 func NewTransport(cfg Config) *Transport {
-	t := &Transport{cfg: cfg, store: cfg.Log, in: make(chan raft.RPC), closed: make(chan struct{}), start: time.Now()}
+	now := time.Now()
+	start := now.Add(-time.Duration(now.UnixNano()) % idleHeartbeat) // idle heartbeats share their wake-ups with the node's other loops
+	t := &Transport{cfg: cfg, store: cfg.Log, in: make(chan raft.RPC), closed: make(chan struct{}), start: start}
 	if !cfg.Unguarded {
 		t.store = &logStore{cfg.Log, cfg.Replica}
 	}
