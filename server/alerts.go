@@ -21,6 +21,7 @@ const (
 	alertBackup      = "backup_failed"
 	alertDiskLow     = "disk_low"
 	alertCertificate = "certificate_failed"
+	alertAddress     = "address_down"
 )
 
 const (
@@ -47,6 +48,8 @@ var alertKinds = map[string]struct {
 		"Free some space. Writes stop when a majority of the disks is full.", "the disk of node NODE has room again"},
 	alertCertificate: {0, time.Minute, "a certificate is not renewed",
 		"Browsers and phones refuse a node without a valid one.", "the certificates are in order again"},
+	alertAddress: {0, 10 * time.Second, "no machine holds the shared address",
+		"Phones and bookmarks fail. Run 'sudo todod setup' on each machine to start keepalived.", "the cluster's address works again"},
 	fsm.AlertNoLeader: {time.Minute, 0, "the cluster has no leader",
 		"Nothing can be changed until a majority of the voters is up. If they are lost, see 'todod recover'.", "the cluster has a leader again"},
 }
@@ -124,6 +127,7 @@ func (a *alerter) observe() {
 		}
 	}
 	now[problem{kind: alertCertificate}] = observation{present: certificate != "", detail: certificate}
+	now[problem{kind: alertAddress}] = observation{present: a.g.node.ClusterAddress().Shared != "" && len(a.g.node.Standbys()) == 0}
 	now[problem{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })}
 	for p, o := range now {
 		if was, ok := a.seen[p]; ok && was.present == o.present {

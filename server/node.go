@@ -14,7 +14,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"todod/server/backups"
 	"todod/server/datadir"
@@ -50,10 +49,10 @@ type Node struct {
 	removals      *joining.Removals
 	membership    chan struct{} // serializes changes of this node's own membership
 	clusterID     atomic.Pointer[string]
-	leaving       atomic.Bool               // this node asked to be removed
-	joined        atomic.Bool               // this process has joined its cluster
-	checked       atomic.Pointer[time.Time] // keepalived's last check
-	refusal       atomic.Pointer[string]    // the reason for the last refused join
+	leaving       atomic.Bool                  // this node asked to be removed
+	joined        atomic.Bool                  // this process has joined its cluster
+	checked       atomic.Pointer[addressCheck] // keepalived's last one
+	refusal       atomic.Pointer[string]       // the reason for the last refused join
 
 	ctx    context.Context
 	cancel context.CancelFunc

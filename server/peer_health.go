@@ -74,8 +74,8 @@ type pong struct {
 	RareProbes bool          `json:"rare,omitempty"`
 	Holds      bool          `json:"holds,omitempty"`
 	Stuck      time.Duration `json:"stuck,omitempty"`
-	// Standby says that the node's machine can hold the shared address.
-	Standby bool `json:"standby,omitempty"`
+	// Standby is the shared address that the node's machine can hold, if any.
+	Standby string `json:"shares,omitempty"`
 	// Addrs are the addresses of the nodes that the ping asked for, by ID.
 	Addrs map[string]string `json:"addrs,omitempty"`
 }
@@ -90,7 +90,7 @@ func newPeerHealth(g *group) *peerHealth {
 func (g *group) pong(ping []byte) pong {
 	p := pong{Now: g.node.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.leaderID(),
 		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
-	p.Standby = g.node.isStandby()
+	p.Standby = g.node.standsBy()
 	p.Upkeep, p.Alerted = g.node.upkeep(), g.node.noLeaderAlert.Load() != 0
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()

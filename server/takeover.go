@@ -18,6 +18,12 @@ const (
 	standbyFor = 5 * time.Second
 )
 
+// addressCheck is a health check by keepalived.
+type addressCheck struct {
+	shared string // the address in its configuration
+	at     time.Time
+}
+
 // ShouldServe returns nil if clients of the cluster's address should be sent to this node: it is ready, or it can answer stale
 // reads and no member that it reaches is ready. keepalived passes the shared address that it would hold, and a proxy passes "".
 func (n *Node) ShouldServe(ctx context.Context, shared string) error {
@@ -29,7 +35,7 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 		if shared != n.ClusterAddress().Shared {
 			return nodeerr.Refuse(nodeerr.Conflict, "the cluster does not share this address: run 'sudo todod setup' on this machine")
 		}
-		n.checked.Store(new(time.Now()))
+		n.checked.Store(&addressCheck{shared, time.Now()})
 	}
 	if err := n.Ready(); err != nil && (g.disk.stalled() != nil || g.reachesReadyMember(ctx)) {
 		return err
@@ -58,20 +64,22 @@ func (g *group) reachesReadyMember(ctx context.Context) bool {
 	return ready.Load() && g.node.Ready() != nil // an election may have ended meanwhile
 }
 
-// isStandby reports whether keepalived runs for this node.
-func (n *Node) isStandby() bool {
-	at := n.checked.Load()
-	return at != nil && time.Since(*at) < standbyFor
+// standsBy returns the shared address for which keepalived runs on this node's machine, or "".
+func (n *Node) standsBy() string {
+	if c := n.checked.Load(); c != nil && time.Since(c.at) < standbyFor {
+		return c.shared
+	}
+	return ""
 }
 
 // Standbys returns the live members whose machines hold the shared address or can take it over.
 func (n *Node) Standbys() (ids []string) {
-	g := n.group()
-	if g == nil {
+	g, shared := n.group(), n.ClusterAddress().Shared
+	if g == nil || shared == "" {
 		return nil
 	}
 	for _, m := range g.members() {
-		if p, alive := g.peers.state(m.ID); alive && p.last.Standby || m.ID == n.id && n.isStandby() {
+		if p, alive := g.peers.state(m.ID); alive && p.last.Standby == shared || m.ID == n.id && n.standsBy() == shared {
 			ids = append(ids, m.ID)
 		}
 	}

@@ -41,6 +41,9 @@ func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	if c.Diverged != nil {
 		wrong = append(wrong, "the nodes' data differ")
 	}
+	if a := c.Address; a != nil && a.Shared != "" && len(a.Standbys) == 0 {
+		wrong = append(wrong, "no machine holds "+cli.Safe(a.Shared))
+	}
 	lose := fmt.Sprintf("can lose %d", max(0, alive-voters/2-1))
 	switch {
 	case c.Leader == "" && len(c.Members) == 0:

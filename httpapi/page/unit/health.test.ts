@@ -21,6 +21,8 @@ const verdicts: [name: string, status: ClusterStatus, want: string][] = [
   ["a little behind", cluster("n1", [{}, { applied: 4000 }, {}]), "healthy 1"],
   ["far behind", cluster("n1", [{}, { applied: 3999 }, {}]), "degraded 1 n2 behind"],
   ["upkeep", cluster("n1", [{ disk: "low" }, { backup_error: "full" }, { certificate_expired: true }]), "degraded 1 n1 disk n2 backup n3 certificate"],
+  ["nobody holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9" } }), "degraded 0"],
+  ["one holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9", standbys: ["n1"] } }), "healthy 0"],
   ["different data", cluster("n1", [{}, {}], { diverged: {} }), "degraded 0"],
 ];
 

@@ -25,7 +25,7 @@ export interface ClusterStatus extends Cluster {
   members: NodeStatus[];
   diverged?: object;
   ca?: string;
-  address?: { url: string; own_ca: boolean };
+  address?: { url: string; own_ca: boolean; shared_address?: string; standbys?: string[] };
   certificates?: { host: string; ends?: string; error?: string }[];
 }
 
@@ -58,6 +58,10 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
 /** leaderOf returns the leader, or "". A follower names a dead leader until the next election begins. */
 export const leaderOf = (c: ClusterStatus): string => c.members.find((m) => m.id === c.leader && isUp(c, m))?.id ?? "";
 
+/** isAddressDown reports whether the cluster has a shared address that no machine holds. */
+export const isAddressDown = ({ address }: ClusterStatus): boolean =>
+  Boolean(address?.shared_address) && !address?.standbys?.length;
+
 export function healthOf(c: ClusterStatus): Health {
   const voters = c.members.filter((m) => m.voter);
   const alive = voters.filter((m) => isUp(c, m)).length;
@@ -65,7 +69,8 @@ export function healthOf(c: ClusterStatus): Health {
     const fault = faultOf(c, m);
     return fault ? [{ node: m.id, fault }] : [];
   });
-  const verdict = !leaderOf(c) ? "leaderless" : faults.length || c.diverged ? "degraded" : "healthy";
+  const wrong = faults.length || c.diverged || isAddressDown(c);
+  const verdict = !leaderOf(c) ? "leaderless" : wrong ? "degraded" : "healthy";
   const canLose = Math.max(0, alive - Math.floor(voters.length / 2) - 1);
   return { verdict, alive, voters: voters.length, canLose, faults };
 }

@@ -1,6 +1,6 @@
 // The cluster screen for admins: the verdict, the nodes, backups, certificates and the join command.
 
-import { type ClusterStatus, healthOf, type NodeStatus } from "../data/health.ts";
+import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
 import { dayAt, fullDay } from "../dates.ts";
 import { language } from "../messages.ts";
@@ -19,6 +19,7 @@ function explain(c: ClusterStatus): string {
   const majority = Math.floor(voters / 2) + 1;
   const outlook = verdict !== "leaderless" ? t.canLose(canLose) : alive < majority ? t.minority(majority) : t.electing;
   const wrong = faults.map(({ node, fault }) => `${node} ${t.faults[fault]}.`);
+  if (isAddressDown(c)) wrong.push(t.addressDown);
   return [...wrong, ...(c.diverged ? [t.diverged] : []), t.up(alive, voters), outlook].join(" ");
 }
 

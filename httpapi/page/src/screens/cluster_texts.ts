@@ -16,6 +16,7 @@ export const t = texts(
       n ? `Changes go on if ${n} more fail${n === 1 ? "s" : ""}.` : "Changes stop if one fails.",
     electing: "Changes wait for the election.",
     minority: (n: number): string => `Lists can be read. Changes wait until ${n} are up.`,
+    addressDown: "No machine holds the shared address. Run todod status for what to do.",
     diverged: "The nodes' data differ. Run todod status for what to do.",
     seenBy: (id: string, term: number, commit: number): string =>
       `As ${id} sees it: term ${term}, commit index ${commit}`,
@@ -77,6 +78,7 @@ export const t = texts(
         : "Fällt einer aus, warten Änderungen.",
     electing: "Änderungen warten auf die Wahl.",
     minority: (n) => `Listen sind lesbar. Änderungen warten, bis ${n} laufen.`,
+    addressDown: "Kein Rechner hält die gemeinsame Adresse. todod status sagt, was zu tun ist.",
     diverged: "Die Daten der Knoten weichen voneinander ab. todod status sagt, was zu tun ist.",
     seenBy: (id, term, commit) => `Aus der Sicht von ${id}: Term ${term}, Commit-Index ${commit}`,
     faults: {
