@@ -72,6 +72,9 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 		var alertsErr error
 		if alerts {
 			alertsErr = setAlerts(ctx, c, made.ID, true)
+			if me, err := c.Session(ctx); err == nil && me.Person != nil && me.Person.Role != "admin" {
+				fmt.Fprintln(cmd.ErrOrStderr(), "only admins get alerts, so none go there until you are one")
+			}
 		}
 		made.Target = awaitFirstResult(ctx, c, made.Target)
 		return cmp.Or(a.reportTarget(cmd, &made), alertsErr) // the target exists, and its secret is shown only once

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -44,11 +45,15 @@ func withServers(servers []string, more ...string) []string {
 	return servers
 }
 
-// refreshServers updates the addresses that 'todo login' saved, after one of them did not answer. A failure changes nothing that
-// the next command needs, so it is not reported.
+// refreshEvery is how often the saved addresses are updated while they answer. Meanwhile the other nodes may be replaced.
+const refreshEvery = 24 * time.Hour
+
+// refreshServers updates the addresses that 'todo login' saved, after one of them did not answer or when they are old. A failure
+// changes nothing that the next command needs, so it is not reported.
 func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[string]bool) {
 	saved := a.config.values["server"]
-	if len(silent) == 0 || saved != strings.Join(a.Servers, ",") {
+	file, err := os.Stat(a.Credentials)
+	if err != nil || len(silent) == 0 && time.Since(file.ModTime()) < refreshEvery || saved != strings.Join(a.Servers, ",") {
 		return
 	}
 	secrets := cli.LoadCredentials(a.Credentials)
@@ -63,7 +68,7 @@ func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[stri
 		return
 	}
 	now := strings.Join(nextServers(c.Addrs(), shareSession(secrets, secret, c, &cluster), silent), ",")
-	if now != saved && cli.SaveCredentials(a.Credentials, secrets) == nil {
+	if cli.SaveCredentials(a.Credentials, secrets) == nil && now != saved {
 		_ = a.config.set("server", now, false)
 	}
 }
