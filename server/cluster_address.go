@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -73,8 +74,21 @@ func addressIn(v *fsm.View) (a ClusterAddress) {
 	}
 	if m, ok := v.Member(a.Node); ok {
 		a.URL = strings.Clone(dial.URL(m.HTTP))
+		if m.Status == fsm.Removed {
+			a.Node = cmp.Or(successor(v, a.URL), a.Node)
+		}
 	}
 	return a
+}
+
+// successor returns the member that has taken over the URL of a removed one, or "".
+func successor(v *fsm.View, url string) string {
+	for _, m := range v.Members() {
+		if m.Status != fsm.Removed && dial.URL(m.HTTP) == url {
+			return strings.Clone(m.ID)
+		}
+	}
+	return ""
 }
 
 // addressFromNames returns the address of a cluster whose setup stored only names. Of those that a member advertises, it takes

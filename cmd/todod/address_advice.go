@@ -125,9 +125,10 @@ func dnsAdvice(c *api.Cluster, host string, records []string) []string {
 	case strings.HasSuffix(host, ".local") || strings.HasSuffix(host, ".ts.net"):
 		return []string{host + " leads only to the machine of that name, so phones and bookmarks fail with it.", shareRemedy}
 	case isIP(host):
-		return []string{"todod does not move " + host + " between the machines. Unless another program does, it leads only to one.", shareRemedy}
+		return []string{"todod does not move " + host + " between the machines. Unless another program does, it leads only to one.", shareRemedy,
+			"To stop using it: sudo todod setup --forget " + host}
 	case len(records) > 0 && len(others) == len(records):
-		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. If that is no router or load balancer, remove its record."}, changes...)
+		return append([]string{host + " leads to " + strings.Join(others, ", ") + ", which is no node. A router or load balancer there is fine. Otherwise remove its record, and:"}, changes...)
 	}
 	for _, ip := range others {
 		if !strings.Contains(ip, ":") { // an IPv6 address may be the second one of a node

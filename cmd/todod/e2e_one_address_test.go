@@ -98,7 +98,10 @@ func formCluster(t *testing.T, m []*machine, todod, args string) (link, joined s
 	for _, other := range m[1:] {
 		joined = other.run(strings.Replace(lineWithPrefix(t, out, "sudo todod join "), "todod", todod, 1), "joined the cluster")
 	}
-	m[0].await("todod status", fmt.Sprintf("of %d nodes, can lose %d", len(m), (len(m)-1)/2))
+	for i := 2; i <= len(m); i++ {
+		m[0].await("todod members", fmt.Sprintf("n%d  voter", i))
+	}
+	m[0].await("todod status", fmt.Sprint("can lose ", (len(m)-1)/2))
 	return lineWithPrefix(t, out, "https://"), joined
 }
 
@@ -143,6 +146,7 @@ func TestE2ESharedAddress(t *testing.T) {
 	nodes, phone := m[:3], m[3]
 	link, _ := formCluster(t, nodes, todod, "--shared-address "+sharedIP)
 	m[0].run("todod status", "No machine holds "+sharedIP)
+	m[0].refuses("todod status --check", "degraded: no machine holds "+sharedIP)
 	m[0].refuses(todod+" setup --shared-address "+phone.ip, "another device already uses "+phone.ip)
 	m[0].refuses(todod+" setup --shared-address "+m[1].ip, "is the own address of node n2")
 	m[0].startKeepalived()
@@ -162,7 +166,11 @@ func TestE2ESharedAddress(t *testing.T) {
 	m[0].node.Kill()
 	phone.run("todo add home Milk --timeout 30s --server https://"+sharedIP, "Milk")
 
-	m[1].run(todod+" setup --forget "+sharedIP, "Users connect at https://10.77.0.2")
+	m[1].refuses(todod+" setup 10.77.0.31", "no machine has the address 10.77.0.31")
+	if out := m[1].run(todod+" setup --shared-address 10.77.0.251", "that use "+sharedIP+" no longer work"); !strings.Contains(out, "keepalived does not run for n3") {
+		t.Errorf("n3 still has the old address in its configuration:\n%s", out)
+	}
+	m[1].run(todod+" setup --forget 10.77.0.251", "Users connect at https://10.77.0.2")
 	m[2].await("curl -s http://127.0.0.1:5454/readyz?for="+sharedIP, "does not share this address")
 	if _, err := os.Stat(filepath.Join(m[1].dir, "etc/todod/keepalived.conf")); err == nil {
 		t.Error("the configuration of keepalived is still there")
@@ -202,6 +210,36 @@ func TestE2EPrintedProxyConfigurations(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A cluster grows from a voter with a copy to three voters. Then a new node replaces the first at its address.
+func TestE2EClusterGrowsAndKeepsItsAddress(t *testing.T) {
+	t.Parallel()
+	m := newMachines(t, 3, "10.77.0")
+	for i := range m {
+		m[i].start(fmt.Sprint("n", i+1))
+	}
+	out := m[0].run("todod setup", "leads only to n1")
+	join, laptop := lineWithPrefix(t, out, "sudo todod join "), m[2]
+	laptop.run("todo login "+lineWithPrefix(t, m[0].run("todod user add bob", ""), "https://"), "signed in as bob")
+	m[1].run(join+" --non-voter", "a full copy")
+	m[2].run(join, "'todod promote n2' makes a third")
+	m[0].await("todod status", "'todod promote n2' makes a third")
+	m[0].run("todod promote n2", "n2 is a voter now")
+
+	// A day later, todo learns of the new nodes although the first still answers.
+	laptop.run("touch -t 202001010000 .config/todo/credentials", "")
+	laptop.run("todo add home Milk", "Milk")
+	laptop.run("todo config server", "https://10.77.0.3")
+
+	m[0].node.Kill()
+	m[1].await("todod status", "degraded: n1 down")
+	join = "todod join " + lineWithPrefix(t, m[1].run("todod token --replace n1", ""), "todod1-")
+	m[0].run("rm -r data", "")
+	m[0].start("n4")
+	m[0].run(join, "joined the cluster")
+	m[1].await("todod status", "leads only to n4")
+	m[1].run("todod user add eve", "https://10.77.0.1/welcome#")
 }
 
 // Machines with one host name join. They follow new addresses while they run, and after they all moved.

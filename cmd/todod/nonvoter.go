@@ -39,7 +39,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 			now, err := c.Cluster(ctx)
 			votes := err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == id && m.Voter })
 			if votes && plannedVoters(now) == 2 && !conn.JSON() {
-				fmt.Fprintln(cmd.ErrOrStderr(), twoVoters+" Add a third.")
+				fmt.Fprintln(cmd.ErrOrStderr(), twoVotersAdvice(now))
 			}
 			return votes, nil
 		})
@@ -69,15 +69,23 @@ func plannedVoters(c api.Cluster) (n int) {
 	return n
 }
 
+// twoVotersAdvice returns the warning for a cluster with two voters, and the way to a third.
+func twoVotersAdvice(c api.Cluster) string {
+	if i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.NonVoter }); i >= 0 {
+		return twoVoters + " 'todod promote " + cli.Safe(c.Members[i].ID) + "' makes a third."
+	}
+	return twoVoters + " Add a third."
+}
+
 // explainRole tells the operator of a node that has just joined what a small cluster survives.
 func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool) {
 	ctx, cancel := context.WithTimeout(ctx, electionPatience)
 	defer cancel()
-	voters := 0 // unknown
+	voters, members := 0, api.Cluster{} // 0 for unknown
 	_ = pollUntil(ctx, "the members", func() (bool, error) {
 		now, err := c.Cluster(ctx)
 		if err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID && m.NonVoter == nonVoter }) {
-			voters = plannedVoters(now)
+			voters, members = plannedVoters(now), now
 		}
 		return voters > 0, nil
 	})
@@ -89,8 +97,10 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 		}
 		fmt.Fprintf(to, "This node is a full copy without a vote, so its loss stops nothing. Losing %s stops writes.\n"+
 			"'todod recover' here then continues from this copy, which may lack the last acknowledged writes.\n", lost)
+	case voters == 2 && len(members.Members) > 2:
+		fmt.Fprintln(to, twoVotersAdvice(members))
 	case voters == 2:
-		fmt.Fprintln(to, twoVoters+" Add a third. If two are all you have, 'todod leave' and\n"+
+		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, 'todod leave' and\n"+
 			"'todod join --non-voter' with an empty data folder and a new node ID make this node a copy whose loss stops nothing.")
 	}
 }

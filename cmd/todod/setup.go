@@ -91,6 +91,9 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 	if err != nil {
 		return err
 	}
+	if err := checkFloating(ctx, f.Setup, &before); err != nil {
+		return err
+	}
 	var k *keepalived
 	if f.Shared != "" {
 		if k, err = planKeepalived(ctx, f.etc, f.Shared, &before); err != nil {
@@ -183,6 +186,9 @@ func closingText(before, now *api.Cluster, first bool) string {
 	if a, b := now.Address, before.Address; a != nil && b != nil && len(now.Members) > 1 && a.Shared == "" &&
 		(b.Shared != "" || a.Node == "" && a.URL != b.URL || !slices.Equal(a.Proxies, b.Proxies)) {
 		lines = append(lines, "The address has changed. Run 'sudo todod setup' without arguments on "+strings.Join(memberNames(*now), ", ")+".")
+	}
+	if a, b := now.Address, before.Address; a != nil && b != nil && b.Shared != "" && a.Shared != b.Shared {
+		lines = append(lines, "Phones and bookmarks that use "+cli.Safe(b.Shared)+" no longer work: change them.")
 	}
 	if first {
 		lines = append(lines, "Keep backups on another machine: 'todod status' shows scheduled ones, and 'todod backup' makes one.")

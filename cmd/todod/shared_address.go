@@ -87,8 +87,28 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	return k, nil
 }
 
+// checkFloating refuses a new address of the local network that no machine has, which is usually a typing error.
+func checkFloating(ctx context.Context, in api.Setup, cluster *api.Cluster) error {
+	all, _ := localAddrs("") // the node reports a failure
+	host := plainHost(in.Host)
+	if a := cluster.Address; !isFloating(all, host) || host == in.Shared || a != nil && (host == a.Shared || host == hostOf(a.URL)) {
+		return nil
+	}
+	ip := netip.MustParseAddr(host)
+	if used, _ := whoHas(ctx, ip, cluster); used || slices.ContainsFunc(all, func(a localAddr) bool { return a.ip == ip }) {
+		return nil
+	}
+	return fmt.Errorf("no machine has the address %s: correct it, or let the machines share it with --shared-address %[1]s", host)
+}
+
 // usedByOthers reports whether a device that is no node of the cluster has an address of the local network.
 func usedByOthers(ctx context.Context, ip netip.Addr, cluster *api.Cluster) bool {
+	used, member := whoHas(ctx, ip, cluster)
+	return used && !member
+}
+
+// whoHas reports whether any device has an address of the local network, and whether a node of the cluster answers there.
+func whoHas(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used, member bool) {
 	port := "443"
 	if cluster.Address != nil {
 		port = portOf(cluster.Address.URL)
@@ -97,15 +117,15 @@ func usedByOthers(ctx context.Context, ip netip.Addr, cluster *api.Cluster) bool
 	defer cancel()
 	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		return err != nil || who.Group != cluster.Group
+		return true, err == nil && who.Group == cluster.Group
 	}
 	table, _ := os.ReadFile("/proc/net/arp") // a device answers ARP even if its firewall drops the connection
 	for line := range strings.Lines(string(table)) {
 		if f := strings.Fields(line); len(f) > 2 && f[0] == ip.String() {
-			return f[2] != "0x0" // the flags of an incomplete entry
+			return f[2] != "0x0", false // the flags of an incomplete entry
 		}
 	}
-	return false
+	return false, false
 }
 
 // shareAddress makes this machine a standby for the cluster's shared address. k may be nil, or the result of an earlier plan.

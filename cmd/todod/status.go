@@ -163,6 +163,8 @@ func (v *view) print(c api.Cluster) error {
 		health, why := clusterHealth(c, time.Now())
 		if health == leaderless && majorityDown(c) {
 			why += "\n" + noLeaderAdvice
+		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
+			why += "\n" + twoVotersAdvice(c)
 		}
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
