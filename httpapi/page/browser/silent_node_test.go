@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
 )
 
 // noLongWaitsJS keeps time limits above 5 s and the polling of the cluster's status from helping the page. While window.gateway
@@ -43,4 +44,37 @@ func TestSilentNode(t *testing.T) {
 	writer.keys("\r")
 	waitFor(t, "Milk|Eggs|Bread", func() string { return stored(t, first, "shop", "title") })
 	reader.waitRows("Milk", "Eggs", "Bread")
+}
+
+// A node that is cut off from its peers still answers reads and sends heartbeats. The page moves to one that has a leader.
+func TestPageLeavesANodeWithoutALeader(t *testing.T) {
+	t.Parallel()
+	b := open(t, start(t, 3)[0], "/docs")
+	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `
+		const send = fetch;
+		window.fetch = async (url, options) => {
+			if (url === origin + "/readyz") return new Response("no leader", {status: 503});
+			const reply = await send(url, options);
+			if (url.endsWith("/v1/events") && reply.ok) window.follows = url;
+			return url === origin + "/v1/cluster" ? Response.json({...await reply.json(), leader: ""}) : reply;
+		}`})
+	b.visit("/")
+	b.wait(`window.follows && !follows.startsWith(origin)`)
+}
+
+// A follower applies a write a moment after its answer. The page shows the write although that answer has no index.
+func TestMuteAtAFollower(t *testing.T) {
+	t.Parallel()
+	_, others := leader(t, start(t, 3))
+	add(t, others[0], "shop", "Milk")
+	b := open(t, others[0], "/list/shop")
+	b.waitRows("Milk")
+	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.write("No reminders")
+	b.wait(`document.querySelector("dialog[open]")?.innerText.includes("No reminders for shop")`)
+	b.keys("\r")
+	b.wait(`document.querySelector(".toast.on")?.innerText.includes("shop")`)
+	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.write("remind")
+	b.wait(`document.querySelector("dialog[open]")?.innerText.includes("Reminders for shop")`)
 }

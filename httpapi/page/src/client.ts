@@ -39,6 +39,11 @@ const nodes = [location.origin];
 const names = new Map<string, string>();
 let minIndex = 0; // the highest index seen; a lagging node catches up to it before it serves a read
 
+let freshUntil = 0; // until then, reads ask the leader
+
+/** wroteWithoutIndex makes the next reads see a write that has no Todod-Index, such as a share. A follower applies it a moment later. */
+export const wroteWithoutIndex = () => void (freshUntil = performance.now() + 1000);
+
 /** The origin of the node that requests go to first. */
 export const currentNode = signal(location.origin);
 /** Why requests fail: no node is reachable, or the reachable nodes have no majority. */
@@ -147,6 +152,7 @@ export async function request(method: string, path: string, opt: RequestOptions 
   };
   const minPause = () => Math.max(0, ...[...failed.values()].map((one) => (one?.status === 429 ? 1000 * Number(one.header("Retry-After")) : 0)));
   const reply = await askNodes(attempt, { ...opt, hedge: !writes || opt.key !== undefined, minPause });
+  if (writes && !reply.header("Todod-Index")) wroteWithoutIndex();
   if (writes || outage() === "offline") outage.set(""); // a successful read does not prove a majority
   return reply;
 }
@@ -191,6 +197,12 @@ export async function askNodes<T>(attempt: (origin: string, stop: AbortSignal) =
     if (result) return result;
     if (lastRound && !opt.signal?.aborted) throw new Unreachable();
   }
+}
+
+/** findMajority switches to a node that has a leader, if there is one. A node that is cut off from its peers still answers reads. */
+export function findMajority(): void {
+  const isReady = (origin: string) => fetch(origin + "/readyz", { cache: "no-store", credentials: "omit", signal: AbortSignal.timeout(attemptTimeout) }).then((res) => res.ok || undefined, () => undefined);
+  askNodes(isReady, { hedge: true, timeout: 1 }).catch(() => {});
 }
 
 /** sleep waits for ms, or until the browser comes back online. */
@@ -243,7 +255,8 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
  * It throws the node's Problem, or Unreachable.
  */
 export async function get<T>(path: string, query: Record<string, string> = {}, opt: RequestOptions = {}): Promise<T> {
-  const reply = await request("GET", `${path}?${new URLSearchParams({ consistency: "stale", ...query })}`, { timeout: 10_000, ...opt });
+  const fresh = performance.now() < freshUntil && { consistency: "auto" };
+  const reply = await request("GET", `${path}?${new URLSearchParams({ consistency: "stale", ...query, ...fresh })}`, { timeout: 10_000, ...opt });
   if (reply.status !== 200) throw reply.body;
   return reply.body as T;
 }

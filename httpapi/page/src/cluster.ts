@@ -1,7 +1,7 @@
 // Cluster status: which nodes are up, which one serves this page, and the last failover.
 
 import { computed, effect, h, signal } from "./view.ts";
-import { currentNode, lastFailover, nodeName, outage, request, setMembers } from "./client.ts";
+import { currentNode, findMajority, lastFailover, nodeName, outage, request, setMembers } from "./client.ts";
 import { pending } from "./changes.ts";
 import { timeOf } from "./dates.ts";
 import { t } from "./messages.ts";
@@ -43,6 +43,7 @@ export async function readCluster(): Promise<Cluster | undefined> {
   if (latest.members.map((m) => m.http).sort().join() !== members().map((m) => m.http).sort().join()) reloadWhenHidden();
   cluster.set(latest);
   setMembers(latest.members);
+  if (!latest.leader) findMajority();
   return latest;
 }
 

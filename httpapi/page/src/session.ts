@@ -3,7 +3,7 @@
 import { signal, until } from "./view.ts";
 import { pending } from "./changes.ts";
 import { dbGetAll, deleteDatabase, leave } from "./storage.ts";
-import { authHeader, currentNode, nodeName, outage, personHeader, renewToken, request, sleep } from "./client.ts";
+import { authHeader, currentNode, nodeName, outage, personHeader, renewToken, request, sleep, wroteWithoutIndex } from "./client.ts";
 import { problemText } from "./data/problems.ts";
 import { texts } from "./data/queue_texts.ts";
 import { unsubscribe } from "./push.ts";
@@ -17,6 +17,7 @@ export async function requestWithCookie<T>(method: string, path: string, body?: 
   const reply = await fetch(path, { method, headers: { ...personHeader(), ...(body ? { "Content-Type": "application/json" } : {}) }, body: body === undefined ? undefined : JSON.stringify(body), cache: "no-store" }).catch(() => undefined);
   const text = await reply?.text().catch(() => "");
   const json: unknown = text && /json/.test(reply!.headers.get("Content-Type") ?? "") ? JSON.parse(text) : undefined;
+  if (reply?.ok && method !== "GET") wroteWithoutIndex();
   if (reply?.ok) return json as T;
   if (reply?.status === 401) void renewToken(); // it leaves if the session has ended, or if somebody else has signed in
   if (json) throw problemText(json);
