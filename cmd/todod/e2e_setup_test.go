@@ -213,6 +213,7 @@ func TestE2ESetupErrorsAndProxy(t *testing.T) {
 	for line, says := range map[string]string{
 		"todod setup":                            "another program uses port 443: if that is a proxy such as Caddy or nginx, add --proxy 127.0.0.1, otherwise choose another port with --port 8443",
 		"todod setup raspberrypi":                "try raspberrypi.local",
+		"todod setup 10.77.0.311":                "neither an IP address nor a host name",
 		"todod setup --server 127.0.0.1:5454":    "run 'todod setup' there, as root",
 		"todod setup --proxy caddy todo.example": "must be an IP address or a network",
 		"todod setup https://todo.example":       "must be a host name",
@@ -231,4 +232,5 @@ func TestE2ESetupErrorsAndProxy(t *testing.T) {
 		t.Errorf("the link names an authority, but the proxy has a certificate: %s", link)
 	}
 	m.run("curl -s -H X-Forwarded-For:203.0.113.5 -H Host:todo.example.org http://127.0.0.1:5454/v1/lists", "sign in first")
+	m.run("todod setup --port 8443 10.78.0.1", "this machine does not have the address 10.78.0.1")
 }

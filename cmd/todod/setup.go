@@ -135,6 +135,7 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 	if later, err := c.Cluster(ctx); err == nil {
 		now = later
 	}
+	warnOfForeignAddress(cmd.ErrOrStderr(), plainHost(f.Host), at)
 	warnOfCertificates(cmd.ErrOrStderr(), at, &now)
 	if conn.JSON() {
 		return cli.PrintJSON(cmd.OutOrStdout(), done)
@@ -163,6 +164,14 @@ func (f *setupFlags) needsAccount(cmd *cobra.Command, c *api.Client, cluster *ap
 		err = confirm(cmd, strings.Join(memberNames(*cluster), ", ")+" joined without a token. They stay members, so all of them must be yours.")
 	}
 	return true, err
+}
+
+// warnOfForeignAddress warns if the node was given an IP address that its machine lacks. That is right only behind NAT.
+func warnOfForeignAddress(w io.Writer, host string, at api.Addresses) {
+	all, err := localAddrs("")
+	if err == nil && isIP(host) && host == hostOf(at.Raft) && !slices.ContainsFunc(all, func(a localAddr) bool { return a.ip.String() == host }) {
+		fmt.Fprintf(w, "this machine does not have the address %s: unless a router forwards it here, run setup again with the right one\n", host)
+	}
 }
 
 func warnOfCertificates(w io.Writer, at api.Addresses, c *api.Cluster) {

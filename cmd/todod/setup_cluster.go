@@ -83,6 +83,8 @@ func (c *addressChooser) checkSetup(in api.Setup, old server.ClusterAddress, clu
 	switch {
 	case in.Host != "" && !isIP(in.Host) && !strings.Contains(in.Host, "."):
 		return nodeerr.Refuse(nodeerr.Invalid, "%s has no domain, so other machines may not find it: try %s.local, or leave out the name", in.Host, in.Host)
+	case in.Host != "" && !isIP(in.Host) && strings.Trim(in.Host[strings.LastIndex(in.Host, ".")+1:], "0123456789") == "": // RFC 3696, section 2
+		return nodeerr.Refuse(nodeerr.Invalid, "%s is neither an IP address nor a host name: correct it", in.Host)
 	case len(in.Host) > maxHostName || len(in.Proxies) > maxProxies:
 		return nodeerr.Refuse(nodeerr.Invalid, "give a name of at most %d characters, and at most %d proxies", maxHostName, maxProxies)
 	case in.Shared == "":
