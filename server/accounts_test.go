@@ -40,6 +40,31 @@ func signIn(n *Node, name string) (person string, err error) {
 	return person, nil
 }
 
+// The first account may come before the first node has logged its own row. That node still needs no token. Without the row it would
+// never store its peers, and could not download a replica from them.
+func TestAccountBeforeTheFirstMemberRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, signedIn := newSim(t), make(chan struct{})
+		s.mustStart("n1", func(c *Config) {
+			c.step = func(ctx context.Context, at string) {
+				if at != "add: started" {
+					return
+				}
+				select {
+				case <-signedIn:
+				case <-ctx.Done():
+				}
+			}
+		})
+		s.signIn("n1", "ann")
+		close(signedIn)
+		s.await("the row of n1", func() bool {
+			_, known, _ := s.groupOf("n1").replica.Member("n1")
+			return known
+		})
+	})
+}
+
 // accountErrors produces the errors of a cluster with accounts.
 func (a *outcomeSim) accountErrors() {
 	ctx, n := context.Background(), a.node("n1")

@@ -152,6 +152,7 @@ func (l *leadership) changeCluster(ctx context.Context, a clusterChange) error {
 // addMember adds a node, or changes the addresses of a member. In Raft's configuration the address of a node is its ID. Only the
 // members table holds network addresses.
 func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
+	l.g.node.step("add: started")
 	if err := l.checkJoin(req); err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 		if err := l.admitByToken(ctx, req); err != nil {
 			return err
 		}
-	case !known && l.g.node.hasAccounts():
+	case !known && l.g.node.hasAccounts() && !l.isFounder(req):
 		return needsToken(req.ID)
 	}
 	m := fsm.Member{ID: req.ID, Folder: req.Folder, HTTP: req.HTTP, Raft: req.Raft, Status: fsm.Known, Token: req.Token}
@@ -187,6 +188,18 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 	l.g.node.step("add: configured")
 	l.g.notifyLeaderChange() // so that it is pinged and gets its vote without delay
 	return nil
+}
+
+// isFounder reports whether a request is from a member without a row. The node that creates a cluster is in the configuration
+// before it logs its row, and the first account may come in between.
+func (l *leadership) isFounder(req joining.Request) bool {
+	n := l.g.node
+	folder := n.folder.KnownPeers()[req.ID].Folder
+	if req.ID == n.id {
+		folder = n.identity().Folder
+	}
+	_, in := find(l.g.configuration(), req.ID)
+	return in && req.Folder == folder
 }
 
 // checkJoin checks a request against what this node knows. The state machine refuses the rest.

@@ -44,6 +44,7 @@ var steps = []struct {
 	{"remove: configured", "remove leader", false},
 	{"transfer: started", "transfer", false},
 	{"transfer: done", "transfer", false},
+	{"add: started", "replace", false},
 	{"add: recorded", "replace", false},
 	{"promote: started", "replace", false},
 	{"remove: recorded", "replace", false},
