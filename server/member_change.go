@@ -191,7 +191,7 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 }
 
 // isFounder reports whether a request is from a member without a row. The node that creates a cluster is in the configuration
-// before it logs its row, and the first account may come in between.
+// before it logs its row. The first account may be created during that time.
 func (l *leadership) isFounder(req joining.Request) bool {
 	n := l.g.node
 	folder := n.folder.KnownPeers()[req.ID].Folder

@@ -51,7 +51,7 @@ type Node struct {
 	clusterID     atomic.Pointer[string]
 	leaving       atomic.Bool                  // this node asked to be removed
 	joined        atomic.Bool                  // this process has joined its cluster
-	checked       atomic.Pointer[addressCheck] // keepalived's last one
+	checked       atomic.Pointer[addressCheck] // keepalived's last health check
 	refusal       atomic.Pointer[string]       // the reason for the last refused join
 
 	ctx    context.Context
