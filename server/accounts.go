@@ -8,7 +8,6 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/server/nodeerr"
-	"todod/server/pipeline"
 )
 
 // errSignedOut and errNotAdmin refuse requests in a cluster with accounts.
@@ -42,12 +41,13 @@ func (g *group) process(list, principal string) (name string) {
 	if prefix, known := g.owners.of(principal); known && own {
 		return prefix + list
 	}
+	accounts := g.replica.HasAccounts()
 	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
 		if v.As(principal, g.now()) && v.May(list) != todo.NoRight {
 			name = v.Stored(list)
 		}
 	})
-	if own && name != "" {
+	if own && name != "" && accounts { // else the principal may be a person that this replica does not know yet
 		g.owners.add(principal, strings.TrimSuffix(name, list))
 	}
 	return name
@@ -74,16 +74,6 @@ func (o *owners) add(principal, prefix string) {
 		o.prefixes = map[string]string{}
 	}
 	o.prefixes[principal] = prefix
-}
-
-// useAdminNames replaces the stored list names with the names that an admin sees.
-func (g *group) useAdminNames(processes []pipeline.Process) {
-	_ = g.replica.Read(func(v *fsm.View) { // Config.Fatal receives the error
-		v.As(fsm.Root, g.now())
-		for i := range processes {
-			processes[i].List = v.DisplayName(processes[i].List)
-		}
-	})
 }
 
 // adminError converts the refusal of an admin-only command into an error.

@@ -96,6 +96,21 @@ func (a *outcomeSim) accountErrors() {
 	a.wantError(err, nodeerr.Forbidden, nodeerr.NotApplied, "only an admin")
 }
 
+// A node that lacks a person's account must not name that person's list process, or remember a name.
+func TestProcessOfUnknownAccount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startCluster(1)
+		g, bob := s.groupOf("n1"), fsm.HashSecret("bob")
+		g.process("shopping", bob)
+		s.signIn("n1", "ann")
+		s.signIn("n1", "bob")
+		if name := g.process("shopping", bob); name == g.process("shopping", fsm.HashSecret("ann")) {
+			t.Errorf("the lists of Ann and Bob share the process %q", name)
+		}
+	})
+}
+
 // A write and its result are scoped to the writer on every node.
 func TestWritesAreScopedToTheirAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -64,13 +64,20 @@ func (g *group) members() (all []Member) {
 	return all
 }
 
-// Registry returns the list processes, which only the leader has.
+// Registry returns the list processes, which only the leader has. Lists have the names that an admin sees.
 func (n *Node) Registry(ctx context.Context) (reg Registry, err error) {
-	err = n.askLeader(ctx, callRegistry, nil, &reg)
-	if g := n.group(); g != nil {
-		g.useAdminNames(reg.Processes)
+	if err := n.askLeader(ctx, callRegistry, nil, &reg); err != nil {
+		return reg, err
 	}
-	return reg, err
+	v, err := n.Read(ctx, ReadOptions{Level: Auto, Principal: fsm.Root}) // a stale replica may lack the owner of a list
+	if err != nil {
+		return Registry{}, err
+	}
+	defer v.Close()
+	for i, p := range reg.Processes {
+		reg.Processes[i].List = v.DisplayName(p.List)
+	}
+	return reg, nil
 }
 
 // CountSignIn counts a password sign-in at the leader. Call it before checking the password, and again if the password was right.
