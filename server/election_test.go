@@ -79,11 +79,12 @@ func (s *sim) awaitWrite(id string) time.Duration {
 	s.t.Helper()
 	began := time.Now()
 	for {
-		if _, err := s.add(id, "bob", WriteOptions{}); err == nil {
+		_, err := s.add(id, "bob", WriteOptions{})
+		if err == nil {
 			return time.Since(began)
 		}
 		if time.Since(began) > time.Minute {
-			s.t.Fatal("no write was acknowledged for a minute")
+			s.t.Fatalf("no write was acknowledged for a minute: %v\n%s", err, s.describe())
 		}
 	}
 }

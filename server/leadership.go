@@ -23,9 +23,12 @@ type leadership struct {
 	signIns  attempts.Table // sign-in attempts on all nodes; a new leader starts from zero
 
 	changing chan struct{} // held during a cluster change
-	ctx      context.Context
-	cancel   context.CancelFunc
-	done     sync.WaitGroup
+	// membersIndex is a log index that is not below the newest member row. changing guards it.
+	membersIndex uint64
+
+	ctx    context.Context
+	cancel context.CancelFunc
+	done   sync.WaitGroup
 }
 
 // manageLeadership starts and ends this node's leaderships until the group stops.
@@ -93,6 +96,7 @@ func (l *leadership) run() {
 	if l.ctx.Err() != nil {
 		return
 	}
+	l.membersIndex, _ = g.replica.Applied()
 	l.raiseFirstVersion()
 	g.leadership.Store(l)
 	g.notifyLeaderChange()

@@ -177,6 +177,7 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 	if err := l.recordMember(ctx, m); err != nil {
 		return err
 	}
+	l.membersIndex, _ = l.g.replica.Applied()
 	l.g.node.port.Learn(req.ID, peer.Logged, req.Raft)
 	l.g.node.step("add: recorded")
 	if _, in := find(l.g.configuration(), req.ID); in {

@@ -65,10 +65,11 @@ func (l *leadership) finishRemoval(id string) {
 }
 
 // promote makes a member a voter if it has caught up and answers. Promoting a dead node could cost the cluster its majority.
+// So could a node that lacks the row of another voter, because it would refuse that voter's key once the leader is gone.
 func (l *leadership) promote(id raft.ServerID) {
 	g := l.g
 	p, alive := g.peers.state(string(id))
-	if !alive || p.last.Applied+maxLag < g.raft.CommitIndex() {
+	if !alive || p.last.Applied < l.membersIndex || p.last.Applied+maxLag < g.raft.CommitIndex() {
 		return
 	}
 	s, in := find(g.configuration(), string(id))

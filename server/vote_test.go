@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"testing"
 	"testing/synctest"
@@ -16,9 +17,6 @@ func TestLeaderCrashesDuringPromotion(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := newSim(t)
 			s.startCluster(3)
-			leader := s.node("n1").group()
-			index := leader.raft.GetConfiguration().Index()
-			s.await("the third vote is committed", func() bool { return leader.raft.CommitIndex() >= index })
 			time.Sleep(time.Duration(round%4) * time.Millisecond)
 			s.crash("n1")
 			if took := s.awaitWrite("n2"); took > 5*time.Second {
@@ -26,6 +24,34 @@ func TestLeaderCrashesDuringPromotion(t *testing.T) {
 			}
 			s.mustStart("n1", nil)
 			s.check()
+		})
+	}
+}
+
+// n2 joins before n3, but answers only once n3 is a voter. It answers pings before the leader sends it the log again. As a voter
+// without the log it would not know the key of n3, and the two could not elect a leader.
+func TestNewVoterKnowsAllMembers(t *testing.T) {
+	for _, late := range []time.Duration{0, 30 * time.Millisecond, 300 * time.Millisecond, 3 * time.Second} {
+		synctest.Test(t, func(t *testing.T) {
+			s, accepted, resume := newSim(t), make(chan struct{}), make(chan struct{})
+			s.mustStart("n1", nil)
+			s.mustStart("n2", func(c *Config) {
+				c.Join = []string{"n1:80"}
+				c.step = func(_ context.Context, at string) {
+					if at == "join: accepted" {
+						close(accepted)
+						<-resume
+					}
+				}
+			})
+			<-accepted
+			s.mustStart("n3", func(c *Config) { c.Join = []string{"n1:80"} })
+			s.awaitVoters(2)
+			time.Sleep(late)
+			close(resume)
+			s.awaitVoters(3)
+			s.crash("n1")
+			s.awaitWrite("n2")
 		})
 	}
 }
