@@ -67,10 +67,14 @@ func (l *simListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
+// Close resets the connections that were not accepted yet, as the kernel does.
 func (l *simListener) Close() error {
 	l.net.mu.Lock()
 	defer l.net.mu.Unlock()
-	l.closed = true
+	for _, c := range l.queue {
+		c.reset()
+	}
+	l.queue, l.closed = nil, true
 	if l.net.listeners[l.addr] == l {
 		delete(l.net.listeners, l.addr)
 	}
