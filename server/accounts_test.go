@@ -65,6 +65,30 @@ func TestAccountBeforeTheFirstMemberRow(t *testing.T) {
 	})
 }
 
+// The same holds if another node leads by then. An address without a host keeps n1 from logging its row at first.
+func TestFirstNodeLogsItsRowAsFollower(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.mustStart("n1", func(c *Config) { c.AdvertiseHTTP = ":80" })
+		for _, id := range []string{"n2", "n3"} {
+			s.mustStart(id, func(c *Config) { c.Join = []string{"n1:80"} })
+		}
+		s.awaitVoters(3)
+		s.crash("n1")
+		s.awaitWrite("n2")
+		s.signIn("n2", "ann")
+		hasRow := func() bool {
+			_, known, _ := s.groupOf("n2").replica.Member("n1")
+			return known
+		}
+		if hasRow() {
+			t.Fatal("n1 logged its row too early for this test")
+		}
+		s.mustStart("n1", nil)
+		s.await("the row of n1", hasRow)
+	})
+}
+
 // accountErrors produces the errors of a cluster with accounts.
 func (a *outcomeSim) accountErrors() {
 	ctx, n := context.Background(), a.node("n1")
