@@ -64,6 +64,19 @@ func (b *tab) fingerAt(kind input.DispatchTouchEventType, xy ...float64) {
 
 const sectionsButton = `header button[aria-label="Sections"]`
 
+// holdListsJS delays each reply to a read of all lists until the test releases it.
+const holdListsJS = `(() => {
+	const send = fetch;
+	window.held = [];
+	window.fetch = async (url, init) => {
+		const res = await send(url, init);
+		if (!/\/v1\/lists\?.*limit=1000/.test(url)) return res;
+		const text = await res.text();
+		res.text = () => new Promise(resolve => held.push({text, release: () => resolve(text)}));
+		return res;
+	};
+})()`
+
 func TestSections(t *testing.T) {
 	t.Parallel()
 	nodes := start(t, 1)
@@ -125,6 +138,23 @@ func TestSections(t *testing.T) {
 		b.keys(kb.Escape)
 		b.wait(`document.querySelector(".rows.board")`)
 		b.waitSections(":Soap Dairy/Eggs: Fruit:Milk")
+	})
+
+	step("a late read does not undo a newer change", func(t *testing.T) {
+		add(t, node, "market", "Soap")
+		stored := storedSections(t, node, "market")
+		b.visit("/list/market")
+		b.click(sectionsButton)
+		b.wait(`document.activeElement.matches("dialog form input")`)
+		b.eval(holdListsJS)
+		b.keys("Fruit" + kb.Enter)
+		b.wait(`held.some(read => read.text.includes('["Fruit"]'))`)
+		b.keys("Dairy" + kb.Enter)
+		waitFor(t, "[Fruit Dairy] Soap:", stored)
+		b.waitQueue(0)
+		b.eval(`held.filter(read => read.text.includes('["Fruit"]')).forEach(read => read.release()), new Promise(done => setTimeout(done))`)
+		b.keys("Bread" + kb.Enter)
+		waitFor(t, "[Fruit Dairy Bread] Soap:", stored)
 	})
 
 	step("headings", func(t *testing.T) {

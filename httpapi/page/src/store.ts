@@ -115,14 +115,20 @@ export async function readAll(): Promise<void> {
   fullyLoaded.set(true);
 }
 
-/** readLists reads all lists. It recognises a renamed list by its id. */
+let listReads = 0;
+let outdatedRead = 0; // the reads of all lists up to this one may be older than storedLists
+
+/** readLists reads all lists. It recognises a renamed list by its id. It discards a reply that a newer one has overtaken. */
 export async function readLists(): Promise<void> {
+  const read = ++listReads;
   const all: List[] = [];
   for (let cursor = ""; ; ) {
     const page: { lists: List[]; next?: string } = await get("/v1/lists", { limit: "1000", ...(cursor && { cursor }) });
     all.push(...page.lists);
     if (!(cursor = page.next ?? "")) break;
   }
+  if (read <= outdatedRead) return;
+  outdatedRead = read;
   const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
   for (const { id, name } of all) if (id && (names.get(id) ?? name) !== name) rename(names.get(id)!, name);
   storedLists.set(new Map(all.map((l) => [l.name, l])));
@@ -187,12 +193,15 @@ export function putList(name: string, list?: List): void {
   if (list) all.set(name, list);
   else all.delete(name);
   storedLists.set(all);
+  outdatedRead = listReads;
+  void readLists().catch(() => {}); // replaces the reads that are under way
 }
 
 /** applyToList applies a change to a list itself. */
 function applyToList({ op, list, from, unshared }: Item, rev: number): void {
   const trashed = new Map(trashedLists());
   if (op === "patch_list" && from) {
+    outdatedRead = listReads; // they would bring the old name back; applyEvent reads again
     if (!storedLists().has(list) || !storedLists().has(from.list)) rename(from.list, list); // otherwise a newer list has the old name
   } else if (op === "delete_list" || op === "purge_list") {
     for (const e of entries.values()) if (e.list === list) remove(list, e.id, rev);
