@@ -116,6 +116,17 @@ A node that holds to-dos is refused.`,
 	return cmd
 }
 
+// hasCaughtUp reports whether a new member has applied the log up to its join. Until then it may list the members without their
+// roles, and an earlier address of the cluster. Each answer of the leader to this node is newer than the join.
+func hasCaughtUp(c api.Cluster) bool {
+	var listed, level bool
+	for _, m := range c.Members {
+		listed = listed || m.ID == c.ID
+		level = level || m.ID == c.Leader && m.Applied > 0 && c.Applied >= m.Applied
+	}
+	return listed && level
+}
+
 // joinTarget reads the argument of join.
 func joinTarget(stdin io.Reader, args []string) (to api.JoinAddr, err error) {
 	if len(args) == 0 {

@@ -84,7 +84,7 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	voters, members := 0, api.Cluster{} // 0 for unknown
 	_ = pollUntil(ctx, "the members", func() (bool, error) {
 		now, err := c.Cluster(ctx)
-		if err == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID && m.NonVoter == nonVoter }) {
+		if err == nil && hasCaughtUp(now) {
 			voters, members = plannedVoters(now), now
 		}
 		return voters > 0, nil

@@ -218,7 +218,7 @@ func (f *setupFlags) afterJoin(cmd *cobra.Command, conn *cli.Connection, c *api.
 	var now api.Cluster
 	err := pollUntil(ctx, "the node to catch up", func() (done bool, err error) {
 		now, err = c.Cluster(ctx)
-		return err == nil && now.Address != nil && c.Ready(ctx) == nil && slices.ContainsFunc(now.Members, func(m api.Member) bool { return m.ID == now.ID }), nil
+		return err == nil && now.Address != nil && hasCaughtUp(now) && c.Ready(ctx) == nil, nil
 	})
 	if err == nil {
 		err = shareAddress(ctx, c, cmd.ErrOrStderr(), nil, f.etc, at.Local)
