@@ -280,13 +280,18 @@ func (b *tab) visit(path string) {
 // eval evaluates JavaScript in the page, and returns the result as text.
 func (b *tab) eval(js string) string {
 	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
-	defer cancel()
-	out, err := chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String(await ("+js+")))()", chromedp.EvalAwaitPromise))
+	out, err := b.try(js)
 	if err != nil {
 		b.t.Fatalf("%s: %v", js, err)
 	}
 	return out
+}
+
+// try is eval for a page that may be loading, which makes the evaluation fail.
+func (b *tab) try(js string) (string, error) {
+	ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
+	defer cancel()
+	return chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String(await ("+js+")))()", chromedp.EvalAwaitPromise))
 }
 
 // wait waits until an expression is true in the page.
@@ -312,15 +317,23 @@ func (b *tab) waitText(selector, text string) {
 	b.wait(fmt.Sprintf(`document.querySelector(%q)?.innerText.includes(%q)`, selector, text))
 }
 
+const rowsJS = `[...document.querySelectorAll("main li.row .content > :first-child")].map(e => e.textContent).join("|")`
+
 // rows returns the titles on the screen.
 func (b *tab) rows() string {
 	b.t.Helper()
-	return b.eval(`[...document.querySelectorAll("main li.row .content > :first-child")].map(e => e.textContent).join("|")`)
+	return b.eval(rowsJS)
 }
 
 func (b *tab) waitRows(titles ...string) {
 	b.t.Helper()
-	waitFor(b.t, strings.Join(titles, "|"), b.rows)
+	waitFor(b.t, strings.Join(titles, "|"), func() string {
+		rows, err := b.try(rowsJS)
+		if err != nil {
+			return err.Error()
+		}
+		return rows
+	})
 }
 
 // centre scrolls to an element and returns its centre.
