@@ -181,7 +181,7 @@ func (b *audienceBuilder) addTokens(people []string, name string, num uint64) {
 	}
 }
 
-// append appends the audience, unless it is nil. It begins with a 0, which no count of items is.
+// append encodes the audience, unless it is nil. A leading 0 tells it from a list of items, whose count is never 0.
 func (a *audience) append(b []byte) []byte {
 	if a == nil {
 		return b

@@ -15,7 +15,7 @@ type keyRow struct {
 	time        int64
 	fingerprint string
 	result      []byte
-	holder      string // see pools.go; not stored if it is nobody
+	holder      string // see account_pools.go; not stored if it is nobody
 }
 
 // applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another

@@ -3,7 +3,9 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"runtime/debug"
 
+	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
 
@@ -48,3 +50,72 @@ func (m *meta) settings() Settings {
 
 // Settings returns the settings in the view's state.
 func (v *View) Settings() Settings { return v.meta.settings() }
+
+// The named settings of the cluster. Each is a row, because the meta row and Settings cannot grow. The names are stored.
+const (
+	SettingAddress     = "address"      // the address at which clients reach the cluster, and its proxies, as JSON
+	SettingAlertAfter  = "alert_after"  // how long a problem lasts before admins get an alert
+	SettingPushContact = "push_contact" // the operator's contact for push services
+	SettingQuota       = "quota_mib"    // the storage quota of each person in MiB, decimal
+)
+
+// namedSettings has the cluster version that introduced each setting, and its table.
+var namedSettings = map[string]struct {
+	since uint8
+	table byte
+}{
+	SettingAddress:     {2, tabSetting},
+	SettingAlertAfter:  {2, tabSetting},
+	SettingPushContact: {2, tabSetting},
+	SettingQuota:       {2, tabDataSetting},
+}
+
+// maxSetting limits the value of a named setting, in bytes.
+const maxSetting = 4 << 10
+
+// SetSetting changes a named setting. An empty value removes it. The proposer validates the value. One of more than 4 KiB
+// is refused with todo.TooMany.
+type SetSetting struct{ Name, Value string }
+
+// Command implements AccountCommand. The command for an unknown name cannot be proposed.
+func (p SetSetting) Command(principal string) Command {
+	return Command{Type: TypeSetting, Version: namedSettings[p.Name].since, Principal: principal, Payload: appendBytes(appendBytes(nil, p.Name), p.Value)}
+}
+
+func (r *Replica) applySetting(c *Command, _ *actor) (Result, error) {
+	in := &reader{b: c.Payload}
+	name, value := in.string(), in.string()
+	switch {
+	case in.end() != nil:
+		return Result{}, ErrDamaged
+	case namedSettings[name].since == 0:
+		return Result{}, fmt.Errorf("setting %q: %w", name, ErrUnknown)
+	case len(value) > maxSetting:
+		return r.result(todo.TooMany), nil
+	}
+	r.storeSetting(name, value)
+	return r.result(todo.OK), nil
+}
+
+func (r *Replica) storeSetting(name, value string) {
+	if value == "" {
+		r.store.Delete(settingKey(name))
+	} else {
+		r.store.Put(settingKey(name), append(boltstore.NewRow(len(value)), value...))
+	}
+	r.storage.quota = r.rows().quota()
+}
+
+func settingKey(name string) string { return textKey(namedSettings[name].table, name) }
+
+func (r rows) setting(name string) string { return string(r.Get(settingKey(name))) }
+
+// Setting returns the value of a named setting, "" if it is not set.
+func (v *View) Setting(name string) string {
+	defer v.guard(debug.SetPanicOnFault(true))
+	return v.rows.setting(name)
+}
+
+func validDataSetting(name string, value []byte) bool {
+	return namedSettings[name].table == tabDataSetting && len(value) > 0 && len(value) <= maxSetting
+}

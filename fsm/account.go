@@ -19,7 +19,7 @@ import (
 //	AuditRecord  a change to people, rights or members
 //
 // Each command and view has a principal: the HashSecret of a session or token, or Root. Rights are never cached. They
-// are looked up each time, in the state that the command changes or the view shows. See rights.go.
+// are looked up each time, in the state that the command changes or the view shows. See account_rights.go.
 
 // Root is the principal of the machine's administrator. It may do everything.
 const Root = "root"
