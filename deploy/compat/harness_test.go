@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -27,11 +28,12 @@ type release string
 const (
 	format0 release = "b9f83b5"
 	format1 release = "4997859"
+	format2 release = "0b256f2a"
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1}
+	releases = []release{format0, format1, format2}
 	root, _  = filepath.Abs("../..")
 )
 
@@ -39,6 +41,9 @@ const (
 	apidiff  = "golang.org/x/exp/cmd/apidiff@v0.0.0-20261121134650-e1094eeca1b5"
 	patience = 2 * time.Minute
 )
+
+// version returns the highest cluster version of a release since format 1.
+func (r release) version() uint64 { return uint64(slices.Index(releases, r)) }
 
 // path returns the path of a file of the release. The files stay in bin, since a release never changes.
 func (r release) path(name string) string {

@@ -176,6 +176,12 @@ func (u *upgrade) wantAllWrites() {
 // The nodes compare their hashes every second, and one that differs exits.
 func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
+	for _, old := range releases[1:] {
+		t.Run(string(old), func(t *testing.T) { rollingUpgrade(t, old) })
+	}
+}
+
+func rollingUpgrade(t *testing.T, old release) {
 	var rang atomic.Bool
 	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), "Dentist") {
@@ -183,17 +189,17 @@ func TestRollingUpgrade(t *testing.T) {
 		}
 	}))
 	defer hook.Close()
-	u := &upgrade{t: t, nodes: start(t, format1, 3, "--private-targets", "--mark-interval", "1s")}
+	u := &upgrade{t: t, nodes: start(t, old, 3, "--private-targets", "--mark-interval", "1s")}
 	u.ann, u.bob = u.addPerson("ann"), u.addPerson("bob")
 	n1, n2, n3, hold := u.nodes[0], u.nodes[1], u.nodes[2], "--hold-version"
-	u.bob.todo(format1, "add home First", "share home ann")
+	u.bob.todo(old, "add home First", "share home ann")
 	u.bob.call(n1, "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+hook.URL+`"}`)
 	stop := u.startLoad()
 	defer stop()
 
 	t.Log("a new node gets a snapshot from an old one, and then leads the old ones")
 	u.restartBehind(n1, current, hold)
-	u.settle(1)
+	u.settle(old.version())
 	u.bob.use(current, n1, "led-by-old")
 	u.lead(n1)
 	u.bob.use(current, n1, "led-by-new")
@@ -203,32 +209,32 @@ func TestRollingUpgrade(t *testing.T) {
 	t.Log("all are new and hold the version; then all go back, one with a snapshot from a new node")
 	for _, n := range u.nodes[1:] {
 		restart(t, n, current, hold)
-		u.settle(1)
+		u.settle(old.version())
 	}
 	u.ann.run(0, current, "todod", "backup", "held.backup", socket(n1))
-	u.ann.run(0, format1, "todod", "verify", "held.backup")
-	u.restartBehind(n3, format1)
+	u.ann.run(0, old, "todod", "verify", "held.backup")
+	u.restartBehind(n3, old)
 	for _, n := range u.nodes[:2] {
-		u.settle(1)
-		restart(t, n, format1)
+		u.settle(old.version())
+		restart(t, n, old)
 	}
 
 	t.Log("the upgrade itself")
 	for _, n := range u.nodes[:2] {
 		restart(t, n, current)
-		u.settle(1)
+		u.settle(old.version())
 	}
 	u.lead(n3) // the next leader must find the reminder in its replica
 	u.bob.call(n3, "POST", "/v1/lists/own/entries", `{"title":"Dentist","remind":["`+time.Now().Add(8*time.Second).UTC().Format(time.RFC3339)+`"]}`)
 	restart(t, n3, current)
 	for _, n := range u.nodes {
-		waitFor(t, "the new version", func() bool { return u.cluster(n).GroupVersion > 1 })
+		waitFor(t, "the new version", func() bool { return u.cluster(n).GroupVersion > old.version() })
 	}
 	u.settle(u.cluster(n1).Reads)
 	waitFor(t, "Bob's reminder", rang.Load)
 	stop()
 	u.wantAllWrites()
-	wantIn(t, u.ann.todo(format1, "lists"), "bob/home")
+	wantIn(t, u.ann.todo(old, "lists"), "bob/home")
 	u.ann.run(0, current, "todod", "restore", "held.backup", socket(n1))
 	wantIn(t, u.ann.todo(current, "ls bob/home"), "curl-0")
 }
@@ -240,7 +246,7 @@ func TestRestoreInAMixedCluster(t *testing.T) {
 		p.todo(old, "config server "+from.HTTP)
 		p.use(old, from, "home")
 		p.run(0, old, "todod", "backup", "old.backup", "--server", from.HTTP)
-		nodes := start(t, format1, 2)
+		nodes := start(t, releases[max(1, old.version())], 2) // format 0 cannot run beside a later one
 		restart(t, nodes[0], current)
 		p.run(0, current, "todod", "restore", "old.backup", "--server", nodes[0].HTTP)
 		p.wantEverything(nodes[1], p.everything(from), true)

@@ -140,8 +140,14 @@ func TestRoutesAndMetricsStay(t *testing.T) {
 var raised = regexp.MustCompile(`\.(?:Max\w+|\w*Version): value changed from (\d+) to (\d+)$`)
 
 func TestGoNamesStay(t *testing.T) {
+	for _, old := range releases[1:] {
+		t.Run(string(old), func(t *testing.T) { wantGoNames(t, old) })
+	}
+}
+
+func wantGoNames(t *testing.T, old release) {
 	var stderr strings.Builder
-	cmd := exec.Command("go", "run", apidiff, "-m", "-incompatible", format1.path("api"), "todod")
+	cmd := exec.Command("go", "run", apidiff, "-m", "-incompatible", old.path("api"), "todod")
 	cmd.Dir, cmd.Stderr = root, &stderr
 	out, err := cmd.Output()
 	if err != nil {
