@@ -3,6 +3,7 @@
 # Tools are pinned here. Go fetches them, except for Biome, which needs npm.
 STATICCHECK = honnef.co/go/tools/cmd/staticcheck@v0.8.2
 BENCHSTAT   = golang.org/x/perf/cmd/benchstat@v0.0.0-20260929162123-406019bb8b68
+GOVULNCHECK = golang.org/x/vuln/cmd/govulncheck@v1.10.0
 BIOME       = npx --yes @biomejs/biome@2.6.11
 
 # All targets compile the same way, so they share Go's build cache, also between checkouts.
@@ -33,7 +34,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test browser race fuzz golden lint format bench chaos plug-test soak versus planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo test browser race fuzz golden lint vuln format bench chaos plug-test soak versus planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -105,6 +106,10 @@ lint: ## vet for each system, staticcheck, a tidy go.mod, the rules in deploy/li
 	go test ./deploy/lint
 	go run ./httpapi/page/build -check
 	cd httpapi/page && $(BIOME) ci --error-on-warnings
+
+# It reads Go's vulnerability database on the internet, so it is no part of `make check`.
+vuln: ## look for known vulnerabilities in the code that the programs call
+	go run $(GOVULNCHECK) ./cmd/todod ./cmd/todo
 
 format: ## format the TypeScript that make lint checks
 	cd httpapi/page && $(BIOME) check --write
