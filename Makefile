@@ -26,7 +26,7 @@ BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
 GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
 # These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
-HEAVY    = todod/cmd/todod todod/server
+HEAVY    = todod/cmd/todod/e2e todod/server
 BROWSER  = todod/httpapi/page/browser
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
@@ -67,7 +67,7 @@ browser: ## the tests of the web page, in Chromium and Firefox
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
 	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod $$(go list ./... | grep -Evx '$(NORACE)'); \
+		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod/e2e $$(go list ./... | grep -Evx '$(NORACE)'); \
 	else \
 		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
 	fi
@@ -118,7 +118,7 @@ format: ## format the TypeScript that make lint checks
 bench: ## run the Go benchmarks and print how to compare two runs
 	@mkdir -p bin
 	go test -run '^$$' -bench '$(BENCH)' -benchmem -count 6 ./server ./fsm ./httpapi | tee bin/bench-$$(git rev-parse --short HEAD).txt
-	go test -run '^$$' -bench '^Benchmark(NewNode|Restart|Idle)$$' -benchtime 1x -count 3 ./cmd/todod | tee -a bin/bench-$$(git rev-parse --short HEAD).txt
+	go test -run '^$$' -bench '^Benchmark(NewNode|Restart|Idle)$$' -benchtime 1x -count 3 ./cmd/todod/internal/bench | tee -a bin/bench-$$(git rev-parse --short HEAD).txt
 	go test -run '^$$' -bench . -benchtime 1x -count 3 ./httpapi/page/browser | tee -a bin/bench-$$(git rev-parse --short HEAD).txt
 	@echo; echo "Compare: go run $(BENCHSTAT) bin/bench-OLD.txt bin/bench-NEW.txt"
 	@echo "Two programs under load, in turns: bin/todod bench --program OLD, bin/todod bench"
@@ -129,7 +129,7 @@ chaos: ## a minute of faults on real nodes under load, every answer checked
 
 # It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
 plug-test: build ## cut the power of each of three machines, and time the clients at the one address
-	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestPullThePlug$$' ./cmd/todod
+	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestPullThePlug$$' ./cmd/todod/e2e
 
 soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.html)
 	@mkdir -p $(dir $(SOAK))

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todod/internal/bench"
 	"todod/httpapi/api"
 )
 
@@ -39,7 +40,7 @@ unreachable (try again later), 6 not allowed.`,
 	}
 	root.AddCommand(serveCommand(), setupCommand(env), checkAddressCommand(), statusCommand(env), membersCommand(env), eventsCommand(),
 		backupCommand(env), restoreCommand(), verifyCommand(),
-		tokenCommand(env), secretCommand(), joinCommand(), leaveCommand(), removeCommand(env), promoteCommand(env), transferCommand(env), settingsCommand(), userCommand(), auditCommand(), recoverCommand(), demoCommand(env), benchCommand())
+		tokenCommand(env), secretCommand(), joinCommand(), leaveCommand(), removeCommand(env), promoteCommand(env), transferCommand(env), settingsCommand(), userCommand(), auditCommand(), recoverCommand(), bench.DemoCommand(env), bench.Command())
 	return root
 }
 

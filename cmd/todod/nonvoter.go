@@ -107,7 +107,7 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 
 // requireLeader fails if a node answers, knows no leader for longer than an election takes, and misses a majority of the voters.
 func requireLeader(ctx context.Context, c *api.Client) error {
-	for end := time.Now().Add(electionPatience); ; sleepFor(ctx, pollEvery) {
+	for end := time.Now().Add(electionPatience); ; cli.Sleep(ctx, pollEvery) {
 		now, err := c.Cluster(ctx)
 		if err != nil || now.Leader != "" || !majorityDown(now) {
 			return err

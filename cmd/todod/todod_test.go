@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"math"
 	"strings"
 	"testing"
@@ -13,19 +14,15 @@ import (
 
 func TestSessions(t *testing.T) { clitest.Run(t, "testdata") }
 
-// The pause after a kill is the longest time between two acknowledgements that ended before the next fault.
-func TestLongestPause(t *testing.T) {
-	l := &load{}
-	for _, at := range []int{0, 500, 510, 540, 545} {
-		l.acks = append(l.acks, time.Duration(at)*time.Millisecond)
-	}
-	for kill, want := range map[int]int{1: 500, 505: 30, 515: 30, 541: 5, 600: 0} {
-		if got := l.longestPause(time.Duration(kill)*time.Millisecond, time.Second); got != time.Duration(want)*time.Millisecond {
-			t.Errorf("killed at %d: %v, want %d ms", kill, got, want)
+func TestBenchUsage(t *testing.T) {
+	for _, args := range [][]string{
+		{"--mix", "101"}, {"--conns", "0"}, {"--rate", "-1"}, {"--rate", "NaN"}, {"--size", "10"}, {"--duration", "1ms"}, {"--faults", "fire"},
+		{"--server", "h:1", "--faults", "kill"}, {"--server", "h:1", "--program", "x"}, {"--consistency", "strong"}, {"--server", "h"}, {"--output", "xml"},
+	} {
+		var out bytes.Buffer
+		if code := run(t.Context(), append([]string{"bench"}, args...), strings.NewReader(""), &out, &out, func(string) string { return "" }); code != 2 {
+			t.Errorf("%v: exit code %d, %s", args, code, &out)
 		}
-	}
-	if got := l.longestPause(time.Millisecond, 400*time.Millisecond); got != 0 {
-		t.Errorf("a pause of %v before the next fault", got)
 	}
 }
 

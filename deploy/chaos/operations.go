@@ -135,7 +135,7 @@ func (c *client) list(title string, k int) {
 	})
 }
 
-// book returns one of the books in use.
+// book returns the pair of lists in slot i, and counts one use. It replaces a spent pair, so that each history stays short enough to check.
 func (l *load) book(i int) *book {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -35,7 +35,7 @@ var (
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
-	power     = checker{"./cmd/todod", "TestE2EPowerLoss"}
+	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
 )
 
 // bugs are the patches, each with the checker that must find it.

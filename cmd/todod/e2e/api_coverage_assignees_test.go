@@ -1,4 +1,4 @@
-package main_test
+package e2e_test
 
 // assignees sends people to every route that takes them. The cluster has no accounts, so nobody can be assigned.
 func (d *day) assignees() {

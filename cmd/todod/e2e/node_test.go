@@ -1,7 +1,7 @@
 // The TestE2E tests subject real todod processes to kill -9, pauses, wiped folders and network partitions. They wait for
 // conditions, never for durations. deploy/chaos injects more faults, under load.
 // Tests that mostly wait for timeouts run in parallel.
-package main_test
+package e2e_test
 
 import (
 	"bytes"

@@ -1,6 +1,6 @@
 //go:build !race
 
-package main_test
+package e2e_test
 
 import "testing"
 

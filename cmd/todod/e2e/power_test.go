@@ -2,7 +2,7 @@
 
 //go:build amd64 || arm64
 
-package main_test
+package e2e_test
 
 import (
 	"math/rand/v2"

@@ -1,4 +1,4 @@
-package main_test
+package e2e_test
 
 import (
 	"os"
@@ -22,7 +22,7 @@ func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	t.Helper()
 	var page []byte
 	for _, name := range []string{"install", "members", "backups", "troubleshooting"} {
-		text, err := os.ReadFile("../../deploy/docs/" + name + ".md")
+		text, err := os.ReadFile("../../../deploy/docs/" + name + ".md")
 		if err != nil {
 			t.Fatal(err)
 		}

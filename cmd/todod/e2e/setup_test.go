@@ -1,4 +1,4 @@
-package main_test
+package e2e_test
 
 import (
 	"fmt"
@@ -118,9 +118,13 @@ func (m *machine) try(line string) (string, error) {
 func (m *machine) run(line, says string) string {
 	m.t.Helper()
 	out, err := m.try(line)
-	for end := time.Now().Add(10 * time.Second); strings.HasPrefix(line, "todod status") && !strings.Contains(out, says) && time.Now().Before(end); {
-		time.Sleep(50 * time.Millisecond)
-		out, err = m.try(line)
+	if strings.HasPrefix(line, "todod status") && !strings.Contains(out, says) {
+		_ = poll(10*time.Second, func() error { // reported below
+			if out, err = m.try(line); !strings.Contains(out, says) {
+				return fmt.Errorf("no %q", says)
+			}
+			return nil
+		})
 	}
 	if err != nil || !strings.Contains(out, says) {
 		m.t.Fatalf("%s on %s: %v, want %q in\n%s", line, m.name, err, says, out)

@@ -1,4 +1,6 @@
-package main
+// Package bench has the commands todod bench and todod demo. Both put load on real nodes and count what was stored.
+// Its benchmarks measure real nodes too.
+package bench
 
 import (
 	"bufio"
@@ -56,7 +58,8 @@ type bench struct {
 	report benchReport
 }
 
-func benchCommand() *cobra.Command {
+// Command returns todod bench.
+func Command() *cobra.Command {
 	var b bench
 	cmd := &cobra.Command{
 		Use: "bench", Short: "load a cluster and print its speed",
@@ -277,10 +280,10 @@ func (b *bench) measure(ctx context.Context) error {
 	r := &b.report
 	r.Version, r.When, r.Nodes, r.What = cli.Version(), time.Now().UTC(), b.servers, b.description()
 	b.load.start(ctx, b.conns)
-	sleepFor(ctx, b.warmUp)
+	cli.Sleep(ctx, b.warmUp)
 	from, nodes, self := time.Since(b.load.begin), nodesCPU(ctx, b.servers), selfCPU()
 	err := b.injectFaults(ctx)
-	sleepFor(ctx, b.duration-(time.Since(b.load.begin)-from))
+	cli.Sleep(ctx, b.duration-(time.Since(b.load.begin)-from))
 	to := time.Since(b.load.begin)
 	r.LoadCPU = selfCPU() - self
 	if after := nodesCPU(ctx, b.servers); len(b.faults) == 0 && nodes > 0 && after > 0 {
@@ -327,14 +330,14 @@ type fault struct {
 func (b *bench) injectFaults(ctx context.Context) error {
 	every := b.duration / time.Duration(len(b.faults)+1)
 	for i, kind := range b.faults {
-		sleepFor(ctx, time.Until(b.load.begin.Add(b.warmUp+every*time.Duration(i+1))))
+		cli.Sleep(ctx, time.Until(b.load.begin.Add(b.warmUp+every*time.Duration(i+1))))
 		n, err := localnode.Leader(ctx, b.own...)
 		if err != nil {
 			return err
 		}
 		f := fault{Kind: kind, Node: n.ID, At: time.Since(b.load.begin).Seconds()}
 		n.Signal(map[string]syscall.Signal{"kill": syscall.SIGKILL, "term": syscall.SIGTERM, "pause": syscall.SIGSTOP}[kind])
-		sleepFor(ctx, min(every/2, 3*time.Second))
+		cli.Sleep(ctx, min(every/2, 3*time.Second))
 		if kind == "pause" {
 			n.Signal(syscall.SIGCONT)
 		} else if _, err = n.Process().Wait(ctx); err == nil {
@@ -350,13 +353,6 @@ func (b *bench) injectFaults(ctx context.Context) error {
 		b.report.Faults = append(b.report.Faults, f)
 	}
 	return nil
-}
-
-func sleepFor(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }
 
 // nodesCPU returns the total CPU seconds of all nodes, or 0 if any node does not report them.

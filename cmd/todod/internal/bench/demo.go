@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -25,7 +25,8 @@ const (
 	demoRate    = 1000 // writes per second; low enough to keep running while the user reads
 )
 
-func demoCommand(env func(string) string) *cobra.Command {
+// DemoCommand returns todod demo. env looks up an environment variable.
+func DemoCommand(env func(string) string) *cobra.Command {
 	var noPause, web bool
 	cmd := &cobra.Command{
 		Use: "demo", Short: "kill the leader of three nodes under load, and count what is left",
@@ -156,7 +157,7 @@ func (d *demo) write(ctx context.Context) error {
 func (d *demo) show(ctx context.Context) error {
 	d.title(fmt.Sprintf("A load: %.0f writes a second, through all three nodes", d.load.rate))
 	d.load.start(context.WithoutCancel(ctx), demoConns) // it continues in the next steps
-	sleepFor(ctx, time.Second)
+	cli.Sleep(ctx, time.Second)
 	d.draw(ctx)
 	return d.processes(ctx)
 }
@@ -220,7 +221,7 @@ func (d *demo) showFailover(ctx context.Context, old *localnode.Node, at time.Du
 	if err != nil {
 		return err
 	}
-	sleepFor(ctx, 1500*time.Millisecond)
+	cli.Sleep(ctx, 1500*time.Millisecond)
 	pause := d.load.longestPause(at, time.Since(d.load.begin))
 	d.linef("%s leads now; for %s no write was acknowledged", d.paint("1;32", next.ID), d.paint("1", fmt.Sprintf("%d ms", pause.Milliseconds())))
 	d.draw(ctx)

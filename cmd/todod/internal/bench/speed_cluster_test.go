@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/localnode"
 	"todod/deploy/chaos/cable"
 )
@@ -35,7 +36,7 @@ func settledCluster(b *testing.B, change ...func(*localnode.Node)) ([]*localnode
 	if err != nil {
 		b.Fatal(err)
 	}
-	sleepFor(b.Context(), 10*time.Second) // let startup work finish
+	cli.Sleep(b.Context(), 10*time.Second) // let startup work finish
 	leader, err := localnode.Leader(b.Context(), nodes...)
 	if err != nil {
 		b.Fatal(err)
@@ -110,12 +111,12 @@ func BenchmarkNeedlessElections(b *testing.B) {
 			for b.Loop() {
 				l := &load{prefix: "l", nodes: []string{nodes[0].HTTP, nodes[1].HTTP, nodes[2].HTTP}, lists: 10, percent: 100, size: 20, rate: 20}
 				l.start(b.Context(), 6)
-				sleepFor(b.Context(), 5*time.Second)
+				cli.Sleep(b.Context(), 5*time.Second)
 				l.stop()
 				if l.acknowledged() == 0 {
 					b.Error("no write was acknowledged for 5 s")
 				}
-				sleepFor(b.Context(), 5*time.Second)
+				cli.Sleep(b.Context(), 5*time.Second)
 			}
 			b.ReportMetric(float64(term()-before), "elections")
 		})

@@ -1,4 +1,4 @@
-package main
+package bench
 
 import (
 	"fmt"
@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/localnode"
 	"todod/httpapi/api"
 )
@@ -111,10 +112,10 @@ func BenchmarkIdle(b *testing.B) {
 	for _, n := range realNodes(b, 3) {
 		addrs = append(addrs, n.HTTP)
 	}
-	sleepFor(b.Context(), 3*time.Second) // let startup work finish
+	cli.Sleep(b.Context(), 3*time.Second) // let startup work finish
 	began, before := time.Now(), nodesCPU(b.Context(), addrs)
 	for b.Loop() {
-		sleepFor(b.Context(), 10*time.Second)
+		cli.Sleep(b.Context(), 10*time.Second)
 	}
 	b.ReportMetric((nodesCPU(b.Context(), addrs)-before)/time.Since(began).Seconds(), "cores")
 }

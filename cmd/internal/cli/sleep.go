@@ -1,0 +1,14 @@
+package cli
+
+import (
+	"context"
+	"time"
+)
+
+// Sleep returns after d, or earlier if ctx ends.
+func Sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
