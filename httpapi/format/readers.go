@@ -29,6 +29,17 @@ func readers() []*reader {
 		&tododJSON, &googleTasks, &wekan, &trello, &tasksOrg, &microsoft, &vikunja}
 }
 
+// asana reads the CSV of an Asana project. Only "Completed At" says that a task is done: a column Status is a custom field. A subtask
+// names its parent by the title.
+var asana = reader{"Asana", []string{"taskid name completedat", "name sectioncolumn completedat"}, func(in *input) error {
+	return in.table.read(usual("title", "name"), usual("completed", "completedat"), usual("done", ""), usual("status", ""), usual("percent", ""))
+}}
+
+// jira reads the CSV of a search in Jira. It repeats a heading for each label and comment.
+var jira = reader{"Jira", []string{"summary issuekey", "summary issuetype"}, func(in *input) error {
+	return in.table.read(usual("title", "summary"), usual("id", "issueid"))
+}}
+
 // recognise returns the reader for a file with these headings or paths, or nil.
 func recognise(has func(word string) bool) *reader {
 	for _, r := range readers() {
