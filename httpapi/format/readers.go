@@ -12,7 +12,7 @@ import (
 	"todod/httpapi/internal/importjob"
 )
 
-// reader reads the tables or the JSON of one program. To add a program, write a file with its reader and list it in readers.
+// reader reads the tables or the JSON of one program. To add a program, write its reader and list it in readers.
 type reader struct {
 	program string
 	// signatures identify the program's files. A file must have all words of one signature. A word is a folded heading of a

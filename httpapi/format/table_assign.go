@@ -110,7 +110,7 @@ func (t *table) headings() string {
 	return fmt.Sprintf("%.500s", strings.Join(names, ", "))
 }
 
-// assignMapped applies Job.Map.
+// assignMapped gives each column in Job.Map the field that the user chose for it. It fails for an unknown column or field.
 func (t *table) assignMapped(all []*column) error {
 	for _, heading := range slices.Sorted(maps.Keys(t.in.Job.Map)) {
 		field := t.in.Job.Map[heading]
