@@ -74,3 +74,26 @@ func TestSettingsPageListsEveryFlag(t *testing.T) {
 		}
 	}
 }
+
+// The tour links each function to its file, as in [`Node.Write`](../../server/write.go), and names packages by their folders.
+func TestTourNamesWhatExists(t *testing.T) {
+	tour := readFile(t, "deploy/docs/tour.md")
+	links := regexp.MustCompile("\\[`(?:(\\w+)\\.)?(\\w+)`\\]\\(\\.\\./\\.\\./([^)]+\\.go)\\)").FindAllStringSubmatch(tour, -1)
+	if len(links) < 25 || len(links) != strings.Count(tour, ".go)") {
+		t.Errorf("%d of %d links to Go files name a function", len(links), strings.Count(tour, ".go)"))
+	}
+	for _, m := range links {
+		receiver, name, file := m[1], m[2], m[3]
+		if receiver != "" {
+			receiver = `\(\w+ \*?` + receiver + `\) `
+		}
+		if !regexp.MustCompile(`(?m)^func ` + receiver + name + `[(\[]`).MatchString(readFile(t, file)) {
+			t.Errorf("the tour links %s, which that file does not declare", m[0])
+		}
+	}
+	for _, m := range regexp.MustCompile("`((?:httpapi|server|fsm)/[a-z/]+)`").FindAllStringSubmatch(tour, -1) {
+		if _, err := os.Stat(filepath.Join(root, m[1])); err != nil {
+			t.Errorf("the tour names the package %s: %v", m[1], err)
+		}
+	}
+}
