@@ -102,10 +102,23 @@ var settable = slices.Concat([]field{
 			p.Remind = &all
 			return nil
 		}},
-	stringField("section", "Section", "`NAME` of its section in the list", asTyped),
+}, labelFields(), []field{
 	stringField("uid", "UID", "`UID` for calendars and imports", asTyped),
 	stringField("notes", "", "`TEXT`; - reads it from standard input", asTyped),
 }, plainFields(), peopleFields)
+
+// labelFields returns a field for each element of todo.Labels.
+func labelFields() (all []field) {
+	for _, f := range todo.Labels() {
+		all = append(all, tableField(f, "`NAME` of "+f.Label, asTyped))
+	}
+	return all
+}
+
+// tableField returns the field for a string row of todo.FieldTable.
+func tableField(f *todo.Field, usage string, read func(a *app, value string) string) field {
+	return stringField(f.Name, strings.ToUpper(f.Name[:1])+f.Name[1:], usage, read)
+}
 
 // plainFields returns a field for each element of todo.Plain.
 func plainFields() (all []field) {
@@ -114,7 +127,7 @@ func plainFields() (all []field) {
 		if f.Day {
 			kind, read = "`DATE`: ", (*app).parseDay
 		}
-		all = append(all, stringField(f.Name, strings.ToUpper(f.Name[:1])+f.Name[1:], kind+f.About, read))
+		all = append(all, tableField(f, kind+f.About, read))
 	}
 	return all
 }

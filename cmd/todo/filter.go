@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -74,6 +75,14 @@ func (sel *selection) next(have int) int {
 	return min(todo.MaxPage, sel.limit-have)
 }
 
+// labelHelp returns a line of the filter's help for each label.
+func labelHelp() (lines string) {
+	for _, f := range todo.Labels() {
+		lines += fmt.Sprintf("  %-38s in that %s; in none\n", f.Name+":NAME  no:"+f.Name, f.Name)
+	}
+	return lines
+}
+
 func (a *app) filterCommand() *cobra.Command {
 	var sel selection
 	var opt api.ReadOptions
@@ -92,8 +101,7 @@ space (and) and | (or), in this order of precedence; parentheses group. The term
   #home  #"next week"  tag:home          a tag
   has:notes  no:date                     a field is set; is not set
   assignee:me  assignee:eve              assigned to you; to somebody else
-  section:Dairy  no:section              in that section; in none
-  parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
+` + labelHelp() + `  parent:7  parent:0  id<=20             subtasks of 7; top-level to-dos; ids
   milk  "oat milk"                       text in title, notes or tags
   title:milk  notes:milk                 text in one of them
 

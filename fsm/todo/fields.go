@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// Adding a plain field takes three lines here: its bit, its place in More and its row in FieldTable with Since. The log, the history,
-// patches, JSON, CSV, filters and the flags of todo use these. Its type in the API is in httpapi/api/types.go.
+// A new field needs four things here: its bit, its place in More, its row in FieldTable, and its bit in KeptFields. The log, the
+// history, patches and JSON follow from the row. For a plain field or a label, so do filters, the flag of todo and 'todo show'.
+// The API types and wire.Put are edited by hand. deploy/docs/extending.md has all steps.
 
 // FieldSet is a set of settable fields of a to-do.
 type FieldSet uint64
@@ -86,6 +87,10 @@ type Field struct {
 	Day   bool   // a date as 2006-01-02: filters compare it, and lists can be sorted by it
 	About string // the description in the API documentation and in the help of the flag
 
+	// Label makes a string field a label: a short name that filters compare as a whole. It says what the field names, for the help
+	// of the flag. Unlike a plain field, a label gets no column in CSV.
+	Label string
+
 	DAV bool // only CalDAV clients set it: it is not in the API
 
 	Since uint8 // the cluster version that introduced it
@@ -107,7 +112,7 @@ var FieldTable = []Field{
 	{Set: FieldStart, Since: 1, Name: "start", Of: func(m *More) any { return &m.Start }, Day: true, About: "the day on which one means to begin"},
 	{Set: FieldFile, Since: 1, Name: "file", Of: func(m *More) any { return &m.File }, DAV: true},
 	{Set: FieldAbove, Since: 1, Name: "above", Of: func(m *More) any { return &m.Above }, DAV: true},
-	{Set: FieldSection, Since: 2, Name: "section", Of: func(m *More) any { return &m.Section }},
+	{Set: FieldSection, Since: 2, Name: "section", Of: func(m *More) any { return &m.Section }, Label: "its section in the list"},
 	{Set: FieldAssignee, Since: 2, Name: "assignee", Of: func(m *More) any { return &m.Assignee }},
 	{Set: FieldRotation, Since: 2, Name: "rotation", Of: func(m *More) any { return &m.Rotation }},
 }
@@ -118,16 +123,21 @@ var FieldTable = []Field{
 var Table = [14]Field(FieldTable)
 
 // Plain returns the rows of the plain fields.
-func Plain() (rows []*Field) {
+func Plain() []*Field { return rowsWhere(func(f *Field) bool { return f.About != "" }) }
+
+// Labels returns the rows of the labels.
+func Labels() []*Field { return rowsWhere(func(f *Field) bool { return f.Label != "" }) }
+
+func rowsWhere(wanted func(*Field) bool) (rows []*Field) {
 	for i := range FieldTable {
-		if FieldTable[i].About != "" {
+		if wanted(&FieldTable[i]) {
 			rows = append(rows, &FieldTable[i])
 		}
 	}
 	return rows
 }
 
-// Text returns the value of a plain field, "" if it is not set.
+// Text returns the value of a plain field or a label, "" if it is not set.
 func (f *Field) Text(m *More) string { return *f.Of(m).(*string) }
 
 // From is the date from which the next date of a repeating to-do is counted.

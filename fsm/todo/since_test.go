@@ -38,6 +38,15 @@ func TestVersion1Numbers(t *testing.T) {
 	}
 }
 
+// A field that is missing from KeptFields would be erased by clients and files that do not know it.
+func TestKeptFieldsAreThoseAfterVersion1(t *testing.T) {
+	for _, f := range FieldTable {
+		if got, want := KeptFields&f.Set != 0, f.Since > 1 && !f.DAV; got != want {
+			t.Errorf("%s of version %d is in KeptFields: got %v, want %v", f.Name, f.Since, got, want)
+		}
+	}
+}
+
 func TestEveryPartHasAVersion(t *testing.T) {
 	for typ, version1 := range map[reflect.Type]string{
 		reflect.TypeFor[Command]():   "Ops Batch Choice Zone Accounts",

@@ -83,7 +83,9 @@ func (t Whole) Lines(opt Options) []string {
 	if t.Repeat != "" {
 		field("repeats", Repeat(t.Repeat, t.RepeatFrom))
 	}
-	field("section", t.Section)
+	for _, f := range todo.Labels() {
+		field(f.Name, plainValue(f, &t.More))
+	}
 	field("assignee", t.Assignee)
 	field("turns", strings.Join(t.Rotation, ", "))
 	field("added by", t.AddedBy)
@@ -119,12 +121,9 @@ func (t Whole) Lines(opt Options) []string {
 	return lines
 }
 
-// plainValue formats a plain field for display. It returns "" if the field is not set.
+// plainValue formats a plain field or a label for display. It returns "" if the field is not set.
 func plainValue(f *todo.Field, m *api.More) string {
-	var fields map[string]any
-	data, _ := json.Marshal(m) // m was decoded from JSON
-	_ = json.Unmarshal(data, &fields)
-	text, _ := fields[f.Name].(string)
+	text := *api.Field(m, f.Name).(*string)
 	if f.Day {
 		return When(&api.Entry{Date: text})
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 func TestDetailsShowEveryPlainField(t *testing.T) {
-	for _, f := range todo.Plain() {
+	for _, f := range append(todo.Plain(), todo.Labels()...) {
 		value, shown := "a text", "a text"
 		if f.Day {
 			value, shown = "2018-12-19", "Wed 19 Dec 2018"

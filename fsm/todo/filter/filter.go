@@ -71,7 +71,7 @@ const (
 	isDay      // field op day
 	isNumber   // field op num
 	isAssignee // text
-	isSection  // text
+	isLabel    // field text
 )
 
 // node is a node of the syntax tree: an operator or a term. AND and OR nodes are flattened, so they have at least two
@@ -113,15 +113,15 @@ const (
 	fieldOrder
 	fieldAssignee
 	fieldRotation
-	fieldSection
 	fieldHas
 	fieldNo
 )
 
-// The plain fields of todo.FieldTable are numbered consecutively from plainField.
-const plainField field = 64
+// The fields in tableRows are numbered consecutively from tableField.
+const tableField field = 64
 
-var plain = todo.Plain()
+// tableRows has the fields that todo.FieldTable defines for filters: labels and plain fields.
+var tableRows = append(todo.Labels(), todo.Plain()...)
 
 type fieldName struct {
 	name  string
@@ -129,28 +129,31 @@ type fieldName struct {
 }
 
 // fieldNames lists the field names of the language. The first name of each field is canonical.
-var fieldNames = append(plainNames(), []fieldName{
+var fieldNames = append(tableNames(), []fieldName{
 	{"id", fieldID}, {"title", fieldTitle}, {"notes", fieldNotes}, {"date", fieldDate}, {"due", fieldDue}, {"time", fieldTime},
 	{"done", fieldDone}, {"p", fieldPriority}, {"tag", fieldTag}, {"parent", fieldParent}, {"sub", fieldSub}, {"repeat", fieldRepeat},
 	{"remind", fieldRemind}, {"uid", fieldUID}, {"created", fieldCreated}, {"updated", fieldUpdated}, {"completed", fieldCompleted},
-	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"section", fieldSection}, {"has", fieldHas}, {"no", fieldNo},
+	{"assignee", fieldAssignee}, {"rotation", fieldRotation}, {"has", fieldHas}, {"no", fieldNo},
 	{"priority", fieldPriority}, {"tags", fieldTag}, {"subs", fieldSub},
 }...)
 
-func plainNames() (names []fieldName) {
-	for i, f := range plain {
-		names = append(names, fieldName{f.Name, plainField + field(i)})
+func tableNames() (names []fieldName) {
+	for i, f := range tableRows {
+		names = append(names, fieldName{f.Name, tableField + field(i)})
 	}
 	return names
 }
 
-// row returns the row of a plain field, nil for the others.
+// row returns the row of a label or a plain field, nil for the others.
 func (f field) row() *todo.Field {
-	if f < plainField {
+	if f < tableField {
 		return nil
 	}
-	return plain[f-plainField]
+	return tableRows[f-tableField]
 }
+
+// isLabel reports whether the field is compared with a text as a whole.
+func (f field) isLabel() bool { return f >= tableField && f.row().Label != "" }
 
 // isDay reports whether the field is compared with a day.
 func (f field) isDay() bool {
@@ -158,13 +161,13 @@ func (f field) isDay() bool {
 	case fieldDate, fieldDue, fieldCreated, fieldUpdated, fieldCompleted:
 		return true
 	}
-	return f >= plainField && f.row().Day
+	return f >= tableField && f.row().Day
 }
 
 // HasNames returns the fields that has: and no: accept.
 func HasNames() []string {
-	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid assignee rotation section")
-	for _, f := range plain {
+	names := strings.Fields("date due time tag priority notes repeat remind parent sub completed uid assignee rotation")
+	for _, f := range tableRows {
 		names = append(names, f.Name)
 	}
 	return names
@@ -173,7 +176,7 @@ func HasNames() []string {
 // DayNames returns the fields that can be compared with a day.
 func DayNames() []string {
 	names := strings.Fields("due date created updated completed")
-	for _, f := range plain {
+	for _, f := range tableRows {
 		if f.Day {
 			names = append(names, f.Name)
 		}
@@ -207,10 +210,10 @@ func (f field) String() string {
 func (f field) has() bool {
 	switch f {
 	case fieldDate, fieldDue, fieldTime, fieldTag, fieldPriority, fieldNotes, fieldRepeat, fieldRemind, fieldParent, fieldSub, fieldCompleted, fieldUID,
-		fieldAssignee, fieldRotation, fieldSection:
+		fieldAssignee, fieldRotation:
 		return true
 	}
-	return f >= plainField
+	return f >= tableField
 }
 
 // op is a comparison.
@@ -331,15 +334,13 @@ func (n *node) append(b []byte) []byte {
 		return append(b, "overdue"...)
 	case isTag:
 		return appendText(append(b, '#'), n.text, true)
-	case isText:
+	case isText, isLabel:
 		if n.field == anywhere {
 			return appendText(b, n.text, false)
 		}
 		return appendText(fmt.Appendf(b, "%s:", n.field), n.text, true)
 	case isAssignee:
 		return appendText(append(b, "assignee:"...), n.text, true)
-	case isSection:
-		return appendText(append(b, "section:"...), n.text, true)
 	case isHas:
 		return fmt.Appendf(b, "has:%s", n.field)
 	case isParent:

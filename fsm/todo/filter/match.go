@@ -81,7 +81,7 @@ type Matcher struct {
 
 	// The texts of the current entry, each folded once for all terms.
 	title, notes folded
-	section      folded
+	labels       []folded // by the index in tableRows
 	tags         []folded
 	entry        int // counts the calls of Match
 }
@@ -103,7 +103,7 @@ type test struct {
 
 // Bind prepares the filter for matching entries in a context.
 func (e *Expr) Bind(c Context) *Matcher {
-	m := &Matcher{clock: newClock(c)}
+	m := &Matcher{clock: newClock(c), labels: make([]folded, len(tableRows))}
 	m.root = m.bind(e.root)
 	return m
 }
@@ -114,7 +114,7 @@ func (m *Matcher) bind(n *node) *test {
 		t.kids = append(t.kids, m.bind(kid))
 	}
 	switch n.kind {
-	case isTag, isText, isSection:
+	case isTag, isText, isLabel:
 		t.needle = fold.Append(nil, n.text)
 	case isDay:
 		t.date = n.day.on(m.now)
@@ -153,8 +153,8 @@ func (m *Matcher) match(t *test, e *todo.Entry) bool {
 		return m.contains(t, e, more)
 	case isHas:
 		return m.has(t.field, e, more)
-	case isSection:
-		return bytes.Equal(m.fold(&m.section, more.Section), t.needle)
+	case isLabel:
+		return bytes.Equal(m.fold(&m.labels[t.field-tableField], t.field.row().Text(more)), t.needle)
 	case isAssignee:
 		return m.People.assigned(more, t.text)
 	case isParent:
@@ -219,8 +219,6 @@ func (m *Matcher) has(f field, e *todo.Entry, more *todo.More) bool {
 		return more.Parent != 0
 	case fieldAssignee:
 		return m.People.assigned(more, "")
-	case fieldSection:
-		return more.Section != ""
 	case fieldRotation:
 		return len(more.Rotation) > 0
 	case fieldSub:

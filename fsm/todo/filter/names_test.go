@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"todod/fsm/todo"
 )
 
 // Help texts and error messages list exactly the fields that the parser accepts.
@@ -22,6 +24,31 @@ func TestNameListsMatchTheParser(t *testing.T) {
 	for _, n := range fieldNames {
 		if got, want := listed[n.field], n.field.has(); got != want {
 			t.Errorf("%s is in HasNames: got %v, want %v", n.name, got, want)
+		}
+	}
+}
+
+func TestEveryLabelIsComparedAsAWhole(t *testing.T) {
+	for _, f := range todo.Labels() {
+		e := todo.Entry{Title: "x", More: &todo.More{}}
+		*f.Of(e.More).(*string) = "Crème fraîche"
+		for text, want := range map[string]bool{
+			f.Name + `:"creme FRAICHE"`: true, f.Name + ":creme": false, f.Name + "!=creme": true, "has:" + f.Name: true, "no:" + f.Name: false,
+		} {
+			expr, err := Parse(text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			again, err := Parse(expr.String())
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got, spelled := expr.Bind(Context{}).Match(&e), again.Bind(Context{}).Match(&e); got != want || spelled != want {
+				t.Errorf("%s: got %v, and %v as %s, want %v", text, got, spelled, expr, want)
+			}
+		}
+		if _, err := Parse(f.Name + "<x"); err == nil {
+			t.Errorf("%s<x is accepted, but a label has no order", f.Name)
 		}
 	}
 }

@@ -35,7 +35,7 @@ var sortable = func() map[string]field {
 		"id": fieldID, "due": fieldDue, "date": fieldDate, "priority": fieldPriority, "title": fieldTitle, "created": fieldCreated,
 		"updated": fieldUpdated, "completed": fieldCompleted, "order": fieldOrder,
 	}
-	for _, f := range plainNames() {
+	for _, f := range tableNames() {
 		if f.field.isDay() {
 			all[f.name] = f.field
 		}

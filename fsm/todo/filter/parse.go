@@ -232,12 +232,14 @@ func (p *parser) value(f field, o op) *node {
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(9)})
 	case fieldID:
 		return leaf(node{kind: isNumber, field: f, op: o, num: p.number(anyNumber)})
-	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee, fieldSection:
-		if o != equal && o != unequal {
-			p.fail(at, "%s has no order: only = and != can come after it", f)
-		}
+	case fieldHas, fieldNo, fieldTag, fieldTitle, fieldNotes, fieldParent, fieldDone, fieldAssignee:
 	default:
-		p.fail(at, "%s cannot be compared: give has:%s or no:%s", f, f, f)
+		if !f.isLabel() {
+			p.fail(at, "%s cannot be compared: give has:%s or no:%s", f, f, f)
+		}
+	}
+	if o != equal && o != unequal {
+		p.fail(at, "%s has no order: only = and != can come after it", f)
 	}
 	n := p.exactly(f)
 	if o == unequal {
@@ -248,6 +250,9 @@ func (p *parser) value(f field, o op) *node {
 
 // exactly reads the value of a field that supports only equality.
 func (p *parser) exactly(f field) *node {
+	if f.isLabel() {
+		return p.textOf(node{kind: isLabel, field: f})
+	}
 	switch f {
 	case fieldHas:
 		return p.hasName()
@@ -256,8 +261,6 @@ func (p *parser) exactly(f field) *node {
 	case fieldTag:
 		p.accept("#")
 		return p.textOf(node{kind: isTag})
-	case fieldSection:
-		return p.textOf(node{kind: isSection})
 	case fieldAssignee:
 		return p.assignee()
 	case fieldParent:
