@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -32,8 +31,8 @@ They get another one when that is over. Alerts are on by default for ntfy and ma
 }
 
 func setAlerts(ctx context.Context, c *api.Client, target string, on bool) error {
-	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
-		return errors.New("alerts need version 2 of the cluster: upgrade todod on all its nodes first")
+	if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting alerts"}); err != nil {
+		return err
 	}
 	return c.SetAlerts(ctx, target, on)
 }

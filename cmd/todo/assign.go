@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -22,18 +21,6 @@ var peopleFields = []field{
 		}},
 }
 
-// checkVersion refuses a patch with fields that an older node would not know.
-func checkVersion(ctx context.Context, c *api.Client, p *api.EntryPatch) error {
-	if p.Section == nil && p.Assignee == nil && p.Rotation == nil {
-		return nil
-	}
-	version, err := c.ClusterVersion(ctx)
-	if err == nil && version < 2 {
-		return &cli.Error{Code: cli.Conflict, Err: errors.New("assignees, turns and sections need todod 0.2 on every node: upgrade them first")}
-	}
-	return err
-}
-
 // beginRotation gives the first turn to the first person of a new rotation, unless somebody is assigned.
 func beginRotation(p *api.EntryPatch, assignee string) {
 	if p.Rotation != nil && len(*p.Rotation) > 0 && p.Assignee == nil && assignee == "" {
@@ -51,7 +38,7 @@ func (a *app) mineCommand() *cobra.Command {
 	}
 	viewFlag(cmd, &layout)
 	return a.readCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
-		if err := checkVersion(ctx, c, &api.EntryPatch{Assignee: new("me")}); err != nil {
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "assigning", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 		sel := selection{q: api.EntriesQuery{Filter: "open & assignee:me", TZ: zone(a.now())}}

@@ -69,10 +69,8 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 		}
 		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
 		retags := len(do.AddTags)+len(do.RemoveTags) > 0
-		if p.Date != nil && *p.Date != "" {
-			if version, _ := c.ClusterVersion(ctx); version >= 2 { // if this fails, the write says why
-				opt.Scope = api.ScopeSeries
-			}
+		if p.Date != nil && *p.Date != "" && cli.AtVersion(ctx, c, 2) { // if the cluster cannot be asked, the write says why
+			opt.Scope = api.ScopeSeries
 		}
 		if many.requested() {
 			if isEmptyPatch(p) && !retags {

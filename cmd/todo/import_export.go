@@ -207,11 +207,7 @@ func (f *importFlags) readMap(ctx context.Context, c *api.Client) error {
 		}
 		f.Map[pair[:at]] = pair[at+1:]
 	}
-	version, err := c.ClusterVersion(ctx)
-	if err == nil && version < 2 {
-		err = errors.New("--map needs cluster version 2: upgrade all nodes, or rename the column in the file")
-	}
-	return err
+	return cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "--map", Instead: "rename the column in the file"})
 }
 
 // importFile sends the file, records the step for undo and prints the report.

@@ -36,7 +36,7 @@ assigned. The other two are collected for a minute. Notices go only to the place
 		if i := slices.IndexFunc(on, func(kind string) bool { return !slices.Contains(noticeKinds, kind) }); i >= 0 {
 			return cli.UsageError("give any of assigned, added and done, or only none, not %q", on[i])
 		}
-		if err := needVersion2(ctx, c, "getting notices"); err != nil {
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 		list := a.resolveShared(ctx, c, args[0])
@@ -66,7 +66,7 @@ func (a *app) noticesCommand() *cobra.Command {
 		if !ok {
 			return cli.UsageError("give on or off, not %q", args[1])
 		}
-		if err := needVersion2(ctx, c, "getting notices"); err != nil {
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 			return err
 		}
 		if err := c.SetNotices(ctx, args[0], args[1] == "on"); err != nil {
@@ -109,7 +109,7 @@ func (a *app) setSummary(ctx context.Context, c *api.Client, text string) error 
 	} else if text != "off" {
 		return cli.UsageError("give a time of day like 7:00, or off, not %q", text)
 	}
-	if err := needVersion2(ctx, c, "a daily summary"); err != nil {
+	if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a daily summary", Exit: cli.Conflict}); err != nil {
 		return err
 	}
 	if at != "" {
@@ -127,14 +127,6 @@ func warnAboutNotices(ctx context.Context, c *api.Client, cmd *cobra.Command, li
 	case !slices.ContainsFunc(all.Targets, func(t api.Target) bool { return t.Notices && t.Off == "" }):
 		fmt.Fprintln(cmd.ErrOrStderr(), "nothing is sent yet: add a place with 'todo remind-to --notices ADDRESS', or choose one with 'todo reminders notices ID on'")
 	}
-}
-
-// needVersion2 returns an error if the cluster is too old for a feature. Its older nodes would only say that they lack the route.
-func needVersion2(ctx context.Context, c *api.Client, feature string) error {
-	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
-		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%s needs version 2 of the cluster: upgrade todod on all its nodes first", feature)}
-	}
-	return nil
 }
 
 // report prints a result as JSON if that was asked for, or else as one line.

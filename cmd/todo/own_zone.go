@@ -41,12 +41,8 @@ func setOwnZone(ctx context.Context, c *api.Client, name string) error {
 	if err := checkZone(name, os.DirFS(zoneFolder)); err != nil {
 		return err
 	}
-	version, err := c.ClusterVersion(ctx)
-	if err != nil {
+	if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "your own time zone", Instead: "use 'todo list LIST --tz ZONE'"}); err != nil {
 		return err
-	}
-	if version < 2 {
-		return fmt.Errorf("this needs version 2 of the cluster, which is at %d: upgrade all nodes, or use 'todo list LIST --tz ZONE'", version)
 	}
 	return c.SetTimeZone(ctx, name)
 }

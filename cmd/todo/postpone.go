@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 
 	"github.com/spf13/cobra"
 
@@ -34,12 +33,9 @@ their days. 'todo edit --date' moves the whole series.`,
 		if clock != "" {
 			patch.Time = &clock
 		}
-		version, err := c.ClusterVersion(ctx)
-		if err != nil {
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "postponing", Exit: cli.Conflict,
+			Instead: "use 'todo edit --date', which moves a whole series"}); err != nil {
 			return err
-		}
-		if version < 2 {
-			return &cli.Error{Code: cli.Conflict, Err: errors.New("postponing needs cluster version 2: upgrade all nodes, or use 'todo edit --date', which moves a whole series")}
 		}
 		opt.Scope, opt.TZ = api.ScopeOccurrence, zone(a.now())
 		if many.requested() {

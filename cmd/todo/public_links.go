@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"strconv"
@@ -112,10 +111,7 @@ func checkLinkCommand(ctx context.Context, c *api.Client, cmd *cobra.Command, ma
 			return cli.UsageError("--%s needs a NAME for the new %s", option, cmd.Name())
 		}
 	}
-	if version, err := c.ClusterVersion(ctx); err == nil && version < 2 {
-		return errors.New("links and feeds need version 2 of the cluster: upgrade todod on all its nodes first")
-	}
-	return nil
+	return cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a link or a feed"})
 }
 
 func (a *app) printMadeLink(cmd *cobra.Command, made api.MadeLink, err error) error {

@@ -60,7 +60,7 @@ sender. Percent-encode spaces and signs in the password, as in %20.`,
 			t.Secret = token
 		}
 		if t.Notices {
-			if err := needVersion2(ctx, c, "getting notices"); err != nil {
+			if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "getting notices", Exit: cli.Conflict}); err != nil {
 				return err
 			}
 		}
@@ -100,7 +100,7 @@ const firstResultWait = 12 * time.Second
 func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) api.Target {
 	ctx, cancel := context.WithTimeout(ctx, firstResultWait)
 	defer cancel()
-	if version, err := c.ClusterVersion(ctx); err != nil || version < 2 {
+	if !cli.AtVersion(ctx, c, 2) {
 		return added
 	}
 	for pause := 20 * time.Millisecond; ; pause = min(2*pause, time.Second) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -22,8 +21,8 @@ func (a *app) defaultReminderCommand() *cobra.Command {
 		} else if args[0] != "0" && !reminderOffset.MatchString(args[0]) {
 			return cli.UsageError("give a time such as 15m, 1h or 0, or none, not %q", args[0])
 		}
-		if !cli.AtVersion(ctx, c, 2) {
-			return errors.New("a default reminder needs version 2 of the cluster: upgrade todod on all its nodes first")
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a default reminder"}); err != nil {
+			return err
 		}
 		err := c.SetDefaultReminder(ctx, remind)
 		if err == nil {
@@ -39,8 +38,8 @@ func (a *app) testTargetCommand() *cobra.Command {
 		Long:    "Sends a test message to the place with this id, which 'todo reminders' shows, and prints the result. A place that was turned off is turned on again.",
 		Example: "  todo reminders test k4qz7m2p9x1c", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		if !cli.AtVersion(ctx, c, 2) {
-			return errors.New("a test needs version 2 of the cluster: upgrade todod on all its nodes first")
+		if err := cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a test message"}); err != nil {
+			return err
 		}
 		if err := c.TestTarget(ctx, args[0]); err != nil {
 			return err

@@ -84,7 +84,7 @@ func (a *app) sectionChange(use, short string, count cobra.PositionalArgs, edit 
 
 // needSections fails below cluster version 2.
 func needSections(ctx context.Context, c *api.Client) error {
-	return checkVersion(ctx, c, &api.EntryPatch{Section: new("")})
+	return cli.NeedVersion(ctx, c, 2, cli.Feature{Name: "a list with sections", Exit: cli.Conflict})
 }
 
 func renameSection(ctx context.Context, c *api.Client, list string, names []string, opt api.WriteOptions) (api.Meta, error) {

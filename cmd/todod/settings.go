@@ -75,12 +75,8 @@ func (s *setting) change(ctx context.Context, c *api.Client, value string) (to a
 		return to, err
 	}
 	if s.since > 1 { // an older node would call the field unknown
-		version, err := c.ClusterVersion(ctx)
-		if err != nil {
+		if err := cli.NeedVersion(ctx, c, s.since, cli.Feature{Name: s.name}); err != nil {
 			return to, err
-		}
-		if version < s.since {
-			return to, fmt.Errorf("%s needs version %d of the cluster, which is at %d: run a newer todod on every node first, without --hold-version", s.name, s.since, version)
 		}
 	}
 	return c.SetSettings(ctx, to)
