@@ -103,8 +103,13 @@ func (t *Transport) receive() {
 				if running && !t.cfg.Unguarded {
 					rpc.Command = t.fitEntries(req)
 				}
-			case *raft.RequestVoteRequest, *raft.RequestPreVoteRequest:
-				rpc.Command = t.fitVote(rpc.Command)
+			case *raft.RequestVoteRequest:
+				if t.refuseRepeat(rpc, req) {
+					continue
+				}
+				rpc.Command = t.fitVote(req)
+			case *raft.RequestPreVoteRequest:
+				rpc.Command = t.fitVote(req)
 			}
 			if !t.pass(rpc) {
 				return

@@ -33,6 +33,7 @@ var (
 type hardState struct {
 	mu     sync.Mutex
 	values map[string][]byte
+	held   []byte // the term of a vote whose candidate is not stored yet
 }
 
 // TermLock holds a term, and keeps it from changing while locked.
@@ -79,37 +80,71 @@ func (l *Log) readHardState() error {
 	return nil
 }
 
-// Set stores the term or the vote durably.
+// Set stores a vote durably: first its candidate, then the term that SetUint64 held back.
+//
+// raft-boltdb has no transaction over two keys. A crash between the two writes leaves the new candidate with the term of the
+// last vote. That is harmless: the current term is already higher, so Raft refuses all requests of that term. And the new vote
+// was not sent. See raftguard/vote_half_written.go for the other order.
 func (l *Log) Set(key, value []byte) error {
-	doing := "write the term"
-	if bytes.Equal(key, voteKey) {
-		doing = "write the vote"
+	if err := l.store(key, value); err != nil || !bytes.Equal(key, voteKey) {
+		return err
 	}
-	err := l.write(doing, func() error { return guard(func() error { return l.bolt.Set(key, seal(key, value)) }) })
-	if err == nil {
-		l.hard.mu.Lock()
-		defer l.hard.mu.Unlock()
-		l.hard.values[string(key)] = bytes.Clone(value)
+	l.hard.mu.Lock()
+	term := l.hard.held
+	l.hard.held = nil
+	l.hard.mu.Unlock()
+	if term == nil {
+		return nil
 	}
-	return err
+	return l.store(voteTermKey, term)
 }
 
-// SetUint64 is Set for numbers. It waits while Term is locked.
+// store writes one value in a transaction of its own.
+func (l *Log) store(key, value []byte) error {
+	doing := "write the vote"
+	if bytes.Equal(key, termKey) {
+		doing = "write the term"
+	}
+	err := l.write(doing, func() error { return guard(func() error { return l.bolt.Set(key, seal(key, value)) }) })
+	if err != nil {
+		return err
+	}
+	l.hard.mu.Lock()
+	l.hard.values[string(key)] = bytes.Clone(value)
+	l.hard.mu.Unlock()
+	l.opt.Step("hard state: stored " + string(key))
+	return nil
+}
+
+// SetUint64 stores the current term durably, and waits while Term is locked. The term of a vote is only held in memory, until
+// Set has stored the candidate.
 func (l *Log) SetUint64(key []byte, value uint64) error {
 	b := binary.BigEndian.AppendUint64(nil, value)
+	if bytes.Equal(key, voteTermKey) {
+		l.hard.mu.Lock()
+		defer l.hard.mu.Unlock()
+		l.hard.held = b
+		return nil
+	}
 	if !bytes.Equal(key, termKey) {
-		return l.Set(key, b)
+		return l.store(key, b)
 	}
 	if l.Term.Load() == value {
 		return nil // also for a heartbeat, whose handler holds the lock
 	}
 	l.Term.Lock()
 	defer l.Term.Unlock()
-	if err := l.Set(key, b); err != nil {
+	if err := l.store(key, b); err != nil {
 		return err
 	}
 	l.Term.now.Store(value)
 	return nil
+}
+
+// VotedIn reports whether the stored vote has this term.
+func (l *Log) VotedIn(term uint64) bool {
+	voted, err := l.GetUint64(voteTermKey)
+	return err == nil && voted == term
 }
 
 // SetTerm stores the term of a log that Raft has not used yet.

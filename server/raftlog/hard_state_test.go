@@ -3,9 +3,11 @@ package raftlog
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"testing"
 
 	"todod/fsm"
@@ -23,6 +25,45 @@ func hasTestVote(l *Log) bool {
 	voted, err2 := l.GetUint64(voteTermKey)
 	candidate, err3 := l.Get(voteKey)
 	return errors.Join(err1, err2, err3) == nil && term == testTerm && voted == testTerm && string(candidate) == testCandidate
+}
+
+// A crash after any write of a vote leaves no term with the candidate of an earlier vote, and erases no vote.
+func TestVoteAtEveryCrashPoint(t *testing.T) {
+	dir, path := newLog(t, 3)
+	var images [][]byte
+	l, err := Open(dir, Options{NoSync: true, Step: func(string) {
+		image, err := os.ReadFile(path)
+		if err != nil {
+			t.Error(err)
+		}
+		images = append(images, image)
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	vote := func(term uint64, candidate string) error { // in the order of Raft's calls
+		return errors.Join(l.SetUint64(termKey, term), l.SetUint64(voteTermKey, term), l.Set(voteKey, []byte(candidate)))
+	}
+	if err := errors.Join(vote(2, "n2"), vote(5, "n1"), l.Close()); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, image := range images {
+		if err := os.WriteFile(path, image, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		l := openLog(t, dir)
+		voted, _ := l.GetUint64(voteTermKey) // 0 and "" if there is none
+		candidate, _ := l.Get(voteKey)
+		got = append(got, fmt.Sprintf("term %d, vote %d %s", l.Term.Load(), voted, candidate))
+		if err := l.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want := []string{"term 2, vote 0 ", "term 2, vote 0 n2", "term 2, vote 2 n2", "term 5, vote 2 n2", "term 5, vote 2 n1", "term 5, vote 5 n1"}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 // A flipped bit in the term or the vote, or in bolt's data around them, is found when the log is opened. No node returns

@@ -1,0 +1,57 @@
+package raftguard
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"todod/server/raftlog"
+)
+
+// A request in the term of the stored vote reaches Raft only if the candidate's log is up to date.
+func TestRepeatedVoteRequest(t *testing.T) {
+	const voted = 9
+	for _, c := range []struct {
+		name      string
+		logged    uint64 // the log's only entry, of term 3; 0 for none
+		replica   fakeReplica
+		term      uint64
+		candidate fakeReplica // its last entry
+		refused   bool
+	}{
+		{"the same log", 7, fakeReplica{6, 3}, voted, fakeReplica{7, 3}, false},
+		{"a shorter log", 7, fakeReplica{6, 3}, voted, fakeReplica{6, 3}, true},
+		{"a shorter log of a newer term", 7, fakeReplica{2, 3}, voted, fakeReplica{5, 4}, false},
+		{"a longer log of an older term", 7, fakeReplica{6, 3}, voted, fakeReplica{20, 2}, true},
+		{"behind a snapshot", 0, fakeReplica{6, 3}, voted, fakeReplica{5, 3}, true},
+		{"level with a snapshot", 0, fakeReplica{6, 3}, voted, fakeReplica{6, 3}, false},
+		{"behind a snapshot that replaces the log", 7, fakeReplica{12, 4}, voted, fakeReplica{11, 4}, true},
+		{"a new term, which Raft must see", 7, fakeReplica{6, 3}, voted + 1, fakeReplica{1, 1}, false},
+	} {
+		log, err := raftlog.Open(t.TempDir(), raftlog.Options{NoSync: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = errors.Join(log.Claim("F", "G", true), log.SetTerm(voted), log.SetUint64([]byte("LastVoteTerm"), voted), log.Set([]byte("LastVoteCand"), []byte("n2")))
+		if c.logged != 0 {
+			err = errors.Join(err, log.StoreLog(&raft.Log{Index: c.logged, Term: 3}))
+		}
+		answer := make(chan raft.RPCResponse, 1)
+		trans := &Transport{cfg: Config{Log: log, Replica: c.replica}}
+		req := &raft.RequestVoteRequest{Term: c.term, LastLogIndex: c.candidate.index, LastLogTerm: c.candidate.term}
+		if refused := trans.refuseRepeat(raft.RPC{Command: req, RespChan: answer}, req); refused != c.refused || refused != (len(answer) == 1) {
+			t.Errorf("%s: refused %v, with %d answers", c.name, refused, len(answer))
+		} else if refused {
+			if resp := (<-answer).Response.(*raft.RequestVoteResponse); resp.Granted || resp.Term != voted {
+				t.Errorf("%s: %+v", c.name, resp)
+			}
+		}
+		if !log.VotedIn(voted) {
+			t.Errorf("%s: the vote is gone", c.name)
+		}
+		if err := errors.Join(err, log.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

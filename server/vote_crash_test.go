@@ -1,0 +1,97 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/server/datadir"
+	"todod/server/raftlog"
+)
+
+// n3 crashes while it stores a vote, and its vote before that was for n2. n2 lacks three acknowledged writes, and asks n3 in the
+// term of the unfinished vote. It must not win.
+func TestHalfWrittenVote(t *testing.T) {
+	const olderRelease = "an older release stored only the term"
+	for _, at := range []string{olderRelease, "hard state: stored CurrentTerm", "hard state: stored LastVoteCand", "hard state: stored LastVoteTerm"} {
+		t.Run(at, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, armed, images := newSim(t), new(atomic.Bool), make(chan []byte, 1)
+				dir := filepath.Join(s.dir, "n3", "n3")
+				path := filepath.Join(dir, datadir.HardStateFile)
+				s.set = func(c *Config) {
+					id := c.ID
+					c.step = func(_ context.Context, step string) {
+						if id == "n3" && step == at && armed.CompareAndSwap(true, false) {
+							images <- first(os.ReadFile(path)) // an empty file fails the next start
+						}
+					}
+				}
+				s.leaveOldCandidateBehind()
+				next := s.groupOf("n3").raft.CurrentTerm() + 1
+				var err error
+				if at == olderRelease {
+					s.crash("n3")
+					err = storeOnlyVoteTerm(dir, next)
+				} else {
+					armed.Store(true)
+					s.groupOf("n3").startElection("a test")
+					image := <-images
+					s.crash("n3")
+					err = os.WriteFile(path, image, 0o600)
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				s.mustStart("n3", nil)
+				s.mustStart("n2", nil)
+				s.groupOf("n2").startElection("a test")
+				synctest.Wait()
+				if term := s.groupOf("n2").raft.CurrentTerm(); term != next {
+					t.Fatalf("n2 asks in term %d, not in %d", term, next)
+				}
+				s.awaitWrite("n3")
+				s.check()
+			})
+		})
+	}
+}
+
+// leaveOldCandidateBehind starts three nodes. In the end n3's last vote is for n2, n2 is down and lacks three acknowledged
+// writes, and the leader n1 has crashed.
+func (s *sim) leaveOldCandidateBehind() {
+	s.startCluster(3)
+	time.Sleep(2 * pingEvery) // until all nodes have pinged each other
+	s.settle()
+	s.crash("n1") // of equal logs the lower ID stands, and needs the vote of n3
+	s.awaitWrite("n2")
+	s.mustStart("n1", nil)
+	s.settle()
+	s.crash("n3")
+	s.groupOf("n1").startElection("a test")
+	s.await("n1 to lead", func() bool { return s.leader() == s.node("n1") })
+	s.mustStart("n3", nil)
+	s.mustAdd("n1", 1)
+	s.settle()
+	s.crash("n2")
+	s.mustAdd("n1", 3)
+	s.crash("n1")
+}
+
+// storeOnlyVoteTerm leaves the files of a stopped node as release 0.2.0 does when it crashes in the middle of a vote.
+func storeOnlyVoteTerm(dir string, term uint64) error {
+	l, err := raftlog.Open(dir, raftlog.Options{NoSync: true})
+	if err != nil {
+		return err
+	}
+	candidate, err := l.Get([]byte("LastVoteCand"))
+	if err == nil && string(candidate) != "n2" {
+		err = errors.New("the last vote is not for n2")
+	}
+	return errors.Join(err, l.SetTerm(term), l.SetUint64([]byte("LastVoteTerm"), term), l.Set([]byte("LastVoteCand"), candidate), l.Close())
+}
