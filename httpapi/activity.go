@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/httpapi/openapi"
 	"todod/server"
@@ -41,7 +42,7 @@ var getActivity = paged(
 		case at.stale(r.Epoch(), l.Num):
 			return page, errStale
 		case !ok:
-			return page, noList(r.View, req.list)
+			return page, problem.NoList(r.View, req.list)
 		}
 		from := fsm.ActivityPlace{ID: at.id}
 		if _, err := fmt.Sscanf(at.text, activityPlace, &from.Rev, &from.Num); err != nil && at.epoch != 0 {

@@ -122,14 +122,3 @@ func batchResult(res *fsm.Result) api.BatchResult {
 	}
 	return out
 }
-
-// inHalves applies a part of an import in two halves, after it was refused as too large for one command.
-func inHalves[T any](part []T, refusal *fsm.Result, apply func([]T) error) error {
-	if len(part) < 2 {
-		return refused(refusal, false)
-	}
-	if err := apply(part[:len(part)/2]); err != nil {
-		return err
-	}
-	return apply(part[len(part)/2:])
-}

@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -117,9 +118,9 @@ func (b *bulk) check() (err error) {
 func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command) error {
 	switch may := r.May(b.list); { // also if the filter finds nothing
 	case may == todo.NoRight:
-		return noList(r.View, b.list)
+		return problem.NoList(r.View, b.list)
 	case may < todo.Write && b.kind != todo.Copy:
-		return fail(api.CodeForbidden, "%s", refusals[fsm.Forbidden].detail)
+		return problem.Refusal(fsm.Forbidden)
 	}
 	chosen, err := b.entries(ctx, r)
 	if err != nil {
@@ -127,7 +128,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 	}
 	// Each operation carries the new values, so Apply would refuse the command. It would also be too large for the log.
 	if f := wire.ChangeOf(&b.EntryPatch); len(chosen)*(&todo.Entry{Title: f.Title, More: f.More}).Size() > todo.MaxBatchBytes {
-		return refusal(todo.TooLarge)
+		return problem.Refusal(todo.TooLarge)
 	}
 	cmd.Ops = make([]todo.Op, 0, len(chosen))
 	for i := range chosen {
@@ -181,10 +182,10 @@ func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, er
 		return len(chosen) <= todo.MaxBatch && slot.spend(rowsOf(e)) == nil
 	})
 	if ctx.Err() != nil {
-		return nil, fail(api.CodeOverloaded, "there was not enough time to search the whole list: narrow the filter, or allow more time")
+		return nil, problem.New(api.CodeOverloaded, "there was not enough time to search the whole list: narrow the filter, or allow more time")
 	}
 	if len(chosen) > todo.MaxBatch {
-		return nil, refusal(todo.TooMany)
+		return nil, problem.Refusal(todo.TooMany)
 	}
 	if b.kind == todo.Patch {
 		return chosen, nil

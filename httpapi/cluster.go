@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 	"todod/server/datadir"
 	"todod/server/jointoken"
@@ -107,7 +108,7 @@ func postJoin(req *request, in *api.JoinAddr) (nothing, error) {
 	if n, ok := req.s.node.(nonVoterNode); ok {
 		return nothing{}, n.JoinAsNonVoter(ctx, in.Addr+in.Token)
 	}
-	return nothing{}, fail(api.CodeConflict, "this node cannot join as a non-voter")
+	return nothing{}, problem.New(api.CodeConflict, "this node cannot join as a non-voter")
 }
 
 // nonVoterNode is an optional part of Node, which cannot get more methods without breaking its implementations.
@@ -119,7 +120,7 @@ var _ nonVoterNode = (*server.Node)(nil)
 
 func postSetup(req *request, in *api.Setup) (out api.Addresses, err error) {
 	if !fromAdminSocket(req.r) || req.s.cfg.Setup == nil {
-		return out, fail(api.CodeForbidden, "this works only on the node's own machine: run 'todod setup' there, as root")
+		return out, problem.New(api.CodeForbidden, "this works only on the node's own machine: run 'todod setup' there, as root")
 	}
 	for _, p := range in.Proxies {
 		if _, err := ParseProxy(p); err != nil {

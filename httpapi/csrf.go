@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server/dial"
 )
 
@@ -73,7 +74,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 		}
 	}
 	if g.origin.Check(r) != nil && !pages.allows(r.Header.Get("Origin")) {
-		return fail(api.CodeForbidden, "a web page of another site must not change anything here")
+		return problem.New(api.CodeForbidden, "a web page of another site must not change anything here")
 	}
 	return nil
 }
@@ -89,9 +90,9 @@ func (g *guard) checkHost(r *http.Request) error {
 	case g.hosts[host], r.URL.Path == "/livez", r.URL.Path == "/readyz": // probes send any Host
 		return nil
 	case isProxied(r.Header):
-		return fail(api.CodeMisdirected, "a proxy sent this request with the Host %q: let it pass on the Host of its client, and name that with 'todod serve --allow-host'", r.Host)
+		return problem.New(api.CodeMisdirected, "a proxy sent this request with the Host %q: let it pass on the Host of its client, and name that with 'todod serve --allow-host'", r.Host)
 	case host != "" && !isLocal(host):
-		return fail(api.CodeMisdirected, "the Host header names neither this machine nor this node: if %q is a name of this node, start it with --allow-host", r.Host)
+		return problem.New(api.CodeMisdirected, "the Host header names neither this machine nor this node: if %q is a name of this node, start it with --allow-host", r.Host)
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 // cursor marks where the next page begins. It is bound to the epoch, the query and the list's internal number, so it survives a
@@ -39,11 +40,11 @@ func (c cursor) String() string {
 }
 
 var errCursor = &todo.Invalid{Field: "cursor", Reason: "must be one that this query returned as next"}
-var errCursorVersion = fail(api.CodeGone, "the cursor is of another version of todod: start again without one")
+var errCursorVersion = problem.New(api.CodeGone, "the cursor is of another version of todod: start again without one")
 
 var (
-	errEpoch = fail(api.CodeGone, "the cursor is from before a restore: start again at the first page")
-	errStale = fail(api.CodeGone, "the cursor is from before a restore or of another list: start again at the first page")
+	errEpoch = problem.New(api.CodeGone, "the cursor is from before a restore: start again at the first page")
+	errStale = problem.New(api.CodeGone, "the cursor is from before a restore or of another list: start again at the first page")
 )
 
 // stale reports whether the cursor belongs to another epoch or list. Epoch 0 means the first page.

@@ -17,6 +17,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -69,7 +70,7 @@ func davFail(status int, space, local string) error {
 	return &davFailure{status: status, condition: xml.Name{Space: space, Local: local}}
 }
 
-var errDAVPath = fail(api.CodeNotFound, "there is nothing under this path: the lists are under "+davHome)
+var errDAVPath = problem.New(api.CodeNotFound, "there is nothing under this path: the lists are under "+davHome)
 
 // serveDAV adapts a CalDAV handler to a route handler.
 func serveDAV(do func(*dav) error) handler {
@@ -177,7 +178,7 @@ func (d *dav) checkHome(r *server.Reading) error {
 	}
 	if name, err := todo.PersonName(d.person); err == nil && name != who.Name {
 		if _, other := r.PersonNamed(name); other {
-			return fail(api.CodeForbidden, "these are the lists of somebody else: yours are under %s", d.me)
+			return problem.New(api.CodeForbidden, "these are the lists of somebody else: yours are under %s", d.me)
 		}
 	}
 	return nil
@@ -187,7 +188,7 @@ func (d *dav) checkHome(r *server.Reading) error {
 func (d *dav) pathList(r *server.Reading) (todo.List, error) {
 	l, ok := r.Address(d.address)
 	if !ok {
-		return l, fail(api.CodeNotFound, "there is no list at this address")
+		return l, problem.New(api.CodeNotFound, "there is no list at this address")
 	}
 	return l, nil
 }
@@ -201,7 +202,7 @@ func (d *dav) xml() (*caldav.Element, error) {
 	}
 	root, err := caldav.Parse(buf.Bytes())
 	if err != nil {
-		return nil, fail(api.CodeInvalid, "%s", err)
+		return nil, problem.New(api.CodeInvalid, "%s", err)
 	}
 	return root, nil
 }
@@ -257,7 +258,7 @@ func davObject(r *server.Reading, l *todo.List, e *todo.Entry) []byte {
 // getDAV sends a to-do.
 func getDAV(d *dav) error {
 	if d.file == "" {
-		return fail(api.CodeMethod, "this is an address for CalDAV programs: enter it there as the server")
+		return problem.New(api.CodeMethod, "this is an address for CalDAV programs: enter it there as the server")
 	}
 	if err := d.open(); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/caldav"
+	"todod/httpapi/internal/problem"
 )
 
 // propfind returns the properties of a resource and, with Depth: 1, of its children.
@@ -89,7 +90,7 @@ func (d *dav) entries(l *todo.List, visit func(*davResource) error) (err error) 
 	d.view.Scan(l.Name, &fsm.Query{}, func(e *todo.Entry) bool {
 		err = visit(&davResource{href: base + fileSegment(l.File(e)), list: l, entry: e})
 		if err == nil && d.r.Context().Err() != nil { // the client has left
-			err = errTooMuch
+			err = problem.ErrTooMuch
 		}
 		return err == nil
 	})

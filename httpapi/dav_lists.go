@@ -14,6 +14,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -24,7 +25,7 @@ const maxKeptProps = 16
 // RFC 5689.
 func makeList(d *dav) error {
 	if d.address == "" || d.file != "" {
-		return fail(api.CodeForbidden, "a list can be created directly below the home only")
+		return problem.New(api.CodeForbidden, "a list can be created directly below the home only")
 	}
 	body, err := d.xml()
 	if err != nil {
@@ -57,7 +58,7 @@ func makeList(d *dav) error {
 	return d.sendStatus(http.StatusCreated)
 }
 
-var errListExists = &failure{code: api.CodeMethod, detail: "there is a list at this address already", allow: davMethods}
+var errListExists = &problem.Error{Code: api.CodeMethod, Detail: "there is a list at this address already", Allow: davMethods}
 
 // freeName picks a name for a new list. It uses the display name if no list has ever had it. Otherwise it uses the address, and
 // appends a number if that name is taken.
@@ -86,7 +87,7 @@ func patchListProps(d *dav) error {
 		return err
 	}
 	if !body.Is(caldav.DAV, "propertyupdate") {
-		return fail(api.CodeInvalid, "the body must be a propertyupdate")
+		return problem.New(api.CodeInvalid, "the body must be a propertyupdate")
 	}
 	var names []xml.Name
 	refused := map[xml.Name]bool{}

@@ -12,6 +12,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -20,7 +21,7 @@ import (
 // if the to-do has changed since, so only one of two concurrent clients wins.
 func putDAV(d *dav) error {
 	if d.file == "" {
-		return fail(api.CodeMethod, "a to-do needs an address below that of its list")
+		return problem.New(api.CodeMethod, "a to-do needs an address below that of its list")
 	}
 	body, err := d.calendar()
 	if err != nil {
@@ -34,7 +35,7 @@ func putDAV(d *dav) error {
 	case err == format.ErrTooLarge:
 		put.refusal = errObjectSize
 	case err == format.ErrNoCalendar:
-		put.refusal = fail(api.CodeInvalid, "%s", err)
+		put.refusal = problem.New(api.CodeInvalid, "%s", err)
 	case err == format.ErrNoTodo:
 		put.refusal = davFail(http.StatusForbidden, caldav.Cal, "supported-calendar-component")
 	case err != nil:
@@ -65,7 +66,7 @@ func (d *dav) calendar() ([]byte, error) {
 	}
 	if given := d.r.Header.Get("Content-Type"); given != "" {
 		if kind, _, err := mime.ParseMediaType(given); err != nil || kind != "text/calendar" {
-			return nil, fail(api.CodeMediaType, "the body must be iCalendar: send it with Content-Type: text/calendar")
+			return nil, problem.New(api.CodeMediaType, "the body must be iCalendar: send it with Content-Type: text/calendar")
 		}
 	}
 	if d.r.ContentLength > maxBody {
@@ -91,7 +92,7 @@ type davPut struct {
 func (p *davPut) work(r *server.Reading) (cmd todo.Command, err error) {
 	l, ok := r.Address(p.address)
 	if !ok {
-		return cmd, fail(api.CodeConflict, "there is no list at this address: create it first")
+		return cmd, problem.New(api.CodeConflict, "there is no list at this address: create it first")
 	}
 	old, there := r.File(l.Name, p.file)
 	if p.made = !there; !there {

@@ -12,10 +12,11 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/caldav"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
-var errNoFile = fail(api.CodeNotFound, "there is no to-do with this file name")
+var errNoFile = problem.New(api.CodeNotFound, "there is no to-do with this file name")
 
 // proposeDAV builds a command from a linearizable view and proposes it. It retries after a concurrent change.
 func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.Result, error) {
@@ -53,7 +54,7 @@ func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.
 		return res, davFail(http.StatusInsufficientStorage, caldav.DAV, "quota-not-exceeded")
 	}
 	if res.Code != todo.OK {
-		return res, refused(&res, false)
+		return res, problem.Refused(&res, false)
 	}
 	d.applied = true
 	return res, nil
@@ -109,12 +110,12 @@ func (d *dav) uidConflict(address string, l *todo.List, other *todo.Entry) error
 		inner: caldav.Href(d.home + caldav.Segment(address) + "/" + fileSegment(l.File(other)))}
 }
 
-var errDAVCondition = fail(api.CodePrecondition, "somebody else changed the to-do: fetch it again")
+var errDAVCondition = problem.New(api.CodePrecondition, "somebody else changed the to-do: fetch it again")
 
 // deleteDAV moves a to-do or a list to the trash. For somebody else's list, it only ends the caller's share.
 func deleteDAV(d *dav) error {
 	if d.address == "" {
-		return fail(api.CodeForbidden, "only lists and to-dos can be deleted")
+		return problem.New(api.CodeForbidden, "only lists and to-dos can be deleted")
 	}
 	_, err := d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
 		l, err := d.pathList(r)
@@ -150,7 +151,7 @@ func moveDAV(d *dav) error {
 	to, err := url.Parse(d.r.Header.Get("Destination"))
 	at := dav{}
 	if err != nil || at.path(to.EscapedPath()) != nil || at.file == "" || d.file == "" || at.address == d.address {
-		return fail(api.CodeForbidden, "a to-do can only be moved to another list")
+		return problem.New(api.CodeForbidden, "a to-do can only be moved to another list")
 	}
 	replaces := false
 	_, err = d.proposeDAV(func(r *server.Reading) (cmd todo.Command, err error) {
@@ -160,7 +161,7 @@ func moveDAV(d *dav) error {
 		}
 		target, ok := r.Address(at.address)
 		if !ok {
-			return cmd, fail(api.CodeConflict, "there is no list at the destination")
+			return cmd, problem.New(api.CodeConflict, "there is no list at the destination")
 		}
 		e, ok := r.File(l.Name, d.file)
 		if !ok {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 var membersDeprecated = time.Date(2026, 12, 25, 0, 0, 0, 0, time.UTC)
@@ -20,5 +21,5 @@ var deprecatedRoutes = []route{
 
 // postMember answers a node of format 0 that asks to join.
 func postMember(*request) error {
-	return fail(api.CodeGone, "a node without a key cannot join: install this version of todod on it, then run 'todod join' there")
+	return problem.New(api.CodeGone, "a node without a key cannot join: install this version of todod on it, then run 'todod join' there")
 }

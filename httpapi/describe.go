@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 )
 
@@ -48,7 +49,7 @@ func describeAndCheck(table []route) (*openapi.Document, []string) {
 }
 
 func (d *describer) noteMissing(format string, args ...any) {
-	d.missing = append(d.missing, fail("", format, args...).detail)
+	d.missing = append(d.missing, problem.New("", format, args...).Detail)
 }
 
 // components adds the headers and the error answers by status.

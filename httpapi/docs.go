@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/httpapi/page"
 )
@@ -75,7 +76,7 @@ func getDocs(req *request) error {
 // sendStatic sends a static response, or 304 if the client has it.
 func (req *request) sendStatic(f staticResponse, kind []string) error {
 	if f.err != nil {
-		return &failure{code: api.CodeInternal, cause: f.err}
+		return &problem.Error{Code: api.CodeInternal, Cause: f.err}
 	}
 	req.w.Header()["Etag"] = []string{`"` + f.tag + `"`}
 	if values := req.r.Header["If-None-Match"]; values != nil {

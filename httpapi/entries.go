@@ -10,6 +10,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -153,7 +154,7 @@ func getEntry(req *request) error {
 	defer r.Close()
 	e, ok := r.Entry(req.list, req.id)
 	if !ok {
-		return missing(r.View, req.list, req.id)
+		return problem.Missing(r.View, req.list, req.id)
 	}
 	if err := req.fresh(true, r.Epoch(), e.Rev); err != nil {
 		return err
@@ -214,7 +215,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 		last = fsm.Position{Date: e.Date, ID: e.ID}
 	})
 	if ctx.Err() != nil {
-		return errTooMuch
+		return problem.ErrTooMuch
 	}
 	next := ""
 	if more {

@@ -8,6 +8,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/strict"
 	"todod/server"
 )
@@ -52,7 +53,7 @@ func (req *request) enterStream() (leave func(), err error) {
 	}
 	leave, ok := req.s.streams.enter(req.person)
 	if !ok {
-		return nil, fail(api.CodeOverloaded, "this node has too many open event streams, and you have your share of them: close some, or use another node")
+		return nil, problem.New(api.CodeOverloaded, "this node has too many open event streams, and you have your share of them: close some, or use another node")
 	}
 	return leave, nil
 }
@@ -100,11 +101,11 @@ func (req *request) startOfStream() (at uint64, w fsm.Window, err error) {
 	}
 	switch {
 	case epoch != 0 && epoch != w.Epoch:
-		err = fail(api.CodeGone, "the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")
+		err = problem.New(api.CodeGone, "the id is from before a restore: read the lists again, then follow from the Todod-Index of that answer")
 	case at > w.Rev:
 		err = &todo.Invalid{Field: field, Reason: "must not be above " + strconv.FormatUint(w.Rev, 10) + ", the newest rev of the cluster"}
 	case !w.Has(at):
-		err = fail(api.CodeGone, "the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
+		err = problem.New(api.CodeGone, "the changes after rev %d are no longer kept: read the lists again, then follow from the Todod-Index of that answer", at)
 	}
 	return at, w, err
 }

@@ -7,6 +7,7 @@ import (
 	"todod/fsm"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/feed"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -31,7 +32,7 @@ type follower struct {
 }
 
 func streamGone(why string, rev uint64) error {
-	return fail(api.CodeGone, why+": read the lists again, then follow from the Todod-Index of that answer", rev)
+	return problem.New(api.CodeGone, why+": read the lists again, then follow from the Todod-Index of that answer", rev)
 }
 
 // begin prepares the stream. It fails with 410 if the client would miss a change.
@@ -181,7 +182,7 @@ func (f *follower) catchUp() bool {
 	if err == nil {
 		return f.sendRead()
 	}
-	if asFailure(err).code == api.CodeGone && f.private {
+	if problem.From(err).Code == api.CodeGone && f.private {
 		f.sendID("") // the client reconnects from here, and gets the 410
 	}
 	return false

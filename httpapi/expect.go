@@ -7,6 +7,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -26,7 +27,7 @@ func (req *request) checkPerson() error {
 	}
 	defer r.Close()
 	if who, _ := r.Who(); len(want) != 1 || who.ID != want[0] {
-		return fail(api.CodeSignedOut, "this request was meant for another person: sign in as that person")
+		return problem.New(api.CodeSignedOut, "this request was meant for another person: sign in as that person")
 	}
 	return nil
 }

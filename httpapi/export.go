@@ -14,6 +14,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -52,7 +53,7 @@ func getExport(req *request) error {
 	x := &export{req: req, r: r, list: &l, f: f, until: time.Now().Add(exportTimeout)}
 	defer x.close()
 	if !exists {
-		return noList(r.View, list)
+		return problem.NoList(r.View, list)
 	}
 	if err := req.fresh(exists, r.Epoch(), l.Rev); err != nil {
 		return err
@@ -79,7 +80,7 @@ func getExport(req *request) error {
 	return nil
 }
 
-var errTransfers = fail(api.CodeOverloaded, "too many imports and exports are running: try again later")
+var errTransfers = problem.New(api.CodeOverloaded, "too many imports and exports are running: try again later")
 
 // format returns the format that the request names, nil for none.
 func (q *query) format(names []string) *format.Format {

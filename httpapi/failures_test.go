@@ -11,6 +11,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 	"todod/server/nodeerr"
 )
@@ -102,18 +103,18 @@ func TestRefusalsMapToErrorCodes(t *testing.T) {
 		fsm.KeyReused: api.CodeKeyReused, fsm.KeysFull: api.CodeKeysFull, fsm.SessionClosed: api.CodeOverloaded, fsm.NumberClosed: api.CodeTimeout,
 		fsm.MemberKnown: api.CodeConflict, 200: api.CodeInternal, 30: api.CodeInternal,
 	} {
-		f := refused(&fsm.Result{Code: code}, false)
+		f := problem.Refused(&fsm.Result{Code: code}, false)
 		unknown := code == fsm.NumberClosed
-		if f.code != want || (f.outcome == nodeerr.Unknown) != unknown || f.outcome == nodeerr.Applied {
-			t.Errorf("code %d: %s, %s", code, f.code, f.outcome)
+		if f.Code != want || (f.Outcome == nodeerr.Unknown) != unknown || f.Outcome == nodeerr.Applied {
+			t.Errorf("code %d: %s, %s", code, f.Code, f.Outcome)
 		}
 		before := *f
-		if f.alignWithOutcome(); *f != before {
+		if f.AlignWithOutcome(); *f != before {
 			t.Errorf("code %d: outcome and code disagree", code)
 		}
 	}
 	for kind := nodeerr.NoLeader; kind <= nodeerr.Version; kind++ {
-		if kindCodes[kind] == "" {
+		if problem.KindCodes[kind] == "" {
 			t.Errorf("kind %d has no code", kind)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/xlsx"
 	"todod/server/nodeerr"
 )
@@ -51,7 +52,7 @@ func postImport(req *request) error {
 	return req.answer(report)
 }
 
-var errImport = fail(api.CodeTooLarge, "the file must be at most 256 MiB long: split it")
+var errImport = problem.New(api.CodeTooLarge, "the file must be at most 256 MiB long: split it")
 
 // newImporter reads the parameters of an import.
 func newImporter(req *request) (*importer, error) {
@@ -100,9 +101,9 @@ const defaultImportList = "inbox"
 func mayImport(may todo.Right) error {
 	switch {
 	case may == todo.NoRight:
-		return fail(api.CodeNotFound, "%s", refusals[todo.NoList].detail)
+		return problem.Refusal(todo.NoList)
 	case may < todo.Write:
-		return fail(api.CodeForbidden, "%s", refusals[fsm.Forbidden].detail)
+		return problem.Refusal(fsm.Forbidden)
 	}
 	return nil
 }
@@ -138,13 +139,13 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 	switch {
 	case !b.until.IsZero() && time.Now().After(b.until):
-		return n, fail(api.CodeInvalid, "the file must arrive within %d minutes: send a smaller one", int(largeUpload.Minutes()))
+		return n, problem.New(api.CodeInvalid, "the file must arrive within %d minutes: send a smaller one", int(largeUpload.Minutes()))
 	case err == nil || err == io.EOF:
 		return n, err
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return n, fail(api.CodeInvalid, "the file must not stall for more than %d seconds", int(streamTimeout.Seconds()))
+		return n, problem.New(api.CodeInvalid, "the file must not stall for more than %d seconds", int(streamTimeout.Seconds()))
 	}
-	return n, fail(api.CodeInvalid, "the file is incomplete: send it again")
+	return n, problem.New(api.CodeInvalid, "the file is incomplete: send it again")
 }
 
 // run imports the file part by part. If it cannot be read to its end, everything before the fault is imported.
@@ -154,10 +155,10 @@ func (im *importer) run(from io.Reader) error {
 	case nil:
 	case *format.PlainText:
 		im.report.needs = "format"
-		return fail(api.CodeInvalid, "%s", err)
+		return problem.New(api.CodeInvalid, "%s", err)
 	case *format.Fault:
 		im.report.needs = fault.Needs
-		return fail(api.CodeInvalid, "%s", err)
+		return problem.New(api.CodeInvalid, "%s", err)
 	default:
 		return err
 	}
@@ -169,7 +170,7 @@ func (im *importer) run(from io.Reader) error {
 		fault, isFault := err.(*format.Fault)
 		switch {
 		case isFault && fault.End:
-			broken, im.report.needs = fail(api.CodeInvalid, "%s", err), fault.Needs
+			broken, im.report.needs = problem.New(api.CodeInvalid, "%s", err), fault.Needs
 			continue
 		case isFault && fault.Extra:
 			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
@@ -227,21 +228,21 @@ func (im *importer) admit(e *format.Entry) (it *item, err error) {
 
 // interrupted returns the error for an interrupted import, with the report so far.
 func (im *importer) interrupted(err error) error {
-	f := *asFailure(err)
+	f := *problem.From(err)
 	for _, o := range im.late {
 		o.line.Remarks = append(o.line.Remarks, "its parent was not set: the import broke off first")
 		im.report.add(o.line)
 	}
 	report := im.fullReport()
 	if report.Rev > 0 {
-		f.detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
-		if f.outcome != nodeerr.Unknown {
+		f.Detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
+		if f.Outcome != nodeerr.Unknown {
 			im.req.applied = true
 		}
 	}
-	if !im.dry && f.outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
+	if !im.dry && f.Outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
 		im.req.applied = true
 	}
-	f.report = &report
+	f.Report = &report
 	return &f
 }

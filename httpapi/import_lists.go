@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -138,7 +139,7 @@ func (im *importer) prepareList(l *fileList) error {
 		return []todo.Op{op}
 	})
 	if err == nil && res.Code != todo.OK && res.Code != todo.NameTaken {
-		return refused(&res, false)
+		return problem.Refused(&res, false)
 	}
 	l.Created = missing && err == nil && res.Code == todo.OK
 	im.saw = max(im.saw, res.Rev)

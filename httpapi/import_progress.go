@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -20,7 +21,7 @@ type importKey struct{ principal, key string }
 // largeUpload limits how long the upload of a large file may keep others waiting. 64 MiB take nine minutes at 1 Mbit/s.
 const largeUpload = 10 * time.Minute
 
-var errLargeImport = fail(api.CodeOverloaded, "another large archive or JSON file is being imported: try again in a minute")
+var errLargeImport = problem.New(api.CodeOverloaded, "another large archive or JSON file is being imported: try again in a minute")
 
 // begin makes the progress of an import visible, and lets it reserve memory until end is called.
 func (ri *runningImports) begin(im *importer, file *body) (end func()) {

@@ -7,6 +7,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -63,7 +64,7 @@ func (im *importer) listSections() error {
 		case err != nil:
 			return err
 		case res.Code != todo.OK && res.Code != todo.NoList: // a list that was deleted meanwhile needs no sections
-			return refused(&res, false)
+			return problem.Refused(&res, false)
 		}
 		im.report.recordRev(&res)
 	}

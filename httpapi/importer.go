@@ -18,6 +18,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/format"
 	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -163,14 +164,14 @@ func (im *importer) importPart(part []*item) error {
 			im.recordOutcome(p, &res)
 			return nil
 		case todo.TooMany, todo.TooLarge:
-			return inHalves(part, &res, im.importPart)
+			return problem.InHalves(part, &res, im.importPart)
 		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Inconsistent:
 			at := p.item[res.At]
-			im.refuse(part[at].line, refusals[res.Code].detail)
+			im.refuse(part[at].line, problem.Refusal(res.Code).Detail)
 			im.known[part[at].hash] = im.known[part[at].hash].refused()
 			part = append(part[:at:at], part[at+1:]...)
 		default:
-			return refused(&res, false)
+			return problem.Refused(&res, false)
 		}
 	}
 	return nil
@@ -403,13 +404,13 @@ func (im *importer) adoptPart(part []orphan) error {
 			}
 			return nil
 		case todo.TooMany, todo.TooLarge:
-			return inHalves(part, &res, im.adoptPart)
+			return problem.InHalves(part, &res, im.adoptPart)
 		case todo.Outdated, todo.NoEntry, todo.NoParent, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Moved:
 			o := &part[at[res.At]]
 			o.it.above, o.it.of = 0, 0
-			o.line.Remarks = append(o.line.Remarks, "it was left without its parent: "+refusals[res.Code].detail)
+			o.line.Remarks = append(o.line.Remarks, "it was left without its parent: "+problem.Refusal(res.Code).Detail)
 		default:
-			return refused(&res, false)
+			return problem.Refused(&res, false)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 )
@@ -95,7 +96,7 @@ func (req *request) isJSON() error {
 	isPatch := req.r.Method == http.MethodPatch && kind == "application/merge-patch+json"
 	charset := params["charset"]
 	if err != nil || kind != "application/json" && !isPatch || charset != "" && !strings.EqualFold(charset, "utf-8") {
-		return fail(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
+		return problem.New(api.CodeMediaType, "the body must be JSON: send it with Content-Type: application/json")
 	}
 	return nil
 }
@@ -103,7 +104,7 @@ func (req *request) isJSON() error {
 // isPlain refuses a compressed body.
 func (req *request) isPlain() error {
 	if enc := req.r.Header.Get("Content-Encoding"); enc != "" && enc != "identity" {
-		return fail(api.CodeMediaType, "the body must not be compressed: send it without Content-Encoding")
+		return problem.New(api.CodeMediaType, "the body must not be compressed: send it without Content-Encoding")
 	}
 	return nil
 }
@@ -116,16 +117,16 @@ func (req *request) body(buf *bytes.Buffer) error {
 	_, err := buf.ReadFrom(io.LimitReader(req.r.Body, maxBody+1))
 	switch {
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fail(api.CodeInvalid, "body must arrive within %d seconds", int(req.s.cfg.BodyTimeout.Seconds()))
+		return problem.New(api.CodeInvalid, "body must arrive within %d seconds", int(req.s.cfg.BodyTimeout.Seconds()))
 	case err != nil:
-		return fail(api.CodeInvalid, "body is incomplete: send it again")
+		return problem.New(api.CodeInvalid, "body is incomplete: send it again")
 	case buf.Len() > maxBody:
 		return errTooLarge
 	}
 	return nil
 }
 
-var errTooLarge = fail(api.CodeTooLarge, "the body must be at most 1 MiB long")
+var errTooLarge = problem.New(api.CodeTooLarge, "the body must be at most 1 MiB long")
 
 // answer sends v as JSON with 200, or 204 for nothing.
 func (req *request) answer(v any) error {

@@ -11,6 +11,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -102,7 +103,7 @@ func wireList(v *fsm.View, l *todo.List) api.List {
 var getList = view(func(req *request, r *server.Reading) (api.List, error) {
 	l, ok := r.List(req.list)
 	if !ok {
-		return api.List{}, noList(r.View, req.list)
+		return api.List{}, problem.NoList(r.View, req.list)
 	}
 	return req.wireList(r.View, &l), req.fresh(true, r.Epoch(), l.Rev)
 })

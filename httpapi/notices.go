@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/server"
 )
@@ -56,7 +57,7 @@ var listNotices = []fsm.NoticeKind{fsm.NoticeAssigned, fsm.NoticeAdded, fsm.Noti
 var getNotify = view(func(req *request, r *server.Reading) (api.Notify, error) {
 	out := api.Notify{On: []string{}}
 	if _, ok := r.List(req.list); !ok {
-		return out, noList(r.View, req.list)
+		return out, problem.NoList(r.View, req.list)
 	}
 	on := r.Notify(req.list)
 	for _, kind := range listNotices {
@@ -91,15 +92,13 @@ func chooseNotices(on bool) handler {
 	})
 }
 
-var errSnoozeTime = &todo.Invalid{Field: "until", Reason: fmt.Sprintf("must be in the future, and at most %d days from now", fsm.SnoozeDays)}
-
 func putSnooze(req *request, in *api.Snooze) (none nothing, err error) {
 	if in.Until.UnixMilli() <= 0 {
-		return none, errSnoozeTime
+		return none, problem.ErrSnoozeTime
 	}
 	res, err := req.changeAccounts(fsm.Snooze{List: req.list, ID: req.id, Until: in.Until.UnixMilli()}, req.principal)
 	if res.Code == fsm.SnoozeTime {
-		err = errSnoozeTime
+		err = problem.ErrSnoozeTime
 	}
 	return none, err
 }

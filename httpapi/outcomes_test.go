@@ -8,6 +8,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server/nodeerr"
 )
 
@@ -164,7 +165,7 @@ func (o *outcomes) applyRefusals() {
 // or may not have been applied.
 func (o *outcomes) nodeFailures() {
 	id := 0
-	for kind := nodeerr.NoLeader; int(kind) < len(kindCodes); kind++ {
+	for kind := nodeerr.NoLeader; int(kind) < len(problem.KindCodes); kind++ {
 		for _, outcome := range []nodeerr.Outcome{nodeerr.NotApplied, nodeerr.Applied, nodeerr.Unknown} {
 			for _, late := range []bool{false, true} {
 				if late && outcome == nodeerr.NotApplied || !late && outcome == nodeerr.Applied {
@@ -197,7 +198,7 @@ func (o *outcomes) nodeFailures() {
 
 // wantCode returns the code of a failed write. 429 and 503 mean not applied, and 504 means unknown.
 func wantCode(kind nodeerr.Kind, outcome nodeerr.Outcome) api.Code {
-	code := kindCodes[kind]
+	code := problem.KindCodes[kind]
 	status := api.Statuses[code]
 	switch {
 	case outcome == nodeerr.Unknown && (status == 429 || status == 503):

@@ -12,6 +12,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 // largeCount to-dos of about 110 KB fill a page and a half.
@@ -119,7 +120,7 @@ func TestScansEndWithTheClient(t *testing.T) {
 	leave()
 	for _, path := range []string{"/v1/entries?q=none", "/v1/entries?sort=title", "/v1/search?q=none", "/v1/lists/a/entries?done=true"} {
 		rec := httptest.NewRecorder()
-		if w.srv.ServeHTTP(rec, httptest.NewRequestWithContext(gone, "GET", path, nil)); !strings.Contains(rec.Body.String(), errTooMuch.detail) {
+		if w.srv.ServeHTTP(rec, httptest.NewRequestWithContext(gone, "GET", path, nil)); !strings.Contains(rec.Body.String(), problem.ErrTooMuch.Detail) {
 			t.Errorf("%s: %d %.100s", path, rec.Code, rec.Body)
 		}
 	}

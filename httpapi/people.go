@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/dial"
@@ -52,7 +53,7 @@ func postPerson(req *request, in *api.NewPerson) (out api.Link, err error) {
 		return req.sendLink(p, inviteFor)
 	case errNoAccounts: // the creator of the first account uses the link at once
 		if a := req.s.guard.arrival(req.r); !fromAdminSocket(req.r) && (!a.loopback || a.forwarded) {
-			return out, fail(api.CodeForbidden, "the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
+			return out, problem.New(api.CodeForbidden, "the first account gets all lists: make it on a machine of the cluster, with 'todod user add'")
 		}
 		return req.sendLink(p, resetFor)
 	default:
@@ -126,7 +127,7 @@ func (req *request) personInPath() (p fsm.Person, err error) {
 		return p, err
 	}
 	if p, err = req.personNamed(name); err == nil && p.ID == "" {
-		err = fail(api.CodeNotFound, "%s", refusals[fsm.NoPerson].detail)
+		err = problem.Refusal(fsm.NoPerson)
 	}
 	return p, err
 }
@@ -158,7 +159,7 @@ var rightNames = map[todo.Right]string{todo.Read: "read", todo.Write: "write", t
 
 var getShares = view(func(req *request, r *server.Reading) (api.Shares, error) {
 	if _, ok := r.List(req.list); !ok {
-		return api.Shares{}, noList(r.View, req.list)
+		return api.Shares{}, problem.NoList(r.View, req.list)
 	}
 	out := api.Shares{Shares: []api.Share{}}
 	for _, s := range r.Shares(req.list) {

@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -54,13 +55,13 @@ func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
 	probe := r.URL.Path == "/livez" || r.URL.Path == "/readyz"
 	switch {
 	case !a.loopback && !a.secure && !a.proxy && !insecure:
-		return fail(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
+		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
 	case probe:
 		return nil
 	case !a.loopback && !accounts && !insecure:
-		return fail(api.CodeForbidden, "this node has no accounts yet: run 'todod setup' or 'todod join' on its machine")
+		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod setup' or 'todod join' on its machine")
 	case accounts && a.forwarded && !a.proxy:
-		return fail(api.CodeForbidden, "a proxy that this node does not know sent the request: start the node with --proxy %s", remoteIP(r))
+		return problem.New(api.CodeForbidden, "a proxy that this node does not know sent the request: start the node with --proxy %s", remoteIP(r))
 	}
 	return nil
 }

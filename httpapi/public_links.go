@@ -9,6 +9,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/httpapi/signin"
 	"todod/server"
@@ -84,16 +85,16 @@ var linkWords = func() openapi.Words {
 	}
 }()
 
-var errLinksVersion = fail(api.CodeVersion, "links and feeds need version 2 of the cluster: upgrade todod on all its nodes")
+var errLinksVersion = problem.New(api.CodeVersion, "links and feeds need version 2 of the cluster: upgrade todod on all its nodes")
 
 var getLinks = view(func(req *request, r *server.Reading) (out api.PublicLinks, err error) {
 	switch _, exists := r.List(req.list); {
 	case r.Version() < 2:
 		return out, errLinksVersion
 	case !exists:
-		return out, noList(r.View, req.list)
+		return out, problem.NoList(r.View, req.list)
 	case r.May(req.list) != todo.Own:
-		return out, refusal(fsm.Forbidden)
+		return out, problem.Refusal(fsm.Forbidden)
 	}
 	out.Links = []api.PublicLink{}
 	for _, p := range r.Links(req.list) {
@@ -172,7 +173,7 @@ func deleteLink(req *request, _ *nothing) (none nothing, err error) {
 	return none, err
 }
 
-var errNoSuchLink = fail(api.CodeNotFound, "this link does not exist, or has ended: ask for a new one")
+var errNoSuchLink = problem.New(api.CodeNotFound, "this link does not exist, or has ended: ask for a new one")
 
 // readThroughLink calls read with the view of the maker of the link in the path. The lookup is always linearizable, so that no node
 // honours a revoked link. Any failure becomes a 503, because calendars keep their events after that.
@@ -197,5 +198,5 @@ func (req *request) readThroughLink(feed bool, read func(*fsm.View, *fsm.PublicL
 			return err
 		}
 	}
-	return fail(api.CodeNoLeader, "the to-dos cannot be read at the moment: try again later")
+	return problem.New(api.CodeNoLeader, "the to-dos cannot be read at the moment: try again later")
 }

@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 // found is an entry of a page.
@@ -168,7 +169,7 @@ func (f *finder) count(rows, cost int) bool {
 		return false
 	}
 	if f.keys != nil && f.scanned >= f.maxSort {
-		f.err = fail(api.CodeInvalid, "sort is limited to %d entries: narrow the query by date, list or list name prefix", f.maxSort)
+		f.err = problem.New(api.CodeInvalid, "sort is limited to %d entries: narrow the query by date, list or list name prefix", f.maxSort)
 		return false
 	}
 	f.scanned += rows

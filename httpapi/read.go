@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"todod/fsm/todo"
-	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -45,7 +45,7 @@ func paged[Out any](query func(*request) []string, do func(req *request, r *serv
 			r.LimitPages(ctx, pageBytes)
 			out, err := do(req, r, limit, at)
 			if err == nil && ctx.Err() != nil {
-				err = errTooMuch
+				err = problem.ErrTooMuch
 			}
 			return out, err
 		})(req)
@@ -82,7 +82,7 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	}
 	if r.HasAccounts() && strings.HasPrefix(req.route, listsPrefix) && r.May(req.list) == todo.NoRight {
 		defer r.Close()
-		return nil, noList(r.View, req.list)
+		return nil, problem.NoList(r.View, req.list)
 	}
 	return r, nil
 }
@@ -124,7 +124,7 @@ func (req *request) fresh(exists bool, epoch, rev uint64) error {
 	}
 	at := todo.ETag{Epoch: epoch, Rev: rev}
 	if c.Match != nil && !holds(c.Match, exists, at) {
-		return fail(api.CodePrecondition, "%s", refusals[todo.Precondition].detail)
+		return problem.Refusal(todo.Precondition)
 	}
 	if c.NoneMatch != nil && holds(c.NoneMatch, exists, at) {
 		return req.notModified()

@@ -8,6 +8,7 @@ import (
 
 	"todod/fsm"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/nodeerr"
@@ -137,11 +138,11 @@ func (req *request) authorize(needs right) error {
 	tokens := needs <= allLists || needs == admin && reads
 	switch {
 	case by.Token && !tokens, req.page && !tokens && needs != session:
-		return fail(api.CodeForbidden, "a token cannot do this: sign in with your password")
+		return problem.New(api.CodeForbidden, "a token cannot do this: sign in with your password")
 	case needs == allLists && by.Lists != nil:
-		return fail(api.CodeForbidden, "this token is limited to some lists, and this affects all of them: sign in, or use a token without that limit")
+		return problem.New(api.CodeForbidden, "this token is limited to some lists, and this affects all of them: sign in, or use a token without that limit")
 	case needs == admin && !req.admin:
-		return fail(api.CodeForbidden, "only an admin may do this: ask one, or use 'todod' as root on a machine of the cluster")
+		return problem.New(api.CodeForbidden, "only an admin may do this: ask one, or use 'todod' as root on a machine of the cluster")
 	}
 	return nil
 }
@@ -151,7 +152,7 @@ func isSignedOut(err error) bool { return err != nil && nodeerr.As(err).Kind == 
 
 // needsSignIn reports whether a validation error should become a 401. Names like OWNER/NAME are valid only after signing in.
 func (req *request) needsSignIn(err error) bool {
-	return req.principal == "" && !req.started() && asFailure(err).code == api.CodeInvalid && req.isAnonymous()
+	return req.principal == "" && !req.started() && problem.From(err).Code == api.CodeInvalid && req.isAnonymous()
 }
 
 // isAnonymous reports whether the cluster has accounts and the request has no valid credentials.

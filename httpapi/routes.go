@@ -10,6 +10,7 @@ import (
 	"github.com/gorilla/mux"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 // handler answers a request, or returns an error that is sent as the answer.
@@ -151,11 +152,11 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 func (res *resource) refuse(r *http.Request) error {
 	switch {
 	case !isV1(r.URL.Path) && res.path != davPath:
-		return fail(api.CodeNotFound, "not found")
+		return problem.New(api.CodeNotFound, "not found")
 	case res.methods == nil:
-		return fail(api.CodeNotFound, "there is nothing under this path")
+		return problem.New(api.CodeNotFound, "there is nothing under this path")
 	}
-	f := fail(api.CodeMethod, "this path has other methods: %s", res.allow)
-	f.allow = res.allow
+	f := problem.New(api.CodeMethod, "this path has other methods: %s", res.allow)
+	f.Allow = res.allow
 	return f
 }

@@ -4,6 +4,7 @@ import (
 	"net/http"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 )
 
@@ -67,9 +68,9 @@ func live(req *request) error { return req.send(http.StatusOK, textPlain, plainO
 // ready serves the readiness probe.
 func ready(req *request) error {
 	if err := req.readiness(); err != nil {
-		f := *asFailure(err)
-		if api.Statuses[f.code] != http.StatusServiceUnavailable {
-			f.code = api.CodeNoLeader // probes expect only 200 or 503
+		f := *problem.From(err)
+		if api.Statuses[f.Code] != http.StatusServiceUnavailable {
+			f.Code = api.CodeNoLeader // probes expect only 200 or 503
 		}
 		return &f
 	}
@@ -80,7 +81,7 @@ func ready(req *request) error {
 func getAuthority(req *request) error {
 	certificate, _ := req.s.cfg.Authority()
 	if certificate == "" {
-		return fail(api.CodeNotFound, "the cluster has no certificate authority of its own")
+		return problem.New(api.CodeNotFound, "the cluster has no certificate authority of its own")
 	}
 	return req.send(http.StatusOK, []string{"application/x-x509-ca-cert"}, []byte(certificate))
 }

@@ -7,7 +7,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 )
 
 // scanSlot limits how many requests scan many rows at once, so that the node can still do everything else. A person's
@@ -56,7 +56,7 @@ func (s *scanSlot) take() error {
 	}
 	s.inLane = s.inLane || s.enter(s.lane)
 	if s.taken = s.inLane && s.enter(s.slots); s.ctx.Err() != nil {
-		return errTooMuch
+		return problem.ErrTooMuch
 	}
 	s.turns++
 	return nil
@@ -79,5 +79,3 @@ func (s *scanSlot) leave() {
 		<-s.lane
 	}
 }
-
-var errTooMuch = fail(api.CodeOverloaded, "this node is searching too many entries: narrow the request to a date or a list, or try again later")

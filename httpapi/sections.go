@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/server"
 )
@@ -111,7 +112,7 @@ func (req *request) renameSection(to string) (res fsm.Result, err error) {
 	// A missing section is reported last: a retry finds none either, and must get the result under its idempotency key.
 	if res, err = req.write(todo.Command{Choice: choice}); err == nil && !s.found && !res.Elided && !changed(res.Items) {
 		req.applied = false
-		return res, fail(api.CodeNotFound, "the list has no section %q", from)
+		return res, problem.New(api.CodeNotFound, "the list has no section %q", from)
 	}
 	return res, err
 }
@@ -136,9 +137,9 @@ func (s *sectionRename) choose(ctx context.Context, r *server.Reading, cmd *todo
 	s.found = len(cmd.Ops) > 1 || slices.Contains(list.More.Get().SectionNames(), change.From)
 	switch {
 	case ctx.Err() != nil:
-		return fail(api.CodeOverloaded, "there was not enough time to search the whole list: try again, or allow more time")
+		return problem.New(api.CodeOverloaded, "there was not enough time to search the whole list: try again, or allow more time")
 	case len(cmd.Ops) > todo.MaxBatch:
-		return fail(api.CodeConflict, "the section has more than %d to-dos, open and done: delete some, or move them to another section first", todo.MaxBatch-1)
+		return problem.New(api.CodeConflict, "the section has more than %d to-dos, open and done: delete some, or move them to another section first", todo.MaxBatch-1)
 	}
 	return nil
 }

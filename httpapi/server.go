@@ -21,6 +21,7 @@ import (
 	"todod/httpapi/connlimit"
 	"todod/httpapi/https"
 	"todod/httpapi/internal/feed"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin"
 	"todod/server/nodeerr"
 )
@@ -198,7 +199,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err := s.serve(req, res, me); err != nil && err != errNotModified {
 		if me != nil && me.who != anyone && req.needsSignIn(err) {
-			err = fail(api.CodeSignedOut, "%s", refusals[fsm.SignedOut].detail)
+			err = problem.Refusal(fsm.SignedOut)
 		}
 		req.fail(err)
 	}
@@ -242,9 +243,9 @@ func (s *Server) panicked(req *request, p any) {
 		req.cut = true
 		return
 	}
-	f := &failure{code: api.CodeInternal, outcome: nodeerr.Unknown, cause: fmt.Errorf("panic: %v", p)}
+	f := &problem.Error{Code: api.CodeInternal, Outcome: nodeerr.Unknown, Cause: fmt.Errorf("panic: %v", p)}
 	if err, ok := p.(error); ok && errors.Is(err, fsm.ErrStorage) {
-		f = &failure{code: api.CodeStopping, outcome: nodeerr.Unknown, detail: "the data of this node is damaged: use another node"}
+		f = &problem.Error{Code: api.CodeStopping, Outcome: nodeerr.Unknown, Detail: "the data of this node is damaged: use another node"}
 	} else {
 		s.log.Error("request panicked", "method", req.r.Method, "route", req.route, "panic", fmt.Sprint(p), "stack", string(debug.Stack()))
 	}
@@ -252,7 +253,7 @@ func (s *Server) panicked(req *request, p any) {
 		req.fail(f)
 		return
 	}
-	req.cut, req.w.status = true, api.Statuses[f.code]
+	req.cut, req.w.status = true, api.Statuses[f.Code]
 }
 
 func (s *Server) buffer() *bytes.Buffer {

@@ -11,6 +11,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/attempts"
@@ -25,10 +26,10 @@ const (
 )
 
 // errNoAccounts answers requests about accounts in a cluster that has none.
-var errNoAccounts = fail(api.CodeConflict, "this cluster has no accounts: 'todod user add NAME' makes the first one")
+var errNoAccounts = problem.New(api.CodeConflict, "this cluster has no accounts: 'todod user add NAME' makes the first one")
 
 // errBadCredentials does not reveal whether the person exists.
-var errBadCredentials = fail(api.CodeSignedOut, "name or password is wrong")
+var errBadCredentials = problem.New(api.CodeSignedOut, "name or password is wrong")
 
 // cookieName returns the name of a cookie of this node. Over HTTPS the prefix __Host- makes browsers refuse cookies that another
 // host or an unencrypted page has set. Browsers do not tell the ports of a host apart, so on a loopback address, where several
@@ -105,8 +106,8 @@ func (req *request) countSignIn(attempt attempts.Attempt) error {
 		return err
 	}
 	req.s.metrics.signIns.WithLabelValues("paused").Inc()
-	f := fail(api.CodeLocked, "too many wrong passwords: try again later")
-	f.after = pause
+	f := problem.New(api.CodeLocked, "too many wrong passwords: try again later")
+	f.After = pause
 	return f
 }
 
@@ -143,7 +144,7 @@ func (req *request) hashPassword(ctx context.Context, password string) (string, 
 	return hash, nil
 }
 
-var errSignIns = fail(api.CodeOverloaded, "too many people are signing in at this node: try again")
+var errSignIns = problem.New(api.CodeOverloaded, "too many people are signing in at this node: try again")
 
 // personNamed looks up a person by name. It returns the zero Person if there is none.
 func (req *request) personNamed(name string) (p fsm.Person, err error) {
@@ -188,7 +189,7 @@ func (req *request) changeAccounts(cmd fsm.AccountCommand, principal string) (fs
 	defer cancel()
 	res, err := req.s.node.ChangeAccounts(ctx, cmd, principal)
 	if err == nil && res.Code != todo.OK {
-		return res, refused(&res, false)
+		return res, problem.Refused(&res, false)
 	}
 	req.applied = err == nil
 	return res, err
@@ -204,7 +205,7 @@ func postWelcome(req *request, in *api.Welcome) (out api.Session, err error) {
 	who, ok := r.Linked(link)
 	r.Close()
 	if !ok {
-		return out, refusal(fsm.LinkInvalid)
+		return out, problem.Refusal(fsm.LinkInvalid)
 	}
 	if in.Password == "" {
 		return api.Session{Person: wirePerson(&who)}, nil
@@ -253,7 +254,7 @@ func postPageToken(req *request, _ *nothing) (out api.PageToken, err error) {
 	defer r.Close()
 	who, by := r.Who()
 	if who.ID == "" {
-		return out, fail(api.CodeForbidden, "only the web page of a person who is signed in needs this")
+		return out, problem.New(api.CodeForbidden, "only the web page of a person who is signed in needs this")
 	}
 	out.Ends = r.Now().Add(pageTokenFor).UTC().Truncate(time.Second)
 	out.Token = signin.NewPageToken(who.ID, by.Hash, out.Ends)

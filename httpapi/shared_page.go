@@ -9,6 +9,7 @@ import (
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/sharedpage"
 )
 
@@ -28,7 +29,7 @@ func getSharedPage(req *request) error {
 	})
 	language := req.r.Header.Get("Accept-Language")
 	if err == errNoSuchLink && strings.HasPrefix(language, "de") {
-		return fail(api.CodeNotFound, "Diesen Link gibt es nicht oder nicht mehr. Bitte um einen neuen.")
+		return problem.New(api.CodeNotFound, "Diesen Link gibt es nicht oder nicht mehr. Bitte um einen neuen.")
 	}
 	if err != nil {
 		return err

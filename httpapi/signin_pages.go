@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin/pages"
 )
 
@@ -38,7 +39,7 @@ func getFirstAccount(req *request) error {
 func (req *request) sendSignIn(which func(*pages.Pages) *pages.Page) error {
 	all := req.s.fixed.signIn()
 	if all.err != nil {
-		return &failure{code: api.CodeInternal, cause: all.err}
+		return &problem.Error{Code: api.CodeInternal, Cause: all.err}
 	}
 	page := which(&all.en)
 	if req.wantsGerman() {

@@ -9,6 +9,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -21,7 +22,7 @@ type syncPoint struct {
 
 var (
 	syncQuery = hashQuery("sync")
-	errSync   = fail(api.CodeGone, "the cursor is too old, or from before a restore: start again without one")
+	errSync   = problem.New(api.CodeGone, "the cursor is too old, or from before a restore: start again without one")
 )
 
 func (p syncPoint) cursor(epoch uint64) string {

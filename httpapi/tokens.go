@@ -7,6 +7,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/signin"
 	"todod/server"
 )
@@ -47,7 +48,7 @@ func postCredential(req *request, in *api.NewCredential) (out api.Token, err err
 	}
 	switch {
 	case who.ID == "":
-		return out, fail(api.CodeForbidden, "a token belongs to a person: sign in as one")
+		return out, problem.New(api.CodeForbidden, "a token belongs to a person: sign in as one")
 	case in.Name == "" || len(in.Name) > maxTokenName:
 		return out, &todo.Invalid{Field: "name", Reason: "must be 1 to 100 bytes long: say which program or device gets the token"}
 	case in.Days < 0 || in.Days > maxTokenDays:
@@ -83,7 +84,7 @@ func deleteCredential(req *request, _ *nothing) (none nothing, err error) {
 			return none, err
 		}
 	}
-	return none, fail(api.CodeNotFound, "you have no session or token with that id")
+	return none, problem.New(api.CodeNotFound, "you have no session or token with that id")
 }
 
 // caller returns the person who sent the request.

@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
@@ -81,7 +82,7 @@ var getHistory = paged(
 		}
 		traces, more, ok := r.History(req.list, req.id, at.id, limit)
 		if !ok {
-			return page, missing(r.View, req.list, req.id)
+			return page, problem.Missing(r.View, req.list, req.id)
 		}
 		page = api.History{List: req.list, ID: req.id, Changes: make([]api.EntryChange, len(traces))}
 		for i := range traces {

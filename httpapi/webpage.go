@@ -13,6 +13,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/httpapi/page"
 	"todod/httpapi/signin"
@@ -102,7 +103,7 @@ func (req *request) sendPage(about pageData, members bool) error {
 	}
 	doc, err := load()
 	if err != nil {
-		return &failure{code: api.CodeInternal, cause: err}
+		return &problem.Error{Code: api.CodeInternal, Cause: err}
 	}
 	c := req.s.node.Cluster()
 	about.Node, about.Members = c.ID, []map[string]string{}
@@ -178,7 +179,7 @@ func getPhoneCode(req *request) error {
 	}
 	svg, err := code.ToSVGBytes(qr.NewQrCodeImgConfig(4, 4, qr.WithOptimalSVG()))
 	if err != nil {
-		return &failure{code: api.CodeInternal, cause: err}
+		return &problem.Error{Code: api.CodeInternal, Cause: err}
 	}
 	req.w.Header()["Cache-Control"] = noStore
 	return req.send(http.StatusOK, []string{"image/svg+xml"}, svg)
@@ -198,7 +199,7 @@ func getScreens(req *request) error {
 	script := screensScript()
 	if version, given := req.query.lookup("v"); given {
 		if version != script.tag {
-			return fail(api.CodeNotFound, "this node has another release of the web page: reload the page")
+			return problem.New(api.CodeNotFound, "this node has another release of the web page: reload the page")
 		}
 		req.w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}

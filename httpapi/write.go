@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -42,9 +43,9 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 		h["Idempotency-Replayed"] = isTrue
 	}
 	if res.Code != todo.OK {
-		f := refused(&res, cmd.Batch)
+		f := problem.Refused(&res, cmd.Batch)
 		if res.Code == todo.NoList && res.At < len(cmd.Ops) {
-			f.detail += req.renameHint(cmd.Ops[res.At].List, res.Rev)
+			f.Detail += req.renameHint(cmd.Ops[res.At].List, res.Rev)
 		}
 		return res, f
 	}
@@ -102,7 +103,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		worked := cmd
 		worked.Ops = slices.Clone(cmd.Ops)
 		if scope != "" && r.Version() < 2 {
-			return worked, opt, fail(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
+			return worked, opt, problem.New(api.CodeVersion, "scope needs cluster version 2: upgrade all nodes first")
 		}
 		if req.choose != nil {
 			if err := req.choose(ctx, r, &worked); err != nil {

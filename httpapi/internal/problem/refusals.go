@@ -1,0 +1,189 @@
+package problem
+
+import (
+	"fmt"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/server/nodeerr"
+)
+
+// refusals has the code and the sentence for each refusal of a command.
+var refusals = [...]struct {
+	code   api.Code
+	detail string
+}{
+	todo.NoList:             {api.CodeNotFound, "there is no list of that name"},
+	todo.NoEntry:            {api.CodeNotFound, "the list has no to-do with this id"},
+	todo.Precondition:       {api.CodePrecondition, "If-Match or If-None-Match does not hold: read the current state, then decide again"},
+	todo.ListFull:           {api.CodeConflict, "the list is full: it has 1,000,000 to-dos"},
+	todo.NoParent:           {api.CodeConflict, "the list has no to-do with the id of the parent"},
+	todo.Cycle:              {api.CodeConflict, "a to-do cannot be below itself"},
+	todo.TooDeep:            {api.CodeConflict, "subtasks can be at most 5 levels deep"},
+	todo.Moved:              {api.CodeMoved, "the to-do is in another list now"},
+	todo.UndoConflict:       {api.CodeConflict, "all of it was changed again since then, so it stays as it is"},
+	todo.NameTaken:          {api.CodeConflict, "another list has or had that name: choose a new one"},
+	todo.TooManyDescendants: {api.CodeConflict, "at most 999 to-dos may be below another one"},
+	todo.TooMany:            {api.CodeConflict, "it would change more than 1,000 to-dos: do it in parts"},
+	todo.UndoExpired:        {api.CodeGone, "that change is too old to be undone, or its to-dos were deleted permanently"},
+	todo.Outdated:           {api.CodeOverloaded, "other requests kept changing the same to-dos: try again"},
+	todo.NoNeighbor:         {api.CodeConflict, "the to-do that the place names is not in the list"},
+	todo.NotInTrash:         {api.CodeNotFound, "the trash of the list has no to-do with this id"},
+	todo.NoTrashedList:      {api.CodeNotFound, "the trash has no list of that name"},
+	todo.FileTaken:          {api.CodeConflict, "another to-do of the list has that file name in CalDAV"},
+	todo.UIDFixed:           {api.CodeConflict, "a to-do keeps its uid for life: copy it to get another one"},
+	todo.AddressTaken:       {api.CodeConflict, "another list has that address in CalDAV"},
+	todo.OrderFull:          {api.CodeConflict, "there is no room at that place: move some of the neighbouring to-dos first"},
+	todo.Inconsistent:       {api.CodeConflict, "the fields do not fit together: a time needs a date, a time zone a time, and a repeat or a relative reminder a date"},
+	todo.UIDTaken:           {api.CodeConflict, "another to-do of the list has that uid"},
+	todo.Final:              {api.CodeConflict, "a change that shared a list, or deleted one and did more, is not undone"},
+	todo.Renames:            {api.CodeConflict, "a rename is not undone: rename the list with PATCH"},
+	todo.NoRev:              {api.CodeNotFound, "no change has that rev"},
+	todo.TooLarge:           {api.CodeConflict, "it would change more than 2 MiB of to-dos, or search through too many: do it in parts"},
+	todo.BadAssignee:        {api.CodeConflict, "the assignee must have an account and the right to write the list: check the name, or share the list first"},
+	todo.BadRotation:        {api.CodeConflict, "the rotation must name different people who have an account and the right to write the list: check the names, or share the list first"},
+	todo.NoRepeat:           {api.CodeConflict, "a rotation needs a repeat: give the to-do one"},
+	fsm.OverQuota:           {api.CodeConflict, "the owner of the list has used up their storage quota: delete to-dos and empty the trash, or ask an admin for more"},
+	fsm.TooManyGrants:       {api.CodeConflict, "you have reached the limit of 1,000 new shares, tokens and names a day: try again in a few minutes"},
+	fsm.KeyReused:           {api.CodeKeyReused, "the idempotency key was used with another request: use a new one"},
+	fsm.KeysFull:            {api.CodeKeysFull, "too many new idempotency keys in the last minute: try again later"},
+	fsm.SessionClosed:       {api.CodeOverloaded, "the node restarted while it sent the write: try again"},
+	fsm.NumberClosed:        {api.CodeTimeout, "the write arrived too late to know whether it was applied"},
+	fsm.MemberKnown:         {api.CodeConflict, "the cluster already has that node or data folder"},
+	fsm.TokenInvalid:        {api.CodeConflict, "the join token has ended or is used up"},
+	fsm.SignedOut:           {api.CodeSignedOut, "sign in first: nobody is signed in, or the session has ended"},
+	fsm.Forbidden:           {api.CodeForbidden, "you may not do that"},
+	fsm.NoPerson:            {api.CodeNotFound, "there is nobody else of that name"},
+	fsm.PersonKnown:         {api.CodeConflict, "somebody else has that name: choose another one"},
+	fsm.LinkInvalid:         {api.CodeGone, "the link has ended or was used already: ask for a new one"},
+	fsm.LastAdmin:           {api.CodeConflict, "nobody else is an admin: make somebody else an admin first"},
+	fsm.PeopleFull:          {api.CodeConflict, "there are 1,000 people already"},
+	fsm.NoMember:            {api.CodeNotFound, "the cluster has no such node: 'todod members' lists them"},
+	fsm.NoTarget:            {api.CodeNotFound, "there is no such target: 'todo reminders' shows yours"},
+	fsm.TargetsFull:         {api.CodeConflict, "you have 16 targets for reminders already: remove one first"},
+	fsm.TargetBusy:          {api.CodeConflict, "the target has had five messages in this minute: try again in a minute"},
+	fsm.NoLink:              {api.CodeNotFound, "you have no link or feed with that id there"},
+	fsm.LinksFull:           {api.CodeConflict, "a list has at most 10 links, and a person 200: revoke one first"},
+	fsm.FeedsFull:           {api.CodeConflict, "you have 10 feeds already: revoke one first"},
+	fsm.NoMessage:           {api.CodeNotFound, "the message was delivered or deleted meanwhile"},
+	fsm.SnoozeTime:          {api.CodeInvalid, ErrSnoozeTime.Error()},
+	fsm.SnoozeOfDone:        {api.CodeConflict, "the to-do is done, so there is nothing to remind you of"},
+	fsm.SnoozesFull:         {api.CodeConflict, "you have snoozed 100 to-dos already: end one snooze first"},
+	fsm.TokensFull:          {api.CodeConflict, "you have 100 tokens already: end one first"},
+	fsm.NotOwnersZone:       {api.CodeForbidden, "only the owner sets the time zone of a list: ask the owner, or give the to-do a time zone"},
+	fsm.SharesFull:          {api.CodeConflict, "others share 1,000 lists with that person already"},
+}
+
+// refusalReasons has the value of Problem.Reason for each refusal that a client may want to tell from others with its code.
+// The names are part of the API.
+var refusalReasons = map[todo.Code]string{
+	todo.NoList:             "no_list",
+	todo.NoEntry:            "no_entry",
+	todo.ListFull:           "list_full",
+	todo.NoParent:           "no_parent",
+	todo.Cycle:              "cycle",
+	todo.TooDeep:            "too_deep",
+	todo.UndoConflict:       "undo_conflict",
+	todo.NameTaken:          "name_taken",
+	todo.TooManyDescendants: "too_many_subtasks",
+	todo.TooMany:            "too_many",
+	todo.TooLarge:           "too_many",
+	todo.UndoExpired:        "undo_expired",
+	todo.NoNeighbor:         "no_neighbour",
+	todo.NotInTrash:         "not_in_trash",
+	todo.NoTrashedList:      "not_in_trash",
+	todo.OrderFull:          "order_full",
+	todo.Inconsistent:       "inconsistent",
+	todo.UIDTaken:           "uid_taken",
+	todo.Final:              "not_undoable",
+	todo.Renames:            "not_undoable",
+	todo.BadAssignee:        "bad_assignee",
+	todo.BadRotation:        "bad_rotation",
+	todo.NoRepeat:           "no_repeat",
+	fsm.OverQuota:           "over_quota",
+	fsm.TooManyGrants:       "too_many_grants",
+	fsm.NoPerson:            "no_person",
+	fsm.PersonKnown:         "person_known",
+	fsm.LinkInvalid:         "link_invalid",
+	fsm.LastAdmin:           "last_admin",
+	fsm.PeopleFull:          "people_full",
+	fsm.TargetsFull:         "targets_full",
+	fsm.SnoozeTime:          "snooze_time",
+	fsm.SnoozeOfDone:        "snooze_of_done",
+	fsm.SnoozesFull:         "snoozes_full",
+	fsm.TargetBusy:          "target_busy",
+	fsm.LinksFull:           "links_full",
+	fsm.FeedsFull:           "feeds_full",
+	fsm.TokensFull:          "tokens_full",
+	fsm.NotOwnersZone:       "not_owner",
+	fsm.SharesFull:          "shares_full",
+}
+
+// refusedFields has the value of Problem.Field for the refusals that one field causes.
+var refusedFields = map[todo.Code]string{todo.BadAssignee: "assignee", todo.BadRotation: "rotation", todo.NoRepeat: "rotation"}
+
+// Refusal returns the error for a result code.
+func Refusal(code todo.Code) *Error {
+	return &Error{Code: refusals[code].code, Detail: refusals[code].detail, Reason: refusalReasons[code], Field: refusedFields[code]}
+}
+
+// Refused returns the error for a refused write. Nothing was changed, with one exception: after NumberClosed an
+// earlier copy of the command may have been applied.
+func Refused(res *fsm.Result, batch bool) *Error {
+	if int(res.Code) >= len(refusals) || refusals[res.Code].code == "" {
+		return &Error{Code: api.CodeInternal, Outcome: nodeerr.NotApplied, Cause: fmt.Errorf("refused with code %d", res.Code)}
+	}
+	f := Refusal(res.Code)
+	if len(res.Items) > 0 {
+		f.Current, f.Epoch = &res.Items[0], res.Epoch
+	}
+	if batch && res.Code < fsm.KeyReused {
+		f.Detail, f.Command = fmt.Sprintf("commands[%d]: %s", res.At, f.Detail), new(int(res.At))
+	}
+	if res.Code == fsm.NumberClosed {
+		f.Outcome = nodeerr.Unknown
+	}
+	return f
+}
+
+// NoList returns the error for a missing list, with its new name if it was renamed.
+func NoList(v *fsm.View, list string) *Error {
+	f := Refusal(todo.NoList)
+	f.Detail += RenameHint(v, list)
+	return f
+}
+
+// RenameHint returns ": it is called NAME now" if list is the former name of a list, or else "".
+func RenameHint(v *fsm.View, list string) string {
+	now, ok := v.Renamed(list)
+	if !ok {
+		return ""
+	}
+	return fmt.Sprintf(": it is called %q now", now)
+}
+
+// Missing returns the error for an entry that is not in its list. For a moved entry, the error includes the new location.
+func Missing(v *fsm.View, list string, id uint64) error {
+	item, ok := v.Moved(list, id)
+	if !ok {
+		if _, there := v.List(list); !there {
+			return NoList(v, list)
+		}
+		return Refusal(todo.NoEntry)
+	}
+	f := Refusal(todo.Moved)
+	f.Current, f.Epoch = &item, v.Epoch()
+	return f
+}
+
+// InHalves applies a part of an import in two halves, after it was refused as too large for one command.
+func InHalves[T any](part []T, refusal *fsm.Result, apply func([]T) error) error {
+	if len(part) < 2 {
+		return Refused(refusal, false)
+	}
+	if err := apply(part[:len(part)/2]); err != nil {
+		return err
+	}
+	return apply(part[len(part)/2:])
+}
