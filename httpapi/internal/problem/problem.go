@@ -21,7 +21,7 @@ type Error struct {
 	Outcome nodeerr.Outcome // of a write
 	Leader  string
 	Detail  string            // one sentence for a person
-	Reason  string            // see refusalReasons
+	Reason  string            // see refusals
 	Field   string            // of CodeInvalid
 	Command *int              // the index of the refused command of a batch
 	Allow   string            // the Allow header of CodeMethod
