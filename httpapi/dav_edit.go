@@ -7,6 +7,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -42,7 +43,7 @@ func scopedEditor(r *server.Reading, onlyNext bool, scope format.Scope) propose.
 		if edited == nil {
 			return nil
 		}
-		if m.Time, m.TZ, m.Start, m.Remind = edited.Time, edited.TZ, edited.Start, edited.Remind; !sameJSON(m.X, string(edited.X)) {
+		if m.Time, m.TZ, m.Start, m.Remind = edited.Time, edited.TZ, edited.Start, edited.Remind; !wire.SameJSON(m.X, string(edited.X)) {
 			m.X = string(edited.X)
 		}
 		e := *after

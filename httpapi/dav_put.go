@@ -200,7 +200,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd 
 		op.Fields.Done = false
 		return todo.Command{Ops: append([]todo.Op{op, finish}, keepTurn(r, l, old, e.Date)...), Batch: true}
 	}
-	if old != nil && unchanged(&op, old) {
+	if old != nil && wire.Unchanged(&op, old) {
 		return cmd
 	}
 	if old != nil && advancedByClient(l, old, &op.Fields, p.s.cfg.Now()) {

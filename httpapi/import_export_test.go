@@ -12,6 +12,7 @@ import (
 
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/wire"
 )
 
 const importPath = "/v1/lists/bob/import?format="
@@ -151,7 +152,7 @@ func (w *world) sameEntries(a, b string) {
 	for i := range lists[0].Entries {
 		x, y := &lists[0].Entries[i], &lists[1].Entries[i]
 		same := x.Title == y.Title && x.Date == y.Date && x.Done == y.Done && x.Parent == y.Parent && x.Notes == y.Notes && x.Repeat == y.Repeat &&
-			x.Due == y.Due && fmt.Sprint(x.Tags, x.Remind, x.Priority) == fmt.Sprint(y.Tags, y.Remind, y.Priority) && sameJSON(string(x.X), string(y.X)) && x.UID == y.UID
+			x.Due == y.Due && fmt.Sprint(x.Tags, x.Remind, x.Priority) == fmt.Sprint(y.Tags, y.Remind, y.Priority) && wire.SameJSON(string(x.X), string(y.X)) && x.UID == y.UID
 		if !same {
 			w.t.Errorf("%s has\n%+v, %s\n%+v", a, *x, b, *y)
 		}

@@ -12,6 +12,7 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/importjob"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -123,7 +124,7 @@ func (im *importer) prepareList(l *fileList) error {
 	}
 	l.ready = true
 	p := &l.properties
-	op, err := patchOf(&api.ListPatch{Title: &p.Title, Colour: &p.Colour, Archived: &p.Archived, Sort: &p.Sort, TZ: &p.TZ})
+	op, err := wire.PatchOf(&api.ListPatch{Title: &p.Title, Colour: &p.Colour, Archived: &p.Archived, Sort: &p.Sort, TZ: &p.TZ})
 	op.Kind, op.List = todo.AddList, l.Name
 	if err = cmp.Or(err, propose.Check(&todo.Command{Ops: []todo.Op{op}})); err != nil {
 		op.ListFields = nil

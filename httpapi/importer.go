@@ -1,14 +1,11 @@
 package httpapi
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"hash/maphash"
-	"reflect"
 	"slices"
 	"sync/atomic"
 
@@ -242,7 +239,7 @@ func (im *importer) plan(r *server.Reading, part []*item) *plan {
 		p.did[i] = api.DidAdd
 		if there {
 			p.did[i] = api.DidChange
-			if op.ParentOf == 0 && unchanged(&op, &old) {
+			if op.ParentOf == 0 && wire.Unchanged(&op, &old) {
 				p.did[i] = api.DidLeave
 				continue
 			}
@@ -306,36 +303,6 @@ func withParent(f *todo.Fields, parent uint64) {
 	m := *f.More.Get()
 	m.Parent = parent
 	f.More = m.Normalized()
-}
-
-// unchanged reports whether a patch changes nothing. An entry without its own uid does not get one, and the spelling
-// of x does not matter.
-func unchanged(op *todo.Op, old *todo.Entry) bool {
-	m := *op.Fields.More.Get()
-	if old.More.Get().UID == "" {
-		m.UID = ""
-	}
-	if sameJSON(m.X, old.More.Get().X) {
-		m.X = old.More.Get().X
-	}
-	op.Fields.More = m.Normalized()
-	with := old.With(&op.Fields)
-	return with.Same(old)
-}
-
-func sameJSON(a, b string) bool {
-	if a == b {
-		return true
-	}
-	var v, w any
-	for text, to := range map[string]*any{a: &v, b: &w} {
-		dec := json.NewDecoder(bytes.NewReader([]byte(text)))
-		dec.UseNumber()
-		if text != "" && dec.Decode(to) != nil {
-			return false
-		}
-	}
-	return reflect.DeepEqual(v, w)
 }
 
 // recordOutcome records the outcome of a part.

@@ -9,9 +9,9 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -114,7 +114,7 @@ func postList(req *request) error {
 	if err := decode(req, &in); err != nil {
 		return err
 	}
-	op, err := patchOf(&in)
+	op, err := wire.PatchOf(&in)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func patchList(req *request) error {
 	if err := decode(req, &in); err != nil {
 		return err
 	}
-	op, err := patchOf(&in)
+	op, err := wire.PatchOf(&in)
 	if err != nil {
 		return err
 	}
@@ -165,44 +165,6 @@ func (req *request) sendList(status int, name string, rev uint64) error {
 		req.w.Header()["Location"] = []string{listsPrefix + url.PathEscape(l.Name)}
 	}
 	return req.sendJSON(status, applicationJSON, req.wireList(r.View, &l))
-}
-
-// patchOf returns the operation of a patch.
-func patchOf(p *api.ListPatch) (todo.Op, error) {
-	op := todo.Op{Kind: todo.PatchList}
-	var f todo.ListFields
-	for _, t := range []struct {
-		set      todo.ListSet
-		from, to *string
-	}{{todo.ListTitle, p.Title, &f.Title}, {todo.ListColour, p.Colour, &f.Colour}, {todo.ListSort, p.Sort, &f.Sort}, {todo.ListTZ, p.TZ, &f.TZ}} {
-		if t.from != nil {
-			f.Set |= t.set
-			*t.to = *t.from
-		}
-	}
-	if p.Archived != nil {
-		f.Set |= todo.ListArchived
-		f.Archived = *p.Archived
-	}
-	if err := sectionFields(&f, p); err != nil {
-		return op, err
-	}
-	if f.Sort != "" {
-		order, err := filter.ParseOrder(f.Sort)
-		if err != nil {
-			return op, err
-		}
-		f.Sort = order.String()
-	}
-	if f.Set != 0 {
-		op.ListFields = &f
-	}
-	if p.Name != nil {
-		if op.To = *p.Name; op.To == "" {
-			return op, &todo.Invalid{Field: "name", Reason: "must not be empty"}
-		}
-	}
-	return op, nil
 }
 
 // deleteList moves a list to the trash. With purge it deletes the list permanently.

@@ -39,20 +39,6 @@ var sectionWords = openapi.Words{
 	"SectionPatch.name": {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
 }
 
-// sectionFields adds the sections and the view of a patch to f.
-func sectionFields(f *todo.ListFields, p *api.ListPatch) (err error) {
-	if p.View != nil {
-		if f.Set |= todo.ListView; *p.View != api.ViewList {
-			f.View = *p.View
-		}
-	}
-	if p.Sections != nil {
-		f.Set |= todo.ListSections
-		f.Sections, err = todo.JoinSections(*p.Sections)
-	}
-	return err
-}
-
 // wireSections returns the value of api.List.Sections.
 func wireSections(m todo.ListMore) *[]string {
 	if m.Sections == "" {

@@ -74,7 +74,7 @@ var layers = map[string][]string{
 	"todod/httpapi/internal/xlsx":      {"todod/httpapi/internal/importjob"},
 	"todod/httpapi/internal/importjob": {"todod/httpapi/api"},
 	"todod/httpapi/internal/problem":   {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/server/nodeerr"},
-	"todod/httpapi/internal/wire":      {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due"},
+	"todod/httpapi/internal/wire":      {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter"},
 
 	"todod/httpapi/https":        {"todod/server", "todod/fsm"},
 	"todod/httpapi/caldav":       {"todod/httpapi/format", "todod/fsm/todo", "todod/fsm/todo/recur"},
