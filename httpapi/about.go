@@ -86,3 +86,12 @@ func (e *deprecation) setHeaders(h http.Header) {
 func (e *deprecation) text() string {
 	return "Deprecated since " + e.since.Format(time.DateOnly) + ", and removed no earlier than " + e.until.Format(time.DateOnly) + ": use `" + e.instead + "` instead."
 }
+
+// The parameters of reads, and of reads in pages.
+var (
+	readParams = []string{"consistency"}
+	pageParams = []string{"limit", "cursor", "consistency"}
+)
+
+// then is the time in examples.
+var then = time.Date(2018, 12, 18, 9, 0, 0, 0, time.UTC)

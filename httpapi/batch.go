@@ -8,7 +8,32 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 )
+
+var batchRoutes = []route{
+	{http.MethodPost, "/v1/batch", postBatch, editParams, about{
+		id: "batch", who: writer, does: "Apply several commands, all or none", more: "They may change 1,000 entries, subtasks included, and 2 MiB.",
+		how: writes, body: api.Batch{Commands: []api.Command{{Op: "add", List: "bob", EntryPatch: api.EntryPatch{Title: &dentist.Title}}, {Op: "delete", List: "alice", ID: 3}}},
+		gives: api.BatchResult{Rev: 42, Results: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}, {Op: "delete", List: "alice", ID: 3}}},
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodePrecondition},
+	}},
+}
+
+var batchWords = openapi.Words{
+	"if_match":       {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
+	"commands":       {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
+	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge"}},
+	"Command.to":     {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
+	"id_of":          {Type: number, Description: "In place of id: the command of this batch, counted from 0, that adds the entry."},
+	"parent_of":      {Type: number, Description: "In place of parent: the command of this batch, counted from 0, that adds it."},
+	"results":        {Description: "One for each command, in order."},
+	"entry":          {Description: "The entry after the change. Absent after a delete."},
+	"Command":        {Description: "One command of a batch. A patch changes only the fields that it names."},
+	"Command.date":   {Description: "A day, as 2006-01-02. In a patch \"\" removes it.", Pattern: `^([0-9]{4}-[0-9]{2}-[0-9]{2})?$`},
+	"BatchChange.op": {Description: "The operation. keep is what an undo left as it is, because it was changed since. reminder only comes as an event: a reminder of the entry rang, and nothing changed.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "add_list", "patch_list", "restore_list", "purge_list", "move", "copy", "place", "restore", "purge", "share", "keep", "reminder"}},
+	"from":           {Description: "Where the entry was moved or copied from."},
+}
 
 // postBatch applies several commands, all or none.
 func postBatch(req *request) error {

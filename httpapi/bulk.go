@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -14,8 +15,27 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var bulkRoutes = []route{
+	{http.MethodPost, "/v1/lists/{list}/bulk", postBulk, bulkParams, about{
+		id: "bulk", who: writer, does: "Change all entries that a filter finds",
+		more: "All are changed or none, at most 1,000 entries with their subtasks, and 2 MiB. Entries that are deleted, moved or copied take their subtasks along. A patch that removes date, time and repeat also removes the reminders that count from the date.",
+		how:  writes, body: api.Bulk{Filter: "done & updated<today-30", Op: "delete"}, gives: api.BulkResult{Rev: 42, IDs: []uint64{1, 7}},
+	}},
+}
+
+var bulkWords = openapi.Words{
+	"Bulk.op":     {Description: "The operation.", Enum: []any{"patch", "delete", "move", "copy"}},
+	"add_tags":    {Description: "With patch: tags to add to those that the entries have.", MaxItems: todo.MaxEntryTags, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxTag}},
+	"remove_tags": {Description: "With patch: tags to remove.", MaxItems: todo.MaxEntryTags, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxTag}},
+	"filter":      {Description: "Which entries to change, in the language of the parameter filter.", MinLength: 1, MaxLength: filter.MaxBytes},
+	"Bulk.uid":    {Absent: true},
+	"Bulk.to":     {Description: "The list that the entries go to.", MaxLength: todo.MaxListName},
+	"ids":         {Description: "The entries that were changed or, with dry_run, would be."},
+}
 
 // bulkParams are the query parameters of a bulk change.
 var bulkParams = []string{"tz", "scope"}

@@ -17,6 +17,15 @@ import (
 	"todod/httpapi/page"
 )
 
+var docsRoutes = []route{
+	{http.MethodGet, "/openapi.json", getDescription, nil, about{
+		id: "getDescription", who: anyone, does: "Read this description", how: fixed, gives: formats{"application/json": ""},
+	}},
+	{http.MethodGet, "/docs", getDocs, nil, about{
+		id: "getDocs", who: anyone, does: "Read this description as a web page", how: fixed, gives: formats{"text/html": ""},
+	}},
+}
+
 // staticResponses are answers that never change while the program runs. Each is made on first use.
 type staticResponses struct {
 	description func() staticResponse

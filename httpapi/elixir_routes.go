@@ -6,8 +6,25 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/httpapi/api"
 	"todod/server"
 )
+
+var (
+	bookAdding  = []string{"list", "date", "title"}
+	bookReading = []string{"list", "date", "consistency"}
+)
+
+var bookRoutes = []route{
+	{http.MethodPost, "/add_entry", elixirAddEntry, bookAdding, about{
+		id: "bookAddEntry", who: writer, does: "Add an entry, as in the book",
+		how: writes | matches, body: form{"list", "date", "title"}, gives: text("OK"),
+	}},
+	{http.MethodGet, "/entries", elixirEntries, bookReading, about{
+		id: "bookEntries", who: reader, does: "Read the entries of a day, as in the book: one a line, in the order in which they were added",
+		how: reads, gives: text("2018-12-19 Dentist\n2018-12-19 Shopping"), needs: []string{"list", "date"}, fails: []api.Code{api.CodeTooLarge},
+	}},
+}
 
 // This file reproduces the two routes of the book Elixir in Action, byte for byte.
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"todod/fsm"
@@ -12,8 +13,106 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var (
+	entryParams = slices.Concat(plainParams, choiceParams)
+	doParams    = []string{"tz"}
+	editParams  = []string{"tz", "scope"}
+	dropParams  = []string{"purge"}
+)
+
+var dentist = api.Entry{List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-19", Rev: 42, Created: then, Updated: then}
+
+// pagingDoc describes pages of entries.
+const pagingDoc = `A page looks at no more than 20,000 entries. It can be short or even empty and still have a next one. A page with sort looks at all entries that the dates allow, at most 1,000,000.
+
+An answer that depends on the clock, such as one with overdue or today, has no ETag.`
+
+// partialEntry is the schema of an entry from which fields may be missing.
+const partialEntry = "#/components/schemas/EntryPart"
+
+var entryRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/entries", getEntries, entryParams, about{
+		id: "listEntries", who: reader, does: "Read a page of the entries of a list",
+		more: "A list that does not exist has no entries and rev 0.\n\n" + pagingDoc,
+		how:  reads | tagged, gives: api.Entries{List: "bob", Rev: 42, Entries: []api.Entry{dentist}},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries", addEntry, doParams, about{
+		id: "addEntry", who: writer, does: "Add an entry to a list",
+		how: writes | tagged | located, body: api.AddEntry{NewEntry: api.NewEntry{Title: "Dentist", Date: "2018-12-19"}}, gives: dentist, status: http.StatusCreated,
+		more: "The list is created with its first entry. Give the entry by its fields, or in `quick` as a line such as \"Dentist tomorrow 9am #health\". Fields beside the line win over it.",
+	}},
+	{http.MethodGet, "/v1/lists/{list}/entries/{id}", getEntry, readParams, about{
+		id: "getEntry", who: reader, does: "Read one entry", how: reads | tagged, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPut, "/v1/lists/{list}/entries/{id}", putEntry, doParams, about{
+		id: "putEntry", who: writer, does: "Replace all fields of an entry", more: "It never creates an entry, and the uid stays unless you give another one. If the entry repeats, done moves it to its next date, as in a patch. " +
+			"A field that is newer than cluster version 1 stays unless you give it.",
+		how: writes | tagged, body: api.NewEntry{Title: "Dentist", Date: "2018-12-20"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPatch, "/v1/lists/{list}/entries/{id}", patchEntry, editParams, about{
+		id: "patchEntry", who: writer, does: "Change some fields of an entry",
+		more: "The body is a JSON merge patch (RFC 7396). Patches of different fields never conflict; for the same field the later one wins.\n\nIf the entry repeats, done moves it to its next date and leaves it open. Send repeat null as well to finish it.",
+		how:  writes | tagged, body: patch{"EntryPatch", api.NewEntry{}, map[string]any{"done": true}}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}/entries/{id}", deleteEntry, dropParams, about{
+		id: "deleteEntry", who: writer, does: "Delete an entry",
+		more: "It moves to the trash of the list with its subtasks, at most 1,000 entries. With purge they are deleted permanently.",
+		how:  writes | matches, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/place", placeEntry, nil, about{
+		id: "placeEntry", who: writer, does: "Move an entry within the order of its list",
+		more: "Two requests at once both get what they asked for. The other entries keep their rev.",
+		how:  writes | tagged, body: api.Place{Before: 3}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/move", moveEntry, nil, about{
+		id: "moveEntry", who: writer, does: "Move an entry to another list",
+		more: "Its subtasks go with it, at most 1,000 entries. It keeps its uid and gets a new id, which the answer and Location have.",
+		how:  writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/copy", copyEntry, nil, about{
+		id: "copyEntry", who: reader, does: "Copy an entry to a list", more: "With its subtasks. The copy has a new uid.",
+		how: writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+}
+
+var entryWords = openapi.Words{
+	"title":           {Description: "No control characters, and at least one character that is not a space. Kept as sent.", MinLength: 1, MaxLength: todo.MaxTitle},
+	"date":            {Description: "A day, as 2006-01-02.", Format: "date"},
+	"done":            {Type: truth, Description: "Whether it is done."},
+	"etag":            {Description: "The entity tag of the entry. Put it in quotes and send it as If-Match, and the change is refused if somebody else changed the entry.", Examples: []any{"7.42"}},
+	"created":         {Description: "When it was added, in UTC."},
+	"updated":         {Description: "When it was last changed, in UTC."},
+	"time":            {Description: "A time of day, as 15:04. It needs a date.", Pattern: `^([01][0-9]|2[0-3]):[0-5][0-9]$`},
+	"tz":              {Description: "The time zone of date and time, by its IANA name. Without one they mean that time wherever the reader is.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+	"priority":        {Description: "1 is the highest and 9 the lowest, as in iCalendar. 0 is none.", Minimum: openapi.Int(0), Maximum: openapi.Int(9)},
+	"tags":            {Description: "A set of tags, without the #.", MaxItems: todo.MaxEntryTags, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxTag}},
+	"notes":           {Description: "Text of at most 16 KiB.", MaxLength: todo.MaxNotes},
+	"parent":          {Description: "The id of the entry that this one is a subtask of, in the same list and at most 5 levels deep. 0 is none."},
+	"repeat":          {Description: "An RRULE of RFC 5545 without its name. Parts smaller than a day are refused.", MaxLength: todo.MaxRepeat, Examples: []any{"FREQ=WEEKLY;BYDAY=MO"}},
+	"repeat_from":     {Description: "done counts the next date from the day on which it was done, due from the day on which it was due.", Enum: []any{"", "due", "done"}},
+	"remind":          {Description: "Instants, or durations before or after the due time.", MaxItems: todo.MaxReminds, Items: &openapi.Schema{Examples: []any{"-PT15M"}}},
+	"uid":             {Description: "Identifies the entry for life, also in files and in other lists. Unique in a list. An entry without its own has one in exports.", MaxLength: todo.MaxUID},
+	"x":               {Type: object, Description: "An object of properties for clients, at most 96 KiB. It is kept as sent."},
+	"due":             {Description: "When it is due, made of date, time and tz: 2006-01-02, 2006-01-02T15:04:05 without a time zone, or with the offset of the zone."},
+	"completed":       {Description: "When it was done, in UTC. For an open entry that repeats, when it was last done."},
+	"To.to":           {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
+	"place":           {Description: "The new place of the entry."},
+	"first":           {Description: "Before all other entries."},
+	"last":            {Description: "After all other entries."},
+	"before":          {Type: number, Description: "Directly before this entry of the list.", Format: "uint64"},
+	"after":           {Type: number, Description: "Directly after this entry of the list.", Format: "uint64"},
+	"?scope":          {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
+	"Entry":           {Description: "One to-do. Fields without a value are absent."},
+	"AddEntry":        {Description: "A new to-do, by its fields or as a typed line in quick."},
+	"NewEntry":        {Description: "The fields of an entry that can be set."},
+	"EntryPatch":      {Description: "The fields to change. null removes a value."},
+	"Entries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
+	"EntryPart":       {Description: "One to-do. Fields without a value are absent, and so are those that the parameter fields does not name."},
+}
 
 // addEntry adds an entry to the list in the path.
 func addEntry(req *request) error {
@@ -73,9 +172,8 @@ var (
 		where, err := whereOf(in)
 		return todo.Op{Kind: todo.Arrange, Where: where}, err
 	})
-	moveEntry    = onEntry(func(in *api.To) (todo.Op, error) { return todo.Op{Kind: todo.Move, To: in.To}, nil })
-	copyEntry    = onEntry(func(in *api.To) (todo.Op, error) { return todo.Op{Kind: todo.Copy, To: in.To}, nil })
-	restoreEntry = onEntry(func(*nothing) (todo.Op, error) { return todo.Op{Kind: todo.Untrash}, nil })
+	moveEntry = onEntry(func(in *api.To) (todo.Op, error) { return todo.Op{Kind: todo.Move, To: in.To}, nil })
+	copyEntry = onEntry(func(in *api.To) (todo.Op, error) { return todo.Op{Kind: todo.Copy, To: in.To}, nil })
 )
 
 // deleteEntry moves an entry to the trash. With purge it deletes the entry permanently.
@@ -86,9 +184,6 @@ func deleteEntry(req *request) error {
 	}
 	return req.drop(ops...)
 }
-
-// purgeTrashed deletes an entry in the trash permanently.
-func purgeTrashed(req *request) error { return req.drop(todo.Op{Kind: todo.Purge}) }
 
 // drop applies operations and responds with 204. The first operation targets the list or entry in the path.
 func (req *request) drop(ops ...todo.Op) error {

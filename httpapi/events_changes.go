@@ -9,9 +9,41 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
 	"todod/httpapi/strict"
 	"todod/server"
 )
+
+var (
+	eventParams = []string{"since"}
+	added       = api.Change{Rev: 42, Time: then, Items: []api.BatchChange{{Op: "add", List: "bob", ID: 1, Entry: &dentist}}}
+)
+
+// streamDoc describes every stream of changes.
+const streamDoc = "An event id is EPOCH.REV. After a lost connection continue with it at any node: you get every later change exactly once.\n\n" +
+	"Changes are kept for 24 hours and up to 128 MiB (the setting `events_mib`), but always the last 1,000. An older id, or one from before a restore, is answered with 410: " +
+	"read the lists again, and follow from the Todod-Index of that answer.\n\n" +
+	"The events of a shared list begin at the share, and end with `delete_list`. Changes from cluster version 1 are answered with 410 if your right to them is in doubt.\n\n" +
+	"If a node has not reached an id yet, it waits until a leader confirms how far the cluster is. Then an id that does not exist is answered with 400, and a missing leader with 503. " +
+	"A quiet stream sends a comment every 10 s, or as `Prefer: heartbeat=N` asks. A client that reads too slowly is disconnected."
+
+var changeRoutes = []route{
+	{http.MethodGet, "/v1/events", allChanges, eventParams, about{
+		id: "followAll", who: person, does: "Follow the changes of all lists", more: streamDoc, how: follows | indexed, gives: stream{added},
+	}},
+	{http.MethodGet, "/v1/lists/{list}/events", listChanges, eventParams, about{
+		id: "followList", who: person, does: "Follow the changes of a list",
+		more: streamDoc + "\n\nAfter a rename, follow the list by its new name: the stream then includes its changes under the old one. An open stream keeps its name.", how: follows | indexed, gives: stream{added},
+	}},
+}
+
+var changeWords = openapi.Words{
+	"unshared":    {Type: truth, Description: "With delete_list: the list still exists, but is no longer shared with you."},
+	"Change":      {Description: "What one command changed. The kind of the event is the op of its only item, or batch."},
+	"Change.time": {Description: "When it was changed, in UTC."},
+	"items":       {Description: "The changes, in order. The stream of a list has only the items of that list."},
+	"?since":      {Description: "Start after this event, given by its id or by a revision as in Todod-Index. Default: start with the next change. Last-Event-ID takes precedence."},
+}
 
 // allChanges streams the changes of all lists.
 func allChanges(req *request) error { return req.follow("") }

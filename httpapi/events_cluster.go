@@ -11,8 +11,22 @@ import (
 	"time"
 
 	"todod/httpapi/api"
+	"todod/httpapi/openapi"
 	"todod/server/events"
 )
+
+var clusterEventRoutes = []route{
+	{http.MethodGet, "/v1/cluster/events", clusterEvents, nil, about{
+		id: "clusterEvents", who: person, does: "Follow what happens in the cluster, as this node sees it",
+		more:  "Kinds include node_down, node_up, leader_changed, member_added and member_removed.",
+		gives: stream{api.Event{Type: "node_down", Node: "n2", Term: 3, Time: then}}, fails: []api.Code{api.CodeOverloaded},
+	}},
+}
+
+var clusterEventWords = openapi.Words{
+	"type":       {Description: "The kind of event."},
+	"Event.time": {Description: "When it happened, in UTC."},
+}
 
 // clusterEvents streams the events of this node. An id is BOOT.SEQ, because a node numbers its events from 1 after
 // each start. A client with an id of another boot or node gets all events since this start.

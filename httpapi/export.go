@@ -16,8 +16,32 @@ import (
 	"todod/httpapi/format"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var exportParams = []string{"format", "tz", "consistency"}
+
+var fileWords = openapi.Words{
+	"tz": {Description: "The time zone in which midnight means a date without a time, by its IANA name. Only Taskwarrior needs it. Default: UTC.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+}
+
+var exportRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/export", getExport, exportParams, about{
+		id: "exportList", who: reader, does: "Export a list as a file",
+		more: "The file has the list as it was at one moment, in the order that people gave it.",
+		how:  reads | tagged, gives: listFile, needs: []string{"format"}, fails: []api.Code{api.CodeNotFound}, words: fileWords,
+	}},
+	{http.MethodGet, "/v1/export", getExport, []string{"consistency"}, about{
+		id: "exportAll", who: lists, does: "Export all your lists as one JSON file",
+		more: "The file has the lists that you own, with their properties, as they were at one moment. POST /v1/import reads it.",
+		how:  reads | tagged, gives: formats{"application/json": ""},
+	}},
+}
+
+var exportWords = openapi.Words{
+	"?format": {Description: "The format of the file.", Enum: formatNames()},
+}
 
 // getExport sends a list as a file, as it was at one rev. A file that fits into the buffer is sent after the view is
 // closed. A larger one keeps the view open, so each chunk and the whole file have a time limit. Without a list in the

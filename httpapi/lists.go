@@ -12,8 +12,68 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var (
+	listsParams = []string{"prefix", "deleted", "limit", "cursor", "consistency"}
+	asParams    = []string{"as"}
+	bobs        = api.List{Name: "bob", Entries: 1, Open: 1, Rev: 42}
+)
+
+var listRoutes = []route{
+	{http.MethodGet, "/v1/lists", getLists, listsParams, about{
+		id: "listLists", who: lists, does: "Read a page of all lists, ordered by name",
+		more: "The ETag changes with every change of any list.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
+		how:  reads | tagged, gives: api.Lists{Lists: []api.List{bobs}},
+	}},
+	{http.MethodPost, "/v1/lists", postList, nil, about{
+		id: "addList", who: lists, does: "Create an empty list", more: "That is not necessary: adding an entry creates the list too. The name is required.",
+		how: writes | tagged | located, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"name": "bob", "colour": "#3366cc"}}, gives: bobs, status: http.StatusCreated,
+	}},
+	{http.MethodGet, "/v1/lists/{list}", getList, readParams, about{
+		id: "getList", who: reader, does: "Read the properties of a list", how: reads | tagged, gives: bobs, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodPatch, "/v1/lists/{list}", patchList, nil, about{
+		id: "patchList", who: writer, does: "Change the properties of a list, including its name",
+		more: "A renamed list keeps its entries with their ids, its trash and its history. Cursors and event ids stay valid under the new name.\n\nA name that another list has or had is refused with 409. The old name becomes free for a new list, or for this one to return to.",
+		how:  writes | tagged, body: patch{"ListPatch", api.ListPatch{}, map[string]any{"title": "Bob's", "colour": "#3366cc"}}, gives: bobs,
+		fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}", deleteList, dropParams, about{
+		id: "deleteList", who: owner, does: "Delete a list with all its entries",
+		more: "It stays in the trash as long as deleted entries do. A new list of the same name does not use the old ids again.\n\nWith purge the list is deleted permanently. If no list has the name, that deletes the one in the trash that had it last.",
+		how:  writes | matches, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/restore", restoreList, asParams, about{
+		id: "restoreList", who: owner, does: "Restore a deleted list",
+		more: "It comes back with its entries, their ids, its trash, its history and its settings. If several lists had the name, the one that was deleted last comes back. 409 means that another list has the name: give a new one with `as`. Send no body.",
+		how:  writes | tagged, gives: bobs, fails: []api.Code{api.CodeNotFound},
+	}},
+}
+
+var listWords = openapi.Words{
+	"?deleted":        {Type: truth, Description: "Only lists in the trash."},
+	"?as":             {Description: "Another name for the restored list. No list may have or have had it.", MaxLength: todo.MaxListName},
+	"colour":          {Description: "As #rrggbb. Answers have it in lower case.", Pattern: `^(#[0-9A-Fa-f]{6})?$`},
+	"archived":        {Type: truth, Description: "Clients hide an archived list unless somebody asks for it."},
+	"sort":            {Description: "The order in which clients show the entries by default.", MaxLength: todo.MaxSort},
+	"List.title":      {Description: "Shown in place of the name."},
+	"ListPatch.title": {Description: "Shown in place of the name.", MaxLength: todo.MaxTitle},
+	"List.deleted":    {Description: "When it was deleted, in UTC. Only lists in the trash have it."},
+	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: the last one that its owner sent with a change, or set with tz. Without one, the owner's preference tz applies.", Examples: []any{"Europe/Zurich"}},
+	"ListPatch.tz":    {Description: "The time zone of its days and of times without a zone, by its IANA name. Only the owner may change it.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+	"ListPatch.name":  {Description: "The new name. No other list may have or have had it.", MinLength: 1, MaxLength: todo.MaxListName},
+	"List.id":         {Description: "Stays the same when the list is renamed or restored, and is the same for everybody. It is sent only if the request has `Prefer: list-ids`."},
+	"List.entries":    {Description: "How many entries it has."},
+	"open":            {Description: "How many of them are open."},
+	"lists":           {Description: "Lists in the byte order of their names."},
+	"?owner":          {Description: "In a cluster with accounts: the name of the person who owns the list. Default: you. The list has that name and a / before its own in answers, and you can use that name in place of the parameter.", MaxLength: todo.MaxPersonName, Examples: []any{"ann"}},
+	"List.shared":     {Description: "You share this list of yours with somebody. It is sent only with Prefer: list-ids."},
+	"owner":           {Description: "The person who shares the list with you. Absent for your own lists."},
+	"List.may":        {Description: "What you may do with a list of somebody else.", Enum: []any{"read", "write", "own"}},
+}
 
 // getLists sends a page of lists in the byte order of their names. The ETag uses the global rev, because the set of lists has no
 // separate rev.

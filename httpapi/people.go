@@ -10,10 +10,80 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/dial"
 )
+
+var (
+	ann          = api.Person{Name: "ann", Role: "admin", Since: then}
+	annLink      = api.Link{Person: "eve", Link: "https://todo.example/welcome#mfrggzdfmy2tqnrzgezdgnbvgy", Ends: then}
+	personInPath = openapi.Words{"id": {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}}}
+)
+
+var peopleRoutes = []route{
+	{http.MethodGet, "/v1/people", getPeople, readParams, about{
+		id: "listPeople", who: person, does: "Read who has an account", how: reads, gives: api.People{People: []api.Person{ann}},
+	}},
+	{http.MethodPost, "/v1/people", accept(postPerson), nil, about{
+		id: "addPerson", who: admin, does: "Make an account",
+		more: "The answer has a one-time link, with which that person chooses a password. The first account of a cluster turns accounts on: that person is an admin and gets all lists, and from then on everybody has to sign in.",
+		how:  forwarded, body: api.NewPerson{Name: "eve"}, gives: annLink, fails: []api.Code{api.CodeConflict},
+	}},
+	{http.MethodPatch, "/v1/people/{id}", accept(patchPerson), nil, about{
+		id: "patchPerson", who: admin, does: "Rename a person or change the role", how: forwarded, words: personInPath,
+		body: patch{"PersonPatch", api.PersonPatch{}, map[string]any{"role": "admin"}}, gives: ann, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+	}},
+	{http.MethodDelete, "/v1/people/{id}", accept(deletePerson), nil, about{
+		id: "dismissPerson", who: admin, does: "End an account", more: "The name stays taken. Admins own the lists of that person from then on.",
+		how: forwarded, words: personInPath, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
+	}},
+	{http.MethodPost, "/v1/people/{id}/reset", accept(resetPerson), nil, about{
+		id: "resetPerson", who: admin, does: "Make a new one-time link for a person who lost the password", more: "The old password, all sessions and all tokens of that person end at once.",
+		how: forwarded, words: personInPath, gives: annLink, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodGet, "/v1/audit", getAudit, pageParams, about{
+		id: "audit", who: admin, does: "Read who changed people, rights and nodes, newest first", more: "The newest 10,000 records are kept.",
+		how: reads, gives: api.Audit{Records: []api.AuditRecord{{ID: 7, Time: then, Who: "ann", Action: "add person", Person: "eve"}}},
+	}},
+	{http.MethodGet, "/v1/lists/{list}/shares", getShares, readParams, about{
+		id: "listShares", who: reader, does: "Read with whom a list is shared", how: reads, gives: api.Shares{Shares: []api.Share{{Person: "eve", May: "read"}}}, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodPut, "/v1/lists/{list}/shares/{who}", putShare, nil, about{
+		id: "share", who: self, does: "Let a person read or write a list", more: "The list is created if it does not exist.",
+		how: writes | matches, body: api.May{May: "read"}, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}/shares/{who}", deleteShare, nil, about{
+		id: "unshare", who: self, does: "No longer share a list with a person", how: writes | matches, fails: []api.Code{api.CodeNotFound},
+	}},
+}
+
+var peopleWords = openapi.Words{
+	"used_bytes":       {Description: "The bytes that count towards the storage quota of the person. Only admins and that person get it."},
+	"who":              {Description: "The name of a person.", MinLength: 1, MaxLength: todo.MaxPersonName, Examples: []any{"eve"}},
+	"Person":           {Description: "Somebody with an account."},
+	"Person.name":      {Description: "The name with which they sign in."},
+	"role":             {Description: "An admin manages people, settings, nodes and backups. A dismissed person can no longer sign in.", Enum: []any{"member", "admin", "dismissed"}},
+	"PersonPatch.role": {Description: "The new role.", Enum: []any{"member", "admin"}},
+	"PersonPatch.name": {Description: "The new name.", MinLength: 1, MaxLength: todo.MaxPersonName},
+	"NewPerson.name":   {Description: "One word without / and :. Case does not matter.", MinLength: 1, MaxLength: todo.MaxPersonName},
+	"since":            {Description: "When it was made, in UTC."},
+	"people":           {Description: "Everybody with an account, by name."},
+	"admin":            {Description: "Whether they may manage people, settings, nodes and backups. The first person always may."},
+	"person":           {Description: "The name of a person."},
+	"link":             {Description: "The one-time link. It is shown only once."},
+	"Link.ends":        {Description: "When the link ends, in UTC."},
+	"shares":           {Description: "The people who may use the list beside its owner."},
+	"Share.may":        {Description: "What they may do.", Enum: []any{"read", "write"}},
+	"May.may":          {Description: "read, or write, which includes reading.", Enum: []any{"read", "write"}},
+	"records":          {Description: "Who did what, newest first."},
+	"AuditRecord.id":   {Description: "Counts up from 1."},
+	"AuditRecord.time": {Description: "When it happened, in UTC.", Format: "date-time"},
+	"AuditRecord.who":  {Description: "A person, root for a machine's administrator, or empty for a node."},
+	"action":           {Description: "What was done."},
+	"of":               {Description: "The list, node, token or role that it was about."},
+}
 
 // The lifetimes of one-time links. An invitation may stay unread for days.
 const (

@@ -3,15 +3,43 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"slices"
+	"strings"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var preferences = api.Preferences{Lists: []string{"bob", "eve"}, Filters: []api.NamedFilter{{Name: "Calls", Filter: "!done & #call"}}}
+
+var preferenceRoutes = []route{
+	{http.MethodGet, "/v1/preferences", getPreferences, readParams, about{
+		id: "getPreferences", who: person, does: "Read what you have set for all your devices", how: reads, gives: preferences,
+	}},
+	{http.MethodPatch, "/v1/preferences", accept(patchPreferences), nil, about{
+		id: "patchPreferences", who: allLists, does: "Change what you have set for all your devices", more: "A field that you give replaces the whole old one. Fields that you leave out stay as they are.",
+		how: forwarded, body: patch{"PreferencesPatch", api.PreferencesPatch{}, map[string]any{"lists": []string{"bob", "eve"}}}, gives: preferences, fails: []api.Code{api.CodeVersion},
+	}},
+}
+
+var preferenceWords = openapi.Words{
+	"Preferences":            {Description: "What a person has set for all devices."},
+	"Preferences.lists":      {Description: "Lists in the order in which you want to see them. Others follow by name."},
+	"PreferencesPatch.lists": {Description: "Lists in the order in which you want to see them. Others follow by name."},
+	"remind_at":              {Description: "The time of day at which to-dos with only a date remind you, 09:00 if it is not set. It applies to your own lists, for everybody who sees them.", Examples: []any{"08:30"}},
+	"filters":                {Description: "Filters that you want to keep.", MaxItems: maxFilters},
+	"NamedFilter":            {Description: "A filter with a name."},
+	"NamedFilter.name":       {Description: "What you call it.", MinLength: 1, MaxLength: todo.MaxTitle},
+	"NamedFilter.filter":     {Description: "The filter, in the language of the parameter filter.", MinLength: 1, MaxLength: filter.MaxBytes},
+	"Preferences.tz":         {Description: "Your time zone, by its IANA name. It applies to your lists that have none.", MaxLength: 64},
+	"PreferencesPatch.tz":    {Description: "Your time zone, by its IANA name. Setting it needs cluster version 2.", MaxLength: 64},
+}
 
 // The names under which the replica keeps preferences, each as JSON.
 const (
@@ -112,6 +140,36 @@ func checkFilters(all []api.NamedFilter) error {
 		if _, err := filter.Parse(f.Filter); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// defaultReminder validates the preference DefaultRemind and returns it in its normal form. "" removes the preference.
+func defaultReminder(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	one, err := due.Reminds([]string{text})
+	if err != nil || !strings.Contains(one[0], "P") {
+		return "", &todo.Invalid{Field: fsm.DefaultRemind, Reason: "must be a duration like -PT15M, or empty"}
+	}
+	return one[0], nil
+}
+
+// addDefaultReminder gives a typed to-do with a time the caller's default reminder, unless it names its own.
+func (req *request) addDefaultReminder(e *api.NewEntry) error {
+	if e.Time == "" || e.Date == "" || e.Remind != nil {
+		return nil
+	}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if remind, _ := defaultReminder(r.Preference(fsm.DefaultRemind)); remind != "" { // an edited backup may hold anything
+		e.Remind = []string{remind}
 	}
 	return nil
 }

@@ -11,12 +11,14 @@ import (
 // maxQRText is the longest text of a QR code, in bytes. Phones cannot scan much denser codes from a screen.
 const maxQRText = 500
 
-// qrRoute is a POST because the text may be a one-time link, and URLs end up in the logs of proxies.
-var qrRoute = route{http.MethodPost, "/qr.txt", postQR, nil, about{
-	id: "makeQRCode", who: person, does: "Make a QR code for the web page",
-	more: "The text has 1 to 500 bytes. The answer has a line for each row of the code, with 1 for dark and 0 for light.",
-	body: formats{"text/plain": "https://todo.example/"}, gives: formats{"text/plain": ""},
-}}
+// The route is a POST because the text may be a one-time link, and URLs end up in the logs of proxies.
+var qrRoutes = []route{
+	{http.MethodPost, "/qr.txt", postQR, nil, about{
+		id: "makeQRCode", who: person, does: "Make a QR code for the web page",
+		more: "The text has 1 to 500 bytes. The answer has a line for each row of the code, with 1 for dark and 0 for light.",
+		body: formats{"text/plain": "https://todo.example/"}, gives: formats{"text/plain": ""},
+	}},
+}
 
 func postQR(req *request) error {
 	text := req.s.buffer()

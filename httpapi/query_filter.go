@@ -15,8 +15,38 @@ import (
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var findParams = slices.Concat(entryParams, []string{"prefix"})
+
+var queryRoutes = []route{
+	{http.MethodGet, "/v1/entries", findEntries, findParams, about{
+		id: "findEntries", who: lists, does: "Read a page of the entries of all lists",
+		more: "They are ordered by the name of the list, unless sort says otherwise.\n\n" + pagingDoc,
+		how:  reads | tagged, gives: api.FoundEntries{Rev: 42, Entries: []api.Entry{dentist}},
+	}},
+}
+
+var queryWords = openapi.Words{
+	"?from":     {Description: "Only entries from this day on.", Format: "date"},
+	"?to":       {Description: "Only entries up to this day.", Format: "date"},
+	"?done":     {Type: truth, Description: "Only entries that are done (true) or open (false)."},
+	"?date":     {Description: "Only entries of this day.", Format: "date"},
+	"?overdue":  {Type: truth, Description: "Only entries that are open and were due before now (true), or only the others (false)."},
+	"?due":      {Description: "Only entries due on a day. <, <=, =, !=, >= and > compare. A day is a date, today, tomorrow, yesterday or a weekday, and can have days (+7) or weeks (+1w) added.", Examples: []any{"<=today+7"}},
+	"?tag":      {Description: "Only entries with this tag. Case and accents do not matter.", Examples: []any{"home"}},
+	"?priority": {Description: "Only entries of this priority. <, <=, =, !=, >= and > compare. 0 finds those without one.", Examples: []any{"<=3"}},
+	"?q":        {Description: "Only entries with this text in title, notes or tags. Case and accents do not matter.", Examples: []any{"oat milk"}},
+	"?has":      {Description: "Only entries with all of these, separated by commas: " + strings.Join(filter.HasNames(), ", ") + ". sub means subtasks.", Examples: []any{"notes,date"}},
+	"?parent":   {Description: "Only subtasks of this entry. 0 finds entries that are not subtasks.", Examples: []any{"0"}},
+	"?filter": {Description: "Only entries that match this expression. Combine terms with ! (not), & or a space (and), | (or) and parentheses. Terms are done, open, overdue, today, due<today+7, date>=2026-11-28, " +
+		"p1, p<=3, #home, has:notes, no:date, parent:7, id<=20, words and \"texts\". These fields can be compared with a day: " + strings.Join(filter.DayNames(), ", ") + ". An error names the column.", MaxLength: filter.MaxBytes, Examples: []any{"due<today+7 & #home & !done | p1"}},
+	"?sort":                {Description: "Up to four of " + strings.Join(filter.SortNames(), ", ") + ", separated by commas. A - reverses one. Entries without a value come last. Titles are compared by their first 128 bytes.", Examples: []any{"due,-priority"}},
+	"?fields":              {Description: "The fields to send, separated by commas. Default: all.", Examples: []any{"id,title"}},
+	"FoundEntries.entries": {Description: "A page of entries.", Items: &openapi.Schema{Ref: partialEntry}},
+}
 
 // The replica handles plainParams itself. With choiceParams entries are filtered one by one or sorted, which costs
 // more.

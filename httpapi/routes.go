@@ -24,6 +24,23 @@ type route struct {
 	about
 }
 
+// table returns all routes with their descriptions. The busiest come first, because mux tries them in order.
+//
+// A new route is one row: method, path, handler, parameters and an about. Describe new parameters and fields in the
+// glossary and new error codes in codeDescriptions. TestAllIsDescribed names what is missing.
+func table() []route {
+	var all []route
+	for _, part := range [][]route{entryRoutes, quickRoutes, bookRoutes, queryRoutes, bulkRoutes, searchRoutes, batchRoutes, trashRoutes, activityRoutes, listRoutes, sectionRoutes, preferenceRoutes, exportRoutes, importRoutes, changeRoutes, syncRoutes, reminderRoutes, linkRoutes, noticeRoutes, signInPageRoutes, sessionRoutes, tokenRoutes, peopleRoutes, clusterRoutes, settingRoutes, clusterEventRoutes, backupRoutes, healthRoutes, docsRoutes, pageRoutes, qrRoutes, davRoutes} {
+		all = append(all, part...)
+	}
+	for i := range all {
+		if strings.HasPrefix(all[i].path, listsPrefix) {
+			all[i].params = append(slices.Clip(all[i].params), "owner")
+		}
+	}
+	return all
+}
+
 // method is the route for one method of a resource, with its metrics.
 type method struct {
 	*route

@@ -12,10 +12,51 @@ import (
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
 	"todod/httpapi/signin"
 	"todod/server"
 	"todod/server/attempts"
 )
+
+var sessionRoutes = []route{
+	{http.MethodGet, "/v1/session", accept(getSession), nil, about{
+		id: "getSession", who: person, does: "Read who is signed in", gives: api.Session{Person: &ann},
+	}},
+	{http.MethodPost, "/v1/session", accept(postSession), nil, about{
+		id: "signIn", who: anyone, does: "Sign in with name and password",
+		more: "The answer has a cookie. After 10 wrong passwords there are pauses, which get longer.",
+		how:  forwarded, body: api.SignIn{Name: "ann", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann},
+		fails: []api.Code{api.CodeSignedOut, api.CodeLocked, api.CodeConflict},
+	}},
+	{http.MethodDelete, "/v1/session", accept(deleteSession), nil, about{
+		id: "signOut", who: person, does: "End the session or token of this request", how: forwarded,
+	}},
+	{http.MethodPut, "/v1/session/password", accept(putPassword), nil, about{
+		id: "changePassword", who: self, does: "Change your password", more: "Your other sessions end. Tokens stay valid.",
+		how: forwarded, body: api.NewPassword{Old: "correct horse battery staple", New: "four other words here"}, fails: []api.Code{api.CodeLocked, api.CodeConflict},
+	}},
+	{http.MethodPost, "/v1/session/token", accept(postPageToken), nil, about{
+		id: "makePageToken", who: session, does: "Make a token with which the web page continues at another node",
+		more:  "It lasts 15 minutes and ends with the session. Send it as `Authorization: Bearer`; with it you can also get the next one.",
+		gives: api.PageToken{Token: "tdp_4QK7_1798106400_9f86d081884c7d65", Ends: then},
+	}},
+	{http.MethodPost, "/v1/welcome", accept(postWelcome), nil, about{
+		id: "useLink", who: anyone, does: "Choose a password with a one-time link, and sign in",
+		more: "Without a password the answer only says whose link it is.",
+		how:  forwarded, body: api.Welcome{Code: "mfrggzdfmy2tqnrzgezdgnbvgy", Password: "correct horse battery staple"}, gives: api.Session{Person: &ann}, fails: []api.Code{api.CodeGone},
+	}},
+}
+
+var sessionWords = openapi.Words{
+	"Session.person":  {Description: "Who is signed in. Absent in a cluster without accounts."},
+	"password":        {Description: "8 to 256 characters."},
+	"SignIn.name":     {Description: "Your name. Case does not matter."},
+	"NewPassword.old": {Description: "The password that you have."},
+	"NewPassword.new": {Description: "8 to 256 characters."},
+	"device":          {Description: "How the session is listed. Default: the browser."},
+	"Welcome.code":    {Description: "What follows # in the link, up to a dot."},
+	"PageToken.token": {Description: "The page token."},
+}
 
 const (
 	sessionIdle  = 30 * 24 * time.Hour // idle timeout of a session

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"net/http"
 	"net/mail"
 	"net/url"
 	"strconv"
@@ -9,8 +10,27 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var settingRoutes = []route{
+	{http.MethodGet, "/v1/cluster/settings", getSettings, readParams, about{
+		id: "getSettings", who: admin, does: "Read the settings of the cluster", how: reads, gives: api.Settings{TrashDays: 30, EventsMiB: 128},
+	}},
+	{http.MethodPatch, "/v1/cluster/settings", accept(patchSettings), nil, about{
+		id: "patchSettings", who: admin, does: "Change the settings of the cluster", more: "Settings that you leave out stay as they are.",
+		how: forwarded, body: patch{"SettingsPatch", api.Settings{}, map[string]any{"trash_days": 90}}, gives: api.Settings{TrashDays: 90, EventsMiB: 128}, fails: []api.Code{api.CodeVersion, api.CodeClock, api.CodeStorage},
+	}},
+}
+
+var settingWords = openapi.Words{
+	"trash_days":   {Description: "How many days deleted entries and lists stay in the trash.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxTrashDays)},
+	"quota_mib":    {Description: "How many MiB the lists of each person may hold, with their trash. Absent or 0: no quota. It applies only with accounts.", Maximum: openapi.Int(todo.MaxQuotaMiB)},
+	"alert_after":  {Description: "How long a node is down before admins get an alert, from 1s to 168h. Absent or empty: 5m."},
+	"push_contact": {Description: "A mailto: or https: address at which push services can reach the operator. Absent or empty: none."},
+	"events_mib":   {Description: "How many MiB of changes are kept for clients that follow them. The last 1,000 changes are always kept, and none longer than 24 hours. A lower value takes effect with the next changes.", Minimum: openapi.Int(1), Maximum: openapi.Int(todo.MaxEventsMiB)},
+}
 
 // textSettings are the named settings of the cluster that the API has as text.
 var textSettings = []struct {

@@ -1,9 +1,14 @@
 package httpapi
 
 import (
+	"context"
+	"hash/crc32"
+	"runtime"
 	"sync"
 
 	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/internal/problem"
 	"todod/server"
 )
 
@@ -50,4 +55,74 @@ func (req *request) beginTransfer() (end func(), err error) {
 		return nil, errTransfers
 	}
 	return end, nil
+}
+
+// scanSlot limits how many requests scan many rows at once, so that the node can still do everything else. A person's
+// scans wait for each other in a lane. Scans of different lanes take turns at the slots.
+type scanSlot struct {
+	ctx         context.Context // of the request, with its deadline
+	slots, lane chan struct{}
+	inLane      bool
+	taken       bool
+	turns       int // begun so far
+	rows        int // scanned since the last turn began
+}
+
+// scanLanes is the number of lanes. People who share one also wait for each other.
+const scanLanes = 256
+
+func (s *Server) makeScanSlots() {
+	s.slots = make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2))
+	for i := range s.lanes {
+		s.lanes[i] = make(chan struct{}, cap(s.slots))
+	}
+}
+
+// scanSlot returns the slot for a scan of a view. The caller must leave it.
+func (s *Server) scanSlot(ctx context.Context, v *fsm.View) *scanSlot {
+	who, _ := v.Who()
+	return &scanSlot{ctx: ctx, slots: s.slots, lane: s.lanes[crc32.ChecksumIEEE([]byte(who.Name))%scanLanes]}
+}
+
+// rowsOf returns the cost of scanning an entry, in plain rows.
+func rowsOf(e *todo.Entry) int { return max(1, e.Size()/rowBytes) }
+
+// spend counts scanned rows, and begins a new turn after every slotRows.
+func (s *scanSlot) spend(rows int) error {
+	if s.rows += rows; s.rows < slotRows {
+		return nil
+	}
+	s.rows = 0
+	return s.take()
+}
+
+// take waits for the next turn. It fails when the request has run out of time or the client has left.
+func (s *scanSlot) take() error {
+	if s.taken {
+		<-s.slots // goes to the scan that has waited longest
+	}
+	s.inLane = s.inLane || s.enter(s.lane)
+	if s.taken = s.inLane && s.enter(s.slots); s.ctx.Err() != nil {
+		return problem.ErrTooMuch
+	}
+	s.turns++
+	return nil
+}
+
+func (s *scanSlot) enter(tokens chan struct{}) bool {
+	select {
+	case tokens <- struct{}{}:
+		return true
+	case <-s.ctx.Done():
+		return false
+	}
+}
+
+func (s *scanSlot) leave() {
+	if s.taken {
+		<-s.slots
+	}
+	if s.inLane {
+		<-s.lane
+	}
 }

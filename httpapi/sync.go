@@ -11,8 +11,28 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var syncParams = []string{"cursor", "limit", "consistency"}
+
+var syncRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/sync", syncList, syncParams, about{
+		id: "syncList", who: reader, does: "Read what changed in a list since the last call",
+		more: "Without a cursor the answer has all entries, in pages. Every answer has the cursor for the next call. An entry is sent as it is now, however often it changed.\n\nA page ends with the change that reaches `limit`, so it can be longer. A cursor that is too old, or from before a restore, is answered with 410: start again without one. Renaming the list does not matter.",
+		how:  reads, gives: api.Synced{List: "bob", Rev: 42, Entries: []api.Entry{dentist}, Gone: []uint64{2}, Cursor: "AQfKc0mDPWpc3gAzLjQy"},
+		words: openapi.Words{"?cursor": {Description: "The cursor of the previous answer."}},
+	}},
+}
+
+var syncWords = openapi.Words{
+	"more":           {Type: truth, Description: "There are more changes: call again at once."},
+	"Synced.entries": {Description: "Entries that changed since the cursor, as they are now. With reset, all entries."},
+	"reset":          {Description: "Drop what you have of the list: this answer starts again from the beginning."},
+	"gone":           {Description: "The ids of entries that no longer exist."},
+	"cursor":         {Description: "Send it with the next call. It is opaque."},
+}
 
 // syncPoint is a client's sync position: the list with internal number num, as of rev. A nonzero id means that the initial
 // download has reached that entry. Changes made during the download are sent afterwards.

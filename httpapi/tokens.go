@@ -2,15 +2,55 @@ package httpapi
 
 import (
 	"encoding/hex"
+	"net/http"
 	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
 	"todod/httpapi/signin"
 	"todod/server"
 )
+
+var (
+	phone       = api.Credential{ID: "3f2a9c1d5b7e8f60", Name: "phone", Token: true, Since: then, Used: then}
+	tokenInPath = openapi.Words{"id": {Description: "The id of a session or token.", MinLength: 1, MaxLength: 16, Examples: []any{"3f2a9c1d5b7e8f60"}}}
+)
+
+var tokenRoutes = []route{
+	{http.MethodGet, "/v1/tokens", getTokens, readParams, about{
+		id: "listTokens", who: self, does: "Read your sessions and tokens", how: reads, gives: api.Credentials{Tokens: []api.Credential{phone}},
+	}},
+	{http.MethodPost, "/v1/tokens", accept(postCredential), nil, about{
+		id: "newToken", who: self, does: "Make a token for a program",
+		more: "Programs send it as `Authorization: Bearer`, or as the password if they only know names and passwords. It is shown once. A token cannot make tokens, people or shares.\n\n" +
+			"A person has at most 100 tokens; a further one is refused. Of more than 100 sessions, the least recently used ends.\n\n" +
+			"A token with `lists` can neither see nor change targets, failed reminders and saved filters, and changes no preferences.",
+		how: forwarded, body: api.NewCredential{Name: "phone", ReadOnly: true, Lists: []string{"bob"}, Days: 90}, gives: api.Token{Token: "tdd_mfrggzdfmy2tqnrzgezdgnbvgyqk4x7a"},
+		fails: []api.Code{api.CodeConflict, api.CodeConflict, api.CodeNotFound},
+	}},
+	{http.MethodDelete, "/v1/tokens/{id}", accept(deleteCredential), nil, about{
+		id: "endToken", who: self, does: "End one of your sessions or tokens", how: forwarded, words: tokenInPath, fails: []api.Code{api.CodeNotFound},
+	}},
+}
+
+var tokenWords = openapi.Words{
+	"Credential":          {Description: "A session or a token."},
+	"Credential.id":       {Type: openapi.Types{"string"}, Description: "Identifies the session or token."},
+	"Credential.name":     {Description: "The program or device."},
+	"Credential.token":    {Type: truth, Description: "Whether it is a token. Otherwise it is a session."},
+	"Credential.lists":    {Description: "The only lists that it may use. Absent for all."},
+	"read_only":           {Description: "It cannot change anything."},
+	"used":                {Description: "When it was last used, to the day, in UTC."},
+	"Credential.current":  {Type: truth, Description: "Whether this request uses it."},
+	"tokens":              {Description: "Sessions and tokens, the one that was used last first."},
+	"NewCredential.name":  {Description: "The program or device.", MinLength: 1, MaxLength: maxTokenName},
+	"NewCredential.lists": {Description: "The only lists that it may use. Default: all.", MaxItems: maxOfLists},
+	"days":                {Description: "How many days it lasts. Default: until it was not used for 180 days.", Minimum: openapi.Int(0), Maximum: openapi.Int(maxTokenDays)},
+	"Token.token":         {Description: "The token. It is shown only once."},
+}
 
 const (
 	tokenIdle    = 180 * 24 * time.Hour // idle timeout of a token without an expiry date

@@ -2,14 +2,68 @@ package httpapi
 
 import (
 	"encoding/json"
+	"net/http"
 	"time"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/server"
 )
+
+var trashRoutes = []route{
+	{http.MethodGet, "/v1/lists/{list}/trash", getTrash, pageParams, about{
+		id: "listTrash", who: reader, does: "Read a page of the deleted entries of a list",
+		more: "Entries stay for 30 days, unless the cluster has another setting, and at most 100,000 of each list. The oldest are deleted first.",
+		how:  reads, gives: api.Trash{List: "bob", Trash: []api.Trashed{{Entry: dentist, Deleted: then, DeletedRev: 43}}},
+	}},
+	{http.MethodGet, "/v1/trash", getAllTrash, pageParams, about{
+		id: "allTrash", who: lists, does: "Read a page of the deleted entries of all lists, newest first", more: "Deleted lists are in `/v1/lists?deleted=true`.",
+		how: reads, gives: api.FoundTrash{Trash: []api.Trashed{{Entry: dentist, Deleted: then, DeletedRev: 43}}},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/trash/{id}/restore", restoreEntry, nil, about{
+		id: "restoreEntry", who: writer, does: "Restore an entry from the trash",
+		more: "It keeps its id, and its subtasks come back with it. If its parent is gone, it moves to the top level. Send no body.",
+		how:  writes | tagged, gives: dentist, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodDelete, "/v1/lists/{list}/trash/{id}", purgeTrashed, nil, about{
+		id: "purgeTrashed", who: writer, does: "Delete an entry from the trash permanently", more: "Its subtasks and its history are deleted too.",
+		how: writes | matches, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodGet, "/v1/lists/{list}/entries/{id}/history", getHistory, pageParams, about{
+		id: "entryHistory", who: reader, does: "Read a page of the changes of an entry, newest first",
+		more: "Changes are kept for 90 days, at most 1,000 of each entry and 128 MiB in all. Deleted entries in the trash have a history too.",
+		how:  reads, gives: api.History{List: "bob", ID: 1, Changes: []api.EntryChange{{Rev: 43, Time: then, Op: "patch", Fields: map[string]api.FieldChange{"done": {From: json.RawMessage("false"), To: json.RawMessage("true")}}}}},
+		fails: []api.Code{api.CodeNotFound, api.CodeMoved},
+	}},
+	{http.MethodPost, "/v1/undo", postUndo, nil, about{
+		id: "undo", who: writer, does: "Undo what a revision changed",
+		more: "An entry stays as it is if it was deleted since, or if the same fields were changed again. The results name it with the op `keep`. The rest is undone, all at once. 409 means that everything stays, 410 that the change is too old. A renamed list keeps its new name. An undo can itself be undone.",
+		how:  writes, body: api.Undo{Rev: 42}, gives: api.BatchResult{Rev: 43, Results: []api.BatchChange{{Op: "delete", List: "bob", ID: 1}}},
+		fails: []api.Code{api.CodeNotFound, api.CodeGone},
+	}},
+}
+
+var trashWords = openapi.Words{
+	"?purge":           {Type: truth, Description: "Delete permanently, with the history."},
+	"trash":            {Description: "Deleted entries, by id."},
+	"FoundTrash.trash": {Description: "Deleted entries, newest first."},
+	"Trashed":          {Description: "A deleted entry, as it was."},
+	"deleted":          {Description: "When it was deleted, in UTC."},
+	"deleted_rev":      {Description: "The revision that deleted it. It can be undone."},
+	"with":             {Description: "The entry with which this one was deleted, as its subtask. Absent if it was deleted by itself."},
+	"EntryChange":      {Description: "What one command changed in an entry."},
+	"EntryChange.time": {Description: "When it was changed, in UTC."},
+	"EntryChange.op":   {Description: "add, patch for any change of fields, delete or restore. An add has no rev."},
+	"by":               {Description: "Who changed it. Absent while there are no accounts."},
+	"fields":           {Description: "The fields that changed, by name."},
+	"FieldChange.from": {Description: "The value before, or null."},
+	"FieldChange.to":   {Description: "The value after, or null."},
+	"Undo.rev":         {Description: "The revision to undo.", Minimum: openapi.Int(1)},
+	"History.changes":  {Description: "Changes, newest first."},
+}
 
 // getTrash sends a page of the entries that were deleted from a list, by id.
 var getTrash = paged(
@@ -135,3 +189,8 @@ func jsonFields(object []byte) (fields map[string]json.RawMessage) {
 	}
 	return fields
 }
+
+// purgeTrashed deletes an entry in the trash permanently.
+func purgeTrashed(req *request) error { return req.drop(todo.Op{Kind: todo.Purge}) }
+
+var restoreEntry = onEntry(func(*nothing) (todo.Op, error) { return todo.Op{Kind: todo.Untrash}, nil })

@@ -15,10 +15,44 @@ import (
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
+	"todod/httpapi/openapi"
 	"todod/httpapi/page"
 	"todod/httpapi/signin"
 	"todod/server"
 )
+
+var webPage = formats{"text/html": ""}
+
+var pageRoutes = []route{
+	{http.MethodGet, "/", getHome, nil, about{
+		id: "getHome", who: anyone, does: "The web page: what is due today", more: "Clients that do not ask for text/html get a short text.", gives: formats{"text/html": "", "text/plain": homeText},
+	}},
+	{http.MethodGet, "/upcoming", getPage, nil, about{id: "getUpcomingPage", who: anyone, does: "The web page: what is due later", gives: webPage}},
+	{http.MethodGet, "/mine", getPage, nil, about{id: "getMinePage", who: anyone, does: "The web page: what is assigned to you", gives: webPage}},
+	{http.MethodGet, "/lists", getPage, nil, about{id: "getListsPage", who: anyone, does: "The web page: all lists", gives: webPage}},
+	{http.MethodGet, "/list/{list}", getPage, nil, about{id: "getListPage", who: anyone, does: "The web page: a list", gives: webPage}},
+	{http.MethodGet, "/list/{list}/{id}", getPage, nil, about{id: "getEntryPage", who: anyone, does: "The web page: a to-do beside its list", gives: webPage}},
+	{http.MethodGet, "/search", getPage, nil, about{id: "getSearchPage", who: anyone, does: "The web page: search", gives: webPage}},
+	{http.MethodGet, "/filter", getPage, nil, about{id: "getFilterPage", who: anyone, does: "The web page: filters", gives: webPage}},
+	{http.MethodGet, "/trash", getPage, nil, about{id: "getTrashPage", who: anyone, does: "The web page: what was deleted", gives: webPage}},
+	{http.MethodGet, "/group", getPage, nil, about{id: "getGroupPage", who: anyone, does: "The web page: the nodes", gives: webPage}},
+	{http.MethodGet, "/account", getPage, nil, about{id: "getAccountPage", who: anyone, does: "The web page: your account", gives: webPage}},
+	{http.MethodGet, "/settings/{screen}", getPage, nil, about{
+		id: "getSettingsPage", who: anyone, does: "The web page: a screen for settings", gives: webPage,
+		words: openapi.Words{"screen": {Description: "The name of the screen.", MinLength: 1, Examples: []any{"reminders"}}},
+	}},
+	{http.MethodGet, "/screens.js", getScreens, []string{"v"}, about{
+		id: "getScreens", who: anyone, does: "The script with the rarely used screens of the web page", how: fixed, gives: formats{"text/javascript": ""},
+		words: openapi.Words{"v": {Description: "The version of the script. A node with another version answers 404."}}, fails: []api.Code{api.CodeNotFound},
+	}},
+	{http.MethodGet, "/phone.svg", getPhoneCode, nil, about{id: "getPhoneCode", who: anyone, does: "The address at which phones find your to-dos, as a QR code", gives: formats{"image/svg+xml": ""}}},
+	{http.MethodGet, "/shell", getShell, nil, about{id: "getShell", who: anyone, does: "The web page without data, for a start without a connection", gives: webPage}},
+	{http.MethodGet, "/sw.js", pageFile("sw.js", "text/javascript"), nil, about{id: "getServiceWorker", who: anyone, does: "The service worker of the web page", how: fixed, gives: formats{"text/javascript": ""}}},
+	{http.MethodGet, "/icon.svg", pageFile("icon.svg", "image/svg+xml"), nil, about{id: "getIcon", who: anyone, does: "The icon of the web page", how: fixed, gives: formats{"image/svg+xml": ""}}},
+	{http.MethodGet, "/manifest.webmanifest", pageFile("manifest.webmanifest", "application/manifest+json"), nil, about{
+		id: "getManifest", who: anyone, does: "What browsers need to install the web page", how: fixed, gives: formats{"application/manifest+json": ""},
+	}},
+}
 
 const (
 	firstLists = 500       // lists embedded in the page
@@ -204,4 +238,16 @@ func getScreens(req *request) error {
 		req.w.Header().Set("Cache-Control", "max-age=31536000, immutable")
 	}
 	return req.sendStatic(script, []string{"text/javascript; charset=utf-8"})
+}
+
+// policySources returns origins as sources of a Content-Security-Policy. Its grammar has no IPv6 addresses, so those become any
+// host with that scheme and port.
+func policySources(origins []string) []string {
+	for i, origin := range origins {
+		if scheme, rest, ipv6 := strings.Cut(origin, "["); ipv6 {
+			_, port, _ := strings.Cut(rest, "]")
+			origins[i] = scheme + "*" + port
+		}
+	}
+	return origins
 }

@@ -10,7 +10,6 @@ import (
 )
 
 var (
-	exportParams = []string{"format", "tz", "consistency"}
 	importParams = []string{"format", "tz", "date_order", "dry_run", "map"}
 
 	imported = api.ImportReport{List: "bob", Format: format.CSV, Added: 1, Rev: 42, Lines: []api.ImportLine{{Line: 2, Did: api.DidAdd, ID: 1}}}
@@ -22,11 +21,7 @@ var (
 	}
 )
 
-var fileWords = openapi.Words{
-	"tz": {Description: "The time zone in which midnight means a date without a time, by its IANA name. Only Taskwarrior needs it. Default: UTC.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
-}
-
-var importWords = openapi.Words{
+var importParamWords = openapi.Words{
 	"format": {Description: "The format of the file. By default it is recognised, and so is the program that wrote it.", Enum: enumOf(format.ImportNames())},
 	"tz":     {Description: "The time zone into which instants of the file are converted, by its IANA name. Default: that of the list, or UTC.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
 	"date_order": {Description: "How dates such as 5/6/2026 in the file are meant. By default all dates of the file decide. If they cannot, nothing is stored.",
@@ -36,8 +31,41 @@ var importWords = openapi.Words{
 	"key": {Description: "The Idempotency-Key of the import.", Examples: []any{"0123456789abcdef"}},
 }
 
-// importReportWords describes the parts of an import's report and progress.
-var importReportWords = openapi.Words{
+var importRoutes = []route{
+	{http.MethodPost, "/v1/lists/{list}/import", postImport, importParams, about{
+		id: "importList", who: writer, does: "Import the entries of a file into a list",
+		more: "The format is recognised from the content if format is left out. The file may have 256 MiB and is imported in parts of up to 1,000 entries, each completely or not at all.\n\nEntries are found again by their uid or, if the file has none, by title, date, time and parent. You can therefore send a file again after a failure, and importing it twice changes nothing. An entry with an error is refused and named in the report; the others are imported.",
+		how:  writes, body: listFile, gives: imported, words: importParamWords,
+	}},
+	{http.MethodPost, "/v1/import", postImport, append([]string{"list"}, importParams...), about{
+		id: "importAll", who: lists, does: "Import the lists of a file",
+		more: "Each list of the file goes into your list of that name, which is created if it is missing. Entries without a list go into the list that the parameter list names, by default inbox. Everything else is as in the import into one list.",
+		how:  writes, body: listFile, gives: imported, words: importParamWords,
+	}},
+	{http.MethodGet, "/v1/import", getImportProgress, []string{"key"}, about{
+		id: "importProgress", who: lists, does: "See how far your import is",
+		more:  "Ask the node that received the file, with the same session or token.",
+		gives: api.ImportProgress{Running: true, Handled: 3000, Total: 10000}, needs: []string{"key"}, words: importParamWords,
+	}},
+}
+
+var importWords = openapi.Words{
+	"?dry_run":               {Type: truth, Description: "Report what would be done, and change nothing."},
+	"format":                 {Description: "The format of the file."},
+	"dry_run":                {Description: "Whether this only reports what would be done."},
+	"added":                  {Description: "Entries that were added."},
+	"changed":                {Description: "Entries that existed and were changed."},
+	"left":                   {Description: "Entries that already were as in the file."},
+	"refused":                {Description: "Entries that were not imported because something was wrong with them."},
+	"skipped":                {Description: "Things in the file that are not entries."},
+	"lines":                  {Description: "What was done with each entry, in the order of the file. At most 10,000; lines with remarks are listed first."},
+	"line":                   {Description: "The line of the file where the entry begins, from 1."},
+	"did":                    {Description: "What was done with it.", Enum: []any{api.DidAdd, api.DidChange, api.DidLeave, api.DidRefuse, api.DidSkip}},
+	"remarks":                {Description: "Why it was refused, or what was not understood."},
+	"omitted":                {Description: "How many lines are not listed."},
+	"revs":                   {Description: "The revisions of all changes, in order. To undo the import, undo them from the last to the first."},
+	"ImportReport.rev":       {Description: "The revision of the last change, or 0 if nothing was changed."},
+	"Problem.import":         {Description: "For an import that broke off: what it had done by then."},
 	"ImportReport.program":   {Description: "The program that wrote the file, if it was recognised."},
 	"ImportReport.columns":   {Description: "Which column became which field, and which keys of JSON were left out."},
 	"ImportReport.lists":     {Description: "The lists of the file."},
@@ -59,32 +87,4 @@ var importReportWords = openapi.Words{
 	"ImportProgress.running": {Description: "Whether this node is running the import."},
 	"ImportProgress.handled": {Description: "How many entries of the file have been handled."},
 	"ImportProgress.total":   {Description: "About how many there are. Absent if that is not known."},
-}
-
-var transferRoutes = []route{
-	{http.MethodGet, "/v1/lists/{list}/export", getExport, exportParams, about{
-		id: "exportList", who: reader, does: "Export a list as a file",
-		more: "The file has the list as it was at one moment, in the order that people gave it.",
-		how:  reads | tagged, gives: listFile, needs: []string{"format"}, fails: []api.Code{api.CodeNotFound}, words: fileWords,
-	}},
-	{http.MethodPost, "/v1/lists/{list}/import", postImport, importParams, about{
-		id: "importList", who: writer, does: "Import the entries of a file into a list",
-		more: "The format is recognised from the content if format is left out. The file may have 256 MiB and is imported in parts of up to 1,000 entries, each completely or not at all.\n\nEntries are found again by their uid or, if the file has none, by title, date, time and parent. You can therefore send a file again after a failure, and importing it twice changes nothing. An entry with an error is refused and named in the report; the others are imported.",
-		how:  writes, body: listFile, gives: imported, words: importWords,
-	}},
-	{http.MethodGet, "/v1/export", getExport, []string{"consistency"}, about{
-		id: "exportAll", who: lists, does: "Export all your lists as one JSON file",
-		more: "The file has the lists that you own, with their properties, as they were at one moment. POST /v1/import reads it.",
-		how:  reads | tagged, gives: formats{"application/json": ""},
-	}},
-	{http.MethodPost, "/v1/import", postImport, append([]string{"list"}, importParams...), about{
-		id: "importAll", who: lists, does: "Import the lists of a file",
-		more: "Each list of the file goes into your list of that name, which is created if it is missing. Entries without a list go into the list that the parameter list names, by default inbox. Everything else is as in the import into one list.",
-		how:  writes, body: listFile, gives: imported, words: importWords,
-	}},
-	{http.MethodGet, "/v1/import", getImportProgress, []string{"key"}, about{
-		id: "importProgress", who: lists, does: "See how far your import is",
-		more:  "Ask the node that received the file, with the same session or token.",
-		gives: api.ImportProgress{Running: true, Handled: 3000, Total: 10000}, needs: []string{"key"}, words: importWords,
-	}},
 }

@@ -1,9 +1,6 @@
 package httpapi
 
 import (
-	"net/netip"
-	"strings"
-
 	"todod/httpapi/api"
 	"todod/httpapi/openapi"
 	"todod/server/dial"
@@ -49,28 +46,4 @@ func (req *request) addAddress(to api.Cluster) api.Cluster {
 		to.Address = &api.ClusterAddress{URL: to.Address.URL, OwnCA: to.Address.OwnCA}
 	}
 	return to
-}
-
-// readiness returns why the node is not ready for the caller of /readyz, or nil.
-func (req *request) readiness() error {
-	caller := req.query.text("for")
-	if caller == "" || req.s.cfg.ShouldServe == nil {
-		return req.s.node.Ready()
-	}
-	if _, err := netip.ParseAddr(caller); err != nil || !isLoopback(req.r) || isProxied(req.r.Header) {
-		caller = "" // only keepalived on this machine names the shared address
-	}
-	return req.s.cfg.ShouldServe(req.r.Context(), caller)
-}
-
-// policySources returns origins as sources of a Content-Security-Policy. Its grammar has no IPv6 addresses, so those become any
-// host with that scheme and port.
-func policySources(origins []string) []string {
-	for i, origin := range origins {
-		if scheme, rest, ipv6 := strings.Cut(origin, "["); ipv6 {
-			_, port, _ := strings.Cut(rest, "]")
-			origins[i] = scheme + "*" + port
-		}
-	}
-	return origins
 }
