@@ -32,7 +32,7 @@ type describer struct {
 // describeAndCheck makes the document and lists the descriptions that are missing.
 func describeAndCheck(table []route) (*openapi.Document, []string) {
 	d := &describer{doc: &openapi.Document{OpenAPI: openapi.Version, Info: info, Servers: []openapi.Server{{URL: "/"}}, Tags: chapters},
-		schemas: openapi.Schemas{Words: glossary}}
+		schemas: openapi.Schemas{Words: glossary()}}
 	d.components()
 	for i := range table {
 		d.route(&table[i])
@@ -100,7 +100,7 @@ func failureName(status int, problem bool) string {
 func (d *describer) route(r *route) {
 	where := r.method + " " + r.path
 	if r.id == "" || r.does == "" {
-		d.noteMissing("%s has no description: give its row in routes_*.go an about{id, does, ...}, as its neighbours have", where)
+		d.noteMissing("%s has no description: give its row an about{id, does, ...}, as its neighbours have", where)
 	}
 	if r.how&webDAV != 0 {
 		return
@@ -213,7 +213,7 @@ func (d *describer) parameters(r *route, where string) (out []*openapi.Parameter
 func (d *describer) parameter(name, in string, required bool, r *route, where string) *openapi.Parameter {
 	word, ok := r.words[name]
 	if !ok {
-		word, ok = glossary.Find("?"+name, name)
+		word, ok = d.schemas.Words.Find("?"+name, name)
 	}
 	if !ok {
 		d.noteMissing("the glossary has no word for the parameter %s of %s", name, where)
@@ -239,7 +239,7 @@ func (d *describer) form(names form, words openapi.Words) *openapi.MediaType {
 	for _, name := range names {
 		word, ok := words[name]
 		if !ok {
-			word = glossary[name]
+			word = d.schemas.Words[name]
 		}
 		schema.Properties.Put(name, &word)
 	}

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -40,6 +41,28 @@ func TestAllIsDescribed(t *testing.T) {
 	}
 }
 
+// A word that two features describe would silently get the description of the later one.
+func TestNoWordIsDescribedTwice(t *testing.T) {
+	seen := maps.Clone(commonWords)
+	for _, f := range features {
+		for name, word := range f.words {
+			if _, twice := seen[name]; twice {
+				t.Errorf("the glossary has %q twice: write TYPE.NAME for the field of one type", name)
+			}
+			seen[name] = word
+		}
+	}
+}
+
+// vars has room for one variable beside the list.
+func TestPathsHaveOneVariableBesideTheList(t *testing.T) {
+	for _, r := range table() {
+		if strings.Count(r.path, "{")-strings.Count(r.path, "{list}") > 1 {
+			t.Errorf("%s has too many variables", r.path)
+		}
+	}
+}
+
 // Every missing description is reported.
 func TestMissingDescriptionsAreReported(t *testing.T) {
 	_, missing := describeAndCheck([]route{
@@ -49,7 +72,7 @@ func TestMissingDescriptionsAreReported(t *testing.T) {
 		}{}}},
 	})
 	for _, want := range []string{
-		"POST /v1/lists/{list}/undo has no description: give its row in routes_*.go an about{id, does, ...}, as its neighbours have",
+		"POST /v1/lists/{list}/undo has no description: give its row an about{id, does, ...}, as its neighbours have",
 		"the glossary has no word for the parameter why of POST /v1/lists/{list}/undo",
 		"the glossary has no word for the field .reason",
 	} {

@@ -10,6 +10,7 @@ import (
 
 // The glossary describes every field and parameter of the API, with its limits. The keys are TYPE.NAME for a field of one
 // type, ?NAME for a parameter, and TYPE for a whole body. Most are just NAME, because a name should mean the same everywhere.
+// Each feature has its words beside its routes.
 
 var (
 	number = openapi.Types{"integer"}
@@ -17,7 +18,8 @@ var (
 	object = openapi.Types{"object"}
 )
 
-var glossary = plainWords(openapi.Words{
+// commonWords are the words that belong to no single feature.
+var commonWords = openapi.Words{
 	"list":         {Description: "The name of a list: 1 to 128 bytes of UTF-8, normalised to NFC. No control characters, no /, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxListName, Examples: []any{"bob"}},
 	"id":           {Type: number, Description: "Counts up from 1 in each list. An id is never used again.", Minimum: openapi.Int(1), Format: "uint64", Examples: []any{1}},
 	"rev":          {Description: "The revision of the last change. Revisions count the changes of all lists, and are the same on every node."},
@@ -41,36 +43,14 @@ var glossary = plainWords(openapi.Words{
 	"Problem.reason":  {Description: "Tells refusals with the same code apart, such as no_list, no_entry, uid_taken or over_quota. It is stable. New ones may be added."},
 	"Problem.field":   {Description: "The field or parameter whose value is wrong: with 400, and with 409 for an assignee or a rotation."},
 	"Problem.command": {Description: "The index of the refused command of a batch, from 0."},
-})
+}
 
-// plainWords adds the plain fields of todo.FieldTable and the words about accounts to a glossary.
-func plainWords(words openapi.Words) openapi.Words {
-	maps.Copy(words, entryWords)
-	maps.Copy(words, quickWords)
-	maps.Copy(words, queryWords)
-	maps.Copy(words, bulkWords)
-	maps.Copy(words, searchGlossary)
-	maps.Copy(words, batchWords)
-	maps.Copy(words, trashWords)
-	maps.Copy(words, listWords)
-	maps.Copy(words, sectionWords)
-	maps.Copy(words, preferenceWords)
-	maps.Copy(words, exportWords)
-	maps.Copy(words, importWords)
-	maps.Copy(words, changeWords)
-	maps.Copy(words, syncWords)
-	maps.Copy(words, reminderWords)
-	maps.Copy(words, linkWords)
-	maps.Copy(words, noticeWords)
-	maps.Copy(words, sessionWords)
-	maps.Copy(words, tokenWords)
-	maps.Copy(words, peopleWords)
-	maps.Copy(words, clusterWords)
-	maps.Copy(words, settingWords)
-	maps.Copy(words, clusterEventWords)
-	maps.Copy(words, backupWords)
-	maps.Copy(words, assigneeWords)
-	maps.Copy(words, addressWords)
+// glossary returns the common words, those of all features, and the plain fields of todo.FieldTable.
+func glossary() openapi.Words {
+	words := maps.Clone(commonWords)
+	for _, f := range features {
+		maps.Copy(words, f.words)
+	}
 	for _, f := range todo.Plain() {
 		word := openapi.Schema{Description: f.About}
 		if f.Day {

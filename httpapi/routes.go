@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -11,6 +10,7 @@ import (
 
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
 )
 
 // handler answers a request, or returns an error that is sent as the answer.
@@ -24,14 +24,55 @@ type route struct {
 	about
 }
 
-// table returns all routes with their descriptions. The busiest come first, because mux tries them in order.
-//
-// A new route is one row: method, path, handler, parameters and an about. Describe new parameters and fields in the
-// glossary and new error codes in codeDescriptions. TestAllIsDescribed names what is missing.
+// feature is a resource of the API. Its routes and words are in the file of its handlers.
+type feature struct {
+	routes []route
+	words  openapi.Words // its part of the glossary
+}
+
+// features lists the whole API. The busiest routes come first, because mux tries them in order.
+var features = []feature{
+	{entryRoutes, entryWords},
+	{quickRoutes, quickWords},
+	{bookRoutes, nil},
+	{queryRoutes, queryWords},
+	{bulkRoutes, bulkWords},
+	{searchRoutes, searchWords},
+	{batchRoutes, batchWords},
+	{trashRoutes, trashWords},
+	{activityRoutes, nil},
+	{listRoutes, listWords},
+	{sectionRoutes, sectionWords},
+	{preferenceRoutes, preferenceWords},
+	{exportRoutes, exportWords},
+	{importRoutes, importWords},
+	{changeRoutes, changeWords},
+	{syncRoutes, syncWords},
+	{reminderRoutes, reminderWords},
+	{linkRoutes, linkWords},
+	{noticeRoutes, noticeWords},
+	{signInPageRoutes, nil},
+	{sessionRoutes, sessionWords},
+	{tokenRoutes, tokenWords},
+	{peopleRoutes, peopleWords},
+	{clusterRoutes, clusterWords},
+	{settingRoutes, settingWords},
+	{clusterEventRoutes, clusterEventWords},
+	{backupRoutes, backupWords},
+	{healthRoutes, nil},
+	{docsRoutes, nil},
+	{pageRoutes, nil},
+	{qrRoutes, nil},
+	{davRoutes, nil},
+	{nil, assigneeWords},
+	{nil, addressWords},
+}
+
+// table returns the routes of all features.
 func table() []route {
 	var all []route
-	for _, part := range [][]route{entryRoutes, quickRoutes, bookRoutes, queryRoutes, bulkRoutes, searchRoutes, batchRoutes, trashRoutes, activityRoutes, listRoutes, sectionRoutes, preferenceRoutes, exportRoutes, importRoutes, changeRoutes, syncRoutes, reminderRoutes, linkRoutes, noticeRoutes, signInPageRoutes, sessionRoutes, tokenRoutes, peopleRoutes, clusterRoutes, settingRoutes, clusterEventRoutes, backupRoutes, healthRoutes, docsRoutes, pageRoutes, qrRoutes, davRoutes} {
-		all = append(all, part...)
+	for _, f := range features {
+		all = append(all, f.routes...)
 	}
 	for i := range all {
 		if strings.HasPrefix(all[i].path, listsPrefix) {
@@ -131,7 +172,7 @@ func (res *resource) prepare(m *metrics) {
 // listsPrefix is the prefix of most paths.
 const listsPrefix = "/v1/lists/"
 
-// vars are the variables of a path, still escaped.
+// vars are the variables of a path, still escaped. A path has at most one variable beside {list}. It becomes id, whatever its name.
 type vars struct{ list, id string }
 
 // find returns the resource and the variables of a path.
@@ -162,7 +203,13 @@ func (rs *routes) match(r *http.Request) (*resource, vars) {
 	if !rs.router.Match(r, &match) {
 		return rs.none, vars{}
 	}
-	return rs.byPath[match.Route.GetName()], vars{match.Vars["list"], cmp.Or(match.Vars["id"], match.Vars["who"], match.Vars["secret"], match.Vars["name"])}
+	v := vars{list: match.Vars["list"]}
+	for name, value := range match.Vars {
+		if name != "list" {
+			v.id = value
+		}
+	}
+	return rs.byPath[match.Route.GetName()], v
 }
 
 // refuse returns the error for a method or path that does not exist.

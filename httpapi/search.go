@@ -22,7 +22,7 @@ var searchRoutes = []route{
 	}},
 }
 
-var searchGlossary = openapi.Words{
+var searchWords = openapi.Words{
 	"near":           {Description: "No entry has the words. These entries have similar ones."},
 	"Search.more":    {Type: truth, Description: "Whether there are more results."},
 	"Search.entries": {Description: "The best matches first."},
@@ -37,7 +37,7 @@ const searchPlace = "%d %d %q"
 func searchEntries(req *request) error {
 	p := &req.query
 	p.require("q")
-	q := search.Query{Words: param(p, "q", nil, searchWords), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
+	q := search.Query{Words: param(p, "q", nil, foldedWords), List: param(p, "list", "", req.listName), Done: p.flag("done"), Limit: p.limit()}
 	if p.err != nil {
 		return p.err
 	}
@@ -74,8 +74,8 @@ func searchEntries(req *request) error {
 	return req.sendHits(r, hits, near, q.Limit, at)
 }
 
-// searchWords returns the different words of a query, folded.
-func searchWords(text string) ([]string, error) {
+// foldedWords returns the different words of a query, folded.
+func foldedWords(text string) ([]string, error) {
 	all := map[string]bool{}
 	fold.EachWord(fold.Append(nil, text), func(word []byte, _ int) { all[string(word)] = true })
 	switch {
