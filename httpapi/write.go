@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/dav"
 	"todod/httpapi/internal/problem"
 	"todod/server"
 )
@@ -110,7 +111,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 				return worked, opt, err
 			}
 		}
-		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, scopedEditor(r, false, scope))
+		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, dav.Editor(r, false, scope))
 		return worked, opt, err
 	}, Again: func(res *fsm.Result) bool {
 		// Do not retry an operation that is pinned to a rev.
@@ -124,6 +125,11 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 		req.awaitRev(ctx, res.Rev) // the next edit at this node must see the moved occurrence
 	}
 	return res, err
+}
+
+// editsEntries reports whether a command changes fields of a to-do that exists.
+func editsEntries(cmd *todo.Command) bool {
+	return slices.ContainsFunc(cmd.Ops, func(op todo.Op) bool { return op.Kind == todo.Put || op.Kind == todo.Patch })
 }
 
 // awaitRev waits until the local replica has a rev, or the context ends.

@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"bytes"
@@ -49,19 +49,19 @@ func putDAV(d *dav) error {
 		return err
 	}
 	if put.tag != "" {
-		d.header("Etag", put.tag)
+		d.x.Header("Etag", put.tag)
 	}
 	if put.made && res.Code == todo.OK {
-		return d.sendStatus(http.StatusCreated)
+		return d.x.SendStatus(http.StatusCreated)
 	}
-	return d.sendStatus(http.StatusNoContent)
+	return d.x.SendStatus(http.StatusNoContent)
 }
 
 var errObjectSize = davFail(http.StatusForbidden, caldav.Cal, "max-resource-size")
 
 // calendar reads the body of a PUT.
-func (d *dav) calendar() ([]byte, error) {
-	if err := d.isPlain(); err != nil {
+func (d *dav) calendar() (body []byte, err error) {
+	if err := d.x.CheckPlain(); err != nil {
 		return nil, err
 	}
 	if given := d.r.Header.Get("Content-Type"); given != "" {
@@ -69,14 +69,11 @@ func (d *dav) calendar() ([]byte, error) {
 			return nil, problem.New(api.CodeMediaType, "the body must be iCalendar: send it with Content-Type: text/calendar")
 		}
 	}
-	if d.r.ContentLength > maxBody {
+	if d.r.ContentLength > d.env.MaxBody {
 		return nil, errObjectSize
 	}
-	var buf bytes.Buffer
-	if err := d.body(&buf); err != nil {
-		return nil, err
-	}
-	return buf.Bytes(), nil
+	err = d.x.Body(func(b []byte) error { body = bytes.Clone(b); return nil })
+	return body, err
 }
 
 // davPut builds the command for a PUT.
@@ -203,7 +200,7 @@ func (p *davPut) command(r *server.Reading, l *todo.List, old *todo.Entry) (cmd 
 	if old != nil && wire.Unchanged(&op, old) {
 		return cmd
 	}
-	if old != nil && advancedByClient(l, old, &op.Fields, p.s.cfg.Now()) {
+	if old != nil && advancedByClient(l, old, &op.Fields, p.env.Now()) {
 		return completeFirst(op)
 	}
 	if old != nil && p.object.Ended {

@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"cmp"
@@ -139,7 +139,7 @@ func (d *dav) changes(l *todo.List, token string, out *davOutput, answer func(*d
 	base := d.home + caldav.Segment(d.address) + "/"
 	gone, changed := map[uint64]bool{}, map[uint64]bool{}
 	for since < l.Rev {
-		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, pageBytes)
+		delta, ok := d.view.Delta(l.Name, since, todo.MaxPage, d.env.PageBytes)
 		if !ok || delta.Replaced {
 			return errToken
 		}

@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"cmp"
@@ -55,7 +55,7 @@ func makeList(d *dav) error {
 	if err != nil {
 		return err
 	}
-	return d.sendStatus(http.StatusCreated)
+	return d.x.SendStatus(http.StatusCreated)
 }
 
 var errListExists = &problem.Error{Code: api.CodeMethod, Detail: "there is a list at this address already", Allow: davMethods}
@@ -138,7 +138,7 @@ func patchListProps(d *dav) error {
 		}
 		return http.StatusOK
 	})
-	return d.send(http.StatusMultiStatus, applicationXML, caldav.AppendEnd(buf))
+	return d.x.Send(http.StatusMultiStatus, applicationXML, caldav.AppendEnd(buf))
 }
 
 // listProps collects properties of a list that a client sets.

@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"cmp"
@@ -30,7 +30,7 @@ var davProps = map[xml.Name]func(*dav, *davResource) (string, bool){
 	davName(caldav.DAV, "displayname"):                displayName,
 	davName(caldav.DAV, "current-user-principal"):     me,
 	davName(caldav.DAV, "principal-URL"):              func(d *dav, res *davResource) (string, bool) { return caldav.Href(d.me), res.home },
-	davName(caldav.DAV, "principal-collection-set"):   constantProp(caldav.Href(davRoot)),
+	davName(caldav.DAV, "principal-collection-set"):   constantProp(caldav.Href(Root)),
 	davName(caldav.DAV, "owner"):                      me,
 	davName(caldav.DAV, "current-user-privilege-set"): privileges,
 	davName(caldav.DAV, "supported-report-set"):       reports,

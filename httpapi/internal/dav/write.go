@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"context"
@@ -20,20 +20,20 @@ var errNoFile = problem.New(api.CodeNotFound, "there is no to-do with this file 
 
 // proposeDAV builds a command from a linearizable view and proposes it. It retries after a concurrent change.
 func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.Result, error) {
-	ctx, cancel := context.WithTimeout(d.r.Context(), d.s.cfg.RequestTimeout)
+	ctx, cancel := context.WithTimeout(d.r.Context(), d.env.Timeout)
 	defer cancel()
-	res, err := server.Propose(ctx, d.s.node, server.Proposal{Level: server.Linearizable, Principal: d.principal,
+	res, err := server.Propose(ctx, d.env.Node, server.Proposal{Level: server.Linearizable, Principal: d.env.Principal,
 		Work: func(r *server.Reading) (cmd todo.Command, opt server.WriteOptions, err error) {
-			opt.Principal = d.principal
+			opt.Principal = d.env.Principal
 			if err := d.checkHome(r); err != nil {
 				return cmd, opt, err
 			}
 			if cmd, err = work(r); err != nil || len(cmd.Ops) == 0 {
 				return cmd, opt, err
 			}
-			cmd.Accounts = d.principal != ""
+			cmd.Accounts = d.env.Principal != ""
 			if err = propose.Check(&cmd); err == nil {
-				err = propose.Edits(&cmd, withTrash{r}, d.s.cfg.Now(), nil, objectEditor(r, true))
+				err = propose.Edits(&cmd, withTrash{r}, d.env.Now(), nil, Editor(r, true, ""))
 			}
 			return cmd, opt, err
 		},
@@ -56,7 +56,7 @@ func (d *dav) proposeDAV(work func(*server.Reading) (todo.Command, error)) (fsm.
 	if res.Code != todo.OK {
 		return res, problem.Refused(&res, false)
 	}
-	d.applied = true
+	d.x.MarkApplied()
 	return res, nil
 }
 
@@ -143,7 +143,7 @@ func deleteDAV(d *dav) error {
 	if err != nil {
 		return err
 	}
-	return d.sendStatus(http.StatusNoContent)
+	return d.x.SendStatus(http.StatusNoContent)
 }
 
 // moveDAV moves a to-do to another list of the home.
@@ -192,9 +192,9 @@ func moveDAV(d *dav) error {
 	case err != nil:
 		return err
 	case replaces:
-		return d.sendStatus(http.StatusNoContent)
+		return d.x.SendStatus(http.StatusNoContent)
 	}
-	return d.sendStatus(http.StatusCreated)
+	return d.x.SendStatus(http.StatusCreated)
 }
 
 // arrival returns the patch for a to-do that moved to the path of d. It has that file name, and waits for its parent.

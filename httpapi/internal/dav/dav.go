@@ -1,13 +1,19 @@
-package httpapi
+// Package dav is the CalDAV server for to-do lists (RFC 4791). The paths:
+//
+//	/dav/            principal discovery
+//	/dav/NAME/       the lists of a person. "me" is the caller. Without accounts any name will do
+//	/dav/me/LIST/    a list, by its address
+//	/dav/me/LIST/FILE    a to-do, by its file name
+//
+// All reads are linearizable, because clients delete to-dos that are missing from a listing.
+package dav
 
 import (
-	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/xml"
-	"errors"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -22,17 +28,9 @@ import (
 	"todod/server"
 )
 
-// Every node is a CalDAV server for to-do lists (RFC 4791). The paths:
-//
-//	/dav/            principal discovery
-//	/dav/NAME/       the lists of a person. "me" is the caller. Without accounts any name will do
-//	/dav/me/LIST/    a list, by its address
-//	/dav/me/LIST/FILE    a to-do, by its file name
-//
-// All reads are linearizable, because clients delete to-dos that are missing from a listing.
-
 const (
-	davRoot = "/dav/"
+	// Root is the path of the server.
+	Root    = "/dav/"
 	davHome = "/dav/me/"
 
 	davFeatures = "1, 3, calendar-access, extended-mkcol" // no scheduling, or clients would expect us to send invitations
@@ -48,7 +46,9 @@ const (
 
 // dav is a CalDAV request.
 type dav struct {
-	*request
+	x       Exchange
+	env     Env
+	r       *http.Request
 	view    *server.Reading
 	home    string // the path of the home, as the client writes it
 	person  string // the NAME segment of home
@@ -72,29 +72,11 @@ func davFail(status int, space, local string) error {
 
 var errDAVPath = problem.New(api.CodeNotFound, "there is nothing under this path: the lists are under "+davHome)
 
-// serveDAV adapts a CalDAV handler to a route handler.
-func serveDAV(do func(*dav) error) handler {
-	return func(req *request) error {
-		d := &dav{request: req}
-		err := d.path(req.r.URL.EscapedPath())
-		if err == nil {
-			err = do(d)
-		}
-		if d.view != nil {
-			d.view.Close()
-		}
-		if f, ok := errors.AsType[*davFailure](err); ok {
-			return req.send(f.status, applicationXML, caldav.AppendError(nil, f.condition, f.inner))
-		}
-		return err
-	}
-}
-
 var applicationXML = []string{"application/xml; charset=utf-8"}
 
 // path parses a CalDAV path. It ignores trailing slashes.
 func (d *dav) path(escaped string) error {
-	rest, ok := strings.CutPrefix(escaped+"/", davRoot)
+	rest, ok := strings.CutPrefix(escaped+"/", Root)
 	if escaped == "/" || ok && strings.Trim(rest, "/") == "" {
 		return nil
 	}
@@ -105,7 +87,7 @@ func (d *dav) path(escaped string) error {
 	if len(parts) > 3 {
 		return errDAVPath
 	}
-	d.home = davRoot + parts[0] + "/"
+	d.home = Root + parts[0] + "/"
 	person, err := url.PathUnescape(parts[0])
 	if err != nil {
 		return errDAVPath
@@ -158,7 +140,7 @@ func decodedFile(segment string) (file string, ok bool) {
 
 // open opens the view that the request reads.
 func (d *dav) open() (err error) {
-	if d.view, err = d.readAs(server.ReadOptions{Level: server.Linearizable}); err != nil {
+	if d.view, err = d.x.Read(server.ReadOptions{Level: server.Linearizable}); err != nil {
 		return err
 	}
 	return d.checkHome(d.view)
@@ -172,7 +154,7 @@ func (d *dav) checkHome(r *server.Reading) error {
 	if who.Name == "" {
 		return nil
 	}
-	d.me = davRoot + caldav.Segment(who.Name) + "/"
+	d.me = Root + caldav.Segment(who.Name) + "/"
 	if d.person == "" || d.person == "me" {
 		return nil
 	}
@@ -193,32 +175,12 @@ func (d *dav) pathList(r *server.Reading) (todo.List, error) {
 	return l, nil
 }
 
-// xml reads the body.
-func (d *dav) xml() (*caldav.Element, error) {
-	buf := d.s.buffer()
-	defer d.s.release(buf)
-	if err := d.body(buf); err != nil {
-		return nil, err
-	}
-	root, err := caldav.Parse(buf.Bytes())
-	if err != nil {
-		return nil, problem.New(api.CodeInvalid, "%s", err)
-	}
-	return root, nil
-}
-
 // optionsDAV advertises the supported features and methods.
 func optionsDAV(d *dav) error {
-	h := d.w.Header()
-	h["Dav"], h["Allow"] = []string{davFeatures}, []string{davMethods}
-	h["Content-Length"] = []string{"0"}
-	return d.sendStatus(http.StatusOK)
-}
-
-// findDAV redirects the well-known URL to the CalDAV root (RFC 6764, section 5).
-func findDAV(req *request) error {
-	req.w.Header()["Location"] = []string{davRoot}
-	return req.sendStatus(http.StatusMovedPermanently)
+	d.x.Header("Dav", davFeatures)
+	d.x.Header("Allow", davMethods)
+	d.x.Header("Content-Length", "0")
+	return d.x.SendStatus(http.StatusOK)
 }
 
 // davETag returns the ETag of a to-do. It survives a restore, so clients fetch only changed to-dos. It must be equal on every
@@ -272,11 +234,11 @@ func getDAV(d *dav) error {
 		return errNoFile
 	}
 	tag, body := davETag(&l, &e), davObject(d.view, &l, &e)
-	d.header("Etag", tag)
+	d.x.Header("Etag", tag)
 	if given := d.r.Header.Get("If-None-Match"); given != "" && matchesETag(given, tag) {
-		return d.sendStatus(http.StatusNotModified)
+		return d.x.SendStatus(http.StatusNotModified)
 	}
-	return d.sendBytes(http.StatusOK, textCalendar, body)
+	return d.x.SendBytes(http.StatusOK, textCalendar, body)
 }
 
 var textCalendar = []string{"text/calendar; charset=utf-8; component=VTODO"}
@@ -284,49 +246,9 @@ var textCalendar = []string{"text/calendar; charset=utf-8; component=VTODO"}
 // matchesETag reports whether an If-Match or If-None-Match value matches tag.
 func matchesETag(condition, tag string) bool {
 	for part := range strings.SplitSeq(condition, ",") {
-		if part = strings.TrimPrefix(trim(part), "W/"); part == "*" || part == tag {
+		if part = strings.TrimPrefix(strings.Trim(part, " \t"), "W/"); part == "*" || part == tag {
 			return true
 		}
 	}
 	return false
-}
-
-// davOutput buffers a multistatus response. A large response is streamed in chunks.
-type davOutput struct {
-	d   *dav
-	buf []byte
-}
-
-// flush sends the buffer once it holds exportBuffer bytes.
-func (o *davOutput) flush() error {
-	if len(o.buf) < exportBuffer {
-		return nil
-	}
-	if !o.d.started() {
-		o.d.noTimeLimit()
-		o.d.w.Header()["Content-Type"] = applicationXML
-		o.d.w.WriteHeader(http.StatusMultiStatus)
-	}
-	return o.chunks()
-}
-
-func (o *davOutput) chunks() error {
-	for rest := bytes.NewBuffer(o.buf); rest.Len() > 0; {
-		if _, err := (timedWriter{o.d.request}).Write(rest.Next(streamChunk)); err != nil {
-			o.d.cut = true
-			return err
-		}
-	}
-	o.buf = o.buf[:0]
-	return nil
-}
-
-// end sends the rest. The view is closed first, so that a slow client does not keep it open.
-func (o *davOutput) end() error {
-	o.d.view.Close()
-	o.buf = caldav.AppendEnd(o.buf)
-	if o.d.started() {
-		return o.chunks()
-	}
-	return o.d.send(http.StatusMultiStatus, applicationXML, o.buf)
 }

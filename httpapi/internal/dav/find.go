@@ -1,4 +1,4 @@
-package httpapi
+package dav
 
 import (
 	"encoding/xml"

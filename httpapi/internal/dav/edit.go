@@ -1,8 +1,6 @@
-package httpapi
+package dav
 
 import (
-	"slices"
-
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
@@ -11,19 +9,10 @@ import (
 	"todod/server"
 )
 
-// editsEntries reports whether a command changes fields of a to-do that exists.
-func editsEntries(cmd *todo.Command) bool {
-	return slices.ContainsFunc(cmd.Ops, func(op todo.Op) bool { return op.Kind == todo.Put || op.Kind == todo.Patch })
-}
-
-// objectEditor returns the function that keeps calendar objects in agreement with edited fields. With onlyNext it handles only
-// the step to the next occurrence. It is nil below version 2, whose commands cannot carry the result.
-func objectEditor(r *server.Reading, onlyNext bool) propose.Derive {
-	return scopedEditor(r, onlyNext, "")
-}
-
-// scopedEditor is objectEditor for a request that says what new dates of repeating to-dos move.
-func scopedEditor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive {
+// Editor returns the function that keeps calendar objects in agreement with edited fields. With onlyNext it handles only
+// the step to the next occurrence. scope says what new dates of repeating to-dos move. The function is nil below version 2, whose
+// commands cannot carry the result.
+func Editor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive {
 	if r.Version() < 2 {
 		return nil
 	}
