@@ -3,29 +3,27 @@ package httpapi
 import (
 	"cmp"
 	"errors"
-	"fmt"
-	"hash/maphash"
 	"io"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
-	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
+	"todod/httpapi/internal/importer"
+	"todod/httpapi/internal/importjob"
 	"todod/httpapi/internal/problem"
-	"todod/httpapi/internal/xlsx"
-	"todod/server/nodeerr"
+	"todod/server"
 )
 
 // postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a
 // client can safely resend the file. Without a list in the path, each list of the file goes into the list of that name.
 func postImport(req *request) error {
-	im, err := newImporter(req)
+	cfg, err := importConfig(req)
 	if err != nil {
 		return err
 	}
@@ -40,73 +38,55 @@ func postImport(req *request) error {
 		return err
 	}
 	defer end()
-	file := &body{from: timedReader{req}}
-	defer req.s.imports.begin(im, file)()
+	im, file := importer.New(cfg), &body{from: timedReader{req}}
+	defer req.s.imports.begin(&cfg, im, file)()
 	req.noTimeLimit()
-	if err := im.run(file); err != nil {
+	if err := im.Run(req.r.Context(), file); err != nil {
 		req.drain()
-		return im.interrupted(err)
+		f, applied := im.Interrupted(err)
+		req.applied = applied
+		return f
 	}
-	report := im.fullReport()
-	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(max(report.Rev, im.saw), 10)}
-	return req.answer(report)
+	req.w.Header()["Todod-Index"] = []string{strconv.FormatUint(im.Rev(), 10)}
+	return req.answer(im.Report())
 }
 
 var errImport = problem.New(api.CodeTooLarge, "the file must be at most 256 MiB long: split it")
 
-// newImporter reads the parameters of an import.
-func newImporter(req *request) (*importer, error) {
+// importConfig reads the parameters of an import.
+func importConfig(req *request) (cfg importer.Config, err error) {
 	q := &req.query
 	opt := format.Options{Zone: q.zone(), DateOrder: q.oneOf("date_order", "must be dmy or mdy", format.DayFirst, format.MonthFirst)}
-	im := &importer{req: req, list: req.list, file: q.format(format.ImportNames()), dry: q.is("dry_run"), seed: maphash.MakeSeed(), known: map[uint64]target{}, ids: map[uint64]uint64{}}
-	im.names.Taken, im.claimed = im.taken, map[todo.Ref]bool{}
-	im.job.Map, im.job.Sheets, opt.Job = q.columnMap(), xlsx.Sheets, &im.job
-	if im.job.Split = req.list == ""; im.job.Split {
-		im.list = param(q, "list", defaultImportList, todo.ListName)
-		req.list = im.list
+	cfg = importer.Config{Node: req.s.node, Principal: req.principal, Timeout: req.s.cfg.StreamTimeout,
+		Format: q.format(format.ImportNames()), DryRun: q.is("dry_run")}
+	if opt.Job = (&importjob.Job{Map: q.columnMap(), Split: req.list == ""}); opt.Job.Split {
+		req.list = param(q, "list", defaultImportList, todo.ListName)
 	}
 	if q.err != nil {
-		return nil, q.err
+		return cfg, q.err
 	}
 	l, may, err := req.listHere()
-	if err == nil && !im.job.Split { // otherwise prepareList checks each list
-		err = mayImport(may)
+	if err == nil && !opt.Job.Split { // otherwise the importer checks each list
+		err = importer.MayImport(may)
 	}
 	if err != nil {
-		return nil, err
+		return cfg, err
 	}
-	if im.identity = l.Identity; opt.Zone != nil {
-		im.zone = opt.Zone.String()
+	if opt.Zone != nil {
+		cfg.Zone = opt.Zone.String()
 	}
 	opt.Zone = cmp.Or(opt.Zone, due.ZoneOf(&l))
 	opt.Now = time.Now().In(opt.Zone)
-	im.opt, im.report = opt, report{list: im.list, dry: im.dry}
-	im.key, err = idempotencyKey(req.r.Header)
-	return im, err
+	cfg.List, cfg.Identity, cfg.Options = req.list, l.Identity, opt
+	cfg.Key, err = idempotencyKey(req.r.Header)
+	return cfg, err
 }
 
-const (
-	// maxMapped limits the columns that a request maps. No table has more.
-	maxMapped = 256
-	// maxPreview is how many entries a dry run shows.
-	maxPreview = 20
-	// maxFileRemarks limits the remarks about a whole file.
-	maxFileRemarks = 100
-)
+// maxMapped limits the columns that a request maps. No table has more.
+const maxMapped = 256
 
 // defaultImportList receives the entries for which neither the file nor the request names a list.
 const defaultImportList = "inbox"
-
-// mayImport returns the refusal for a right that does not allow an import, or nil.
-func mayImport(may todo.Right) error {
-	switch {
-	case may == todo.NoRight:
-		return problem.Refusal(todo.NoList)
-	case may < todo.Write:
-		return problem.Refusal(fsm.Forbidden)
-	}
-	return nil
-}
 
 // columnMap reads the parameters map=HEADING=FIELD.
 func (q *query) columnMap() map[string]string {
@@ -148,101 +128,56 @@ func (b *body) Read(p []byte) (int, error) {
 	return n, problem.New(api.CodeInvalid, "the file is incomplete: send it again")
 }
 
-// run imports the file part by part. If it cannot be read to its end, everything before the fault is imported.
-func (im *importer) run(from io.Reader) error {
-	f, entries, err := format.Open(from, im.file, im.opt)
-	switch fault := err.(type) {
-	case nil:
-	case *format.PlainText:
-		im.report.needs = "format"
-		return problem.New(api.CodeInvalid, "%s", err)
-	case *format.Fault:
-		im.report.needs = fault.Needs
-		return problem.New(api.CodeInvalid, "%s", err)
-	default:
-		return err
-	}
-	im.report.format = f.Name
-	var part []*item
-	var broken error
-	size := 0
-	for e, err := range entries {
-		fault, isFault := err.(*format.Fault)
-		switch {
-		case isFault && fault.End:
-			broken, im.report.needs = problem.New(api.CodeInvalid, "%s", err), fault.Needs
-			continue
-		case isFault && fault.Extra:
-			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
-			im.report.add(api.ImportLine{File: fault.File, Line: fault.Line, Did: api.DidSkip, Remarks: []string{fault.Reason}})
-			continue
-		case isFault:
-			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
-			im.refuse(api.ImportLine{File: fault.File, Line: fault.Line}, fault.Reason)
-			continue
-		case err != nil:
-			return err
-		}
-		it, err := im.admit(e)
-		if err != nil {
-			return err
-		}
-		if it == nil {
-			continue
-		}
-		size += 200 + len(e.Title) + len(e.Notes) + len(e.X)
-		if part = append(part, it); len(part) == todo.MaxBatch || size >= partBytes {
-			if err := im.importPart(part); err != nil {
-				return err
-			}
-			part, size = nil, 0
-		}
-	}
-	if err := im.importPart(part); err != nil {
-		return err
-	}
-	if err := im.adopt(); err != nil {
-		return err
-	}
-	if broken == nil {
-		broken = im.finishLists()
-	}
-	return cmp.Or(broken, im.listSections())
+// runningImports holds what the imports of a node share.
+type runningImports struct {
+	byKey sync.Map   // of *importer.Importer, by importKey
+	large sync.Mutex // held by the import that keeps a large file in memory
 }
 
-// admit finds the list of an entry and checks the entry. It returns nil if it has reported the entry as refused.
-func (im *importer) admit(e *format.Entry) (it *item, err error) {
-	im.handled.Add(1)
-	list, refusal, err := im.destination(e.From)
+// importKey identifies an import to the session or token that sent it.
+type importKey struct{ principal, key string }
+
+// largeUpload limits how long the upload of a large file may keep others waiting. 64 MiB take nine minutes at 1 Mbit/s.
+const largeUpload = 10 * time.Minute
+
+var errLargeImport = problem.New(api.CodeOverloaded, "another large archive or JSON file is being imported: try again in a minute")
+
+// begin makes the progress of an import visible, and lets it reserve memory until end is called.
+func (ri *runningImports) begin(cfg *importer.Config, im *importer.Importer, file *body) (end func()) {
+	key, reserved := importKey{cfg.Principal, cfg.Key}, false
+	if cfg.Key != "" {
+		ri.byKey.Store(key, im)
+	}
+	cfg.Options.Job.Reserve = func() error {
+		if reserved {
+			return nil
+		}
+		if reserved = ri.large.TryLock(); !reserved {
+			return errLargeImport
+		}
+		file.until = time.Now().Add(largeUpload)
+		return nil
+	}
+	return func() {
+		if ri.byKey.CompareAndDelete(key, im); reserved {
+			ri.large.Unlock()
+		}
+	}
+}
+
+// getImportProgress sends the progress of the caller's import at this node.
+func getImportProgress(req *request) error {
+	if req.query.require("key"); req.query.err != nil {
+		return req.query.err
+	}
+	r, err := req.open(req.r.Context(), server.ReadOptions{Level: server.Stale}) // refuses strangers
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if refusal == nil {
-		it, refusal = im.item(list, e)
+	r.Close()
+	var p api.ImportProgress
+	if found, ok := req.s.imports.byKey.Load(importKey{req.principal, req.query.text("key")}); ok {
+		p = found.(*importer.Importer).Progress()
 	}
-	if refusal != nil {
-		im.refuse(api.ImportLine{File: e.File, Line: e.Line}, refusal.Error())
-	}
-	return it, nil
-}
-
-// interrupted returns the error for an interrupted import, with the report so far.
-func (im *importer) interrupted(err error) error {
-	f := *problem.From(err)
-	for _, o := range im.late {
-		o.line.Remarks = append(o.line.Remarks, "its parent was not set: the import broke off first")
-		im.report.add(o.line)
-	}
-	report := im.fullReport()
-	if report.Rev > 0 {
-		f.Detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
-		if f.Outcome != nodeerr.Unknown {
-			im.req.applied = true
-		}
-	}
-	if !im.dry && f.Outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
-		im.req.applied = true
-	}
-	f.Report = &report
-	return &f
+	return req.answer(p)
 }

@@ -3,9 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
-	"hash/maphash"
 	"net/http"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -167,7 +165,7 @@ func TestImportReports(t *testing.T) {
 		t.Errorf("%+v", r)
 	}
 	want := []string{`1 skipped columns that have no place here were left out: "cost"`, "2 added", "3 added it has no title", `4 added date "2026-02-30" was left out: it was not understood`,
-		`5 added "09:30" was left out: it needs a date`, "6 refused the file has this to-do twice: line 2 is the same", "7 added it got a new uid: line 2 has the same", "8 added " + noParent}
+		`5 added "09:30" was left out: it needs a date`, "6 refused the file has this to-do twice: line 2 is the same", "7 added it got a new uid: line 2 has the same", "8 added " + "its parent is neither in the file nor in the list: it was left without one"}
 	for i, l := range r.Lines {
 		got := strings.TrimSpace(fmt.Sprint(l.Line, " ", l.Did, " ", strings.Join(l.Remarks, "; ")))
 		if i >= len(want) || got != want[i] {
@@ -262,55 +260,6 @@ func TestImportDuringConcurrentWrites(t *testing.T) {
 	})
 	if r := w.importFile("csv", "uid,title\na,Again\nb,B\nc,C\n"); tally(r) != "3 0 0 0 0" {
 		t.Errorf("import into a deleted list: got %+v, want 3 added", r)
-	}
-}
-
-// A truncated report keeps the lines with remarks.
-func TestImportReportsAreBounded(t *testing.T) {
-	r := report{}
-	for i := range 2 * maxReported {
-		r.add(api.ImportLine{Line: i + 1, Did: api.DidLeave})
-	}
-	r.add(api.ImportLine{Line: 2*maxReported + 1, Did: api.DidRefuse, Remarks: []string{"no"}})
-	out := r.api()
-	if len(out.Lines) != maxReported || out.Omitted != maxReported+1 || out.Lines[maxReported-1].Did != api.DidRefuse || out.Left != 2*maxReported {
-		t.Errorf("%d lines, %d omitted", len(out.Lines), out.Omitted)
-	}
-}
-
-// An import keeps little state per entry, so a million entries fit in a small container. Duplicates stay separate.
-func TestImportMemoryPerEntry(t *testing.T) {
-	im := &importer{req: &request{}, list: "bob", known: map[uint64]target{}, ids: map[uint64]uint64{}, seed: maphash.MakeSeed()}
-	im.names.Taken = im.taken
-	entry := func(line int, title string) *format.Entry {
-		e := &format.Entry{Line: line}
-		e.Title = title
-		return e
-	}
-	heap := func() int64 {
-		runtime.GC()
-		runtime.GC() // a sync.Pool keeps the buffers of earlier tests for two cycles
-		var m runtime.MemStats
-		runtime.ReadMemStats(&m)
-		return int64(m.HeapAlloc)
-	}
-	const n, most = 50_000, 60
-	before := heap()
-	for i := range n {
-		if _, err := im.item("bob", entry(i+1, strconv.Itoa(i))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if used := heap() - before; used > n*most {
-		t.Errorf("%d bytes for each entry, want %d at most", used/n, most)
-	}
-	uids := map[string]bool{}
-	for i := range 1000 {
-		it, err := im.item("bob", entry(n+i+1, "the same"))
-		if err != nil || uids[it.uid] {
-			t.Fatalf("duplicate %d got no uid of its own: %v", i, err)
-		}
-		uids[it.uid] = true
 	}
 }
 

@@ -75,16 +75,12 @@ const (
 const (
 	// maxImport is the largest file in bytes. Two full lists of plain entries fit.
 	maxImport = 256 << 20
-	// maxTransfers is how many exports and imports may run at a time. Each holds up to exportBuffer, or partBytes
-	// and some 40 bytes for each entry.
+	// maxTransfers is how many exports and imports may run at a time. Each holds up to exportBuffer, or one part of
+	// a file and some 40 bytes for each entry.
 	maxTransfers = 8
 	// exportBuffer is how many bytes of an export are collected before they are sent. Most lists fit, so that their
 	// view is closed first.
 	exportBuffer = 4 << 20
 	// exportTimeout is how long a larger export may hold its view. The file of the replica grows meanwhile.
 	exportTimeout = 10 * time.Minute
-	// partBytes is how many bytes of a file go into one command.
-	partBytes = 1 << 20
-	// maxReported is how many lines an import report has.
-	maxReported = 10_000
 )

@@ -67,14 +67,15 @@ var layers = map[string][]string{
 	"todod/httpapi/api":                {"todod/fsm/todo", "todod/server/dial"},
 	"todod/httpapi/format":             {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
 	"todod/httpapi": {"todod/httpapi/https", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/server/reminders/deliver",
-		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/xlsx", "todod/httpapi/internal/wire",
-		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav"},
+		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/wire",
+		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer"},
 
 	"todod/httpapi/internal/feed":      {"todod/httpapi/internal/wire", "todod/fsm", "todod/fsm/todo"},
 	"todod/httpapi/internal/xlsx":      {"todod/httpapi/internal/importjob"},
 	"todod/httpapi/internal/importjob": {"todod/httpapi/api"},
 	"todod/httpapi/internal/problem":   {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/server/nodeerr"},
 	"todod/httpapi/internal/dav":       {"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/server", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/propose"},
+	"todod/httpapi/internal/importer":  {"todod/httpapi/api", "todod/httpapi/format", "todod/httpapi/internal/importjob", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/httpapi/internal/xlsx", "todod/server", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/propose"},
 	"todod/httpapi/internal/wire":      {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter"},
 
 	"todod/httpapi/https":        {"todod/server", "todod/fsm"},

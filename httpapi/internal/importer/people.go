@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 
 // keptFields returns the fields of an item with the people who can be assigned in this cluster. Set has the kept fields that the file
 // names. old is the entry that the item replaces, or the zero value.
-func (im *importer) keptFields(r *server.Reading, it *item, old *todo.Entry) todo.Fields {
+func (im *Importer) keptFields(r *server.Reading, it *item, old *todo.Entry) todo.Fields {
 	f, e := it.fields, it.source
 	f.Set |= e.Names & todo.KeptFields
 	if f.Set == 0 && e.Assignee == "" && len(e.Rotation)+len(e.People) == 0 {
@@ -45,7 +45,7 @@ func (im *importer) keptFields(r *server.Reading, it *item, old *todo.Entry) tod
 
 // person returns the name of an account if it may be assigned or is among those stored already. Otherwise it reports the name
 // and returns "".
-func (im *importer) person(r *server.Reading, list, given string, stored []string) string {
+func (im *Importer) person(r *server.Reading, list, given string, stored []string) string {
 	name, err := todo.PersonName(given)
 	switch {
 	case r.Version() < 2:
@@ -59,7 +59,7 @@ func (im *importer) person(r *server.Reading, list, given string, stored []strin
 }
 
 // firstPerson returns the first of the people of another program who has an account that may be assigned, or "".
-func (im *importer) firstPerson(r *server.Reading, list string, e *format.Entry) (first string) {
+func (im *Importer) firstPerson(r *server.Reading, list string, e *format.Entry) (first string) {
 	for _, given := range e.People[:min(len(e.People), todo.MaxRotation)] {
 		if given = strings.TrimSpace(given); given == "" {
 			continue
@@ -94,7 +94,7 @@ func accountOf(r *server.Reading, list, given string) string {
 }
 
 // rotation returns the people of a rotation who can be assigned, or nil if that is no valid rotation.
-func (im *importer) rotation(r *server.Reading, list string, given, stored []string, repeat string) (names []string) {
+func (im *Importer) rotation(r *server.Reading, list string, given, stored []string, repeat string) (names []string) {
 	for _, text := range given[:min(len(given), todo.MaxRotation)] {
 		if name := im.person(r, list, text, stored); name != "" && !slices.Contains(names, name) {
 			names = append(names, name)

@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"fmt"
@@ -38,7 +38,7 @@ func appendSections(all, names []string, most int) []string {
 }
 
 // noteSection records the section of an entry that was added or changed.
-func (im *importer) noteSection(it *item) {
+func (im *Importer) noteSection(it *item) {
 	if name := it.fields.More.Get().Section; name != "" {
 		im.sections.add(it.list, false, name)
 	}
@@ -46,12 +46,12 @@ func (im *importer) noteSection(it *item) {
 
 // listSections appends the sections of the file to those of each list: first in the order that the file declares, then in the order
 // of its entries.
-func (im *importer) listSections() error {
+func (im *Importer) listSections() error {
 	var all fileSections
 	for _, l := range im.job.Layouts {
 		if !im.job.Split {
-			all.add(im.list, l.Board, l.Sections...)
-		} else if to := im.lists.list(l.List, im.list); to != nil && to.ready && to.refusal == nil {
+			all.add(im.cfg.List, l.Board, l.Sections...)
+		} else if to := im.lists.list(l.List, im.cfg.List); to != nil && to.ready && to.refusal == nil {
 			all.add(to.Name, l.Board, l.Sections...)
 		}
 	}
@@ -73,7 +73,7 @@ func (im *importer) listSections() error {
 
 // planSections returns the operation that adds the sections of a file to a list, if it lacks any. Only a list that the import has
 // created becomes a board.
-func (im *importer) planSections(r *server.Reading, from *importjob.Layout) []todo.Op {
+func (im *Importer) planSections(r *server.Reading, from *importjob.Layout) []todo.Op {
 	if r.Version() < 2 {
 		im.report.remark("sections were not set: upgrade all nodes, then import the file again")
 		return nil
@@ -90,7 +90,7 @@ func (im *importer) planSections(r *server.Reading, from *importjob.Layout) []to
 		f.Set = todo.ListSections
 		f.Sections, _ = todo.JoinSections(names) // the readers have checked them
 	}
-	created := im.identity == 0
+	created := im.cfg.Identity == 0
 	if im.job.Split {
 		created = im.lists.byName[from.List].Created
 	}

@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"cmp"
@@ -63,9 +63,9 @@ func (f *fileLists) list(text, usual string) *fileList {
 }
 
 // addDeclared adds the lists that the reader has declared since the last call.
-func (im *importer) addDeclared() {
+func (im *Importer) addDeclared() {
 	for _, declared := range im.job.Lists[im.lists.declared:] {
-		if l := im.lists.list(declared.Name, im.list); l != nil {
+		if l := im.lists.list(declared.Name, im.cfg.List); l != nil {
 			declared.Title = cmp.Or(declared.Title, l.properties.Title)
 			l.properties = declared
 		}
@@ -76,18 +76,18 @@ func (im *importer) addDeclared() {
 const mayNotWrite = "this token may not write to the list %q"
 
 // destination counts an entry of the file's list from, and returns the list that receives it. refusal concerns only this entry.
-func (im *importer) destination(from string) (list string, refusal, err error) {
+func (im *Importer) destination(from string) (list string, refusal, err error) {
 	if from == "" && !im.job.Split {
-		return im.list, nil, nil
+		return im.cfg.List, nil, nil
 	}
 	im.addDeclared()
-	l := im.lists.list(from, im.list)
+	l := im.lists.list(from, im.cfg.List)
 	if l != nil {
 		l.Entries++
 	}
 	switch {
 	case !im.job.Split:
-		return im.list, nil, nil
+		return im.cfg.List, nil, nil
 	case l == nil:
 		return "", fmt.Errorf("the file has more than %d lists: split it", importjob.MaxLists), nil
 	}
@@ -98,7 +98,7 @@ func (im *importer) destination(from string) (list string, refusal, err error) {
 }
 
 // finishLists creates the lists of the file that have no entries. It fails if the caller may write to none of the lists.
-func (im *importer) finishLists() error {
+func (im *Importer) finishLists() error {
 	im.addDeclared()
 	for _, l := range im.lists.all {
 		if l.ready || !im.job.Split {
@@ -118,7 +118,7 @@ func (im *importer) finishLists() error {
 }
 
 // prepareList checks the caller's right to a list, and creates it if it is missing. An existing list keeps its properties.
-func (im *importer) prepareList(l *fileList) error {
+func (im *Importer) prepareList(l *fileList) error {
 	if l.ready {
 		return nil
 	}
@@ -132,7 +132,7 @@ func (im *importer) prepareList(l *fileList) error {
 	}
 	missing := false
 	res, err := im.propose(func(r *server.Reading) []todo.Op {
-		l.refusal = mayImport(r.May(l.Name))
+		l.refusal = MayImport(r.May(l.Name))
 		_, exists := r.List(l.Name)
 		if missing = !exists && l.refusal == nil; !missing {
 			return nil

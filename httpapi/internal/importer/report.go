@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"cmp"
@@ -85,8 +85,8 @@ func (r *report) remark(text string) {
 	}
 }
 
-// fullReport returns the report with the findings of the reader.
-func (im *importer) fullReport() api.ImportReport {
+// Report returns the report with the findings of the reader.
+func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
 	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, im.report.remarks
 	out.Needs = im.report.needs
@@ -99,7 +99,7 @@ func (im *importer) fullReport() api.ImportReport {
 	return out
 }
 
-func (im *importer) refuse(line api.ImportLine, reason string) {
+func (im *Importer) refuse(line api.ImportLine, reason string) {
 	line.Did, line.Remarks = api.DidRefuse, []string{reason}
 	im.report.add(line)
 }

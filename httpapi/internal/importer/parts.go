@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"context"
@@ -7,44 +7,16 @@ import (
 	"fmt"
 	"hash/maphash"
 	"slices"
-	"sync/atomic"
 
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
-	"todod/httpapi/internal/importjob"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/server"
 )
-
-// importer imports the entries of a file into one list or several. For each entry it keeps a target, some 40 bytes in a map.
-type importer struct {
-	req      *request
-	list     string
-	identity uint64 // of the list
-	file     *format.Format
-	opt      format.Options
-	dry      bool
-	key      string
-	zone     string // the sender's time zone, or "" if not given
-	names    format.Namer
-	job      importjob.Job
-	lists    fileLists
-	sections fileSections
-	handled  atomic.Int64      // entries of the file so far
-	current  string            // the list of the entry that item is checking
-	claimed  map[todo.Ref]bool // entries that were found by a former uid
-
-	seed   maphash.Seed
-	known  map[uint64]target // by the hash of a uid
-	ids    map[uint64]uint64 // hashes of uids by fileID
-	late   []orphan
-	saw    uint64 // the rev of the last view
-	report report
-}
 
 // target is an entry of the file that was already read. It is small, because a file may have a million.
 type target struct {
@@ -80,24 +52,24 @@ type orphan struct {
 }
 
 // hash returns the key of a uid in the current list.
-func (im *importer) hash(uid string) uint64 {
+func (im *Importer) hash(uid string) uint64 {
 	return max(1, maphash.Comparable(im.seed, [2]string{im.current, uid}))
 }
 
 // fileID returns the key of an id in the file. Each list of an export counts from 1.
-func (im *importer) fileID(e *format.Entry, id uint64) uint64 { return max(1, im.hash(e.List)^id) }
+func (im *Importer) fileID(e *format.Entry, id uint64) uint64 { return max(1, im.hash(e.List)^id) }
 
 // taken reports whether an entry with a uid was read already.
-func (im *importer) taken(uid string) bool {
+func (im *Importer) taken(uid string) bool {
 	_, taken := im.known[im.hash(uid)]
 	return taken
 }
 
 // item checks an entry of the file and remembers it.
-func (im *importer) item(list string, e *format.Entry) (*item, error) {
+func (im *Importer) item(list string, e *format.Entry) (*item, error) {
 	im.current = list
-	if e.UID == "" && e.List == im.list && e.ID != 0 && !e.Created.IsZero() { // the file is a saved API response
-		e.UID = todo.MakeUID(im.identity, e.ID, e.Created.UnixMilli())
+	if e.UID == "" && e.List == im.cfg.List && e.ID != 0 && !e.Created.IsZero() { // the file is a saved API response
+		e.UID = todo.MakeUID(im.cfg.Identity, e.ID, e.Created.UnixMilli())
 	}
 	it := &item{list: list, source: e, uid: im.names.UID(e), parent: e.Above, set: todo.AllFields &^ e.Lacks}
 	if it.line = (api.ImportLine{File: e.File, Line: e.Line, Remarks: e.Remarks}); im.job.Split {
@@ -130,7 +102,7 @@ func (im *importer) item(list string, e *format.Entry) (*item, error) {
 	im.known[it.hash] = me.refused()
 	in := api.NewEntry{Title: e.Title, Date: e.Date, Done: e.Done, More: e.More}
 	in.UID, in.Parent, in.Assignee, in.Rotation = it.uid, 0, "", nil // keptFields adds the people
-	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: wire.FieldsOf(&in)}}, Accounts: im.req.principal != ""}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: wire.FieldsOf(&in)}}, Accounts: im.cfg.Principal != ""}
 	if err := propose.Check(&cmd); err != nil {
 		return nil, err
 	}
@@ -139,14 +111,14 @@ func (im *importer) item(list string, e *format.Entry) (*item, error) {
 		return nil, &todo.Invalid{Field: field, Reason: todo.Lacks(field)}
 	}
 	im.known[it.hash] = me
-	if im.dry && len(im.known) <= maxPreview {
+	if im.cfg.DryRun && len(im.known) <= maxPreview {
 		it.line.Preview = &in
 	}
 	return it, nil
 }
 
 // importPart imports a part. It leaves out entries that the list refuses.
-func (im *importer) importPart(part []*item) error {
+func (im *Importer) importPart(part []*item) error {
 	for len(part) > 0 {
 		var p *plan
 		res, err := im.propose(func(r *server.Reading) []todo.Op {
@@ -175,17 +147,17 @@ func (im *importer) importPart(part []*item) error {
 }
 
 // propose plans operations and applies them. It retries after a refusal with one of the codes in again.
-func (im *importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.Code) (fsm.Result, error) {
-	ctx, cancel := context.WithTimeout(im.req.r.Context(), im.req.s.cfg.StreamTimeout)
+func (im *Importer) propose(plan func(*server.Reading) []todo.Op, again ...todo.Code) (fsm.Result, error) {
+	ctx, cancel := context.WithTimeout(im.ctx, im.cfg.Timeout)
 	defer cancel()
-	return server.Propose(ctx, im.req.s.node, server.Proposal{Level: server.Linearizable, Principal: im.req.principal,
+	return server.Propose(ctx, im.cfg.Node, server.Proposal{Level: server.Linearizable, Principal: im.cfg.Principal,
 		Work: func(r *server.Reading) (cmd todo.Command, opt server.WriteOptions, err error) {
-			im.saw, opt.Principal = r.Rev(), im.req.principal
-			if ops := plan(r); !im.dry {
-				cmd = todo.Command{Ops: ops, Batch: len(ops) != 1 || ops[0].Kind != todo.AddList, Zone: im.zone}
+			im.saw, opt.Principal = r.Rev(), im.cfg.Principal
+			if ops := plan(r); !im.cfg.DryRun {
+				cmd = todo.Command{Ops: ops, Batch: len(ops) != 1 || ops[0].Kind != todo.AddList, Zone: im.cfg.Zone}
 			}
-			if im.key != "" { // hash the operations into the key, because a replanned part is a different request
-				sum := sha256.Sum256(append([]byte(im.key+"\x00"), fsm.EncodeTodo(&cmd)...))
+			if im.cfg.Key != "" { // hash the operations into the key, because a replanned part is a different request
+				sum := sha256.Sum256(append([]byte(im.cfg.Key+"\x00"), fsm.EncodeTodo(&cmd)...))
 				opt.Key = hex.EncodeToString(sum[:])
 			}
 			cmd.Quiet = r.Version() >= 2 // after the key, which must survive an upgrade
@@ -206,7 +178,7 @@ type plan struct {
 }
 
 // plan compares a part with the list.
-func (im *importer) plan(r *server.Reading, part []*item) *plan {
+func (im *Importer) plan(r *server.Reading, part []*item) *plan {
 	p := &plan{part: part, did: make([]string, len(part)), ids: make([]uint64, len(part)), late: make([]bool, len(part))}
 	made := map[uint64]madeEntry{} // by hash
 	for i, it := range part {
@@ -259,7 +231,7 @@ type madeEntry struct{ id, op uint64 }
 const maxNamesakes = 200
 
 // findFormer finds a subtask that an earlier release imported below this parent, and gives the item its uid.
-func (im *importer) findFormer(r *server.Reading, it *item, parent uint64) (todo.Entry, bool) {
+func (im *Importer) findFormer(r *server.Reading, it *item, parent uint64) (todo.Entry, bool) {
 	for n := 1; n <= maxNamesakes; n++ {
 		uid := it.source.FormerUID(n)
 		if uid == "" {
@@ -280,7 +252,7 @@ func (im *importer) findFormer(r *server.Reading, it *item, parent uint64) (todo
 
 // parent returns the id of an item's parent, or the operation that adds the parent. Both are 0 for a top-level item. known is
 // false if the parent comes later in the file.
-func (im *importer) parent(r *server.Reading, it *item, made map[uint64]madeEntry) (id, of uint64, known bool) {
+func (im *Importer) parent(r *server.Reading, it *item, made map[uint64]madeEntry) (id, of uint64, known bool) {
 	if it.above == 0 {
 		return 0, 0, it.of == 0
 	}
@@ -306,7 +278,7 @@ func withParent(f *todo.Fields, parent uint64) {
 }
 
 // recordOutcome records the outcome of a part.
-func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
+func (im *Importer) recordOutcome(p *plan, res *fsm.Result) {
 	im.report.recordRev(res)
 	for n := range res.Items {
 		p.ids[p.item[n]] = res.Items[n].Entry.ID
@@ -335,7 +307,7 @@ func (im *importer) recordOutcome(p *plan, res *fsm.Result) {
 }
 
 // adopt sets parents that came later in the file than their subtasks.
-func (im *importer) adopt() error {
+func (im *Importer) adopt() error {
 	for len(im.late) > 0 {
 		n := min(len(im.late), todo.MaxBatch)
 		part := im.late[:n]
@@ -353,7 +325,7 @@ const (
 )
 
 // adoptPart sets the parents of one batch of orphans.
-func (im *importer) adoptPart(part []orphan) error {
+func (im *Importer) adoptPart(part []orphan) error {
 	for {
 		var at []int
 		res, err := im.propose(func(r *server.Reading) (ops []todo.Op) {
@@ -382,7 +354,7 @@ func (im *importer) adoptPart(part []orphan) error {
 	}
 }
 
-func (im *importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op, at []int) {
+func (im *Importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op, at []int) {
 	for i := range part {
 		o := &part[i]
 		if o.it.above == 0 && o.it.of != 0 {
@@ -391,7 +363,7 @@ func (im *importer) planParents(r *server.Reading, part []orphan) (ops []todo.Op
 		t := im.known[o.it.above]
 		old, there := r.Entry(o.it.list, o.line.ID)
 		switch {
-		case o.it.above == 0 && o.it.of == 0 || !there && !im.dry: // handled before, or deleted by somebody else
+		case o.it.above == 0 && o.it.of == 0 || !there && !im.cfg.DryRun: // handled before, or deleted by somebody else
 			continue
 		case t.line <= 0:
 			o.line.Remarks = append(o.line.Remarks, map[bool]string{true: goneParent, false: noParent}[t.line < 0])

@@ -1,4 +1,4 @@
-package httpapi
+package importer
 
 import (
 	"crypto/sha256"

@@ -1,0 +1,200 @@
+// Package importer turns a file into commands. Package format reads the file, and package importer receives it.
+package importer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"hash/maphash"
+	"io"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+	"todod/httpapi/format"
+	"todod/httpapi/internal/importjob"
+	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/xlsx"
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+const (
+	// partBytes is how many bytes of a file go into one command.
+	partBytes = 1 << 20
+	// maxReported is how many lines a report has.
+	maxReported = 10_000
+	// maxPreview is how many entries a dry run shows.
+	maxPreview = 20
+	// maxFileRemarks limits the remarks about a whole file.
+	maxFileRemarks = 100
+)
+
+// Config describes one import.
+type Config struct {
+	Node      server.ReadWriter
+	Principal string
+	Timeout   time.Duration  // of one command
+	List      string         // receives the entries. With Options.Job.Split, only those for which the file names no list
+	Identity  uint64         // of List; 0 if it does not exist
+	Format    *format.Format // nil to recognise it from the content
+	Options   format.Options // its Job must be set
+	DryRun    bool
+	Key       string // the idempotency key, or ""
+	Zone      string // the sender's time zone, or "" if not given
+}
+
+// Importer imports the entries of a file into one list or several. For each entry it keeps a target, some 40 bytes in a map.
+type Importer struct {
+	cfg      Config
+	ctx      context.Context // of Run
+	job      *importjob.Job
+	names    format.Namer
+	lists    fileLists
+	sections fileSections
+	handled  atomic.Int64      // entries of the file so far
+	current  string            // the list of the entry that item is checking
+	claimed  map[todo.Ref]bool // entries that were found by a former uid
+
+	seed   maphash.Seed
+	known  map[uint64]target // by the hash of a uid
+	ids    map[uint64]uint64 // hashes of uids by fileID
+	late   []orphan
+	saw    uint64 // the rev of the last view
+	report report
+}
+
+// New returns an importer for one file.
+func New(cfg Config) *Importer {
+	im := &Importer{cfg: cfg, job: cfg.Options.Job, claimed: map[todo.Ref]bool{}, seed: maphash.MakeSeed(), known: map[uint64]target{},
+		ids: map[uint64]uint64{}, report: report{list: cfg.List, dry: cfg.DryRun}}
+	im.names.Taken, im.job.Sheets = im.taken, xlsx.Sheets
+	return im
+}
+
+// Progress returns how far the import is. It may be called while Run is running.
+func (im *Importer) Progress() api.ImportProgress {
+	p := api.ImportProgress{Running: true, Handled: im.handled.Load(), Total: im.job.Total.Load()}
+	if p.Total < p.Handled {
+		p.Total = 0
+	}
+	return p
+}
+
+// Rev returns the latest rev that the import has read or written.
+func (im *Importer) Rev() uint64 { return max(im.report.rev(), im.saw) }
+
+// Run imports the file part by part. If it cannot be read to its end, everything before the fault is imported.
+func (im *Importer) Run(ctx context.Context, from io.Reader) error {
+	im.ctx = ctx
+	f, entries, err := format.Open(from, im.cfg.Format, im.cfg.Options)
+	switch fault := err.(type) {
+	case nil:
+	case *format.PlainText:
+		im.report.needs = "format"
+		return problem.New(api.CodeInvalid, "%s", err)
+	case *format.Fault:
+		im.report.needs = fault.Needs
+		return problem.New(api.CodeInvalid, "%s", err)
+	default:
+		return err
+	}
+	im.report.format = f.Name
+	var part []*item
+	var broken error
+	size := 0
+	for e, err := range entries {
+		fault, isFault := err.(*format.Fault)
+		switch {
+		case isFault && fault.End:
+			broken, im.report.needs = problem.New(api.CodeInvalid, "%s", err), fault.Needs
+			continue
+		case isFault && fault.Extra:
+			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
+			im.report.add(api.ImportLine{File: fault.File, Line: fault.Line, Did: api.DidSkip, Remarks: []string{fault.Reason}})
+			continue
+		case isFault:
+			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
+			im.refuse(api.ImportLine{File: fault.File, Line: fault.Line}, fault.Reason)
+			continue
+		case err != nil:
+			return err
+		}
+		it, err := im.admit(e)
+		if err != nil {
+			return err
+		}
+		if it == nil {
+			continue
+		}
+		size += 200 + len(e.Title) + len(e.Notes) + len(e.X)
+		if part = append(part, it); len(part) == todo.MaxBatch || size >= partBytes {
+			if err := im.importPart(part); err != nil {
+				return err
+			}
+			part, size = nil, 0
+		}
+	}
+	if err := im.importPart(part); err != nil {
+		return err
+	}
+	if err := im.adopt(); err != nil {
+		return err
+	}
+	if broken == nil {
+		broken = im.finishLists()
+	}
+	return cmp.Or(broken, im.listSections())
+}
+
+// admit finds the list of an entry and checks the entry. It returns nil if it has reported the entry as refused.
+func (im *Importer) admit(e *format.Entry) (it *item, err error) {
+	im.handled.Add(1)
+	list, refusal, err := im.destination(e.From)
+	if err != nil {
+		return nil, err
+	}
+	if refusal == nil {
+		it, refusal = im.item(list, e)
+	}
+	if refusal != nil {
+		im.refuse(api.ImportLine{File: e.File, Line: e.Line}, refusal.Error())
+	}
+	return it, nil
+}
+
+// Interrupted returns the error for an import that Run ended with err, with the report so far. applied is true if some of the
+// import is known to have taken effect.
+func (im *Importer) Interrupted(err error) (_ *problem.Error, applied bool) {
+	f := *problem.From(err)
+	for _, o := range im.late {
+		o.line.Remarks = append(o.line.Remarks, "its parent was not set: the import broke off first")
+		im.report.add(o.line)
+	}
+	report := im.Report()
+	if report.Rev > 0 {
+		f.Detail += fmt.Sprintf("; %d entries were added and %d changed before: send the file again to continue", report.Added, report.Changed)
+		if f.Outcome != nodeerr.Unknown {
+			applied = true
+		}
+	}
+	if !im.cfg.DryRun && f.Outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
+		applied = true
+	}
+	f.Report = &report
+	return &f, applied
+}
+
+// MayImport returns the refusal for a right that does not allow an import, or nil.
+func MayImport(may todo.Right) error {
+	switch {
+	case may == todo.NoRight:
+		return problem.Refusal(todo.NoList)
+	case may < todo.Write:
+		return problem.Refusal(fsm.Forbidden)
+	}
+	return nil
+}
