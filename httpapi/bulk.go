@@ -92,7 +92,7 @@ func bulkResult(res *fsm.Result) api.BulkResult {
 	return out
 }
 
-// check refuses fields that the operation does not take.
+// check refuses invalid fields, and those that the operation does not take.
 func (b *bulk) check() (err error) {
 	if b.expr, err = filter.Parse(b.Filter); err != nil {
 		return err
@@ -118,6 +118,12 @@ func (b *bulk) check() (err error) {
 		return &todo.Invalid{Field: "to", Reason: "belongs to move and copy, which need it"}
 	case retags && fields.Set&todo.FieldTags != 0:
 		return &todo.Invalid{Field: "tags", Reason: "must not be given with add_tags or remove_tags"}
+	}
+	if fields.Set != 0 { // also if the filter finds nothing
+		patch := todo.Command{Ops: []todo.Op{{Kind: todo.Patch, List: b.list, ID: 1, Fields: fields}}, Accounts: true}
+		if err := patch.Check(); err != nil {
+			return err
+		}
 	}
 	if b.AddTags, err = todo.Tags(b.AddTags); err != nil {
 		return err

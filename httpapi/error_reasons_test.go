@@ -25,6 +25,8 @@ func TestProblemNamesReasonFieldAndCommand(t *testing.T) {
 		{"GET", "/v1/entries?filter=due%3C", "", "invalid  filter -"},
 		{"POST", "/v1/batch", `{"commands":[{"op":"delete","list":"bob","id":9},` + add + `]}`, "not_found no_entry  0"},
 		{"POST", "/v1/batch", `{"commands":[` + add + `,{"op":"patch","list":"bob","id":1,"time":"25:00"}]}`, "invalid  time 1"},
+		{"POST", "/v1/batch", `{"commands":[` + add + `,{"op":"patch","list":"bob","id":1,"repeat_from":"now"}]}`, "invalid  repeat_from 1"},
+		{"POST", "/v1/lists/bob/bulk", `{"filter":"nothing","op":"patch","repeat_from":"now"}`, "invalid  repeat_from -"},
 	} {
 		var p api.Problem
 		w.do(c.method, c.path, c.body).decode(&p)

@@ -4,17 +4,14 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"mime"
 	"net/http"
 	"os"
 	"strings"
 
-	"todod/fsm/todo"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
-	"todod/httpapi/internal/wire"
 	"todod/httpapi/strict"
 )
 
@@ -49,37 +46,7 @@ func decode[T any](req *request, in *T) error {
 	if err := req.body(buf); err != nil {
 		return err
 	}
-	if err := strict.Unmarshal(buf.Bytes(), in); err != nil {
-		return err
-	}
-	return checkRepeatFrom(in)
-}
-
-// checkRepeatFrom refuses a repeat_from other than due and done.
-func checkRepeatFrom(body any) error {
-	from := ""
-	switch in := body.(type) {
-	case *wire.Put:
-		from = in.RepeatFrom
-	case *api.AddEntry:
-		from = in.RepeatFrom
-	case *api.EntryPatch:
-		if in.RepeatFrom != nil {
-			from = *in.RepeatFrom
-		}
-	case *api.Bulk:
-		return checkRepeatFrom(&in.EntryPatch)
-	case *api.Batch:
-		for i := range in.Commands {
-			if err := checkRepeatFrom(&in.Commands[i].EntryPatch); err != nil {
-				return &todo.Invalid{Field: fmt.Sprintf("commands[%d].repeat_from", i), Reason: "must be due or done"}
-			}
-		}
-	}
-	if from != "" && from != "due" && from != "done" {
-		return &todo.Invalid{Field: "repeat_from", Reason: "must be due or done"}
-	}
-	return nil
+	return strict.Unmarshal(buf.Bytes(), in)
 }
 
 // isJSON refuses a body that is not declared as JSON. Browsers send JSON to another site only after a preflight request, so this
