@@ -310,23 +310,24 @@ func TestConnectionLimit(t *testing.T) {
 
 // Thousands of idle connections block nobody and eventually time out.
 func TestIdleConnections(t *testing.T) {
-	w := newWorld(t, func(c *Config) { c.IdleTimeout, c.HeaderTimeout = 2*time.Second, 2*time.Second })
-	conns := make([]net.Conn, 2000)
-	for i := range conns {
-		conns[i] = w.dial()
-		if i%2 == 0 { // half of them after a first request
-			if _, err := io.WriteString(conns[i], "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
-				t.Fatal(err)
+	open := func(count int, timeout time.Duration) (*world, []net.Conn) {
+		w := newWorld(t, func(c *Config) { c.IdleTimeout, c.HeaderTimeout = timeout, timeout })
+		conns := make([]net.Conn, count)
+		for i := range conns {
+			conns[i] = w.dial()
+			if i%2 == 0 { // half of them after a first request
+				if _, err := io.WriteString(conns[i], "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
+		return w, conns
 	}
-	begin := time.Now()
+	w, _ := open(2000, time.Hour) // a write that had to wait for one of them would never end
 	for i := range 20 {
 		w.add("bob", fmt.Sprint(i), "")
 	}
-	if took := time.Since(begin); took > time.Second {
-		t.Errorf("20 writes took %s", took)
-	}
+	_, conns := open(20, 500*time.Millisecond)
 	for _, c := range conns {
 		if _, err := io.Copy(io.Discard, c); errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Fatal("an idle connection stays open")

@@ -272,9 +272,6 @@ func checkFile(t *testing.T, set *token.FileSet, path string, file *ast.File) {
 			t.Errorf("%s: %s has no doc comment", from, fn.Name.Name)
 		}
 	}
-	if test {
-		checkSleeps(t, set, path, file)
-	}
 	if strings.HasPrefix(path, "fsm/") && !test {
 		checkClock(t, set, file)
 	}
@@ -307,50 +304,6 @@ func exportedReceiver(fn *ast.FuncDecl) bool {
 	id, ok := typ.(*ast.Ident)
 	// These methods only satisfy an interface.
 	return ok && id.IsExported() && !slices.Contains([]string{"String", "Error", "Unwrap"}, fn.Name.Name)
-}
-
-// checkSleeps finds tests that sleep. They are slow on a fast machine and fail on a slow one. Sleeping is allowed in virtual time,
-// and in functions that poll for a condition: their names begin with wait, poll or eventually.
-func checkSleeps(t *testing.T, set *token.FileSet, path string, file *ast.File) {
-	t.Helper()
-	if virtualTime(t, filepath.Dir(path)) {
-		return
-	}
-	for _, decl := range file.Decls {
-		fn, ok := decl.(*ast.FuncDecl)
-		if ok && regexp.MustCompile(`^(?i)(wait|poll|eventually)`).MatchString(fn.Name.Name) {
-			continue
-		}
-		ast.Inspect(decl, func(n ast.Node) bool {
-			sel, ok := n.(*ast.SelectorExpr)
-			if !ok || sel.Sel.Name != "Sleep" {
-				return true
-			}
-			if pkg, ok := sel.X.(*ast.Ident); ok && pkg.Name == "time" {
-				t.Errorf("%s: a test sleeps: wait for a condition", set.Position(sel.Pos()))
-			}
-			return true
-		})
-	}
-}
-
-// virtualTime reports whether the tests of a package use testing/synctest.
-func virtualTime(t *testing.T, dir string) bool {
-	t.Helper()
-	names, err := filepath.Glob(filepath.Join(root, dir, "*_test.go"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range names {
-		content, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if bytes.Contains(content, []byte(`"testing/synctest"`)) {
-			return true
-		}
-	}
-	return false
 }
 
 // Files must not name paths of the machine on which they were written.

@@ -73,14 +73,13 @@ func (s *acmeServer) start() {
 	if err := s.process.Start(); err != nil {
 		s.t.Fatal(err)
 	}
-	for end := time.Now().Add(30 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-		if conn, err := net.Dial("tcp", s.addr); err == nil {
+	waitUntil(s.t, "the ACME server", func() bool {
+		conn, err := net.Dial("tcp", s.addr)
+		if err == nil {
 			conn.Close()
-			return
-		} else if time.Now().After(end) {
-			s.t.Fatal(err)
 		}
-	}
+		return err == nil
+	})
 }
 
 func (s *acmeServer) stop() {
@@ -102,9 +101,7 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	const name = "todo.example.org"
 	host := name
 	c.host.Store(&host)
-	for end := time.Now().Add(30 * time.Second); c.AddName(t.Context(), name) != nil && time.Now().Before(end); { // until there is a leader
-		time.Sleep(10 * time.Millisecond)
-	}
+	waitUntil(t, "a leader", func() bool { return c.AddName(t.Context(), name) == nil })
 	o := newOrders(c, n, 443)
 	c.orders.Store(o)
 	shows := func() *x509.Certificate {
@@ -134,9 +131,7 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	if s := attempt(); s.Error != "" {
 		t.Errorf("renewal was attempted before it was due: %+v", s)
 	}
-	for !due(first) {
-		time.Sleep(50 * time.Millisecond)
-	}
+	waitUntil(t, "the renewal to be due", func() bool { return due(first) })
 	for range 2 {
 		if s := attempt(); !strings.HasPrefix(s.Error, "the ACME server does not answer: ") || !s.Ends.Equal(first.NotAfter) || c.Due() != 1 {
 			t.Errorf("%+v", s)
@@ -152,5 +147,14 @@ func TestRenewalWithoutTheACMEServer(t *testing.T) {
 	attempt() // Pebble has forgotten the account, and gets another one
 	if s := attempt(); s.Error != "" || !s.Ends.After(first.NotAfter) || c.Due() != 0 || shows().Equal(first) {
 		t.Errorf("after the ACME server restarted: got %+v, want a new certificate\n%s", s, &log)
+	}
+}
+
+func waitUntil(t *testing.T, what string, reached func() bool) {
+	t.Helper()
+	for end := time.Now().Add(30 * time.Second); !reached(); time.Sleep(10 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("timed out waiting for %s", what)
+		}
 	}
 }

@@ -34,7 +34,7 @@ func (w *worker) send(method, path, body string, header ...string) (response, st
 	a, err := n.request(ctx, method, path, body, append(header, "Prefer", "wait=1")...)
 	switch {
 	case err != nil:
-		<-time.After(5 * time.Millisecond) // a dead node refuses immediately; avoid flooding the others
+		waitBeforeRetry()
 		return a, "unknown"
 	case a.status == 503 || a.status == 504 || a.status == 429:
 		return a, a.problem().Outcome

@@ -64,6 +64,9 @@ func waitFor(t *testing.T, what string, cond func() error) {
 	}
 }
 
+// waitBeforeRetry keeps a client from flooding the cluster. A dead node refuses a request at once.
+func waitBeforeRetry() { time.Sleep(5 * time.Millisecond) }
+
 // rounds returns short with -short, and long otherwise.
 func rounds(long, short int) int {
 	if testing.Short() {

@@ -90,7 +90,7 @@ func (g *group) firedAlarms() map[string][]time.Time {
 	return nil
 }
 
-// An alarm fires once, and any redelivery to a webhook has the same ID. This holds if the leader dies just before, after or
+// An alarm fires once, and any redelivery to a webhook has the same ID. This holds if the leader dies before the alarm or
 // during delivery, and if all nodes were down at the due time.
 func TestE2ERemindersThroughFailovers(t *testing.T) {
 	g := startGroup(t, 3, func(n *node) { n.Args = append(n.Args, "--private-targets") })
@@ -98,14 +98,19 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 	if a, err := g.nodes[1].request(t.Context(), "POST", "/v1/reminders/targets", `{"kind":"webhook","address":"`+h.URL+`"}`); err != nil || a.status != 200 {
 		t.Fatal(a, err)
 	}
-	remind := func(title string, in time.Duration) time.Time {
+	// remind adds a to-do whose alarm is still ahead once the write is acknowledged. On a slow machine it tries again, further ahead.
+	remind := func(name string) (title string, at time.Time) {
 		t.Helper()
-		at := time.Now().Add(in).UTC().Truncate(time.Second)
-		body := fmt.Sprintf(`{"title":%q,"remind":[%q]}`, title, at.Format(time.RFC3339))
-		if a, err := g.leader().request(t.Context(), "POST", "/v1/lists/bob/entries", body); err != nil || a.status != 201 {
-			t.Fatal(a, err)
+		for ahead := 2 * time.Second; ; ahead *= 2 {
+			title, at = fmt.Sprint(name, " ", ahead), time.Now().Add(ahead).UTC().Truncate(time.Second)
+			body := fmt.Sprintf(`{"title":%q,"remind":[%q]}`, title, at.Format(time.RFC3339))
+			if a, err := g.leader().request(t.Context(), "POST", "/v1/lists/bob/entries", body); err != nil || a.status != 201 {
+				t.Fatal(a, err)
+			}
+			if time.Now().Before(at) {
+				return title, at
+			}
 		}
-		return at
 	}
 	arrived := func(title string) {
 		t.Helper()
@@ -124,50 +129,61 @@ func TestE2ERemindersThroughFailovers(t *testing.T) {
 		g.waitReady(nodes...)
 	}
 
-	at := remind("before", 3*time.Second)
+	before, _ := remind("before")
 	leader := g.leader()
-	<-time.After(time.Until(at.Add(-100 * time.Millisecond)))
 	leader.Kill()
-	arrived("before")
+	arrived(before)
 	revive(leader)
 
-	// The leader dies during the webhook call, so the delivery is not recorded.
+	// The leader dies during the webhook call, so the delivery is not recorded. The call waits until the test knows the title.
 	var once sync.Once
-	killed := make(chan *node, 1)
-	leader = g.leader()
+	var during string
+	known, killed := make(chan struct{}), make(chan *node, 1)
 	h.mu.Lock()
 	h.onMessage = func(title string) {
-		if title == "during" {
+		select {
+		case <-known:
+		case <-t.Context().Done():
+			return
+		}
+		if title == during {
 			once.Do(func() { leader.Kill(); killed <- leader })
 		}
 	}
 	h.mu.Unlock()
-	remind("during", 2*time.Second)
-	arrived("during")
+	during, _ = remind("during")
+	leader = g.leader()
+	close(known)
+	arrived(during)
 	revive(<-killed)
 	waitFor(t, "the message to be sent again", func() error {
-		if n, _ := h.ids("during"); n < 2 {
+		if n, _ := h.ids(during); n < 2 {
 			return fmt.Errorf("got %d messages, want 2", n)
 		}
 		return nil
 	})
 
-	due := remind("all off", 2*time.Second)
+	allOff, due := remind("all off")
 	for _, n := range g.nodes {
 		n.Kill()
 	}
-	<-time.After(time.Until(due.Add(time.Second)))
+	waitFor(t, "the alarm to be overdue", func() error {
+		if left := time.Until(due); left > 0 {
+			return fmt.Errorf("it is due in %s", left)
+		}
+		return nil
+	})
 	revive(g.nodes...)
-	arrived("all off")
+	arrived(allOff)
 
 	rang := g.firedAlarms()
-	for _, title := range []string{"before", "during", "all off"} {
+	for _, title := range []string{before, during, allOff} {
 		n, ids := h.ids(title)
 		if len(rang[title]) != 1 || ids != 1 || n > 2 {
-			t.Errorf("%s: got %d alarms and %d messages with %d IDs, want 1 alarm and at most 2 messages with 1 ID", title, len(rang[title]), n, ids)
+			t.Fatalf("%s: got %d alarms and %d messages with %d IDs, want 1 alarm and at most 2 messages with 1 ID", title, len(rang[title]), n, ids)
 		}
 	}
-	if !rang["all off"][0].Equal(due) {
-		t.Errorf("got alarm time %s, want %s", rang["all off"][0], due)
+	if !rang[allOff][0].Equal(due) {
+		t.Errorf("got alarm time %s, want %s", rang[allOff][0], due)
 	}
 }

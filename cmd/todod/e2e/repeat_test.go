@@ -39,7 +39,7 @@ func (d *completers) run(g *group, w int) {
 				d.t.Errorf("done at %d: %d %s", w, a.status, a.body)
 				return
 			}
-			<-time.After(2 * time.Millisecond) // the node is down or has no leader; avoid flooding it
+			waitBeforeRetry()
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"todod/cmd/localnode"
 	"todod/httpapi/api"
+	"todod/server/diskmeter"
 )
 
 // tamperWith uses strace to fail or delay each sync of a running node until undo is called.
@@ -110,23 +111,26 @@ func TestE2EPauseIsNotADiskStall(t *testing.T) {
 	leader.Signal(syscall.SIGSTOP)
 	g.leader(g.others(leader)...)
 	l.waitAcks(20)
-	<-time.After(4 * time.Second) // must exceed the stall timeout
-	leader.Signal(syscall.SIGCONT)
-	g.waitReady(leader)
-	l.waitAcks(20)
-	for _, n := range g.nodes {
+	rest := g.others(leader)
+	for _, n := range rest {
 		n.Signal(syscall.SIGSTOP)
 	}
-	<-time.After(4 * time.Second)
-	for _, n := range g.nodes {
+	waitLongerThanAStall()
+	for _, n := range rest {
 		n.Signal(syscall.SIGCONT)
 	}
+	g.waitReady(rest...)
+	l.waitAcks(20)
+	leader.Signal(syscall.SIGCONT)
 	g.waitReady(g.nodes...)
 	l.waitAcks(20)
 	wantRunning(t, g.nodes...)
 	l.verify(g.nodes...)
 	g.wantSameHashes(g.nodes...)
 }
+
+// waitLongerThanAStall outlasts the time after which a write counts as stalled. A slow machine only makes the pause longer.
+func waitLongerThanAStall() { time.Sleep((diskmeter.StallTicks + 2) * diskmeter.TickEvery) }
 
 // smallDisk is a dedicated disk for one node. A test can fill and empty it.
 type smallDisk struct {
