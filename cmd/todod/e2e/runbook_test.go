@@ -21,10 +21,13 @@ type runbook struct {
 func newRunbook(t *testing.T, on map[string]*machine) *runbook {
 	t.Helper()
 	var page []byte
-	for _, name := range []string{"install", "members", "backups", "troubleshooting"} {
+	for _, name := range []string{"addresses", "accounts", "members", "backups", "troubleshooting"} {
 		text, err := os.ReadFile("../../../deploy/docs/" + name + ".md")
 		if err != nil {
 			t.Fatal(err)
+		}
+		if name == "addresses" { // the other set-ups have their own tests
+			text = regexp.MustCompile(`## On the internet\n[^#]*`).Find(text)
 		}
 		page = append(page, text...)
 	}

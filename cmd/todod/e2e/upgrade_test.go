@@ -7,7 +7,11 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/fsm"
 )
+
+const nextVersion = fsm.MaxVersion + 1
 
 // nextBinary builds a stand-in for the next release. fsm/version_next.go defines its features.
 var nextBinary = sync.OnceValues(func() (string, error) { return build("next", "-tags", "next") })
@@ -38,7 +42,7 @@ func (g *group) wantNewFeatureRefused(n *node) {
 	says := "the leader's todod does not know this change"
 	for _, leader := range g.nodes {
 		if leader.ID == p.Leader && leader.Program != program(g.t, "todod") {
-			says = "this change needs version 3 of the cluster, which is at 2"
+			says = fmt.Sprintf("this change needs version %d of the cluster, which is at %d", nextVersion, fsm.MaxVersion)
 		}
 	}
 	if says += ": run a newer todod on every node of the cluster first, without --hold-version"; p.Code != "version" || p.Outcome != "not_applied" || p.Detail != says {
@@ -90,7 +94,7 @@ func TestE2EUpgrade(t *testing.T) {
 
 	g.makeLeader(first)
 	g.wantNewFeatureRefused(first)
-	if out := wantCommand(t, 0, "status", "--server", first.HTTP); !strings.Contains(out, "version 2, rises once all members are upgraded: waiting for ") {
+	if out := wantCommand(t, 0, "status", "--server", first.HTTP); !strings.Contains(out, fmt.Sprintf("version %d, rises once all members are upgraded: waiting for ", fsm.MaxVersion)) {
 		t.Errorf("status says\n%s", out)
 	}
 	l.waitAcks(50)
@@ -99,7 +103,7 @@ func TestE2EUpgrade(t *testing.T) {
 	l.waitAcks(50)
 	g.restartWith(last, next)
 	for _, n := range g.nodes {
-		n.waitVersion(3)
+		n.waitVersion(nextVersion)
 		n.add("news", "next: from "+n.ID)
 	}
 	for _, n := range g.nodes {
@@ -117,7 +121,7 @@ func TestE2EUpgrade(t *testing.T) {
 		n.Program = program(t, "todod")
 		n.start()
 		n.wantExit(73)
-		if says := n.LastLines(1); !strings.HasSuffix(says, "the cluster is at version 3 and this todod reads up to 2: run a newer todod on this folder") {
+		if says := n.LastLines(1); !strings.HasSuffix(says, fmt.Sprintf("the cluster is at version %d and this todod reads up to %d: run a newer todod on this folder", nextVersion, fsm.MaxVersion)) {
 			t.Errorf("an older program on the folder of %s says %q", n.ID, says)
 		}
 		n.Program = next
@@ -128,7 +132,7 @@ func TestE2EUpgrade(t *testing.T) {
 	late := newNode(t, "n4", "--join", g.nodes[0].HTTP)
 	late.start()
 	late.wantExit(73)
-	if says := late.LastLines(1); !strings.Contains(says, "the cluster is at version 3 and the todod of node n4 reads up to 2") {
+	if says := late.LastLines(1); !strings.Contains(says, fmt.Sprintf("the cluster is at version %d and the todod of node n4 reads up to %d", nextVersion, fsm.MaxVersion)) {
 		t.Errorf("an older program that wants to join says %q", says)
 	}
 	l.verify(g.nodes...)
