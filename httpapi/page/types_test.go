@@ -33,7 +33,7 @@ type typeChecker struct {
 
 // Every field that the page uses exists in the API with that JSON type, and is optional if the API may leave it out.
 func TestTypesMatchTheAPI(t *testing.T) {
-	source, err := os.ReadFile("src/types.ts")
+	source, err := os.ReadFile("src/base/types.ts")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import "./american_browser.ts";
-import * as dates from "../src/dates.ts";
+import * as dates from "../src/base/dates.ts";
 
 // The browser is in New York, where summer time began on 9 March 2031 and ended on 2 November.
 dates.today.set("2031-03-05"); // a Wednesday

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { merge, oldValues } from "../src/merge.ts";
-import type { Entry, Fields } from "../src/types.ts";
+import { merge, oldValues } from "../src/base/merge.ts";
+import type { Entry, Fields } from "../src/base/types.ts";
 
 const seen: Entry = { list: "home", id: 1, rev: 1, title: "Mow", done: false, date: "2030-03-01", time: "10:00", tags: ["garden"] };
 

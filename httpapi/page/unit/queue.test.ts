@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Change, type Edit, followed, inEffect, listsOf, overlayEntries, overlayLists, planBatch, references, withIds } from "../src/data/queue.ts";
-import type { Entry, List } from "../src/types.ts";
+import type { Entry, List } from "../src/base/types.ts";
 
 const todo = (list: string, id: number, title: string, more: Partial<Entry> = {}): Entry => ({ list, id, title, done: false, rev: 1, ...more });
 const list = (name: string, id?: string): [string, List] => [name, { name, id, entries: 0, open: 0, rev: 1 }];

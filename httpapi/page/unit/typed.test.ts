@@ -3,7 +3,7 @@ import { test } from "node:test";
 import "./american_browser.ts";
 import { filterOf } from "../src/data/filter_words.ts";
 import { pastedLines } from "../src/data/pasted_lines.ts";
-import { repeatText } from "../src/repeat.ts";
+import { repeatText } from "../src/base/repeat.ts";
 
 test("pastedLines", () => {
   const brief = (text: string) => pastedLines(text, 2).map((l) => `${l.parent ?? "-"}${l.done ? "x" : " "}${l.text}`).join("|");

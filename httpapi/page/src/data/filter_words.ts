@@ -1,6 +1,6 @@
 // Turns the words that people type into the node's filter language.
 
-import { language } from "./locale.ts";
+import { language } from "../base/locale.ts";
 
 const english: [string, string][] = [
   ["no (?:due )?date", "no:date"],

@@ -1,6 +1,6 @@
 // The verdict on a cluster, by the same rules as `todod status`.
 
-import type { Cluster, Member } from "../types.ts";
+import type { Cluster, Member } from "../base/types.ts";
 
 /** NodeStatus is a member as an admin sees it. */
 export interface NodeStatus extends Member {

@@ -1,6 +1,6 @@
-import { request } from "../client.ts";
-import { zone } from "../dates.ts";
-import { dateOrder, language } from "./locale.ts";
+import { request } from "./client.ts";
+import { zone } from "../base/dates.ts";
+import { dateOrder, language } from "../base/locale.ts";
 
 let readsGerman = false; // a cluster's version never falls, so only a yes is kept
 

@@ -1,4 +1,4 @@
-import { get } from "../client.ts";
+import { get } from "./client.ts";
 
 const maxPage = 1000; // the API's limit
 

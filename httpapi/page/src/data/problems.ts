@@ -1,7 +1,7 @@
 // Words the errors of the API in the user's language.
 
-import { language, t } from "../messages.ts";
-import type { Problem } from "../types.ts";
+import { language, t } from "../base/messages.ts";
+import type { Problem } from "../base/types.ts";
 
 // The keys of both tables are a reason, a field after a dot, or a code.
 

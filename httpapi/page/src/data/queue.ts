@@ -1,7 +1,7 @@
 // The rules of the queue as pure functions: how waiting changes are shown, how they follow their lists and to-dos, and what is sent.
 
-import { merge } from "../merge.ts";
-import type { Entry, Fields, List, ListFields, Place } from "../types.ts";
+import { merge } from "../base/merge.ts";
+import type { Entry, Fields, List, ListFields, Place } from "../base/types.ts";
 import { renamedSections, type SectionRename } from "./sections.ts";
 
 export const keyOf = (list: string, id: number | string): string => `${list}/${id}`;

@@ -1,6 +1,6 @@
 // The UI strings about waiting changes, ticks and rights.
 
-import { texts as choose } from "../ui/texts.ts";
+import { texts as choose } from "../base/texts.ts";
 
 const en = {
   readOnly: "You may only read this list.",

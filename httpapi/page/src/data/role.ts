@@ -1,6 +1,6 @@
 // The role of the user. It only decides what the page offers: the node checks every request.
 
-import { type Signal, signal } from "../view.ts";
+import { type Signal, signal } from "../base/view.ts";
 
 /** Whether the user may manage people and the cluster. Without accounts everybody may. */
 export const isAdmin: Signal<boolean> = signal(false);

@@ -1,6 +1,6 @@
 // The rules of sections as pure functions.
 
-import type { Entry } from "../types.ts";
+import type { Entry } from "../base/types.ts";
 
 /** A SectionRename renames a section, or deletes it if to is "". */
 export interface SectionRename {

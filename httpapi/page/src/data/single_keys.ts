@@ -1,4 +1,4 @@
-import { setting } from "../storage.ts";
+import { setting } from "../base/storage.ts";
 
 const keysSetting = setting("keys");
 

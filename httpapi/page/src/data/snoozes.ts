@@ -1,7 +1,7 @@
 // The user's snoozes. They make no event, because others must not see them, so the open page rings them by its own clock.
 
-import { texts } from "../ui/texts.ts";
-import { signal } from "../view.ts";
+import { texts } from "../base/texts.ts";
+import { signal } from "../base/view.ts";
 
 export interface Snooze {
   list: string;

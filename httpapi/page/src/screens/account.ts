@@ -1,13 +1,13 @@
 // The account screen: sessions, time zone, password and API tokens.
 
-import { zone } from "../dates.ts";
-import { t as common } from "../messages.ts";
-import { preferences, useDeviceZone } from "../preferences.ts";
-import type { ScreenSpec } from "../screen.ts";
-import { requestWithCookie, signedInAs, signOut } from "../session.ts";
-import { toast } from "../toast.ts";
-import { texts } from "../ui/texts.ts";
-import { h } from "../view.ts";
+import { zone } from "../base/dates.ts";
+import { t as common } from "../base/messages.ts";
+import { preferences, useDeviceZone } from "../data/preferences.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { requestWithCookie, signedInAs, signOut } from "../data/session.ts";
+import { toast } from "../ui/toast.ts";
+import { texts } from "../base/texts.ts";
+import { h } from "../base/view.ts";
 import { readCredentials } from "./credentials.ts";
 import { firstAccount } from "./first_account.ts";
 import { requestForm } from "./forms.ts";

@@ -2,10 +2,10 @@
 
 import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
-import { dayAt, fullDay } from "../dates.ts";
-import { language } from "../messages.ts";
-import { renderKeyed, type ScreenSpec } from "../screen.ts";
-import { computed, each, h } from "../view.ts";
+import { dayAt, fullDay } from "../base/dates.ts";
+import { language } from "../base/messages.ts";
+import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
+import { computed, each, h } from "../base/view.ts";
 import { clusterPicture } from "./cluster_picture.ts";
 import { t } from "./cluster_texts.ts";
 import { command, type Watch, watchCluster } from "./cluster_watch.ts";

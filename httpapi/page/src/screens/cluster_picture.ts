@@ -2,9 +2,9 @@
 
 import { type ClusterStatus, faultOf, isUp, lagOf, leaderOf, type NodeStatus } from "../data/health.ts";
 import { problemText } from "../data/problems.ts";
-import { t as common, language } from "../messages.ts";
-import { toast } from "../toast.ts";
-import { computed, each, h, type Row, signal } from "../view.ts";
+import { t as common, language } from "../base/messages.ts";
+import { toast } from "../ui/toast.ts";
+import { computed, each, h, type Row, signal } from "../base/view.ts";
 import { t } from "./cluster_texts.ts";
 import { command, type Watch } from "./cluster_watch.ts";
 

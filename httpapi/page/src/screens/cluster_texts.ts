@@ -1,6 +1,6 @@
 // The strings of the cluster screen.
 
-import { texts } from "../ui/texts.ts";
+import { texts } from "../base/texts.ts";
 
 const s = (n: number): string => (n === 1 ? "" : "s");
 

@@ -1,11 +1,11 @@
 // The user's sessions and API tokens.
 
 import { problemText } from "../data/problems.ts";
-import { dayAt, shortDay } from "../dates.ts";
-import { requestWithCookie } from "../session.ts";
-import { toast } from "../toast.ts";
-import { texts } from "../ui/texts.ts";
-import { each, h, signal } from "../view.ts";
+import { dayAt, shortDay } from "../base/dates.ts";
+import { requestWithCookie } from "../data/session.ts";
+import { toast } from "../ui/toast.ts";
+import { texts } from "../base/texts.ts";
+import { each, h, signal } from "../base/view.ts";
 
 const t = texts(
   {

@@ -2,14 +2,14 @@
 
 import { problemText } from "../data/problems.ts";
 import type { ImportColumn } from "../data/transfer.ts";
-import { t } from "../messages.ts";
-import { orderedLists } from "../preferences.ts";
-import { listTitle } from "../row.ts";
-import { renderKeyed } from "../screen.ts";
-import { mayWrite } from "../sharing.ts";
-import { lists } from "../store.ts";
-import type { Problem } from "../types.ts";
-import { each, effect, h, signal, untrack } from "../view.ts";
+import { t } from "../base/messages.ts";
+import { orderedLists } from "../data/preferences.ts";
+import { listTitle } from "../ui/row.ts";
+import { renderKeyed } from "../ui/screen.ts";
+import { mayWrite } from "../ui/sharing.ts";
+import { lists } from "../data/store.ts";
+import type { Problem } from "../base/types.ts";
+import { each, effect, h, signal, untrack } from "../base/view.ts";
 import { choice, hideWhen, labelled } from "./controls.ts";
 import * as job from "./import_job.ts";
 import { counts, previewRows, receivingLists, remarks, stored } from "./import_report.ts";

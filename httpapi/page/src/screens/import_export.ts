@@ -2,14 +2,14 @@
 
 import { isAdmin } from "../data/role.ts";
 import { download } from "../data/transfer.ts";
-import { zone } from "../dates.ts";
-import { t } from "../messages.ts";
-import { orderedLists } from "../preferences.ts";
-import { route } from "../route.ts";
-import { listTitle } from "../row.ts";
-import type { ScreenSpec } from "../screen.ts";
-import { mayWrite } from "../sharing.ts";
-import { effect, h, signal, untrack } from "../view.ts";
+import { zone } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { orderedLists } from "../data/preferences.ts";
+import { route } from "../data/route.ts";
+import { listTitle } from "../ui/row.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { mayWrite } from "../ui/sharing.ts";
+import { effect, h, signal, untrack } from "../base/view.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { importSection } from "./import.ts";
 import { text } from "./import_texts.ts";

@@ -8,9 +8,9 @@ import {
   undoImport,
   upload,
 } from "../data/transfer.ts";
-import { zone } from "../dates.ts";
-import { lists } from "../store.ts";
-import { signal } from "../view.ts";
+import { zone } from "../base/dates.ts";
+import { lists } from "../data/store.ts";
+import { signal } from "../base/view.ts";
 
 export const maxFile = 256 << 20; // bytes; the limit of the API
 

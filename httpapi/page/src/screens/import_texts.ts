@@ -1,6 +1,6 @@
 // The texts of the screen for import, export and backup.
 
-import { texts } from "../ui/texts.ts";
+import { texts } from "../base/texts.ts";
 
 const todos = (n: number) => `${n.toLocaleString("en")} to-do${n === 1 ? "" : "s"}`;
 const aufgaben = (n: number) => `${n.toLocaleString("de")} Aufgabe${n === 1 ? "" : "n"}`;

@@ -1,11 +1,11 @@
 // The screen on which the user chooses the language and the formats of dates for this device.
 
-import { chosen, sendLanguage } from "../data/locale.ts";
-import { fullDay, timeText, today, weekdayName } from "../dates.ts";
-import { t } from "../messages.ts";
-import type { ScreenSpec } from "../screen.ts";
-import { texts } from "../ui/texts.ts";
-import { h, type Signal } from "../view.ts";
+import { chosen, sendLanguage } from "../base/locale.ts";
+import { fullDay, timeText, today, weekdayName } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { texts } from "../base/texts.ts";
+import { h, type Signal } from "../base/view.ts";
 import { settingsScreen } from "./settings.ts";
 import "./language.css";
 

@@ -1,17 +1,17 @@
 // The dialog with the rarely used settings of a list: its time zone, archiving, and its files.
 
-import { editList } from "../changes.ts";
-import { zone } from "../dates.ts";
-import { t } from "../messages.ts";
-import { preferences } from "../preferences.ts";
-import { navigate } from "../route.ts";
-import { listTitle } from "../row.ts";
-import { lists } from "../store.ts";
-import { toast } from "../toast.ts";
-import type { ListFields } from "../types.ts";
+import { editList } from "../data/changes.ts";
+import { zone } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { preferences } from "../data/preferences.ts";
+import { navigate } from "../data/route.ts";
+import { listTitle } from "../ui/row.ts";
+import { lists } from "../data/store.ts";
+import { toast } from "../ui/toast.ts";
+import type { ListFields } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../ui/texts.ts";
-import { h } from "../view.ts";
+import { texts } from "../base/texts.ts";
+import { h } from "../base/view.ts";
 import { choice, labelled } from "./controls.ts";
 
 const text = texts(

@@ -1,18 +1,18 @@
 // The controls for notices, the daily summary and snoozes.
 
-import { get } from "../client.ts";
+import { get } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
 import { snoozes } from "../data/snoozes.ts";
-import { reminderText, zone } from "../dates.ts";
-import { t } from "../messages.ts";
-import { preferences } from "../preferences.ts";
-import { muted, offerNotifications, readReminders } from "../reminders.ts";
-import { entryPath } from "../route.ts";
-import { listTitle } from "../row.ts";
-import { toast } from "../toast.ts";
-import type { Preferences } from "../types.ts";
+import { reminderText, zone } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { preferences } from "../data/preferences.ts";
+import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
+import { entryPath } from "../data/route.ts";
+import { listTitle } from "../ui/row.ts";
+import { toast } from "../ui/toast.ts";
+import type { Preferences } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { each, effect, h, type Row } from "../view.ts";
+import { each, effect, h, type Row } from "../base/view.ts";
 import { hideWhen, labelled, send } from "./controls.ts";
 import { text } from "./notices_texts.ts";
 import { section } from "./settings.ts";

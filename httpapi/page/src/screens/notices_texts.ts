@@ -1,6 +1,6 @@
 // The texts for notices, the daily summary and snoozes.
 
-import { texts } from "../ui/texts.ts";
+import { texts } from "../base/texts.ts";
 
 const en = {
   title: "Daily summary",

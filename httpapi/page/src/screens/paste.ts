@@ -1,18 +1,18 @@
 // The preview of pasted lines. Nothing is added until the user has seen how each line was read.
 
-import { addAll, findEntry } from "../changes.ts";
+import { addAll, findEntry } from "../data/changes.ts";
 import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
-import { fullDay, timeText } from "../dates.ts";
-import { t } from "../messages.ts";
-import { parseLine } from "../quick.ts";
-import { repeatText } from "../repeat.ts";
-import { listTitle } from "../row.ts";
-import { isShared } from "../sharing.ts";
-import { toast } from "../toast.ts";
-import type { Entry, Fields } from "../types.ts";
+import { fullDay, timeText } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { parseLine } from "../data/quick.ts";
+import { repeatText } from "../base/repeat.ts";
+import { listTitle } from "../ui/row.ts";
+import { isShared } from "../ui/sharing.ts";
+import { toast } from "../ui/toast.ts";
+import type { Entry, Fields } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../ui/texts.ts";
-import { h, signal } from "../view.ts";
+import { texts } from "../base/texts.ts";
+import { h, signal } from "../base/view.ts";
 import "./paste.css";
 
 export interface PasteTarget {

@@ -1,6 +1,6 @@
 // The strings of phone.ts. The steps use the words of each system's own menus.
 
-import { texts } from "../ui/texts.ts";
+import { texts } from "../base/texts.ts";
 
 export const t = texts(
   {

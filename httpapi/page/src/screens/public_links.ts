@@ -1,14 +1,14 @@
 // Read-only links to a list, and calendar feeds. Both are addresses with a secret that is shown once.
 
-import { dayAt, fullDay } from "../dates.ts";
-import { t } from "../messages.ts";
-import { orderedLists, preferences } from "../preferences.ts";
-import { listTitle } from "../row.ts";
-import { renderKeyed } from "../screen.ts";
-import { requestWithCookie, signedInAs } from "../session.ts";
+import { dayAt, fullDay } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { orderedLists, preferences } from "../data/preferences.ts";
+import { listTitle } from "../ui/row.ts";
+import { renderKeyed } from "../ui/screen.ts";
+import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../ui/texts.ts";
-import { type Child, each, h, signal } from "../view.ts";
+import { texts } from "../base/texts.ts";
+import { type Child, each, h, signal } from "../base/view.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { copyable, isLocal } from "./copy.ts";
 import { section } from "./settings.ts";

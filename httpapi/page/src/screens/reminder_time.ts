@@ -1,11 +1,11 @@
 // The dialog that sets a reminder to any time: a span before the to-do is due, or a day and a time.
 
-import { addDays, dayAt, due, today } from "../dates.ts";
-import { t } from "../messages.ts";
-import type { Entry } from "../types.ts";
+import { addDays, dayAt, due, today } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import type { Entry } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../ui/texts.ts";
-import { h, signal } from "../view.ts";
+import { texts } from "../base/texts.ts";
+import { h, signal } from "../base/view.ts";
 import "./reminder_time.css";
 
 const words = texts(

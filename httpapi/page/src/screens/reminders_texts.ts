@@ -1,6 +1,6 @@
 // The texts of the screen for reminders.
 
-import { texts } from "../ui/texts.ts";
+import { texts } from "../base/texts.ts";
 
 const en = {
   title: "Reminders",

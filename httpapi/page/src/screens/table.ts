@@ -2,9 +2,9 @@
 // command palette. This is the only module of this folder in the main script.
 
 import { isAdmin } from "../data/role.ts";
-import type { ScreenSpec } from "../screen.ts";
-import { signedInAs } from "../session.ts";
-import { texts } from "../ui/texts.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { signedInAs } from "../data/session.ts";
+import { texts } from "../base/texts.ts";
 
 export type ScreenRow = [
   path: "/account" | `/settings/${string}`,

@@ -1,6 +1,6 @@
 // Links in the text of users. Only addresses of the web, of mail and of telephones become links.
 
-import { h } from "../view.ts";
+import { h } from "../base/view.ts";
 import "./links.css";
 
 // An address may have pairs of parentheses. Punctuation at its end belongs to the sentence.

@@ -2,11 +2,11 @@
 
 import "./sections.css";
 import { type Group, groupBySection } from "../data/sections.ts";
-import { listTitle, type RowItem, rowList } from "../row.ts";
-import { lists, mayWrite } from "../store.ts";
-import { toast } from "../toast.ts";
-import { computed, each, effect, h, icon, onCleanup, type Row, signal } from "../view.ts";
-import { texts } from "./texts.ts";
+import { listTitle, type RowItem, rowList } from "./row.ts";
+import { lists, mayWrite } from "../data/store.ts";
+import { toast } from "./toast.ts";
+import { computed, each, effect, h, icon, onCleanup, type Row, signal } from "../base/view.ts";
+import { texts } from "../base/texts.ts";
 
 export const sectionTexts = texts(
   {

@@ -1,0 +1,432 @@
+// The queue of the user's changes. Each is shown optimistically, persisted in IndexedDB, and sent in order until the cluster stores it.
+
+import { computed, signal, until } from "../base/view.ts";
+import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, person, request } from "./client.ts";
+import { ownUids, rowKey, waitingTicks } from "./holds.ts";
+import { lineOptions } from "./line_options.ts";
+import { problemText } from "./problems.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./queue.ts";
+import { texts } from "./queue_texts.ts";
+import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
+import { oldValues } from "../base/merge.ts";
+import { withDefaultReminder } from "./default_reminder.ts";
+import { preferences, renameInListOrder } from "./preferences.ts";
+import { connected } from "./stream.ts";
+import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
+import type { Entry, Fields, Item, List, Place, Problem, Quick } from "../base/types.ts";
+import { zone } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+
+export { type Change, rowKey };
+
+const queue = signal<Change[]>([]);
+let undoStack: Change[] = []; // stored changes with their revs, newest last
+let counter = Date.now();
+
+/** The changes that wait to be stored. */
+export const pending = () => queue().filter((c) => !c.stuck);
+/** The changes that the user must retry or discard. */
+export const blockedChanges = () => queue().filter((c) => c.stuck);
+/** The blocked changes whose fields were also changed elsewhere. */
+export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash");
+/** Callbacks that report the outcome of a change. toast.ts sets them. made is called for a change that is stored or has to wait. */
+export const outcomeHandlers = {
+  made(_change: Change, _entry?: Entry): void {},
+  failed(_text: string): void {},
+  numbered(_provisional: number, _entry: Entry): void {},
+};
+
+export const isOwnUid = (uid?: string) => ownUids.has(uid);
+
+const overlay = computed(() => overlayEntries(storedEntries(), inEffect(queue())));
+/** entries returns the stored to-dos with the pending changes applied. */
+export const entries = () => overlay().entries;
+/** pendingDeletions returns the to-dos whose deletion is not stored yet, newest first. */
+export const pendingDeletions = () => overlay().deleted;
+
+function setQueue(all: Change[]): void {
+  queue.set(all);
+  waitingTicks.clear();
+  for (const c of all) for (const edit of c.edits ?? []) if (edit.set?.done) waitingTicks.add(edit.uid ?? keyOf(edit.list, edit.id));
+  const ofLists = inEffect(all).filter((c) => c.whole || (c.typed && !c.lists?.[0]?.[1] && !storedLists().has(c.typed.list)));
+  if (ofLists.length || listChanges().length) listChanges.set(ofLists);
+}
+
+const provisionalUids = new Map<number, string | undefined>();
+
+/** findEntry returns a to-do. A provisional id goes on finding it after it is stored, so that its open panel keeps the focus. */
+export function findEntry(list: string, id: number): Entry | undefined {
+  const uid = provisionalUids.get(id);
+  const found = entries().find((e) => e.list === list && (e.id === id || (uid && e.uid === uid)));
+  if (found && id < 0) provisionalUids.set(id, found.uid);
+  return found;
+}
+
+/** pendingKeys returns the keys of the to-dos with a pending change. */
+export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
+
+function enqueue(change: Partial<Change> & { says: string }): void {
+  const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
+  if (c.typed) ownUids.add(uidOf(c));
+  setQueue([...queue(), c]);
+  void dbPut("changes", c.key, c);
+  setTimeout(() => pending().includes(c) && outcomeHandlers.made(c), outage() || !navigator.onLine ? 0 : 1000);
+  void sendQueue();
+}
+
+/** The row key of the to-do that the user typed last. */
+export const lastAdded = signal("");
+
+export function quickAdd(typed: QuickAdd): void {
+  const key = newKey();
+  enqueue({ key, says: typed.text, typed });
+  lastAdded.set(key);
+}
+
+/** An EntryEdit is a to-do and an operation on it. */
+export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
+
+/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change. */
+export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"]): void {
+  const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
+    const { id } = (provisionalUids.has(e.id) && findEntry(e.list, e.id)) || e; // it may have been stored during the edit
+    const name = { list: e.list, id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
+    if (!("set" in action)) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }) };
+    const set = withDefaultReminder(e, action.set, preferences().default_remind);
+    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
+  });
+  if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);
+  enqueueBatches(edits, says, scope);
+}
+
+const maxBatch = 1000; // the API's limit on commands in a batch
+
+function enqueueBatches(edits: Edit[], says: string, scope?: Change["scope"]): void {
+  const count = Math.ceil(edits.length / maxBatch);
+  for (let n = 1; n <= count; n++) enqueue({ says: count > 1 ? `${says} (${n}/${count})` : says, scope, edits: edits.splice(0, maxBatch) });
+}
+
+/** addAll adds up to 1,000 to-dos whose fields are known. parent_of is the index of an earlier one. */
+export function addAll(list: string, all: Edit["set"][], says: string): void {
+  const edits = all.map((fields, i): Edit => {
+    const uid = newKey();
+    ownUids.add(uid);
+    return { op: "add", list, id: 0, uid, as: -(counter + i), set: { ...withDefaultReminder({}, fields!, preferences().default_remind), uid } };
+  });
+  counter += all.length;
+  enqueue({ says, edits });
+}
+
+/** editList changes a list itself. */
+export const editList = (whole: ListEdit, says: string) => enqueue({ says, whole });
+
+/** renameListInQueue points unsent changes at the new name of a list. */
+export function renameListInQueue(from: string, to: string): void {
+  for (const c of queue()) if (!c.body) update(c, renamed(c, from, to));
+}
+
+/** lastTick returns this page's newest change that completed a to-do, if it can still be undone. */
+export const lastTick = (e: Entry) =>
+  [...undoStack, ...inEffect(queue())].findLast((c) => c.edits?.some((edit) => edit.set?.done && (edit.uid ? edit.uid === e.uid : edit.list === e.list && edit.id === e.id)));
+
+/** undo reverts the change with the given key, or the newest change. It returns false if there is none. */
+export function undo(key?: string): boolean {
+  const waiting = queue().findLast((c) => !c.stuck && !c.undo && !c.body && (!key || c.key === key));
+  if (waiting) {
+    dequeue(waiting);
+    return true;
+  }
+  const sent = [...undoStack, ...pending().filter((c) => !c.undo)];
+  const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
+  if (!target) return false;
+  undoStack = undoStack.filter((d) => d !== target);
+  const before = target.rev ? undefined : target.edits?.flatMap((edit) => storedEntry(edit.list, edit.id) ?? []);
+  enqueue({ says: target.says, undo: target.key, rev: target.rev, before });
+  return true;
+}
+
+/** dequeue removes a change from the queue and from IndexedDB. */
+export function dequeue(c: Change): void {
+  setQueue(queue().filter((other) => other.key !== c.key));
+  void dbDelete("changes", c.key);
+}
+
+/** drop removes a change that had no effect, and the undo that waits for it. */
+function drop(c: Change): void {
+  for (const other of queue()) if (other.key === c.key || other.undo === c.key) dequeue(other);
+}
+
+const isUndone = (c: Change) => queue().some((other) => other.undo === c.key);
+
+/** block leaves a refused change for the user to retry or discard. */
+const block = (c: Change, stuck: string, kind?: Change["kind"]) => (isUndone(c) ? drop(c) : update(c, { body: undefined, stuck, kind }));
+
+function update(c: Change, more: Partial<Change>): void {
+  if (!queue().includes(c)) return; // it was undone in the meantime
+  Object.assign(c, more);
+  setQueue([...queue()]);
+  void dbPut("changes", c.key, c);
+}
+
+/** retry queues a blocked change again, overwriting remote changes. It first restores a deleted to-do. */
+export function retry(blocked: Change): void {
+  const c = followed(blocked, storedLists());
+  const edits = c.edits?.map((e) => (c.kind || e.occurrence === undefined ? { ...e, old: undefined } : e));
+  const restores = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
+  const typed = c.typed && (c.lists ? c.refusedParent : /parent|subtasks/.test(c.stuck!)) ? { ...c.typed, parent: undefined } : c.typed; // older pages kept only the node's sentence
+  enqueue({ says: c.says, at: c.at, scope: c.scope, whole: c.whole, edits: edits && [...restores, ...edits], ...(typed && { typed, n: c.n, uid: uidOf(c) }) });
+  dequeue(c); // last, so that closing the page in between loses nothing
+}
+
+/** resumeQueue loads and sends the changes left by an earlier visit. */
+export async function resumeQueue(): Promise<void> {
+  const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
+  for (const c of saved) for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
+  if (saved.length) setQueue([...saved, ...queue()]);
+  sending = false;
+  void sendQueue();
+}
+
+const timeout = 10_000; // ms for one request; after that the queue waits for the stream to connect
+let sending = true; // until resumeQueue, so that no new change overtakes those of an earlier visit
+
+async function sendQueue(): Promise<void> {
+  if (sending) return;
+  sending = true;
+  for (let c; (c = pending()[0]); ) {
+    try {
+      await sendOne(c);
+    } catch (error) {
+      if (error instanceof Unreachable) await until(connected); // connecting reveals whether a backup was restored meanwhile
+      else update(c, { stuck: error instanceof Error ? String(error) : problemText(error) });
+    }
+  }
+  sending = false;
+}
+
+/** predatesRestore reports whether a backup was restored after the change was made. The user must confirm such a change. */
+const predatesRestore = (c: Change, current = epoch()) => Boolean(c.epoch && current && c.epoch !== current);
+const blockAfterRestore = (c: Change) => block(c, "backup", "backup");
+
+const maxListIds = 100; // the API's limit on the header Todod-Lists
+
+/** write sends the request of a change. From cluster version 2 on, the node refuses it if one of its names now means another list. */
+function write(c: Change, method: string, path: string, body: unknown): Promise<Reply> {
+  const ids = c.lists?.map(([, id]) => id) ?? [];
+  return request(method, path, { timeout, key: c.key, body, lists: knownVersion >= 2 && ids.every(Boolean) && ids.length <= maxListIds ? ids.join() : undefined });
+}
+
+async function sendOne(c: Change): Promise<void> {
+  if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
+  if (c.undo) {
+    if (c.rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
+    update(c, { body: { rev: c.rev } });
+    return handleReply(c, await write(c, "POST", "/v1/undo", c.body));
+  }
+  if (!knownVersion) await clusterVersion();
+  if (!queue().includes(c)) return;
+  if (!c.body) {
+    if (isUndone(c)) return drop(c);
+    const now = followed(c, storedLists());
+    if (now !== c) update(c, now);
+    if (lacksToDo(c)) return;
+  }
+  if (c.typed) return sendQuickAdd(c, c.typed);
+  if (c.whole) return sendListEdit(c, c.whole);
+  if (!c.body && !prepareBatch(c)) return drop(c);
+  const scope = c.scope && knownVersion >= 2 ? `&scope=${c.scope}` : "";
+  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(zone)}${scope}`, c.body));
+}
+
+/** lacksToDo handles a change that names a to-do whose add or move was refused or undone. It reports whether the change cannot be sent. */
+function lacksToDo(c: Change): boolean {
+  const missing = references(c).filter((id) => id! < 0);
+  if (missing.length === 0) return false;
+  const cause = blockedChanges().find((other) => missing.includes(-other.n) || other.edits?.some((edit) => missing.includes(edit.as)));
+  const rest = c.edits?.filter((edit) => !references({ ...c, edits: [edit] }).some((id) => id! < 0));
+  if (cause) block(c, cause.stuck!);
+  else if (c.typed) update(c, { typed: { ...c.typed, parent: undefined } });
+  else {
+    update(c, { edits: rest });
+    outcomeHandlers.failed(texts.neverStored(c.says));
+  }
+  return cause !== undefined;
+}
+
+/** number replaces provisional ids by those of the stored to-dos. */
+function number(stored: [provisional: number | undefined, entry?: Entry][]): void {
+  const ids = new Map<number | undefined, number>();
+  for (const [id, e] of stored) {
+    if (!id || !e) continue;
+    ids.set(id, e.id);
+    outcomeHandlers.numbered(id, e);
+  }
+  for (const c of ids.size ? queue() : []) if (references(c).some((id) => ids.has(id))) update(c, withIds(c, ids));
+}
+
+/** followRename resends a refused change if one of its lists has another name now. It reports whether it did. */
+async function followRename(c: Change, reply: Reply): Promise<boolean> {
+  if (reply.status !== 404 || !c.lists?.length) return false;
+  await readLists();
+  const now = followed(c, storedLists());
+  if (now !== c) resend(now);
+  return now !== c;
+}
+
+async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
+  const line = { ...(await lineOptions()), at: c.at, literal: typed.literal.length ? typed.literal : undefined };
+  if (!c.body) {
+    let date: string | undefined;
+    if (typed.day) {
+      const parsed = await request("POST", "/v1/quick", { timeout, readOnly: true, body: { ...line, text: typed.text } });
+      if (parsed.status === 200 && !(parsed.body as Quick).entry.date) date = typed.day;
+    }
+    update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent, section: typed.section } });
+    if (!c.body) return;
+  }
+  const reply = await write(c, "POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, c.body);
+  const { reason, detail, current } = (reply.body ?? {}) as Partial<Problem>;
+  if (reply.status !== 409 || (reason ? reason !== "uid_taken" : !detail?.endsWith("that uid"))) return handleReply(c, reply); // older nodes give no reason
+  number([[-c.n, current ?? storedEntries().find((e) => e.uid === uidOf(c))]]); // an earlier attempt succeeded
+  dequeue(c);
+}
+
+async function sendListEdit(c: Change, { op, list, set, as, section }: ListEdit): Promise<void> {
+  const path = `/v1/lists/${encodeURIComponent(list)}`;
+  const [method, to, body] = {
+    add: ["POST", "/v1/lists", { name: list, ...set }] as const,
+    patch: !section ? (["PATCH", path, set] as const) : ([section.to ? "PATCH" : "DELETE", `${path}/sections/${encodeURIComponent(section.from)}`, section.to ? { name: section.to } : undefined] as const),
+    delete: ["DELETE", path] as const,
+    restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
+  }[op];
+  update(c, { body: body ?? {} }); // from here on it may be stored, and undo must ask the node
+  const reply = await write(c, method, to, body);
+  const { name, ...rest } = set ?? {};
+  if (reply.status < 300) {
+    if (name) void renameInListOrder(list, name);
+    if (section) await Promise.all([readList(list), readLists()]).catch(() => {}); // later edits are merged with the renamed to-dos
+    return handleSuccess(c, reply);
+  }
+  if (await followRename(c, reply)) return;
+  drop(c);
+  // The rename was refused: a deleted list may still hold the name, or another user owns the list. Set only the title instead.
+  if (op === "patch" && name && [400, 403, 409].includes(reply.status)) editList({ op, list, set: { ...rest, title: rest.title || name } }, c.says);
+  else outcomeHandlers.failed(problemText(reply.body));
+}
+
+/** prepareBatch merges the edits with the current to-dos and builds the request body. It returns false if nothing is left to send. */
+function prepareBatch(c: Change): boolean {
+  const find = ({ uid, list, id }: Edit) => storedEntry(list, id) ?? (uid ? storedEntries().find((e) => e.uid === uid) : undefined);
+  const { commands, edits, clashes } = planBatch(c.edits!, find);
+  for (const edit of clashes) enqueue({ says: c.says, scope: c.scope, stuck: "clash", kind: "clash", edits: [edit] });
+  if (commands.length) update(c, { edits, body: { commands } });
+  return commands.length > 0;
+}
+
+async function handleReply(c: Change, reply: Reply): Promise<void> {
+  if (reply.status === 404 && (await followRename(c, reply))) return;
+  const problem = reply.body as Problem | undefined;
+  switch (reply.status) {
+    case 200:
+    case 201:
+      return handleSuccess(c, reply);
+    case 412: // the to-do changed meanwhile: merge again
+      if (predatesRestore(c, problem?.current?.etag?.split(".")[0])) return blockAfterRestore(c);
+      holdTicked([problem?.current]);
+      if (problem?.current) putEntry(problem.current);
+      return resend(c);
+    case 410:
+      if (problem?.code === "moved" && problem.current && c.edits) {
+        const { current } = problem;
+        const at = failedCommandIndex(problem);
+        putEntry(current);
+        c.edits[at] = { ...c.edits[at], list: current.list, id: current.id };
+        return resend({ ...c, lists: listsOf(c, storedLists()) });
+      }
+      break;
+    case 403: // an earlier attempt may have succeeded before the list was unshared
+      if (c.typed && storedEntries().some((e) => e.uid === uidOf(c))) return dequeue(c);
+      break;
+    case 404:
+      if (c.edits && c.edits[0].op !== "add") return resendWithout(c, failedCommandIndex(problem));
+      break;
+    case 422: // another tab used the key with a different body
+      if (c.edits) return resend(c);
+  }
+  const reason = problemText(problem);
+  if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // dropping these loses no user input
+    drop(c);
+    return outcomeHandlers.failed(reason);
+  }
+  c.refusedParent = reply.status === 409 && ["no_parent", "too_deep", "too_many_subtasks", undefined].includes(problem?.reason);
+  block(c, reason);
+}
+
+/** failedCommandIndex returns the index of the refused command of a batch. */
+const failedCommandIndex = (problem?: Problem) => problem?.command ?? Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
+
+/** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
+function resendWithout(c: Change, at: number): void {
+  const [lost] = c.edits!.splice(at, 1);
+  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
+  if (c.edits!.length) resend(c);
+  else drop(c);
+}
+
+/** resend queues a change under a new idempotency key, because its body will differ. */
+function resend(c: Change): void {
+  const key = newKey();
+  const next = { ...c, key, body: undefined, uid: c.typed && uidOf(c) };
+  setQueue([next, ...queue()]);
+  for (const other of queue()) if (other.undo === c.key) update(other, { undo: key });
+  void dbPut("changes", key, next);
+  dequeue(c); // last, so that closing the page in between loses nothing
+}
+
+function handleSuccess(c: Change, reply: Reply): void {
+  const rev = Number(reply.header("Todod-Rev"));
+  const result = reply.body as (Entry & { results?: Item[] }) | undefined;
+  const list = c.whole && (reply.body as List | undefined);
+  const items: Item[] = c.whole
+    ? [{ op: `${c.whole.op}_list`, list: list?.name ?? c.whole.as ?? c.whole.list, ...(list && c.whole.set?.name && { from: { list: c.whole.list } }) }]
+    : result?.results ?? (result?.id ? [{ op: "add", list: result.list, id: result.id, entry: result }] : []);
+  for (const edit of c.edits ?? []) if (edit.op === "place") storePosition(edit);
+  applyEvent({ rev: rev || Number(reply.header("Todod-Index")), items }, isOwnUid);
+  if (list || c.whole?.op === "delete") putList(items[0].list, list);
+  if (c.typed && !storedLists().has(c.typed.list)) putList(c.typed.list, { name: c.typed.list, entries: 1, open: 1, rev });
+  number(c.typed ? [[-c.n, items[0]?.entry]] : (c.edits ?? []).map((edit, i) => [edit.as, items[i]?.entry]));
+  const undoing = queue().find((other) => other.undo === c.key);
+  const undoable = rev && !c.whole?.set?.name;
+  if (undoing && undoable) update(undoing, { rev });
+  else if (undoable && !c.undo) undoStack.push({ ...c, rev, body: undefined });
+  if (rev) dequeue(c);
+  else drop(c);
+  if (!undoing) outcomeHandlers.made(c, items[0]?.entry);
+}
+
+/** storePosition keeps a moved to-do in its new position until the list's order is read again. */
+function storePosition(edit: Edit): void {
+  const e = storedEntry(edit.list, edit.id);
+  if (e) setPosition(e, targetPosition(edit, storedEntries()));
+}
+
+/** targetPosition returns the position to which a "place" edit moves its to-do. */
+function targetPosition(edit: Edit, all: Entry[]): number {
+  const positions = all.filter((e) => e.list === edit.list && e.id !== edit.id).map(storedPosition).sort((a, b) => a - b);
+  const { before, after, first } = edit.place!;
+  const neighbour = storedEntry(edit.list, before ?? after ?? 0);
+  if (first) return (positions[0] ?? 1) - 1;
+  if (!neighbour) return (positions.at(-1) ?? 0) + 1;
+  const at = storedPosition(neighbour);
+  const other = before ? (positions.findLast((p) => p < at) ?? at - 2) : (positions.find((p) => p > at) ?? at + 2);
+  return (at + other) / 2;
+}
+
+/** The positions of to-dos with a pending "place" edit, by key. */
+const pendingPositions = computed(() => {
+  const all = new Map<string, number>();
+  for (const c of pending()) for (const edit of c.edits ?? []) if (edit.op === "place") all.set(keyOf(edit.list, edit.id), targetPosition(edit, storedEntries()));
+  return all;
+});
+
+export const positionOf = (e: Entry) => pendingPositions().get(keyOf(e.list, e.id)) ?? storedPosition(e);

@@ -1,0 +1,61 @@
+// The user's list order, saved filters and time zone. The cluster stores them, so they are the same on all devices.
+
+import { computed, signal } from "../base/view.ts";
+import { clusterVersion, get, request } from "./client.ts";
+import { zone } from "../base/dates.ts";
+import { lists } from "./store.ts";
+import { problemText } from "./problems.ts";
+import { language, t } from "../base/messages.ts";
+import type { List, Preferences } from "../base/types.ts";
+
+export const preferences = signal<Preferences>({ lists: [], filters: [] });
+
+let localWrites = 0; // a read that started before the latest write is discarded
+
+/** readPreferences loads the preferences from the cluster. A user without a time zone gets this device's. */
+export async function readPreferences(): Promise<void> {
+  const seen = localWrites;
+  const latest = await get<Preferences>("/v1/preferences").catch(() => undefined);
+  if (latest && seen === localWrites) preferences.set(latest);
+  // Browsers that hide their zone report UTC.
+  if (latest && !latest.tz && zone !== "UTC") await useDeviceZone();
+}
+
+/** useDeviceZone makes this device's time zone that of the user. It returns an error message, or "". */
+export async function useDeviceZone(): Promise<string> {
+  return (await clusterVersion().catch(() => 0)) >= 2 ? updatePreferences({ tz: zone }) : t.failed;
+}
+
+/** updatePreferences applies a change optimistically and reverts it on failure. It returns an error message, or "". */
+export async function updatePreferences(change: Partial<Preferences>): Promise<string> {
+  const before = preferences();
+  localWrites++;
+  preferences.set({ ...before, ...change });
+  const reply = await request("PATCH", "/v1/preferences", { body: change, timeout: 5000 }).catch(() => undefined);
+  if (reply?.status === 200) return "";
+  preferences.set(before);
+  return reply ? problemText(reply.body) : t.failed;
+}
+
+const alphabet = new Intl.Collator(language, { numeric: true });
+const shownName = (l: List) => l.title ?? l.name.replace(/.*\//, "");
+
+/** orderedLists returns all lists in the user's order. Lists without a position follow by name. */
+export const orderedLists = computed((): List[] => {
+  const places = new Map(preferences().lists.map((name, i) => [name, i]));
+  const place = (l: List) => places.get(l.name) ?? places.size;
+  return [...lists().values()].sort((a, b) => place(a) - place(b) || alphabet.compare(shownName(a), shownName(b)));
+});
+
+/** renameInListOrder keeps the position of a renamed list. */
+export async function renameInListOrder(from: string, to: string): Promise<void> {
+  const names = preferences().lists;
+  if (names.includes(from)) await updatePreferences({ lists: names.map((name) => (name === from ? to : name)) });
+}
+
+/** moveList moves a list before another one, or to the end. */
+export function moveList(list: string, before?: string): Promise<string> {
+  const names = orderedLists().map((l) => l.name).filter((name) => name !== list);
+  names.splice(before === undefined ? names.length : names.indexOf(before), 0, list);
+  return updatePreferences({ lists: names });
+}

@@ -1,0 +1,309 @@
+// The page's copy of the lists and to-dos that the cluster has stored. changes.ts overlays the pending changes.
+
+import { computed, signal } from "../base/view.ts";
+import { Unreachable, get, request, resetMinIndex } from "./client.ts";
+import { hold, holds, rowKey, waitingTicks } from "./holds.ts";
+import { type Change, keyOf, overlayLists } from "./queue.ts";
+import type { ChangeEvent } from "./stream.ts";
+import type { Entry, InitialData, Item, List, Preferences } from "../base/types.ts";
+
+const maxEntries = 20_000; // to-dos loaded in advance; beyond that, a list is loaded when it is opened
+
+export { keyOf };
+
+const entries = new Map<string, Entry>();
+const tombstones = new Map<string, number>(); // the rev of each deletion, so that an older reply cannot bring the to-do back
+const positions = new Map<string, number>(); // the position of each to-do in its list
+const changed = signal(0);
+let changes = 0;
+
+/** The lists that the cluster has stored, by name. */
+export const storedLists = signal<Map<string, List>>(new Map());
+/** The waiting changes that create, edit or delete a list. changes.ts sets them. */
+export const listChanges = signal<Change[]>([]);
+/** lists returns the lists by name, with the waiting changes applied. */
+export const lists = computed(() => overlayLists(storedLists(), listChanges()));
+/** mayWrite reports whether the user may change the to-dos of a list. The first to-do creates a missing list, but not another user's. */
+export const mayWrite = (list: string) => (lists().get(list)?.may ?? (list.includes("/") && !lists().has(list) && fullyLoaded() ? "read" : "")) !== "read";
+/** Lists that disappeared while this page was open. The value is true if the user only lost access. */
+export const trashedLists = signal<ReadonlyMap<string, boolean>>(new Map());
+/** Whether all open to-dos have been read. */
+export const fullyLoaded = signal(false);
+/** The keys of to-dos that another client added in the last minute. */
+export const addedRemotely = signal<Set<string>>(new Set());
+/** The id of the last event applied, as EPOCH.INDEX. */
+export let lastEventId = "";
+
+const touch = () => changed.set(++changes);
+
+/** storedEntries returns all loaded to-dos. An effect that reads it runs again after each change. */
+export const storedEntries = computed(() => {
+  changed();
+  return [...entries.values()];
+});
+
+export const storedEntry = (list: string, id: number) => entries.get(keyOf(list, id));
+
+/** storedPosition returns the sort key of a to-do within its list. New to-dos sort last. */
+export const storedPosition = (e: Entry) => positions.get(keyOf(e.list, e.id)) ?? 1e9 + Math.abs(e.id);
+
+/** putEntry stores a to-do, unless the same or a newer revision is known. */
+export function putEntry(e: Entry): void {
+  const key = keyOf(e.list, e.id);
+  if ((tombstones.get(key) ?? 0) >= e.rev || (entries.get(key)?.rev ?? 0) >= e.rev) return;
+  entries.set(key, e);
+  touch();
+}
+
+/** replaceEntry is putEntry for a to-do whose people may have new names. That changes no revision. */
+export function replaceEntry(e: Entry): void {
+  if (storedEntry(e.list, e.id)?.rev === e.rev) entries.delete(keyOf(e.list, e.id));
+  putEntry(e);
+}
+
+export function remove(list: string, id: number, rev: number): void {
+  const key = keyOf(list, id);
+  if ((entries.get(key)?.rev ?? 0) > rev) return;
+  tombstones.set(key, rev);
+  entries.delete(key);
+  touch();
+}
+
+/** setOrder gives to-dos of a list consecutive positions. */
+export function setOrder(list: string, ids: number[], from = 0): void {
+  ids.forEach((id, i) => positions.set(keyOf(list, id), from + i));
+  touch();
+}
+
+/** setPosition overrides the position of a to-do until the order is read again. */
+export function setPosition(e: Entry, position: number): void {
+  positions.set(keyOf(e.list, e.id), position);
+  touch();
+}
+
+/** initStore loads the data embedded in the document. */
+export function initStore(start: InitialData): void {
+  lastEventId = start.last ?? lastEventId;
+  if (start.lists) storedLists.set(new Map(start.lists.map((l) => [l.name, l])));
+  start.entries?.forEach(putEntry);
+  if (start.order) setOrder(start.order, start.entries!.map((e) => e.id));
+}
+
+interface Page {
+  rev: number;
+  entries: Entry[];
+  next?: string;
+}
+
+async function* pages(path: string, query: Record<string, string>): AsyncGenerator<Entry[]> {
+  for (let cursor = ""; ; ) {
+    const page: Page = await get(path, { limit: "1000", ...query, ...(cursor && { cursor }) });
+    yield page.entries;
+    if (!(cursor = page.next ?? "")) return;
+  }
+}
+
+/** readAll reads all lists and open to-dos. It yields between pages to keep the UI responsive. */
+export async function readAll(): Promise<void> {
+  await readLists();
+  let count = 0;
+  for await (const batch of pages("/v1/entries", { done: "false" })) {
+    batch.forEach(putEntry);
+    if ((count += batch.length) >= maxEntries) return;
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+  fullyLoaded.set(true);
+}
+
+let listReads = 0;
+let outdatedRead = 0; // the reads of all lists up to this one may be older than storedLists
+
+/** readLists reads all lists. It recognises a renamed list by its id. It discards a reply that a newer one has overtaken. */
+export async function readLists(): Promise<void> {
+  const read = ++listReads;
+  const all: List[] = [];
+  for (let cursor = ""; ; ) {
+    const page: { lists: List[]; next?: string } = await get("/v1/lists", { limit: "1000", ...(cursor && { cursor }) });
+    all.push(...page.lists);
+    if (!(cursor = page.next ?? "")) break;
+  }
+  if (read <= outdatedRead) return;
+  outdatedRead = read;
+  const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
+  for (const { id, name } of all) if (id && (names.get(id) ?? name) !== name) rename(names.get(id)!, name);
+  storedLists.set(new Map(all.map((l) => [l.name, l])));
+}
+
+const newestRead = new Map<string, symbol>(); // by list; only this read knows the current order
+
+/** readList reads a list in its order, with its done to-dos if asked. */
+export async function readList(list: string, done = false): Promise<void> {
+  const read = Symbol();
+  newestRead.set(list, read);
+  let from = 0;
+  for await (const batch of pages(`/v1/lists/${encodeURIComponent(list)}/entries`, { sort: "order", ...(!done && { done: "false" }) })) {
+    batch.forEach(putEntry);
+    if (newestRead.get(list) === read) setOrder(list, batch.map((e) => e.id), from);
+    from += batch.length;
+  }
+}
+
+/** readDone reads the to-dos completed since a day. */
+export async function readDone(since: string, tz: string): Promise<void> {
+  for await (const batch of pages("/v1/entries", { filter: `completed>=${since}`, tz })) batch.forEach(putEntry);
+}
+
+/** epoch returns the epoch of the data, which changes when a backup is restored. */
+export const epoch = () => lastEventId.split(".")[0];
+
+/** reload clears the store and reads everything again. It is needed after a restore or a long disconnection. */
+export async function reload(): Promise<void> {
+  resetMinIndex();
+  const probe = await request("GET", "/v1/entries?limit=1&consistency=stale");
+  entries.clear();
+  tombstones.clear();
+  positions.clear();
+  lastEventId = /\d+\.\d+/.exec(probe.header("ETag"))?.[0] ?? "";
+  await readAll();
+  touch(); // even if there are no to-dos
+}
+
+/** setLastEventId records the stream position of the store. */
+export const setLastEventId = (id: string) => void (lastEventId = id);
+
+/** rename gives a list and its to-dos another name. */
+function rename(from: string, to: string): void {
+  for (const e of [...entries.values()]) {
+    if (e.list !== from) continue;
+    entries.delete(keyOf(from, e.id));
+    putEntry({ ...e, list: to }); // a newer revision may be known under the new name
+    positions.set(keyOf(to, e.id), storedPosition(e));
+  }
+  storedLists.set(new Map([...storedLists().values()].map((l) => (l.name === from ? [to, { ...l, name: to }] : [l.name, l]))));
+  touch();
+  listHandlers.renamed(from, to);
+}
+
+/** Callbacks that report changes of lists. main.ts sets them. */
+export const listHandlers = { renamed(_from: string, _to: string): void {} };
+
+/** putList stores a list that a node has returned, or forgets a deleted one. */
+export function putList(name: string, list?: List): void {
+  const all = new Map(storedLists());
+  if (list) all.set(name, list);
+  else all.delete(name);
+  storedLists.set(all);
+  outdatedRead = listReads;
+  void readLists().catch(() => {}); // replaces the reads that are under way
+}
+
+/** applyToList applies a change to a list itself. */
+function applyToList({ op, list, from, unshared }: Item, rev: number): void {
+  const trashed = new Map(trashedLists());
+  if (op === "patch_list" && from) {
+    outdatedRead = listReads; // they would bring the old name back; applyEvent reads again
+    if (!storedLists().has(list) || !storedLists().has(from.list)) rename(from.list, list); // otherwise a newer list has the old name
+  } else if (op === "delete_list" || op === "purge_list") {
+    for (const e of entries.values()) if (e.list === list) remove(list, e.id, rev);
+    trashed.set(list, Boolean(unshared));
+  } else if (op === "restore_list" || (op === "share" && !lists().has(list))) {
+    for (const key of tombstones.keys()) if (key.startsWith(list + "/")) tombstones.delete(key);
+    void readList(list).catch(() => {});
+  }
+  if (op !== "delete_list") trashed.delete(list);
+  trashedLists.set(trashed);
+}
+
+const orderTimers = new Map<string, number>();
+
+/** readOrderSoon reads the order of a list again. Events do not contain it. */
+function readOrderSoon(list: string): void {
+  newestRead.delete(list);
+  clearTimeout(orderTimers.get(list));
+  orderTimers.set(list, window.setTimeout(() => void readList(list).catch((error) => error instanceof Unreachable && readOrderSoon(list)), 300));
+}
+
+/** mayReorder reports whether a change may move a to-do to an unknown position. */
+function mayReorder({ op, entry }: Item): boolean {
+  if (!entry || entry.done || op === "add") return false;
+  const known = storedEntry(entry.list, entry.id);
+  if (op === "place" || !known || known.done) return true;
+  const content = (e: Entry) => JSON.stringify({ ...e, rev: 0, etag: "", updated: "", parent: undefined });
+  return known.rev < entry.rev && content(known) === content(entry); // undoing a change of the order looks like this
+}
+
+/** applyEvent applies a stored change. isOwnUid reports whether this page added a to-do. */
+export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => boolean): void {
+  let listsChanged = false;
+  holdTicked(change.items.map((item) => item.entry));
+  for (const item of change.items) {
+    if (mayReorder(item)) readOrderSoon(item.list);
+    if (!item.id) {
+      listsChanged = true;
+      applyToList(item, change.rev);
+    } else if (item.entry) applyToEntry(item, isOwnUid);
+    else if (item.op === "delete" || item.op === "purge") remove(item.list, item.id, change.rev); // newer nodes may send other operations
+    if (item.from?.id && item.op === "move") remove(item.from.list, item.from.id, change.rev);
+    if (item.id && !storedLists().has(item.list)) listsChanged = true;
+  }
+  if (listsChanged) void readLists().catch(() => {});
+}
+
+/** holdTicked keeps the rows of to-dos that somebody else has just completed. Call it before storing them. */
+export function holdTicked(todos: (Entry | undefined)[]): void {
+  hold(todos.flatMap((e) => {
+    const known = e?.completed && Date.now() - Date.parse(e.completed) < 60_000 && storedEntry(e.list, e.id);
+    return known && !known.done && known.rev < e.rev && e.completed! > (known.completed ?? "") && !holds().has(rowKey(e)) && !waitingTicks.has(rowKey(e)) ? [known] : [];
+  }), false);
+}
+
+function applyToEntry(item: Item, isOwnUid: (uid?: string) => boolean): void {
+  const e = item.entry!;
+  const key = keyOf(e.list, e.id);
+  if (item.op === "add" && !entries.has(key) && !isOwnUid(e.uid) && Date.now() - Date.parse(e.created ?? "") < 60_000) {
+    addedRemotely.set(new Set(addedRemotely()).add(key));
+    setTimeout(() => addedRemotely.set(new Set([...addedRemotely()].filter((k) => k !== key))), 60_000);
+  }
+  putEntry(e);
+}
+
+/** A Snapshot is the store as saved in IndexedDB for the next visit. */
+export interface Snapshot {
+  complete?: boolean; // it has all open to-dos
+  preferences?: Preferences;
+  last: string;
+  lists: List[];
+  entries: Entry[];
+  places: [string, number][];
+}
+
+export function takeSnapshot(at: string): Snapshot {
+  const since = new Date(Date.now() - 86_400_000).toISOString(); // for "done today"
+  return { complete: fullyLoaded(), last: at, lists: [...storedLists().values()], entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries), places: [...positions] };
+}
+
+/** isValidSnapshot reports whether a saved snapshot has the expected shape. */
+export function isValidSnapshot(snap: Snapshot | undefined): boolean {
+  const all = <T>(list: T[], fits: (item: T) => boolean) => Array.isArray(list) && list.every((item) => item && fits(item));
+  return typeof snap?.last === "string" && all(snap.lists, (l) => typeof l.name === "string") && all(snap.entries, (e) => typeof e.list === "string") && all(snap.places, Array.isArray);
+}
+
+const maxMissed = 1000; // changes since the last visit; with more of them it is cheaper to read everything
+
+/** canResumeFrom reports whether the stream can bring a snapshot up to date. It may miss events of a renamed list, so names must match. */
+export function canResumeFrom(snap: Snapshot): boolean {
+  const [[epochNow, now], [epochThen, then]] = [lastEventId.split("."), snap.last.split(".")];
+  return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.map((l) => l.name).join("/") === [...storedLists().keys()].join("/");
+}
+
+/** resumeFrom loads the to-dos of a snapshot. The stream delivers the later changes. */
+export function resumeFrom(snap: Snapshot): void {
+  loadSnapshot({ ...snap, last: lastEventId, lists: [...storedLists().values()] });
+  fullyLoaded.set(true);
+}
+
+export function loadSnapshot(snap: Snapshot): void {
+  initStore(snap);
+  for (const [key, position] of snap.places) if (!positions.has(key)) positions.set(key, position); // an order that was just read is newer
+  touch();
+}

@@ -1,0 +1,104 @@
+// Keyboard shortcuts, the same as in `todo ui`. Only Ctrl+K and Escape work inside a text field.
+
+import { flush } from "../base/view.ts";
+import { singleKeys } from "../data/single_keys.ts";
+import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, selectedKeys, setFields, toggleDone } from "../ui/actions.ts";
+import { chooseList, help, palette, promptDate, promptTitle } from "./palette.ts";
+import { closeEntry, navigate, openEntry, route } from "../data/route.ts";
+import { focusRow, moveFocus } from "../ui/row.ts";
+import { undoLast } from "../ui/toast.ts";
+import { selectByClicks, toggleSelected } from "./selection.ts";
+import type { Entry } from "../base/types.ts";
+
+const focusField = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
+
+/** actAndFocusNext runs an action that removes rows from the screen, then focuses the next row. */
+function actAndFocusNext(act: (todos: Entry[]) => void): void {
+  const todos = actionTargets();
+  const all = screenEntries()();
+  const rest = all.slice(all.findLastIndex((e) => todos.includes(e)) + 1);
+  const next = rest[0] ?? all.findLast((e) => !todos.includes(e));
+  act(todos);
+  endSelection();
+  if (next) focusRow(next);
+}
+
+const withSingleTarget = (act: (e: Entry) => void) => () => {
+  const todos = actionTargets();
+  if (todos.length === 1) act(todos[0]);
+  flush();
+};
+
+const shortcuts: Record<string, () => void> = {
+  j: () => moveFocus(1),
+  k: () => moveFocus(-1),
+  a: () => focusField("main .add input"),
+  e: withSingleTarget((e) => (route().open ? focusField("aside .title") : promptTitle(e))),
+  x: () => actAndFocusNext(deleteEntries),
+  u: undoLast,
+  m: () => actionTargets().length && chooseList(actionTargets()),
+  J: withSingleTarget((e) => moveBy(e, 1)),
+  K: withSingleTarget((e) => moveBy(e, -1)),
+  "]": withSingleTarget(indent),
+  "[": withSingleTarget(outdent),
+  "/": () => navigate("/search"),
+  f: () => navigate("/filter"),
+  "?": help,
+  t: () => actionTargets().length && promptDate(actionTargets()),
+  v: () => toggleSelected(focusedKey()),
+  n: () => focusField("aside .notes"),
+  s: () => focusField("aside .small input"),
+  "#": () => focusField('aside [data-field="tags"] input'),
+  "g t": () => navigate("/"),
+  "g u": () => navigate("/upcoming"),
+  "g l": () => navigate("/lists"),
+  ...Object.fromEntries([..."0123456789"].map((n) => [n, () => actionTargets().length && setFields(actionTargets(), { priority: Number(n) })])),
+};
+
+let previousKey = "";
+
+function onKeyDown(event: KeyboardEvent): void {
+  const target = event.target as HTMLElement;
+  if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : palette();
+  const isCheckbox = target.matches("input[type=checkbox]");
+  if (event.ctrlKey || event.metaKey || event.altKey || document.querySelector("dialog[open]")) return;
+  if (target.matches("input, textarea, select") && !isCheckbox) return void (event.key === "Escape" && (event.preventDefault(), target.blur())); // a search field would clear itself
+  const row = target.closest("li.row");
+  if (event.key === "ArrowDown" || event.key === "ArrowUp") {
+    event.preventDefault();
+    return moveFocus(event.key === "ArrowDown" ? 1 : -1, event.shiftKey);
+  }
+  if (event.key === "Home" || event.key === "End") {
+    const e = screenEntries()().at(event.key === "Home" ? 0 : -1);
+    if (e) event.preventDefault(), focusRow(e);
+    return;
+  }
+  if (event.key === "Escape") {
+    if (isSelecting()) return endSelection();
+    if (route().open) closeEntry();
+    return;
+  }
+  if (event.key === "Enter" && row && isCheckbox) {
+    const [e] = actionTargets();
+    if (e?.id) openEntry(e.list, e.id);
+    return;
+  }
+  if (event.key === " " && row && isCheckbox && selectedKeys().size > 1) {
+    event.preventDefault();
+    return actAndFocusNext(toggleDone);
+  }
+  if (!singleKeys()) return;
+  const key = previousKey === "g" ? `g ${event.key}` : event.key;
+  previousKey = previousKey === "g" ? "" : event.key;
+  const act = shortcuts[key];
+  if (!act) return;
+  event.preventDefault();
+  act();
+}
+
+export function listenForInput(): void {
+  // Keys that an input method handles reach no listener. Safari sends the confirming Enter after the composition, with code 229.
+  addEventListener("keydown", (event) => (event.isComposing || event.keyCode === 229) && event.stopPropagation(), true);
+  document.addEventListener("keydown", onKeyDown);
+  selectByClicks();
+}

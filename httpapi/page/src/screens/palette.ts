@@ -1,0 +1,124 @@
+// The command palette, the prompts for a date, title or list, and the keyboard help.
+
+import { effect, h, setProp } from "../base/view.ts";
+import { addDays, fullDay, mondayOf, onDay, today } from "../base/dates.ts";
+import { setting } from "../base/storage.ts";
+import { findList, listDialog } from "../ui/list_dialog.ts";
+import { actionTargets, deleteEntries, moveToList, setFields, toggleDone } from "../ui/actions.ts";
+import { editEntries } from "../data/changes.ts";
+import { orderedLists } from "../data/preferences.ts";
+import { setWhen } from "../ui/schedule.ts";
+import { listPath, navigate, route } from "../data/route.ts";
+import { listTitle } from "../ui/row.ts";
+import { allowReminders, mute, muted, pushEnabled } from "../ui/reminders.ts";
+import { toast, undoLast } from "../ui/toast.ts";
+import { lists } from "../data/store.ts";
+import { setSingleKeys, singleKeys } from "../data/single_keys.ts";
+import { dialog, promptText } from "../ui/dialog.ts";
+import { offeredScreens } from "./screen_loader.ts";
+import { signOut, signedInAs } from "../data/session.ts";
+import { mineTitle } from "./mine.ts";
+import { t } from "../base/messages.ts";
+import type { Entry } from "../base/types.ts";
+
+interface Command {
+  text: string;
+  hint?: string;
+  run(): void;
+}
+
+/** commandDialog lists commands and filters them as the user types. other may add a command for the typed text. */
+function commandDialog(label: string, commands: Command[], other?: (text: string) => Command | undefined, value = ""): void {
+  const input = h("input", { value, role: "combobox", "aria-label": label, placeholder: label, "aria-expanded": "true", "aria-controls": "commands", autocomplete: "off" });
+  const list = h("ul", { role: "listbox", id: "commands", "aria-label": label });
+  const box = dialog(label, input, list);
+  let active = 0;
+  let found: Command[] = [];
+  const run = (command?: Command) => {
+    box.close();
+    command?.run();
+  };
+  const draw = () => {
+    const text = input.value.trim().toLowerCase();
+    const more = input.value.trim() ? other?.(input.value.trim()) : undefined;
+    found = [...commands.filter((c) => c.text.toLowerCase().includes(text)), ...(more ? [more] : [])].slice(0, 12);
+    active = Math.min(active, Math.max(0, found.length - 1));
+    list.replaceChildren(...found.map((c, i) => h("li", { role: "option", id: `command${i}`, "aria-selected": i === active ? "true" : "false", onclick: () => run(c) }, c.text, c.hint ? h("kbd", {}, c.hint) : undefined)));
+    if (!found.length) list.replaceChildren(h("li", { role: "option", "aria-disabled": "true" }, t.noCommand));
+    setProp(input, "aria-activedescendant", found.length ? `command${active}` : undefined);
+  };
+  input.addEventListener("input", () => ((active = 0), draw()));
+  input.addEventListener("keydown", (event) => {
+    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (by) active = (active + by + found.length) % Math.max(1, found.length);
+    else if (event.key === "Enter") return event.preventDefault(), run(found[active]);
+    else return;
+    event.preventDefault();
+    draw();
+  });
+  draw();
+}
+
+const listCommands = (run: (name: string) => void): Command[] => orderedLists().map(({ name }) => ({ text: listTitle(name), run: () => run(name) }));
+
+export const chooseList = (todos: Entry[]) => commandDialog(t.setList, listCommands((name) => moveToList(todos, name)), (text) => (findList(text) ? undefined : { text: `${t.newList}: ${text}`, run: () => moveToList(todos, text) }));
+
+/** promptDate sets the date of to-dos from a preset or from typed text. */
+export function promptDate(todos: Entry[], refused = "", why = ""): void {
+  const days = [[t.today, today()], [t.tomorrow, addDays(today(), 1)], [t.nextWeek, mondayOf(addDays(today(), 7))], [t.noDate, ""]];
+  const presets = days.map(([text, date]) => ({ text, hint: date && fullDay(date), run: () => Map.groupBy(todos, (e) => onDay(e, date).date).forEach((all, date) => setFields(all, { date })) }));
+  const askAgain = (text: string) => (error: string) => (document.querySelector("dialog[open]") ? toast(error) : promptDate(todos, text, error));
+  commandDialog(t.whenHint, presets, (text) => ({ text, run: () => setWhen(todos, text).catch(askAgain(text)) }), refused);
+  if (why) document.querySelector("dialog[open] input")!.after(h("p", { class: "late", role: "alert" }, why));
+}
+
+export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));
+
+const themes = ["", "light", "dark"];
+const theme = setting("theme");
+
+/** useTheme applies the chosen theme: system, light or dark. */
+export const useTheme = () => effect(() => void (document.documentElement.dataset.theme = theme()));
+
+export function palette(): void {
+  const todos = actionTargets();
+  const entryCommands: Command[] = todos.length
+    ? [
+        { text: t.Done, hint: "space", run: () => toggleDone(todos) },
+        { text: t.setWhen, hint: "t", run: () => promptDate(todos) },
+        { text: t.setList, hint: "m", run: () => chooseList(todos) },
+        { text: t.Delete, hint: "x", run: () => deleteEntries(todos) },
+      ]
+    : [];
+  const { view, list } = route();
+  commandDialog(t.palette, [
+    ...entryCommands,
+    ...(view === "list" && lists().has(list) ? [{ text: `${t.editList}: ${listTitle(list)}`, run: () => listDialog(list) }] : []),
+    ...(view === "list" && lists().has(list) ? [{ text: (muted().has(list) ? t.unmute : t.mute)(listTitle(list)), run: () => mute(list, !muted().has(list)) }] : []),
+    { text: t.newList, run: () => listDialog() },
+    { text: t.Today, hint: "g t", run: () => navigate("/") },
+    { text: t.Upcoming, hint: "g u", run: () => navigate("/upcoming") },
+    ...(signedInAs() ? [{ text: mineTitle, run: () => navigate("/mine") }] : []),
+    { text: t.AllLists, hint: "g l", run: () => navigate("/lists") },
+    ...listCommands((name) => navigate(listPath(name))),
+    { text: t.Search, hint: "/", run: () => navigate("/search") },
+    { text: t.filter, hint: "f", run: () => navigate("/filter") },
+    { text: t.Trash, run: () => navigate("/trash") },
+    ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
+    { text: t.Nodes, run: () => navigate("/group") },
+    { text: t.Undo, hint: "u", run: undoLast },
+    ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowReminders() }]),
+    { text: t.print, run: () => print() },
+    { text: t.help, hint: "?", run: help },
+    ...(signedInAs() ? [{ text: t.signOut(signedInAs()), run: signOut }] : []),
+    ...themes.map((name) => ({ text: `${t.theme}: ${t.themes[name]}`, run: () => theme.set(name) })),
+  ], (text) => (route().view === "search" ? undefined : { text: `${t.Search}: ${text}`, run: () => navigate("/search?q=" + encodeURIComponent(text)) }));
+}
+
+export function help(): void {
+  const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
+  const close = h("button", { onclick: () => shown.close() }, t.Close);
+  const keys = h("dl", { class: "keys" }, ...t.keyHelp.flatMap(([key, description]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, description)]));
+  const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
+  const shown = dialog(t.keys, h("h2", {}, t.keys), keys, h("label", { class: "check" }, box, " " + t.singleKeys), docs, close);
+}

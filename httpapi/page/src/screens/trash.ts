@@ -1,0 +1,70 @@
+// The trash screen: lists and to-dos that were deleted, newest first.
+
+import { each, effect, h, signal } from "../base/view.ts";
+import { outage } from "../data/client.ts";
+import { texts as queueTexts } from "../data/queue_texts.ts";
+import { getUpTo } from "../data/pages.ts";
+import { editEntries, editList, pendingDeletions } from "../data/changes.ts";
+import { instantText } from "../base/dates.ts";
+import { listDot, listTitle } from "../ui/row.ts";
+import { type ScreenSpec, emptyState, scroller } from "../ui/screen.ts";
+import { keyOf, lists, mayWrite, storedEntries } from "../data/store.ts";
+import { toast } from "../ui/toast.ts";
+import { texts } from "../base/texts.ts";
+import "./trash.css";
+import { t } from "../base/messages.ts";
+import type { Entry, List } from "../base/types.ts";
+
+interface Trashed extends Entry {
+  deleted: string;
+  with?: number; // set on a subtask that is restored together with its parent
+}
+
+const text = texts(
+  { none: "Empty.", empty: "Empty the trash …", kept: (days: number) => `kept for ${days} day${days === 1 ? "" : "s"}` },
+  { none: "Leer.", empty: "Papierkorb leeren …", kept: (days) => `bleibt ${days} Tag${days === 1 ? "" : "e"}` },
+);
+
+export function trashScreen(): ScreenSpec {
+  const rows = scroller();
+  const trash = signal<Trashed[] | undefined>(undefined);
+  const list = h("ul", { class: "list" });
+  const deleted = signal<List[]>([]);
+  const days = signal(0); // older nodes do not say
+  const load = async () => {
+    const page = await getUpTo<"lists", List>(1000, "lists", "/v1/lists", { deleted: "true" }).catch(() => undefined);
+    if (!page) return;
+    const newest = new Map(page.lists.sort((a, b) => a.deleted!.localeCompare(b.deleted!)).map((l) => [l.name, l])); // a restore picks the newest list of a name
+    deleted.set([...newest.values()].reverse());
+    const all = await getUpTo<"trash", Trashed>(1000, "trash", "/v1/trash").catch(() => undefined);
+    if (!all) return;
+    days.set((all as { keep_days?: number }).keep_days ?? days());
+    trash.set(all.trash.filter((e) => !e.with));
+  };
+  let timer = 0;
+  effect(() => {
+    storedEntries();
+    outage();
+    lists();
+    clearTimeout(timer);
+    timer = window.setTimeout(load, 50);
+  });
+  const shown = (): Trashed[] => [...pendingDeletions(), ...(trash() ?? []).filter((e) => !pendingDeletions().some((o) => o.list === e.list && o.id === e.id))];
+  each(list, shown, (e) => keyOf(e.list, e.id), (e) => {
+    const restoreButton = h("button", { disabled: () => !mayWrite(e.list), onclick: () => editEntries([[e, { op: "restore" }]], t.wasPutBack(e.title)) }, t.putBack);
+    const node = h("li", { class: "row gone" }, h("time", {}, instantText(e.deleted)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, e.title)), h("div", { class: "meta" }, h("span", {}, listTitle(e.list)), listDot(() => e.list), restoreButton));
+    return { node, update() {} };
+  });
+  const listRows = h("ul", { class: "list" });
+  each(listRows, deleted, (l) => `${l.name} ${l.deleted}`, (l) => {
+    const title = l.title ?? l.name;
+    const restore = () => editList({ op: "restore", list: l.name, as: lists().has(l.name) ? `${l.name} 2` : undefined }, t.wasPutBack(title));
+    const node = h("li", { class: "row gone" }, h("time", {}, instantText(l.deleted!)), h("span"), h("div", { class: "content" }, h("span", { dir: "auto" }, title)), h("div", { class: "meta" }, h("span", {}, t.listWith(l.entries)), listDot(() => l.name), h("button", { onclick: restore }, t.putBack)));
+    return { node, update() {} };
+  });
+  const empty = () => import("./empty_trash.ts").then((m) => m.emptyTrash(load)).catch((error) => toast(String(error)));
+  rows.append(h("p", { class: "more trash-tools", hidden: () => deleted().length === 0 && !trash()?.length }, h("button", { class: "link", onclick: empty }, text.empty)));
+  rows.append(listRows, list, emptyState(() => deleted().length > 0 || !trash() || shown().length > 0, () => text.none));
+  rows.append(emptyState(() => trash() !== undefined || outage() !== "offline", () => queueTexts.trashOffline));
+  return { title: () => t.Trash, note: () => (days() ? text.kept(days()) : ""), rows, order: () => [] };
+}

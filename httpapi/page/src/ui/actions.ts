@@ -1,0 +1,152 @@
+// The selection, and the actions on to-dos that shortcuts, menus and buttons share.
+
+import { computed, signal, untrack } from "../base/view.ts";
+import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo } from "../data/changes.ts";
+import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts";
+import { onDay, today } from "../base/dates.ts";
+import { toast } from "./toast.ts";
+import { keyOf, storedEntry } from "../data/store.ts";
+import { t } from "../base/messages.ts";
+import { route } from "../data/route.ts";
+import type { Entry, Fields } from "../base/types.ts";
+
+/** The row key of the last focused row, and the keys of the selected rows. */
+export const focusedKey = signal("");
+export const selectedKeys = signal<ReadonlySet<string>>(new Set());
+/** Whether the user pressed Select. A click on a row then selects it instead of opening it. */
+export const selecting = signal(false);
+/** The to-dos that were just completed, by row key. Their rows stay for a moment. */
+export const recentlyDone = holds;
+
+/** The to-dos of the current screen, in display order. */
+export const screenEntries = signal<() => Entry[]>(() => []);
+
+export const isSelecting = () => selecting() || selectedKeys().size > 0;
+
+export function endSelection(): void {
+  selecting.set(false);
+  selectedKeys.set(new Set());
+}
+
+/** outermost drops to-dos that have an ancestor among the others. Subtasks are deleted and moved with their parent. */
+function outermost(todos: Entry[]): Entry[] {
+  const keys = new Set(todos.map((e) => keyOf(e.list, e.id)));
+  const hasAncestor = (e?: Entry): boolean => Boolean(e?.parent && (keys.has(keyOf(e.list, e.parent)) || hasAncestor(storedEntry(e.list, e.parent))));
+  return todos.filter((e) => !hasAncestor(e));
+}
+
+/** actionTargets returns the selected to-dos, else the focused one, else the open one. */
+export function actionTargets(): Entry[] {
+  return untrack(() => {
+    const rows = screenEntries()();
+    if (isSelecting()) return rows.filter((e) => selectedKeys().has(rowKey(e)) && (e as Shown).copy !== "past");
+    const { open } = route();
+    const one = rows.find((e) => rowKey(e) === focusedKey()) ?? (open && findEntry(open.list, open.id));
+    return one && (one as Shown).copy !== "past" ? [one] : [];
+  });
+}
+
+/** actual returns the to-do of which a row shows an occurrence. */
+const actual = (e: Shown) => (e.copy && findEntry(e.list, e.id)) || e;
+
+/** withSubtasks adds the open subtasks that are completed with to-dos. Repeating to-dos and their subtasks go on by themselves. */
+function withSubtasks(todos: Entry[]): Entry[] {
+  const children = Map.groupBy(entries().filter((e) => e.parent && !e.repeat), (e) => keyOf(e.list, e.parent!));
+  const all = new Map(todos.map((e) => [keyOf(e.list, e.id), e]));
+  for (const [key, e] of all) if (!e.repeat) for (const child of children.get(key) ?? []) all.set(keyOf(child.list, child.id), child);
+  return [...all.values()].filter((e) => !e.done);
+}
+
+/** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
+export function toggleDone(rows: Shown[]): void {
+  const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e));
+  const open = todos.filter((e) => !e.done);
+  if (open.length) {
+    const all = withSubtasks(open);
+    hold(all, true);
+    return editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
+  }
+  const ticks = new Set<string>();
+  const reopen = todos.filter((e) => {
+    const tick = lastTick(e);
+    const withChildren = holds().has(rowKey(e)) && tick?.edits![0].id === e.id && tick.edits!.some((edit) => findEntry(edit.list, edit.id)?.parent === e.id);
+    const shown = holds().get(rowKey(e))?.before.completed ?? "";
+    const advances = e.repeat && (!tick?.rev || (e.copy && tick.edits!.some((edit) => edit.id === e.id && edit.occurrence === shown)));
+    if (!tick || !(withChildren || advances)) return !e.copy;
+    ticks.add(tick.key);
+    return false;
+  });
+  for (const key of ticks) undo(key);
+  if (reopen.length) editEntries(reopen.map((e) => [e, { set: { done: false } }]), t.reopened(reopen[0].title));
+}
+
+export function deleteEntries(todos: Entry[]): void {
+  editEntries(outermost(todos).map((e) => [e, { op: "delete" }]), todos.length === 1 ? t.deleted(todos[0].title) : t.deletedMany(todos.length));
+}
+
+/** withoutDate returns a patch that clears the date and the fields that depend on it. Absolute reminders stay. */
+const withoutDate = (e: Entry): Fields => ({ date: "", time: "", tz: "", repeat: "", repeat_from: "", remind: (e.remind ?? []).filter((r) => !r.includes("P")) });
+
+/** postpones reports whether fields give a repeating to-do another day and the same rule. Only one occurrence moves then. */
+const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.repeat && e.repeat_from !== "done" && date && date !== e.date && repeat === e.repeat);
+
+export function setFields(rows: Entry[], fields: Fields): void {
+  const todos = rows.map(actual);
+  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length), todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
+}
+
+export function moveToList(todos: Entry[], to: string): void {
+  const moving = outermost(todos).filter((e) => e.list !== to);
+  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo(moving.length === 1 ? moving[0].title : t.toDo(moving.length), to));
+  endSelection();
+}
+
+export function moveAllToToday(overdue: Entry[]): void {
+  editEntries(overdue.map((e) => [e, { set: onDay(e, today()) }]), t.movedAll(overdue.length), overdue.some((e) => e.repeat) ? "occurrence" : undefined);
+}
+
+/** moveNextTo moves a to-do before or after target, under the same parent and in the same section. */
+export function moveNextTo(e: Entry, target: Entry, where: "before" | "after"): void {
+  const parent = target.parent ?? 0;
+  const section = target.section ?? "";
+  const set = { ...(parent !== (e.parent ?? 0) && { parent }), ...(section !== (e.section ?? "") && { section }) };
+  const reparent: EntryEdit[] = Object.keys(set).length ? [[e, { set }]] : [];
+  editEntries([...reparent, [e, { op: "place", place: { [where]: target.id } }]], t.changed(e.title));
+}
+
+/** siblings returns the open to-dos with the same parent and section as e, in list order. */
+function siblings(e: Entry): Entry[] {
+  return entries().filter((o) => o.list === e.list && !o.done && (o.parent ?? 0) === (e.parent ?? 0) && (e.parent || (o.section ?? "") === (e.section ?? "")) && o.id).sort((a, b) => positionOf(a) - positionOf(b));
+}
+
+/** moveBy moves a to-do up or down among its siblings. */
+export function moveBy(e: Entry, by: 1 | -1): void {
+  const all = siblings(e);
+  const other = all[all.findIndex((o) => o.id === e.id) + by];
+  if (other) moveNextTo(e, other, by > 0 ? "after" : "before");
+}
+
+const depth = computed(() => {
+  const byKey = new Map(entries().map((e) => [`${e.list}/${e.id}`, e]));
+  return (e: Entry): number => {
+    let n = 1;
+    for (let p = byKey.get(`${e.list}/${e.parent}`); p && n < 9; p = byKey.get(`${p.list}/${p.parent}`)) n++;
+    return n;
+  };
+});
+
+/** indent makes a to-do a subtask of the one above it. */
+export function indent(e: Entry): void {
+  const all = siblings(e);
+  const above = all[all.findIndex((o) => o.id === e.id) - 1];
+  const height = (of: Entry): number => 1 + Math.max(0, ...entries().filter((o) => o.list === of.list && o.parent === of.id).map(height));
+  if (!above) return toast(t.noAbove);
+  if (depth()(above) + height(e) > 5) return toast(t.tooDeep);
+  setFields([e], { parent: above.id });
+}
+
+/** outdent moves a subtask up one level, after its former parent. */
+export function outdent(e: Entry): void {
+  const parent = entries().find((o) => o.list === e.list && o.id === e.parent);
+  if (parent) moveNextTo(e, parent, "after");
+}

@@ -1,0 +1,109 @@
+// Cluster status: which nodes are up, which one serves this page, and the last failover.
+
+import { computed, effect, h, signal } from "../base/view.ts";
+import { currentNode, findMajority, lastFailover, nodeName, outage, request, setMembers } from "../data/client.ts";
+import { pending } from "../data/changes.ts";
+import { timeOf } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import type { ClusterStatus } from "../data/health.ts";
+import type { Cluster, Member } from "../base/types.ts";
+
+const cluster = signal<Cluster | undefined>(undefined);
+const clock = signal(Date.now());
+const initialMembers = signal<{ id: string; http: string }[]>([]);
+
+export const members = computed((): Pick<Member, "id" | "http" | "alive" | "last_contact_ms">[] => cluster()?.members ?? initialMembers().map((m) => ({ ...m, alive: true, last_contact_ms: 0 })));
+
+/** clusterURL returns the address that phones should use. */
+export const clusterURL = () => cluster()?.address?.url ?? location.origin;
+
+/** ownAuthority returns the fingerprint of the certificate that devices must trust to use clusterURL, or "". */
+export function ownAuthority(): string {
+  const c = cluster() as ClusterStatus | undefined;
+  return (c?.address?.own_ca && c.ca) || "";
+}
+
+/** initCluster sets the members from the initial data. */
+export function initCluster(all: { id: string; http: string }[]): void {
+  setMembers(all);
+  initialMembers.set(all);
+}
+
+/** pendingLongerThan reports whether the oldest pending change has waited longer than ms. */
+export function pendingLongerThan(ms: number): boolean {
+  const oldest = pending()[0];
+  return oldest !== undefined && clock() - Date.parse(oldest.at) > ms;
+}
+
+/** readCluster reads the cluster status. It returns undefined if no node answers. */
+export async function readCluster(): Promise<Cluster | undefined> {
+  const reply = await request("GET", "/v1/cluster", { timeout: 3000 }).catch(() => undefined);
+  if (reply?.status !== 200) return undefined;
+  const latest = reply.body as Cluster;
+  if (latest.members.map((m) => m.http).sort().join() !== members().map((m) => m.http).sort().join()) reloadWhenHidden();
+  cluster.set(latest);
+  setMembers(latest.members);
+  if (!latest.leader) findMajority();
+  return latest;
+}
+
+/** pollCluster reads the cluster status every 10 s, and at once after an outage or a failover. */
+export function pollCluster(): void {
+  effect(() => {
+    outage();
+    lastFailover();
+    void readCluster();
+  });
+  let ticks = 0;
+  setInterval(() => {
+    if (pending().length) clock.set(Date.now());
+    if (++ticks % 20 === 0 && !document.hidden) void readCluster();
+  }, 500);
+}
+
+/** reloadWhenHidden reloads the page once it is hidden and idle. Its Content-Security-Policy blocks members that joined later. */
+function reloadWhenHidden(): void {
+  document.addEventListener("visibilitychange", () => {
+    const typing = [...document.querySelectorAll<HTMLInputElement>("input, textarea")].some((field) => field.matches(".draft") && field.value) || document.querySelector(".handover"); // a link or command is shown only once
+    if (document.hidden && !typing && pending().length === 0) location.reload();
+  });
+}
+
+const isUp = (m: Pick<Member, "id" | "alive">) => m.alive !== false && !(lastFailover() && nodeName(lastFailover()!.from) === m.id && nodeName(currentNode()) !== m.id && m.alive !== true);
+
+/** clusterSummary shows an indicator for each node and the number of nodes that are up. */
+export function clusterSummary(): HTMLElement {
+  const all = h("i", { "aria-hidden": "true" });
+  const text = h("span");
+  effect(() => {
+    if (outage() === "offline") { // what the page last heard of the nodes may no longer hold
+      all.replaceChildren();
+      text.textContent = t.offline(0);
+      return;
+    }
+    const up = members().filter(isUp).length;
+    all.replaceChildren(...members().map((m) => h("u", { class: isUp(m) ? "" : "gone" })));
+    text.textContent = up === members().length ? t.stored(up) : t.up(up, members().length);
+  });
+  return h("span", { class: "marks" }, all, text);
+}
+
+function memberStatus(m: Pick<Member, "id" | "alive" | "last_contact_ms">): string {
+  if (!isUp(m)) return m.last_contact_ms > 0 ? t.noContactFor(t.seconds(Math.round(m.last_contact_ms / 1000))) : t.noContact;
+  const roles = [...(cluster()?.leader === m.id ? [t.leads] : []), ...(nodeName(currentNode()) === m.id ? [t.answers] : [])];
+  return roles.join(", ") || t.isUp;
+}
+
+/** clusterPanel shows the status of each node. */
+export function clusterPanel(): HTMLElement {
+  const box = h("div", { class: "cluster" });
+  effect(() => {
+    const down = members().filter((m) => !isUp(m));
+    const title = down.length === 1 ? t.isDown(down[0].id) : down.length ? t.areDown(down.length) : members().length === 1 ? t.singleNode : t.allUp;
+    const m = lastFailover();
+    const text = m ? t.failedOver(nodeName(m.to), timeOf(m.at), (Math.ceil(m.took / 100) / 10).toFixed(1)) : down.length || members().length === 1 ? "" : t.allUpMore;
+    const rows = members().map((one) => h("li", {}, h("u", { class: isUp(one) ? "" : "gone" }), h("span", {}, one.id), h("small", {}, memberStatus(one))));
+    box.replaceChildren(h("h2", {}, title), ...(text ? [h("p", {}, text)] : []), h("ul", {}, ...rows));
+  });
+  return box;
+}
