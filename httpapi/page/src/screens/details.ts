@@ -22,7 +22,8 @@ import { toast } from "../ui/toast.ts";
 import { laterButtons } from "../ui/notice_buttons.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { keyOf, lists, mayWrite, putEntry } from "../data/store.ts";
-import { peopleRows, peopleTexts } from "../ui/assignee.ts";
+import { peopleRows } from "../ui/assignee.ts";
+import { fieldLabels } from "../ui/field_labels.ts";
 import { t } from "../base/messages.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
 import type { Entry, Fields } from "../base/types.ts";
@@ -190,8 +191,6 @@ export interface EntryChange {
   fields: Record<string, { from: unknown; to: unknown }>;
 }
 
-const fieldNames: Record<string, string> = { date: t.when, time: t.time, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, parent: t.parent, assignee: peopleTexts.assignee, rotation: peopleTexts.rotation, done: t.Done, section: sectionTexts.Section };
-
 function valueText(name: string, value: unknown): string {
   if (!value) return "";
   if (name === "date") return fullDay(String(value));
@@ -210,7 +209,7 @@ export function changeText(change: EntryChange): string {
   if (done) return done.to ? t.Done : t.open;
   const { from, to } = others.completed ?? {}; // a repeating to-do stays open
   if (from || to) return String(to ?? "") > String(from ?? "") ? t.Done : t.open;
-  return Object.entries(title ? { title, ...others } : others).filter(([name]) => fieldNames[name]).map(([name, { from, to }]) => (name === "notes" || name === "parent" ? fieldNames[name] : t.fromTo(fieldNames[name], valueText(name, from), valueText(name, to)))).join(", ");
+  return Object.entries(title ? { title, ...others } : others).filter(([name]) => fieldLabels[name]).map(([name, { from, to }]) => (name === "notes" || name === "parent" ? fieldLabels[name] : t.fromTo(fieldLabels[name], valueText(name, from), valueText(name, to)))).join(", ");
 }
 
 /** historySection lists the recent changes of a to-do, newest first. */

@@ -4,9 +4,8 @@ import { effect, h } from "../base/view.ts";
 import { type Change, blockedChanges, dequeue, findEntry, retry } from "../data/changes.ts";
 import { dueText, reminderText } from "../base/dates.ts";
 import { repeatText } from "../base/repeat.ts";
-import { peopleTexts } from "./assignee.ts";
+import { fieldLabels } from "./field_labels.ts";
 import { t } from "../base/messages.ts";
-import { sectionTexts } from "./sections.ts";
 import type { Fields } from "../base/types.ts";
 
 const isLongField = (name: string) => name === "notes" || name === "title";
@@ -20,8 +19,6 @@ function fieldText(name: string, e: Fields): string {
   return Array.isArray(value) ? value.join(" ") : String(value ?? "");
 }
 
-const labels: Record<string, string> = { date: t.date, time: t.date, title: t.title, notes: t.notes, priority: t.priority, tags: t.tags, repeat: t.repeat, remind: t.remind, assignee: peopleTexts.assignee, rotation: peopleTexts.rotation, done: t.Done, section: sectionTexts.Section };
-
 /** typedText shows the titles and notes in a blocked change, so that the user can copy them before discarding it. */
 function typedText(c: Change): HTMLElement | undefined {
   const text = c.edits?.flatMap(({ set }) => [set?.title, set?.notes]).filter(Boolean).join("\n");
@@ -34,10 +31,10 @@ function conflictPrompt(c: Change): HTMLElement {
   if (c.kind === "clash") {
     const { list, id, set } = c.edits![0];
     const current = findEntry(list, id);
-    const name = Object.keys(set!).find((n) => labels[n]) ?? "title";
+    const name = Object.keys(set!).find((n) => fieldLabels[n]) ?? "title";
     const [theirs, mine] = [fieldText(name, current ?? {}), fieldText(name, set!)];
     const short = isLongField(name) ? [t.theirText, t.myText] : [theirs || t.none, mine || t.none];
-    return box(t.conflict, t.conflictText(labels[name], theirs, mine), t.keepTheirs(short[0]), t.useMine(short[1]));
+    return box(t.conflict, t.conflictText(fieldLabels[name], theirs, mine), t.keepTheirs(short[0]), t.useMine(short[1]));
   }
   if (c.kind === "lost") return box(t.deletedElsewhere, c.says, t.letGo, t.putBackChanged);
   if (c.kind === "backup") return box(t.restored, c.says, t.discard, t.retry);
