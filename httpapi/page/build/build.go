@@ -52,6 +52,9 @@ func run(dir string, checkOnly bool) error {
 // build returns the files of dist. They include a hash of the source, so that even a change that leaves the bundle the same, such
 // as a type change, requires `make page`.
 func build(src string) (map[string][]byte, error) {
+	if err := checkLayers(os.DirFS(src)); err != nil {
+		return nil, err
+	}
 	out := map[string][]byte{}
 	for _, name := range []string{"icon.svg", "manifest.webmanifest"} {
 		content, err := os.ReadFile(filepath.Join(src, name))

@@ -27,11 +27,3 @@ func TestImportCycleFailsTheBuild(t *testing.T) {
 		}
 	}
 }
-
-// Biome checks only the folders of src, so a new module must be in one.
-func TestNewModulesAreInFolders(t *testing.T) {
-	const unchecked = 41
-	if flat, _ := filepath.Glob("../src/*.ts"); len(flat) > unchecked {
-		t.Errorf("src has %d modules outside its folders: put new ones into data, ui or screens", len(flat))
-	}
-}

@@ -1,9 +1,9 @@
 // Text that was typed and is not saved yet. It belongs to the tab, and outlives a reload, Back and a new sign-in.
 
-import { signedInAs } from "./session.ts";
-import { lists } from "./store.ts";
 import type { Entry } from "../base/types.ts";
 import { untrack } from "../base/view.ts";
+import { signedInAs } from "./session.ts";
+import { lists } from "./store.ts";
 
 /** A Draft is the text of a field, and the stored text that it replaces. */
 export interface Draft {

@@ -1,9 +1,9 @@
 // Holds: a row that was just ticked stays in place and ticked for a moment, whoever ticked it.
 
 import type { Entry } from "../base/types.ts";
-import { steady } from "./steady.ts";
 import { signal } from "../base/view.ts";
 import { keyOf } from "./queue.ts";
+import { steady } from "./steady.ts";
 
 const holdTime = { mine: 5000, theirs: 3000 }; // ms
 

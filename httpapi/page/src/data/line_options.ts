@@ -1,6 +1,6 @@
-import { request } from "./client.ts";
 import { zone } from "../base/dates.ts";
 import { dateOrder, language } from "../base/locale.ts";
+import { request } from "./client.ts";
 
 let readsGerman = false; // a cluster's version never falls, so only a yes is kept
 

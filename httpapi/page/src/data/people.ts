@@ -1,10 +1,10 @@
 // Who can be assigned in a list. Names and rights change without the rev of a to-do, so they are checked against the shares.
 
+import type { Entry } from "../base/types.ts";
+import { type Signal, signal } from "../base/view.ts";
 import { get } from "./client.ts";
 import { signedInAs } from "./session.ts";
 import { lists, replaceEntry } from "./store.ts";
-import type { Entry } from "../base/types.ts";
-import { type Signal, signal } from "../base/view.ts";
 
 interface Writers {
   rev?: number; // of the list, when the shares were asked for

@@ -1,9 +1,9 @@
 // Saves the store in the browser, so that the page can start offline.
 
-import { preferences } from "./preferences.ts";
 import { dbPut } from "../base/storage.ts";
-import { lastEventId, storedEntries, storedLists, takeSnapshot } from "./store.ts";
 import { effect } from "../base/view.ts";
+import { preferences } from "./preferences.ts";
+import { lastEventId, storedEntries, storedLists, takeSnapshot } from "./store.ts";
 
 /** saveSnapshots saves the store after each change. A larger store takes longer to save, so it waits for more changes. */
 export function saveSnapshots(): void {

@@ -1,7 +1,7 @@
 // Uploads, downloads, and the undo of an import. Files can be large, so none of this goes through the queue of changes.
 
-import { authHeader, clusterVersion, currentNode, newKey, renewToken, request } from "./client.ts";
 import type { Fields } from "../base/types.ts";
+import { authHeader, clusterVersion, currentNode, newKey, renewToken, request } from "./client.ts";
 
 export interface ImportColumn {
   file?: string;

@@ -2,12 +2,12 @@
 
 import { zone } from "../base/dates.ts";
 import { t as common } from "../base/messages.ts";
-import { preferences, useDeviceZone } from "../data/preferences.ts";
-import type { ScreenSpec } from "../ui/screen.ts";
-import { requestWithCookie, signedInAs, signOut } from "../data/session.ts";
-import { toast } from "../ui/toast.ts";
 import { texts } from "../base/texts.ts";
 import { h } from "../base/view.ts";
+import { preferences, useDeviceZone } from "../data/preferences.ts";
+import { requestWithCookie, signedInAs, signOut } from "../data/session.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { toast } from "../ui/toast.ts";
 import { readCredentials } from "./credentials.ts";
 import { firstAccount } from "./first_account.ts";
 import { requestForm } from "./forms.ts";

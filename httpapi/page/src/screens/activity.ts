@@ -1,17 +1,17 @@
 // The dialog that shows who did what in a list.
 
+import { dayAt, dayText, timeOf } from "../base/dates.ts";
+import { t as common } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import { effect, h, icon, scope, signal } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { writersOf } from "../data/people.ts";
 import { problemText } from "../data/problems.ts";
-import { dayAt, dayText, timeOf } from "../base/dates.ts";
-import { changeText, type EntryChange } from "./details.ts";
-import { t as common } from "../base/messages.ts";
 import { entryPath } from "../data/route.ts";
-import { listTitle } from "../ui/row.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../base/texts.ts";
-import { effect, h, icon, scope, signal } from "../base/view.ts";
+import { listTitle } from "../ui/row.ts";
+import { changeText, type EntryChange } from "./details.ts";
 import "./activity.css";
 
 interface Change extends EntryChange {

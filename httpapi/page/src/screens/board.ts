@@ -1,14 +1,14 @@
 // The parts of a list with sections that its first render does not need: the styles of a board, dragging, and the keys.
 
 import "./board.css";
-import { actionTargets, focusedKey, setFields } from "../ui/actions.ts";
+import type { Entry } from "../base/types.ts";
+import { flush, h } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
 import { singleKeys } from "../data/single_keys.ts";
-import { focusRow } from "../ui/row.ts";
 import { mayWrite } from "../data/store.ts";
-import type { Entry } from "../base/types.ts";
+import { actionTargets, focusedKey, setFields } from "../ui/actions.ts";
+import { focusRow } from "../ui/row.ts";
 import { editSections, type Sectioned, sectionTexts } from "../ui/sections.ts";
-import { flush, h } from "../base/view.ts";
 import { dragBetweenSections } from "./board_drag.ts";
 
 /** shiftSection moves to-dos to the section before or after that of the first. A subtask moves with its top-level to-do. */

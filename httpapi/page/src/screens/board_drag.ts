@@ -1,12 +1,12 @@
 // Dragging to-dos within and between sections. A finger holds the grip. A mouse may hold a card anywhere.
 
-import { moveNextTo, setFields } from "../ui/actions.ts";
-import { rowKey } from "../data/changes.ts";
-import type { RowItem } from "../ui/row.ts";
-import { mayWrite } from "../data/store.ts";
 import type { Entry } from "../base/types.ts";
-import type { Sectioned } from "../ui/sections.ts";
 import { h } from "../base/view.ts";
+import { rowKey } from "../data/changes.ts";
+import { mayWrite } from "../data/store.ts";
+import { moveNextTo, setFields } from "../ui/actions.ts";
+import type { RowItem } from "../ui/row.ts";
+import type { Sectioned } from "../ui/sections.ts";
 
 const threshold = 5; // px; a shorter move is a click
 const scrollMargin = 40; // px; dragging this close to an edge scrolls

@@ -1,11 +1,11 @@
 // The cluster screen for admins: the verdict, the nodes, backups, certificates and the join command.
 
-import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
-import { isAdmin } from "../data/role.ts";
 import { dayAt, fullDay } from "../base/dates.ts";
 import { language } from "../base/messages.ts";
-import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { computed, each, h } from "../base/view.ts";
+import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
+import { isAdmin } from "../data/role.ts";
+import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { clusterPicture } from "./cluster_picture.ts";
 import { t } from "./cluster_texts.ts";
 import { command, type Watch, watchCluster } from "./cluster_watch.ts";

@@ -1,10 +1,10 @@
 // The picture of the cluster: a card for each node. The cards keep their places, so the leadership is seen to move.
 
+import { t as common, language } from "../base/messages.ts";
+import { computed, each, h, type Row, signal } from "../base/view.ts";
 import { type ClusterStatus, faultOf, isUp, lagOf, leaderOf, type NodeStatus } from "../data/health.ts";
 import { problemText } from "../data/problems.ts";
-import { t as common, language } from "../base/messages.ts";
 import { toast } from "../ui/toast.ts";
-import { computed, each, h, type Row, signal } from "../base/view.ts";
 import { t } from "./cluster_texts.ts";
 import { command, type Watch } from "./cluster_watch.ts";
 

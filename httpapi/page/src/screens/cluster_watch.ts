@@ -1,11 +1,11 @@
 // Follows the cluster while its screen is shown, and sends an admin's commands.
 
+import { onCleanup, signal } from "../base/view.ts";
 import { request, sleep } from "../data/client.ts";
-import { readCluster } from "../ui/cluster.ts";
 import { type ClusterEvent, type ClusterStatus, eventsBetween } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { onCleanup, signal } from "../base/view.ts";
+import { readCluster } from "../ui/cluster.ts";
 
 const pause = 500; // ms between two reads; nodes report to each other as often
 const maxEvents = 20;

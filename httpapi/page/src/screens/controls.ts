@@ -1,8 +1,8 @@
 // Controls that the screens for files, reminders and links share.
 
+import { effect, h, type Signal, signal } from "../base/view.ts";
 import { request } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
-import { effect, h, type Signal, signal } from "../base/view.ts";
 import "./settings.css";
 import "./controls.css";
 

@@ -1,8 +1,8 @@
 // Text that people carry to another device: with a button that copies it, or as a QR code.
 
-import { toast } from "../ui/toast.ts";
 import { texts } from "../base/texts.ts";
 import { h } from "../base/view.ts";
+import { toast } from "../ui/toast.ts";
 import "./copy.css";
 
 const t = texts(

@@ -1,11 +1,11 @@
 // The user's sessions and API tokens.
 
-import { problemText } from "../data/problems.ts";
 import { dayAt, shortDay } from "../base/dates.ts";
-import { requestWithCookie } from "../data/session.ts";
-import { toast } from "../ui/toast.ts";
 import { texts } from "../base/texts.ts";
 import { each, h, signal } from "../base/view.ts";
+import { problemText } from "../data/problems.ts";
+import { requestWithCookie } from "../data/session.ts";
+import { toast } from "../ui/toast.ts";
 
 const t = texts(
   {

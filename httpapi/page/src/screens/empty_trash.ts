@@ -1,15 +1,15 @@
 // The dialog that empties the trash of the user's own lists.
 
+import { t } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import type { List } from "../base/types.ts";
+import { h } from "../base/view.ts";
 import { newKey, request } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
 import { problemText } from "../data/problems.ts";
-import { t } from "../base/messages.ts";
 import { epoch, lists } from "../data/store.ts";
-import { toast } from "../ui/toast.ts";
-import type { List } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../base/texts.ts";
-import { h } from "../base/view.ts";
+import { toast } from "../ui/toast.ts";
 import { task } from "./controls.ts";
 
 const count = (n: number, one: string, many: string) => (n ? `${n} ${n === 1 ? one : many}` : "");

@@ -1,8 +1,8 @@
 // What a cluster without accounts shows in place of people and passwords.
 
-import { pending } from "../data/changes.ts";
 import { texts } from "../base/texts.ts";
 import { h } from "../base/view.ts";
+import { pending } from "../data/changes.ts";
 import { copyable, isLocal } from "./copy.ts";
 import { section } from "./settings.ts";
 

@@ -1,8 +1,8 @@
 // Forms and questions for requests that are sent at once, not through the queue of changes.
 
 import { t } from "../base/messages.ts";
-import { dialog } from "../ui/dialog.ts";
 import { type Child, h } from "../base/view.ts";
+import { dialog } from "../ui/dialog.ts";
 import { submitTo, task } from "./controls.ts";
 
 /** requestForm returns a form that runs send, once at a time. After a failure it says why, and keeps its input. */

@@ -1,15 +1,15 @@
 // The steps of an import: choose a file, correct the preview, import, and undo.
 
-import { problemText } from "../data/problems.ts";
-import type { ImportColumn } from "../data/transfer.ts";
 import { t } from "../base/messages.ts";
+import type { Problem } from "../base/types.ts";
+import { each, effect, h, signal, untrack } from "../base/view.ts";
 import { orderedLists } from "../data/preferences.ts";
+import { problemText } from "../data/problems.ts";
+import { lists } from "../data/store.ts";
+import type { ImportColumn } from "../data/transfer.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed } from "../ui/screen.ts";
 import { mayWrite } from "../ui/sharing.ts";
-import { lists } from "../data/store.ts";
-import type { Problem } from "../base/types.ts";
-import { each, effect, h, signal, untrack } from "../base/view.ts";
 import { choice, hideWhen, labelled } from "./controls.ts";
 import * as job from "./import_job.ts";
 import { counts, previewRows, receivingLists, remarks, stored } from "./import_report.ts";

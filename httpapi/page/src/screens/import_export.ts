@@ -1,15 +1,15 @@
 // The screen for import, export and backup.
 
-import { isAdmin } from "../data/role.ts";
-import { download } from "../data/transfer.ts";
 import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import { effect, h, signal, untrack } from "../base/view.ts";
 import { orderedLists } from "../data/preferences.ts";
+import { isAdmin } from "../data/role.ts";
 import { route } from "../data/route.ts";
+import { download } from "../data/transfer.ts";
 import { listTitle } from "../ui/row.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { mayWrite } from "../ui/sharing.ts";
-import { effect, h, signal, untrack } from "../base/view.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { importSection } from "./import.ts";
 import { text } from "./import_texts.ts";

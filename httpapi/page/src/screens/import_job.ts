@@ -1,5 +1,8 @@
 // The state of an import. It outlives the screen, so that one can look at the lists and come back to undo it.
 
+import { zone } from "../base/dates.ts";
+import { signal } from "../base/view.ts";
+import { lists } from "../data/store.ts";
 import {
   type ImportColumn,
   type ImportProgress,
@@ -8,9 +11,6 @@ import {
   undoImport,
   upload,
 } from "../data/transfer.ts";
-import { zone } from "../base/dates.ts";
-import { lists } from "../data/store.ts";
-import { signal } from "../base/view.ts";
 
 export const maxFile = 256 << 20; // bytes; the limit of the API
 

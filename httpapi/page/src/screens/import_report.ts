@@ -1,13 +1,13 @@
 // Shows the report of an import or of its preview.
 
-import type { ImportLine, ImportReport } from "../data/transfer.ts";
 import { dueText } from "../base/dates.ts";
 import { language, t } from "../base/messages.ts";
 import { repeatText } from "../base/repeat.ts";
-import { listPath } from "../data/route.ts";
-import { listTitle } from "../ui/row.ts";
-import { lists } from "../data/store.ts";
 import { h } from "../base/view.ts";
+import { listPath } from "../data/route.ts";
+import { lists } from "../data/store.ts";
+import type { ImportLine, ImportReport } from "../data/transfer.ts";
+import { listTitle } from "../ui/row.ts";
 import { text } from "./import_texts.ts";
 
 const maxRemarks = 200; // shown; a report has up to 10,000

@@ -1,11 +1,11 @@
 // The screen on which the user chooses the language and the formats of dates for this device.
 
-import { chosen, sendLanguage } from "../base/locale.ts";
 import { fullDay, timeText, today, weekdayName } from "../base/dates.ts";
+import { chosen, sendLanguage } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
-import type { ScreenSpec } from "../ui/screen.ts";
 import { texts } from "../base/texts.ts";
 import { h, type Signal } from "../base/view.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
 import { settingsScreen } from "./settings.ts";
 import "./language.css";
 

@@ -1,17 +1,17 @@
 // The dialog with the rarely used settings of a list: its time zone, archiving, and its files.
 
-import { editList } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import type { ListFields } from "../base/types.ts";
+import { h } from "../base/view.ts";
+import { editList } from "../data/changes.ts";
 import { preferences } from "../data/preferences.ts";
 import { navigate } from "../data/route.ts";
-import { listTitle } from "../ui/row.ts";
 import { lists } from "../data/store.ts";
-import { toast } from "../ui/toast.ts";
-import type { ListFields } from "../base/types.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../base/texts.ts";
-import { h } from "../base/view.ts";
+import { listTitle } from "../ui/row.ts";
+import { toast } from "../ui/toast.ts";
 import { choice, labelled } from "./controls.ts";
 
 const text = texts(

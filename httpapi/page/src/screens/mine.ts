@@ -1,15 +1,15 @@
 // The Mine screen: the open to-dos that are assigned to the user.
 
+import { due, today } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import type { Entry } from "../base/types.ts";
+import { computed } from "../base/view.ts";
 import { entries, rowKey } from "../data/changes.ts";
 import { holds } from "../data/holds.ts";
 import { assigneeOf } from "../data/people.ts";
-import { due, today } from "../base/dates.ts";
-import { t } from "../base/messages.ts";
-import { byTime, emptyState, isListed, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 import { signedInAs } from "../data/session.ts";
-import type { Entry } from "../base/types.ts";
-import { computed } from "../base/view.ts";
-import { texts } from "../base/texts.ts";
+import { byTime, emptyState, isListed, type ScreenSpec, scroller, section } from "../ui/screen.ts";
 
 export const mineTitle: string = texts("Mine", "Meine");
 

@@ -1,24 +1,24 @@
 // The controls for notices, the daily summary and snoozes.
 
-import { get } from "../data/client.ts";
-import { problemText } from "../data/problems.ts";
-import { snoozes } from "../data/snoozes.ts";
 import { reminderText, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import type { Preferences } from "../base/types.ts";
+import { each, effect, h, type Row } from "../base/view.ts";
+import { get } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
-import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
+import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
+import { snoozes } from "../data/snoozes.ts";
+import { dialog } from "../ui/dialog.ts";
+import { muted, offerNotifications, readReminders } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { toast } from "../ui/toast.ts";
-import type { Preferences } from "../base/types.ts";
-import { dialog } from "../ui/dialog.ts";
-import { each, effect, h, type Row } from "../base/view.ts";
 import { hideWhen, labelled, send } from "./controls.ts";
 import { text } from "./notices_texts.ts";
 import { section } from "./settings.ts";
 import "./notices.css";
 
-declare module "../types.ts" {
+declare module "../base/types.ts" {
   interface Preferences {
     summary_at?: string;
   }

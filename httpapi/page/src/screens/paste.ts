@@ -1,26 +1,20 @@
 // The preview of pasted lines. Nothing is added until the user has seen how each line was read.
 
-import { addAll, findEntry } from "../data/changes.ts";
-import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
 import { fullDay, timeText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { parseLine } from "../data/quick.ts";
 import { repeatText } from "../base/repeat.ts";
+import { texts } from "../base/texts.ts";
+import type { Entry, Fields } from "../base/types.ts";
+import { h, signal } from "../base/view.ts";
+import { addAll, findEntry } from "../data/changes.ts";
+import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
+import { parseLine } from "../data/quick.ts";
+import type { PasteTarget } from "../ui/add_field.ts";
+import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
-import type { Entry, Fields } from "../base/types.ts";
-import { dialog } from "../ui/dialog.ts";
-import { texts } from "../base/texts.ts";
-import { h, signal } from "../base/view.ts";
 import "./paste.css";
-
-export interface PasteTarget {
-  list: string;
-  day?: string; // the default date
-  parent?: Entry;
-  section?: string;
-}
 
 const maxLines = 1000; // one batch, so that one Undo takes all back
 const maxLevels = 5;

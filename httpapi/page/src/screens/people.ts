@@ -1,14 +1,14 @@
 // The screen on which admins invite people, reset passwords and remove accounts.
 
-import { ownAuthority } from "../ui/cluster.ts";
-import { problemText } from "../data/problems.ts";
-import { isAdmin } from "../data/role.ts";
 import { t as common } from "../base/messages.ts";
-import type { ScreenSpec } from "../ui/screen.ts";
-import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { toast } from "../ui/toast.ts";
 import { texts } from "../base/texts.ts";
 import { each, h, signal } from "../base/view.ts";
+import { problemText } from "../data/problems.ts";
+import { isAdmin } from "../data/role.ts";
+import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { ownAuthority } from "../ui/cluster.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
+import { toast } from "../ui/toast.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { firstAccount } from "./first_account.ts";
 import { askFirst, requestForm } from "./forms.ts";

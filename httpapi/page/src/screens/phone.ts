@@ -1,9 +1,9 @@
 // The screen that connects a phone: to this page, or to an app that speaks CalDAV.
 
+import { type Child, h, type Signal, signal } from "../base/view.ts";
+import { requestWithCookie, signedInAs } from "../data/session.ts";
 import { clusterURL, ownAuthority, readCluster } from "../ui/cluster.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
-import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { type Child, h, type Signal, signal } from "../base/view.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { onlyReads, readCredentials } from "./credentials.ts";
 import { requestForm } from "./forms.ts";

@@ -2,13 +2,13 @@
 
 import { dayAt, fullDay } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { orderedLists, preferences } from "../data/preferences.ts";
-import { listTitle } from "../ui/row.ts";
-import { renderKeyed } from "../ui/screen.ts";
-import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { dialog } from "../ui/dialog.ts";
 import { texts } from "../base/texts.ts";
 import { type Child, each, h, signal } from "../base/view.ts";
+import { orderedLists, preferences } from "../data/preferences.ts";
+import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { dialog } from "../ui/dialog.ts";
+import { listTitle } from "../ui/row.ts";
+import { renderKeyed } from "../ui/screen.ts";
 import { choice, labelled, submitTo, task } from "./controls.ts";
 import { copyable, isLocal } from "./copy.ts";
 import { section } from "./settings.ts";

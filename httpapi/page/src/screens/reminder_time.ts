@@ -2,10 +2,10 @@
 
 import { addDays, dayAt, due, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import type { Entry } from "../base/types.ts";
-import { dialog } from "../ui/dialog.ts";
 import { texts } from "../base/texts.ts";
+import type { Entry } from "../base/types.ts";
 import { h, signal } from "../base/view.ts";
+import { dialog } from "../ui/dialog.ts";
 import "./reminder_time.css";
 
 const words = texts(

@@ -1,17 +1,17 @@
 // The screen for reminders: what rings next, the defaults, the targets and the failed messages.
 
-import { request } from "../data/client.ts";
-import { problemText } from "../data/problems.ts";
 import { reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import type { Preferences } from "../base/types.ts";
+import { each, effect, h, onCleanup, signal } from "../base/view.ts";
+import { request } from "../data/client.ts";
 import { preferences, updatePreferences } from "../data/preferences.ts";
-import { allowReminders, mute, pushEnabled } from "../ui/reminders.ts";
+import { problemText } from "../data/problems.ts";
 import { entryPath } from "../data/route.ts";
+import { allowReminders, mute, pushEnabled } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
-import type { Preferences } from "../base/types.ts";
-import { each, effect, h, onCleanup, signal } from "../base/view.ts";
 import { choice, hideWhen, labelled, send, type Task, task } from "./controls.ts";
 import { noticeBox, snoozeSection, summarySection } from "./notices.ts";
 import { text } from "./reminders_texts.ts";

@@ -1,12 +1,12 @@
 // Shows the screens of screens/table.ts, and what happens while they load.
 
 import { t } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import { h, icon, signal } from "../base/view.ts";
 import { type Route, route } from "../data/route.ts";
+import { outdated } from "../ui/on_demand.ts";
 import { renderKeyed, renderScreen, type ScreenSpec, scroller } from "../ui/screen.ts";
 import { type ScreenRow, screenTable } from "./table.ts";
-import { h, icon, signal } from "../base/view.ts";
-import { outdated } from "../ui/on_demand.ts";
-import { texts } from "../base/texts.ts";
 
 const rowAt = ({ view, list }: Route): ScreenRow | undefined =>
   screenTable.find(([path]) => path === (list ? `/${view}/${list}` : `/${view}`));

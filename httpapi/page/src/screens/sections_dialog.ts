@@ -1,17 +1,17 @@
 // The dialog that adds, renames, orders and deletes the sections of a list. Each change is made at once.
 
 import "./sections_dialog.css";
+import { t } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import { computed, each, flush, h, icon, type Row, scope, signal } from "../base/view.ts";
 import { editList, entries, undo } from "../data/changes.ts";
 import { clusterVersion, knownVersion } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
 import { groupBySection } from "../data/sections.ts";
-import { t } from "../base/messages.ts";
 import { lists } from "../data/store.ts";
-import { toast } from "../ui/toast.ts";
 import { dialog } from "../ui/dialog.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
-import { texts } from "../base/texts.ts";
-import { computed, each, flush, h, icon, type Row, scope, signal } from "../base/view.ts";
+import { toast } from "../ui/toast.ts";
 
 const maxSections = 50; // the API's limits
 const maxName = 64; // code points

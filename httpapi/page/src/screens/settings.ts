@@ -1,8 +1,8 @@
 // The parts that the screens for settings share.
 
 import { dayAt, fullDay, timeOf } from "../base/dates.ts";
-import { type ScreenSpec, scroller } from "../ui/screen.ts";
 import { type Child, h } from "../base/view.ts";
+import { type ScreenSpec, scroller } from "../ui/screen.ts";
 import "./settings.css";
 
 /** settingsScreen returns a screen of sections. name is a class for the screen's own styles. */

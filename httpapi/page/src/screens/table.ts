@@ -1,10 +1,10 @@
 // The screens that are loaded on demand. A row gives a screen its address and its place in the navigation and the
-// command palette. This is the only module of this folder in the main script.
+// command palette.
 
-import { isAdmin } from "../data/role.ts";
-import type { ScreenSpec } from "../ui/screen.ts";
-import { signedInAs } from "../data/session.ts";
 import { texts } from "../base/texts.ts";
+import { isAdmin } from "../data/role.ts";
+import { signedInAs } from "../data/session.ts";
+import type { ScreenSpec } from "../ui/screen.ts";
 
 export type ScreenRow = [
   path: "/account" | `/settings/${string}`,

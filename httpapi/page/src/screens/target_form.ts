@@ -1,10 +1,10 @@
 // The form that adds a target for reminders.
 
+import type { Problem } from "../base/types.ts";
+import { h, signal } from "../base/view.ts";
 import { newKey } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
 import { renderKeyed } from "../ui/screen.ts";
-import type { Problem } from "../base/types.ts";
-import { h, signal } from "../base/view.ts";
 import { choice, labelled, send, submitTo, task } from "./controls.ts";
 import { text } from "./reminders_texts.ts";
 

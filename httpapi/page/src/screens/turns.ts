@@ -1,13 +1,13 @@
 // The dialog in which people choose who takes turns at a to-do.
 
-import { setFields } from "../ui/actions.ts";
+import { texts } from "../base/texts.ts";
+import type { Entry } from "../base/types.ts";
+import { h, scope, signal } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { assigneeOf } from "../data/people.ts";
-import type { Entry } from "../base/types.ts";
+import { setFields } from "../ui/actions.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { dialog } from "../ui/dialog.ts";
-import { texts } from "../base/texts.ts";
-import { h, scope, signal } from "../base/view.ts";
 import "./turns.css";
 
 const maxRotation = 16;

@@ -8,13 +8,12 @@ import { orderedLists } from "../data/preferences.ts";
 import { parseLine } from "../data/quick.ts";
 import { repeatText } from "../base/repeat.ts";
 import { keepTyped } from "../data/drafts.ts";
-import type { PasteTarget } from "../screens/paste.ts";
 import { toast } from "./toast.ts";
 import { isShared, mayWrite } from "./sharing.ts";
 import { listTitle } from "./row.ts";
 import { lists } from "../data/store.ts";
 import { t } from "../base/messages.ts";
-import type { Fields, Part, Quick } from "../base/types.ts";
+import type { Entry, Fields, Part, Quick } from "../base/types.ts";
 
 interface Options {
   list?: string; // if unset, the user chooses the list
@@ -150,6 +149,13 @@ function listChooser(): HTMLElement {
     setProp(select, "value", defaultList());
   });
   return h("label", { class: "to" }, t.to + " ", select);
+}
+
+export interface PasteTarget {
+  list: string;
+  day?: string; // the default date
+  parent?: Entry;
+  section?: string;
 }
 
 /** onPastedLines shows a preview when several lines are pasted into a field. */

@@ -1,11 +1,11 @@
 // The archived lists, on the screen of all lists.
 
+import { texts } from "../base/texts.ts";
+import { computed, h } from "../base/view.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { listPath } from "../data/route.ts";
 import { listDot, listTitle } from "./row.ts";
 import { renderKeyed } from "./screen.ts";
-import { computed, h } from "../base/view.ts";
-import { texts } from "../base/texts.ts";
 
 export function archivedLists(): HTMLElement {
   const names = computed(() => orderedLists().flatMap((l) => (l.archived ? [l.name] : [])));

@@ -1,13 +1,13 @@
 // The assignee in a row and in the detail panel, and the button for the activity of a list.
 
-import { setFields } from "./actions.ts";
+import { texts } from "../base/texts.ts";
+import type { Entry } from "../base/types.ts";
+import { effect, h, icon, untrack } from "../base/view.ts";
 import { knownVersion } from "../data/client.ts";
 import { assigneeOf, counts, writersOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
+import { setFields } from "./actions.ts";
 import { toast } from "./toast.ts";
-import type { Entry } from "../base/types.ts";
-import { effect, h, icon, untrack } from "../base/view.ts";
-import { texts } from "../base/texts.ts";
 import "./assignee.css";
 
 export const peopleTexts = texts(

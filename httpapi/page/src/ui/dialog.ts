@@ -1,8 +1,8 @@
 // Modal dialogs.
 
+import { h } from "../base/view.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { syncHistory } from "../data/route.ts";
-import { h } from "../base/view.ts";
 
 /** dialog opens a modal dialog. Back closes it. The browser then restores the focus. */
 export function dialog(label: string, ...children: HTMLElement[]): HTMLDialogElement {

@@ -1,11 +1,11 @@
 // A text field for one property of a to-do. Its text stays a draft until it is accepted.
 
-import { pendingKeys, rowKey } from "../data/changes.ts";
-import { draftKey, readDraft, writeDraft } from "../data/drafts.ts";
 import { t } from "../base/messages.ts";
-import { toast } from "./toast.ts";
 import type { Entry } from "../base/types.ts";
 import { effect, h, onCleanup, setProp, signal, untrack } from "../base/view.ts";
+import { pendingKeys, rowKey } from "../data/changes.ts";
+import { draftKey, readDraft, writeDraft } from "../data/drafts.ts";
+import { toast } from "./toast.ts";
 import "./editor.css";
 import { texts } from "../base/texts.ts";
 

@@ -1,8 +1,8 @@
 // The buttons of a list's dialog that open rarely used dialogs.
 
-import { toast } from "./toast.ts";
-import { h } from "../base/view.ts";
 import { texts } from "../base/texts.ts";
+import { h } from "../base/view.ts";
+import { toast } from "./toast.ts";
 
 const button = (name: string, text: string, open: () => Promise<void>): HTMLElement =>
   h("button", { type: "button", name, onclick: () => open().catch((error) => toast(String(error))) }, text);

@@ -1,14 +1,14 @@
 // The links to all lists, in the sidebar and on the screen of lists.
 
 import { t } from "../base/messages.ts";
+import { computed, each, h, icon } from "../base/view.ts";
 import { moveList, orderedLists } from "../data/preferences.ts";
 import { listPath, route } from "../data/route.ts";
+import { fullyLoaded, lists } from "../data/store.ts";
 import { listDot, listTitle } from "./row.ts";
 import { openEntries } from "./screen.ts";
 import { isShared } from "./sharing.ts";
-import { fullyLoaded, lists } from "../data/store.ts";
 import { toast } from "./toast.ts";
-import { computed, each, h, icon } from "../base/view.ts";
 
 /** listCounts returns how many open to-dos each list has. */
 const listCounts = computed(() => {

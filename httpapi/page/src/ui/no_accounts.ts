@@ -1,9 +1,9 @@
 // The note in the navigation of a cluster without accounts.
 
-import { members } from "./cluster.ts";
-import { signedInAs } from "../data/session.ts";
-import { h } from "../base/view.ts";
 import { texts } from "../base/texts.ts";
+import { h } from "../base/view.ts";
+import { signedInAs } from "../data/session.ts";
+import { members } from "./cluster.ts";
 import "./no_accounts.css";
 
 export function noAccountsNote(): HTMLElement {

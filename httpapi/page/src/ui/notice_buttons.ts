@@ -1,15 +1,15 @@
 // The buttons that lead to snoozes and notices. A snooze only reminds the user again, and a new date counts for everybody.
 
-import { setFields } from "./actions.ts";
-import { knownVersion } from "../data/client.ts";
-import { snoozes, snoozeTexts as text } from "../data/snoozes.ts";
 import { addDays, due, instantText, onDay, today } from "../base/dates.ts";
-import { signedInAs } from "../data/session.ts";
-import { mayWrite } from "../data/store.ts";
-import { toast } from "./toast.ts";
+import { texts } from "../base/texts.ts";
 import type { Entry } from "../base/types.ts";
 import { h, untrack } from "../base/view.ts";
-import { texts } from "../base/texts.ts";
+import { knownVersion } from "../data/client.ts";
+import { signedInAs } from "../data/session.ts";
+import { snoozes, snoozeTexts as text } from "../data/snoozes.ts";
+import { mayWrite } from "../data/store.ts";
+import { setFields } from "./actions.ts";
+import { toast } from "./toast.ts";
 import "./notice_buttons.css";
 
 /** laterButtons returns the buttons for the details of a to-do. */

@@ -3,8 +3,8 @@
 // The script is fetched as text and run inline. The Content-Security-Policy has its hash, so it may come from any
 // cache or node, and the script of another release never runs.
 
-import { candidates } from "../data/client.ts";
 import { texts } from "../base/texts.ts";
+import { candidates } from "../data/client.ts";
 
 const t = texts(
   {

@@ -1,7 +1,7 @@
 // Disables the detail panel of a to-do that the user may only read.
 
-import { mayWrite } from "../data/store.ts";
 import { effect, setProp } from "../base/view.ts";
+import { mayWrite } from "../data/store.ts";
 
 const texts = "dl input:not(.calendar), .title, .notes";
 const controls = "dl select, dl button, .calendar, .top select";

@@ -1,12 +1,12 @@
 // Changes of a schedule from typed text. Only the parts that the text names change.
 
-import { setFields } from "./actions.ts";
 import { addDays, dayText, due, longDay, onDay, readClock, timeText, today, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { parseLine } from "../data/quick.ts";
 import { simpleRepeat } from "../base/repeat.ts";
-import type { Entry, Fields, Quick } from "../base/types.ts";
 import { texts } from "../base/texts.ts";
+import type { Entry, Fields, Quick } from "../base/types.ts";
+import { parseLine } from "../data/quick.ts";
+import { setFields } from "./actions.ts";
 
 const wrongWeekday = texts(
   (day: string) => `The weekday does not fit: that date is ${day}. Correct it or leave it out.`,

@@ -1,12 +1,12 @@
 // The rows of a list under the headings of their sections. A board is the same elements with the styles of screens/board.ts.
 
 import "./sections.css";
-import { type Group, groupBySection } from "../data/sections.ts";
-import { listTitle, type RowItem, rowList } from "./row.ts";
-import { lists, mayWrite } from "../data/store.ts";
-import { toast } from "./toast.ts";
-import { computed, each, effect, h, icon, onCleanup, type Row, signal } from "../base/view.ts";
 import { texts } from "../base/texts.ts";
+import { computed, each, effect, h, icon, onCleanup, type Row, signal } from "../base/view.ts";
+import { type Group, groupBySection } from "../data/sections.ts";
+import { lists, mayWrite } from "../data/store.ts";
+import { listTitle, type RowItem, rowList } from "./row.ts";
+import { toast } from "./toast.ts";
 
 export const sectionTexts = texts(
   {
