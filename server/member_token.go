@@ -13,6 +13,9 @@ import (
 // tokenLifetime is how long a join token is valid.
 const tokenLifetime = time.Hour
 
+// callBackPause is the pause between two attempts to reach a new node.
+const callBackPause = 100 * time.Millisecond
+
 // NewToken is a newly created join token.
 type NewToken struct {
 	Token string // contains a secret
@@ -69,25 +72,42 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 	if t.Nodes == 0 || t.End < l.g.node.cfg.Now().UnixMilli() {
 		return memberError(fsm.TokenInvalid, req.ID)
 	}
-	if err := l.callBack(ctx, req); err != nil {
-		return err
+	err := l.callBack(ctx, req)
+	if err == nil && t.Replace != "" {
+		err = l.removeMember(ctx, t.Replace)
 	}
-	if t.Replace == "" {
-		return nil
+	if err != nil && nodeerr.As(err).Final() && !l.reachesMajority(ctx) { // the fault may be this node's, so the new one asks again
+		return nodeerr.Refuse(nodeerr.NoLeader, "node %s lost contact with its cluster while node %s joined: try again", l.g.node.id, req.ID)
 	}
-	return l.removeMember(ctx, t.Replace)
+	return err
 }
 
-// callBack checks that a new node is reachable at its advertised address.
+// reachesMajority reports whether a majority of the voters answers now, and this node has led all along.
+func (l *leadership) reachesMajority(ctx context.Context) bool {
+	all := voters(l.g.configuration())
+	return l.g.peers.countAnswering(ctx, all) > len(all)/2 && l.ctx.Err() == nil
+}
+
+// callBack checks that a new node is reachable at its advertised address. It tries for downAfter, because a refusal stops that node.
 func (l *leadership) callBack(ctx context.Context, req joining.Request) error {
-	ctx, cancel := context.WithTimeout(ctx, downAfter)
+	trying, cancel := context.WithTimeout(ctx, downAfter)
 	defer cancel()
-	who, _, _, err := l.g.node.port.Ask(ctx, req.Raft, func([]byte) string { return "" })
-	switch {
-	case err != nil:
-		return nodeerr.Refuse(nodeerr.Conflict, "node %s does not answer at %s from node %s: open that port, or correct --advertise-raft of node %s", req.ID, req.Raft, l.g.node.id, req.ID)
-	case who.Folder != req.Folder:
-		return nodeerr.Refuse(nodeerr.Conflict, "node %s answers at %s, the address of node %s: correct --advertise-raft of node %s", who.Node, req.Raft, req.ID, req.ID)
+	for {
+		who, _, _, err := l.g.node.port.Ask(trying, req.Raft, func([]byte) string { return "" })
+		switch {
+		case err == nil && who.Folder == req.Folder:
+			return nil
+		case err == nil:
+			return nodeerr.Refuse(nodeerr.Conflict, "node %s answers at %s, the address of node %s: correct --advertise-raft of node %s", who.Node, req.Raft, req.ID, req.ID)
+		case fsm.Exhausted(err):
+			return nodeerr.Refuse(nodeerr.Overloaded, "node %s cannot open another connection: try again", l.g.node.id)
+		case wait(trying, callBackPause):
+			continue
+		}
+		kind := nodeerr.Conflict
+		if ctx.Err() != nil { // the request ended before the node had its full time
+			kind = nodeerr.Timeout
+		}
+		return nodeerr.Refuse(kind, "node %s does not answer at %s from node %s: open that port, or correct --advertise-raft of node %s", req.ID, req.Raft, l.g.node.id, req.ID)
 	}
-	return nil
 }
