@@ -156,6 +156,7 @@ func (g *group) openFiles() (err error) {
 		}
 		return datadir.ReplicaExit(err)
 	}
+	n.step("replica: open")
 	if err := g.logs.ClearStale(g.replica.LastEntry()); err != nil {
 		return errors.Join(raftlog.Exit(err), g.replica.Abandon())
 	}

@@ -85,6 +85,7 @@ func Open(cfg Config) (*Node, error) {
 		largeWrites: make(chan struct{}, maxLargeWrites),
 		events:      events.New(), folder: f, duplicate: peer.RefusalTracker{Gap: downAfter, Lasts: duplicateFor}, membership: make(chan struct{}, 1), ended: make(chan struct{})}
 	n.ctx, n.cancel = context.WithCancel(context.Background())
+	f.Step = n.step
 	n.setClusterID(f.State.Group)
 	n.removals = joining.NewRemovals(f.State.Peers)
 	n.noLeaderAlert.Store(f.State.NoLeaderAlert)

@@ -50,6 +50,9 @@ func (f *Folder) WriteFile(name string, b []byte) error {
 	if err != nil {
 		return nodeerr.StorageExit(err, "the data folder cannot be written")
 	}
+	if f.Step != nil {
+		f.Step("folder: wrote " + name)
+	}
 	return nil
 }
 

@@ -33,6 +33,7 @@ type Folder struct {
 	Dir  string
 	lock *os.File
 	Key  tls.Certificate // set by Check
+	Step func(string)    // for tests: called after WriteFile; optional
 	mu   sync.Mutex      // guards State against readers; one goroutine changes it at a time
 	State
 }

@@ -94,7 +94,7 @@ func open(dir string, opt Options, readOnly bool) (l *Log, err error) {
 		return nil, err
 	}
 	opt.readOnly = readOnly
-	l = &Log{dir: dir, opt: Options{NoSync: opt.NoSync, Writes: opt.Writes}.withDefaults()} // errors are not fatal yet
+	l = &Log{dir: dir, opt: Options{NoSync: opt.NoSync, Writes: opt.Writes, Step: opt.Step}.withDefaults()} // errors are not fatal yet
 	l.bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, NoSync: opt.NoSync,
 		BoltOptions: &bolt.Options{ReadOnly: readOnly, NoSync: opt.NoSync, Timeout: lockTimeout}})
 	if err != nil {
@@ -139,7 +139,7 @@ func (l *Log) openEntries(readOnly bool) error {
 
 // openSegments opens or creates the segments.
 func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
-	opt.Owner, opt.NoSync = o.String(), l.opt.NoSync
+	opt.Owner, opt.NoSync, opt.Step = o.String(), l.opt.NoSync, l.opt.Step
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
@@ -188,6 +188,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 		for _, log := range logs {
 			l.fresh.Add(int64(len(log.Data)))
 		}
+		l.opt.Step("log: stored")
 	}
 	return err
 }

@@ -73,5 +73,7 @@ func (l *Log) create(o owner) error {
 	if err != nil {
 		return err
 	}
-	return l.write("write the owner", func() error { return l.bolt.Set(ownerKey, b) })
+	err = l.write("write the owner", func() error { return l.bolt.Set(ownerKey, b) })
+	l.opt.Step("log: claimed")
+	return err
 }

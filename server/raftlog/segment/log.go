@@ -35,6 +35,8 @@ type Options struct {
 	NoSync   bool   // do not wait for the disk
 	End      *End   // the end of the log at a clean stop; nil after a crash
 	Size     int64  // of a segment in bytes; 0 is 8 MiB
+
+	Step func(string) // for tests: called after a file was added, cut or removed; optional
 }
 
 // End identifies the last entry of a log and, by its checksum, all entries before it.
@@ -79,6 +81,9 @@ type spare struct {
 func Open(dir string, opt Options) (*Log, error) {
 	if opt.Size == 0 {
 		opt.Size = defaultSize
+	}
+	if opt.Step == nil {
+		opt.Step = func(string) {}
 	}
 	l := &Log{dir: dir, opt: opt, spare: make(chan spare, 1)}
 	if err := l.open(); err != nil {
@@ -225,6 +230,7 @@ func (l *Log) addSegment(first uint64, before uint32) error {
 		return errors.Join(err, s.file.Close())
 	}
 	l.number++
+	l.opt.Step("segment: added")
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.segments = append(l.segments, s)
