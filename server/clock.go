@@ -66,3 +66,12 @@ func (g *group) timestamp() (int64, error) {
 	}
 	return max(g.node.cfg.Now().UnixMilli(), g.replica.Time()), nil
 }
+
+// Now returns the time of the cluster, which one wrong clock does not affect. A node without a cluster returns its own clock. Now
+// may be called concurrently.
+func (n *Node) Now() time.Time {
+	if g := n.group(); g != nil {
+		return time.UnixMilli(max(g.now(), g.replica.Time()))
+	}
+	return n.cfg.Now()
+}

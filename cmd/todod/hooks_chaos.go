@@ -9,6 +9,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -16,8 +17,8 @@ import (
 	"todod/server"
 )
 
-// chaosHooks lets deploy/chaos control a node. Environment variables set how often the log is truncated and name a file with the
-// clock offset. SIGUSR1 returns free memory to the system.
+// chaosHooks lets deploy/chaos control a node. Environment variables set how often the log is truncated. SIGUSR1 returns
+// free memory to the system.
 func chaosHooks(cfg *server.Config) error {
 	free := make(chan os.Signal, 1)
 	signal.Notify(free, syscall.SIGUSR1)
@@ -35,21 +36,29 @@ func chaosHooks(cfg *server.Config) error {
 			*to = n
 		}
 	}
-	file := os.Getenv("CHAOS_CLOCK")
-	if file == "" {
-		return nil
-	}
-	var off atomic.Int64
-	cfg.Now = func() time.Time { return time.Now().Add(time.Duration(off.Load())) }
-	go func() { // runs until the process exits
-		for {
-			if text, err := os.ReadFile(file); err == nil {
-				if d, err := time.ParseDuration(strings.TrimSpace(string(text))); err == nil {
-					off.Store(int64(d))
-				}
-			}
-			time.Sleep(20 * time.Millisecond)
-		}
-	}()
 	return nil
 }
+
+// machineClock returns the wall clock of this machine, plus the duration in the file that CHAOS_CLOCK names, such as -1h.
+func machineClock() time.Time { return time.Now().Add(time.Duration(clockOffset().Load())) }
+
+// clockOffset reads that file before its first use, and then every 20 ms. A missing or half-written file changes nothing.
+var clockOffset = sync.OnceValue(func() *atomic.Int64 {
+	offset, file := new(atomic.Int64), os.Getenv("CHAOS_CLOCK")
+	if file == "" {
+		return offset
+	}
+	read := func() {
+		text, _ := os.ReadFile(file) // an empty text is no duration
+		if d, err := time.ParseDuration(strings.TrimSpace(string(text))); err == nil {
+			offset.Store(int64(d))
+		}
+	}
+	read()
+	go func() { // runs until the process exits
+		for range time.Tick(20 * time.Millisecond) {
+			read()
+		}
+	}()
+	return offset
+})

@@ -35,7 +35,7 @@ type ports struct {
 
 // openPorts listens on --http and --https. Both accept HTTP and HTTPS. Package httpapi decides which a client may use.
 func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
-	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, Logger: log})
+	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, Logger: log, Now: machineClock})
 	if err != nil {
 		return nil, err
 	}

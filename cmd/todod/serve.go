@@ -115,7 +115,7 @@ func serve(ctx context.Context, f *serveFlags, log *slog.Logger, terminal bool) 
 	cfg := f.cfg
 	cfg.AdvertiseHTTP = cmp.Or(cfg.AdvertiseHTTP, ports.advertised(f))
 	cfg.Version, cfg.Logger, cfg.Metrics, cfg.Insecure = cli.Version(), log, reg, f.insecure
-	cfg.Certificates = ports.certificates.Problem
+	cfg.Certificates, cfg.Now = ports.certificates.Problem, machineClock
 	if err := chaosHooks(&cfg); err != nil {
 		return err
 	}
@@ -232,6 +232,7 @@ func serveProfiles(addr string, log *slog.Logger) error {
 func newHTTPServer(n *server.Node, cfg server.Config, f *serveFlags, log *slog.Logger, reg *prometheus.Registry, setup *addressChooser) *http.Server {
 	return httpapi.New(httpapi.Config{
 		Node:           n,
+		Now:            n.Now,
 		Logger:         log,
 		Metrics:        reg,
 		Advertised:     []string{cfg.AdvertiseHTTP},

@@ -84,7 +84,7 @@ func (f *setupFlags) addShared(cmd *cobra.Command) {
 
 func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client) error {
 	ctx := cmd.Context() // setup may take longer than --timeout
-	if err := awaitClock(ctx, time.Now); err != nil {
+	if err := awaitClock(ctx, machineClock); err != nil {
 		return err
 	}
 	before, err := c.Cluster(ctx)

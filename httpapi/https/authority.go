@@ -62,7 +62,7 @@ type authority struct {
 }
 
 // newAuthority generates a CA and returns its certificate and key in PEM.
-func newAuthority() (string, error) {
+func newAuthority(now time.Time) (string, error) {
 	var networks []*net.IPNet
 	for _, n := range privateNetworks {
 		_, network, err := net.ParseCIDR(n)
@@ -75,7 +75,7 @@ func newAuthority() (string, error) {
 		Subject: pkix.Name{CommonName: "todod " + rand.Text()[:6]}, // distinguishes the CAs of different clusters
 		IsCA:    true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 		PermittedDNSDomainsCritical: true, PermittedDNSDomains: privateDomains, PermittedIPRanges: networks,
-	}, caLasts, nil)
+	}, now, caLasts, nil)
 	if err != nil {
 		return "", err
 	}
@@ -99,21 +99,20 @@ func parseAuthority(text string) (*authority, error) {
 }
 
 // issue returns a certificate for names and addresses.
-func (a *authority) issue(names []string, ips []net.IP) (*tls.Certificate, error) {
+func (a *authority) issue(names []string, ips []net.IP, now time.Time) (*tls.Certificate, error) {
 	leaf, key, der, err := sign(&x509.Certificate{Subject: pkix.Name{CommonName: "todod"}, DNSNames: names, IPAddresses: ips,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, leafLasts, a)
+		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, now, leafLasts, a)
 	return &tls.Certificate{Certificate: [][]byte{der, a.cert.Raw}, PrivateKey: key, Leaf: leaf}, err
 }
 
 // sign creates a certificate with a new key. If by is nil, the certificate is self-signed.
-func sign(template *x509.Certificate, lasts time.Duration, by *authority) (cert *x509.Certificate, key *ecdsa.PrivateKey, der []byte, err error) {
+func sign(template *x509.Certificate, now time.Time, lasts time.Duration, by *authority) (cert *x509.Certificate, key *ecdsa.PrivateKey, der []byte, err error) {
 	if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, nil, nil, err
 	}
 	if template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)); err != nil {
 		return nil, nil, nil, err
 	}
-	now := time.Now()
 	template.NotBefore, template.NotAfter = now.Add(-time.Hour), now.Add(lasts) // allow for clock skew
 	parent, signer := template, key
 	if by != nil {
@@ -186,7 +185,7 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 		if has {
 			return nil
 		}
-		text, err := newAuthority()
+		text, err := newAuthority(c.cfg.Now())
 		if err != nil {
 			return err
 		}
@@ -240,10 +239,10 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 			ips = append(ips, ip)
 		}
 	}
-	if old != nil && s.signed(old) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
+	if old != nil && s.signed(old, c.cfg.Now()) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
 		return old, nil
 	}
-	cert, err := s.issue(names, ips)
+	cert, err := s.issue(names, ips, c.cfg.Now())
 	if err == nil {
 		c.issued[outside] = cert
 	}
@@ -251,8 +250,8 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 }
 
 // signed reports whether the authority signed a certificate that has more than a third of its time left.
-func (a *authority) signed(cert *tls.Certificate) bool {
-	return bytes.Equal(cert.Certificate[1], a.cert.Raw) && time.Until(cert.Leaf.NotAfter) > leafLasts/3
+func (a *authority) signed(cert *tls.Certificate, now time.Time) bool {
+	return bytes.Equal(cert.Certificate[1], a.cert.Raw) && cert.Leaf.NotAfter.Sub(now) > leafLasts/3
 }
 
 func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil }

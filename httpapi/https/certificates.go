@@ -28,6 +28,8 @@ type Config struct {
 	ACME              string // URL of an ACME directory; Let's Encrypt by default
 	ACMERoots         string // file with root certificates for the ACME server; the system roots by default
 	Logger            *slog.Logger
+
+	Now func() time.Time // the machine's clock; time.Now by default
 }
 
 // Certificates chooses the certificate for each connection.
@@ -54,6 +56,9 @@ const reloadInterval = time.Second
 
 // New returns the certificates of a node. It fails if a configured file is unreadable or the key does not match.
 func New(cfg Config) (*Certificates, error) {
+	if cfg.Now == nil {
+		cfg.Now = time.Now
+	}
 	c := &Certificates{cfg: cfg, issued: map[bool]*tls.Certificate{}}
 	if cfg.ACMERoots != "" {
 		var err error
@@ -205,11 +210,11 @@ func cause(err error) error {
 
 // selfSigned returns a self-signed certificate, which provides encryption but no authentication.
 func (c *Certificates) selfSigned() (*tls.Certificate, error) {
-	if c.first != nil && time.Until(c.first.Leaf.NotAfter) > leafLasts/3 {
+	if c.first != nil && c.first.Leaf.NotAfter.Sub(c.cfg.Now()) > leafLasts/3 {
 		return c.first, nil
 	}
 	leaf, key, der, err := sign(&x509.Certificate{Subject: pkix.Name{CommonName: "todod"}, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, leafLasts, nil)
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, c.cfg.Now(), leafLasts, nil)
 	if err == nil {
 		c.first = &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 	}
