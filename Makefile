@@ -34,7 +34,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test browser race fuzz golden lint vuln format bench chaos plug-test soak versus planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo test browser race fuzz golden lint vuln format bench chaos plug-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -138,6 +138,11 @@ soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.htm
 # A module of its own, so that only this fetches etcd.
 versus: build ## compare todod with etcd on this machine
 	cd deploy/versus && go run . -todod ../../bin/todod
+
+# Fresh seeds. A story that fails is kept in server/testdata/stories.
+simulate: ## crash simulated nodes after each durable write; with DURATION, random stories for that long follow
+	SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
+	$(if $(filter file,$(origin DURATION)),,SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
 
 planted: ## plant bugs, one at a time, and check that the tests find each
 	go run ./deploy/planted

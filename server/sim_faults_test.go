@@ -1,20 +1,21 @@
 package server
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
 
-	"todod/fsm"
-	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
 
@@ -32,6 +33,9 @@ func (w *world) do(words []string) {
 	}
 	if words[0] == "minority" {
 		w.minority(words[1], words[2])
+		return
+	}
+	if w.doForCrashPoints(words) {
 		return
 	}
 	id, arg := "", ""
@@ -107,6 +111,8 @@ func (w *world) do(words []string) {
 func (w *world) nodeID(word string) string {
 	l := w.sim.leader()
 	switch {
+	case word == "laggard":
+		return w.laggard()
 	case word == "leader" && l != nil:
 		return l.id
 	case word == "leader", word == "follower":
@@ -163,9 +169,15 @@ type trap struct {
 }
 
 // step is called at every step of a node at which a crash matters: before it sends something that relies on its disk, and
-// between the steps of a flush and a restore.
+// after each durable write.
 func (w *world) step(id, step string) {
+	if w.net.killed(id + ":70") {
+		return
+	}
 	w.stateMu.Lock()
+	if w.watching && w.reached != nil && step != "send" {
+		w.reached[crashPoint{node: id, step: step}]++
+	}
 	t := w.traps[id]
 	if t == nil || !strings.HasPrefix(step, t.step) {
 		w.stateMu.Unlock()
@@ -176,12 +188,14 @@ func (w *world) step(id, step string) {
 		return
 	}
 	delete(w.traps, id)
+	w.trapped = w.trapped || w.watching
 	w.background.Add(1) // under the lock, so that disarmTraps cannot miss this crash
 	w.stateMu.Unlock()
 	w.net.kill(id + ":70") // the node is silent from here on
-	image, err := w.image(id, step)
+	image, err := w.image(id)
 	if err != nil { // without an image, the folder keeps all writes until the kill
 		w.tracef("%s: %v", id, err)
+		image = ""
 	}
 	w.tracef("%s is killed at %q", id, step)
 	go func() {
@@ -190,61 +204,42 @@ func (w *world) step(id, step string) {
 	}()
 }
 
-// image copies the folder of a node. What the node does after that reaches no other node and is lost from its folder.
-func (w *world) image(id, step string) (string, error) {
-	n := w.node(id)
-	if n == nil || n.group() == nil {
-		return "", fmt.Errorf("it is not up")
+// image copies the folder of a node as kill -9 would leave it. What the node does after that reaches no other node and is lost
+// from its folder. Its other goroutines may still write, so the folder is read until two readings are equal.
+func (w *world) image(id string) (dir string, err error) {
+	var files, before map[string][]byte
+	for before == nil || !maps.EqualFunc(files, before, bytes.Equal) {
+		before = files
+		if files, err = readFolder(w.path(id)); err != nil {
+			return "", err
+		}
 	}
-	dir := filepath.Join(w.dir, fmt.Sprintf("image-%s-%d", id, w.history.clock.Add(1)))
-	if err := os.Mkdir(dir, 0o700); err != nil {
-		return "", err
-	}
-	var err error
-	for !n.group().disk.Writes().WhileIdle(func() { err = w.copyFolder(n, step, dir) }) { // a log cannot be copied during a write
-		runtime.Gosched()
+	dir = filepath.Join(w.dir, fmt.Sprintf("image-%s-%d", id, w.history.clock.Add(1)))
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if files[name] == nil {
+			err = errors.Join(err, os.MkdirAll(filepath.Join(dir, name), 0o700))
+		} else {
+			err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), files[name], 0o600))
+		}
 	}
 	return dir, err
 }
 
-// copyFolder copies the data folder of a running node.
-func (w *world) copyFolder(n *Node, step, dir string) error {
-	names := []string{datadir.StateFile, datadir.KeyFile, datadir.HardStateFile}
-	segments, err := filepath.Glob(filepath.Join(w.path(n.id), datadir.LogFolder, "*.log"))
-	if err := errors.Join(err, os.Mkdir(filepath.Join(dir, datadir.LogFolder), 0o700)); err != nil {
-		return err
-	}
-	for _, path := range segments {
-		names = append(names, filepath.Join(datadir.LogFolder, filepath.Base(path)))
-	}
-	if strings.HasPrefix(step, "restore") || strings.HasPrefix(step, "flush") { // nobody else writes the file
-		names = append(names, datadir.ReplicaFile)
-	} else if err := copyReplica(n.group().replica, filepath.Join(dir, datadir.ReplicaFile)); err != nil {
-		return err
-	}
-	for _, name := range names {
-		b, err := os.ReadFile(filepath.Join(w.path(n.id), name))
-		if err != nil {
-			return err
+// readFolder returns the content of each file below dir, and nil for each folder. It skips a file that is deleted meanwhile.
+func readFolder(dir string) (map[string][]byte, error) {
+	files := map[string][]byte{}
+	return files, fs.WalkDir(os.DirFS(dir), ".", func(name string, d fs.DirEntry, err error) error {
+		var content []byte
+		if err == nil && !d.IsDir() {
+			content, err = os.ReadFile(filepath.Join(dir, name))
 		}
-		if err := os.WriteFile(filepath.Join(dir, name), b, 0o600); err != nil {
-			return err
+		if err == nil {
+			files[name] = content
+		} else if errors.Is(err, fs.ErrNotExist) && name != "." {
+			return nil
 		}
-	}
-	return nil
-}
-
-func copyReplica(r *fsm.Replica, to string) error {
-	_, from, err := r.Snapshots().Open("replica")
-	if err != nil {
 		return err
-	}
-	defer from.Close()
-	b, err := io.ReadAll(from)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(to, b, 0o600)
+	})
 }
 
 func (w *world) split() {

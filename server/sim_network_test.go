@@ -123,7 +123,7 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 	if !moved {
 		to = addr
 	}
-	for (to == "" || n.cut[[2]string{from, to}] || n.cut[[2]string{to, from}]) && ctx.Err() == nil {
+	for (to == "" || n.cut[[2]string{from, to}] || n.cut[[2]string{to, from}]) && ctx.Err() == nil && !n.dead[from] {
 		n.changed.Wait()
 	}
 	if ctx.Err() != nil {
@@ -264,6 +264,13 @@ func (n *simNet) kill(addr string) {
 		}
 	}
 	n.changed.Broadcast()
+}
+
+// killed reports whether an address was killed and has not listened since.
+func (n *simNet) killed(addr string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.dead[addr]
 }
 
 // simConn is one end of a connection. buf has the data that can be read.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -84,6 +85,10 @@ type scenario struct {
 	seed  uint64
 	size  int
 	lines []string
+
+	// What happened between the lines "watch" or "trap", and "disarm". The world's stateMu guards both.
+	reached map[crashPoint]int // if not nil: how often each node passed each step
+	trapped bool               // a node was killed at its trap
 }
 
 // simActions are the possible actions with their weights. WHO is the leader, a follower or any node. sim_faults_test.go
@@ -104,6 +109,12 @@ func newScenario(seed uint64) *scenario {
 	if r.IntN(6) == 0 {
 		s.size = 5
 	}
+	s.addFaults(r)
+	return s
+}
+
+// addFaults appends random actions to the story.
+func (s *scenario) addFaults(r *rand.Rand) {
 	shares := 0
 	for _, d := range simActions {
 		shares += d.share
@@ -135,7 +146,6 @@ func newScenario(seed uint64) *scenario {
 	if newer {
 		s.lines = append(s.lines, "newer")
 	}
-	return s
 }
 
 // simulate runs the story and keeps it if a check fails. It returns how many requests were answered.
@@ -208,9 +218,11 @@ type world struct {
 	broken     map[string]bool   // its disk fails
 	traps      map[string]*trap  // nodes that will be killed at a step
 	terms      map[uint64]string // the leader of each term
-	stateMu    sync.Mutex        // guards traps, terms and trace
+	watching   bool              // the story is between "watch" or "trap", and "disarm"
+	stateMu    sync.Mutex        // guards traps, terms, watching and trace
 	ctx        context.Context   // ends with the clients
 	guests     guests
+	restoring  restoring
 }
 
 // memoryDir returns a folder in memory if there is one. The nodes of a simulator do not sync anyway.
@@ -267,19 +279,16 @@ func (w *world) run() {
 	}()
 	w.createAccounts()
 	w.createLists()
-	clients.Go(w.runGuest)
-	for i := range 3 {
-		clients.Go(func() {
-			for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
-				w.request(i)
-				w.observeLeaders()
-			}
-		})
+	if !slices.Contains(w.lines, "clients") {
+		w.startClients(&clients)
 	}
-	newer := false
 	for _, line := range w.lines {
 		w.reap()
-		if newer = line == "newer"; !newer {
+		switch line {
+		case "clients":
+			w.startClients(&clients)
+		case "newer": // checked last
+		default:
 			w.do(strings.Fields(line))
 		}
 	}
@@ -289,12 +298,25 @@ func (w *world) run() {
 	w.mustFinish("clients", clients.Wait)
 	w.check()
 	w.checkHashes()
-	if newer {
+	if slices.Contains(w.lines, "newer") {
 		w.checkUnknownEntry()
 		return
 	}
 	w.close()
 	w.checkFolders()
+}
+
+// startClients starts the guest and three clients of the owner. They run until w.ctx ends.
+func (w *world) startClients(clients *sync.WaitGroup) {
+	clients.Go(w.runGuest)
+	for i := range 3 {
+		clients.Go(func() {
+			for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
+				w.request(i)
+				w.observeLeaders()
+			}
+		})
+	}
 }
 
 // repairAll repairs everything.

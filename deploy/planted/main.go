@@ -31,6 +31,7 @@ type checker struct{ pkg, test string }
 
 var (
 	simulator = checker{"./server", "TestSimulator"}
+	elections = checker{"./server", "TestCrashPoints/election"}
 	marks     = checker{"./server", "TestMissingHashIsNotAgreement"}
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
@@ -58,6 +59,7 @@ var bugs = []struct {
 	{"nobody_misses_the_leader", simulator},
 	{"stale_right_accepted", simulator},
 	{"token_outlives_its_end", simulator},
+	{"half_written_vote", elections},
 	{"no_answer_passes_a_mark", marks},
 	{"removed_node_let_in", keys},
 	{"log_keeps_truncated_entries", logModel},

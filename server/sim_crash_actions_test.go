@@ -1,0 +1,168 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server/nodeerr"
+)
+
+// The actions that the stories of TestCrashPoints add to those of the simulator.
+
+// doForCrashPoints runs one line of a story. It returns false for a line that it does not know.
+func (w *world) doForCrashPoints(words []string) bool {
+	var n *Node
+	if len(words) > 1 {
+		n = w.node(w.nodeID(words[1]))
+	}
+	at := func(do func(*Node)) {
+		if n != nil && n.group() != nil {
+			do(n)
+		}
+	}
+	switch words[0] {
+	case "watch", "trap": // trap n2 3 log: stored
+		w.stateMu.Lock()
+		if w.watching = true; words[0] == "trap" {
+			w.traps[words[1]] = &trap{left: first(strconv.Atoi(words[2])), step: strings.Join(words[3:], " ")}
+		}
+		w.stateMu.Unlock()
+	case "disarm":
+		w.stateMu.Lock()
+		w.watching = false
+		clear(w.traps)
+		w.stateMu.Unlock()
+		briefly(func() bool {
+			return !slices.ContainsFunc(w.running(), func(id string) bool { return w.net.killed(id + ":70") })
+		})
+	case "stand":
+		at(func(n *Node) { n.group().startElection("forced by the story") })
+	case "write":
+		at(func(n *Node) {
+			briefly(func() bool { return w.sim.leader() == n })
+			_ = w.write(9, n.id, "", w.putOf(9)) // the history records the outcome
+		})
+	case "fill":
+		at(w.fill)
+	case "settle":
+		w.catchUp()
+	case "backup":
+		w.backUp()
+	case "restore":
+		at(w.restoreAt)
+	case "judge":
+		w.judgeRestore()
+	default:
+		return false
+	}
+	w.tracef("%s", strings.Join(words, " "))
+	return true
+}
+
+// briefly waits until a condition holds, or for two elections.
+func briefly(holds func() bool) {
+	for began := time.Now(); !holds() && time.Since(began) < 4*electionTimeout; {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// laggard returns the running node with the worst log.
+func (w *world) laggard() (worst string) {
+	var its exitReply
+	for _, id := range w.running() {
+		if g := w.groupOf(id); g != nil {
+			var log exitReply
+			if log.LastIndex, log.LastTerm = g.lastLog(); worst == "" || hasBetterLog(its, worst, log, id) {
+				worst, its = id, log
+			}
+		}
+	}
+	return worst
+}
+
+// catchUp waits briefly until all running nodes have applied what the leader has now.
+func (w *world) catchUp() {
+	var goal uint64
+	if l := w.sim.leader(); l != nil {
+		goal, _ = l.group().replica.Applied()
+	}
+	briefly(func() bool {
+		return !slices.ContainsFunc(w.running(), func(id string) bool {
+			g := w.groupOf(id)
+			return g == nil || first(g.replica.Applied()) < goal
+		})
+	})
+}
+
+// fill starts writes that fill more than a segment of the log. They go to lists outside the model.
+func (w *world) fill(n *Node) {
+	for i := range 5 {
+		cmd := addCommand(fmt.Sprint("large", i), "large")
+		cmd.Ops[0].Fields.Set = todo.FieldNotes
+		cmd.Ops[0].Fields.More = &todo.More{Notes: strings.Repeat("x", todo.MaxNotes)}
+		w.background.Go(func() {
+			if res, err := n.Write(context.Background(), cmd, asOwner("")); err == nil && res.Code != todo.OK {
+				w.errorf("%s answered a large write with %+v", n.id, res)
+			}
+		})
+	}
+}
+
+// restoring is the state of a story's restore.
+type restoring struct {
+	backup []byte
+	epoch  uint64 // before the restore
+	err    error  // its answer
+}
+
+// laterList is created after the backup, so a restore deletes it.
+const laterList = "later"
+
+func (w *world) backUp() {
+	n := w.node(w.resolve("leader"))
+	b, err := n.Backup(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.Root})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer b.Close()
+	if w.restoring.backup, err = io.ReadAll(b); err != nil {
+		w.t.Fatal(err)
+	}
+	if _, err := n.Write(context.Background(), addCommand(laterList, "after the backup"), asOwner("")); err != nil {
+		w.t.Fatal(err)
+	}
+	w.restoring.epoch, _ = w.restoreState()
+}
+
+func (w *world) restoreAt(n *Node) {
+	_, w.restoring.err = n.RestoreBackup(context.Background(), bytes.NewReader(w.restoring.backup), RestoreOptions{Principal: fsm.HashSecret(owner)})
+}
+
+// judgeRestore checks that the restore happened wholly or not at all, and as its answer said.
+func (w *world) judgeRestore() {
+	time.Sleep(2 * pingTimeout) // a leader decides by then, even if the node that asked it has died
+	epoch, later := w.restoreState()
+	restored, err := epoch != w.restoring.epoch, w.restoring.err
+	if later == restored || err == nil && !restored || err != nil && nodeerr.As(err).Outcome == nodeerr.NotApplied && restored {
+		w.errorf("the restore answered %v; the epoch changed: %v; the list from after the backup exists: %v", err, restored, later)
+	}
+}
+
+// restoreState returns the epoch, and whether laterList exists.
+func (w *world) restoreState() (epoch uint64, later bool) {
+	v, err := w.node(w.resolve("leader")).Read(context.Background(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret(owner)})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer v.Close()
+	_, later = v.List(laterList)
+	return v.Epoch(), later
+}

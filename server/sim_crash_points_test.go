@@ -1,0 +1,201 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"os"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// TestCrashPoints crashes a node after each durable write of an operation. A first run of a seeded story records the steps that
+// each node passes during the operation. The story then runs once for each of them, kills that node there, and goes on under
+// random faults. The checks are those of TestSimulator.
+//
+// By default it tries a few steps of one story for each operation. With SIM_RUNS or SIM_TIME it tries all steps, of that many
+// stories or for that long.
+func TestCrashPoints(t *testing.T) {
+	stories, until := simBudget(t)
+	most := 1 << 30
+	if os.Getenv("SIM_RUNS")+os.Getenv("SIM_TIME") == "" {
+		if stories, most = 1, 3; testing.Short() {
+			most = 1
+		}
+	}
+	seed := simSeed(t)
+	defer debug.SetGCPercent(debug.SetGCPercent(400))
+	began := time.Now()
+	var count crashCount
+	for n := range uint64(stories) {
+		if t.Failed() || time.Now().After(until) {
+			break
+		}
+		for _, op := range operations {
+			t.Run(fmt.Sprintf("%s/%d", op.name, seed+n), func(t *testing.T) { op.explore(t, seed+n, most, &count) })
+		}
+	}
+	tried, hit := count.tried.Load(), count.hit.Load()
+	t.Logf("%d stories in %s; %d crashed at their step", tried, time.Since(began).Round(time.Millisecond), hit)
+	if !t.Failed() && tried > 10 && hit < tried/2 { // a run is not exactly reproducible, so a few miss their step
+		t.Errorf("only %d of %d stories reached their step", hit, tried)
+	}
+}
+
+// crashCount counts the stories that had a trap, and those in which it killed a node.
+type crashCount struct{ tried, hit atomic.Int64 }
+
+// crashPoint is the nth time that a node passes a step.
+type crashPoint struct {
+	node, step string
+	nth        int
+}
+
+// maxRepeats limits how many passes of one step by one node are tried. The clients' writes pass some steps all the time.
+const maxRepeats = 6
+
+// operation is something that takes several durable writes.
+type operation struct {
+	name  string
+	steps []string    // a run that misses one of these does not exercise the operation
+	plan  func(*plot) // writes the story up to the end of the operation
+}
+
+var operations = []operation{
+	{"election", []string{"hard state: stored CurrentTerm", "hard state: stored LastVoteCand", "hard state: stored LastVoteTerm", "log: stored"}, func(p *plot) {
+		p.round(p.nodes[0])
+		p.round(p.nodes[1])
+		p.takeAway(p.nodes[2])
+		p.watch("stand "+p.nextLeader(p.nodes[2]), "pass 20ms")
+	}},
+	{"join", []string{"folder: wrote node.json", "log: claimed", "replica: open", "add: recorded", "add: configured", "promote: done"}, func(p *plot) {
+		p.round(p.nodes[0])
+		p.watch("join", "settle", "pass 200ms")
+	}},
+	{"snapshot", []string{"flush: the rows are in the file", "snapshot: the replica is durable", "segment: removed", "log: truncated"}, func(p *plot) {
+		p.round(p.nodes[0])
+		p.add("fill "+p.leader, "pass 5ms", "fill "+p.leader, "pass 5ms", "settle")
+		p.watch("snapshot n1", "snapshot n2", "snapshot n3", "pass 5ms")
+	}},
+	{"install", []string{"receive: the file is checked", "restore: the new file is in place", "segment: added", "log: truncated"}, func(p *plot) {
+		p.round(p.nodes[0])
+		p.add("crash "+p.nextLeader(""), "fill "+p.leader, "pass 5ms", "write "+p.leader, "snapshot n1", "snapshot n2", "snapshot n3", "pass 5ms")
+		p.watch("revive", "settle", "pass 20ms")
+	}},
+	{"truncation", []string{"log: truncating", "segment: cut", "log: stored"}, func(p *plot) { // of a deposed leader's entries
+		p.round(p.nodes[0])
+		p.add("isolate "+p.leader, "fill "+p.leader, "pass 5ms")
+		p.elect(p.leader)
+		p.watch("heal", "settle", "pass 20ms")
+	}},
+	{"restore", []string{"stage: renamed", "confirmed", "switch: the replica is made", "restore: the new file is in place"}, func(p *plot) {
+		p.round(p.nodes[0])
+		p.add("backup")
+		p.watch("restore "+p.nodes[1], "pass 100ms")
+		p.after = []string{"judge", "clients"} // the model of the lists knows no restore
+	}},
+}
+
+// explore tries at most so many crash points of one story.
+func (op operation) explore(t *testing.T, seed uint64, most int, count *crashCount) {
+	r := rand.New(rand.NewPCG(seed, uint64(crc32.ChecksumIEEE([]byte(op.name)))))
+	p := &plot{r: r, leader: "n1"}
+	for _, i := range r.Perm(3) {
+		p.nodes = append(p.nodes, fmt.Sprint("n", i+1))
+	}
+	op.plan(p)
+	points := op.record(t, p.story("watch"))
+	r.Shuffle(len(points), func(i, j int) { points[i], points[j] = points[j], points[i] })
+	stories := make(chan *scenario, len(points))
+	for _, at := range points[:min(most, len(points))] {
+		s := p.story(fmt.Sprintf("trap %s %d %s", at.node, at.nth, at.step))
+		// Raft is safe whoever stands at any time. The node with the worst log is the one that must not win.
+		s.lines = append(s.lines, "revive", "stand "+[]string{"laggard", "laggard", "laggard", p.nodes[r.IntN(3)]}[r.IntN(4)], "heal", "pass 20ms")
+		s.addFaults(r)
+		stories <- s
+	}
+	close(stories)
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			for s := range stories {
+				if t.Failed() {
+					return
+				}
+				t.Run(fmt.Sprint(s.seed), func(t *testing.T) { s.simulate(t) })
+				if count.tried.Add(1); s.trapped {
+					count.hit.Add(1)
+				}
+			}
+		})
+	}
+	workers.Wait()
+}
+
+// record runs a story without a crash, and returns the crash points of its operation.
+func (op operation) record(t *testing.T, s *scenario) (points []crashPoint) {
+	s.reached = map[crashPoint]int{}
+	s.simulate(t)
+	for at, times := range s.reached {
+		for at.nth = 1; at.nth <= min(times, maxRepeats); at.nth++ {
+			points = append(points, at)
+		}
+	}
+	for _, step := range op.steps {
+		if !slices.ContainsFunc(points, func(at crashPoint) bool { return at.step == step }) {
+			t.Errorf("no node passed the step %q in:\n%s", step, s)
+		}
+	}
+	slices.SortFunc(points, func(a, b crashPoint) int {
+		return cmp.Or(cmp.Compare(a.node, b.node), cmp.Compare(a.step, b.step), a.nth-b.nth)
+	})
+	return points
+}
+
+// plot is a story of three nodes around one operation.
+type plot struct {
+	r                     *rand.Rand
+	nodes                 []string // in a seeded order
+	leader                string   // after the lines so far
+	before, during, after []string
+}
+
+func (p *plot) add(lines ...string)   { p.before = append(p.before, lines...) }
+func (p *plot) watch(lines ...string) { p.during = lines }
+
+// story returns the story with a line that comes right before the operation.
+func (p *plot) story(line string) *scenario {
+	return &scenario{seed: p.r.Uint64(), size: 3, lines: slices.Concat(p.before, []string{line}, p.during, []string{"disarm"}, p.after)}
+}
+
+// round lets a node miss an election and a write. So the nodes differ in their votes and terms when the operation begins.
+func (p *plot) round(absent string) {
+	p.takeAway(absent)
+	p.elect(absent)
+	p.add("revive", "heal", "settle")
+}
+
+// takeAway crashes or isolates a node. If the leader is left, it acknowledges a write without that node.
+func (p *plot) takeAway(id string) {
+	if p.add([]string{"crash ", "crash ", "isolate "}[p.r.IntN(3)] + id); id != p.leader {
+		p.add("write " + p.leader)
+	}
+}
+
+// elect makes another node the leader.
+func (p *plot) elect(absent string) {
+	p.leader = p.nextLeader(absent)
+	p.add("stand "+p.leader, "write "+p.leader)
+}
+
+// nextLeader picks a node that is neither absent nor the leader.
+func (p *plot) nextLeader(absent string) string {
+	ids := slices.DeleteFunc(slices.Clone(p.nodes), func(id string) bool { return id == absent || id == p.leader })
+	return ids[p.r.IntN(len(ids))]
+}
