@@ -15,6 +15,7 @@ const (
 	listAddress  = 9
 	listSections = 10
 	listView     = 11
+	listFormer   = 12
 )
 
 // appendList appends the row of a list: the mandatory numbers, then optional fields.
@@ -52,6 +53,7 @@ func appendListMore(b []byte, m *todo.ListMore) []byte {
 	b = appendText(b, listAddress, m.Address)
 	b = appendText(b, listSections, m.Sections)
 	b = appendText(b, listView, m.View)
+	b = appendText(b, listFormer, m.Former)
 	return append(b, 0)
 }
 
@@ -81,6 +83,8 @@ func (r *reader) listMore() (m todo.ListMore) {
 			m.Sections = in.rest()
 		case listView:
 			m.View = in.rest()
+		case listFormer:
+			m.Former = in.rest()
 		default:
 			r.unknown = true
 			in.b = nil

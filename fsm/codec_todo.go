@@ -262,6 +262,10 @@ const (
 
 	opDerived = 11
 	opSection = 21
+
+	opMade    = 12
+	opAction  = 13
+	opListing = 22
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -283,11 +287,16 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	if f := op.Derived; f != nil {
 		b = appendText(b, opDerived, string(appendMore(appendBytes(appendUvarints(nil, uint64(f.Set)), f.Date), f.More)))
 	}
+	b = appendNumber(b, opMade, uint64(op.Made))
+	b = appendNumber(b, opAction, uint64(op.Action))
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListMore(appendUvarints(nil, uint64(f.Set)), &f.ListMore)))
 	}
 	if c := op.Section; c != nil {
 		b = appendText(b, opSection, string(appendBytes(appendBytes(nil, c.From), c.To)))
+	}
+	if p := op.Listing; p != nil {
+		b = appendText(b, opListing, string(appendBytes(appendBytes(appendBytes(nil, p.Name), p.Before), p.After)))
 	}
 	return append(b, 0)
 }
@@ -310,6 +319,12 @@ func (r *reader) operands(op *todo.Op) {
 			op.ListFields.ListMore = in.listMore()
 		case opSection:
 			op.Section = &todo.SectionChange{From: in.string(), To: in.string()}
+		case opListing:
+			op.Listing = &todo.SectionPlace{Name: in.string(), Before: in.string(), After: in.string()}
+		case opMade:
+			op.Made = int64(in.nonzero())
+		case opAction:
+			op.Action = todo.Action(in.small())
 		case opWhere:
 			op.Where.Rel = todo.Rel(in.small())
 			op.Where.Neighbor = in.uvarint()

@@ -133,6 +133,7 @@ func TestWritersKeepFieldsThatTheyDoNotName(t *testing.T) {
 	p.as("ann", "GET", "/v1/lists/home/trash", "").contains(keptOfBins)
 	p.as("ann", "GET", "/v1/trash", "").contains(keptOfBins)
 	p.as("ann", "POST", "/v1/lists/home/trash/1/restore", "").contains(keptOfBins)
+	p.as("ann", "POST", "/v1/lists", `{"name":"private","sections":["Outside"]}`).want(201, "")
 	p.undo("ann", p.as("ann", "POST", binsOfAnn+"/move", `{"to":"private"}`).contains(keptOfBins))
 	for _, path := range []string{"/v1/lists/home/sync", "/v1/entries", "/v1/search?q=phone", "/v1/lists/home/entries?sort=order", "/v1/lists/home/entries?from=2431-01-01"} {
 		p.as("ann", "GET", path, "").contains(keptOfBins).contains(`"added_by":"ann"`)

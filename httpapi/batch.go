@@ -23,7 +23,7 @@ var batchRoutes = []route{
 var batchWords = openapi.Words{
 	"if_match":       {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
 	"commands":       {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
-	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge"}},
+	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge", "reopen", "skip", "hand_over"}},
 	"Command.to":     {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
 	"id_of":          {Type: number, Description: "In place of id: the command of this batch, counted from 0, that adds the entry."},
 	"parent_of":      {Type: number, Description: "In place of parent: the command of this batch, counted from 0, that adds it."},
@@ -80,9 +80,10 @@ func sendResult[Out any](req *request, res *fsm.Result, encode func(*fsm.Result)
 
 // batchKinds maps op names to kinds.
 var batchKinds = map[string]todo.Kind{"add": todo.Add, "put": todo.Put, "patch": todo.Patch, "delete": todo.Delete, "delete_list": todo.DeleteList,
-	"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge}
+	"move": todo.Move, "copy": todo.Copy, "place": todo.Arrange, "restore": todo.Untrash, "purge": todo.Purge,
+	"reopen": todo.Patch, "skip": todo.Patch, "hand_over": todo.Patch}
 
-const batchOps = "add, put, patch, delete, delete_list, move, copy, place, restore or purge"
+const batchOps = "add, put, patch, delete, delete_list, move, copy, place, restore, purge, reopen, skip or hand_over"
 
 // refOf converts a 0-based reference to the 1-based form of todo.Op, where 0 means none.
 func refOf(of *uint64) uint64 {
@@ -121,6 +122,9 @@ func batchOp(op *todo.Op, c *api.Command) (err error) {
 		}
 	}
 	op.Fields = fields
+	if err := batchAction(op, c); err != nil {
+		return err
+	}
 	if op.Kind != todo.Patch {
 		op.Fields.Set &= todo.KeptFields // all others are always set; equal requests must give equal commands
 	}

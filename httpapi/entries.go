@@ -19,8 +19,8 @@ import (
 
 var (
 	entryParams = slices.Concat(plainParams, choiceParams)
-	doParams    = []string{"tz"}
-	editParams  = []string{"tz", "scope"}
+	doParams    = []string{"tz", "at"}
+	editParams  = []string{"tz", "scope", "at"}
 	dropParams  = []string{"purge"}
 )
 
@@ -70,11 +70,11 @@ var entryRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/move", moveEntry, nil, about{
 		id: "moveEntry", who: writer, does: "Move an entry to another list",
-		more: "Its subtasks go with it, at most 1,000 entries. It keeps its uid and gets a new id, which the answer and Location have.",
+		more: "Its subtasks go with it, at most 1,000 entries. It keeps its uid and gets a new id, which the answer and Location have. From cluster version 3 on, it loses a section that the other list lacks.",
 		how:  writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/entries/{id}/copy", copyEntry, nil, about{
-		id: "copyEntry", who: reader, does: "Copy an entry to a list", more: "With its subtasks. The copy has a new uid.",
+		id: "copyEntry", who: reader, does: "Copy an entry to a list", more: "With its subtasks. The copy has a new uid. A section is treated as in a move.",
 		how: writes | tagged | located, body: api.To{To: "eve"}, gives: dentist, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }

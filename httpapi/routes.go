@@ -39,6 +39,7 @@ var features = []feature{
 	{bulkRoutes, bulkWords},
 	{searchRoutes, searchWords},
 	{batchRoutes, batchWords},
+	{turnRoutes, turnWords},
 	{trashRoutes, trashWords},
 	{activityRoutes, nil},
 	{listRoutes, listWords},

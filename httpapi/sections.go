@@ -15,9 +15,19 @@ import (
 )
 
 var sectionRoutes = []route{
+	{http.MethodPost, "/v1/lists/{list}/sections", postSection, nil, about{
+		id: "addSection", who: writer, does: "Add a section after the others",
+		more: "If the list has the section already, nothing changes. It needs cluster version 3.",
+		how:  writes | tagged, body: api.NewSection{Name: "Dairy"}, gives: bobs, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/sections/{name}/place", placeSection, []string{"at"}, about{
+		id: "placeSection", who: writer, does: "Move a section next to another",
+		more: "The other sections keep their order. 409 means that the list lacks one of the two. It needs cluster version 3.",
+		how:  writes | tagged, body: api.SectionPlace{Before: "Fruit"}, gives: bobs, words: sectionInPath, fails: []api.Code{api.CodeNotFound, api.CodeVersion},
+	}},
 	{http.MethodPatch, "/v1/lists/{list}/sections/{name}", patchSection, nil, about{
 		id: "renameSection", who: writer, does: "Rename a section",
-		more: "The list and its entries, open or done, get the new name in one change that can be undone. A section with more than 999 entries is refused with 409. If the list has a section with the new name, the two merge. Entries in the trash keep the old name.\n\nTo add a section or change their order, patch `sections` of the list.",
+		more: "The list and its entries, open or done, get the new name in one change that can be undone. A section with more than 999 entries is refused with 409. If the list has a section with the new name, the two merge. Entries in the trash keep the old name.",
 		how:  writes | tagged, body: api.SectionPatch{Name: "Cheese"}, gives: bobs, words: sectionInPath,
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
@@ -34,9 +44,12 @@ var sectionInPath = openapi.Words{"name": {Description: "The name of a section."
 var sectionWords = openapi.Words{
 	"sections": {Description: "The names of its sections, in order. Entries may name other sections too: clients show those last. It needs cluster version 2.",
 		MaxItems: todo.MaxSections, Items: &openapi.Schema{MinLength: 1, MaxLength: todo.MaxSection}},
-	"List.view":         {Description: "board if clients show the sections as columns by default. Absent for a plain list."},
-	"ListPatch.view":    {Description: "How clients show the list by default. It needs cluster version 2.", Enum: []any{api.ViewList, api.ViewBoard}},
-	"SectionPatch.name": {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
+	"List.view":           {Description: "board if clients show the sections as columns by default. Absent for a plain list."},
+	"ListPatch.view":      {Description: "How clients show the list by default. It needs cluster version 2.", Enum: []any{api.ViewList, api.ViewBoard}},
+	"NewSection.name":     {Description: "No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
+	"SectionPlace.before": {Description: "Directly before this section.", MaxLength: todo.MaxSection},
+	"SectionPlace.after":  {Description: "Directly after this section.", MaxLength: todo.MaxSection},
+	"SectionPatch.name":   {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
 }
 
 // wireSections returns the value of api.List.Sections.
@@ -45,6 +58,38 @@ func wireSections(m todo.ListMore) *[]string {
 		return nil
 	}
 	return new(m.SectionNames())
+}
+
+func postSection(req *request) error {
+	var in api.NewSection
+	if err := decode(req, &in); err != nil {
+		return err
+	}
+	return req.changeList(http.StatusOK, todo.Op{Kind: todo.PatchList, Listing: &todo.SectionPlace{Name: in.Name}})
+}
+
+func placeSection(req *request) error {
+	var in api.SectionPlace
+	if err := decode(req, &in); err != nil {
+		return err
+	}
+	if (in.Before == "") == (in.After == "") {
+		return &todo.Invalid{Field: "body", Reason: "must have either before or after, with the name of a section"}
+	}
+	name, err := req.sectionInPath()
+	if err != nil {
+		return err
+	}
+	return req.changeList(http.StatusOK, todo.Op{Kind: todo.PatchList, Listing: &todo.SectionPlace{Name: name, Before: in.Before, After: in.After}})
+}
+
+// sectionInPath returns the name of the section in the path, in its stored form.
+func (req *request) sectionInPath() (string, error) {
+	name, err := url.PathUnescape(req.vars.id)
+	if err != nil {
+		return "", &todo.Invalid{Field: "section", Reason: "must be escaped as in a URL"}
+	}
+	return todo.SectionName(name)
 }
 
 func patchSection(req *request) error {
@@ -79,11 +124,8 @@ type sectionRename struct {
 
 // renameSection gives the section in the path a new name, or deletes it if that is "".
 func (req *request) renameSection(to string) (res fsm.Result, err error) {
-	from, err := url.PathUnescape(req.vars.id)
+	from, err := req.sectionInPath()
 	if err != nil {
-		return res, &todo.Invalid{Field: "section", Reason: "must be escaped as in a URL"}
-	}
-	if from, err = todo.SectionName(from); err != nil {
 		return res, err
 	}
 	s := &sectionRename{server: req.s, list: todo.Op{Kind: todo.PatchList, List: req.list, Section: &todo.SectionChange{From: from, To: to}}}

@@ -144,8 +144,9 @@ func TestSectionSurvives(t *testing.T) {
 	}
 	w.do("DELETE", milk, "").want(http.StatusNoContent, "")
 	w.do("POST", "/v1/lists/shop/trash/1/restore", "").want(http.StatusOK, "")
+	w.do("POST", "/v1/lists", `{"name":"other","sections":["Dairy"]}`).want(http.StatusCreated, "")
 	moved := w.do("POST", milk+"/move", `{"to":"other"}`)
-	w.wantLayout("other", "[] Milk:Dairy")
+	w.wantLayout("other", "[Dairy] Milk:Dairy")
 	w.undoAnswer(moved)
 	w.wantLayout("shop", shopLayout)
 }

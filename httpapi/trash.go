@@ -170,7 +170,7 @@ func fieldTexts(f *todo.Fields) map[string]json.RawMessage {
 	texts := map[string]json.RawMessage{}
 	for name, text := range jsonFields(wire.AppendEntry(nil, 0, "", &e)) {
 		switch name {
-		case "list", "id", "rev", "created", "updated", "due", "completed_by":
+		case "list", "id", "rev", "created", "updated", "due", "completed_by", "instead_of":
 		case "title", "date":
 			if string(text) != `""` {
 				texts[name] = text

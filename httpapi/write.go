@@ -83,10 +83,13 @@ func idempotencyKey(h http.Header) (string, error) {
 // enough for both. A bulk change needs a linearizable read, or it could miss acknowledged entries. So does a scope: Apply cannot
 // tell that it was ignored because this node did not know of the repeat yet.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
-	reader := req.query.zone()
+	reader, made := req.query.zone(), req.query.made()
 	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
 	if err := req.query.err; err != nil {
 		return fsm.Result{}, err
+	}
+	for i := range cmd.Ops {
+		cmd.Ops[i].Made = made
 	}
 	if reader != nil {
 		cmd.Zone = reader.String()

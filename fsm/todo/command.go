@@ -43,6 +43,14 @@ const (
 	BadAssignee Code = 40 // the new assignee may not write the list
 	BadRotation Code = 41 // a new person of the rotation may not write the list, or is in it twice
 	NoRepeat    Code = 42 // the entry would have a rotation without a repeat
+
+	NotLastCompletion      Code = 43 // the completion that a Reopen names is not the last one of the entry
+	ChangedSinceCompletion Code = 44 // a field that the completion changed was changed again
+	CompletionExpired      Code = 45 // the history of the entry no longer has the completion
+	NoNextDate             Code = 46 // a Skip found the entry done, without a repeat, or at its last date
+	NoTurns                Code = 47 // a HandOver found no rotation
+	NoSection              Code = 48 // the list lacks a section that Op.Listing names
+	SectionsFull           Code = 49 // the list has MaxSections sections
 )
 
 // Kind is the type of an operation.
@@ -115,11 +123,14 @@ type Op struct {
 	Rev            uint64  // of Undo: the rev to undo
 
 	Section *SectionChange // of PatchList
+	Listing *SectionPlace  // of PatchList
+	Action  Action         // of a Patch
+	Made    int64          // when the user made a change that was sent later, Unix ms; 0: now. See MadeAt and sectionMeant
 }
 
 // Known reports whether this program knows the kind of the operation and all fields that it sets.
 func (op *Op) Known() bool {
-	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own &&
+	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own && op.Action <= HandOver &&
 		(op.Derived == nil || op.Derived.Set < fieldsEnd)
 }
 
@@ -144,19 +155,19 @@ type Command struct {
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists and computed
-// values. It reports whether it removed anything.
+// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists, Made and
+// computed values. It reports whether it removed anything.
 func (c Command) AsRequested() (Command, bool) {
 	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil
 	if c.Zone, c.Quiet, c.Lists = "", false, nil; c.Choice != "" {
 		c.Ops = nil
 	}
-	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil }) {
+	if !slices.ContainsFunc(c.Ops, func(op Op) bool { return op.At != 0 || op.Next != nil || op.Derived != nil || op.Made != 0 }) {
 		return c, less
 	}
 	c.Ops = slices.Clone(c.Ops)
 	for i := range c.Ops {
-		c.Ops[i].At, c.Ops[i].Next, c.Ops[i].Derived = 0, nil, nil
+		c.Ops[i].At, c.Ops[i].Next, c.Ops[i].Derived, c.Ops[i].Made = 0, nil, nil, 0
 	}
 	return c, true
 }

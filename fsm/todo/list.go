@@ -36,6 +36,7 @@ type ListMore struct {
 
 	Sections string // the names of its sections in their order, separated by line feeds; "" for none
 	View     string // how clients show it by default: Board, or "" for a list
+	Former   string // a line OLD<tab>NEW for each of the last renamed sections; NEW is "" for a deleted one. It is not settable
 }
 
 // Get returns the fields, all zero if m is nil.
@@ -93,7 +94,10 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 	}
 	is := Item{Kind: PatchList, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.List}}
 	was := list.More.Get()
-	more := op.Section.apply(op.ListFields.set(was))
+	more, code := tx.changeSections(op, op.ListFields.set(was))
+	if code != OK {
+		return Item{}, code
+	}
 	renamed := op.To != "" && op.To != op.List
 	if more == was && !renamed {
 		return is, OK

@@ -29,6 +29,9 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 				return is, code
 			}
 		}
+		if tx.Rules >= 3 && op.To != op.List {
+			moved.More = to.keepSection(moved.More)
+		}
 		to.Entries++
 		if !moved.Done {
 			to.Open++

@@ -8,7 +8,7 @@ import (
 )
 
 // A to-do names its section, and a list has the order of the names. Neither needs the other: clients show a name that the list
-// lacks after the listed ones. So a move, a restore or an edit made offline never hides a to-do.
+// lacks after the listed ones. So a restore or an edit made offline never hides a to-do.
 
 // Board is the value of ListMore.View for a list that clients show as a board.
 const Board = "board"

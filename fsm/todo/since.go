@@ -22,6 +22,10 @@ var laterParts = []laterPart{
 	{"Command.Quiet", 2, func(c *Command, _ *Op) bool { return c.Quiet }},
 	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
 	{"Op.Section", 2, func(_ *Command, op *Op) bool { return op.Section != nil }},
+	{"Op.Listing", 3, func(_ *Command, op *Op) bool { return op.Listing != nil }},
+	{"Op.Action", 3, func(_ *Command, op *Op) bool { return op.Action != 0 }},
+	{"Op.Made", 3, func(_ *Command, op *Op) bool { return op.Made != 0 }},
+	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
 	{"ListMore.Sections", 2, func(_ *Command, op *Op) bool {
 		return op.ListFields != nil && (op.ListFields.Set&ListSections != 0 || op.ListFields.Sections != "")
 	}},

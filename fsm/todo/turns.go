@@ -1,6 +1,9 @@
 package todo
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // MaxRotation limits the people who take turns at a to-do.
 const MaxRotation = 16
@@ -34,15 +37,37 @@ func (tx *Txn) checkPeople(list *List, e, old *Entry) Code {
 // passTurn assigns the next occurrence of an entry to the next person of its rotation who may write the list. That is the first
 // one if the assignee is not in the rotation. If there is none, the assignee stays.
 func (tx *Txn) passTurn(list *List, m *More) *More {
-	at := slices.Index(m.Rotation, m.Assignee)
+	at := slices.Index(m.Rotation, cmp.Or(m.InsteadOf(), m.Assignee))
 	for i := range m.Rotation {
 		if next := m.Rotation[(at+1+i)%len(m.Rotation)]; tx.mayBeAssigned(*list, next) {
 			c := *m
-			c.Assignee = next
+			c.Assignee, c.Turn = next, 0
 			return &c
 		}
 	}
 	return m
+}
+
+// InsteadOf returns the person whose turn was handed over to the assignee, or "".
+func (m *More) InsteadOf() string {
+	if m.Turn == 0 || int(m.Turn) > len(m.Rotation) {
+		return ""
+	}
+	return m.Rotation[m.Turn-1]
+}
+
+// withTurn returns m, the result of an operation on old, with the right Turn. A HandOver remembers whose turn it is. Any other change of
+// the assignee or the rotation forgets that.
+func (m *More) withTurn(action Action, old *More) *More {
+	now, turn := m.Get(), 0
+	if action == HandOver {
+		if person := cmp.Or(old.InsteadOf(), old.Assignee); person != now.Assignee {
+			turn = slices.Index(old.Rotation, person) + 1
+		}
+	} else if now.Turn == 0 || now.Assignee == old.Assignee && slices.Equal(now.Rotation, old.Rotation) {
+		return m
+	}
+	return m.set(FieldTurn, &More{Turn: uint8(turn)})
 }
 
 // completedBy returns m with Completer replaced.

@@ -215,6 +215,12 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	case Arrange:
 		return tx.arrange(op, list, old, now, rev)
 	}
+	if code := op.checkAction(&old); code != OK {
+		return is, code
+	}
+	if op.Action == Reopen {
+		return tx.takeBack(list, old, now, rev)
+	}
 	return tx.change(op, list, old, now, rev)
 }
 
@@ -235,6 +241,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	list.Rev = rev
 	e := Added(Entry{ID: list.LastID, Done: op.Fields.Done, Rev: rev, Created: now, Updated: now}, &op.Fields)
+	e.More = list.followSection(op, e.More, "")
 	if e.Done {
 		e.More = e.More.completedBy(tx.By)
 	}
@@ -273,7 +280,8 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 	if code := tx.checkPeople(&list, &e, &old); code != OK {
 		return is, code
 	}
-	if e.Done && !old.Done {
+	e.More = list.followSection(op, e.More, old.More.Get().Section).withTurn(op.Action, old.More.Get())
+	if e.Done && !old.Done && op.Action != Skip {
 		e.More = e.More.completedBy(tx.By)
 	}
 	due := e
@@ -282,7 +290,7 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 		if op.Next == nil { // it did not repeat yet when the command was computed
 			return is, Outdated
 		}
-		if e = e.nextOccurrence(op.Next); !e.Done {
+		if e = e.nextOccurrence(op.Next); !e.Done && op.Action != Skip {
 			e.More = tx.passTurn(&list, e.More)
 		}
 	}
@@ -326,10 +334,10 @@ func Changed(op *Op, old *Entry, now int64) Entry {
 		}
 	}
 	e := old.With(&f)
-	if e.Done != old.Done {
+	if e.Done != old.Done && op.Action != Skip {
 		completed := int64(0)
 		if e.Done {
-			completed = now
+			completed = op.MadeAt(old, now)
 			if given := f.More.Get().Completed; f.Set&FieldCompleted != 0 && given != 0 {
 				completed = given
 			}

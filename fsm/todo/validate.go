@@ -100,7 +100,7 @@ func (c *Command) Check(more ...func(*Op) error) error {
 			}
 		}
 		if err == nil {
-			err = c.checkRefs(i)
+			err = cmp.Or(c.checkRefs(i), c.checkReopened(i))
 		}
 		if err != nil {
 			if inv, ok := err.(*Invalid); ok && c.Batch {
@@ -147,7 +147,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 		op.To, err = PersonName(op.To)
 		return err
 	case PatchList, AddList:
-		return cmp.Or(op.checkList(), op.checkSections())
+		return cmp.Or(op.checkList(), op.checkSections(), op.Listing.check())
 	case Arrange:
 		if op.ID != 0 && op.Where.Neighbor == op.ID {
 			return invalid("place", "must name another entry than the one that is put there")

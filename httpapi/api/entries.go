@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // WriteOptions are the options of a write. The zero value is valid.
@@ -18,6 +19,10 @@ type WriteOptions struct {
 	IfNoneMatch string // fail if it has one of these; "*" is any
 	TZ          string // for PutEntry, PatchEntry, Batch and Bulk: the zone that determines today; the list's by default
 	Scope       string // for PatchEntry, Batch and Bulk: what a new date of a repeating entry moves; needs cluster version 2
+
+	// At is when the user made a change that is sent later. A completion counts from then, and a renamed section is followed. It is for
+	// AddEntry, PutEntry, PatchEntry, SkipEntry, PlaceSection and Batch, and needs cluster version 3.
+	At time.Time
 }
 
 // The values of WriteOptions.Scope. Without one, a new date moves the series, unless the current occurrence was moved before.
@@ -268,6 +273,9 @@ func write[T any](ctx context.Context, c *Client, method, path string, in any, o
 	set(h, "If-None-Match", opt.IfNoneMatch)
 	set(q, "tz", opt.TZ)
 	set(q, "scope", opt.Scope)
+	if !opt.At.IsZero() {
+		set(q, "at", opt.At.UTC().Format(time.RFC3339Nano))
+	}
 	meta, err = c.do(ctx, call{method: method, path: path, query: q, header: h, in: in, idempotent: true}, &out)
 	return out, meta, err
 }

@@ -18,12 +18,38 @@ type SectionPatch struct {
 	Name string `json:"name"`
 }
 
+// NewSection is the body of POST /v1/lists/{list}/sections.
+type NewSection struct {
+	Name string `json:"name"`
+}
+
+// SectionPlace is the body of POST /v1/lists/{list}/sections/{name}/place. It names one other section.
+type SectionPlace struct {
+	Before string `json:"before,omitempty"`
+	After  string `json:"after,omitempty"`
+}
+
 // SectionNames returns the listed sections in their order. Entries may name further ones, which clients show last.
 func (l *List) SectionNames() []string {
 	if l.Sections == nil {
 		return nil
 	}
 	return *l.Sections
+}
+
+// AddSection adds a section after the others, unless the list has it. It needs cluster version 3.
+func (c *Client) AddSection(ctx context.Context, list, name string, opt WriteOptions) (List, Meta, error) {
+	return write[List](ctx, c, http.MethodPost, listPath(list)+"/sections", NewSection{name}, opt)
+}
+
+// PlaceSection moves a section next to another, and keeps the order of the rest. It fails with CodeConflict if the list lacks one of
+// the two, and needs cluster version 3.
+func (c *Client) PlaceSection(ctx context.Context, list, section string, p SectionPlace, opt WriteOptions) (List, Meta, error) {
+	path, err := sectionPath(list, section)
+	if err != nil {
+		return List{}, Meta{}, err
+	}
+	return write[List](ctx, c, http.MethodPost, path+"/place", p, opt)
 }
 
 // RenameSection renames a section in a list and in its entries, at most 999, as one change. If the list has a section with the new

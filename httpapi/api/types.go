@@ -24,6 +24,7 @@ type Entry struct {
 
 	AddedBy     string `json:"added_by,omitempty"`     // "" for the owner of a list that is not shared
 	CompletedBy string `json:"completed_by,omitempty"` // who completed it last
+	InsteadOf   string `json:"instead_of,omitempty"`   // whose turn it is, if the turn was handed over to the assignee
 }
 
 // NewEntry is the body of a POST or a PUT of an entry.
@@ -195,6 +196,8 @@ type Command struct {
 	IDOf     *uint64 `json:"id_of,omitempty"`     // instead of ID: the command of the batch, from 0, that adds the entry
 	ParentOf *uint64 `json:"parent_of,omitempty"` // instead of Parent: the command that adds the parent
 	IfMatch  string  `json:"if_match,omitempty"`
+
+	Completed *time.Time `json:"completed,omitempty"` // for reopen: Entry.Completed
 }
 
 // Place is a place in the order of a list. Set exactly one field.

@@ -85,7 +85,7 @@ func (p *planner) op(i int) error {
 			p.made[i] = &state{Entry: e.Entry, from: op, of: e.before}
 		}
 	case todo.Put, todo.Patch:
-		if e := p.target(op); e != nil && (op.At == 0 || op.At == e.before) {
+		if e := p.target(op); e != nil && op.Action != todo.Reopen && (op.At == 0 || op.At == e.before) {
 			return p.change(op, e)
 		}
 	}
@@ -187,7 +187,7 @@ func (p *planner) next(op *todo.Op, e *state) error {
 		list, _ := p.view.List(op.List)
 		zone = due.ZoneOf(&list)
 	}
-	date, repeat, more, err := recur.Next(&e.Entry, time.UnixMilli(min(e.More.Completed, p.now.UnixMilli())).In(zone))
+	date, repeat, more, err := recur.Next(&e.Entry, p.countsFrom(op, &e.Entry, zone).In(zone))
 	if err != nil {
 		return err
 	}
@@ -201,6 +201,19 @@ func (p *planner) next(op *todo.Op, e *state) error {
 	is, _ := due.At(&e.Entry, zone)
 	op.Next.Shift = int64(is.Sub(was) / time.Second)
 	return nil
+}
+
+// countsFrom returns the time from which the next date of a completed or skipped to-do is counted. An early skip of a to-do that
+// repeats from its completion counts from the due date. Otherwise it could lead to the same date again.
+func (p *planner) countsFrom(op *todo.Op, e *todo.Entry, zone *time.Location) time.Time {
+	if op.Action != todo.Skip {
+		return time.UnixMilli(min(e.More.Completed, p.now.UnixMilli()))
+	}
+	made := time.UnixMilli(op.MadeAt(e, p.now.UnixMilli()))
+	if day, err := time.ParseInLocation(time.DateOnly, e.Date, zone); err == nil && e.More.RepeatFrom == todo.FromDone && day.After(made) {
+		return day.Add(12 * time.Hour) // some zones lack midnight on the day of a clock change
+	}
+	return made
 }
 
 // movedDate moves a date by the days between two others.

@@ -57,6 +57,7 @@ func AppendEntry(b []byte, epoch uint64, list string, e *todo.Entry) []byte {
 	}
 	if m := e.More; m != nil {
 		b = appendField(appendField(b, `,"added_by":`, m.AddedBy), `,"completed_by":`, m.Completer)
+		b = appendField(b, `,"instead_of":`, m.InsteadOf())
 	}
 	return append(b, '}')
 }
@@ -157,7 +158,7 @@ func Entry(epoch uint64, list string, e *todo.Entry) api.Entry {
 	if m == nil {
 		return w
 	}
-	w.More, w.AddedBy, w.CompletedBy = wireMore(m), m.AddedBy, m.Completer
+	w.More, w.AddedBy, w.CompletedBy, w.InsteadOf = wireMore(m), m.AddedBy, m.Completer, m.InsteadOf()
 	if m.Completed != 0 {
 		at := time.UnixMilli(m.Completed).UTC()
 		w.Completed = &at

@@ -1,0 +1,50 @@
+package api
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// Reopen is the body of POST /v1/lists/{list}/entries/{id}/reopen.
+type Reopen struct {
+	Completed time.Time `json:"completed"` // Entry.Completed
+}
+
+// HandOver is the body of POST /v1/lists/{list}/entries/{id}/hand-over.
+type HandOver struct {
+	Assignee string `json:"assignee"`
+}
+
+// ReopenEntry takes back the last completion of an entry that repeats, which restores its date and its turn. completed is
+// Entry.Completed. It fails with CodeConflict if the entry was completed, reopened, rescheduled or assigned since, and with CodeGone
+// if its history lacks the completion. It needs cluster version 3.
+func (c *Client) ReopenEntry(ctx context.Context, list string, id uint64, completed time.Time, opt WriteOptions) (Entry, Meta, error) {
+	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/reopen", Reopen{completed}, opt)
+}
+
+// SkipEntry moves an entry that repeats to its next date. It completes nothing, and the assignee stays. It fails with CodeConflict
+// if there is no next date, and needs cluster version 3.
+func (c *Client) SkipEntry(ctx context.Context, list string, id uint64, opt WriteOptions) (Entry, Meta, error) {
+	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/skip", nil, opt)
+}
+
+// HandOverEntry gives the current turn of an entry to another person. The rotation then goes on after Entry.InsteadOf. It fails with
+// CodeConflict if the entry has no rotation, and needs cluster version 3.
+func (c *Client) HandOverEntry(ctx context.Context, list string, id uint64, assignee string, opt WriteOptions) (Entry, Meta, error) {
+	return write[Entry](ctx, c, http.MethodPost, entryPath(list, id)+"/hand-over", HandOver{assignee}, opt)
+}
+
+// Swapped returns a patch that exchanges the person whose turn it is with another in the rotation, and assigns the other. Send it with
+// IfMatch. ok is false unless they are two people of the rotation.
+func Swapped(e Entry, other string) (p EntryPatch, ok bool) {
+	rotation := slices.Clone(e.Rotation)
+	i, j := slices.Index(rotation, cmp.Or(e.InsteadOf, e.Assignee)), slices.Index(rotation, other)
+	if i < 0 || j < 0 || i == j {
+		return p, false
+	}
+	rotation[i], rotation[j] = rotation[j], rotation[i]
+	return EntryPatch{Assignee: &other, Rotation: &rotation}, true
+}

@@ -1,0 +1,98 @@
+package httpapi
+
+import (
+	"fmt"
+	"testing"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// madeEarlier marks a change that waited on a device.
+const madeEarlier = "?at=2018-12-19T10:00:00Z"
+
+func TestLateSectionChangesKeepTheWorkOfOthers(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.do("POST", "/v1/lists", `{"name":"shop","sections":["Produce","Dairy","Bakery","Household"]}`).want(201, "")
+	w.do("PATCH", "/v1/lists/shop/sections/Dairy", `{"name":"Fridge"}`).want(200, "")
+	w.do("POST", "/v1/lists/shop/sections", `{"name":"Drinks"}`).want(200, "")
+	w.do("POST", "/v1/lists/shop/sections/Household/place", `{"before":"Bakery"}`).want(200, "")
+
+	w.do("POST", "/v1/lists/shop/entries"+madeEarlier, `{"quick":"Butter","section":"Dairy"}`).want(201, "")
+	w.do("POST", "/v1/lists/shop/sections", `{"name":"Frozen"}`).want(200, "")
+	w.do("POST", "/v1/lists/shop/sections", `{"name":"Produce"}`).want(200, "").lacks("Todod-Rev")
+	w.wantLayout("shop", "[Produce,Fridge,Household,Bakery,Drinks,Frozen] Butter:Fridge")
+
+	w.undoAnswer(w.do("POST", "/v1/lists/shop/sections/Produce/place"+madeEarlier, `{"after":"Frozen"}`).want(200, ""))
+	w.do("POST", "/v1/lists/shop/sections/Produce/place"+madeEarlier, `{"after":"Dairy"}`).want(200, "")
+	w.wantLayout("shop", "[Fridge,Produce,Household,Bakery,Drinks,Frozen] Butter:Fridge")
+}
+
+func TestLateChangesFollowSections(t *testing.T) {
+	w := newShop(t)
+	soapIn := func(query, section, want string) {
+		t.Helper()
+		w.do("PATCH", "/v1/lists/shop/entries/4", `{"section":null}`).want(200, "")
+		if got := w.do("PATCH", "/v1/lists/shop/entries/4"+query, `{"section":"`+section+`"}`).asEntry().Section; got != want {
+			t.Errorf("%s%s led to %q, want %q", section, query, got, want)
+		}
+	}
+	w.do("PATCH", "/v1/lists/shop/sections/Dairy", `{"name":"Fridge"}`).want(200, "")
+	w.do("PATCH", "/v1/lists/shop/sections/Fridge", `{"name":"Cold"}`).want(200, "")
+	soapIn(madeEarlier, "Dairy", "Cold")
+	soapIn("", "Dairy", "Dairy") // a program that sends no time means the name
+	soapIn(madeEarlier, "Fish", "Fish")
+	w.do("PATCH", "/v1/lists/shop/sections/Cold", `{"name":"Fruit"}`).want(200, "")
+	soapIn(madeEarlier, "Fridge", "Fruit")
+	w.do("POST", "/v1/lists/shop/sections", `{"name":"Dairy"}`).want(200, "")
+	soapIn(madeEarlier, "Dairy", "Dairy")
+	deleted := w.do("DELETE", "/v1/lists/shop/sections/Fruit", "").want(204, "")
+	soapIn(madeEarlier, "Fruit", "")
+	soapIn(madeEarlier, "Cold", "")
+	w.undoAnswer(deleted)
+	soapIn(madeEarlier, "Fruit", "Fruit")
+
+	for i := range 21 {
+		w.do("PATCH", "/v1/lists/shop", fmt.Sprintf(`{"sections":["s%d"]}`, i)).want(200, "")
+		w.do("DELETE", fmt.Sprint("/v1/lists/shop/sections/s", i), "").want(204, "")
+	}
+	soapIn(madeEarlier, "s1", "")
+	soapIn(madeEarlier, "s0", "s0") // the list remembers 20
+}
+
+func TestBadSectionChangesAreRefused(t *testing.T) {
+	w := newShop(t)
+	for _, c := range []struct {
+		path, body string
+		code       api.Code
+		says       string
+	}{
+		{"", `{"name":""}`, api.CodeInvalid, "name must not be empty"},
+		{"", `{"name":"a\tb"}`, api.CodeInvalid, "control characters"},
+		{"/Fruit/place", `{}`, api.CodeInvalid, "either before or after"},
+		{"/Fruit/place", `{"before":"Dairy","after":"Dairy"}`, api.CodeInvalid, "either before or after"},
+		{"/Fruit/place", `{"before":"Fruit"}`, api.CodeInvalid, "before must name another section"},
+		{"/Fruit/place", `{"after":"Meat"}`, api.CodeConflict, "lacks one of the two"},
+		{"/Meat/place", `{"after":"Fruit"}`, api.CodeConflict, "lacks one of the two"},
+	} {
+		w.do("POST", "/v1/lists/shop/sections"+c.path, c.body).problem(c.code, "not_applied", c.says)
+	}
+	w.wantLayout("shop", shopLayout)
+	for i := range todo.MaxSections - 2 {
+		w.do("POST", "/v1/lists/shop/sections", fmt.Sprintf(`{"name":"s%d"}`, i)).want(200, "")
+	}
+	w.do("POST", "/v1/lists/shop/sections", `{"name":"more"}`).problem(api.CodeConflict, "not_applied", "50 sections")
+}
+
+func TestMoveDropsASectionThatTheListLacks(t *testing.T) {
+	w := newShop(t)
+	w.do("POST", "/v1/lists", `{"name":"market","sections":["Fruit"]}`).want(201, "")
+	w.do("POST", "/v1/lists/shop/entries/3/copy", `{"to":"market"}`).want(200, "")
+	w.do("POST", "/v1/lists/shop/entries/2/copy", `{"to":"market"}`).want(200, "")
+	moved := w.do("POST", "/v1/lists/shop/entries/1/move", `{"to":"market"}`).want(200, "")
+	w.wantLayout("market", "[Fruit] Pears:Fruit Butter: Milk:")
+	w.undoAnswer(moved)
+	w.do("POST", "/v1/lists/shop/entries/5/copy", `{"to":"shop"}`).want(200, "")
+	w.wantLayout("shop", shopLayout+" Cod:Fish")
+}
