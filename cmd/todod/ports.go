@@ -126,7 +126,7 @@ func (p *ports) renewCertificates(ctx context.Context, addr string) {
 	if p.https != nil && err == nil {
 		port = p.https.Addr().(*net.TCPAddr).Port
 	}
-	go p.certificates.Run(ctx, host, port)
+	p.certificates.Start(ctx, host, port)
 }
 
 // proxyNetworks parses the values of --proxy, which check has validated.

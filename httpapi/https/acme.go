@@ -103,8 +103,10 @@ func (o *orders) status() (all []Status) {
 // find returns the certificate for a host in this node's replica, nil if there is none.
 func (o *orders) find(host string) *tls.Certificate {
 	r, err := o.storage.node.Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
-	if err != nil {
-		return nil
+	if err != nil { // the node stops or reopens its replica
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		return o.found[host].cert
 	}
 	defer r.Close()
 	chain, ok1 := r.Secret(acmePrefix+certmagic.StorageKeys.SiteCert(o.issuer, host), 0)
@@ -131,8 +133,8 @@ func (o *orders) answer(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if slices.Contains(hello.SupportedProtos, acmez.ACMETLS1Protocol) {
 		return o.config("").GetCertificate(hello)
 	}
-	cert := o.find(o.c.requestedHost(o.c.shared(), hello))
-	if cert == nil || time.Now().After(cert.Leaf.NotAfter) {
+	cert := o.find(o.c.requestedHost(o.c.lastShared(), hello))
+	if cert == nil || o.c.now().After(cert.Leaf.NotAfter) {
 		return nil, nil
 	}
 	return cert, nil

@@ -13,7 +13,6 @@ import (
 	"encoding/hex"
 	"encoding/pem"
 	"errors"
-	"math/big"
 	"net"
 	"net/netip"
 	"slices"
@@ -32,11 +31,6 @@ type Node interface {
 
 // caKey names the secret that holds the cluster's CA certificate and key in PEM.
 const caKey = "ca"
-
-const (
-	caLasts   = 20 * 365 * 24 * time.Hour // outlives the devices that trust it
-	leafLasts = 90 * 24 * time.Hour
-)
 
 // privateDomains and privateNetworks are the name constraints of a new CA. An existing CA keeps its own, because every
 // device would have to install a new one.
@@ -59,10 +53,12 @@ type authority struct {
 	pem  string // as stored
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
+	// chain has the certificates that follow a leaf: cert, then the one that it replaced. See redate.
+	chain [][]byte
 }
 
 // newAuthority generates a CA and returns its certificate and key in PEM.
-func newAuthority(now time.Time) (string, error) {
+func newAuthority() (string, error) {
 	var networks []*net.IPNet
 	for _, n := range privateNetworks {
 		_, network, err := net.ParseCIDR(n)
@@ -75,7 +71,8 @@ func newAuthority(now time.Time) (string, error) {
 		Subject: pkix.Name{CommonName: "todod " + rand.Text()[:6]}, // distinguishes the CAs of different clusters
 		IsCA:    true, BasicConstraintsValid: true, MaxPathLenZero: true, KeyUsage: x509.KeyUsageCertSign,
 		PermittedDNSDomainsCritical: true, PermittedDNSDomains: privateDomains, PermittedIPRanges: networks,
-	}, now, caLasts, nil)
+		NotBefore: caBegins, NotAfter: caEnds,
+	}, nil)
 	if err != nil {
 		return "", err
 	}
@@ -95,25 +92,28 @@ func parseAuthority(text string) (*authority, error) {
 	if !ok {
 		return nil, errors.New("the key of the cluster's authority has another type")
 	}
-	return &authority{text, pair.Leaf, key}, nil
+	chain := pair.Certificate
+	slices.Reverse(chain) // the newest is stored last
+	cert, err := x509.ParseCertificate(chain[0])
+	if err != nil {
+		return nil, err
+	}
+	return &authority{text, cert, key, chain}, nil
 }
 
 // issue returns a certificate for names and addresses.
 func (a *authority) issue(names []string, ips []net.IP, now time.Time) (*tls.Certificate, error) {
-	leaf, key, der, err := sign(&x509.Certificate{Subject: pkix.Name{CommonName: "todod"}, DNSNames: names, IPAddresses: ips,
-		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, now, leafLasts, a)
-	return &tls.Certificate{Certificate: [][]byte{der, a.cert.Raw}, PrivateKey: key, Leaf: leaf}, err
+	template := leafTemplate(now)
+	template.DNSNames, template.IPAddresses = names, ips
+	leaf, key, der, err := sign(template, a)
+	return &tls.Certificate{Certificate: append([][]byte{der}, a.chain...), PrivateKey: key, Leaf: leaf}, err
 }
 
 // sign creates a certificate with a new key. If by is nil, the certificate is self-signed.
-func sign(template *x509.Certificate, now time.Time, lasts time.Duration, by *authority) (cert *x509.Certificate, key *ecdsa.PrivateKey, der []byte, err error) {
+func sign(template *x509.Certificate, by *authority) (cert *x509.Certificate, key *ecdsa.PrivateKey, der []byte, err error) {
 	if key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
 		return nil, nil, nil, err
 	}
-	if template.SerialNumber, err = rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)); err != nil {
-		return nil, nil, nil, err
-	}
-	template.NotBefore, template.NotAfter = now.Add(-time.Hour), now.Add(lasts) // allow for clock skew
 	parent, signer := template, key
 	if by != nil {
 		parent, signer = by.cert, by.key
@@ -140,6 +140,18 @@ type shared struct {
 	*authority
 	names   []string
 	address server.ClusterAddress
+	read    bool // the replica was open
+}
+
+// lastShared is shared for a handshake. While the node stops or reopens its replica, it returns the last state that it read.
+func (c *Certificates) lastShared() shared {
+	s := c.shared()
+	if s.read {
+		c.last.Store(&s)
+	} else if last := c.last.Load(); last != nil {
+		return *last
+	}
+	return s
 }
 
 // shared reads that state from the local replica. Running 'todod setup' on any node changes it.
@@ -153,7 +165,7 @@ func (c *Certificates) shared() (s shared) {
 		return s
 	}
 	defer r.Close()
-	s.address = r.ClusterAddress()
+	s.address, s.read = r.ClusterAddress(), true
 	if names, ok := r.Secret(fsm.SecretNames, 0); ok {
 		s.names = strings.Split(strings.Clone(names.Value), ",")
 	}
@@ -172,7 +184,7 @@ func (c *Certificates) shared() (s shared) {
 	return s
 }
 
-// Prepare creates the cluster's CA if there is none. On success, the local replica has the CA.
+// Prepare creates the cluster's CA if there is none, and repairs the dates that a wrong clock gave it. On success, the local replica has the CA.
 func (c *Certificates) Prepare(ctx context.Context) error {
 	for c.shared().authority == nil {
 		node := *c.node.Load()
@@ -185,7 +197,7 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 		if has {
 			return nil
 		}
-		text, err := newAuthority(c.cfg.Now())
+		text, err := newAuthority()
 		if err != nil {
 			return err
 		}
@@ -193,7 +205,7 @@ func (c *Certificates) Prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return c.repairDates(ctx)
 }
 
 // permits reports whether a host name or IP address lies within the name constraints of this CA.
@@ -218,7 +230,7 @@ func (c *Certificates) Covers(host string) bool {
 // fromClusterCA returns a certificate from the cluster's CA for a connection. Its names come from the settings, never from a client.
 // Names outside the CA's constraints get a separate certificate, because one such name would invalidate all others.
 func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-	s := c.shared()
+	s, now := c.lastShared(), c.now()
 	if s.authority == nil {
 		return c.selfSigned()
 	}
@@ -239,19 +251,19 @@ func (c *Certificates) fromClusterCA(hello *tls.ClientHelloInfo) (*tls.Certifica
 			ips = append(ips, ip)
 		}
 	}
-	if old != nil && s.signed(old, c.cfg.Now()) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
+	if old != nil && s.signed(old) && isFresh(old.Leaf, now) && slices.Equal(old.Leaf.DNSNames, names) && len(old.Leaf.IPAddresses) == len(ips) {
 		return old, nil
 	}
-	cert, err := s.issue(names, ips, c.cfg.Now())
+	cert, err := s.issue(names, ips, now)
 	if err == nil {
 		c.issued[outside] = cert
 	}
 	return cert, err
 }
 
-// signed reports whether the authority signed a certificate that has more than a third of its time left.
-func (a *authority) signed(cert *tls.Certificate, now time.Time) bool {
-	return bytes.Equal(cert.Certificate[1], a.cert.Raw) && cert.Leaf.NotAfter.Sub(now) > leafLasts/3
+// signed reports whether the authority signed a certificate.
+func (a *authority) signed(cert *tls.Certificate) bool {
+	return bytes.Equal(cert.Certificate[1], a.cert.Raw)
 }
 
 func isIP(host string) bool { _, err := netip.ParseAddr(host); return err == nil }

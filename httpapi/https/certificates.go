@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -49,6 +48,7 @@ type Certificates struct {
 	orders atomic.Pointer[orders] // nil if this node gets no certificates by ACME
 	node   atomic.Pointer[Node]
 	signer atomic.Pointer[authority]
+	last   atomic.Pointer[shared] // see lastShared
 }
 
 // reloadInterval is the minimum time between checks for changed files.
@@ -81,10 +81,24 @@ func (c *Certificates) TLS() *tls.Config {
 
 // Run obtains and renews the certificates for host until ctx ends. port is the HTTPS port, or 0 if a proxy terminates TLS.
 func (c *Certificates) Run(ctx context.Context, host string, port int) {
+	c.setHost(host, port)
+	c.maintain(ctx)
+}
+
+// Start is Run in a goroutine. When it returns, connections get the certificates that the replica holds for host.
+func (c *Certificates) Start(ctx context.Context, host string, port int) {
+	c.setHost(host, port)
+	go c.maintain(ctx)
+}
+
+func (c *Certificates) setHost(host string, port int) {
 	c.host.Store(&host)
 	if port != 0 && c.cfg.CertFile == "" {
 		c.orders.Store(newOrders(c, *c.node.Load(), port))
 	}
+}
+
+func (c *Certificates) maintain(ctx context.Context) {
 	for {
 		pause := renewalInterval
 		if c.Prepare(ctx) != nil { // there may be no leader yet
@@ -136,7 +150,7 @@ func (c *Certificates) Trusted() bool {
 func (c *Certificates) TrustedAt(host string) bool {
 	if o := c.orders.Load(); o != nil {
 		cert := o.find(host)
-		return cert != nil && time.Now().Before(cert.Leaf.NotAfter)
+		return cert != nil && c.now().Before(cert.Leaf.NotAfter)
 	}
 	return c.cfg.CertFile != ""
 }
@@ -210,11 +224,11 @@ func cause(err error) error {
 
 // selfSigned returns a self-signed certificate, which provides encryption but no authentication.
 func (c *Certificates) selfSigned() (*tls.Certificate, error) {
-	if c.first != nil && c.first.Leaf.NotAfter.Sub(c.cfg.Now()) > leafLasts/3 {
+	now := c.now()
+	if c.first != nil && isFresh(c.first.Leaf, now) {
 		return c.first, nil
 	}
-	leaf, key, der, err := sign(&x509.Certificate{Subject: pkix.Name{CommonName: "todod"}, KeyUsage: x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}, c.cfg.Now(), leafLasts, nil)
+	leaf, key, der, err := sign(leafTemplate(now), nil)
 	if err == nil {
 		c.first = &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}
 	}

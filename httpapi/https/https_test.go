@@ -105,7 +105,7 @@ func TestOtherProtocol(t *testing.T) {
 // writeKeyPair writes a new pair, and returns the certificate.
 func writeKeyPair(t *testing.T, cert, key string) *x509.Certificate {
 	t.Helper()
-	pair, err := new(Certificates).selfSigned()
+	pair, err := (&Certificates{cfg: Config{Now: time.Now}}).selfSigned()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ type listener struct {
 	ready  chan net.Conn
 	failed chan error
 	closed chan struct{}
+	start  sync.Once
 	once   sync.Once
 
 	mu     sync.Mutex
@@ -47,6 +48,7 @@ type listener struct {
 }
 
 // Listen returns a listener that yields a *tls.Conn for TLS clients. It passes connections for other to other.Take.
+// No handshake begins before the first call of Accept. So early clients wait until the node knows its certificates.
 func Listen(l net.Listener, config *tls.Config, other Protocol) net.Listener {
 	config = config.Clone()
 	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -55,9 +57,7 @@ func Listen(l net.Listener, config *tls.Config, other Protocol) net.Listener {
 		}
 		return nil, nil
 	}
-	s := &listener{Listener: l, config: config, other: other, most: silentLimit(), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
-	go s.accept()
-	return s
+	return &listener{Listener: l, config: config, other: other, most: silentLimit(), ready: make(chan net.Conn), failed: make(chan error), closed: make(chan struct{})}
 }
 
 func silentLimit() int {
@@ -123,6 +123,7 @@ func (s *listener) sort(conn net.Conn, place *list.Element) {
 
 // Accept returns the next connection of a client that speaks HTTP.
 func (s *listener) Accept() (net.Conn, error) {
+	s.start.Do(func() { go s.accept() })
 	select {
 	case conn := <-s.ready:
 		return conn, nil

@@ -59,9 +59,11 @@ func (s schedule) needsOrder(leaf *x509.Certificate) bool {
 	return due(leaf) || lifetime < shortLived && time.Until(leaf.NotAfter) < lifetime/2 || !s.Advised.IsZero() && time.Now().After(s.Advised)
 }
 
-// hasWork reports whether it is time to order or to ask for advice.
+// hasWork reports whether it is time to order or to ask for advice. It ignores times that a clock recorded while it was ahead.
 func (s schedule) hasWork(leaf *x509.Certificate) bool {
-	return !time.Now().Before(s.Next) && (s.needsOrder(leaf) || time.Since(s.Asked) > adviceInterval)
+	left := time.Until(s.Next)
+	paused := left > 0 && left <= maxRetry+time.Hour
+	return !paused && (s.needsOrder(leaf) || time.Since(s.Asked).Abs() > adviceInterval)
 }
 
 // due reports whether a certificate has less than a third of its lifetime left.

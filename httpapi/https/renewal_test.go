@@ -43,7 +43,7 @@ func newACMEServer(t *testing.T, lasts time.Duration) *acmeServer {
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Skipf("Pebble cannot be fetched here: %v %s", err, out)
 	}
-	_, key, cert, err := sign(&x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}}, time.Now(), time.Hour, nil)
+	_, key, cert, err := sign(&x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().Add(time.Hour)}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
