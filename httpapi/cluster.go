@@ -142,6 +142,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		State: string(c.State), Group: c.Group, Folder: c.Folder, Version: c.Version, Reads: c.Reads, GroupVersion: c.GroupVersion,
 		Expect: c.Expect, Sees: c.Sees, Members: make([]api.Member, len(c.Members))}
 	out = req.addAddress(out)
+	addDiagnosis(&out, req.s.node)
 	for _, s := range req.s.cfg.Certificates() {
 		out.Certificates = append(out.Certificates, api.Certificate{Host: s.Host, Ends: s.Ends.UTC(), Error: s.Error})
 	}

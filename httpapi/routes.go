@@ -67,6 +67,7 @@ var features = []feature{
 	{davRoutes, nil},
 	{nil, assigneeWords},
 	{nil, addressWords},
+	{nil, healthWords},
 }
 
 // table returns the routes of all features.

@@ -35,11 +35,29 @@ const (
 	maxAlertDetail = 300
 )
 
-// alertKinds has the delays and words of each kind. No delay is longer than fsm.SettingAlertAfter. NODE stands for the node.
-var alertKinds = map[string]struct {
+// alertKind has the delays and words of a kind of alert. No delay is longer than fsm.SettingAlertAfter. NODE stands for the node.
+type alertKind struct {
 	begin, end          time.Duration // how long the problem must be there, or be gone; 0 for the setting
 	title, advice, over string
-}{
+}
+
+// text returns the detail of a problem with the advice.
+func (k alertKind) text(node, detail string) string {
+	return strings.TrimSpace(detail + " " + alertKey{node: node}.fill(k.advice))
+}
+
+// alertKindOf returns the kind of alert with a name. An alert of a newer node has no words here.
+func alertKindOf(name string) alertKind {
+	for _, c := range checks() {
+		if c.kind == name {
+			return c.alert
+		}
+	}
+	return alertKinds[name]
+}
+
+// alertKinds has the kinds that observe finds by itself. New kinds belong in checks.
+var alertKinds = map[string]alertKind{
 	alertNodeDown: {0, 10 * time.Second, "node NODE is down",
 		"Start it again, or replace it with 'todod token --replace NODE'.", "node NODE is back"},
 	alertBackup: {time.Minute, alertTick, "backups fail on node NODE",
@@ -54,8 +72,8 @@ var alertKinds = map[string]struct {
 		"Nothing can be changed until a majority of the voters is up. If they are lost, see 'todod recover'.", "the cluster has a leader again"},
 }
 
-// problem identifies an alert. node is "" for a problem of the whole cluster.
-type problem struct{ kind, node string }
+// alertKey identifies an alert. node is "" for a problem of the whole cluster.
+type alertKey struct{ kind, node string }
 
 // observation is the state of a problem.
 type observation struct {
@@ -67,9 +85,9 @@ type observation struct {
 // alerter belongs to the goroutine of watchProblems.
 type alerter struct {
 	g     *group
-	seen  map[problem]observation // lacks the problems that cannot be judged now
-	after time.Duration           // fsm.SettingAlertAfter
-	led   time.Duration           // how long this node has led
+	seen  map[alertKey]observation // lacks the problems that cannot be judged now
+	after time.Duration            // fsm.SettingAlertAfter
+	led   time.Duration            // how long this node has led
 
 	stopSending func() // ends sendWithoutLeader and waits for it; nil unless that was started
 }
@@ -106,29 +124,31 @@ func alertAfter(v *fsm.View) time.Duration {
 
 // observe updates seen from the members' last reports.
 func (a *alerter) observe() {
-	now, leads := map[problem]observation{}, a.g.leaderID() != ""
+	now, leads := map[alertKey]observation{}, a.g.leaderID() != ""
 	certificate := "" // nodes share certificates, so there is one alert for all
-	for _, s := range a.g.configuration().Servers {
-		m := Member{ID: string(s.ID)}
-		a.g.peers.describe(&m)
-		now[problem{alertNodeDown, m.ID}] = observation{present: !*m.Alive}
+	members := a.g.members()
+	for _, m := range members {
+		now[alertKey{alertNodeDown, m.ID}] = observation{present: !*m.Alive}
 		if !*m.Alive {
 			continue
 		}
 		if m.Disk != diskmeter.Stalled { // that state hides Low
-			now[problem{alertDiskLow, m.ID}] = observation{present: m.Disk == diskmeter.Low}
+			now[alertKey{alertDiskLow, m.ID}] = observation{present: m.Disk == diskmeter.Low}
 		}
 		// Backups fail without a leader. After a restart, a due backup has no result yet.
 		if u := m.Upkeep; leads && (u.BackupError != "" || !u.BackupDue) {
-			now[problem{alertBackup, m.ID}] = observation{present: u.BackupError != "", detail: "Error: " + u.BackupError + "."}
+			now[alertKey{alertBackup, m.ID}] = observation{present: u.BackupError != "", detail: "Error: " + u.BackupError + "."}
 		}
 		if m.Upkeep.CertificateError != "" {
 			certificate = fmt.Sprintf("On node %s, %s.", m.ID, m.Upkeep.CertificateError)
 		}
 	}
-	now[problem{kind: alertCertificate}] = observation{present: certificate != "", detail: certificate}
-	now[problem{kind: alertAddress}] = observation{present: a.g.node.ClusterAddress().Shared != "" && len(a.g.node.Standbys()) == 0}
-	now[problem{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })}
+	now[alertKey{kind: alertCertificate}] = observation{present: certificate != "", detail: certificate}
+	now[alertKey{kind: alertAddress}] = observation{present: a.g.node.ClusterAddress().Shared != "" && len(a.g.node.Standbys()) == 0}
+	now[alertKey{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })}
+	for _, c := range checks() {
+		a.observeCheck(now, c, members)
+	}
 	for p, o := range now {
 		if was, ok := a.seen[p]; ok && was.present == o.present {
 			o.lasted = was.lasted + alertTick
@@ -138,11 +158,28 @@ func (a *alerter) observe() {
 	a.seen = now
 }
 
+// observeCheck adds the result of a check to now. A member that is down is judged only if the check names it.
+func (a *alerter) observeCheck(now map[alertKey]observation, c check, members []Member) {
+	found, judged := c.run(a.g, members)
+	if !judged {
+		return
+	}
+	now[alertKey{kind: c.kind}] = observation{}
+	for _, m := range members {
+		if *m.Alive {
+			now[alertKey{c.kind, m.ID}] = observation{}
+		}
+	}
+	for _, p := range found {
+		now[alertKey{c.kind, p.Node}] = observation{present: true, detail: p.Detail}
+	}
+}
+
 // settled reports whether a problem has been present, or gone, for long enough to tell.
-func (a *alerter) settled(p problem, present bool) bool {
-	delay := alertKinds[p.kind].end
+func (a *alerter) settled(p alertKey, present bool) bool {
+	delay := alertKindOf(p.kind).end
 	if present {
-		delay = alertKinds[p.kind].begin
+		delay = alertKindOf(p.kind).begin
 	}
 	o, known := a.seen[p]
 	return known && o.present == present && o.lasted >= min(a.after, cmp.Or(delay, a.after))
@@ -152,7 +189,7 @@ func (a *alerter) settled(p problem, present bool) bool {
 func (a *alerter) report(l *leadership, open []fsm.Alert) {
 	var changes []fsm.Alert
 	for p, o := range a.seen {
-		if p.kind == fsm.AlertNoLeader || !a.settled(p, true) || slices.ContainsFunc(open, func(x fsm.Alert) bool { return problem{x.Kind, x.Node} == p }) {
+		if p.kind == fsm.AlertNoLeader || !a.settled(p, true) || slices.ContainsFunc(open, func(x fsm.Alert) bool { return alertKey{x.Kind, x.Node} == p }) {
 			continue
 		}
 		if p.kind == alertNodeDown {
@@ -161,9 +198,9 @@ func (a *alerter) report(l *leadership, open []fsm.Alert) {
 		changes = append(changes, a.begun(p, o))
 	}
 	for _, x := range open {
-		p := problem{x.Kind, x.Node}
+		p := alertKey{x.Kind, x.Node}
 		over := a.ended(p, x.Since)
-		if _, member := a.seen[problem{alertNodeDown, p.node}]; p.node != "" && !member {
+		if _, member := a.seen[alertKey{alertNodeDown, p.node}]; p.node != "" && !member {
 			over.Title = "todod: node " + p.node + " is no longer a member"
 		} else if !a.settled(p, false) {
 			continue
@@ -180,17 +217,17 @@ func (a *alerter) report(l *leadership, open []fsm.Alert) {
 }
 
 // begun returns the alert for the beginning of a problem.
-func (a *alerter) begun(p problem, o observation) fsm.Alert {
-	k := alertKinds[p.kind]
+func (a *alerter) begun(p alertKey, o observation) fsm.Alert {
+	k := alertKindOf(p.kind)
 	return fsm.Alert{Kind: p.kind, Node: p.node, Since: a.g.now() - o.lasted.Milliseconds(), Title: "todod: " + p.fill(k.title),
-		Text: strings.TrimSpace(o.detail + " " + p.fill(k.advice))}
+		Text: k.text(p.node, o.detail)}
 }
 
 // ended returns the alert for the end of a problem.
-func (a *alerter) ended(p problem, since int64) fsm.Alert {
+func (a *alerter) ended(p alertKey, since int64) fsm.Alert {
 	lasted := time.Duration(a.g.now()-since)*time.Millisecond - a.seen[p].lasted
-	return fsm.Alert{Kind: p.kind, Node: p.node, Since: since, Over: true, Title: "todod: " + p.fill(alertKinds[p.kind].over),
+	return fsm.Alert{Kind: p.kind, Node: p.node, Since: since, Over: true, Title: "todod: " + p.fill(alertKindOf(p.kind).over),
 		Text: fmt.Sprintf("The problem lasted about %s.", max(lasted, time.Second).Round(time.Second))}
 }
 
-func (p problem) fill(text string) string { return strings.ReplaceAll(text, "NODE", p.node) }
+func (p alertKey) fill(text string) string { return strings.ReplaceAll(text, "NODE", p.node) }

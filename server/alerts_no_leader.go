@@ -23,7 +23,7 @@ const (
 
 // reportLeader tells admins that the cluster has no leader, or has one again.
 func (a *alerter) reportLeader() {
-	g, n, p := a.g, a.g.node, problem{kind: fsm.AlertNoLeader}
+	g, n, p := a.g, a.g.node, alertKey{kind: fsm.AlertNoLeader}
 	o := a.seen[p]
 	if !o.present {
 		a.endSending()
@@ -52,7 +52,7 @@ func (a *alerter) endSending() {
 func (a *alerter) reach() string {
 	all, up := voters(a.g.configuration()), 0
 	for _, v := range all {
-		if !a.seen[problem{alertNodeDown, string(v.ID)}].present {
+		if !a.seen[alertKey{alertNodeDown, string(v.ID)}].present {
 			up++
 		}
 	}

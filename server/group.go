@@ -44,6 +44,7 @@ type group struct {
 	opening       chan struct{} // held while the client session is being opened
 	forwarder     *forwarder
 	peers         *peerHealth
+	readiness     readiness
 	owners        owners
 	readIndex     *readIndex
 	disk          *diskWatch
@@ -81,6 +82,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.forwarder = &forwarder{g: g, slots: make(chan struct{}, maxForwards)}
 	g.readIndex = newReadIndex(g)
 	g.peers = newPeerHealth(g)
+	g.readiness.g = g
 	g.staging = &backupStaging{g: g, downloads: map[string]*download{}, retained: map[string]retention{}}
 	g.divergence = &divergence{g: g, reported: map[reportKey]fsm.Hash{}, last: time.Now()}
 	g.copies = &replicaCopies{g: g, files: map[string]*os.File{}, idle: map[string]*time.Timer{}}
@@ -118,6 +120,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.tasks.Go(func() { g.observe(observed) })
 	g.tasks.Go(g.truncateLog)
 	g.tasks.Go(g.peers.run)
+	g.tasks.Go(g.readiness.watch)
 	g.tasks.Go(g.announceAddresses)
 	g.tasks.Go(g.findMembers)
 	g.tasks.Go(g.disk.watch)

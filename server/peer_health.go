@@ -69,6 +69,7 @@ type pong struct {
 	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
 	Disk      diskmeter.Health `json:"disk"`
 	Upkeep    Upkeep           `json:"upkeep,omitzero"`
+	Report    Report           `json:"report,omitzero"`
 	Alerted   bool             `json:"alerted,omitempty"` // it has told admins that there is no leader
 	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
 	RareProbes bool          `json:"rare,omitempty"`
@@ -90,7 +91,7 @@ func newPeerHealth(g *group) *peerHealth {
 func (g *group) pong(ping []byte) pong {
 	p := pong{Now: g.node.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.leaderID(),
 		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
-	p.Standby = g.node.standsBy()
+	p.Standby, p.Report = g.node.standsBy(), g.report()
 	p.Upkeep, p.Alerted = g.node.upkeep(), g.node.noLeaderAlert.Load() != 0
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
@@ -324,7 +325,7 @@ func (h *peerHealth) describe(to *Member) {
 	if to.ID == h.g.node.id {
 		to.Applied, _ = h.g.replica.Applied()
 		to.Version, to.Reads = h.g.node.cfg.Version, h.g.node.maxVersion()
-		to.Holds, to.Stuck = h.g.node.cfg.HoldVersion, h.g.applier.stuck()
+		to.Holds, to.Stuck, to.Report = h.g.node.cfg.HoldVersion, h.g.applier.stuck(), h.g.report()
 		disk := h.g.disk.Health()
 		to.Disk, to.Free, to.Upkeep = disk.State, disk.Free, h.g.node.upkeep()
 		return
@@ -339,7 +340,7 @@ func (h *peerHealth) describe(to *Member) {
 	to.Reads, to.RoundTrip, to.Upkeep = p.last.Reads, p.roundTrip, p.last.Upkeep
 	if alive {
 		to.Disk, to.Free = p.last.Disk.State, p.last.Disk.Free
-		to.Holds, to.Stuck = p.last.Holds, p.last.Stuck
+		to.Holds, to.Stuck, to.Report = p.last.Holds, p.last.Stuck, p.last.Report
 	}
 }
 

@@ -102,29 +102,6 @@ func (n *Node) Where(list string) (node string, alive *bool) {
 	return g.leaderID(), nil
 }
 
-// Ready returns nil when this node can serve requests: it is in a cluster, its disk answers, it knows a leader, and it
-// is not far behind. The error is an *nodeerr.Error.
-func (n *Node) Ready() error {
-	g, err := n.requireGroup()
-	if err != nil {
-		return err
-	}
-	if err := g.disk.stalled(); err != nil {
-		return err
-	}
-	if err := g.applier.check(); err != nil {
-		return err
-	}
-	if g.leaderID() == "" {
-		return nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
-	}
-	applied, _ := g.replica.Applied()
-	if commit := g.raft.CommitIndex(); applied+maxLag < commit {
-		return nodeerr.Refuse(nodeerr.Behind, "this node is catching up: it has applied %d of %d log entries", applied, commit)
-	}
-	return nil
-}
-
 // Hash returns the hashes of this node's replica.
 func (n *Node) Hash() fsm.Hash {
 	if g := n.group(); g != nil {
@@ -132,8 +109,6 @@ func (n *Node) Hash() fsm.Hash {
 	}
 	return fsm.Hash{}
 }
-
-const maxLag = 2 * maxAppendEntries
 
 // Events returns the events after since, and waits until there is one. Events that are no longer kept are left out. The
 // error is the context's, or an *nodeerr.Error when the node stops.

@@ -54,6 +54,7 @@ type Member struct {
 	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
 	Disk      diskmeter.State // "" if unknown, as for a member that is down
 	Upkeep    Upkeep          // as last reported
+	Report    Report          // as last reported; empty for a member that is down or older
 	Free      int64           // free bytes on its disk, 0 if unknown
 
 	Holds bool          // it runs with Config.HoldVersion

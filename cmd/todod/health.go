@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,19 +23,69 @@ var healthColour = map[int]string{healthy: "32", degraded: "33", leaderless: "31
 // thousand entries in that time.
 const maxBehind = 5000
 
-// clusterHealth returns the health of a cluster and a one-line explanation.
+// clusterHealth returns the health of a cluster and a one-line explanation. It judges the members itself, so that it also works
+// with older nodes, and adds the problems that the node's checks found (server/checks.go). Facts that a member does not report
+// fail nothing. The page has the same rules in health.ts.
 func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
-	alive, voters := 0, 0 // alive counts only voters
-	var wrong []string
+	v := countVoters(c)
+	switch {
+	case c.Leader == "" && len(c.Members) == 0:
+		return leaderless, "no leader"
+	case c.Leader == "" && v.all < len(c.Members):
+		return leaderless, fmt.Sprintf("no leader: %d of %s alive", v.up, cli.Count(v.all, "voter", "voters"))
+	case c.Leader == "":
+		return leaderless, fmt.Sprintf("no leader: %d of %s alive", v.up, cli.Count(v.all, "node", "nodes"))
+	}
+	wrong, spare := problemClauses(c, now), max(0, v.fit-v.all/2-1)
+	if refusesWrites(c, v) {
+		wrong, spare = append([]string{"writes are refused"}, wrong...), 0
+	}
+	if len(wrong) > 0 {
+		return degraded, fmt.Sprintf("degraded: %s, can lose %d", strings.Join(wrong, ", "), spare)
+	}
+	return healthy, fmt.Sprintf("healthy: %d of %s, can lose %d", len(c.Members), cli.Count(len(c.Members), "node", "nodes"), spare)
+}
+
+// voterCount counts the voters. Each number counts a part of the one before.
+type voterCount struct {
+	all, up int
+	storing int // their disks take writes
+	fit     int // they could help a majority to accept writes now
+}
+
+func countVoters(c api.Cluster) (v voterCount) {
 	for _, m := range c.Members {
-		up := m.ID == c.ID || m.Alive != nil && *m.Alive
-		if m.Voter {
-			voters++
-			if up {
-				alive++
-			}
+		if !m.Voter {
+			continue
 		}
-		if what := memberProblem(m, up, c.Commit, now); what != "" {
+		if v.all++; !isUp(c, m) {
+			continue
+		}
+		if v.up++; m.Disk == "low" || m.Disk == "stalled" {
+			continue
+		}
+		v.storing++
+		unfit := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Node == m.ID && p.Unfit })
+		if !unfit && m.StuckMS == 0 && m.Applied+maxBehind >= c.Commit {
+			v.fit++
+		}
+	}
+	return v
+}
+
+func isUp(c api.Cluster, m api.Member) bool { return m.ID == c.ID || m.Alive != nil && *m.Alive }
+
+// refusesWrites reports whether a cluster accepts no writes although it has a leader.
+func refusesWrites(c api.Cluster, v voterCount) bool {
+	return v.storing < v.up && v.storing <= v.all/2 ||
+		slices.ContainsFunc(c.Members, func(m api.Member) bool { return m.ID == c.Leader && (m.StuckMS > 0 || m.Disk == "stalled") }) ||
+		slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.StopsWrites })
+}
+
+// problemClauses returns a short clause for each problem.
+func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
+	for _, m := range c.Members {
+		if what := memberProblem(m, isUp(c, m), c.Commit, now); what != "" {
 			wrong = append(wrong, cli.Safe(m.ID)+" "+what)
 		}
 	}
@@ -44,18 +95,12 @@ func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	if a := c.Address; a != nil && a.Shared != "" && len(a.Standbys) == 0 {
 		wrong = append(wrong, "no machine holds "+cli.Safe(a.Shared))
 	}
-	lose := fmt.Sprintf("can lose %d", max(0, alive-voters/2-1))
-	switch {
-	case c.Leader == "" && len(c.Members) == 0:
-		return leaderless, "no leader"
-	case c.Leader == "" && voters < len(c.Members):
-		return leaderless, fmt.Sprintf("no leader: %d of %s alive", alive, cli.Count(voters, "voter", "voters"))
-	case c.Leader == "":
-		return leaderless, fmt.Sprintf("no leader: %d of %s alive", alive, cli.Count(voters, "node", "nodes"))
-	case len(wrong) > 0:
-		return degraded, "degraded: " + strings.Join(append(wrong, lose), ", ")
+	for _, p := range c.Problems {
+		if text := cli.Safe(p.Text); !slices.Contains(wrong, text) {
+			wrong = append(wrong, text)
+		}
 	}
-	return healthy, fmt.Sprintf("healthy: %d of %s, %s", len(c.Members), cli.Count(len(c.Members), "node", "nodes"), lose)
+	return wrong
 }
 
 // memberProblem describes a member's problem, or returns "" if it has none.
@@ -114,4 +159,22 @@ func backupText(m api.Member) string {
 		text += "; the last attempt failed: " + m.BackupError
 	}
 	return text
+}
+
+// alertAdvice says how an admin gets alerts.
+const alertAdvice = "an admin adds a target with 'todo remind-to --alerts ADDRESS', or under Reminders in the page"
+
+// alertsLine returns the line of status that says whether any admin would get an alert. It is no part of the verdict.
+func alertsLine(a *api.AlertTargets) string {
+	switch {
+	case a == nil:
+		return "alerts  not known"
+	case a.Targets == 0:
+		return "alerts  nobody would get one: " + alertAdvice
+	case a.Failing == a.Targets:
+		return "alerts  nobody may get one, because the last message to each target failed: see 'todo reminders'"
+	case a.Failing > 0:
+		return fmt.Sprintf("alerts  go to %d targets; the last message to %d failed: see 'todo reminders'", a.Targets, a.Failing)
+	}
+	return "alerts  go to " + cli.Count(a.Targets, "target", "targets")
 }

@@ -200,7 +200,8 @@ func closingText(before, now *api.Cluster, first bool) string {
 		lines = append(lines, "Phones and bookmarks that use "+cli.Safe(b.Shared)+" no longer work: change them.")
 	}
 	if first {
-		lines = append(lines, "Keep backups on another machine: 'todod status' shows scheduled ones, and 'todod backup' makes one.")
+		lines = append(lines, "Keep backups on another machine: 'todod status' shows scheduled ones, and 'todod backup' makes one.",
+			"To hear of a failed machine, "+alertAdvice+".")
 	} else {
 		lines = append(lines, "For a new link to sign in, run 'sudo todod user reset NAME'.")
 	}

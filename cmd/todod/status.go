@@ -21,10 +21,12 @@ const watchEvery = time.Second
 func statusCommand(env func(string) string) *cobra.Command {
 	return viewCommand(env, "status", "print the health of the cluster, its leader and its members", `
 
-The first line is the verdict. "healthy" means that all members are alive, up to date and have a good disk;
-"degraded" that there is a leader, but a member is down, behind or has a bad disk, its backups fail, or its
-certificate has expired.
-"can lose" is how many more nodes may fail before writes stop.
+The first line is the verdict. "healthy" means that every member applies new writes, and that the disks,
+backups, certificates, clocks and the shared address are in order. "degraded" means that there is a leader,
+and lists the problems. It begins with "writes are refused" if they are. "can lose" is how many more voters
+may fail before writes stop. A fact that an older member does not report is no problem.
+
+The line "alerts" says whether any admin would get an alert. It does not change the verdict.
 
 Exits with 5 if the node knows no leader, and with --check also with 1 if the cluster is degraded.`, true)
 }
@@ -129,9 +131,20 @@ func fetchStatus(ctx context.Context, client *api.Client) (api.Cluster, error) {
 		}
 		if led, err := fetchStatusAt(ctx, client, m.HTTP); err == nil && led.Group == c.Group && led.Leader == c.Leader {
 			c.Members, c.Commit = led.Members, max(c.Commit, led.Commit)
+			c.Problems = mergeProblems(led.Problems, c.Problems)
 		}
 	}
 	return c, nil
+}
+
+// mergeProblems adds the problems that only a follower sees to those of the leader, which may be an older node and report none.
+func mergeProblems(leader, follower []api.ClusterProblem) []api.ClusterProblem {
+	for _, p := range follower {
+		if !slices.ContainsFunc(leader, func(q api.ClusterProblem) bool { return q.Kind == p.Kind && q.Node == p.Node }) {
+			leader = append(leader, p)
+		}
+	}
+	return leader
 }
 
 func fetchStatusAt(ctx context.Context, client *api.Client, addr string) (api.Cluster, error) {
@@ -166,6 +179,9 @@ func (v *view) print(c api.Cluster) error {
 		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
 			why += "\n" + twoVotersAdvice(c)
 		}
+		for _, p := range c.Problems {
+			why += "\n" + cli.Safe(p.Text+": "+p.Detail)
+		}
 		fmt.Fprintf(v.out, "%s\n\n", v.paint(healthColour[health], why))
 		fmt.Fprintf(v.out, "node    %s\nleader  %s\nterm    %d\ncommit  %d, snapshot up to %d\nversion %s\n",
 			cli.Safe(c.ID+", "+c.State+", "+group), leader, c.Term, c.Commit, c.Snapshot, cli.Safe(versionOf(c)))
@@ -178,6 +194,9 @@ func (v *view) print(c api.Cluster) error {
 		}
 		for _, line := range upkeepLines(c) {
 			fmt.Fprintln(v.out, cli.Safe(line))
+		}
+		if c.Group != "" {
+			fmt.Fprintln(v.out, alertsLine(c.Alerts))
 		}
 		if c.Expect > 0 {
 			fmt.Fprintf(v.out, "sees    %d of the %d nodes that --bootstrap-expect waits for\n", len(c.Sees), c.Expect)

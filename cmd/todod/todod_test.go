@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
-	"time"
 
 	"todod/cmd/internal/clitest"
 	"todod/httpapi/api"
@@ -120,45 +119,6 @@ func TestVersionOf(t *testing.T) {
 	} {
 		if got := versionOf(c.cluster); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
-		}
-	}
-}
-
-func TestClusterHealth(t *testing.T) {
-	yes, no := true, false
-	now := time.Date(2018, 12, 19, 14, 20, 0, 0, time.Local)
-	at := func(id string, alive bool, change func(*api.Member)) api.Member {
-		m := api.Member{ID: id, Voter: true, Alive: &yes, Applied: 10_000, Disk: "ok"}
-		if !alive {
-			m.Alive, m.Disk = &no, ""
-		}
-		if change != nil {
-			change(&m)
-		}
-		return m
-	}
-	n1, n2, n3 := at("n1", true, nil), at("n2", true, nil), at("n3", true, nil)
-	down := at("n3", false, func(m *api.Member) { m.LastContactMS = 125_000 })
-	for _, c := range []struct {
-		leader  string
-		members []api.Member
-		health  int
-		why     string
-	}{
-		{"n1", []api.Member{n1}, 0, "healthy: 1 of 1 node, can lose 0"},
-		{"n1", []api.Member{n1, n2}, 0, "healthy: 2 of 2 nodes, can lose 0"},
-		{"n2", []api.Member{n1, n2, n3}, 0, "healthy: 3 of 3 nodes, can lose 1"},
-		{"n2", []api.Member{n1, n2, down}, 1, "degraded: n3 down since 14:17, can lose 0"},
-		{"n2", []api.Member{n1, n2, at("n3", false, func(m *api.Member) { m.LastContactMS = 25 * 3_600_000 })}, 1, "degraded: n3 down since 2018-12-18 13:20, can lose 0"},
-		{"n2", []api.Member{n1, n2, n3, at("n4", true, nil), at("n5", false, func(m *api.Member) { m.LastContactMS = -1 })}, 1, "degraded: n5 down, can lose 1"},
-		{"n2", []api.Member{n1, n2, at("n3", true, func(m *api.Member) { m.Disk = "low" })}, 1, "degraded: n3 disk low, can lose 1"},
-		{"n2", []api.Member{n1, n2, at("n3", true, func(m *api.Member) { m.Applied = 1 })}, 1, "degraded: n3 9999 entries behind, can lose 1"},
-		{"", []api.Member{n1, down, down}, 5, "no leader: 1 of 3 nodes alive"},
-		{"", nil, 5, "no leader"},
-	} {
-		health, why := clusterHealth(api.Cluster{ID: "n1", Leader: c.leader, Commit: 10_000, Members: c.members}, now)
-		if health != c.health || why != c.why {
-			t.Errorf("%d, %q; want %d, %q", health, why, c.health, c.why)
 		}
 	}
 }

@@ -342,6 +342,9 @@ type Cluster struct {
 
 	Certificates []Certificate   `json:"certificates,omitempty"` // of this node, for public names and addresses
 	Address      *ClusterAddress `json:"address,omitempty"`      // nil before 'todod setup'
+
+	Problems []ClusterProblem `json:"problems,omitempty"`
+	Alerts   *AlertTargets    `json:"alerts,omitempty"` // nil from an older node
 }
 
 // Member is a node of the cluster.

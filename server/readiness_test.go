@@ -1,0 +1,165 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"todod/fsm"
+)
+
+// narrowLink loses the packets to n3 that are larger than mtu, as a tunnel with a wrong MTU does. TCP then delivers nothing more
+// on that connection.
+type narrowLink struct {
+	mtu atomic.Int64 // 0 for no limit
+}
+
+type narrowConn struct {
+	net.Conn
+	link    *narrowLink
+	blocked atomic.Bool
+}
+
+func (l *narrowLink) configure(c *Config) {
+	dial := c.Dial
+	c.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+		conn, err := dial(ctx, addr)
+		if err != nil || addr != "n3:70" {
+			return conn, err
+		}
+		return &narrowConn{Conn: conn, link: l}, nil
+	}
+}
+
+func (c *narrowConn) Write(b []byte) (int, error) {
+	if mtu := c.link.mtu.Load(); mtu > 0 && int64(len(b)) > mtu {
+		c.blocked.Store(true)
+	}
+	if c.blocked.Load() {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
+}
+
+func (s *sim) wantProblems(at string, nodes ...string) {
+	s.t.Helper()
+	got := s.node(at).Diagnose().Problems
+	if len(got) != len(nodes) {
+		s.t.Fatalf("%s finds %+v, want problems of %v", at, got, nodes)
+	}
+	for i, p := range got {
+		if p.Kind != "node_not_ready" || p.Node != nodes[i] || !p.Unfit {
+			s.t.Errorf("%s finds %+v, want that %s is not ready", at, p, nodes[i])
+		}
+	}
+}
+
+// A follower answers every ping and is only one entry behind, but that entry never arrives.
+func TestMemberWithoutProgressIsAProblem(t *testing.T) {
+	var link narrowLink
+	withAlerts(t, 3, link.configure, func(s *alertSim) {
+		s.within(20) // an idle member makes no progress either
+		s.wantProblems("n1")
+		link.mtu.Store(2500)
+		long := addCommand("bob", strings.Repeat("x", 500))
+		long.Ops = slices.Repeat(long.Ops, 10)
+		if _, err := s.node("n1").Write(s.t.Context(), long, WriteOptions{}); err != nil {
+			s.t.Fatal(err)
+		}
+		time.Sleep(applyStall + notReadyAfter + 2*time.Second)
+		if s.node("n3").Ready() == nil || !*s.node("n1").Cluster().Members[2].Alive {
+			s.t.Fatalf("want n3 alive and not ready: %s", s.describe())
+		}
+		s.wantProblems("n1", "n3")
+		s.wantProblems("n2", "n3")
+		s.within(10, "node n3 is not ready")
+		link.mtu.Store(0)
+		s.await("n3 to be ready", func() bool { return s.node("n3").Ready() == nil })
+		s.within(12, "node n3 is ready again")
+		s.wantProblems("n1")
+	})
+}
+
+// One heartbeat gives a restarted node a leader, and its own commit index says nothing about the entries that it lacks.
+func TestNodeFarBehindIsNeverReady(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		id := s.followers()[0]
+		s.crash(id)
+		s.mustAdd(s.leader().id, 3*maxLag)
+		goal := s.leader().Cluster().Applied
+		s.net.slow(func() time.Duration { return 20 * time.Millisecond })
+		s.mustStart(id, nil)
+		led := false
+		s.await(id+" to be ready", func() bool {
+			ready := s.node(id).Ready() == nil
+			c := s.node(id).Cluster()
+			if ready && c.Applied+maxLag < goal {
+				t.Fatalf("ready with %d of %d entries", c.Applied, goal)
+			}
+			led = led || !ready && c.Leader != ""
+			return ready
+		})
+		if !led {
+			t.Error("the node was never seen with a leader and far behind")
+		}
+	})
+}
+
+// An election or a restart is no problem of a member, at any moment.
+func TestFailoverIsNoProblem(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		old, rest := s.leader().id, s.followers()
+		s.crash(old)
+		s.crash(rest[0])
+		time.Sleep(10 * time.Second)
+		s.mustStart(old, nil)
+		s.mustStart(rest[0], nil)
+		for range 100 {
+			time.Sleep(100 * time.Millisecond)
+			s.wantProblems(rest[1])
+		}
+	})
+}
+
+func TestOlderMemberReportsNoProblem(t *testing.T) {
+	var older pong
+	if err := json.Unmarshal([]byte(`{"now":1,"term":2,"applied":7,"leader":"n1","reads":2,"disk":{"state":"ok"}}`), &older); err != nil {
+		t.Fatal(err)
+	}
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		g := s.leader().group()
+		members := g.members()
+		members[2].Report = older.Report
+		for _, c := range checks() {
+			if found, _ := c.run(g, members); len(found) > 0 {
+				t.Errorf("%s finds %+v", c.kind, found)
+			}
+		}
+	})
+}
+
+func TestDiagnosisCountsAlertTargets(t *testing.T) {
+	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
+		want := func(targets, failing int) {
+			s.t.Helper()
+			if d := s.node("n2").Diagnose(); d.AlertTargets != targets || d.FailingTargets != failing {
+				s.t.Errorf("%+v, want %d targets, of which %d fail", d, targets, failing)
+			}
+		}
+		want(1, 0)
+		s.offline.Store(true)
+		s.crash("n3")
+		s.within(12)
+		want(1, 1)
+		if err := adminError(s.node("n1").ChangeAccounts(s.t.Context(), fsm.ChooseAlerts{Target: "t"}, fsm.Root)); err != nil {
+			s.t.Fatal(err)
+		}
+		s.within(1)
+		want(0, 0)
+	})
+}
