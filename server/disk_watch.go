@@ -29,11 +29,16 @@ type diskWatch struct {
 
 func newDiskWatch(g *group) (d *diskWatch, err error) {
 	cfg := diskmeter.Config{Disk: g.node.cfg.disk, Reserve: g.node.cfg.DiskReserve, Log: g.node.log, Rarely: g.peers.needNoProbes, Failed: func(err error) {
-		if g.ctx.Err() == nil {
+		switch exit, gone := errors.AsType[*nodeerr.Exit](err); {
+		case g.ctx.Err() != nil:
+		case gone:
+			g.node.end(exit)
+		default:
 			g.node.storageFailed(err)
 		}
 	}}
 	if cfg.Disk == nil {
+		cfg.Present = g.node.folder.CheckPresent
 		if cfg.Disk, err = datadir.OpenDisk(g.node.folder.Dir, g.node.cfg.NoSync); err != nil {
 			return nil, err
 		}

@@ -56,8 +56,9 @@ type Config struct {
 	Disk    datadir.Disk // closed by the Meter
 	Reserve int64        // bytes of free space below which the disk counts as full; 0 for the default, negative for none
 	Log     *slog.Logger
-	Failed  func(error) // called with a disk error
-	Rarely  func() bool // reports whether rare probes are enough now; nil for never
+	Failed  func(error)  // called with a disk error
+	Rarely  func() bool  // reports whether rare probes are enough now; nil for never
+	Present func() error // returns an error if the node's files are gone; nil for never. It may wait for the disk
 }
 
 // Meter measures a disk. All methods but Tick may be called concurrently.
@@ -171,11 +172,14 @@ func (m *Meter) updateSlow() {
 	m.slow.Store(slow)
 }
 
-// probe measures the free space. It also writes to the disk, unless a write has finished recently.
+// probe measures the free space and looks for the node's files. It also writes to the disk, unless a write has finished recently.
 func (m *Meter) probe(busy bool) {
 	defer m.probing.Store(false)
 	write := m.writes.Begin()
 	free, _, err := m.cfg.Disk.Room()
+	if err == nil && m.cfg.Present != nil {
+		err = m.cfg.Present()
+	}
 	if err == nil && !busy {
 		began := time.Now()
 		err = m.cfg.Disk.Probe()
