@@ -27,6 +27,16 @@ spec:
   ports:
     - {name: https, port: 443, targetPort: 5454}
 ---
+apiVersion: v1
+kind: Service
+metadata:
+  name: todod-stale # for reads with ?consistency=stale; it also leads to nodes without a leader, so it answers without a majority
+spec:
+  publishNotReadyAddresses: true
+  selector: {app: todod}
+  ports:
+    - {name: https, port: 443, targetPort: 5454}
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -82,8 +92,8 @@ spec:
             httpGet: {path: /livez, port: 5454, scheme: HTTPS}
             periodSeconds: 10
             failureThreshold: 6
-          readinessProbe: # while no node is ready, all pass, so that the Service still serves stale reads
-            httpGet: {path: "/readyz?for=proxy", port: 5454, scheme: HTTPS}
+          readinessProbe: # updates and drains go on once this passes, so a pod that is cut off or behind must fail it
+            httpGet: {path: /readyz, port: 5454, scheme: HTTPS}
             periodSeconds: 5
           resources:
             requests: {cpu: 50m, memory: 128Mi}

@@ -25,6 +25,7 @@ type object struct {
 		Selector    map[string]any
 		ServiceName string `yaml:"serviceName"`
 		Replicas    int
+		NotReadyToo bool `yaml:"publishNotReadyAddresses"`
 		Template    struct {
 			Metadata struct{ Labels map[string]any }
 			Spec     struct {
@@ -108,10 +109,14 @@ func TestKubernetesRuns(t *testing.T) {
 		}
 	}
 
-	// The last pod stays in the Service, although it has no leader.
+	// A pod that reaches nobody is not ready, or an update would go on to stop another. Only the second Service leads to it.
 	pods[1].Kill()
 	pods[2].Kill()
 	last := "http://" + addrs["todod-0.todod-nodes:5454"]
+	waitStatus(t, last+"/readyz?for=proxy", http.StatusOK)
 	waitStatus(t, last+"/readyz", http.StatusServiceUnavailable)
-	waitStatus(t, last+set.Spec.Template.Spec.Containers[0].Readiness.Get.Path, http.StatusOK)
+	waitStatus(t, last+set.Spec.Template.Spec.Containers[0].Readiness.Get.Path, http.StatusServiceUnavailable)
+	if objects["Service todod"].Spec.NotReadyToo || !objects["Service todod-stale"].Spec.NotReadyToo {
+		t.Error("want pods that are not ready in the Service todod-stale, and not in todod")
+	}
 }

@@ -15,6 +15,7 @@ import (
 
 // proxyTemplate is the configuration for Caddy and nginx. Neither keeps idle connections to the nodes: a request on one to a
 // machine without power would hang, while a new connection times out and moves to the next node.
+// nginx does not try the next node after a 503. It would count that as a failure, and block the last readable node for everybody.
 const proxyTemplate = `{{if .TLS}}The proxy reaches the nodes over the internet, so it uses HTTPS. Save /ca.pem of a node as /etc/todod-ca.pem on its machine.
 
 {{end}}For Caddy, put this into the Caddyfile:
@@ -67,7 +68,7 @@ For nginx, put this into /etc/nginx/conf.d/todod.conf, with the paths of your ce
           proxy_set_header X-Forwarded-For $remote_addr;
           proxy_set_header X-Forwarded-Proto $scheme;
           proxy_connect_timeout 500ms;
-          proxy_next_upstream error timeout http_503;
+          proxy_next_upstream error timeout;
 {{- if .TLS}}
           proxy_ssl_verify on;
           proxy_ssl_trusted_certificate /etc/todod-ca.pem;

@@ -206,9 +206,23 @@ func TestE2EPrintedProxyConfigurations(t *testing.T) {
 				for _, id := range []string{"n1", "n2"} {
 					proxy.await("curl -sS --cacert "+trust+" https://"+siteName+"/shell", `"node":"`+id)
 				}
+				if kind == "nginx" {
+					wantStaleReadsAfter503(proxy, m[1], trust)
+				}
 				p.Kill()
 			}
 		})
+	}
+}
+
+// wantStaleReadsAfter503 ends the majority. The survivor's 503 must reach the client, and must not take it out of the proxy.
+func wantStaleReadsAfter503(proxy, victim *machine, trust string) {
+	token := lineWithPrefix(proxy.t, proxy.run("todo token reader --read-only", ""), "tdd_")
+	get := "curl -sS --cacert " + trust + " --oauth2-bearer " + token + " https://" + siteName + "/v1/lists/home/entries?limit=1"
+	victim.node.Kill()
+	proxy.await(get, "no_leader")
+	for range 2 {
+		proxy.run(get+"&consistency=stale", "Milk")
 	}
 }
 
