@@ -84,6 +84,11 @@ func (c *Credential) expired(now int64) bool {
 	return c.End != 0 && now >= c.End || c.Idle != 0 && now >= c.Used+c.Idle
 }
 
+// valid reports whether the credential may be used at now. A held jump signs nobody out for being idle, but a fixed end holds.
+func (c *Credential) valid(m *meta, now int64) bool {
+	return (c.End == 0 || now < c.End) && !c.expired(m.ageTime(now))
+}
+
 // SetPerson is the payload of TypePerson. It creates a person, or updates the person with that ID. Empty fields are
 // left unchanged.
 //

@@ -213,7 +213,7 @@ func (r *Replica) makeRoomFor(c *Credential) bool {
 	kept := 0                                            // of the same kind
 	for i, old := range r.rows().credentials(c.Person) { // most recently used first
 		switch {
-		case old.expired(r.meta.Time), r.rules() < 2 && i >= maxCredentials-1:
+		case old.expired(r.meta.ageTime(r.meta.Time)), r.rules() < 2 && i >= maxCredentials-1:
 			r.endCredential(&old)
 		case old.Token != c.Token:
 		case kept < maxCredentials-1:

@@ -154,7 +154,7 @@ func (r *Replica) makeRoomForLink(p *PublicLink) todo.Code {
 	feeds, ofList := 0, 0
 	for _, old := range r.rows().publicLinks(p.Person) {
 		switch {
-		case old.expired(r.meta.Time):
+		case old.expired(r.meta.ageTime(r.meta.Time)):
 			r.dropLink(&old)
 		case old.Feed:
 			feeds++

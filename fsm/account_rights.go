@@ -38,7 +38,7 @@ func (a *actor) authenticate(principal string, in rows, m *meta, now int64, know
 		a.cred, ok = in.credential(principal)
 	}
 	a.id = a.cred.Person
-	return ok && !a.cred.expired(now)
+	return ok && a.cred.valid(m, now)
 }
 
 // anonymous reports whether the actor has no principal although accounts are enabled.

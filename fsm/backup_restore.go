@@ -191,7 +191,9 @@ func (s *backupRestore) setMeta(m, cluster *meta) {
 	m.Index, m.Term = s.log.Index, s.log.Term
 	m.Rev = max(m.Rev, cluster.Rev) + 1
 	m.Epoch = s.what.Epoch
-	m.Time = max(m.Time, cluster.Time, s.time)
+	if now := max(cluster.Time, s.time); m.Time < now || s.rules >= 3 && m.Time-now > MinJump {
+		m.Time = now // a backup from a wrong date must not move the cluster there
+	}
 	m.NextSession = cluster.NextSession
 	m.TrashDays, m.EventsMiB = cluster.TrashDays, cluster.EventsMiB
 	m.Quiet, m.NextMessage = uint64(m.Time), cluster.NextMessage

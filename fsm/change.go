@@ -236,7 +236,7 @@ func (r *Replica) trimChanges(rev uint64) {
 			return
 		}
 		oldest := r.firstChange()
-		if m.ChangeBytes <= size && m.Time-oldest.time < lim.changeLife {
+		if m.ChangeBytes <= size && m.age(oldest.time) < lim.changeLife {
 			return
 		}
 		m.ChangeBytes -= oldest.size

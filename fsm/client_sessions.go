@@ -32,6 +32,7 @@ func (r *Replica) onLoad(in boltstore.Rows) {
 	r.marks.clear()
 	r.oldest, r.oldestChange, r.firstTrace = oldestKey{}, oldestChange{}, 0
 	r.credentials = map[string]Credential{}
+	r.meta.jumps = rows{in}.jumps()
 	r.loadSessions(rows{in})
 	r.loadUsage(rows{in})
 }

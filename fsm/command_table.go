@@ -67,6 +67,10 @@ var commandTable = [...]commandSpec{
 		return r.result(todo.OK) // applyLog records the hashes after the whole entry
 	})},
 
+	TypeSetTime: {3, adminSessions, payload(func(r *Replica, in *reader, by *actor) Result {
+		return r.applySetTime(in.setTime(), by)
+	})},
+
 	TypeSetting: {2, adminSessions, (*Replica).applySetting},
 	TypeAlert: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applyAlert(in.alert())

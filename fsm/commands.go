@@ -38,6 +38,7 @@ const (
 	TypePreference Type = 24 // sets a person's preference
 
 	TypeSetting Type = 25 // changes a named setting of the cluster
+	TypeSetTime Type = 26 // records a jump of the cluster's time, or sets the time back
 
 	TypePromote      Type = 38 // lets a non-voter get a vote
 	TypeAlert        Type = 39 // tells admins that a problem has begun or is over

@@ -43,7 +43,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 	m := &r.meta
 	key := keyHash(by.id, c.Key)
 	if row, ok := r.keyRow(key); ok {
-		if m.Time-row.time < r.limits.keyLife {
+		if m.age(row.time) < r.limits.keyLife {
 			return r.replay(&row, print, &cmd), nil
 		}
 		r.dropKey(row.seq, key, &row)
@@ -249,7 +249,7 @@ func (r *Replica) evictKey(person string, age int64) bool {
 	switch {
 	case person != nobody:
 		order = r.oldestHeld(poolKeys, person)
-	case r.oldest.seq == m.FirstKey && m.Time-r.oldest.time < age: // no key is older than the cached one
+	case r.oldest.seq == m.FirstKey && r.keyIsYounger(r.oldest.time, age): // no key is older than the cached one
 	case m.Keys > 0:
 		order = r.rows().Keys(numKey(tabOrder, m.FirstKey), after(string(tabOrder)), 1)[0]
 	}
@@ -258,7 +258,7 @@ func (r *Replica) evictKey(person string, age int64) bool {
 	}
 	in := &reader{b: r.rows().Get(order)}
 	at, key := in.int(), in.rest()
-	if m.Time-at < age {
+	if r.keyIsYounger(at, age) {
 		if person == nobody {
 			r.oldest = oldestKey{seq: m.FirstKey, time: at}
 		}
@@ -273,4 +273,14 @@ func (r *Replica) evictKey(person string, age int64) bool {
 		m.FirstKey = row.seq + 1
 	}
 	return true
+}
+
+// keyIsYounger reports whether a key from a given time has not reached an age. The minimum age only protects keys in a full table.
+// So held jumps count for it, and it does not protect a key that a wrong clock has dated ahead.
+func (r *Replica) keyIsYounger(at, age int64) bool {
+	m := &r.meta
+	if age == r.limits.keyLife {
+		return m.age(at) < age
+	}
+	return m.Time-at < age && (at <= m.Time || r.rules() < 3)
 }

@@ -46,7 +46,7 @@ func (r *Replica) applyToken(t JoinToken) Result {
 	}
 	slices.SortStableFunc(tokens, func(a, b JoinToken) int { return cmp.Compare(a.End, b.End) })
 	for i, old := range tokens {
-		if old.End+keepTokens.Milliseconds() < r.meta.Time || len(tokens)-i >= maxTokens {
+		if r.meta.age(old.End) > keepTokens.Milliseconds() || len(tokens)-i >= maxTokens {
 			r.store.Delete(textKey(tabToken, old.ID))
 		}
 	}

@@ -106,7 +106,7 @@ func (r *Replica) applyPurge(p Purge) Result {
 	left := min(p.Rows, maxSweep)
 	for ; left > 0; left-- {
 		num, id, at, ok := r.rows().oldestTrash()
-		if !ok || m.Time-at < m.trashLife() {
+		if !ok || m.age(at) < m.trashLife() {
 			break
 		}
 		if id == 0 {
@@ -120,7 +120,7 @@ func (r *Replica) applyPurge(p Purge) Result {
 		if !ok {
 			break
 		}
-		if t := r.rows().trace(key); m.Time-t.At < r.limits.historyLife {
+		if t := r.rows().trace(key); m.age(t.At) < r.limits.historyLife {
 			break
 		}
 		r.dropTrace(key)
@@ -262,6 +262,7 @@ func (v *View) TrashOfAll(place string, limit int) (page []ListedTrash, more boo
 // HasExpired reports whether TypePurge would delete anything at a time (Unix ms).
 func (r *Replica) HasExpired(now int64) (expired bool) {
 	_ = r.Read(func(v *View) { // Config.Fatal has the error
+		now := v.meta.ageTime(now)
 		if _, _, at, ok := v.rows.oldestTrash(); ok && now-at >= v.meta.trashLife() {
 			expired = true
 		} else if key := v.rows.first(string(tabTraces)); key != "" {

@@ -18,7 +18,7 @@ type meta struct {
 
 	Group      uint64 // version of the cluster
 	Rev, Epoch uint64
-	Time       int64  // the highest leader time seen, Unix ms
+	Time       int64  // the highest leader time seen since the last step back, Unix ms
 	Chain      uint64 // hash over the history
 
 	NextList    uint64 // internal number for the next new list
@@ -39,6 +39,8 @@ type meta struct {
 	MarkRev        uint64 // the last rev that may have changed alarm times
 	NextMessage    uint64 // number of the next message with reminders
 	Outbox, Failed uint64 // counts of pending and failed messages
+
+	jumps jumps // a copy of the row in tabJumps, because every command and view needs it
 
 	// Clocks counts changes of alarm times that MarkRev misses, such as those of preferences, since the file was opened or
 	// replaced. It is neither stored nor hashed, and differs

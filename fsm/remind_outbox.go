@@ -198,7 +198,7 @@ func (r *Replica) giveUp(m *Message) {
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
 		oldest := r.rows().first(string(tabFailed))
-		if at := int64(binary.BigEndian.Uint64([]byte(oldest[1:]))); r.meta.Failed <= maxFailed && r.meta.Time-at < failedDays*dayMS {
+		if at := int64(binary.BigEndian.Uint64([]byte(oldest[1:]))); r.meta.Failed <= maxFailed && r.meta.age(at) < failedDays*dayMS {
 			return
 		}
 		r.store.Delete(oldest)

@@ -199,7 +199,7 @@ func (r *Replica) applyWake() Result {
 		r.dropSnooze(&s)
 		to, active := r.rows().recipient(s.person, r.meta.First)
 		l, e, ok := to.snoozed(&s)
-		if !active || !ok || r.meta.Time-s.until > tooLate {
+		if !active || !ok || r.meta.age(s.until) > tooLate {
 			continue
 		}
 		m := e.More.Get()

@@ -25,7 +25,8 @@ func (r *Replica) storeMaker(t *Target, by *actor) {
 	}
 }
 
-// makerEnded reports whether the credential that made a target was revoked, or has expired at now (Unix ms).
+// makerEnded reports whether the credential that made a target was revoked, or has expired at now (Unix ms). Pass
+// meta.ageTime, or a wrong clock would end targets.
 func (r rows) makerEnded(t *Target, now int64) bool {
 	hash := r.Get(makerKey(t.Owner, t.ID))
 	if hash == nil {
@@ -39,7 +40,7 @@ func (r rows) makerEnded(t *Target, now int64) bool {
 // targets until then.
 func (r *Replica) dropEndedTargets(owner string) {
 	for _, t := range r.rows().targets(owner) {
-		if r.rows().makerEnded(&t, r.meta.Time) {
+		if r.rows().makerEnded(&t, r.meta.ageTime(r.meta.Time)) {
 			r.dropTarget(&t)
 		}
 	}
@@ -56,7 +57,7 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
 	send, ok := v.readable(m)
-	if !ok || v.rows.makerEnded(&t, now.UnixMilli()) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
+	if !ok || v.rows.makerEnded(&t, v.meta.ageTime(now.UnixMilli())) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
 		return Target{}, send
 	}
 	return t, send

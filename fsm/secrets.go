@@ -54,8 +54,12 @@ func (r *Replica) applySecret(p SetSecret) Result {
 	if p.Lasts > 0 {
 		end = now + p.Lasts
 	}
-	r.store.Put(textKey(tabSecret, p.Key), appendBytes(appendUvarints(boltstore.NewRow(24+len(p.Value)), uint64(now), uint64(end)), p.Value))
+	r.storeSecret(Secret{Key: p.Key, Value: p.Value, Modified: now, End: end})
 	return r.result(todo.OK)
+}
+
+func (r *Replica) storeSecret(s Secret) {
+	r.store.Put(textKey(tabSecret, s.Key), appendBytes(appendUvarints(boltstore.NewRow(24+len(s.Value)), uint64(s.Modified), uint64(s.End)), s.Value))
 }
 
 func decodeSecret(key string, b []byte) Secret {

@@ -60,6 +60,7 @@ const (
 	tabWake    = '7' // time, a key in tabSnooze -> nothing: all snoozes by their end
 	tabSummary = '8' // ID of a person -> the date of their last daily summary, when they set its time
 
+	tabJumps       = '^' // nothing -> the jumps of the cluster's time
 	tabAlert       = 'X' // kind/node -> an alert whose problem lasts
 	tabSetting     = 'G' // name -> a setting that stays with the cluster
 	tabDataSetting = 'H' // name -> a setting that backups carry

@@ -1,0 +1,279 @@
+package fsm
+
+import (
+	"slices"
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+const hourMS = 60 * minute
+
+// setTime applies SetTime as a leader does, and logs the following entries at that time, in ms after testTime.
+func (n *node) setTime(why TimeReason, to int64) {
+	n.tb.Helper()
+	n.elapsed = min(n.elapsed, to)
+	if code := n.account("", SetTime{why, testTime + to}); code != todo.OK {
+		n.tb.Fatalf("set the time: got code %d, want OK", code)
+	}
+	n.elapsed = to
+}
+
+// passTime lets the cluster run.
+func (n *node) passTime(ms int64) {
+	n.elapsed += ms
+	n.do(markCommand())
+}
+
+func (n *node) wantTime(want int64) {
+	n.tb.Helper()
+	if got := n.r.Time() - testTime; got != want {
+		n.tb.Fatalf("the cluster's time is %d ms after the start, want %d", got, want)
+	}
+}
+
+func (n *node) isSignedIn(secret string) bool {
+	v := n.view()
+	defer v.Close()
+	return v.As(hashOf(secret), 0)
+}
+
+func goldenTime(n *node) {
+	began := n.elapsed
+	n.setTime(TimeJumped, began+40*dayMS)
+	n.do(purgeCommand(10))
+	n.account(Root, SetSetting{SettingAlertAfter, "7m"})
+	n.setTime(TimeCorrected, began+10)
+	n.setTime(TimeConfirmed, began+hourMS)
+	n.setTime(TimeForced, began+20)
+}
+
+func TestHeldJumpDelaysDeletionByAge(t *testing.T) {
+	t.Parallel()
+	for name, release := range map[string]func(n *node){
+		"a day of running": func(n *node) { n.passTime(hourMS) },
+		"a second voter":   func(n *node) { n.setTime(TimeConfirmed, n.elapsed) },
+	} {
+		n := newCurrentNode(t)
+		n.do(addCommand("bob", "a"), todoCommand(deleteOp("bob", 1)))
+		trash := func() int {
+			n.do(purgeCommand(10))
+			v := n.view()
+			defer v.Close()
+			return len(first(v.Trash("bob", 0, 10)))
+		}
+		n.do(keyed(addCommand("bob", "b"), "a key from before"))
+		n.setTime(TimeJumped, 40*dayMS)
+		n.do(keyed(addCommand("bob", "c"), "a key from after"), keyed(addCommand("bob", "b"), "a key from before"))
+		if got := n.titles("bob"); got != "b c" {
+			t.Errorf("%s: a retry across the jump left %q", name, got)
+		}
+		n.passTime(12 * hourMS)
+		n.setTime(TimeJumped, n.elapsed+20*hourMS) // switched off, which is no running time
+		n.flush()
+		n.crash()
+		n.passTime(11 * hourMS)
+		if n.r.HasExpired(n.r.Time()) || trash() != 1 {
+			t.Errorf("%s: the trash is purged after 23 hours of running", name)
+		}
+		if release(n); !n.r.HasExpired(n.r.Time()) || trash() != 0 {
+			t.Errorf("%s: the trash is not purged", name)
+		}
+	}
+}
+
+func TestTimeGoesBackOnlyToUndoAJump(t *testing.T) {
+	t.Parallel()
+	const night, start = 8 * hourMS, 10 * dayMS
+	type leg struct{ jump, run int64 }
+	for name, c := range map[string]struct {
+		legs []leg
+		to   int64 // after start
+		back bool
+	}{
+		"no jump":                      {[]leg{{0, dayMS}}, hourMS, false},
+		"a wrong date":                 {[]leg{{40 * dayMS, hourMS}}, 2 * hourMS, true},
+		"a wrong date and a night off": {[]leg{{40 * dayMS, hourMS}, {night, hourMS}}, night + 2*hourMS, true},
+		"two wrong dates":              {[]leg{{40 * dayMS, hourMS}, {40 * dayMS, hourMS}}, 2 * hourMS, true},
+		"1970":                         {[]leg{{40 * dayMS, hourMS}}, 1000 - testTime - start, false},
+		"before the jump":              {[]leg{{night, minute}}, -hourMS, false},
+		"after the jump":               {[]leg{{night, 3 * hourMS}}, night + hourMS, false},
+		"a night long ago":             {[]leg{{night, 16 * hourMS}, {night, 16 * hourMS}}, hourMS, false},
+		"a few seconds":                {[]leg{{night, 1000}}, night - 15_000, false},
+	} {
+		n := newCurrentNode(t)
+		n.passTime(start)
+		for _, l := range c.legs {
+			n.setTime(TimeJumped, n.elapsed+l.jump)
+			n.passTime(l.run)
+		}
+		want := n.elapsed
+		if c.back {
+			want = start + c.to
+		}
+		predicted := n.r.UndoesJump(testTime + start + c.to)
+		if n.setTime(TimeCorrected, start+c.to); predicted != c.back || n.r.Time() != testTime+want {
+			t.Errorf("%s: predicted a step back: %v; the time is %d, want %d", name, predicted, n.r.Time()-testTime, want)
+		}
+	}
+}
+
+func TestTimeGoesBackInTwoStepsAfterManyReboots(t *testing.T) {
+	t.Parallel()
+	n, copied := newCurrentNode(t), newNode(t)
+	n.setTime(TimeJumped, 80*dayMS)
+	for range 2 * maxJumps {
+		n.setTime(TimeJumped, n.elapsed+10*minute)
+	}
+	if got := len(n.r.newest().jumps); got != maxJumps {
+		t.Errorf("%d jumps are recorded, want %d", got, maxJumps)
+	}
+	n.setTime(TimeCorrected, 41*dayMS)
+	n.flush()
+	if err := installSnapshot(n, copied); err != nil {
+		t.Fatal(err)
+	}
+	copied.log, copied.elapsed = slices.Clone(n.log), n.elapsed
+	for _, n := range []*node{n, copied} {
+		n.setTime(TimeCorrected, dayMS)
+		n.wantTime(dayMS)
+	}
+	wantSameState(t, n, copied)
+}
+
+func TestOnlyAnAdminForcesTheTimeBack(t *testing.T) {
+	n := newFamily(t)
+	n.passTime(40 * dayMS) // as in a cluster that was ahead before it recorded jumps
+	n.do(as("ann", addReminderOp("l", "a")))
+	n.elapsed = hourMS
+	if code := n.account(hashOf("bob"), SetTime{TimeForced, testTime + hourMS}); code != Forbidden {
+		t.Errorf("bob got code %d, want Forbidden", code)
+	}
+	n.wantTime(40 * dayMS)
+	n.account(hashOf("ann"), SetTime{TimeForced, testTime + hourMS})
+	n.wantTime(hourMS)
+	if res := n.fire(hourMS, "l", 1); res.Value != 0 {
+		t.Error("an alarm that is past rang")
+	}
+	if n.elapsed++; n.fire(n.elapsed, "l", 1).Value != 1 {
+		t.Error("an alarm after the step did not ring")
+	}
+}
+
+func TestAlarmsAfterAStepBack(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		jump       int64
+		ringsAgain uint64
+	}{{3 * hourMS, 0}, {40 * dayMS, 1}} {
+		n := newCurrentNode(t)
+		n.do(todoCommand(addReminderOp("bob", "rang early")))
+		n.setTime(TimeJumped, c.jump)
+		n.fire(2*hourMS, "bob", 1)
+		n.do(todoCommand(addReminderOp("bob", "set at the wrong time")))
+		n.setTime(TimeCorrected, minute)
+		n.passTime(2 * hourMS)
+		if got := n.fire(2*hourMS, "bob", 1).Value; got != c.ringsAgain {
+			t.Errorf("after a step of %d ms, the alarm that rang early rang %d more times, want %d", c.jump, got, c.ringsAgain)
+		}
+		if n.fire(2*hourMS, "bob", 2).Value != 1 {
+			t.Errorf("after a step of %d ms, an alarm that was set at the wrong time stays silent", c.jump)
+		}
+		n.flushAndCheck()
+	}
+}
+
+func TestMessagesAndSummariesGoBackWithTheTime(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("ann", addOp("l", "a"), addOp("l", "b")))
+	n.account(hashOf("ann"), Preference{SummaryAt, "07:00"}, n.snoozeFor("l", 1, dayMS))
+	n.setTime(TimeJumped, 40*dayMS)
+	n.wake(0)
+	n.account(hashOf("ann"), n.snoozeFor("l", 2, hourMS))
+	n.do(new(TypeSummary.Command(Summary{Date: "2023-12-24"}.Encode())))
+	if got := n.outbox(); len(got) != 1 {
+		t.Fatalf("the jump dropped a snooze: the outbox has %+v", got)
+	}
+	n.do(deliveryCommand(&n.outbox()[0], Postponed, testTime+n.elapsed+10_000))
+	n.setTime(TimeCorrected, minute)
+	if got := n.outbox()[0].Next - testTime; got != minute+10_000 {
+		t.Errorf("the message is tried again after %d ms, want %d", got, minute+10_000)
+	}
+	v := n.view()
+	defer v.Close()
+	if got := first(v.NextWake()) - testTime; got != minute+hourMS {
+		t.Errorf("the snooze ends after %d ms, want %d", got, minute+hourMS)
+	}
+	if p := v.SummaryPlans()[0]; p.Last != "" || p.Since != testTime {
+		t.Errorf("summaries wait for %+v", p)
+	}
+	for _, target := range v.rows.targets("") {
+		if target.From > n.r.Time() || target.Tried > n.r.Time() {
+			t.Errorf("the target is still ahead: %+v", target)
+		}
+	}
+}
+
+func TestCredentialsAcrossAJumpAndBack(t *testing.T) {
+	n := newFamily(t)
+	signIn := func(secret string, idle, lasts int64) {
+		t.Helper()
+		c := Credential{Hash: hashOf(secret), Person: idOf("ann"), Token: idle == 0, Idle: idle, End: lasts}
+		if code := n.account(hashOf("ann"), SignIn{Credential: c}); code != todo.OK {
+			t.Fatalf("%s: got code %d, want OK", secret, code)
+		}
+	}
+	want := func(when string, valid ...string) {
+		t.Helper()
+		for _, secret := range []string{"over", "session", "week", "hour"} {
+			if got := n.isSignedIn(secret); got != slices.Contains(valid, secret) {
+				t.Errorf("%s: %q is valid: %v", when, secret, got)
+			}
+		}
+	}
+	signIn("session", 30*dayMS, 0)
+	signIn("week", 0, 7*dayMS)
+	signIn("over", 0, 1000)
+	n.passTime(2000)
+	n.setTime(TimeJumped, 40*dayMS)
+	signIn("hour", 0, hourMS)
+	n.account(hashOf("ann"), MakeLink{Hash: hashOf("link"), Lasts: hourMS, Lists: []string{"l"}})
+	n.do(joinToken("t", hourMS*1e6, 1, ""))
+	want("at the wrong date", "session", "hour")
+	n.setTime(TimeCorrected, 0) // just before the jump, when "over" was still valid
+	n.wantTime(2000)
+	want("after the correction", "session", "week", "hour")
+	signIn("one more grant", 0, 0)
+	n.passTime(2000 + hourMS)
+	want("an hour later", "session", "week")
+	v := n.view()
+	defer v.Close()
+	if link, token := v.rows.publicLinks(idOf("ann"))[0], first(v.JoinToken("t")); link.End != n.r.Time() || token.End != n.r.Time() {
+		t.Errorf("the link ends at %d and the join token at %d, want %d", link.End, token.End, n.r.Time())
+	}
+}
+
+// Keys from a wrong date would otherwise be too young to evict until that date.
+func TestFullKeyTableAfterAStepBack(t *testing.T) {
+	t.Parallel()
+	n := newCurrentNode(t)
+	n.r.limits.keys = 2
+	n.setTime(TimeJumped, 40*dayMS)
+	n.do(keyed(addCommand("bob", "a"), "the first key"), keyed(addCommand("bob", "b"), "the second key"))
+	n.setTime(TimeCorrected, minute)
+	if code := n.do(keyed(addCommand("bob", "c"), "the third key"))[0].Code; code != todo.OK {
+		t.Errorf("got code %d, want OK", code)
+	}
+}
+
+func TestBackupFromAWrongDateKeepsTheTime(t *testing.T) {
+	t.Parallel()
+	ahead, n := newCurrentNode(t), newCurrentNode(t)
+	ahead.passTime(40 * dayMS)
+	ahead.do(addCommand("bob", "a"))
+	n.restoreFrom(ahead.backup())
+	n.wantTime(0)
+	if got := n.titles("bob"); got != "a" {
+		t.Errorf("restored %q", got)
+	}
+}
