@@ -67,7 +67,7 @@ type BackupInfo struct {
 	Group     string `json:"group"`
 	Node      string `json:"node"`    // the node that made the backup
 	Program   string `json:"program"` // the version of todod on that node
-	Made      int64  `json:"made"`    // the node's clock, Unix ms
+	Made      int64  `json:"made"`    // the cluster's time at that node, Unix ms
 	Scheduled bool   `json:"scheduled,omitempty"`
 
 	Epoch uint64 `json:"epoch"`

@@ -27,10 +27,6 @@ func (n *Node) hasAccounts() bool {
 	return g != nil && g.replica.HasAccounts()
 }
 
-// now returns the median of the voters' clocks in Unix ms. Sessions and tokens expire by this time, so a jump of the local clock
-// signs nobody out.
-func (g *group) now() int64 { return g.peers.clock.Load().Now().UnixMilli() }
-
 // process returns the name of a list's process. The name includes the owner, because list names are only unique per person. It
 // returns "" if this replica does not know the principal yet. The command then bypasses the list processes.
 func (g *group) process(list, principal string) (name string) {

@@ -63,7 +63,7 @@ func (a *alerter) reach() string {
 func (g *group) sendWithoutLeader(alert fsm.Alert) (stop func()) {
 	n := g.node
 	var targets []fsm.Target
-	_ = g.replica.Read(func(v *fsm.View) { targets = v.AlertTargets(n.cfg.Now()) }) // an error has already stopped the node
+	_ = g.replica.Read(func(v *fsm.View) { targets = v.AlertTargets(n.Now()) }) // an error has already stopped the node
 	n.log.Info("alerting the admins", "alert", alert.Title)
 	ctx, cancel := context.WithCancel(g.ctx)
 	var all sync.WaitGroup

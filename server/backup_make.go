@@ -78,7 +78,7 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	if err != nil {
 		return nil, spoolError(err)
 	}
-	about := fsm.BackupInfo{Group: n.clusterName(), Node: n.id, Program: n.cfg.Version, Made: n.cfg.Now().UnixMilli(), Scheduled: scheduled}
+	about := fsm.BackupInfo{Group: n.clusterName(), Node: n.id, Program: n.cfg.Version, Made: g.now(), Scheduled: scheduled}
 	about, err = g.replica.Backup(backups.CancelableWriter{Context: ctx, To: file}, about)
 	if err == nil {
 		_, err = file.Seek(0, io.SeekStart)
@@ -119,7 +119,8 @@ func spoolError(err error) error {
 // newSchedule returns the schedule of --backup-dir.
 func (n *Node) newSchedule() *backups.Schedule {
 	return &backups.Schedule{Config: backups.Config{
-		Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Node: n.id, Cluster: n.clusterName, Now: n.cfg.Now, Log: n.log,
+		Dir: n.cfg.BackupDir, Every: n.cfg.BackupEvery, Keep: n.cfg.BackupKeep, Node: n.id, Cluster: n.clusterName, Now: n.Now, Log: n.log,
+		Held:  n.heldTime,
 		Ready: func() bool { return n.group() != nil && n.Ready() == nil },
 		Make: func(ctx context.Context) (fsm.BackupInfo, io.ReadCloser, error) {
 			b, err := n.backup(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root}, true)

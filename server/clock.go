@@ -1,77 +1,184 @@
 package server
 
 import (
+	"slices"
 	"time"
 
+	"todod/fsm"
 	"todod/server/clocks"
-	"todod/server/nodeerr"
 )
+
+// minJump is the shortest jump of the cluster's time that the log records.
+const minJump = fsm.MinJump * time.Millisecond
+
+// clockState is the result of one comparison of the voters' clocks. Its times are those at Comparison.At.
+type clockState struct {
+	clocks.Comparison
+	agreeing int   // voters whose clocks are near the median
+	agreed   bool  // they are a majority
+	logged   int64 // the time in the log, Unix ms
+
+	steady time.Time // the time in the log, continued by the monotonic clock
+	best   time.Time // the time that this node would stamp as leader
+}
+
+// compareClocks returns the state that follows last, which may be nil. offsets has each known voter's clock, relative to wall.
+func compareClocks(last *clockState, wall time.Time, offsets []time.Duration, voters int, logged int64) *clockState {
+	c := &clockState{Comparison: *clocks.Compare(wall, offsets, voters), logged: logged, steady: time.UnixMilli(logged)}
+	for _, d := range offsets {
+		if (d + c.Offset).Abs() <= maxClockOffset {
+			c.agreeing++
+		}
+	}
+	c.agreed = c.agreeing > voters/2
+	if last != nil && last.logged != 0 && last.logged <= logged {
+		c.steady = later(c.steady, last.steady.Add(c.At.Sub(last.At)))
+	}
+	switch {
+	case c.agreed:
+		if c.best = c.Wall; c.Offset.Abs() > maxClockOffset { // else this node's clock is more exact than the estimates
+			c.best = c.Wall.Add(-c.Offset)
+		}
+		if c.steady.After(c.best) {
+			c.steady = later(c.best, time.UnixMilli(logged))
+		}
+	case c.Known:
+		c.best = later(c.steady, c.Wall.Add(slices.Min(offsets)))
+	case logged == 0:
+		c.best = c.Wall
+	default:
+		c.best = c.steady
+	}
+	return c
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// stamp returns the time for a log entry in Unix ms. It is before the time in the log if the clocks are behind.
+func (c *clockState) stamp() int64 { return c.best.Add(time.Since(c.At)).UnixMilli() }
+
+// jumps reports whether the stamp is a jump from the time in the log.
+func (c *clockState) jumps(logged int64) bool {
+	return logged != 0 && c.best.Sub(later(c.steady, time.UnixMilli(logged))) > minJump
+}
+
+// confirmed reports whether a second voter vouches for the stamp.
+func (c *clockState) confirmed() bool { return c.agreed && c.agreeing > 1 }
+
+// behind returns how far a majority's clocks are behind the time in the log. It is 0 unless that is more than minJump.
+func (c *clockState) behind(logged int64) time.Duration {
+	if d := time.UnixMilli(logged).Sub(time.UnixMilli(c.stamp())); c.agreed && d > minJump {
+		return d
+	}
+	return 0
+}
 
 // measureClock compares the clocks. The other voters' clocks are extrapolated from their last answers, which also
 // reveals a jump of this node's own clock.
-func (h *peerHealth) measureClock() {
-	conf := h.g.configuration()
-	wall := h.g.node.cfg.Now().Round(0)
-	all := voters(conf)
+func (h *peerHealth) measureClock() *clockState {
+	all := voters(h.g.configuration())
 	var offsets []time.Duration
 	h.mu.Lock()
+	defer h.mu.Unlock()
+	wall := h.g.node.cfg.Now().Round(0)
 	for _, v := range all {
-		p := h.nodes[string(v.ID)]
-		switch {
-		case string(v.ID) == h.g.node.id:
+		if string(v.ID) == h.g.node.id {
 			offsets = append(offsets, 0)
-		case p != nil && p.boot != "" && time.Since(p.lastHeard) < maxClockOffset:
-			offsets = append(offsets, p.clock.Add(time.Since(p.lastHeard)).Sub(wall))
+		} else if theirs, known := h.nodes[string(v.ID)].wallClock(); known {
+			offsets = append(offsets, theirs.Sub(wall))
 		}
 	}
-	h.mu.Unlock()
-	h.clock.Store(clocks.Compare(wall, offsets, len(all)))
+	c := compareClocks(h.clock.Load(), wall, offsets, len(all), h.g.replica.Time())
+	h.clock.Store(c)
+	return c
+}
+
+// wallClock returns the present reading of a peer's clock, if it has answered recently. p may be nil.
+func (p *peerState) wallClock() (now time.Time, known bool) {
+	if p == nil || p.boot == "" || time.Since(p.lastHeard) >= maxClockOffset {
+		return now, false
+	}
+	return p.clock.Add(time.Since(p.lastHeard)), true
+}
+
+// clock returns the last comparison. It makes a new one if this node's clock was set since, or the cluster's time went back.
+func (g *group) clock() *clockState {
+	c := g.peers.clock.Load()
+	if c == nil || c.Step(g.node.cfg.Now()).Abs() > maxClockOffset || g.replica.Time() < c.logged {
+		return g.peers.measureClock()
+	}
+	return c
+}
+
+// now returns the time of the cluster in Unix ms. An unconfirmed jump counts only once the log has it, and so holds it.
+func (g *group) now() int64 {
+	c, logged := g.clock(), g.replica.Time()
+	if c.jumps(logged) && !c.confirmed() {
+		return max(c.steady.Add(time.Since(c.At)).UnixMilli(), logged)
+	}
+	return max(c.stamp(), logged)
+}
+
+// Now returns the time of the cluster, which one wrong clock does not affect. It is the time on which a majority of the voters
+// agree, or else the time in the log, continued. It is never before the time in the log, but that can go back. A node without a
+// cluster returns its own clock. Now may be called concurrently.
+func (n *Node) Now() time.Time {
+	if g := n.group(); g != nil {
+		return time.UnixMilli(g.now())
+	}
+	return n.cfg.Now()
 }
 
 // clockOffset returns how far this node's clock is ahead of the median, 0 while that is unknown.
-func (g *group) clockOffset() time.Duration { return g.peers.clock.Load().Offset }
+func (g *group) clockOffset() time.Duration { return g.clock().Offset }
 
-// clockError returns why this node may not timestamp commands. A clock that is years ahead would expire all idempotency keys
-// permanently.
-func (g *group) clockError() error {
-	c := g.peers.clock.Load()
-	switch step := c.Step(g.node.cfg.Now()); {
-	case step.Abs() > maxClockOffset: // the clock jumped since the last comparison
-		return nodeerr.Refuse(nodeerr.Clock, "the clock of the leader %s jumped by %s: try again when it has been compared with the other nodes", g.node.id, step.Abs().Round(time.Second))
-	case !c.Known:
-		return nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.node.id)
-	case c.Offset.Abs() > maxClockOffset:
-		return nodeerr.Refuse(nodeerr.Clock, "the clock of the leader %s differs from the other nodes by %s: correct it", g.node.id, c.Offset.Abs().Round(time.Second))
+// clockError returns how far a member's clock is ahead of the majority's, or of the cluster's time if no majority agrees. It is 0
+// if that is unknown or within maxClockOffset.
+func (g *group) clockError(id string) time.Duration {
+	c := g.clock()
+	theirs, known := g.node.cfg.Now().Round(0), true
+	if id != g.node.id {
+		p, _ := g.peers.state(id)
+		theirs, known = p.wallClock()
 	}
-	return nil
+	right := time.UnixMilli(g.now())
+	if c.agreed {
+		right = c.Now()
+	}
+	if off := theirs.Sub(right); known && c.Known && off.Abs() > maxClockOffset {
+		return off
+	}
+	return 0
 }
 
-// watchClock transfers leadership while this node's clock is too far off.
-func (l *leadership) watchClock() {
-	for wait(l.ctx, untilTick(time.Second)) {
-		if l.g.clockError() == nil {
-			continue
-		}
-		l.g.node.log.Error("the clock is off, transferring leadership", "offset", l.g.clockOffset())
-		if err := l.g.transferLeadership(l.ctx, ""); err != nil {
-			l.g.node.log.Warn("leadership transfer failed", "err", err)
-		}
-	}
+// ClusterTime is the time of the cluster as a node sees it.
+type ClusterTime struct {
+	Now      time.Time     // see Node.Now
+	Agreed   time.Time     // the time on which a majority's clocks agree; zero if there is none
+	Disagree bool          // a majority's clocks are known, but no majority agrees
+	Ahead    time.Duration // how far Now is ahead of Agreed; 0 unless that is more than five minutes
+	Held     time.Duration // the total of the jumps that do not count for deletion by age yet
 }
 
-// timestamp returns the time for a log entry in Unix ms. If the clock is off, it returns the last applied time and an error.
-func (g *group) timestamp() (int64, error) {
-	if err := g.clockError(); err != nil {
-		return g.replica.Time(), err
+func (g *group) clusterTime() ClusterTime {
+	c, now := g.clock(), g.now()
+	t := ClusterTime{Now: time.UnixMilli(now), Disagree: c.Known && !c.agreed, Ahead: c.behind(g.replica.Time()),
+		Held: time.Duration(g.replica.HeldTime(now)) * time.Millisecond}
+	if c.agreed {
+		t.Agreed = time.UnixMilli(c.stamp())
 	}
-	return max(g.node.cfg.Now().UnixMilli(), g.replica.Time()), nil
+	return t
 }
 
-// Now returns the time of the cluster, which one wrong clock does not affect. A node without a cluster returns its own clock. Now
-// may be called concurrently.
-func (n *Node) Now() time.Time {
+// heldTime returns ClusterTime.Held.
+func (n *Node) heldTime() time.Duration {
 	if g := n.group(); g != nil {
-		return time.UnixMilli(max(g.now(), g.replica.Time()))
+		return g.clusterTime().Held
 	}
-	return n.cfg.Now()
+	return 0
 }

@@ -4,16 +4,13 @@ import (
 	"context"
 	"fmt"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/server/nodeerr"
 )
 
-// A leader whose clock jumps two years ahead never stamps a command, even between two checks of the other clocks. One such
-// timestamp would move the time of the cluster permanently.
+// A leader whose clock jumps two years ahead never stamps a command with that time, even between two checks of the other clocks.
 func TestNoTimestampAfterClockJump(t *testing.T) {
 	const step = 2 * 365 * 24 * time.Hour
 	for phase := time.Duration(0); phase < pingEvery; phase += 30 * time.Millisecond {
@@ -25,7 +22,7 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 				s.skew[ahead].Store(int64(step))
 				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(5 * time.Millisecond) {
 					// The leader stamps a command whenever it proposes one.
-					if stamp, err := s.node(ahead).group().timestamp(); err == nil && stamp > time.Now().Add(maxClockOffset).UnixMilli() {
+					if stamp := s.node(ahead).group().clock().stamp(); stamp > time.Now().Add(maxClockOffset).UnixMilli() {
 						t.Fatalf("got a future timestamp %s after the clock jump", time.Since(began))
 					}
 				}
@@ -62,25 +59,6 @@ func TestClockJumpKeepsSessions(t *testing.T) {
 			}
 			v.Close()
 		}
-	})
-}
-
-// A node whose clock is corrected stamps commands again.
-func TestWritesResumeAfterClockIsCorrected(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.startCluster(1)
-		s.mustAdd("n1", 1)
-		g := s.node("n1").group()
-		s.skew["n1"].Store(int64(time.Hour))
-		if _, err := g.timestamp(); kindOf(err) != nodeerr.Clock {
-			t.Errorf("timestamp after a clock jump: got %v, want a Clock error", err)
-		}
-		s.skew["n1"].Store(0)
-		if took := s.awaitWrite("n1"); took > time.Second {
-			t.Errorf("a write took %s", took)
-		}
-		s.check()
 	})
 }
 

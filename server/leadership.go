@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -21,6 +22,7 @@ type leadership struct {
 	registry *pipeline.Registry
 	proposer *pipeline.Proposer
 	signIns  attempts.Table // sign-in attempts on all nodes; a new leader starts from zero
+	stamps   atomic.Bool    // log entries carry the time; see timestamp
 
 	changing chan struct{} // held during a cluster change
 	// membersIndex is a log index that is not below the newest member row. changing guards it.
@@ -53,7 +55,7 @@ func (g *group) startLeadership() *leadership {
 	n := g.node
 	l := &leadership{g: g, term: g.raft.CurrentTerm(), changing: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(g.ctx)
-	l.proposer = pipeline.NewProposer(g.raft, l.term, g.timestamp, n.metrics.pipeline)
+	l.proposer = pipeline.NewProposer(g.raft, l.term, l.timestamp, n.metrics.pipeline)
 	l.registry = pipeline.NewRegistry(l.proposer.Submit, n.cfg.Expiry, n.log, n.metrics.pipeline)
 	n.log.Info("became leader", "term", l.term)
 	l.done.Go(l.run)
@@ -79,7 +81,7 @@ func (g *group) endLeadership(l *leadership) {
 // that command reaches every state machine, so reads can wait for the commit index to be applied.
 func (l *leadership) run() {
 	g := l.g
-	for tries := 0; tries < 100 && !g.peers.clock.Load().Known; tries++ {
+	for tries := 0; tries < 100 && !g.clock().Known; tries++ {
 		if !wait(l.ctx, 10*time.Millisecond) { // wait for the first pongs
 			return
 		}
@@ -98,6 +100,8 @@ func (l *leadership) run() {
 	}
 	l.membersIndex, _ = g.replica.Applied()
 	l.raiseFirstVersion()
+	l.stamps.Store(true)
+	l.logTime()
 	g.leadership.Store(l)
 	g.notifyLeaderChange()
 	l.done.Go(l.sweep)
@@ -168,11 +172,11 @@ func (l *leadership) sweep() {
 }
 
 // purge deletes expired trash and history, a bounded number of rows at a time. The leader only triggers this: each node
-// decides by the time in the log.
+// decides by the time in the log. Nothing is purged while the clocks disagree.
 func (l *leadership) purge() {
 	for {
 		pause := purgeEvery
-		if now, err := l.g.timestamp(); err == nil && l.g.replica.HasExpired(now) {
+		if l.g.clock().agreed && l.g.replica.HasExpired(l.g.now()) {
 			pause = 20 * time.Millisecond
 			_, _ = l.propose(l.ctx, fsm.TypePurge, fsm.Purge{Rows: sweepRows}.Encode()) // the loop retries
 		}

@@ -44,8 +44,8 @@ const (
 	// restartGrace is how long a restart of Raft waits for this node's pending writes. That is enough for writes that can commit
 	// without this node. The others need the restart first.
 	restartGrace = electionTimeout / 2
-	// maxClockOffset is how far a leader's clock may be off the median of the voters. A clock that is years ahead would
-	// expire all idempotency keys permanently.
+	// maxClockOffset is how far a clock may be off the median of the voters, and still agree with it. A time server keeps
+	// clocks within a fraction of that.
 	maxClockOffset = 10 * time.Second
 	// duplicateFor is how long other nodes must report a second process of this node before it believes them. It is
 	// longer than a hanging process counts as alive.

@@ -53,7 +53,7 @@ func (n *Node) CreateToken(ctx context.Context, nodes int, replace string) (t Ne
 	if err := g.changeCluster(ctx, clusterChange{Token: &row}); err != nil {
 		return t, err
 	}
-	return NewToken{Token: token.String(), Nodes: nodes, Ends: n.cfg.Now().Add(tokenLifetime)}, nil
+	return NewToken{Token: token.String(), Nodes: nodes, Ends: n.Now().Add(tokenLifetime)}, nil
 }
 
 // admitByToken checks that a node's token is valid and that the node is reachable. It removes the member being replaced, if any.
@@ -69,7 +69,7 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 	if old.Folder == req.Folder { // a retry after a lost answer
 		return nil
 	}
-	if t.Nodes == 0 || t.End < l.g.node.cfg.Now().UnixMilli() {
+	if t.Nodes == 0 || t.End < l.g.now() {
 		return memberError(fsm.TokenInvalid, req.ID)
 	}
 	err := l.callBack(ctx, req)

@@ -17,7 +17,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
-	"todod/server/clocks"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 	"todod/server/pipeline"
@@ -172,24 +171,16 @@ func (a *outcomeSim) leaderErrors() {
 	a.overloadErrors(id, term)
 	a.wantError(g.checkVersion(&fsm.Command{Type: 99, Version: 1}), nodeerr.Version, nodeerr.NotApplied, "on every node of the cluster first")
 	good := g.peers.clock.Load()
-	for _, c := range []struct {
-		clock clocks.Comparison
-		says  string
-	}{
-		{clocks.Comparison{Known: true, Wall: good.Wall.Add(-time.Hour), At: good.At}, "jumped by"},
-		{clocks.Comparison{Wall: good.Wall, At: good.At}, "has not compared its clock"},
-		{clocks.Comparison{Known: true, Offset: time.Hour, Wall: good.Wall, At: good.At}, "differs from the other nodes"},
-	} {
-		g.peers.clock.Store(&c.clock)
-		a.wantError(g.clockError(), nodeerr.Clock, nodeerr.NotApplied, c.says)
-	}
+	g.peers.clock.Store(compareClocks(nil, time.Now(), nil, 3, good.logged))
+	_, unknown := term.timestamp()
+	a.wantError(unknown, nodeerr.Clock, nodeerr.NotApplied, "has not compared its clock")
 	g.peers.clock.Store(good)
 
 	late := make(chan error, 1)
 	cmd := addCommand("bob", "late")
 	term.proposer.Submit(&pipeline.Request{Cmd: fsmCommand(&cmd), Expires: time.Now().Add(-time.Second), Done: func(_ fsm.Result, err error) { late <- err }})
 	a.wantError(<-late, nodeerr.Timeout, nodeerr.NotApplied, "the deadline passed")
-	closed := pipeline.NewProposer(g.raft, term.term, g.timestamp, leader.metrics.pipeline)
+	closed := pipeline.NewProposer(g.raft, term.term, term.timestamp, leader.metrics.pipeline)
 	closed.Close()
 	closed.Submit(&pipeline.Request{Done: func(_ fsm.Result, err error) { late <- err }})
 	a.wantError(<-late, nodeerr.NoLeader, nodeerr.NotApplied, "no longer the leader")

@@ -12,7 +12,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
-	"todod/server/clocks"
 	"todod/server/diskmeter"
 	"todod/server/events"
 	"todod/server/peer"
@@ -21,8 +20,8 @@ import (
 // peerHealth tracks the liveness, applied index and clock offset of the other members.
 type peerHealth struct {
 	g         *group
-	clock     atomic.Pointer[clocks.Comparison]
-	suspicion atomic.Pointer[suspicion] // nil unless the leader is suspected
+	clock     atomic.Pointer[clockState] // nil before the first comparison
+	suspicion atomic.Pointer[suspicion]  // nil unless the leader is suspected
 
 	mu           sync.Mutex
 	nodes        map[string]*peerState
@@ -82,9 +81,7 @@ type pong struct {
 }
 
 func newPeerHealth(g *group) *peerHealth {
-	h := &peerHealth{g: g, nodes: map[string]*peerState{}, progress: map[string]progress{}}
-	h.clock.Store(clocks.Compare(g.node.cfg.Now(), nil, 1))
-	return h
+	return &peerHealth{g: g, nodes: map[string]*peerState{}, progress: map[string]progress{}}
 }
 
 // pong answers a ping. The request names the members that the other node does not reach, if any.

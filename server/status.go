@@ -37,6 +37,7 @@ func (n *Node) Cluster() Cluster {
 	c.Applied, _ = g.replica.Applied()
 	c.Snapshot, c.GroupVersion = g.lastSnapshot(), g.replica.GroupVersion()
 	c.Members = g.members()
+	c.Time = g.clusterTime()
 	c.Diverged = g.divergence.undecided.Load()
 	return c
 }

@@ -11,11 +11,11 @@ import (
 	"todod/server/nodeerr"
 )
 
-// Trash is deleted after 30 days by the clock of the leader.
+// Trash is deleted after 30 days by the clocks of the voters.
 func TestTrashIsPurged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
-		s.startCluster(1)
+		s.startCluster(2)
 		s.mustAdd("n1", 1)
 		s.acked = nil // the entry gets deleted
 		remove := todo.Command{Ops: []todo.Op{{Kind: todo.Delete, List: "bob", ID: 1}}}
@@ -32,9 +32,12 @@ func TestTrashIsPurged(t *testing.T) {
 			return len(page)
 		}
 		for _, c := range []struct{ day, kept int }{{29, 1}, {31, 0}} {
-			s.crash("n1") // a running node distrusts a clock jump
-			s.skew["n1"].Store(int64(c.day) * int64(24*time.Hour))
+			for _, id := range s.running() {
+				s.crash(id) // a new leader purges at once
+				s.skew[id].Store(int64(c.day) * int64(24*time.Hour))
+			}
 			s.mustStart("n1", nil)
+			s.mustStart("n2", nil)
 			s.awaitWrite("n1")
 			time.Sleep(time.Second)
 			if got := trash(); got != c.kept {

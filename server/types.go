@@ -92,6 +92,7 @@ type Cluster struct {
 	Folder       string   // data folder ID
 	Members      []Member // sorted by ID
 
+	Time     ClusterTime
 	Diverged *Divergence // nil unless the nodes' data differ and no majority decides
 }
 

@@ -27,11 +27,12 @@ import (
 type Config struct {
 	Dir     string // see MakeDir
 	Every   time.Duration
-	Keep    int           // how many backups to keep
-	Node    string        // ID of this node
-	Cluster func() string // ID of its cluster, "" while it has none
-	Now     func() time.Time
-	Ready   func() bool // whether the node can make a backup
+	Keep    int                  // how many backups to keep
+	Node    string               // ID of this node
+	Cluster func() string        // ID of its cluster, "" while it has none
+	Now     func() time.Time     // the cluster's time, which can go back or stand still
+	Held    func() time.Duration // the part of Now that does not count for deletion by age; optional
+	Ready   func() bool          // whether the node can make a backup
 	Make    func(context.Context) (fsm.BackupInfo, io.ReadCloser, error)
 	Event   func(made bool) // called for each backup, and for the first failure in a row
 	Log     *slog.Logger
@@ -43,6 +44,8 @@ const (
 	checkEvery = time.Second
 	readyFor   = time.Minute
 	retryAfter = time.Minute
+	// maxAhead is how far the newest backup may be dated ahead. Beyond that, the time was wrong and has gone back.
+	maxAhead = fsm.MinJump * time.Millisecond
 )
 
 // Schedule makes the backups.
@@ -53,6 +56,7 @@ const (
 type Schedule struct {
 	Config
 	last     atomic.Int64
+	since    atomic.Pointer[time.Time] // the monotonic time of the last backup, or of the start
 	failures atomic.Int64
 	failure  atomic.Value // string
 }
@@ -94,6 +98,7 @@ func (s *Schedule) Run(ctx context.Context) {
 	if own, _, err := s.ownBackups(); err == nil && len(own) > 0 {
 		s.last.Store(own[len(own)-1].made)
 	}
+	s.since.Store(new(time.Now()))
 	for {
 		// Sleep in short steps, since the clock may jump and the machine may be suspended.
 		for left := s.left(); left > 0; left = s.left() {
@@ -112,14 +117,17 @@ func (s *Schedule) Run(ctx context.Context) {
 	}
 }
 
-// left returns the time until the next backup is due.
+// left returns the time until the next backup is due. An interval also ends by the monotonic clock, because the cluster's time
+// stands still while the clocks are behind it.
 func (s *Schedule) left() time.Duration {
-	now, last := s.Now().UnixMilli(), s.last.Load()
-	left := time.Duration(last-now)*time.Millisecond + s.Every
-	if last > now { // the clock was ahead at the last backup
-		return min(left, s.Every)
+	age := s.Now().Sub(time.UnixMilli(s.last.Load()))
+	if age < -maxAhead {
+		return 0
 	}
-	return left
+	if since := s.since.Load(); since != nil {
+		age = max(age, time.Since(*since))
+	}
+	return s.Every - age
 }
 
 func wait(ctx context.Context, d time.Duration) bool {
@@ -156,6 +164,7 @@ func (s *Schedule) makeBackup(ctx context.Context) error {
 		return fmt.Errorf("the backup cannot be written: %w", nodeerr.Cause(err))
 	}
 	s.last.Store(about.Made)
+	s.since.Store(new(time.Now()))
 	s.Log.Info("made scheduled backup", "dir", s.Dir, "file", fileName(&about), "entries", about.Entries, "bytes", about.Size)
 	return s.rotate()
 }
@@ -196,8 +205,9 @@ func fileName(b *fsm.BackupInfo) string {
 
 // ownFile is a backup that this schedule wrote.
 type ownFile struct {
-	path string
-	made int64
+	path  string
+	made  int64
+	index uint64 // of the log, which orders backups even if their dates are wrong
 }
 
 // ownBackups returns the backups that this schedule wrote, oldest first, and the paths of those that it did not finish.
@@ -217,12 +227,12 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		mine := err == nil && about.Scheduled && about.Node == s.Node && about.Group == s.Cluster() && fileName(&about) == bare
 		switch {
 		case mine && !half:
-			own = append(own, ownFile{path, about.Made})
+			own = append(own, ownFile{path, about.Made, about.Index})
 		case mine, half && err != nil && timeAndRev.MatchString(rest) && s.untouched(f):
 			unfinished = append(unfinished, path)
 		}
 	}
-	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Compare(a.made, b.made) })
+	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.made, b.made)) })
 	return own, unfinished, nil
 }
 
@@ -232,8 +242,12 @@ var timeAndRev = regexp.MustCompile(`^\d{8}T\d{6}Z-\d+\.backup$`)
 // untouched reports whether nobody has written to a file for a whole interval. Another cluster may use the same folder, with a
 // node of the same name.
 func (s *Schedule) untouched(f os.DirEntry) bool {
+	now := s.Now()
+	if s.Held != nil {
+		now = now.Add(-s.Held())
+	}
 	info, err := f.Info()
-	return err == nil && s.Now().Sub(info.ModTime()) > s.Every
+	return err == nil && now.Sub(info.ModTime()) > s.Every
 }
 
 func headOf(path string) (fsm.BackupInfo, error) {

@@ -1,0 +1,105 @@
+package server
+
+import (
+	"time"
+
+	"todod/fsm"
+	"todod/server/nodeerr"
+)
+
+const (
+	// setTimeVersion is the cluster version that introduced fsm.SetTime.
+	setTimeVersion = 3
+	// setTimeTimeout is how long fsm.SetTime may wait for Raft to accept it.
+	setTimeTimeout = time.Second
+)
+
+// timestamp returns the time for the next log entry in Unix ms. Only the proposer calls it, just before it proposes that entry.
+// So a jump or a step back that it commits is in the log before the first write that has the new time.
+//
+// The first entries of a term carry no time. Until they are applied, the replica may lack the newest time and jumps.
+func (l *leadership) timestamp() (int64, error) {
+	if !l.stamps.Load() {
+		return 0, nil
+	}
+	g := l.g
+	c := g.clock()
+	if !c.Known {
+		return 0, nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.node.id)
+	}
+	stamp := c.stamp()
+	if why := g.timeChange(c, stamp); why != 0 {
+		if err := l.setTime(fsm.SetTime{Why: why, To: stamp}); err != nil {
+			return 0, nodeerr.Refuse(nodeerr.NoLeader, "the leader could not set the time of the cluster: try again")
+		}
+	}
+	return stamp, nil
+}
+
+// timeChange returns why the time of the cluster must be set before an entry with this stamp, or 0.
+func (g *group) timeChange(c *clockState, stamp int64) fsm.TimeReason {
+	logged := g.replica.Time()
+	switch {
+	case g.replica.GroupVersion() < setTimeVersion:
+	case c.agreed && stamp < logged && g.replica.UndoesJump(stamp):
+		return fsm.TimeCorrected
+	case c.confirmed() && (c.jumps(logged) || stamp >= logged && g.replica.HeldTime(stamp) > 0):
+		return fsm.TimeConfirmed
+	case c.jumps(logged):
+		return fsm.TimeJumped
+	}
+	return 0
+}
+
+// setTime commits a change of the time, bypassing the proposer that waits for it.
+func (l *leadership) setTime(change fsm.SetTime) error {
+	g, cmd := l.g, change.Command("")
+	was := g.replica.Time()
+	if err := g.raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{Term: l.term}, []*fsm.Command{&cmd}), setTimeTimeout).Error(); err != nil {
+		return err
+	}
+	switch from, to := time.UnixMilli(was).UTC(), time.UnixMilli(g.replica.Time()).UTC(); {
+	case to.Before(from):
+		g.node.log.Warn("set the time of the cluster back", "from", from, "to", to)
+	case to.Sub(from) > minJump:
+		g.node.log.Info("the time of the cluster jumped", "from", from, "to", to, "held", change.Why == fsm.TimeJumped)
+	}
+	return nil
+}
+
+// logTime puts a jump or a step back into the log without waiting for a write. Any entry does that, and a mark changes no data.
+func (l *leadership) logTime() {
+	g := l.g
+	if c := g.clock(); c.jumps(g.replica.Time()) || g.timeChange(c, c.stamp()) != 0 {
+		_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // watchClock retries
+	}
+}
+
+// watchClock keeps the time in the log current. It transfers leadership if a majority agrees that this node's clock is wrong,
+// because the leader's machine checks the certificates of reminder targets by that clock.
+func (l *leadership) watchClock() {
+	g := l.g
+	for wait(l.ctx, untilTick(time.Second)) {
+		l.logTime()
+		c := g.clock()
+		if !c.agreed || c.Offset.Abs() <= maxClockOffset || c.behind(g.replica.Time()) > 0 {
+			continue
+		}
+		if to := g.voterWithRightClock(); to != "" {
+			g.node.log.Error("the clock is off, transferring leadership", "offset", c.Offset, "peer", to)
+			if err := g.transferLeadership(l.ctx, to); err != nil {
+				g.node.log.Warn("leadership transfer failed", "err", err)
+			}
+		}
+	}
+}
+
+// voterWithRightClock returns another voter that can lead and has the majority's time, or "".
+func (g *group) voterWithRightClock() string {
+	for _, v := range voters(g.configuration()) {
+		if p, alive := g.peers.state(string(v.ID)); alive && p.last.Disk.MayLead() && g.clockError(p.id) == 0 {
+			return p.id
+		}
+	}
+	return ""
+}
