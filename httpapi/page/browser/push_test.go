@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/target"
@@ -60,7 +59,7 @@ func TestPushSubscription(t *testing.T) {
 	command("Show reminders on")
 	b.waitText("body", "--private-targets")
 	b.eval(recordNotificationsJS)
-	call(t, nodes[0], "PATCH", "/v1/lists/home/entries/1", map[string]any{"remind": []string{time.Now().Add(4 * time.Second).UTC().Format(time.RFC3339)}})
+	remindSoon(t, nodes[0], "home")
 	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 	waitFor(t, "1", endpoints)
 

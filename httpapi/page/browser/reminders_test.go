@@ -11,6 +11,8 @@ import (
 	"github.com/chromedp/cdproto/serviceworker"
 	"github.com/chromedp/cdproto/target"
 	"github.com/chromedp/chromedp"
+
+	"todod/cmd/localnode"
 )
 
 // allowNotifications grants the notification permission and waits for the service worker.
@@ -33,6 +35,27 @@ const recordNotificationsJS = `(() => {
 	all.showNotification = function (title, options) { return show.call(this, title, options).then(() => shown.push(title + " " + options.data)) };
 })()`
 
+// remindSoon gives the first to-do of each list one reminder in the near future. A reminder that is past when it is stored stays
+// silent. So if the node's own timestamp shows that the request came too late, the next one aims further ahead.
+func remindSoon(t *testing.T, node *localnode.Node, lists ...string) {
+	t.Helper()
+	for lead := time.Second; ; lead *= 2 {
+		at := time.Now().Add(lead).UTC().Truncate(time.Second).Add(time.Second)
+		var commands []any
+		for _, list := range lists {
+			commands = append(commands, map[string]any{"op": "patch", "list": list, "id": 1, "remind": []string{at.Format(time.RFC3339)}})
+		}
+		first := call(t, node, "POST", "/v1/batch", map[string]any{"commands": commands})["results"].([]any)[0]
+		updated, err := time.Parse(time.RFC3339, first.(map[string]any)["entry"].(map[string]any)["updated"].(string))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if updated.Before(at) {
+			return
+		}
+	}
+}
+
 // A reminder appears as a notification while the page is open, even in a hidden tab, unless its list is muted.
 func TestOpenPageShowsReminders(t *testing.T) {
 	t.Parallel()
@@ -48,10 +71,8 @@ func TestOpenPageShowsReminders(t *testing.T) {
 	waitFor(t, `[work]`, func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["muted"]) })
 	b.openTab("/docs")
 	b.wait(`document.hidden`)
-	at := time.Now().Add(6 * time.Second).UTC().Truncate(time.Second).Format(time.RFC3339)
-	for _, list := range []string{"work", "home"} {
-		call(t, node, "PATCH", "/v1/lists/"+list+"/entries/1", map[string]any{"remind": []string{at}})
-	}
+	b.eval(`new Promise((done) => setTimeout(done, 2500))`) // the page's own timer, which ends a hidden tab's stream, fires before this one
+	remindSoon(t, node, "work", "home")
 	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 }
 

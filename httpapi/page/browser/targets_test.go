@@ -9,7 +9,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/chromedp/chromedp/kb"
 
@@ -80,7 +79,7 @@ func TestReminderSettings(t *testing.T) {
 	b.press("Send again")
 	waitFor(t, "test[] test[]", messages)
 	b.wait(`!document.querySelector(".failed li")`)
-	call(t, node, "PATCH", "/v1/lists/home/entries/1", map[string]any{"remind": []string{time.Now().Add(3 * time.Second).UTC().Format(time.RFC3339)}})
+	remindSoon(t, node, "home")
 	phone.setLanguage("de-DE")
 	phone.visit("/settings/reminders")
 	phone.waitText(".targets", "Letzte Nachricht angekommen")
