@@ -16,7 +16,7 @@ func TestDraftsFollowTheirToDo(t *testing.T) {
 	b.setOffline(true)
 	b.addLine("Trip")
 	b.waitRows("Milk", "Trip")
-	b.eval(rowJS("Trip") + `.querySelector("a").click()`)
+	b.clickOn(rowJS("Trip") + `?.querySelector("a")`)
 	b.click("aside .draft")
 	b.write("Pack the")
 	b.setOffline(false)

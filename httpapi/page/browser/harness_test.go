@@ -347,33 +347,35 @@ func (b *tab) centre(selector string) (x, y float64) {
 	return x, y
 }
 
-// guardClickJS keeps the next click from the page if the element has moved away from under the pointer, and records that.
+// guardClickJS keeps the next click from the page unless it hits the element, and records what it hits instead.
 const guardClickJS = `(() => {
 	window.clickGuard?.abort();
 	const guard = window.clickGuard = new AbortController(), options = {capture: true, signal: guard.signal};
 	addEventListener("pointerdown", event => {
-		const r = document.querySelector(%q)?.getBoundingClientRect();
-		guard.missed = !r || event.x < r.left || event.x > r.right || event.y < r.top || event.y > r.bottom;
+		guard.missed = document.querySelector(%q)?.contains(event.target) ? "" : event.target.outerHTML.slice(0, 200);
 		if (!guard.missed) guard.abort();
 	}, options);
 	for (const type of ["pointerdown", "mousedown", "pointerup", "mouseup", "click"])
 		addEventListener(type, event => (event.preventDefault(), event.stopImmediatePropagation()), options);
 })()`
 
-// click clicks the centre of an element. It aims again if the layout changes at that moment.
+// click clicks the centre of an element, as a finger does. It aims again if the layout changes, and fails if the element is covered.
 func (b *tab) click(selector string, opt ...chromedp.MouseOption) {
 	b.t.Helper()
+	hit := ""
 	for range 10 {
 		x, y := b.centre(selector)
 		b.eval(fmt.Sprintf(guardClickJS, selector))
 		b.do(chromedp.MouseClickXY(x, y, opt...))
 		// This fails if the click has left the document, and then it was a hit.
-		missed, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`(window.clickGuard?.abort(), !!window.clickGuard?.missed)`))
-		if err != nil || !missed {
+		missed, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](`(window.clickGuard?.abort(), window.clickGuard?.missed ?? "")`))
+		if err != nil || missed == "" {
 			return
 		}
+		hit = missed
+		b.try(fmt.Sprintf(`document.querySelector(%q)?.scrollIntoView({block: "center"})`, selector)) // away from what floats at the edges
 	}
-	b.t.Fatalf("%s keeps moving", selector)
+	b.t.Fatalf("a click on the middle of %s hits %s", selector, hit)
 }
 
 // keys presses keys in sequence. Package kb defines the special keys.

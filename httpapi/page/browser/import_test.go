@@ -70,9 +70,14 @@ func (b *tab) pick(selector, value string) {
 // press clicks the enabled button that has a text.
 func (b *tab) press(text string) {
 	b.t.Helper()
-	find := fmt.Sprintf(`[...(document.querySelector("dialog") ?? document.querySelector("main")).querySelectorAll("button:enabled")].find(e => e.textContent === %q && e.checkVisibility())`, text)
+	b.clickOn(fmt.Sprintf(`[...([...document.querySelectorAll("dialog")].at(-1) ?? document.querySelector("main")).querySelectorAll("button:enabled")].find(e => e.textContent === %q && e.checkVisibility())`, text))
+}
+
+// clickOn clicks the element that an expression finds.
+func (b *tab) clickOn(find string) {
+	b.t.Helper()
 	b.wait(find)
-	b.eval(`(document.querySelector("[data-pressed]")?.removeAttribute("data-pressed"), ` + find + `.dataset.pressed = "")`)
+	b.eval(`(document.querySelector("[data-pressed]")?.removeAttribute("data-pressed"), (` + find + `).dataset.pressed = "")`)
 	b.click("[data-pressed]")
 }
 
@@ -110,6 +115,7 @@ func (b *tab) checkLook(axe, name string) {
 		if got := b.violations(axe); got != "" {
 			b.t.Errorf("%s, %d wide, %s: %s", name, width, colours, got)
 		}
+		b.checkUncovered(name)
 		if got := b.eval(layoutProblemsJS); width < 400 && got != "" {
 			b.t.Errorf("%s on a phone: %s", name, got)
 		}

@@ -82,7 +82,7 @@ func TestPreferences(t *testing.T) {
 	waitFor(t, "abc", lists(b))
 	b.click(`header button[aria-label="Edit list"]`)
 	b.click(sharingButton)
-	b.eval(`[...document.querySelectorAll("dialog button")].find(e => e.textContent === "Move up").click()`)
+	b.press("Move up")
 	waitFor(t, "acb", lists(b))
 	b.keys(kb.Escape + kb.Escape)
 	b.eval(`(() => { // as dragging does
@@ -141,7 +141,8 @@ func TestMoveListOffline(t *testing.T) {
 	b.wait(`document.querySelectorAll(".side .lists li a span").length === 2`)
 	b.click(`header button[aria-label="Edit list"]`)
 	b.click(sharingButton)
+	b.waitText("dialog + dialog", "Move up")
 	b.setOffline(true)
-	b.eval(`[...document.querySelectorAll("dialog button")].find(e => e.textContent === "Move up").click()`)
+	b.press("Move up")
 	b.waitText(".toast:not(.off) span", "Could not be stored")
 }

@@ -117,7 +117,7 @@ func TestAccountScreen(t *testing.T) {
 	b.keys(kb.Enter)
 	b.waitText(".toast.on", "Your password was changed.")
 	b.wait(`document.querySelectorAll(".account .sessions li").length === 1`)
-	b.eval(`[...document.querySelectorAll(".account button")].find(e => e.textContent.startsWith("Sign out")).click()`)
+	b.press("Sign out (eve)")
 	b.wait(`location.pathname === "/signin" && document.querySelector("#name")`)
 	b.visit("/upcoming")
 	b.write("eve")

@@ -117,7 +117,7 @@ func TestTicks(t *testing.T) {
 		b.keys(kb.Enter)
 		b.waitText(".side", "Attic")
 		b.followLink("/list/house")
-		b.eval(rowJS("Tiles") + `.querySelector("a").click()`)
+		b.clickOn(rowJS("Tiles") + `?.querySelector("a")`)
 
 		b.setOffline(false)
 		want("title", "Old|Tiles|Grout")

@@ -44,7 +44,7 @@ func TestUpwardImportFailsTheBuild(t *testing.T) {
 
 // The list of the modules that Biome skips only shrinks, and names none that is gone.
 func TestBiomeSkipsNoNewModule(t *testing.T) {
-	const most = 39
+	const most = 37
 	config, err := os.ReadFile("../biome.json")
 	if err != nil {
 		t.Fatal(err)

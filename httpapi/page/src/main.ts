@@ -1,9 +1,7 @@
 // The entry point. It renders the data embedded in the document, then loads the rest and subscribes to changes.
 
-import { computed, effect, flush, h, until } from "./base/view.ts";
-import { dbGet, selectDatabase } from "./base/storage.ts";
-import { initToken, sleep } from "./data/client.ts";
-import { isOwnUid, renameListInQueue, resumeQueue } from "./data/changes.ts";
+import { computed, effect, flush, h } from "./base/view.ts";
+import { renameListInQueue } from "./data/changes.ts";
 import { conflictPrompts } from "./ui/conflicts.ts";
 import { entryPanel } from "./screens/details.ts";
 import { filterScreen, searchScreen } from "./screens/search.ts";
@@ -12,23 +10,18 @@ import { clusterPanel, initCluster, pollCluster } from "./ui/cluster.ts";
 import { listenForInput } from "./screens/keys.ts";
 import { listScreen, listsScreen } from "./screens/list.ts";
 import { useTheme } from "./screens/palette.ts";
-import { preferences, readPreferences } from "./data/preferences.ts";
 import { type Route, interceptLinks, renameListInRoute, route } from "./data/route.ts";
 import { followReminders, readReminders, remindsInBackground } from "./ui/reminders.ts";
 import { markRows } from "./ui/row.ts";
 import { toastBar } from "./ui/toast.ts";
 import { selectionBar } from "./screens/selection.ts";
-import { signedInAs } from "./data/session.ts";
 import { type ScreenSpec, renderKeyed, renderScreen, scroller } from "./ui/screen.ts";
 import { sidebar, tabBar } from "./screens/navigation.ts";
-import { type Snapshot, applyEvent, canResumeFrom, initStore, isValidSnapshot, lastEventId, lists, listHandlers, loadSnapshot, readAll, readDone, reload, resumeFrom, setLastEventId } from "./data/store.ts";
-import { connected, subscribe } from "./data/stream.ts";
+import { lists, listHandlers } from "./data/store.ts";
+import { initData, synchronize } from "./data/sync.ts";
 import { todayScreen, upcomingScreen } from "./screens/today.ts";
-import { saveSnapshots } from "./data/snapshots.ts";
-import { initRole } from "./data/role.ts";
 import { policy } from "./ui/on_demand.ts";
 import { screenOnDemand } from "./screens/screen_loader.ts";
-import { today, zone } from "./base/dates.ts";
 import { trashScreen } from "./screens/trash.ts";
 import { mineScreen } from "./screens/mine.ts";
 import { t } from "./base/messages.ts";
@@ -71,12 +64,7 @@ function render(): void {
 
 async function run(start: InitialData): Promise<void> {
   useTheme();
-  selectDatabase(start.person?.id ?? "");
-  initToken(start.token ?? "", start.person?.id ?? "");
-  signedInAs.set(start.person?.name ?? "");
-  initRole(start.person);
-  initStore(start);
-  if (start.preferences) preferences.set(start.preferences);
+  initData(start);
   initCluster(start.members ?? []);
   listHandlers.renamed = (from, to) => {
     renameListInQueue(from, to);
@@ -86,44 +74,8 @@ async function run(start: InitialData): Promise<void> {
   listenForInput();
   render();
   flush();
-  let cached = await dbGet<Snapshot>("picture", "all");
-  if (!isValidSnapshot(cached)) cached = undefined;
-  if (cached && start.last) {
-    if (canResumeFrom(cached)) setLastEventId(cached.last);
-    else cached = undefined;
-  } else if (cached) {
-    loadSnapshot(cached);
-    if (cached.preferences) preferences.set(cached.preferences);
-    cached = undefined;
-  }
-  await resumeQueue();
-  const load = async () => {
-    if (cached) resumeFrom(cached);
-    else await readAll();
-    await readDone(today(), zone);
-  };
-  subscribe({
-    lastEventId: () => lastEventId,
-    inBackground: remindsInBackground,
-    onEvent(change, id) {
-      if (change) applyEvent(change, isOwnUid);
-      for (const item of change?.items ?? []) followReminders(item);
-      setLastEventId(id);
-    },
-    restart() {
-      cached = undefined;
-      return reload();
-    },
-  });
-  pollCluster();
-  effect(() => void (connected() && readPreferences()));
-  for (let loaded = false; !loaded; ) {
-    await until(connected);
-    loaded = await load().then(() => true, () => false);
-    if (!loaded) await sleep(1000);
-  }
+  await synchronize(start, { inBackground: remindsInBackground, onItem: followReminders, subscribed: pollCluster });
   void readReminders().catch(() => {});
-  saveSnapshots();
 }
 
 navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it

@@ -1,10 +1,11 @@
 // Who can be assigned in a list. Names and rights change without the rev of a to-do, so they are checked against the shares.
 
-import type { Entry } from "../base/types.ts";
-import { type Signal, signal } from "../base/view.ts";
-import { get } from "./client.ts";
+import { dbGet, dbPut } from "../base/storage.ts";
+import type { Entry, List } from "../base/types.ts";
+import { effect, type Signal, signal } from "../base/view.ts";
+import { get, knownVersion } from "./client.ts";
 import { signedInAs } from "./session.ts";
-import { lists, replaceEntry } from "./store.ts";
+import { lists, replaceEntry, storedLists } from "./store.ts";
 
 interface Writers {
   rev?: number; // of the list, when the shares were asked for
@@ -16,23 +17,54 @@ const known = new Map<string, Writers>();
 
 const path = (list: string): string => `/v1/lists/${encodeURIComponent(list)}`;
 
+/** The writers as this browser last read them, by the id of the list. They serve until a node answers. */
+type Saved = Record<string, { rev: number; names: string[] } | undefined>;
+const saved = signal<Saved>({});
+
+/** readWriters asks for the writers of a list, until a node answers. */
+async function readWriters({ name, id, rev, owner = signedInAs() }: List): Promise<string[]> {
+  type Shares = { shares: { person: string; may: string }[] };
+  const { shares } = await get<Shares>(`${path(name)}/shares`, {}, { timeout: 0 });
+  const names = [owner, ...shares.filter((s) => s.may === "write").map((s) => s.person)];
+  if (id && knownVersion >= 2) {
+    const kept = [...storedLists().values()].map((l) => [l.id, l.id === id ? { rev, names } : saved()[l.id ?? ""]]);
+    saved.set(Object.fromEntries(kept));
+    void dbPut("picture", "writers", saved());
+  }
+  return names;
+}
+
+/** keepWriters keeps the writers of all shared lists in the browser, so that to-dos can be assigned offline. */
+export async function keepWriters(): Promise<void> {
+  saved.set({ ...(await dbGet<Saved>("picture", "writers")), ...saved() });
+  let reading = Promise.resolve();
+  const isOutdated = (l: List): unknown => l.id && (l.owner || l.shared) && saved()[l.id]?.rev !== l.rev;
+  const readOutdated = async (): Promise<void> => {
+    for (const l of storedLists().values()) if (isOutdated(l)) await readWriters(l).catch(() => {});
+  };
+  effect(() => {
+    storedLists();
+    reading = reading.then(readOutdated);
+  });
+}
+
 /** writersOf returns the people who may write a list, or undefined until they are known. */
-export function writersOf(list: string): string[] | undefined {
-  const { rev, owner = signedInAs() } = lists().get(list) ?? {};
-  const writers = known.get(list) ?? { names: signal<string[] | undefined>(undefined) };
-  known.set(list, writers);
-  if (writers.rev !== rev) {
-    writers.rev = rev;
-    get<{ shares: { person: string; may: string }[] }>(`${path(list)}/shares`).then(
-      ({ shares }) => {
-        if (writers.rev !== rev) return;
+export function writersOf(name: string): string[] | undefined {
+  const list = lists().get(name);
+  const writers = known.get(name) ?? { names: signal<string[] | undefined>(undefined) };
+  known.set(name, writers);
+  if (list && writers.rev !== list.rev) {
+    writers.rev = list.rev;
+    readWriters(list).then(
+      (names) => {
+        if (writers.rev !== list.rev) return;
         writers.reread = false;
-        writers.names.set([owner, ...shares.filter((s) => s.may === "write").map((s) => s.person)]);
+        writers.names.set(names);
       },
       () => (writers.rev = undefined),
     );
   }
-  return writers.names();
+  return writers.names() ?? saved()[list?.id ?? ""]?.names;
 }
 
 /** counts reports whether a person of a to-do may write its list. If not, they may have a new name, so the to-dos are read again. */
@@ -54,3 +86,5 @@ export function counts({ list }: Entry, name: string): boolean {
 
 /** assigneeOf returns the assignee of a to-do, or "" if there is none who may write the list. */
 export const assigneeOf = (e: Entry): string => (e.assignee && counts(e, e.assignee) ? e.assignee : "");
+
+export const isMineOrNobodys = (e: Entry): boolean => ["", signedInAs()].includes(assigneeOf(e));

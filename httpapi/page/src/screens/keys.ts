@@ -1,5 +1,6 @@
 // Keyboard shortcuts, the same as in `todo ui`. Only Ctrl+K and Escape work inside a text field.
 
+import { deferMenuChanges } from "../ui/menus_by_key.ts";
 import { flush } from "../base/view.ts";
 import { singleKeys } from "../data/single_keys.ts";
 import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, selectedKeys, setFields, toggleDone } from "../ui/actions.ts";
@@ -100,5 +101,6 @@ export function listenForInput(): void {
   // Keys that an input method handles reach no listener. Safari sends the confirming Enter after the composition, with code 229.
   addEventListener("keydown", (event) => (event.isComposing || event.keyCode === 229) && event.stopPropagation(), true);
   document.addEventListener("keydown", onKeyDown);
+  deferMenuChanges();
   selectByClicks();
 }

@@ -12,6 +12,7 @@ import { toast } from "../ui/toast.ts";
 import { copyable, isLocal, qrCode } from "./copy.ts";
 import { firstAccount } from "./first_account.ts";
 import { askFirst, requestForm } from "./forms.ts";
+import { leftLists } from "./left_lists.ts";
 import { dayAndTime, section, settingsScreen } from "./settings.ts";
 import "./people.css";
 
@@ -39,7 +40,7 @@ const t = texts(
     remove: "Remove",
     removeAsk: (name: string): string => `Remove ${name}?`,
     removeDoes:
-      "They can no longer sign in, and the admins own their lists. The name stays taken. This cannot be undone.",
+      "They can no longer sign in, and the admins own their lists. You can hand these over here. The name stays taken. This cannot be undone.",
     makeAdmin: "Make admin",
     adminAsk: (name: string): string => `Make ${name} an admin?`,
     adminDoes: "Admins manage people and nodes. They can download a backup, which has everybody's lists.",
@@ -69,7 +70,7 @@ const t = texts(
     remove: "Entfernen",
     removeAsk: (name) => `${name} entfernen?`,
     removeDoes:
-      "Die Person kann sich nicht mehr anmelden, und ihre Listen gehören den Admins. Der Name bleibt vergeben. Das lässt sich nicht rückgängig machen.",
+      "Die Person kann sich nicht mehr anmelden, und ihre Listen gehören den Admins. Du kannst sie hier übergeben. Der Name bleibt vergeben. Das lässt sich nicht rückgängig machen.",
     makeAdmin: "Zum Admin machen",
     adminAsk: (name) => `${name} zum Admin machen?`,
     adminDoes: "Admins verwalten Personen und Knoten. Sie können eine Sicherung mit den Listen aller herunterladen.",
@@ -120,6 +121,7 @@ type Change = (person: Person, method: string, suffix: string, body?: object) =>
 function personRow(p: Person, change: Change): HTMLElement {
   const own = p.name === signedInAs();
   const row = h("li", {}, h("span", { dir: "auto" }, p.name), h("small", {}, t.roles[p.role], own && `, ${t.you}`));
+  if (p.role === "dismissed") row.append(leftLists(p.name));
   if (own || p.role === "dismissed") return row;
   const button = (text: string, onclick: () => unknown): HTMLElement =>
     h("button", { class: "link", "aria-label": `${text}: ${p.name}`, onclick }, text);

@@ -7,6 +7,7 @@ import { entries } from "../data/changes.ts";
 import { doneAs, withHold } from "../data/holds.ts";
 import { addDays, dayAt, due, fullDay, longDay, today, weekStart } from "../base/dates.ts";
 import { type ScreenSpec, byTime, collapsible, emptyState, isListed, openEntries, scroller, section } from "../ui/screen.ts";
+import { isMineOrNobodys } from "../data/people.ts";
 import { route } from "../data/route.ts";
 import { fullyLoaded, lists, mayWrite } from "../data/store.ts";
 import { grid } from "../ui/calendar.ts";
@@ -41,7 +42,8 @@ export function todayScreen(): ScreenSpec {
   const overdue = computed(() => dueToday().filter((e) => due(e).day < today()));
   const todays = computed(() => dueToday().filter((e) => due(e).day === today()));
   const done = computed(() => entries().filter((e) => e.completed && dayAt(e.completed) === today()).flatMap(doneAs));
-  const movable = () => overdue().filter((e) => !e.done && mayWrite(e.list));
+  const writable = () => overdue().filter((e) => !e.done && mayWrite(e.list));
+  const movable = () => writable().filter(isMineOrNobodys); // another person's day may not be over
   const overdueRows = computed(() => overdue().map(withList(false)));
   const todayRows = computed(() => todays().map(withList(true)));
   const doneRows = computed(() => done().map(withList(false)));
@@ -50,7 +52,7 @@ export function todayScreen(): ScreenSpec {
     return t.nothingToday(openEntries().filter((e) => due(e).day === addDays(today(), 1)).length);
   };
   rows.append(
-    section(rows, t.Overdue, overdueRows, h("button", { hidden: () => movable().length === 0, onclick: () => moveAllToToday(movable()) }, t.moveAll)),
+    section(rows, t.Overdue, overdueRows, h("button", { hidden: () => movable().length === 0, onclick: () => moveAllToToday(movable()) }, () => (movable().length < writable().length ? t.moveMine : t.moveAll))),
     section(rows, t.Today, todayRows),
     emptyState(() => dueToday().length > 0, emptyText),
     collapsible(rows, t.doneToday, () => done().length, doneRows),

@@ -48,7 +48,8 @@ export function peopleRows(e: () => Entry): HTMLElement[] {
     () => order() || peopleTexts.no,
   );
   const row = (name: "assignee" | "rotation", field: HTMLElement, shown: () => unknown): HTMLElement[] => {
-    const hidden = (): boolean => !e()[name]?.length && !(people().length > 1 && knownVersion >= 2 && shown());
+    // A page that starts offline knows no version. It has saved the writers only if the cluster has assignees.
+    const hidden = (): boolean => !e()[name]?.length && !(people().length > 1 && knownVersion !== 1 && shown());
     return [h("dt", { hidden }, peopleTexts[name]), h("dd", { hidden, "data-field": name }, field)];
   };
   return [...row("assignee", select, () => true), ...row("rotation", turns, () => e().repeat)];

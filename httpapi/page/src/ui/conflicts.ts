@@ -1,14 +1,17 @@
 // Prompts for blocked changes: conflicting edits, edits of deleted to-dos, changes from before a restore, and refused changes.
 
-import { effect, h } from "../base/view.ts";
-import { type Change, blockedChanges, dequeue, findEntry, retry } from "../data/changes.ts";
 import { dueText, reminderText } from "../base/dates.ts";
-import { repeatText } from "../base/repeat.ts";
-import { fieldLabels } from "./field_labels.ts";
 import { t } from "../base/messages.ts";
+import { repeatText } from "../base/repeat.ts";
 import type { Fields } from "../base/types.ts";
-
-const isLongField = (name: string) => name === "notes" || name === "title";
+import { type Child, effect, h } from "../base/view.ts";
+import { changedBy } from "../data/changed_by.ts";
+import { blockedChanges, type Change, dequeue, findEntry, retry } from "../data/changes.ts";
+import type { Edit } from "../data/queue.ts";
+import { entryPath } from "../data/route.ts";
+import { signedInAs } from "../data/session.ts";
+import { fieldLabels } from "./field_labels.ts";
+import { listTitle } from "./row.ts";
 
 /** fieldText formats a field as the detail panel does. */
 function fieldText(name: string, e: Fields): string {
@@ -21,24 +24,43 @@ function fieldText(name: string, e: Fields): string {
 
 /** typedText shows the titles and notes in a blocked change, so that the user can copy them before discarding it. */
 function typedText(c: Change): HTMLElement | undefined {
-  const text = c.edits?.flatMap(({ set }) => [set?.title, set?.notes]).filter(Boolean).join("\n");
-  return text ? h("pre", { dir: "auto", tabindex: 0 }, text) : undefined;
+  const typed = (c.edits ?? []).flatMap(({ set }) => [set?.title, set?.notes]).filter(Boolean);
+  return typed.length ? h("pre", { dir: "auto", tabindex: 0 }, typed.join("\n")) : undefined;
+}
+
+const line = (...parts: Child[]): HTMLElement => h("p", { dir: "auto" }, ...parts);
+
+function prompt(c: Change, title: string, no: string, yes: string, ...lines: Child[]): HTMLElement {
+  const discard = h("button", { class: "main", onclick: () => dequeue(c) }, no);
+  const insist = h("button", { onclick: () => retry(c) }, yes);
+  return h("section", { class: "conflict" }, h("h3", {}, title), ...lines, discard, insist);
+}
+
+/** clashPrompt names the to-do and, for each field that both sides changed, the other person and both values. */
+function clashPrompt(c: Change, edit: Edit): HTMLElement {
+  const { list, id, set = {} } = edit;
+  const current = findEntry(list, id);
+  const names = Object.keys(set).filter((name) => fieldLabels[name] && !(name === "time" && "date" in set));
+  const values = (name: string): [string, string] => [
+    fieldText(name, current ?? {}),
+    fieldText(name, { ...current, ...({ due: undefined } as Fields), ...set }),
+  ];
+  const sentence = (name: string): HTMLElement => {
+    const by = changedBy(c, name);
+    return line(t.conflictText(by === signedInAs() && by ? t.yourOtherDevice : by, fieldLabels[name], ...values(name)));
+  };
+  const isShort = names.length === 1 && names[0] !== "notes" && names[0] !== "title";
+  const [theirs, mine] = isShort ? values(names[0]).map((text) => text || t.none) : [t.theirText, t.myText];
+  const link = h("a", { class: "link", href: entryPath(list, id), "data-entry": "yes" }, current?.title ?? c.says);
+  const about = line(link, ` · ${listTitle(list)}`);
+  return prompt(c, t.conflict, t.keepTheirs(theirs), t.useMine(mine), about, ...names.map(sentence));
 }
 
 function conflictPrompt(c: Change): HTMLElement {
-  const box = (title: string, message: string, no: string, yes: string) =>
-    h("section", { class: "conflict" }, h("h3", {}, title), h("p", { dir: "auto" }, message), c.kind !== "clash" && typedText(c), h("button", { class: "main", onclick: () => dequeue(c) }, no), h("button", { onclick: () => retry(c) }, yes));
-  if (c.kind === "clash") {
-    const { list, id, set } = c.edits![0];
-    const current = findEntry(list, id);
-    const name = Object.keys(set!).find((n) => fieldLabels[n]) ?? "title";
-    const [theirs, mine] = [fieldText(name, current ?? {}), fieldText(name, set!)];
-    const short = isLongField(name) ? [t.theirText, t.myText] : [theirs || t.none, mine || t.none];
-    return box(t.conflict, t.conflictText(fieldLabels[name], theirs, mine), t.keepTheirs(short[0]), t.useMine(short[1]));
-  }
-  if (c.kind === "lost") return box(t.deletedElsewhere, c.says, t.letGo, t.putBackChanged);
-  if (c.kind === "backup") return box(t.restored, c.says, t.discard, t.retry);
-  return box(t.failed, `${c.says}: ${c.stuck}`, t.discard, t.retry);
+  if (c.kind === "clash" && c.edits) return clashPrompt(c, c.edits[0]);
+  if (c.kind === "lost") return prompt(c, t.deletedElsewhere, t.letGo, t.putBackChanged, line(c.says), typedText(c));
+  if (c.kind === "backup") return prompt(c, t.restored, t.discard, t.retry, line(c.says), typedText(c));
+  return prompt(c, t.failed, t.discard, t.retry, line(`${c.says}: ${c.stuck}`), typedText(c));
 }
 
 /** conflictPrompts shows a prompt for each blocked change that passes the filter. */

@@ -1,4 +1,4 @@
-// The dialog that creates, edits, shares and deletes a list.
+// The dialog that creates, edits and deletes a list.
 
 import { h } from "../base/view.ts";
 import { signedInAs } from "../data/session.ts";
@@ -6,11 +6,9 @@ import { sleep } from "../data/client.ts";
 import { editList } from "../data/changes.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { dialog } from "./dialog.ts";
-import { noticesButton } from "./notice_buttons.ts";
-import { moveList, orderedLists } from "../data/preferences.ts";
 import { listButtons } from "./list_buttons.ts";
 import { toast } from "./toast.ts";
-import { leaveList, mayWrite, ownerOf, sharingEditor } from "./sharing.ts";
+import { isGuest } from "./sharing.ts";
 import { mute, muted } from "./reminders.ts";
 import { listPath, navigate } from "../data/route.ts";
 import { listTitle } from "./row.ts";
@@ -41,9 +39,12 @@ export function createList(text: string, colour = ""): void {
   navigate(listPath(existing ?? name));
 }
 
+/** ownTitle returns the title of a list without its owner. */
+const ownTitle = (list: string) => lists().get(list)?.title ?? list.replace(/.*\//, "");
+
 function saveList(list: string, text: string, colour: string): void {
   const set: ListFields = {};
-  if (text !== listTitle(list)) Object.assign(set, nameAndTitle(text));
+  if (text !== ownTitle(list)) Object.assign(set, nameAndTitle(text));
   if (colour !== (lists().get(list)?.colour ?? "")) set.colour = colour;
   if (Object.keys(set).length) editList({ op: "patch", list, set }, t.changed(text));
 }
@@ -58,49 +59,22 @@ function colourPicker(current: string): HTMLElement {
   return h("fieldset", { class: "colours" }, h("legend", {}, t.colour), ...all.map(choice));
 }
 
-const muteBox = (list: string, onchange = (_: boolean) => {}) =>
+export const muteBox = (list: string, onchange = (_: boolean) => {}) =>
   h("label", { class: "check" }, h("input", { type: "checkbox", name: "mute", checked: muted().has(list), onchange: (event) => onchange((event.target as HTMLInputElement).checked) }), t.noReminders);
 
-/** moveButtons returns the buttons that move a list in the user's order. They act at once. */
-function moveButtons(list: string): HTMLElement {
-  const move = (by: 1 | -1) => {
-    const all = orderedLists().map((l) => l.name);
-    const at = all.indexOf(list) + by;
-    if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
-  };
-  return h("div", { class: "buttons" }, h("button", { type: "button", onclick: () => move(-1) }, t.moveUp), h("button", { type: "button", onclick: () => move(1) }, t.moveDown), noticesButton(list));
-}
-
-/** sharedDialog opens the dialog for another user's list. */
-function sharedDialog(list: string, owner: string): void {
-  const onLeave = () => leaveList(list).then(() => box.close(), (error) => toast(String(error)));
-  const box = dialog(
-    listTitle(list), h("h2", { dir: "auto" }, listTitle(list)), h("p", {}, t.sharedBy(owner, mayWrite(list))), h("form", {}, moveButtons(list), muteBox(list, (on) => void mute(list, on))),
-    h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close), h("button", { class: "late", onclick: () => void onLeave() }, t.leaveList)),
-  );
-}
-
-/** sharingDialog opens the controls that act at once, and so have no place beside Cancel. */
-function sharingDialog(list: string): void {
-  const title = `${sharingTitle()}: ${listTitle(list)}`;
-  const form = h("form", {}, signedInAs() ? sharingEditor(list) : undefined, moveButtons(list));
-  const box = dialog(title, h("h2", { dir: "auto" }, title), form, h("div", { class: "buttons" }, h("button", { class: "main", onclick: () => box.close() }, t.Close)));
-}
-
-const sharingTitle = () => (signedInAs() ? t.shareAndArrange : t.changeOrder);
+export const sharingTitle = () => (signedInAs() ? t.shareAndArrange : t.changeOrder);
 
 /** listDialog opens the dialog for a list, or for a new list. */
 export function listDialog(list?: string): void {
-  const owner = list && ownerOf(list);
-  if (owner) return sharedDialog(list, owner);
-  const name = h("input", { name: "name", value: list && listTitle(list), maxlength: 100, autocomplete: "off" });
+  if (list && isGuest(list)) return void import("../screens/sharing.ts").then((m) => m.guestDialog(list), toast);
+  const name = h("input", { name: "name", value: list && ownTitle(list), maxlength: 100, autocomplete: "off" });
   const dropDraft = keepTyped(name, `list ${list ?? ""}`);
   const errorText = h("p", { class: "late", role: "alert" });
   const save = (event: Event) => {
     event.preventDefault();
     const text = name.value.trim();
     const colour = form.querySelector<HTMLInputElement>("[name=colour]:checked")!.value;
-    const other = findList(text);
+    const other = list && text === ownTitle(list) ? list : findList(list?.includes("/") ? `${list.split("/")[0]}/${text}` : text);
     if (!text || (other !== undefined && other !== list)) return void (errorText.textContent = text ? t.listExists : t.nameMissing);
     dropDraft();
     box.close();
@@ -114,7 +88,7 @@ export function listDialog(list?: string): void {
     editList({ op: "delete", list: list! }, t.deleted(listTitle(list!)));
     navigate("/lists");
   };
-  const more = list ? [muteBox(list), h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => sharingDialog(list) }, sharingTitle() + " …"), ...listButtons(list))] : [];
+  const more = list ? [muteBox(list), h("div", { class: "buttons" }, h("button", { type: "button", name: "sharing", onclick: () => void import("../screens/sharing.ts").then((m) => m.sharingDialog(list), toast) }, sharingTitle() + " …"), ...listButtons(list))] : [];
   const form = h(
     "form", { onsubmit: save },
     h("label", {}, t.name, name), errorText, colourPicker((list && lists().get(list)?.colour) ?? ""), ...more,

@@ -1,0 +1,172 @@
+package browser_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/localnode"
+)
+
+// send sends a request as the person who is signed in.
+func (b *tab) send(method, path, body string) {
+	b.t.Helper()
+	js := `fetch(%q, {method: %q, headers: {"Content-Type": "application/json"}, body: %q || undefined}).then(r => r.ok ? "" : r.text())`
+	if problem := b.eval(fmt.Sprintf(js, path, method, body)); problem != "" {
+		b.t.Fatalf("%s %s: %s", method, path, problem)
+	}
+}
+
+// sharedHome starts a node on which Eve shares her list home with Ann, the admin. The test calls the node as Eve.
+func sharedHome(t *testing.T) (node *localnode.Node, ann, eve *tab) {
+	t.Helper()
+	nodes := start(t, 1)
+	people := withAccounts(t, nodes)
+	people["eve"].send("PUT", "/v1/lists/home/shares/ann", `{"may":"write"}`)
+	return nodes[0], people["ann"], people["eve"]
+}
+
+// One button moves the overdue to-dos that are the user's or nobody's. It leaves those of others.
+func TestMoveToTodayLeavesOthersChores(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	for _, assignee := range []string{"ann", "eve", ""} {
+		call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "For " + assignee, "date": day(-1), "assignee": assignee})
+	}
+	ann.waitRows("For ann", "For eve", "For")
+	ann.press("Move mine to today")
+	waitFor(t, day(0)+"|"+day(-1)+"|"+day(0), func() string { return stored(t, node, "home", "date") })
+	ann.wait(`!document.querySelector(".rows h2 button").checkVisibility()`)
+}
+
+// Ann starts the page offline and assigns two to-dos, though nothing in the list was assigned before. Eve assigns them too.
+// Each question names its to-do and Eve.
+func TestAssignOfflineAndConflict(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	add(t, node, "home", "Bins today")
+	add(t, node, "home", "Dishes today")
+	ann.waitRows("Bins", "Dishes")
+	waitFor(t, "activated", func() string { return ann.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
+	waitFor(t, "Bins,Dishes", func() string { return ann.eval(cachedTitlesJS) })
+	waitFor(t, "eve,ann", func() string { return ann.eval(savedWritersJS) })
+	node.Kill()
+	ann.visit("/")
+	for id := 1; id <= 2; id++ {
+		ann.click(fmt.Sprintf(`main a[href="/list/eve%%2Fhome/%d"]`, id))
+		ann.pick(`[data-field="assignee"] select`, "ann")
+		ann.click(`aside button[aria-label="Close"]`)
+		ann.wait(`!document.querySelector("aside")`)
+	}
+	ann.setOffline(true)
+	if err := node.Start(); err != nil {
+		t.Fatal(err)
+	}
+	waitFor(t, "Bins|Dishes", func() string { return stored(t, node, "home", "title") })
+	for _, id := range []string{"1", "2"} {
+		call(t, node, "PATCH", "/v1/lists/home/entries/"+id, map[string]any{"assignee": "eve"})
+	}
+	ann.setOffline(false)
+	for selector, title := range map[string]string{".conflict:first-child": "Bins", ".conflict:nth-child(2)": "Dishes"} {
+		ann.waitText(selector, title+" · home (eve)")
+		ann.waitText(selector, "eve set the assignee to “eve”. You had set “ann”.")
+	}
+	ann.checkLook(axeCore(t), "conflicts")
+	ann.click(".conflict:nth-child(2) a")
+	ann.waitText("aside .conflict", "Dishes")
+	ann.click("aside .conflict button:last-of-type")
+	waitFor(t, "eve|ann", func() string { return stored(t, node, "home", "assignee") })
+}
+
+// savedWritersJS returns the people of the shared lists in the browser's database.
+const savedWritersJS = `indexedDB.databases().then(([{name}]) => new Promise((done) => {
+	indexedDB.open(name).onsuccess = ({target: {result: db}}) => {
+		db.transaction("picture").objectStore("picture").get("writers").onsuccess = ({target}) => {
+			db.close();
+			done(Object.values(target.result ?? {}).map((list) => list?.names));
+		};
+	};
+}))`
+
+// The arrow keys pass over options without storing them. Enter and leaving the menu store one, and Escape none.
+func TestMenuStoresOnlyTheChosenOption(t *testing.T) {
+	t.Parallel()
+	node, _, eve := sharedHome(t)
+	add(t, node, "home", "Bins")
+	eve.visit("/list/home/1")
+	const menu = `document.querySelector('[data-field="assignee"] select')`
+	eve.wait(menu + `?.checkVisibility() && ` + menu + `.options.length === 3`) // nobody, eve, ann
+	history := func() string {
+		var steps []any
+		for _, c := range call(t, node, "GET", "/v1/lists/home/entries/1/history", nil)["changes"].([]any) {
+			fields, _ := c.(map[string]any)["fields"].(map[string]any)
+			for _, name := range []string{"assignee", "priority"} {
+				if change, ok := fields[name].(map[string]any); ok {
+					steps = append(steps, change["to"])
+				}
+			}
+		}
+		return fmt.Sprint(steps)
+	}
+	eve.eval(menu + `.focus()`)
+	eve.keys(kb.ArrowDown + kb.ArrowDown + kb.Enter)
+	waitFor(t, "[ann]", history)
+	eve.waitQueue(0)
+	eve.keys(kb.ArrowUp + kb.Escape)
+	eve.wait(menu + `.value === "ann"`)
+	eve.eval(`document.querySelector('[data-field="priority"] select').focus()`)
+	eve.keys(kb.ArrowDown + kb.ArrowDown + kb.ArrowDown + kb.Tab)
+	waitFor(t, "[3 ann]", history)
+}
+
+func TestLeavingAListAsksFirst(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	guests := func() string {
+		return fmt.Sprint(len(call(t, node, "GET", "/v1/lists/home/shares", nil)["shares"].([]any)))
+	}
+	ann.click(`.side a[href="/list/eve%2Fhome"]`)
+	ann.click(`header button[aria-label="Edit list"]`)
+	ann.press("Leave list")
+	ann.waitText("dialog + dialog", "Leave home (eve)?")
+	ann.saveScreenshot("question")
+	ann.press("Cancel")
+	ann.wait(`!document.querySelector("dialog + dialog")`)
+	waitFor(t, "1", guests)
+	ann.press("Leave list")
+	ann.waitText("dialog + dialog", "Leave home (eve)?")
+	ann.press("Leave list")
+	waitFor(t, "0", guests)
+	ann.wait(`!document.querySelector("dialog")`)
+}
+
+// After Eve is removed, Ann finds her shared and her private list under People. She takes the private one, and can rename it.
+func TestListsOfARemovedPerson(t *testing.T) {
+	t.Parallel()
+	node, ann, _ := sharedHome(t)
+	add(t, node, "garden", "Mow")
+	ann.send("POST", "/v1/lists", `{"name":"Yard"}`) // her own list of that name is not in the way
+	ann.click(`.side a[href="/settings/people"]`)
+	ann.click(`[aria-label="Remove: eve"]`)
+	ann.press("Remove")
+	waitFor(t, "garden,home", func() string {
+		return ann.eval(`[...document.querySelectorAll(".people .left span")].map((e) => e.textContent)`)
+	})
+	axe := axeCore(t)
+	ann.checkLook(axe, "lists")
+	ann.click(`[aria-label="Hand over garden"]`)
+	ann.waitText(".shares", "Only the admins.")
+	ann.wait(`document.querySelector('.shares option[value="ann"]')`)
+	ann.pick(`.shares select`, "ann")
+	ann.wait(`document.querySelector('.shares select[aria-label="ann"]')?.value === "write"`)
+	ann.checkLook(axe, "hand-over")
+	ann.press("Close")
+	ann.click(`.side a[href="/list/eve%2Fgarden"]`)
+	ann.waitRows("Mow")
+	ann.click(`header button[aria-label="Edit list"]`)
+	ann.wait(`document.querySelector('dialog [name="name"]')?.value === "garden"`)
+	ann.retype(`dialog [name="name"]`, "Yard")
+	ann.wait(`location.pathname === "/list/eve%2FYard"`)
+	ann.waitRows("Mow")
+}

@@ -1,0 +1,50 @@
+// The lists of a removed person. They belong to the admins, and are in nobody's navigation until they are shared.
+
+import { t as common } from "../base/messages.ts";
+import { texts } from "../base/texts.ts";
+import type { List } from "../base/types.ts";
+import { h } from "../base/view.ts";
+import { get } from "../data/client.ts";
+import { problemText } from "../data/problems.ts";
+import { closableDialog, sharingEditor } from "./sharing.ts";
+
+const t = texts(
+  {
+    handOver: "Hand over …",
+    title: (list: string): string => `Hand over ${list}`,
+    help: "Whoever you choose finds the list among their own. An admin can also rename and delete it there.",
+  },
+  {
+    handOver: "Übergeben …",
+    title: (list) => `${list} übergeben`,
+    help: "Wen du wählst, findet die Liste bei den eigenen. Admins können sie dort auch umbenennen und löschen.",
+  },
+);
+
+/** listsOf reads the lists of a person. Older nodes name a list twice if it is shared with the admin. */
+async function listsOf(person: string): Promise<List[]> {
+  const all = new Map<string, List>();
+  const query: Record<string, string> = { prefix: `${person}/`, limit: "1000", consistency: "auto" };
+  for (;;) {
+    const page = await get<{ lists: List[]; next?: string }>("/v1/lists", query);
+    for (const list of page.lists) all.set(list.name, list);
+    if (!page.next) return [...all.values()];
+    query.cursor = page.next;
+  }
+}
+
+function listRow({ name, title = name.replace(/.*\//, ""), open }: List): HTMLElement {
+  const onclick = (): unknown => closableDialog(t.title(title), [h("p", {}, t.help), sharingEditor(name)]);
+  const button = h("button", { class: "link", "aria-label": t.title(title), onclick }, t.handOver);
+  return h("li", {}, h("span", { dir: "auto" }, title), h("small", {}, common.toDo(open)), button);
+}
+
+/** leftLists returns the lists of a removed person, each with a button that hands it over. */
+export function leftLists(person: string): HTMLElement {
+  const rows = h("ul", { class: "left" });
+  listsOf(person).then(
+    (all) => rows.append(...all.map(listRow)),
+    (error) => rows.append(h("li", { class: "late" }, problemText(error))),
+  );
+  return rows;
+}

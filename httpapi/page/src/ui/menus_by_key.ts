@@ -1,0 +1,40 @@
+// Lets the keyboard move through a closed menu without choosing each option on the way.
+
+/**
+ * deferMenuChanges holds back the change event of a select while keys move through it. Enter or leaving it sends the event, and
+ * Escape returns to the old option. A select in a form is left alone, because it stores nothing by itself.
+ */
+export function deferMenuChanges(): void {
+  let beforeKey: string | undefined; // the value, while a key press is being handled
+  let waiting: { menu: HTMLSelectElement; old: string } | undefined;
+  const finish = (choose: boolean): void => {
+    if (!waiting) return;
+    const { menu, old } = waiting;
+    waiting = beforeKey = undefined;
+    if (!choose) menu.value = old;
+    if (menu.value !== old) menu.dispatchEvent(new Event("change", { bubbles: true }));
+  };
+  const onKey = (event: KeyboardEvent): void => {
+    const menu = event.target;
+    if (!(menu instanceof HTMLSelectElement) || menu.form) return;
+    if (waiting && (event.key === "Enter" || event.key === "Escape")) {
+      event.preventDefault();
+      event.stopPropagation();
+      finish(event.key === "Enter");
+    } else {
+      beforeKey = menu.value;
+      setTimeout(() => (beforeKey = undefined));
+    }
+  };
+  const onChange = (event: Event): void => {
+    if (beforeKey === undefined || !event.isTrusted) waiting = undefined;
+    else {
+      waiting ??= { menu: event.target as HTMLSelectElement, old: beforeKey };
+      event.stopPropagation();
+    }
+  };
+  addEventListener("keydown", onKey, true);
+  addEventListener("keypress", onKey, true); // a letter chooses an option
+  addEventListener("change", onChange, true);
+  addEventListener("focusout", () => finish(true), true);
+}
