@@ -9,15 +9,6 @@ import (
 	"todod/cmd/localnode"
 )
 
-// send sends a request as the person who is signed in.
-func (b *tab) send(method, path, body string) {
-	b.t.Helper()
-	js := `fetch(%q, {method: %q, headers: {"Content-Type": "application/json"}, body: %q || undefined}).then(r => r.ok ? "" : r.text())`
-	if problem := b.eval(fmt.Sprintf(js, path, method, body)); problem != "" {
-		b.t.Fatalf("%s %s: %s", method, path, problem)
-	}
-}
-
 // sharedHome starts a node on which Eve shares her list home with Ann, the admin. The test calls the node as Eve.
 func sharedHome(t *testing.T) (node *localnode.Node, ann, eve *tab) {
 	t.Helper()
