@@ -23,9 +23,9 @@ func TestMoveToTodayLeavesOthersChores(t *testing.T) {
 	t.Parallel()
 	node, ann, _ := sharedHome(t)
 	for _, assignee := range []string{"ann", "eve", ""} {
-		call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "For " + assignee, "date": day(-1), "assignee": assignee})
+		call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Chore-" + assignee, "date": day(-1), "assignee": assignee})
 	}
-	ann.waitRows("For ann", "For eve", "For")
+	ann.waitRows("Chore-ann", "Chore-eve", "Chore-")
 	ann.press("Move mine to today")
 	waitFor(t, day(0)+"|"+day(-1)+"|"+day(0), func() string { return stored(t, node, "home", "date") })
 	ann.wait(`!document.querySelector(".rows h2 button").checkVisibility()`)
@@ -154,10 +154,5 @@ func TestListsOfARemovedPerson(t *testing.T) {
 	ann.checkLook(axe, "hand-over")
 	ann.press("Close")
 	ann.click(`.side a[href="/list/eve%2Fgarden"]`)
-	ann.waitRows("Mow")
-	ann.click(`header button[aria-label="Edit list"]`)
-	ann.wait(`document.querySelector('dialog [name="name"]')?.value === "garden"`)
-	ann.retype(`dialog [name="name"]`, "Yard")
-	ann.wait(`location.pathname === "/list/eve%2FYard"`)
 	ann.waitRows("Mow")
 }

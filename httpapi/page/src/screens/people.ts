@@ -6,6 +6,7 @@ import { each, h, signal } from "../base/view.ts";
 import { problemText } from "../data/problems.ts";
 import { isAdmin } from "../data/role.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
+import { readLists } from "../data/store.ts";
 import { ownAuthority } from "../ui/cluster.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
@@ -160,6 +161,7 @@ export function screen(): ScreenSpec {
       const reply = await requestWithCookie<Link>(method, `/v1/people/${encodeURIComponent(p.name)}${suffix}`, body);
       if (method === "POST") showLink(reply);
       if (method === "DELETE") dropLink(p.name);
+      if (method === "DELETE") await readLists(); // the user owns their lists now, which makes no event
     } catch (error) {
       report(error);
     }
