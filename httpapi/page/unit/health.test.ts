@@ -19,17 +19,24 @@ const verdicts: [name: string, status: ClusterStatus, want: string][] = [
   ["the leader has just died", cluster("n2", [{}, down, {}]), "leaderless 0 n2 down"],
   ["no majority", cluster("", [{}, down, down]), "leaderless 0 n2 down n3 down"],
   ["a little behind", cluster("n1", [{}, { applied: 4000 }, {}]), "healthy 1"],
-  ["far behind", cluster("n1", [{}, { applied: 3999 }, {}]), "degraded 1 n2 behind"],
-  ["upkeep", cluster("n1", [{ disk: "low" }, { backup_error: "full" }, { certificate_expired: true }]), "degraded 1 n1 disk n2 backup n3 certificate"],
+  ["far behind", cluster("n1", [{}, { applied: 3999 }, {}]), "degraded 0 n2 behind"],
+  ["upkeep", cluster("n1", [{ disk: "low" }, { backup_error: "full" }, { certificate_expired: true }]), "degraded 0 n1 disk n2 backup n3 certificate"],
   ["nobody holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9" } }), "degraded 0"],
   ["one holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9", standbys: ["n1"] } }), "healthy 0"],
+  ["a slow disk still counts", cluster("n1", [{}, {}, { disk: "slow" }]), "degraded 1 n3 disk"],
+  ["full disks", cluster("n1", [{}, { disk: "low" }, { disk: "low" }]), "degraded 0 n2 disk n3 disk refused"],
+  ["a stuck leader", cluster("n1", [{ stuck_ms: 6000 }, {}, {}]), "degraded 0 n1 stuck refused"],
+  ["not ready", cluster("n1", [{}, {}, {}], { problems: [{ kind: "node_not_ready", node: "n3", text: "x", unfit: true }] }), "degraded 0 n3 notReady"],
+  ["a problem of a later release", cluster("n1", [{}, {}, {}], { problems: [{ kind: "later", text: "dusty" }] }), "degraded 1 dusty"],
+  ["one that stops writes", cluster("n1", [{}, {}, {}], { problems: [{ kind: "later", text: "frozen", stops_writes: true }] }), "degraded 0 frozen refused"],
   ["different data", cluster("n1", [{}, {}], { diverged: {} }), "degraded 0"],
 ];
 
 for (const [name, status, want] of verdicts) {
   test(name, () => {
-    const { verdict, canLose, faults } = healthOf(status);
-    assert.equal([verdict, canLose, ...faults.map((f) => `${f.node} ${f.fault}`)].join(" "), want);
+    const { verdict, canLose, faults, problems, refusesWrites } = healthOf(status);
+    const more = [...problems.map((p) => p.text), ...(refusesWrites ? ["refused"] : [])];
+    assert.equal([verdict, canLose, ...faults.map((f) => `${f.node} ${f.fault}`), ...more].join(" "), want);
   });
 }
 

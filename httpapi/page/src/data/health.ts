@@ -18,27 +18,40 @@ export interface NodeStatus extends Member {
   stuck_ms?: number;
 }
 
+/** Problem is the result of one of the server's checks. Its text is in English. */
+export interface Problem {
+  kind: string;
+  node?: string;
+  text: string;
+  unfit?: boolean;
+  stops_writes?: boolean;
+}
+
 /** ClusterStatus is the cluster as an admin sees it at one node. */
 export interface ClusterStatus extends Cluster {
   term: number;
   commit: number;
   members: NodeStatus[];
   diverged?: object;
+  problems?: Problem[];
   ca?: string;
   address?: { url: string; own_ca: boolean; shared_address?: string; standbys?: string[] };
   certificates?: { host: string; ends?: string; error?: string }[];
 }
 
-export type Fault = "down" | "disk" | "stuck" | "certificate" | "backup" | "behind";
+export type Fault = "down" | "disk" | "stuck" | "certificate" | "backup" | "behind" | "notReady";
 
 export interface Health {
   verdict: "healthy" | "degraded" | "leaderless";
   alive: number; // voters
   voters: number;
   canLose: number; // how many more voters may fail before writes stop
+  refusesWrites: boolean; // although there is a leader
   faults: { node: string; fault: Fault }[];
+  problems: Problem[]; // those that are not among the faults
 }
 
+const notReady = "node_not_ready";
 const maxBehind = 5000; // log entries; a busy cluster commits that many between two reports of a member
 
 export const isUp = (c: ClusterStatus, m: NodeStatus): boolean => m.id === c.id || m.alive === true;
@@ -52,7 +65,8 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
   if (m.stuck_ms) return "stuck";
   if (m.certificate_expired) return "certificate";
   if (m.backup_error) return "backup";
-  return lagOf(c, m) > maxBehind ? "behind" : undefined;
+  if (lagOf(c, m) > maxBehind) return "behind";
+  return c.problems?.some((p) => p.kind === notReady && p.node === m.id) ? "notReady" : undefined;
 }
 
 /** leaderOf returns the leader, or "". A follower names a dead leader until the next election begins. */
@@ -62,17 +76,28 @@ export const leaderOf = (c: ClusterStatus): string => c.members.find((m) => m.id
 export const isAddressDown = ({ address }: ClusterStatus): boolean =>
   Boolean(address?.shared_address) && !address?.standbys?.length;
 
+/** isFit reports whether a voter that is up and has room could help a majority to accept writes. */
+const isFit = (c: ClusterStatus, m: NodeStatus): boolean =>
+  !m.stuck_ms && lagOf(c, m) <= maxBehind && !c.problems?.some((p) => p.unfit && p.node === m.id);
+
 export function healthOf(c: ClusterStatus): Health {
   const voters = c.members.filter((m) => m.voter);
-  const alive = voters.filter((m) => isUp(c, m)).length;
+  const majority = Math.floor(voters.length / 2) + 1;
+  const up = voters.filter((m) => isUp(c, m));
+  const storing = up.filter((m) => m.disk !== "low" && m.disk !== "stalled");
   const faults = c.members.flatMap((m) => {
     const fault = faultOf(c, m);
     return fault ? [{ node: m.id, fault }] : [];
   });
-  const wrong = faults.length || c.diverged || isAddressDown(c);
+  const problems = (c.problems ?? []).filter((p) => p.kind !== notReady);
+  const refusesWrites =
+    storing.length < Math.min(up.length, majority) ||
+    up.some((m) => m.id === c.leader && (m.stuck_ms || m.disk === "stalled")) ||
+    problems.some((p) => p.stops_writes);
+  const wrong = faults.length || problems.length || c.diverged || isAddressDown(c);
   const verdict = !leaderOf(c) ? "leaderless" : wrong ? "degraded" : "healthy";
-  const canLose = Math.max(0, alive - Math.floor(voters.length / 2) - 1);
-  return { verdict, alive, voters: voters.length, canLose, faults };
+  const canLose = refusesWrites ? 0 : Math.max(0, storing.filter((m) => isFit(c, m)).length - majority);
+  return { verdict, alive: up.length, voters: voters.length, canLose, refusesWrites, faults, problems };
 }
 
 export interface ClusterEvent {

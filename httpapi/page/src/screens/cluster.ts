@@ -15,11 +15,13 @@ import { dayAndTime, section, settingsScreen } from "./settings.ts";
 import "./cluster.css";
 
 function explain(c: ClusterStatus): string {
-  const { verdict, alive, voters, canLose, faults } = healthOf(c);
+  const { verdict, alive, voters, canLose, refusesWrites, faults, problems } = healthOf(c);
   const majority = Math.floor(voters / 2) + 1;
-  const outlook = verdict !== "leaderless" ? t.canLose(canLose) : alive < majority ? t.minority(majority) : t.electing;
+  const led = refusesWrites ? t.refusesWrites : t.canLose(canLose);
+  const outlook = verdict !== "leaderless" ? led : alive < majority ? t.minority(majority) : t.electing;
   const wrong = faults.map(({ node, fault }) => `${node} ${t.faults[fault]}.`);
   if (isAddressDown(c)) wrong.push(t.addressDown);
+  if (problems.length) wrong.push(t.problems(problems.map((p) => p.text).join(", ")));
   return [...wrong, ...(c.diverged ? [t.diverged] : []), t.up(alive, voters), outlook].join(" ");
 }
 

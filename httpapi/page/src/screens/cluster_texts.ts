@@ -14,6 +14,8 @@ export const t = texts(
     up: (alive: number, all: number): string => `${alive} of ${all} voting node${s(all)} up.`,
     canLose: (n: number): string =>
       n ? `Changes go on if ${n} more fail${n === 1 ? "s" : ""}.` : "Changes stop if one fails.",
+    refusesWrites: "Changes are refused.",
+    problems: (list: string): string => `Found: ${list}. Run todod status for what to do.`,
     electing: "Changes wait for the election.",
     minority: (n: number): string => `Lists can be read. Changes wait until ${n} are up.`,
     addressDown: "No machine holds the shared address. Run todod status for what to do.",
@@ -27,6 +29,7 @@ export const t = texts(
       certificate: "has an expired certificate",
       backup: "fails to make backups",
       behind: "is far behind",
+      notReady: "answers, but is not ready",
     },
     nodes: "Nodes",
     roles: { leader: "leader", follower: "follower", nonVoter: "non-voter", down: "down" },
@@ -76,6 +79,8 @@ export const t = texts(
       n
         ? `Änderungen gehen weiter, wenn noch ${n} ${n === 1 ? "ausfällt" : "ausfallen"}.`
         : "Fällt einer aus, warten Änderungen.",
+    refusesWrites: "Änderungen werden abgelehnt.",
+    problems: (list) => `Gefunden: ${list}. todod status sagt, was zu tun ist.`,
     electing: "Änderungen warten auf die Wahl.",
     minority: (n) => `Listen sind lesbar. Änderungen warten, bis ${n} laufen.`,
     addressDown: "Kein Rechner hält die gemeinsame Adresse. todod status sagt, was zu tun ist.",
@@ -88,6 +93,7 @@ export const t = texts(
       certificate: "hat ein abgelaufenes Zertifikat",
       backup: "kann nicht sichern",
       behind: "liegt weit zurück",
+      notReady: "antwortet, ist aber nicht bereit",
     },
     nodes: "Knoten",
     roles: { leader: "Leader", follower: "Follower", nonVoter: "ohne Stimme", down: "ausgefallen" },
