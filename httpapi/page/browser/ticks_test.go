@@ -37,7 +37,7 @@ func TestTicks(t *testing.T) {
 		b.click(boxOf("Rent"), chromedp.ClickCount(2))
 		want("date", day(7))
 		b.followLink("/list/rent?by=done")
-		b.wait(rowJS("Rent") + `?.matches(".done:has(.by):has([aria-disabled])")`)
+		b.wait(rowJS("Rent") + `?.matches(".done:has(.by)")`)
 	})
 
 	run("tick and untick offline", "cat", []map[string]any{repeating("Feed", 0, "DAILY")}, func(t *testing.T, b *tab, want func(string, string)) {

@@ -6,6 +6,8 @@ type Name = keyof Fields;
 
 /** These fields are merged as a unit: a conflict in one is a conflict in all. */
 const scheduleFields: Name[] = ["date", "time", "tz", "repeat", "repeat_from"];
+/** So are these, which a swap of turns sets together. */
+const turnFields: Name[] = ["assignee", "rotation"];
 
 const canonical = (value: unknown): string => (value === undefined || value === "" || value === 0 || value === false || (Array.isArray(value) && value.length === 0) ? "" : JSON.stringify(value));
 
@@ -34,10 +36,10 @@ export function merge(current: Entry, set: Fields, old: Fields, occurrence?: str
     set = rest; // this occurrence was completed elsewhere
   }
   const conflicts = (name: Name) => name in set && !same(current[name], old[name]) && !same(current[name], set[name]);
-  const scheduleConflicts = scheduleFields.some(conflicts);
+  const inConflict = [scheduleFields, turnFields].filter((unit) => unit.some(conflicts)).flat();
   for (const name of Object.keys(set) as Name[]) {
     if (same(current[name], set[name])) continue;
-    const into = conflicts(name) || (scheduleConflicts && scheduleFields.includes(name)) ? out.conflict : out.set;
+    const into = conflicts(name) || inConflict.includes(name) ? out.conflict : out.set;
     Object.assign(into, { [name]: set[name] });
   }
   return out;

@@ -31,6 +31,8 @@ export interface Entry extends Fields {
   due?: string;
   completed?: string;
   completed_by?: string;
+  instead_of?: string;
+  reopened?: boolean; // only in the page: its last completion is about to be taken back
   created?: string;
 }
 

@@ -5,8 +5,9 @@ import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, 
 import { ownUids, rowKey, waitingTicks } from "./holds.ts";
 import { lineOptions } from "./line_options.ts";
 import { problemText } from "./problems.ts";
-import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./queue.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, isLate, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./queue.ts";
 import { texts } from "./queue_texts.ts";
+import { type TurnEdit, isTurnEdit } from "./turns.ts";
 import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
 import { oldValues } from "../base/merge.ts";
 import { withDefaultReminder } from "./default_reminder.ts";
@@ -84,14 +85,15 @@ export function quickAdd(typed: QuickAdd): void {
 }
 
 /** An EntryEdit is a to-do and an operation on it. */
-export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string }];
+export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string } | TurnEdit];
 
 /** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change. */
 export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"]): void {
   const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
     const { id } = (provisionalUids.has(e.id) && findEntry(e.list, e.id)) || e; // it may have been stored during the edit
     const name = { list: e.list, id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
-    if (!("set" in action)) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }) };
+    const losesSection = "to" in action && knownVersion >= 3 && !storedLists().get(action.to)?.sections?.includes(e.section!);
+    if ("op" in action) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }), ...(losesSection && { set: { section: "" } }) };
     const set = withDefaultReminder(e, action.set, preferences().default_remind);
     return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
   });
@@ -128,6 +130,9 @@ export function renameListInQueue(from: string, to: string): void {
 /** lastTick returns this page's newest change that completed a to-do, if it can still be undone. */
 export const lastTick = (e: Entry) =>
   [...undoStack, ...inEffect(queue())].findLast((c) => c.edits?.some((edit) => edit.set?.done && (edit.uid ? edit.uid === e.uid : edit.list === e.list && edit.id === e.id)));
+
+/** waitingEdit returns the change that is about to reopen or skip a to-do. */
+export const waitingEdit = (e: Entry, op: TurnEdit["op"]) => inEffect(queue()).findLast((c) => c.edits?.some((edit) => edit.op === op && edit.list === e.list && edit.id === e.id));
 
 /** undo reverts the change with the given key, or the newest change. It returns false if there is none. */
 export function undo(key?: string): boolean {
@@ -216,6 +221,9 @@ function write(c: Change, method: string, path: string, body: unknown): Promise<
   return request(method, path, { timeout, key: c.key, body, lists: knownVersion >= 2 && ids.every(Boolean) && ids.length <= maxListIds ? ids.join() : undefined });
 }
 
+/** madeAt returns the query parameter that says when a change was made, or "". */
+const madeAt = (c: Change, separator: string) => (knownVersion >= 3 && isLate(c, Date.now()) ? `${separator}at=${c.at}` : "");
+
 async function sendOne(c: Change): Promise<void> {
   if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
   if (c.undo) {
@@ -233,9 +241,10 @@ async function sendOne(c: Change): Promise<void> {
   }
   if (c.typed) return sendQuickAdd(c, c.typed);
   if (c.whole) return sendListEdit(c, c.whole);
+  if (knownVersion < 3 && c.edits!.some(isTurnEdit)) return drop(c), outcomeHandlers.failed(problemText({ code: "version" }));
   if (!c.body && !prepareBatch(c)) return drop(c);
   const scope = c.scope && knownVersion >= 2 ? `&scope=${c.scope}` : "";
-  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(zone)}${scope}`, c.body));
+  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(zone)}${scope}${madeAt(c, "&")}`, c.body));
 }
 
 /** lacksToDo handles a change that names a to-do whose add or move was refused or undone. It reports whether the change cannot be sent. */
@@ -284,21 +293,17 @@ async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
     update(c, { body: { ...line, quick: typed.text, uid: uidOf(c), date, parent: typed.parent, section: typed.section } });
     if (!c.body) return;
   }
-  const reply = await write(c, "POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries`, c.body);
+  const reply = await write(c, "POST", `/v1/lists/${encodeURIComponent(typed.list)}/entries${madeAt(c, "?")}`, c.body);
   const { reason, detail, current } = (reply.body ?? {}) as Partial<Problem>;
   if (reply.status !== 409 || (reason ? reason !== "uid_taken" : !detail?.endsWith("that uid"))) return handleReply(c, reply); // older nodes give no reason
   number([[-c.n, current ?? storedEntries().find((e) => e.uid === uidOf(c))]]); // an earlier attempt succeeded
   dequeue(c);
 }
 
-async function sendListEdit(c: Change, { op, list, set, as, section }: ListEdit): Promise<void> {
-  const path = `/v1/lists/${encodeURIComponent(list)}`;
-  const [method, to, body] = {
-    add: ["POST", "/v1/lists", { name: list, ...set }] as const,
-    patch: !section ? (["PATCH", path, set] as const) : ([section.to ? "PATCH" : "DELETE", `${path}/sections/${encodeURIComponent(section.from)}`, section.to ? { name: section.to } : undefined] as const),
-    delete: ["DELETE", path] as const,
-    restore: ["POST", `${path}/restore${as ? "?as=" + encodeURIComponent(as) : ""}`] as const,
-  }[op];
+async function sendListEdit(c: Change, whole: ListEdit): Promise<void> {
+  const { op, list, set, section } = whole;
+  const hasListing = c.body ? !("sections" in (c.body as object)) : knownVersion >= 3; // a retry repeats its request
+  const [method, to, body] = listRequest(whole, hasListing, madeAt(c, "?"));
   update(c, { body: body ?? {} }); // from here on it may be stored, and undo must ask the node
   const reply = await write(c, method, to, body);
   const { name, ...rest } = set ?? {};
@@ -354,7 +359,7 @@ async function handleReply(c: Change, reply: Reply): Promise<void> {
       if (c.edits) return resend(c);
   }
   const reason = problemText(problem);
-  if (c.undo || c.edits?.some((edit) => edit.op === "place")) { // dropping these loses no user input
+  if (c.undo || c.edits?.some((edit) => /place|reopen|skip/.test(edit.op))) { // dropping these loses no user input
     drop(c);
     return outcomeHandlers.failed(reason);
   }
@@ -368,7 +373,7 @@ const failedCommandIndex = (problem?: Problem) => problem?.command ?? Number(/co
 /** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
 function resendWithout(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
-  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, stuck: "lost", kind: "lost", edits: [lost] });
+  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, at: c.at, stuck: "lost", kind: "lost", edits: [lost] });
   if (c.edits!.length) resend(c);
   else drop(c);
 }

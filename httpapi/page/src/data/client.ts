@@ -33,6 +33,8 @@ let token = ""; // the page token, which every node accepts; "" without accounts
 export let person = "";
 /** The version of the cluster, as of the last read; 0 before the first. */
 export let knownVersion = 0;
+/** belowVersion reports whether the cluster is known to be older than a version. */
+export const belowVersion = (version: number) => knownVersion > 0 && knownVersion < version;
 let renewing: Promise<boolean> | undefined;
 
 const nodes = [location.origin];

@@ -52,7 +52,7 @@ export function withHold(e: Shown): Shown {
 
 /** doneAs returns the row of a to-do among the done ones, if it has one. That of a repeating to-do is its last occurrence. */
 export function doneAs(e: Entry): Shown[] {
-  if (!(e.done || (e.repeat && e.completed)) || holds().has(rowKey(e))) return [];
+  if (!(e.done || (e.repeat && e.completed && !e.reopened)) || holds().has(rowKey(e))) return [];
   return [e.done ? e : { ...e, done: true, date: undefined, time: undefined, copy: "past" }];
 }
 

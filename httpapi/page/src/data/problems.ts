@@ -12,6 +12,7 @@ const en: Record<string, string> = {
   no_entry: "This to-do is not there any more.",
   no_parent: "The to-do above this subtask is not there any more.",
   precondition: "Somebody else changed this meanwhile. Try again.",
+  version: "That works once all nodes are upgraded. Ask an admin.",
 };
 
 const de: Record<string, string> = {
@@ -29,6 +30,12 @@ const de: Record<string, string> = {
   bad_assignee: "Zuständig kann nur sein, wer die Liste ändern darf.",
   bad_rotation: "Abwechseln kann sich nur, wer die Liste ändern darf.",
   no_repeat: "Zum Abwechseln braucht die Aufgabe eine Wiederholung.",
+  not_last_completion: "Jemand hat die Aufgabe inzwischen wieder erledigt oder geöffnet.",
+  changed_since: "Termin oder Zuständigkeit wurden danach geändert. Stell sie selbst ein.",
+  completion_expired: "Das steht nicht mehr im Verlauf. Stell Termin und Zuständigkeit selbst ein.",
+  no_next_date: "Die Aufgabe hat keinen nächsten Termin.",
+  no_section: "Diesen Abschnitt gibt es nicht mehr.",
+  sections_full: "Eine Liste hat höchstens 50 Abschnitte.",
   no_person: "Niemand sonst heißt so.",
   too_deep: "Mehr als fünf Ebenen gibt es nicht.",
   too_many: "Das sind zu viele Aufgaben auf einmal. Mach es in Teilen.",

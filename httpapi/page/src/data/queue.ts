@@ -2,20 +2,21 @@
 
 import { merge } from "../base/merge.ts";
 import type { Entry, Fields, List, ListFields, Place } from "../base/types.ts";
-import { renamedSections, type SectionRename } from "./sections.ts";
+import { placedSections, renamedSections, type SectionPlace, type SectionRename } from "./sections.ts";
+import { isTurnEdit, type TurnEdit, turnOutcome } from "./turns.ts";
 
 export const keyOf = (list: string, id: number | string): string => `${list}/${id}`;
 
 /** One command of a batch. A negative id is provisional: it names a to-do that an earlier change adds or moves. */
 export interface Edit {
-  op: "patch" | "delete" | "place" | "move" | "restore" | "add";
+  op: "patch" | "delete" | "place" | "move" | "restore" | "add" | TurnEdit["op"];
   list: string;
   id: number;
   uid?: string; // of a to-do that this page added
   set?: Fields & { uid?: string; parent_of?: number }; // only an add has these two
   old?: Fields;
   etag?: string; // of the to-do that the user saw
-  occurrence?: string; // of a tick: when the user saw the repeating to-do last completed, "" for never
+  occurrence?: string; // of a tick or a TurnEdit: when the user saw the repeating to-do last completed, "" for never
   place?: Place;
   to?: string;
   as?: number; // of a move or an add: the provisional id
@@ -39,6 +40,7 @@ export interface ListEdit {
   set?: ListFields;
   as?: string; // the name to restore it under, if its own is taken
   section?: SectionRename; // of a patch, in place of set
+  listing?: SectionPlace; // of a patch: sent in place of set from cluster version 3 on
 }
 
 /**
@@ -128,7 +130,8 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
         put({ title: "", done: false, ...set, parent, list, id: as, rev: 0 });
       }
       if (!e) continue;
-      if (op === "patch") {
+      if (op === "reopen") all.set(key, { ...e, reopened: true });
+      if (op === "patch" || op === "hand_over") {
         const completed = set?.done && !e.done && { completed: c.at, completed_by: undefined };
         const due = set?.date && e.due && !set.time ? set.date + e.due.slice(10) : undefined; // keeps the zone's offset
         all.set(key, { ...e, ...set, ...(set?.date && { due }), ...completed });
@@ -137,7 +140,7 @@ export function overlayEntries(stored: Entry[], changes: Change[]): { entries: E
       if (op === "restore") deleted.delete(key);
       if (op === "move" && to && to !== e.list) {
         moved.add(key);
-        put({ ...e, list: to, id: as ?? -c.n, parent: undefined });
+        put({ ...e, ...set, list: to, id: as ?? -c.n, parent: undefined });
       }
     }
   }
@@ -163,6 +166,7 @@ export function overlayLists(stored: Map<string, List>, changes: Change[]): Map<
     if (all === stored) all = new Map(stored);
     const { name: newName, ...set } = whole?.set ?? {};
     if (whole?.section) set.sections = renamedSections(list?.sections ?? [], whole.section);
+    if (whole?.listing) set.sections = placedSections(list?.sections ?? [], whole.listing);
     const title = set.title || newName || list?.title;
     if (whole?.op === "delete") all.delete(name);
     else all.set(name, { entries: 0, open: 0, rev: 0, ...list, ...set, name, title });
@@ -223,6 +227,32 @@ export function withIds(c: Change, ids: Map<number | undefined, number>): Change
   return { ...c, typed: replace(c.typed), edits };
 }
 
+/**
+ * isLate reports whether the request of a change says when it was made. A tick that has not waited counts from the cluster's
+ * clock, which is better than the device's. A named section may have been renamed at any time.
+ */
+export function isLate(c: Change, now: number): boolean {
+  const namesSection = c.typed?.section || c.whole?.listing || c.edits?.some((edit) => edit.set?.section);
+  return Boolean(namesSection) || now - Date.parse(c.at) > 1000;
+}
+
+/** listRequest returns the method, the path and the body for a change of a list. */
+export function listRequest(edit: ListEdit, hasListing: boolean, query: string): [string, string, object?] {
+  const { op, list, set, as, section, listing } = edit;
+  const path = `/v1/lists/${encodeURIComponent(list)}`;
+  const sectionPath = (name: string): string => `${path}/sections/${encodeURIComponent(name)}`;
+  if (op === "add") return ["POST", "/v1/lists", { name: list, ...set }];
+  if (op === "delete") return ["DELETE", path];
+  if (op === "restore") return ["POST", `${path}/restore${as ? `?as=${encodeURIComponent(as)}` : ""}`];
+  if (section?.to) return ["PATCH", sectionPath(section.from), { name: section.to }];
+  if (section) return ["DELETE", sectionPath(section.from)];
+  if (!listing || !hasListing) return ["PATCH", path, set];
+  const { name, ...place } = listing;
+  return place.before || place.after
+    ? ["POST", `${sectionPath(name)}/place${query}`, place]
+    : ["POST", `${path}/sections`, { name }];
+}
+
 /** A Plan is a batch after the merge with the current to-dos. Each command has the index of its edit. */
 export interface Plan {
   commands: object[];
@@ -238,6 +268,16 @@ export function planBatch(edits: Edit[], find: (edit: Edit) => Entry | undefined
     const current = edit.op === "add" ? undefined : find(edit);
     const { op, place, to, old } = edit;
     const { list, id } = current ?? edit;
+    if (isTurnEdit(edit)) {
+      const outcome = current ? turnOutcome(edit, current) : "send";
+      if (outcome === "clash") plan.clashes.push({ op: "patch", list, id, set: edit.set });
+      if (outcome !== "send") continue;
+      const { etag } = current ?? edit;
+      const named = op === "reopen" ? { completed: edit.occurrence } : { if_match: etag && `"${etag}"` };
+      plan.edits.push(edit);
+      plan.commands.push({ op, list, id, ...edit.set, ...named });
+      continue;
+    }
     if (op !== "patch") {
       plan.edits.push(edit);
       plan.commands.push(op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to });

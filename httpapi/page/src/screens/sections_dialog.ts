@@ -4,17 +4,16 @@ import "./sections_dialog.css";
 import { t } from "../base/messages.ts";
 import { texts } from "../base/texts.ts";
 import { computed, each, flush, h, icon, type Row, scope, signal } from "../base/view.ts";
-import { editList, entries, undo } from "../data/changes.ts";
+import { editList, undo } from "../data/changes.ts";
 import { clusterVersion, knownVersion } from "../data/client.ts";
 import { problemText } from "../data/problems.ts";
-import { groupBySection } from "../data/sections.ts";
 import { lists } from "../data/store.ts";
 import { dialog } from "../ui/dialog.ts";
+import { addSection, maxSections, moveSection, renameSection, sectionNames } from "../ui/section_edits.ts";
 import { listedSections, sectionTexts } from "../ui/sections.ts";
 import { toast } from "../ui/toast.ts";
 
-const maxSections = 50; // the API's limits
-const maxName = 64; // code points
+const maxName = 64; // code points; the API's limit
 
 const words = texts(
   {
@@ -68,13 +67,9 @@ interface Editor {
   report(text: string): void; // of a change that can be undone
 }
 
-function setOrder({ list }: Editor, names: string[]): void {
-  editList({ op: "patch", list, set: { sections: names.slice(0, maxSections) } }, t.changed(sectionTexts.Sections));
-}
-
 function rename(editor: Editor, from: string, to: string): void {
   const says = !to ? words.removed(from) : (editor.names().includes(to) ? words.merged : words.renamed)(from, to);
-  editList({ op: "patch", list: editor.list, section: { from, to } }, says);
+  renameSection(editor.list, from, to, says);
   editor.report(says);
 }
 
@@ -110,15 +105,8 @@ function sectionRow(editor: Editor, at: number): Row<number> {
   const mover = (by: 1 | -1, label: (name: string) => string, arrow: string): HTMLElement => {
     const other = (): string | undefined => editor.names()[at + by];
     const onclick = (): void => {
-      const swapped = other();
-      if (!swapped) return;
-      setOrder(
-        editor,
-        editor
-          .names()
-          .with(at, swapped)
-          .with(at + by, name()),
-      );
+      if (!other()) return;
+      moveSection(editor.list, name(), by);
       flush();
       node.parentElement?.children[at + by]?.querySelector<HTMLElement>(`[data-by="${by}"]`)?.focus();
     };
@@ -139,7 +127,7 @@ function addForm(editor: Editor): HTMLElement {
     const problem = !name ? words.badName : names.includes(name) ? words.exists : "";
     editor.refuse(problem || (names.length >= maxSections ? words.full : ""));
     if (problem || names.length >= maxSections) return;
-    setOrder(editor, [...names, name]);
+    addSection(editor.list, name);
     input.value = "";
   };
   return h("form", { onsubmit }, input, h("button", {}, words.add));
@@ -147,14 +135,7 @@ function addForm(editor: Editor): HTMLElement {
 
 function controls(list: string): HTMLElement[] {
   const [refusal, done] = [signal(""), signal("")];
-  const names = computed(() => {
-    const tops = entries().filter((e) => e.list === list && !e.done && !e.parent);
-    const groups = groupBySection(
-      tops.map((e) => ({ e })),
-      listedSections(list),
-    );
-    return groups.slice(1).map(({ name }) => name);
-  });
+  const names = computed(() => sectionNames(list));
   const show = (refused: string, text: string): void => {
     refusal.set(refused);
     done.set(text);

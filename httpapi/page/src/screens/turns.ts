@@ -1,11 +1,14 @@
-// The dialog in which people choose who takes turns at a to-do.
+// The dialog in which people choose who takes turns at a to-do, and skip, hand over or swap the current turn.
 
 import { texts } from "../base/texts.ts";
 import type { Entry } from "../base/types.ts";
 import { h, scope, signal } from "../base/view.ts";
-import { findEntry } from "../data/changes.ts";
+import { editEntries, findEntry } from "../data/changes.ts";
+import { belowVersion } from "../data/client.ts";
 import { assigneeOf } from "../data/people.ts";
-import { setFields } from "../ui/actions.ts";
+import { texts as queueTexts } from "../data/queue_texts.ts";
+import { swapped } from "../data/turns.ts";
+import { setFields, skip } from "../ui/actions.ts";
 import { peopleTexts } from "../ui/assignee.ts";
 import { dialog } from "../ui/dialog.ts";
 import "./turns.css";
@@ -19,6 +22,11 @@ const t = texts(
     many: `At most ${maxRotation} people can take turns.`,
     save: "Save",
     cancel: "Cancel",
+    thisTurn: (name: string, owner?: string): string =>
+      owner ? `${name}'s turn, instead of ${owner}` : `${name}'s turn`,
+    handOver: (name: string): string => `Hand over to ${name}, this time`,
+    handed: (title: string, name: string): string => `Handed over to ${name}: ${title}`,
+    swap: (name: string): string => `Swap with ${name}, permanently`,
   },
   {
     how: "Wähl die Leute in der Reihenfolge, in der sie dran sind. Nach jedem Erledigen ist die nächste Person zuständig.",
@@ -26,8 +34,39 @@ const t = texts(
     many: `Höchstens ${maxRotation} Leute können sich abwechseln.`,
     save: "Speichern",
     cancel: "Abbrechen",
+    thisTurn: (name, owner) => (owner ? `${name} ist dran, statt ${owner}` : `${name} ist dran`),
+    handOver: (name) => `Dieses Mal an ${name} abgeben`,
+    handed: (title, name) => `An ${name} abgegeben: ${title}`,
+    swap: (name) => `Dauerhaft mit ${name} tauschen`,
   },
 );
+
+/** thisTurn returns the buttons that change the current turn. Each acts at once, and then calls done. */
+function thisTurn(e: Entry, people: string[], done: () => void): HTMLElement[] {
+  const { assignee = "", rotation = [], instead_of: owner = assignee, completed = "", etag } = e;
+  if (e.done || !rotation.includes(owner)) return [];
+  const button = (label: string, act: () => void): HTMLElement => {
+    const onclick = (): void => {
+      act();
+      done();
+    };
+    return h("button", { type: "button", dir: "auto", onclick }, label);
+  };
+  const handOver = (name: string): void =>
+    editEntries(
+      [[e, { op: "hand_over", set: { assignee: name }, old: { assignee }, occurrence: completed, etag }]],
+      t.handed(e.title, name),
+    );
+  const once = [
+    button(queueTexts.skip, () => skip(e)),
+    ...people.filter((name) => name !== assignee).map((name) => button(t.handOver(name), () => handOver(name))),
+  ];
+  const swaps = rotation
+    .filter((name) => name !== owner && people.includes(name))
+    .map((name) => button(t.swap(name), () => setFields([e], swapped(e, name))));
+  const heading = h("h3", { dir: "auto" }, t.thisTurn(assignee, e.instead_of));
+  return [h("section", { class: "this-turn" }, heading, ...(belowVersion(3) ? [] : once), ...swaps)];
+}
 
 /** editTurns asks for the rotation of a to-do, among the people who may write its list. */
 export function editTurns(e: Entry, people: string[]): void {
@@ -68,6 +107,7 @@ export function editTurns(e: Entry, people: string[]): void {
         h("button", { type: "button", onclick: () => box.close() }, t.cancel),
         h("button", { class: "main", disabled: () => problem() !== "" }, t.save),
       ),
+      ...thisTurn(e, people, () => box.close()),
     ),
   );
   const box = dialog(peopleTexts.rotation, form);

@@ -1,9 +1,10 @@
 // The selection, and the actions on to-dos that shortcuts, menus and buttons share.
 
 import { computed, signal, untrack } from "../base/view.ts";
-import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo } from "../data/changes.ts";
+import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, rowKey, undo, waitingEdit } from "../data/changes.ts";
 import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts";
-import { onDay, today } from "../base/dates.ts";
+import { dayAt, dayText, due, onDay, today } from "../base/dates.ts";
+import { texts } from "../data/queue_texts.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "../data/store.ts";
 import { t } from "../base/messages.ts";
@@ -57,15 +58,32 @@ function withSubtasks(todos: Entry[]): Entry[] {
   return [...all.values()].filter((e) => !e.done);
 }
 
+/** complete ticks open to-dos. A skip or a taking back that still waits is undone, because its row shows the occurrence from before. */
+export function complete(open: Entry[]): void {
+  for (const e of open) for (const c of [waitingEdit(e, "skip"), waitingEdit(e, "reopen")]) if (c) undo(c.key);
+  const all = withSubtasks(open.filter((e) => !e.reopened));
+  hold(all, true);
+  if (all.length) editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
+}
+
+/** takeBack reverses the last completion of a repeating to-do, whoever made it. */
+export const takeBack = (e: Entry) => editEntries([[e, { op: "reopen", occurrence: e.completed }]], t.reopened(e.title));
+
+/** skip moves a repeating to-do to its next date. */
+export const skip = (e: Entry) => editEntries([[e, { op: "skip", old: { date: e.date }, etag: e.etag }]], texts.skipped(e.title));
+
+/** isMeant asks before a tick of a repeating to-do that is not due and was done today. Somebody else may have been faster. */
+function isMeant(e: Entry): boolean {
+  const { day } = due(e);
+  return !(e.repeat && e.completed && !e.reopened && day > today() && dayAt(e.completed) === today()) || confirm(texts.doneToday(e.title, e.completed_by, dayText(day)));
+}
+
 /** toggleDone completes to-dos or, if all are done, opens them again. A tick that did more than set "done" is undone instead. */
 export function toggleDone(rows: Shown[]): void {
+  for (const e of rows) if (e.copy === "past") takeBack(e);
   const todos = rows.map(withHold).filter((e) => e.copy !== "past" && !isTheirTick(e));
   const open = todos.filter((e) => !e.done);
-  if (open.length) {
-    const all = withSubtasks(open);
-    hold(all, true);
-    return editEntries(all.map((e) => [e, { set: { done: true } }]), all.length === 1 ? t.completed(all[0].title) : t.completedMany(all.length));
-  }
+  if (open.length) return complete(open.filter(isMeant));
   const ticks = new Set<string>();
   const reopen = todos.filter((e) => {
     const tick = lastTick(e);
@@ -92,7 +110,9 @@ const postpones = (e: Entry, { date, repeat = e.repeat }: Fields) => Boolean(e.r
 
 export function setFields(rows: Entry[], fields: Fields): void {
   const todos = rows.map(actual);
-  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length), todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
+  const ended = fields.date === "" || fields.repeat === "" ? todos.filter((e) => e.repeat) : [];
+  const says = ended.length ? texts.repeatEnded(ended.length === 1 ? ended[0].title : t.toDo(ended.length), ended.some((e) => e.rotation)) : todos.length === 1 ? t.changed(todos[0].title) : t.changedMany(todos.length);
+  editEntries(todos.map((e) => [e, { set: fields.date === "" ? withoutDate(e) : fields }]), says, todos.some((e) => postpones(e, fields)) ? "occurrence" : undefined);
 }
 
 export function moveToList(todos: Entry[], to: string): void {

@@ -5,7 +5,7 @@ import { focusedKey, isSelecting, recentlyDone, screenEntries, selectedKeys, tog
 import { conflicts, lastAdded, pendingKeys, rowKey } from "../data/changes.ts";
 import { type Shown, withHold } from "../data/holds.ts";
 import { due, instantText, shortDay, timeText, today } from "../base/dates.ts";
-import { outage } from "../data/client.ts";
+import { belowVersion, outage } from "../data/client.ts";
 import { dragHandle } from "./drag.ts";
 import { pendingLongerThan } from "./cluster.ts";
 import { entryPath, route } from "../data/route.ts";
@@ -51,7 +51,7 @@ const icons = (e: Entry): string[] => [...(e.remind?.length ? ["bell"] : []), ..
 /** checkbox returns a native checkbox that shows the priority until it is checked. When disabled, it still takes the focus for its row. */
 export function checkbox(onchange: (event: Event) => void): { node: HTMLElement; update(e: Shown): void } {
   const entry = signal<Shown | undefined>(undefined);
-  const isDisabled = (e = entry()) => e !== undefined && (e.copy === "past" || !mayWrite(e.list));
+  const isDisabled = (e = entry()) => e !== undefined && ((e.copy === "past" && belowVersion(3)) || !mayWrite(e.list));
   const onclick = (event: MouseEvent) => (event.detail > 1 || isDisabled()) && event.preventDefault(); // a double click ticks once
   const box = h("input", { type: "checkbox", onclick, "aria-disabled": () => isDisabled() && "true", onchange: (event) => (onchange(event), render()) });
   const face = h("b", { "aria-hidden": "true" });

@@ -3,6 +3,7 @@
 import { effect, h, icon, signal } from "../base/view.ts";
 import { knownVersion, nodeName, outage, signInAt } from "../data/client.ts";
 import { texts } from "../data/queue_texts.ts";
+import type { Edit } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
 import { storageError } from "../base/storage.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, pending, undo } from "../data/changes.ts";
@@ -14,14 +15,14 @@ import type { Entry } from "../base/types.ts";
 interface Toast {
   text: string;
   key?: string; // of the change that can be undone
-  postponed?: Entry; // a repeating to-do whose whole series the user may move instead
+  offer?: [label: string, act: () => void]; // what the user may have meant instead
 }
 
 const currentToast = signal<Toast | undefined>(undefined);
 let timer = 0;
 
-export function toast(text: string, key?: string, postponed?: Entry): void {
-  currentToast.set({ text, key, postponed });
+export function toast(text: string, key?: string, offer?: Toast["offer"]): void {
+  currentToast.set({ text, key, offer });
   clearTimeout(timer);
   timer = window.setTimeout(() => currentToast.set(undefined), 6000);
 }
@@ -39,10 +40,18 @@ outcomeHandlers.made = (change: Change, entry?: Entry) => {
   if (change.whole) return change.whole.op === "delete" || change.whole.op === "restore" ? toast(change.says, change.key) : undefined;
   const edits = change.edits ?? [];
   const postponed = change.scope === "occurrence" && knownVersion !== 1 && edits.length === 1 && findEntry(edits[0].list, edits[0].id);
-  if (postponed) return toast(texts.postponed(postponed.title), change.key, postponed);
+  if (postponed) return toast(texts.postponed(postponed.title), change.key, [texts.everyTime, () => editEntries([[postponed, { set: { date: postponed.date } }]], t.changed(postponed.title), "series")]);
+  const ended = edits.find(({ set, old }) => set?.repeat === "" && old?.repeat);
+  if (ended) return toast(change.says, change.key, edits.length === 1 && ended.set!.date === "" && knownVersion >= 3 ? [texts.skip, () => skipInstead(change.key, ended)] : undefined);
   const obvious = edits.length < 2 && edits.every((e) => e.op === "place" || (e.op === "patch" && e.set?.done === undefined));
   if (!obvious) toast(change.says, change.key); // no toast if the row itself shows the change
 };
+
+/** skipInstead undoes the change that removed the date of a repeating to-do, and skips that date. */
+function skipInstead(key: string, { list, id, old }: Edit): void {
+  const e = findEntry(list, id);
+  if (e && undo(key)) editEntries([[e, { op: "skip", old }]], texts.skipped(e.title));
+}
 
 export function undoLast(): void {
   if (!undo()) toast(t.nothingToUndo);
@@ -52,20 +61,20 @@ export function undoLast(): void {
 export function toastBar(): HTMLElement {
   const text = h("span");
   const button = h("button", { onclick: () => { const key = currentToast()?.key; currentToast.set(undefined); undo(key); } }, t.Undo);
-  const moveSeries = () => {
-    const e = currentToast()!.postponed!;
+  const takeOffer = () => {
+    const [, act] = currentToast()!.offer!;
     currentToast.set(undefined);
-    editEntries([[e, { set: { date: e.date } }]], t.changed(e.title), "series");
+    act();
   };
   const line = h("div", { class: "toast", role: "status" }, text, button);
-  const everyTime = h("button", { onclick: moveSeries }, texts.everyTime);
+  const offer = h("button", { onclick: takeOffer }, () => currentToast()?.offer?.[0] ?? "");
   effect(() => {
     const current = currentToast();
     line.classList.toggle("on", current !== undefined);
     if (current) text.textContent = current.text;
     button.hidden = !current?.key;
-    if (current?.postponed) line.append(everyTime);
-    else everyTime.remove();
+    if (current?.offer) line.append(offer);
+    else offer.remove();
   });
   const warningText = () => {
     const n = pendingLongerThan(1000) ? pending().length : 0;
