@@ -23,6 +23,7 @@ stays open. Words of the title will do instead of an id; in a script they must b
 func (a *app) undoneCommand() *cobra.Command {
 	return a.setDoneCommand(false, &cobra.Command{
 		Use: "undone [LIST] ID...", Short: "mark to-dos as not done",
+		Long:    "Marks to-dos as not done. A to-do that repeats is open already: 'todo reopen' takes back its last completion.",
 		Example: "  todo undone bob 1\n  todo undone bob 1 3-5",
 	})
 }
@@ -30,6 +31,11 @@ func (a *app) undoneCommand() *cobra.Command {
 func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 	var opt api.WriteOptions
 	var many bulk
+	var at string
+	if done {
+		cmd.Flags().StringVar(&at, "at", "", "the `DATE` on which it was done, if that was earlier; a repeat goes on from there")
+		_ = cmd.RegisterFlagCompletionFunc("at", cobra.NoFileCompletions)
+	}
 	cmd.Args, cmd.ValidArgsFunction = cobra.ArbitraryArgs, a.listAndIDNames
 	many.flags(cmd)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
@@ -38,12 +44,19 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 			what, opt.TZ = didDone, zone(a.now()) // the next date may be counted from today
 		}
 		patch := api.EntryPatch{Done: &done}
+		var err error
+		if at != "" && many.requested() {
+			return cli.UsageError("--at needs ids, not --filter")
+		} else if at != "" {
+			if opt.At, err = a.doneAt(ctx, c, at); err != nil {
+				return err
+			}
+		}
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "patch", EntryPatch: patch}, what, opt)
 		}
 		var list string
 		var ids []uint64
-		var err error
 		if done {
 			list, ids, err = a.listAndTodos(ctx, c, cmd, args)
 		} else {

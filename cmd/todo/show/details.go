@@ -86,7 +86,7 @@ func (t Whole) Lines(opt Options) []string {
 	for _, f := range todo.Labels() {
 		field(f.Name, plainValue(f, &t.More))
 	}
-	field("assignee", t.Assignee)
+	field("assignee", strings.TrimSuffix(t.Assignee+", instead of "+t.InsteadOf, ", instead of "))
 	field("turns", strings.Join(t.Rotation, ", "))
 	field("added by", t.AddedBy)
 	if t.Priority > 0 {

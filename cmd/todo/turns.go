@@ -1,0 +1,116 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/fsm/todo"
+	"todod/fsm/todo/quick"
+	"todod/httpapi/api"
+)
+
+// turnChange changes the current occurrence of a to-do. person is the last argument, for commands that have one.
+type turnChange func(ctx context.Context, c *api.Client, e api.Entry, person string, opt api.WriteOptions) (api.Entry, api.Meta, error)
+
+// turnCommands returns the commands that change the current occurrence of a to-do that repeats.
+func (a *app) turnCommands() []*cobra.Command {
+	return []*cobra.Command{
+		a.turnCommand("reopened", 3, reopen, &cobra.Command{
+			Use: "reopen [LIST] ID | reopen [LIST] WORD...", Short: "take back the last completion of a to-do that repeats",
+			Long:    "Takes back the last completion of a to-do that repeats, whoever made it. The to-do gets back its date and its turn.",
+			Example: "  todo reopen home 1",
+		}),
+		a.turnCommand("skipped", 3, a.skip, &cobra.Command{
+			Use: "skip [LIST] ID | skip [LIST] WORD...", Short: "move a to-do that repeats to its next date, without completing it",
+			Long:    "Moves a to-do that repeats to its next date. It is not completed, and the turn stays with the same person.",
+			Example: "  todo skip home 1",
+		}),
+		a.turnCommand("handed over", 3, handOver, &cobra.Command{
+			Use: "hand-over [LIST] ID NAME", Short: "give the current turn to another person, once",
+			Long:    "Gives the current turn to another person, or to me. Afterwards the turns go on as if nothing had been handed over.",
+			Example: "  todo hand-over home 1 eve",
+		}),
+		a.turnCommand("swapped", 2, swap, &cobra.Command{
+			Use: "swap [LIST] ID NAME", Short: "swap the current turn with another person, permanently",
+			Long:    "Exchanges the person whose turn it is with another person of the rotation. The new order stays.",
+			Example: "  todo swap home 1 eve",
+		}),
+	}
+}
+
+// turnCommand completes a command that needs a cluster version. It takes a person if its usage ends with NAME.
+func (a *app) turnCommand(what string, version uint64, change turnChange, cmd *cobra.Command) *cobra.Command {
+	var opt api.WriteOptions
+	cmd.Args, cmd.ValidArgsFunction = cobra.MinimumNArgs(1), a.listAndIDNames
+	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) (err error) {
+		var person string
+		if last := len(args) - 1; strings.HasSuffix(cmd.Use, " NAME") {
+			if person, err = todo.PersonName(args[last]); err != nil || last == 0 || isIDs(args[last]) {
+				return cli.UsageError("give the id of a to-do, and then the name of a person")
+			}
+			args = args[:last]
+		}
+		if err := cli.NeedVersion(ctx, c, version, cli.Feature{Name: "'todo " + cmd.Name() + "'", Exit: cli.Conflict}); err != nil {
+			return err
+		}
+		list, id, err := a.oneTodo(ctx, c, cmd, args)
+		if err != nil {
+			return err
+		}
+		e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
+		if err != nil {
+			return err
+		}
+		e, meta, err := change(ctx, c, e, person, opt)
+		if err != nil {
+			return err
+		}
+		a.recordRev(cmd, list, meta.Rev, what+" "+e.Title)
+		return a.printEntry(cmd, what, e)
+	})
+}
+
+func reopen(ctx context.Context, c *api.Client, e api.Entry, _ string, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+	if e.Completed == nil {
+		return e, api.Meta{}, &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%s has no completion to take back", cli.Safe(e.Title))}
+	}
+	return c.ReopenEntry(ctx, e.List, e.ID, *e.Completed, opt)
+}
+
+func (a *app) skip(ctx context.Context, c *api.Client, e api.Entry, _ string, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+	opt.TZ = zone(a.now())
+	return c.SkipEntry(ctx, e.List, e.ID, opt)
+}
+
+func handOver(ctx context.Context, c *api.Client, e api.Entry, person string, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+	return c.HandOverEntry(ctx, e.List, e.ID, person, opt)
+}
+
+func swap(ctx context.Context, c *api.Client, e api.Entry, person string, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+	p, ok := api.Swapped(e, person)
+	if !ok {
+		return e, api.Meta{}, &cli.Error{Code: cli.Conflict,
+			Err: fmt.Errorf("a swap needs the person whose turn it is and another of the rotation: 'todo show' lists the turns of %s", cli.Safe(e.Title))}
+	}
+	opt.IfMatch = `"` + e.ETag + `"`
+	return c.PatchEntry(ctx, e.List, e.ID, p, opt)
+}
+
+// doneAt reads the flag --at of 'todo done'. A day without a time stands for its end.
+func (a *app) doneAt(ctx context.Context, c *api.Client, text string) (time.Time, error) {
+	now := a.now()
+	date, clock, ok := quick.ParseDate(text, a.quickOptions())
+	if clock == "" {
+		clock = "23:59"
+	}
+	at, err := time.ParseInLocation("2006-01-02 15:04", date+" "+clock, now.Location())
+	if !ok || err != nil || date > now.Format(time.DateOnly) {
+		return at, cli.UsageError("--at must be a day in the past like yesterday, 2018-12-19 or \"2018-12-19 9pm\"")
+	}
+	return at, cli.NeedVersion(ctx, c, 3, cli.Feature{Name: "--at", Exit: cli.Conflict})
+}
