@@ -40,6 +40,10 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	if code := by.checkOwnSettings(); code != todo.OK {
 		return r.result(code)
 	}
+	was := r.rows().preference(by.self(), by.first, p.Name)
+	if p.Name == TimeZone && p.Value != was && r.rules() >= 3 {
+		r.storeSharedZonesOf(by.self(), cmp.Or(was, p.Value))
+	}
 	if key := preferenceKey(by.self(), p.Name); p.Value == "" {
 		r.store.Delete(key)
 		if r.rules() >= 2 && by.self() == by.first { // or the value from before there were accounts would return
@@ -51,8 +55,8 @@ func (r *Replica) applyPreference(p Preference, by *actor) Result {
 	if p.Name == SummaryAt && r.rules() >= 2 {
 		r.planSummary(by.settings())
 	}
-	if p.Name == RemindAt || p.Name == TimeZone {
-		r.meta.Clocks++
+	if (p.Name == RemindAt || p.Name == TimeZone) && p.Value != was {
+		r.meta.changeClocks(clockChange{owner: by.self()})
 	}
 	return r.result(todo.OK)
 }
@@ -65,9 +69,13 @@ func (v *View) Preference(name string) string {
 }
 
 func (v *View) preference(person, name string) string {
-	own := v.rows.Get(preferenceKey(person, name))
-	if own == nil && person == v.meta.First {
-		own = v.rows.Get(preferenceKey("", name))
+	return v.rows.preference(person, v.meta.First, name)
+}
+
+func (r rows) preference(person, first, name string) string {
+	own := r.Get(preferenceKey(person, name))
+	if own == nil && person == first {
+		own = r.Get(preferenceKey("", name))
 	}
 	return string(own)
 }
@@ -81,11 +89,4 @@ func (v *View) RemindAt(list string) string {
 func (v *View) ownersPreference(list, name string) string {
 	owner, _ := v.as.owner(v.Stored(list))
 	return v.preference(cmp.Or(owner, v.meta.First), name)
-}
-
-// addOwnersZone sets OwnerTZ of a list that has no time zone.
-func (v *View) addOwnersZone(l *todo.List) {
-	if l.More.Get().TZ == "" && (l.Num != 0 || v.May(l.Name) != todo.NoRight) {
-		l.OwnerTZ = v.ownersPreference(l.Name, TimeZone)
-	}
 }

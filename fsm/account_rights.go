@@ -203,9 +203,8 @@ func (a *actor) changesOwnLists(op *todo.Op) bool {
 func (a *actor) authorizeListOp(op *todo.Op) todo.Code {
 	switch owner, _ := a.owner(op.List); op.Kind {
 	case todo.PatchList:
-		f := op.ListFields
-		if f != nil && f.Set&todo.ListTZ != 0 && f.TZ != a.rows.list(op.List).More.Get().TZ && a.may(owner, op.List) != todo.Own {
-			return NotOwnersZone
+		if op.ListFields != nil && a.may(owner, op.List) != todo.Own {
+			return a.authorizeGuestsZone(op)
 		}
 	case todo.UntrashList:
 		if !a.mayUseTrashed(op.List) {
@@ -285,7 +284,7 @@ func (a *actor) mayUndo(rev uint64) todo.Code {
 		it := &items[i]
 		needs, _ := (&todo.Op{Kind: it.Kind, To: it.Left().List}).Needs() // To is set for a renamed list
 		needs = max(needs, todo.Write)
-		if c := it.ListChange; a.rules >= 2 && c != nil && c.From.TZ != c.To.TZ {
+		if c := it.ListChange; a.rules >= 2 && c != nil && (c.From.TZ != c.To.TZ || c.From.TZChosen != c.To.TZChosen) {
 			needs = todo.Own
 		}
 		if a.rules >= 2 && it.Kind == todo.DeleteList && !a.mayUseTrashed(it.List) {

@@ -1,6 +1,10 @@
 package fsm
 
-import "todod/fsm/todo"
+import (
+	"math"
+
+	"todod/fsm/todo"
+)
 
 // The fields of todo.ListMore. They are stored: never renumber.
 const (
@@ -16,6 +20,7 @@ const (
 	listSections = 10
 	listView     = 11
 	listFormer   = 12
+	listTZChosen = 13
 )
 
 // appendList appends the row of a list: the mandatory numbers, then optional fields.
@@ -54,6 +59,9 @@ func appendListMore(b []byte, m *todo.ListMore) []byte {
 	b = appendText(b, listSections, m.Sections)
 	b = appendText(b, listView, m.View)
 	b = appendText(b, listFormer, m.Former)
+	if m.TZChosen {
+		b = appendNumber(b, listTZChosen, 1)
+	}
 	return append(b, 0)
 }
 
@@ -85,12 +93,26 @@ func (r *reader) listMore() (m todo.ListMore) {
 			m.View = in.rest()
 		case listFormer:
 			m.Former = in.rest()
+		case listTZChosen:
+			m.TZChosen = in.bool()
+			in.bad = in.bad || !m.TZChosen
 		default:
 			r.unknown = true
 			in.b = nil
 		}
 	})
 	return m
+}
+
+// appendListFields appends the list fields of an operation. One number holds both masks.
+func appendListFields(b []byte, f *todo.ListFields) []byte {
+	return appendListMore(appendUvarints(b, uint64(f.Set)|uint64(f.Set2)<<8), &f.ListMore)
+}
+
+func (r *reader) listFields() *todo.ListFields {
+	masks := r.uvarint()
+	r.bad = r.bad || masks>>8 > math.MaxUint32
+	return &todo.ListFields{Set: todo.ListSet(masks), Set2: todo.ListSet2(masks >> 8), ListMore: r.listMore()}
 }
 
 // appendListChange appends how a command changed a list, or a 0 for no change.

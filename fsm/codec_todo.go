@@ -290,7 +290,7 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	b = appendNumber(b, opMade, uint64(op.Made))
 	b = appendNumber(b, opAction, uint64(op.Action))
 	if f := op.ListFields; f != nil {
-		b = appendText(b, opList, string(appendListMore(appendUvarints(nil, uint64(f.Set)), &f.ListMore)))
+		b = appendText(b, opList, string(appendListFields(nil, f)))
 	}
 	if c := op.Section; c != nil {
 		b = appendText(b, opSection, string(appendBytes(appendBytes(nil, c.From), c.To)))
@@ -315,8 +315,7 @@ func (r *reader) operands(op *todo.Op) {
 		case opUnder:
 			op.ParentOf = in.nonzero()
 		case opList:
-			op.ListFields = &todo.ListFields{Set: todo.ListSet(in.small())}
-			op.ListFields.ListMore = in.listMore()
+			op.ListFields = in.listFields()
 		case opSection:
 			op.Section = &todo.SectionChange{From: in.string(), To: in.string()}
 		case opListing:

@@ -21,6 +21,7 @@ const keepTxn = 64 << 10
 func (v *applyView) decide(cmd *todo.Command, by *actor, m *meta, bounded bool) todo.Decision {
 	if v.txn == nil {
 		v.txn, v.read = todo.NewTxn(v), 0
+		v.txn.Owners = v
 	}
 	v.rows, v.meta = by.rows, m
 	v.txn.Rules, v.txn.Bounded = by.rules, bounded

@@ -46,6 +46,8 @@ type meta struct {
 	// replaced. It is neither stored nor hashed, and differs
 	// between nodes, so no command may depend on it. The leader watches it to reschedule alarms.
 	Clocks uint64
+	// clockChanges describes the last changes that Clocks counted. Copies share it: replace it, never change it.
+	clockChanges []clockChange
 }
 
 func newMeta() meta {

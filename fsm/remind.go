@@ -137,7 +137,7 @@ func (r *Replica) storeWatermarks() {
 		}
 	}
 	if len(tx.Renamed) > 0 && r.rules() < 2 { // the leader schedules by name, and version 1 must keep its MarkRev
-		r.meta.Clocks++
+		r.meta.changeClocks(clockChange{allLists: true})
 	}
 	if restored || tx.ZoneChanged || len(tx.Renamed) > 0 && r.rules() >= 2 {
 		r.meta.MarkRev = r.meta.Rev

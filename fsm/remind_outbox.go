@@ -37,6 +37,10 @@ type Reminder struct {
 	Date, Time, TZ string // due date and time; for a repeating entry, of the occurrence that rang
 	At             int64  // of the alarm, Unix ms
 
+	// Deliverable sets these if there is a time. They are not stored.
+	ListTZ   string // the time zone of the list, "" for UTC
+	ReaderTZ string // the time zone of the recipient, "" if it is unknown
+
 	num uint64 // of the list; 0 in version 1
 }
 

@@ -68,7 +68,7 @@ func (r *Replica) planSummary(owner string) {
 	p := r.rows().summaryPlan(owner)
 	p.Since = r.meta.Time
 	r.storeSummaryPlan(&p)
-	r.meta.Clocks++
+	r.meta.changeClocks(clockChange{noLists: true})
 }
 
 // applySummary queues a summary, unless the person had one for that date or a later one. An empty summary sends nothing.

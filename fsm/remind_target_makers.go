@@ -60,6 +60,7 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	if !ok || v.rows.makerEnded(&t, v.meta.ageTime(now.UnixMilli())) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
 		return Target{}, send
 	}
+	v.addZones(&send)
 	return t, send
 }
 

@@ -87,6 +87,9 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 		if m.Group == 1 && m.Rev == 0 && m.First == "" { // a new cluster
 			r.storeSetting(SettingQuota, strconv.Itoa(todo.QuotaMiB))
 		}
+		if m.Group < 3 && v.Group >= 3 {
+			r.storeSharedZones()
+		}
 		m.Group = v.Group
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder
 	}

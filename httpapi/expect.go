@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/server"
@@ -45,10 +46,11 @@ func (req *request) expectedLists() (ids []uint64, err error) {
 	return ids, nil
 }
 
-// listWithID is wireList with the id of the list.
+// listWithID is wireList with the id of the list, its effective time zone, and whether it is shared.
 func listWithID(v *fsm.View, l *todo.List) api.List {
 	out := wireList(v, l)
 	out.ID = strconv.FormatUint(l.Identity, 16)
+	out.Zone = due.ZoneOf(l).String()
 	out.Shared = out.Owner == "" && len(v.Shares(out.Name)) > 0
 	return out
 }

@@ -90,8 +90,9 @@ func getExport(req *request) error {
 	if list == "" {
 		err = x.allLists()
 	} else {
+		all := wire.ListOf(l.More.Get())
 		err = x.oneList(format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l)),
-			Properties: api.List{Sections: wireSections(l.More.Get()), View: l.More.Get().View}})
+			Properties: api.List{Sections: all.Sections, View: all.View}})
 	}
 	if err == nil {
 		x.close() // everything is in the buffer

@@ -62,8 +62,10 @@ var listWords = openapi.Words{
 	"List.title":      {Description: "Shown in place of the name."},
 	"ListPatch.title": {Description: "Shown in place of the name.", MaxLength: todo.MaxTitle},
 	"List.deleted":    {Description: "When it was deleted, in UTC. Only lists in the trash have it."},
-	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: the last one that its owner sent with a change, or set with tz. Without one, the owner's preference tz applies.", Examples: []any{"Europe/Zurich"}},
+	"List.tz":         {Description: "The time zone in which its days begin and its times without a zone are meant: a private list takes the one that its owner sends with a change. A shared list, and one with tz_chosen, keeps its zone. Without one, the owner's preference tz applies.", Examples: []any{"Europe/Zurich"}},
 	"ListPatch.tz":    {Description: "The time zone of its days and of times without a zone, by its IANA name. Only the owner may change it.", MaxLength: 64, Examples: []any{"Europe/Zurich"}},
+	"List.zone":       {Description: "The time zone that applies: tz, or else the owner's preference tz, or else UTC. It is sent only with Prefer: list-ids.", Examples: []any{"Europe/Zurich"}},
+	"tz_chosen":       {Type: truth, Description: "The owner chose tz, so the list keeps it when the owner sends another with a change. Setting tz sets it too, unless you send false. It needs cluster version 3."},
 	"ListPatch.name":  {Description: "The new name. No other list may have or have had it.", MinLength: 1, MaxLength: todo.MaxListName},
 	"List.id":         {Description: "Stays the same when the list is renamed or restored, and is the same for everybody. It is sent only if the request has `Prefer: list-ids`."},
 	"List.entries":    {Description: "How many entries it has."},
@@ -148,8 +150,8 @@ func wireList(v *fsm.View, l *todo.List) api.List {
 	m := l.More.Get()
 	owner, name := todo.CutOwner(l.Name)
 	name = (&todo.List{Name: name}).OwnName()
-	out := api.List{Name: todo.WithOwner(owner, name), Entries: l.Entries, Open: l.Open, Rev: l.Rev, Title: m.Title, Colour: m.Colour, Archived: m.Archived, Sort: m.Sort, TZ: m.TZ}
-	out.Sections, out.View = wireSections(m), m.View
+	out := wire.ListOf(m)
+	out.Name, out.Entries, out.Open, out.Rev = todo.WithOwner(owner, name), l.Entries, l.Open, l.Rev
 	if out.Owner = owner; owner != "" {
 		out.May = rightNames[v.May(out.Name)]
 	}

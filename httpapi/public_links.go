@@ -260,8 +260,12 @@ func (s *Server) sharedList(v *fsm.View, name string, notes bool, slot *scanSlot
 		}
 		for _, e := range page {
 			m := e.More.Get()
+			zone := m.TZ
+			if zone == "" && m.Time != "" { // the reader's zone is unknown
+				zone = l.Zone()
+			}
 			out.Items = append(out.Items, sharedpage.Item{ID: e.ID, Parent: m.Parent, Title: e.Title, Notes: m.Notes, Section: m.Section,
-				Date: e.Date, Time: m.Time, TZ: m.TZ, Tags: m.Tags, Done: e.Done, Repeats: m.Repeat != ""})
+				Date: e.Date, Time: m.Time, TZ: zone, Tags: m.Tags, Done: e.Done, Repeats: m.Repeat != ""})
 		}
 		if next != nil {
 			break

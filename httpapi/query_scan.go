@@ -42,7 +42,7 @@ type finder struct {
 
 	maxScan, maxSort int
 
-	zone         *time.Location // in which match and keys are bound
+	listZone     *time.Location // for which match and keys are bound
 	asked        fsm.Query
 	first, final string // the dates that the filter allows, "" for no limit
 	dateScan     dateScan
@@ -63,17 +63,17 @@ type finder struct {
 
 func newFinder(c *choice, v *fsm.View, scanSlot *scanSlot, cfg *Config) *finder {
 	f := &finder{choice: c, view: v, scanSlot: scanSlot, last: c.after, maxScan: cfg.maxScan, maxSort: cfg.maxSort, asked: c.Query}
-	f.bind(cmp.Or(c.zone, time.UTC))
+	f.bind(time.UTC)
 	if c.order != nil {
 		f.dateScan = newDateScan(f)
 	}
 	return f
 }
 
-// bind binds the filter and the sort order to a time zone.
-func (f *finder) bind(zone *time.Location) {
-	f.zone = zone
-	context := filter.Context{Now: f.now, Zone: zone, HasSub: func(id uint64) bool { return f.view.HasSubtasks(f.list, id) }}
+// bind binds the filter and the sort order to the time zone of a list. Days are in that zone too, unless the request names one.
+func (f *finder) bind(listZone *time.Location) {
+	f.listZone = listZone
+	context := filter.Context{Now: f.now, Zone: cmp.Or(f.zone, listZone), ListZone: listZone, HasSub: func(id uint64) bool { return f.view.HasSubtasks(f.list, id) }}
 	if f.expr != nil {
 		context.People = filterPeople(f.view, &f.list)
 		f.match = f.expr.Bind(context)
@@ -133,9 +133,9 @@ func (f *finder) inList(list string) bool {
 	if f.list = list; list != f.last.list {
 		f.last = place{list: list}
 	}
-	if f.choice.zone == nil { // use the zone of each list
+	if f.expr != nil || f.order != nil {
 		l, _ := f.view.List(list)
-		if zone := due.ZoneOf(&l); zone != f.zone {
+		if zone := due.ZoneOf(&l); zone != f.listZone {
 			f.bind(zone)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
 	"todod/httpapi/openapi"
+	"todod/server"
 )
 
 var quickRoutes = []route{
@@ -89,6 +90,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 		zone, err = due.Zone(in.TZ)
 		cmd.Zone, in.TZ = in.TZ, ""
 	}
+	typedIn := zone
 	if err == nil && zone == nil {
 		var l todo.List
 		l, _, err = req.listHere()
@@ -107,10 +109,30 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	if in.Repeat == "" {
 		in.Repeat, in.RepeatFrom = said.Repeat, cmp.Or(in.RepeatFrom, said.RepeatFrom)
 	}
+	if typedIn != nil && in.Time != "" && in.TZ == "" {
+		if in.TZ, err = req.typedZone(typedIn); err != nil {
+			return cmd, err
+		}
+	}
 	in.Tags = append(in.Tags, said.Tags...)
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)
 	return cmd, req.addDefaultReminder(&in.NewEntry)
+}
+
+// typedZone returns the zone to store with a time that was typed in a zone. It is "" if the list has that zone or will take it.
+func (req *request) typedZone(zone *time.Location) (string, error) {
+	ctx, cancel := req.bounded()
+	defer cancel()
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Linearizable}) // the list may just have been shared
+	if err != nil {
+		return "", err
+	}
+	defer r.Close()
+	if l, _ := r.List(req.list); r.FollowsCaller(req.list) || due.ZoneOf(&l).String() == zone.String() {
+		return "", nil
+	}
+	return zone.String(), nil
 }
 
 // readLine parses a line relative to the time and zone in which it was typed.

@@ -52,14 +52,6 @@ var sectionWords = openapi.Words{
 	"SectionPatch.name":   {Description: "The new name. No control characters, not . or .., no space at either end.", MinLength: 1, MaxLength: todo.MaxSection},
 }
 
-// wireSections returns the value of api.List.Sections.
-func wireSections(m todo.ListMore) *[]string {
-	if m.Sections == "" {
-		return nil
-	}
-	return new(m.SectionNames())
-}
-
 func postSection(req *request) error {
 	var in api.NewSection
 	if err := decode(req, &in); err != nil {

@@ -48,7 +48,7 @@ func (tx *Txn) addList(op *Op, rev uint64) (Item, Code) {
 		return Item{}, AddressTaken
 	}
 	tx.createIfMissing(&list)
-	more := op.ListFields.set(ListMore{Address: list.More.Get().Address})
+	more := tx.setListFields(&list, op.ListFields, ListMore{Address: list.More.Get().Address})
 	if address == op.List {
 		more.Address = ""
 	} else if address != "" {

@@ -131,7 +131,7 @@ type Op struct {
 // Known reports whether this program knows the kind of the operation and all fields that it sets.
 func (op *Op) Known() bool {
 	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own && op.Action <= HandOver &&
-		(op.Derived == nil || op.Derived.Set < fieldsEnd)
+		(op.Derived == nil || op.Derived.Set < fieldsEnd) && (op.ListFields == nil || op.ListFields.Set2 < listSet2End)
 }
 
 // MayComplete reports whether the operation may complete an entry.
@@ -146,7 +146,7 @@ type Command struct {
 	// Choice identifies a request whose operations the server chose, for example by a filter. They may differ when
 	// the request is sent again, so such requests are compared by Choice. "": the client sent the operations.
 	Choice string
-	Zone   string // the sender's time zone, stored in the lists that the command changes; "" for none
+	Zone   string // the sender's time zone, stored in the changed lists that follow the sender; "" for none
 	Quiet  bool   // it causes no notices, as in an import
 	// Lists has the identities of the lists that the sender means. An operation that names another list, or a missing
 	// one, is refused with NoList. nil allows all.

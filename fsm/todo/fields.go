@@ -55,7 +55,7 @@ const (
 type More struct {
 	Notes      string
 	Time       string   // 15:04; needs a date
-	TZ         string   // an IANA name; needs a time. "" is the local time of the reader
+	TZ         string   // an IANA name; needs a time. "" is the zone of its list
 	Priority   uint8    // as in iCalendar: 1 is highest, 9 lowest, 0 none
 	Tags       []string // without the #, in NFC, sorted by bytes, no duplicates
 	Parent     uint64   // the ID of the parent to-do in the same list; 0 for none

@@ -37,6 +37,8 @@ type ListMore struct {
 	Sections string // the names of its sections in their order, separated by line feeds; "" for none
 	View     string // how clients show it by default: Board, or "" for a list
 	Former   string // a line OLD<tab>NEW for each of the last renamed sections; NEW is "" for a deleted one. It is not settable
+
+	TZChosen bool // the owner chose TZ, so the list keeps it when the owner travels
 }
 
 // Get returns the fields, all zero if m is nil.
@@ -53,27 +55,6 @@ func (m ListMore) orNil() *ListMore {
 		return nil
 	}
 	return &m
-}
-
-// ListSet is a set of fields of a list.
-type ListSet uint8
-
-// The settable fields of a list. They use all bits, so a further field needs a second mask.
-const (
-	ListTitle ListSet = 1 << iota
-	ListColour
-	ListArchived
-	ListSort
-	ListTZ
-	ListProps
-	ListSections
-	ListView
-)
-
-// ListFields are the settable fields of a list. Set names those that a PatchList changes. Only an AddList uses the address.
-type ListFields struct {
-	Set ListSet
-	ListMore
 }
 
 // ListChange is what a PatchList changed in the fields of a list.
@@ -94,7 +75,7 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 	}
 	is := Item{Kind: PatchList, List: op.List, Entry: Entry{Rev: list.Rev}, Origin: Ref{List: op.List}}
 	was := list.More.Get()
-	more, code := tx.changeSections(op, op.ListFields.set(was))
+	more, code := tx.changeSections(op, tx.setListFields(&list, op.ListFields, was))
 	if code != OK {
 		return Item{}, code
 	}
@@ -122,17 +103,6 @@ func (tx *Txn) patchList(op *Op, rev uint64) (Item, Code) {
 	return is, OK
 }
 
-// differs returns the fields in which m and o differ.
-func (m ListMore) differs(o ListMore) (set ListSet) {
-	for field, differ := range map[ListSet]bool{ListTitle: m.Title != o.Title, ListColour: m.Colour != o.Colour, ListArchived: m.Archived != o.Archived, ListSort: m.Sort != o.Sort, ListTZ: m.TZ != o.TZ,
-		ListProps: m.Props != o.Props, ListSections: m.Sections != o.Sections, ListView: m.View != o.View} {
-		if differ {
-			set |= field
-		}
-	}
-	return set
-}
-
 // nameOf returns the current name of a list that was renamed, and "" for other lists.
 func (tx *Txn) nameOf(num uint64) string {
 	for i := len(tx.Renamed) - 1; i >= 0; i-- {
@@ -141,38 +111,6 @@ func (tx *Txn) nameOf(num uint64) string {
 		}
 	}
 	return tx.view.CurrentName(num)
-}
-
-// set returns m with the fields in f.Set replaced.
-func (f *ListFields) set(m ListMore) ListMore {
-	if f == nil {
-		return m
-	}
-	if f.Set&ListTitle != 0 {
-		m.Title = f.Title
-	}
-	if f.Set&ListColour != 0 {
-		m.Colour = f.Colour
-	}
-	if f.Set&ListArchived != 0 {
-		m.Archived = f.Archived
-	}
-	if f.Set&ListSort != 0 {
-		m.Sort = f.Sort
-	}
-	if f.Set&ListTZ != 0 {
-		m.TZ = f.TZ
-	}
-	if f.Set&ListProps != 0 {
-		m.Props = f.Props
-	}
-	if f.Set&ListSections != 0 {
-		m.Sections = f.Sections
-	}
-	if f.Set&ListView != 0 {
-		m.View = f.View
-	}
-	return m
 }
 
 // createIfMissing gives a list its number, its identity and its address if it does not exist yet.
@@ -187,17 +125,6 @@ func (tx *Txn) createIfMissing(list *List) {
 	}
 	list.Identity = tx.view.Epoch()<<32 | list.Num // unique, even across clusters
 	tx.nextNum++
-}
-
-// setZone sets the time zone of the lists that the command changed.
-func (tx *Txn) setZone(zone string, rev uint64) {
-	for i := range tx.Lists {
-		list := &tx.Lists[i]
-		if more := list.More.Get(); list.Num != 0 && list.Rev == rev && !list.InTrash() && more.TZ != zone {
-			more.TZ = zone
-			list.More, tx.ZoneChanged = &more, true
-		}
-	}
 }
 
 // recount updates the number of open entries after one entry changed.

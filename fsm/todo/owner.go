@@ -121,6 +121,9 @@ func (tx *Txn) share(op *Op, rev uint64) (Item, Code) {
 		return is, OK
 	}
 	tx.createIfMissing(&list)
+	if op.May != NoRight {
+		tx.storeOwnersZone(&list)
+	}
 	list.Rev = rev
 	tx.setList(list)
 	tx.Sharing = &Sharing{list.Num, op.To, op.May}

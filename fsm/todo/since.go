@@ -1,6 +1,7 @@
 package todo
 
-// Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in FieldTable.
+// Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in FieldTable,
+// and those of a list in ListTable.
 
 // kindSince has the version of each kind of operation, 0 for unknown kinds.
 var kindSince = [256]uint8{
@@ -8,11 +9,11 @@ var kindSince = [256]uint8{
 	PatchList: 1, Arrange: 1, UntrashList: 1, PurgeList: 1, Share: 1, AddList: 1,
 }
 
-// laterPart is an operand, a list field or a value that version 1 lacks.
+// laterPart is an operand or a value that version 1 lacks.
 type laterPart struct {
-	name  string // the Go type and field, as in "ListMore.Title"
+	name  string // the Go type and field, as in "Op.Section"
 	since uint8
-	// used reports whether the operation has it. For a list field, check the bit and the value: both are logged.
+	// used reports whether the operation has it.
 	used func(c *Command, op *Op) bool
 }
 
@@ -26,12 +27,6 @@ var laterParts = []laterPart{
 	{"Op.Action", 3, func(_ *Command, op *Op) bool { return op.Action != 0 }},
 	{"Op.Made", 3, func(_ *Command, op *Op) bool { return op.Made != 0 }},
 	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
-	{"ListMore.Sections", 2, func(_ *Command, op *Op) bool {
-		return op.ListFields != nil && (op.ListFields.Set&ListSections != 0 || op.ListFields.Sections != "")
-	}},
-	{"ListMore.View", 2, func(_ *Command, op *Op) bool {
-		return op.ListFields != nil && (op.ListFields.Set&ListView != 0 || op.ListFields.View != "")
-	}},
 }
 
 // Since returns the lowest cluster version that can express the command. It looks at values as well as at Fields.Set,
@@ -40,7 +35,7 @@ func (c *Command) Since() uint8 {
 	since := uint8(1)
 	for i := range c.Ops {
 		op := &c.Ops[i]
-		since = max(since, kindSince[op.Kind])
+		since = max(since, kindSince[op.Kind], op.ListFields.since())
 		for j := range FieldTable {
 			if f := &FieldTable[j]; f.Since > since && (op.Fields.Set&f.Set != 0 || !isZero(f.Of(op.Fields.More.Get()))) {
 				since = f.Since

@@ -55,13 +55,34 @@ func TestEveryPartHasAVersion(t *testing.T) {
 		reflect.TypeFor[Next]():      "Date Repeat Shift",
 		reflect.TypeFor[Where]():     "Rel Neighbor",
 		reflect.TypeFor[Condition](): "Match NoneMatch",
-		reflect.TypeFor[ListMore]():  "Title Colour Archived Sort TZ Props Address Deleted Was",
 	} {
 		for _, field := range reflect.VisibleFields(typ) {
 			name := typ.Name() + "." + field.Name
 			listed := slices.ContainsFunc(laterParts, func(p laterPart) bool { return p.name == name && p.since > 1 })
 			if listed == slices.Contains(strings.Fields(version1), field.Name) {
 				t.Errorf("%s must be either of version 1 or in laterParts", name)
+			}
+		}
+	}
+}
+
+func TestEveryListFieldHasARow(t *testing.T) {
+	var m ListMore
+	for _, field := range reflect.VisibleFields(reflect.TypeOf(m)) {
+		value := reflect.ValueOf(&m).Elem().FieldByIndex(field.Index).Addr().Interface()
+		listed := slices.ContainsFunc(ListTable, func(row ListField) bool { return row.Of(&m) == value })
+		if listed == slices.Contains([]string{"Address", "Deleted", "Was", "Former"}, field.Name) {
+			t.Errorf("ListMore.%s must be either read-only or in ListTable", field.Name)
+		}
+	}
+	for want, all := range map[uint8][]ListFields{
+		1: {{Set: ListTZ | ListProps, ListMore: ListMore{TZ: "UTC"}}},
+		2: {{Set: ListView}, {ListMore: ListMore{Sections: "a"}}},
+		3: {{Set2: ListTZChosen}, {ListMore: ListMore{TZChosen: true}}},
+	} {
+		for _, f := range all {
+			if got := (&Command{Ops: []Op{{Kind: PatchList, ListFields: &f}}}).Since(); got != want {
+				t.Errorf("%+v needs version %d, want %d", f, got, want)
 			}
 		}
 	}

@@ -1,5 +1,7 @@
 package todo
 
+import "slices"
+
 // View is the state that a command reads. The parameter num is the number of a list.
 type View interface {
 	// List returns the list with a name. If the name was never used, only Name is set.
@@ -48,6 +50,7 @@ type Txn struct {
 	Rules   uint64 // the version of the rules that Do applies; 0 means 1
 	Bounded bool   // Do refuses a command beyond the bounds in bounds.go
 	By      string // the ID of the command's sender, who is recorded as Completer; "" for none
+	Owners  Owners // nil means that no list is shared, and that owners have no time zone
 
 	Lists       []List     // names whose list changed, with the new state
 	Entries     []TxnEntry // entries that changed
@@ -136,7 +139,11 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 		}
 	}
 	if cmd.Zone != "" {
-		tx.setZone(cmd.Zone, rev)
+		if moved := tx.setZone(cmd.Zone, rev); moved != nil && changes == nil {
+			changes = slices.Concat(items, moved)
+		} else {
+			changes = append(changes, moved...)
+		}
 	}
 	return Decision{Items: items, Changes: changes}
 }

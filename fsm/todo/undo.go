@@ -178,9 +178,8 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 	if list.Num != c.Num {
 		return false
 	}
-	was, set := list.More.Get(), c.From.differs(c.To)
-	since := was.differs(c.To) & set
-	more := (&ListFields{Set: set &^ since, ListMore: c.From}).set(was)
+	was := list.More.Get()
+	more, complete := c.revert(was)
 	if more != was {
 		list.More, list.Rev = more.orNil(), rev
 		tx.ZoneChanged = tx.ZoneChanged || more.TZ != was.TZ
@@ -188,7 +187,7 @@ func (tx *Txn) undoList(c *ListChange, name string, rev uint64) bool {
 		tx.also = append(tx.also, Item{Kind: PatchList, List: name, Entry: Entry{Rev: rev}, Origin: Ref{List: name}, Changed: true,
 			ListChange: &ListChange{Num: list.Num, From: was, To: more}})
 	}
-	return since == 0
+	return complete
 }
 
 // checkUndo checks that an entry is still as the rev left it, and that the data for the undo still exists. Changes of

@@ -36,6 +36,7 @@ type ReadOptions struct {
 	Consistency string // linearizable, stale or auto; "" for the default of the route
 	MinIndex    uint64 // wait until the node has this rev
 	IfNoneMatch string // fail with NotModified(err) if the current state has one of these ETags
+	ListIDs     bool   // lists come with ID, Shared and Zone
 }
 
 // EntriesQuery filters, sorts and reduces a page of entries. Entries must match all fields that are set.
@@ -259,6 +260,9 @@ func read[T any](ctx context.Context, c *Client, path string, q url.Values, opt 
 func reading(path string, q url.Values, opt ReadOptions) call {
 	h := http.Header{}
 	set(h, "If-None-Match", opt.IfNoneMatch)
+	if opt.ListIDs {
+		h.Set("Prefer", "list-ids")
+	}
 	if opt.MinIndex > 0 {
 		set(h, "Todod-Min-Index", strconv.FormatUint(opt.MinIndex, 10))
 	}

@@ -104,11 +104,13 @@ type List struct {
 	May     string `json:"may,omitempty"`    // read or write, for such a list
 	Shared  bool   `json:"shared,omitempty"` // the caller owns and shares it; sent only with ID
 
-	Title    string `json:"title,omitempty"`    // shown in place of the name
-	Colour   string `json:"colour,omitempty"`   // #rrggbb
-	Archived bool   `json:"archived,omitempty"` // hidden by clients
-	Sort     string `json:"sort,omitempty"`     // the default order of its entries
-	TZ       string `json:"tz,omitempty"`       // the time zone of its days and of times without a zone
+	Title    string `json:"title,omitempty"`     // shown in place of the name
+	Colour   string `json:"colour,omitempty"`    // #rrggbb
+	Archived bool   `json:"archived,omitempty"`  // hidden by clients
+	Sort     string `json:"sort,omitempty"`      // the default order of its entries
+	TZ       string `json:"tz,omitempty"`        // the time zone of its days and of times without a zone
+	TZChosen bool   `json:"tz_chosen,omitempty"` // the owner chose TZ, so the list does not follow the owner to another zone
+	Zone     string `json:"zone,omitempty"`      // TZ, or else the owner's time zone, or else UTC; sent only with ID
 
 	Sections *[]string `json:"sections,omitempty"` // in their order, nil for none; see SectionNames
 	View     string    `json:"view,omitempty"`     // ViewBoard, or "" for a plain list
@@ -129,6 +131,9 @@ type ListPatch struct {
 	// These need cluster version 2.
 	Sections *[]string `json:"sections,omitempty"` // the order of the sections; it changes no entry
 	View     *string   `json:"view,omitempty"`     // ViewList or ViewBoard
+
+	// TZChosen needs cluster version 3. There, a TZ that is not empty counts as chosen unless this is false.
+	TZChosen *bool `json:"tz_chosen,omitempty"`
 }
 
 // Lists is a page of lists. Next is the cursor of the next page, or "".

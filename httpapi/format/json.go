@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"slices"
 	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/api"
 )
 
 // Todod's own JSON holds every field of a to-do. A file is a single object with one line per to-do:
@@ -22,21 +26,12 @@ const (
 	jsonVersion = 1
 )
 
-// jsonHead holds the fields that precede the to-dos.
+// jsonHead holds the first fields of a list. Its properties and its to-dos follow.
 type jsonHead struct {
 	Format  string `json:"format"`
 	Version int    `json:"version"`
 	List    string `json:"list"`
 	Rev     uint64 `json:"rev"`
-
-	Title    string `json:"title,omitempty"`
-	Colour   string `json:"colour,omitempty"`
-	Archived bool   `json:"archived,omitempty"`
-	Sort     string `json:"sort,omitempty"`
-	TZ       string `json:"tz,omitempty"`
-
-	Sections []string `json:"sections,omitempty"`
-	View     string   `json:"view,omitempty"`
 }
 
 type jsonEncoder struct {
@@ -45,12 +40,25 @@ type jsonEncoder struct {
 }
 
 func newJSONEncoder(w io.Writer, h Head) (Encoder, error) {
-	p := h.Properties
-	head, err := marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev, p.Title, p.Colour, p.Archived, p.Sort, p.TZ, p.SectionNames(), p.View})
-	if err == nil {
-		_, err = fmt.Fprintf(w, `%s,"entries":[`, head[:len(head)-1])
+	head, _ := marshal(jsonHead{jsonName, jsonVersion, h.List, h.Rev}) // strings and numbers always encode
+	head = head[:len(head)-1]
+	for _, row := range todo.ListTable {
+		if to := listProperty(&h.Properties, row.Name); to != nil {
+			if value, _ := marshal(to); !slices.Contains([]string{`""`, "false", "null", "[]"}, string(value)) {
+				head = fmt.Appendf(head, ",%q:%s", row.Name, value)
+			}
+		}
 	}
+	_, err := fmt.Fprintf(w, `%s,"entries":[`, head)
 	return &jsonEncoder{w: w}, err
+}
+
+// listProperty returns a pointer to the settable field of a list with a JSON name, or nil if there is none.
+func listProperty(l *api.List, name string) any {
+	if !slices.ContainsFunc(todo.ListTable, func(row todo.ListField) bool { return row.Name == name && !row.DAV }) {
+		return nil
+	}
+	return api.Field(l, name)
 }
 
 func (j *jsonEncoder) Encode(e *Entry) error { return j.write(&e.Entry) }

@@ -308,8 +308,10 @@ func (w *jsonWalk) field(name string) error {
 	if err != nil {
 		return fatal(err)
 	}
-	to := map[string]any{"list": &w.list.Name, "title": &w.list.Title, "colour": &w.list.Colour, "archived": &w.list.Archived, "sort": &w.list.Sort, "tz": &w.list.TZ,
-		"sections": &w.list.Sections, "view": &w.list.View}[name]
+	to := listProperty(&w.list, name)
+	if name == "list" {
+		to = &w.list.Name
+	}
 	switch v := gjson.ParseBytes(raw); {
 	case name == "version" && w.own && v.Float() != jsonVersion:
 		return fatalFault(line, "version %.20q of the format is not known to this program, which reads version %d", raw, jsonVersion)

@@ -83,14 +83,18 @@ func (r *scheduler) run(ctx context.Context) {
 
 // update reads the changes since its last call.
 func (r *scheduler) update(state *fsm.ReminderState) error {
-	sameClocks := state.Clocks == r.clocks
+	clocks := r.clocks
 	r.clocks = state.Clocks
-	if state.Epoch == r.epoch && state.MarkRev <= r.rev && sameClocks {
+	if state.Epoch == r.epoch && state.MarkRev <= r.rev && state.Clocks == clocks {
 		r.rev = max(r.rev, state.Rev)
 		return nil
 	}
 	return r.Replica.Read(func(v *fsm.View) {
-		for incremental := r.epoch == v.Epoch() && sameClocks; incremental; {
+		moved, known := v.ListsWithNewClocks(clocks)
+		for _, name := range moved {
+			r.readList(v, name, 0)
+		}
+		for incremental := r.epoch == v.Epoch() && known; incremental; {
 			changes, upto, ok := v.Changes("", r.rev, maxChanges, maxChangeBytes)
 			if !ok {
 				break

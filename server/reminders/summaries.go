@@ -94,9 +94,10 @@ func summarize(v *fsm.View, p *fsm.SummaryPlan, today time.Time, zone *time.Loca
 	for _, dates := range []fsm.Query{{From: day(-zoneDays), To: day(zoneDays)}, {To: day(-zoneDays - 1)}} {
 		left := maxSummaryScan
 		for i := 0; i < len(lists) && left > 0; i++ {
+			listZone := due.ZoneOf(&lists[i])
 			v.Scan(lists[i].Name, &dates, func(e *todo.Entry) bool {
-				if date := due.Day(e, zone); !e.Done && date <= s.Date && concerns(v, &me, lists[i].Name, e) {
-					found = append(found, dueEntry{&lists[i], todo.Entry{ID: e.ID, Title: e.Title}, date, clockOf(e, zone)})
+				if date, clock := due.Local(e, listZone, zone); !e.Done && date <= s.Date && concerns(v, &me, lists[i].Name, e) {
+					found = append(found, dueEntry{&lists[i], todo.Entry{ID: e.ID, Title: e.Title}, date, clock})
 				}
 				left--
 				return left > 0
@@ -131,12 +132,4 @@ func unmutedLists(v *fsm.View) (all []todo.List) {
 		}
 	}
 	return all
-}
-
-// clockOf returns the time of day at which an entry is due in a zone, or "" if it has none.
-func clockOf(e *todo.Entry, zone *time.Location) string {
-	if at, ok := due.At(e, zone); ok && e.More.Get().Time != "" {
-		return at.In(zone).Format("15:04")
-	}
-	return ""
 }

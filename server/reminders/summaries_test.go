@@ -42,7 +42,7 @@ func TestDailySummary(t *testing.T) {
 		c.doAs("ann", todo.Op{Kind: todo.Share, List: "l", To: "bob", May: todo.Write})
 		c.asPerson("bob", fsm.Target{ID: "new", Kind: "ntfy", Notices: true}, fsm.Target{ID: "old", Kind: "ntfy"},
 			fsm.Preference{Name: fsm.TimeZone, Value: "Asia/Tokyo"}, fsm.Preference{Name: fsm.SummaryAt, Value: "07:00"}) // it is 9:00 there
-		c.asPerson("ann", fsm.Target{ID: "ann", Kind: "ntfy", Notices: true})
+		c.asPerson("ann", fsm.Target{ID: "ann", Kind: "ntfy", Notices: true}, fsm.Preference{Name: fsm.TimeZone, Value: "Asia/Tokyo"})
 		for _, op := range []todo.Op{
 			dueOn("own", "missed", "1999-06-01", todo.More{}), dueOn("own", "all day", "2000-01-02", todo.More{}), dueOn("own", "later", "2000-01-09", todo.More{}),
 			dueOn("own", "call", "2000-01-01", todo.More{Time: "18:30", TZ: "America/New_York"}), dueOn("own", "undated", "", todo.More{}),

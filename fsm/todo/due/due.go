@@ -45,10 +45,13 @@ func Append(b []byte, e *todo.Entry) []byte {
 	return append(b, ":00"...)
 }
 
-// At returns the instant at which a to-do is due; ok is false if it has no date. Without a time of day that is the last
-// nanosecond of the day in the reader's zone, so that it sorts after to-dos with a time. A floating time is interpreted
-// in the reader's zone.
-func At(e *todo.Entry, reader *time.Location) (time.Time, bool) {
+// At is Of for a reader who is in the zone of the to-do's list.
+func At(e *todo.Entry, reader *time.Location) (time.Time, bool) { return Of(e, reader, reader) }
+
+// Of returns the instant at which a to-do is due; ok is false if it has no date. A time without a zone is in the zone of the list,
+// where it rings. Without a time of day, the instant is the last nanosecond of the day in the reader's zone. So it sorts after
+// to-dos with a time.
+func Of(e *todo.Entry, list, reader *time.Location) (_ time.Time, ok bool) {
 	day, err := time.Parse(time.DateOnly, e.Date)
 	if err != nil {
 		return time.Time{}, false
@@ -66,7 +69,17 @@ func At(e *todo.Entry, reader *time.Location) (time.Time, bool) {
 			return Instant(wall, zone), true
 		}
 	}
-	return Instant(wall, reader), true
+	return Instant(wall, list), true
+}
+
+// Local returns the date and the time of day (15:04) of Of in the reader's zone. A date without a time is that date everywhere.
+func Local(e *todo.Entry, list, reader *time.Location) (date, clock string) {
+	if clock = e.More.Get().Time; clock != "" {
+		if at, ok := Of(e, list, reader); ok {
+			return at.In(reader).Format(time.DateOnly), at.In(reader).Format("15:04")
+		}
+	}
+	return e.Date, clock
 }
 
 // sinceMidnight reads a time of day of the form 15:04.
@@ -75,8 +88,8 @@ func sinceMidnight(text string) (time.Duration, bool) {
 	return time.Duration(t.Hour())*time.Hour + time.Duration(t.Minute())*time.Minute, err == nil
 }
 
-// Day returns the date on which a to-do is due for a reader, "" for none. It differs from the to-do's own date if that
-// instant falls on another day in the reader's zone.
+// Day returns the date on which a to-do is due for a reader in the zone of its list, "" for none. It differs from the to-do's own
+// date if that instant falls on another day in the reader's zone.
 func Day(e *todo.Entry, reader *time.Location) string {
 	if e.Date == "" || e.More == nil || e.More.TZ == "" {
 		return e.Date

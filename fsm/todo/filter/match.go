@@ -16,6 +16,8 @@ import (
 type Context struct {
 	Now  time.Time      // determines today and which entries are overdue
 	Zone *time.Location // the caller's time zone; nil for UTC
+	// ListZone is the time zone of the entries' list, in which times without a zone are meant. nil stands for Zone.
+	ListZone *time.Location
 	// HasSub reports whether an entry has subtasks. If it is nil, no entry has any.
 	HasSub func(id uint64) bool
 	People People
@@ -32,6 +34,7 @@ func newClock(c Context) clock {
 	if c.Zone == nil {
 		c.Zone = time.UTC
 	}
+	c.ListZone = cmp.Or(c.ListZone, c.Zone)
 	now := c.Now.In(c.Zone)
 	return clock{Context: c, now: now, today: dateOf(now)}
 }
@@ -45,21 +48,21 @@ func (c *clock) due(e *todo.Entry) (date, clockTime string) {
 	if !c.inOtherZone(e) {
 		return e.Date, e.More.Time
 	}
-	at, ok := due.At(e, c.Zone)
-	if !ok {
-		return e.Date, e.More.Time
-	}
-	at = at.In(c.Zone)
-	return dateOf(at), at.Format("15:04")
+	return due.Local(e, c.ListZone, c.Zone)
 }
 
 // inOtherZone reports whether an entry's time zone differs from the caller's.
 func (c *clock) inOtherZone(e *todo.Entry) bool {
-	if e.More == nil || e.More.TZ == "" {
+	if e.More == nil || e.More.Time == "" {
 		return false
 	}
-	zone, err := due.Zone(e.More.TZ)
-	return err == nil && zone != c.Zone // zones are cached, so pointers can be compared
+	zone := c.ListZone
+	if e.More.TZ != "" {
+		if own, err := due.Zone(e.More.TZ); err == nil {
+			zone = own
+		}
+	}
+	return zone != c.Zone // zones are cached, so pointers can be compared
 }
 
 // overdue reports whether an entry is open and past its due time.
@@ -70,7 +73,7 @@ func (c *clock) overdue(e *todo.Entry) bool {
 	if e.Date != c.today && !c.inOtherZone(e) { // fast path: comparing dates is enough
 		return e.Date < c.today
 	}
-	at, ok := due.At(e, c.Zone)
+	at, ok := due.Of(e, c.ListZone, c.Zone)
 	return ok && at.Before(c.now)
 }
 

@@ -24,7 +24,7 @@ type View interface {
 // Repeats computes, in place, the next occurrence of each repeating to-do that a command completes. It records the
 // to-do's rev, and Apply refuses the command if that rev has changed. The completion day is that of the operation's
 // completion time, if that is before now. It is taken in the to-do's zone, else the reader's, else (if reader is nil)
-// the list's. An operation that already names a different rev, or ends its series with an empty Next, is left
+// the list's. A time of day in a list that keeps its zone is always in that zone. An operation that already names a different rev, or ends its series with an empty Next, is left
 // unchanged. Repeats fails with a *todo.Invalid for a rule that this program cannot parse.
 func Repeats(c *todo.Command, view View, now time.Time, reader *time.Location) error {
 	return Edits(c, view, now, reader, nil)
@@ -180,7 +180,7 @@ func differing(a, b *todo.Entry) todo.FieldSet {
 // next sets Op.Next for a completed to-do, and advances e if its series goes on.
 func (p *planner) next(op *todo.Op, e *state) error {
 	zone, err := due.Zone(e.More.TZ)
-	if err != nil {
+	if err != nil && (e.More.Time == "" || p.followsReader(op.List)) {
 		zone = p.reader
 	}
 	if zone == nil {
@@ -214,6 +214,12 @@ func (p *planner) countsFrom(op *todo.Op, e *todo.Entry, zone *time.Location) ti
 		return day.Add(12 * time.Hour) // some zones lack midnight on the day of a clock change
 	}
 	return made
+}
+
+// followsReader reports whether a list takes the reader's zone. If not, its times and their dates stay in its own zone.
+func (p *planner) followsReader(list string) bool {
+	v, ok := p.view.(interface{ FollowsCaller(list string) bool })
+	return !ok || v.FollowsCaller(list)
 }
 
 // movedDate moves a date by the days between two others.

@@ -49,6 +49,7 @@ func makeList(d *dav) error {
 			fields.Title = ""
 		}
 		fields.Address = d.address
+		offerZone(r, name, fields)
 		cmd.Ops = []todo.Op{{Kind: todo.AddList, List: name, ListFields: fields}}
 		return cmd, nil
 	})
@@ -115,9 +116,7 @@ func patchListProps(d *dav) error {
 			return cmd, nil
 		}
 		op := todo.Op{Kind: todo.PatchList, List: l.Name, ListFields: set.fields()}
-		if r.May(l.Name) != todo.Own { // calendar apps send their zone along with a colour
-			op.ListFields.Set, op.ListFields.TZ = op.ListFields.Set&^todo.ListTZ, ""
-		}
+		offerZone(r, l.Name, op.ListFields)
 		if set.renamed && r.May(l.Name) == todo.Own {
 			if name, err := todo.ListName(set.name); err == nil && (name == l.Name || !r.HadList(name)) {
 				op.To, op.ListFields.Title = name, ""
@@ -209,4 +208,14 @@ func (s *listProps) fields() *todo.ListFields {
 		f.TZ, f.Set = "", f.Set&^todo.ListTZ
 	}
 	return &f
+}
+
+// offerZone lets a time zone in f change only a list that follows the caller, and not as a choice. Calendar apps send the zone of
+// the device with a new list or a colour.
+func offerZone(r *server.Reading, list string, f *todo.ListFields) {
+	if !r.FollowsCaller(list) {
+		f.Set, f.TZ = f.Set&^todo.ListTZ, ""
+	} else if f.Set&todo.ListTZ != 0 && r.Version() >= 3 {
+		f.Set2 |= todo.ListTZChosen
+	}
 }

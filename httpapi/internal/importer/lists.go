@@ -137,6 +137,9 @@ func (im *Importer) prepareList(l *fileList) error {
 		if missing = !exists && l.refusal == nil; !missing {
 			return nil
 		}
+		if f := op.ListFields; f != nil && r.Version() >= 3 { // or every imported zone would count as chosen
+			f.Set2, f.TZChosen = todo.ListTZChosen, p.TZChosen
+		}
 		return []todo.Op{op}
 	})
 	if err == nil && res.Code != todo.OK && res.Code != todo.NameTaken {

@@ -21,23 +21,26 @@ type wireField struct {
 }
 
 var wireFields = func() (all []wireField) {
-	named := func(t reflect.Type, name string) int {
-		for i := range t.NumField() {
-			if tag, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); tag == name {
-				return i
-			}
-		}
-		panic(t.String() + " has no field " + name)
-	}
 	for i := range todo.FieldTable {
 		row := &todo.FieldTable[i]
 		if row.DAV {
 			continue
 		}
-		all = append(all, wireField{row, named(reflect.TypeFor[api.More](), row.Name), named(reflect.TypeFor[api.EntryPatch](), row.Name), `,"` + row.Name + `":`})
+		all = append(all, wireField{row, indexOf[api.More](row.Name), indexOf[api.EntryPatch](row.Name), `,"` + row.Name + `":`})
 	}
 	return all
 }()
+
+// indexOf returns the index of the field of T with a JSON name.
+func indexOf[T any](name string) int {
+	t := reflect.TypeFor[T]()
+	for i := range t.NumField() {
+		if tag, _, _ := strings.Cut(t.Field(i).Tag.Get("json"), ","); tag == name {
+			return i
+		}
+	}
+	panic(t.String() + " has no field " + name)
+}
 
 // fromNames holds the names of todo.From values. The default has none.
 var fromNames = [...]string{todo.FromDue: "", todo.FromDone: "done"}

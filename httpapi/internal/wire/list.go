@@ -1,30 +1,58 @@
 package wire
 
 import (
+	"reflect"
+
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
 	"todod/httpapi/api"
 )
 
-// PatchOf returns the operation of a patch.
-func PatchOf(p *api.ListPatch) (todo.Op, error) {
-	op := todo.Op{Kind: todo.PatchList}
-	var f todo.ListFields
-	for _, t := range []struct {
-		set      todo.ListSet
-		from, to *string
-	}{{todo.ListTitle, p.Title, &f.Title}, {todo.ListColour, p.Colour, &f.Colour}, {todo.ListSort, p.Sort, &f.Sort}, {todo.ListTZ, p.TZ, &f.TZ}} {
-		if t.from != nil {
-			f.Set |= t.set
-			*t.to = *t.from
+// listField locates a field of todo.ListTable in the API types.
+type listField struct {
+	row         *todo.ListField
+	list, patch int // the index in api.List and in api.ListPatch
+}
+
+var listFields = func() (all []listField) {
+	for i := range todo.ListTable {
+		if row := &todo.ListTable[i]; !row.DAV {
+			all = append(all, listField{row, indexOf[api.List](row.Name), indexOf[api.ListPatch](row.Name)})
 		}
 	}
-	if p.Archived != nil {
-		f.Set |= todo.ListArchived
-		f.Archived = *p.Archived
+	return all
+}()
+
+// ListOf returns an api.List with the settable fields of a list.
+func ListOf(m todo.ListMore) (l api.List) {
+	v := reflect.ValueOf(&l).Elem()
+	for _, f := range listFields {
+		if f.row.Set != todo.ListSections {
+			v.Field(f.list).Set(reflect.ValueOf(f.row.Of(&m)).Elem())
+		} else if m.Sections != "" {
+			l.Sections = new(m.SectionNames())
+		}
 	}
-	if err := sectionFields(&f, p); err != nil {
-		return op, err
+	return l
+}
+
+// PatchOf returns the operation of a patch.
+func PatchOf(p *api.ListPatch) (op todo.Op, err error) {
+	op.Kind = todo.PatchList
+	var f todo.ListFields
+	for _, field := range listFields {
+		value := reflect.ValueOf(p).Elem().Field(field.patch)
+		if value.IsNil() {
+			continue
+		}
+		if f.Include(field.row); field.row.Set != todo.ListSections {
+			reflect.ValueOf(field.row.Of(&f.ListMore)).Elem().Set(value.Elem())
+		} else if f.Sections, err = todo.JoinSections(*p.Sections); err != nil {
+			return op, err
+		}
+	}
+	if f.View == api.ViewList {
+		f.View = ""
 	}
 	if f.Sort != "" {
 		order, err := filter.ParseOrder(f.Sort)
@@ -33,7 +61,7 @@ func PatchOf(p *api.ListPatch) (todo.Op, error) {
 		}
 		f.Sort = order.String()
 	}
-	if f.Set != 0 {
+	if f.Set != 0 || f.Set2 != 0 {
 		op.ListFields = &f
 	}
 	if p.Name != nil {
@@ -42,18 +70,4 @@ func PatchOf(p *api.ListPatch) (todo.Op, error) {
 		}
 	}
 	return op, nil
-}
-
-// sectionFields adds the sections and the view of a patch to f.
-func sectionFields(f *todo.ListFields, p *api.ListPatch) (err error) {
-	if p.View != nil {
-		if f.Set |= todo.ListView; *p.View != api.ViewList {
-			f.View = *p.View
-		}
-	}
-	if p.Sections != nil {
-		f.Set |= todo.ListSections
-		f.Sections, err = todo.JoinSections(*p.Sections)
-	}
-	return err
 }

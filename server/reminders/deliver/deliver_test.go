@@ -18,7 +18,7 @@ import (
 )
 
 var message = &fsm.Message{ID: "0123456789abcdef0123456789abcdef", Reminders: []fsm.Reminder{
-	{List: "bob", ID: 1, Title: "Zähne putzen", Date: "2026-12-24", Time: "08:00", At: 1_798_095_600_000}}}
+	{List: "bob", ID: 1, Title: "Zähne putzen", Date: "2026-12-24", Time: "08:00", ListTZ: "Europe/Berlin", ReaderTZ: "Europe/Berlin", At: 1_798_095_600_000}}}
 
 func courier(private bool) *Client {
 	return New(private, func() time.Time { return time.Unix(1_614_265_330, 0) }, nil)
@@ -62,7 +62,7 @@ func TestWebhook(t *testing.T) {
 	if err := courier(true).Send(t.Context(), to, message); err != nil {
 		t.Fatal(err)
 	}
-	want := `{"type":"reminder","timestamp":"2021-02-25T15:02:10Z","data":{"reminders":[{"list":"bob","id":1,"title":"Zähne putzen","date":"2026-12-24","time":"08:00","at":"2026-12-24T07:00:00Z"}]},`
+	want := `{"type":"reminder","timestamp":"2021-02-25T15:02:10Z","data":{"reminders":[{"list":"bob","id":1,"title":"Zähne putzen","date":"2026-12-24","time":"08:00","due":"2026-12-24T07:00:00Z","at":"2026-12-24T07:00:00Z"}]},`
 	if !strings.HasPrefix(last.body, want) {
 		t.Errorf("%s", last.body)
 	}

@@ -81,10 +81,11 @@ func verbatim(text string) string { return text }
 // about formats a to-do's due time and list.
 func about(r *fsm.Reminder) string {
 	parts := make([]string, 0, 4)
-	if day, err := time.Parse(time.DateOnly, r.Date); err == nil {
+	date, clock, zone := localDue(r)
+	if day, err := time.Parse(time.DateOnly, date); err == nil {
 		parts = append(parts, day.Format("Mon 2 Jan"))
 	}
-	for _, part := range []string{r.Time, r.TZ} {
+	for _, part := range []string{clock, zone} {
 		if part != "" {
 			parts = append(parts, part)
 		}

@@ -56,7 +56,8 @@ type reminder struct {
 	Date  string    `json:"date,omitempty"`
 	Time  string    `json:"time,omitempty"`
 	TZ    string    `json:"tz,omitempty"`
-	At    time.Time `json:"at"` // when it was due to ring
+	Due   time.Time `json:"due,omitzero"` // the instant of Date and Time
+	At    time.Time `json:"at"`           // when it was due to ring
 	URL   string    `json:"url,omitempty"`
 }
 
@@ -76,7 +77,7 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 	}
 	for i := range m.Reminders {
 		r := &m.Reminders[i]
-		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, time.UnixMilli(r.At).UTC(), linkTo(r, base)}
+		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, dueAt(r), time.UnixMilli(r.At).UTC(), linkTo(r, base)}
 	}
 	var b bytes.Buffer
 	out := json.NewEncoder(&b)

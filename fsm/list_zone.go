@@ -1,0 +1,125 @@
+package fsm
+
+import (
+	"cmp"
+	"encoding/binary"
+	"runtime/debug"
+	"strings"
+
+	"todod/fsm/todo"
+)
+
+// This file connects the time zones of lists with shares and preferences. The rules are in todo/list_zone.go.
+
+// maxZonesAtRise limits the shared lists that the rise to version 3 visits. The zone of a further list is stored as soon as it
+// would change: by the owner's next write from another zone, or by a new preference.
+const maxZonesAtRise = 10_000
+
+func (r rows) isShared(num uint64) bool { return r.first(numKey(tabShare, num)) != "" }
+
+// ownerTZ returns the preference TimeZone of the owner of a stored list.
+func (r rows) ownerTZ(stored, first string) string {
+	owner, _ := (&actor{first: first}).owner(stored)
+	return r.preference(owner, first, TimeZone)
+}
+
+func (v *applyView) IsShared(num uint64) bool   { return v.rows.isShared(num) }
+func (v *applyView) OwnerTZ(list string) string { return v.rows.ownerTZ(list, v.meta.First) }
+
+// addOwnersZone sets OwnerTZ of a list that has no time zone.
+func (v *View) addOwnersZone(l *todo.List) {
+	if l.More.Get().TZ == "" && (l.Num != 0 || v.May(l.Name) != todo.NoRight) {
+		l.OwnerTZ = v.ownersPreference(l.Name, TimeZone)
+	}
+}
+
+// FollowsCaller reports whether a list takes the time zone that the view's principal sends with a change.
+func (v *View) FollowsCaller(list string) bool {
+	defer v.guard(debug.SetPanicOnFault(true))
+	l := v.list(list)
+	return v.follows(&v.as, v.Stored(list), &l)
+}
+
+func (v *View) follows(a *actor, stored string, l *todo.List) bool {
+	owner, _ := a.owner(stored)
+	return owner == a.self() && (v.meta.Group < 3 || !l.KeepsZone(v.rows.isShared(l.Num)))
+}
+
+// ownedNames returns the stored names of a person's lists, without those in the trash.
+func (r rows) ownedNames(owner, first string) (names []string) {
+	from := textKey(tabList, (&actor{first: first}).storedName(owner, ""))
+	to := after(from)
+	if owner == first || owner == "" { // plain names sort after those of the trash and of other people
+		from, to = after(textKey(tabList, ownedPrefix)), after(string(tabList))
+	}
+	r.Scan(from, to, func(key string, _ []byte) bool {
+		names = append(names, strings.Clone(key[1:]))
+		return true
+	})
+	return names
+}
+
+// storeZone stores a time zone in a list that has none. It takes no rev: that zone applies to the list already.
+func (r *Replica) storeZone(l todo.List, zone string) {
+	if more := l.More.Get(); more.TZ == "" && zone != "" {
+		more.TZ = zone
+		l.More = &more
+		r.storeList(&l)
+	}
+}
+
+// storeSharedZonesOf stores a time zone in the shared lists of a person that have none, before the person's preference changes.
+func (r *Replica) storeSharedZonesOf(owner, zone string) {
+	for _, name := range r.rows().ownedNames(owner, r.meta.First) {
+		if l := r.rows().list(name); r.rows().isShared(l.Num) {
+			r.storeZone(l, zone)
+		}
+	}
+}
+
+// storeSharedZones stores the owner's time zone in shared lists that have none. No alarm moves.
+func (r *Replica) storeSharedZones() {
+	from := string(tabShare)
+	for range maxZonesAtRise {
+		keys := r.rows().Keys(from, after(string(tabShare)), 1)
+		if len(keys) == 0 {
+			return
+		}
+		num := binary.BigEndian.Uint64([]byte(keys[0][1:]))
+		if l := r.rows().list(r.rows().names(num).now); l.Num == num { // else it is in the trash
+			r.storeZone(l, r.rows().ownerTZ(l.Name, r.meta.First))
+		}
+		from = numKey(tabShare, num+1)
+	}
+}
+
+// authorizeGuestsZone refuses a PatchList of a guest that changes the time zone. Naming the present zone does not choose it.
+func (a *actor) authorizeGuestsZone(op *todo.Op) todo.Code {
+	f, was := *op.ListFields, a.rows.list(op.List).More.Get()
+	if f.Set&todo.ListTZ != 0 && f.TZ != was.TZ || f.Set2&todo.ListTZChosen != 0 && f.TZChosen != was.TZChosen {
+		return NotOwnersZone
+	}
+	f.Set, f.Set2 = f.Set&^todo.ListTZ, f.Set2&^todo.ListTZChosen
+	op.ListFields = &f
+	return todo.OK
+}
+
+// addZones sets the time zones in which the recipient of a message reads its reminders.
+func (v *View) addZones(m *Message) {
+	to, _ := v.rows.recipient(m.Owner, v.meta.First)
+	for i := range m.Reminders {
+		x := &m.Reminders[i]
+		if x.Time == "" {
+			continue
+		}
+		stored, _ := to.list(x.List)
+		stored = cmp.Or(v.rows.names(x.num).now, stored)
+		l := v.rows.list(stored)
+		l.OwnerTZ = v.rows.ownerTZ(stored, v.meta.First)
+		x.ListTZ, x.ReaderTZ = strings.Clone(l.Zone()), v.preference(to.id, TimeZone)
+		// A list that follows its owner knows where they are. The preference stays at home.
+		if owner, _ := to.owner(stored); v.follows(&to, stored, &l) || owner == to.id && x.ReaderTZ == "" {
+			x.ReaderTZ = x.ListTZ
+		}
+	}
+}

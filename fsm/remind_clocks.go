@@ -1,0 +1,41 @@
+package fsm
+
+import (
+	"runtime/debug"
+	"slices"
+)
+
+// maxClockChanges limits meta.clockChanges. A leader that is further behind reads all reminders again.
+const maxClockChanges = 64
+
+// clockChange says whose alarms a change of meta.Clocks may have moved.
+type clockChange struct {
+	owner    string // the ID of the person whose lists are affected
+	allLists bool
+	noLists  bool // only the time of a daily summary changed
+}
+
+func (m *meta) changeClocks(c clockChange) {
+	m.Clocks++
+	m.clockChanges = slices.Concat(m.clockChanges[max(0, len(m.clockChanges)+1-maxClockChanges):], []clockChange{c})
+}
+
+// ListsWithNewClocks returns the stored names of the lists whose alarms may have moved since ReminderState.Clocks had a value.
+// ok is false if those of any list may have.
+func (v *View) ListsWithNewClocks(since uint64) (names []string, ok bool) {
+	defer v.guard(debug.SetPanicOnFault(true))
+	changes, count := v.meta.clockChanges, v.meta.Clocks-since
+	if since > v.meta.Clocks || count > uint64(len(changes)) {
+		return nil, false
+	}
+	seen := map[string]bool{}
+	for _, c := range changes[len(changes)-int(count):] {
+		if c.allLists {
+			return nil, false
+		}
+		if !c.noLists && !seen[c.owner] {
+			seen[c.owner], names = true, append(names, v.rows.ownedNames(c.owner, v.meta.First)...)
+		}
+	}
+	return names, true
+}

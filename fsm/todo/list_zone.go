@@ -1,0 +1,79 @@
+package todo
+
+import "cmp"
+
+// A private list follows its owner: it takes the time zone that the owner's program sends with a change. From version 3 on, a list
+// keeps its zone if it is shared or if the owner chose the zone. Otherwise one person's journey would move everybody's reminders.
+
+// zoneFacts returns whether a list is shared, and the time zone that its owner prefers.
+func (tx *Txn) zoneFacts(list *List) (shared bool, ownerTZ string) {
+	if tx.Owners == nil {
+		return false, ""
+	}
+	return tx.Owners.IsShared(list.Num), tx.Owners.OwnerTZ(list.Name)
+}
+
+// Owners tells a Txn about the people of a list. View cannot, because it gets no new methods.
+type Owners interface {
+	// IsShared reports whether the list with a number is shared with anybody.
+	IsShared(num uint64) bool
+	// OwnerTZ returns the time zone that the owner of a list prefers, "" for none.
+	OwnerTZ(list string) string
+}
+
+// KeepsZone reports whether the list keeps its time zone, from version 3 on, when its owner sends another. OwnerTZ must be set.
+// A shared list without any zone takes the first one, or it would ring in UTC.
+func (l *List) KeepsZone(shared bool) bool { return l.More.Get().TZChosen || shared && l.Zone() != "" }
+
+// setZone gives the sender's time zone to the lists that the command changed. It returns a change for each list whose times move.
+func (tx *Txn) setZone(zone string, rev uint64) (moved []Item) {
+	for i := range tx.Lists {
+		list := &tx.Lists[i]
+		more := list.More.Get()
+		if list.Num == 0 || list.Rev != rev || list.InTrash() || more.TZ == zone {
+			continue
+		}
+		to := zone
+		if tx.Rules >= 3 {
+			shared, ownerTZ := tx.zoneFacts(list)
+			was := List{More: list.More, OwnerTZ: ownerTZ}
+			if was.KeepsZone(shared) {
+				to = was.Zone()
+			}
+			if to != was.Zone() && list.Num < tx.view.NextNum() { // clients show the times anew; an undo finds no field to set back
+				moved = append(moved, Item{Kind: PatchList, List: list.Name, Entry: Entry{Rev: rev}, Origin: Ref{List: list.Name}, Changed: true,
+					ListChange: &ListChange{Num: list.Num}})
+			}
+		}
+		if more.TZ != to {
+			more.TZ = to
+			list.More, tx.ZoneChanged = &more, true
+		}
+	}
+	return moved
+}
+
+// setListFields returns m with the fields of an operation. From version 3 on, a zone that is set counts as chosen, unless the
+// operation says otherwise. A list that keeps its zone gets its owner's in place of none.
+func (tx *Txn) setListFields(list *List, f *ListFields, m ListMore) ListMore {
+	m = f.set(m)
+	if tx.Rules < 3 || f == nil || f.Set&ListTZ == 0 && f.Set2&ListTZChosen == 0 {
+		return m
+	}
+	if f.Set2&ListTZChosen == 0 {
+		m.TZChosen = m.TZ != ""
+	}
+	if shared, ownerTZ := tx.zoneFacts(list); shared || m.TZChosen {
+		m.TZ = cmp.Or(m.TZ, ownerTZ)
+	}
+	m.TZChosen = m.TZChosen && m.TZ != ""
+	return m
+}
+
+// storeOwnersZone gives a list that is being shared its owner's time zone, if it has none.
+func (tx *Txn) storeOwnersZone(list *List) {
+	if more := list.More.Get(); tx.Rules >= 3 && more.TZ == "" {
+		_, more.TZ = tx.zoneFacts(list)
+		list.More = more.orNil()
+	}
+}
