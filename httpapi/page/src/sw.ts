@@ -1,5 +1,7 @@
 // The service worker. It serves a cached page without data when the node is down, and shows Web Push messages. It never caches the API.
 
+import { instantOf } from "./base/instant.ts";
+
 interface WorkerEvent extends Event {
   waitUntil(work: Promise<unknown>): void;
   respondWith(reply: Promise<Response>): void;
@@ -47,6 +49,7 @@ interface Reminder {
   title: string;
   date?: string;
   time?: string;
+  due?: string; // the instant of date and time; older nodes do not send it
   at: string;
 }
 
@@ -86,6 +89,13 @@ function dayFromNow(days: number, now = new Date()): string {
   return new Date(Date.UTC(now.getFullYear(), now.getMonth(), now.getDate() + days)).toISOString().slice(0, 10);
 }
 
+/** local returns a reminder with the date and the time of this device. */
+function local(r: Reminder): Reminder {
+  if (!r.due) return r;
+  const at = new Date(r.due);
+  return { ...r, date: dayFromNow(0, at), time: at.toTimeString().slice(0, 5) };
+}
+
 /** buttons returns the options for the buttons of a reminder. A to-do that is due later is not offered tomorrow. */
 function buttons({ date = "" }: Reminder): object {
   const snooze = { action: "snooze", title: german ? "In einer Stunde erinnern" : "Remind me in an hour" };
@@ -123,7 +133,7 @@ addEventListener("push", (event) => {
     ? [show("todod", german ? "Dieses Gerät erinnert jetzt an deine Aufgaben." : "This device now reminds you of your to-dos.", "first", "/")]
     : count > maxNotifications || more
       ? [show(german ? `${count} Erinnerungen` : `${count} reminders`, reminders.map((r) => r.title).join(", "), "many/" + reminders[0].at, "/")]
-      : reminders.map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, pathOf(r), buttons(r)));
+      : reminders.map(local).map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, pathOf(r), buttons(r)));
   (event as PushEvent).waitUntil(Promise.all(all));
 });
 
@@ -145,8 +155,10 @@ async function putOff(action: string, path: string): Promise<boolean> {
   const send = async (method: string, to: string, body: object, headers = {}) => (await fetch(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
   if (action === "snooze") return send("PUT", url + "/snooze", { until: new Date(Date.now() + 3_600_000).toISOString() });
   const read = await fetch(url, { cache: "no-store" });
-  const { done, repeat, repeat_from: from, date = "", time, tz, due } = await read.json();
-  const shown = time && tz ? dayFromNow(0, new Date(due)) : date; // in the to-do's own zone it may be another date
+  const { done, repeat, repeat_from: from, date = "", time, tz } = await read.json();
+  const listZone = async () => (await (await fetch(url.replace(/\/entries\/\d+$/, ""), { cache: "no-store", headers: { Prefer: "list-ids" } })).json()).zone;
+  const instant = time ? instantOf(date, time, tz || (await listZone())) : NaN;
+  const shown = Number.isNaN(instant) ? date : dayFromNow(0, new Date(instant)); // in the to-do's own zone it may be another date
   const ahead = date ? (Date.parse(date) - Date.parse(shown)) / 86_400_000 : 0;
   const keepsRhythm = repeat && from !== "done" && Number(read.headers.get("Todod-Cluster-Version")) >= 2;
   if (done || shown > dayFromNow(0)) return true; // somebody has completed or moved it since it rang

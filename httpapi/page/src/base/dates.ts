@@ -1,11 +1,21 @@
 // Date arithmetic and formatting. A day is a string such as 2026-12-18, which sorts chronologically.
 
+import { instantOf } from "./instant.ts";
 import { signal } from "./view.ts";
 import { dateLocale, dateOrder, firstWeekday, hour12 } from "./locale.ts";
 import { language, t } from "./messages.ts";
 import type { Entry } from "./types.ts";
 
-export const zone = Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
+const readZone = () => Intl.DateTimeFormat().resolvedOptions().timeZone || "UTC";
+
+/** The time zone of this device. It changes on a journey; deviceZone is the same as a signal. */
+export let zone = readZone();
+export const deviceZone = signal(zone);
+
+/** The time zone of each list, by its name. data/zones.ts sets them. */
+export const listZones = signal<ReadonlyMap<string, string | undefined>>(new Map());
+/** The lists that take this device's zone with the next change. */
+export const followingLists = new Set<string>();
 
 export { dateOrder };
 
@@ -15,7 +25,10 @@ const dateOf = (day: string) => new Date(`${day}T12:00:00`);
 
 /** Today. Screens that read it change at midnight. */
 export const today = signal(dayOf(new Date()));
-const updateToday = () => today.set(dayOf(new Date()));
+function updateToday(): void {
+  deviceZone.set((zone = readZone()));
+  today.set(dayOf(new Date()));
+}
 setInterval(updateToday, 10_000);
 document.addEventListener("visibilitychange", updateToday); // timers do not run while a phone sleeps
 
@@ -42,17 +55,33 @@ export const dateText = (day: string, options: Intl.DateTimeFormatOptions) => fo
 /** weekdayName returns the full name of a weekday. Monday is 0. */
 export const weekdayName = (n: number) => dateText(addDays("2024-01-01", n), { weekday: "long" });
 
-/** due returns the day and time of a to-do in the user's time zone. */
-export function due(e: Pick<Entry, "date" | "time" | "tz" | "due">): { day: string; time: string } {
-  if (!e.date) return { day: "", time: "" };
-  if (!e.time) return { day: e.date, time: "" };
-  if (!e.tz || !e.due) return { day: e.date, time: e.time };
-  const at = new Date(e.due);
+/** A Schedule is when a to-do is due. Without a list, a time without a zone is the user's. */
+type Schedule = Partial<Pick<Entry, "list" | "date" | "time" | "tz" | "due">>;
+
+/** dueInstant returns the instant at which a to-do is due and rings, in Unix ms. It is NaN without a date and a time. */
+export function dueInstant({ list = "", date, time, tz, due }: Schedule): number {
+  if (!date || !time) return NaN;
+  const here = deviceZone();
+  const instant = instantOf(date, time, tz || listZones().get(list) || here);
+  return Number.isNaN(instant) && tz && due ? Date.parse(due) : instant; // the node knows a zone that the browser lacks
+}
+
+/** due returns the day and time of a to-do in the user's time zone. A date without a time is that date everywhere. */
+export function due(e: Schedule): { day: string; time: string } {
+  const instant = dueInstant(e);
+  if (Number.isNaN(instant)) return { day: e.date ?? "", time: (e.date && e.time) || "" };
+  const at = new Date(instant);
   return { day: dayOf(at), time: `${pad(at.getHours())}:${pad(at.getMinutes())}` };
 }
 
 /** onDay moves a to-do to a day of the user's calendar, at its time. In the to-do's own zone that may be another date. */
-export const onDay = (e: Entry, day: string) => ({ date: day && e.date ? addDays(e.date, daysBetween(due(e).day, day)) : day });
+export function onDay(e: Entry, day: string): { date: string } {
+  if (!day || !e.date || (!e.tz && followingLists.has(e.list))) return { date: day };
+  const shift = (date: string, shown: string) => addDays(date, daysBetween(shown, day));
+  const date = shift(e.date, due(e).day);
+  // Clocks change on different days in different zones, which can put the new time on the other side of midnight.
+  return { date: shift(date, due({ ...e, date, due: e.due && date + e.due.slice(10) }).day) };
+}
 
 /** timeText is "15:30" or "3:30 PM". */
 export function timeText(time: string): string {
@@ -90,7 +119,7 @@ export const fullDay = (day: string) => format(dateOf(day), { weekday: "short", 
 export const dayText = (day: string) => (day === today() ? t.today : day === addDays(today(), 1) ? t.tomorrow : fullDay(day));
 
 /** dueText is "today, 11:00" or "Sun 20 Dec". */
-export function dueText(e: Pick<Entry, "date" | "time" | "tz" | "due">): string {
+export function dueText(e: Schedule): string {
   const { day, time } = due(e);
   if (!day) return "";
   return time ? `${dayText(day)}, ${timeText(time)}` : dayText(day);

@@ -48,6 +48,8 @@ export interface List {
   sections?: string[];
   view?: "list" | "board";
   tz?: string;
+  tz_chosen?: boolean;
+  zone?: string; // tz, or else the owner's; older nodes do not send it
   shared?: boolean;
   owner?: string; // set on another user's list, whose name is OWNER/NAME
   may?: "read" | "write" | "own"; // the user's access to a shared list

@@ -6,6 +6,7 @@ import { texts } from "../base/texts.ts";
 import type { ListFields } from "../base/types.ts";
 import { h } from "../base/view.ts";
 import { editList } from "../data/changes.ts";
+import { knownVersion } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
 import { navigate } from "../data/route.ts";
 import { lists } from "../data/store.ts";
@@ -17,7 +18,8 @@ import { choice, labelled } from "./controls.ts";
 const text = texts(
   {
     ownZone: (name: string) => `Your time zone (${name})`,
-    zoneHelp: "Reminders of this list ring by this clock, for everybody who sees it.",
+    follows: "Where you last changed the list",
+    zoneHelp: "The times of this list go by this clock. Everybody sees them in their own time zone.",
     archive: "Archive this list",
     archiveHelp:
       "It moves to “Archived” under All lists, also for those you share it with. Its open to-dos still show on their day, and remind.",
@@ -26,7 +28,8 @@ const text = texts(
   },
   {
     ownZone: (name) => `Deine Zeitzone (${name})`,
-    zoneHelp: "Nach dieser Uhr erinnert die Liste alle, die sie sehen.",
+    follows: "Wo du die Liste zuletzt geändert hast",
+    zoneHelp: "Die Zeiten dieser Liste gelten nach dieser Uhr. Alle sehen sie in ihrer eigenen Zeitzone.",
     archive: "Diese Liste archivieren",
     archiveHelp:
       "Sie steht dann unter „Archiviert“ in Alle Listen, auch für die, mit denen du sie teilst. Offene Aufgaben erscheinen weiter an ihrem Tag und erinnern.",
@@ -35,17 +38,20 @@ const text = texts(
   },
 );
 
-function zoneMenu(current: string): HTMLSelectElement {
+function zoneMenu(current: string, follows: boolean): HTMLSelectElement {
   const names = [...new Set([...Intl.supportedValuesOf("timeZone"), "UTC", zone, current])].filter(Boolean).sort();
   const options = names.map((name): [string, string] => [name, name.replaceAll("_", " ")]);
-  return choice("tz", [["", text.ownZone(preferences().tz ?? "UTC")], ...options], current);
+  const none = follows ? text.follows : text.ownZone(preferences().tz ?? "UTC");
+  return choice("tz", [["", none], ...options], current);
 }
 
 /** listSettings opens the dialog for one of the user's own lists. */
 export function listSettings(list: string): void {
-  const { tz = "", archived = false } = lists().get(list) ?? {};
+  const { tz: stored = "", tz_chosen, shared, archived = false } = lists().get(list) ?? {};
+  const follows = knownVersion >= 3 && !shared;
+  const tz = follows && !tz_chosen ? "" : stored; // so that the zone that it has can be chosen
   const title = listTitle(list);
-  const zones = zoneMenu(tz);
+  const zones = zoneMenu(tz, follows);
   const archive = h("input", { type: "checkbox", name: "archived", checked: archived });
   const save = (event: Event) => {
     event.preventDefault();

@@ -9,6 +9,7 @@ import { h, signal } from "../base/view.ts";
 import { addAll, findEntry } from "../data/changes.ts";
 import { type PastedLine, pastedLines } from "../data/pasted_lines.ts";
 import { parseLine } from "../data/quick.ts";
+import { withTypedZone } from "../data/zones.ts";
 import type { PasteTarget } from "../ui/add_field.ts";
 import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
@@ -90,7 +91,7 @@ export async function previewLines(text: string, { list, day, parent, section }:
     box.close();
     const all = rows.map(({ line, fields, done }) => ({
       ...(line.parent === undefined ? { date: day, parent: parent?.id, section } : { parent_of: line.parent }),
-      ...fields(),
+      ...withTypedZone(list, fields()),
       ...(done.checked && { done: true }),
     }));
     addAll(list, all, all.length === 1 ? t.added(lines[0].text) : t.addedMany(all.length));

@@ -12,6 +12,7 @@ import { toast } from "./toast.ts";
 import { isShared, mayWrite } from "./sharing.ts";
 import { listTitle } from "./row.ts";
 import { lists } from "../data/store.ts";
+import { withTypedZone } from "../data/zones.ts";
 import { t } from "../base/messages.ts";
 import type { Entry, Fields, Part, Quick } from "../base/types.ts";
 
@@ -61,7 +62,7 @@ export function addField(opt: Options = {}): HTMLElement {
     if (!text) return;
     const list = opt.list ?? defaultList();
     const known = parsed?.text === input.value ? parsed.quick.entry : {};
-    const shown: Fields = { title: text, ...known, date: known.date ?? opt.day?.() };
+    const shown: Fields = withTypedZone(list, { title: text, ...known, date: known.date ?? opt.day?.() });
     quickAdd({ list, text, literal, shown, day: opt.day?.(), section: opt.section?.() || undefined });
     if (!opt.list) lastUsedList.set(list);
     input.value = "";

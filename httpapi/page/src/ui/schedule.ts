@@ -6,6 +6,7 @@ import { simpleRepeat } from "../base/repeat.ts";
 import { texts } from "../base/texts.ts";
 import type { Entry, Fields, Quick } from "../base/types.ts";
 import { parseLine } from "../data/quick.ts";
+import { typedZone } from "../data/zones.ts";
 import { setFields } from "./actions.ts";
 
 const wrongWeekday = texts(
@@ -13,9 +14,9 @@ const wrongWeekday = texts(
   (day: string) => `Der Wochentag passt nicht: Das Datum ist ${day}. Korrigier ihn oder lass ihn weg.`,
 );
 
-/** at moves a to-do to a day and a time of the user. A to-do with a fixed zone gets the user's. */
+/** at moves a to-do to a day and a time of the user. It gets the user's zone if it has one, or its list has another. */
 const at = (e: Entry, day: string, time?: string): Fields =>
-  !time || time === due(e).time ? onDay(e, day) : { date: day, time, tz: e.tz ? zone : "" };
+  !time || time === due(e).time ? onDay(e, day) : { date: day, time, tz: e.tz ? zone : typedZone(e.list) };
 
 /** knownDay reads the days that need no node: today, tomorrow, 2026-12-18, and the to-do's day as the page shows it. */
 function knownDay(text: string, shown: string): string | undefined {
@@ -44,7 +45,7 @@ async function askNode(text: string, e: Entry): Promise<Fields | undefined> {
     date = (await parse(rule.join(" "), { at: new Date(`${day}T00:00`).toISOString() }))?.entry.date;
   }
   // A rule names days of the to-do's zone. If its day is not the user's, the to-do gets the user's zone.
-  const here = repeat?.includes("BY") && e.tz && day !== e.date && { date, time: time ?? due(e).time, tz: zone };
+  const here = repeat?.includes("BY") && e.time && day !== e.date && { date, time: time ?? due(e).time, tz: zone };
   return { ...(here || at(e, date ?? day, time)), ...(repeat && { repeat, repeat_from }) };
 }
 
@@ -72,7 +73,7 @@ async function readWhen(text: string, e: Entry): Promise<Fields> {
 /** setWhen changes the schedule of to-dos as a text says. It throws a sentence, and then changes none. */
 export async function setWhen(todos: Entry[], text: string): Promise<void> {
   const changes = new Map<string, Entry[]>(); // by the change as JSON
-  for (const alike of Map.groupBy(todos, (e) => [e.date, e.time, e.tz].join()).values()) {
+  for (const alike of Map.groupBy(todos, (e) => [e.list, e.date, e.time, e.tz].join()).values()) {
     const change = JSON.stringify(await readWhen(text.trim(), alike[0]));
     changes.set(change, [...(changes.get(change) ?? []), ...alike]);
   }
