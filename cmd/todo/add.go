@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/zones"
 	"todod/fsm/todo"
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
@@ -103,7 +104,14 @@ func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string,
 		if rest != "" {
 			e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
 		}
-		return c.AddEntry(ctx, list, apply(e, p), opt)
+		if e = apply(e, p); e.Time != "" && e.TZ == "" && opt.TZ != "" {
+			l, err := readZone(ctx, c, list)
+			if err != nil {
+				return api.Entry{}, api.Meta{}, err
+			}
+			e.TZ = zones.ForTime(&l, opt.TZ)
+		}
+		return c.AddEntry(ctx, list, e, opt)
 	}
 	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: lang}}
 	return c.AddQuick(ctx, list, in, opt)

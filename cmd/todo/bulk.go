@@ -43,6 +43,9 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 		return err
 	}
 	list = a.resolveShared(ctx, c, list)
+	if do.EntryPatch, err = a.typedFor(ctx, c, list, 0, do.EntryPatch); err != nil {
+		return err
+	}
 	do.Filter, opt.TZ = b.filter, zone(a.now())
 	do.DryRun = b.dry || !b.yes && interactive(cmd)
 	res, meta, err := c.Bulk(ctx, list, do, opt)

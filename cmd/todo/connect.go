@@ -112,6 +112,7 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 		cancel()
 		return ctx, c, t, err
 	}
+	a.listZones = newListZones(ctx, c, cmd)
 	go t.checkLeader(ctx, c)
 	return ctx, c, t, nil
 }

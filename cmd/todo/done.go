@@ -83,8 +83,13 @@ func (a *app) setDoneCommand(done bool, cmd *cobra.Command) *cobra.Command {
 func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, ids []uint64, one api.Command, what string, opt api.WriteOptions) error {
 	var b api.Batch
 	for _, id := range ids {
-		one.List, one.ID = list, id
-		b.Commands = append(b.Commands, one)
+		each := one
+		each.List, each.ID = list, id
+		var err error
+		if each.EntryPatch, err = a.typedFor(ctx, c, list, id, one.EntryPatch); err != nil {
+			return err
+		}
+		b.Commands = append(b.Commands, each)
 	}
 	res, meta, err := c.Batch(ctx, b, opt)
 	if err != nil {

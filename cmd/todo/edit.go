@@ -112,6 +112,9 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 			}
 		}
 	}
+	if do.EntryPatch, err = a.typedFor(ctx, c, list, id, do.EntryPatch); err != nil {
+		return err
+	}
 	switch {
 	case len(do.AddTags)+len(do.RemoveTags) > 0:
 		return a.retag(ctx, c, cmd, list, id, do, file, opt)
@@ -153,6 +156,9 @@ func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 // editText lets the user edit the to-do as text and stores the changes, unless somebody else changed it meanwhile.
 func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, file string, opt api.WriteOptions) error {
 	before, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
+	if err == nil {
+		err = a.nameListZone(ctx, c, &before)
+	}
 	if err != nil {
 		return err
 	}
@@ -182,6 +188,11 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	if err := checkVersion(ctx, c, &p); err != nil {
 		return fmt.Errorf("%w: %s", err, resendHint(list, id, file))
+	}
+	if before.Time == "" { // otherwise the text names the zone of the time
+		if p, err = a.typedFor(ctx, c, list, 0, p); err != nil {
+			return fmt.Errorf("%w: %s", err, resendHint(list, id, file))
+		}
 	}
 	beginRotation(&p, before.Assignee)
 	opt.TZ = zone(a.now())

@@ -68,7 +68,7 @@ var settable = slices.Concat([]field{
 		}
 		return v
 	}),
-	{"tz", "Zone", "tz", "`ZONE` of the time, like Europe/Berlin (default the viewer's time zone)", func(e api.Entry) string { return e.TZ },
+	{"tz", "Zone", "tz", "`ZONE` of the time, like Europe/Berlin (default yours)", func(e api.Entry) string { return e.TZ },
 		func(_ *app, p *api.EntryPatch, v string) error {
 			p.TZ = &v
 			return checkZone(v, os.DirFS(zoneFolder))

@@ -39,7 +39,8 @@ type app struct {
 	now     func() time.Time
 	at      time.Time // --now; zero means the real time
 
-	everywhere bool // the output covers all lists, so each to-do shows its list
+	everywhere bool       // the output covers all lists, so each to-do shows its list
+	listZones  *listZones // nil until there is a client
 }
 
 func newRoot(env func(string) string, config config) *cobra.Command {

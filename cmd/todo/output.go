@@ -118,7 +118,8 @@ func (a *app) local(t time.Time) string { return t.In(a.now().Location()).Format
 
 // layout returns the options for the terminal, if there is one.
 func (a *app) layout(cmd *cobra.Command, entries []api.Entry) show.Options {
-	opt := show.Options{Now: a.now(), Paint: cli.Paint(cmd.OutOrStdout(), a.env)}
+	opt := a.clock()
+	opt.Paint = cli.Paint(cmd.OutOrStdout(), a.env)
 	if width, _, ok := cli.Size(cmd.OutOrStdout()); ok {
 		opt.Width = width
 	}
@@ -164,11 +165,11 @@ func shell(cmd *cobra.Command, program string, args ...string) *exec.Cmd {
 }
 
 // describe formats a to-do on one line with its date, priority, tags, repeat and parent.
-func describe(e api.Entry) string {
+func (a *app) describe(e api.Entry) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %d: %s", cli.Safe(e.List), e.ID, cli.Safe(e.Title))
 	if e.Date != "" {
-		b.WriteString(" (" + show.When(&e) + ")")
+		b.WriteString(" (" + a.clock().When(&e) + ")")
 	}
 	if e.Priority > 0 {
 		fmt.Fprintf(&b, " p%d", e.Priority)
@@ -197,13 +198,13 @@ const (
 )
 
 // describeOutcome describes a change to a to-do in one line. For a completed repeating to-do, it adds the next date.
-func describeOutcome(what string, e api.Entry) string {
+func (a *app) describeOutcome(what string, e api.Entry) string {
 	if what != didDone && what != didNotDone {
-		return what + " " + describe(e)
+		return what + " " + a.describe(e)
 	}
 	line := what + ": " + cli.Safe(e.Title)
 	if what == didDone && !e.Done {
-		if line += ". Next: " + show.When(&e); e.Assignee != "" {
+		if line += ". Next: " + a.clock().When(&e); e.Assignee != "" {
 			line += ", for " + cli.Safe(e.Assignee)
 		}
 	}
@@ -213,7 +214,7 @@ func describeOutcome(what string, e api.Entry) string {
 // printEntry prints the outcome of a change to a to-do.
 func (a *app) printEntry(cmd *cobra.Command, what string, e api.Entry) error {
 	return a.printEntries(cmd, e, []api.Entry{e}, func(w io.Writer) error {
-		_, err := fmt.Fprintln(w, describeOutcome(what, e))
+		_, err := fmt.Fprintln(w, a.describeOutcome(what, e))
 		return err
 	})
 }
@@ -231,7 +232,7 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 			kept = append(kept, "kept, because it changed later: the list "+cli.Safe(r.List))
 		case r.Op == "keep":
 			entries = append(entries, *r.Entry)
-			kept = append(kept, "kept, because it changed later: "+describe(*r.Entry))
+			kept = append(kept, "kept, because it changed later: "+a.describe(*r.Entry))
 		case r.ID == 0:
 			lines = append(lines, what+" the list "+cli.Safe(r.List))
 		case r.Entry == nil:
@@ -239,7 +240,7 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 			lines = append(lines, fmt.Sprintf("removed %s %d", cli.Safe(r.List), r.ID))
 		default:
 			entries = append(entries, *r.Entry)
-			lines = append(lines, describeOutcome(what, *r.Entry))
+			lines = append(lines, a.describeOutcome(what, *r.Entry))
 		}
 	}
 	if more := len(lines) - maxLines; more > 1 {

@@ -24,7 +24,7 @@ func (a *app) statsCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		counts := show.Count(of, show.Options{Now: a.now()})
+		counts := show.Count(of, a.clock())
 		rows := counts.Rows()
 		return printable[[]string]{
 			whole: counts, rows: rows, head: []string{"what", "to-dos"}, cells: func(row []string) []string { return row },

@@ -45,7 +45,7 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 				return err
 			}
 			others, later := show.Started(others, a.now())
-			rest := strings.Trim(show.Count(others, show.Options{Now: a.now()}).Rest()+", "+show.StartLater(late+later), ", ")
+			rest := strings.Trim(show.Count(others, a.clock()).Rest()+", "+show.StartLater(late+later), ", ")
 			switch {
 			case len(entries) == 0 && rest == "":
 				_, err = fmt.Fprintln(w, "Nothing to do. Add a to-do with 'todo add', see 'todo --help'.")

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -75,8 +76,11 @@ func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 	if change.By != "" {
 		at += " " + cli.Safe(change.By)
 	}
+	if slices.ContainsFunc(change.Items, func(item api.BatchChange) bool { return item.ID == 0 }) { // a list may have another zone
+		clear(a.listZones.known)
+	}
 	for _, item := range change.Items {
-		if _, err := fmt.Fprintf(w, "%s %s\n", paint("2", at), describeChange(item)); err != nil {
+		if _, err := fmt.Fprintf(w, "%s %s\n", paint("2", at), a.describeChange(item)); err != nil {
 			return err
 		}
 	}
@@ -84,7 +88,7 @@ func (a *app) printChange(cmd *cobra.Command, change api.Change) error {
 }
 
 // describeChange describes the effect of one command in a line.
-func describeChange(item api.BatchChange) string {
+func (a *app) describeChange(item api.BatchChange) string {
 	what := map[string]string{
 		"add": "added", "put": "changed", "patch": "changed", "delete": "removed", "delete_list": "removed the list", "move": "moved", "copy": "copied", "place": "placed",
 		"restore": "restored", "purge": "permanently deleted", "add_list": "created the list", "patch_list": "changed the list", "restore_list": "restored the list", "purge_list": "permanently deleted the list",
@@ -103,7 +107,7 @@ func describeChange(item api.BatchChange) string {
 		if e.Done {
 			done = " [x]"
 		}
-		return strings.Join([]string{what, describe(e)}, " ") + done
+		return strings.Join([]string{what, a.describe(e)}, " ") + done
 	case item.ID != 0:
 		return fmt.Sprintf("%s %s %d", what, cli.Safe(item.List), item.ID)
 	}

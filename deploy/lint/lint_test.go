@@ -90,10 +90,11 @@ var layers = map[string][]string{
 		"todod/cmd/internal/cli", "todod/cmd/todod/internal/bench"},
 	"todod/cmd/todod/internal/bench": {"todod/cmd/internal/cli", "todod/cmd/localnode", "todod/cmd/chart", "todod/fsm/todo", "todod/httpapi/api"},
 
-	"todod/cmd/todo":         {"todod/cmd/todo/journal", "todod/httpapi/format", "todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/cmd/todo/show", "todod/fsm/todo/quick", "todod/cmd/todo/ui"},
-	"todod/cmd/todo/ui":      {"todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
-	"todod/cmd/todo/journal": {"todod/httpapi/api"},
-	"todod/cmd/todo/show":    {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/cmd/internal/cli"},
+	"todod/cmd/todo":                {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/format", "todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/cmd/todo/show", "todod/fsm/todo/quick", "todod/cmd/todo/ui"},
+	"todod/cmd/todo/ui":             {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
+	"todod/cmd/todo/internal/zones": {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due"},
+	"todod/cmd/todo/journal":        {"todod/httpapi/api"},
+	"todod/cmd/todo/show":           {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/cmd/internal/cli"},
 	// chaos reads Raft logs from disk and uses the API for everything else.
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},
@@ -107,7 +108,7 @@ var bannedDeps = map[string][]string{
 	"todod/fsm/todo/quick": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand"},
 	"todod/fsm":            {"todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/filter", "todod/fsm/todo/recur", "todod/fsm/todo/propose", "todod/fsm/todo/quick"},
 	"todod/httpapi/api":    {"github.com/hashicorp/raft", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
-	"todod/cmd/todo":       {"github.com/hashicorp/raft", "github.com/xuri/excelize/v2", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
+	"todod/cmd/todo":       {"todod/cmd/todo/internal/zones", "github.com/hashicorp/raft", "github.com/xuri/excelize/v2", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
 	"todod/cmd/todod":      {"github.com/evanw/esbuild/pkg/api"}, // only make page needs it
 }
 

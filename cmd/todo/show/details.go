@@ -76,7 +76,7 @@ func (t Whole) Lines(opt Options) []string {
 	if t.Completed != nil {
 		field("done", strings.TrimSuffix(t.Completed.In(opt.Now.Location()).Format("Mon 2 Jan 2006 15:04")+" by "+t.CompletedBy, " by "))
 	}
-	field("due", When(&t.Entry))
+	field("due", opt.When(&t.Entry))
 	for _, f := range todo.Plain() {
 		field(f.Name, plainValue(f, &t.More))
 	}

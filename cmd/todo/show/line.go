@@ -190,13 +190,26 @@ func (p *printer) fit(parts []part) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// When formats the due date in full: Wed 19 Dec 2018 09:00 Europe/Berlin.
+// When formats the due date in full, as it is stored: Wed 19 Dec 2018 09:00 Europe/Berlin.
 func When(e *api.Entry) string {
 	date := cli.Safe(e.Date)
 	if day, err := time.Parse(time.DateOnly, e.Date); err == nil {
 		date = day.Format("Mon 2 Jan 2006")
 	}
 	return strings.TrimSpace(date + " " + cli.Safe(strings.TrimSpace(e.Time+" "+e.TZ)))
+}
+
+// When formats the due date in full, in the reader's zone. The time in another zone follows: Wed 19 Dec 2018 03:00, 09:00 in Europe/Berlin.
+func (o Options) When(e *api.Entry) string {
+	it := o.item(e)
+	if e.Time == "" || it.day.IsZero() || o.ListZone == nil {
+		return When(e)
+	}
+	local := it.at.In(o.Now.Location())
+	if local.Format("2006-01-02 15:04") == e.Date+" "+e.Time {
+		return When(e)
+	}
+	return local.Format("Mon 2 Jan 2006 15:04") + cli.Safe(", "+e.Time+" in "+it.at.Location().String())
 }
 
 // Due returns the due date in short form, and a colour if the to-do is due today or overdue.

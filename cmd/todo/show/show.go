@@ -34,6 +34,9 @@ type Options struct {
 	Paint func(sgr, text string) string
 	Lists bool     // name the list of each to-do
 	Words []string // search words to highlight, from fold.Words
+
+	// ListZone returns the time zone of a list, in which its times without a zone are meant. nil stands for the reader's.
+	ListZone func(list string) *time.Location
 }
 
 // item is a to-do with its due day in the user's time zone. The day is computed once because zone lookups are slow.
@@ -54,15 +57,24 @@ const (
 	noDate
 )
 
+// listZone returns the zone of a to-do's list. It asks only if that decides when the to-do is due.
+func (o Options) listZone(e *api.Entry) *time.Location {
+	if o.ListZone == nil || e.Time == "" || e.TZ != "" {
+		return o.Now.Location()
+	}
+	return cmp.Or(o.ListZone(e.List), o.Now.Location())
+}
+
 func (o Options) item(e *api.Entry) item {
 	it := item{Entry: e, place: noDate}
-	of := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}
+	of, list := &todo.Entry{Date: e.Date, More: &todo.More{Time: e.Time, TZ: e.TZ}}, o.listZone(e)
+	date, _ := due.Local(of, list, o.Now.Location())
 	var err error
-	if it.day, err = time.Parse(time.DateOnly, due.Day(of, o.Now.Location())); err != nil {
+	if it.day, err = time.Parse(time.DateOnly, date); err != nil {
 		it.day = time.Time{}
 		return it
 	}
-	it.at, _ = due.At(of, o.Now.Location())
+	it.at, _ = due.Of(of, list, o.Now.Location())
 	now := o.today()
 	switch monday := now.AddDate(0, 0, 7-int(now.Weekday()+6)%7); {
 	case it.day.Before(now), it.at.Before(o.Now):

@@ -12,6 +12,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todo/internal/zones"
 	"todod/cmd/todo/journal"
 	"todod/cmd/todo/show"
 	"todod/fsm/todo/quick"
@@ -62,17 +63,19 @@ func (m *model) target() string {
 func (m *model) add(text, list string, parent uint64) tea.Cmd {
 	r, lang := quick.Parse(text, m.Typed()), m.Typed().Lang
 	in := api.AddEntry{NewEntry: api.NewEntry{More: api.More{Parent: parent, TZ: m.TZ}}, Quick: text, Typed: api.Typed{DateOrder: m.Typed().Order}}
+	when := m.when(list)
 	return m.change(list, "add "+r.Title, func(ctx context.Context) (string, api.Meta, error) {
 		if lang != "" && cli.AtVersion(ctx, m.client, 2) {
 			in.Lang = lang
 		}
 		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{})
-		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, show.When(&e), m.marks(&e)}, r.Remarks...), "  ")
+		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, when(&e), m.marks(&e)}, r.Remarks...), "  ")
 		return strings.TrimSpace(message), meta, err
 	})
 }
 
 func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
+	p, when := zones.Typed(p, &e, m.listNamed(e.List), m.TZ), m.when(e.List)
 	return m.change(e.List, "edit "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
 		opt := api.WriteOptions{TZ: m.TZ}
 		if e.Repeat != "" && p.Date != nil && *p.Date != e.Date && p.Repeat == nil { // another day postpones one occurrence
@@ -85,18 +88,19 @@ func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
 			}
 		}
 		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, p, opt)
-		return strings.TrimSpace("changed: " + got.Title + "  " + show.When(&got) + "  " + m.marks(&got)), meta, err
+		return strings.TrimSpace("changed: " + got.Title + "  " + when(&got) + "  " + m.marks(&got)), meta, err
 	})
 }
 
 func (m *model) setDone(e api.Entry) tea.Cmd {
 	done := !e.Done
 	what := map[bool]string{true: "done", false: "not done"}[done]
+	when := m.when(e.List)
 	return m.change(e.List, what+" "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
 		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, api.EntryPatch{Done: &done}, api.WriteOptions{TZ: m.TZ})
 		message := what + ": " + e.Title
 		if done && !got.Done && err == nil {
-			message += ". Next: " + show.When(&got)
+			message += ". Next: " + when(&got)
 		}
 		return message + "  (u undoes)", meta, err
 	})

@@ -27,7 +27,8 @@ var anyNode = api.ReadOptions{Consistency: "auto"}
 type loadResult struct {
 	number  int
 	lists   []api.List
-	list    string // "" for a view over all lists
+	byName  map[string]*api.List // archived lists too
+	list    string               // "" for a view over all lists
 	entries []api.Entry
 	more    bool
 	of      *show.Whole // the to-do that was open
@@ -100,7 +101,8 @@ func viewFilter(place int, filter string) string {
 // readLists reads the unarchived lists and the sort order of the current list.
 func (m *model) readLists(ctx context.Context, l *loadResult, q *api.EntriesQuery) error {
 	found := false
-	for one, err := range m.client.AllLists(ctx, "", anyNode) {
+	l.byName = map[string]*api.List{}
+	for one, err := range m.client.AllLists(ctx, "", api.ReadOptions{Consistency: anyNode.Consistency, ListIDs: true}) {
 		if err != nil {
 			return err
 		}
@@ -109,6 +111,7 @@ func (m *model) readLists(ctx context.Context, l *loadResult, q *api.EntriesQuer
 				q.Sort = strings.Split(one.Sort, ",")
 			}
 		}
+		l.byName[one.Name] = &one
 		if !one.Archived || one.Name == l.list {
 			l.lists = append(l.lists, one)
 		}

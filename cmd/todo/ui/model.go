@@ -2,6 +2,7 @@
 package ui
 
 import (
+	"cmp"
 	"context"
 	"os/exec"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"todod/cmd/todo/internal/zones"
 	"todod/cmd/todo/journal"
 	"todod/cmd/todo/show"
 	"todod/fsm/todo/quick"
@@ -62,8 +64,9 @@ type model struct {
 	width, height int
 	pane          pane
 	lists         []api.List
-	place         int    // today, upcoming, or firstList and up
-	list          string // the name of the list at place, "" for a view
+	byName        map[string]*api.List // archived lists too; replaced, never changed
+	place         int                  // today, upcoming, or firstList and up
+	list          string               // the name of the list at place, "" for a view
 	entries       []api.Entry
 	rows          []row // built from entries
 	row           int   // index of the selected row
@@ -187,6 +190,7 @@ func (m *model) applyLoad(l loadResult) tea.Cmd {
 		}
 		return tea.Tick(pause, func(time.Time) tea.Msg { return retryMsg{l.number} })
 	}
+	m.byName = l.byName
 	m.lists, m.entries, m.more, m.list = l.lists, l.entries, l.more, l.list
 	if m.open != nil && l.of != nil && m.open.ID == l.of.ID && m.open.List == l.of.List { // it may have been closed since
 		m.open = l.open
@@ -216,7 +220,7 @@ func (m *model) buildRows() {
 			m.rows = append(m.rows, row{Entry: &m.entries[i]})
 		}
 	case m.list == "":
-		groups, _ := show.Groups(m.entries, show.Options{Now: m.now()})
+		groups, _ := show.Groups(m.entries, m.clock())
 		for _, g := range groups {
 			for i, e := range g.Entries() {
 				if i == 0 {
@@ -257,3 +261,29 @@ func (m *model) fold() {
 }
 
 func (m *model) now() time.Time { return m.Typed().At }
+
+// listNamed returns a list as it was last read. A missing one is the zero List.
+func (m *model) listNamed(name string) *api.List { return cmp.Or(m.byName[name], &api.List{}) }
+
+// clock returns the options that show times in the user's zone. A machine without a zone shows them as they are stored.
+func (m *model) clock() show.Options {
+	opt := show.Options{Now: m.now()}
+	if m.TZ != "" {
+		opt.ListZone = func(list string) *time.Location { return zones.Of(m.listNamed(list)) }
+	}
+	return opt
+}
+
+// when returns a function that formats the due date of a to-do that was just changed in a list. Any goroutine may call it.
+func (m *model) when(list string) func(*api.Entry) string {
+	opt, l := m.clock(), m.listNamed(list)
+	if opt.ListZone != nil {
+		opt.ListZone = func(string) *time.Location {
+			if zones.Follows(l) {
+				return nil // the change gave it the user's zone
+			}
+			return zones.Of(l)
+		}
+	}
+	return opt.When
+}

@@ -84,7 +84,9 @@ func (m *model) screen() string {
 }
 
 func (m *model) openLines() []string {
-	return m.open.Lines(show.Options{Now: m.now(), Width: m.todoWidth(), Paint: m.paint})
+	opt := m.clock()
+	opt.Width, opt.Paint = m.todoWidth(), m.paint
+	return m.open.Lines(opt)
 }
 
 func (m *model) heading() string {
@@ -203,7 +205,7 @@ func (m *model) details(e *api.Entry, width int) string {
 
 // due returns the short due date, and a colour if the to-do is due today or overdue.
 func (m *model) due(e *api.Entry) (text, sgr string) {
-	return show.Options{Now: m.now()}.Due(e)
+	return m.clock().Due(e)
 }
 
 // titleColour returns the colour of a title: done, overdue or due today.

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/todo/internal/zones"
+	"todod/cmd/todo/show"
+	"todod/httpapi/api"
+)
+
+// listZones reads the time zones of lists when a to-do with a time is first shown.
+type listZones struct {
+	ctx    context.Context
+	client *api.Client
+	opt    api.ReadOptions
+	known  map[string]*time.Location
+}
+
+func newListZones(ctx context.Context, c *api.Client, cmd *cobra.Command) *listZones {
+	z := &listZones{ctx, c, api.ReadOptions{Consistency: "auto", ListIDs: true}, map[string]*time.Location{}}
+	if level := cmd.Flag("consistency"); level != nil && level.Value.String() == "stale" {
+		z.opt.Consistency = "stale"
+	}
+	return z
+}
+
+// of returns the zone of a list, or nil if it cannot be read. From the second list on, it reads all at once.
+func (z *listZones) of(list string) *time.Location {
+	if _, ok := z.known[list]; !ok && len(z.known) == 1 {
+		for l, err := range z.client.AllLists(z.ctx, "", z.opt) {
+			if err == nil {
+				z.known[l.Name] = zones.Of(&l)
+			}
+		}
+	}
+	if _, ok := z.known[list]; !ok {
+		l, _, _ := z.client.List(z.ctx, list, z.opt) // without a zone, times are shown as they are stored
+		z.known[list] = zones.Of(&l)
+	}
+	return z.known[list]
+}
+
+// clock returns the options that show times in the user's zone. A machine without a zone shows them as they are stored.
+func (a *app) clock() show.Options {
+	opt := show.Options{Now: a.now()}
+	if a.listZones != nil && zone(opt.Now) != "" {
+		opt.ListZone = a.listZones.of
+	}
+	return opt
+}
+
+// readZone reads a list with its time zone. A missing list is the zero List.
+func readZone(ctx context.Context, c *api.Client, list string) (api.List, error) {
+	l, _, err := c.List(ctx, list, api.ReadOptions{ListIDs: true})
+	if errors.Is(err, api.CodeNotFound) {
+		return api.List{}, nil
+	}
+	return l, err
+}
+
+// typedFor returns a patch of a to-do whose date and time are those of the user. With id 0 it is for any to-do of the list.
+func (a *app) typedFor(ctx context.Context, c *api.Client, list string, id uint64, p api.EntryPatch) (api.EntryPatch, error) {
+	here := zone(a.now())
+	if !zones.Matters(&p, here) {
+		return p, nil
+	}
+	l, err := readZone(ctx, c, list)
+	var e api.Entry
+	if err == nil && id != 0 {
+		e, _, err = c.Entry(ctx, list, id, api.ReadOptions{})
+	}
+	if api.AsError(err) != nil && !api.AsError(err).Retryable() {
+		return p, nil // the write says what is wrong
+	}
+	return zones.Typed(p, &e, &l, here), err
+}
+
+// nameListZone gives a time without a zone that of its list, if the user is elsewhere. The editor shows stored times.
+func (a *app) nameListZone(ctx context.Context, c *api.Client, e *api.Entry) error {
+	here := zone(a.now())
+	if e.Time == "" || e.TZ != "" || here == "" {
+		return nil
+	}
+	l, err := readZone(ctx, c, e.List)
+	if zones.ForTime(&l, here) != "" && zones.Of(&l) != nil {
+		e.TZ = zones.Of(&l).String()
+	}
+	return err
+}
