@@ -194,7 +194,7 @@ func (b *bulk) tags(has []string) []string {
 // entries returns the entries that match the filter. Except for a patch, it omits subtasks of other matches.
 func (b *bulk) entries(ctx context.Context, r *server.Reading) ([]todo.Entry, error) {
 	list, _ := r.List(b.list)
-	match := b.expr.Bind(filter.Context{Now: b.now, Zone: cmp.Or(b.zone, due.ZoneOf(&list)), ListZone: due.ZoneOf(&list),
+	match := b.expr.Bind(filter.Context{Now: b.now, Zone: cmp.Or(b.zone, due.ZoneOf(&list)), ListZone: filterZone(&list, b.zone),
 		HasSub: func(id uint64) bool { return r.HasSubtasks(b.list, id) },
 		People: filterPeople(r.View, &b.list)})
 	var chosen []todo.Entry

@@ -84,6 +84,15 @@ func (f *finder) bind(listZone *time.Location) {
 	}
 }
 
+// filterZone returns the zone in which a filter reads the times of a list. If neither the list nor its owner has one, that is the
+// zone of the request, which may be nil: a program that never sent a zone with a write means its own.
+func filterZone(l *todo.List, asked *time.Location) *time.Location {
+	if l.Zone() == "" && asked != nil {
+		return asked
+	}
+	return due.ZoneOf(l)
+}
+
 // narrow limits the scan to the dates that the filter allows, so that it uses the index by date. A row costs five
 // times as much that way. It pays off only for filters that exclude the past, not for overdue entries.
 func (f *finder) narrow() {
@@ -135,7 +144,7 @@ func (f *finder) inList(list string) bool {
 	}
 	if f.expr != nil || f.order != nil {
 		l, _ := f.view.List(list)
-		if zone := due.ZoneOf(&l); zone != f.listZone {
+		if zone := filterZone(&l, f.zone); zone != f.listZone {
 			f.bind(zone)
 		}
 	}
