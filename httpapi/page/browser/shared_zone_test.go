@@ -1,0 +1,42 @@
+package browser_test
+
+import (
+	"testing"
+
+	"github.com/chromedp/cdproto/emulation"
+)
+
+// Kathmandu is 5:45 ahead of UTC and Tokyo 9:00, all year.
+func TestTimesOfAListInAnotherZone(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	call(t, node, "POST", "/v1/lists", map[string]any{"name": "home", "tz": "Asia/Kathmandu"})
+	call(t, node, "POST", "/v1/lists/home/entries", map[string]any{"title": "Bins", "date": "2040-03-02", "time": "23:45"})
+	call(t, node, "POST", "/v1/lists/own/entries?tz=Asia/Kathmandu", map[string]any{"title": "Walk", "date": "2040-03-02", "time": "07:00"})
+	b := open(t, node, "/")
+	devTools(b, emulation.SetTimezoneOverride, emulation.SetTimezoneOverrideParams{TimezoneID: "Asia/Tokyo"})
+	shows := func(text string) {
+		b.t.Helper()
+		b.wait(`document.querySelector("[data-field=date] input")?.value.endsWith("` + text + `")`)
+	}
+	b.step(t, "a time is shown when it rings, and typed in the user's zone", func(t *testing.T) {
+		b.visit("/list/home/1")
+		shows("3 Mar 2040, 3:00")
+		b.replace("date", "18:00")
+		waitStored(t, node, "home", "tz", "Asia/Tokyo")
+		waitStored(t, node, "home", "date", "2040-03-03")
+		waitStored(t, node, "home", "time", "18:00")
+		b.visit("/list/home")
+		b.addLine("Call 2040-03-04 6pm")
+		waitStored(t, node, "home", "tz", "Asia/Tokyo|Asia/Tokyo")
+	})
+	b.step(t, "a private list follows its owner, also from another device", func(t *testing.T) {
+		b.visit("/list/own/1")
+		shows("2 Mar 2040, 10:15")
+		call(t, node, "POST", "/v1/lists/own/entries?tz=UTC", map[string]any{"title": "Elsewhere"})
+		shows("2 Mar 2040, 16:00")
+		b.replace("date", "2040-03-05")
+		shows("5 Mar 2040, 7:00")
+		waitFor(t, "Asia/Tokyo", func() string { return call(t, node, "GET", "/v1/lists/own", nil)["tz"].(string) })
+	})
+}
