@@ -164,6 +164,10 @@ func (r *Replica) makeRoomForLink(p *PublicLink) todo.Code {
 			}
 		}
 	}
+	if r.rules() >= 3 && !p.Feed { // other admins may have made some
+		others := r.by.linksTo([]todo.List{r.rows().list(p.lists[0].name)})
+		ofList = len(slices.DeleteFunc(others, func(old PublicLink) bool { return old.expired(r.meta.Time) }))
+	}
 	switch {
 	case p.Feed && feeds >= MaxFeeds:
 		return FeedsFull
@@ -190,28 +194,82 @@ func (r *Replica) dropOrphans(links []PublicLink) (some bool) {
 }
 
 func (r *Replica) applyEndLink(in EndLink, by *actor) Result {
-	code, list := by.checkSession(), todo.List{}
+	code, stored := by.checkSession(), ""
 	if code == todo.OK && in.List != "" {
-		list, code = by.existing(in.List, todo.Own)
+		stored, code = by.authorizeList(in.List, todo.Own)
 	}
 	if code != todo.OK {
 		return r.result(code)
 	}
-	for _, p := range r.rows().publicLinks(by.self()) {
-		switch {
-		case p.ID() != in.ID:
-			continue
-		case p.Feed && in.List == "":
-			r.audit(by.id, AuditEndFeed, "", p.Name)
-		case in.List != "" && p.isOf(&list):
-			r.audit(by.id, AuditEndLink, "", list.Name)
-		default:
-			continue
+	links, lists := by.feeds(), by.managedLists(stored)
+	if in.List != "" {
+		if links = by.linksTo(lists); len(lists) == 0 {
+			return r.result(todo.NoList)
 		}
-		r.dropLink(&p)
-		return r.result(todo.OK)
 	}
-	return r.result(NoLink)
+	i := slices.IndexFunc(links, func(p PublicLink) bool { return p.ID() == in.ID })
+	switch {
+	case i < 0:
+		return r.result(NoLink)
+	case links[i].Feed:
+		r.audit(by.id, AuditEndFeed, "", links[i].Name)
+	default:
+		r.audit(by.id, AuditEndLink, "", stored)
+	}
+	r.dropLink(&links[i])
+	return r.result(todo.OK)
+}
+
+func (a *actor) feeds() []PublicLink {
+	return slices.DeleteFunc(a.rows.publicLinks(a.self()), func(p PublicLink) bool { return !p.Feed })
+}
+
+// managedLists returns the lists whose links are managed under a stored name: the live one, then from version 3 those in the trash.
+func (a *actor) managedLists(stored string) (lists []todo.List) {
+	if l := a.rows.list(stored); l.Num != 0 {
+		lists = append(lists, l)
+	}
+	if a.rules >= 3 {
+		lists = append(lists, a.rows.trashedLists(stored)...)
+	}
+	return lists
+}
+
+// linksTo returns the links to some lists of one owner, including expired ones. Before version 3 it has only the actor's own.
+func (a *actor) linksTo(lists []todo.List) (links []PublicLink) {
+	if len(lists) == 0 {
+		return nil
+	}
+	makers := []string{a.self()}
+	if owner, _ := a.owner(lists[0].Name); a.rules >= 3 {
+		makers = append(makers, owner)
+		if p, _ := a.rows.person(owner); p.Role == Dismissed {
+			for _, p := range a.rows.people() {
+				if p.Role == Admin {
+					makers = append(makers, p.ID)
+				}
+			}
+		}
+	}
+	slices.Sort(makers)
+	for _, maker := range slices.Compact(makers) {
+		for _, p := range a.rows.publicLinks(maker) {
+			if slices.ContainsFunc(lists, func(l todo.List) bool { return p.isOf(&l) }) {
+				links = append(links, p)
+			}
+		}
+	}
+	return links
+}
+
+// endLinksTo revokes the links to a stored list that is about to be purged. Otherwise an older backup would revive them.
+func (r *Replica) endLinksTo(stored string) {
+	if r.rules() < 3 {
+		return
+	}
+	for _, p := range r.by.linksTo([]todo.List{r.rows().list(stored)}) {
+		r.dropLink(&p)
+	}
 }
 
 // endLinks revokes the links and feeds of a person, or everybody's if person is "".
@@ -294,15 +352,29 @@ func (r rows) locate(refs []listRef) map[uint64]string {
 	return names
 }
 
-// Links returns the unexpired links that the view's principal has made to a list, or their feeds if list is "". The oldest is first.
+// Links returns the unexpired links to a list that the view's principal owns, or their feeds if list is "". If no live list has the
+// name, it returns the links to the deleted ones. The oldest is first.
 func (v *View) Links(list string) []PublicLink {
 	defer v.guard(debug.SetPanicOnFault(true))
-	l := v.list(list)
-	all := slices.DeleteFunc(v.rows.publicLinks(v.as.self()), func(p PublicLink) bool {
-		return p.expired(v.now) || list == "" && !p.Feed || list != "" && (l.Num == 0 || !p.isOf(&l))
-	})
+	all := v.as.feeds()
+	if list != "" {
+		all = v.as.linksTo(v.ownLists(list))
+	}
+	all = slices.DeleteFunc(all, func(p PublicLink) bool { return p.expired(v.now) })
 	slices.SortStableFunc(all, func(a, b PublicLink) int { return cmp.Compare(a.Made, b.Made) })
 	return all
+}
+
+func (v *View) ownLists(list string) []todo.List {
+	stored, may := v.as.list(list)
+	if may != todo.Own {
+		return nil
+	}
+	lists := v.as.managedLists(stored)
+	if len(lists) > 0 && !lists[0].InTrash() {
+		return lists[:1]
+	}
+	return lists
 }
 
 // LinkedLists returns the lists of a link that still exist and that the view's principal may read, by the names that they use.

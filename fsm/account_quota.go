@@ -103,11 +103,12 @@ func (r *Replica) countStorage() {
 	r.store.Put(countKey, append(boltstore.NewRow(len(c.next)), c.next...))
 }
 
-// NeedsSweep reports whether TypeSweep has work: rows to delete, or storage to count.
+// NeedsSweep reports whether TypeSweep has work: rows to delete, storage to count, or copies of moved entries to index.
 func (r *Replica) NeedsSweep() (needs bool) {
 	_ = r.Read(func(v *View) { // Config.Fatal has the error
 		defer v.guard(debug.SetPanicOnFault(true))
-		needs = v.meta.Garbage > 0 || v.meta.countsUsage() && string(v.rows.Get(countKey)) != counted
+		needs = v.meta.Garbage > 0 || v.meta.countsUsage() && string(v.rows.Get(countKey)) != counted ||
+			v.meta.Group >= 3 && string(v.rows.Get(movedCursor)) != counted
 	})
 	return needs
 }

@@ -107,7 +107,7 @@ func (a *actor) may(owner, stored string) todo.Right {
 		return a.limit(stored, todo.Own)
 	}
 	right := a.rows.shared(a.rows.listNum(stored), a.id)
-	if right == todo.NoRight && a.inherits(owner) {
+	if (right == todo.NoRight || a.rules >= 3) && a.inherits(owner) {
 		right = todo.Own
 	}
 	return a.limit(stored, right)

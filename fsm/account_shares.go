@@ -55,6 +55,13 @@ func sharedKey(person string, num uint64) string {
 	return textKey(tabShared, person) + numKey(tabShared, num)[1:]
 }
 
+func sharedAtKey(num uint64, person string) string { return numKey(tabSharedAt, num) + person }
+
+func validSharedAt(person string, payload []byte) bool {
+	in := &reader{b: payload}
+	return len(person) == idSize && in.uvarint() > 0 && in.end() == nil
+}
+
 // roomForShare reports whether a person can get one more share. At the limit, the share of the list evict makes room. That list is
 // in the trash, where the person can neither see nor leave it.
 func (r rows) roomForShare(person string) (evict uint64, ok bool) {
@@ -85,12 +92,16 @@ func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 	if s.May == todo.NoRight {
 		r.store.Delete(key)
 		r.store.Delete(reverse)
+		r.store.Delete(sharedAtKey(s.Num, s.Person))
 		return
 	}
 	if r.rules() >= 2 && r.rows().shared(s.Num, s.Person) == todo.NoRight {
 		if evict, _ := r.rows().roomForShare(s.Person); evict != 0 {
 			r.storeSharing(&todo.Sharing{Num: evict, Person: s.Person}, "")
 		}
+	}
+	if r.meta.Group >= 3 && r.rows().shared(s.Num, s.Person) == todo.NoRight {
+		r.store.Put(sharedAtKey(s.Num, s.Person), appendUvarints(boltstore.NewRow(4), r.meta.Rev))
 	}
 	r.store.Put(key, append(boltstore.NewRow(1), byte(s.May)))
 	r.store.Put(reverse, boltstore.NewRow(0))

@@ -140,7 +140,8 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 	if owner != "" {
 		id = a.rows.personNamed(owner)
 	}
-	if a.cred.Lists == nil && (id == a.self() || a.inherits(id)) {
+	owns := a.cred.Lists == nil && (id == a.self() || a.inherits(id))
+	if owns {
 		from := ""
 		if afterName != "" {
 			from = a.storedName(id, last.name)
@@ -151,6 +152,9 @@ func (a *actor) lists(prefix, afterName string, limit int) (lists []todo.List, m
 		lists[i].Name = a.displayName(lists[i].Name)
 	}
 	for _, l := range a.others() {
+		if of, _ := a.owner(l.Name); owns && of == id {
+			continue // an inherited list that was shared before
+		}
 		l.Name = a.displayName(l.Name)
 		if at := listPlace(l.Name); (owner == "" || at.owner == owner) && strings.HasPrefix(at.name, name) && at.compare(last) > 0 {
 			lists = append(lists, l)

@@ -251,6 +251,9 @@ func (r *Replica) storeTxn(by *actor) {
 	tx := r.txn
 	r.meta.NextList = tx.NextNum()
 	for i := range tx.Lists {
+		if len(tx.Unlinked) > 0 { // then the command only purges this list
+			r.endLinksTo(tx.Lists[i].Name)
+		}
 		r.storeList(&tx.Lists[i])
 	}
 	for i := range tx.Entries {

@@ -255,7 +255,7 @@ func (w *backupWriter) traces(in rows, num uint64) {
 		id := binary.BigEndian.Uint64([]byte(key[1+8:]))
 		if id != last {
 			last = id
-			kept = in.Get(numKey(tabEntry, num, id)) != nil || in.Get(numKey(tabTrash, num, id)) != nil
+			kept = in.Get(numKey(tabEntry, num, id)) != nil || in.Get(numKey(tabTrash, num, id)) != nil && in.Raw(numKey(tabGarbage, num, id)) == nil
 		}
 		if kept {
 			w.about.Traces++

@@ -105,6 +105,9 @@ var commandTable = [...]commandSpec{
 	TypePromote: {2, adminSessions, payload(func(r *Replica, in *reader, _ *actor) Result {
 		return r.applyPromote(in.string())
 	})},
+
+	TypeEraseMoved:   {3, anybody, payload(applyEraseMoved)},
+	TypePurgeDeleted: {3, anybody, payload(applyPurgeDeleted)},
 }
 
 // spec returns the row of a type, or the zero value if the type is unknown.

@@ -53,6 +53,9 @@ const (
 	TypeProbeTarget Type = 60 // sends a test message to a target
 	TypeMakeLink    Type = 61 // makes a public link or a feed
 	TypeEndLink     Type = 62 // revokes one
+
+	TypeEraseMoved   Type = 70 // erases the copies that moves left in a list
+	TypePurgeDeleted Type = 71 // deletes a list in the trash permanently
 )
 
 // Command is one command of a log entry.

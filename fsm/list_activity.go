@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/binary"
+	"math"
 	"runtime/debug"
 
 	"todod/fsm/todo"
@@ -12,6 +13,8 @@ import (
 const (
 	// maxActivityScan limits the keys that one page of activity looks at. They belong to all lists.
 	maxActivityScan = 20_000
+	// fewChanges is how many changes of a list are read to find its first one, where the activity ends.
+	fewChanges = 2000
 	// maxTracedAdds is the size of the largest command whose new entries appear in the activity. An import would bury the rest.
 	maxTracedAdds = 100
 )
@@ -66,7 +69,7 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 		below = numKey(tabTraces, from.Rev, from.Num, from.ID)
 	}
 	budget, scanned, last := v.pages, 0, from
-	v.rows.ScanBack(below, string(tabTraces), func(key string, payload []byte) bool {
+	v.rows.ScanBack(below, numKey(tabTraces, v.rows.firstChange(l.Num)), func(key string, payload []byte) bool {
 		if scanned++; scanned > maxActivityScan || budget.full() {
 			next = last
 			return false
@@ -74,7 +77,7 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 		history := traceKey(key, payload)
 		at := ActivityPlace{binary.BigEndian.Uint64([]byte(key[1:9])), binary.BigEndian.Uint64([]byte(key[9:17])), lastNum(key)}
 		if at.Num == l.Num {
-			a, size, ok := v.activity(at, history, by)
+			a, size, ok := v.activity(list, at, history, by)
 			if ok && len(page) == limit {
 				next = last
 				return false
@@ -89,9 +92,22 @@ func (v *View) Activity(list, by string, from ActivityPlace, limit int) (page []
 	return page, next
 }
 
-// activity reads one change, and returns about how many bytes that took. ok is false if somebody else made it, or if the entry
-// was deleted permanently.
-func (v *View) activity(at ActivityPlace, key, by string) (a Activity, size int, ok bool) {
+// firstChange returns the rev of the oldest change in the histories of a list. It returns 0 if they have more than fewChanges.
+func (r rows) firstChange(num uint64) uint64 {
+	first, count, prefix := uint64(math.MaxUint64), 0, numKey(tabHistory, num)
+	r.ScanShared(prefix, after(prefix), func(_ string, payload []byte) bool {
+		in := reader{b: payload}
+		if first, count = min(first, in.uvarint()), count+1; count > fewChanges {
+			first = 0
+		}
+		return first != 0
+	})
+	return first
+}
+
+// activity reads one change, and returns about how many bytes that took. ok is false if somebody else made it, if the entry
+// was deleted permanently, or if showsCopy hides it.
+func (v *View) activity(list string, at ActivityPlace, key, by string) (a Activity, size int, ok bool) {
 	a = Activity{ID: at.ID, Trace: v.rows.trace(key)}
 	size = (&todo.Entry{More: a.From.More}).Size() + (&todo.Entry{More: a.To.More}).Size()
 	if v.as.nameTrace(&a.Trace); by != "" && a.Who != by {
@@ -100,8 +116,10 @@ func (v *View) activity(at ActivityPlace, key, by string) (a Activity, size int,
 	e, ok := v.rows.entry(at.Num, at.ID)
 	if !ok {
 		var t todo.Trashed
-		if t, ok = v.rows.trashed(at.Num, at.ID); t.Kind == todo.MovedAway && t.Rev == a.Rev {
-			a.Kind = todo.Move
+		if t, ok = v.rows.trashed(at.Num, at.ID); t.Kind == todo.MovedAway {
+			if ok = v.showsCopy(list, at.Num, &t); t.Rev == a.Rev {
+				a.Kind = todo.Move
+			}
 		}
 		e = t.Entry
 	}

@@ -130,9 +130,11 @@ func (r *Replica) dropTrace(key string) {
 
 // discardHistory schedules the history and the other rows of a permanently deleted entry for sweeping.
 func (r *Replica) discardHistory(num, id uint64) {
-	if key := numKey(tabGarbage, num, id); len(r.rows().garbage(key, 1)) > 0 {
-		r.store.Insert(key, boltstore.NewRow(0))
-		r.meta.Garbage++
+	if key := numKey(tabGarbage, num, id); len(r.rows().garbage(key, "", 1)) > 0 {
+		if r.rows().Raw(key) == nil { // else its copy was erased just before, and that sweep starts again
+			r.meta.Garbage++
+		}
+		r.store.Put(key, boltstore.NewRow(0))
 	}
 }
 

@@ -142,7 +142,7 @@ func (r movedRows) Trashed(num, id uint64) (todo.Trashed, bool) { return r.trash
 func (r movedRows) CurrentName(num uint64) string               { return r.names(num).now }
 
 // Moved finds an entry that was moved out of a list. It returns where the entry is now, or where it was last if it no longer
-// exists. ok is false if no such entry was moved out of the list.
+// exists. ok is false if no such entry was moved out of the list, or if it was deleted permanently.
 func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
@@ -150,10 +150,10 @@ func (v *View) Moved(list string, id uint64) (item todo.Item, ok bool) {
 		return item, false
 	}
 	t, ok := v.rows.trashed(num, id)
-	if !ok || t.Kind != todo.MovedAway {
+	if !ok || t.Kind != todo.MovedAway || v.rows.purged(t.Num, t.ID) {
 		return item, false
 	}
 	item = t.Follow(todo.Move, movedRows{v.rows})
-	ok = v.as.mayFollowMove(&item) && v.as.showItem(&item)
+	ok = item.Entry.Title != "" && v.as.mayFollowMove(&item) && v.as.showItem(&item)
 	return item, ok
 }

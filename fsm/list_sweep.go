@@ -11,10 +11,11 @@ import (
 // 200,000 rows at once would stall all other lists for most of a second.
 func (r *Replica) applySweep(p Sweep) Result {
 	r.countStorage()
+	r.indexOldCopies()
 	left := int(min(p.Rows, maxSweep))
 	for left > 0 && r.meta.Garbage > 0 {
 		garbage := r.rows().first(string(tabGarbage))
-		keys := r.rows().garbage(garbage, left)
+		keys := r.rows().garbage(garbage, string(r.rows().Get(garbage)), left)
 		for _, key := range keys {
 			r.sweep(key)
 		}
@@ -30,12 +31,13 @@ func (r *Replica) applySweep(p Sweep) Result {
 	return r.result(todo.OK)
 }
 
-// garbage returns the next keys to sweep for a garbage row, up to the given limit. It resumes where the last sweep
+// garbage returns the next keys to sweep for a garbage row, up to the given limit. from is where the last sweep
 // stopped, to avoid scanning all rows deleted since the last flush.
-func (r rows) garbage(key string, most int) (keys []string) {
-	from, ofEntry := string(r.Get(key)), len(key) > 1+8
+func (r rows) garbage(key, from string, most int) (keys []string) {
+	ofEntry := len(key) > 1+8
+	erased := ofEntry && r.Raw(textKey(tabTrash, key[1:])) != nil // the to-do lives on, so earlier copies stay
 	for _, table := range tableSpecs {
-		if !table.inList() || ofEntry && table.scope != scopeEntry {
+		if !table.inList() || ofEntry && table.scope != scopeEntry || erased && table.letter == tabMovedFrom {
 			continue
 		}
 		prefix := textKey(table.letter, key[1:])
@@ -53,6 +55,8 @@ func (r *Replica) sweep(key string) {
 	switch {
 	case key[0] == tabHistory:
 		r.dropTrace(key)
+	case key[0] == tabMovedFrom:
+		r.sweepMoved(key)
 	case key[0] == tabTrash:
 		num := binary.BigEndian.Uint64([]byte(key[1:]))
 		t, _ := r.rows().trashed(num, lastNum(key))

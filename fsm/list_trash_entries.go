@@ -48,6 +48,7 @@ func (r *Replica) addTrash(num uint64, t *todo.Trashed) {
 	s.Insert(own, appendTrashed(boltstore.NewRow(80+len(t.Entry.Title)+9*len(t.With)), t))
 	s.Insert(all, boltstore.NewRow(0))
 	s.Insert(list, boltstore.NewRow(0))
+	r.indexMoved(num, t)
 	r.countTrash(num, 1)
 }
 
@@ -56,6 +57,9 @@ func (r *Replica) dropTrash(num uint64, t *todo.Trashed) {
 	r.store.Delete(own)
 	r.store.Delete(all)
 	r.store.Delete(list)
+	if t.Kind == todo.MovedAway {
+		r.store.Delete(movedFromKey(num, t))
+	}
 	r.countTrash(num, -1)
 }
 

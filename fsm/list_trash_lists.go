@@ -62,6 +62,7 @@ func (r *Replica) unlink(num uint64) {
 // purgeList deletes a list in the trash permanently.
 func (r *Replica) purgeList(num uint64, at int64) {
 	name := string(r.rows().Get(trashedListKey(num, at)))
+	r.endLinksTo(name)
 	r.storeList(&todo.List{Name: name})
 	r.unlink(num)
 }
@@ -73,4 +74,44 @@ func (r rows) trashedList(name string) todo.List {
 		return todo.List{}
 	}
 	return r.list(key[1:])
+}
+
+// trashedLists returns all lists in the trash that had a stored name, the most recently deleted first.
+func (r rows) trashedLists(name string) (lists []todo.List) {
+	prefix := textKey(tabList, todo.TrashedNames(name))
+	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+		lists = append(lists, decodeList(key[1:], payload))
+		return true
+	})
+	return lists
+}
+
+// PurgeDeleted is the payload of TypePurgeDeleted. It deletes a list in the trash permanently, and never a live list of the same
+// name. It takes no rev, because followers know a list by its name.
+type PurgeDeleted struct {
+	List string
+	Rev  uint64 // that deleted the list
+}
+
+// Command implements AccountCommand.
+func (p PurgeDeleted) Command(principal string) Command {
+	return Command{Type: TypePurgeDeleted, Version: 3, Principal: principal, Payload: appendUvarints(appendBytes(nil, p.List), p.Rev)}
+}
+
+func applyPurgeDeleted(r *Replica, in *reader, by *actor) Result {
+	p := PurgeDeleted{List: in.string(), Rev: in.uvarint()}
+	if by.anonymous() {
+		return r.result(SignedOut)
+	}
+	stored, code := by.authorizeList(p.List, todo.Own)
+	if code != todo.OK {
+		return r.result(code)
+	}
+	for _, l := range r.rows().trashedLists(stored) {
+		if l.Rev == p.Rev && (by.cred.Lists == nil || l.More.Deleted > by.cred.Since) { // see mayUseTrashed
+			r.purgeList(l.Num, l.More.Deleted)
+			return r.result(todo.OK)
+		}
+	}
+	return r.result(todo.NoTrashedList)
 }

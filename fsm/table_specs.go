@@ -99,6 +99,9 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabLink, since: 2, scope: scopeCluster, onRestore: merged},
 	{letter: tabOwnLinks, since: 2, scope: scopeIndex, onRestore: merged},
 	{letter: tabGrants, since: 2, scope: scopePerson, onRestore: merged},
+
+	{letter: tabMovedFrom, since: 3, scope: scopeEntry, onRestore: emptied},
+	{letter: tabSharedAt, since: 3, scope: scopeList, onRestore: replaced, record: recRow, valid: validSharedAt},
 })
 
 func sortTables(specs []tableSpec) []tableSpec {

@@ -71,6 +71,9 @@ const (
 
 	tabLink     = '3' // hash of a secret -> a public link or a feed
 	tabOwnLinks = '4' // ID of a person, a slash, hash -> nothing: the links and feeds that they made
+
+	tabMovedFrom = '1' // list number, ID, list number, ID -> nothing: a place, and the copy that points to it; nothing -> a cursor
+	tabSharedAt  = '2' // as tabShare -> the rev at which the share began
 )
 
 // rows reads the rows of one state.

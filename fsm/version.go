@@ -91,6 +91,7 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 			r.storeSharedZones()
 		}
 		m.Group = v.Group
+		r.indexOldCopies()
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder
 	}
 	res := r.result(0)

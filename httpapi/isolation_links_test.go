@@ -28,7 +28,7 @@ func (m *isolationModel) changeLinks() {
 		link := pickOne(m, m.links)
 		path, reaches := "/v1/feeds/", true
 		if !link.feed {
-			path, reaches = listsPrefix+url.PathEscape(v.calls(link.list))+"/links/", link.list.live()
+			path, reaches = listsPrefix+url.PathEscape(v.calls(link.list))+"/links/", !link.list.purged
 		}
 		a := m.as(v.name, "DELETE", path+link.id, "")
 		if ends := v == link.maker && reaches && !link.revoked; ends != (a.status == http.StatusNoContent) {

@@ -41,11 +41,13 @@ type modelTodo struct {
 	lists  []*modelList // in which it has ever been
 	modelPlace
 	rings time.Time
+	knew  map[string]bool // the people who could read one of its lists before it was purged
 }
 
 type modelPlace struct {
-	in *modelList // nil if it is deleted
-	id uint64
+	in     *modelList // nil if it is deleted
+	id     uint64
+	purged bool
 }
 
 // modelViewer is a session, or a token for one list.
@@ -143,9 +145,19 @@ func (m *isolationModel) step() {
 			l = trashed
 		}
 		m.change(l, "DELETE", "?purge=true", "")
+		for _, todo := range m.todos {
+			if todo.in == l {
+				todo.purged = true
+			}
+		}
+		for _, link := range m.links {
+			link.revoked = link.revoked || !link.feed && link.list == l
+		}
 		l.purged, l.guests = true, nil
-	case n < 22 && len(m.todos) > 0:
+	case n < 20 && len(m.todos) > 0:
 		m.moveOrDelete(pickOne(m, m.todos), l)
+	case n < 22 && len(m.todos) > 0:
+		m.purgeAndShare(pickOne(m, m.todos))
 	case n < 25 && exists:
 		m.addToken(l, "token-"+fresh)
 	case n == 25:
@@ -158,6 +170,11 @@ func (m *isolationModel) step() {
 		m.addTodo(l)
 	}
 	m.noteScopes()
+	for _, todo := range m.todos {
+		for _, v := range m.viewers {
+			todo.knew[v.person] = todo.knew[v.person] || !todo.purged && slices.ContainsFunc(todo.lists, v.reads)
+		}
+	}
 }
 
 func (m *isolationModel) noteScopes() {
@@ -192,10 +209,10 @@ func (m *isolationModel) rename(l *modelList, to string) {
 
 func (m *isolationModel) addTodo(l *modelList) {
 	wait := time.Duration(m.rand.IntN(5))*time.Minute + 30*time.Second
-	todo := &modelTodo{marker: fmt.Sprintf("marker%dx", len(m.todos)), lists: []*modelList{l}, rings: time.Now().Add(wait)}
+	todo := &modelTodo{marker: fmt.Sprintf("marker%dx", len(m.todos)), lists: []*modelList{l}, rings: time.Now().Add(wait), knew: map[string]bool{}}
 	var e api.Entry
 	m.change(l, "POST", "/entries", remindIn(todo.marker, wait)).decode(&e)
-	todo.modelPlace, m.todos = modelPlace{l, e.ID}, append(m.todos, todo)
+	todo.modelPlace, m.todos = modelPlace{in: l, id: e.ID}, append(m.todos, todo)
 	m.noteScopes()
 	for _, v := range m.viewers {
 		for _, f := range v.followers {
@@ -211,14 +228,38 @@ func (m *isolationModel) moveOrDelete(todo *modelTodo, to *modelList) {
 	switch {
 	case from == nil || !from.live():
 	case to.owner != from.owner || to == from:
-		m.change(from, "DELETE", path+pickOne(m, []string{"", "?purge=true"}), "")
+		purge := pickOne(m, []string{"", "?purge=true"})
+		if m.change(from, "DELETE", path+purge, ""); purge != "" {
+			todo.purged = true
+		}
 		todo.in = nil
 	default:
 		var e api.Entry
 		m.change(from, "POST", path+"/move", `{"to":"`+to.name+`"}`).decode(&e)
-		todo.modelPlace, todo.lists = modelPlace{to, e.ID}, append(todo.lists, to)
+		todo.modelPlace, todo.lists = modelPlace{in: to, id: e.ID}, append(todo.lists, to)
 		if !slices.Contains(m.lists, to) {
 			m.lists = append(m.lists, to)
+		}
+	}
+}
+
+// purgeAndShare moves a to-do, deletes it permanently in its new list, and then shows its old list to a guest.
+func (m *isolationModel) purgeAndShare(todo *modelTodo) {
+	from := todo.in
+	if from == nil || !from.live() {
+		return
+	}
+	to, _ := m.named(from.owner, fmt.Sprint("p", len(m.story)))
+	m.moveOrDelete(todo, to)
+	m.change(to, "DELETE", fmt.Sprint("/entries/", todo.id, "?purge=true"), "")
+	todo.purged = true
+	todo.in = nil
+	for _, v := range m.viewers[:len(householders)] {
+		if !v.reads(from) {
+			m.change(from, "PUT", "/shares/"+v.person, `{"may":"write"}`)
+			from.guests[v.person] = true
+			m.probeList(v, from)
+			return
 		}
 	}
 }

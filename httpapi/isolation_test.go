@@ -20,8 +20,9 @@ import (
 
 var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
 
-// Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, restores and restarts.
-// No route, stream, page or delivery shows a to-do to somebody without the right. Followers miss nothing, and every reminder rings
+// Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, purges, restores and restarts.
+// No route, stream, page or delivery shows a to-do to somebody without the right, or a purged one to a later guest.
+// Followers miss nothing, and every reminder rings
 // once. Every other history begins at cluster version 1.
 //
 // The requests come from the table of routes, so a new route is covered by its example. If that finds no to-dos, add a request to
@@ -88,8 +89,12 @@ var markers = regexp.MustCompile(`marker(\d+)x`)
 // checkMarkers fails if a text shows a to-do that the viewer has no right to.
 func (m *isolationModel) checkMarkers(v *modelViewer, what, text string) {
 	for _, found := range markers.FindAllStringSubmatch(text, -1) {
-		if n, _ := strconv.Atoi(found[1]); !slices.ContainsFunc(m.todos[n].lists, v.reads) {
+		n, _ := strconv.Atoi(found[1])
+		if !slices.ContainsFunc(m.todos[n].lists, v.reads) {
 			m.t.Fatalf("%s shows %s to %s", what, found[0], v.name)
+		}
+		if m.todos[n].purged && !m.todos[n].knew[v.person] {
+			m.t.Fatalf("%s shows the purged %s to the later guest %s", what, found[0], v.name)
 		}
 	}
 }
@@ -101,6 +106,10 @@ var furtherProbes = []string{"/v1/events?since={first}", "/v1/lists/{list}/event
 // probe sends every read of the API. If the viewer has no right to the list that it picks, it sends every write to lists too.
 func (m *isolationModel) probe(v *modelViewer) {
 	l, _ := m.pickList()
+	m.probeList(v, l)
+}
+
+func (m *isolationModel) probeList(v *modelViewer, l *modelList) {
 	w, _ := m.node.replica.Window()
 	stranger := !v.covers(l) || l.owner != v.person && !l.guests[v.person]
 	send := func(method, target, body string, header ...string) *answer {

@@ -43,7 +43,7 @@ var listRoutes = []route{
 	}},
 	{http.MethodDelete, "/v1/lists/{list}", deleteList, dropParams, about{
 		id: "deleteList", who: owner, does: "Delete a list with all its entries",
-		more: "It stays in the trash as long as deleted entries do. A new list of the same name does not use the old ids again.\n\nWith purge the list is deleted permanently. If no list has the name, that deletes the one in the trash that had it last.",
+		more: "It stays in the trash as long as deleted entries do. A new list of the same name does not use the old ids again.\n\nWith purge the list is deleted permanently. If no list has the name, that deletes the one in the trash that had it last. To name a list in the trash exactly, use `DELETE /v1/lists/{list}/deleted/{rev}`.",
 		how:  writes | matches, fails: []api.Code{api.CodeNotFound},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/restore", restoreList, asParams, about{
@@ -84,6 +84,9 @@ var getLists = paged(
 	func(req *request, r *server.Reading, limit int, at cursor) (page api.Lists, err error) {
 		if at.stale(r.Epoch(), 0) {
 			return page, errEpoch
+		}
+		if req.query.is("deleted") { // lists leave the trash without a rev
+			req.r.Header.Del("If-None-Match")
 		}
 		if err := req.fresh(true, r.Epoch(), r.Rev()); err != nil {
 			return page, err

@@ -31,7 +31,8 @@ var (
 
 var linkRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/links", getLinks, readParams, about{
-		id: "listLinks", who: self, does: "Read the read-only links to a list", how: reads, gives: api.PublicLinks{Links: []api.PublicLink{grandma}},
+		id: "listLinks", who: self, does: "Read the read-only links to a list", more: "If the list is in the trash, you get its links as long as no other list has the name.",
+		how: reads, gives: api.PublicLinks{Links: []api.PublicLink{grandma}},
 		fails: []api.Code{api.CodeNotFound, api.CodeVersion},
 	}},
 	{http.MethodPost, "/v1/lists/{list}/links", accept(postLink), nil, about{
@@ -94,16 +95,17 @@ var linkWords = func() openapi.Words {
 var errLinksVersion = problem.New(api.CodeVersion, "links and feeds need version 2 of the cluster: upgrade todod on all its nodes")
 
 var getLinks = view(func(req *request, r *server.Reading) (out api.PublicLinks, err error) {
+	links := r.Links(req.list)
 	switch _, exists := r.List(req.list); {
 	case r.Version() < 2:
 		return out, errLinksVersion
-	case !exists:
+	case !exists && len(links) == 0:
 		return out, problem.NoList(r.View, req.list)
 	case r.May(req.list) != todo.Own:
 		return out, problem.Refusal(fsm.Forbidden)
 	}
 	out.Links = []api.PublicLink{}
-	for _, p := range r.Links(req.list) {
+	for _, p := range links {
 		one := api.PublicLink{ID: p.ID(), Name: p.Name, Notes: p.Notes, Since: time.UnixMilli(p.Made).UTC()}
 		if p.End != 0 {
 			one.Ends = time.UnixMilli(p.End).UTC()

@@ -41,6 +41,7 @@ var features = []feature{
 	{batchRoutes, batchWords},
 	{turnRoutes, turnWords},
 	{trashRoutes, trashWords},
+	{purgeRoutes, nil},
 	{activityRoutes, nil},
 	{listRoutes, listWords},
 	{sectionRoutes, sectionWords},

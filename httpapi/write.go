@@ -43,6 +43,9 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	if res.Replayed {
 		h["Idempotency-Replayed"] = isTrue
 	}
+	if res.Code == todo.Moved && res.At < len(cmd.Ops) && req.wasPurged(&cmd.Ops[res.At], res.Rev) {
+		res.Code, res.Items = todo.NoEntry, nil
+	}
 	if res.Code != todo.OK {
 		f := problem.Refused(&res, cmd.Batch)
 		if res.Code == todo.NoList && res.At < len(cmd.Ops) {

@@ -15,7 +15,7 @@ import (
 )
 
 func (a *app) rmCommand() *cobra.Command {
-	var all, purge bool
+	var all, purge, deleted, live bool
 	var opt api.WriteOptions
 	var many bulk
 	cmd := &cobra.Command{
@@ -27,13 +27,26 @@ func (a *app) rmCommand() *cobra.Command {
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "delete the whole list")
 	cmd.Flags().BoolVar(&purge, "purge", false, "delete permanently, from the trash too")
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "with --all --purge: the list in the trash that had the name last")
+	cmd.Flags().BoolVar(&live, "live", false, "with --all --purge: the list that has the name now")
+	cmd.MarkFlagsMutuallyExclusive("deleted", "live")
 	ifMatchFlag(cmd, &opt)
 	many.flags(cmd)
 	cmd.MarkFlagsMutuallyExclusive("all", "filter")
 	cmd.MarkFlagsMutuallyExclusive("purge", "filter")
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+		if (deleted || live) && !(all && purge) {
+			return cli.UsageError("--deleted and --live belong to --all --purge")
+		}
 		if all {
-			return a.removeList(ctx, c, cmd, args, purge, many.yes, opt)
+			list, err := a.wholeList(cmd, args)
+			switch {
+			case err != nil:
+				return err
+			case purge:
+				return a.purgeList(ctx, c, cmd, listPurge{name: list, live: live, deleted: deleted, yes: many.yes}, opt)
+			}
+			return a.removeList(ctx, c, cmd, list, many.yes, opt)
 		}
 		if many.requested() {
 			return a.bulk(ctx, c, cmd, args, many, api.Bulk{Op: "delete"}, "removed", opt)
@@ -96,25 +109,19 @@ func (a *app) purge(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	return nil
 }
 
-// removeList moves a list to the trash, or deletes it permanently if purge is true. It asks first at a terminal.
-func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string, purge, yes bool, opt api.WriteOptions) error {
+// wholeList returns the list that --all deletes.
+func (a *app) wholeList(cmd *cobra.Command, args []string) (string, error) {
 	if cli.Given(cmd.Flag("list")) {
 		args = slices.Insert(args, 0, a.list)
 	}
 	if len(args) != 1 { // ignore the default list, so that it is not deleted by accident
-		return cli.UsageError("--all deletes a list: give its name, and no ids")
+		return "", cli.UsageError("--all deletes a list: give its name, and no ids")
 	}
-	list := args[0]
-	if purge {
-		if err := confirmPurge(cmd, yes, fmt.Sprintf("Delete the list %s permanently?", cli.Safe(list))); err != nil {
-			return err
-		}
-		if _, err := c.PurgeList(ctx, list, opt); err != nil {
-			return err
-		}
-		a.recordIrreversible(cmd, list, "rm --all --purge")
-		return a.printGone(cmd, "deleted the list "+cli.Safe(list)+" permanently", affected{List: list})
-	}
+	return args[0], nil
+}
+
+// removeList moves a list to the trash. It asks first at a terminal.
+func (a *app) removeList(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, yes bool, opt api.WriteOptions) error {
 	if !yes && interactive(cmd) {
 		known, _, err := c.List(ctx, list, api.ReadOptions{})
 		if err != nil {

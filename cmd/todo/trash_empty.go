@@ -26,7 +26,7 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 	}
 	if len(with) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), "the trash is empty")
-		return nil
+		return eraseMoved(ctx, c, list)
 	}
 	what := fmt.Sprintf("%s in the trash of %s", cli.Count(len(with), "to-do", "to-dos"), cli.Safe(list))
 	if err := confirmPurge(cmd, yes, "Delete "+what+" permanently?"); err != nil {
@@ -43,8 +43,23 @@ func (a *app) emptyTrash(ctx context.Context, c *api.Client, cmd *cobra.Command,
 			return err
 		}
 	}
+	if err := eraseMoved(ctx, c, list); err != nil {
+		return err
+	}
 	a.recordIrreversible(cmd, list, "trash --empty")
 	return a.printGone(cmd, "deleted "+what+" permanently", affected{List: list})
+}
+
+// eraseMoved erases the copies that moved to-dos left in a list. An older cluster cannot, and a reader may not.
+func eraseMoved(ctx context.Context, c *api.Client, list string) error {
+	version, err := c.ClusterVersion(ctx)
+	if err != nil || version < 3 {
+		return err
+	}
+	if err := c.EraseMoved(ctx, list); !errors.Is(err, api.CodeNotFound) && !errors.Is(err, api.CodeForbidden) {
+		return err
+	}
+	return nil
 }
 
 // purgeAll sends the commands as one batch. It halves a batch that is too large, or has a to-do that has left the trash.

@@ -72,7 +72,11 @@ func (tx *Txn) missing(op *Op, num uint64) (Item, Code) {
 	if !ok || t.Kind != MovedAway {
 		return Item{}, NoEntry
 	}
-	return t.Follow(op.Kind, places{tx}), Moved
+	item := t.Follow(op.Kind, places{tx})
+	if item.Entry.Title == "" { // it was deleted, and its copy is erased
+		return Item{}, NoEntry
+	}
+	return item, Moved
 }
 
 // Places finds entries in lists and in the trash.

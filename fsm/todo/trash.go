@@ -23,6 +23,15 @@ type Trashed struct {
 	Num    uint64   // of that list
 }
 
+// Erase removes the text from the copy of a moved entry. It keeps what requests for the old ID or file name need.
+func (t *Trashed) Erase() {
+	e, m := &t.Entry, t.Entry.More.Get()
+	*e = Entry{ID: e.ID, Rev: e.Rev, Created: e.Created, Updated: e.Updated, More: (&More{UID: m.UID, File: m.File}).Normalized()}
+}
+
+// Erased reports whether Erase was called. Every other entry has a title.
+func (t *Trashed) Erased() bool { return t.Kind == MovedAway && t.Entry.Title == "" }
+
 // TxnTrash is a row of the trash that a command changed.
 type TxnTrash struct {
 	Num     uint64  // of its list

@@ -113,7 +113,9 @@ func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 		e, ok := tx.entry(tx.list(n.list).Num, n.id)
 		if !ok {
 			e = Entry{ID: n.id, Title: n.trace.From.Title}
-			if t, ok := tx.trashed(tx.list(n.list).Num, n.id); ok {
+			if t, ok := tx.trashed(tx.list(n.list).Num, n.id); tx.Rules >= 3 && t.Kind != Deleted {
+				e.Title = "" // it was moved or purged, perhaps before the sender could read the list
+			} else if ok {
 				e = t.Entry
 			}
 		}
@@ -211,7 +213,7 @@ func (tx *Txn) checkUndo(n *netChange, rev uint64) (Item, Code) {
 		return is, OK
 	}
 	t, ok := tx.trashed(num, n.id)
-	if !ok || !tx.unchangedSince(num, n.id, t.Rev, rev) {
+	if !ok || t.Erased() || !tx.unchangedSince(num, n.id, t.Rev, rev) {
 		return is, UndoExpired
 	}
 	n.trashed = t

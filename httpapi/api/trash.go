@@ -6,6 +6,7 @@ import (
 	"iter"
 	"net/http"
 	"net/url"
+	"strconv"
 	"time"
 )
 
@@ -76,6 +77,17 @@ func (c *Client) RestoreList(ctx context.Context, list, as string, opt WriteOpti
 // PurgeList deletes a list permanently. If no list has that name, it purges the most recently deleted list of that name.
 func (c *Client) PurgeList(ctx context.Context, list string, opt WriteOptions) (Meta, error) {
 	return c.drop(ctx, listPath(list)+"?purge=true", opt)
+}
+
+// PurgeDeletedList deletes a list in the trash permanently, and never a live list of the same name. rev is its Rev in
+// DeletedLists. It needs cluster version 3.
+func (c *Client) PurgeDeletedList(ctx context.Context, list string, rev uint64) error {
+	return c.delete(ctx, listPath(list)+"/deleted/"+strconv.FormatUint(rev, 10))
+}
+
+// EraseMoved erases the text and the history of the entries that were moved out of a list. It needs cluster version 3.
+func (c *Client) EraseMoved(ctx context.Context, list string) error {
+	return c.delete(ctx, listPath(list)+"/moved")
 }
 
 // History returns a page of the changes of an entry, newest first. A limit of 0 means 100.

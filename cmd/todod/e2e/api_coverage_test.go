@@ -60,6 +60,7 @@ func (d *day) remainingSteps() {
 	d.queries()
 	d.batches()
 	d.trashAndUndo()
+	d.purges()
 	d.listSettings()
 	d.sections()
 	d.assignees()

@@ -124,7 +124,8 @@ func deleteDAV(d *dav) error {
 		}
 		if d.file == "" {
 			op := todo.Op{Kind: todo.DeleteList, List: l.Name}
-			if who, _ := r.Who(); who.Name != "" && r.May(l.Name) < todo.Own {
+			owner, _ := todo.CutOwner(l.Name)
+			if who, _ := r.Who(); who.Name != "" && (owner != "" || r.May(l.Name) < todo.Own) { // also for an admin who inherited it
 				op.Kind, op.To = todo.Share, who.Name // with NoRight
 			}
 			cmd.Ops = []todo.Op{op}

@@ -87,9 +87,8 @@ func TestListSettingsAndTrash(t *testing.T) {
 	b.waitText("dialog", "2 to-dos and 2 lists will be deleted permanently")
 	b.checkLook(axe, "empty")
 	b.press("Delete permanently")
-	b.waitText(".toast.on", "A deleted list stays while another list has its name")
-	b.waitRows("again", "Soap")
-	if got := stored(t, node, "again", "title") + " " + listNames(t, node, "?deleted=true"); got != "Alive again" {
+	b.waitText(".toast.on", "The trash was emptied")
+	if got := stored(t, node, "again", "title") + " " + listNames(t, node, "?deleted=true"); got != "Alive " {
 		t.Errorf("after emptying the trash: %s", got)
 	}
 }

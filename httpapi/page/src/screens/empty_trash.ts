@@ -4,7 +4,7 @@ import { t } from "../base/messages.ts";
 import { texts } from "../base/texts.ts";
 import type { List } from "../base/types.ts";
 import { h } from "../base/view.ts";
-import { newKey, request } from "../data/client.ts";
+import { clusterVersion, newKey, request } from "../data/client.ts";
 import { getUpTo } from "../data/pages.ts";
 import { problemText } from "../data/problems.ts";
 import { epoch, lists } from "../data/store.ts";
@@ -56,7 +56,13 @@ async function purge(some: Trashed[]): Promise<void> {
   await purge(some.slice(some.length >> 1));
 }
 
-/** purgeList deletes a list from the trash. Without the condition, the request would delete a living list of the same name. */
+/** drop sends a DELETE for something of a list. It may be gone already. */
+async function drop(list: string, path: string): Promise<void> {
+  const reply = await request("DELETE", `/v1/lists/${encodeURIComponent(list)}${path}`, { timeout });
+  if (reply.status >= 300 && reply.status !== 404) throw reply.body;
+}
+
+/** purgeList deletes a list from the trash below version 3. Without the condition, the request would delete a living list of the same name. */
 async function purgeList({ name, rev }: List, inEpoch: string): Promise<boolean> {
   const reply = await request("DELETE", `/v1/lists/${encodeURIComponent(name)}?purge=true`, {
     key: newKey(),
@@ -83,7 +89,12 @@ export async function emptyTrash(onChange: () => unknown): Promise<void> {
     const roots = own.filter((e) => !e.with);
     for (let at = 0; at < roots.length; at += maxBatch) await purge(roots.slice(at, at + maxBatch));
     let all = true;
-    for (const list of ownLists) all = (await purgeList(list, inEpoch)) && all;
+    if ((await clusterVersion()) >= 3) {
+      for (const list of ownLists) await drop(list.name, `/deleted/${list.rev}`);
+      for (const list of [...lists().values()]) if (!list.owner) await drop(list.name, "/moved");
+    } else {
+      for (const list of ownLists) all = (await purgeList(list, inEpoch)) && all;
+    }
     box.close();
     toast(all ? text.emptied : text.nameInUse);
   };
