@@ -67,7 +67,7 @@ export function findEntry(list: string, id: number): Entry | undefined {
 export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
 
 function enqueue(change: Partial<Change> & { says: string }): void {
-  const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
+  const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), zone, epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
   if (c.typed) ownUids.add(uidOf(c));
   setQueue([...queue(), c]);
   void dbPut("changes", c.key, c);
@@ -179,7 +179,7 @@ export function retry(blocked: Change): void {
   const edits = c.edits?.map((e) => (c.kind || e.occurrence === undefined ? { ...e, old: undefined } : e));
   const restores = c.kind === "lost" ? [...new Map(edits!.map((e) => [keyOf(e.list, e.id), e])).values()].map(({ list, id }): Edit => ({ op: "restore", list, id })) : [];
   const typed = c.typed && (c.lists ? c.refusedParent : /parent|subtasks/.test(c.stuck!)) ? { ...c.typed, parent: undefined } : c.typed; // older pages kept only the node's sentence
-  enqueue({ says: c.says, at: c.at, scope: c.scope, whole: c.whole, edits: edits && [...restores, ...edits], ...(typed && { typed, n: c.n, uid: uidOf(c) }) });
+  enqueue({ says: c.says, at: c.at, zone: c.zone, scope: c.scope, whole: c.whole, edits: edits && [...restores, ...edits], ...(typed && { typed, n: c.n, uid: uidOf(c) }) });
   dequeue(c); // last, so that closing the page in between loses nothing
 }
 
@@ -244,7 +244,7 @@ async function sendOne(c: Change): Promise<void> {
   if (knownVersion < 3 && c.edits!.some(isTurnEdit)) return drop(c), outcomeHandlers.failed(problemText({ code: "version" }));
   if (!c.body && !prepareBatch(c)) return drop(c);
   const scope = c.scope && knownVersion >= 2 ? `&scope=${c.scope}` : "";
-  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(zone)}${scope}${madeAt(c, "&")}`, c.body));
+  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(c.zone ?? zone)}${scope}${madeAt(c, "&")}`, c.body));
 }
 
 /** lacksToDo handles a change that names a to-do whose add or move was refused or undone. It reports whether the change cannot be sent. */
@@ -283,7 +283,7 @@ async function followRename(c: Change, reply: Reply): Promise<boolean> {
 }
 
 async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
-  const line = { ...(await lineOptions()), at: c.at, literal: typed.literal.length ? typed.literal : undefined };
+  const line = { ...(await lineOptions()), tz: c.zone ?? zone, at: c.at, literal: typed.literal.length ? typed.literal : undefined };
   if (!c.body) {
     let date: string | undefined;
     if (typed.day) {
@@ -373,7 +373,7 @@ const failedCommandIndex = (problem?: Problem) => problem?.command ?? Number(/co
 /** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
 function resendWithout(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
-  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, at: c.at, stuck: "lost", kind: "lost", edits: [lost] });
+  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, at: c.at, zone: c.zone, stuck: "lost", kind: "lost", edits: [lost] });
   if (c.edits!.length) resend(c);
   else drop(c);
 }

@@ -52,6 +52,7 @@ export interface Change {
   uid?: string; // of the typed to-do, if that is not the key
   n: number; // the position in the queue; negated, the provisional id of the typed to-do
   at: string;
+  zone?: string; // the time zone in which it was made
   says: string; // a description for the user
   person?: string; // the id of the user who made it
   lists?: [name: string, id: string][]; // the lists that it changes; the id is "" if it is unknown
