@@ -128,6 +128,7 @@ func (r *run) deleteLists() {
 	if _, err := r.client(r.members()...).PurgeList(ctx, r.load.greedyList(), api.WriteOptions{}); !errors.Is(err, api.CodeNotFound) {
 		r.must(err)
 	}
+	r.delete(probeList)
 	for _, list := range r.load.mover.lists {
 		r.delete(list)
 	}

@@ -32,6 +32,7 @@ func diskFaults() []kind {
 		{"flipped-bit-running", 1, "", "a bit of a running node's replica is flipped: it ends, and gets a new replica", (*run).flippedWhileRunning},
 		{"flipped-log", 1, "", "a bit of a stopped node's log is flipped: it does not start, and is replaced", (*run).flippedLog},
 		{"flipped-log-running", 1, "", "a bit of a running node's log is flipped: it does not start again, and is replaced", (*run).flippedLogWhileRunning},
+		{"deleted-folder", 1, "", "the folder of a running node is deleted: it ends, and is replaced", (*run).deletedFolder},
 		{"wiped-disk", 1, "", "a node comes back with an empty folder: refused, and replaced", (*run).wipedDisk},
 	}
 }
@@ -120,7 +121,7 @@ func (r *run) diskLow(f fault) {
 	r.detail("%s", n.ID)
 	since := time.Now()
 	n.allowExit(exitStorage) // writes may fill the disk before the node notices
-	r.await("another leader, and an event about the disk", func() error {
+	r.await("another leader, an event about the disk, and a true verdict", func() error {
 		if !n.Running() { // it received a snapshot that is larger than the free space
 			return nil
 		}
@@ -130,6 +131,9 @@ func (r *run) diskLow(f fault) {
 		}
 		if !r.watch.hasEvent("disk_low", n.ID, since) {
 			return errors.New("no node sent an event")
+		}
+		if f.With == "" {
+			return falseVerdict(r.viewNodes(), 1)
 		}
 		return nil
 	})
@@ -157,5 +161,15 @@ func (r *run) wipedDisk(f fault) {
 	r.must(os.RemoveAll(filepath.Join(n.Data, n.ID)))
 	n.start(addrs(except(r.members(), n))...)
 	n.awaitExit(exitRefused)
+	r.replace(n)
+}
+
+func (r *run) deletedFolder(f fault) {
+	n := f.pickNode(r.members())
+	r.detail("%s", n.ID)
+	n.allowExit(exitStorage)
+	r.await("the folder to be deleted", func() error { return os.RemoveAll(filepath.Join(n.Data, n.ID)) }) // the node still adds files
+	n.awaitExit(exitStorage)
+	r.judgeDuring(f, n)
 	r.replace(n)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strings"
 	"sync"
 	"time"
 
@@ -27,6 +28,7 @@ func networkFaults() []kind {
 		{"one-way-out", 1, "", "what the leader says does not arrive", func(r *run, f fault) { r.oneWay(f, true) }},
 		{"one-way-in", 1, "", "what the others say does not reach the leader", func(r *run, f fault) { r.oneWay(f, false) }},
 		{"ring", 1, "", "each node reaches its two neighbours; with three nodes one pair is apart", (*run).ring},
+		{"small-packets", 1, "", "a follower gets only small packets, until the verdict says so", (*run).smallPackets},
 		{"delay", 1, "", "the network between nodes is slow, with jitter", (*run).backgroundOnly},
 		{"loss", 1, "", "packets between nodes get lost, and TCP sends them again", (*run).backgroundOnly},
 		{"reset", 1, "", "all connections of a node are reset, some times", func(r *run, f fault) {
@@ -80,6 +82,17 @@ func (r *run) ring(f fault) {
 		r.net.Cut(all[i:i+1], all[min(i+2, len(all)):min(i+len(all)-1, len(all))])
 	}
 	r.sleep(f.between(minCut, maxCut))
+}
+
+// smallPackets gives the links to a follower a wrong MTU. Pings may still pass, but log entries do not.
+func (r *run) smallPackets(f fault) {
+	n := r.follower(f)
+	r.detail("%s", n.ID)
+	for _, other := range except(r.members(), n) {
+		r.net.Set(other.ID, n.ID, cable.Link{MTU: 1300})
+	}
+	r.add(probeList, strings.Repeat("😀", 400))
+	r.judgeDuring(f, n)
 }
 
 // backgroundOnly runs a background fault with no other fault at the same time.

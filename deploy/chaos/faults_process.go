@@ -79,6 +79,7 @@ func (r *run) nodeDown(f fault) {
 	r.detail("%s", n.ID)
 	n.kill()
 	r.watch.awaitEvent("node_down", n.ID, since)
+	r.judgeDuring(f, n)
 	since = time.Now()
 	r.startAgain(n)
 	r.watch.awaitEvent("node_up", n.ID, since)

@@ -1,5 +1,6 @@
-// Command chaos tests on real processes that todod never loses, duplicates, reverts or hides an acknowledged write, and that it
-// enforces list permissions. It runs a cluster under load, injects faults from a seed and checks every response.
+// Command chaos tests on real processes that todod never loses, duplicates, reverts or hides an acknowledged write, that it
+// enforces list permissions, and that 'todod status' tells the truth.
+// It runs a cluster under load, injects faults from a seed and checks every response.
 //
 //	go run ./deploy/chaos                        a run of 200 s
 //	go run ./deploy/chaos -seed 7                the same faults as an earlier run
@@ -147,7 +148,7 @@ func (r *run) underLoad(part int, faults []fault, end time.Time) []fault {
 	return faults
 }
 
-// inject injects one fault and waits until the cluster works again.
+// inject injects one fault and waits until the cluster works again and says so.
 func (r *run) inject(f fault) {
 	k, _ := kindOf(f.Kind)
 	if r.without[k.needs] {
@@ -172,4 +173,5 @@ func (r *run) inject(f fault) {
 	r.faults[f.Kind]++
 	r.logf("%5.1fs, recovered after %4.1fs: %s", took.Seconds(), (time.Since(began) - took).Seconds(), r.doing)
 	r.mark(began, r.doing)
+	r.judgeVerdict()
 }

@@ -20,6 +20,8 @@ type Link struct {
 	Delay, Jitter time.Duration
 	// Stall is the probability that a piece is held up, with all later data, as after a lost TCP packet.
 	Stall float64
+	// MTU holds up a larger piece, with all later data, until the link changes. 0 means no limit.
+	MTU int
 }
 
 // The retransmission timeout of TCP: Linux starts at 200 ms and doubles it.
@@ -171,15 +173,17 @@ func (c *Net) accept(l net.Listener, p *proxy) {
 	}
 }
 
-// awaitOpen waits until data from one node may reach the other. It returns false if the network was closed.
-func (c *Net) awaitOpen(from, to string) bool {
+// awaitOpen waits until size bytes from one node may reach the other. It returns false if the network was closed.
+func (c *Net) awaitOpen(from, to string, size int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for c.links[[2]string{from, to}].Cut && !c.closed {
+	for c.links[[2]string{from, to}].holdsUp(size) && !c.closed {
 		c.changed.Wait()
 	}
 	return !c.closed
 }
+
+func (l Link) holdsUp(size int) bool { return l.Cut || l.MTU > 0 && size > l.MTU }
 
 func (c *Net) link(from, to string) Link {
 	c.mu.Lock()

@@ -13,7 +13,7 @@ func (c *Net) forward(in net.Conn, to *proxy) {
 	c.track(in, "", to.name)
 	defer c.closeConn(in)
 	from, known := c.caller(in)
-	if !known || !c.awaitOpen(from, to.name) {
+	if !known || !c.awaitOpen(from, to.name, 0) {
 		return // the caller has exited, or the network is closed
 	}
 	out, err := net.Dial("tcp", to.target)
@@ -50,7 +50,7 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 		if wait := time.Until(p.due); wait > 0 {
 			time.Sleep(wait)
 		}
-		if !c.awaitOpen(from, to) {
+		if !c.awaitOpen(from, to, len(p.data)) {
 			return
 		}
 		switch {
