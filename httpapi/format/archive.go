@@ -63,12 +63,12 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]:
 		err = fatalFault(1, "this kind of office document is not read: save the table as xlsx or CSV")
 	default:
-		members, err = filesOf(archive)
+		members, err = filesOf(archive, job)
 	}
 	f.decode = func(r *source, opt Options, take yieldFunc) error {
 		return readMembers(&input{Options: opt, src: r, take: take}, members)
 	}
-	return &f, err
+	return &f, cmp.Or(job.Err(), err) // a reader that was stopped reports damage
 }
 
 var (
@@ -78,7 +78,7 @@ var (
 )
 
 // filesOf returns the files of an archive. It verifies those that will be read, so that a damaged archive stores nothing.
-func filesOf(archive *zip.Reader) (all []member, err error) {
+func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) {
 	listOf := func(name string) string {
 		return nameSuffix.ReplaceAllString(strings.TrimSuffix(path.Base(name), path.Ext(name)), "")
 	}
@@ -100,11 +100,11 @@ func filesOf(archive *zip.Reader) (all []member, err error) {
 		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") && (complete[m.list] || ext == ".md" && len(complete) > 0):
 			// Notion repeats the rows of a database in its views and pages.
 		default:
-			if err := withMember(f, func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {
+			if err := withMember(f, job, func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {
 				return nil, fatalFault(1, "%.100q in the archive is damaged or encrypted: unpack the archive, or download it again", f.Name)
 			}
 			m.decode = func(outer *source, opt Options, take yieldFunc) error {
-				return withMember(f, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
+				return withMember(f, job, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
 			}
 		}
 		all = append(all, m)
@@ -112,13 +112,13 @@ func filesOf(archive *zip.Reader) (all []member, err error) {
 	return all, nil
 }
 
-func withMember(f *zip.File, read func(io.Reader) error) error {
+func withMember(f *zip.File, job *importjob.Job, read func(io.Reader) error) error {
 	r, err := f.Open()
 	if err != nil {
 		return err
 	}
 	defer r.Close()
-	return read(r)
+	return read(job.Reader(r))
 }
 
 // decodeMember reads a file of an archive through src.
@@ -133,7 +133,7 @@ func decodeMember(r io.Reader, src *source, opt Options, take yieldFunc) error {
 
 // sheetsOf returns the sheets of a workbook.
 func sheetsOf(raw []byte, job *importjob.Job) (all []member, err error) {
-	sheets, err := job.Sheets(raw)
+	sheets, err := job.Sheets(job, raw)
 	if err != nil {
 		return nil, fatalFault(1, "%s", err)
 	}

@@ -207,6 +207,9 @@ func (t *table) survey() error {
 	}
 	var clues dateOrderClues
 	for r := range t.ahead.rows {
+		if err := t.in.Job.Err(); err != nil {
+			return err
+		}
 		rec := &record{t: t, row: r}
 		if t.order == 0 {
 			clues.add(rec)

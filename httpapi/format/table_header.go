@@ -109,7 +109,7 @@ func firstRows(next rowSource) (rows []row, err error) {
 		if err != nil {
 			return rows, err
 		}
-		if r.width() > 0 {
+		if r.width() > 0 || r.fault != "" && len(rows) > 0 { // a row that is too wide may have no other value
 			r.cells = slices.Clone(r.cells)
 			rows = append(rows, r)
 		}

@@ -29,6 +29,9 @@ func decodeSheet(sheet importjob.Sheet) decoder {
 			return take(e, err)
 		}}
 		err := readTable(in, func() (row, error) {
+			if err := opt.Job.Err(); err != nil {
+				return row{}, err
+			}
 			cells, err, more := next()
 			if line++; err != nil {
 				return row{}, fatalFault(line, "%s", err)

@@ -87,9 +87,10 @@ func (im *Importer) Progress() api.ImportProgress {
 // Rev returns the latest rev that the import has read or written.
 func (im *Importer) Rev() uint64 { return max(im.report.rev(), im.saw) }
 
-// Run imports the file part by part. If it cannot be read to its end, everything before the fault is imported.
+// Run imports the file part by part. If it cannot be read to its end, everything before the fault is imported. It stops
+// when ctx ends.
 func (im *Importer) Run(ctx context.Context, from io.Reader) error {
-	im.ctx = ctx
+	im.ctx, im.job.Stopped = ctx, im.stopped
 	f, entries, err := format.Open(from, im.cfg.Format, im.cfg.Options)
 	switch fault := err.(type) {
 	case nil:
@@ -109,6 +110,10 @@ func (im *Importer) Run(ctx context.Context, from io.Reader) error {
 	for e, err := range entries {
 		fault, isFault := err.(*format.Fault)
 		switch {
+		case err != nil && !isFault:
+			return err
+		case ctx.Err() != nil:
+			return im.stopped()
 		case isFault && fault.End:
 			broken, im.report.needs = problem.New(api.CodeInvalid, "%s", err), fault.Needs
 			continue
@@ -120,8 +125,6 @@ func (im *Importer) Run(ctx context.Context, from io.Reader) error {
 			im.report.needs = cmp.Or(im.report.needs, fault.Needs)
 			im.refuse(api.ImportLine{File: fault.File, Line: fault.Line}, fault.Reason)
 			continue
-		case err != nil:
-			return err
 		}
 		it, err := im.admit(e)
 		if err != nil {
@@ -148,6 +151,14 @@ func (im *Importer) Run(ctx context.Context, from io.Reader) error {
 		broken = im.finishLists()
 	}
 	return cmp.Or(broken, im.listSections())
+}
+
+// stopped returns an error once the context of Run has ended.
+func (im *Importer) stopped() error {
+	if im.ctx.Err() == nil {
+		return nil
+	}
+	return nodeerr.Refuse(nodeerr.Timeout, "the import stopped because its connection ended")
 }
 
 // admit finds the list of an entry and checks the entry. It returns nil if it has reported the entry as refused.

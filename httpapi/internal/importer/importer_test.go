@@ -1,8 +1,10 @@
 package importer
 
 import (
+	"context"
 	"runtime"
 	"strconv"
+	"strings"
 	"testing"
 
 	"todod/httpapi/api"
@@ -20,6 +22,17 @@ func TestImportReportsAreBounded(t *testing.T) {
 	out := r.api()
 	if len(out.Lines) != maxReported || out.Omitted != maxReported+1 || out.Lines[maxReported-1].Did != api.DidRefuse || out.Left != 2*maxReported {
 		t.Errorf("%d lines, %d omitted", len(out.Lines), out.Omitted)
+	}
+}
+
+// An import ends with its request, also if its rows are only refused and so never reach the node.
+func TestImportEndsWithItsRequest(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	im := New(Config{List: "bob", DryRun: true, Format: format.Find(format.Todo), Options: format.Options{Job: &importjob.Job{}}})
+	err := im.Run(ctx, strings.NewReader(strings.Repeat(strings.Repeat("x", 600<<10)+"\n", 2)))
+	if err == nil || !strings.Contains(err.Error(), "connection ended") || im.Report().Refused != 0 || im.job.Err() == nil {
+		t.Errorf("%v, after %d refusals", err, im.Report().Refused)
 	}
 }
 

@@ -2,6 +2,7 @@
 package importjob
 
 import (
+	"io"
 	"iter"
 	"sync/atomic"
 
@@ -18,15 +19,40 @@ type Job struct {
 	// Split keeps the lists of the file apart. Otherwise their names become tags.
 	Split bool
 	// Sheets opens an xlsx file. The node supplies it, so that the command-line client does not link a spreadsheet library.
-	Sheets func(file []byte) ([]Sheet, error)
+	Sheets func(job *Job, file []byte) ([]Sheet, error)
 	// Reserve is called before a reader keeps a large file in memory. An error stops the import. It may be nil.
 	Reserve func() error
+	// Stopped returns an error once nobody waits for the import. It may be nil.
+	Stopped func() error
 
 	Program string             // the program that wrote the file, if it was recognised
 	Columns []api.ImportColumn // the columns and JSON keys that were read or left out
 	Lists   []api.List         // the lists that the file declares, even empty ones
 	Layouts []Layout           // the sections that the file declares, even empty ones
 	Total   atomic.Int64       // the rows of the file; 0 if the reader cannot look ahead
+}
+
+// Err returns the error of Stopped. Readers check it wherever a small file can cause much work.
+func (j *Job) Err() error {
+	if j.Stopped == nil {
+		return nil
+	}
+	return j.Stopped()
+}
+
+// Reader returns a reader that fails with Err. It is for data that the import unpacks from memory.
+func (j *Job) Reader(from io.Reader) io.Reader { return reader{j, from} }
+
+type reader struct {
+	job  *Job
+	from io.Reader
+}
+
+func (r reader) Read(p []byte) (int, error) {
+	if err := r.job.Err(); err != nil {
+		return 0, err
+	}
+	return r.from.Read(p)
 }
 
 // Layout is the order of the sections of a list.

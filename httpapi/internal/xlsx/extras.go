@@ -90,7 +90,7 @@ func (b *workbook) extrasOf(sheet, part string) (extras, error) {
 		switch {
 		case name == "hyperlink":
 			note(row, links[attr("id")])
-		case name == "mergeCell" && lastRow > row && 1 <= column && column <= maxMergedColumn:
+		case name == "mergeCell" && lastRow > row && 1 <= column && column <= maxColumn:
 			more.merged[row] = append(more.merged[row], mergedCell{column: column, lastRow: lastRow})
 		}
 		b.extras++

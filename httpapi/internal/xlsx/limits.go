@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
+
+	"todod/httpapi/internal/importjob"
 )
 
 // The limits of a workbook. The library keeps all parts in memory, and builds a tree of everything but the rows.
@@ -22,8 +24,11 @@ const (
 	maxElements = 1_000_000
 	// maxInRow limits the XML elements of a row, which has at most 16,384 cells.
 	maxInRow = 100_000
-	// maxMergedColumn is the last column whose merged cells are filled. A table has no more columns.
-	maxMergedColumn = 256
+	// maxColumn is the last column of a table. Merged cells beyond it are not filled.
+	maxColumn = 256
+	// maxExcess limits the cells beyond that column, empty ones included. The library builds all cells of a row up to its last
+	// value, only for the row to be refused. It allows 124 rows that reach the last column of a sheet.
+	maxExcess = 2_000_000
 	// maxDepth limits the nesting of XML elements.
 	maxDepth = 64
 	// maxToken limits the bytes of an XML tag or text. A cell has at most 32,767 characters.
@@ -31,7 +36,7 @@ const (
 )
 
 // checkLimits checks the size and the XML of all parts. The library takes a syntax error for the end of a sheet.
-func checkLimits(file []byte) error {
+func checkLimits(job *importjob.Job, file []byte) error {
 	archive, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
 		return errDamaged
@@ -44,7 +49,7 @@ func checkLimits(file []byte) error {
 	}
 	elements := 0
 	for _, part := range archive.File {
-		if err := checkPart(part, &elements); err != nil {
+		if err := checkPart(job, part, &elements); err != nil {
 			return err
 		}
 	}
@@ -54,14 +59,14 @@ func checkLimits(file []byte) error {
 var errComplex = errors.New("the workbook has too many texts or styles: save the sheet with the to-dos as CSV")
 
 // checkPart adds the elements of a part to elements.
-func checkPart(part *zip.File, elements *int) error {
+func checkPart(job *importjob.Job, part *zip.File, elements *int) error {
 	r, err := part.Open()
 	if err != nil {
 		return errDamaged
 	}
 	defer r.Close()
 	isXML := strings.HasPrefix(part.Name, "xl/") && strings.HasSuffix(part.Name, ".xml")
-	limited := &io.LimitedReader{R: r}
+	limited := &io.LimitedReader{R: job.Reader(r)}
 	dec := xml.NewDecoder(limited)
 	dec.CharsetReader = func(_ string, r io.Reader) (io.Reader, error) { return r, nil }
 	for depth, inRow, inData := 0, 0, false; ; {

@@ -15,8 +15,8 @@ import (
 )
 
 // Sheets returns the sheets of a workbook. Its errors are sentences for the person who sent the file.
-func Sheets(file []byte) (sheets []importjob.Sheet, err error) {
-	if err := checkLimits(file); err != nil {
+func Sheets(job *importjob.Job, file []byte) (sheets []importjob.Sheet, err error) {
+	if err := checkLimits(job, file); err != nil {
 		return nil, err
 	}
 	defer recoverDamage(&err)
@@ -32,6 +32,9 @@ func Sheets(file []byte) (sheets []importjob.Sheet, err error) {
 	}
 	parts := book.targets("xl/workbook.xml")
 	for _, s := range f.WorkBook.Sheets.Sheet {
+		if err := job.Err(); err != nil {
+			return nil, err
+		}
 		more, err := book.extrasOf(s.Name, resolve("xl/workbook.xml", parts[s.ID]))
 		if err != nil {
 			return nil, err
@@ -45,6 +48,8 @@ var errDamaged = errors.New("the workbook is damaged: open it in a spreadsheet p
 
 var errTooMuchText = fmt.Errorf("the cells hold more than %d MiB of text: split the workbook", maxText>>20)
 
+var errTooWide = fmt.Errorf("many rows have more than %d cells: remove the columns that you do not need", maxColumn)
+
 // recoverDamage turns a panic of the library into an error.
 func recoverDamage(err *error) {
 	if recover() != nil {
@@ -55,6 +60,7 @@ func recoverDamage(err *error) {
 type workbook struct {
 	file   *excelize.File
 	text   int // bytes in the cells read so far
+	excess int // cells beyond maxColumn in the rows read so far
 	extras int // elements that extrasOf has read
 }
 
@@ -80,6 +86,11 @@ func (b *workbook) cells(rows *excelize.Rows, fill *filler) (cells []string, err
 	defer recoverDamage(&err)
 	if cells, err = rows.Columns(); err != nil {
 		return nil, errDamaged
+	}
+	if excess := len(cells) - maxColumn; excess > 0 {
+		if b.excess += excess; b.excess > maxExcess {
+			return nil, errTooWide
+		}
 	}
 	cells = fill.next(cells)
 	for _, cell := range cells {
