@@ -58,6 +58,7 @@ var features = []feature{
 	{tokenRoutes, tokenWords},
 	{peopleRoutes, peopleWords},
 	{clusterRoutes, clusterWords},
+	{clockRoutes, clockWords},
 	{settingRoutes, settingWords},
 	{clusterEventRoutes, clusterEventWords},
 	{backupRoutes, backupWords},

@@ -33,6 +33,8 @@ type check struct {
 func checks() []check {
 	return []check{
 		readinessCheck(),
+		clockCheck(),
+		clusterTimeCheck(),
 	}
 }
 
@@ -70,7 +72,7 @@ func (n *Node) Diagnose() *Diagnosis {
 			d.Problems = append(d.Problems, p)
 		}
 	}
-	_ = g.replica.Read(func(v *fsm.View) { d.countTargets(v, n.cfg.Now()) }) // an error has already stopped the node
+	_ = g.replica.Read(func(v *fsm.View) { d.countTargets(v, n.Now()) }) // an error has already stopped the node
 	return d
 }
 

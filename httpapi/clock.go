@@ -1,0 +1,50 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"todod/fsm"
+	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
+	"todod/httpapi/openapi"
+)
+
+// firstYear is the year of the first release. An earlier date comes from a clock that is not set.
+const firstYear = 2026
+
+var clockRoutes = []route{
+	{http.MethodGet, "/v1/cluster/clock", accept(getClock), nil, about{
+		id: "getClock", who: admin, does: "Read the time of the cluster as this node sees it",
+		gives: api.ClusterClock{Time: then, Clocks: then},
+	}},
+	{http.MethodPost, "/v1/cluster/clock/set-back", accept(setClockBack), nil, about{
+		id: "setClockBack", who: admin, does: "Set the time of the cluster back to the clocks of the voters",
+		more: "Use it only if those clocks are right. Nothing changes unless the cluster is ahead of them. 409 means that they disagree or are not set. It needs cluster version 3.",
+		how:  forwarded, fails: []api.Code{api.CodeConflict, api.CodeVersion},
+	}},
+}
+
+var clockWords = openapi.Words{
+	"ClusterClock.time":   {Description: "The time that writes and reminders go by, in UTC."},
+	"ClusterClock.clocks": {Description: "The time on which a majority of the voters' clocks agree, in UTC. Absent if there is none."},
+	"ahead_ms":            {Description: "How many milliseconds the cluster is ahead of those clocks. 0 unless that is more than five minutes."},
+	"held_ms":             {Description: "How many milliseconds of jumps do not count for deletion by age yet."},
+}
+
+func getClock(req *request, _ *nothing) (api.ClusterClock, error) {
+	t := req.s.node.Cluster().Time
+	return api.ClusterClock{Time: t.Now.UTC(), Clocks: t.Agreed.UTC(), AheadMS: t.Ahead.Milliseconds(), HeldMS: t.Held.Milliseconds()}, nil
+}
+
+func setClockBack(req *request, _ *nothing) (_ nothing, err error) {
+	switch t := req.s.node.Cluster().Time; {
+	case t.Agreed.IsZero():
+		err = problem.New(api.CodeConflict, "no majority of the voters' clocks agrees: start the machines and correct their clocks first")
+	case t.Ahead == 0:
+	case t.Agreed.Year() < firstYear:
+		err = problem.New(api.CodeConflict, "the voters' clocks are not set: let the machines reach a time server, which also ends the problem")
+	default:
+		_, err = req.changeAccounts(fsm.SetTime{Why: fsm.TimeForced, To: t.Agreed.UnixMilli()}, req.principal)
+	}
+	return nothing{}, err
+}

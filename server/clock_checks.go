@@ -1,0 +1,68 @@
+package server
+
+import (
+	"fmt"
+	"time"
+)
+
+// clockCheck finds the members whose clocks are wrong. It waits for a leader, because a node that starts alone knows only the time
+// at which it stopped.
+func clockCheck() check {
+	return check{kind: "clock_wrong", needsLeader: true,
+		alert: alertKind{0, 10 * time.Second, "the clock of node NODE is wrong",
+			"Let that machine use a time server: 'timedatectl set-ntp true'.", "the clock of node NODE is right again"},
+		find: func(g *group, members []Member) (found []Problem) {
+			detail := "The other voters agree on the time."
+			if !g.clock().agreed {
+				detail = "No majority of the clocks agrees, so the cluster continues its own time, which misses any outage."
+			}
+			for _, m := range members {
+				if off := g.clockError(m.ID); off != 0 && *m.Alive {
+					text := "clock of " + m.ID + " " + offsetText(off)
+					found = append(found, Problem{Node: m.ID, Text: text, Detail: fmt.Sprintf("It is %s. %s", offsetText(off), detail)})
+				}
+			}
+			return found
+		},
+	}
+}
+
+// clusterTimeCheck finds a cluster whose time is ahead of the clocks, and one whose clocks disagree although none is far off.
+func clusterTimeCheck() check {
+	return check{kind: "time_wrong", needsLeader: true,
+		alert: alertKind{0, 10 * time.Second, "the time of the cluster differs from the clocks",
+			"Check the clocks with 'timedatectl'. If they are right, run 'todod clock --set-back'.", "the time of the cluster is right again"},
+		find: func(g *group, members []Member) []Problem {
+			t := g.clusterTime()
+			if t.Ahead > 0 {
+				return []Problem{{Text: "the cluster's time is " + offsetText(t.Ahead) + " of the clocks",
+					Detail: "The cluster's time is " + offsetText(t.Ahead) + ". It stands still, and reminders wait."}}
+			}
+			if t.Disagree && len(clockCheck().find(g, members)) == 0 {
+				return []Problem{{Text: "the clocks disagree", Detail: "No majority of the clocks agrees, so the trash is not emptied."}}
+			}
+			return nil
+		},
+	}
+}
+
+// offsetText rounds an offset of at least two seconds for people, as in "40 days ahead".
+func offsetText(off time.Duration) string {
+	const day = 24 * time.Hour
+	way, d := "ahead", off.Abs()
+	if off < 0 {
+		way = "behind"
+	}
+	size, name := time.Second, "seconds"
+	switch {
+	case d >= 730*day:
+		size, name = 8766*time.Hour, "years"
+	case d >= 2*day:
+		size, name = day, "days"
+	case d >= 2*time.Hour:
+		size, name = time.Hour, "hours"
+	case d >= 2*time.Minute:
+		size, name = time.Minute, "minutes"
+	}
+	return fmt.Sprintf("%.0f %s %s", float64(d)/float64(size), name, way)
+}

@@ -1,0 +1,264 @@
+package server
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+)
+
+const (
+	fortyDays = 40 * 24 * time.Hour
+	in1970    = -30 * 365 * 24 * time.Hour // virtual time begins in 2000
+)
+
+// home is a cluster with an account, a session that may be idle for 30 days, a target, and a to-do in the trash.
+type home struct {
+	*sim
+	mu   sync.Mutex
+	sent []string // the titles of reminders and alerts
+}
+
+func withHome(t *testing.T, size int, set func(*Config), test func(*home)) {
+	synctest.Test(t, func(t *testing.T) {
+		h := &home{sim: newSim(t)}
+		h.set = func(c *Config) { c.send = h.receive; set(c) }
+		h.startCluster(size)
+		session := fsm.Credential{Hash: fsm.HashSecret("phone"), Person: h.signIn("n1", "ann"), Idle: 30 * 24 * time.Hour.Milliseconds()}
+		h.change(fsm.SignIn{Credential: session}, fsm.Target{ID: "t", Kind: "ntfy"}, fsm.SetSetting{Name: fsm.SettingAlertAfter, Value: "8s"})
+		h.write(addCommand("bob", "trash").Ops[0])
+		h.write(todo.Op{Kind: todo.Delete, List: "bob", ID: 1})
+		time.Sleep(2 * time.Second)
+		test(h)
+		h.settle()
+	})
+}
+
+func (h *home) receive(_ context.Context, _ *fsm.Target, m *fsm.Message) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if m.Alert != nil {
+		h.sent = append(h.sent, m.Alert.Title)
+	}
+	for _, r := range m.Reminders {
+		h.sent = append(h.sent, r.Title)
+	}
+	return nil
+}
+
+// wantSent waits, and expects one new message for each text, in any order.
+func (h *home) wantSent(after time.Duration, want ...string) {
+	h.t.Helper()
+	time.Sleep(after)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if len(h.sent) != len(want) || slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(strings.Join(h.sent, "\n"), text) }) {
+		h.t.Errorf("got the messages %q, want %q", h.sent, want)
+	}
+	h.sent = nil
+}
+
+func (h *home) any() *Node { return h.node(h.running()[0]) }
+
+func (h *home) change(cmds ...fsm.AccountCommand) {
+	h.t.Helper()
+	for _, cmd := range cmds {
+		if err := adminError(h.any().ChangeAccounts(h.t.Context(), cmd, fsm.HashSecret("ann"))); err != nil {
+			h.t.Fatal(err)
+		}
+	}
+}
+
+// write writes with the phone's session, and returns how far the time of the write is from the true time.
+func (h *home) write(op todo.Op) time.Duration {
+	h.t.Helper()
+	res, err := h.any().Write(h.t.Context(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{Principal: fsm.HashSecret("phone")})
+	if err != nil || res.Code != todo.OK {
+		h.t.Fatalf("write: code %d, %v", res.Code, err)
+	}
+	return time.Until(time.UnixMilli(res.Time))
+}
+
+// remind adds a to-do that rings after d of true time, and returns the same as write.
+func (h *home) remind(title string, d time.Duration) time.Duration {
+	h.t.Helper()
+	more := &todo.More{Remind: []string{time.Now().Add(d).UTC().Format(time.RFC3339)}}
+	return h.write(todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, More: more}})
+}
+
+func (h *home) wantTrash(want int) {
+	h.t.Helper()
+	v, err := h.any().Read(h.t.Context(), ReadOptions{Level: Linearizable, Principal: fsm.HashSecret("phone")})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer v.Close()
+	if got := len(first(v.Trash("bob", 0, 10))); got != want {
+		h.t.Errorf("%d to-dos are in the trash, want %d", got, want)
+	}
+}
+
+// wantProblems expects every node to find these problems.
+func (h *home) wantProblems(want ...string) {
+	h.t.Helper()
+	for _, id := range h.running() {
+		var got []string
+		for _, p := range h.node(id).Diagnose().Problems {
+			got = append(got, p.Text)
+		}
+		if !slices.Equal(got, want) {
+			h.t.Errorf("%s finds the problems %q, want %q", id, got, want)
+		}
+	}
+}
+
+func (h *home) cutPower() {
+	for _, id := range h.running() {
+		h.crash(id)
+	}
+	time.Sleep(5 * time.Second)
+}
+
+func (h *home) boot(id string, clock time.Duration) {
+	h.skew[id].Store(int64(clock))
+	h.mustStart(id, nil)
+}
+
+func (h *home) correctClocks() {
+	for _, skew := range h.skew {
+		skew.Store(0)
+	}
+}
+
+func TestOneBootWithAFutureDateDoesNoHarm(t *testing.T) {
+	dir := t.TempDir()
+	withHome(t, 1, func(c *Config) { c.BackupDir, c.BackupEvery, c.BackupKeep = dir, 10*time.Second, 2 }, func(h *home) {
+		h.remind("during the error", 10*time.Second)
+		h.remind("planned", 30*time.Second)
+		h.cutPower()
+		h.boot("n1", fortyDays)
+		v, err := h.any().Read(h.t.Context(), ReadOptions{Level: Stale, Principal: fsm.HashSecret("phone")})
+		if err != nil {
+			t.Fatalf("a read before the jump is in the log: %v", err)
+		}
+		v.Close()
+		h.wantSent(15 * time.Second)
+		if off := h.remind("set at the wrong date", 15*time.Second); off < fortyDays-time.Second {
+			t.Errorf("a write is %s ahead, want 40 days: the machine may have been off", off)
+		}
+		h.correctClocks()
+		if off := h.remind("set afterwards", 20*time.Second); off.Abs() > time.Second {
+			t.Errorf("the first write after the correction is %s ahead", off)
+		}
+		h.wantSent(2*time.Second, "during the error")
+		h.wantSent(20*time.Second, "planned", "set at the wrong date", "set afterwards")
+		h.wantTrash(1)
+		if age := time.Since(time.UnixMilli(h.any().schedule.Last())); age < 0 || age > 11*time.Second {
+			t.Errorf("the last backup is %s old", age)
+		}
+		if files := names(t, dir); len(files) != 2 || !strings.Contains(files[1], "-20000101T") {
+			t.Errorf("the backups are %q, want two of today", files)
+		}
+	})
+}
+
+func TestClockBehindAfterABootDoesNoHarm(t *testing.T) {
+	for _, behind := range []time.Duration{-time.Hour, in1970} {
+		dir := t.TempDir()
+		withHome(t, 1, func(c *Config) { c.BackupDir, c.BackupEvery, c.BackupKeep = dir, 10*time.Second, 1 }, func(h *home) {
+			h.remind("before", 2*time.Second)
+			h.remind("during", 10*time.Second)
+			h.wantSent(3*time.Second, "before")
+			h.cutPower()
+			h.boot("n1", behind)
+			if off := h.remind("after", 40*time.Second); off < -10*time.Second {
+				t.Errorf("a write is dated %s", off)
+			}
+			if err := os.Remove(filepath.Join(dir, names(t, dir)[0])); err != nil {
+				t.Fatal(err)
+			}
+			h.wantSent(15*time.Second, "time of the cluster differs")
+			if len(names(t, dir)) != 1 {
+				t.Error("no backup is made while the cluster's time stands still")
+			}
+			h.correctClocks()
+			h.wantSent(30*time.Second, "during", "after", "is right again")
+		})
+	}
+}
+
+func TestDisagreeingClocksKeepOneLeader(t *testing.T) {
+	withHome(t, 3, func(*Config) {}, func(h *home) {
+		h.remind("planned", 15*time.Second)
+		h.cutPower()
+		h.boot("n1", -35*time.Minute)
+		h.boot("n3", -50*time.Minute)
+		term := h.node(h.resolve("leader")).Cluster().Term
+		h.wantSent(20*time.Second, "planned", "n2 is down", "clock of node n1 is wrong", "clock of node n3 is wrong")
+		h.boot("n2", fortyDays)
+		h.wantSent(15*time.Second, "n2 is back", "clock of node n2 is wrong")
+		h.wantProblems("clock of n1 35 minutes behind", "clock of n2 40 days ahead", "clock of n3 50 minutes behind")
+		if off := h.remind("later", 5*time.Second); off > 0 || off < -10*time.Second {
+			t.Errorf("a write is dated %s, want the true time without the power cut", off)
+		}
+		if c := h.any().Cluster(); c.Term != term || !c.Time.Disagree {
+			t.Errorf("term %d became %d; the time is %+v", term, c.Term, c.Time)
+		}
+		h.correctClocks()
+		h.wantSent(15*time.Second, "later", "n1 is right again", "n2 is right again", "n3 is right again")
+		h.wantProblems()
+		h.skew["n3"].Store(int64(in1970))
+		time.Sleep(3 * time.Second)
+		h.wantProblems("clock of n3 30 years behind")
+		h.wantTrash(1)
+	})
+}
+
+func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
+	withHome(t, 3, func(*Config) {}, func(h *home) {
+		h.cutPower()
+		h.boot("n1", fortyDays)
+		h.boot("n2", 2*fortyDays)
+		time.Sleep(3 * time.Second)
+		if off := h.remind("a", time.Hour); (off - fortyDays).Abs() > time.Second {
+			t.Errorf("a write is %s ahead, want 40 days", off)
+		}
+		h.wantTrash(1)
+		h.boot("n3", fortyDays)
+		time.Sleep(3 * time.Second)
+		h.leader().HandOver(h.t.Context()) // a new leader purges at once
+		time.Sleep(time.Second)
+		v, err := h.any().Read(h.t.Context(), ReadOptions{Level: Linearizable, Principal: fsm.Root})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer v.Close()
+		if got := len(first(v.Trash("bob", 0, 10))); got != 0 {
+			t.Error("the trash is kept although two voters agree that 40 days have passed")
+		}
+	})
+}
+
+func TestAdminSetsBackAClusterThatWasAheadBeforeItsUpgrade(t *testing.T) {
+	reads := uint64(2)
+	withHome(t, 1, func(c *Config) { c.reads = reads }, func(h *home) {
+		h.cutPower()
+		h.boot("n1", 20*24*time.Hour)
+		h.remind("silenced", 30*time.Second)
+		h.cutPower()
+		reads = 0
+		h.boot("n1", 0)
+		h.wantSent(15*time.Second, "time of the cluster differs")
+		h.wantProblems("the cluster's time is 20 days ahead of the clocks")
+		h.change(fsm.SetTime{Why: fsm.TimeForced, To: h.any().Cluster().Time.Agreed.UnixMilli()})
+		h.wantSent(15*time.Second, "silenced", "is right again")
+	})
+}
