@@ -52,7 +52,7 @@ func (r *Replica) goBack(to int64, undone jump) {
 	r.rewindMessages(s)
 	r.rewindCredentials(s)
 	r.rewindDeadlines(s)
-	m.Clocks++
+	m.changeClocks(clockChange{allLists: true})
 }
 
 // selectRows returns the values that pick accepts for the rows of a table. The caller may then change the table.

@@ -26,7 +26,7 @@ const (
 	CodeNoLeader     Code = "no_leader"    // no leader is known or confirmed
 	CodeOverloaded   Code = "overloaded"   // this node or the leader has too much to do
 	CodeBehind       Code = "behind"       // the node did not reach Todod-Min-Index in time
-	CodeClock        Code = "clock"        // the leader's clock is too far off
+	CodeClock        Code = "clock"        // the leader cannot trust its clock yet
 	CodeJoining      Code = "joining"      // the node is joining another cluster
 	CodeStopping     Code = "stopping"     // the node is stopping
 	CodeTimeout      Code = "timeout"      // the outcome is unknown
