@@ -60,9 +60,9 @@ func (l *leadership) setTime(change fsm.SetTime) error {
 	}
 	switch from, to := time.UnixMilli(was).UTC(), time.UnixMilli(g.replica.Time()).UTC(); {
 	case to.Before(from):
-		g.node.log.Warn("set the time of the cluster back", "from", from, "to", to)
+		g.node.log.Warn("set the time of the cluster back", "was", from, "now", to)
 	case to.Sub(from) > minJump:
-		g.node.log.Info("the time of the cluster jumped", "from", from, "to", to, "held", change.Why == fsm.TimeJumped)
+		g.node.log.Info("the time of the cluster jumped", "was", from, "now", to, "held", change.Why == fsm.TimeJumped)
 	}
 	return nil
 }
