@@ -74,6 +74,7 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 	if err != nil {
 		return nil, err
 	}
+	req.w.view = r.View
 	req.header("Todod-Consistency", string(r.Level))
 	req.header("Todod-Index", strconv.FormatUint(r.Rev(), 10))
 	req.header("Todod-Cluster-Version", strconv.FormatUint(r.Version(), 10))

@@ -180,7 +180,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		s.metrics.inFlight.Dec()
 		counts.done(req.w.status, time.Since(begin))
-		if req.cut {
+		if req.cut || req.w.aborted {
 			panic(http.ErrAbortHandler) // makes net/http close the connection
 		}
 	}()

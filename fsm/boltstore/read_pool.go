@@ -1,9 +1,11 @@
 package boltstore
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
@@ -96,6 +98,17 @@ func (s *Store) View() (Rows, Meta, error) {
 			return Rows{}, nil, s.Fail(err)
 		}
 	}
+}
+
+// viewGrace is how long Replace waits for open views before it asks them to close. Only a view that waits for a client takes longer.
+const viewGrace = time.Second
+
+// Overdue returns a context that ends when Replace has waited viewGrace for rows that View returned. It is nil for zero Rows.
+func (s *Store) Overdue(r Rows) context.Context {
+	if r.inFile == nil {
+		return nil
+	}
+	return s.views.Load()
 }
 
 // Release ends the use of rows that View returned. It does nothing for zero Rows.

@@ -11,6 +11,7 @@ import (
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/tidwall/btree"
 	bolt "go.etcd.io/bbolt"
@@ -76,6 +77,7 @@ type Store struct {
 	// replacing asks a rescan to stop: the file is about to be closed.
 	replacing atomic.Bool
 	streams   atomic.Pointer[streams]
+	views     atomic.Pointer[streams] // aborted viewGrace after streams
 	readers   readPool
 
 	mu     sync.Mutex // guards the fields below, Meta, and publishing
@@ -127,6 +129,7 @@ func (s *Store) open() (err error) {
 	}
 	s.Loaded(FileRows(tx))
 	s.db, s.live, s.dirty, s.saved = db, newTree(), 0, s.head.Index
+	s.views.Store(newStreams())
 	s.publish(nil, s.head.Flush)
 	s.streams.Store(newStreams())
 	return nil
@@ -245,6 +248,7 @@ func (s *Store) Replace(path string) error {
 	s.replacing.Store(true)
 	defer s.replacing.Store(false)
 	s.streams.Load().abort()
+	defer time.AfterFunc(viewGrace, s.views.Load().abort).Stop()
 	s.readers.keepOnly(nil, 0)
 	if err := s.db.Close(); err != nil {
 		return fmt.Errorf("close the replica: %w", err)

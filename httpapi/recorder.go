@@ -1,0 +1,60 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"todod/fsm"
+)
+
+// recorder writes a response. It remembers the status for the metrics, and cuts off a slow client that holds up a restore.
+type recorder struct {
+	http.ResponseWriter
+	status  int
+	written int
+	view    *fsm.View // the view that the response is read from, if any
+	aborted bool      // the response is incomplete, so the connection must close
+}
+
+// buffered is how much of a response net/http takes without writing to the connection.
+const buffered = 2048
+
+func (w *recorder) WriteHeader(status int) {
+	if w.status == 0 {
+		w.status = status
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+func (w *recorder) Write(b []byte) (int, error) {
+	if w.status == 0 {
+		w.status = http.StatusOK
+	}
+	if w.written += len(b); w.written > buffered && w.view != nil {
+		if overdue := w.view.Overdue(); overdue != nil {
+			return w.writeUntil(overdue, b)
+		}
+	}
+	return w.ResponseWriter.Write(b)
+}
+
+// writeUntil writes b, and fails as soon as ctx ends.
+func (w *recorder) writeUntil(ctx context.Context, b []byte) (n int, err error) {
+	if ctx.Err() == nil {
+		interrupted := make(chan struct{})
+		stop := context.AfterFunc(ctx, func() {
+			defer close(interrupted)
+			_ = http.NewResponseController(w.ResponseWriter).SetWriteDeadline(time.Unix(1, 0))
+		})
+		if n, err = w.ResponseWriter.Write(b); stop() {
+			return n, err
+		}
+		<-interrupted // the ResponseWriter must not be used after the handler has returned
+	}
+	w.aborted = true
+	return n, context.Cause(ctx)
+}
+
+// Unwrap is for http.ResponseController.
+func (w *recorder) Unwrap() http.ResponseWriter { return w.ResponseWriter }
