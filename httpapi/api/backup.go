@@ -21,7 +21,8 @@ type Download struct {
 }
 
 // Backup downloads a backup of all lists. With consistency "" or linearizable it includes every acknowledged write. With stale it
-// is the answering node's local state. Options.Patience applies only until the download begins. ctx can cancel it at any time.
+// is the answering node's local state. Options.Patience applies only until a node accepts the request. The node may then take an
+// hour to prepare the backup, as long as it answers other requests. ctx can cancel it at any time.
 func (c *Client) Backup(ctx context.Context, consistency string) (*Download, error) {
 	return c.download(ctx, reading("/v1/backup", url.Values{}, ReadOptions{Consistency: consistency}))
 }
@@ -36,8 +37,9 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 			return Meta{}, err
 		}
 		idle := newStallTimer(ctx)
+		begun := c.waitWhileAlive(idle, node)
 		resp, err := c.send(idle.ctx, node, r, nil, 0)
-		if err != nil {
+		if begun(); err != nil {
 			idle.stop()
 			return Meta{}, transportError(node, idle.cause(err))
 		}
@@ -54,6 +56,22 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 	}
 	d.Meta = meta
 	return d, nil
+}
+
+// prepareTimeout is how long a node may take until the first byte of a download. It writes and checks a whole backup first.
+const prepareTimeout = time.Hour
+
+// waitWhileAlive keeps a stall timer from running out while the node answers other requests, until begun is called.
+func (c *Client) waitWhileAlive(idle *stallTimer, node string) (begun func()) {
+	ctx, cancel := context.WithTimeout(idle.ctx, prepareTimeout)
+	go func() {
+		for sleep(ctx, stallTimeout/6) {
+			if c.checkReachable(ctx, node) == nil && ctx.Err() == nil {
+				idle.timer.Reset(stallTimeout)
+			}
+		}
+	}()
+	return cancel
 }
 
 // Read returns io.EOF at the end and otherwise an *Error.
