@@ -68,6 +68,16 @@ func (c *Connection) authorities(secrets map[string]string) map[string]string {
 			found[node] = value
 		}
 	}
+	// Nodes with one session are of one cluster. Release 0.1.0 stored its CA for the first node only.
+	bySession := map[string]string{}
+	for node, authority := range found {
+		bySession[secrets[node]] = authority
+	}
+	for node, secret := range secrets {
+		if found[node] == "" && bySession[secret] != "" && !strings.HasPrefix(node, AuthorityOf) {
+			found[node] = bySession[secret]
+		}
+	}
 	for _, node := range c.Servers {
 		if c.Authority != "" {
 			found[dial.URL(node)] = c.Authority
