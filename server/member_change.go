@@ -220,7 +220,7 @@ func (l *leadership) checkJoin(req joining.Request) error {
 		return err
 	}
 	if group := l.g.node.clusterName(); req.Group != "" && req.Group != group {
-		return nodeerr.Refuse(nodeerr.Conflict, "the data folder of node %s belongs to another cluster: start the node with an empty folder", req.ID)
+		return nodeerr.Refuse(nodeerr.Conflict, "the data folder of node %s belongs to another cluster: run 'todod reset' on its machine", req.ID)
 	}
 	return l.checkAddresses(req)
 }
@@ -371,7 +371,7 @@ func configError(err error) error {
 func memberError(code todo.Code, id string) error {
 	switch code {
 	case fsm.MemberKnown:
-		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): join with an empty folder and a new --id, or TODOD_ID in /etc/todod.env", id)
+		return nodeerr.Refuse(nodeerr.Conflict, "the cluster already knows this node ID or data folder (%s): run 'todod reset', and join with 'sudo todod join' or under a new --id (TODOD_ID in /etc/todod.env)", id)
 	case fsm.TokenInvalid:
 		return nodeerr.Refuse(nodeerr.Conflict, "the join token or secret has ended or is used up: make another token with 'todod token'")
 	}

@@ -220,40 +220,42 @@ func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) erro
 func (g *group) checkUnused() error {
 	conf := g.configuration()
 	if len(conf.Servers) > 1 {
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then start it again with an empty folder and a new --id", len(conf.Servers))
+		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then run 'todod reset' here and join again", len(conf.Servers))
 	}
 	return g.neverWritten()
 }
 
 // mayLeave checks that there is a cluster to join before this node discards its own.
 func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
-	if err := g.checkUnused(); err != nil {
+	if err := n.checkJoinable(ctx, g, target); err != nil {
 		return err
 	}
-	cluster, err := n.clusterOf(ctx, target)
-	addrs := strings.Join(joining.Addrs(target), ", ")
+	who, err := n.identify(ctx, target)
+	cluster, addrs := who.Group, strings.Join(joining.Addrs(target), ", ")
 	switch {
 	case err != nil:
 		return nodeerr.Refuse(nodeerr.NoLeader, "no node answers at %s: give the HTTP address of a member of the cluster, or a new token", addrs)
 	case cluster == "":
 		return nodeerr.Refuse(nodeerr.Conflict, "the node at %s belongs to no cluster yet", addrs)
+	case cluster == n.clusterName() && n.IsCopy(ctx, target):
+		return nodeerr.Refuse(nodeerr.Conflict, "this node is a copy of node %s, as from a cloned card: run 'sudo todod join TOKEN' on its machine, which gives it a new identity", n.id)
 	case cluster == n.clusterName():
 		return nodeerr.Refuse(nodeerr.Conflict, "the node at %s is already in the same cluster as this node", addrs)
 	}
 	return nil
 }
 
-// clusterOf returns the ID of the cluster at a target of JoinGroup, "" if the node there belongs to none.
-func (n *Node) clusterOf(ctx context.Context, target string) (cluster string, err error) {
+// identify returns the first node that answers at a target of JoinGroup.
+func (n *Node) identify(ctx context.Context, target string) (_ peer.Identity, err error) {
 	for _, addr := range joining.Addrs(target) {
 		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
 		who, _, _, e := n.port.Ask(ctx, addr, func([]byte) string { return "" })
 		cancel()
 		if err = e; err == nil {
-			return who.Group, nil
+			return who, nil
 		}
 	}
-	return "", err
+	return peer.Identity{}, err
 }
 
 // alone checks that this is a cluster of one without data, and keeps it that way until done is called.
@@ -301,7 +303,7 @@ func (n *Node) PreviewJoin(ctx context.Context, token string) (address ClusterAd
 	}
 	g, err := n.requireGroup()
 	if err == nil {
-		err = g.checkUnused()
+		err = n.checkJoinable(ctx, g, token)
 	}
 	if err != nil {
 		return address, false, err

@@ -40,7 +40,7 @@ func (n *Node) storageFailed(err error) {
 	case errors.Is(err, fsm.ErrUnknown):
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: run that version (%v)", nodeerr.Cause(err)))
 	case errors.Is(err, fsm.ErrDamaged):
-		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged: remove this node, then start it again with an empty folder and a new --id (%v)", err))
+		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged: remove this node, then run 'todod reset' here and join again (%v)", err))
 	case errors.Is(err, fsm.ErrCorrupt):
 		n.replicaDamaged(err)
 	default:

@@ -28,7 +28,7 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.R
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("no member that answers knows node %s with this key", p.Node)}
 	case known && m.Folder != p.Folder:
 		return &peer.Refused{Reason: peer.Folder,
-			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: start with an empty folder and a new --id", p.Node)}
+			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: run 'todod reset' on its machine and join again", p.Node)}
 	case known && n.removed(p.Folder):
 		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
 	case reported: // not peer.Removed, which could stop the peer; see onRemovalReport
@@ -156,9 +156,9 @@ func (n *Node) onRefusedBy(r *peer.Refused) {
 	case r.Reason == peer.Removed:
 		n.onRemovalReport(r.By.Node)
 	case r.Reason == peer.Older:
-		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder of node %s is an old copy: remove the node, then start it again with an empty folder and a new --id", n.id))
+		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder of node %s is an old copy: remove the node, then run 'todod reset' here and join again", n.id))
 	case r.Reason == peer.DuplicateFolder && n.duplicate.Persists():
-		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is already running on the original of this data folder: stop one of the two, or start this one with an empty folder and a new --id", n.id))
+		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is already running on the original of this data folder: stop one of the two, or run 'todod reset' on this copy and join again", n.id))
 	}
 }
 

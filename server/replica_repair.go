@@ -43,7 +43,7 @@ func (n *Node) hasNoPeers() bool {
 
 // noOtherReplica returns the Exit for damage to a cluster's only replica.
 func noOtherReplica(err error) *nodeerr.Exit {
-	return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged and no other node has one: start with an empty folder, then restore the last backup with 'todod restore FILE' (%v)", nodeerr.Cause(err))
+	return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged and no other node has one: run 'todod reset', start the node, then restore the last backup with 'todod restore FILE' (%v)", nodeerr.Cause(err))
 }
 
 // orRepair starts a repair if only a lost replica keeps this node from running. Other errors are returned.

@@ -24,7 +24,8 @@ that was acknowledged before it began. The cluster works meanwhile. FILE is chec
 file only when it is complete. Devices and pipes are written to.
 
 With --consistency stale, the backup has what one node holds. Use it if the cluster lost its majority.
---timeout limits the time until the transfer begins. The transfer fails if it stalls for 30 s.`,
+--timeout limits the search for a node that answers. The node may take an hour to prepare a large backup.
+The command fails if the node or the transfer is silent for 30 s.`,
 		Example: `  todod backup lists.backup
   todod backup - | zstd > lists.backup.zst
   todod backup lists.backup --consistency stale --server 127.0.0.1:5455`,
@@ -97,14 +98,13 @@ with the code that the node would exit with: 70 if its data diverged, 73 if the 
 		Args:    cobra.MaximumNArgs(1),
 	}
 	conn.AddOutput(cmd)
-	cmd.Flags().StringVar(&data, "data", "./data", "the node's files are in `DIR`/ID")
-	cmd.Flags().StringVar(&id, "id", "", "the node's `NAME` (default the only node in --data)")
+	addFolderFlags(cmd, &data, &id)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if err := conn.Check(); err != nil {
 			return err
 		}
 		if len(args) == 0 {
-			return verifyFolder(cmd, &conn, data, id)
+			return verifyFolder(cmd, &conn, findData(data, packageData), id)
 		}
 		in, size, err := openBackup(cmd, args[0])
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"time"
 
@@ -56,6 +57,7 @@ func joinCommand() *cobra.Command {
 that cluster. Without an argument, join reads it from standard input, so that it stays out of the shell's history.
 If other machines cannot reach this node yet, join first chooses its address, as 'todod setup' does: the one from which the cluster sees it.
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
+An unused node on a cloned card takes a new identity.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
 A node that holds to-dos is refused.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
@@ -73,7 +75,11 @@ A node that holds to-dos is refused.`,
 		}
 		var at api.Addresses
 		if ports.Token = to.Token; to.Token != "" && conn.ViaSocket() {
-			if at, _, err = setUp(cmd.Context(), &conn, ports.Setup); err != nil {
+			at, _, err = setUp(cmd.Context(), &conn, ports.Setup)
+			if host, _ := os.Hostname(); err == nil && at.Restarts && at.Node == host { // a clone may just have taken that name
+				at, _, err = setUp(cmd.Context(), &conn, ports.Setup)
+			}
+			if err != nil {
 				return err
 			}
 			if c, err = conn.One(); err != nil { // the socket may have moved

@@ -89,6 +89,7 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 		}
 		return voters > 0, nil
 	})
+	warnOfPredecessor(to, members)
 	switch {
 	case nonVoter:
 		lost := "a majority of the voters"
@@ -100,8 +101,18 @@ func explainRole(ctx context.Context, to io.Writer, c *api.Client, nonVoter bool
 	case voters == 2 && len(members.Members) > 2:
 		fmt.Fprintln(to, twoVotersAdvice(members))
 	case voters == 2:
-		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, 'todod leave' and\n"+
-			"'todod join --non-voter' with an empty data folder and a new node ID make this node a copy whose loss stops nothing.")
+		fmt.Fprintln(to, twoVotersAdvice(members)+" If two are all you have, 'todod leave', 'todod reset' and\n"+
+			"'todod join --non-voter' make this node a copy whose loss stops nothing.")
+	}
+}
+
+// warnOfPredecessor names a member whose address a new node has. It is the machine's earlier node, and still counts as a voter.
+func warnOfPredecessor(to io.Writer, c api.Cluster) {
+	self := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.ID == c.ID })
+	for i, m := range c.Members {
+		if self >= 0 && i != self && m.Raft == c.Members[self].Raft {
+			fmt.Fprintf(to, "Node %s had this address, and still counts as a member. If this machine replaces it, run 'sudo todod remove %[1]s'.\n", cli.Safe(m.ID))
+		}
 	}
 }
 

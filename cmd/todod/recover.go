@@ -24,6 +24,7 @@ type recoverFlags struct {
 	data, id string
 	show     bool
 	join     []string
+	nonVoter bool
 	yes      bool
 	conn     cli.Connection
 }
@@ -47,16 +48,17 @@ Nodes of the old cluster that come back later are refused. The old files are kep
 in the node's folder. If recover is interrupted, run the same command again.
 
 The same steps upgrade a cluster whose data folders have format 0.`,
-		Example: `  todod recover --show --data /var/lib/todod
-  todod recover --data /var/lib/todod --id n1
-  todod recover --join todod1-mfrggzdf... --data /var/lib/todod --id n2`,
+		Example: `  sudo todod recover --show
+  sudo todod recover
+  sudo todod recover --join todod1-mfrggzdf...
+  sudo todod recover --join todod1-mfrggzdf... --non-voter    # the second of two machines`,
 		Args: cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	fs := cmd.Flags()
-	fs.StringVar(&f.data, "data", "./data", "the node's files are in `DIR`/ID")
-	fs.StringVar(&f.id, "id", "", "the node's `NAME` (default the only node in --data)")
+	addFolderFlags(cmd, &f.data, &f.id)
 	fs.BoolVar(&f.show, "show", false, "print what the folder holds, and change nothing")
 	fs.StringSliceVar(&f.join, "join", nil, "move the old files aside and join the new cluster with this `TOKEN`; without accounts, HTTP addresses of members work too")
+	fs.BoolVar(&f.nonVoter, "non-voter", false, "with --join: join without a vote, as the second of two machines (default the role that the node had)")
 	fs.BoolVar(&f.yes, "yes", false, "do not ask")
 	cmd.MarkFlagsMutuallyExclusive("show", "join")
 	f.conn.AddOutput(cmd)
@@ -64,7 +66,10 @@ The same steps upgrade a cluster whose data folders have format 0.`,
 		if err := f.conn.Check(); err != nil {
 			return err
 		}
+		f.data = findData(f.data, packageData)
 		switch {
+		case f.nonVoter && len(f.join) == 0:
+			return cli.UsageError("--non-voter needs --join: the recovered node is the new cluster's voter")
 		case f.show:
 			return f.inspect(cmd)
 		case len(f.join) > 0:
@@ -202,9 +207,15 @@ func (f *recoverFlags) rejoin(cmd *cobra.Command) error {
 			return err
 		}
 	}
-	done, err := offline.RecoverJoin(f.data, f.id, targets)
+	if !cmd.Flags().Changed("non-voter") {
+		f.nonVoter = s.NonVoter || s.Members[s.ID].Status == fsm.NonVoter
+	}
+	done, err := (&offline.Recovery{NonVoter: f.nonVoter}).Do(f.data, f.id, targets)
 	if err != nil {
 		return withExitCode(err)
+	}
+	if !f.nonVoter && len(s.Servers) == 2 && !f.conn.JSON() {
+		fmt.Fprintln(cmd.ErrOrStderr(), twoVoters+" If two are all you have, run this command again with --non-voter before you start the node.")
 	}
 	if done.Aside == "" {
 		return f.printResult(cmd, done, "%s joins the cluster of %s when you start it", done.ID, addrs[0])
@@ -276,7 +287,7 @@ func checkOtherCluster(ctx context.Context, s *offline.Info, targets []string) (
 		case "":
 			err = &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to no cluster yet", addr)}
 		case s.Group:
-			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to the same cluster as %s: start this node as it is, or recover the other one first", addr, s.ID)}
+			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the node at %s belongs to the same cluster as %s: start this node as it is, or recover the other one first; if it exits with 73, run 'todod reset'", addr, s.ID)}
 		default:
 			return nil
 		}

@@ -16,6 +16,14 @@ import (
 	"todod/fsm"
 )
 
+// notInBackups names what a cluster lacks after it has restored the backup of another.
+const notInBackups = `A backup does not carry these, so this cluster keeps its own:
+- the settings trash_days, events_mib, alert_after and push_contact: see 'todod settings'
+- the cluster's address and certificates: see 'todod setup'
+- sessions, tokens, links and feeds: everybody signs in again
+- reminder targets: everybody adds theirs again, and admins get no alerts until they do
+`
+
 func restoreCommand() *cobra.Command {
 	var conn cli.Connection
 	var foreign, yes bool
@@ -48,6 +56,7 @@ terminal, restore asks first.`,
 		if err != nil {
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
+		before, _ := c.Cluster(cmd.Context()) // the restore reports a node that does not answer
 		if !yes {
 			err = confirm(cmd, fmt.Sprintf("%s from %s will replace all lists of the cluster at %s.", describeBackup(about), args[0], strings.Join(c.Addrs(), ", ")))
 		}
@@ -65,6 +74,9 @@ terminal, restore asks first.`,
 			}
 			for _, s := range res.Shares {
 				fmt.Fprintf(cmd.ErrOrStderr(), "a share came back: %s may %s %s\n", cli.Safe(s.Person), cli.Safe(s.May), cli.Safe(s.List))
+			}
+			if about.Group != before.Group {
+				fmt.Fprint(cmd.ErrOrStderr(), notInBackups)
 			}
 		}
 		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)

@@ -176,14 +176,18 @@ func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now ap
 			return now, err
 		}
 	}
-	if taken {
+	if copied := c.node.IsCopy(ctx, in.Token); taken || copied {
 		if c.f.cfg.ID != "" {
 			return now, nodeerr.Refuse(nodeerr.Conflict, "the cluster already has or had a node %s: start this one with another --id, or set TODOD_ID in /etc/todod.env", id)
 		}
 		if err := c.node.Abandon(ctx); err != nil {
 			return now, err
 		}
-		id = fmt.Sprintf("%.59s-%.4s", id, strings.ToLower(rand.Text())) // a counter would clash when machines join at once
+		if host, _ := os.Hostname(); copied && host != id && datadir.CheckID(host) == nil {
+			id = host // the card was renamed; join asks again whether that name is free
+		} else {
+			id = fmt.Sprintf("%.59s-%.4s", id, strings.ToLower(rand.Text())) // a counter would clash when machines join at once
+		}
 	}
 	now, err = c.apply(chosen, id)
 	now.URL = url

@@ -96,6 +96,8 @@ func (f *Folder) orClose(err error) (*Folder, error) {
 	return f, nil
 }
 
+var errInUse = nodeerr.Exitf(nodeerr.ExitFailed, "another process uses this data folder: stop it, or give another --id or --data")
+
 func (f *Folder) acquire() error {
 	lock, err := os.OpenFile(filepath.Join(f.Dir, LockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
@@ -103,7 +105,7 @@ func (f *Folder) acquire() error {
 	}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		lock.Close()
-		return nodeerr.Exitf(nodeerr.ExitFailed, "another process uses this data folder: stop it, or give another --id or --data")
+		return errInUse
 	}
 	f.lock = lock
 	return nil
@@ -144,6 +146,9 @@ func findNode(data, id string) (dir, name string, err error) {
 // unreadable. Otherwise a node run by the wrong user would start without its data.
 func defaultID(data string) (string, error) {
 	dirs, err := os.ReadDir(data)
+	if errors.Is(err, os.ErrPermission) {
+		return "", fmt.Errorf("the data folder cannot be read: %w: run this as its owner, or with sudo", nodeerr.Cause(err))
+	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", fmt.Errorf("the data folder cannot be read: %w", nodeerr.Cause(err))
 	}
@@ -213,7 +218,7 @@ func (f *Folder) Has(name string) bool {
 func (f *Folder) load(id string) error {
 	if _, err := os.Stat(filepath.Join(f.Dir, StateFile)); errors.Is(err, os.ErrNotExist) {
 		if f.Has(HardStateFile) || f.Has(ReplicaFile) {
-			return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or start again with an empty folder and a new --id")
+			return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
 		}
 		folder, err := f.NewKey()
 		if err != nil {
@@ -258,7 +263,7 @@ func (f *Folder) readKey() error {
 	}
 	folder := ""
 	if f.Key, folder, err = nodekey.Parse(b); err != nil || folder != f.Folder {
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.key is missing, damaged or that of another node: restore it, or start again with an empty folder and a new --id")
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.key is missing, damaged or that of another node: restore it, or run 'todod reset' and join again")
 	}
 	return nil
 }
@@ -268,15 +273,15 @@ func (f *Folder) readKey() error {
 func (f *Folder) Check() error {
 	switch s := &f.State; {
 	case s.Phase == Removed:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s was removed from its cluster: start it again with an empty folder and a new --id", s.ID)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s was removed from its cluster: run 'todod reset' here and join again", s.ID)
 	case s.Phase == Recovering:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "a recovery of node %s was interrupted: run the same 'todod recover' command again", s.ID)
 	case f.Has(FenceFile):
 		return Fenced(s.ID)
 	case s.Phase == Empty && (f.Has(HardStateFile) || f.Has(ReplicaFile)):
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is older than the files beside it: restore the newest one, or start again with an empty folder and a new --id")
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is older than the files beside it: restore the newest one, or run 'todod reset' and join again")
 	case s.Phase == Member && !f.Has(HardStateFile):
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "Raft's hard state (raft.db) is missing or empty: remove this node, then start it again with an empty folder and a new --id")
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "Raft's hard state (raft.db) is missing or empty: remove this node, then run 'todod reset' here and join again")
 	case s.Format == 0: // has no key
 		return nil
 	}
@@ -285,7 +290,7 @@ func (f *Folder) Check() error {
 
 // Fenced returns why a node with a FenceFile does not run.
 func Fenced(id string) *nodeerr.Exit {
-	return nodeerr.Exitf(nodeerr.ExitFenced, "the data of node %s differs from that of a majority of its cluster: remove it with 'todod remove %s', then start it again with an empty folder and a new --id (%s in its folder shows the difference)",
+	return nodeerr.Exitf(nodeerr.ExitFenced, "the data of node %s differs from that of a majority of its cluster: remove it with 'todod remove %s', then run 'todod reset' here and join again (%s in its folder shows the difference)",
 		id, id, FenceFile)
 }
 

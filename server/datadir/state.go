@@ -61,7 +61,7 @@ func (s *State) valid() bool {
 	return false
 }
 
-var errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or start again with an empty folder and a new --id")
+var errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
 
 // readState reads node.json, which must name the node id.
 func (f *Folder) readState(id string) error {
@@ -83,7 +83,7 @@ func (f *Folder) readState(id string) error {
 	}
 	switch {
 	case s.Format != format && !old:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or start with an empty folder", s.Format, format)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder has format %d, but this todod reads format %d: run the todod that wrote it, or 'todod reset'", s.Format, format)
 	case !s.valid():
 		return errStateDamaged
 	case s.ID != id:

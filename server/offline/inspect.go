@@ -17,6 +17,7 @@ import (
 type Info struct {
 	ID, Group, Folder string
 	Phase             string
+	NonVoter          bool   // the node is about to join without a vote
 	Term              uint64 // the newest that the node knew
 	LastTerm          uint64 // term and index of the last entry,
 	LastIndex         uint64 // in the log or, if that was truncated, in the replica
@@ -58,7 +59,7 @@ func Inspect(data, id string) (*Info, error) {
 }
 
 func inspect(f *datadir.Folder) (s *Info, err error) {
-	s = &Info{ID: f.ID, Group: f.Group, Folder: f.Folder, Phase: f.Phase}
+	s = &Info{ID: f.ID, Group: f.Group, Folder: f.Folder, Phase: f.Phase, NonVoter: f.NonVoter}
 	if s.Interrupted() {
 		return s, nil
 	}

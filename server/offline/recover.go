@@ -52,9 +52,11 @@ func RecoverJoin(data, id string, targets []string) (*Recovered, error) {
 
 // Recovery is one exchange of a folder's files.
 type Recovery struct {
-	Step   func(string) // for tests: called wherever a crash may happen; optional
-	f      *datadir.Folder
-	single bool // a single node is migrated, and stays in its cluster
+	Step func(string) // for tests: called wherever a crash may happen; optional
+	// NonVoter makes a node that joins another cluster do so without a vote.
+	NonVoter bool
+	f        *datadir.Folder
+	single   bool // a single node is migrated, and stays in its cluster
 }
 
 func (r *Recovery) at(step string) {
@@ -198,13 +200,14 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 
 // prepareJoin writes to node.json that the node abandons its files to join the cluster of targets.
 func (r *Recovery) prepareJoin(targets []string) error {
+	set := func(st *datadir.State) { st.Targets, st.NonVoter = targets, r.NonVoter }
 	switch phase := r.f.Phase; {
 	case phase == datadir.Member, r.f.Format == 0 && phase != datadir.Removed:
-		return r.commit(func(st *datadir.State) { st.Targets = targets })
+		return r.commit(set)
 	case phase == datadir.Joining: // perhaps with a wrong address
-		return r.f.Change(func(st *datadir.State) { st.Targets = targets })
+		return r.f.Change(set)
 	default:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s does not belong to a cluster (%s): start it with an empty folder and --join", r.f.ID, r.f.Phase)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s does not belong to a cluster (%s): run 'todod reset', start it and run 'todod join'", r.f.ID, r.f.Phase)
 	}
 }
 

@@ -352,7 +352,7 @@ func Exit(err error) *nodeerr.Exit {
 	case errors.Is(err, segment.ErrForeign):
 		return foreign()
 	case errors.Is(err, fsm.ErrDamaged):
-		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s (%v)", StartOver, nodeerr.Cause(err))
+		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s (%v)", ResetAdvice, nodeerr.Cause(err))
 	case errors.Is(err, berrors.ErrTimeout):
 		return nodeerr.Exitf(nodeerr.ExitFailed, "another process uses the log: stop it, or give another --id or --data")
 	}

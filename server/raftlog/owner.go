@@ -26,7 +26,10 @@ type owner struct {
 // String returns the owner as stored in segment headers.
 func (o owner) String() string { return o.Folder + " " + o.Group }
 
-// StartOver is the advice for a node that has lost its log.
+// ResetAdvice is the advice for a node that has lost its log.
+const ResetAdvice = "remove this node, then run 'todod reset' here and join again"
+
+// StartOver is ResetAdvice for a todod without the command reset.
 const StartOver = "remove this node, then start it again with an empty folder and a new --id"
 
 // owner returns the owner of the log, or raftboltdb.ErrKeyNotFound for a new log.
@@ -48,7 +51,7 @@ func (l *Log) Claim(folder, group string, fresh bool) error {
 	case fresh && errors.Is(err, raftboltdb.ErrKeyNotFound):
 		return l.create(want)
 	case err != nil:
-		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s", StartOver)
+		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged: %s", ResetAdvice)
 	case got.Version > version:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the log was written by a newer todod (format %d, this one reads up to %d): run that version", got.Version, version)
 	case got != want:
@@ -58,7 +61,7 @@ func (l *Log) Claim(folder, group string, fresh bool) error {
 }
 
 func foreign() *nodeerr.Exit {
-	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "raft.db or a file of the log belongs to another data folder: put the right file back, or %s", StartOver)
+	return nodeerr.Exitf(nodeerr.ExitFolderRefused, "raft.db or a file of the log belongs to another data folder: put the right file back, or %s", ResetAdvice)
 }
 
 // create creates the segments of a new log. Segments without an owner in raft.db were left by a crash and hold nothing.

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
+	"todod/server/datadir"
+)
+
+// packageData is where the service unit keeps the node's folder.
+const packageData = "/var/lib/todod"
+
+// addFolderFlags adds the flags that name the folder of a stopped node. Pass data to findData.
+func addFolderFlags(cmd *cobra.Command, data, id *string) {
+	cmd.Flags().StringVar(data, "data", "", "the node's files are in `DIR`/ID (default ./data, or "+packageData+" if only that has a node)")
+	cmd.Flags().StringVar(id, "id", "", "the node's `NAME` (default the only node in --data)")
+}
+
+// findData returns the value of --data. Its default is ./data, unless that has no node and the service's folder exists.
+func findData(given, service string) string {
+	if given != "" {
+		return given
+	}
+	nodes, _ := filepath.Glob("data/*/" + datadir.LockFile) // the pattern is valid
+	copies, _ := filepath.Glob("data/*/" + datadir.StateFile)
+	if _, err := os.Lstat(service); err == nil && len(nodes)+len(copies) == 0 {
+		return service
+	}
+	return "./data"
+}
+
+func resetCommand() *cobra.Command {
+	var conn cli.Connection
+	var data, id string
+	var yes bool
+	cmd := &cobra.Command{
+		Use: "reset", Short: "move the folder of a stopped node aside, so that the machine can join again",
+		Long: `reset is for a machine whose node was removed, is an old copy or has a damaged folder. It renames the node's
+folder to ID+before-reset-1 and deletes nothing. The node then starts as a new, empty one, which can join a cluster.
+To undo it, stop the node and put the old folder in the place of the new one.
+
+reset does not remove the old node from its cluster. 'todod token --replace ID' on a member does that when this machine joins.`,
+		Example: "  sudo todod reset\n  todod reset --data ./data --id n3 --yes",
+		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	addFolderFlags(cmd, &data, &id)
+	conn.AddOutput(cmd)
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := conn.Check(); err != nil {
+			return err
+		}
+		if !yes && !(cli.Terminal(cmd.InOrStdin()) && cli.Terminal(cmd.ErrOrStderr())) {
+			return cli.UsageError("reset asks before it changes anything, and there is no terminal: add --yes")
+		}
+		f, err := datadir.OpenToReset(findData(data, packageData), id)
+		if err != nil {
+			return withExitCode(err)
+		}
+		defer f.Close()
+		if !yes {
+			if err := confirm(cmd, fmt.Sprintf("%s will be moved aside, and this machine will start without its lists and without a cluster.", f.Dir)); err != nil {
+				return err
+			}
+		}
+		aside, err := f.MoveAside()
+		if err != nil {
+			return withExitCode(err)
+		}
+		return printResult(cmd, &conn, map[string]string{"id": f.ID, "aside": aside},
+			"the old files are in %s: start the node, run 'todod token --replace %s' on a member, then 'todod join TOKEN' here", aside, f.ID)
+	}
+	return cmd
+}

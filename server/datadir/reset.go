@@ -1,0 +1,52 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"todod/server/nodeerr"
+)
+
+// resetFormat names a folder that was moved aside. The plus sign is in no node ID, so no node starts on it.
+const resetFormat = "%s+before-reset-%d"
+
+// OpenToReset locks the folder of a stopped node without reading its state, which may be damaged or missing. It sets only ID.
+// The error is an *nodeerr.Exit.
+func OpenToReset(data, id string) (_ *Folder, err error) {
+	if id == "" {
+		id, err = defaultID(data)
+	}
+	if err == nil {
+		err = CheckID(id)
+	}
+	if err != nil {
+		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "%v", err)
+	}
+	f := &Folder{Dir: filepath.Join(data, id), State: State{ID: id}}
+	if !slices.ContainsFunc([]string{StateFile, KeyFile, HardStateFile, ReplicaFile}, f.Has) {
+		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s has no folder in %s: give the --data and --id that the node is started with", id, data)
+	}
+	if err := f.acquire(); err == errInUse {
+		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first, for example with 'systemctl stop todod'", id)
+	} else if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// MoveAside renames the whole folder in one step, and returns its new path. The node then starts as a new one.
+func (f *Folder) MoveAside() (aside string, err error) {
+	for i := 1; ; i++ {
+		aside = fmt.Sprintf(resetFormat, f.Dir, i)
+		if _, err := os.Lstat(aside); err != nil {
+			break
+		}
+	}
+	if err := errors.Join(os.Rename(f.Dir, aside), SyncDir(filepath.Dir(f.Dir))); err != nil {
+		return "", nodeerr.StorageExit(err, "the data folder cannot be moved")
+	}
+	return aside, nil
+}
