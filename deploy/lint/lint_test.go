@@ -61,7 +61,7 @@ var layers = map[string][]string{
 	"todod/server/raftguard":           {"todod/server/raftlog"},
 	"todod/server/pipeline":            {"todod/server/nodeerr", "todod/fsm"},
 	"todod/server/reminders":           {"todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due"},
-	"todod/server/reminders/deliver":   {"todod/server/reminders", "todod/fsm", "todod/fsm/todo"},
+	"todod/server/reminders/deliver":   {"todod/server/reminders", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due"},
 	"todod/server/offline":             {"todod/server/datadir", "todod/server/nodeerr", "todod/server/nodekey", "todod/server/raftlog", "todod/fsm"},
 	"todod/server":                     {"todod/server/backups", "todod/server/offline", "todod/server/clientsession", "todod/server/clocks", "todod/server/datadir", "todod/server/dial", "todod/server/diskmeter", "todod/server/events", "todod/server/joining", "todod/server/jointoken", "todod/server/nodekey", "todod/server/peer", "todod/server/pipeline", "todod/server/reminders", "todod/server/reminders/deliver", "todod/server/tasks", "todod/server/raftguard", "todod/server/nodeerr", "todod/server/raftlog", "todod/fsm", "todod/fsm/boltfile", "todod/fsm/todo", "todod/fsm/todo/propose"},
 	"todod/httpapi/api":                {"todod/fsm/todo", "todod/server/dial"},
@@ -108,7 +108,7 @@ var bannedDeps = map[string][]string{
 	"todod/fsm/todo/quick": {"net", "os", "math/rand", "math/rand/v2", "crypto/rand"},
 	"todod/fsm":            {"todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/filter", "todod/fsm/todo/recur", "todod/fsm/todo/propose", "todod/fsm/todo/quick"},
 	"todod/httpapi/api":    {"github.com/hashicorp/raft", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
-	"todod/cmd/todo":       {"todod/cmd/todo/internal/zones", "github.com/hashicorp/raft", "github.com/xuri/excelize/v2", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
+	"todod/cmd/todo":       {"github.com/hashicorp/raft", "github.com/xuri/excelize/v2", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
 	"todod/cmd/todod":      {"github.com/evanw/esbuild/pkg/api"}, // only make page needs it
 }
 

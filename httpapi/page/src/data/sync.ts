@@ -26,6 +26,7 @@ import {
   setLastEventId,
 } from "./store.ts";
 import { connected, subscribe } from "./stream.ts";
+import "./zones.ts";
 
 /** initData takes the user and the first rows from the data that is embedded in the document. */
 export function initData(start: InitialData): void {
