@@ -12,8 +12,10 @@ func clockCheck() check {
 		alert: alertKind{0, 10 * time.Second, "the clock of node NODE is wrong",
 			"Let that machine use a time server: 'timedatectl set-ntp true'.", "the clock of node NODE is right again"},
 		find: func(g *group, members []Member) (found []Problem) {
-			detail := "The other voters agree on the time."
-			if !g.clock().agreed {
+			detail := "A majority of the voters agrees on the time."
+			if c := g.clock(); c.agreed && !c.confirmed() {
+				detail = "The cluster goes by its only voter, so check that clock too."
+			} else if !c.agreed {
 				detail = "No majority of the clocks agrees, so the cluster continues its own time, which misses any outage."
 			}
 			for _, m := range members {
@@ -36,7 +38,7 @@ func clusterTimeCheck() check {
 			t := g.clusterTime()
 			if t.Ahead > 0 {
 				return []Problem{{Text: "the cluster's time is " + offsetText(t.Ahead) + " of the clocks",
-					Detail: "The cluster's time is " + offsetText(t.Ahead) + ". It stands still, and reminders wait."}}
+					Detail: "Reminders wait while the clocks are " + offsetText(-t.Ahead) + "."}}
 			}
 			if t.Disagree && len(clockCheck().find(g, members)) == 0 {
 				return []Problem{{Text: "the clocks disagree", Detail: "No majority of the clocks agrees, so the trash is not emptied."}}

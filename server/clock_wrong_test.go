@@ -222,6 +222,33 @@ func TestDisagreeingClocksKeepOneLeader(t *testing.T) {
 	})
 }
 
+func TestMachinesReturnInAnyOrderWithWrongClocks(t *testing.T) {
+	wrong := []time.Duration{-time.Hour, in1970, fortyDays}
+	for last := range wrong {
+		withHome(t, 3, func(*Config) {}, func(h *home) {
+			h.change(fsm.SetSetting{Name: fsm.SettingAlertAfter})
+			h.remind("before the correction", 10*time.Second)
+			h.remind("during it", 17*time.Second)
+			h.remind("after it", 22*time.Second)
+			h.cutPower()
+			for i, id := range h.ids {
+				h.boot(id, wrong[(last+1+i)%3])
+				time.Sleep(3 * time.Second)
+			}
+			for _, id := range h.ids {
+				if off := h.remind("tomorrow", 24*time.Hour); off > 0 || off < -15*time.Second {
+					t.Errorf("with the clock %s last, a write is dated %s", wrong[last], off)
+				}
+				h.skew[id].Store(0)
+				time.Sleep(2 * time.Second)
+			}
+			h.wantSent(3*time.Second, "before the correction", "during it", "after it")
+			h.wantTrash(1)
+			h.wantProblems()
+		})
+	}
+}
+
 func TestTimeFollowsTheEarliestClockAndPurgesOnlyWhenConfirmed(t *testing.T) {
 	withHome(t, 3, func(*Config) {}, func(h *home) {
 		h.cutPower()
