@@ -1,8 +1,10 @@
 package httpapi
 
 import (
+	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"todod/fsm/todo"
 	"todod/httpapi/api"
@@ -27,6 +29,21 @@ func TestLateSectionChangesKeepTheWorkOfOthers(t *testing.T) {
 	w.undoAnswer(w.do("POST", "/v1/lists/shop/sections/Produce/place"+madeEarlier, `{"after":"Frozen"}`).want(200, ""))
 	w.do("POST", "/v1/lists/shop/sections/Produce/place"+madeEarlier, `{"after":"Dairy"}`).want(200, "")
 	w.wantLayout("shop", "[Fridge,Produce,Household,Bakery,Drinks,Frozen] Butter:Fridge")
+}
+
+func TestClientChangesSections(t *testing.T) {
+	w := newShop(t)
+	c, err := api.NewClient([]string{w.addr}, api.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, _, added := c.AddSection(t.Context(), "shop", "Tea/Coffee", api.WriteOptions{})
+	w.do("PATCH", "/v1/lists/shop/sections/Dairy", `{"name":"Fridge"}`).want(200, "")
+	late := api.WriteOptions{At: then.In(time.FixedZone("", 3600))}
+	l, _, placed := c.PlaceSection(t.Context(), "shop", "Tea/Coffee", api.SectionPlace{Before: "Dairy"}, late)
+	if err := errors.Join(added, placed); err != nil || fmt.Sprint(l.SectionNames()) != "[Fruit Tea/Coffee Fridge]" {
+		t.Errorf("the sections are %v: %v", l.SectionNames(), err)
+	}
 }
 
 func TestLateChangesFollowSections(t *testing.T) {

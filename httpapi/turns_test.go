@@ -3,6 +3,7 @@ package httpapi
 import (
 	"fmt"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,6 +107,23 @@ func TestSkipKeepsPersonAndCompletion(t *testing.T) {
 	p.as("joe", "POST", binsOfEve+"/skip", "").wantTurn("07 eve ann") // early, so it counts from the due date
 	p.as("ann", "PATCH", binsOfAnn, `{"repeat":null}`).want(200, "")
 	p.as("joe", "POST", binsOfEve+"/skip", "").problem(api.CodeConflict, "not_applied", "no next date")
+}
+
+// A postponed occurrence lives in the calendar object. Skipping and reopening keep that in step.
+func TestActionsKeepTheRhythmOfAPostponedRepeat(t *testing.T) {
+	p := newChores(t)
+	object := func() string { return p.phone("ann", "GET", "/dav/ann/home/bins.ics", "").want(200, "").body }
+	p.as("ann", "PATCH", binsOfAnn, `{"repeat":"FREQ=WEEKLY"}`).want(200, "")
+	p.as("ann", "PATCH", binsOfAnn+"?scope=occurrence", `{"date":"2431-03-03"}`).want(200, "")
+	tick := p.as("eve", "PATCH", binsOfEve, `{"done":true}`).wantTurn("08 eve eve").completion()
+	p.as("joe", "POST", binsOfEve+"/reopen", tick).wantTurn("03 ann")
+	if got := object(); !strings.Contains(got, "RECURRENCE-ID") {
+		t.Errorf("the reopened occurrence is not postponed:\n%s", got)
+	}
+	p.as("joe", "POST", binsOfEve+"/skip", "").wantTurn("08 ann")
+	if got := object(); strings.Contains(got, "RECURRENCE-ID") || strings.Contains(got, "COMPLETED") || !strings.Contains(got, "24310308") {
+		t.Errorf("after the skip a phone gets:\n%s", got)
+	}
 }
 
 func TestHandOverLeavesTheOrder(t *testing.T) {
