@@ -30,9 +30,9 @@ func (a *app) purgeList(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 	case live != nil && trashed != nil && !p.live && !p.deleted && opt.IfMatch == "":
 		return cli.UsageError("there is a list " + name + ", and a deleted one of that name in the trash: say which one with --live or --deleted")
 	case p.live && live == nil:
-		return &api.Problem{Status: 404, Code: string(api.CodeNotFound), Detail: "there is no live list of that name"}
+		return &api.Error{Problem: api.Problem{Status: 404, Code: string(api.CodeNotFound), Detail: "there is no live list of that name"}}
 	case p.deleted && trashed == nil:
-		return &api.Problem{Status: 404, Code: string(api.CodeNotFound), Detail: "the trash has no list of that name"}
+		return &api.Error{Problem: api.Problem{Status: 404, Code: string(api.CodeNotFound), Detail: "the trash has no list of that name"}}
 	case trashed == nil:
 	case live != nil && !p.deleted:
 		question = fmt.Sprintf("Delete the live list %s with its %s permanently?", name, cli.Count(live.Entries, "to-do", "to-dos"))
