@@ -63,7 +63,9 @@ func TestE2EAlerts(t *testing.T) {
 	}
 	made, err := n1.Client().AddTarget(t.Context(), api.NewTarget{Kind: "webhook", Address: hook.URL})
 	must(err)
+	status(0, "alerts  nobody would get one") // a webhook needs the opt-in, and this advice fails no check
 	must(n1.Client().SetAlerts(t.Context(), made.ID, true))
+	status(0, "alerts  go to 1 target")
 	wantCommand(t, 0, "settings", "alert_after", "1s", "--server", n1.HTTP)
 	status(0, "backup  n2, last good one ")
 

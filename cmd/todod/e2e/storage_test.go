@@ -195,6 +195,7 @@ func TestE2EFullDisks(t *testing.T) {
 	})
 	events.want("disk_low", first.ID)
 	g.nodes[0].add("bob", "two have room")
+	first.waitVerdict("degraded: " + first.ID + " disk low, can lose 0")
 
 	second := g.leader()
 	third := g.others(first, second)[0]
@@ -219,6 +220,7 @@ func TestE2EFullDisks(t *testing.T) {
 		n.must(200, "GET", entriesPath("bob")+"?consistency=linearizable", "")
 		n.must(200, "GET", "/readyz", "")
 		n.waitDisk(first, "low")
+		n.waitVerdict("degraded: writes are refused, ")
 	}
 	if out := wantCommand(t, 0, "members", "--server", third.HTTP); strings.Count(out, "low, ") != 2 {
 		t.Errorf("members shows\n%s", out)
@@ -233,6 +235,7 @@ func TestE2EFullDisks(t *testing.T) {
 	})
 	disks[second].empty()
 	events.want("disk_ok", second.ID)
+	first.waitVerdict("healthy: 3 of 3 nodes, can lose 1")
 	wantRunning(t, g.nodes...)
 	for _, n := range g.nodes {
 		n.wantTitles("bob", []string{"before", "two have room", "room again"})

@@ -1,12 +1,25 @@
 package e2e_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"todod/cmd/localnode"
 )
+
+// waitVerdict waits until the output of 'todod status' at a node begins with a text.
+func (n *node) waitVerdict(begin string) {
+	n.t.Helper()
+	waitFor(n.t, "the verdict "+begin, func() error {
+		if out, _, _ := command(n.t, "status", "--server", n.HTTP); !strings.HasPrefix(out, begin) {
+			return fmt.Errorf("%s says\n%s", n.ID, out)
+		}
+		return nil
+	})
+}
 
 // A leader whose files are gone would acknowledge writes that it no longer has at its next start.
 func TestE2ELeaderWithoutFilesExits(t *testing.T) {
