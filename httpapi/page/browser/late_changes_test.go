@@ -1,0 +1,132 @@
+package browser_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+
+	"todod/cmd/localnode"
+)
+
+// answerQuestions answers each confirm() of the page, and keeps the question in window.asked.
+func (b *tab) answerQuestions(yes bool) {
+	b.t.Helper()
+	b.eval(fmt.Sprintf(`void (window.asked = "", window.confirm = text => (asked = text, %t))`, yes))
+}
+
+// Eve and Ann share Eve's lists. Changes that waited keep their meaning, and wrong taps are taken back.
+func TestLateChangesAndWrongTaps(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	people := withAccounts(t, []*localnode.Node{node})
+	run := func(name, list string, todo map[string]any, test func(t *testing.T, ann, eve *tab, want func(field, values string))) {
+		t.Run(name, func(t *testing.T) {
+			ann, eve := people["ann"].in(t), people["eve"].in(t)
+			eve.send("PUT", "/v1/lists/"+list+"/shares/ann", `{"may":"write"}`)
+			call(t, node, "POST", "/v1/lists/"+list+"/entries", todo)
+			eve.visit("/list/" + list)
+			test(t, ann, eve, func(field, values string) {
+				t.Helper()
+				waitFor(t, values, func() string { return stored(t, node, list, field) })
+			})
+		})
+	}
+	chore := func(title string, days int) map[string]any {
+		return map[string]any{"title": title, "date": day(days), "repeat": "FREQ=DAILY", "assignee": "eve", "rotation": []string{"eve", "ann"}}
+	}
+
+	run("a tick of yesterday leaves today's chore", "cat", chore("Feed", -1), func(_ *testing.T, _, eve *tab, want func(string, string)) {
+		eve.waitRows("Feed")
+		eve.setOffline(true)
+		eve.eval(`void (window.RealDate = Date, window.Date = class extends Date { constructor(...args) { super(...(args.length ? args : [Date.now() - 864e5])) } })`)
+		eve.click(boxOf("Feed"))
+		eve.waitQueue(1)
+		eve.eval(`void (window.Date = RealDate)`)
+		eve.setOffline(false)
+		want("date", day(0))
+	})
+
+	run("sections", "shop", map[string]any{"title": "Milk", "section": "Dairy"}, func(t *testing.T, ann, eve *tab, _ func(string, string)) {
+		eve.send("PATCH", "/v1/lists/shop", `{"sections":["Produce","Dairy","Bakery","Household"]}`)
+		eve.waitSections("Produce: Dairy:Milk Bakery: Household:")
+		eve.click(sectionsButton) // loads the dialog's script
+		eve.press("Close")
+		eve.setOffline(true)
+		eve.click(`section[data-section="Dairy"] h2 button`)
+		eve.addLine("Butter")
+		eve.click(sectionsButton)
+		eve.click("dialog form input")
+		eve.write("Frozen")
+		eve.keys(kb.Enter)
+		eve.press("Close")
+		eve.waitQueue(2)
+
+		ann.visit("/list/eve%2Fshop")
+		ann.send("PATCH", "/v1/lists/eve%2Fshop/sections/Dairy", `{"name":"Fridge"}`)
+		ann.click(sectionsButton)
+		ann.click("dialog form input")
+		ann.write("Drinks")
+		ann.keys(kb.Enter)
+		ann.click(`dialog [aria-label="Move Household up"]`)
+		waitFor(t, "[Produce Fridge Household Bakery Drinks] Milk:Fridge", storedSections(t, node, "shop"))
+
+		eve.setOffline(false)
+		eve.waitSections("Produce: Fridge:Milk,Butter Household: Bakery: Drinks: Frozen:")
+		waitFor(t, "[Produce Fridge Household Bakery Drinks Frozen] Milk:Fridge Butter:Fridge", storedSections(t, node, "shop"))
+	})
+
+	run("a wrong tick is asked about and taken back", "dishes", chore("Dishes", 0), func(_ *testing.T, ann, eve *tab, want func(string, string)) {
+		eve.click(boxOf("Dishes"))
+		want("assignee", "ann")
+		ann.visit("/list/eve%2Fdishes")
+		ann.answerQuestions(false)
+		ann.click(boxOf("Dishes"))
+		ann.wait(`asked === "Dishes was done today by eve. Complete it for tomorrow too?"`)
+		ann.wait(fmt.Sprintf(`!document.querySelector(%q).checked`, boxOf("Dishes")))
+		ann.answerQuestions(true)
+		ann.click(boxOf("Dishes"))
+		want("date", day(2))
+
+		ann.visit("/list/eve%2Fdishes?by=done")
+		ann.click(boxOf("Dishes"))
+		want("date", day(1))
+		want("assignee", "ann")
+		ann.waitText("main .row .by", "eve")
+		ann.visit("/list/eve%2Fdishes/1")
+		ann.click("aside .menu summary")
+		ann.clickOn(`[...document.querySelectorAll("[role=menuitem]")].find(e => e.textContent === "Take back the last tick")`)
+		want("date", day(0))
+		want("assignee", "eve")
+	})
+
+	run("skip, hand over and swap", "bins", chore("Bins", 0), func(_ *testing.T, _, eve *tab, want func(string, string)) {
+		eve.visit("/list/bins/1")
+		choose := func(label string) {
+			eve.wait(`document.querySelector('[data-field="assignee"] [value="ann"]')`)
+			eve.waitQueue(0)
+			eve.click(`[data-field="rotation"] button`)
+			eve.press(label)
+		}
+		choose("Skip this time")
+		want("date", day(1))
+		want("assignee", "eve")
+		choose("Hand over to ann, this time")
+		want("instead_of", "eve")
+		choose("Swap with ann, permanently")
+		want("rotation", "[ann eve]")
+		want("assignee", "ann")
+	})
+
+	run("removing the date says what else goes", "plants", chore("Water", 0), func(_ *testing.T, _, eve *tab, want func(string, string)) {
+		eve.visit("/list/plants/1")
+		eve.click(`aside [data-field="date"] [aria-label="When"]`)
+		eve.eval(`document.activeElement.select()`)
+		eve.keys(kb.Backspace + kb.Enter)
+		eve.waitText(".toasts", "No longer repeats, no more turns: Water")
+		eve.click(".toast button:last-of-type") // Skip this time
+		want("date", day(1))
+		want("rotation", "[eve ann]")
+		want("assignee", "eve")
+	})
+}
