@@ -85,8 +85,13 @@ func TestFullyOrderedList(t *testing.T) {
 		}
 		n.do(todoCommand(ops...))
 	}
-	for id := uint64(size); id > 0; id-- {
-		n.do(todoCommand(todo.Op{Kind: todo.Arrange, List: "bob", ID: id, Where: todo.Where{Rel: todo.First}}))
+	for id := uint64(size); id > 0; {
+		ops := make([]todo.Op, 50)
+		for i := range ops {
+			ops[i] = todo.Op{Kind: todo.Arrange, List: "bob", ID: id, Where: todo.Where{Rel: todo.First}}
+			id--
+		}
+		n.do(todoCommand(ops...))
 	}
 	for _, w := range []todo.Where{{Rel: todo.Last}, {Rel: todo.First}, {Rel: todo.After, Neighbor: 1}} {
 		if res := n.do(todoCommand(todo.Op{Kind: todo.Arrange, List: "bob", ID: size / 2, Where: w}))[0]; res.Code != todo.OK {

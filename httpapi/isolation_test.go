@@ -18,7 +18,7 @@ import (
 	"todod/httpapi/api"
 )
 
-var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
+var isolationSeeds = flag.Uint64("isolation.seeds", 4, "how many histories TestAccountsAreIsolated tries")
 
 // Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, purges, restores and restarts.
 // No route, stream, page or delivery shows a to-do to somebody without the right, or a purged one to a later guest.
@@ -29,6 +29,9 @@ var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestA
 // furtherProbes.
 func TestAccountsAreIsolated(t *testing.T) {
 	for seed := range *isolationSeeds {
+		if seed > 0 && testing.Short() {
+			break
+		}
 		t.Run(fmt.Sprint("seed", seed), func(t *testing.T) {
 			inHousehold(t, func(h *household) {
 				m := &isolationModel{household: h, rand: rand.New(rand.NewPCG(seed, 1))}

@@ -1,14 +1,24 @@
 package main
 
 import (
+	"errors"
+	"go/ast"
+	"go/build"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
-// Every patch still applies, and the result builds. Patches that do not overlap are built together.
+// Every patch still applies, and the result has no type error. Checking types is much cheaper than a build.
 func TestPatchesApply(t *testing.T) {
 	needGit(t)
 	files, err := filepath.Glob("testdata/*.patch")
@@ -19,32 +29,72 @@ func TestPatchesApply(t *testing.T) {
 	if err := dir.copy("../.."); err != nil {
 		t.Fatal(err)
 	}
-	left := make([]string, len(bugs))
-	for i, b := range bugs {
-		left[i] = b.name
-	}
-	for len(left) > 0 {
-		var planted, later []string
-		for _, name := range left {
-			switch err := dir.apply(name); {
-			case err == nil:
-				planted = append(planted, name)
-			case len(planted) == 0:
-				t.Fatal(err)
-			default:
-				later = append(later, name)
+	set := token.NewFileSet()
+	compiled := compiledPackages(t, set)
+	for _, b := range bugs {
+		patch, err := os.ReadFile("testdata/" + b.name + ".patch")
+		if err := errors.Join(err, dir.apply(b.name)); err != nil {
+			t.Error(err)
+			continue
+		}
+		var folders []string
+		for _, m := range regexp.MustCompile(`(?m)^\+\+\+ b/(.*)/[^/]*\.go$`).FindAllSubmatch(patch, -1) {
+			folders = append(folders, string(m[1]))
+		}
+		slices.Sort(folders)
+		patched := patchedPackages{compiled, map[string]*types.Package{}}
+		for _, folder := range slices.Backward(slices.Compact(folders)) { // a package imports those below it
+			config := types.Config{Importer: patched}
+			if patched.checked["todod/"+folder], err = config.Check("todod/"+folder, set, parseFolder(t, set, filepath.Join(dir.dir, folder)), nil); err != nil {
+				t.Errorf("with %s: %v", b.name, err)
 			}
 		}
-		if said, err := dir.command("go", "build", "./fsm", "./server").CombinedOutput(); err != nil {
-			t.Fatalf("with %s: %v\n%s", strings.Join(planted, ", "), err, said)
+		if err := dir.apply(b.name, "-R"); err != nil {
+			t.Fatal(err)
 		}
-		for i := len(planted) - 1; i >= 0; i-- {
-			if err := dir.apply(planted[i], "-R"); err != nil {
-				t.Fatal(err)
-			}
-		}
-		left = later
 	}
+}
+
+// patchedPackages imports the packages that a patch changes in their new form.
+type patchedPackages struct {
+	types.Importer
+	checked map[string]*types.Package
+}
+
+func (p patchedPackages) Import(path string) (*types.Package, error) {
+	if pkg := p.checked[path]; pkg != nil {
+		return pkg, nil
+	}
+	return p.Importer.Import(path)
+}
+
+// compiledPackages imports packages from the build cache, as they are without a patch.
+func compiledPackages(t *testing.T, set *token.FileSet) types.Importer {
+	out, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "todod/server").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	exports := map[string]string{}
+	for _, line := range strings.Fields(string(out)) {
+		path, file, _ := strings.Cut(line, "=")
+		exports[path] = file
+	}
+	return importer.ForCompiler(set, "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })
+}
+
+func parseFolder(t *testing.T, set *token.FileSet, dir string) (files []*ast.File) {
+	pkg, err := build.ImportDir(dir, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range pkg.GoFiles {
+		file, err := parser.ParseFile(set, filepath.Join(dir, name), nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	return files
 }
 
 // If a patch does not apply, the error explains how to fix it.
