@@ -128,8 +128,9 @@ chaos: ## a minute of faults on real nodes under load, every answer checked
 	go run ./deploy/chaos -seed $(SEED) -for 60s -part 45
 
 # It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
-plug-test: build ## cut the power of each of three machines, and time the clients at the one address
-	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^TestPullThePlug$$' ./cmd/todod/e2e
+PLUG_TESTS ?= TestPullThePlug|TestHouseLosesPower
+plug-test: build ## cut the power of each of three machines, then of all, which return with wrong clocks
+	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^($(PLUG_TESTS))$$' ./cmd/todod/e2e
 
 soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.html)
 	@mkdir -p $(dir $(SOAK))

@@ -8,13 +8,16 @@ import (
 
 // addressWords is the part of the glossary about the cluster's address.
 var addressWords = openapi.Words{
-	"?for":                {Description: "`proxy` in the health check of a proxy or load balancer. Then a node without a leader also passes, if it can answer stale reads and reaches no ready node. keepalived names the shared address instead.", Examples: []any{"proxy"}},
+	"?for":                {Description: "`proxy` in the health check of a proxy or load balancer. Then a node without a leader also passes, if it can answer stale reads and reaches no ready node. keepalived names the shared address instead, or asks with `priority` whether the node is ready.", Examples: []any{"proxy"}},
 	"Cluster.address":     {Description: "The address at which people reach the cluster. Left out before `todod setup`."},
 	"ClusterAddress.url":  {Description: "The URL for links and phones. If it belongs to one node which is down, it is that of the answering node."},
 	"ClusterAddress.node": {Description: "The id of the node whose own address serves as that of the cluster."},
 	"own_ca":              {Description: "Whether devices must trust /ca.pem to use the URL."},
 	"shared_address":      {Description: "The IPv4 address that the machines share by keepalived."},
 	"standbys":            {Description: "The ids of the live nodes whose machines can hold the shared address."},
+	"holders":             {Description: "The ids of the live nodes whose machines have the shared address. Nodes of release 0.2.0 do not report this."},
+	"outdated_standbys":   {Description: "The ids of the standbys on whose machines `todod setup` should run again."},
+	"moved_to":            {Description: "The new peer address of the answering node, until the cluster has recorded it."},
 	"local_http":          {Description: "The address at which programs on a node's machine reach it."},
 	"lost_address":        {Description: "The IP address that the answering node advertises, if its machine no longer has it."},
 	"forget":              {Description: "Names and addresses that the cluster stops using."},

@@ -57,7 +57,11 @@ func (req *request) readiness() error {
 	if caller == "" || req.s.cfg.ShouldServe == nil {
 		return req.s.node.Ready()
 	}
-	if _, err := netip.ParseAddr(caller); err != nil || !isLoopback(req.r) || isProxied(req.r.Header) {
+	local := isLoopback(req.r) && !isProxied(req.r.Header)
+	if caller == "priority" && local && req.s.cfg.ShouldBePreferred != nil {
+		return req.s.cfg.ShouldBePreferred()
+	}
+	if _, err := netip.ParseAddr(caller); err != nil || !local {
 		caller = "" // only keepalived on this machine names the shared address
 	}
 	return req.s.cfg.ShouldServe(req.r.Context(), caller)

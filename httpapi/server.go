@@ -50,6 +50,8 @@ type Config struct {
 	IsProxy func(netip.Addr) bool
 	// ShouldServe answers /readyz?for=, as server.Node.ShouldServe does. By default Node.Ready decides.
 	ShouldServe func(ctx context.Context, shared string) error
+	// ShouldBePreferred answers /readyz?for=priority, as server.Node.ShouldBePreferred does. It is optional.
+	ShouldBePreferred func() error
 	// RevokeAfter wraps the removal of a stolen node, as https.Certificates.RevokeAfter does. By default nothing is revoked.
 	RevokeAfter func(ctx context.Context, remove func() error) error
 	// Setup changes the addresses of this node for POST /v1/cluster/setup. By default that is refused.

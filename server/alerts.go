@@ -21,7 +21,6 @@ const (
 	alertBackup      = "backup_failed"
 	alertDiskLow     = "disk_low"
 	alertCertificate = "certificate_failed"
-	alertAddress     = "address_down"
 )
 
 const (
@@ -66,10 +65,8 @@ var alertKinds = map[string]alertKind{
 		"Free some space. Writes stop when a majority of the disks is full.", "the disk of node NODE has room again"},
 	alertCertificate: {0, time.Minute, "a certificate is not renewed",
 		"Browsers and phones refuse a node without a valid one.", "the certificates are in order again"},
-	alertAddress: {0, 10 * time.Second, "no machine holds the shared address",
-		"Phones and bookmarks fail. Run 'sudo todod setup' on each machine to start keepalived.", "the cluster's address works again"},
 	fsm.AlertNoLeader: {time.Minute, 0, "the cluster has no leader",
-		"Nothing can be changed until a majority of the voters is up. If they are lost, see 'todod recover'.", "the cluster has a leader again"},
+		"Writes need a majority of the voters. Check the machines and the network between them. Only if they are lost, see 'todod recover'.", "the cluster has a leader again"},
 }
 
 // alertKey identifies an alert. node is "" for a problem of the whole cluster.
@@ -98,6 +95,7 @@ func (g *group) watchProblems() {
 	defer a.endSending()
 	for wait(g.ctx, untilTick(alertTick)) {
 		g.node.checkCertificates()
+		g.node.inspectMachine()
 		if g.replica.GroupVersion() < alertVersion {
 			continue
 		}
@@ -144,7 +142,6 @@ func (a *alerter) observe() {
 		}
 	}
 	now[alertKey{kind: alertCertificate}] = observation{present: certificate != "", detail: certificate}
-	now[alertKey{kind: alertAddress}] = observation{present: a.g.node.ClusterAddress().Shared != "" && len(a.g.node.Standbys()) == 0}
 	now[alertKey{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })}
 	for _, c := range checks() {
 		a.observeCheck(now, c, members)
@@ -189,6 +186,9 @@ func (a *alerter) settled(p alertKey, present bool) bool {
 func (a *alerter) report(l *leadership, open []fsm.Alert) {
 	var changes []fsm.Alert
 	for p, o := range a.seen {
+		if a.g.successor() != nil && p.kind != alertReplaced { // the advice for a missing member would mislead
+			continue
+		}
 		if p.kind == fsm.AlertNoLeader || !a.settled(p, true) || slices.ContainsFunc(open, func(x fsm.Alert) bool { return alertKey{x.Kind, x.Node} == p }) {
 			continue
 		}

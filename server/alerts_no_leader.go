@@ -34,9 +34,12 @@ func (a *alerter) reportLeader() {
 		if _, err := n.ChangeAccounts(g.ctx, a.ended(p, since), fsm.Root); err == nil { // else the next tick tries again
 			n.noteNoLeaderAlert(0)
 		}
-	case since != 0 || a.stopSending != nil || !a.settled(p, true) || o.lasted <= downAfter:
+	case since != 0 || a.stopSending != nil || !a.settled(p, true) || o.lasted <= downAfter || g.successor() != nil:
 	case !g.peers.any(func(p *peerState) bool { return p.id < n.id || p.last.Alerted }):
 		o.detail = a.reach()
+		if addr := n.MovedTo(); addr != "" {
+			o.detail += " This machine has a new address. " + MovedAdvice(addr)
+		}
 		a.stopSending = g.sendWithoutLeader(a.begun(p, o))
 	}
 }

@@ -121,35 +121,6 @@ func TestLateAlertIsDropped(t *testing.T) {
 	})
 }
 
-func TestAlertForTheSharedAddress(t *testing.T) {
-	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
-		share := func(ip string) {
-			if err := s.node("n1").SetClusterAddress(s.t.Context(), ClusterAddress{URL: "https://" + ip, Shared: ip}); err != nil {
-				s.t.Fatal(err)
-			}
-		}
-		keepalived := func(id, ip string, seconds int) {
-			for range seconds {
-				time.Sleep(time.Second)
-				_ = s.node(id).ShouldServe(s.t.Context(), ip)
-			}
-		}
-		share("10.0.0.250")
-		s.within(11, "no machine holds the shared address")
-		keepalived("n3", "10.0.0.250", 12)
-		s.within(0, "the cluster's address works again")
-		if got := s.node("n1").Standbys(); !slices.Equal(got, []string{"n3"}) {
-			s.t.Errorf("the standbys are %v", got)
-		}
-		share("10.0.0.251")
-		if got := s.node("n1").Standbys(); got != nil {
-			s.t.Errorf("%v stand by for the new address with the old configuration", got)
-		}
-		keepalived("n3", "10.0.0.250", 11)
-		s.within(0, "no machine holds the shared address")
-	})
-}
-
 func TestAlertsForUpkeep(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "backups")
 	var refused atomic.Bool

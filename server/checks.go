@@ -35,6 +35,8 @@ func checks() []check {
 		readinessCheck(),
 		clockCheck(),
 		clusterTimeCheck(),
+		replacedCheck(), oldClusterCheck(),
+		addressCheckFor(AddressDown), addressCheckFor(AddressConflict), addressCheckFor(AddressOutside),
 	}
 }
 

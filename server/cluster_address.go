@@ -37,8 +37,13 @@ func (r *Reading) ClusterAddress() ClusterAddress { return addressIn(r.View) }
 // ClusterAddress returns the cluster's address from the local replica. It needs no leader.
 func (n *Node) ClusterAddress() (a ClusterAddress) {
 	if g := n.group(); g != nil {
-		_ = g.replica.Read(func(v *fsm.View) { a = addressIn(v) }) // an error has already stopped the node
+		return g.clusterAddress()
 	}
+	return a
+}
+
+func (g *group) clusterAddress() (a ClusterAddress) {
+	_ = g.replica.Read(func(v *fsm.View) { a = addressIn(v) }) // an error has already stopped the node
 	return a
 }
 

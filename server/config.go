@@ -76,6 +76,8 @@ type Config struct {
 	machine  func(raft.BatchingFSM) raft.BatchingFSM                  // wraps the state machine
 	reads    uint64                                                   // replaces fsm.MaxVersion
 	send     reminders.Sender                                         // replaces the delivery of messages
+	// interfaceAddrs replaces net.InterfaceAddrs.
+	interfaceAddrs func() ([]net.Addr, error)
 	// keepStuck turns off some workarounds of package raftguard.
 	keepStuck bool
 }
@@ -98,6 +100,9 @@ func (c *Config) fill() {
 	}
 	if c.Dial == nil {
 		c.Dial = dialTCP
+	}
+	if c.interfaceAddrs == nil {
+		c.interfaceAddrs = net.InterfaceAddrs
 	}
 	if c.Now == nil {
 		c.Now = time.Now

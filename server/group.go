@@ -46,6 +46,7 @@ type group struct {
 	peers         *peerHealth
 	readiness     readiness
 	owners        owners
+	succession    succession
 	readIndex     *readIndex
 	disk          *diskWatch
 	divergence    *divergence
@@ -80,6 +81,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.leaderChange.next = make(chan struct{})
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
 	g.forwarder = &forwarder{g: g, slots: make(chan struct{}, maxForwards)}
+	g.succession.asked = make(chan struct{})
 	g.readIndex = newReadIndex(g)
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
@@ -123,6 +125,7 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.tasks.Go(g.readiness.watch)
 	g.tasks.Go(g.announceAddresses)
 	g.tasks.Go(g.findMembers)
+	g.tasks.Go(g.watchSuccessors)
 	g.tasks.Go(g.disk.watch)
 	g.tasks.Go(g.staging.watch)
 	g.tasks.Go(g.divergence.watch)

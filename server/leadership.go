@@ -86,6 +86,7 @@ func (l *leadership) run() {
 			return
 		}
 	}
+	g.awaitFirstSearch(l.ctx)
 	for l.ctx.Err() == nil {
 		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: g.node.id, Epoch: fsm.NewEpoch()}.Encode())
 		if err == nil {

@@ -58,7 +58,7 @@ func (l *leadership) removeDeadMembers() {
 			all = append(all, memberSilence{id: id, voter: s.Suffrage == raft.Voter, silent: seen[id]})
 		}
 		silent = seen
-		if id := deadMember(all, leads, after); id != "" {
+		if id := deadMember(all, leads, after); id != "" && l.g.successor() == nil { // only a person decides against a successor
 			l.tryChange(func() { l.removeDead(id, silent[id]) })
 		}
 	}

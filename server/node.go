@@ -47,12 +47,15 @@ type Node struct {
 	logEnd        atomic.Pointer[uint64] // the last index of the log when it was opened
 	duplicate     peer.RefusalTracker    // other nodes report a second process of this one
 	removals      *joining.Removals
+	oldNodes      oldNodes
 	membership    chan struct{} // serializes changes of this node's own membership
 	clusterID     atomic.Pointer[string]
-	leaving       atomic.Bool                  // this node asked to be removed
-	joined        atomic.Bool                  // this process has joined its cluster
-	checked       atomic.Pointer[addressCheck] // keepalived's last health check
-	refusal       atomic.Pointer[string]       // the reason for the last refused join
+	leaving       atomic.Bool                   // this node asked to be removed
+	joined        atomic.Bool                   // this process has joined its cluster
+	checked       atomic.Pointer[addressCheck]  // keepalived's last health check
+	ranked        atomic.Pointer[addressCheck]  // keepalived's last question for the priority
+	machine       atomic.Pointer[MachineReport] // nil before the first look
+	refusal       atomic.Pointer[string]        // the reason for the last refused join
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -146,6 +149,7 @@ func (n *Node) openPort(listener net.Listener) {
 	n.port = peer.NewPort(peer.Config{
 		Listener: listener, Lookup: n.cfg.Lookup, Dial: n.cfg.Dial, Log: n.log,
 		Key: n.folder.Key, Self: n.identity, Admit: n.admit, Answer: n.answerStranger, Handle: n.handleCall, Lost: n.onStreamClosed, Refused: n.onRefusedBy,
+		Stranger: func(who peer.Identity) { n.meetStranger(who) },
 	})
 	n.learnPeers()
 	n.tasks.Go(func() { n.askRemovals() })

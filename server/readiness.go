@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
@@ -34,7 +35,7 @@ func (n *Node) Ready() error {
 	if err != nil {
 		return err
 	}
-	return g.readiness.check()
+	return cmp.Or(g.checkSuccessor(), g.readiness.check())
 }
 
 func (r *readiness) check() error {

@@ -115,17 +115,9 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 	for _, id := range rest {
 		s.mustStart(id, nil)
 	}
-	theirs := func() *Node {
-		for _, id := range rest {
-			if g := s.node(id).group(); g.leadership.Load() != nil {
-				return s.node(id)
-			}
-		}
-		return nil
-	}
-	s.await("a leader of the old cluster", func() bool { return theirs() != nil })
-	if _, err := theirs().Write(t.Context(), addCommand("theirs", "x"), WriteOptions{}); err != nil {
-		t.Error(err)
+	time.Sleep(3 * time.Second)
+	for _, id := range rest {
+		s.wantYields(id, best)
 	}
 	for range 20 {
 		s.awaitWrite(best)
@@ -136,10 +128,6 @@ func restartOldCluster(t *testing.T, s *sim, best, old string) {
 			t.Errorf("%s is in cluster %s", id, got)
 		}
 		s.crash(id)
-	}
-	titles, err := s.titles(best, Stale)
-	if err != nil || slices.Contains(titles, "x") {
-		t.Errorf("the new cluster has a write of the old cluster: %v", err)
 	}
 	if m := s.node(best).Cluster().Members; len(m) != 1 {
 		t.Errorf("members %+v", m)

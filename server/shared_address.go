@@ -24,6 +24,16 @@ type addressCheck struct {
 	at     time.Time
 }
 
+// recent reports whether keepalived still runs. c may be nil.
+func (c *addressCheck) recent() bool { return c != nil && time.Since(c.at) < standbyFor }
+
+// ShouldBePreferred returns nil if this node's machine should win the shared address from one whose node is only readable. The call
+// also shows that keepalived has the current configuration.
+func (n *Node) ShouldBePreferred() error {
+	n.ranked.Store(&addressCheck{at: time.Now()})
+	return n.Ready()
+}
+
 // ShouldServe returns nil if clients of the cluster's address should be sent to this node: it is ready, or it can answer stale
 // reads and no member that it reaches is ready. keepalived passes the shared address that it would hold, and a proxy passes "".
 func (n *Node) ShouldServe(ctx context.Context, shared string) error {
@@ -37,7 +47,10 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 		}
 		n.checked.Store(&addressCheck{shared, time.Now()})
 	}
-	if err := n.Ready(); err != nil && (g.disk.stalled() != nil || g.reachesReadyMember(ctx)) {
+	if !g.awaitFirstSearch(ctx) {
+		return nodeerr.As(ctx.Err())
+	}
+	if err := n.Ready(); err != nil && (g.disk.stalled() != nil || g.successor() != nil || g.reachesReadyMember(ctx)) {
 		return err
 	}
 	return nil
@@ -66,7 +79,7 @@ func (g *group) reachesReadyMember(ctx context.Context) bool {
 
 // standsBy returns the shared address for which keepalived runs on this node's machine, or "".
 func (n *Node) standsBy() string {
-	if c := n.checked.Load(); c != nil && time.Since(c.at) < standbyFor {
+	if c := n.checked.Load(); c.recent() {
 		return c.shared
 	}
 	return ""
@@ -79,9 +92,15 @@ func (n *Node) Standbys() (ids []string) {
 		return nil
 	}
 	for _, m := range g.members() {
-		if p, alive := g.peers.state(m.ID); alive && p.last.Standby == shared || m.ID == n.id && n.standsBy() == shared {
+		if g.isStandby(m.ID, shared) {
 			ids = append(ids, m.ID)
 		}
 	}
 	return ids
+}
+
+// isStandby reports whether keepalived checks a live member for a shared address.
+func (g *group) isStandby(id, shared string) bool {
+	p, alive := g.peers.state(id)
+	return alive && p.last.Standby == shared || id == g.node.id && g.node.standsBy() == shared
 }

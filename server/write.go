@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -80,11 +81,11 @@ func (n *Node) write(ctx context.Context, of func(*group) write) (fsm.Result, er
 	if err != nil {
 		return fsm.Result{}, err
 	}
-	if err := g.disk.stalled(); err != nil {
-		return fsm.Result{}, err
-	}
 	ctx, cancel := n.deadline(ctx)
 	defer cancel()
+	if err := cmp.Or(g.disk.stalled(), g.checkSuccessor()); err != nil {
+		return fsm.Result{}, err
+	}
 	w := of(g)
 	res, err := w.run(ctx)
 	if err != nil {
@@ -175,6 +176,9 @@ func (l *leadership) accept(c *pipeline.Request) {
 	err := l.g.checkVersion(&c.Cmd)
 	if err == nil {
 		err = l.g.disk.checkWrite(c.Cmd.Type)
+	}
+	if err == nil && c.Cmd.Type != fsm.TypeDelivery { // an old cluster rings no reminders, but still sends its alerts
+		err = l.g.checkSuccessor()
 	}
 	if err != nil {
 		c.Fail(err)

@@ -226,7 +226,8 @@ func (t *tries) explain(c *api.Client, err error) error {
 			c = at
 		}
 	}
-	if lost := lostMajority(t.cmd.Context(), c); lost != "" {
+	explained := answered != nil && errors.Is(answered, api.CodeJoining) // the node's own words say what to do
+	if lost := lostMajority(t.cmd.Context(), c); lost != "" && !explained {
 		why = lost
 		if t.cmd.Flag("consistency") != nil {
 			why += "; --consistency stale reads without one"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -12,6 +13,7 @@ import (
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 	"todod/httpapi/https"
+	"todod/server"
 )
 
 // lookupTimeout bounds a DNS query.
@@ -89,14 +91,38 @@ func nodeAdvice(c *api.Cluster) []string {
 	return []string{"The address leads only to " + a.Node + ", so phones and bookmarks fail with that machine.", remedy}
 }
 
+// sharedProblem returns the kind of the problem that the shared address has, or "".
+func sharedProblem(c *api.Cluster) string {
+	for _, p := range c.Problems {
+		if p.Kind == server.AddressDown || p.Kind == server.AddressConflict || p.Kind == server.AddressOutside {
+			return p.Kind
+		}
+	}
+	if len(c.Address.Standbys)+len(c.Address.Holders) == 0 { // a node of release 0.2.0 names only standbys
+		return server.AddressDown
+	}
+	return ""
+}
+
 func sharedAdvice(c *api.Cluster) (lines []string) {
-	switch a := c.Address; len(a.Standbys) {
-	case 0:
+	a := c.Address
+	holders := strings.Join(a.Holders, ", ")
+	switch kind := sharedProblem(c); {
+	case kind == server.AddressOutside:
+		lines = []string{a.Shared + " is held by " + holders + " outside its network, so phones and bookmarks fail."}
+	case kind == server.AddressConflict:
+		lines = []string{a.Shared + " is held by " + holders + " at once, so connections break."}
+	case kind == server.AddressDown:
 		lines = []string{"No machine holds " + a.Shared + ", so phones and bookmarks fail."}
-	case 1:
-		lines = []string{a.Shared + " leads only to " + a.Standbys[0] + " for now. No other machine can take it over."}
+	case len(a.Standbys) < 2 && (holders == "" || len(a.Standbys) == 0 || holders == a.Standbys[0]):
+		lines = []string{a.Shared + " leads only to " + cmp.Or(holders, strings.Join(a.Standbys, "")) + " for now. No other machine can take it over."}
+	case holders != "":
+		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + ". " + holders + " holds it."}
 	default:
 		lines = []string{a.Shared + " is shared by " + strings.Join(a.Standbys, ", ") + "."}
+	}
+	if len(a.Outdated) > 0 {
+		lines = append(lines, "Run 'sudo todod setup' again on "+strings.Join(a.Outdated, ", ")+", so that a machine that is cut off gives up the address.")
 	}
 	for _, m := range c.Members {
 		if !isDown(m) && !slices.Contains(c.Address.Standbys, m.ID) {
@@ -152,4 +178,12 @@ func record(host, ip string) string {
 		kind = "AAAA"
 	}
 	return fmt.Sprintf("%s. 60 IN %s %s", host, kind, ip)
+}
+
+// movedAdvice returns a line for a node that has no leader since it got a new address, or "".
+func movedAdvice(a *api.ClusterAddress) string {
+	if a == nil || a.MovedTo == "" {
+		return ""
+	}
+	return "This machine has a new address. " + cli.Safe(server.MovedAdvice(a.MovedTo)) + "\nOtherwise "
 }

@@ -92,7 +92,7 @@ func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
 	if c.Diverged != nil {
 		wrong = append(wrong, "the nodes' data differ")
 	}
-	if a := c.Address; a != nil && a.Shared != "" && len(a.Standbys) == 0 {
+	if a := c.Address; a != nil && a.Shared != "" && len(a.Standbys)+len(a.Holders) == 0 && len(c.Problems) == 0 { // as an older node reports it
 		wrong = append(wrong, "no machine holds "+cli.Safe(a.Shared))
 	}
 	for _, p := range c.Problems {

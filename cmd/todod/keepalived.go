@@ -21,6 +21,7 @@ import (
 const (
 	addressUnit      = "todod-address.service"
 	keepalivedConfig = "todod/keepalived.conf" // below /etc
+	keepalivedCheck  = "todod/check-address"
 	keepalivedUnit   = "systemd/system/" + addressUnit
 )
 
@@ -33,11 +34,22 @@ global_defs {
     script_user nobody
     dynamic_interfaces
 }
+# The machine may hold the address while this passes.
 vrrp_script node {
-    script "%[1]s check-address %[2]s %[3]s"
+    script "%[1]s %[2]s %[3]s"
     interval 1
     timeout 1
     fall 2
+    rise 1
+    init_fail
+}
+# It has the full priority while this passes too. An election takes less than three checks.
+vrrp_script ready {
+    script "%[1]s %[2]s priority"
+    interval 1
+    timeout 1
+    weight -50
+    fall 3
     rise 1
     init_fail
 }
@@ -45,9 +57,11 @@ vrrp_instance todod {
     interface %[4]s
     virtual_router_id %[5]d
     advert_int 0.2
-    # A machine that returns leaves the address where it is.
+    # Ready machines have equal priorities, so one that returns leaves the address where it is.
     state BACKUP
-    nopreempt
+    priority 100
+    # When a leader is back, the holder gets time to notice that.
+    preempt_delay 2
     # After a partition, clients may have the hardware address of the wrong machine.
     garp_master_refresh 2
     virtual_ipaddress {
@@ -55,8 +69,19 @@ vrrp_instance todod {
     }
     track_script {
         node
+        ready
     }
 }
+`
+
+// keepalivedCheckText is a script, because starting todod twice a second would cost more CPU time than an idle node.
+const keepalivedCheckText = `# 'todod setup' wrote this file, and replaces it.
+# bash check-address HOST:PORT WHAT exits with 0 if the node answers 200 to /readyz?for=WHAT.
+exec 2>/dev/null
+host=${1%:*}
+exec 3<>"/dev/tcp/${host//[][]/}/${1##*:}" || exit
+printf 'GET /readyz?for=%s HTTP/1.0\r\n\r\n' "$2" >&3
+read -r -t 0.9 _ status _ <&3 && [ "$status" = 200 ]
 `
 
 const keepalivedUnitText = `# 'todod setup' wrote this file, and replaces it.
@@ -65,7 +90,7 @@ Description=todod, the address that the machines share
 Wants=network-online.target
 After=network-online.target todod.service
 PartOf=todod.service
-# Without its check, keepalived would hold the address for no node.
+# After todod is removed, there is no node to hold the address for.
 ConditionFileIsExecutable=%s
 StartLimitIntervalSec=0
 
@@ -87,6 +112,7 @@ type keepalived struct {
 	node   netip.AddrPort // where the check reaches the node
 	device string
 	daemon string // the path of keepalived
+	bash   string // the path of the shell that runs the check
 	todod  string // the path of this program
 	etc    string
 }
@@ -114,7 +140,8 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 	router := max(1, k.shared.As4()[3]) // clusters on one network have different addresses
 	action := "start"
 	for name, text := range map[string][]byte{
-		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.todod, k.node, k.shared, k.device, router),
+		keepalivedConfig: fmt.Appendf(nil, keepalivedConfigText, k.bash+" "+filepath.Join(k.etc, keepalivedCheck), k.node, k.shared, k.device, router),
+		keepalivedCheck:  []byte(keepalivedCheckText),
 		keepalivedUnit:   fmt.Appendf(nil, keepalivedUnitText, k.todod, k.command()),
 	} {
 		path := filepath.Join(k.etc, name)
@@ -126,11 +153,29 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 			return false, fmt.Errorf("write %s: %w", path, nodeerr.Cause(err))
 		}
 	}
+	// The check runs as nobody, and root's umask may be strict.
+	check := filepath.Join(k.etc, keepalivedCheck)
+	if err := cmp.Or(os.Chmod(filepath.Dir(check), 0o755), os.Chmod(check, 0o644)); err != nil {
+		return false, fmt.Errorf("make %s readable: %w", check, nodeerr.Cause(err))
+	}
+	fmt.Fprint(out, selinuxAdvice(selinuxMode))
 	if !hasSystemd(k.etc) {
 		_, err := fmt.Fprintf(out, "systemd does not run here. Start this command as root, now and at every boot:\n\n  %s\n\n", k.command())
 		return false, err
 	}
 	return true, systemctl("daemon-reload", "enable "+addressUnit, action+" "+addressUnit)
+}
+
+// selinuxMode is the file that contains 1 while SELinux enforces its policy.
+const selinuxMode = "/sys/fs/selinux/enforce"
+
+// selinuxAdvice returns a paragraph for a machine on which SELinux may stop the check, or "".
+func selinuxAdvice(modeFile string) string {
+	if mode, _ := os.ReadFile(modeFile); strings.TrimSpace(string(mode)) != "1" { // the file is missing without SELinux
+		return ""
+	}
+	return "SELinux may keep keepalived from checking the node. If 'todod status' says that keepalived does not run, allow it:\n\n" +
+		"  sudo semanage permissive -a keepalived_t\n\n"
 }
 
 // removeKeepalived stops todod's keepalived and deletes its files, if there are any.
@@ -144,7 +189,7 @@ func removeKeepalived(etc string) error {
 			return err
 		}
 	}
-	return errors.Join(os.Remove(unit), os.RemoveAll(filepath.Join(etc, keepalivedConfig)))
+	return errors.Join(os.Remove(unit), os.RemoveAll(filepath.Join(etc, keepalivedConfig)), os.RemoveAll(filepath.Join(etc, keepalivedCheck)))
 }
 
 // hasSystemd reports whether a running systemd reads the units below etc, as sd_booted(3) does.

@@ -2,6 +2,8 @@ package main
 
 import (
 	"net/netip"
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -96,6 +98,21 @@ func TestAddressAdvice(t *testing.T) {
 		cluster := api.Cluster{Members: members, Address: &api.ClusterAddress{URL: "https://a.example", Node: c.node}}
 		if got := strings.Join(adviceFor(&cluster, strings.Fields(c.records)), "\n"); !strings.Contains(got, c.says) {
 			t.Errorf("%+v:\n%s", c, got)
+		}
+	}
+}
+
+func TestSELinuxAdvice(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "enforce")
+	if got := selinuxAdvice(file); got != "" {
+		t.Errorf("without SELinux: %s", got)
+	}
+	for mode, want := range map[string]bool{"0": false, "1": true} {
+		if err := os.WriteFile(file, []byte(mode), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := selinuxAdvice(file); strings.Contains(got, "semanage") != want {
+			t.Errorf("in mode %s: %q", mode, got)
 		}
 	}
 }

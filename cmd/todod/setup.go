@@ -17,6 +17,7 @@ import (
 
 	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
+	"todod/server"
 	"todod/server/dial"
 )
 
@@ -113,11 +114,13 @@ func (f *setupFlags) run(cmd *cobra.Command, conn *cli.Connection, c *api.Client
 	if at.Pending {
 		return &cli.Error{Code: cli.Retry, Err: fmt.Errorf("this node is now at %s, but the cluster's address cannot change without a leader: run this command again when there is one", at.Raft)}
 	}
-	if err := shareAddress(ctx, c, cmd.ErrOrStderr(), k, f.etc, at.Local); err != nil {
-		return err
+	if now.Leader == "" { // this comes first, because only a leader can replace the shared address of a former network
+		if err := printResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. %s", at.Raft, server.MovedAdvice(at.Raft)); err != nil {
+			return err
+		}
 	}
-	if now.Leader == "" {
-		return printResult(cmd, conn, at, "This node is now at %s, and finds no leader yet. If all machines have moved, add TODOD_JOIN=%[1]s to /etc/todod.env on the others and restart them.", at.Raft)
+	if err := shareAddress(ctx, c, cmd.ErrOrStderr(), k, f.etc, at.Local); err != nil || now.Leader == "" {
+		return err
 	}
 	done := setupDone{URL: cmp.Or(at.URL, at.HTTP), Raft: at.Raft, Closed: at.Closed}
 	if first, err := f.needsAccount(cmd, c, &now); err != nil {

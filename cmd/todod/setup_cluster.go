@@ -125,8 +125,10 @@ func (c *addressChooser) describe() *api.ClusterAddress {
 	}
 	out := &api.ClusterAddress{URL: c.node.URL(), OwnCA: c.needsOwnCA(), Node: a.Node, Shared: a.Shared, Proxies: a.Proxies, Local: a.Local}
 	if a.Shared != "" {
-		out.Standbys = c.node.Standbys()
+		s := c.node.SharedAddress()
+		out.Standbys, out.Holders, out.Outdated = c.node.Standbys(), s.Holders, s.Outdated
 	}
+	out.MovedTo = c.node.MovedTo()
 	if c.lost.Load() {
 		out.Lost = hostOf(c.node.Address())
 	}

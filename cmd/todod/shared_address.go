@@ -27,8 +27,8 @@ import (
 const (
 	// standbyTimeout is how long keepalived may take to start and to check the node.
 	standbyTimeout = 15 * time.Second
-	// nobody is the user and group ID under which keepalived runs the check.
-	nobody = 65534
+	// holderTimeout is how long the machines may take to agree on a holder and to report it.
+	holderTimeout = 5 * time.Second
 )
 
 // sharedNetwork parses a shared address, and returns this machine's own address in the same network.
@@ -46,7 +46,7 @@ func sharedNetwork(text string, all []localAddr) (shared netip.Addr, own localAd
 		}
 	}
 	if !own.ip.IsValid() {
-		return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is no host address in a network of this machine: machines can only share an address of their common network", shared)
+		return shared, own, nodeerr.Refuse(nodeerr.Conflict, "%s is no host address in a network of this machine: choose a free address of the network that all machines are in, with --shared-address", shared)
 	}
 	return shared, own, nil
 }
@@ -65,6 +65,9 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 	if k.daemon, err = findKeepalived(); err != nil {
 		return nil, err
 	}
+	if k.bash, err = exec.LookPath("/bin/bash"); err != nil {
+		return nil, errors.New("keepalived checks the node with /bin/bash: install bash, then run 'sudo todod setup' again")
+	}
 	if os.Geteuid() != 0 {
 		return nil, errors.New("only root can set up a shared address: run this command with sudo")
 	}
@@ -75,11 +78,6 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 		if !plainWord.MatchString(word) {
 			return nil, fmt.Errorf("keepalived cannot be configured with %q: use only letters, digits and _ . / + - in that name", word)
 		}
-	}
-	try := exec.CommandContext(ctx, k.todod, "version")
-	try.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
-	if try.Run() != nil {
-		return nil, fmt.Errorf("keepalived runs its check as the user nobody, who cannot run %s: install todod in /usr/local/bin", k.todod)
 	}
 	if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), " "+ip.String()+"/32") && usedByOthers(ctx, ip, cluster) {
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
@@ -136,7 +134,7 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 		return err
 	}
 	if cluster.Address.Shared == "" {
-		if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), " check-address "+local+" ") {
+		if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), "check-address "+local+" ") {
 			return nil // there is none, or it belongs to another node of this machine
 		}
 		return removeKeepalived(etc)
@@ -154,10 +152,20 @@ func shareAddress(ctx context.Context, c *api.Client, out io.Writer, k *keepaliv
 	}
 	ctx, cancel := context.WithTimeout(ctx, standbyTimeout)
 	defer cancel()
-	return pollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
+	err = pollUntil(ctx, "keepalived ('journalctl -u "+addressUnit+"' has its log)", func() (bool, error) {
 		now, err := c.Cluster(ctx)
 		return err == nil && now.Address != nil && slices.Contains(now.Address.Standbys, now.ID), nil
 	})
+	if err != nil {
+		return err
+	}
+	ctx, cancel = context.WithTimeout(ctx, holderTimeout)
+	defer cancel()
+	_ = pollUntil(ctx, "", func() (bool, error) { // the caller prints a problem that stays
+		now, err := c.Cluster(ctx)
+		return err == nil && now.Address != nil && sharedProblem(&now) == "" && !slices.Contains(now.Address.Outdated, now.ID), nil
+	})
+	return nil
 }
 
 // parseLoopback accepts only a loopback address with a port. It refuses an IPv6 zone, which may be any text.
@@ -169,6 +177,7 @@ func parseLoopback(text string) (netip.AddrPort, error) {
 	return addr, nil
 }
 
+// checkAddressCommand is the check in the keepalived configurations of release 0.2.0.
 func checkAddressCommand() *cobra.Command {
 	return &cobra.Command{
 		Use: "check-address ADDR IP", Short: "exit with 0 if the local node at ADDR should hold the shared address IP",

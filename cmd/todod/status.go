@@ -175,7 +175,7 @@ func (v *view) print(c api.Cluster) error {
 		}
 		health, why := clusterHealth(c, time.Now())
 		if health == leaderless && majorityDown(c) {
-			why += "\n" + noLeaderAdvice
+			why += "\n" + movedAdvice(c.Address) + noLeaderAdvice
 		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
 			why += "\n" + twoVotersAdvice(c)
 		}

@@ -30,11 +30,12 @@ const (
 
 // Folder is the data folder of one node, locked against other processes.
 type Folder struct {
-	Dir  string
-	lock *os.File
-	Key  tls.Certificate // set by Check
-	Step func(string)    // for tests: called after WriteFile; optional
-	mu   sync.Mutex      // guards State against readers; one goroutine changes it at a time
+	Dir      string
+	lock     *os.File
+	Key      tls.Certificate // set by Check
+	Step     func(string)    // for tests: called after WriteFile; optional
+	mu       sync.Mutex      // guards State against readers; one goroutine changes it at a time
+	changing sync.Mutex      // held while node.json is written; taken before mu
 	State
 }
 

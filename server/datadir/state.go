@@ -42,6 +42,37 @@ type State struct {
 	NoLeaderAlert int64 `json:"no_leader_alert,omitempty"`
 	// Peers are the last known other members, by node ID.
 	Peers map[string]Peer `json:"peers,omitempty"`
+	// Predecessors are the clusters from which 'todod recover' made this one, the newest first.
+	Predecessors []Predecessor `json:"predecessors,omitempty"`
+	// Successors are the members that this node has met as recovered clusters.
+	Successors []Successor `json:"successors,omitempty"`
+}
+
+// Predecessor is a cluster that this node left by a recovery.
+type Predecessor struct {
+	Group   string          `json:"group"`
+	Members map[string]Peer `json:"members,omitempty"` // the other ones, by node ID
+}
+
+// Successor is a member that was recovered as a new cluster.
+type Successor struct {
+	Node   string `json:"node"`
+	Folder string `json:"folder"` // the hash of its key, which a recovery keeps
+	Group  string `json:"group"`  // the new cluster
+}
+
+// maxPredecessors is how many recoveries in a row a node remembers.
+const maxPredecessors = 8
+
+// LeaveCluster records that the node continues as the recovered cluster Next, or as a new node if that is "". Call it before Group
+// and Peers change.
+func (s *State) LeaveCluster() {
+	s.Successors = nil
+	if s.Next == "" {
+		s.Predecessors = nil
+	} else if s.Next != s.Group && s.Group != "" {
+		s.Predecessors = append([]Predecessor{{s.Group, s.Peers}}, s.Predecessors[:min(len(s.Predecessors), maxPredecessors-1)]...)
+	}
 }
 
 // Peer is another member of the cluster.
@@ -94,6 +125,8 @@ func (f *Folder) readState(id string) error {
 
 // Change changes the state. The change survives a crash once this returns.
 func (f *Folder) Change(set func(*State)) error {
+	f.changing.Lock()
+	defer f.changing.Unlock()
 	f.mu.Lock()
 	set(&f.State)
 	f.mu.Unlock()

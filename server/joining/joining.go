@@ -62,6 +62,8 @@ type Answer struct {
 	Expect  int      // its --bootstrap-expect, while it belongs to no cluster
 	Sees    []string // the sorted IDs that it sees while bootstrapping, its own included
 	Removed []string // those of Question.Members that were removed; nil if the node does not know yet
+	// Successor says that the node's cluster was recovered from that of the asking node.
+	Successor bool `json:",omitempty"`
 
 	// Only a node that has proved a secret gets these.
 	Address json.RawMessage `json:",omitempty"` // a server.ClusterAddress

@@ -284,6 +284,7 @@ func (r *Recovery) exchange() (*Recovered, error) {
 		r.at("recover: new key in place")
 	}
 	err := f.Change(func(st *datadir.State) {
+		st.LeaveCluster()
 		st.Phase, st.Group, st.Folder = datadir.Member, st.Next, folder
 		if st.Format == 0 && st.Next == "" && len(st.Targets) == 0 {
 			st.Phase = datadir.Empty

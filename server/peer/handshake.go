@@ -148,6 +148,9 @@ func (p *Port) serverHandshake(conn secureConn) (*hello, error) {
 		}
 		refused = p.authorize(ctx, conn, self, h.from, true)
 	}
+	if refused != nil && refused.Reason == Group && p.cfg.Stranger != nil {
+		p.cfg.Stranger(h.from)
+	}
 	if refused == nil {
 		p.hints.learn(h.from.Node, Advertised, h.from.Addr)
 	}

@@ -110,6 +110,7 @@ func (m *machine) startKeepalived() {
 	m.t.Helper()
 	unit, err := os.ReadFile(filepath.Join(m.dir, "etc/systemd/system/todod-address.service"))
 	must(m.t, err)
+	must(m.t, os.Chmod(filepath.Dir(m.dir), 0o755)) // nobody reads the check
 	line := strings.TrimPrefix(lineWithPrefix(m.t, string(unit), "ExecStart="), "ExecStart=")
 	m.keepalived = m.daemon(strings.ReplaceAll(line, "/run/", m.t.TempDir()+"/"))
 }

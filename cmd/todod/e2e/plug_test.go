@@ -45,14 +45,10 @@ type household struct {
 // Each machine loses power in turn, while it leads and holds the shared address. Every client starts one write at that moment, and
 // the test repeats it only after a 502 from Caddy. 'make plug-test' runs this in a network namespace without a way out.
 func TestPullThePlug(t *testing.T) {
-	if all, _ := net.Interfaces(); os.Getenv("PLUG") == "" || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&net.FlagUp != 0 }) {
-		t.Skip("run 'make plug-test'")
-	}
-	needPrograms(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
-	runIP(t, "link set lo up")
+	enterPlugTest(t)
 	for _, kind := range []string{"keepalived", "caddy", "nginx"} {
 		t.Run(kind, func(t *testing.T) {
-			h := newHousehold(t, kind)
+			h := newHousehold(t, kind, func(*machine) {})
 			h.writeAll("warm")
 			for i, m := range h.nodes {
 				id := fmt.Sprint("n", i+1)
@@ -80,6 +76,15 @@ func TestPullThePlug(t *testing.T) {
 	}
 }
 
+// enterPlugTest skips a test unless it runs in a network namespace of its own.
+func enterPlugTest(t *testing.T) {
+	if all, _ := net.Interfaces(); os.Getenv("PLUG") == "" || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
+		t.Skip("run 'make plug-test'")
+	}
+	needPrograms(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
+	runIP(t, "link set lo up")
+}
+
 func runIP(t *testing.T, line string) {
 	t.Helper()
 	if out, err := exec.Command("ip", strings.Fields(line)...).CombinedOutput(); err != nil {
@@ -104,7 +109,8 @@ func (m *machine) powerOn(id string) {
 	}
 }
 
-func newHousehold(t *testing.T, kind string) *household {
+// newHousehold calls prepare for each machine before its node starts.
+func newHousehold(t *testing.T, kind string, prepare func(*machine)) *household {
 	m := newMachines(t, 5, "10.77.0")
 	h := &household{t: t, nodes: m[:3], laptop: m[3], at: m[4].ip, url: "https://" + siteName}
 	runIP(t, "addr add "+testIP+"/24 dev "+m[0].bridge)
@@ -112,6 +118,7 @@ func newHousehold(t *testing.T, kind string) *household {
 	for _, at := range m {
 		at.env = []string{"TODOD_PRIVATE_TARGETS=true"}
 		at.writeHosts(h.at + " " + siteName + "\n")
+		prepare(at)
 	}
 	var link, printed string
 	if kind == "keepalived" {
@@ -234,8 +241,7 @@ func (h *household) putInCharge(m *machine, id string) {
 	}
 	others := slices.DeleteFunc(slices.Clone(h.nodes), func(other *machine) bool { return other == m })
 	for _, other := range others {
-		other.keepalived.Signal(syscall.SIGTERM)
-		<-other.keepalived.Ended
+		other.stopKeepalived()
 	}
 	m.await("ip -br addr", sharedIP)
 	m.await("todod status", "leads only to "+id)

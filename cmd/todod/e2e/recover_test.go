@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+
+	"todod/httpapi/api"
 )
 
 // recoverInfo holds the fields of todod recover --show --output json that the test uses.
@@ -32,7 +35,7 @@ func (n *node) recoverInfo() (s recoverInfo) {
 }
 
 // All nodes die, and two of the three are given up. The best survivor becomes a one-node cluster. The other two return as a
-// majority of the old cluster and stay separate from the new one. Finally they join it.
+// majority of the old cluster and refuse writes. Finally they join it.
 func TestE2ERecover(t *testing.T) {
 	skipInShortRace(t)
 	g := newGroup(t, 3)
@@ -103,11 +106,6 @@ func TestE2ERecover(t *testing.T) {
 	}
 	g.wantSameHashes(g.nodes...)
 	l.verify(g.nodes...)
-	for _, n := range g.nodes {
-		if all, err := n.entries("theirs", "linearizable"); err != nil || len(all) > 0 {
-			t.Errorf("%s has %d entries of the old cluster, %v", n.ID, len(all), err)
-		}
-	}
 	// recover --join refuses a node that already belongs to the new cluster.
 	n := g.others(best)[0]
 	n.terminate()
@@ -116,30 +114,23 @@ func TestE2ERecover(t *testing.T) {
 	}
 }
 
-// oldMajorityComesBack starts the two abandoned nodes. They form the old cluster, separate from the new one.
+// oldMajorityComesBack starts the two abandoned nodes. They are a majority of the old cluster, and yield to the new one.
 func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 	old := &group{t: t, nodes: g.others(best)}
 	for _, n := range old.nodes {
 		n.start()
 	}
-	old.waitReady(old.nodes...)
-	old.leader().add("theirs", "x")
-	waitFor(t, "a refused connection between the old and the new cluster", func() error {
-		for _, n := range g.nodes {
-			log, err := os.ReadFile(n.Log)
-			if err != nil {
-				return err
-			}
-			if strings.Contains(string(log), " is in cluster ") {
-				return nil
-			}
-		}
-		return fmt.Errorf("no log names another cluster")
-	})
-	best.add("ours", "beside them")
-	best.wantTitles("theirs", nil)
 	for _, n := range old.nodes {
-		n.wantTitles("ours", nil)
+		waitFor(t, n.ID+" to yield", func() error {
+			c, err := n.cluster()
+			if err == nil && !slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Kind == "cluster_replaced" && p.StopsWrites }) {
+				err = fmt.Errorf("its problems are %+v", c.Problems)
+			}
+			return err
+		})
+	}
+	best.add("ours", "beside them")
+	for _, n := range old.nodes {
 		n.terminate()
 	}
 }

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -21,6 +22,8 @@ type machine struct {
 	dir  string // where its commands run
 	env  []string
 	node *localnode.Process
+	// server is the program that runs the node, "" for the usual todod.
+	server string
 
 	bridge, port string // the switch, and the device that connects the machine to it
 	keepalived   *localnode.Process
@@ -68,7 +71,7 @@ func newMachines(t *testing.T, n int, network string) []*machine {
 // start runs a node as after installation, without address flags. An empty id stands for the host name.
 func (m *machine) start(id string) {
 	m.t.Helper()
-	cmd := m.command("todod serve --id=" + id)
+	cmd := m.command(cmp.Or(m.server, "todod") + " serve --id=" + id)
 	log, err := os.OpenFile(filepath.Join(m.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		m.t.Fatal(err)

@@ -1,0 +1,253 @@
+package server
+
+import (
+	"context"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"todod/server/datadir"
+	"todod/server/dial"
+	"todod/server/joining"
+	"todod/server/nodeerr"
+	"todod/server/peer"
+)
+
+// 'todod recover' turns one member into a new cluster, the successor. The old cluster may return with a majority. It has the same
+// address, certificates and tokens, so no client would notice. Its nodes therefore yield: they refuse writes and are not ready.
+
+const (
+	// alertReplaced is the kind of alert of a cluster that yields.
+	alertReplaced = "cluster_replaced"
+	// successorRounds is how many ping intervals pass between two searches for a successor.
+	successorRounds = 4
+	// oldNodeFor is how long a node of the old cluster is reported after its last call. It calls at least once in 2.5 s.
+	oldNodeFor = 5 * time.Second
+)
+
+// succession is what a group knows about its successors.
+type succession struct {
+	asked   chan struct{}                     // closed once the members were asked for the first time
+	met     atomic.Pointer[datadir.Successor] // the one that this node has met itself
+	yieldTo atomic.Pointer[datadir.Successor] // that one, or one that a live member has met
+}
+
+// successor returns the successor to which this node yields, or nil.
+func (g *group) successor() *datadir.Successor {
+	s := g.succession.yieldTo.Load()
+	if s == nil {
+		return nil
+	}
+	if _, alive := g.peers.state(s.Node); alive { // only a copy of its folder was recovered
+		return nil
+	}
+	return s
+}
+
+// checkSuccessor returns an error while this node yields to a successor.
+func (g *group) checkSuccessor() error {
+	s := g.successor()
+	if s == nil {
+		return nil
+	}
+	return nodeerr.Refuse(nodeerr.Joining, "node %s was recovered as a new cluster, so this old one accepts no writes. %s", s.Node, successorAdvice(s.Node))
+}
+
+// successorAdvice names the two ways on for a cluster whose member was recovered as a new one.
+func successorAdvice(member string) string {
+	return "To join the new cluster, stop each old node and run 'todod recover --join TOKEN' there, with a token from " + member +
+		". To keep the old cluster instead, stop " + member + " and run 'todod remove " + member + "' here."
+}
+
+// awaitFirstSearch waits until the members were asked for a successor. It returns false if ctx ends first.
+func (g *group) awaitFirstSearch(ctx context.Context) bool {
+	select {
+	case <-g.succession.asked:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// watchSuccessors searches for successors at the start and while a member is silent, and keeps them in node.json.
+func (g *group) watchSuccessors() {
+	n := g.node
+	stored := n.folder.Current().Successors
+	for round := 0; ; round++ {
+		known := slices.Clone(stored)
+		if round == 0 || round%successorRounds == 0 && g.peers.lost() != nil {
+			for _, s := range g.searchSuccessors() {
+				if !slices.ContainsFunc(known, func(k datadir.Successor) bool { return k.Folder == s.Folder }) {
+					known = append(known, s)
+				}
+			}
+		}
+		known = slices.DeleteFunc(known, g.ignores)
+		g.chooseSuccessor(known)
+		if round == 0 {
+			close(g.succession.asked)
+		}
+		if !slices.Equal(known, stored) && g.ctx.Err() == nil {
+			stored = known
+			if err := n.folder.Change(func(s *datadir.State) { s.Successors = known }); err != nil {
+				n.end(nodeerr.AsExit(err))
+				return
+			}
+		}
+		if !wait(g.ctx, untilTick(pingEvery)) {
+			return
+		}
+	}
+}
+
+// searchSuccessors asks the silent members, and whichever node has the shared address, for up to confirmTimeout.
+func (g *group) searchSuccessors() (found []datadir.Successor) {
+	n := g.node
+	addrs := map[string]bool{}
+	for id, m := range n.otherMembers() {
+		if _, alive := g.peers.state(id); !alive {
+			addrs[m.Raft], addrs[n.port.Address(id)] = true, true
+		}
+	}
+	if a := g.clusterAddress(); a.Shared != "" && len(addrs) > 0 { // the successor's machine may have a new address
+		_, port, _ := net.SplitHostPort(dial.HostPort(a.URL))
+		addrs[net.JoinHostPort(a.Shared, port)] = true
+	}
+	delete(addrs, "")
+	ctx, cancel := context.WithTimeout(g.ctx, confirmTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var all sync.WaitGroup
+	for addr := range addrs {
+		all.Go(func() {
+			if who, a, err := joining.Asker(n.port.Ask).Ask(ctx, addr, joining.Secret{}, nil); err == nil && a.Successor {
+				mu.Lock()
+				defer mu.Unlock()
+				found = append(found, datadir.Successor{Node: who.Node, Folder: who.Folder, Group: who.Group})
+			}
+		})
+	}
+	all.Wait()
+	return found
+}
+
+// ignores reports whether a successor has no say: its key is not that of a present member, or that member answers in this cluster.
+func (g *group) ignores(s datadir.Successor) bool {
+	n := g.node
+	m, member := n.otherMembers()[s.Node]
+	if _, alive := g.peers.state(s.Node); alive || !member || m.Folder != s.Folder {
+		return true
+	}
+	return n.removed(s.Folder) || n.removals.Removed(g.ctx, s.Folder, n.removed)
+}
+
+// chooseSuccessor decides whether this node yields. Members report only what they have met themselves, so no report outlives its source.
+func (g *group) chooseSuccessor(met []datadir.Successor) {
+	var own *datadir.Successor
+	if len(met) > 0 {
+		own = new(met[0])
+	}
+	g.succession.met.Store(own)
+	var reported []datadir.Successor
+	for _, p := range g.peers.liveReports() {
+		if p.Successor != nil {
+			reported = append(reported, *p.Successor)
+		}
+	}
+	to := own
+	if reported = slices.DeleteFunc(reported, g.ignores); to == nil && len(reported) > 0 {
+		to = &reported[0]
+	}
+	switch before := g.succession.yieldTo.Swap(to); {
+	case before == nil && to != nil:
+		g.node.log.Error("a member was recovered as a new cluster, so this node refuses writes", "peer", to.Node, "cluster", to.Group, "next", successorAdvice(to.Node))
+	case before != nil && to == nil:
+		g.node.log.Info("this node accepts writes again", "peer", before.Node)
+	}
+}
+
+// liveReports returns the last report of each other member that is alive.
+func (h *peerHealth) liveReports() (all []Report) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, p := range h.nodes {
+		if p.alive() {
+			all = append(all, p.last.Report)
+		}
+	}
+	return all
+}
+
+// replacedCheck reports a cluster that yields to its successor.
+func replacedCheck() check {
+	return check{kind: alertReplaced,
+		alert: alertKind{begin: 10 * time.Second, end: alertTick, title: "the cluster accepts no writes", over: "the cluster accepts writes again"},
+		find: func(g *group, _ []Member) []Problem {
+			s := g.successor()
+			if s == nil {
+				return nil
+			}
+			return []Problem{{Text: s.Node + " was recovered as a new cluster", StopsWrites: true,
+				Detail: "This is the old cluster, and " + s.Node + " runs the new one. " + successorAdvice(s.Node)}}
+		}}
+}
+
+// oldNodes are the nodes of an earlier cluster that have called this node.
+type oldNodes struct {
+	mu     sync.Mutex
+	called map[string]time.Time // by ID
+}
+
+// meetStranger reports whether this node's cluster is a successor of the caller's. It records the call if the caller has the key of
+// a member of that cluster.
+func (n *Node) meetStranger(who peer.Identity) (succeeds bool) {
+	all := n.folder.Current().Predecessors
+	i := slices.IndexFunc(all, func(p datadir.Predecessor) bool { return p.Group == who.Group })
+	if i < 0 {
+		return false
+	}
+	if m, known := all[i].Members[who.Node]; known && m.Folder == who.Folder {
+		n.oldNodes.mu.Lock()
+		defer n.oldNodes.mu.Unlock()
+		if time.Since(n.oldNodes.called[who.Node]) > oldNodeFor {
+			n.log.Warn("a node of the cluster from before the recovery runs", "peer", who.Node, "cluster", who.Group, "next", oldNodeAdvice)
+		}
+		if n.oldNodes.called == nil {
+			n.oldNodes.called = map[string]time.Time{}
+		}
+		n.oldNodes.called[who.Node] = time.Now()
+	}
+	return true
+}
+
+// oldNodeAdvice says what to do with the nodes of the cluster from before a recovery.
+const oldNodeAdvice = "Stop each old node, and run 'todod recover --join TOKEN' there with a token of this cluster."
+
+// recent returns the IDs of the old nodes that still call.
+func (o *oldNodes) recent() []string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	maps.DeleteFunc(o.called, func(_ string, at time.Time) bool { return time.Since(at) > oldNodeFor })
+	return slices.Collect(maps.Keys(o.called))
+}
+
+// oldClusterCheck reports the nodes of a predecessor that call any member.
+func oldClusterCheck() check {
+	return check{kind: "old_cluster",
+		alert: alertKind{begin: alertTick, end: time.Minute, title: "the cluster from before the recovery runs again", advice: oldNodeAdvice, over: "the old cluster no longer calls"},
+		find: func(_ *group, members []Member) []Problem {
+			var ids []string
+			for _, m := range members {
+				ids = append(ids, m.Report.OldNodes...)
+			}
+			if len(ids) == 0 {
+				return nil
+			}
+			slices.Sort(ids)
+			return []Problem{{Text: "the old cluster runs again", Detail: "Its nodes: " + strings.Join(slices.Compact(ids), ", ") + "."}}
+		}}
+}
