@@ -22,6 +22,7 @@ import (
 	"todod/httpapi/api"
 	"todod/server/joining"
 	"todod/server/nodeerr"
+	"todod/server/peer"
 )
 
 const (
@@ -79,7 +80,11 @@ func planKeepalived(ctx context.Context, etc, shared string, cluster *api.Cluste
 			return nil, fmt.Errorf("keepalived cannot be configured with %q: use only letters, digits and _ . / + - in that name", word)
 		}
 	}
-	if old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig)); !strings.Contains(string(old), " "+ip.String()+"/32") && usedByOthers(ctx, ip, cluster) {
+	old, _ := os.ReadFile(filepath.Join(etc, keepalivedConfig))
+	switch used, who := whoHas(ctx, ip, cluster); {
+	case isOtherCopy(who, ip, all, cluster):
+		return nil, fmt.Errorf("node %s already shares %s, and this node is a copy from its cluster, as from a cloned card: run 'todod token' there and 'todod join' here", cli.Safe(who.Node), ip)
+	case used && who.Group != cluster.Group && !strings.Contains(string(old), " "+ip.String()+"/32"):
 		return nil, fmt.Errorf("another device already uses %s: choose a free address that your router does not hand out", ip)
 	}
 	return k, nil
@@ -99,14 +104,21 @@ func checkFloating(ctx context.Context, in api.Setup, cluster *api.Cluster) erro
 	return fmt.Errorf("no machine has the address %s: correct it, or let the machines share it with --shared-address %[1]s", host)
 }
 
-// usedByOthers reports whether a device that is no node of the cluster has an address of the local network.
-func usedByOthers(ctx context.Context, ip netip.Addr, cluster *api.Cluster) bool {
-	used, member := whoHas(ctx, ip, cluster)
-	return used && !member
+// isOtherCopy reports whether the node at ip has this cluster's ID, but is neither this node nor one of its members. before are the
+// addresses of this machine before that node was asked.
+func isOtherCopy(who peer.Identity, ip netip.Addr, before []localAddr, cluster *api.Cluster) bool {
+	if who.Group == "" || who.Group != cluster.Group {
+		return false
+	}
+	if who.Node != cluster.ID {
+		return len(cluster.Members) == 1
+	}
+	after, _ := localAddrs("") // keepalived may have moved the address meanwhile
+	return !slices.ContainsFunc(append(after, before...), func(a localAddr) bool { return a.ip == ip })
 }
 
-// whoHas reports whether any device has an address of the local network, and whether a node of the cluster answers there.
-func whoHas(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used, member bool) {
+// whoHas reports whether any device has an address of the local network, and which node answers there, if any.
+func whoHas(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used bool, who peer.Identity) {
 	port := "443"
 	if cluster.Address != nil {
 		port = portOf(cluster.Address.URL)
@@ -115,15 +127,15 @@ func whoHas(ctx context.Context, ip netip.Addr, cluster *api.Cluster) (used, mem
 	defer cancel()
 	who, _, err := joining.Identify(ctx, net.JoinHostPort(ip.String(), port))
 	if err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-		return true, err == nil && who.Group == cluster.Group
+		return true, who
 	}
 	table, _ := os.ReadFile("/proc/net/arp") // a device answers ARP even if its firewall drops the connection
 	for line := range strings.Lines(string(table)) {
 		if f := strings.Fields(line); len(f) > 2 && f[0] == ip.String() {
-			return f[2] != "0x0", false // the flags of an incomplete entry
+			return f[2] != "0x0", who // the flags of an incomplete entry
 		}
 	}
-	return false, false
+	return false, who
 }
 
 // shareAddress makes this machine a standby for the cluster's shared address. k may be nil, or the result of an earlier plan.

@@ -184,3 +184,19 @@ func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
 	old.await("todod status --check", "leads only to n1")
 	phone.await("todo add home Bread --server https://"+sharedIP, "Bread")
 }
+
+// Two machines boot from copies of one card. Only the first may set up the shared address.
+func TestE2ECloneCannotShareTheAddress(t *testing.T) {
+	needPrograms(t, "keepalived")
+	t.Parallel()
+	m := newMachines(t, 2, "10.77.0")
+	m[0].start("n1")
+	m[0].node.Kill()
+	m[0].run("cp -a data "+m[1].dir, "")
+	formCluster(t, m[:1], "todod", "--shared-address "+sharedIP)
+	m[0].startKeepalived()
+	m[0].await("todod status --check", "leads only to n1")
+	m[0].run("todod setup --shared-address "+sharedIP, "Users connect at")
+	m[1].start("n1")
+	m[1].refuses("todod setup --shared-address "+sharedIP, "as from a cloned card")
+}
