@@ -130,6 +130,9 @@ func (r *Replica) overQuota(cmd *todo.Command) bool {
 			was := r.rows().list(op.List).More.Get()
 			growth[payerOf(op.List)] += max(0, len(op.ListFields.Props)-len(was.Props)) + max(0, len(op.ListFields.Title)-len(was.Title))
 		}
+		if op := &cmd.Ops[i]; r.rules() >= 3 && (op.Kind == todo.PatchList || op.Kind == todo.AddList) {
+			growth[payerOf(op.List)] += r.sectionsGrowth(op.List)
+		}
 	}
 	for i := range tx.Entries {
 		e := &tx.Entries[i]
@@ -150,6 +153,17 @@ func (r *Replica) overQuota(cmd *todo.Command) bool {
 		}
 	}
 	return false
+}
+
+// sectionsGrowth returns how many bytes the changes in r.txn add to the sections of a stored list.
+func (r *Replica) sectionsGrowth(name string) int {
+	was := r.rows().list(name)
+	for _, l := range r.txn.Lists {
+		if l.Num != 0 && (l.Num == was.Num || l.Name == name) {
+			return max(0, len(l.More.Get().Sections)-len(was.More.Get().Sections))
+		}
+	}
+	return 0
 }
 
 func sizeIf(present bool, e *todo.Entry) int {

@@ -104,11 +104,17 @@ func (a *actor) authorizeGuestsZone(op *todo.Op) todo.Code {
 	return todo.OK
 }
 
-// addZones sets the time zones in which the recipient of a message reads its reminders.
+// addZones sets the time zones in which the recipient of a message reads its reminders and assignments.
 func (v *View) addZones(m *Message) {
 	to, _ := v.rows.recipient(m.Owner, v.meta.First)
+	var all []*Reminder
 	for i := range m.Reminders {
-		x := &m.Reminders[i]
+		all = append(all, &m.Reminders[i])
+	}
+	for i := range m.Notices {
+		all = append(all, &m.Notices[i].Due)
+	}
+	for _, x := range all {
 		if x.Time == "" {
 			continue
 		}

@@ -16,8 +16,13 @@ type Notice struct {
 	By         string // the name of the author; "" for Root, and in a summary
 	Date, Time string // when the entry is due; only in a summary
 
+	// Deliverable sets these with NoticeAssigned. They are not stored.
+	Turn bool     // the recipient is in the rotation of the entry
+	Due  Reminder // only its date, time and time zones
+
 	num       uint64 // of the list
 	completed int64  // when the entry was completed, Unix ms; only with NoticeDone
+	following uint64 // how many further entries with the next IDs the notice stands for: see addNotice
 }
 
 // NoticeKind is the reason for a notice, or a set of reasons. It is stored: never renumber.
@@ -36,6 +41,8 @@ const (
 	// defaultNotices are the kinds that a reader of a list gets without a choice, and listNotices those that they can choose.
 	defaultNotices = NoticeAssigned
 	listNotices    = NoticeAssigned | NoticeAdded | NoticeDone
+	// noticeRun marks a stored notice that has the field following.
+	noticeRun NoticeKind = 0x80
 )
 
 var noticeNames = map[NoticeKind]string{NoticeAssigned: "assigned", NoticeAdded: "added", NoticeDone: "done", NoticeDue: "due", NoticeOverdue: "overdue"}
@@ -47,12 +54,19 @@ func appendNotices(b []byte, all []Notice) []byte {
 	b = appendUvarints(b, uint64(len(all)))
 	for i := range all {
 		x := &all[i]
-		b = appendUvarints(append(b, byte(x.What)), x.num, x.ID)
+		if x.following == 0 {
+			b = appendUvarints(append(b, byte(x.What)), x.num, x.ID)
+		} else {
+			b = appendUvarints(append(b, byte(x.What|noticeRun)), x.num, x.ID)
+		}
 		for _, text := range [...]string{x.List, x.Title, x.By, x.Date, x.Time} {
 			b = appendBytes(b, text)
 		}
 		if x.What == NoticeDone {
 			b = appendUvarints(b, uint64(x.completed))
+		}
+		if x.following != 0 {
+			b = appendUvarints(b, x.following)
 		}
 	}
 	return b
@@ -62,8 +76,12 @@ func (r *reader) notices() []Notice {
 	all := make([]Notice, r.count(8))
 	for i := range all {
 		all[i] = Notice{What: NoticeKind(r.byte()), num: r.uvarint(), ID: r.uvarint(), List: r.string(), Title: r.string(), By: r.string(), Date: r.string(), Time: r.string()}
-		if all[i].What == NoticeDone {
+		run := all[i].What&noticeRun != 0
+		if all[i].What &^= noticeRun; all[i].What == NoticeDone {
 			all[i].completed = r.int()
+		}
+		if run {
+			all[i].following = r.uvarint()
 		}
 	}
 	return all
@@ -142,22 +160,4 @@ func (r *Replica) applyChooseNotices(p ChooseNotices, by *actor) Result {
 	t.Notices = p.On
 	r.storeTarget(&t)
 	return r.result(todo.OK)
-}
-
-// getsNotice reports whether the actor may still read the list of a notice, and whether its news is still true. A to-do that was
-// added to the wrong list and taken out within the minute is not announced.
-func (a *actor) getsNotice(x *Notice) bool {
-	if !a.readsReminder(&Reminder{List: x.List, num: x.num}) {
-		return false
-	}
-	e, there := a.rows.entry(x.num, x.ID)
-	switch x.What {
-	case NoticeDone:
-		// An undo gives a repeating entry the time of its previous completion. A later time belongs to a later occurrence.
-		m := e.More.Get()
-		return !there || m.Completed == x.completed || m.Repeat != "" && m.Completed > x.completed
-	case NoticeAssigned:
-		return e.More.Get().Assignee == a.id
-	}
-	return there
 }

@@ -10,6 +10,8 @@ import (
 const (
 	// MaxNotices limits the notices in one message. The rest are only counted. Each write rewrites the message that collects them.
 	MaxNotices = 50
+	// maxNoticeRuns limits the runs that a waiting message keeps beyond MaxNotices, from version 3.
+	maxNoticeRuns = 200
 	// maxOutboxForNotices is the size of the outbox from which notices fail. The rest is reserved for reminders and alerts.
 	maxOutboxForNotices = maxOutbox / 2
 )
@@ -64,6 +66,7 @@ type noticeQueue struct {
 	lists   []*listAudience
 	news    []*news // in a fixed order, because messages are numbered
 	byOwner map[string]*news
+	author  string // the name of the sender; "" for Root
 }
 
 // addEntry adds at most one notice of an entry for each person. An assignment comes first.
@@ -102,7 +105,8 @@ func noticeKindOf(e *todo.TxnEntry) NoticeKind {
 // newAssignee returns the ID of the person to whom the command assigned an open entry, or "". A move assigns nothing.
 func (q *noticeQueue) newAssignee(e *todo.TxnEntry) string {
 	now := e.Entry.More.Get().Assignee
-	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now {
+	again := q.r.rules() >= 3 && e.Entry.More.Get().Rotation != nil && noticeKindOf(e) == NoticeDone // nobody else can take the turn
+	if now == "" || e.Entry.Done || e.Existed && e.Old.More.Get().Assignee == now && !again {
 		return ""
 	}
 	list := q.audience(e.Num).list
@@ -182,16 +186,37 @@ func (q *noticeQueue) tell(person string, l *listAudience, e *todo.Entry, kind N
 		n = &news{owner: owner}
 		q.byOwner[owner], q.news = n, append(q.news, n)
 	}
-	if n.urgent = n.urgent || kind == NoticeAssigned; len(n.notices) == MaxNotices {
-		n.more++
-		return
+	if n.notices == nil {
+		author, _ := q.r.rows().person(q.r.by.id)
+		q.author = author.Name
 	}
-	author, _ := q.r.rows().person(q.r.by.id)
-	x := Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: author.Name, num: l.list.Num}
+	n.urgent = n.urgent || kind == NoticeAssigned
+	x := Notice{What: kind, List: name, ID: e.ID, Title: truncateTitle(e.Title), By: q.author, num: l.list.Num}
 	if kind == NoticeDone {
 		x.completed = e.More.Get().Completed
 	}
-	n.notices = append(n.notices, x)
+	q.r.addNotice(&n.notices, &n.more, x)
+}
+
+// addNotice appends a notice to those of a message, or only counts it in more. From version 3 those beyond MaxNotices are kept as
+// runs of consecutive IDs without titles, so that the sender can check them too.
+func (r *Replica) addNotice(all *[]Notice, more *uint64, x Notice) {
+	n := len(*all)
+	if n < MaxNotices {
+		*all = append(*all, x)
+		return
+	}
+	last := &(*all)[n-1]
+	switch x.Title = ""; {
+	case r.rules() < 3:
+	case last.Title == "" && last.ID+last.following+1 == x.ID && last.num == x.num && last.What == x.What && last.By == x.By && last.completed == x.completed:
+		last.following += 1 + x.following
+		return
+	case n < MaxNotices+maxNoticeRuns:
+		*all = append(*all, x)
+		return
+	}
+	*more += 1 + x.following
 }
 
 // sendNews queues the notices of the current rev for a target. An assignment is sent at once, up to maxMinute times a minute.
@@ -208,9 +233,10 @@ func (r *Replica) sendNews(t *Target, n *news) {
 		m.Next = now
 		r.addMessage(&m)
 	} else if waiting, ok := r.rows().message(tabOutbox, m.Next, w.last); ok {
-		room := min(MaxNotices-len(waiting.Notices), len(m.Notices))
-		waiting.Notices = append(waiting.Notices, m.Notices[:room]...)
-		waiting.More += m.More + uint64(len(m.Notices)-room)
+		waiting.More += m.More
+		for _, x := range m.Notices {
+			r.addNotice(&waiting.Notices, &waiting.More, x)
+		}
 		r.store.Put(messageKey(tabOutbox, &waiting), waiting.append(boltstore.NewRow(256)))
 		return
 	} else {

@@ -193,7 +193,7 @@ func TestNoticeThatArrivesDuringTheDeliveryIsNotLost(t *testing.T) {
 	n.elapsed += pastWindow
 	batch := slices.Repeat([]todo.Op{addOp("l", "x")}, 60)
 	n.do(as("ann", batch...), as("ann", batch...))
-	if all := n.outbox(); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 70 {
+	if all := n.waiting("eve"); len(all) != 1 || len(all[0].Notices) != 50 || all[0].More != 70 {
 		t.Errorf("120 notices are queued as %+v", all)
 	}
 }

@@ -36,6 +36,7 @@ type Reminder struct {
 	Title          string // truncated to maxReminderTitle
 	Date, Time, TZ string // due date and time; for a repeating entry, of the occurrence that rang
 	At             int64  // of the alarm, Unix ms
+	Assignee       string // the name of its assignee, unless that is the recipient. Not stored
 
 	// Deliverable sets these if there is a time. They are not stored.
 	ListTZ   string // the time zone of the list, "" for UTC
@@ -202,12 +203,33 @@ func (r *Replica) giveUp(m *Message) {
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
 		oldest := r.rows().first(string(tabFailed))
-		if at := int64(binary.BigEndian.Uint64([]byte(oldest[1:]))); r.meta.Failed <= maxFailed && r.meta.age(at) < failedDays*dayMS {
+		recent := r.meta.age(int64(binary.BigEndian.Uint64([]byte(oldest[1:])))) < failedDays*dayMS
+		if recent && r.meta.Failed <= maxFailed {
 			return
+		}
+		if recent && r.rules() >= 3 {
+			oldest = r.rows().oldestFailedOfHeaviest()
 		}
 		r.store.Delete(oldest)
 		r.meta.Failed--
 	}
+}
+
+// oldestFailedOfHeaviest returns the key of the oldest failed message of the person who has most.
+func (r rows) oldestFailedOfHeaviest() string {
+	counts, oldest, heaviest := map[string]int{}, map[string]string{}, ""
+	r.Scan(string(tabFailed), after(string(tabFailed)), func(key string, payload []byte) bool {
+		in := reader{b: payload}
+		_, _, owner := in.uvarint(), in.bytes(), in.string()
+		if counts[owner]++; counts[owner] == 1 {
+			oldest[owner] = key
+		}
+		if counts[owner] > counts[heaviest] {
+			heaviest = owner
+		}
+		return true
+	})
+	return oldest[heaviest]
 }
 
 // Delivery is the payload of TypeDelivery. It records the outcome of a delivery attempt, or requeues a failed message.
@@ -262,6 +284,12 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		return r.result(Forbidden)
 	case !ok || again && m.Owner != by.settings():
 		return r.result(NoMessage)
+	}
+	if t, known := r.rows().target(m.Owner, m.Target); again && known && r.rules() >= 3 {
+		if !t.takeMessage(r.meta.Time) {
+			return r.result(TargetBusy)
+		}
+		r.storeTarget(&t)
 	}
 	r.store.Delete(messageKey(table, &m))
 	if again {

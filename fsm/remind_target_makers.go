@@ -2,11 +2,9 @@ package fsm
 
 import (
 	"runtime/debug"
-	"slices"
 	"time"
 
 	"todod/fsm/boltstore"
-	"todod/fsm/todo"
 )
 
 // A target that a token made ends with that token. A browser's push subscription ends with its session. Other targets belong to
@@ -51,7 +49,7 @@ func (r *Replica) dropTarget(t *Target) {
 	r.store.Delete(makerKey(t.Owner, t.ID))
 }
 
-// Deliverable returns the target of a message, and the message without the reminders that its recipient may no longer read. The
+// Deliverable returns the target of a message, and the message as it is true now. The
 // target has no Kind if nothing may be sent at now.
 func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
@@ -62,33 +60,4 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	}
 	v.addZones(&send)
 	return t, send
-}
-
-// readable returns a message without the reminders and notices that its recipient may no longer read. ok is false if that leaves
-// nothing.
-func (v *View) readable(m *Message) (left Message, ok bool) {
-	to, active := v.rows.recipient(m.Owner, v.meta.First)
-	if !active {
-		return left, false
-	}
-	left = *m
-	left.Reminders = slices.DeleteFunc(slices.Clone(m.Reminders), func(x Reminder) bool { return !to.readsReminder(&x) })
-	left.Notices = slices.DeleteFunc(slices.Clone(m.Notices), func(x Notice) bool { return !to.getsNotice(&x) })
-	return left, len(left.Reminders)+len(left.Notices) > 0 || len(m.Reminders)+len(m.Notices) == 0
-}
-
-func (a *actor) readsReminder(x *Reminder) bool {
-	owner, _ := todo.CutOwner(x.List)
-	if owner == "" {
-		return true
-	}
-	if x.num != 0 {
-		return a.rows.shared(x.num, a.id) != todo.NoRight || a.inheritsList(x.num, x.List)
-	}
-	// Version 1 stored only the name. Entry IDs are not reused under a name, so the ID tells whether it is the same list.
-	stored, may := a.list(x.List)
-	num := a.rows.listNum(stored)
-	_, live := a.rows.entry(num, x.ID)
-	_, trashed := a.rows.trashed(num, x.ID)
-	return may != todo.NoRight && (live || trashed)
 }

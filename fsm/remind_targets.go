@@ -78,6 +78,18 @@ func (r *reader) target() Target {
 	return t
 }
 
+// takeMessage counts a message at now (Unix ms). It returns false if the target has had maxMinute in this minute.
+func (t *Target) takeMessage(now int64) bool {
+	if now-t.From >= minute {
+		t.From, t.Sent, t.Last = now, 0, 0
+	}
+	if t.Sent >= maxMinute {
+		return false
+	}
+	t.Sent++
+	return true
+}
+
 func targetKey(owner, id string) string { return textKey(tabTarget, owner) + "/" + id }
 
 func (r rows) target(owner, id string) (t Target, ok bool) {
@@ -235,13 +247,9 @@ func (r *Replica) applyProbeTarget(p ProbeTarget, by *actor) Result {
 	if !ok || r.rows().makerEnded(&t, r.meta.ageTime(now)) {
 		return r.result(NoTarget)
 	}
-	if now-t.From >= minute {
-		t.From, t.Sent, t.Last = now, 0, 0
-	}
-	if t.Sent >= maxMinute {
+	if !t.takeMessage(now) {
 		return r.result(TargetBusy)
 	}
-	t.Sent++
 	t.Off, t.Tried, t.Error = "", 0, ""
 	r.storeTarget(&t)
 	id := messageID(t.ID, appendUvarints(nil, uint64(now), t.Sent))

@@ -86,7 +86,7 @@ func getExport(req *request) error {
 	h["Content-Type"] = []string{f.Type}
 	h["X-Content-Type-Options"] = noSniff
 	h["Cache-Control"] = noCache
-	h["Content-Disposition"] = []string{`attachment; filename="list` + f.Suffix + `"; filename*=UTF-8''` + url.PathEscape(cmp.Or(list, "lists")) + f.Suffix}
+	h["Content-Disposition"] = []string{`attachment; filename="list` + f.Suffix + `"; filename*=UTF-8''` + strings.ReplaceAll(url.QueryEscape(cmp.Or(list, "lists")), "+", "%20") + f.Suffix}
 	if list == "" {
 		err = x.allLists()
 	} else {

@@ -276,3 +276,11 @@ func TestTransfersAreBounded(t *testing.T) {
 	}
 	w.do("POST", importPath+"json", "[]").want(http.StatusOK, "")
 }
+
+// RFC 8187 allows neither : nor = nor @ in a value.
+func TestExportEscapesItsFileName(t *testing.T) {
+	w := newWorld(t)
+	const path = "/v1/lists/Work:%20a=b@c+d"
+	w.do("POST", path+"/entries", `{"title":"x"}`)
+	w.do("GET", path+"/export?format=csv", "").has("Content-Disposition", `attachment; filename="list.csv"; filename*=UTF-8''Work%3A%20a%3Db%40c%2Bd.csv`)
+}

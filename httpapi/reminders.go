@@ -12,6 +12,7 @@ import (
 	"todod/fsm/todo/alarm"
 	"todod/fsm/todo/due"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/server"
 	"todod/server/dial"
@@ -51,7 +52,7 @@ var reminderRoutes = []route{
 	}},
 	{http.MethodPost, "/v1/reminders/retry", accept(postRetry), nil, about{
 		id: "retryReminders", who: allLists, does: "Send failed reminders again",
-		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound},
+		more: "A message is tried for a day, and then kept for 30 days.", how: forwarded, gives: api.Retried{Messages: 1}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodPut, "/v1/lists/{list}/mute", muteList(true), nil, about{
 		id: "muteList", who: reader, does: "Get no reminders of a list", more: "Others who see the list still get theirs.", how: forwarded, fails: []api.Code{api.CodeNotFound},
@@ -86,6 +87,7 @@ var reminderWords = openapi.Words{
 	"titles":                 {Description: "The titles of the entries in the message."},
 	"FailedReminder.error":   {Description: "What went wrong at the last attempt."},
 	"given_up":               {Description: "When the message was given up, in UTC."},
+	"Retried.left":           {Description: "How many stay, because their targets have had five messages in this minute. Ask again in a minute."},
 	"messages":               {Description: "How many messages are sent again."},
 	"default_remind":         {Description: "The reminder of to-dos that you type with a time, as a duration. It applies to a `quick` line without `remind`. It needs cluster version 2.", Examples: []any{"-PT15M"}},
 	"keep_days":              {Description: "How many days deleted entries and lists stay in the trash."},
@@ -241,12 +243,21 @@ func postRetry(req *request, _ *nothing) (out api.Retried, err error) {
 	}
 	failed := r.Undelivered()
 	r.Close()
+	busy := map[string]bool{}
 	for _, m := range failed {
+		if busy[m.Target] {
+			continue
+		}
 		again := fsm.Delivery{Next: uint64(m.Next), Number: m.Number, Result: fsm.SendAgain}
-		if _, err := req.changeAccounts(again, req.principal); err != nil {
+		res, err := req.changeAccounts(again, req.principal)
+		if busy[m.Target] = res.Code == fsm.TargetBusy; err == nil {
+			out.Messages++
+		} else if !busy[m.Target] {
 			return out, err
 		}
-		out.Messages++
+	}
+	if out.Left = len(failed) - out.Messages; out.Messages == 0 && out.Left > 0 {
+		return out, problem.Refusal(fsm.TargetBusy)
 	}
 	return out, nil
 }

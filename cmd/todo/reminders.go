@@ -173,6 +173,9 @@ func (a *app) retryCommand() *cobra.Command {
 		if err == nil {
 			fmt.Fprintf(cmd.OutOrStdout(), "sending %d again\n", out.Messages)
 		}
+		if out.Left > 0 {
+			fmt.Fprintf(cmd.ErrOrStderr(), "%d more must wait, because a target gets five messages a minute: run this again in a minute\n", out.Left)
+		}
 		return err
 	})
 	return cmd

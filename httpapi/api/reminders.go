@@ -84,6 +84,7 @@ type WaitingReminder struct {
 // Retried counts the messages that will be resent.
 type Retried struct {
 	Messages int `json:"messages"`
+	Left     int `json:"left,omitempty"` // they stay, because their targets have had five messages in this minute
 }
 
 // Reminders returns the caller's targets and reminders.

@@ -2,7 +2,6 @@ package reminders
 
 import (
 	"context"
-	"net/url"
 	"strings"
 	"sync"
 	"time"
@@ -27,9 +26,8 @@ func (f *Failed) Error() string { return f.Reason }
 const (
 	// maxDelivery is how long one attempt may take.
 	maxDelivery = 10 * time.Second
-	// maxSends is how many messages are sent at a time, and maxSendsPerHost how many of them to one host.
-	maxSends        = 16
-	maxSendsPerHost = 2
+	// maxSends is how many messages are sent at a time, until people have to share: see mayStart.
+	maxSends = 16
 	// maxAfter is the longest wait that a target may ask for.
 	maxAfter = 24 * time.Hour
 	// maxReason is how many bytes of an error are kept.
@@ -43,15 +41,17 @@ var retryDelays = []time.Duration{10 * time.Second, time.Minute, 5 * time.Minute
 // Until that is applied, the message is not touched.
 type dispatcher struct {
 	Leader
-	mu    sync.Mutex
-	busy  map[uint64]bool // numbers of the messages that are being delivered
-	hosts map[string]int  // how many of them go to each host
-	wake  chan struct{}   // holds a token after a delivery
-	done  sync.WaitGroup
+	mu     sync.Mutex
+	busy   map[targetID]bool // targets with a running attempt
+	people map[string]uint64 // how many of them each person has
+	wake   chan struct{}     // holds a token after a delivery
+	done   sync.WaitGroup
 }
 
+type targetID struct{ owner, id string }
+
 func newDispatcher(l Leader) *dispatcher {
-	return &dispatcher{Leader: l, busy: map[uint64]bool{}, hosts: map[string]int{}, wake: make(chan struct{}, 1)}
+	return &dispatcher{Leader: l, busy: map[targetID]bool{}, people: map[string]uint64{}, wake: make(chan struct{}, 1)}
 }
 
 func (p *dispatcher) run(ctx context.Context) {
@@ -71,7 +71,6 @@ type delivery struct {
 	message fsm.Message
 	send    fsm.Message // the part that the recipient may still read
 	target  fsm.Target  // without a Kind if there is nothing to send
-	host    string
 }
 
 // deliver starts sending due messages, up to the concurrency limits. It returns how long to wait for the next message.
@@ -90,18 +89,11 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 				pause = min(pause, left)
 				return false
 			}
-			if len(p.busy) == maxSends {
-				return false
-			}
-			if p.busy[m.Number] {
-				return true
-			}
-			t, send := v.Deliverable(m, now)
-			d := delivery{message: *m, send: send, target: t, host: hostOf(&t)}
-			if p.hosts[d.host] < maxSendsPerHost {
-				p.busy[m.Number] = true
-				p.hosts[d.host]++
-				starts = append(starts, d)
+			if p.mayStart(m) {
+				t, send := v.Deliverable(m, now)
+				p.busy[targetID{m.Owner, m.Target}] = true
+				p.people[m.Owner]++
+				starts = append(starts, delivery{message: *m, send: send, target: t})
 			}
 			return true
 		})
@@ -115,21 +107,21 @@ func (p *dispatcher) deliver(ctx context.Context) time.Duration {
 	return pause
 }
 
-// hostOf returns a target's host, or its address if that is not a URL.
-func hostOf(t *fsm.Target) string {
-	if u, err := url.Parse(t.Address); err == nil && u.Host != "" {
-		return u.Host
-	}
-	return t.Address
+// mayStart reports whether a message can be sent now. A target gets one at a time, and everybody can send at least one. So a target
+// that hangs delays no other person.
+func (p *dispatcher) mayStart(m *fsm.Message) bool {
+	own := p.people[m.Owner]
+	return !p.busy[targetID{m.Owner, m.Target}] && (own == 0 || fsm.FairShare(own, uint64(len(p.busy)), maxSends, len(p.people)))
 }
 
 // attempt delivers a message and records the outcome.
 func (p *dispatcher) attempt(ctx context.Context, d *delivery) {
 	defer func() {
 		p.mu.Lock()
-		delete(p.busy, d.message.Number)
-		if p.hosts[d.host]--; p.hosts[d.host] == 0 {
-			delete(p.hosts, d.host)
+		owner := d.message.Owner
+		delete(p.busy, targetID{owner, d.message.Target})
+		if p.people[owner]--; p.people[owner] == 0 {
+			delete(p.people, owner)
 		}
 		p.mu.Unlock()
 		select {

@@ -109,7 +109,7 @@ func TestHungTargetDoesNotDelayOthers(t *testing.T) {
 		for _, line := range c.attempts() {
 			counts[strings.Fields(line)[1]]++
 		}
-		if counts["good"] != 3 || counts["hangs"] != 2 {
+		if counts["good"] != 3 || counts["hangs"] != 1 {
 			t.Errorf("%v", counts)
 		}
 	})
@@ -140,7 +140,7 @@ func TestNextLeaderSendsAgain(t *testing.T) {
 // Messages wait while maxSends are being sent, however often new ones arrive.
 func TestDeliveriesAreLimited(t *testing.T) {
 	inCluster(t, func(c *cluster) {
-		for i := range maxSends/maxSendsPerHost + 1 {
+		for i := range maxSends {
 			c.target(fmt.Sprint("t", i), fmt.Sprintf("https://%d.example", i))
 		}
 		c.lead()
@@ -180,6 +180,38 @@ func TestDeliveredMessageIsNotResent(t *testing.T) {
 		}
 		if got := sent.Load(); got != messages {
 			t.Errorf("got %d deliveries, want %d", got, messages)
+		}
+	})
+}
+
+// Everybody's targets are at one service. Three people have 16 that hang.
+func TestHungTargetsDelayNoOtherPerson(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.addPeople("ann", "eve", "tom", "bob")
+		for _, name := range []string{"ann", "eve", "tom"} {
+			for i := range fsm.MaxTargets {
+				c.apply(fsm.Target{ID: fmt.Sprint(name, i), Kind: "webhook", Address: "https://example.org/hangs"}.Command(fsm.HashSecret(name)))
+			}
+			for range 4 {
+				c.doAs(name, add("l", name, "2000-01-01", "08:00"))
+			}
+		}
+		c.apply(fsm.Target{ID: "good", Kind: "webhook", Address: "https://example.org/good"}.Command(fsm.HashSecret("bob")))
+		c.doAs("bob", add("l", "bob", "2000-01-01", "08:01"))
+		c.lead()
+		time.Sleep(time.Minute)
+		c.answers(func(m *fsm.Message) error {
+			if m.Target == "good" {
+				return nil
+			}
+			c.mu.Unlock()
+			time.Sleep(maxDelivery - time.Second)
+			c.mu.Lock()
+			return errors.New("no answer")
+		})
+		time.Sleep(8*time.Hour + time.Second)
+		if all := strings.Join(c.attempts(), "\n"); !strings.Contains(all, "01T08:01:00 good") {
+			t.Errorf("Bob's reminder was not sent at 08:01:\n%s", all)
 		}
 	})
 }

@@ -51,11 +51,13 @@ interface Reminder {
   time?: string;
   due?: string; // the instant of date and time; older nodes do not send it
   at: string;
+  assignee?: string; // unless that is the recipient
 }
 
 interface Notice extends Omit<Reminder, "at"> {
   what: string;
   by?: string;
+  turn?: boolean;
 }
 
 interface PushEvent extends WorkerEvent {
@@ -82,6 +84,7 @@ const maxNotifications = 5; // per message; more reminders are shown as one summ
 
 const day = (date: string) => new Date(date + "T12:00").toLocaleDateString(undefined, { weekday: "short", day: "numeric", month: "short" });
 const show = (title: string, body: string, tag: string, path: string, options: object = {}) => registration.showNotification(title, { body, tag, icon: "/icon.svg", data: path, ...options });
+const whose = ({ assignee }: Reminder) => assignee && (german ? `Aufgabe von ${assignee}` : `${assignee}'s to-do`);
 const pathOf = ({ list, id }: Notice | Reminder) => `/list/${encodeURIComponent(list)}/${id}`;
 
 /** dayFromNow returns the local date after some days. */
@@ -103,7 +106,8 @@ function buttons({ date = "" }: Reminder): object {
   return { actions: date <= dayFromNow(0) ? [snooze, tomorrow] : [snooze] };
 }
 
-function noticeText({ what, by = "admin", date = "", time, list }: Notice): string {
+function noticeText({ what, by = "admin", date = "", time, turn, list }: Notice): string {
+  if (turn) return [german ? "Du bist dran" : "Your turn", date && day(date), time, list].filter(Boolean).join(", ");
   const since = what === "overdue" ? day(date) : "";
   const texts: Record<string, string | undefined> = german
     ? { assigned: `dir zugewiesen von ${by}`, added: `hinzugefügt von ${by}`, done: `erledigt von ${by}`, due: time, overdue: `überfällig seit ${since}` }
@@ -133,7 +137,7 @@ addEventListener("push", (event) => {
     ? [show("todod", german ? "Dieses Gerät erinnert jetzt an deine Aufgaben." : "This device now reminds you of your to-dos.", "first", "/")]
     : count > maxNotifications || more
       ? [show(german ? `${count} Erinnerungen` : `${count} reminders`, reminders.map((r) => r.title).join(", "), "many/" + reminders[0].at, "/")]
-      : reminders.map(local).map((r) => show(r.title, [r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, pathOf(r), buttons(r)));
+      : reminders.map(local).map((r) => show(r.title, [whose(r), r.date && day(r.date), r.time, r.list].filter(Boolean).join(", "), `${r.list}/${r.id}/${Date.parse(r.at)}`, pathOf(r), buttons(r)));
   (event as PushEvent).waitUntil(Promise.all(all));
 });
 

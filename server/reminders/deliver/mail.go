@@ -69,7 +69,7 @@ func (c *Client) mail(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	if err := msg.To(t.Address); err != nil {
 		return final("%s is not a mail address", t.Address)
 	}
-	msg.Subject(n.title)
+	msg.Subject(encodeHeader(n.title))
 	msg.SetMessageIDWithValue(m.ID + "@todod.invalid")
 	msg.SetDateWithValue(c.Now())
 	msg.SetGenHeader("Auto-Submitted", "auto-generated")

@@ -17,13 +17,18 @@ type wireNotice struct {
 	By    string `json:"by,omitempty"`
 	Date  string `json:"date,omitempty"`
 	Time  string `json:"time,omitempty"`
+	Turn  bool   `json:"turn,omitempty"`
 	URL   string `json:"url,omitempty"`
 }
 
 func wireNotices(all []fsm.Notice, base string) (out []wireNotice) {
 	for i := range all {
 		x := &all[i]
-		out = append(out, wireNotice{x.List, x.ID, x.Title, x.What.String(), x.By, x.Date, x.Time, linkToNotice(x, base)})
+		date, clock := x.Date, x.Time
+		if x.What == fsm.NoticeAssigned {
+			date, clock, _ = localDue(&x.Due)
+		}
+		out = append(out, wireNotice{x.List, x.ID, x.Title, x.What.String(), x.By, date, clock, x.Turn, linkToNotice(x, base)})
 	}
 	return out
 }
@@ -57,7 +62,16 @@ func aboutNotice(x *fsm.Notice) string {
 	by := cmp.Or(x.By, "an admin")
 	switch x.What {
 	case fsm.NoticeAssigned:
-		return "assigned to you by " + by + ", " + x.List
+		when := x.Due
+		when.List = x.List
+		where := about(&when)
+		switch {
+		case x.Turn:
+			return "your turn, on " + where
+		case when.Date != "":
+			return "assigned to you by " + by + ", due " + where
+		}
+		return "assigned to you by " + by + ", " + where
 	case fsm.NoticeOverdue:
 		return "overdue since " + about(&fsm.Reminder{List: x.List, Date: x.Date})
 	case fsm.NoticeDue:

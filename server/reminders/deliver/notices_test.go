@@ -79,3 +79,37 @@ func TestPushOfNoticesFitsFirefoxOnAndroid(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestMessagesSayWhoseTodoItIsAndWhen(t *testing.T) {
+	// 26 December 2026 is a Saturday. 08:00 in Berlin is 23:00 on the day before in Los Angeles.
+	saturday := fsm.Reminder{Date: "2026-12-26"}
+	abroad := fsm.Reminder{Date: "2026-12-26", Time: "08:00", ListTZ: "Europe/Berlin", ReaderTZ: "America/Los_Angeles"}
+	notice := func(turn bool, due fsm.Reminder) *fsm.Message {
+		x := assigned
+		x.Turn, x.Due = turn, due
+		return &fsm.Message{Notices: []fsm.Notice{x}}
+	}
+	for want, m := range map[string]*fsm.Message{
+		"your turn, on Sat 26 Dec, ann/home":                           notice(true, saturday),
+		"your turn, on Fri 25 Dec 23:00 America/Los_Angeles, ann/home": notice(true, abroad),
+		"assigned to you by ann, due Sat 26 Dec, ann/home":             notice(false, saturday),
+		"eve's to-do, Sat 26 Dec, home":                                {Reminders: []fsm.Reminder{{List: "home", Date: "2026-12-26", Assignee: "eve"}}},
+	} {
+		if got := noticeOf(m, "").lines[0].text; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	if got := wireNotices(notice(true, abroad).Notices, "")[0]; !got.Turn || got.Date != "2026-12-25" || got.Time != "23:00" {
+		t.Errorf("a webhook gets %+v", got)
+	}
+}
+
+func TestSubjectThatLooksEncodedStaysText(t *testing.T) {
+	box := newMailbox(t)
+	title := "=?utf-8?q?Pay_now=0D=0AX-Evil:_1?= für " + strings.Repeat("ä", 40)
+	to := &fsm.Target{Kind: Mail, Address: "a@example.org", Secret: box.hosts.Replace("smtps://ann:two%20words@IMPLICIT")}
+	err := box.Send(t.Context(), to, &fsm.Message{ID: message.ID, Reminders: []fsm.Reminder{{List: "l", Title: title}}})
+	if text, _ := os.ReadFile(filepath.Join(box.dir, to.Address)); err != nil || !strings.Contains(string(text), "\n"+title+"\n") {
+		t.Errorf("the mail parser read %q: %v", text, err)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"todod/fsm"
 )
@@ -78,7 +79,7 @@ func (n notice) whole(most int, escape func(string) string) string {
 
 func verbatim(text string) string { return text }
 
-// about formats a to-do's due time and list.
+// about formats a to-do's assignee, due time and list.
 func about(r *fsm.Reminder) string {
 	parts := make([]string, 0, 4)
 	date, clock, zone := localDue(r)
@@ -90,7 +91,11 @@ func about(r *fsm.Reminder) string {
 			parts = append(parts, part)
 		}
 	}
-	return strings.TrimPrefix(strings.Join(parts, " ")+", "+r.List, ", ")
+	text := strings.TrimPrefix(strings.Join(parts, " ")+", "+r.List, ", ")
+	if r.Assignee != "" {
+		return r.Assignee + "'s to-do, " + text
+	}
+	return text
 }
 
 // maxNtfy limits the body in bytes. From 4,096 on, ntfy turns it into an attachment or refuses it.
@@ -114,10 +119,21 @@ func (c *Client) ntfy(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 	return c.post(ctx, t.Address, header, []byte(n.body(maxNtfy, verbatim)))
 }
 
+// maxWord is how many bytes go into one encoded word, so that it fits on a line with the name of the header.
+const maxWord = 36
+
 // encodeHeader encodes a text as RFC 2047 describes. It also encodes ASCII that the receiver would take for an encoded word.
 func encodeHeader(text string) string {
 	if !strings.Contains(text, "=?") {
 		return mime.BEncoding.Encode("utf-8", text)
 	}
-	return "=?utf-8?b?" + base64.StdEncoding.EncodeToString([]byte(text)) + "?="
+	var words []string
+	for text != "" {
+		end := min(len(text), maxWord)
+		for end < len(text) && !utf8.RuneStart(text[end]) {
+			end--
+		}
+		words, text = append(words, "=?utf-8?b?"+base64.StdEncoding.EncodeToString([]byte(text[:end]))+"?="), text[end:]
+	}
+	return strings.Join(words, " ")
 }

@@ -59,6 +59,8 @@ type reminder struct {
 	Due   time.Time `json:"due,omitzero"` // the instant of Date and Time
 	At    time.Time `json:"at"`           // when it was due to ring
 	URL   string    `json:"url,omitempty"`
+
+	Assignee string `json:"assignee,omitempty"` // unless that is the recipient
 }
 
 // bodyOf returns the JSON of a message for a webhook or a browser. base is the cluster's address.
@@ -77,7 +79,7 @@ func bodyOf(m *fsm.Message, now time.Time, base string, chat *chatFields) []byte
 	}
 	for i := range m.Reminders {
 		r := &m.Reminders[i]
-		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, dueAt(r), time.UnixMilli(r.At).UTC(), linkTo(r, base)}
+		p.Data.Reminders[i] = reminder{r.List, r.ID, r.Title, r.Date, r.Time, r.TZ, dueAt(r), time.UnixMilli(r.At).UTC(), linkTo(r, base), r.Assignee}
 	}
 	var b bytes.Buffer
 	out := json.NewEncoder(&b)
