@@ -11,7 +11,7 @@ import (
 // pageAndReminders exercises the routes for the web page and for reminders.
 func (d *day) pageAndReminders() {
 	list := d.list("evening")
-	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","archived":false}`, list))
+	d.send(201, "POST", "/v1/lists", fmt.Sprintf(`{"name":%q,"title":"Evening","colour":"#ff8800","sort":"due","tz":"Europe/Berlin","tz_chosen":false,"archived":false}`, list))
 	d.read("/v1/preferences") // these two have no rev to wait for, so they are read before they change
 	d.read("/v1/reminders")
 	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","tz":"","default_remind":"","summary_at":"07:00"}`, list))

@@ -314,7 +314,7 @@ func (d *day) trashAndUndo() {
 	d.send(204, "DELETE", d.path("spare"), "")
 	d.sendOK("GET", "/v1/lists?deleted=true", "")
 	d.sendOK("POST", d.path("spare", "/restore"), "")
-	d.sendOK("PATCH", d.path("spare"), `{"tz":"Europe/Berlin"}`)
+	d.sendOK("PATCH", d.path("spare"), `{"tz":"Europe/Berlin","tz_chosen":true}`)
 	d.send(204, "DELETE", d.path("spare", "?purge=false"), "")
 	d.sendOK("POST", d.path("spare", "/restore?as=back-"+d.name), "")
 	d.sendOK("GET", "/v1/lists/back-"+d.name+"/entries/1", "")
