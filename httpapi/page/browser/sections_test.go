@@ -168,7 +168,7 @@ func TestSections(t *testing.T) {
 		b.keys("[") // a former subtask stays in the section of its parent
 		waitFor(t, "[Next Doing Waiting] Paint:Next Tape:Next Wire:Doing Sand:Doing Roof:<b>Some day", stored)
 		b.eval(`document.querySelector('aside [data-field="section"] select').focus()`)
-		b.keys("W")
+		b.keys("W" + kb.Enter)
 		b.waitSections("Next:Paint Doing:Wire,Sand Waiting:Tape <b>Some day:Roof")
 		b.waitText("aside .history", "Waiting")
 	})
