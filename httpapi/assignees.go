@@ -1,9 +1,13 @@
 package httpapi
 
 import (
+	"net/http"
+	"time"
+
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/fsm/todo/filter"
+	"todod/httpapi/api"
 	"todod/httpapi/openapi"
 )
 
@@ -47,4 +51,97 @@ func filterPeople(v *fsm.View, list *string) filter.People {
 		}
 		return may
 	}}
+}
+
+// bins is the example of a chore with turns.
+var bins = api.Entry{List: "bob", ID: 2, Title: "Bins", Date: "2018-12-19", Rev: 42, Created: then, Updated: then,
+	More: api.More{Repeat: "FREQ=WEEKLY", Assignee: "eve", Rotation: []string{"ann", "eve"}}}
+
+var turnRoutes = []route{
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/reopen", reopenEntry, nil, about{
+		id: "reopenEntry", who: writer, does: "Take back the last completion of an entry that repeats",
+		more: "The entry gets back its date, its turn and its previous completion, and its subtasks their states. Every writer of the list may do this, while the completion is among " +
+			"the last 100 changes in the history of the entry. 409 means that it is no longer the last completion, or that the date or the assignee was changed since. It needs cluster version 3.",
+		how: writes | tagged, body: api.Reopen{Completed: then}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeGone, api.CodeVersion},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/skip", skipEntry, doParams, about{
+		id: "skipEntry", who: writer, does: "Move an entry that repeats to its next date, without completing it",
+		more: "The assignee stays. Subtasks are opened again, as by a completion. Send no body. It needs cluster version 3.",
+		how:  writes | tagged, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
+	}},
+	{http.MethodPost, "/v1/lists/{list}/entries/{id}/hand-over", handOverEntry, nil, about{
+		id: "handOverEntry", who: writer, does: "Give the current turn to another person, once",
+		more: "The rotation stays, and goes on after the person whose turn it was. To swap two people permanently, patch `rotation` and `assignee`. It needs cluster version 3.",
+		how:  writes | tagged, body: api.HandOver{Assignee: "eve"}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
+	}},
+}
+
+var turnWords = openapi.Words{
+	"?at": {Description: "When the user made the change, if it is sent later. A completion counts from then, but from no earlier than the previous one and no later than now. " +
+		"A section that was renamed or deleted is followed. It needs cluster version 3.", Format: "date-time", Examples: []any{"2018-12-18T23:49:00-05:00"}},
+	"Reopen.completed":  {Description: "The field completed of the entry. It names the completion that is taken back."},
+	"Command.completed": {Description: "For reopen: the field completed of the entry."},
+	"HandOver.assignee": {Description: "The person who takes this turn, or me. They must have the right to write the list.", MinLength: 1, MaxLength: todo.MaxPersonName},
+	"instead_of":        {Description: "The person whose turn it is, if the turn was handed over to the assignee."},
+}
+
+var (
+	reopenEntry   = onEntry(func(in *api.Reopen) (todo.Op, error) { return actionOp(todo.Reopen, in.Completed, "") })
+	skipEntry     = onEntry(func(*nothing) (todo.Op, error) { return actionOp(todo.Skip, time.Time{}, "") })
+	handOverEntry = onEntry(func(in *api.HandOver) (todo.Op, error) { return actionOp(todo.HandOver, time.Time{}, in.Assignee) })
+)
+
+// batchActions maps the op names of a batch to actions.
+var batchActions = map[string]todo.Action{"reopen": todo.Reopen, "skip": todo.Skip, "hand_over": todo.HandOver}
+
+// actionOp returns the operation for an action. Only Reopen uses completed, and only HandOver the assignee.
+func actionOp(action todo.Action, completed time.Time, assignee string) (todo.Op, error) {
+	op := todo.Op{Kind: todo.Patch, Action: action}
+	switch {
+	case action == todo.Skip:
+		op.Fields = todo.Fields{Set: todo.FieldDone, Done: true}
+	case action == todo.Reopen && completed.UnixMilli() > 0:
+		op.Fields.More = &todo.More{Completed: completed.UnixMilli()}
+	case action == todo.Reopen:
+		return op, &todo.Invalid{Field: "completed", Reason: "must be the time of the last completion, as the to-do has it"}
+	case assignee == "":
+		return op, &todo.Invalid{Field: "assignee", Reason: "must name the person who takes the turn"}
+	default:
+		op.Fields = todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: assignee}}
+	}
+	return op, nil
+}
+
+// batchAction completes the operation for a command of a batch that names an action. op has the fields of the command.
+func batchAction(op *todo.Op, c *api.Command) error {
+	action, others := batchActions[c.Op], op.Fields.Set
+	if action == todo.HandOver {
+		others &^= todo.FieldAssignee
+	}
+	switch {
+	case (c.Completed != nil) != (action == todo.Reopen):
+		return &todo.Invalid{Field: "completed", Reason: "belongs to the op reopen, and only to it"}
+	case action == 0:
+		return nil
+	case others != 0 || c.ParentOf != nil:
+		return &todo.Invalid{Field: "op", Reason: c.Op + " takes no other fields of an entry"}
+	}
+	var completed time.Time
+	if c.Completed != nil {
+		completed = *c.Completed
+	}
+	made, err := actionOp(action, completed, op.Fields.More.Get().Assignee)
+	op.Action, op.Fields = action, made.Fields
+	return err
+}
+
+// made returns the parameter at in Unix ms, or 0 if it is absent. A time before 1970 comes from a wrong clock, so it is not refused.
+func (q *query) made() int64 {
+	return param(q, "at", 0, func(text string) (int64, error) {
+		at, err := time.Parse(time.RFC3339, text)
+		if err != nil {
+			return 0, &todo.Invalid{Reason: "must be a time like 2018-12-18T23:49:00Z, with a + escaped as %2B"}
+		}
+		return max(1, at.UnixMilli()), nil
+	})
 }
