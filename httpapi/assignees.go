@@ -27,6 +27,13 @@ var assigneeWords = clearedByNull(openapi.Words{
 	"ActivityChange.time":  {Description: "When it was changed, in UTC.", Format: "date-time"},
 	"ActivityChange.op":    {Description: "add, patch for any change of fields, delete, restore, or move if the entry left the list."},
 	"ActivityChange.title": {Description: "The present title of the entry, or its last one in this list."},
+
+	"?at": {Description: "When the user made the change, if it is sent later. A completion counts from then, but from no earlier than the previous one and no later than now. " +
+		"A section that was renamed or deleted is followed. It needs cluster version 3.", Format: "date-time", Examples: []any{"2018-12-18T23:49:00-05:00"}},
+	"Reopen.completed":  {Description: "The field completed of the entry. It names the completion that is taken back."},
+	"Command.completed": {Description: "For reopen: the field completed of the entry."},
+	"HandOver.assignee": {Description: "The person who takes this turn, or me. They must have the right to write the list.", MinLength: 1, MaxLength: todo.MaxPersonName},
+	"instead_of":        {Description: "The person whose turn it is, if the turn was handed over to the assignee."},
 })
 
 // clearedByNull describes that a PUT may have null in the kept fields.
@@ -74,15 +81,6 @@ var turnRoutes = []route{
 		more: "The rotation stays, and goes on after the person whose turn it was. To swap two people permanently, patch `rotation` and `assignee`. It needs cluster version 3.",
 		how:  writes | tagged, body: api.HandOver{Assignee: "eve"}, gives: bins, fails: []api.Code{api.CodeNotFound, api.CodeMoved, api.CodeVersion},
 	}},
-}
-
-var turnWords = openapi.Words{
-	"?at": {Description: "When the user made the change, if it is sent later. A completion counts from then, but from no earlier than the previous one and no later than now. " +
-		"A section that was renamed or deleted is followed. It needs cluster version 3.", Format: "date-time", Examples: []any{"2018-12-18T23:49:00-05:00"}},
-	"Reopen.completed":  {Description: "The field completed of the entry. It names the completion that is taken back."},
-	"Command.completed": {Description: "For reopen: the field completed of the entry."},
-	"HandOver.assignee": {Description: "The person who takes this turn, or me. They must have the right to write the list.", MinLength: 1, MaxLength: todo.MaxPersonName},
-	"instead_of":        {Description: "The person whose turn it is, if the turn was handed over to the assignee."},
 }
 
 var (

@@ -39,7 +39,7 @@ var features = []feature{
 	{bulkRoutes, bulkWords},
 	{searchRoutes, searchWords},
 	{batchRoutes, batchWords},
-	{turnRoutes, turnWords},
+	{turnRoutes, assigneeWords},
 	{trashRoutes, trashWords},
 	{purgeRoutes, nil},
 	{activityRoutes, nil},
@@ -67,7 +67,6 @@ var features = []feature{
 	{pageRoutes, nil},
 	{qrRoutes, nil},
 	{davRoutes, nil},
-	{nil, assigneeWords},
 	{nil, addressWords},
 	{nil, healthWords},
 }

@@ -189,8 +189,8 @@ type Search struct {
 	Next    string  `json:"next,omitempty"`
 }
 
-// Command is a command of a batch. Op is add, put, patch, delete, delete_list, move, copy, place, restore or purge.
-// Add and put set all fields; a patch changes those that are not nil.
+// Command is a command of a batch. Op is add, put, patch, delete, delete_list, move, copy, place, restore or purge. From cluster
+// version 3 on it may be reopen, with Completed, skip, or hand_over, with Assignee. Add and put set all fields; a patch changes those that are not nil.
 type Command struct {
 	Op   string `json:"op"`
 	List string `json:"list"`
