@@ -108,6 +108,7 @@ var clusterWords = openapi.Words{
 	"raft":                {Description: "The address for other nodes, HOST:PORT."},
 	"backups_scheduled":   {Description: "The node makes scheduled backups."},
 	"last_backup":         {Description: "When it made its last good scheduled backup, in UTC."},
+	"foreign_backups":     {Description: "How many scheduled backups of other clusters are in its backup folder. todod never deletes them."},
 	"backup_error":        {Description: "Why its last scheduled backup failed. Absent after a good one."},
 	"certificate_error":   {Description: "Which of its certificates has expired or is not being renewed, and why."},
 	"certificate_expired": {Description: "One of its certificates has expired."},
@@ -163,6 +164,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 
 func setUpkeep(m *api.Member, u server.Upkeep) {
 	m.BackupsScheduled, m.BackupError, m.CertificateError, m.CertificateExpired = u.Backups, u.BackupError, u.CertificateError, u.CertificateExpired
+	m.ForeignBackups = u.ForeignBackups
 	if u.LastBackup != 0 {
 		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()
 	}

@@ -230,7 +230,7 @@ func (g *group) startRaft(found bool) (err error) {
 		if p := recover(); p != nil {
 			err = nodeerr.Exitf(nodeerr.ExitStorage, "the log cannot be read: %v", p)
 			if bad, ok := p.(error); ok && (errors.Is(bad, fsm.ErrDamaged) || errors.Is(bad, raft.ErrLogNotFound)) {
-				err = nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged or missing: %s", raftlog.StartOver)
+				err = nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged or missing: %s", raftlog.ResetAdvice)
 			}
 		}
 	}()

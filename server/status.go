@@ -138,6 +138,8 @@ type Upkeep struct {
 	LastBackup  int64  `json:"last,omitempty"`  // when the last good one was made, Unix ms; 0 for none
 	BackupDue   bool   `json:"due,omitempty"`   // the next one is being made, or is late
 	BackupError string `json:"error,omitempty"` // why the last attempt failed
+	// ForeignBackups counts the scheduled backups of other clusters in the same folder.
+	ForeignBackups int `json:"foreign,omitempty"`
 
 	CertificateError   string `json:"cert,omitempty"` // see Config.Certificates
 	CertificateExpired bool   `json:"expired,omitempty"`
@@ -150,6 +152,7 @@ func (n *Node) upkeep() (u Upkeep) {
 	}
 	if s := n.schedule; s.Dir != "" {
 		u.Backups, u.LastBackup, u.BackupDue, u.BackupError = true, s.Last(), s.Due(), shorten(s.Failure())
+		u.ForeignBackups = s.Foreign()
 	}
 	return u
 }

@@ -158,6 +158,9 @@ func backupText(m api.Member) string {
 	if m.BackupError != "" {
 		text += "; the last attempt failed: " + m.BackupError
 	}
+	if m.ForeignBackups > 0 {
+		text += "; its folder also has " + cli.Count(m.ForeignBackups, "backup", "backups") + " of another cluster, which todod never deletes"
+	}
 	return text
 }
 

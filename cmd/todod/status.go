@@ -234,7 +234,7 @@ func divergedText(d *api.Divergence) string {
 	}
 	slices.Sort(names)
 	return "data    DIFFERS at log entry " + strconv.FormatUint(d.Index, 10) + " between " + cli.Safe(strings.Join(names, " and ")) +
-		";\n        there is no majority that agrees. Compare what the nodes hold, remove the wrong ones with\n        'todod remove ID', and start them again with an empty folder and a new --id"
+		";\n        there is no majority that agrees. Compare what the nodes hold, remove the wrong ones with\n        'todod remove ID', and join them again after 'todod reset'"
 }
 
 func memberRows(c api.Cluster) [][]string {

@@ -370,6 +370,7 @@ type Member struct {
 	BackupsScheduled   bool      `json:"backups_scheduled,omitempty"`
 	LastBackup         time.Time `json:"last_backup,omitzero"` // the last good scheduled one
 	BackupError        string    `json:"backup_error,omitempty"`
+	ForeignBackups     int       `json:"foreign_backups,omitempty"`
 	CertificateError   string    `json:"certificate_error,omitempty"`
 	CertificateExpired bool      `json:"certificate_expired,omitempty"`
 

@@ -57,12 +57,17 @@ type Schedule struct {
 	Config
 	last     atomic.Int64
 	since    atomic.Pointer[time.Time] // the monotonic time of the last backup, or of the start
+	foreign  atomic.Int64
 	failures atomic.Int64
 	failure  atomic.Value // string
 }
 
 // Last returns when the newest backup was made, in Unix ms; 0 if there is none.
 func (s *Schedule) Last() int64 { return s.last.Load() }
+
+// Foreign returns how many scheduled backups of other clusters were in the folder at the last backup, not counting empty ones.
+// They are left after a recovery or a reset, and are never deleted.
+func (s *Schedule) Foreign() int { return int(s.foreign.Load()) }
 
 // Failures returns how many backups failed.
 func (s *Schedule) Failures() int64 { return s.failures.Load() }
@@ -216,10 +221,11 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 	if err != nil {
 		return nil, nil, fmt.Errorf("the backups cannot be listed: %w", nodeerr.Cause(err))
 	}
+	foreign := int64(0)
 	for _, f := range files {
 		bare, half := strings.CutPrefix(strings.TrimSuffix(f.Name(), ".tmp"), ".")
 		rest, named := strings.CutPrefix(bare, "todod-"+s.Node+"-")
-		if !f.Type().IsRegular() || !named {
+		if !f.Type().IsRegular() || !strings.HasPrefix(bare, "todod-") {
 			continue
 		}
 		path := filepath.Join(s.Dir, f.Name())
@@ -228,10 +234,13 @@ func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) 
 		switch {
 		case mine && !half:
 			own = append(own, ownFile{path, about.Made, about.Index})
-		case mine, half && err != nil && timeAndRev.MatchString(rest) && s.untouched(f):
+		case mine, named && half && err != nil && timeAndRev.MatchString(rest) && s.untouched(f):
 			unfinished = append(unfinished, path)
+		case err == nil && !half && about.Scheduled && about.Group != s.Cluster() && about.Rev > 0:
+			foreign++
 		}
 	}
+	s.foreign.Store(foreign)
 	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.made, b.made)) })
 	return own, unfinished, nil
 }
