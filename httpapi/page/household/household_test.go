@@ -1,0 +1,280 @@
+// Package household_test runs the page's own queue and merge code against a real node. Three people share a list. They go offline,
+// travel and reload, while the test clock passes midnights and a clock change. `make household` runs it.
+//
+// A seed decides the story. HOUSEHOLD_SEED=n repeats one, and HOUSEHOLD_STORIES=n sets how many seeds follow it.
+package household_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/cmd/localnode"
+)
+
+const (
+	steps    = 100
+	stepUnit = 5 * time.Minute // the clock advances by a multiple of it in each step
+)
+
+var (
+	names = []string{"ann", "eve", "tom"} // Ann owns the list
+	// zones begins with the homes of the three. The first is also the zone of the list.
+	zones = []string{"America/New_York", "Europe/Berlin", "Asia/Tokyo", "America/Los_Angeles", "Asia/Kathmandu", "Pacific/Auckland"}
+	// firstDays lie two days before the clocks change in New York or in Berlin.
+	firstDays = []string{"2031-03-07", "2031-03-28", "2031-10-24", "2031-10-31"}
+)
+
+type story struct {
+	model
+	t             *testing.T
+	programs, dir string
+	rand          *rand.Rand
+	node          *localnode.Node
+	now           time.Time
+	people        []*person
+	serial        int
+	log           []string
+}
+
+// After every step, all who are online see the list as the model has it. Each change has taken effect, or its author was asked.
+// Each time on a screen is the instant at which its reminder is planned.
+func TestHousehold(t *testing.T) {
+	programs := build(t)
+	first := number("HOUSEHOLD_SEED", 1+rand.Uint64N(1e9))
+	for i := range number("HOUSEHOLD_STORIES", 4) {
+		t.Run(fmt.Sprint("seed ", first+i), func(t *testing.T) {
+			t.Parallel()
+			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: rand.New(rand.NewPCG(first+i, 0))}
+			s.moveIn()
+			for range steps {
+				s.step()
+			}
+			for _, p := range s.people {
+				s.note("%s is online in the end", p.name)
+				p.online = true
+				s.wake()
+				s.settle(p)
+			}
+			s.checkDone()
+		})
+	}
+}
+
+// number returns a positive number from the environment.
+func number(name string, otherwise uint64) uint64 {
+	if n, err := strconv.ParseUint(os.Getenv(name), 10, 64); err == nil && n > 0 {
+		return n
+	}
+	return otherwise
+}
+
+func (s *story) note(format string, args ...any) {
+	s.log = append(s.log, s.now.UTC().Format("Jan 2 15:04 UTC  ")+fmt.Sprintf(format, args...))
+}
+
+func (s *story) fail(format string, args ...any) {
+	s.t.Helper()
+	s.t.Fatalf("%s\n%s", fmt.Sprintf(format, args...), strings.Join(s.log, "\n"))
+}
+
+func (s *story) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.fail("%v", err)
+	}
+}
+
+func (s *story) zone(name string) *time.Location {
+	zone, err := time.LoadLocation(name)
+	s.must(err)
+	return zone
+}
+
+// moveIn makes the accounts, and the shared list with three sections and three chores.
+func (s *story) moveIn() {
+	home, today := s.zone(zones[0]), pick(s, firstDays)
+	morning, err := time.ParseInLocation(minute, today+" 07:00", home)
+	s.must(err)
+	s.now = morning.Add(-time.Hour)
+	s.startNode()
+	for i, name := range names {
+		s.people = append(s.people, &person{name: name, list: "ann/home", zone: s.zone(zones[i]), online: true})
+		var invited struct{ Link string }
+		s.call(s.people[0], "POST", "/v1/people", object{"name": name}, &invited)
+		_, code, _ := strings.Cut(invited.Link, "#")
+		s.call(s.people[i], "POST", "/v1/welcome", object{"code": code, "password": "correct horse battery staple"}, nil)
+		s.call(s.people[i], "PATCH", "/v1/preferences", object{"tz": zones[i], "default_remind": "PT0S"}, nil)
+	}
+	ann := s.people[0]
+	ann.list = "home"
+	s.model = model{todos: map[string]*todo{}, called: map[string]*section{}}
+	s.call(ann, "POST", "/v1/lists/clock/entries", object{"title": "Clock"}, nil)
+	sections := []string{"Produce", "Dairy", "Bakery"}
+	s.call(ann, "POST", "/v1/lists", object{"name": "home", "sections": sections}, nil)
+	for _, name := range sections {
+		s.called[name] = &section{name: name}
+		s.sections = append(s.sections, s.called[name])
+	}
+	for _, guest := range names[1:] {
+		s.call(ann, "PUT", "/v1/lists/home/shares/"+guest, object{"may": "write"}, nil)
+	}
+	chore := func(t todo, fields object) {
+		fields["title"], fields["date"], t.changedBy = t.name, today, map[string]string{}
+		s.call(ann, "POST", "/v1/lists/home/entries", fields, nil)
+		s.todos[t.name] = &t
+	}
+	chore(todo{name: "Cat", date: today, assignee: "ann", next: dailyInTurns}, object{"repeat": "FREQ=DAILY", "assignee": "ann", "rotation": names})
+	chore(todo{name: "Plants", date: today, next: threeDaysLater}, object{"repeat": "FREQ=DAILY;INTERVAL=3", "repeat_from": "done"})
+	chore(todo{name: "Dog", instant: morning, next: dailyAtHome}, object{"repeat": "FREQ=DAILY", "time": "07:00", "remind": []string{"PT0S"}})
+	for _, p := range s.people {
+		s.openPage(p)
+	}
+	s.settle(ann)
+}
+
+// step lets time pass, and one person do one thing.
+func (s *story) step() {
+	s.now = s.now.Add(time.Duration(1+s.rand.IntN(30)) * stepUnit)
+	s.setClock()
+	p, dice := pick(s, s.people), s.rand.IntN(100)
+	switch {
+	case dice < 16:
+		p.online = !p.online
+		s.note("%s: online %v", p.name, p.online)
+	case dice < 24:
+		p.zone = s.zone(pick(s, zones))
+		s.note("%s: travels to %s", p.name, p.zone)
+	case dice < 28:
+		s.note("%s: reloads", p.name)
+		s.closePage(p)
+		s.openPage(p)
+	}
+	s.wake()
+	if dice >= 28 {
+		pick(s, actions)(s, p, s.do(p, "look", nil))
+	}
+	s.settle(p)
+}
+
+// wake gives all devices their time, zone and connection. Sometimes the reply to a device's next write is lost.
+func (s *story) wake() {
+	for _, p := range s.people {
+		s.do(p, "wake", object{"now": s.now.UnixMilli(), "zone": p.zone.String(), "online": p.online, "losesReply": s.rand.IntN(5) == 0})
+	}
+}
+
+// settle lets a person's changes reach the node, if the person is online. Then it compares the screens with the model.
+func (s *story) settle(author *person) {
+	if author.online {
+		s.deliver(author)
+	}
+	for _, p := range s.people {
+		if !p.online {
+			continue
+		}
+		s.waitFor(func() string {
+			sees := s.do(p, "look", nil)
+			if problem := s.differs(sees, p.zone); problem != "" || !sees.Loaded {
+				return fmt.Sprintf("%s sees %s (in %s, loaded %v)", p.name, problem, p.zone, sees.Loaded)
+			}
+			return ""
+		})
+	}
+	s.checkReminders()
+}
+
+// sent waits until a page has sent all its changes.
+func (s *story) sent(p *person) (sees screen) {
+	s.waitFor(func() string {
+		if sees = s.do(p, "look", nil); len(sees.Waiting) > 0 {
+			return fmt.Sprintf("%d changes of %s still wait", len(sees.Waiting), p.name)
+		}
+		return ""
+	})
+	return sees
+}
+
+// deliver applies a person's changes to the model, and answers the page's questions.
+func (s *story) deliver(p *person) {
+	sees := s.sent(p)
+	a := &answer{questions: sees.Questions}
+	for _, c := range p.queue {
+		a.told = sees.Told[c.n]
+		if c.arrive(a); a.told != "" {
+			s.fail("a change of %s was refused without need: %s", p.name, a.told)
+		}
+	}
+	p.queue = nil
+	if len(a.questions) > 0 {
+		s.fail("%s was asked without need: %+v", p.name, a.questions)
+	}
+	for i, c := range a.asked {
+		if want := s.todos[c.Todo].changedBy[c.Field]; c.Field != "section" { // renaming a section changes that field too
+			s.waitFor(func() string {
+				if q := s.do(p, "look", nil).Questions[i]; q.By != want {
+					return fmt.Sprintf("the question %+v does not name %s", q, want)
+				}
+				return ""
+			})
+		}
+	}
+	for _, c := range a.asked {
+		decision := pick(s, []string{"keepTheirs", "useMine"})
+		s.note("%s: %s for the %s of %s", p.name, decision, c.Field, c.Todo)
+		if s.do(p, decision, object{"n": c.N}); decision == "useMine" {
+			c.useMine()
+		}
+		s.sent(p)
+	}
+}
+
+// checkReminders checks that the node plans each reminder for the instant that the screens show.
+func (s *story) checkReminders() {
+	planned, horizon := map[string]time.Time{}, s.now.AddDate(1, 0, 0)
+	for _, p := range s.people {
+		var mine struct {
+			Next []struct {
+				Title string
+				At    time.Time
+			}
+		}
+		s.call(p, "GET", "/v1/reminders", nil, &mine)
+		for i, r := range mine.Next {
+			if planned[r.Title] = r.At; i == 19 && r.At.Before(horizon) { // the answer has at most 20
+				horizon = r.At
+			}
+		}
+	}
+	for name, t := range s.todos {
+		if !t.done && t.instant.After(s.now.Add(stepUnit)) && t.instant.Before(horizon) && !planned[name].Equal(t.instant) {
+			s.fail("%s is shown for %s, and rings at %s", name, t.instant.UTC(), planned[name])
+		}
+	}
+}
+
+// checkDone checks the completed to-dos, which no screen of the story shows.
+func (s *story) checkDone() {
+	var page struct {
+		Entries []struct {
+			row
+			Title string
+		}
+	}
+	s.call(s.people[0], "GET", "/v1/lists/home/entries?done=true&limit=1000", nil, &page)
+	stored := map[string]row{}
+	for _, e := range page.Entries {
+		e.Name = e.Title
+		stored[e.Name] = e.row
+	}
+	for name, t := range s.todos {
+		want := t.row(time.UTC)
+		if want.When = ""; t.done && stored[name].String() != want.String() {
+			s.fail("the node has %s, want %s", stored[name], want)
+		}
+	}
+}
