@@ -155,4 +155,9 @@ func TestListsOfARemovedPerson(t *testing.T) {
 	ann.press("Close")
 	ann.click(`.side a[href="/list/eve%2Fgarden"]`)
 	ann.waitRows("Mow")
+	ann.click(`header button[aria-label="Edit list"]`)
+	ann.wait(`document.querySelector('dialog [name="name"]')?.value === "garden"`)
+	ann.retype(`dialog [name="name"]`, "Yard")
+	ann.wait(`location.pathname === "/list/eve%2FYard"`)
+	ann.waitRows("Mow")
 }

@@ -99,11 +99,6 @@ export const en = {
     nth: (n: number) => n + ((n % 100 < 11 || n % 100 > 13) && ["", "st", "nd", "rd"][n % 10] || "th"),
     until: (day: string) => ` until ${day}`, times: (n: number) => `, ${n} times`, afterDone: " after completion",
   },
-  keyHelp: [
-    ["j k ↑ ↓", "choose"], ["a", "add"], ["e", "edit the title"], ["space", "done, or not"], ["Enter Esc", "open, close"], ["t", "when"], ["1-9 0", "priority, none"],
-    ["x", "to the trash"], ["u", "undo"], ["m", "to another list"], ["J K", "down, up in the order"], ["H L", "to the section before, after"], ["h l ← →", "choose a column of a board"], ["] [", "below the one above, out again"],
-    ["v Shift+↑↓", "choose several"], ["/ f", "search, filter"], ["Ctrl+K", "go to a list, do anything"], ["g t, g u, g l", "Today, Upcoming, Lists"], ["?", "this help"],
-  ] as [string, string][],
 };
 
 export type Messages = typeof en;

@@ -100,9 +100,4 @@ export const de: Messages = {
     on: (what) => ` am ${what}`, onThe: (what) => ` am ${what}`, days: ["Mo", "Di", "Mi", "Do", "Fr", "Sa", "So"], last: "letzten", lastDay: "letzten Tag", weekday: "Werktag", and: " und ", of: " im ",
     nth: (n) => `${n}.`, until: (day) => ` bis ${day}`, times: (n) => `, ${n} Mal`, afterDone: " nach Erledigung",
   },
-  keyHelp: [
-    ["j k ↑ ↓", "wählen"], ["a", "hinzufügen"], ["e", "Titel ändern"], ["Leertaste", "erledigt oder nicht"], ["Enter Esc", "öffnen, schließen"], ["t", "wann"], ["1-9 0", "Priorität, keine"],
-    ["x", "in den Papierkorb"], ["u", "rückgängig"], ["m", "in eine andere Liste"], ["J K", "in der Reihenfolge nach unten, oben"], ["H L", "in den Abschnitt davor, danach"], ["h l ← →", "eine Spalte des Boards wählen"], ["] [", "unter die Aufgabe darüber, wieder heraus"],
-    ["v Umschalt+↑↓", "mehrere wählen"], ["/ f", "suchen, filtern"], ["Strg+K", "zu einer Liste gehen, alles tun"], ["g t, g u, g l", "Heute, Demnächst, Listen"], ["?", "diese Hilfe"],
-  ],
 };

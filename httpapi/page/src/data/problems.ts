@@ -1,6 +1,6 @@
 // Words the errors of the API in the user's language.
 
-import { language, t } from "../base/messages.ts";
+import { t } from "../base/messages.ts";
 import type { Problem } from "../base/types.ts";
 
 // The keys of both tables are a reason, a field after a dot, or a code.
@@ -71,10 +71,10 @@ export function problemText(error: unknown): string {
   if (typeof error === "string") return error;
   if (error instanceof Error) return t.offline(0);
   const { reason = "", field, code = "", detail = "" } = (error ?? {}) as Partial<Problem>;
-  const table = language === "de" ? de : en;
+  const table = LANGUAGE === "de" ? de : en;
   const known = table[reason] ?? table[`.${field}`] ?? table[code];
   if (known) return known;
-  if (language === "de") return "Das hat gerade nicht geklappt. Versuch es später noch einmal.";
+  if (LANGUAGE === "de") return "Das hat gerade nicht geklappt. Versuch es später noch einmal.";
   const text = detail.replace(/^commands\[\d+\](: |\.)/, "") || "that did not work: try again later";
   return `${text[0].toUpperCase()}${text.slice(1)}.`;
 }

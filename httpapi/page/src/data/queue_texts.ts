@@ -1,7 +1,5 @@
 // The UI strings about waiting changes, ticks and rights.
 
-import { texts as choose } from "../base/texts.ts";
-
 const en = {
   readOnly: "You may only read this list.",
   nothingDone: "Nothing is done yet.",
@@ -40,4 +38,4 @@ const de: typeof en = {
     "Für Erinnerungen auf iPhone oder iPad: Tipp auf Teilen, dann auf Zum Home-Bildschirm, und öffne todod dort.",
 };
 
-export const texts = choose(en, de);
+export const texts = LANGUAGE === "de" ? de : en;

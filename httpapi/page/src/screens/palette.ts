@@ -13,7 +13,6 @@ import { listTitle } from "../ui/row.ts";
 import { allowReminders, mute, muted, pushEnabled } from "../ui/reminders.ts";
 import { toast, undoLast } from "../ui/toast.ts";
 import { lists } from "../data/store.ts";
-import { setSingleKeys, singleKeys } from "../data/single_keys.ts";
 import { dialog, promptText } from "../ui/dialog.ts";
 import { offeredScreens } from "./screen_loader.ts";
 import { signOut, signedInAs } from "../data/session.ts";
@@ -115,10 +114,4 @@ export function palette(): void {
   ], (text) => (route().view === "search" ? undefined : { text: `${t.Search}: ${text}`, run: () => navigate("/search?q=" + encodeURIComponent(text)) }));
 }
 
-export function help(): void {
-  const box = h("input", { type: "checkbox", checked: singleKeys(), onchange: () => setSingleKeys(box.checked) });
-  const close = h("button", { onclick: () => shown.close() }, t.Close);
-  const keys = h("dl", { class: "keys" }, ...t.keyHelp.flatMap(([key, description]) => [h("dt", {}, h("kbd", {}, key)), h("dd", {}, description)]));
-  const docs = h("p", { class: "buttons" }, h("a", { class: "link", href: "/docs", target: "_blank" }, t.apiDocs));
-  const shown = dialog(t.keys, h("h2", {}, t.keys), keys, h("label", { class: "check" }, box, " " + t.singleKeys), docs, close);
-}
+export const help = () => void import("./key_help.ts").then((m) => m.keyHelp(), toast);
