@@ -39,8 +39,8 @@ func build(t *testing.T) string {
 	for _, m := range res.Errors {
 		t.Fatal(m.Text)
 	}
-	if err := localnode.Build(dir, "-tags", "chaos"); err != nil {
-		t.Fatal(err)
+	if out, err := exec.Command("go", "build", "-tags", "chaos", "-ldflags=-s", "-o", dir, "todod/cmd/todod").CombinedOutput(); err != nil {
+		t.Fatalf("go build: %v\n%s", err, out)
 	}
 	return dir
 }
