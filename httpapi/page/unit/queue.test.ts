@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Change, type Edit, followed, inEffect, listsOf, overlayEntries, overlayLists, planBatch, references, withIds } from "../src/data/queue.ts";
+import { type Change, type Edit, followed, inEffect, listsOf, overlayEntries, overlayLists, planBatch, references, withIds, withSection } from "../src/data/queue.ts";
 import type { Entry, List } from "../src/base/types.ts";
 
 const todo = (list: string, id: number, title: string, more: Partial<Entry> = {}): Entry => ({ list, id, title, done: false, rev: 1, ...more });
@@ -94,4 +94,17 @@ test("plan: a field in conflict is held back, and the others go out", () => {
   const plan = planBatch([edit], () => weekly);
   assert.deepEqual(plan.commands, [{ op: "patch", list: "home", id: 1, priority: 1, if_match: '"1.9"' }]);
   assert.deepEqual(plan.clashes, [{ op: "patch", list: "home", id: 1, set: { title: "Mine" } }]);
+});
+
+test("waiting changes give up the name of a section whose rename was refused", () => {
+  const base = { key: "k", n: 1, at: "2026-12-25T10:00:00Z", says: "" };
+  const back = (c: Partial<Change>) => JSON.parse(JSON.stringify(withSection({ ...base, ...c }, "shop", "Fridge", "Dairy")));
+  const typed = { list: "shop", text: "Fridge", literal: [], shown: {}, section: "Fridge" };
+  assert.deepEqual(back({ typed }).typed, { ...typed, section: "Dairy" });
+  assert.equal(back({ typed: { ...typed, list: "home" } }).typed.section, "Fridge");
+  const edit: Edit = { op: "patch", list: "shop", id: 1, set: { title: "Fridge", section: "Fridge" }, old: { section: "Bakery" } };
+  assert.deepEqual(back({ edits: [edit] }).edits, [{ ...edit, set: { title: "Fridge", section: "Dairy" } }]);
+  const whole = { op: "patch", list: "shop" } as const;
+  assert.deepEqual(back({ whole: { ...whole, listing: { name: "Bakery", before: "Fridge" } } }).whole.listing, { name: "Bakery", before: "Dairy" });
+  assert.deepEqual(back({ whole: { ...whole, section: { from: "Fridge", to: "Cold" } } }).whole.section, { from: "Dairy", to: "Cold" });
 });

@@ -5,7 +5,7 @@ import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, 
 import { ownUids, rowKey, waitingTicks } from "./holds.ts";
 import { lineOptions } from "./line_options.ts";
 import { problemText } from "./problems.ts";
-import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, isLate, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds } from "./queue.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, followed, inEffect, isLate, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds, withSection } from "./queue.ts";
 import { texts } from "./queue_texts.ts";
 import { type TurnEdit, isTurnEdit } from "./turns.ts";
 import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
@@ -216,7 +216,7 @@ const blockAfterRestore = (c: Change) => block(c, "backup", "backup");
 const maxListIds = 100; // the API's limit on the header Todod-Lists
 
 /** write sends the request of a change. From cluster version 2 on, the node refuses it if one of its names now means another list. */
-function write(c: Change, method: string, path: string, body: unknown): Promise<Reply> {
+function write(c: Change, method: string, path: string | (() => string), body: unknown): Promise<Reply> {
   const ids = c.lists?.map(([, id]) => id) ?? [];
   return request(method, path, { timeout, key: c.key, body, lists: knownVersion >= 2 && ids.every(Boolean) && ids.length <= maxListIds ? ids.join() : undefined });
 }
@@ -244,7 +244,7 @@ async function sendOne(c: Change): Promise<void> {
   if (knownVersion < 3 && c.edits!.some(isTurnEdit)) return drop(c), outcomeHandlers.failed(problemText({ code: "version" }));
   if (!c.body && !prepareBatch(c)) return drop(c);
   const scope = c.scope && knownVersion >= 2 ? `&scope=${c.scope}` : "";
-  return handleReply(c, await write(c, "POST", `/v1/batch?tz=${encodeURIComponent(c.zone ?? zone)}${scope}${madeAt(c, "&")}`, c.body));
+  return handleReply(c, await write(c, "POST", () => `/v1/batch?tz=${encodeURIComponent(c.zone ?? zone)}${scope}${madeAt(c, "&")}`, c.body)); // a phone may sleep between two attempts
 }
 
 /** lacksToDo handles a change that names a to-do whose add or move was refused or undone. It reports whether the change cannot be sent. */
@@ -314,6 +314,9 @@ async function sendListEdit(c: Change, whole: ListEdit): Promise<void> {
   }
   if (await followRename(c, reply)) return;
   drop(c);
+  if (section?.to && !storedLists().get(list)?.sections?.includes(section.to)) { // later changes name a section that never came to be
+    for (const later of queue()) update(later, withSection(later, list, section.to, section.from));
+  }
   // The rename was refused: a deleted list may still hold the name, or another user owns the list. Set only the title instead.
   if (op === "patch" && name && [400, 403, 409].includes(reply.status)) editList({ op, list, set: { ...rest, title: rest.title || name } }, c.says);
   else outcomeHandlers.failed(problemText(reply.body));

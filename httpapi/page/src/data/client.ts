@@ -139,13 +139,13 @@ function switchToNode(origin: string, startedAt: number): void {
   currentNode.set(origin);
 }
 
-/** request sends a request and retries with backoff until a node gives a final reply. */
-export async function request(method: string, path: string, opt: RequestOptions = {}): Promise<Reply> {
+/** request sends a request and retries with backoff until a node gives a final reply. A path that is a function is made anew for each attempt. */
+export async function request(method: string, path: string | (() => string), opt: RequestOptions = {}): Promise<Reply> {
   const startedAt = performance.now();
   const writes = method !== "GET" && !opt.readOnly;
   const failed = new Map<string, Reply | undefined>(); // the last failure of each node
   const attempt = async (origin: string, stop: AbortSignal): Promise<Reply | undefined> => {
-    const reply = await send(origin, method, path, opt, stop).catch(() => undefined);
+    const reply = await send(origin, method, typeof path === "string" ? path : path(), opt, stop).catch(() => undefined);
     if (stop.aborted || (reply && !isRetryable(reply.status))) return reply;
     failed.set(origin, reply);
     const minority = [...failed.values()].some((one) => (one?.body as Problem | undefined)?.code === "no_leader");

@@ -194,6 +194,27 @@ export function renamed(c: Change, from: string, to: string): Change {
   };
 }
 
+/** withSection returns a change that calls a section of a list by another name. */
+export function withSection(c: Change, list: string, from: string, to: string): Change {
+  const replace = <T extends object | undefined>(fields: T, names: RegExp): T =>
+    fields &&
+    (Object.fromEntries(
+      Object.entries(fields).map(([name, value]) => [name, names.test(name) && value === from ? to : value]),
+    ) as T);
+  const { typed, edits, whole } = c;
+  return {
+    ...c,
+    typed: typed?.list === list ? replace(typed, /^section$/) : typed,
+    edits: edits?.map((e) =>
+      e.list === list ? { ...e, set: replace(e.set, /^section$/), old: replace(e.old, /^section$/) } : e,
+    ),
+    whole:
+      whole?.list === list
+        ? { ...whole, section: replace(whole.section, /from/), listing: replace(whole.listing, /./) }
+        : whole,
+  };
+}
+
 /** followed returns a change that names its lists as they are called now. If none was renamed, that is c itself. */
 export function followed(c: Change, lists: Map<string, List>): Change {
   let now = c;
