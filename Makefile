@@ -24,17 +24,18 @@ PREFIX   ?= /usr/local
 SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/amd64 windows/amd64
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
-GOTEST   = $(foreach name,RAPID SIM CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
+GOTEST   = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
 # These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server
 BROWSER  = todod/httpapi/page/browser
+HOUSEHOLD = todod/httpapi/page/household
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test browser race fuzz golden lint vuln format bench chaos plug-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo test browser household race fuzz golden lint vuln format bench chaos plug-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -56,13 +57,16 @@ run: build ## build, start one node in ./data and print its address
 demo: build ## kill the leader of three nodes under load, and count what is left
 	@bin/todod demo
 
-test: ## all tests, except those in a browser
+test: ## all tests, except those of browser and household
 	$(GOTEST) $(HEAVY)
-	$(GOTEST) -p 4 $(filter-out $(HEAVY) $(BROWSER),$(shell go list ./...))
+	$(GOTEST) -p 4 $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' ./fsm
 
 browser: ## the tests of the web page, in Chromium and Firefox
 	$(GOTEST) $(BROWSER)
+
+household: ## three people use the page's queue offline and on journeys, against a real node
+	$(GOTEST) $(HOUSEHOLD)
 
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
@@ -157,7 +161,7 @@ client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
 check: SEED = $(TESTSEED)
-check: lint test browser race client compat chaos ## what CI runs: lint, test, browser, race, client, compat, chaos
+check: lint test browser household race client compat chaos ## what CI runs: lint, test, browser, household, race, client, compat, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.
 page: ## make the web page from httpapi/page/src

@@ -32,6 +32,7 @@ type checker struct{ pkg, test string }
 var (
 	simulator = checker{"./server", "TestSimulator"}
 	elections = checker{"./server", "TestCrashPoints/election"}
+	household = checker{"./httpapi/page/household", "TestHousehold"}
 	marks     = checker{"./server", "TestMissingHashIsNotAgreement"}
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
@@ -60,6 +61,9 @@ var bugs = []struct {
 	{"stale_right_accepted", simulator},
 	{"token_outlives_its_end", simulator},
 	{"half_written_vote", elections},
+	{"late_tick_counts_from_arrival", household},
+	{"shared_list_follows_owner", household},
+	{"sections_replaced_whole", household},
 	{"no_answer_passes_a_mark", marks},
 	{"removed_node_let_in", keys},
 	{"log_keeps_truncated_entries", logModel},
@@ -148,7 +152,7 @@ func (t tree) copy(from string) error {
 		}
 		to := filepath.Join(t.dir, rel)
 		switch {
-		case d.IsDir() && rel != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "bin" || d.Name() == "data"):
+		case d.IsDir() && rel != "." && (strings.HasPrefix(d.Name(), ".") || d.Name() == "bin" || rel == "data"):
 			return filepath.SkipDir
 		case d.IsDir():
 			return os.MkdirAll(to, 0o755)
