@@ -222,7 +222,8 @@ func wantStaleReadsAfter503(proxy, victim *machine, trust string) {
 	get := "curl -sS --cacert " + trust + " --oauth2-bearer " + token + " https://" + siteName + "/v1/lists/home/entries?limit=1"
 	victim.node.Kill()
 	proxy.await(get, "no_leader")
-	for range 2 {
+	for range 2 { // nginx passes on the answer of the last node that it tries, so the first 503 proves nothing
+		proxy.run(get, "no_leader")
 		proxy.run(get+"&consistency=stale", "Milk")
 	}
 }
