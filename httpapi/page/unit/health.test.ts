@@ -23,6 +23,7 @@ const verdicts: [name: string, status: ClusterStatus, want: string][] = [
   ["upkeep", cluster("n1", [{ disk: "low" }, { backup_error: "full" }, { certificate_expired: true }]), "degraded 0 n1 disk n2 backup n3 certificate"],
   ["nobody holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9" } }), "degraded 0"],
   ["one holds the address", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9", standbys: ["n1"] } }), "healthy 0"],
+  ["a holder without a check", cluster("n1", [{}], { address: { url: "", own_ca: true, shared_address: "10.0.0.9", holders: ["n1"] } }), "healthy 0"],
   ["a slow disk still counts", cluster("n1", [{}, {}, { disk: "slow" }]), "degraded 1 n3 disk"],
   ["full disks", cluster("n1", [{}, { disk: "low" }, { disk: "low" }]), "degraded 0 n2 disk n3 disk refused"],
   ["a stuck leader", cluster("n1", [{ stuck_ms: 6000 }, {}, {}]), "degraded 0 n1 stuck refused"],

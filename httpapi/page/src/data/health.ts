@@ -35,7 +35,7 @@ export interface ClusterStatus extends Cluster {
   diverged?: object;
   problems?: Problem[];
   ca?: string;
-  address?: { url: string; own_ca: boolean; shared_address?: string; standbys?: string[] };
+  address?: { url: string; own_ca: boolean; shared_address?: string; standbys?: string[]; holders?: string[] };
   certificates?: { host: string; ends?: string; error?: string }[];
 }
 
@@ -72,9 +72,9 @@ export function faultOf(c: ClusterStatus, m: NodeStatus): Fault | undefined {
 /** leaderOf returns the leader, or "". A follower names a dead leader until the next election begins. */
 export const leaderOf = (c: ClusterStatus): string => c.members.find((m) => m.id === c.leader && isUp(c, m))?.id ?? "";
 
-/** isAddressDown reports whether the cluster has a shared address that no machine holds. */
-export const isAddressDown = ({ address }: ClusterStatus): boolean =>
-  Boolean(address?.shared_address) && !address?.standbys?.length;
+/** isAddressDown reports whether no machine holds the shared address, as an older node says it. Newer ones list a problem. */
+export const isAddressDown = ({ address, problems }: ClusterStatus): boolean =>
+  Boolean(address?.shared_address) && !address?.standbys?.length && !address?.holders?.length && !problems?.length;
 
 /** isFit reports whether a voter that is up and has room could help a majority to accept writes. */
 const isFit = (c: ClusterStatus, m: NodeStatus): boolean =>
