@@ -237,7 +237,7 @@ func (w *backupWriter) trash(in rows, num uint64) {
 	in.Scan(numKey(tabTrash, num, 0), after(numKey(tabTrash, num)), func(_ string, payload []byte) bool {
 		w.about.Trash++
 		if t := decodeTrashed(payload); t.Kind == todo.MovedAway { // a restore gives lists new numbers
-			t.List, t.Num = cmp.Or(in.names(t.Num).now, t.List), 0
+			t.List, t.Num = w.nameOf(in, t.Num, t.List), 0
 			w.buf = appendTrashed(w.buf[:0], &t)
 			payload = w.buf
 		}
@@ -245,6 +245,19 @@ func (w *backupWriter) trash(in rows, num uint64) {
 		return w.err == nil
 	})
 	w.checkCount("entries in the trash of a list", w.about.Trash-before, in.trashCount(num))
+}
+
+// nameOf returns the present stored name of the list to which an entry was moved. From version 3 that may be a name in the trash.
+func (w *backupWriter) nameOf(in rows, num uint64, was string) string {
+	name := cmp.Or(in.names(num).now, was)
+	if w.about.Needs >= 3 && in.list(name).Num != num {
+		for _, l := range in.trashedLists(name) {
+			if l.Num == num {
+				return l.Name
+			}
+		}
+	}
+	return name
 }
 
 // traces writes the histories of a list's entries, except those waiting to be swept.

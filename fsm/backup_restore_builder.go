@@ -115,7 +115,7 @@ func (b *builder) trash(t todo.Trashed) error {
 		return damagedBackup("an entry of a list is in the trash too")
 	}
 	if t.Kind == todo.MovedAway {
-		t.Num = b.number(t.List)
+		t.Num, t.List = b.number(t.List), (&todo.List{Name: t.List}).OwnName()
 	}
 	b.trashed++
 	b.index = append(b.index, indexRow{key: all}, indexRow{key: list})

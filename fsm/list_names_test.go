@@ -199,16 +199,17 @@ func TestFormerNamesAreSwept(t *testing.T) {
 
 // The new place of a moved entry is found after a restore, even if its list is renamed later.
 func TestMovedEntriesAreFoundAfterRestore(t *testing.T) {
-	n := newNode(t)
+	n := newCurrentNode(t)
 	n.do(addCommand("mid", "a"), addCommand("mid", "b"), addCommand("mid", "c"), addCommand("mid", "d"), addCommand("zoe", "z"))
 	n.do(todoCommand(todo.Op{Kind: todo.Move, List: "mid", ID: 1, To: "ann"}, todo.Op{Kind: todo.Move, List: "mid", ID: 2, To: "zoe"},
 		todo.Op{Kind: todo.Move, List: "mid", ID: 3, To: "gone"}, todo.Op{Kind: todo.Move, List: "ann", ID: 1, To: "zoe"}))
 	n.do(todoCommand(renameOp("zoe", "zack"), deleteListOp("gone")))
 	b := n.backup()
-	other := newNode(t)
+	other := newCurrentNode(t)
 	for _, n := range []*node{n, other} {
 		n.stage(b)
 		n.do(restoreCommand(b, 9))
+		n.finishSweeps()
 		n.flushAndCheck()
 		where := func(id uint64) string {
 			v := n.view()
