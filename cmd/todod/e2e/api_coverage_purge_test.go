@@ -19,7 +19,7 @@ func (d *day) purges() {
 	if err := d.c.PurgeDeletedList(ctx, twin, deleted.Rev); err != nil {
 		d.t.Fatal(err)
 	}
-	d.wantTitles(twin, "New")
+	d.send(200, "GET", d.path("twin", "/entries/2"), "")
 	d.send(204, "DELETE", d.path("twin", "?purge=true"), "")
 	d.send(204, "DELETE", d.path("other twin", "?purge=true"), "")
 }
