@@ -76,6 +76,20 @@ func TestOpenPageShowsReminders(t *testing.T) {
 	waitFor(t, "Milk /list/home/1", func() string { return b.eval(`window.shown`) })
 }
 
+// Ann has no target, so the reminder of her to-do goes to everybody.
+func TestReminderSaysWhoseTodoItIs(t *testing.T) {
+	t.Parallel()
+	nodes := start(t, 1)
+	node, people := nodes[0], withAccounts(t, nodes)
+	people["ann"].eval(`fetch("/v1/lists/family/shares/eve", {method: "PUT", headers: {"Content-Type": "application/json"}, body: '{"may":"write"}'}).then(r => r.status)`)
+	call(t, node, "POST", "/v1/lists/ann%2Ffamily/entries", map[string]any{"title": "Pick up Tom", "assignee": "ann"})
+	eve := people["eve"]
+	eve.visit("/list/ann%2Ffamily")
+	eve.waitText("main", "Pick up Tom")
+	remindSoon(t, node, "ann/family")
+	eve.waitText(".toast.on", "Reminder: Pick up Tom (ann's to-do)")
+}
+
 // The service worker shows a Web Push message while the page is closed. The test uses a message as a node sends it.
 func TestWebPushShowsReminders(t *testing.T) {
 	t.Parallel()

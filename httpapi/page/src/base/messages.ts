@@ -90,6 +90,7 @@ export const en = {
   ownZone: "Time zone", useZone: (zone: string) => `Use ${zone}`,
   ownZoneHelp: (zone: string) => `Your lists without a time zone of their own use ${zone}.`,
   signOut: (name: string) => `Sign out (${name})`, signOutLoses: (n: number) => `${n} change${s(n)} of yours ${n === 1 ? "is" : "are"} not stored yet and would be lost. Sign out anyway?`,
+  todoOf: (name: string) => `${name}'s to-do`,
   reminderOf: (title: string) => `Reminder: ${title}`, remindHere: "Show reminders on this device", remindersBlocked: "This browser does not allow notifications. Allow them in its settings for this site.",
   remindersHere: "Reminders come to this device, also when this page is closed", remindersOpen: "Reminders show while this page is open",
   mute: (list: string) => `No reminders for ${list}`, unmute: (list: string) => `Reminders for ${list}`, isMuted: (list: string) => `You get no reminders for ${list}`, isUnmuted: (list: string) => `You get reminders for ${list}`,

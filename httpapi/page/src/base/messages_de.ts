@@ -88,6 +88,7 @@ export const de: Messages = {
   ownZone: "Zeitzone", useZone: (zone) => `${zone} verwenden`,
   ownZoneHelp: (zone) => `Für deine Listen ohne eigene Zeitzone gilt ${zone}.`,
   signOut: (name) => `Abmelden (${name})`, signOutLoses: (n) => `${n} Änderung${n === 1 ? "" : "en"} von dir ${n === 1 ? "ist" : "sind"} noch nicht gespeichert und ${n === 1 ? "ginge" : "gingen"} verloren. Trotzdem abmelden?`,
+  todoOf: (name) => `Aufgabe von ${name}`,
   reminderOf: (title) => `Erinnerung: ${title}`, remindHere: "Auf diesem Gerät erinnern", remindersBlocked: "Dieser Browser erlaubt keine Mitteilungen. In seinen Einstellungen für diese Seite lässt sich das ändern.",
   remindersHere: "Dieses Gerät erinnert, auch wenn diese Seite geschlossen ist", remindersOpen: "Erinnerungen erscheinen, solange diese Seite offen ist",
   mute: (list) => `Nicht an ${list} erinnern`, unmute: (list) => `An ${list} erinnern`, isMuted: (list) => `Keine Erinnerungen an ${list}`, isUnmuted: (list) => `Erinnerungen an ${list} kommen wieder`,

@@ -3,7 +3,8 @@
 import { signal } from "../base/view.ts";
 import { get, knownVersion, request, sleep } from "../data/client.ts";
 import { type Snooze, setSnoozes, snoozeTexts, snoozes } from "../data/snoozes.ts";
-import { today } from "../base/dates.ts";
+import { due, today } from "../base/dates.ts";
+import { assigneeOf, isMineOrNobodys } from "../data/people.ts";
 import { hasOldKey, subscribe, subscription, targetOf, type PushSettings } from "../data/push.ts";
 import { entryPath } from "../data/route.ts";
 import { listTitle } from "./row.ts";
@@ -68,13 +69,16 @@ let rereading: Promise<unknown> | undefined;
 async function showReminder({ list, entry, reminder }: Item): Promise<void> {
   await (rereading ??= readReminders().catch(() => {}).finally(() => (rereading = undefined))); // another device may have muted the list
   if (!entry || !reminder || muted().has(list) || (storedEntry(list, entry.id) ?? entry).done) return;
-  await ring({ ...entry, list }, reminder.at);
+  const todo = { ...entry, list };
+  await ring(todo, reminder.at, isMineOrNobodys(todo) ? "" : t.todoOf(assigneeOf(todo)));
 }
 
 /** ring shows a reminder. The service worker handles its buttons. */
-async function ring({ list, id, title, date = "", time }: Pick<Entry, "list" | "id" | "title" | "date" | "time">, at: string): Promise<void> {
-  if (globalThis.Notification?.permission !== "granted") return toast(t.reminderOf(title));
-  const body = [time, listTitle(list)].filter(Boolean).join(", ");
+async function ring(todo: Pick<Entry, "list" | "id" | "title" | "date" | "time" | "tz">, at: string, whose = ""): Promise<void> {
+  const { list, id, title } = todo;
+  const { day: date, time } = due(todo);
+  if (globalThis.Notification?.permission !== "granted") return toast(t.reminderOf(whose ? `${title} (${whose})` : title));
+  const body = [whose, time, listTitle(list)].filter(Boolean).join(", ");
   const actions = (["snooze", "tomorrow"] as const).filter((action) => (action === "snooze" ? knownVersion >= 2 : date <= today())).map((action) => ({ action, title: snoozeTexts[action] }));
   await (await worker())?.showNotification(title, { body, icon: "/icon.svg", tag: `${list}/${id}/${Date.parse(at)}`, data: entryPath(list, id), ...{ actions } });
 }
