@@ -28,7 +28,7 @@ func TestHouseLosesPower(t *testing.T) {
 	})
 	rung := h.addReminderTarget()
 	h.laptop.run("todo add bin Umbrella", "Umbrella")
-	h.laptop.run("todo rm bin 1", "Umbrella")
+	h.laptop.run("todo rm bin 1", "removed")
 	h.plan("Passport", 10*24*time.Hour)
 
 	behind, epoch, ahead := -time.Hour, -time.Since(time.Unix(3600, 0)), 40*24*time.Hour
@@ -77,7 +77,7 @@ func (h *household) returnWithClocks(round string, order []int, clocks [3]time.D
 		}
 		title := fmt.Sprintf("wrong-%s-%d", round, i)
 		h.titles += " " + title
-		h.laptop.await(fmt.Sprintf(`curl -sSfk -m 5 --oauth2-bearer %s -H Idempotency-Key:%s --json {"title":"%[2]s"} %s/v1/lists/home/entries`, h.token, title, h.url), title)
+		h.laptop.await(fmt.Sprintf(`curl -sSk --fail-with-body -m 5 --oauth2-bearer %s -H Idempotency-Key:house-loses-power-%s --json {"title":"%[2]s"} %s/v1/lists/home/entries`, h.token, title, h.url), title)
 	}
 	if clocks[0] != clocks[1] { // no node can know that equal clocks are wrong
 		h.nodes[0].awaitVerdict("clock")
