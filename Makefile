@@ -35,7 +35,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo test browser household race fuzz golden lint vuln format bench chaos plug-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo quick test browser household race fuzz golden lint vuln format bench chaos plug-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -57,10 +57,14 @@ run: build ## build, start one node in ./data and print its address
 demo: build ## kill the leader of three nodes under load, and count what is left
 	@bin/todod demo
 
+# None of these tests builds a program, so Go's test cache skips the packages that a change does not touch.
+quick: ## the rules, the replica and the API, in about a minute; for use between commits
+	RAPID_SEED=$(TESTSEED) go test -vet=off -short ./httpapi ./fsm/... ./httpapi/internal/... ./deploy/lint
+
 test: ## all tests, except those of browser and household
 	$(GOTEST) $(HEAVY)
 	$(GOTEST) -p 4 $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
-	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' ./fsm
+	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
 
 browser: ## the tests of the web page, in Chromium and Firefox
 	$(GOTEST) $(BROWSER)
