@@ -209,6 +209,7 @@ func (r *Replica) keysFull() bool {
 
 func (r *Replica) dropKey(seq uint64, key string, row *keyRow) {
 	m := &r.meta
+	r.oldest = oldestKey{} // after a step back of the time, the next key may be older than the cached one
 	r.store.Delete(key)
 	r.store.Delete(numKey(tabOrder, seq))
 	r.release(poolKeys, row.holder, numKey(tabOrder, seq), len(row.result))
@@ -249,7 +250,7 @@ func (r *Replica) evictKey(person string, age int64) bool {
 	switch {
 	case person != nobody:
 		order = r.oldestHeld(poolKeys, person)
-	case r.oldest.seq == m.FirstKey && r.keyIsYounger(r.oldest.time, age): // no key is older than the cached one
+	case r.oldest.seq == m.FirstKey && r.keyIsYounger(r.oldest.time, age): // the first key is the cached one
 	case m.Keys > 0:
 		order = r.rows().Keys(numKey(tabOrder, m.FirstKey), after(string(tabOrder)), 1)[0]
 	}

@@ -277,3 +277,43 @@ func TestBackupFromAWrongDateKeepsTheTime(t *testing.T) {
 		t.Errorf("restored %q", got)
 	}
 }
+
+// A restarted node has cached no key. One that has run must delete the same keys, or the two diverge.
+func TestKeysExpireBehindAnEvictedKeyFromAWrongDate(t *testing.T) {
+	t.Parallel()
+	n := newCurrentNode(t)
+	n.addPeople("adm", "ann", "bob")
+	add := func(who, key string) { n.want(todo.OK, keyed(as(who, addOp("l", "x")), key)) }
+	n.setTime(TimeJumped, 40*dayMS)
+	add("ann", "from the wrong date")
+	n.setTime(TimeCorrected, minute)
+	add("bob", "expired")
+	n.passTime(25 * hourMS)
+	add("ann", "young")
+	n.r.limits.keys = 3
+	add("ann", "evicts the first")
+	n.r.limits.keys = 10
+	add("ann", "deletes the expired one")
+	if n.r.meta.Keys != 3 {
+		t.Errorf("%d keys are left, want Ann's last three", n.r.meta.Keys)
+	}
+}
+
+func TestReopenAfterAStepBack(t *testing.T) {
+	t.Parallel()
+	n := newCurrentNode(t)
+	n.addPeople("ida")
+	n.want(todo.OK, as("ida", choreOp("chores", "Bins", "ida")))
+	began := n.entryFor("ida", "chores", 1).Date
+	n.setTime(TimeJumped, 40*dayMS)
+	n.want(todo.OK, n.tick("ida", "chores", 1, "2024-01-01"))
+	n.setTime(TimeCorrected, minute)
+	n.want(todo.OK, n.tick("ida", "chores", 1, "2024-01-02"))
+	for _, want := range []string{"2024-01-01", began} {
+		last := &todo.More{Completed: n.entryFor("ida", "chores", 1).More.Completed}
+		n.want(todo.OK, as("ida", todo.Op{Kind: todo.Patch, List: "chores", ID: 1, Action: todo.Reopen, Fields: todo.Fields{More: last}}))
+		if got := n.entryFor("ida", "chores", 1).Date; got != want {
+			t.Errorf("the reopened to-do is due on %s, want %s", got, want)
+		}
+	}
+}

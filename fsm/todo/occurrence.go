@@ -90,8 +90,9 @@ func (tx *Txn) takeBack(list List, old Entry, now int64, rev uint64) (Item, Code
 	return is, OK
 }
 
-// lastCompletion returns the change that gave a stored to-do its time of completion.
-func (tx *Txn) lastCompletion(num, id uint64) (Trace, bool) {
+// lastCompletion returns the change that gave a stored to-do its time of completion. A Reopen sets such a time too, but lowers
+// it. That tells nothing if a wrong clock has dated a completion ahead. Then the first change that set the time is the completion.
+func (tx *Txn) lastCompletion(num, id uint64) (first Trace, found bool) {
 	e, _ := tx.view.Entry(num, id)
 	rev, completed := e.Rev, e.More.Get().Completed
 	for range maxReopenSearch {
@@ -100,12 +101,16 @@ func (tx *Txn) lastCompletion(num, id uint64) (Trace, bool) {
 			break
 		}
 		tx.CountRead((&Entry{More: t.From.More}).Size() + (&Entry{More: t.To.More}).Size())
-		if t.To.More.Get().Completed == completed && t.From.More.Get().Completed < completed {
+		switch before := t.From.More.Get().Completed; {
+		case t.To.More.Get().Completed != completed:
+		case max(before, completed) > t.At:
+			first, found = t, true
+		case before < completed:
 			return t, true
 		}
 		rev = t.Was
 	}
-	return Trace{}, false
+	return first, found
 }
 
 // revertOccurrence returns e with the old values of the occurrence fields that changed. A title or notes that came with a completion
