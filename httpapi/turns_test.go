@@ -163,3 +163,18 @@ func TestActionsInBatches(t *testing.T) {
 	batch(reopen).want(200, "")
 	p.as("ann", "GET", binsOfAnn, "").wantTurn("01 ann")
 }
+
+func TestPhonesKeepAHandedTurn(t *testing.T) {
+	p := newChores(t)
+	const file = "/dav/ann/home/bins.ics"
+	tick := vtodo("UID:bins", "SUMMARY:Bins", "RRULE:FREQ=DAILY", "DUE;VALUE=DATE:24310301", "STATUS:COMPLETED")
+	p.phone("ann", "PUT", file, tick).want(204, "")
+	read := p.phone("ann", "GET", file, "").want(200, "")
+	p.as("eve", "POST", binsOfEve+"/hand-over", `{"assignee":"joe"}`).wantTurn("02 joe ann")
+
+	// A phone cannot see the hand-over, so its edit is no conflict.
+	p.phone("ann", "PUT", file, strings.Replace(read.body, "SUMMARY:Bins", "SUMMARY:Paper", 1), "If-Match: "+read.header.Get("Etag")).want(204, "")
+	p.phone("ann", "PUT", file, tick).want(204, "") // sent again
+	p.as("ann", "GET", binsOfAnn, "").wantTurn("02 joe ann").contains(`"instead_of":"eve"`)
+	p.as("joe", "PATCH", binsOfEve, `{"done":true}`).wantTurn("03 joe joe")
+}

@@ -23,7 +23,7 @@ func completeFirst(sent todo.Op) todo.Command {
 	return todo.Command{Ops: []todo.Op{tick, sent}, Batch: true}
 }
 
-// keepTurn returns an operation that undoes the rotation if a client completes an occurrence that is over. It has sent its
+// keepTurn returns the operations that undo the rotation if a client completes an occurrence that is over. It has sent its
 // tick again, or somebody else was faster. old is nil for a new to-do.
 func keepTurn(r *server.Reading, l *todo.List, old *todo.Entry, date string) []todo.Op {
 	if old == nil {
@@ -33,5 +33,11 @@ func keepTurn(r *server.Reading, l *todo.List, old *todo.Entry, date string) []t
 	if len(m.Rotation) == 0 || m.Completed == 0 || date >= old.Date || !r.MayBeAssigned(l.Name, m.Assignee) {
 		return nil
 	}
-	return []todo.Op{{Kind: todo.Patch, List: l.Name, ID: old.ID, Fields: todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: m.Assignee}}}}
+	assign := func(person string, action todo.Action) todo.Op {
+		return todo.Op{Kind: todo.Patch, List: l.Name, ID: old.ID, Action: action, Fields: todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: person}}}
+	}
+	if person := m.InsteadOf(); person != "" && r.MayBeAssigned(l.Name, person) {
+		return []todo.Op{assign(person, 0), assign(m.Assignee, todo.HandOver)}
+	}
+	return []todo.Op{assign(m.Assignee, 0)}
 }
