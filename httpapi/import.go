@@ -158,7 +158,7 @@ func importConfig(req *request) (cfg importer.Config, err error) {
 		cfg.Zone = opt.Zone.String()
 	}
 	opt.Zone = cmp.Or(opt.Zone, due.ZoneOf(&l))
-	opt.Now = time.Now().In(opt.Zone)
+	opt.Now = req.s.cfg.Now().In(opt.Zone)
 	cfg.List, cfg.Identity, cfg.Options = req.list, l.Identity, opt
 	cfg.Key, err = idempotencyKey(req.r.Header)
 	return cfg, err

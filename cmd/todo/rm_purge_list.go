@@ -28,7 +28,7 @@ func (a *app) purgeList(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 	question, purge := fmt.Sprintf("Delete the list %s permanently?", name), func() error { _, err := c.PurgeList(ctx, p.name, opt); return err }
 	switch {
 	case live != nil && trashed != nil && !p.live && !p.deleted && opt.IfMatch == "":
-		return cli.UsageError("there is a list " + name + ", and a deleted one of that name in the trash: say which one with --live or --deleted")
+		return cli.UsageError("there is a list %s, and a deleted one of that name in the trash: say which one with --live or --deleted", name)
 	case p.live && live == nil:
 		return &api.Error{Problem: api.Problem{Status: 404, Code: string(api.CodeNotFound), Detail: "there is no live list of that name"}}
 	case p.deleted && trashed == nil:
