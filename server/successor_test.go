@@ -210,3 +210,18 @@ func TestOldImageIsNoSuccessor(t *testing.T) {
 		s.mustAdd("n1", 1)
 	})
 }
+
+// The recovered machine has a new address of its own, so the old voter finds it only at the shared one.
+func TestSuccessorIsFoundAtTheSharedAddress(t *testing.T) {
+	withRecoveredCopy(t, func(s *alertSim) {
+		s.net.reroute("n2:70", "")
+		s.net.reroute(testShared+":443", "n2:70")
+		s.mustStart("n1", nil)
+		s.mustAdd("n1", 1)
+		if err := s.node("n1").SetClusterAddress(s.t.Context(), ClusterAddress{URL: "https://" + testShared, Shared: testShared}); err != nil {
+			s.t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		s.wantYields("n1", "n2")
+	})
+}

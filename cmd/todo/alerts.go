@@ -13,7 +13,7 @@ import (
 func (a *app) alertsCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "alerts ID on|off", Short: "choose where an admin gets alerts about the cluster",
 		Long: `Turns alerts on or off for the place with this id, which 'todo reminders' shows. Admins get an alert when a node stays down,
-there is no leader, a backup fails, a disk is almost full, a certificate is not renewed or no machine holds the shared address.
+there is no leader, a backup fails, a disk is almost full, a certificate is not renewed or the shared address fails.
 They get another one when that is over. Alerts are on by default for ntfy and mail, and off for webhooks and browsers.`,
 		Example: "  todo reminders alerts k4qz7m2p9x1c on", Args: cobra.ExactArgs(2), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
