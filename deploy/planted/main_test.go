@@ -42,10 +42,11 @@ func TestPatchesApply(t *testing.T) {
 			folders = append(folders, string(m[1]))
 		}
 		slices.Sort(folders)
-		patched := patchedPackages{compiled, map[string]*types.Package{}}
+		patched := patchedPackages{compiled, map[string]*types.Package{}, func(path string) []*ast.File {
+			return parseFolder(t, set, filepath.Join(dir.dir, strings.TrimPrefix(path, "todod/")))
+		}, set}
 		for _, folder := range slices.Backward(slices.Compact(folders)) { // a package imports those below it
-			config := types.Config{Importer: patched}
-			if patched.checked["todod/"+folder], err = config.Check("todod/"+folder, set, parseFolder(t, set, filepath.Join(dir.dir, folder)), nil); err != nil {
+			if _, err := patched.check("todod/" + folder); err != nil {
 				t.Errorf("with %s: %v", b.name, err)
 			}
 		}
@@ -59,13 +60,26 @@ func TestPatchesApply(t *testing.T) {
 type patchedPackages struct {
 	types.Importer
 	checked map[string]*types.Package
+	parse   func(path string) []*ast.File
+	set     *token.FileSet
 }
 
 func (p patchedPackages) Import(path string) (*types.Package, error) {
 	if pkg := p.checked[path]; pkg != nil {
 		return pkg, nil
 	}
-	return p.Importer.Import(path)
+	pkg, err := p.Importer.Import(path)
+	if err == nil && slices.ContainsFunc(pkg.Imports(), func(i *types.Package) bool { return p.checked[i.Path()] != nil }) {
+		return p.check(path) // its compiled form names the types from before the patch
+	}
+	return pkg, err
+}
+
+// check type-checks the source of a package.
+func (p patchedPackages) check(path string) (pkg *types.Package, err error) {
+	pkg, err = (&types.Config{Importer: p}).Check(path, p.set, p.parse(path), nil)
+	p.checked[path] = pkg
+	return pkg, err
 }
 
 // compiledPackages imports packages from the build cache, as they are without a patch.
