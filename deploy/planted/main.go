@@ -207,7 +207,7 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 	for err == nil && time.Since(began) < budget { // the simulator uses the full budget; other tests are repeated
 		cmd := t.command(binary, "-test.run", "^"+by.test+"$", "-test.timeout", (2*budget + time.Minute).String())
 		cmd.Dir = filepath.Join(t.dir, by.pkg)
-		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String())
+		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String(), "HOUSEHOLD_STORIES=1")
 		said, err = cmd.CombinedOutput()
 	}
 	took = time.Since(began)
