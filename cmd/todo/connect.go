@@ -249,12 +249,18 @@ func lostMajority(ctx context.Context, c *api.Client) string {
 		return ""
 	}
 	alive, all := 0, len(cluster.Members)
+	margin := 0 // live voters minus dead ones
 	for _, m := range cluster.Members {
+		vote := -1
 		if m.ID == cluster.ID || m.Alive != nil && *m.Alive {
 			alive++
+			vote = 1
+		}
+		if !m.NonVoter {
+			margin += vote
 		}
 	}
-	if alive*2 > all {
+	if margin > 0 {
 		return ""
 	}
 	return fmt.Sprintf("no leader: %d of %d nodes %s alive", alive, all, map[bool]string{true: "is", false: "are"}[alive == 1])
