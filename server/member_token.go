@@ -72,6 +72,9 @@ func (l *leadership) admitByToken(ctx context.Context, req joining.Request) erro
 	if t.Nodes == 0 || t.End < l.g.now() {
 		return memberError(fsm.TokenInvalid, req.ID)
 	}
+	if old.Status == fsm.Removed && t.Replace != req.ID {
+		return nodeerr.Refuse(nodeerr.Conflict, "node %s was removed from this cluster, so it needs a token from 'todod token --replace %s'", req.ID, req.ID)
+	}
 	err := l.callBack(ctx, req)
 	if err == nil && t.Replace != "" {
 		err = l.removeMember(ctx, t.Replace)

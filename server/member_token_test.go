@@ -118,3 +118,32 @@ func TestReplaceByToken(t *testing.T) {
 		s.check()
 	})
 }
+
+// The ID of a removed node needs a token that names it. The refusal of another token says so.
+func TestRemovedIDNeedsItsOwnToken(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.startAlone("n1")
+		if err := s.startAlone("n2").joinGroup(t.Context(), s.token("n1", 1, ""), true); err != nil {
+			t.Fatal(err)
+		}
+		s.crash("n2")
+		if err := s.node("n1").RemoveMember(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		fresh, err := s.start("n2", func(c *Config) { c.Data = t.TempDir() })
+		if err != nil {
+			t.Fatal(err)
+		}
+		leads := func() bool { return fresh.group() != nil && fresh.group().leadership.Load() != nil }
+		s.await("n2 to lead itself", leads)
+		if err := fresh.JoinGroup(t.Context(), s.token("n1", 1, "")); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "todod token --replace n2") {
+			t.Fatalf("a plain token: %v", err)
+		}
+		s.await("n2 to lead itself again", leads)
+		if err := fresh.JoinGroup(t.Context(), s.token("n1", 1, "n2")); err != nil {
+			t.Fatal(err)
+		}
+		s.awaitVoters(2)
+	})
+}

@@ -91,6 +91,9 @@ A node that holds to-dos is refused.`,
 			defer cancel()
 		}
 		before, err := c.Cluster(ctx)
+		if errors.Is(err, api.CodeUnreachable) {
+			return fmt.Errorf("%w; start todod on that machine first, and if it exits with 70, 73 or 78, run 'todod reset' there", err)
+		}
 		if err != nil {
 			return err
 		}

@@ -44,8 +44,9 @@ recover there. It turns the node into a new cluster of one, with the data that i
 3. Run 'todod token' there. Run recover --join TOKEN on each of the others, and start them within
 an hour. They join the new cluster.
 
-Nodes of the old cluster that come back later are refused. The old files are kept in before-recover-1
-in the node's folder. If recover is interrupted, run the same command again.
+An old node that comes back later refuses writes once it reaches the new cluster. Until then, a
+majority of the old voters still accepts them. The old files are kept in before-recover-1 in the
+node's folder. If recover is interrupted, run the same command again.
 
 The same steps upgrade a cluster whose data folders have format 0.`,
 		Example: `  sudo todod recover --show

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"net"
 	"os"
+	"strings"
 	"testing"
 )
 
@@ -25,4 +27,18 @@ func TestFindData(t *testing.T) {
 	want("./data", "./data")
 	create("data/n1/node.json")
 	want("", "./data")
+}
+
+func TestJoinOfAStoppedNodeNamesReset(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	stopped := l.Addr().String()
+	l.Close()
+	var out strings.Builder
+	code := run(t.Context(), []string{"join", stopped, "--server", stopped, "--timeout", "300ms"}, strings.NewReader(""), &out, &out, func(string) string { return "" })
+	if code != 5 || !strings.Contains(out.String(), "todod reset") {
+		t.Errorf("exit code %d, output %q", code, out.String())
+	}
 }

@@ -178,7 +178,11 @@ func (c *addressChooser) chooseToJoin(ctx context.Context, in api.Setup) (now ap
 	}
 	if copied := c.node.IsCopy(ctx, in.Token); taken || copied {
 		if c.f.cfg.ID != "" {
-			return now, nodeerr.Refuse(nodeerr.Conflict, "the cluster already has or had a node %s: start this one with another --id, or set TODOD_ID in /etc/todod.env", id)
+			advice := "start this one with another --id, or set TODOD_ID in /etc/todod.env"
+			if !copied {
+				advice += "; to take that node's place, use a token from 'todod token --replace " + id + "'"
+			}
+			return now, nodeerr.Refuse(nodeerr.Conflict, "the cluster already has or had a node %s: %s", id, advice)
 		}
 		if err := c.node.Abandon(ctx); err != nil {
 			return now, err
