@@ -51,7 +51,11 @@ func TestHousehold(t *testing.T) {
 			t.Parallel()
 			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: rand.New(rand.NewPCG(first+i, 0))}
 			s.moveIn()
-			for range steps {
+			for step := range steps {
+				if step == steps/5 { // the owner's journey matters most, so every story has one
+					s.people[0].zone = s.zone(zones[1])
+					s.note("ann: travels to %s", zones[1])
+				}
 				s.step()
 			}
 			for _, p := range s.people {
