@@ -32,6 +32,7 @@ const (
 type Folder struct {
 	Dir      string
 	lock     *os.File
+	locked   os.FileInfo     // of Dir when it was locked, see CheckPresent
 	Key      tls.Certificate // set by Check
 	Step     func(string)    // for tests: called after WriteFile; optional
 	mu       sync.Mutex      // guards State against readers; one goroutine changes it at a time
@@ -109,6 +110,7 @@ func (f *Folder) acquire() error {
 		return errInUse
 	}
 	f.lock = lock
+	f.locked, _ = os.Stat(f.Dir) // without it, CheckPresent only looks for the files
 	return nil
 }
 

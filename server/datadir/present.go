@@ -14,9 +14,7 @@ func (f *Folder) CheckPresent() error {
 	gone := func(what string) error {
 		return nodeerr.Exitf(nodeerr.ExitStorage, "%s was deleted or moved while the node ran: put it back and start the node again, or replace the node", what)
 	}
-	held, err1 := f.lock.Stat()
-	named, err2 := os.Stat(filepath.Join(f.Dir, LockFile))
-	if errors.Is(err2, os.ErrNotExist) || err1 == nil && err2 == nil && !os.SameFile(held, named) {
+	if named, err := os.Stat(f.Dir); errors.Is(err, os.ErrNotExist) || err == nil && f.locked != nil && !os.SameFile(f.locked, named) {
 		return gone("the data folder")
 	}
 	for _, name := range []string{StateFile, HardStateFile, LogFolder, ReplicaFile} {

@@ -1,0 +1,47 @@
+package e2e_test
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"todod/httpapi/api"
+)
+
+// lateChanges sends changes with their own time, takes ticks back, skips dates, and adds and moves single sections.
+func (d *day) lateChanges() {
+	const chore = `{"title":"Cat","date":"2431-03-01","repeat":"FREQ=DAILY"}`
+	at, cat := "?at="+time.Now().UTC().Format(time.RFC3339), d.path("late", "/entries/1")
+	want := func(date string, a response) api.Entry {
+		d.t.Helper()
+		e := decoded[api.Entry](d.walk, a)
+		if e.Date != date {
+			d.t.Fatalf("the chore is on %s, want %s", e.Date, date)
+		}
+		return e
+	}
+	batch := func(status int, op, more string) {
+		d.t.Helper()
+		d.send(status, "POST", "/v1/batch"+at, fmt.Sprintf(`{"commands":[{"op":%q,"list":%q,"id":1%s}]}`, op, d.list("late"), more))
+	}
+	completion := func(e api.Entry) string { return fmt.Sprintf(`"completed":%q`, e.Completed.Format(time.RFC3339Nano)) }
+
+	d.send(201, "POST", d.path("late", "/entries")+at, chore)
+	d.sendOK("PUT", cat+at, chore)
+	ticked := want("2431-03-02", d.sendOK("PATCH", cat+at, `{"done":true}`))
+	want("2431-03-01", d.sendOK("POST", cat+"/reopen", "{"+completion(ticked)+"}"))
+	batch(200, "reopen", ","+completion(want("2431-03-02", d.sendOK("PATCH", cat, `{"done":true}`))))
+	batch(200, "skip", "")
+	want("2431-03-03", d.sendOK("POST", cat+"/skip"+at+"&tz=UTC", ""))
+	d.send(409, "POST", cat+"/hand-over", `{"assignee":"ann"}`) // the cluster has no accounts
+	batch(409, "hand_over", `,"assignee":"ann"`)
+
+	for _, name := range []string{"A", "B", "C"} {
+		d.sendOK("POST", d.path("late", "/sections"), `{"name":"`+name+`"}`)
+	}
+	d.sendOK("POST", d.path("late", "/sections/C/place")+at, `{"before":"A"}`)
+	l := decoded[api.List](d.walk, d.sendOK("POST", d.path("late", "/sections/A/place"), `{"after":"B"}`))
+	if got := l.SectionNames(); !slices.Equal(got, []string{"C", "B", "A"}) {
+		d.t.Errorf("the sections are %q", got)
+	}
+}
