@@ -30,6 +30,18 @@ func TestTimesOfAListInAnotherZone(t *testing.T) {
 		b.addLine("Call 2040-03-04 6pm")
 		waitStored(t, node, "home", "tz", "Asia/Tokyo|Asia/Tokyo")
 	})
+	b.step(t, "a row follows the zone of its list", func(t *testing.T) {
+		call(t, node, "POST", "/v1/lists", map[string]any{"name": "pets", "tz": "Asia/Kathmandu"})
+		call(t, node, "POST", "/v1/lists/pets/entries", map[string]any{"title": "Dog", "date": day(3), "time": "07:00"})
+		rowShows := func(text string) {
+			b.t.Helper()
+			b.wait(`document.querySelector('li.row:has(a[href="/list/pets/1"]) time')?.textContent === "` + text + `"`)
+		}
+		b.visit("/upcoming")
+		rowShows("10:15")
+		call(t, node, "PATCH", "/v1/lists/pets", map[string]any{"tz": "UTC"})
+		rowShows("16:00")
+	})
 	b.step(t, "a private list follows its owner, also from another device", func(t *testing.T) {
 		b.visit("/list/own/1")
 		shows("2 Mar 2040, 10:15")

@@ -73,6 +73,15 @@ function makeRow(): Row<RowItem> {
   let current: RowItem;
   let renderedOn = ""; // the day of the last render; relative dates depend on it
   const time = h("time");
+  const timed = signal<RowItem | undefined>(undefined);
+  // The zone of the list or the device can change while the to-do stays the same.
+  effect(() => {
+    const item = timed();
+    if (!item) return;
+    const { day, time: at } = due(item.e);
+    time.textContent = item.byTime ? timeText(at) : day && shortDay(day);
+    time.className = !item.e.done && day !== "" && day < today() ? "late" : "";
+  });
   const tick = checkbox(() => {
     toggleDone([current.e]);
     if (tick.node.querySelector(":focus-visible")) moveFocus(1);
@@ -95,10 +104,7 @@ function makeRow(): Row<RowItem> {
       if (same) return;
       renderedOn = today();
       const { e, depth = 0 } = item;
-      const { day, time: at } = due(e);
-      const overdue = !e.done && day !== "" && day < today();
-      time.textContent = item.byTime ? timeText(at) : day && shortDay(day);
-      time.className = overdue ? "late" : "";
+      timed.set(item);
       node.className = "row" + (e.priority ? ` p${Math.min(e.priority, 4)}` : "") + (depth ? ` in${depth}` : "") + (e.done ? " done" : "") + (item.depth === undefined ? "" : " ordered");
       node.dataset.key = rowKey(e);
       title.replaceChildren(...withLinks(e.title));
