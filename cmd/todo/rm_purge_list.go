@@ -54,7 +54,11 @@ func (a *app) purgeList(ctx context.Context, c *api.Client, cmd *cobra.Command, 
 		return err
 	}
 	a.recordIrreversible(cmd, p.name, "rm --all --purge")
-	return a.printGone(cmd, "deleted the list "+name+" permanently", affected{List: p.name})
+	done := "deleted the list " + name + " permanently"
+	if live != nil && p.deleted {
+		done += ", from the trash; the live list of that name stays"
+	}
+	return a.printGone(cmd, done, affected{List: p.name})
 }
 
 // listsNamed returns the list with a name, and the last deleted one that had it. Each is nil if there is none.

@@ -174,7 +174,9 @@ func (v *view) print(c api.Cluster) error {
 			group = "cluster " + c.Group
 		}
 		health, why := clusterHealth(c, time.Now())
-		if health == leaderless && majorityDown(c) {
+		// A cluster that was recovered elsewhere must not be recovered again. Its problem names the ways on.
+		replaced := slices.ContainsFunc(c.Problems, func(p api.ClusterProblem) bool { return p.Kind == "cluster_replaced" })
+		if health == leaderless && majorityDown(c) && !replaced {
 			why += "\n" + movedAdvice(c.Address) + noLeaderAdvice
 		} else if health == healthy && plannedVoters(c) == 2 && len(c.Members) > 2 {
 			why += "\n" + twoVotersAdvice(c)
