@@ -1,6 +1,10 @@
 package server
 
-import "todod/server/datadir"
+import (
+	"strings"
+
+	"todod/server/datadir"
+)
 
 // Report is what a member says about itself in each pong, for the checks of the other members. The JSON names are short and never
 // change. An older member sends no report, so the zero value of each field must mean "unknown or in order".
@@ -9,15 +13,16 @@ type Report struct {
 	NotReady string `json:"unready,omitempty"`
 	// Machine says whether the member's machine has the shared address.
 	Machine MachineReport `json:"machine,omitzero"`
-	// Successor is a recovered cluster that the member has met. OldNodes are the nodes of a predecessor that call the member.
+	// Successor is a recovered cluster that the member has met. OldNodes are the IDs of the nodes of a predecessor that call the
+	// member, with spaces between them. A slice would keep programs from comparing two Members.
 	Successor *datadir.Successor `json:"successor,omitempty"`
-	OldNodes  []string           `json:"old,omitempty"`
+	OldNodes  string             `json:"old,omitempty"`
 }
 
 // report returns this node's report. It must not block.
 func (g *group) report() (r Report) {
 	r.NotReady = g.readiness.lastingFailure()
-	r.Successor, r.OldNodes = g.succession.met.Load(), g.node.oldNodes.recent()
+	r.Successor, r.OldNodes = g.succession.met.Load(), strings.Join(g.node.oldNodes.recent(), " ")
 	if m := g.node.machine.Load(); m != nil {
 		r.Machine = *m
 	}

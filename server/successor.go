@@ -242,7 +242,7 @@ func oldClusterCheck() check {
 		find: func(_ *group, members []Member) []Problem {
 			var ids []string
 			for _, m := range members {
-				ids = append(ids, m.Report.OldNodes...)
+				ids = append(ids, strings.Fields(m.Report.OldNodes)...)
 			}
 			if len(ids) == 0 {
 				return nil

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"todod/httpapi"
 	"todod/httpapi/https"
@@ -35,7 +36,7 @@ type ports struct {
 
 // openPorts listens on --http and --https. Both accept HTTP and HTTPS. Package httpapi decides which a client may use.
 func openPorts(f *serveFlags, log *slog.Logger) (*ports, error) {
-	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, Logger: log, Now: machineClock})
+	certificates, err := https.New(https.Config{CertFile: f.cert, KeyFile: f.key, ACME: f.acmeURL, ACMERoots: f.acmeCA, Logger: log, Clock: wallClock{}})
 	if err != nil {
 		return nil, err
 	}
@@ -173,3 +174,8 @@ func (p *ports) openSocket(f *serveFlags, id string, log *slog.Logger) error {
 	}
 	return nil
 }
+
+// wallClock is machineClock as a value.
+type wallClock struct{}
+
+func (wallClock) Now() time.Time { return machineClock() }

@@ -44,8 +44,8 @@ func TestFieldsOfVersion2(t *testing.T) {
 				t.Errorf("%s while %s leads: %d %s", r, leader.ID, status, answer)
 			}
 		}
-		wantIn(t, ann.run(4, current, "todo", "edit", "home", "1", "--assignee", "bob"), "upgrade")
-		wantIn(t, ann.run(4, current, "todo", "snooze", "home", "1"), "upgrade")
+		wantIn(t, ann.run(4, current, "todo", "edit", "home", "1", "--assignee", "bob"), "run a newer todod")
+		wantIn(t, ann.run(4, current, "todo", "snooze", "home", "1"), "run a newer todod")
 		ann.call(upgraded, "PUT", bins, `{`+plain+`,"notes":"`+leader.ID+`"}`)
 		wantIn(t, ann.call(upgraded, "POST", "/v1/lists/"+leader.ID+"/import?format=json", `{"format":"todod","entries":[{`+plain+`,`+kept+`}]}`), `"added":1`, "upgrade")
 		wantIn(t, ann.call(upgraded, "GET", "/v1/lists/home/activity", ""), `"by":"ann"`)

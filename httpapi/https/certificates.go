@@ -28,7 +28,7 @@ type Config struct {
 	ACMERoots         string // file with root certificates for the ACME server; the system roots by default
 	Logger            *slog.Logger
 
-	Now func() time.Time // the machine's clock; time.Now by default
+	Clock interface{ Now() time.Time } // the machine's clock; nil for time.Now
 }
 
 // Certificates chooses the certificate for each connection.
@@ -56,9 +56,6 @@ const reloadInterval = time.Second
 
 // New returns the certificates of a node. It fails if a configured file is unreadable or the key does not match.
 func New(cfg Config) (*Certificates, error) {
-	if cfg.Now == nil {
-		cfg.Now = time.Now
-	}
 	c := &Certificates{cfg: cfg, issued: map[bool]*tls.Certificate{}}
 	if cfg.ACMERoots != "" {
 		var err error

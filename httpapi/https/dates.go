@@ -37,7 +37,10 @@ func (c *Certificates) now() time.Time {
 			return cluster.Now()
 		}
 	}
-	return c.cfg.Now()
+	if c.cfg.Clock != nil {
+		return c.cfg.Clock.Now()
+	}
+	return time.Now()
 }
 
 // leafTemplate returns a server certificate without names.

@@ -72,7 +72,7 @@ func TestCertificatesAfterAWrongClock(t *testing.T) {
 
 // A machine's wrong clock does not date its certificate, because the cluster knows the time.
 func TestCertificatesFollowTheClustersTime(t *testing.T) {
-	addr, c := serve(t, Config{Now: func() time.Time { return time.Unix(0, 0) }})
+	addr, c := serve(t, Config{Clock: unsetClock{}})
 	c.Use(startNode(t))
 	if err := c.Prepare(t.Context()); err != nil {
 		t.Fatal(err)
@@ -214,3 +214,7 @@ func TestHandshakeWaitsForTheReplica(t *testing.T) {
 		t.Errorf("after the node has closed: %v", err)
 	}
 }
+
+type unsetClock struct{}
+
+func (unsetClock) Now() time.Time { return time.Unix(0, 0) }

@@ -105,7 +105,7 @@ func TestOtherProtocol(t *testing.T) {
 // writeKeyPair writes a new pair, and returns the certificate.
 func writeKeyPair(t *testing.T, cert, key string) *x509.Certificate {
 	t.Helper()
-	pair, err := (&Certificates{cfg: Config{Now: time.Now}}).selfSigned()
+	pair, err := (&Certificates{}).selfSigned()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -139,7 +139,7 @@ func (l *Log) openEntries(readOnly bool) error {
 
 // openSegments opens or creates the segments.
 func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
-	opt.Owner, opt.NoSync, opt.Step = o.String(), l.opt.NoSync, l.opt.Step
+	opt.Owner, opt.NoSync, opt.Steps = o.String(), l.opt.NoSync, stepFunc(l.opt.Step)
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
@@ -358,3 +358,8 @@ func Exit(err error) *nodeerr.Exit {
 	}
 	return nodeerr.StorageExit(err, "the log cannot be opened")
 }
+
+// stepFunc passes the crash points of the segments to Options.Step.
+type stepFunc func(string)
+
+func (f stepFunc) Step(name string) { f(name) }

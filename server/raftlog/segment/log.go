@@ -36,7 +36,7 @@ type Options struct {
 	End      *End   // the end of the log at a clean stop; nil after a crash
 	Size     int64  // of a segment in bytes; 0 is 8 MiB
 
-	Step func(string) // for tests: called after a file was added, cut or removed; optional
+	Steps interface{ Step(name string) } // for tests: called after a file was added, cut or removed; optional
 }
 
 // End identifies the last entry of a log and, by its checksum, all entries before it.
@@ -81,9 +81,6 @@ type spare struct {
 func Open(dir string, opt Options) (*Log, error) {
 	if opt.Size == 0 {
 		opt.Size = defaultSize
-	}
-	if opt.Step == nil {
-		opt.Step = func(string) {}
 	}
 	l := &Log{dir: dir, opt: opt, spare: make(chan spare, 1)}
 	if err := l.open(); err != nil {
@@ -230,7 +227,7 @@ func (l *Log) addSegment(first uint64, before uint32) error {
 		return errors.Join(err, s.file.Close())
 	}
 	l.number++
-	l.opt.Step("segment: added")
+	l.step("segment: added")
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.segments = append(l.segments, s)
@@ -403,4 +400,11 @@ func (l *Log) closeFiles() (err error) {
 		err = errors.Join(err, l.names.Close())
 	}
 	return err
+}
+
+// step marks a crash point for tests.
+func (l *Log) step(name string) {
+	if l.opt.Steps != nil {
+		l.opt.Steps.Step(name)
+	}
 }

@@ -59,7 +59,7 @@ func (l *Log) truncateBack(from uint64) error {
 		if err := errors.Join(s.file.Close(), l.syncDir()); err != nil {
 			return l.fail(err)
 		}
-		l.opt.Step("segment: removed")
+		l.step("segment: removed")
 	}
 	s := l.segments[len(l.segments)-1]
 	l.mu.Lock()
@@ -84,7 +84,7 @@ func (l *Log) remove(n int, first uint64) error {
 		if err != nil {
 			return l.fail(err)
 		}
-		l.opt.Step("segment: removed")
+		l.step("segment: removed")
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (l *Log) cut(s *segment, n int) error {
 		return err
 	}
 	s.records = s.records[:n]
-	l.opt.Step("segment: cut")
+	l.step("segment: cut")
 	if err := allocate(s.file, l.opt.Size); err != nil {
 		return err
 	}

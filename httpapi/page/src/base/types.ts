@@ -32,7 +32,6 @@ export interface Entry extends Fields {
   completed?: string;
   completed_by?: string;
   instead_of?: string;
-  reopened?: boolean; // only in the page: its last completion is about to be taken back
   created?: string;
 }
 

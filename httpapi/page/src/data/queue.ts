@@ -316,3 +316,10 @@ export function planBatch(edits: Edit[], find: (edit: Edit) => Entry | undefined
   }
   return plan;
 }
+
+declare module "../base/types.ts" {
+  interface Entry {
+    /** Set only in the page, while a waiting change takes back the last completion. */
+    reopened?: boolean;
+  }
+}
