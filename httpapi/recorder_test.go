@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"io"
 	"net"
 	"net/http"
@@ -24,8 +25,8 @@ func TestRestoreCutsOffSlowDownloads(t *testing.T) {
 		w.batch(ops[:50]...)
 		w.batch(ops[50:]...)
 	}
-	client := &http.Client{Transport: &http.Transport{DisableCompression: true, Dial: func(network, addr string) (net.Conn, error) {
-		conn, err := net.Dial(network, addr)
+	client := &http.Client{Transport: &http.Transport{DisableCompression: true, DialContext: func(ctx context.Context, network, addr string) (net.Conn, error) {
+		conn, err := new(net.Dialer).DialContext(ctx, network, addr)
 		if err == nil {
 			err = conn.(*net.TCPConn).SetReadBuffer(64 << 10)
 		}
