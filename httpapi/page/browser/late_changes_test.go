@@ -87,12 +87,15 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		ann.answerQuestions(true)
 		ann.click(boxOf("Dishes"))
 		want("date", day(2))
+		ann.waitQueue(0)
 
 		ann.visit("/list/eve%2Fdishes?by=done")
+		ann.wait(`document.querySelector("main .row") && !document.querySelector("main .row .by")?.textContent.includes("eve")`) // Ann's tick
 		ann.click(boxOf("Dishes"))
 		want("date", day(1))
 		want("assignee", "ann")
 		ann.waitText("main .row .by", "eve")
+		ann.waitQueue(0)
 		ann.visit("/list/eve%2Fdishes/1")
 		ann.click("aside .menu summary")
 		ann.clickOn(`[...document.querySelectorAll("[role=menuitem]")].find(e => e.textContent === "Take back the last tick")`)

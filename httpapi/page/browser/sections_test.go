@@ -167,6 +167,8 @@ func TestSections(t *testing.T) {
 		b.wait(`document.querySelector("aside .title")?.value === "Tape" && !document.querySelector('aside [data-field="section"]').checkVisibility()`)
 		b.keys("[") // a former subtask stays in the section of its parent
 		waitFor(t, "[Next Doing Waiting] Paint:Next Tape:Next Wire:Doing Sand:Doing Roof:<b>Some day", stored)
+		b.waitQueue(0)
+		b.wait(`document.querySelector('aside [data-field="section"] select').checkVisibility()`)
 		b.eval(`document.querySelector('aside [data-field="section"] select').focus()`)
 		b.keys("W" + kb.Enter)
 		b.waitSections("Next:Paint Doing:Wire,Sand Waiting:Tape <b>Some day:Roof")

@@ -6,12 +6,12 @@
  */
 export function deferMenuChanges(): void {
   let beforeKey: string | undefined; // the value, while a key press is being handled
-  let waiting: { menu: HTMLSelectElement; old: string } | undefined;
+  let waiting: { menu: HTMLSelectElement; old: string; chosen: string } | undefined;
   const finish = (choose: boolean): void => {
     if (!waiting) return;
-    const { menu, old } = waiting;
+    const { menu, old, chosen } = waiting;
     waiting = beforeKey = undefined;
-    if (!choose) menu.value = old;
+    menu.value = choose ? chosen : old; // a change from the node may have reset the menu meanwhile
     if (menu.value !== old) menu.dispatchEvent(new Event("change", { bubbles: true }));
   };
   const onKey = (event: KeyboardEvent): void => {
@@ -29,7 +29,8 @@ export function deferMenuChanges(): void {
   const onChange = (event: Event): void => {
     if (beforeKey === undefined || !event.isTrusted) waiting = undefined;
     else {
-      waiting ??= { menu: event.target as HTMLSelectElement, old: beforeKey };
+      const menu = event.target as HTMLSelectElement;
+      waiting = { menu, old: waiting?.old ?? beforeKey, chosen: menu.value };
       event.stopPropagation();
     }
   };
