@@ -25,7 +25,7 @@ SYSTEMS  ?= linux/amd64 linux/arm64 linux/arm darwin/amd64 darwin/arm64 freebsd/
 BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|GetEntries|GetEntriesOfADay)$$
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
 GOTEST   = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
-# These keep the processors busy. Many tests of the other packages wait, so four of those run at a time.
+# These take longest, so they start first. Many tests wait, so three packages run at a time.
 HEAVY    = todod/cmd/todod/e2e todod/server
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
@@ -62,8 +62,7 @@ quick: ## the rules, the replica and the API, in about a minute; for use between
 	RAPID_SEED=$(TESTSEED) go test -vet=off -short ./httpapi ./fsm/... ./httpapi/internal/... ./deploy/lint
 
 test: ## all tests, except those of browser and household
-	$(GOTEST) $(HEAVY)
-	$(GOTEST) -p 4 $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
+	$(GOTEST) -p 3 $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
 
 browser: ## the tests of the web page, in Chromium and Firefox
