@@ -55,6 +55,9 @@ func TestBiomeSkipsNoNewModule(t *testing.T) {
 	}
 	for _, rest := range skipped {
 		module, _, _ := strings.Cut(rest, `"`)
+		if module == "src/"+declarations { // generated, so a fresh clone lacks it
+			continue
+		}
 		if _, err := os.Stat(filepath.Join("..", module)); err != nil {
 			t.Errorf("take %s out of biome.json: %v", module, err)
 		}
