@@ -29,11 +29,12 @@ const (
 	format0 release = "b9f83b5"
 	format1 release = "4997859"
 	format2 release = "0b256f2a"
+	format3 release = "c61a093d"
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1, format2}
+	releases = []release{format0, format1, format2, format3}
 	root, _  = filepath.Abs("../..")
 )
 
