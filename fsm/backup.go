@@ -19,7 +19,7 @@ import (
 
 // A backup is a logical dump of user data, independent of the replica's storage layout:
 //
-//	"todod backup 4\n" | BackupInfo as a line of JSON
+//	"todod backup 5\n" | BackupInfo as a line of JSON
 //	the people, their preferences, then the rows of newer tables
 //	for each list: its record, then the records of its entries, trash, history, shares, mutes and newer tables
 //	the idempotency keys in arrival order, then a record with the counts
@@ -28,7 +28,7 @@ import (
 // A record is: kind, version, length (uvarint), payload. The counts and the hash detect truncation and trailing data.
 const (
 	backupMagic   = "todod backup "
-	backupVersion = 4 // the highest that this program reads
+	backupVersion = 5 // the highest that this program reads
 	// maxBackupRecord is far above any real record size. It keeps a damaged length from exhausting memory.
 	maxBackupRecord = 1 << 20
 	maxBackupHead   = 4 << 10
@@ -41,6 +41,8 @@ func backupFormat(clusterVersion uint64) int {
 		return 1
 	case clusterVersion == 2:
 		return 3
+	case clusterVersion == 3:
+		return 4
 	}
 	return backupVersion
 }

@@ -89,8 +89,8 @@ func TestDamagedBackup(t *testing.T) {
 	if _, err := CheckBackup(io.MultiReader(bytes.NewReader(b), strings.NewReader("x"))); !errors.Is(err, ErrDamaged) {
 		t.Errorf("trailing data: got %v, want ErrDamaged", err)
 	}
-	newer := append([]byte("todod backup 5\n"), b[len("todod backup 1\n"):]...)
-	if _, err := CheckBackup(bytes.NewReader(newer)); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "version 4") {
+	newer := append([]byte("todod backup 6\n"), b[len("todod backup 1\n"):]...)
+	if _, err := CheckBackup(bytes.NewReader(newer)); !errors.Is(err, ErrUnknown) || !strings.Contains(err.Error(), "version 5") {
 		t.Errorf("of a newer version: %v", err)
 	}
 	for _, foreign := range []string{"", "\n", "PK\x03\x04 and more than a magic", "{}"} {

@@ -147,7 +147,7 @@ func TestBackupFormatFollowsTheVersion(t *testing.T) {
 		version uint64
 		begins  string
 		err     error
-	}{{1, "todod backup 1\n", nil}, {2, "todod backup 3\n", nil}, {3, "todod backup 4\n", nil}, {MaxVersion + 1, "todod backup ", ErrUnknown}} {
+	}{{1, "todod backup 1\n", nil}, {2, "todod backup 3\n", nil}, {3, "todod backup 4\n", nil}, {4, "todod backup 5\n", nil}, {MaxVersion + 1, "todod backup ", ErrUnknown}} {
 		n.do(addCommand("l", "x"), versionCommand(c.version))
 		var b bytes.Buffer
 		if _, err := n.r.Backup(&b, BackupInfo{}); err != nil {
