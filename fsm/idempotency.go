@@ -18,48 +18,6 @@ type keyRow struct {
 	holder      string // see account_pools.go; not stored if it is nobody
 }
 
-// applyKeyed applies a command on lists once for each idempotency key. The same request gets the same result again; another
-// request with the key is refused.
-func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
-	cmd, err := DecodeTodo(c.Payload)
-	if err != nil {
-		return Result{}, err
-	}
-	if by.first == "" {
-		by.id = "" // a browser may send a cookie from the time before a restore
-	}
-	print := ""
-	if c.Key != "" {
-		print = fingerprint(requestPayload(c.Payload, &cmd)) // before authorize, which changes the names
-	}
-	if code, at := by.authorize(&cmd); code != todo.OK {
-		res := r.result(code)
-		res.At = at
-		return res, nil
-	}
-	if c.Key == "" {
-		return r.applyTodo(&cmd, by), nil
-	}
-	m := &r.meta
-	key := keyHash(by.id, c.Key)
-	if row, ok := r.keyRow(key); ok {
-		if m.age(row.time) < r.limits.keyLife {
-			return r.replay(&row, print, &cmd), nil
-		}
-		r.dropKey(row.seq, key, &row)
-	}
-	if r.rules() < 2 && !r.makeRoom() || r.rules() >= 2 && !r.makeFairRoom(by.id) {
-		return r.result(KeysFull), nil
-	}
-	res := r.applyTodo(&cmd, by)
-	switch res.Code {
-	case todo.Outdated, OverQuota, TooManyGrants, NoBytes, AttachmentsFull: // these may be tried again with the same key
-	default:
-		r.storeKey(key, print, &cmd, &res)
-	}
-	return res, nil
-}
-
 // requestPayload returns the payload of the command as the client requested it.
 func requestPayload(payload []byte, cmd *todo.Command) []byte {
 	if was, less := cmd.AsRequested(); less {
