@@ -136,7 +136,8 @@ const (
 	seenEvery = dayMS
 )
 
-// AccountCommand is a payload that changes accounts.
+// AccountCommand is the payload of a command that is not on to-dos. Despite the name, it need not change accounts: Chunk, SetTime,
+// Promote and Alert implement it too.
 type AccountCommand interface {
 	Command(principal string) Command
 }

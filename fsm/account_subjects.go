@@ -42,8 +42,8 @@ type SubjectSignIn struct {
 	Link    string
 }
 
-// SetSubject is the payload of TypeSubject, which a person's session sends. It gives that person the subject, or removes theirs if
-// it is zero. With the hash of a Password, it gives a first password to a person who has the subject already.
+// SetSubject is the payload of TypeSubject, which a person's session sends. Without a Password, it sets that person's subject. A zero
+// Subject removes it. With a Password, which is a hash, it sets the person's first password. Subject must then be theirs already.
 type SetSubject struct {
 	Subject  Subject
 	Password string

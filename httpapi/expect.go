@@ -4,9 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 	"todod/httpapi/api"
 	"todod/httpapi/internal/problem"
 	"todod/server"
@@ -42,25 +40,4 @@ func (req *request) expectedLists() (ids []uint64, err error) {
 		}
 	}
 	return ids, nil
-}
-
-// listWithID is wireList with the id of the list, its effective time zone, and whether it is shared.
-func listWithID(v *fsm.View, l *todo.List) api.List {
-	out := wireList(v, l)
-	out.ID = strconv.FormatUint(l.Identity, 16)
-	out.Zone = due.ZoneOf(l).String()
-	out.Shared = out.Owner == "" && len(v.Shares(out.Name)) > 0
-	return out
-}
-
-// wireList returns a list, with its id if the request has Prefer: list-ids. Older nodes ignore that preference.
-func (req *request) wireList(v *fsm.View, l *todo.List) api.List {
-	for _, value := range req.r.Header["Prefer"] {
-		for pref := range strings.SplitSeq(value, ",") {
-			if strings.EqualFold(trim(pref), "list-ids") {
-				return listWithID(v, l)
-			}
-		}
-	}
-	return wireList(v, l)
 }

@@ -28,8 +28,8 @@ func newDateScan(f *finder) dateScan {
 	return a
 }
 
-// of scans a list by date, and reports whether it found everything that belongs to the page.
-func (a *dateScan) of(list string) bool {
+// scanList scans a list by date, and reports whether it found everything that belongs to the page.
+func (a *dateScan) scanList(list string) bool {
 	if a.rows == 0 {
 		return false
 	}

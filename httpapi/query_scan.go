@@ -154,7 +154,7 @@ func (f *finder) inList(list string) bool {
 		q.After = f.last.at
 	}
 	f.date = append(f.date[:0], f.last.at.Date...)
-	if !f.byAgenda(&q) && (f.keys == nil || !f.inOrder(&q) && !f.dateScan.of(list)) {
+	if !f.byAgenda(&q) && (f.keys == nil || !f.inOrder(&q) && !f.dateScan.scanList(list)) {
 		f.view.Scan(list, &q, f.visit)
 	}
 	f.last.at.Date = string(f.date)

@@ -19,7 +19,8 @@ const (
 )
 
 // comment adds a comment to a to-do, in several parts if it is long. It goes into the notes if the cluster cannot store comments,
-// or the to-do has no more room. about returns its author and time. It is not called for a note, so the report names them as left out.
+// or the to-do has no more room. about reads its author and time from the file. If the cluster cannot store comments, about is not
+// called. The import's report then lists those unread fields as left out.
 func (in *input) comment(e *Entry, text string, about func() (author string, at time.Time)) {
 	if !in.Job.Comments {
 		e.addNote(text)

@@ -71,7 +71,8 @@ func (e *Entry) setDue(w wallTime) {
 // setStart sets the start, which has only a day.
 func (e *Entry) setStart(w wallTime) { e.Start, e.startRead = w.date, w }
 
-// written returns the instant or the words from which date was made, or else date. It depends on neither the zone nor the day of the import.
+// written returns a date as the file had it: an instant in UTC, words such as "tomorrow", or the date itself. The result does not
+// depend on the zone or the day of the import.
 func (w wallTime) written(date string) string {
 	switch {
 	case date == "" || date != w.date:
