@@ -1,6 +1,9 @@
 package main
 
 import (
+	"encoding/json"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -8,52 +11,37 @@ import (
 	"todod/httpapi/api"
 )
 
+// The page's health.test.ts reads the same cases. Each is the view of n1 at commit index 10,000, and lists how the cluster and
+// its members differ from healthy voters. The line has the verdict for both programs. Only the page reads the faults.
 func TestClusterHealth(t *testing.T) {
-	yes, no := true, false
-	now := time.Date(2018, 12, 19, 14, 20, 0, 0, time.Local)
-	at := func(id string, alive bool, change func(*api.Member)) api.Member {
-		m := api.Member{ID: id, Voter: true, Alive: &yes, Applied: 10_000, Disk: "ok"}
-		if !alive {
-			m.Alive, m.Disk = &no, ""
+	decode := func(text []byte, into any) {
+		if err := json.Unmarshal(text, into); err != nil {
+			t.Fatal(err)
 		}
-		if change != nil {
-			change(&m)
-		}
-		return m
 	}
-	n1, n2, n3 := at("n1", true, nil), at("n2", true, nil), at("n3", true, nil)
-	down := at("n3", false, func(m *api.Member) { m.LastContactMS = 125_000 })
-	stuck := at("n3", true, func(m *api.Member) { m.StuckMS = 6000 })
-	disk := func(id, state string) api.Member { return at(id, true, func(m *api.Member) { m.Disk = state }) }
-	for _, c := range []struct {
-		leader  string
-		members []api.Member
-		health  int
-		why     string
-	}{
-		{"n1", []api.Member{n1}, 0, "healthy: 1 of 1 node, can lose 0"},
-		{"n1", []api.Member{n1, n2}, 0, "healthy: 2 of 2 nodes, can lose 0"},
-		{"n2", []api.Member{n1, n2, n3}, 0, "healthy: 3 of 3 nodes, can lose 1"},
-		{"n2", []api.Member{n1, n2, down}, 1, "degraded: n3 down since 14:17, can lose 0"},
-		{"n2", []api.Member{n1, n2, at("n3", false, func(m *api.Member) { m.LastContactMS = 25 * 3_600_000 })}, 1, "degraded: n3 down since 2018-12-18 13:20, can lose 0"},
-		{"n2", []api.Member{n1, n2, n3, at("n4", true, nil), at("n5", false, func(m *api.Member) { m.LastContactMS = -1 })}, 1, "degraded: n5 down, can lose 1"},
-		{"n2", []api.Member{n1, n2, at("n3", true, func(m *api.Member) { m.Disk = "low" })}, 1, "degraded: n3 disk low, can lose 0"},
-		{"n2", []api.Member{n1, n2, at("n3", true, func(m *api.Member) { m.Applied = 1 })}, 1, "degraded: n3 9999 entries behind, can lose 0"},
-		{"n2", []api.Member{n1, n2, disk("n3", "slow")}, 1, "degraded: n3 disk slow, can lose 1"},
-		{"n2", []api.Member{n1, n2, disk("n3", "stalled")}, 1, "degraded: n3 disk stalled, can lose 0"},
-		{"n2", []api.Member{n1, n2, at("n3", true, func(m *api.Member) { m.Voter, m.Disk = false, "low" })}, 1, "degraded: n3 disk low, can lose 0"},
-		{"n1", []api.Member{disk("n1", "low")}, 1, "degraded: writes are refused, n1 disk low, can lose 0"},
-		{"n2", []api.Member{disk("n1", "low"), n2, down}, 1, "degraded: writes are refused, n1 disk low, n3 down since 14:17, can lose 0"},
-		{"n2", []api.Member{disk("n1", "low"), disk("n2", "low"), disk("n3", "low")}, 1, "degraded: writes are refused, n1 disk low, n2 disk low, n3 disk low, can lose 0"},
-		{"n2", []api.Member{n1, n2, stuck}, 1, "degraded: n3 stuck applying the log for 6s, can lose 0"},
-		{"n3", []api.Member{n1, n2, stuck}, 1, "degraded: writes are refused, n3 stuck applying the log for 6s, can lose 0"},
-		{"n2", []api.Member{n1, n2, disk("n3", "")}, 0, "healthy: 3 of 3 nodes, can lose 1"}, // not reported
-		{"", []api.Member{n1, down, down}, 5, "no leader: 1 of 3 nodes alive"},
-		{"", nil, 5, "no leader"},
-	} {
-		health, why := clusterHealth(api.Cluster{ID: "n1", Leader: c.leader, Commit: 10_000, Members: c.members}, now)
-		if health != c.health || why != c.why {
-			t.Errorf("%d, %q; want %d, %q", health, why, c.health, c.why)
+	text, err := os.ReadFile("testdata/verdicts.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var cases []struct {
+		Name, Line string
+		Cluster    json.RawMessage
+		Members    []json.RawMessage
+	}
+	decode(text, &cases)
+	now := time.Date(2018, 12, 19, 14, 20, 0, 0, time.Local)
+	for _, c := range cases {
+		cluster := api.Cluster{ID: "n1", Commit: 10_000}
+		decode(c.Cluster, &cluster)
+		for i, changes := range c.Members {
+			m := api.Member{ID: fmt.Sprint("n", i+1), Voter: true, Alive: new(true), Applied: 10_000, Disk: "ok"}
+			decode(changes, &m)
+			cluster.Members = append(cluster.Members, m)
+		}
+		verdict, _, _ := strings.Cut(c.Line, ":")
+		want := map[string]int{"healthy": 0, "degraded": 1, "no leader": 5}[verdict]
+		if health, line := clusterHealth(cluster, now); health != want || line != c.Line {
+			t.Errorf("%s: %d, %q; want %d, %q", c.Name, health, line, want, c.Line)
 		}
 	}
 }
