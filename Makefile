@@ -31,8 +31,6 @@ BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
-# These are slow under it, and apply commands or send requests one at a time.
-SEQUENTIAL = ^(TestFullyOrderedList|TestDeleteOfALargeList|TestUsageEqualsRecount|TestFormat0.*|Test.*KeepsItsHashes|FuzzRoutes)$$
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
@@ -76,8 +74,7 @@ household: ## three people use the page's queue offline and on journeys, against
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
 	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; $(RACEENV) $(GOTEST) -race $(if $(SHORT),$(SHORT) -skip '$(SEQUENTIAL)') \
-			./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)'); \
+		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod/e2e $$(go list ./... | grep -Evx '$(NORACE)'); \
 	else \
 		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
 	fi

@@ -180,7 +180,6 @@ func TestUndoNamesNoTodoThatHasLeft(t *testing.T) {
 }
 
 func TestActivityEndsAtTheFirstChangeOfItsList(t *testing.T) {
-	skipInShort(t)
 	n := newCurrentNode(t)
 	add, done := make([]todo.Op, 1000), make([]todo.Op, 1000)
 	for round := range uint64(maxActivityScan/1000 + 1) {

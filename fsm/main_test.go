@@ -10,11 +10,3 @@ func TestMain(m *testing.M) {
 	debug.SetGCPercent(400)
 	m.Run()
 }
-
-// skipInShort leaves a test out of the short run. Use it for tests that fill a large limit from one goroutine.
-func skipInShort(t *testing.T) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("left out of the short run")
-	}
-}

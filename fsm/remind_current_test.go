@@ -22,7 +22,6 @@ func (n *node) waiting(target string) (all []Message) {
 }
 
 func TestNoticesThatWereTakenBackAreNotCounted(t *testing.T) {
-	skipInShort(t)
 	n := newFamily(t)
 	n.do(as("ann", shareOp("big", "bob", todo.Read)))
 	n.account(hashOf("bob"), Notify{"ann/l", NoticeAdded}, Notify{"ann/big", NoticeAdded})
@@ -143,7 +142,6 @@ func TestRetriesCountTowardsTheLimitOfATarget(t *testing.T) {
 }
 
 func TestFullPoolOfFailedMessagesTrimsItsHeaviestUser(t *testing.T) {
-	skipInShort(t)
 	n := newFamily(t)
 	n.account(hashOf("bob"), ProbeTarget{"bob"}, ProbeTarget{"bob"})
 	for i := range maxFailed + 50 {

@@ -24,9 +24,6 @@ func eachSeed(t *testing.T, check func(d *davDice, f davFile)) {
 	t.Parallel()
 	w := newDAVWorld(t)
 	for seed := range *davSeeds {
-		if seed >= 20 && testing.Short() {
-			break
-		}
 		if check(&davDice{Rand: rand.New(rand.NewPCG(uint64(seed), 0)), seed: seed}, w.file(fmt.Sprint("seed", seed))); t.Failed() {
 			t.Fatalf("with seed %d", seed)
 		}

@@ -98,9 +98,6 @@ func TestDAVPhonesFollowPostponements(t *testing.T) {
 	t.Parallel()
 	p := newPeople(t, "ann", "eve")
 	for seed := range *davSeeds / 4 {
-		if seed >= 3 && testing.Short() {
-			break
-		}
 		name := fmt.Sprintf("seed%04d", seed)
 		c := &chore{people: p, davDice: &davDice{Rand: rand.New(rand.NewPCG(uint64(seed), 1))}, list: "/v1/lists/" + name}
 		p.as("ann", "POST", "/v1/lists", `{"name":"`+name+`","tz":"Europe/Berlin"}`).want(201, "")

@@ -18,7 +18,7 @@ import (
 	"todod/httpapi/api"
 )
 
-var isolationSeeds = flag.Uint64("isolation.seeds", 4, "how many histories TestAccountsAreIsolated tries")
+var isolationSeeds = flag.Uint64("isolation.seeds", 6, "how many histories TestAccountsAreIsolated tries")
 
 // Three accounts and their scoped tokens go through random shares, renames, deletions, reused names, moves, purges, restores and restarts.
 // No route, stream, page or delivery shows a to-do, its comments or its files to somebody without the right, or a purged one to a later guest.

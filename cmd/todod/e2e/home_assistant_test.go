@@ -10,7 +10,6 @@ import (
 
 // Home Assistant's calls work with a token for one list. It saves a completed to-do twice, which must skip no date of a series.
 func TestE2EHomeAssistantCalls(t *testing.T) {
-	skipInShortRace(t)
 	t.Parallel()
 	if exec.Command("/usr/bin/python3", "-c", "import caldav").Run() != nil {
 		t.Skip("without python3-caldav, which is not installed")

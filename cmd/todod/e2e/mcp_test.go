@@ -53,7 +53,6 @@ func TestE2EMCP(t *testing.T) {
 
 // TODO_TOKEN replaces the saved login, except for login and logout. A wrong one fails at once, and is not printed.
 func TestE2ETokenInEnvironment(t *testing.T) {
-	skipInShortRace(t)
 	t.Parallel()
 	p, n := withTokens(t)
 	home, some := t.TempDir(), p.secrets["some"]

@@ -12,7 +12,6 @@ import (
 // Each new leader calls the monitor. A monitor that hangs delays no write and no election, and its URL is in no log or backup.
 // TestBeatsComeFromALeaderWithAMajority in package server covers the minutes in between.
 func TestE2EHeartbeat(t *testing.T) {
-	skipInShortRace(t)
 	t.Parallel()
 	const secret = "5f1c9e-monitor-key"
 	const path = "/ping/" + secret + "?status=up&msg=a%20b"
@@ -87,7 +86,6 @@ func TestE2EHeartbeat(t *testing.T) {
 
 // An address that takes no beat is refused at once, without the URL, and the rest of the patch is not applied.
 func TestE2EWrongMonitorIsRefused(t *testing.T) {
-	skipInShortRace(t)
 	t.Parallel()
 	monitor := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(monitor.Close)

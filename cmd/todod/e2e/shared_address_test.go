@@ -65,7 +65,6 @@ func (m *machine) stopKeepalived() {
 }
 
 func TestE2EReadyMachineWinsTheSharedAddress(t *testing.T) {
-	skipInShortRace(t)
 	m, phone := newHome(t)
 	m[0].drop("tcp dport 7454", "tcp sport 7454")
 	m[0].awaitRelease()
@@ -80,7 +79,6 @@ func TestE2EReadyMachineWinsTheSharedAddress(t *testing.T) {
 }
 
 func TestE2EStatusKnowsTheHolder(t *testing.T) {
-	skipInShortRace(t)
 	m, _ := newHome(t)
 	for _, at := range m {
 		at.drop("ip protocol 112")
@@ -107,7 +105,6 @@ func TestE2EStatusKnowsTheHolder(t *testing.T) {
 
 // A new router gives all machines addresses of another network.
 func TestE2ENewRouter(t *testing.T) {
-	skipInShortRace(t)
 	m, _ := newHome(t)
 	for i, at := range m {
 		at.node.Kill()
@@ -130,7 +127,6 @@ func TestE2ENewRouter(t *testing.T) {
 
 // Release 0.2.0 wrote a configuration with one check, which runs todod, and without preemption.
 func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
-	skipInShortRace(t)
 	needPrograms(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 1, "10.77.0")
@@ -155,7 +151,6 @@ func TestE2EOlderKeepalivedConfiguration(t *testing.T) {
 
 // The voter of two machines returns after its copy was recovered. Clients of the shared address stay with the new cluster.
 func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
-	skipInShortRace(t)
 	needPrograms(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
@@ -192,7 +187,6 @@ func TestE2EOldVoterLeavesTheSharedAddress(t *testing.T) {
 
 // Two machines boot from copies of one card. Only the first may set up the shared address.
 func TestE2ECloneCannotShareTheAddress(t *testing.T) {
-	skipInShortRace(t)
 	needPrograms(t, "keepalived")
 	t.Parallel()
 	m := newMachines(t, 2, "10.77.0")
