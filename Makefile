@@ -29,13 +29,15 @@ GOTEST   = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(T
 HEAVY    = todod/cmd/todod/e2e todod/server
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
+# The end-to-end tests that call slow(t).
+SLOW     = ^($(shell awk -F'[ (]' '/^func Test/ { name = $$2 } /^\tslow\(t\)/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo quick test browser household race fuzz golden lint vuln format bench chaos plug-test home-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo quick test slow-test browser household race fuzz golden lint vuln format bench chaos plug-test home-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -61,9 +63,12 @@ demo: build ## kill the leader of three nodes under load, and count what is left
 quick: ## the rules, the replica and the API, in about a minute; for use between commits
 	RAPID_SEED=$(TESTSEED) go test -vet=off -short ./httpapi ./fsm/... ./httpapi/internal/... ./deploy/lint
 
-test: ## all tests, except those of browser and household
-	$(GOTEST) -p 3 $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
+test: ## all tests, except those of slow-test, browser and household
+	$(GOTEST) -p 3 -skip '$(SLOW)' $(HEAVY) $(filter-out $(HEAVY) $(BROWSER) $(HOUSEHOLD),$(shell go list ./...))
 	$(GOTEST) -tags next -run 'Golden|Next|Version|Unknown|Older|CanPropose' -skip KeepsItsHashes ./fsm
+
+slow-test: ## the slowest tests on real processes
+	$(GOTEST) -run '$(SLOW)' ./cmd/todod/e2e
 
 browser: ## the tests of the web page, in Chromium and Firefox
 	$(GOTEST) $(BROWSER)
@@ -74,7 +79,7 @@ household: ## three people use the page's queue offline and on journeys, against
 # The race detector needs a C compiler. Without one this fails under CI and does nothing elsewhere.
 race: ## tests under the race detector, without the longest (SHORT= for all)
 	@if command -v "$$(go env CC)" >/dev/null; then \
-		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod/e2e $$(go list ./... | grep -Evx '$(NORACE)'); \
+		set -x; $(RACEENV) $(GOTEST) -race $(SHORT) ./server ./cmd/todod/e2e ./httpapi ./fsm $$(go list ./... | grep -Evx '$(NORACE)'); \
 	else \
 		echo "race: skipped, there is no C compiler ($$(go env CC))"; [ "$(CI)" != true ]; \
 	fi
@@ -168,7 +173,7 @@ client: build ## generate a client from /openapi.json and use it
 	cd deploy/client && go run . -todod ../../bin/todod
 
 check: SEED = $(TESTSEED)
-check: lint test browser household race client compat chaos ## what CI runs: lint, test, browser, household, race, client, compat, chaos
+check: test lint slow-test browser household race client compat chaos ## what CI runs: test, lint, slow-test, browser, household, race, client, compat, chaos
 
 # Run this after a change of the page. It checks the types and makes httpapi/page/dist, which is committed.
 page: ## make the web page from httpapi/page/src
