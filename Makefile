@@ -30,7 +30,7 @@ HEAVY    = todod/cmd/todod/e2e todod/server
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
 # The end-to-end tests that call slow(t).
-SLOW     = ^($(shell awk -F'[ (]' '/^func Test/ { name = $$2 } /^\tslow\(t\)/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
+SLOW     = ^($(shell awk '/^func Test/ { name = $$2; sub(/[^A-Za-z0-9_].*/, "", name) } /^\tslow.t.$$/ { printf "%s%s", bar, name; bar = "|" }' cmd/todod/e2e/*_test.go))$$
 # The race detector can find nothing in these: they only run programs that are built without it, or run in one goroutine.
 NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm/todo/quick|fsm/todo/recur|httpapi/format)
 # Programs do not sleep a second before they exit. The arithmetic of TLS handshakes shares no memory, so it is not instrumented.
