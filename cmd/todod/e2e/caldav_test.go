@@ -93,6 +93,7 @@ func (d *device) editAfterComment(n *node) {
 
 // Real programs at different nodes share a list, and continue at another node when the leader is killed.
 func TestE2ECalDAVClients(t *testing.T) {
+	slow(t)
 	skipInShortRace(t)
 	g := newGroup(t, 3)
 	leader := g.leader()

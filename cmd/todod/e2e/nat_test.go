@@ -10,6 +10,7 @@ import (
 
 // A cloud machine's public address often belongs to a NAT router. setup detects whether the peer port is open there.
 func TestE2ESetupBehindNAT(t *testing.T) {
+	slow(t)
 	if _, err := exec.LookPath("nft"); err != nil {
 		t.Skip(err)
 	}

@@ -180,6 +180,7 @@ func TestE2ESharedAddress(t *testing.T) {
 
 // The printed configurations reach every node, wherever the proxy runs.
 func TestE2EPrintedProxyConfigurations(t *testing.T) {
+	slow(t)
 	needPrograms(t, "caddy", "nginx", "openssl")
 	t.Parallel()
 	for name, c := range map[string]struct {

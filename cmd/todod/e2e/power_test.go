@@ -26,6 +26,7 @@ func powerCycles(t *testing.T) int {
 // One node or all nodes lose power at random: during writes, startup or cluster creation. Unsynced data is partly lost. Every
 // node must restart, and no acknowledged write may be lost.
 func TestE2EPowerLoss(t *testing.T) {
+	slow(t)
 	skipInShortRace(t)
 	const life = 20 // power cycles per cluster
 	seed := uint64(time.Now().UnixNano())

@@ -77,6 +77,7 @@ func (n *node) waitVersion(version uint64) {
 // Three nodes are upgraded in turn under load, with one rollback. Old and new leaders refuse new features until every node runs
 // the new program. After that, no node can be rolled back.
 func TestE2EUpgrade(t *testing.T) {
+	slow(t)
 	skipInShortRace(t)
 	next := nextTodod(t)
 	g := newGroup(t, 3)
