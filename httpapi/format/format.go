@@ -55,6 +55,8 @@ type Entry struct {
 	steps     []string // the titles of subtasks that its row has
 	exact     bool     // spaces around the title belong to it
 
+	updatedCell string // the time of its last change, as a table of todod has it
+
 	dueText            string         // the due date as written in the file
 	dueRead, startRead wallTime       // what its date and start were made from
 	series             string         // ID of its series, for programs that write a task per occurrence

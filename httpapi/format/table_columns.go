@@ -75,7 +75,7 @@ var columns = slices.Concat([]*column{
 	{name: "created", other: "createdat createdon createdtime createddate creationdate datecreated dateadded erstellt erstelltam erstellungsdatum creele datedecreation",
 		out: func(e *Entry) string { return instant(e.Created) }, in: func(r *record, e *Entry, s string) bool { return r.instant(&e.Created, s) }, dated: true},
 	{name: "updated", other: "updatedat lastupdated lastmodified lasteditedtime modified modifiedtime geandert geandertam anderungsdatum modifiele",
-		out: func(e *Entry) string { return instant(e.Updated) }, in: func(r *record, e *Entry, s string) bool { return r.instant(&e.Updated, s) }, dated: true},
+		out: func(e *Entry) string { return instant(e.Updated) }, in: readUpdated, dated: true},
 	{name: "completed", other: "completedat completedon completeddate datecompleted completedtime completiondate doneat doneon erledigtam abgeschlossenam dateachevement",
 		field: todo.FieldDone, out: func(e *Entry) string { return optionalInstant(e.Completed) }, in: (*record).completed, dated: true},
 	{name: "weekday", out: func(e *Entry) string { return weekdayOf(e.Date) }, in: func(r *record, _ *Entry, _ string) bool { return r.get("date") != "" || r.t.in.src.own }},

@@ -106,12 +106,13 @@ const schedule = todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldRepe
 
 // merge removes from a patch the fields that must stay, and reports whether it still changes anything. A field is replaced if the file
 // changed it since the last import. Without a hash it is only filled. An open to-do is not empty: somebody may have reopened it.
+// An exported row whose to-do has not changed since differs only by its edits, so it replaces every field.
 func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s *step) (changes bool) {
 	if wire.Unchanged(op, old) && op.ParentOf == 0 && !s.late {
 		return false
 	}
 	f, stored := &op.Fields, storedHashes(old)
-	after := old.With(f)
+	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
 	var differ, keep todo.FieldSet
 	for i := range fields {
 		x := &fields[i]
@@ -120,7 +121,7 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		}
 		hash, known := stored[x.letter]
 		fills := x.text(old) == "" && x.set != todo.FieldDone
-		if !im.overwrites(it) && (known && hash == read[x.letter] || !known && !fills) {
+		if !wins && (known && hash == read[x.letter] || !known && !fills) {
 			keep |= x.set
 		}
 	}
@@ -128,7 +129,7 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		keep |= todo.FieldX
 	}
 	merged := old.With(&todo.Fields{Set: f.Set &^ keep, Title: f.Title, Date: f.Date, Done: f.Done, More: f.More})
-	if _, ok := todo.Consistent(&merged); !ok && !im.overwrites(it) {
+	if _, ok := todo.Consistent(&merged); !ok && !wins {
 		keep |= schedule
 	}
 	if f.Set &^= keep; keep&todo.FieldParent != 0 {

@@ -108,6 +108,8 @@ const (
 	date     = 14
 	clock    = 20
 	dateTime = 22
+
+	withSeconds = 164 // the first number for a workbook's own formats
 )
 
 // normaliseFormats replaces each number format with an unambiguous one of the same kind. A cell that shows 4-Mar or 3/4/31 then
@@ -117,12 +119,13 @@ func normaliseFormats(f *excelize.File) {
 		return
 	}
 	custom := map[int]int{}
-	if f.Styles.NumFmts != nil {
-		for _, format := range f.Styles.NumFmts.NumFmt {
+	if own := f.Styles.NumFmts; own != nil && len(own.NumFmt) > 0 {
+		for _, format := range own.NumFmt {
 			custom[format.NumFmtID] = kindOfCode(format.FormatCode)
 		}
+		own.NumFmt = own.NumFmt[:1]
+		own.NumFmt[0].NumFmtID, own.NumFmt[0].FormatCode, own.NumFmt[0].FormatCode16 = withSeconds, "yyyy-mm-dd hh:mm:ss", ""
 	}
-	f.Styles.NumFmts = nil
 	for _, style := range f.Styles.CellXfs.Xf {
 		if id := style.NumFmtID; id != nil {
 			kind, ok := custom[*id]
@@ -154,6 +157,8 @@ var literals = regexp.MustCompile(`"[^"]*"|\[[^]]*]|\\.|general|standard`)
 func kindOfCode(code string) int {
 	code = literals.ReplaceAllString(strings.ToLower(code), "")
 	switch day, hour := strings.ContainsAny(code, "dy"), strings.Contains(code, "h"); {
+	case day && hour && strings.Contains(code, "s"):
+		return withSeconds
 	case day && hour:
 		return dateTime
 	case day:

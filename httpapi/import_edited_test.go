@@ -1,0 +1,73 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// exportedMilk returns a list with one to-do, its CSV export with another title and without the notes, and its time of change.
+func exportedMilk(t *testing.T) (w *world, edited string, updated time.Time) {
+	w = newWorld(t)
+	updated = time.Date(2027, 3, 4, 16, 46, 16, 734e6, time.UTC)
+	w.node.now = updated.UnixMilli() - 1
+	w.post("bob", `{"title":"Milk","notes":"two"}`)
+	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").want(http.StatusOK, "").contains("2027-03-04T16:46:16.734Z").body
+	return w, strings.NewReplacer("Milk", "Oat milk", "two", "").Replace(export), updated
+}
+
+func TestEditsOfAnExportApply(t *testing.T) {
+	const exported = "2027-03-04T16:46:16.734Z"
+	for cell, applies := range map[string]bool{
+		exported: true, "2027-03-04T16:46:16Z": true, "2027-03-04 16:46:16": true, "2027-03-04 16:46:17": true, "2027-03-04 16:46:16.000": true,
+		"3/4/2027 4:46:16 PM": true, "04/03/2027 16:46:16": true, "04.03.2027 16:46:16": true, `"04.03.2027 16:46:16,73"`: true,
+		"2027-03-04T17:46:16+01:00": true, "46450.69880": true, "46450.6988047917": true, "1804178776": true,
+
+		"2027-03-04 16:46": false, "3/4/2027 4:46 PM": false, "2027-03-04": false, "46450.6988": false, "46450": false, "": false,
+		"2027-03-04 16:46:15": false, "2027-03-04 16:46:18": false, "2027-03-04 17:46:16": false, "2027-03-04T16:46:16.733Z": false,
+	} {
+		w, file, _ := exportedMilk(t)
+		if file = strings.ReplaceAll(file, exported, cell); applies {
+			w.imports("tz=Europe/Berlin", file, "0 1 0 0 0", "Oat milk", `title (was "Milk")`)
+		} else {
+			w.imports("tz=Europe/Berlin", file, "0 0 1 0 0", "Milk (two)", "though the file differs: title, notes")
+		}
+	}
+}
+
+func TestEditsOfAnExportTakeNoLaterChangeBack(t *testing.T) {
+	w, file, _ := exportedMilk(t)
+	w.patchBob(1, `{"notes":"three"}`)
+	w.imports("", file, "0 0 1 0 0", "Milk (three)", "though the file differs: title, notes")
+
+	w, file, _ = exportedMilk(t)
+	w.imports("", file, "0 1 0 0 0", "Oat milk")
+	w.patchBob(1, `{"done":true}`)
+	w.imports("", strings.Replace(file, "Oat", "Soy", 1), "0 1 0 0 0", "x Soy milk", "differs: done")
+}
+
+func TestEditsOfAnExportApplyFromAWorkbook(t *testing.T) {
+	w, file, updated := exportedMilk(t)
+	book := excelize.NewFile()
+	style, err := book.NewStyle(&excelize.Style{CustomNumFmt: new("dd.mm.yyyy hh:mm:ss")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for y, line := range strings.Split(strings.Trim(file, "\ufeff\r\n"), "\r\n") {
+		for x, text := range strings.Split(line, ",") {
+			cell := fmt.Sprintf("%c%d", 'A'+x, y+1)
+			if _ = book.SetCellStr("Sheet1", cell, text); strings.HasSuffix(text, "734Z") {
+				_, _ = book.SetCellValue("Sheet1", cell, updated), book.SetCellStyle("Sheet1", cell, cell, style)
+			}
+		}
+	}
+	saved, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.imports("", saved.String(), "0 1 0 0 0", "Oat milk")
+}
