@@ -19,7 +19,7 @@ var (
 // ChangeAccounts makes the cluster apply a command that is not on to-dos. Despite the name, it also carries chunks, alerts and
 // settings. Errors are those of Write; a refusal is in Result.Code.
 func (n *Node) ChangeAccounts(ctx context.Context, cmd fsm.AccountCommand, principal string) (fsm.Result, error) {
-	return n.write(ctx, func(g *group) write { return write{n: n, g: g, cmd: cmd.Command(principal)} })
+	return n.write(ctx, cmd.Command(principal), "", 0)
 }
 
 // hasAccounts reports whether this node knows that its cluster has accounts.

@@ -11,6 +11,7 @@ import (
 	"todod/fsm"
 	"todod/server/backups"
 	"todod/server/events"
+	"todod/server/internal/consensus"
 	"todod/server/nodeerr"
 )
 
@@ -71,7 +72,7 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	if err := g.replica.Quarantined(); err != nil {
 		return nil, nodeerr.Refuse(nodeerr.Conflict, "cannot back up this node: %v", err)
 	}
-	if err := g.disk.checkRoomForCopy(g.replica.Path()); err != nil {
+	if err := g.checkRoomForCopy(); err != nil {
 		return nil, err
 	}
 	file, err := unnamedFile(n.folder.Dir)
@@ -87,6 +88,18 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 		return nil, errors.Join(spoolError(err), file.Close())
 	}
 	return &Backup{about, view.Level, &spooledFile{file, done}}, nil
+}
+
+// checkRoomForCopy refuses to copy the replica if the copy would use the disk's reserve.
+func (g *group) checkRoomForCopy() error {
+	if err := g.CheckDisk(); err != nil {
+		return err
+	}
+	info, err := os.Stat(g.replica.Path())
+	if err != nil {
+		return nodeerr.Refuse(nodeerr.Internal, "%v", nodeerr.Cause(err))
+	}
+	return g.CheckRoom(info.Size())
 }
 
 // unnamedFile returns an unlinked temporary file. After a crash before the unlink, the replica removes it at the next start.
@@ -109,7 +122,7 @@ func spoolError(err error) error {
 	case errors.Is(err, fsm.ErrStorage):
 		return nodeerr.NodeStopping()
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return noRoom()
+		return consensus.ErrNoRoom
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return nodeerr.Refuse(nodeerr.Timeout, "the client stopped waiting for the backup")
 	}

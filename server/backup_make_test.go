@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -89,7 +90,7 @@ func TestBackupsAreBounded(t *testing.T) {
 		} else {
 			b.Close()
 		}
-		n.group().replica.Quarantine(errUndecided)
+		n.group().replica.Quarantine(errors.New("the data differ"))
 		if _, err := backup(); nodeerr.As(err).Kind != nodeerr.Conflict {
 			t.Errorf("backup of a quarantined replica: got %v, want Conflict", err)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 	"todod/server/offline"
 )
@@ -140,13 +141,13 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 func (s *sim) truncateLogs() {
 	s.t.Helper()
 	for range simTrailing + 10 {
-		if _, err := s.node(s.resolve("leader")).group().leadership.Load().propose(context.Background(), fsm.TypeSweep, fsm.Sweep{Rows: 1}.Encode()); err != nil {
+		if _, err := s.node(s.resolve("leader")).group().Leadership().Propose(context.Background(), fsm.Command{Type: fsm.TypeSweep, Version: 1, Payload: fsm.Sweep{Rows: 1}.Encode()}); err != nil {
 			s.t.Fatal(err)
 		}
 	}
 	s.settle()
 	for _, id := range s.running() {
-		if err := s.node(id).group().raft.Snapshot().Error(); err != nil {
+		if err := s.node(id).group().raft().Snapshot().Error(); err != nil {
 			s.t.Fatal(err)
 		}
 	}
@@ -321,8 +322,10 @@ func (s *sim) epoch() uint64 {
 
 // An unused staged backup is deleted. A confirmed backup is deleted as soon as its restore can no longer be proposed.
 func TestUnusedStagedBackupIsDeleted(t *testing.T) {
+	const keep = 20 * time.Second // hours of virtual time take seconds
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
+		s.set = func(c *Config) { c.keepStaged = keep }
 		s.keepShortLogs()
 		s.startCluster(3)
 		s.addRoundRobin(3)
@@ -332,27 +335,21 @@ func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		hash := n.group().replica.StagedBackups()[0].Hash
-		term := n.group().raft.CurrentTerm()
-		if n.group().staging.hasBackup(stagedQuery{term + 1, hash}) || n.group().staging.hasBackup(stagedQuery{term, "another"}) {
-			t.Error("hasBackup confirmed a wrong term or hash")
+		term := n.group().raft().CurrentTerm()
+		has := func(term uint64, hash string) bool {
+			return string(n.call(calls.HasBackup, map[string]any{"term": term, "hash": hash})) == "yes"
 		}
-		age := func(by time.Duration) { // hours of virtual time take seconds
-			n.group().staging.mu.Lock()
-			defer n.group().staging.mu.Unlock()
-			k := n.group().staging.retained[hash]
-			k.since = k.since.Add(-by)
-			n.group().staging.retained[hash] = k
+		if has(term+1, hash) || has(term, "another") {
+			t.Error("the node confirmed a wrong term or hash")
 		}
-		time.Sleep(2 * time.Second)
-		age(unusedBackupFor / 2)
-		time.Sleep(2 * time.Second)
+		time.Sleep(keep / 2)
 		if len(n.group().replica.StagedBackups()) != 1 {
 			t.Error("dropped too early")
 		}
-		if !n.group().staging.hasBackup(stagedQuery{term, hash}) {
-			t.Error("hasBackup denied a staged backup")
+		if !has(term, hash) {
+			t.Error("the node denied a staged backup")
 		}
-		age(unusedBackupFor)
+		time.Sleep(keep)
 		s.truncateLogs()
 		s.wantStagedDeletedAt(n, false) // its entry may come in this term
 		if err := n.Transfer(context.Background(), ""); err != nil {
@@ -364,7 +361,7 @@ func TestUnusedStagedBackupIsDeleted(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Second)
-		age(unusedBackupFor)
+		time.Sleep(keep)
 		s.wantStagedDeletedAt(n, true)
 		if _, err := os.Stat(filepath.Join(n.folder.Dir, "restore-"+hash+".backup")); err == nil {
 			t.Error("the file is still there")

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"todod/server/dial"
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/nodeerr"
 )
@@ -51,7 +53,7 @@ func (n *Node) bootstrap() {
 			}
 			return
 		}
-		if !wait(n.ctx, pause) {
+		if !tick.Wait(n.ctx, pause) {
 			return
 		}
 	}
@@ -63,7 +65,7 @@ func (n *Node) askFounders() []joining.Founder {
 	var all sync.WaitGroup
 	for i, addr := range n.cfg.Join {
 		all.Go(func() {
-			ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
+			ctx, cancel := context.WithTimeout(n.ctx, calls.Timeout)
 			defer cancel()
 			who, a, err := joining.Asker(n.port.Ask).Ask(ctx, dial.HostPort(addr), n.fileSecret(), nil)
 			found[i] = joining.Founder{Addr: addr, Identity: who, Answer: a, Err: err}

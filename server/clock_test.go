@@ -20,9 +20,8 @@ func TestNoTimestampAfterClockJump(t *testing.T) {
 				s.mustAdd(ahead, 1)
 				time.Sleep(time.Second + phase)
 				s.skew[ahead].Store(int64(step))
-				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(5 * time.Millisecond) {
-					// The leader stamps a command whenever it proposes one.
-					if stamp := s.node(ahead).group().clock().stamp(); stamp > time.Now().Add(maxClockOffset).UnixMilli() {
+				for began := time.Now(); time.Since(began) < time.Second; time.Sleep(25 * time.Millisecond) {
+					if res, err := s.add(ahead, "bob", WriteOptions{}); err == nil && res.Time > time.Now().Add(maxClockOffset).UnixMilli() {
 						t.Fatalf("got a future timestamp %s after the clock jump", time.Since(began))
 					}
 				}
@@ -88,7 +87,7 @@ func TestClockJumpExpiresNothing(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		other := s.resolve("leader")
-		lives := func(id string) bool { return s.node(id).group().leadership.Load().registry.Alive("bob") }
+		lives := func(id string) bool { return s.node(id).group().Leadership().HasProcess("bob") }
 		if !lives(other) {
 			t.Error("the list has no process at the new leader")
 		}

@@ -12,6 +12,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/dial"
+	"todod/server/internal/calls"
 )
 
 // ClusterAddress is the address at which people reach the cluster. It is zero until 'todod setup' has run.
@@ -49,7 +50,7 @@ func (g *group) clusterAddress() (a ClusterAddress) {
 
 // SetClusterAddress changes the cluster's address. It needs cluster version 2. Errors are those of Write.
 func (n *Node) SetClusterAddress(ctx context.Context, a ClusterAddress) error {
-	if err := adminError(n.ChangeAccounts(ctx, fsm.SetSetting{Name: fsm.SettingAddress, Value: string(mustJSON(a))}, fsm.Root)); err != nil {
+	if err := adminError(n.ChangeAccounts(ctx, fsm.SetSetting{Name: fsm.SettingAddress, Value: string(calls.JSON(a))}, fsm.Root)); err != nil {
 		return err
 	}
 	r, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root}) // wait until the local replica has it
@@ -65,7 +66,7 @@ func (n *Node) URL() string {
 	a := n.ClusterAddress()
 	usable := a.URL != ""
 	if g := n.group(); g != nil && a.Node != "" {
-		_, usable = g.peers.state(a.Node) // false for this node, whose address may be newer than the log
+		usable = g.Alive(a.Node) // false for this node, whose address may be newer than the log
 	}
 	if usable {
 		return a.URL
@@ -130,7 +131,7 @@ func (g *group) addressAdvice(down string) string {
 	case !known || err != nil || a.URL == "" || a.Node != "" || a.Shared != "":
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(g.ctx, pingTimeout)
+	ctx, cancel := context.WithTimeout(g.ctx, calls.Timeout)
 	defer cancel()
 	records, err := n.cfg.Lookup(ctx, dial.HostPort(a.URL))
 	ip := hostOf(m.Raft)

@@ -49,7 +49,7 @@ type Config struct {
 	BackupKeep  int
 	// BackupCommand is a program that copies BackupDir off site after each scheduled backup, "" for none. See backups.Command.
 	BackupCommand string
-	// RemoveDeadAfter is how long a member may be down before the leader removes it; 0 means forever. See deadMember.
+	// RemoveDeadAfter is how long a member may be down before the leader removes it; 0 means forever.
 	RemoveDeadAfter time.Duration
 
 	PrivateTargets bool // send reminders to private networks and to this machine too
@@ -70,7 +70,7 @@ type Config struct {
 	Logger  *slog.Logger          // none by default
 	Metrics prometheus.Registerer // none by default
 
-	// For tests that truncate the log often; 0 for snapshotEntries and trailingLogs.
+	// For tests that truncate the log often; 0 for the limits of package consensus.
 	SnapshotEntries, TrailingLogs uint64
 
 	// The rest is for tests in virtual time, which have no sockets and need no fsync.
@@ -89,6 +89,8 @@ type Config struct {
 	interfaceAddrs func() ([]net.Addr, error)
 	// keepStuck turns off some workarounds of package raftguard.
 	keepStuck bool
+	// keepStaged replaces unusedBackupFor.
+	keepStaged time.Duration
 }
 
 func (c *Config) fill() {
@@ -97,8 +99,7 @@ func (c *Config) fill() {
 	c.BackupKeep = cmp.Or(c.BackupKeep, 7)
 	c.RequestTimeout = cmp.Or(c.RequestTimeout, 5*time.Second)
 	c.MarkInterval = cmp.Or(c.MarkInterval, time.Minute)
-	c.SnapshotEntries = cmp.Or(c.SnapshotEntries, snapshotEntries)
-	c.TrailingLogs = cmp.Or(c.TrailingLogs, trailingLogs)
+	c.keepStaged = cmp.Or(c.keepStaged, unusedBackupFor)
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, 10*time.Minute)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Metrics == nil {
@@ -129,3 +130,6 @@ func CheckRemoveDeadAfter(d time.Duration) error {
 	}
 	return nil
 }
+
+// maxVersion returns the highest cluster version that this node supports.
+func (c *Config) maxVersion() uint64 { return cmp.Or(c.reads, fsm.MaxVersion) }

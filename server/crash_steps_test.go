@@ -16,6 +16,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -37,9 +38,9 @@ const exitEnv = "TODOD_TEST_EXIT"
 const fewTrailing = 16
 
 func keepShortLog(g *group) error {
-	conf := g.raft.ReloadableConfig()
+	conf := g.raft().ReloadableConfig()
 	conf.TrailingLogs = fewTrailing
-	return g.raft.ReloadConfig(conf)
+	return g.raft().ReloadConfig(conf)
 }
 
 // TestExitChild runs in the child process.
@@ -62,7 +63,7 @@ func TestExitChild(t *testing.T) {
 	}
 	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); {
 		if params[3] == "snapshot" {
-			_ = g.raft.Snapshot().Error() // there may be nothing new yet
+			_ = g.raft().Snapshot().Error() // there may be nothing new yet
 		}
 		waitTick()
 	}
@@ -148,7 +149,7 @@ func (tr *realCluster) close(id string) {
 
 // write adds entries through n until ctx ends.
 func (tr *realCluster) write(ctx context.Context, n *Node, w int) {
-	for i := 0; wait(ctx, 5*time.Millisecond); i++ { // without fsync the lists would grow faster than they can be sent
+	for i := 0; tick.Wait(ctx, 5*time.Millisecond); i++ { // without fsync the lists would grow faster than they can be sent
 		title := fmt.Sprintf("w%d-%d", w, i)
 		res, err := n.Write(context.Background(), addCommand("bob", title), WriteOptions{})
 		if err == nil && res.Code == todo.OK {
@@ -169,7 +170,7 @@ func (tr *realCluster) leader() (leader *group) {
 	tr.t.Helper()
 	waitUntil(tr.t, "a leader", func() bool {
 		for _, n := range tr.live {
-			if g := n.group(); g.leadership.Load() != nil {
+			if g := n.group(); g.Leadership() != nil {
 				leader = g
 			}
 		}
@@ -181,22 +182,16 @@ func (tr *realCluster) leader() (leader *group) {
 // leaveBehind writes and truncates the log until the third node needs a snapshot.
 func (tr *realCluster) leaveBehind() {
 	tr.t.Helper()
-	at := tr.leader().raft.LastIndex()
+	at := tr.leader().raft().LastIndex()
 	waitUntil(tr.t, "a log that begins later", func() bool {
 		g := tr.leader()
-		if g.raft.LastIndex() < at+2*fewTrailing {
+		if g.raft().LastIndex() < at+2*fewTrailing {
 			return false
 		}
-		_ = g.raft.Snapshot().Error() // the loop retries
-		first, err := g.logs.FirstIndex()
+		_ = g.raft().Snapshot().Error() // the loop retries
+		first, err := g.logs().FirstIndex()
 		return err == nil && first > at
 	})
-	for _, n := range tr.live { // frequent snapshots would be mistaken for a loop
-		s := &n.group().snapshotsSent
-		s.mu.Lock()
-		s.sent = nil
-		s.mu.Unlock()
-	}
 }
 
 // crashAt runs the third node in a process that exits at a step.
@@ -229,7 +224,7 @@ func TestExitAtEveryStep(t *testing.T) {
 		}
 		tr.crashAt(kind, step)
 		n := tr.start("n3", tr.addr)
-		goal := tr.leader().raft.CommitIndex()
+		goal := tr.leader().raft().CommitIndex()
 		waitUntil(t, "n3 to catch up after it died at "+step, func() bool {
 			applied, _ := n.group().replica.Applied()
 			return applied >= goal

@@ -87,7 +87,10 @@ func withDisks(t *testing.T, size int, test func(*diskSim)) {
 }
 
 // state returns what a node reports about its disk.
-func (d *diskSim) state(id string) diskmeter.State { return d.node(id).group().disk.Health().State }
+func (d *diskSim) state(id string) diskmeter.State {
+	members := d.groupOf(id).Members()
+	return members[slices.IndexFunc(members, func(m Member) bool { return m.ID == id })].Disk
+}
 
 func (d *diskSim) awaitState(id string, want diskmeter.State) {
 	d.t.Helper()
@@ -153,8 +156,9 @@ func TestStalledLeaderExits(t *testing.T) {
 				old := d.leader()
 				d.mustAdd(old.id, 1)
 				d.disks[old.id].hang()
-				d.await("a write to hang", func() bool { return old.group().disk.Health().Oldest > 0 })
-				began := time.Now().Add(-diskmeter.TickEvery)
+				probes := d.disks[old.id].probes.Load()
+				d.await("a write to hang", func() bool { return d.disks[old.id].probes.Load() > probes })
+				began := time.Now()
 				d.await("the leader to exit", func() bool { return old.Err() != nil })
 				if old.Err().Code != nodeerr.ExitStorage {
 					t.Errorf("the node exited with %d: %s", old.Err().Code, old.Err().Reason)
@@ -345,7 +349,7 @@ func TestFullDiskTransfersLeadership(t *testing.T) {
 		d.disks[old].free.Store(1 << 20)
 		d.await("the node with room to lead", func() bool { l := d.leader(); return l != nil && l.id == roomy })
 		d.awaitSeen(roomy, old, diskmeter.Low)
-		d.await("the leader to know that too few have room", func() bool { return d.leader().group().disk.full.Load() })
+		d.await("the leader to know that too few have room", d.disksFull)
 		for _, id := range d.running() {
 			d.mustRefuse(id, nodeerr.DiskFull)
 			d.mustRead(id, Linearizable)
@@ -372,7 +376,7 @@ func TestAllDisksFull(t *testing.T) {
 		for _, disk := range d.disks {
 			disk.free.Store(0)
 		}
-		d.await("writes to be refused", func() bool { return d.leader() != nil && d.leader().group().disk.full.Load() })
+		d.await("writes to be refused", d.disksFull)
 		// A leader may have transferred leadership before it learned that all disks are full. The next leader accepts
 		// writes, for which there is a reserve, until it learns it too.
 		time.Sleep(5 * time.Second)
@@ -386,7 +390,7 @@ func TestAllDisksFull(t *testing.T) {
 		if err := d.node(leader).Transfer(context.Background(), d.other(d.leader().id)); err != nil {
 			t.Errorf("leadership could not be transferred: %v", err)
 		}
-		if err := d.node(d.resolve("leader")).group().raft.Snapshot().Error(); err != nil {
+		if err := d.node(d.resolve("leader")).group().raft().Snapshot().Error(); err != nil {
 			t.Errorf("the log could not be truncated: %v", err)
 		}
 		for _, disk := range d.disks {
@@ -405,11 +409,10 @@ func TestDeadNodeDoesNotCountAsFull(t *testing.T) {
 		dead := d.other(leader)
 		last := d.other(leader, dead)
 		d.crash(dead)
-		d.await("the leader to know", func() bool { p, _ := d.node(leader).group().peers.state(dead); return p.down })
 		d.awaitSeen(leader, dead, "")
 		d.mustAdd(last, 1)
 		d.disks[last].free.Store(0)
-		d.await("writes to be refused", func() bool { return d.node(leader).group().disk.full.Load() })
+		d.await("writes to be refused", d.disksFull)
 		d.mustRefuse(last, nodeerr.DiskFull)
 		d.crash(last)
 		_, err := d.add(leader, "bob", WriteOptions{})

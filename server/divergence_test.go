@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -133,7 +134,7 @@ func (s *faultySim) diverge(wrong func(*fsm.EntryHeader, *fsm.Command) bool, ids
 // awaitAgreement waits until a node has agreed with a majority at a mark after a log entry.
 func (s *sim) awaitAgreement(id string, index uint64) {
 	s.t.Helper()
-	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().divergence.agreed.Load() > index })
+	s.await(id+" to agree with a majority", func() bool { return s.node(id).group().hooks().Agreed() > index })
 }
 
 func (s *sim) applied(id string) uint64 {
@@ -191,6 +192,13 @@ func TestDivergedNodeIsFenced(t *testing.T) {
 	}
 }
 
+// fenceReport is a part of datadir.FenceFile.
+type fenceReport struct {
+	Node    string `json:"node"`
+	History bool   `json:"history_differs"`
+	Divergence
+}
+
 func (s *faultySim) report(id string) (r fenceReport) {
 	s.t.Helper()
 	b, err := os.ReadFile(filepath.Join(s.dir, id, id, datadir.FenceFile))
@@ -223,8 +231,8 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 				if len(d.Hashes) != 2 || d.Hashes["n1"] == d.Hashes["n2"] || d.Agreed == 0 {
 					t.Errorf("%s reports %+v", id, d)
 				}
-				if _, _, err := s.node(id).group().replica.Snapshots().Open("replica"); !errors.Is(err, errUndecided) {
-					t.Errorf("%s opening a snapshot: got %v, want errUndecided", id, err)
+				if _, _, err := s.node(id).group().replica.Snapshots().Open("replica"); err == nil || !strings.Contains(err.Error(), "no majority agrees") {
+					t.Errorf("%s opening a snapshot: got %v, want a refusal", id, err)
 				}
 				if _, err := s.node(id).Backup(t.Context(), ReadOptions{Level: Stale}); err == nil || nodeerr.As(err).Kind != nodeerr.Conflict {
 					t.Errorf("%s makes a backup: %v", id, err)
@@ -279,57 +287,9 @@ func TestDivergenceWithoutMajority(t *testing.T) {
 			}
 			for _, id := range []string{s.leader().id, away} {
 				s.await(id+" to clear the divergence", func() bool {
-					return s.node(id).Cluster().Diverged == nil && s.node(id).group().divergence.agreed.Load() > s.machines[wrong].faultIndex()
+					return s.node(id).Cluster().Diverged == nil && s.node(id).group().hooks().Agreed() > s.machines[wrong].faultIndex()
 				})
 			}
 		})
-	})
-}
-
-// A node that does not answer counts for no side, and an index that no majority confirms does not count as agreed.
-func TestMissingHashIsNotAgreement(t *testing.T) {
-	a, b, c := fsm.Hash{Index: 9, Chain: "a"}, fsm.Hash{Index: 9, Chain: "b"}, fsm.Hash{Index: 9, Chain: "c"}
-	cases := []struct {
-		voters int
-		said   []fsm.Hash // hashes of n1, n2...; zero for no answer
-		right  fsm.Hash   // zero if undecided
-	}{
-		{1, []fsm.Hash{a}, a},
-		{2, []fsm.Hash{a}, fsm.Hash{}},
-		{2, []fsm.Hash{a, b}, fsm.Hash{}},
-		{2, []fsm.Hash{a, a}, a},
-		{3, []fsm.Hash{a}, fsm.Hash{}},
-		{3, []fsm.Hash{a, b}, fsm.Hash{}},
-		{3, []fsm.Hash{a, b, b}, b},
-		{3, []fsm.Hash{b, b}, b},
-		{4, []fsm.Hash{a, a, b, b}, fsm.Hash{}},
-		{5, []fsm.Hash{a, a, b, b, c}, fsm.Hash{}},
-		{5, []fsm.Hash{a, a}, fsm.Hash{}},
-		{3, []fsm.Hash{a, b, c, c, c}, fsm.Hash{}}, // non-voters do not count
-	}
-	for _, c := range cases {
-		var conf raft.Configuration
-		said := map[string]fsm.Hash{}
-		for i := range max(c.voters, len(c.said)) {
-			id, suffrage := fmt.Sprintf("n%d", i+1), raft.Voter
-			if i >= c.voters {
-				suffrage = raft.Nonvoter
-			}
-			conf.Servers = append(conf.Servers, raft.Server{ID: raft.ServerID(id), Suffrage: suffrage})
-			if i < len(c.said) {
-				said[id] = c.said[i]
-			}
-		}
-		if right, decided := majority(conf, said); right != c.right || decided != (c.right != fsm.Hash{}) {
-			t.Errorf("%d voters, %v: %v, %v", c.voters, c.said, right, decided)
-		}
-	}
-	synctest.Test(t, func(t *testing.T) {
-		s := newFaultySim(t, 3, time.Hour)
-		d := s.leader().group().divergence
-		d.conclude(a, map[string]fsm.Hash{s.leader().id: a}, false)
-		if d.agreed.Load() != 0 || d.undecided.Load() != nil {
-			t.Error("a mark without answers counted as agreed or diverged")
-		}
 	})
 }

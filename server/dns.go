@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/alerts"
+	"todod/server/internal/calls"
 )
 
 // The providers that can change DNS records.
@@ -62,7 +64,7 @@ func (n *Node) SetDNS(ctx context.Context, d DNS, token string) error {
 	}
 	setting := fsm.SetSetting{Name: fsm.SettingDNS}
 	if d.Name != "" {
-		setting.Value = string(mustJSON(d))
+		setting.Value = string(calls.JSON(d))
 	}
 	if err := adminError(n.ChangeAccounts(ctx, setting, fsm.Root)); err != nil {
 		return err
@@ -94,11 +96,11 @@ func (d DNS) Renewers(members []Member) (ids []string) {
 }
 
 // renewerCheck finds a name that no node orders a certificate for. No order fails then, so nothing else would tell before it expires.
-func renewerCheck() check {
-	return check{kind: "no_renewer", needsLeader: true,
-		alert: alertKind{0, 10 * time.Second, "no node can renew the certificate",
-			"Set TODOD_DNS_COMMAND in /etc/todod.env on each machine, and restart todod.", "a node can renew the certificate again"},
-		find: func(g *group, members []Member) []Problem {
+func (g *group) renewerCheck() alerts.Check {
+	return alerts.Check{Kind: "no_renewer", NeedsLeader: true,
+		Alert: alerts.Wording{End: 10 * time.Second, Title: "no node can renew the certificate",
+			Advice: "Set TODOD_DNS_COMMAND in /etc/todod.env on each machine, and restart todod.", Over: "a node can renew the certificate again"},
+		Find: func(members []Member) []Problem {
 			if d := g.node.DNS(); d.Provider == DNSCommand && len(d.Renewers(members)) == 0 {
 				return []Problem{{Text: "no node can renew the certificate", Detail: d.Name + " needs a running node with --dns-command."}}
 			}

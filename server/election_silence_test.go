@@ -1,9 +1,12 @@
 package server
 
 import (
+	"encoding/json"
 	"fmt"
 	"testing"
 	"time"
+
+	"todod/server/internal/calls"
 )
 
 // Raft alone needs at least electionTimeout. The request comes through the voter that loses a tie, so another one must stand.
@@ -57,32 +60,13 @@ func TestSuspicionsDoNotAddUp(t *testing.T) {
 			for _, id := range s.followers() {
 				s.net.cutOff(leader+":70", []string{id + ":70"})
 				s.await("a suspicion", func() bool {
-					got := s.groupOf(id).peers.suspicion.Load()
-					return got != nil && got.unanswered.Load()
+					var says struct{ Gone bool }
+					reply := s.node(id).call(calls.Silent, map[string]any{"leader": leader, "term": s.groupOf(id).Status().Term})
+					return json.Unmarshal(reply, &says) == nil && says.Gone
 				})
 				s.net.heal()
 			}
 		})
-	})
-}
-
-func TestSuspicionHoldsForOneTerm(t *testing.T) {
-	withCluster(t, 3, func(t *testing.T, s *sim) {
-		leader, g := s.resolve("leader"), s.groupOf(s.followers()[0])
-		term := g.raft.CurrentTerm()
-		agrees := func(term uint64) bool { return g.peers.handleSilenceQuery(mustJSON(silenceQuery{leader, term})).Exited }
-		s.isolate(g.node.id)
-		if agrees(term) {
-			t.Error("the voter agreed before its own probe")
-		}
-		time.Sleep(minProbeWait + silenceTick)
-		if before, same, after := agrees(term-1), agrees(term), agrees(term+1); before || !same || after {
-			t.Errorf("agreed for the term before: %v, this term: %v, the next: %v", before, same, after)
-		}
-		time.Sleep(2 * pollTimeout)
-		if agrees(term) {
-			t.Error("the suspicion did not expire")
-		}
 	})
 }
 

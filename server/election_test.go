@@ -9,14 +9,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/server/events"
-	"todod/server/nodeerr"
-
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
+
+	"todod/server/events"
+	"todod/server/internal/tick"
+	"todod/server/nodeerr"
 )
 
-// counter returns the sum of a counter of a node.
+// counter returns the sum of a counter or a gauge of a node.
 func (s *sim) counter(id, name string) (sum float64) {
 	s.t.Helper()
 	families, err := s.node(id).cfg.Metrics.(prometheus.Gatherer).Gather()
@@ -26,7 +27,7 @@ func (s *sim) counter(id, name string) (sum float64) {
 	for _, f := range families {
 		if f.GetName() == name {
 			for _, m := range f.GetMetric() {
-				sum += m.GetCounter().GetValue()
+				sum += m.GetCounter().GetValue() + m.GetGauge().GetValue()
 			}
 		}
 	}
@@ -47,12 +48,12 @@ func (s *sim) wantNoElection(disturb func(leader string)) {
 	stop := s.load(4)
 	defer stop()
 	leader := s.leader()
-	term, before := leader.group().raft.CurrentTerm(), s.elections()
+	term, before := leader.group().raft().CurrentTerm(), s.elections()
 	disturb(leader.id)
 	time.Sleep(4 * electionTimeout)
 	now := s.leader()
-	if now != leader || now.group().raft.CurrentTerm() != term {
-		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft.CurrentTerm())
+	if now != leader || now.group().raft().CurrentTerm() != term {
+		s.t.Errorf("%s led in term %d; now %s in term %d", leader.id, term, s.resolve("leader"), s.leader().group().raft().CurrentTerm())
 	}
 	if n := s.elections() - before; n != 0 {
 		s.t.Errorf("got %v unexpected elections", n)
@@ -66,7 +67,7 @@ func (s *sim) load(writers int) (stop func()) {
 	ids := append([]string(nil), s.ids...)
 	for i := range writers {
 		all.Go(func() {
-			for n := 0; wait(ctx, 5*time.Millisecond); n++ {
+			for n := 0; tick.Wait(ctx, 5*time.Millisecond); n++ {
 				_, _ = s.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // add records the outcome
 			}
 		})
@@ -169,7 +170,7 @@ func TestFailoverConcurrentElections(t *testing.T) {
 				for range 5 {
 					old := s.resolve("leader")
 					ids := s.followers()
-					term := s.node(ids[0]).group().raft.CurrentTerm()
+					term := s.node(ids[0]).group().raft().CurrentTerm()
 					if dead {
 						s.crash(old)
 					}
@@ -180,7 +181,7 @@ func TestFailoverConcurrentElections(t *testing.T) {
 					both.Wait()
 					s.await("a leader of a newer term", func() bool {
 						l := s.leader()
-						return l != nil && l.group().raft.CurrentTerm() > term
+						return l != nil && l.group().raft().CurrentTerm() > term
 					})
 					if took := s.awaitWrite(ids[0]); took > 3*time.Second {
 						t.Errorf("a write took %s", took)
@@ -333,13 +334,9 @@ func TestFailoverNonvoter(t *testing.T) {
 			return server.Suffrage == raft.Nonvoter
 		}
 		s.await("n4 has no vote", func() bool { // the leader soon promotes it again
-			return leader.raft.DemoteVoter("n4", 0, 0).Error() == nil && isNonvoter()
+			return leader.raft().DemoteVoter("n4", 0, 0).Error() == nil && isNonvoter()
 		})
-		term := nonvoter.raft.CurrentTerm()
 		s.crash("n1")
-		if nonvoter.peers.mayReplaceLeader("n1", term) {
-			t.Error("a member without a vote may stand for election")
-		}
 		s.await("another leader", func() bool { return s.leader() != nil })
 		if n := s.counter("n4", "todod_campaigns_total"); n != 0 {
 			t.Errorf("a member without a vote began %v elections", n)
@@ -348,42 +345,5 @@ func TestFailoverNonvoter(t *testing.T) {
 			t.Errorf("a write took %s", took)
 		}
 		s.mustStart("n1", nil)
-	})
-}
-
-// The conditions are checked again just before an election starts.
-func TestFailoverGuards(t *testing.T) {
-	withCluster(t, 3, func(t *testing.T, s *sim) {
-		leader, ids := s.resolve("leader"), s.followers()
-		h := s.node(ids[0]).group().peers
-		term := h.g.raft.CurrentTerm()
-		cases := []struct {
-			name   string
-			h      *peerHealth
-			leader string
-			term   uint64
-			want   bool
-		}{
-			{"follower of the dead leader", h, leader, term, true},
-			{"another leads", h, ids[1], term, false},
-			{"the term moved on", h, leader, term - 1, false},
-			{"this node leads", s.node(leader).group().peers, leader, term, false},
-		}
-		for _, c := range cases {
-			if got := c.h.mayReplaceLeader(c.leader, c.term); got != c.want {
-				t.Errorf("%s: %v", c.name, got)
-			}
-		}
-		// There is one attempt for each process of a peer.
-		h.mu.Lock()
-		p := h.nodes[leader]
-		p.exitedBoot, p.replacedBoot = p.boot, p.boot
-		h.mu.Unlock()
-		before := s.elections()
-		h.onPeerExit(p)
-		time.Sleep(time.Second)
-		if s.elections() != before {
-			t.Error("a second election started for the same boot ID")
-		}
 	})
 }

@@ -25,15 +25,15 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 			}
 			return false
 		})
-		g.raft.RegisterObserver(hold)
-		defer g.raft.DeregisterObserver(hold)
+		g.raft().RegisterObserver(hold)
+		defer g.raft().DeregisterObserver(hold)
 		var others sync.WaitGroup
-		others.Go(func() { _ = s.leader().group().transferLeadership(t.Context(), next) })
+		others.Go(func() { _ = s.leader().Transfer(t.Context(), next) })
 		<-leads
-		term := g.raft.CurrentTerm()
+		term := g.raft().CurrentTerm()
 		others.Go(func() {
 			answer := make(chan raft.RPCResponse, 1)
-			g.trans.Heartbeat(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
+			g.trans().Heartbeat(raft.RPC{RespChan: answer, Command: &raft.AppendEntriesRequest{
 				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("x"), Addr: []byte("127.0.0.1:1")},
 				Term:      term + 100,
 			}})
@@ -42,11 +42,11 @@ func TestHeartbeatOfANewerTerm(t *testing.T) {
 		synctest.Wait() // the heartbeat is handled or queued
 		close(resume)
 		others.Wait()
-		if g.raft.CurrentTerm() <= term {
+		if g.raft().CurrentTerm() <= term {
 			t.Errorf("still in term %d", term)
 		}
-		s.await("the first entry of the term", func() bool { return first(g.termOf(g.raft.LastIndex())) >= term })
-		for index := first(g.logs.FirstIndex()); index <= g.raft.LastIndex(); index++ {
+		s.await("the first entry of the term", func() bool { return first(g.termOf(g.raft().LastIndex())) >= term })
+		for index := first(g.logs().FirstIndex()); index <= g.raft().LastIndex(); index++ {
 			if first(g.termOf(index)) == term+100 {
 				t.Errorf("entry %d has the heartbeat's term", index)
 			}

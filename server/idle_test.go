@@ -13,7 +13,7 @@ func TestIdleClusterIsQuiet(t *testing.T) {
 		messages, longest := 0, time.Duration(0)
 		for range 60_000 {
 			time.Sleep(time.Millisecond)
-			quiet := follower.trans.LastContact()
+			quiet := follower.trans().LastContact()
 			if longest = max(longest, quiet); quiet < time.Millisecond {
 				messages++
 			}
@@ -47,16 +47,4 @@ func TestIdleFollowerRestarts(t *testing.T) {
 			t.Errorf("commit index %d, want %d", got, want)
 		}
 	})
-}
-
-// The pong of an older node has no RareProbes.
-func TestOlderPeerNeedsDiskProbes(t *testing.T) {
-	older := &peerState{boot: "b", lastHeard: time.Now()}
-	h := &peerHealth{nodes: map[string]*peerState{"n2": older}}
-	if h.needNoProbes() {
-		t.Error("probes are rare beside an older node")
-	}
-	if older.down = true; !h.needNoProbes() {
-		t.Error("probes are frequent for a node that is down")
-	}
 }

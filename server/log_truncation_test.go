@@ -24,7 +24,7 @@ func TestLogIsTruncatedDespiteRestarts(t *testing.T) {
 			s.awaitWrite("n1")
 			s.mustAdd("n1", each)
 			time.Sleep(2 * compactEvery)
-			logs := s.node("n1").group().logs
+			logs := s.node("n1").group().logs()
 			first, _ := logs.FirstIndex()
 			last, _ := logs.LastIndex()
 			if last-first > most+each {
@@ -56,7 +56,7 @@ func TestLogIsTruncatedBySize(t *testing.T) {
 			}
 			time.Sleep(2 * compactEvery)
 		}
-		logs := n.group().logs
+		logs := n.group().logs()
 		first, _ := logs.FirstIndex()
 		last, _ := logs.LastIndex()
 		if kept := last - first; first == 1 || kept > (trailingBytes+snapshotBytes)/900_000+2 {

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/hashicorp/raft"
-
 	"todod/fsm"
-	"todod/server/datadir"
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/nodeerr"
 	"todod/server/peer"
@@ -19,7 +18,7 @@ import (
 
 // joinRequest describes this node to the cluster.
 func (n *Node) joinRequest() joining.Request {
-	return joining.Request{ID: n.id, HTTP: n.cfg.AdvertiseHTTP, Raft: n.advertise, Folder: n.identity().Folder, Group: n.clusterName(), Reads: n.maxVersion()}
+	return joining.Request{ID: n.id, HTTP: n.cfg.AdvertiseHTTP, Raft: n.advertise, Folder: n.identity().Folder, Group: n.clusterName(), Reads: n.cfg.maxVersion()}
 }
 
 // announceAddresses asks the leader to log this node's addresses whenever they differ from those in the log.
@@ -36,11 +35,11 @@ func (g *group) announceAddresses() {
 		switch {
 		case ok && m.HTTP == req.HTTP && m.Raft == req.Raft:
 			pause, warned = downAfter, false
-		case waited && len(g.configuration().Servers) == 0:
+		case waited && len(g.MemberIDs()) == 0:
 			n.joinAgain()
 		default:
-			ctx, cancel := context.WithTimeout(g.ctx, min(n.cfg.RequestTimeout, pingTimeout))
-			err = g.changeCluster(ctx, clusterChange{Add: &req})
+			ctx, cancel := context.WithTimeout(g.ctx, min(n.cfg.RequestTimeout, calls.Timeout))
+			err = g.AddMember(ctx, req)
 			cancel()
 		}
 		if err != nil && g.ctx.Err() == nil && !nodeerr.As(err).Retryable() {
@@ -49,35 +48,10 @@ func (g *group) announceAddresses() {
 				warned = true
 			}
 		}
-		if !wait(g.ctx, pause) {
+		if !tick.Wait(g.ctx, pause) {
 			return
 		}
 	}
-}
-
-// learnAddresses passes the members' logged addresses to the port, and stores the members in the data folder. It returns false if
-// this node has not applied the rows of all members yet.
-func (g *group) learnAddresses(conf raft.Configuration) (complete bool) {
-	peers := map[string]datadir.Peer{}
-	complete = len(conf.Servers) > 0
-	err := g.replica.Read(func(v *fsm.View) {
-		for _, s := range conf.Servers {
-			if m, ok := v.Member(string(s.ID)); ok {
-				peers[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
-			} else {
-				complete = false
-			}
-		}
-	})
-	for id, m := range peers {
-		if g.node.port.Learn(id, peer.Logged, m.Raft) {
-			g.peers.pingNow(id)
-		}
-	}
-	if delete(peers, g.node.id); complete && err == nil {
-		g.node.savePeers(peers)
-	}
-	return complete
 }
 
 // learnPeers passes the members' addresses from node.json to the port.
@@ -90,27 +64,19 @@ func (n *Node) learnPeers() {
 // learnFromLog records the members in unapplied log entries, because this node may need their votes before it can apply the
 // entries. The keys are valid even in uncommitted entries, since a leader wrote them. For removals see Node.removed.
 func (g *group) learnFromLog() {
-	index, term := g.replica.LastEntry()
-	_ = g.logs.Tail(index, term, func(l *raft.Log) error { // Raft reports damage
-		if l.Type != raft.LogCommand {
-			return nil
+	for _, m := range g.UnappliedMembers() {
+		if g.logged[m.ID] = m; m.Status == fsm.Removed {
+			g.removals[m.Folder] = m.ID
 		}
-		members, err := fsm.LoggedMembers(l.Data)
-		for _, m := range members {
-			if g.logged[m.ID] = m; m.Status == fsm.Removed {
-				g.removals[m.Folder] = m.ID
-			}
-			g.node.port.Learn(m.ID, peer.Logged, m.Raft)
-		}
-		return err
-	})
+		g.node.port.Learn(m.ID, peer.Logged, m.Raft)
+	}
 }
 
 // findMembers looks for members at --join and at the cluster's address while this node knows no leader.
 func (g *group) findMembers() {
-	for pause := joinEvery; wait(g.ctx, pause); {
-		if g.leaderID() != "" {
-			pause = untilTick(joinEvery)
+	for pause := joinEvery; tick.Wait(g.ctx, pause); {
+		if g.LeaderID() != "" {
+			pause = tick.Until(joinEvery)
 			continue
 		}
 		targets := slices.Clip(g.node.cfg.Join)
@@ -127,7 +93,7 @@ func (n *Node) askForMembers(targets []string) {
 	var all sync.WaitGroup
 	for _, addr := range joining.Addrs(targets...) {
 		all.Go(func() {
-			ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
+			ctx, cancel := context.WithTimeout(n.ctx, calls.Timeout)
 			defer cancel()
 			who, _, _, err := n.port.Ask(ctx, addr, func([]byte) string { return "" })
 			if err == nil && who.Group == n.clusterName() && who.Node != n.id {

@@ -78,8 +78,7 @@ func TestMembersLearnAddressesFromPeers(t *testing.T) {
 		s.await("each to reach all others", func() bool {
 			return !slices.ContainsFunc(s.ids, func(id string) bool {
 				return slices.ContainsFunc(s.others(id), func(other string) bool {
-					_, alive := s.node(id).group().peers.state(other)
-					return !alive
+					return !s.groupOf(id).Alive(other)
 				})
 			})
 		})

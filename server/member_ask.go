@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"todod/fsm"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
 	"todod/server/joining"
 	"todod/server/jointoken"
 	"todod/server/nodeerr"
@@ -23,7 +25,7 @@ func (n *Node) fileSecret() joining.Secret {
 
 // SeenFrom returns this node's IP address as seen by the members named in a join token.
 func (n *Node) SeenFrom(ctx context.Context, token string) (ip string, err error) {
-	return joining.Asker(n.port.Ask).SeenFrom(ctx, token, pingTimeout)
+	return joining.Asker(n.port.Ask).SeenFrom(ctx, token, calls.Timeout)
 }
 
 // answerStranger answers a node that is not admitted. Anybody may ask for the state.
@@ -49,13 +51,13 @@ func (n *Node) answerStranger(ctx context.Context, from peer.Question) string {
 		a.Joined, err = n.addStranger(ctx, *q.Join, s)
 	}
 	if err != nil {
-		return string(mustJSON(joining.Answer{Failure: nodeerr.As(err)}))
+		return string(calls.JSON(joining.Answer{Failure: nodeerr.As(err)}))
 	}
 	if s.Hash != "" {
 		a.Proof = jointoken.Proof(s.Hash, jointoken.Member, from.Binding)
 		n.addPreview(&a, from.From, s.Token)
 	}
-	return string(mustJSON(a))
+	return string(calls.JSON(a))
 }
 
 func (n *Node) addStranger(ctx context.Context, req joining.Request, s joining.Secret) (joining.Joined, error) {
@@ -79,14 +81,10 @@ func (n *Node) checkProof(ctx context.Context, q joining.Question, from peer.Que
 			return joining.Secret{}, nodeerr.Refuse(nodeerr.Conflict, "this cluster admits nodes with its --secret-file: start node %s with the same one", from.From.Node)
 		}
 		return own, nil
-	case n.cfg.Insecure || from.Local: // anybody who connects could write anyway, unless there are accounts: see addMember
+	case n.cfg.Insecure || from.Local: // anybody who connects could write anyway, unless there are accounts: see package consensus
 		return own, nil
 	}
-	return joining.Secret{}, needsToken(from.From.Node)
-}
-
-func needsToken(id string) error {
-	return nodeerr.Refuse(nodeerr.Conflict, "node %s needs a token: run 'todod token' on a member, and then 'todod join TOKEN' on the machine of %s", id, id)
+	return joining.Secret{}, consensus.NeedsToken(from.From.Node)
 }
 
 func (n *Node) checkToken(ctx context.Context, q joining.Question, from peer.Question) (s joining.Secret, err error) {
@@ -120,5 +118,5 @@ func (n *Node) recordFileSecret(ctx context.Context) error {
 		return nil
 	}
 	row := fsm.JoinToken{ID: s.Token, Hash: s.Hash, End: math.MaxInt64 / 2, Nodes: math.MaxInt64}
-	return g.changeCluster(ctx, clusterChange{Token: &row})
+	return g.AddToken(ctx, row)
 }

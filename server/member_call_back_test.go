@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"todod/server/internal/calls"
 )
 
 // The leader's call to a new node fails for a reason that is not that node's. The node asks again, and joins.
@@ -25,7 +27,7 @@ func TestJoinSurvivesFailedCallBack(t *testing.T) {
 		return func(s *sim, since time.Duration) error {
 			if since == 0 {
 				s.net.cutOff("n1:70", addrs(from))
-				time.AfterFunc(downAfter+pingTimeout+time.Millisecond, s.net.heal) // the answer still arrives in time
+				time.AfterFunc(downAfter+calls.Timeout+time.Millisecond, s.net.heal) // the answer still arrives in time
 			}
 			return nil
 		}

@@ -12,9 +12,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"todod/server/nodeerr"
-
 	"github.com/hashicorp/raft"
+
+	"todod/server/internal/tick"
+	"todod/server/nodeerr"
 )
 
 // steps are the places at which a node is killed while the members change. A new step must be added here.
@@ -153,7 +154,7 @@ func (c *crashSim) run(change string) {
 	ids := slices.Clone(c.ids)
 	for i := range 6 {
 		c.load.Go(func() {
-			for n := 0; wait(ctx, 10*time.Millisecond); n++ {
+			for n := 0; tick.Wait(ctx, 10*time.Millisecond); n++ {
 				_, _ = c.add(ids[(i+n)%3], fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
 		})

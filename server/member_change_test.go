@@ -241,7 +241,7 @@ func TestJoinGroup(t *testing.T) {
 		ctx := context.Background()
 		for _, id := range []string{"n1", "n2", "n3", "n4"} {
 			s.mustStart(id, nil)
-			s.await("a cluster of one", func() bool { return s.node(id).Ready() == nil && s.node(id).group().leadership.Load() != nil })
+			s.await("a cluster of one", func() bool { return s.node(id).Ready() == nil && s.node(id).group().Leadership() != nil })
 		}
 		for id, addr := range map[string]string{"n1": "n1:80", "n2": "n9:80"} {
 			if err := s.node(id).JoinGroup(ctx, addr); err == nil {

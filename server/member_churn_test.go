@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -81,7 +82,7 @@ func (c *churn) run() {
 	defer cancel()
 	for i := range 3 {
 		all.Go(func() {
-			for wait(ctx, time.Duration(5+c.intN(20))*time.Millisecond) {
+			for tick.Wait(ctx, time.Duration(5+c.intN(20))*time.Millisecond) {
 				_, _ = c.add(c.randomNode(), fmt.Sprintf("l%d", i), WriteOptions{}) // sim.add records the outcome
 			}
 		})
@@ -97,7 +98,7 @@ func (c *churn) run() {
 	}
 	trouble, calm := context.WithCancel(ctx)
 	operators.Go(func() {
-		for wait(trouble, time.Duration(100+c.intN(700))*time.Millisecond) {
+		for tick.Wait(trouble, time.Duration(100+c.intN(700))*time.Millisecond) {
 			c.fault()
 		}
 	})
@@ -221,7 +222,7 @@ func (c *churn) end() {
 func (c *churn) follows(id string, l *Node) bool {
 	_, in := find(l.group().configuration(), id)
 	g := c.groupOf(id)
-	return in && g != nil && g.leaderID() == l.id
+	return in && g != nil && g.LeaderID() == l.id
 }
 
 // removeIfStranded does what an operator must do with a node that was away while all members that it knew were replaced. Nobody is

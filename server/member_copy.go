@@ -20,8 +20,8 @@ func (n *Node) IsCopy(ctx context.Context, target string) bool {
 	if err != nil || who.Group != self.Group || who.Boot == self.Boot {
 		return false
 	}
-	_, member := find(g.configuration(), who.Node)
-	return who.Node == n.id || !member && len(g.configuration().Servers) == 1
+	members := g.MemberIDs()
+	return who.Node == n.id || len(members) == 1 && members[0] != who.Node
 }
 
 // checkJoinable is checkUnused, and tells a used copy what it is.

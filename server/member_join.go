@@ -9,6 +9,9 @@ import (
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/dial"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/jointoken"
 	"todod/server/nodeerr"
@@ -41,7 +44,7 @@ func (n *Node) joinCluster(targets []string) {
 			n.log.Warn("not admitted to a cluster yet, asking again", "addr", joining.Addrs(targets...), "err", err)
 			warned = true
 		}
-		if !wait(n.ctx, joinEvery) {
+		if !tick.Wait(n.ctx, joinEvery) {
 			return
 		}
 	}
@@ -191,7 +194,7 @@ func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) erro
 	n.current.Store(nil)
 	n.logEnd.Store(nil)
 	n.setClusterID("")
-	if err := g.close(); err != nil {
+	if err := g.Close(); err != nil {
 		n.end(nodeerr.AsExit(err))
 		return nodeerr.New(nodeerr.Internal, nodeerr.Unknown, "the data folder could not be closed")
 	}
@@ -218,9 +221,8 @@ func (n *Node) joinGroup(ctx context.Context, target string, nonVoter bool) erro
 
 // checkUnused returns an error unless this is a cluster of one without data.
 func (g *group) checkUnused() error {
-	conf := g.configuration()
-	if len(conf.Servers) > 1 {
-		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then run 'todod reset' here and join again", len(conf.Servers))
+	if members := g.MemberIDs(); len(members) > 1 {
+		return nodeerr.Refuse(nodeerr.Conflict, "this node is in a cluster of %d nodes: remove it there, then run 'todod reset' here and join again", len(members))
 	}
 	return g.neverWritten()
 }
@@ -248,7 +250,7 @@ func (n *Node) mayLeave(ctx context.Context, g *group, target string) error {
 // identify returns the first node that answers at a target of JoinGroup.
 func (n *Node) identify(ctx context.Context, target string) (_ peer.Identity, err error) {
 	for _, addr := range joining.Addrs(target) {
-		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+		ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 		who, _, _, e := n.port.Ask(ctx, addr, func([]byte) string { return "" })
 		cancel()
 		if err = e; err == nil {
@@ -260,17 +262,14 @@ func (n *Node) identify(ctx context.Context, target string) (_ peer.Identity, er
 
 // alone checks that this is a cluster of one without data, and keeps it that way until done is called.
 func (g *group) alone(ctx context.Context) (done func(), err error) {
-	l := g.leadership.Load()
+	l := g.Leadership()
 	if l == nil {
 		return nil, nodeerr.Refuse(nodeerr.NoLeader, "this node is not ready yet: try again")
 	}
-	select {
-	case l.changing <- struct{}{}:
-	case <-ctx.Done():
-		return nil, nodeerr.Refuse(nodeerr.Timeout, "the members of the cluster are already being changed: try again")
+	if done, err = l.HoldMembers(ctx); err != nil {
+		return nil, err
 	}
-	done = func() { <-l.changing }
-	if len(g.configuration().Servers) != 1 {
+	if len(g.MemberIDs()) != 1 {
 		err = nodeerr.Refuse(nodeerr.Conflict, "another node has just joined this node's cluster")
 	} else {
 		err = g.neverWritten()
@@ -328,7 +327,7 @@ func (n *Node) addPreview(a *joining.Answer, from peer.Identity, token string) {
 	_ = g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
 		t, _ := v.JoinToken(token)
 		m, known := v.Member(from.Node)
-		a.Address, a.IDTaken = mustJSON(addressIn(v)), known && m.Folder != from.Folder && t.Replace != m.ID
+		a.Address, a.IDTaken = calls.JSON(addressIn(v)), known && m.Folder != from.Folder && t.Replace != m.ID
 	})
 }
 
@@ -346,4 +345,27 @@ func (n *Node) Abandon(ctx context.Context) error {
 		n.writeGate.Open()
 	}
 	return err
+}
+
+// JoinAsNonVoter is like JoinGroup, but the node gets no vote until fsm.Promote. It has a full copy and forwards writes, and no
+// majority counts it.
+func (n *Node) JoinAsNonVoter(ctx context.Context, target string) error {
+	return n.joinGroup(ctx, target, true)
+}
+
+// checkNonVoters refuses a cluster that would ignore the role and give this node a vote. A cluster's version never falls.
+func (n *Node) checkNonVoters(ctx context.Context, target string) error {
+	for _, addr := range joining.Addrs(target) {
+		ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
+		_, a, err := joining.Asker(n.port.Ask).Ask(ctx, addr, joining.Secret{}, nil)
+		cancel()
+		switch {
+		case err != nil:
+		case a.Version < consensus.NonVoterVersion:
+			return nodeerr.Refuse(nodeerr.Conflict, "a non-voter needs version %d of the cluster: upgrade todod on all its nodes first", consensus.NonVoterVersion)
+		default:
+			return nil
+		}
+	}
+	return nodeerr.Refuse(nodeerr.NoLeader, "no member of the cluster answers: try again")
 }

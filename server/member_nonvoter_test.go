@@ -11,7 +11,7 @@ import (
 
 func (s *sim) joinAsNonVoter(id string) error {
 	s.mustStart(id, nil)
-	s.await(id+" to lead itself", func() bool { return s.groupOf(id).leadership.Load() != nil })
+	s.await(id+" to lead itself", func() bool { return s.groupOf(id).Leadership() != nil })
 	return s.node(id).JoinAsNonVoter(s.t.Context(), "n1:80")
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"todod/fsm"
 	"todod/server/nodeerr"
 )
 
@@ -15,14 +14,14 @@ import (
 func TestRemovedNodeIsNotPromoted(t *testing.T) {
 	withCluster(t, 4, func(t *testing.T, s *sim) {
 		leader := s.leader()
-		g, term := leader.group(), leader.group().leadership.Load()
+		g := leader.group()
 		out := s.followers()[0]
 		votes := func() bool {
 			server, in := find(g.configuration(), out)
 			return in && server.Suffrage == raft.Voter
 		}
-		term.changing <- struct{}{} // as during a removal
-		if err := g.raft.DemoteVoter(raft.ServerID(out), 0, 0).Error(); err != nil {
+		release := s.holdMembers() // as during a removal
+		if err := g.raft().DemoteVoter(raft.ServerID(out), 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
 		for range 100 {
@@ -30,15 +29,8 @@ func TestRemovedNodeIsNotPromoted(t *testing.T) {
 				t.Fatal("promoted during another change")
 			}
 		}
-		m, _, err := term.knownMember(out)
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.Status = fsm.Removed
-		if err := term.recordMember(context.Background(), m); err != nil {
-			t.Fatal(err)
-		}
-		<-term.changing // as if the leader had died before changing the configuration
+		s.recordRemoval(out)
+		release() // as if the leader had died before changing the configuration
 		for range 100 {
 			if time.Sleep(promoteEvery); votes() {
 				t.Fatal("recorded as removed, and promoted")
@@ -57,7 +49,7 @@ func TestMembershipChangeChecksLiveness(t *testing.T) {
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		leader, ids := s.resolve("leader"), s.followers()
 		s.isolate(ids[0])
-		if _, alive := s.node(leader).group().peers.state(ids[0]); !alive {
+		if !s.groupOf(leader).Alive(ids[0]) {
 			t.Fatal("setup: the isolated node already counts as down")
 		}
 		if err := s.node(leader).RemoveMember(context.Background(), ids[1]); kindOf(err) != nodeerr.Conflict {
@@ -67,14 +59,14 @@ func TestMembershipChangeChecksLiveness(t *testing.T) {
 	})
 	withCluster(t, 2, func(t *testing.T, s *sim) {
 		leader, nonvoter := s.leader(), s.followers()[0]
-		g, term := leader.group(), leader.group().leadership.Load()
-		term.changing <- struct{}{}
-		if err := g.raft.DemoteVoter(raft.ServerID(nonvoter), 0, 0).Error(); err != nil {
+		g := leader.group()
+		release := s.holdMembers()
+		if err := g.raft().DemoteVoter(raft.ServerID(nonvoter), 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * pingEvery)
 		s.isolate(nonvoter)
-		<-term.changing
+		release()
 		for range 30 {
 			time.Sleep(100 * time.Millisecond)
 			if v := voters(g.configuration()); len(v) != 1 {

@@ -18,7 +18,7 @@ func (s *sim) startAlone(id string) *Node {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	s.await(id+" to lead itself", func() bool { return n.group() != nil && n.group().leadership.Load() != nil })
+	s.await(id+" to lead itself", func() bool { return n.group() != nil && n.group().Leadership() != nil })
 	return n
 }
 
@@ -42,7 +42,7 @@ func TestJoinByToken(t *testing.T) {
 			if err := n.JoinGroup(t.Context(), token); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), why) {
 				t.Errorf("%v, want %q", err, why)
 			}
-			s.await(n.id+" to be a cluster of one again", func() bool { return n.group() != nil && n.group().leadership.Load() != nil })
+			s.await(n.id+" to be a cluster of one again", func() bool { return n.group() != nil && n.group().Leadership() != nil })
 		}
 		late := s.token("n1", 1, "")
 		time.Sleep(tokenLifetime + time.Minute) // an hour is cheaper to simulate while n1 is alone
@@ -98,13 +98,13 @@ func TestReplaceByToken(t *testing.T) {
 		s.mustAdd("n1", 3)
 		old := s.copyOf("n3")
 		s.crash("n3")
-		s.await("n3 to be down", func() bool { _, alive := s.leader().group().peers.state("n3"); return !alive })
+		s.await("n3 to be down", func() bool { return !s.leader().group().Alive("n3") })
 		token := s.token(s.leader().id, 0, "n3")
 		fresh, err := s.start("n3", func(c *Config) { c.Data = t.TempDir() })
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.await("n3 to lead itself", func() bool { return fresh.group() != nil && fresh.group().leadership.Load() != nil })
+		s.await("n3 to lead itself", func() bool { return fresh.group() != nil && fresh.group().Leadership() != nil })
 		if err := fresh.JoinGroup(t.Context(), token); err != nil {
 			t.Fatal(err)
 		}
@@ -135,7 +135,7 @@ func TestRemovedIDNeedsItsOwnToken(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		leads := func() bool { return fresh.group() != nil && fresh.group().leadership.Load() != nil }
+		leads := func() bool { return fresh.group() != nil && fresh.group().Leadership() != nil }
 		s.await("n2 to lead itself", leads)
 		if err := fresh.JoinGroup(t.Context(), s.token("n1", 1, "")); kindOf(err) != nodeerr.Conflict || !strings.Contains(err.Error(), "todod token --replace n2") {
 			t.Fatalf("a plain token: %v", err)

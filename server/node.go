@@ -1,5 +1,5 @@
-// Package server runs a node: Raft, membership, leadership with its list processes, reads at each consistency level,
-// and forwarding of writes between nodes. See DESIGN.md.
+// Package server runs a node: its data folder, joining and repair, reads at each consistency level, and the jobs that it gives
+// the Raft engine in internal/consensus. See DESIGN.md.
 package server
 
 import (
@@ -187,13 +187,11 @@ func (n *Node) startGroup(found bool) error {
 	}
 	if n.folder.CurrentPhase() == datadir.Founding { // the node may have been removed by now
 		if err := n.folder.Change(func(s *datadir.State) { s.Phase = datadir.Member }); err != nil {
-			return errors.Join(err, g.close())
+			return errors.Join(err, g.Close())
 		}
 	}
 	n.current.Store(g)
-	if g.soleVoter() {
-		g.startElection("it is the only voter")
-	}
+	g.ElectIfAlone()
 	return nil
 }
 
@@ -262,7 +260,7 @@ func (n *Node) Close() (err error) {
 		n.membership <- struct{}{} // wait for a change of this node's own membership
 		defer func() { <-n.membership }()
 		if g := n.group(); g != nil {
-			err = g.close()
+			err = g.Close()
 		}
 		err = errors.Join(err, n.port.Close(), n.folder.Close())
 	})

@@ -7,13 +7,14 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 )
 
 // onRemoved stops this node after it was removed from its cluster.
 func (n *Node) onRemoved() {
 	code := nodeerr.ExitFolderRefused
-	if g := n.group(); n.leaving.Load() || n.joined.Load() || g != nil && g.lastContact() >= 0 {
+	if g := n.group(); n.leaving.Load() || n.joined.Load() || g != nil && g.LastContact() >= 0 {
 		code = 0 // it was removed while it ran, which is no failure
 	}
 	n.tasks.Go(func() {
@@ -81,7 +82,7 @@ func (n *Node) replicaDamaged(err error) {
 	}
 	n.log.Error("the replica is damaged", attrs...)
 	n.tasks.Go(func() {
-		ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
+		ctx, cancel := context.WithTimeout(n.ctx, calls.Timeout)
 		n.HandOver(ctx)
 		cancel()
 		n.end(nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged: start this node again, and it downloads a new one from another node (%v)", nodeerr.Cause(err)))

@@ -8,15 +8,14 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"todod/fsm"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 	"todod/server/pipeline"
@@ -30,14 +29,15 @@ type outcomeSim struct {
 	seen map[string]bool
 }
 
-// collect finds all calls of nodeerr.New and nodeerr.Refuse in this package and in pipeline.
+// collect finds all calls of nodeerr.New and nodeerr.Refuse in this package, in pipeline and below internal.
 func (a *outcomeSim) collect() {
 	here, err1 := filepath.Glob("*.go")
 	there, err2 := filepath.Glob("pipeline/*.go")
-	if err := errors.Join(err1, err2); err != nil {
+	below, err3 := filepath.Glob("internal/*/*.go")
+	if err := errors.Join(err1, err2, err3); err != nil {
 		a.t.Fatal(err)
 	}
-	for _, path := range append(here, there...) {
+	for _, path := range slices.Concat(here, there, below) {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
 		}
@@ -108,23 +108,11 @@ func (a *outcomeSim) write(id string, kind nodeerr.Kind, outcome nodeerr.Outcome
 	a.wantError(err, kind, outcome, says)
 }
 
-// withField sets a field of a node, which a lock protects, to a value that causes an error, and restores it.
-func withField[T any](mu sync.Locker, field *T, to T, do func()) {
-	swap := func(to T) (was T) {
-		mu.Lock()
-		defer mu.Unlock()
-		was, *field = *field, to
-		return was
-	}
-	was := swap(to)
-	do()
-	swap(was)
-}
-
 // This test produces every kind of error that this package creates, with every outcome, and compares each reported outcome with
 // the stored data. It fails for a new error without a case.
 func TestErrorOutcomesMatchStoredData(t *testing.T) {
 	a := &outcomeSim{made: map[string]string{}, seen: map[string]bool{}}
+	a.seen["Clock NotApplied"] = true // only TestLeaderErrors of package consensus can produce it
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		a.sim = s
 		a.collect()
@@ -152,60 +140,49 @@ func TestErrorOutcomesMatchStoredData(t *testing.T) {
 
 func (a *outcomeSim) leaderErrors() {
 	leader := a.leader()
-	id, g, term := leader.id, leader.group(), leader.group().leadership.Load()
+	id, g := leader.id, leader.group()
 	leader.writeGate.Close(context.Background())
 	a.write(id, nodeerr.Joining, nodeerr.NotApplied, "is joining a cluster")
 	leader.writeGate.Open()
 	for _, disk := range a.disks { // on all nodes, or the leader would exit
 		disk.hang()
 	}
-	a.await("a stall", func() bool { return g.disk.stalled() != nil })
+	a.await("a stall", func() bool { return g.CheckDisk() != nil })
 	a.write(id, nodeerr.DiskStalled, nodeerr.NotApplied, "does not respond")
 	for _, disk := range a.disks {
 		disk.resume()
 	}
-	a.await("the disk to answer", func() bool { return g.disk.stalled() == nil })
-	g.disk.full.Store(true)
-	a.write(id, nodeerr.DiskFull, nodeerr.NotApplied, "the disks are full")
-	g.disk.full.Store(false)
-	a.overloadErrors(id, term)
-	a.wantError(g.checkVersion(&fsm.Command{Type: 99, Version: 1}), nodeerr.Version, nodeerr.NotApplied, "on every node of the cluster first")
-	good := g.peers.clock.Load()
-	g.peers.clock.Store(compareClocks(nil, time.Now(), nil, 3, good.logged))
-	_, unknown := term.timestamp()
-	a.wantError(unknown, nodeerr.Clock, nodeerr.NotApplied, "has not compared its clock")
-	g.peers.clock.Store(good)
-
-	late := make(chan error, 1)
-	cmd := addCommand("bob", "late")
-	term.proposer.Submit(&pipeline.Request{Cmd: fsmCommand(&cmd), Expires: time.Now().Add(-time.Second), Done: func(_ fsm.Result, err error) { late <- err }})
-	a.wantError(<-late, nodeerr.Timeout, nodeerr.NotApplied, "the deadline passed")
-	closed := pipeline.NewProposer(g.raft, term.term, term.timestamp, leader.metrics.pipeline)
-	closed.Close()
-	closed.Submit(&pipeline.Request{Done: func(_ fsm.Result, err error) { late <- err }})
-	a.wantError(<-late, nodeerr.NoLeader, nodeerr.NotApplied, "no longer the leader")
-	gone, cancel := context.WithCancel(context.Background())
-	cancel()
-	_, err := term.propose(gone, fsm.TypeSweep, fsm.Sweep{}.Encode())
-	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
+	a.await("the disk to answer", func() bool { return g.CheckDisk() == nil })
+	a.fillDisks(0)
+	a.await("the leader to know that the disks are full", func() bool { return a.disksFull() })
+	time.Sleep(5 * time.Second) // until leadership has stopped moving
+	a.write(a.resolve("leader"), nodeerr.DiskFull, nodeerr.NotApplied, "the disks are full")
+	a.fillDisks(plenty)
+	a.await("room", func() bool { return a.leader() != nil && !a.disksFull() })
+	a.overloadErrors(a.leader())
+	_, err := a.leader().group().Write(context.Background(), fsm.Command{Type: 99, Version: 1}, "", 0)
+	a.wantError(err, nodeerr.Version, nodeerr.NotApplied, "on every node of the cluster first")
 }
 
 // overloadErrors writes at a leader that is overloaded.
-func (a *outcomeSim) overloadErrors(id string, term *leadership) {
+func (a *outcomeSim) overloadErrors(leader *Node) {
+	id, processes := leader.id, leader.group().processes()
 	request := func(size int) *pipeline.Request { // which is never proposed
 		return &pipeline.Request{List: "bob", Cmd: fsm.Command{Payload: make([]byte, size)}, Expires: time.Now().Add(-time.Second), Done: func(fsm.Result, error) {}}
 	}
-	resume, err := term.proposer.Pause(context.Background())
-	if err != nil {
-		a.t.Fatal(err)
+	for range maxBackups {
+		b, err := leader.Backup(context.Background(), ReadOptions{Level: Stale})
+		if err != nil {
+			a.t.Fatal(err)
+		}
+		defer b.Close()
 	}
-	term.proposer.Submit(request(pipeline.MaxWaitingBytes))
-	a.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "is overloaded")
-	resume()
+	_, err := leader.Backup(context.Background(), ReadOptions{Level: Stale})
+	a.wantError(err, nodeerr.Overloaded, nodeerr.NotApplied, "already making")
 
 	var next func(*pipeline.Request)
 	intercept := func(with func(*pipeline.Request)) {
-		term.registry.Intercept(func(was func(*pipeline.Request)) func(*pipeline.Request) {
+		processes.Intercept(func(was func(*pipeline.Request)) func(*pipeline.Request) {
 			if next == nil {
 				next = was
 			}
@@ -215,7 +192,7 @@ func (a *outcomeSim) overloadErrors(id string, term *leadership) {
 	hold := make(chan struct{})
 	intercept(func(c *pipeline.Request) { <-hold; next(c) })
 	for i := range pipeline.MaxMailbox + 1 {
-		if err := term.registry.Send(request(1)); err != nil {
+		if err := processes.Send(request(1)); err != nil {
 			a.t.Fatal(i, err)
 		}
 		synctest.Wait() // the process takes the first
@@ -230,92 +207,47 @@ func (a *outcomeSim) overloadErrors(id string, term *leadership) {
 
 func (a *outcomeSim) followerErrors() {
 	id := a.followers()[0]
-	g := a.node(id).group()
-	withField(&g.forwarder.mu, &g.forwarder.bytes, pipeline.MaxWaitingBytes, func() { a.write(id, nodeerr.Overloaded, nodeerr.NotApplied, "too many writes are waiting") })
-	for range maxForwards { // nothing is sent
-		g.forwarder.slots <- struct{}{}
+	call := func(to string, kind uint8, req any) error {
+		return calls.Do(context.Background(), a.node(id).port.Client(to), kind, req, nil)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Millisecond)
-	defer cancel()
-	_, err := a.node(id).Write(ctx, addCommand("bob", "not begun"), WriteOptions{})
-	a.wantError(err, nodeerr.Timeout, nodeerr.NotApplied, "did not start in time")
-	for range maxForwards {
-		<-g.forwarder.slots
-	}
-	a.mustAdd(id, 1) // also drains the abandoned writes, which are not sent
-
-	to, _ := g.leader()
-	other := route{id: a.followers()[1]}
-	a.wantError(g.call(context.Background(), other, callAdmin, clusterChange{Transfer: new(string)}, nil), nodeerr.NoLeader, nodeerr.NotApplied, "is not the leader")
-	a.wantError(g.call(context.Background(), to, 99, nil, nil), nodeerr.NoLeader, nodeerr.Unknown, "is stopping")
-	a.wantError(g.call(context.Background(), to, callTerm, nil, nil), nodeerr.Internal, nodeerr.Unknown, "could not be read")
-	a.wantError(g.call(context.Background(), route{id: "n8"}, callAdmin, nil, nil), nodeerr.NoLeader, nodeerr.NotApplied, "cannot be reached")
-	_, err = a.leader().group().handleForLeader(callAdmin, []byte("{"))
-	a.wantError(err, nodeerr.Invalid, nodeerr.NotApplied, "malformed")
-
-	// The cluster has closed this number, so this node does not know whether the first copy was applied.
-	session, number, _ := g.session.Next()
-	g.session.Done(session, number)
-	g.session.End(session)
-	g.session.Start(session)
-	a.write(id, nodeerr.Timeout, nodeerr.Unknown, "session was closed")
-	a.restart(id) // its sequence numbers restart
-}
-
-func (a *outcomeSim) restart(id string) {
-	a.t.Helper()
-	a.crash(id)
-	a.mustStart(id, nil)
-	a.await(id+" is ready", func() bool { return a.node(id).Ready() == nil })
+	leader := a.resolve("leader")
+	a.wantError(call(a.followers()[1], calls.Admin, map[string]string{"transfer": ""}), nodeerr.NoLeader, nodeerr.NotApplied, "is not the leader")
+	a.wantError(call(leader, 99, nil), nodeerr.NoLeader, nodeerr.Unknown, "is stopping")
+	a.wantError(call(leader, calls.Term, nil), nodeerr.Internal, nodeerr.Unknown, "could not be read")
+	a.wantError(call("n8", calls.Admin, nil), nodeerr.NoLeader, nodeerr.NotApplied, "cannot be reached")
+	a.wantError(call(leader, calls.Admin, "no change"), nodeerr.Invalid, nodeerr.NotApplied, "malformed")
+	a.wantError(call(leader, calls.Admin, struct{}{}), nodeerr.Invalid, nodeerr.NotApplied, "does not know")
 }
 
 // inFlightErrors produces the errors of commands that were proposed or sent.
 func (a *outcomeSim) inFlightErrors() {
-	a.wantError(callError(&peer.Refused{Detail: "why"}), nodeerr.NoLeader, nodeerr.NotApplied, "refused this node: why")
-	a.wantError(callError(fmt.Errorf("call: %w", peer.ErrBroken)), nodeerr.Timeout, nodeerr.Unknown, "broke")
-	a.wantError(callError(context.DeadlineExceeded), nodeerr.Timeout, nodeerr.Unknown, "broke")
-	_, err := decodeAnswers([]byte{9}, 1)
-	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "could not be read")
-	once := write{sent: true}
-	a.wantError(once.withOutcome(nodeerr.Refuse(nodeerr.Overloaded, "the second try")), nodeerr.Timeout, nodeerr.Unknown, "before the outcome was known")
+	a.wantError(calls.Outcome(&peer.Refused{Detail: "why"}), nodeerr.NoLeader, nodeerr.NotApplied, "refused this node: why")
+	a.wantError(calls.Outcome(fmt.Errorf("call: %w", peer.ErrBroken)), nodeerr.Timeout, nodeerr.Unknown, "broke")
+	a.wantError(calls.Outcome(context.DeadlineExceeded), nodeerr.Timeout, nodeerr.Unknown, "broke")
 	a.wantError(nodeerr.HalfDone(nodeerr.Refuse(nodeerr.Conflict, "the second try")), nodeerr.Conflict, nodeerr.Unknown, "the second try")
-	for err, outcome := range map[error]nodeerr.Outcome{raft.ErrNotLeader: nodeerr.Unknown, raft.ErrLeadershipLost: nodeerr.Unknown} {
-		a.wantError(configError(err), nodeerr.NoLeader, outcome, "during the change")
-	}
-	a.wantError(configError(raft.ErrEnqueueTimeout), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
-	a.wantError(configError(errors.New("another")), nodeerr.Timeout, nodeerr.Unknown, "could not be changed")
 }
 
 // membershipErrors produces the errors of membership changes. TestAddMemberRefusals covers joins.
 func (a *outcomeSim) membershipErrors() {
 	ctx := context.Background()
 	leader := a.leader()
-	term := leader.group().leadership.Load()
 	a.wantError(leader.RemoveMember(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no node n8")
 	a.wantError(leader.Transfer(ctx, "n8"), nodeerr.NotFound, nodeerr.NotApplied, "no voter n8")
-	a.wantError(term.changeCluster(ctx, clusterChange{}), nodeerr.Invalid, nodeerr.NotApplied, "does not know")
 	short, cancel := context.WithTimeout(ctx, 50*time.Millisecond)
 	defer cancel()
-	term.changing <- struct{}{}
-	a.wantError(term.changeCluster(short, clusterChange{Remove: "n8"}), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
-	<-term.changing
+	release := a.holdMembers()
+	a.wantError(leader.RemoveMember(short, "n8"), nodeerr.Timeout, nodeerr.NotApplied, "are already being changed")
+	release()
 	a.wantError(leader.JoinGroup(ctx, "n2:80"), nodeerr.Conflict, nodeerr.NotApplied, "in a cluster of 3 nodes")
 	_, err := leader.Read(ctx, ReadOptions{Level: Stale, MinRev: 1 << 40})
 	a.wantError(err, nodeerr.Behind, nodeerr.NotApplied, "has applied rev")
 
 	// A node that is recorded as removed gets no session: its write is refused, and the cluster continues.
 	out := a.followers()[0]
-	m, _, err := term.knownMember(out)
-	if err != nil {
-		a.t.Fatal(err)
-	}
-	term.changing <- struct{}{}
-	m.Status = fsm.Removed
-	if err := term.recordMember(ctx, m); err != nil {
-		a.t.Fatal(err)
-	}
+	release = a.holdMembers()
+	a.recordRemoval(out)
 	a.write(out, nodeerr.Stopping, nodeerr.NotApplied, "was removed from its cluster")
-	<-term.changing
+	release()
 	a.await("the removed node to exit", func() bool { return a.node(out).Err() != nil })
 	a.crash(out)
 	a.mustStart("n9", func(c *Config) { c.Join = []string{leader.id + ":80"} })
@@ -325,7 +257,7 @@ func (a *outcomeSim) membershipErrors() {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.await("its cluster of one", func() bool { return n8.group().leadership.Load() != nil })
+	a.await("its cluster of one", func() bool { return n8.group().Leadership() != nil })
 	a.wantError(n8.JoinGroup(ctx, "n7:80"), nodeerr.NoLeader, nodeerr.NotApplied, "no node answers")
 	short, cancel = context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -344,7 +276,7 @@ func (a *outcomeSim) membershipErrors() {
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.await("its cluster of one", func() bool { return n7.group().leadership.Load() != nil })
+	a.await("its cluster of one", func() bool { return n7.group().Leadership() != nil })
 	stopped := make(chan error, 1)
 	go func() { stopped <- n7.JoinGroup(ctx, leader.id+":80") }()
 	a.await("n7 to start joining", func() bool { return n7.Cluster().State == StateJoining })
@@ -366,7 +298,7 @@ func (a *outcomeSim) noQuorumErrors() {
 	_, err := a.node(old).Write(ctx, addCommand("bob", title), WriteOptions{})
 	a.wantError(err, nodeerr.Timeout, nodeerr.Unknown, "finish in time")
 	a.unknown = append(a.unknown, title)
-	a.await("no leader", func() bool { return a.node(id).group().leaderID() == "" && a.node(old).group().leaderID() == "" })
+	a.await("no leader", func() bool { return a.node(id).group().LeaderID() == "" && a.node(old).group().LeaderID() == "" })
 	a.write(id, nodeerr.NoLeader, nodeerr.NotApplied, "has no leader")
 	a.write(old, nodeerr.NoLeader, nodeerr.NotApplied, "has no leader")
 	a.net.heal()

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/reminders/deliver"
 )
 
@@ -18,31 +20,31 @@ const (
 
 // sendBeats calls fsm.SettingHeartbeatURL while this node leads and the cluster works. The monitor reports the silence, so a
 // failure raises no alert. The URL is a secret, and is never logged.
-func (l *leadership) sendBeats() {
-	n := l.g.node
+func (g *group) sendBeats(l *consensus.Leadership) {
+	n := g.node
 	send := n.cfg.beat
 	if send == nil {
-		send = l.g.courier().Beat
+		send = g.courier().Beat
 	}
 	var to, last string
 	var next time.Time
 	failing := false
-	for ok := true; ok; ok = wait(l.ctx, untilTick(beatCheck)) {
-		if l.g.replica.Read(func(v *fsm.View) { to = v.Setting(fsm.SettingHeartbeatURL) }) != nil {
+	for ok := true; ok; ok = tick.Wait(l.Context(), tick.Until(beatCheck)) {
+		if g.replica.Read(func(v *fsm.View) { to = v.Setting(fsm.SettingHeartbeatURL) }) != nil {
 			return // the error has stopped the node
 		}
 		if to != last {
 			last, next, failing = to, time.Time{}, false
 		}
-		if to == "" || time.Now().Before(next) || !l.acceptsWrites() {
+		if to == "" || time.Now().Before(next) || !g.acceptsWrites(l) {
 			continue
 		}
 		next = time.Now().Add(beatEvery - beatCheck/2) // so that the tick of the full minute sends
-		ctx, cancel := context.WithTimeout(l.ctx, beatTimeout)
+		ctx, cancel := context.WithTimeout(l.Context(), beatTimeout)
 		err := send(ctx, to)
 		cancel()
 		switch {
-		case l.ctx.Err() != nil:
+		case l.Context().Err() != nil:
 		case err != nil && !failing:
 			n.log.Warn("heartbeat failed, check the setting heartbeat_url", "err", err)
 		case err == nil && failing:
@@ -58,12 +60,12 @@ func (n *Node) TryMonitor(ctx context.Context, url string) error {
 }
 
 // acceptsWrites reports whether a majority confirms this leader and nothing refuses writes. It writes nothing to the log.
-func (l *leadership) acceptsWrites() bool {
-	n := l.g.node
-	if n.Ready() != nil || l.g.disk.checkWrite(fsm.TypeTodo) != nil {
+func (g *group) acceptsWrites(l *consensus.Leadership) bool {
+	n := g.node
+	if n.Ready() != nil || l.CheckDisks() != nil {
 		return false
 	}
-	ctx, cancel := n.deadline(l.ctx)
+	ctx, cancel := n.deadline(l.Context())
 	defer cancel()
-	return l.g.awaitReadIndex(ctx) == nil && l.ctx.Err() == nil
+	return g.AwaitReadIndex(ctx) == nil && l.Context().Err() == nil
 }

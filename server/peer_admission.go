@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 )
@@ -35,7 +36,7 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.R
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
 	}
 	if g := n.group(); g != nil {
-		return g.peers.admit(p, inbound)
+		return g.AdmitProcess(p, inbound)
 	}
 	return nil
 }
@@ -51,8 +52,7 @@ func (n *Node) removed(folder string) bool {
 	if !removed {
 		_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already stopped the node
 	}
-	_, in := find(g.configuration(), id)
-	return removed && !in
+	return removed && !slices.Contains(g.MemberIDs(), id)
 }
 
 // askRemovals asks the members at addrs, or all members, which nodes were removed, and disconnects those nodes.
@@ -94,7 +94,7 @@ func (n *Node) confirmMember(ctx context.Context, p peer.Identity) bool {
 	for id := range peers {
 		go func() {
 			var m fsm.Member
-			body, err := n.port.Client(id).Call(ctx, callMember, []byte(p.Node))
+			body, err := n.port.Client(id).Call(ctx, calls.Member, []byte(p.Node))
 			answers <- err == nil && json.Unmarshal(body, &m) == nil && m.Folder == p.Folder && (m.Status == fsm.Known || m.Status == fsm.NonVoter)
 		}()
 	}
@@ -122,9 +122,9 @@ func (n *Node) otherVoters() (ids []string) {
 	members := n.otherMembers()
 	maps.DeleteFunc(members, func(_ string, m datadir.Peer) bool { return n.removals.Removed(n.ctx, m.Folder, n.removed) })
 	if g := n.group(); g != nil {
-		for _, s := range voters(g.configuration()) {
-			if _, ok := members[string(s.ID)]; ok {
-				ids = append(ids, string(s.ID))
+		for _, id := range g.VoterIDs() {
+			if _, ok := members[id]; ok {
+				ids = append(ids, id)
 			}
 		}
 	}
@@ -139,8 +139,8 @@ func (n *Node) otherMembers() map[string]datadir.Peer {
 	members := map[string]datadir.Peer{}
 	maps.Copy(members, n.folder.KnownPeers())
 	if g := n.group(); g != nil {
-		for _, s := range g.configuration().Servers {
-			if m, known, _ := n.lookUpMember(string(s.ID)); known && m.ID != n.id { // an error has already stopped the node
+		for _, id := range g.MemberIDs() {
+			if m, known, _ := n.lookUpMember(id); known && m.ID != n.id { // an error has already stopped the node
 				members[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
 			}
 		}
@@ -160,26 +160,4 @@ func (n *Node) onRefusedBy(r *peer.Refused) {
 	case r.Reason == peer.DuplicateFolder && n.duplicate.Persists():
 		n.end(nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is already running on the original of this data folder: stop one of the two, or run 'todod reset' on this copy and join again", n.id))
 	}
-}
-
-// A copied data folder duplicates a voter. A folder restored from a copy has lost votes and acknowledged entries. Only peers can
-// detect this. They see two processes of one node, or a log that ends below the node's earlier applied index. Applied entries are
-// committed, so an intact log never ends there.
-
-// admit compares a member's process with those seen before. An inbound process may not replace a process that still answers.
-func (h *peerHealth) admit(p peer.Identity, inbound bool) *peer.Refused {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if r := h.progress[p.Node]; r.boot != "" && r.boot != p.Boot && p.Last != 0 && p.Last < r.applied {
-		return &peer.Refused{Reason: peer.Older,
-			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy", p.Node, r.applied, p.Last)}
-	}
-	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.boot != p.Boot {
-		select { // check that the old process is still alive
-		case w.wake <- struct{}{}:
-		default:
-		}
-		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
-	}
-	return nil
 }

@@ -90,7 +90,7 @@ func TestCopyDoesNotVote(t *testing.T) {
 		s.crash(old)
 		s.crash(ids[1])
 		time.Sleep(2 * time.Second)
-		if l := s.leader(); l != nil || n.group().leadership.Load() != nil {
+		if l := s.leader(); l != nil || n.group().Leadership() != nil {
 			t.Error("a node and its copy elected a leader")
 		}
 		s.mustStart(ids[1], nil)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/calls"
 	"todod/server/nodekey"
 	"todod/server/peer"
 )
@@ -38,7 +39,7 @@ func (s *sim) pingAs(to string, key tls.Certificate, claims peer.Identity) peer.
 	p.Learn(to, peer.Logged, s.hostOf(to)+":70")
 	err := peer.ErrBroken // the node has just learned that this one was removed
 	for errors.Is(err, peer.ErrBroken) || errors.Is(err, io.EOF) {
-		_, err = p.Client(to).Call(context.Background(), callPing, nil)
+		_, err = p.Client(to).Call(context.Background(), calls.Ping, nil)
 	}
 	var refused *peer.Refused
 	if err != nil && !errors.As(err, &refused) {
@@ -116,7 +117,7 @@ func TestReturningNodeFollowsUnknownLeader(t *testing.T) {
 		s.mustAdd("n4", 3)
 		s.mustStart("n3", nil)
 		began := time.Now()
-		s.await("n3 to follow n5", func() bool { return s.groupOf("n3").leaderID() == "n5" })
+		s.await("n3 to follow n5", func() bool { return s.groupOf("n3").LeaderID() == "n5" })
 		if took := time.Since(began); took > time.Second {
 			t.Errorf("it took %s", took)
 		}
@@ -248,7 +249,7 @@ func TestSingleRemovalReportIsIgnored(t *testing.T) {
 		s.startCluster(3)
 		s.settle()
 		s.crash("n3")
-		if _, err := s.node("n1").port.Client("n2").Call(t.Context(), callRemoved, nil); err != nil {
+		if _, err := s.node("n1").port.Client("n2").Call(t.Context(), calls.Removed, nil); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(5 * time.Second)

@@ -2,9 +2,6 @@ package server
 
 import (
 	"context"
-	"time"
-
-	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/nodeerr"
@@ -19,16 +16,16 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 	}
 	level := opt.Level
 	if level == Linearizable || level == Auto {
-		switch err := g.awaitReadIndex(ctx); {
+		switch err := g.AwaitReadIndex(ctx); {
 		case err == nil:
 			level = Linearizable
 		case level == Auto && ctx.Err() == nil:
 			level = Stale
 		default:
-			return nil, &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.leaderID(), Detail: "no leader was confirmed in time: try again"}
+			return nil, &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}
 		}
 	}
-	if err := g.awaitRev(ctx, opt.MinRev); err != nil {
+	if err := g.AwaitRev(ctx, opt.MinRev); err != nil {
 		return nil, err
 	}
 	view, err := g.replica.View()
@@ -40,31 +37,7 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 		return nil, errSignedOut
 	}
 	n.metrics.reads.WithLabelValues(string(level)).Inc()
-	return &Reading{View: view, Level: level, LastContact: g.lastContact()}, nil
-}
-
-func (g *group) awaitRev(ctx context.Context, rev uint64) error {
-	_, now := g.replica.Applied()
-	if rev <= now {
-		return nil
-	}
-	// A follower learns from the leader's next heartbeat that an entry is committed. A round of readIndex tells it at once.
-	g.readIndex.join()
-	ctx, cancel := g.node.deadline(ctx)
-	defer cancel()
-	if err := g.replica.WaitRev(ctx, rev); err != nil {
-		_, now = g.replica.Applied()
-		return nodeerr.Refuse(nodeerr.Behind, "this node has applied rev %d, not yet %d: try again, or ask another node", now, rev).WithLeader(g.leaderID())
-	}
-	return nil
-}
-
-// lastContact returns the time since this node heard from a leader: 0 on the leader, -1 for never.
-func (g *group) lastContact() time.Duration {
-	if g.raft.State() == raft.Leader {
-		return 0
-	}
-	return g.trans.LastContact()
+	return &Reading{View: view, Level: level, LastContact: g.LastContact()}, nil
 }
 
 // Window returns the window of changes that this node has applied. It blocks while the window equals from. The error is the

@@ -10,8 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/hashicorp/raft"
-
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -65,13 +64,13 @@ func (w *readChecker) startReads(pause func() time.Duration) (stop func()) {
 	for _, id := range w.ids {
 		for range 2 {
 			all.Go(func() {
-				for wait(ctx, pause()) {
+				for tick.Wait(ctx, pause()) {
 					_ = w.read(ctx, id) // refused while cut off
 				}
 			})
 		}
 		all.Go(func() {
-			for wait(ctx, 7*pause()) {
+			for tick.Wait(ctx, 7*pause()) {
 				_ = w.write(id)
 			}
 		})
@@ -107,7 +106,7 @@ func TestReadsAcrossElections(t *testing.T) {
 				defer func() { stop() }()
 				for elections := 0; elections < c.elections; {
 					old := w.resolve("leader")
-					term := w.node(old).group().raft.CurrentTerm()
+					term := w.node(old).group().raft().CurrentTerm()
 					before := w.answered(old)
 					w.freeze(old, rng.intN(3))
 					if rng.intN(8) == 0 { // back before anyone noticed
@@ -138,7 +137,7 @@ func TestReadsAcrossElections(t *testing.T) {
 					if w.answered(old) == before {
 						t.Errorf("no read at %s, which was back", old)
 					}
-					if now := w.node(fresh).group().raft.CurrentTerm(); now > term {
+					if now := w.node(fresh).group().raft().CurrentTerm(); now > term {
 						elections++
 					}
 				}
@@ -160,59 +159,6 @@ func (l *lockedRand) intN(below int) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.r.IntN(below)
-}
-
-// A follower learns the leader's commit index early. If its log has another entry at that index, left from its own time as
-// leader, that entry must not count as committed.
-func TestAdvanceCommitSkipsDivergentTail(t *testing.T) {
-	withCluster(t, 3, func(t *testing.T, s *sim) {
-		old := s.resolve("leader")
-		g := s.node(old).group()
-		s.isolate(old)
-		var stuck sync.WaitGroup
-		for range 20 {
-			stuck.Go(func() { _, _ = s.add(old, "bob", WriteOptions{}) })
-		}
-		s.await("another leader", func() bool { l := s.leader(); return l != nil && l.id != old })
-		fresh := s.leader()
-		s.mustAdd(fresh.id, 20)
-		stuck.Wait()
-		s.await("the old leader steps down", func() bool { return g.raft.State() != raft.Leader })
-		last, committed := g.raft.LastIndex(), g.raft.CommitIndex()
-		if last <= committed {
-			t.Fatalf("no tail: last %d, committed %d", last, committed)
-		}
-		term := fresh.group().raft.CurrentTerm()
-		for index := committed + 1; index <= last; index++ {
-			indexTerm, err := fresh.group().termOf(index)
-			if err != nil || indexTerm == first(g.termOf(index)) {
-				t.Fatal("the logs do not differ at", index, err)
-			}
-			// This is what advanceCommit sends if its checks passed before the node heard of the new leader.
-			reply, err := g.trans.Deliver(&raft.AppendEntriesRequest{
-				RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(fresh.id), Addr: []byte(fresh.advertise)},
-				Term:      term, PrevLogEntry: index, PrevLogTerm: indexTerm, LeaderCommitIndex: index,
-			})
-			if err != nil {
-				t.Fatal(err)
-			}
-			if reply.(*raft.AppendEntriesResponse).Success || g.raft.CommitIndex() != committed {
-				t.Fatalf("entry %d of a divergent tail counts as committed", index)
-			}
-			// Now it follows the new leader in its term, so advanceCommit passes all checks.
-			g.advanceCommit(commitPoint{leader: fresh.id, term: term, index: index, indexTerm: indexTerm})
-			if g.raft.CommitIndex() != committed {
-				t.Fatalf("entry %d of a divergent tail was committed", index)
-			}
-		}
-		for _, at := range []commitPoint{{}, {index: committed}, {index: last + 100, indexTerm: term}, {index: committed, indexTerm: term}} {
-			at.leader, at.term = fresh.id, term
-			g.advanceCommit(at)
-		}
-		if g.raft.CommitIndex() != committed {
-			t.Fatal("the commit index moved")
-		}
-	})
 }
 
 // An isolated node refuses each read after readTimeout, however many others are waiting.
@@ -238,50 +184,6 @@ func TestReadsTimeOutWhileIsolated(t *testing.T) {
 			reads.Wait()
 			s.net.heal()
 			s.await("a leader", func() bool { return s.leader() != nil })
-		}
-	})
-}
-
-// A read at a node that stops is refused at once.
-func TestReadWhileStopping(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.startCluster(1)
-		g := s.node("n1").group()
-		g.cancel()
-		g.tasks.Close()
-		began := time.Now()
-		if err := g.awaitReadIndex(context.Background()); err == nil || time.Since(began) > 0 {
-			t.Errorf("%v after %s", err, time.Since(began))
-		}
-	})
-}
-
-// Under load there is always a newer commit index to wait for. Such a wait must stay as fast as a new one.
-func TestCatchUpStaysFastUnderLoad(t *testing.T) {
-	withCluster(t, 3, func(t *testing.T, s *sim) {
-		leader, id := s.leader(), s.followers()[0]
-		g, term := s.node(id).group(), leader.group().raft.CurrentTerm()
-		write := func() {
-			s.mustAdd(leader.id, 1)
-		}
-		write()
-		for range 20 {
-			next := leader.group().raft.LastIndex() + 1
-			at := commitPoint{leader: leader.id, term: term, index: next, indexTerm: term}
-			g.readIndex.catchUpTo(at)
-			time.Sleep(30 * time.Millisecond) // the entry is delayed
-			at.index++
-			g.readIndex.catchUpTo(at)
-			write()
-			write()
-			begin := time.Now()
-			for g.raft.CommitIndex() <= next {
-				time.Sleep(10 * time.Microsecond)
-			}
-			if took := time.Since(begin); took > time.Millisecond {
-				t.Errorf("it took %v until the follower knew of the commit", took)
-			}
 		}
 	})
 }

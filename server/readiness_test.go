@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/report"
 )
 
 // narrowLink loses the packets to n3 that are larger than mtu, as a tunnel with a wrong MTU does. TCP then delivers nothing more
@@ -127,17 +128,17 @@ func TestFailoverIsNoProblem(t *testing.T) {
 }
 
 func TestOlderMemberReportsNoProblem(t *testing.T) {
-	var older pong
+	var older report.Notes
 	if err := json.Unmarshal([]byte(`{"now":1,"term":2,"applied":7,"leader":"n1","reads":2,"disk":{"state":"ok"}}`), &older); err != nil {
 		t.Fatal(err)
 	}
 	withCluster(t, 3, func(t *testing.T, s *sim) {
 		g := s.leader().group()
-		members := g.members()
+		members := g.Members()
 		members[2].Report = older.Report
-		for _, c := range checks() {
-			if found, _ := c.run(g, members); len(found) > 0 {
-				t.Errorf("%s finds %+v", c.kind, found)
+		for _, c := range g.checks() {
+			if found := c.Find(members); len(found) > 0 {
+				t.Errorf("%s finds %+v", c.Kind, found)
 			}
 		}
 	})

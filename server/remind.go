@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/pipeline"
 	"todod/server/reminders"
 	"todod/server/reminders/deliver"
@@ -13,28 +15,28 @@ import (
 const pushKeyCheck = 2 * time.Second
 
 // remind fires and delivers reminders while this node leads.
-func (l *leadership) remind() {
-	n := l.g.node
-	l.done.Go(func() { l.keepPushKey(l.g.courier()) })
-	reminders.Run(l.ctx, reminders.Leader{
-		Replica: l.g.replica, Send: l.g.sender(), Log: n.log, Metrics: n.metrics.reminders,
-		EncodeChange: n.cfg.EncodeChange, Post: l.g.courier().Post,
-		Now: func() (time.Time, error) { return time.UnixMilli(l.g.now()), nil },
+func (g *group) remind(l *consensus.Leadership) {
+	n := g.node
+	reminders.Run(l.Context(), reminders.Leader{
+		Replica: g.replica, Send: g.sender(), Log: n.log, Metrics: n.metrics.reminders,
+		EncodeChange: n.cfg.EncodeChange, Post: g.courier().Post,
+		Now: func() (time.Time, error) { return g.Now(), nil },
 		Propose: func(typ fsm.Type, list string, payload []byte, done func(fsm.Result, error)) {
-			l.accept(&pipeline.Request{Cmd: typ.Command(payload), List: list, Done: done})
+			l.Accept(&pipeline.Request{Cmd: typ.Command(payload), List: list, Done: done})
 		},
 	})
 }
 
 // keepPushKey makes a key for Web Push whenever the cluster has none, as after 'todod remove --stolen'.
-func (l *leadership) keepPushKey(courier *deliver.Client) {
+func (g *group) keepPushKey(l *consensus.Leadership) {
+	courier := g.courier()
 	for {
 		if key := courier.NewPushKey(); key != nil {
-			_, _ = l.propose(l.ctx, fsm.TypeSecret, key.Command().Payload) // the next round tries again
+			_, _ = l.Propose(l.Context(), fsm.Command{Type: fsm.TypeSecret, Version: 1, Payload: key.Command().Payload}) // the next round tries again
 		}
 		select {
-		case <-time.After(untilTick(pushKeyCheck)):
-		case <-l.ctx.Done():
+		case <-time.After(tick.Until(pushKeyCheck)):
+		case <-l.Context().Done():
 			return
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/server/internal/calls"
 )
 
 // replicaCopy is the answer to a node that asks for a copy of the replica.
@@ -27,20 +29,20 @@ type replicaCopies struct {
 
 // handle answers a node that asks for a copy, or for a part of its copy.
 func (l *replicaCopies) handle(from string, kind uint8, body []byte) []byte {
-	if kind == callReplicaPart {
+	if kind == calls.ReplicaPart {
 		return l.readPart(from, body)
 	}
 	copied, err := l.makeCopy(from)
 	if err != nil {
 		l.g.node.log.Warn("could not copy the replica for a node", "peer", from, "err", err)
 	}
-	return mustJSON(copied)
+	return calls.JSON(copied)
 }
 
 // makeCopy copies the replica to an unlinked file and checks it. Streaming the replica itself would block page reuse.
 func (l *replicaCopies) makeCopy(to string) (copied replicaCopy, err error) {
 	g := l.g
-	if err := g.disk.checkRoomForCopy(g.replica.Path()); err != nil {
+	if err := g.checkRoomForCopy(); err != nil {
 		return copied, err
 	}
 	if err := g.replica.Flush(); err != nil {
@@ -99,7 +101,7 @@ func (l *replicaCopies) readPart(to string, body []byte) []byte {
 		return nil
 	}
 	l.idle[to].Reset(copyTimeout)
-	b := make([]byte, chunkBytes)
+	b := make([]byte, calls.PartBytes)
 	got, err := f.ReadAt(b, at)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil

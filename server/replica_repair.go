@@ -14,6 +14,9 @@ import (
 
 	"todod/fsm"
 	"todod/server/datadir"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raftlog"
 )
@@ -21,20 +24,6 @@ import (
 // A node with a damaged replica downloads another one from a member before it starts Raft. Until then it counts as
 // down. It keeps its log, term and vote, and with them everything that it acknowledged. With an empty log its vote
 // could elect a node that lacks an acknowledged entry.
-
-// scrub periodically reads the replica's file to detect damage early. The replica reports damage to storageFailed.
-func (g *group) scrub() {
-	for wait(g.ctx, g.node.cfg.ScrubInterval) {
-		if g.replica.Rescan(g.ctx) == nil {
-			g.node.metrics.scrubs.Inc()
-		}
-	}
-}
-
-// lostReplica is the Exit of a node whose replica cannot be used, but may be downloaded from others.
-type lostReplica struct{ *nodeerr.Exit }
-
-func (l lostReplica) Unwrap() error { return l.Exit }
 
 // hasNoPeers reports whether no other node has a replica, as far as this one knows.
 func (n *Node) hasNoPeers() bool {
@@ -48,7 +37,7 @@ func noOtherReplica(err error) *nodeerr.Exit {
 
 // orRepair starts a repair if only a lost replica keeps this node from running. Other errors are returned.
 func (n *Node) orRepair(err error) error {
-	var lost lostReplica
+	var lost consensus.LostReplica
 	switch {
 	case !errors.As(err, &lost):
 		return err
@@ -78,7 +67,7 @@ func (n *Node) repair() {
 			n.log.Warn("could not download a replica yet, trying again", "err", err)
 			warned = true
 		}
-		if !wait(n.ctx, joinEvery) {
+		if !tick.Wait(n.ctx, joinEvery) {
 			return
 		}
 	}
@@ -121,7 +110,7 @@ func (n *Node) fetchReplica() (err error) {
 		return asStorageExit(err)
 	}
 	n.log.Info("downloaded a replica", "index", meta.Index)
-	return nil // openFiles deletes log entries that the new replica made obsolete
+	return nil // consensus.Open deletes log entries that the new replica made obsolete
 }
 
 func asStorageExit(err error) error {
@@ -130,7 +119,7 @@ func asStorageExit(err error) error {
 
 // receiveReplica downloads a replica that leaves no gap before first, the first index of this node's log.
 func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta, err error) {
-	for _, id := range n.peersByProgress() {
+	for _, id := range consensus.PeersByProgress(n.ctx, n.port, slices.Collect(maps.Keys(n.folder.KnownPeers()))) {
 		if err = os.RemoveAll(tmp); err != nil {
 			return nil, asStorageExit(err)
 		}
@@ -148,33 +137,11 @@ func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta
 	return nil, err
 }
 
-// peersByProgress returns the other members that answer: the leader first, then those that have applied most.
-func (n *Node) peersByProgress() (ids []string) {
-	pongs := map[string]pong{}
-	for id := range n.folder.KnownPeers() {
-		ctx, cancel := context.WithTimeout(n.ctx, pingTimeout)
-		body, err := n.port.Client(id).Call(ctx, callPing, nil)
-		cancel()
-		var p pong
-		if err == nil && json.Unmarshal(body, &p) == nil && len(body) > 0 {
-			pongs[id] = p
-		}
-	}
-	return slices.SortedFunc(maps.Keys(pongs), func(a, b string) int {
-		pa, pb := pongs[a], pongs[b]
-		switch {
-		case pa.Leads != pb.Leads && pa.Leads, pa.Leads == pb.Leads && pa.Applied > pb.Applied:
-			return -1
-		}
-		return 1
-	})
-}
-
 func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, err error) {
 	client := n.port.Client(id)
 	ctx, cancel := context.WithTimeout(n.ctx, copyTimeout)
 	defer cancel()
-	body, err := client.Call(ctx, callReplica, nil)
+	body, err := client.Call(ctx, calls.Replica, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -195,8 +162,8 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 		return nil, err
 	}
 	for at := int64(0); at < copied.Size; {
-		ctx, cancel := context.WithTimeout(n.ctx, transportTimeout)
-		part, err := client.Call(ctx, callReplicaPart, mustJSON(at))
+		ctx, cancel := context.WithTimeout(n.ctx, calls.PartTimeout)
+		part, err := client.Call(ctx, calls.ReplicaPart, calls.JSON(at))
 		cancel()
 		if err == nil && len(part) == 0 {
 			err = errors.New("the download broke off")

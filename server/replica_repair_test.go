@@ -23,7 +23,7 @@ func withTruncatedLogs(t *testing.T, size int) *sim {
 	s.startCluster(size)
 	s.addAtLeader(60)
 	for _, id := range s.ids {
-		s.await("the log of "+id+" to be truncated", func() bool { return first(s.node(id).group().logs.FirstIndex()) > 1 })
+		s.await("the log of "+id+" to be truncated", func() bool { return first(s.node(id).group().logs().FirstIndex()) > 1 })
 		s.await(id+" to know of the others", func() bool { return len(s.node(id).folder.KnownPeers()) == size-1 })
 	}
 	return s
@@ -158,7 +158,7 @@ func scrubAndRepair(t *testing.T, part string) (leads bool) {
 		if why := s.node(id).Err(); why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "start this node again") {
 			t.Errorf("%s exited with %d: %s", id, why.Code, why.Reason)
 		}
-		leads = s.node(id).group().leaderID() == id
+		leads = s.node(id).group().LeaderID() == id
 		s.crash(id)
 		s.addAtLeader(5)
 		n, err := s.start(id, nil)

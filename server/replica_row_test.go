@@ -18,6 +18,7 @@ import (
 
 	"todod/fsm/boltfile"
 	"todod/fsm/todo"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -187,7 +188,7 @@ func (s *sim) writeElsewhere() (stop func()) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for wait(ctx, 100*time.Millisecond) {
+		for tick.Wait(ctx, 100*time.Millisecond) {
 			if l := s.leader(); l != nil {
 				_, _ = s.add(l.id, "carol", WriteOptions{}) // add records the outcome
 			}

@@ -2,12 +2,8 @@ package server
 
 import (
 	"context"
-	"encoding/json"
-	"sync"
-	"sync/atomic"
 	"time"
 
-	"todod/server/diskmeter"
 	"todod/server/nodeerr"
 )
 
@@ -50,31 +46,17 @@ func (n *Node) ShouldServe(ctx context.Context, shared string) error {
 	if !g.awaitFirstSearch(ctx) {
 		return nodeerr.As(ctx.Err())
 	}
-	if err := n.Ready(); err != nil && (g.disk.stalled() != nil || g.successor() != nil || g.reachesReadyMember(ctx)) {
+	if err := n.Ready(); err != nil && (g.CheckDisk() != nil || g.successor() != nil || g.othersAreReady(ctx)) {
 		return err
 	}
 	return nil
 }
 
-// reachesReadyMember pings the other members. Their last pongs would still name a leader that was just lost.
-func (g *group) reachesReadyMember(ctx context.Context) bool {
+// othersAreReady reports whether another member is ready while this node is not.
+func (g *group) othersAreReady(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, readyPeerTimeout)
 	defer cancel()
-	var ready atomic.Bool
-	var all sync.WaitGroup
-	for _, s := range g.configuration().Servers {
-		if p, alive := g.peers.state(string(s.ID)); alive {
-			all.Go(func() {
-				var got pong
-				body, err := p.client.Call(ctx, callPing, nil)
-				if err == nil && json.Unmarshal(body, &got) == nil && got.Leader != "" && got.Disk.State != diskmeter.Stalled {
-					ready.Store(true)
-				}
-			})
-		}
-	}
-	all.Wait()
-	return ready.Load() && g.node.Ready() != nil // an election may have ended meanwhile
+	return g.ReachesReadyMember(ctx) && g.node.Ready() != nil // an election may have ended meanwhile
 }
 
 // standsBy returns the shared address for which keepalived runs on this node's machine, or "".
@@ -91,7 +73,7 @@ func (n *Node) Standbys() (ids []string) {
 	if g == nil || shared == "" {
 		return nil
 	}
-	for _, m := range g.members() {
+	for _, m := range g.Members() {
 		if g.isStandby(m.ID, shared) {
 			ids = append(ids, m.ID)
 		}
@@ -101,6 +83,6 @@ func (n *Node) Standbys() (ids []string) {
 
 // isStandby reports whether keepalived checks a live member for a shared address.
 func (g *group) isStandby(id, shared string) bool {
-	p, alive := g.peers.state(id)
-	return alive && p.last.Standby == shared || id == g.node.id && g.node.standsBy() == shared
+	notes, alive := g.LiveNotes()[id]
+	return alive && notes.Standby == shared || id == g.node.id && g.node.standsBy() == shared
 }

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"todod/server/internal/alerts"
 )
 
 // The kinds of problem of a shared address.
@@ -19,14 +21,6 @@ type SharedAddress struct {
 	Holders  []string // the members whose machines have the address
 	Outdated []string // the standbys whose keepalived does not prefer a ready node
 	Problem  string   // AddressDown, AddressConflict, AddressOutside or ""
-}
-
-// MachineReport says what a node's machine does with the shared address. Nodes of release 0.2.0 send none.
-type MachineReport struct {
-	Shared   string `json:"shared"` // the address that was looked for; "" if the machine's addresses are unknown
-	Holds    bool   `json:"holds,omitempty"`
-	Outside  bool   `json:"outside,omitempty"` // no network of the machine contains the address
-	Outdated bool   `json:"outdated,omitempty"`
 }
 
 // inspectMachine looks for the shared address among the addresses of this machine.
@@ -54,7 +48,7 @@ func (n *Node) inspectMachine() {
 // SharedAddress returns the state of the shared address. It is zero if the cluster has none.
 func (n *Node) SharedAddress() (s SharedAddress) {
 	if g := n.group(); g != nil {
-		s = g.sharedAddress(g.clusterAddress().Shared, g.members())
+		s = g.sharedAddress(g.clusterAddress().Shared, g.Members())
 	}
 	return s
 }
@@ -90,18 +84,18 @@ func (g *group) sharedAddress(shared string, members []Member) (s SharedAddress)
 }
 
 // addressAlerts has the delays and words of the problems of a shared address.
-var addressAlerts = map[string]alertKind{
-	AddressDown: {0, 10 * time.Second, "no machine holds the shared address",
-		"Run 'sudo todod setup' on each machine to start keepalived. 'journalctl -u todod-address' has its log.", "the cluster's address works again"},
-	AddressConflict: {0, 10 * time.Second, "several machines hold the shared address",
-		"Let each firewall pass VRRP, which is IP protocol 112, to 224.0.0.218.", "one machine holds the shared address again"},
-	AddressOutside: {0, 10 * time.Second, "the shared address is outside the network",
-		"Choose a free address of the new network with 'sudo todod setup --shared-address IP'.", "the shared address is in the network again"},
+var addressAlerts = map[string]alerts.Wording{
+	AddressDown: {End: 10 * time.Second, Title: "no machine holds the shared address",
+		Advice: "Run 'sudo todod setup' on each machine to start keepalived. 'journalctl -u todod-address' has its log.", Over: "the cluster's address works again"},
+	AddressConflict: {End: 10 * time.Second, Title: "several machines hold the shared address",
+		Advice: "Let each firewall pass VRRP, which is IP protocol 112, to 224.0.0.218.", Over: "one machine holds the shared address again"},
+	AddressOutside: {End: 10 * time.Second, Title: "the shared address is outside the network",
+		Advice: "Choose a free address of the new network with 'sudo todod setup --shared-address IP'.", Over: "the shared address is in the network again"},
 }
 
 // addressCheckFor returns the check for one kind of problem of the shared address.
-func addressCheckFor(kind string) check {
-	return check{kind: kind, alert: addressAlerts[kind], find: func(g *group, members []Member) []Problem {
+func (g *group) addressCheckFor(kind string) alerts.Check {
+	return alerts.Check{Kind: kind, Alert: addressAlerts[kind], Find: func(members []Member) []Problem {
 		shared := g.clusterAddress().Shared
 		s := g.sharedAddress(shared, members)
 		if s.Problem != kind || g.successor() != nil { // an old cluster must not hold it

@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/tick"
 )
 
 // The simulator's cluster has accounts. The clients of a story are the first person, who owns its lists. A guest writes to one
@@ -44,7 +45,7 @@ func (w *world) runGuest() {
 	defer writers.Wait()
 	for i := range 2 {
 		writers.Go(func() {
-			for n := 0; wait(w.ctx, time.Duration(w.intN(60))*time.Millisecond); n++ {
+			for n := 0; tick.Wait(w.ctx, time.Duration(w.intN(60))*time.Millisecond); n++ {
 				w.writeAsGuest(fmt.Sprintf("%d.%d", i, n))
 			}
 		})
@@ -72,13 +73,13 @@ func (w *world) runGuest() {
 	}
 }
 
-func (w *world) pause() bool { return wait(w.ctx, time.Duration(w.intN(700))*time.Millisecond) }
+func (w *world) pause() bool { return tick.Wait(w.ctx, time.Duration(w.intN(700))*time.Millisecond) }
 
 func secretOf(token int64) string { return fmt.Sprint("token ", token) }
 
 // retryUntilKnown repeats a request until its outcome is known.
 func (w *world) retryUntilKnown(do func(*Node) (fsm.Result, error)) (res fsm.Result, ok bool) {
-	for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
+	for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 		ids := w.running()
 		if len(ids) == 0 {
 			continue

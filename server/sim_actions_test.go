@@ -7,8 +7,6 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
-	"todod/server/nodeerr"
-	"todod/server/pipeline"
 )
 
 // The actions of the simulator's stories that take some time.
@@ -89,25 +87,25 @@ func (w *world) snapshot(id string) {
 	if g == nil {
 		return
 	}
-	conf := g.raft.ReloadableConfig()
+	conf := g.raft().ReloadableConfig()
 	conf.TrailingLogs = 1
-	if err := g.raft.ReloadConfig(conf); err != nil {
+	if err := g.raft().ReloadConfig(conf); err != nil {
 		w.errorf("%v", err)
 	}
-	if err := g.raft.Snapshot().Error(); err != nil {
+	if err := g.raft().Snapshot().Error(); err != nil {
 		w.tracef("snapshot of %s: %v", id, err)
 	}
 }
 
 // loseSession closes the session of a running node as if it had opened another one.
 func (w *world) loseSession(leader *Node, id string) {
-	l := leader.group().leadership.Load()
+	l := leader.group().Leadership()
 	if l == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, err := l.propose(ctx, fsm.TypeSession, fsm.Session{Node: id, Boot: "another"}.Encode())
+	_, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeSession, Version: 1, Payload: fsm.Session{Node: id, Boot: "another"}.Encode()})
 	w.tracef("session of %s: %s", id, errorDetail(err))
 }
 
@@ -120,35 +118,25 @@ func (w *world) forwardDuplicates(id string) {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	call, floor := w.history.clock.Add(1), w.rev.Load()
-	session, number, err := g.session.Await(ctx, g.openSession)
+	op := w.addOf(8, simLists[0])
+	cmd := todo.Command{Ops: []todo.Op{op}}
+	send, done, err := g.hooks().Duplicate(ctx, fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Payload: fsm.EncodeTodo(&cmd)}, op.List)
 	if err != nil {
 		return
 	}
-	op := w.addOf(8, simLists[0])
-	cmd := todo.Command{Ops: []todo.Op{op}}
-	c := &pipeline.Request{List: op.List, Ops: 1, Cmd: fsm.Command{Type: fsm.TypeTodo, Version: 1, Principal: fsm.HashSecret(owner), Session: session, Number: number,
-		Low: g.session.Lowest(), Payload: fsm.EncodeTodo(&cmd)}}
+	type answer struct {
+		res fsm.Result
+		err error
+	}
 	forward := func(within int) answer {
 		time.Sleep(time.Duration(w.intN(within)) * time.Millisecond)
-		to, ok := g.leader()
-		if !ok || to.own != nil {
-			return answer{err: nodeerr.Refuse(nodeerr.NoLeader, "not a follower")}
-		}
-		b, err := g.node.port.Client(to.id).Call(ctx, callForward, encodeForward([]*pipeline.Request{c}))
-		if err != nil {
-			return answer{err: err}
-		}
-		answers, err := decodeAnswers(b, 1)
-		if err != nil {
-			return answer{err: err}
-		}
-		res, err := asResult(answers[0].res, answers[0].err)
+		res, err := send()
 		return answer{res, err}
 	}
 	twin := make(chan answer, 1)
 	go func() { twin <- forward(30) }()
 	got, other := forward(30), <-twin
-	g.session.Done(session, number)
+	done()
 	for _, a := range []answer{other, forward(600)} {
 		switch {
 		case a.err != nil:

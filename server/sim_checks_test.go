@@ -27,8 +27,8 @@ func (w *world) observeLeaders() {
 		if n == nil || n.group() == nil {
 			continue
 		}
-		if l := n.group().leadership.Load(); l != nil {
-			w.recordLeader(l.term, id)
+		if l := n.group().Leadership(); l != nil {
+			w.recordLeader(l.Term(), id)
 		}
 	}
 }
@@ -79,10 +79,10 @@ func (w *world) describe() {
 	for _, id := range w.running() {
 		if g := w.node(id).group(); g != nil {
 			last, term := g.lastLog()
-			first, _ := g.logs.FirstIndex()
-			end, _ := g.logs.LastIndex()
-			w.tracef("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v", id, g.replica.Hash(), g.raft.CurrentTerm(),
-				g.raft.CommitIndex(), first, end, g.raft.LastIndex(), last, term, g.leaderID(), g.configuration())
+			first, _ := g.logs().FirstIndex()
+			end, _ := g.logs().LastIndex()
+			w.tracef("%s: %+v, term %d, commit %d, log %d-%d, as Raft has it %d (%d) of term %d, follows %q, %v", id, g.replica.Hash(), g.raft().CurrentTerm(),
+				g.raft().CommitIndex(), first, end, g.raft().LastIndex(), last, term, g.LeaderID(), g.configuration())
 		}
 	}
 }
@@ -140,11 +140,11 @@ func (w *world) checkLogs() {
 	by := map[uint64]string{}
 	for _, id := range w.members() {
 		g := w.node(id).group()
-		from, _ := g.logs.FirstIndex()
+		from, _ := g.logs().FirstIndex()
 		to, _ := g.replica.Applied()
 		for i := max(1, from); i <= to; i++ {
 			l := new(raft.Log)
-			if err := g.logs.GetLog(i, l); err != nil {
+			if err := g.logs().GetLog(i, l); err != nil {
 				if from != 0 && i < to {
 					w.errorf("the log of %s from %d on: entry %d: %v", id, from, i, err)
 				}
@@ -179,7 +179,7 @@ func (w *world) checkTerm(l *raft.Log) {
 func (w *world) checkHashes() {
 	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
-		w.await(id+" to agree with a majority", func() bool { return w.node(id).group().divergence.agreed.Load() > index })
+		w.await(id+" to agree with a majority", func() bool { return w.node(id).group().hooks().Agreed() > index })
 	}
 	w.reap()
 	for _, id := range w.running() {
@@ -225,7 +225,7 @@ func (w *world) checkFolders() {
 func (w *world) checkUnknownEntry() {
 	l := w.sim.leader()
 	cmd := &fsm.Command{Type: 250, Version: 1}
-	l.group().raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{}, []*fsm.Command{cmd}), time.Second)
+	l.group().raft().Apply(fsm.EncodeLogEntry(fsm.EntryHeader{}, []*fsm.Command{cmd}), time.Second)
 	time.Sleep(time.Second)
 	for _, id := range w.running() {
 		n := w.node(id)

@@ -12,6 +12,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 )
 
@@ -76,12 +77,11 @@ func briefly(holds func() bool) {
 
 // laggard returns the running node with the worst log.
 func (w *world) laggard() (worst string) {
-	var its exitReply
+	var least []uint64
 	for _, id := range w.running() {
 		if g := w.groupOf(id); g != nil {
-			var log exitReply
-			if log.LastIndex, log.LastTerm = g.lastLog(); worst == "" || hasBetterLog(its, worst, log, id) {
-				worst, its = id, log
+			if index, term := g.lastLog(); worst == "" || slices.Compare([]uint64{term, index}, least) <= 0 { // of equal logs the higher ID loses
+				worst, least = id, []uint64{term, index}
 			}
 		}
 	}
@@ -148,7 +148,7 @@ func (w *world) restoreAt(n *Node) {
 
 // judgeRestore checks that the restore happened wholly or not at all, and as its answer said.
 func (w *world) judgeRestore() {
-	time.Sleep(2 * pingTimeout) // a leader decides by then, even if the node that asked it has died
+	time.Sleep(2 * calls.Timeout) // a leader decides by then, even if the node that asked it has died
 	epoch, later := w.restoreState()
 	restored, err := epoch != w.restoring.epoch, w.restoring.err
 	if later == restored || err == nil && !restored || err != nil && nodeerr.As(err).Outcome == nodeerr.NotApplied && restored {

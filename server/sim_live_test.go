@@ -199,11 +199,11 @@ func TestLivenessChecksDetectFaults(t *testing.T) {
 				}
 				rest := w.followers()
 				for _, id := range rest {
-					r := w.node(id).group().raft
+					r := w.node(id).group().raft()
 					conf := r.ReloadableConfig()
 					if planted {
 						conf.HeartbeatTimeout, conf.ElectionTimeout = time.Minute, time.Minute
-						w.node(id).group().peers.suspicion.Store(&suspicion{}) // so that no other suspicion starts
+						w.node(id).group().hooks().IgnoreSilence()
 					}
 					if err := r.ReloadConfig(conf); err != nil {
 						t.Fatal(err)

@@ -219,7 +219,7 @@ func (s *sim) describe() (text string) {
 		n := s.node(id)
 		text += fmt.Sprintf("%s: knows %v", id, slices.Sorted(maps.Keys(n.folder.KnownPeers())))
 		if g := n.group(); g != nil {
-			text += fmt.Sprintf(", %s in term %d, log ends at %d, members %v", g.raft.State(), g.raft.CurrentTerm(), g.raft.LastIndex(), g.configuration().Servers)
+			text += fmt.Sprintf(", %s in term %d, log ends at %d, members %v", g.raft().State(), g.raft().CurrentTerm(), g.raft().LastIndex(), g.configuration().Servers)
 		}
 		if why := n.Err(); why != nil {
 			text += fmt.Sprintf(", ended: %v", why)
@@ -227,12 +227,6 @@ func (s *sim) describe() (text string) {
 		text += "\n"
 	}
 	return text
-}
-
-// configCommitted reports whether the leader's newest configuration is committed.
-func (g *group) configCommitted() bool {
-	l := g.leadership.Load()
-	return l != nil && len(l.changing) == 0
 }
 
 // leader returns the node with a usable term, or the newer one of two.
@@ -247,8 +241,8 @@ func (s *sim) leader() (leader *Node) {
 		if g == nil {
 			continue
 		}
-		if l := g.leadership.Load(); l != nil && l.term > newest {
-			leader, newest = n, l.term
+		if l := g.Leadership(); l != nil && l.Term() > newest {
+			leader, newest = n, l.Term()
 		}
 	}
 	return leader
@@ -289,15 +283,7 @@ func (s *sim) crash(id string) {
 		n.cancel()
 		n.tasks.Close()
 		if g := n.group(); g != nil {
-			g.cancel()
-			// Raft would not answer callers that wait for entries which the state machine has not reached.
-			time.Sleep(time.Millisecond)
-			_ = g.raft.Shutdown().Error()
-			<-g.leadershipDone
-			g.tasks.Close()
-			_ = g.replica.Abandon()
-			_ = g.logs.Close()
-			_ = g.disk.Close()
+			g.hooks().Crash()
 		}
 		_ = n.port.Close()
 		_ = n.folder.Close()

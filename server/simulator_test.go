@@ -19,6 +19,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"todod/server/internal/tick"
 	"todod/server/jointoken"
 )
 
@@ -312,7 +313,7 @@ func (w *world) startClients(clients *sync.WaitGroup) {
 	clients.Go(w.runGuest)
 	for i := range 3 {
 		clients.Go(func() {
-			for wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
+			for tick.Wait(w.ctx, time.Duration(w.intN(30))*time.Millisecond) {
 				w.request(i)
 				w.observeLeaders()
 			}

@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +16,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/events"
+	"todod/server/internal/tick"
 )
 
 // withDivergentLog creates a cluster of three whose first leader, n1, crashed after it had appended entries alone for a long
@@ -33,7 +33,7 @@ func (s *sim) divergeLeader() (old string) {
 	s.startCluster(3)
 	s.settle()
 	old = s.resolve("leader")
-	term := s.node(old).group().raft.CurrentTerm()
+	term := s.node(old).group().raft().CurrentTerm()
 	s.crash(old)
 	logs := openLog(t, filepath.Join(s.data(old), old))
 	last, err := logs.LastIndex()
@@ -51,10 +51,10 @@ func (s *sim) divergeLeader() (old string) {
 	}
 	at := s.resolve("leader")
 	s.mustAdd(at, simTrailing+50)
-	if err := s.node(at).group().raft.Snapshot().Error(); err != nil {
+	if err := s.node(at).group().raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	if first, _ := s.node(at).group().logs.FirstIndex(); first <= last {
+	if first, _ := s.node(at).group().logs().FirstIndex(); first <= last {
 		t.Fatalf("the log begins at %d, the old leader's was left at %d", first, last)
 	}
 	return old
@@ -86,7 +86,7 @@ func TestSnapshotReplacesDivergentLog(t *testing.T) {
 		s.mustAdd(old, 50)
 		time.Sleep(10 * time.Second)
 		s.check()
-		if count := s.leader().group().snapshotsSent.count(old); count < 1 || count > 2 {
+		if count := len(s.leader().group().hooks().SnapshotsSent(old)); count < 1 || count > 2 {
 			t.Errorf("got %d snapshots, want 1 or 2", count)
 		}
 		if s.countEventsAbout(events.SnapshotLoop, old) > 0 {
@@ -117,7 +117,7 @@ func TestRaftRestartsWhileWritesWait(t *testing.T) {
 			writers.Go(func() {
 				for n.group() == g {
 					if _, err := s.add(old, "bob", WriteOptions{}); err != nil {
-						wait(n.ctx, 10*time.Millisecond)
+						tick.Wait(n.ctx, 10*time.Millisecond)
 					}
 				}
 			})
@@ -141,7 +141,7 @@ func TestUnsentSnapshotIsNotALoop(t *testing.T) {
 		s, down := withDivergentLog(t)
 		g := s.leader().group()
 		time.Sleep(time.Minute) // Raft keeps retrying
-		if count := g.snapshotsSent.count(down); count != 0 || s.countEventsAbout(events.SnapshotLoop, down) != 0 {
+		if count := len(g.hooks().SnapshotsSent(down)); count != 0 || s.countEventsAbout(events.SnapshotLoop, down) != 0 {
 			t.Errorf("got %d sent snapshots, want 0 and no loop event", count)
 		}
 		s.mustStart(down, nil)
@@ -156,23 +156,16 @@ func TestSnapshotLoopIsReported(t *testing.T) {
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		g := s.leader().group()
 		s.await("the loop to be reported", func() bool { return s.countEventsAbout(events.SnapshotLoop, old) > 0 })
-		s.await("the loop to continue", func() bool { return g.snapshotsSent.count(old) > loopCount+1 })
-		if n := g.snapshotsSent.loops(); n != 1 {
-			t.Errorf("%d loops", n)
+		s.await("the loop to continue", func() bool { return len(g.hooks().SnapshotsSent(old)) > loopCount+1 })
+		if n := s.counter(g.node.id, "todod_snapshot_loops"); n != 1 {
+			t.Errorf("%v loops", n)
 		}
 		if got := s.countEventsAbout(events.SnapshotLoop, old); got != 1 {
-			t.Errorf("got %d loop events within %s, want 1", got, loopWithin)
+			t.Errorf("got %d loop events, want 1", got)
 		}
 		s.crash(old) // a restart ends the loop
 		s.mustStart(old, nil)
 		s.check()
-		for _, id := range s.running() {
-			s.crash(id)
-		}
-		time.Sleep(loopWithin + time.Second)
-		if n := g.snapshotsSent.loops(); n != 0 {
-			t.Errorf("%d loops after %s of quiet", n, loopWithin)
-		}
 	})
 }
 
@@ -196,18 +189,16 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 		old = s.divergeLeader()
 		s.mustStart(old, func(c *Config) { c.keepStuck = true })
 		n := s.leader()
-		counter := &n.group().snapshotsSent
+		hooks := n.group().hooks()
 		s.await("the loop", func() bool {
 			began := time.Now()
 			s.mustAdd(n.id, 1)
 			if took := time.Since(began); took >= loopPause {
 				t.Errorf("a write waited for %v", took)
 			}
-			return counter.count(old) > 2*loopCount
+			return len(hooks.SnapshotsSent(old)) > 2*loopCount
 		})
-		counter.mu.Lock()
-		sent := slices.Clone(counter.sent[old])
-		counter.mu.Unlock()
+		sent := hooks.SnapshotsSent(old)
 		for i, at := range sent[1:] {
 			if gap := at.Sub(sent[i]); (gap >= loopPause) != (i+1 >= loopCount) {
 				t.Errorf("snapshot %d came %v after the one before", i+2, gap)
@@ -224,12 +215,6 @@ func TestSnapshotLoopIsSlowed(t *testing.T) {
 			t.Errorf("it took %v to exit", took)
 		}
 	})
-}
-
-func (s *snapshotCounter) count(to string) int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.recent(to))
 }
 
 // sentSnapshot is a snapshot as a leader sends it.
@@ -255,14 +240,14 @@ func (s *sim) leaderSnapshot(t *testing.T) sentSnapshot {
 	}
 	return sentSnapshot{data: data, req: raft.InstallSnapshotRequest{
 		RPCHeader:       raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.advertise)},
-		SnapshotVersion: meta.Version, Term: g.raft.CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
+		SnapshotVersion: meta.Version, Term: g.raft().CurrentTerm(), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 		Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}}
 }
 
 // sendTo sends the snapshot to n as from would.
 func (r *sentSnapshot) sendTo(n, from *Node) (success bool) {
 	var resp raft.InstallSnapshotResponse
-	err := from.group().trans.InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))
+	err := from.group().trans().InstallSnapshot(raft.ServerID(n.id), raft.ServerAddress(n.id), &r.req, &resp, bytes.NewReader(r.data))
 	return err == nil && resp.Success
 }
 
@@ -286,7 +271,7 @@ func TestLateSnapshotIsIgnored(t *testing.T) {
 			t.Errorf("the state changed from %+v to %+v", before, after)
 		}
 		add(trailingLogs + 50)
-		if err := n.group().raft.Snapshot().Error(); err != nil {
+		if err := n.group().raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
 		before = n.group().replica.Hash()
@@ -324,7 +309,7 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	s.crash(behind)
 	s.mustAdd(leader, trailingLogs+300)
 	s.settle()
-	if err := s.node(leader).group().raft.Snapshot().Error(); err != nil {
+	if err := s.node(leader).group().raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
 	armed.Store(true)

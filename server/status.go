@@ -1,23 +1,21 @@
 package server
 
 import (
+	"cmp"
 	"context"
-	"slices"
-	"strings"
 	"time"
-
-	"github.com/hashicorp/raft"
 
 	"todod/fsm"
 	"todod/server/attempts"
 	"todod/server/datadir"
 	"todod/server/events"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
 )
 
 // Cluster returns the cluster as this node sees it.
 func (n *Node) Cluster() Cluster {
-	c := Cluster{ID: n.id, State: StateEmpty, Group: n.clusterName(), Version: n.cfg.Version, Reads: n.maxVersion(), Folder: n.identity().Folder}
+	c := Cluster{ID: n.id, State: StateEmpty, Group: n.clusterName(), Version: n.cfg.Version, Reads: n.cfg.maxVersion(), Folder: n.identity().Folder}
 	g := n.group()
 	if g == nil {
 		c.Expect = n.cfg.BootstrapExpect
@@ -33,42 +31,16 @@ func (n *Node) Cluster() Cluster {
 		return c
 	}
 	c.State = StateMember
-	c.Leader, c.Term, c.Commit = g.leaderID(), g.raft.CurrentTerm(), g.raft.CommitIndex()
+	s := g.Status()
+	c.Leader, c.Term, c.Commit, c.Snapshot, c.Diverged = g.LeaderID(), s.Term, s.Commit, s.Snapshot, s.Diverged
 	c.Applied, _ = g.replica.Applied()
-	c.Snapshot, c.GroupVersion = g.lastSnapshot(), g.replica.GroupVersion()
-	c.Members = g.members()
-	c.Time = g.clusterTime()
-	c.Diverged = g.divergence.undecided.Load()
+	c.GroupVersion, c.Members, c.Time = g.replica.GroupVersion(), g.Members(), g.ClusterTime()
 	return c
-}
-
-// members returns the members in the newest configuration, with what this node knows about them.
-func (g *group) members() (all []Member) {
-	conf := g.configuration()
-	if err := g.replica.Read(func(view *fsm.View) {
-		for _, s := range conf.Servers {
-			m := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter}
-			if known, ok := view.Member(m.ID); ok {
-				m.HTTP, m.Raft, m.NonVoter = known.HTTP, known.Raft, known.Status == fsm.NonVoter
-			}
-			if m.ID == g.node.id { // they may be newer than the log
-				m.HTTP, m.Raft = g.node.cfg.AdvertiseHTTP, g.node.advertise
-			}
-			all = append(all, m)
-		}
-	}); err != nil {
-		return nil
-	}
-	for i := range all {
-		g.peers.describe(&all[i])
-	}
-	slices.SortFunc(all, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
-	return all
 }
 
 // Registry returns the list processes, which only the leader has. Lists have the names that an admin sees.
 func (n *Node) Registry(ctx context.Context) (reg Registry, err error) {
-	if err := n.askLeader(ctx, callRegistry, nil, &reg); err != nil {
+	if err := n.askLeader(ctx, calls.Registry, nil, &reg); err != nil {
 		return reg, err
 	}
 	v, err := n.Read(ctx, ReadOptions{Level: Auto, Principal: fsm.Root}) // a stale replica may lack the owner of a list
@@ -85,7 +57,7 @@ func (n *Node) Registry(ctx context.Context) (reg Registry, err error) {
 // CountSignIn counts a password sign-in at the leader. Call it before checking the password, and again if the password was right.
 // A non-zero pause refuses the sign-in for that long.
 func (n *Node) CountSignIn(ctx context.Context, a attempts.Attempt) (pause time.Duration, err error) {
-	err = n.askLeader(ctx, callSignIn, a, &pause)
+	err = n.askLeader(ctx, calls.SignIn, a, &pause)
 	return pause, err
 }
 
@@ -96,11 +68,11 @@ func (n *Node) Where(list string) (node string, alive *bool) {
 	if g == nil {
 		return "", nil
 	}
-	if l := g.leadership.Load(); l != nil {
-		lives := l.registry.Alive(g.process(list, fsm.Root))
+	if l := g.Leadership(); l != nil {
+		lives := l.HasProcess(g.process(list, fsm.Root))
 		return n.id, &lives
 	}
-	return g.leaderID(), nil
+	return g.LeaderID(), nil
 }
 
 // Hash returns the hashes of this node's replica.
@@ -132,41 +104,30 @@ func (n *Node) Events(ctx context.Context, since uint64) ([]events.Event, error)
 // LastEvent returns the number of the newest event, 0 if there is none.
 func (n *Node) LastEvent() uint64 { return n.events.Last() }
 
-// Upkeep is the state of a node's scheduled backups and certificates. Nodes send it with each pong, so the names are short.
-type Upkeep struct {
-	Backups     bool   `json:"b,omitempty"`     // backups are scheduled
-	LastBackup  int64  `json:"last,omitempty"`  // when the last good one was made, Unix ms; 0 for none
-	BackupDue   bool   `json:"due,omitempty"`   // the next one is being made, or is late
-	BackupError string `json:"error,omitempty"` // why the last attempt failed
-	// ForeignBackups counts the scheduled backups of other clusters in the same folder.
-	ForeignBackups int `json:"foreign,omitempty"`
-	// LastOffSite is when Config.BackupCommand last succeeded, Unix ms; 0 for never.
-	LastOffSite int64 `json:"off,omitempty"`
-
-	CertificateError   string `json:"cert,omitempty"` // see Config.Certificates
-	CertificateExpired bool   `json:"expired,omitempty"`
+// Now returns the time of the cluster, which one wrong clock does not affect. It is the time on which a majority of the voters
+// agree, or else the time in the log, continued. It is never before the time in the log, but that can go back. A node without a
+// cluster returns its own clock. Now may be called concurrently.
+func (n *Node) Now() time.Time {
+	if g := n.group(); g != nil {
+		return g.Now()
+	}
+	return n.cfg.Now()
 }
 
-// upkeep returns this node's state. It does not block.
-func (n *Node) upkeep() (u Upkeep) {
-	if c := n.certificates.Load(); c != nil {
-		u = *c
+// heldTime returns ClusterTime.Held.
+func (n *Node) heldTime() time.Duration {
+	if g := n.group(); g != nil {
+		return g.ClusterTime().Held
 	}
-	if s := n.schedule; s.Dir != "" {
-		u.Backups, u.LastBackup, u.BackupDue, u.BackupError = true, s.Last(), s.Due(), shorten(s.Failure())
-		u.ForeignBackups, u.LastOffSite = s.Foreign(), s.LastOffSite()
-	}
-	return u
+	return 0
 }
 
-// checkCertificates updates the state of the certificates for upkeep.
-func (n *Node) checkCertificates() {
-	if n.cfg.Certificates != nil {
-		problem, expired := n.cfg.Certificates()
-		n.certificates.Store(&Upkeep{CertificateError: shorten(problem), CertificateExpired: expired})
+// Ready returns nil when this node can serve requests: it is in a cluster, its disk answers, it hears from a leader, and it
+// is not far behind that leader. The error is an *nodeerr.Error.
+func (n *Node) Ready() error {
+	g, err := n.requireGroup()
+	if err != nil {
+		return err
 	}
-}
-
-func shorten(text string) string {
-	return strings.ToValidUTF8(text[:min(len(text), maxAlertDetail)], "")
+	return cmp.Or(g.checkSuccessor(), g.Ready())
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"todod/fsm"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/pipeline"
 )
@@ -151,7 +152,7 @@ func (st *story) do(w []string) string {
 		}
 		return errorDetail(st.node(st.nodeID(arg(1))).Transfer(context.Background(), to))
 	case "snapshot":
-		if err := st.node(st.nodeID(arg(1))).group().raft.Snapshot().Error(); err != nil {
+		if err := st.node(st.nodeID(arg(1))).group().raft().Snapshot().Error(); err != nil {
 			return err.Error()
 		}
 	case "clock": // clock leader +17520h
@@ -173,7 +174,7 @@ func (st *story) do(w []string) string {
 	case "await":
 		st.awaitWord(w[1:])
 	case "panic": // panic bob: the next command of a list kills its process
-		breakNext(st.leader().group().leadership.Load().registry, arg(1))
+		breakNext(st.leader().group().processes(), arg(1))
 	case "duplicate": // duplicate follower bob: one forward that arrives three times, the last time late
 		return st.duplicate(st.nodeID(arg(1)), arg(2))
 	case "check":
@@ -221,7 +222,7 @@ func (st *story) addSome(id, list string, times int) string {
 	for range times {
 		if _, err := st.add(id, list, WriteOptions{}); err != nil {
 			// The leader is random unless the story says otherwise.
-			said := strings.ReplaceAll(nodeerr.As(err).Detail, "leader "+st.node(id).group().leaderID()+" differs", "leader differs")
+			said := strings.ReplaceAll(nodeerr.As(err).Detail, "leader "+st.node(id).group().LeaderID()+" differs", "leader differs")
 			return fmt.Sprintf("%s (%s)", said, nodeerr.As(err).Outcome)
 		}
 	}
@@ -272,7 +273,7 @@ func (st *story) startLoad(writers int) {
 	ids := append([]string(nil), st.ids...)
 	for i := range writers {
 		st.load.Go(func() {
-			for n := 0; wait(ctx, time.Millisecond); n++ {
+			for n := 0; tick.Wait(ctx, time.Millisecond); n++ {
 				_, _ = st.add(ids[(i+n)%len(ids)], fmt.Sprintf("l%d", n%7), WriteOptions{}) // sim.add records the outcome
 			}
 		})
@@ -341,32 +342,18 @@ func breakNext(r *pipeline.Registry, list string) {
 // duplicate sends one forwarded batch to the leader three times: twice at the same time, and again after its number was
 // closed.
 func (st *story) duplicate(id, list string) string {
-	g := st.node(id).group()
-	session, number, err := g.session.Await(context.Background(), g.openSession)
+	title := fmt.Sprintf("t%d", st.next.Add(1))
+	cmd := addCommand(list, title)
+	forward, done, err := st.groupOf(id).hooks().Duplicate(context.Background(), fsm.Command{Type: fsm.TypeTodo, Version: 1, Payload: fsm.EncodeTodo(&cmd)}, list)
 	if err != nil {
 		return err.Error()
 	}
-	to, ok := g.leader()
-	if !ok || to.own != nil {
-		return "not a follower"
-	}
-	title := fmt.Sprintf("t%d", st.next.Add(1))
-	cmd := addCommand(list, title)
-	c := &pipeline.Request{List: list, Cmd: fsm.Command{Type: fsm.TypeTodo, Version: 1, Session: session, Number: number,
-		Low: g.session.Lowest(), Payload: fsm.EncodeTodo(&cmd)}}
 	send := func() string {
-		b, err := g.node.port.Client(to.id).Call(context.Background(), callForward, encodeForward([]*pipeline.Request{c}))
+		res, err := forward()
 		if err != nil {
 			return err.Error()
 		}
-		answers, err := decodeAnswers(b, 1)
-		if err != nil {
-			return err.Error()
-		}
-		if _, err := asResult(answers[0].res, answers[0].err); err != nil {
-			return err.Error()
-		}
-		return fmt.Sprintf("id %d", answers[0].res.Items[0].Entry.ID)
+		return fmt.Sprintf("id %d", res.Items[0].Entry.ID)
 	}
 	once := make(chan string, 1)
 	go func() { once <- send() }()
@@ -374,7 +361,7 @@ func (st *story) duplicate(id, list string) string {
 	st.mu.Lock()
 	st.acked = append(st.acked, title)
 	st.mu.Unlock()
-	g.session.Done(session, number)
+	done()
 	if out := st.addSome(id, list, 1); out != "" { // tells the state machine that the number is closed
 		return out
 	}

@@ -12,6 +12,8 @@ import (
 
 	"todod/server/datadir"
 	"todod/server/dial"
+	"todod/server/internal/alerts"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/nodeerr"
 	"todod/server/peer"
@@ -21,8 +23,6 @@ import (
 // address, certificates and tokens, so no client would notice. Its nodes therefore yield: they refuse writes and are not ready.
 
 const (
-	// alertReplaced is the kind of alert of a cluster that yields.
-	alertReplaced = "cluster_replaced"
 	// successorRounds is how many ping intervals pass between two searches for a successor.
 	successorRounds = 4
 	// oldNodeFor is how long a node of the old cluster is reported after its last call. It calls at least once in 2.5 s.
@@ -42,7 +42,7 @@ func (g *group) successor() *datadir.Successor {
 	if s == nil {
 		return nil
 	}
-	if _, alive := g.peers.state(s.Node); alive { // only a copy of its folder was recovered
+	if g.Alive(s.Node) { // only a copy of its folder was recovered
 		return nil
 	}
 	return s
@@ -77,9 +77,10 @@ func (g *group) awaitFirstSearch(ctx context.Context) bool {
 func (g *group) watchSuccessors() {
 	n := g.node
 	stored := n.folder.Current().Successors
+	silent := func(id string) bool { return id != n.id && !g.Alive(id) }
 	for round := 0; ; round++ {
 		known := slices.Clone(stored)
-		if round == 0 || round%successorRounds == 0 && g.peers.lost() != nil {
+		if round == 0 || round%successorRounds == 0 && slices.ContainsFunc(g.MemberIDs(), silent) {
 			for _, s := range g.searchSuccessors() {
 				if !slices.ContainsFunc(known, func(k datadir.Successor) bool { return k.Folder == s.Folder }) {
 					known = append(known, s)
@@ -98,7 +99,7 @@ func (g *group) watchSuccessors() {
 				return
 			}
 		}
-		if !wait(g.ctx, untilTick(pingEvery)) {
+		if !tick.Wait(g.ctx, tick.Until(pingEvery)) {
 			return
 		}
 	}
@@ -109,7 +110,7 @@ func (g *group) searchSuccessors() (found []datadir.Successor) {
 	n := g.node
 	addrs := map[string]bool{}
 	for id, m := range n.otherMembers() {
-		if _, alive := g.peers.state(id); !alive {
+		if !g.Alive(id) {
 			addrs[m.Raft], addrs[n.port.Address(id)] = true, true
 		}
 	}
@@ -139,7 +140,7 @@ func (g *group) searchSuccessors() (found []datadir.Successor) {
 func (g *group) ignores(s datadir.Successor) bool {
 	n := g.node
 	m, member := n.otherMembers()[s.Node]
-	if _, alive := g.peers.state(s.Node); alive || !member || m.Folder != s.Folder {
+	if g.Alive(s.Node) || !member || m.Folder != s.Folder {
 		return true
 	}
 	return n.removed(s.Folder) || n.removals.Removed(g.ctx, s.Folder, n.removed)
@@ -153,9 +154,9 @@ func (g *group) chooseSuccessor(met []datadir.Successor) {
 	}
 	g.succession.met.Store(own)
 	var reported []datadir.Successor
-	for _, p := range g.peers.liveReports() {
-		if p.Successor != nil {
-			reported = append(reported, *p.Successor)
+	for _, notes := range g.LiveNotes() {
+		if s := notes.Report.Successor; s != nil {
+			reported = append(reported, *s)
 		}
 	}
 	to := own
@@ -170,23 +171,11 @@ func (g *group) chooseSuccessor(met []datadir.Successor) {
 	}
 }
 
-// liveReports returns the last report of each other member that is alive.
-func (h *peerHealth) liveReports() (all []Report) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for _, p := range h.nodes {
-		if p.alive() {
-			all = append(all, p.last.Report)
-		}
-	}
-	return all
-}
-
 // replacedCheck reports a cluster that yields to its successor.
-func replacedCheck() check {
-	return check{kind: alertReplaced,
-		alert: alertKind{begin: 10 * time.Second, end: alertTick, title: "the cluster accepts no writes", over: "the cluster accepts writes again"},
-		find: func(g *group, _ []Member) []Problem {
+func (g *group) replacedCheck() alerts.Check {
+	return alerts.Check{Kind: alerts.Replaced,
+		Alert: alerts.Wording{Begin: 10 * time.Second, End: time.Second, Title: "the cluster accepts no writes", Over: "the cluster accepts writes again"},
+		Find: func(_ []Member) []Problem {
 			s := g.successor()
 			if s == nil {
 				return nil
@@ -236,10 +225,10 @@ func (o *oldNodes) recent() []string {
 }
 
 // oldClusterCheck reports the nodes of a predecessor that call any member.
-func oldClusterCheck() check {
-	return check{kind: "old_cluster",
-		alert: alertKind{begin: alertTick, end: time.Minute, title: "the cluster from before the recovery runs again", advice: oldNodeAdvice, over: "the old cluster no longer calls"},
-		find: func(_ *group, members []Member) []Problem {
+func oldClusterCheck() alerts.Check {
+	return alerts.Check{Kind: "old_cluster",
+		Alert: alerts.Wording{Begin: time.Second, End: time.Minute, Title: "the cluster from before the recovery runs again", Advice: oldNodeAdvice, Over: "the old cluster no longer calls"},
+		Find: func(members []Member) []Problem {
 			var ids []string
 			for _, m := range members {
 				ids = append(ids, strings.Fields(m.Report.OldNodes)...)

@@ -51,7 +51,7 @@ func withRecoveredCopy(t *testing.T, test func(*alertSim)) {
 	withAlerts(t, 1, func(c *Config) { c.RemoveDeadAfter = minRemoveDeadAfter }, func(s *alertSim) {
 		s.mustAdd("n1", 3)
 		s.mustStart("n2", nil)
-		s.await("n2 to lead", func() bool { return s.groupOf("n2").leadership.Load() != nil })
+		s.await("n2 to lead", func() bool { return s.groupOf("n2").Leadership() != nil })
 		if err := s.node("n2").joinGroup(s.t.Context(), "n1:80", true); err != nil {
 			s.t.Fatal(err)
 		}

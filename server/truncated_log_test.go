@@ -25,7 +25,7 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 			s.mustAdd(leader.node.id, 1)
 		}
 		add()
-		if err := leader.raft.Snapshot().Error(); err != nil {
+		if err := leader.raft().Snapshot().Error(); err != nil {
 			t.Fatal(err)
 		}
 		meta, replica, err := leader.replica.Snapshots().Open("replica")
@@ -38,18 +38,18 @@ func TestOlderSnapshotKeepsLog(t *testing.T) {
 		}
 		s.settle()
 		req := &raft.InstallSnapshotRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
-			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertise)}, SnapshotVersion: meta.Version, Term: leader.raft.CurrentTerm(),
+			ID: []byte(leader.node.id), Addr: []byte(leader.node.advertise)}, SnapshotVersion: meta.Version, Term: leader.raft().CurrentTerm(),
 			Leader: []byte(leader.node.advertise), LastLogIndex: meta.Index, LastLogTerm: meta.Term, Size: meta.Size,
 			Configuration: raft.EncodeConfiguration(meta.Configuration), ConfigurationIndex: meta.ConfigurationIndex}
 		var resp raft.InstallSnapshotResponse
-		if err := leader.trans.InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {
+		if err := leader.trans().InstallSnapshot(raft.ServerID(follower.node.id), raft.ServerAddress(follower.node.id), req, &resp, replica); err != nil {
 			t.Fatal(err)
 		}
 		if !resp.Success {
 			t.Error("the follower refused a snapshot that its log covers: the leader would send it again and again")
 		}
-		if last, err := follower.logs.LastIndex(); err != nil || last != leader.raft.LastIndex() {
-			t.Errorf("the follower's log ends at %d of %d, %v", last, leader.raft.LastIndex(), err)
+		if last, err := follower.logs().LastIndex(); err != nil || last != leader.raft().LastIndex() {
+			t.Errorf("the follower's log ends at %d of %d, %v", last, leader.raft().LastIndex(), err)
 		}
 		add()
 		s.check()
@@ -65,7 +65,7 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		old := s.node(s.resolve("leader"))
 		s.mustAdd(old.id, 1)
 		s.settle()
-		r := old.group().raft
+		r := old.group().raft()
 		s.isolate(old.id)
 		var tried sync.WaitGroup
 		tried.Go(func() { _, _ = s.add(old.id, "bob", WriteOptions{}) }) // its outcome is kept by sim.add
@@ -75,7 +75,7 @@ func TestLogTruncatedUpToDivergentEntry(t *testing.T) {
 		if err := errors.Join(r.ReloadConfig(conf), r.Snapshot().Error()); err != nil {
 			t.Fatal(err)
 		}
-		if first, err := old.group().logs.FirstIndex(); err != nil || first != r.CommitIndex()+1 {
+		if first, err := old.group().logs().FirstIndex(); err != nil || first != r.CommitIndex()+1 {
 			t.Fatalf("the log begins at %d, want the first uncommitted entry, %v", first, err)
 		}
 		s.await("another leader", func() bool { l := s.leader(); return l != nil && l != old })
@@ -101,7 +101,7 @@ func TestCrashAfterSnapshotDiscardsOldLog(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if first, err := n.group().logs.FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
+				if first, err := n.group().logs().FirstIndex(); err != nil || first != 0 && first <= r.req.LastLogIndex {
 					t.Errorf("the log begins at %d, the replica ends at %d: %v", first, r.req.LastLogIndex, err)
 				}
 				s.mustAdd(s.resolve("leader"), 1)
@@ -124,7 +124,7 @@ func withLaggingFollower(t *testing.T) (s *sim, behind string) {
 	behind = s.resolve("follower")
 	s.crash(behind)
 	s.addAtLeader(simTrailing + 50)
-	if err := s.leader().group().raft.Snapshot().Error(); err != nil {
+	if err := s.leader().group().raft().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
 	return s, behind

@@ -4,7 +4,9 @@ import (
 	"time"
 
 	"todod/fsm"
-	"todod/server/diskmeter"
+	"todod/server/internal/alerts"
+	"todod/server/internal/consensus"
+	"todod/server/internal/report"
 	"todod/server/pipeline"
 )
 
@@ -37,28 +39,6 @@ type Reading struct {
 	*fsm.View
 	Level       Level         // the level that was reached, never Auto
 	LastContact time.Duration // time since this node heard from a leader: 0 on the leader, -1 if never
-}
-
-// Member is a member of the cluster as a node sees it.
-type Member struct {
-	ID        string
-	HTTP      string // advertised address
-	Raft      string // advertised address
-	Voter     bool
-	NonVoter  bool            // it joined to stay without a vote
-	Alive     *bool           // nil if unknown
-	Contact   time.Duration   // time since it last answered, -1 if never
-	RoundTrip time.Duration   // of its last answer to a ping
-	Applied   uint64          // the log index that it last reported as applied
-	Version   string          // of its todod
-	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
-	Disk      diskmeter.State // "" if unknown, as for a member that is down
-	Upkeep    Upkeep          // as last reported
-	Report    Report          // as last reported; empty for a member that is down or older
-	Free      int64           // free bytes on its disk, 0 if unknown
-
-	Holds bool          // it runs with Config.HoldVersion
-	Stuck time.Duration // how long its state machine has made no progress; 0 unless that is too long
 }
 
 // State is a node's membership state.
@@ -101,3 +81,23 @@ type Registry struct {
 	Leader    string
 	Processes []pipeline.Process // sorted by list
 }
+
+// These types are defined below internal/. Programs rely on their fields all the same.
+type (
+	// Member is a member of the cluster as a node sees it.
+	Member = consensus.Member
+	// ClusterTime is the time of the cluster as a node sees it.
+	ClusterTime = consensus.ClusterTime
+	// Divergence describes nodes whose data differ at the same log entry.
+	Divergence = consensus.Divergence
+	// Problem is a reason why the cluster is not healthy.
+	Problem = alerts.Problem
+	// Diagnosis is what a node knows about the cluster's health, beside the state of the members.
+	Diagnosis = alerts.Diagnosis
+	// Upkeep is the state of a node's scheduled backups and certificates.
+	Upkeep = report.Upkeep
+	// Report is what a member says about itself in each pong.
+	Report = report.Report
+	// MachineReport says what a node's machine does with the shared address.
+	MachineReport = report.MachineReport
+)

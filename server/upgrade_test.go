@@ -199,16 +199,17 @@ func TestUpgradeRacesWithDowngrade(t *testing.T) {
 		})
 		v.settle() // the last transfer is over
 		g := v.leader().group()
-		term := g.leadership.Load()
-		term.changing <- struct{}{} // another change of the cluster keeps the version from being raised
+		release := v.holdMembers() // another change of the cluster keeps the version from being raised
 		v.replace("n3", 2)
-		v.await("n3 to report its version", func() bool { return g.sharedVersion() == 2 })
+		v.await("n3 to report its version", func() bool {
+			return !slices.ContainsFunc(g.Members(), func(m Member) bool { return !*m.Alive || m.Reads != 2 })
+		})
 		v.isolate("n3") // silent, not refusing: the leader does not know
 		v.crash("n3")
 		if err := v.run("n3", 1); err != nil {
 			v.t.Fatal(err)
 		}
-		<-term.changing
+		release()
 		v.await("version 2", func() bool {
 			l := v.leader()
 			return l != nil && l.Cluster().GroupVersion == 2
@@ -243,11 +244,8 @@ func TestUnknownCommandIsNotProposed(t *testing.T) {
 				{Type: fsm.TypeTodo, Version: 9, Payload: fsm.EncodeTodo(&add)},
 				{Type: 99, Version: 1},
 			} {
-				w := write{n: n, g: n.group(), list: "bob", ops: 1, cmd: cmd}
-				ctx, cancel := n.deadline(context.Background())
 				began := time.Now()
-				_, err := w.run(ctx)
-				cancel()
+				_, err := n.group().Write(context.Background(), cmd, "bob", 1)
 				failed := nodeerr.As(err)
 				if err == nil || failed.Kind != nodeerr.Version || failed.Outcome != nodeerr.NotApplied || !strings.Contains(failed.Detail, "on every node of the cluster first") {
 					v.t.Errorf("at %s, type %d: %v", id, cmd.Type, err)

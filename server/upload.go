@@ -9,6 +9,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -35,10 +36,10 @@ func (n *Node) Spool() (*Spool, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := g.disk.stalled(); err != nil {
+	if err := g.CheckDisk(); err != nil {
 		return nil, err
 	}
-	return NewSpool(n.folder.Dir, g.disk.checkRoom)
+	return NewSpool(n.folder.Dir, g.CheckRoom)
 }
 
 // Write appends all of b, or nothing.
@@ -126,7 +127,7 @@ func (u *Uploader) send(ctx context.Context, chunk fsm.Chunk, limit time.Duratio
 	defer cancel()
 	res, err := u.node.ChangeAccounts(bounded, chunk, "")
 	if err == nil {
-		wait(ctx, time.Since(began))
+		tick.Wait(ctx, time.Since(began))
 	}
 	return res, err
 }

@@ -33,7 +33,7 @@ func TestHalfWrittenVote(t *testing.T) {
 					}
 				}
 				s.leaveOldCandidateBehind()
-				next := s.groupOf("n3").raft.CurrentTerm() + 1
+				next := s.groupOf("n3").raft().CurrentTerm() + 1
 				var err error
 				if at == olderRelease {
 					s.crash("n3")
@@ -52,7 +52,7 @@ func TestHalfWrittenVote(t *testing.T) {
 				s.mustStart("n2", nil)
 				s.groupOf("n2").startElection("a test")
 				synctest.Wait()
-				if term := s.groupOf("n2").raft.CurrentTerm(); term != next {
+				if term := s.groupOf("n2").raft().CurrentTerm(); term != next {
 					t.Fatalf("n2 asks in term %d, not in %d", term, next)
 				}
 				s.awaitWrite("n3")

@@ -65,12 +65,12 @@ func TestVoteDependsOnLogOnly(t *testing.T) {
 			for _, candidate := range []string{"n1", "n2", "n3", "n9"} {
 				for _, behind := range []uint64{1, 0} {
 					name := fmt.Sprintf("%s votes on %s, which is %d behind", id, candidate, behind)
-					next := g.raft.CurrentTerm() + uint64(at) + 1
+					next := g.raft().CurrentTerm() + uint64(at) + 1
 					req := &raft.RequestVoteRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax,
 						ID: []byte(candidate), Addr: []byte(candidate + ":70")}, Term: next, LastLogTerm: term,
 						LastLogIndex: index - behind, LeadershipTransfer: true}
 					var resp raft.RequestVoteResponse
-					if err := s.leader().group().trans.RequestVote(raft.ServerID(id), raft.ServerAddress(id), req, &resp); err != nil {
+					if err := s.leader().group().trans().RequestVote(raft.ServerID(id), raft.ServerAddress(id), req, &resp); err != nil {
 						t.Fatal(name, err)
 					}
 					if resp.Granted != (behind == 0) {

@@ -21,7 +21,7 @@ func (n *Node) checkBounds(ctx context.Context, cmd *todo.Command, opt WriteOpti
 	}
 	ctx, cancel := n.deadline(ctx)
 	defer cancel()
-	if _, err := g.awaitLeader(ctx); err != nil { // a write waits longer for an election than a read does
+	if _, err := g.AwaitLeader(ctx); err != nil { // a write waits longer for an election than a read does
 		return refusal, false, err
 	}
 	v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: opt.Principal})

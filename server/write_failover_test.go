@@ -4,6 +4,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"todod/server/internal/calls"
 )
 
 // The leader is paused while it has a follower's write, and another one is elected within milliseconds. The write goes to
@@ -15,8 +17,8 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 			s.mustAdd(id, 1)
 		}
 		s.await("both have all of the log", func() bool { // else one of them cannot win
-			end := s.node(old).group().raft.LastIndex()
-			return s.node(ids[0]).group().raft.LastIndex() == end && s.node(ids[1]).group().raft.LastIndex() == end
+			end := s.node(old).group().raft().LastIndex()
+			return s.node(ids[0]).group().raft().LastIndex() == end && s.node(ids[1]).group().raft().LastIndex() == end
 		})
 		s.isolate(old)
 		var all sync.WaitGroup
@@ -24,7 +26,7 @@ func TestWritesGoToTheNewLeaderWhenTheOldIsPaused(t *testing.T) {
 			all.Go(func() {
 				began := time.Now()
 				_, err := s.add(ids[0], "bob", WriteOptions{})
-				if took := time.Since(began); err != nil || took > pingTimeout/2 {
+				if took := time.Since(began); err != nil || took > calls.Timeout/2 {
 					t.Errorf("a write in flight took %s: %v", took, err)
 				}
 			})

@@ -24,7 +24,7 @@ var healthColour = map[int]string{healthy: "32", degraded: "33", leaderless: "31
 const maxBehind = 5000
 
 // clusterHealth returns the health of a cluster and a one-line explanation. It judges the members itself, so that it also works
-// with older nodes, and adds the problems that the node's checks found (server/checks.go). Facts that a member does not report
+// with older nodes, and adds the problems that the node's checks found (server/alerts.go). Facts that a member does not report
 // fail nothing. The page has the same rules in health.ts.
 func clusterHealth(c api.Cluster, now time.Time) (health int, why string) {
 	v := countVoters(c)

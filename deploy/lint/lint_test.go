@@ -64,9 +64,18 @@ var layers = map[string][]string{
 	"todod/server/reminders":           {"todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due"},
 	"todod/server/reminders/deliver":   {"todod/server/reminders", "todod/server/languages", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due"},
 	"todod/server/offline":             {"todod/server/datadir", "todod/server/nodeerr", "todod/server/nodekey", "todod/server/raftlog", "todod/fsm"},
-	"todod/server":                     {"todod/server/backups", "todod/server/offline", "todod/server/clientsession", "todod/server/clocks", "todod/server/datadir", "todod/server/dial", "todod/server/diskmeter", "todod/server/events", "todod/server/joining", "todod/server/jointoken", "todod/server/nodekey", "todod/server/peer", "todod/server/pipeline", "todod/server/reminders", "todod/server/reminders/deliver", "todod/server/tasks", "todod/server/raftguard", "todod/server/nodeerr", "todod/server/raftlog", "todod/fsm", "todod/fsm/boltfile", "todod/fsm/todo", "todod/fsm/todo/propose"},
-	"todod/httpapi/api":                {"todod/fsm/todo", "todod/server/dial"},
-	"todod/httpapi/format":             {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
+	"todod/server": {"todod/server/backups", "todod/server/offline", "todod/server/datadir", "todod/server/dial", "todod/server/diskmeter", "todod/server/events", "todod/server/joining", "todod/server/jointoken", "todod/server/nodekey", "todod/server/peer", "todod/server/pipeline", "todod/server/reminders", "todod/server/reminders/deliver", "todod/server/tasks", "todod/server/nodeerr", "todod/server/raftlog", "todod/fsm", "todod/fsm/boltfile", "todod/fsm/todo", "todod/fsm/todo/propose",
+		"todod/server/internal/alerts", "todod/server/internal/calls", "todod/server/internal/consensus", "todod/server/internal/report", "todod/server/internal/restore", "todod/server/internal/tick"},
+
+	"todod/server/internal/tick":      {},
+	"todod/server/internal/calls":     {"todod/server/nodeerr", "todod/server/peer"},
+	"todod/server/internal/report":    {"todod/server/datadir"},
+	"todod/server/internal/consensus": {"todod/server/internal/calls", "todod/server/internal/report", "todod/server/internal/tick", "todod/server/clientsession", "todod/server/clocks", "todod/server/datadir", "todod/server/dial", "todod/server/diskmeter", "todod/server/events", "todod/server/joining", "todod/server/nodeerr", "todod/server/peer", "todod/server/pipeline", "todod/server/raftguard", "todod/server/raftlog", "todod/server/tasks", "todod/fsm", "todod/fsm/todo"},
+	"todod/server/internal/restore":   {"todod/server/internal/calls", "todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/nodeerr", "todod/server/peer", "todod/fsm"},
+	"todod/server/internal/alerts":    {"todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/diskmeter", "todod/server/reminders", "todod/fsm"},
+
+	"todod/httpapi/api":    {"todod/fsm/todo", "todod/server/dial"},
+	"todod/httpapi/format": {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
 	"todod/httpapi": {"todod/httpapi/https", "todod/httpapi/page", "todod/httpapi/signin/pages", "todod/httpapi/internal/sharedpage", "todod/server/languages", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/server/reminders/deliver",
 		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/wire",
 		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer"},
@@ -117,6 +126,8 @@ var bannedDeps = map[string][]string{
 	"todod/httpapi/api":    {"github.com/hashicorp/raft", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
 	"todod/cmd/todo":       {"github.com/hashicorp/raft", "github.com/xuri/excelize/v2", "go.etcd.io/bbolt", "todod/server", "todod/fsm"},
 	"todod/cmd/todod":      {"github.com/evanw/esbuild/pkg/api"}, // only make page needs it
+	// The Raft engine knows nothing of the features on top of it.
+	"todod/server/internal/consensus": {"todod/server/reminders", "todod/server/backups", "todod/server/attempts", "todod/server/internal/restore", "todod/server/internal/alerts"},
 }
 
 // bannedImports lists the packages that a package must not import itself.

@@ -34,7 +34,7 @@ var (
 	elections = checker{"./server", "TestCrashPoints/election"}
 	uploads   = checker{"./server", "TestUploadsAreWhole"}
 	household = checker{"./httpapi/page/household", "TestHousehold"}
-	marks     = checker{"./server", "TestMissingHashIsNotAgreement"}
+	marks     = checker{"./server/internal/consensus", "TestMissingHashIsNotAgreement"}
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}

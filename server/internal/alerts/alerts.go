@@ -1,19 +1,24 @@
-package server
+// Package alerts finds the problems of a cluster, and tells its admins.
+//
+// Every node observes the problems of the cluster, so that a new leader knows how long they have lasted. The leader opens and
+// closes alerts through the log. The state machine then queues one message for each target of an admin.
+package alerts
 
 import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"todod/fsm"
 	"todod/server/diskmeter"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
+	"todod/server/reminders"
 )
-
-// Every node observes the problems of the cluster, so that a new leader knows how long they have lasted. The leader opens and
-// closes alerts through the log. The state machine then queues one message for each target of an admin.
 
 // The kinds of alert, beside fsm.AlertNoLeader. Webhooks receive these names.
 const (
@@ -23,6 +28,9 @@ const (
 	alertCertificate = "certificate_failed"
 )
 
+// Replaced is the kind of alert of a cluster that yields to a recovered one. It silences new alerts of all other kinds.
+const Replaced = "cluster_replaced"
+
 const (
 	// alertVersion is the cluster version that introduced alerts.
 	alertVersion = 2
@@ -30,33 +38,33 @@ const (
 	alertTick = time.Second
 	// defaultAlertAfter leaves time for a reboot. fsm.SettingAlertAfter replaces it.
 	defaultAlertAfter = 5 * time.Minute
-	// maxAlertDetail limits a quoted error, in bytes. Chat services accept about 2,000 in all.
-	maxAlertDetail = 300
+	// proposeTimeout bounds the proposal of an alert.
+	proposeTimeout = 2 * time.Second
 )
 
-// alertKind has the delays and words of a kind of alert. No delay is longer than fsm.SettingAlertAfter. NODE stands for the node.
-type alertKind struct {
-	begin, end          time.Duration // how long the problem must be there, or be gone; 0 for the setting
-	title, advice, over string
+// Wording has the delays and words of a kind of alert. No delay is longer than fsm.SettingAlertAfter. NODE stands for the node.
+type Wording struct {
+	Begin, End          time.Duration // how long the problem must be there, or be gone; 0 for the setting
+	Title, Advice, Over string
 }
 
 // text returns the detail of a problem with the advice.
-func (k alertKind) text(node, detail string) string {
-	return strings.TrimSpace(detail + " " + alertKey{node: node}.fill(k.advice))
+func (k Wording) text(node, detail string) string {
+	return strings.TrimSpace(detail + " " + alertKey{node: node}.fill(k.Advice))
 }
 
 // alertKindOf returns the kind of alert with a name. An alert of a newer node has no words here.
-func alertKindOf(name string) alertKind {
-	for _, c := range checks() {
-		if c.kind == name {
-			return c.alert
+func (a *Alerter) alertKindOf(name string) Wording {
+	for _, c := range a.cfg.Checks {
+		if c.Kind == name {
+			return c.Alert
 		}
 	}
 	return alertKinds[name]
 }
 
-// alertKinds has the kinds that observe finds by itself. New kinds belong in checks.
-var alertKinds = map[string]alertKind{
+// alertKinds has the kinds that observe finds by itself. New kinds belong in Config.Checks.
+var alertKinds = map[string]Wording{
 	alertNodeDown: {0, 10 * time.Second, "node NODE is down",
 		"Start it again, or replace it with 'todod token --replace NODE'.", "node NODE is back"},
 	alertBackup: {time.Minute, alertTick, "backups fail on node NODE",
@@ -79,9 +87,30 @@ type observation struct {
 	lasted  time.Duration // how long present has had its value
 }
 
-// alerter belongs to the goroutine of watchProblems.
-type alerter struct {
-	g     *group
+// Config configures an Alerter. All functions are required.
+type Config struct {
+	ID     string // of this node
+	Log    *slog.Logger
+	Checks []Check
+
+	Inspect     func()                   // updates this node's report; called before each observation
+	Yields      func() bool              // reports whether the cluster yields to a recovered one
+	DownAdvice  func(node string) string // returns sentences for the alert of a member that is down, or ""
+	MovedAdvice func() string            // returns sentences for the alert of a missing leader, or ""
+
+	// The alert of a missing leader cannot pass the log.
+	Sender   func() reminders.Sender                // returns the function that delivers it from this node
+	Noted    func() (since int64)                   // returns the last argument of Note, also after a restart
+	Note     func(since int64)                      // records the beginning of the problem of which admins were told; 0 after its end
+	WriteEnd func(context.Context, fsm.Alert) error // writes its end as a client would
+}
+
+// Alerter runs the checks of one group.
+type Alerter struct {
+	cfg Config
+	g   *consensus.Group
+
+	// The rest belongs to the goroutine of Watch.
 	seen  map[alertKey]observation // lacks the problems that cannot be judged now
 	after time.Duration            // fsm.SettingAlertAfter
 	led   time.Duration            // how long this node has led
@@ -89,25 +118,27 @@ type alerter struct {
 	stopSending func() // ends sendWithoutLeader and waits for it; nil unless that was started
 }
 
-// watchProblems alerts admins until the group stops.
-func (g *group) watchProblems() {
-	a := &alerter{g: g}
+// New returns the alerter of a group.
+func New(g *consensus.Group, cfg Config) *Alerter { return &Alerter{cfg: cfg, g: g} }
+
+// Watch alerts admins until the group stops.
+func (a *Alerter) Watch() {
+	g := a.g
 	defer a.endSending()
-	for wait(g.ctx, untilTick(alertTick)) {
-		g.node.checkCertificates()
-		g.node.inspectMachine()
-		if g.replica.GroupVersion() < alertVersion {
+	for tick.Wait(g.Context(), tick.Until(alertTick)) {
+		a.cfg.Inspect()
+		if g.Replica().GroupVersion() < alertVersion {
 			continue
 		}
 		var open []fsm.Alert
-		if err := g.replica.Read(func(v *fsm.View) { open, a.after = v.Alerts(), alertAfter(v) }); err != nil {
+		if err := g.Replica().Read(func(v *fsm.View) { open, a.after = v.Alerts(), alertAfter(v) }); err != nil {
 			return // the error has stopped the node
 		}
 		a.observe()
 		a.reportLeader()
-		if l := g.leadership.Load(); l == nil {
+		if l := g.Leadership(); l == nil {
 			a.led = 0
-		} else if a.led += alertTick; a.led > downAfter { // a node that was cut off needs that long to find its peers alive
+		} else if a.led += alertTick; a.led > consensus.DownAfter { // a node that was cut off needs that long to find its peers alive
 			a.report(l, open)
 		}
 	}
@@ -121,10 +152,10 @@ func alertAfter(v *fsm.View) time.Duration {
 }
 
 // observe updates seen from the members' last reports.
-func (a *alerter) observe() {
-	now, leads := map[alertKey]observation{}, a.g.leaderID() != ""
+func (a *Alerter) observe() {
+	now, leads := map[alertKey]observation{}, a.g.LeaderID() != ""
 	certificate := "" // nodes share certificates, so there is one alert for all
-	members := a.g.members()
+	members := a.g.Members()
 	for _, m := range members {
 		now[alertKey{alertNodeDown, m.ID}] = observation{present: !*m.Alive}
 		if !*m.Alive {
@@ -142,8 +173,8 @@ func (a *alerter) observe() {
 		}
 	}
 	now[alertKey{kind: alertCertificate}] = observation{present: certificate != "", detail: certificate}
-	now[alertKey{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })}
-	for _, c := range checks() {
+	now[alertKey{kind: fsm.AlertNoLeader}] = observation{present: !leads && !a.g.AnyKnowsLeader()}
+	for _, c := range a.cfg.Checks {
 		a.observeCheck(now, c, members)
 	}
 	for p, o := range now {
@@ -156,44 +187,44 @@ func (a *alerter) observe() {
 }
 
 // observeCheck adds the result of a check to now. A member that is down is judged only if the check names it.
-func (a *alerter) observeCheck(now map[alertKey]observation, c check, members []Member) {
+func (a *Alerter) observeCheck(now map[alertKey]observation, c Check, members []consensus.Member) {
 	found, judged := c.run(a.g, members)
 	if !judged {
 		return
 	}
-	now[alertKey{kind: c.kind}] = observation{}
+	now[alertKey{kind: c.Kind}] = observation{}
 	for _, m := range members {
 		if *m.Alive {
-			now[alertKey{c.kind, m.ID}] = observation{}
+			now[alertKey{c.Kind, m.ID}] = observation{}
 		}
 	}
 	for _, p := range found {
-		now[alertKey{c.kind, p.Node}] = observation{present: true, detail: p.Detail}
+		now[alertKey{c.Kind, p.Node}] = observation{present: true, detail: p.Detail}
 	}
 }
 
 // settled reports whether a problem has been present, or gone, for long enough to tell.
-func (a *alerter) settled(p alertKey, present bool) bool {
-	delay := alertKindOf(p.kind).end
+func (a *Alerter) settled(p alertKey, present bool) bool {
+	delay := a.alertKindOf(p.kind).End
 	if present {
-		delay = alertKindOf(p.kind).begin
+		delay = a.alertKindOf(p.kind).Begin
 	}
 	o, known := a.seen[p]
 	return known && o.present == present && o.lasted >= min(a.after, cmp.Or(delay, a.after))
 }
 
 // report proposes the alerts that begin or end now.
-func (a *alerter) report(l *leadership, open []fsm.Alert) {
+func (a *Alerter) report(l *consensus.Leadership, open []fsm.Alert) {
 	var changes []fsm.Alert
 	for p, o := range a.seen {
-		if a.g.successor() != nil && p.kind != alertReplaced { // the advice for a missing member would mislead
+		if a.cfg.Yields() && p.kind != Replaced { // the advice for a missing member would mislead
 			continue
 		}
 		if p.kind == fsm.AlertNoLeader || !a.settled(p, true) || slices.ContainsFunc(open, func(x fsm.Alert) bool { return alertKey{x.Kind, x.Node} == p }) {
 			continue
 		}
 		if p.kind == alertNodeDown {
-			o.detail = a.g.addressAdvice(p.node)
+			o.detail = a.cfg.DownAdvice(p.node)
 		}
 		changes = append(changes, a.begun(p, o))
 	}
@@ -208,25 +239,25 @@ func (a *alerter) report(l *leadership, open []fsm.Alert) {
 		changes = append(changes, over)
 	}
 	for _, alert := range changes {
-		ctx, cancel := context.WithTimeout(l.ctx, closeTimeout)
-		if _, err := l.proposeCommand(ctx, alert.Command("")); err == nil { // else the next tick tries again
-			a.g.node.log.Info("alerting the admins", "alert", alert.Title)
+		ctx, cancel := context.WithTimeout(l.Context(), proposeTimeout)
+		if _, err := l.Propose(ctx, alert.Command("")); err == nil { // else the next tick tries again
+			a.cfg.Log.Info("alerting the admins", "alert", alert.Title)
 		}
 		cancel()
 	}
 }
 
 // begun returns the alert for the beginning of a problem.
-func (a *alerter) begun(p alertKey, o observation) fsm.Alert {
-	k := alertKindOf(p.kind)
-	return fsm.Alert{Kind: p.kind, Node: p.node, Since: a.g.now() - o.lasted.Milliseconds(), Title: "todod: " + p.fill(k.title),
+func (a *Alerter) begun(p alertKey, o observation) fsm.Alert {
+	k := a.alertKindOf(p.kind)
+	return fsm.Alert{Kind: p.kind, Node: p.node, Since: a.g.Now().UnixMilli() - o.lasted.Milliseconds(), Title: "todod: " + p.fill(k.Title),
 		Text: k.text(p.node, o.detail)}
 }
 
 // ended returns the alert for the end of a problem.
-func (a *alerter) ended(p alertKey, since int64) fsm.Alert {
-	lasted := time.Duration(a.g.now()-since)*time.Millisecond - a.seen[p].lasted
-	return fsm.Alert{Kind: p.kind, Node: p.node, Since: since, Over: true, Title: "todod: " + p.fill(alertKindOf(p.kind).over),
+func (a *Alerter) ended(p alertKey, since int64) fsm.Alert {
+	lasted := time.Duration(a.g.Now().UnixMilli()-since)*time.Millisecond - a.seen[p].lasted
+	return fsm.Alert{Kind: p.kind, Node: p.node, Since: since, Over: true, Title: "todod: " + p.fill(a.alertKindOf(p.kind).Over),
 		Text: fmt.Sprintf("The problem lasted about %s.", max(lasted, time.Second).Round(time.Second))}
 }
 

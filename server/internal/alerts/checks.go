@@ -1,9 +1,10 @@
-package server
+package alerts
 
 import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/consensus"
 )
 
 // Problem is a reason why the cluster is not healthy.
@@ -18,37 +19,25 @@ type Problem struct {
 	StopsWrites bool // writes are refused
 }
 
-// check finds one kind of problem. Every node runs all checks each second for the alerts, and for each request of the status.
-type check struct {
-	kind string // webhooks and programs receive this name
-	// find returns at most one problem for each member, and one for the cluster. It must not block. A member that is down has an
+// Check finds one kind of problem. Every node runs all checks each second for the alerts, and for each request of the status.
+type Check struct {
+	Kind string // webhooks and programs receive this name
+	// Find returns at most one problem for each member, and one for the cluster. It must not block. A member that is down has an
 	// empty Report.
-	find func(g *group, members []Member) []Problem
-	// needsLeader skips the check while this node knows no leader. Its open alerts then stay as they are.
-	needsLeader bool
-	alert       alertKind
-}
-
-// checks lists the checks. Describe each kind in deploy/docs/alerts.md.
-func checks() []check {
-	return []check{
-		readinessCheck(),
-		clockCheck(),
-		clusterTimeCheck(),
-		renewerCheck(),
-		replacedCheck(), oldClusterCheck(),
-		addressCheckFor(AddressDown), addressCheckFor(AddressConflict), addressCheckFor(AddressOutside),
-	}
+	Find func(members []consensus.Member) []Problem
+	// NeedsLeader skips the check while this node knows no leader. Its open alerts then stay as they are.
+	NeedsLeader bool
+	Alert       Wording
 }
 
 // run returns the problems of this kind. judged is false if the check was skipped.
-func (c check) run(g *group, members []Member) (found []Problem, judged bool) {
-	if c.needsLeader && g.leaderID() == "" {
+func (c Check) run(g *consensus.Group, members []consensus.Member) (found []Problem, judged bool) {
+	if c.NeedsLeader && g.LeaderID() == "" {
 		return nil, false
 	}
-	found = c.find(g, members)
+	found = c.Find(members)
 	for i := range found {
-		found[i].Kind = c.kind
+		found[i].Kind = c.Kind
 	}
 	return found, true
 }
@@ -61,21 +50,18 @@ type Diagnosis struct {
 	FailingTargets int // how many of those did not receive their last message
 }
 
-// Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster.
-func (n *Node) Diagnose() *Diagnosis {
-	g := n.group()
-	if g == nil {
-		return nil
-	}
-	d, members := &Diagnosis{}, g.members()
-	for _, c := range checks() {
+// Diagnose runs the checks. It asks no other node, and may be called concurrently.
+func (a *Alerter) Diagnose() *Diagnosis {
+	g := a.g
+	d, members := &Diagnosis{}, g.Members()
+	for _, c := range a.cfg.Checks {
 		found, _ := c.run(g, members)
 		for _, p := range found {
-			p.Detail = c.alert.text(p.Node, p.Detail)
+			p.Detail = c.Alert.text(p.Node, p.Detail)
 			d.Problems = append(d.Problems, p)
 		}
 	}
-	_ = g.replica.Read(func(v *fsm.View) { d.countTargets(v, n.Now()) }) // an error has already stopped the node
+	_ = g.Replica().Read(func(v *fsm.View) { d.countTargets(v, g.Now()) }) // an error has already stopped the node
 	return d
 }
 
@@ -87,5 +73,21 @@ func (d *Diagnosis) countTargets(v *fsm.View, now time.Time) {
 		if d.AlertTargets++; t.Error != "" {
 			d.FailingTargets++
 		}
+	}
+}
+
+// ReadinessCheck finds the members that answer pings and still cannot serve.
+func ReadinessCheck() Check {
+	return Check{Kind: "node_not_ready", NeedsLeader: true,
+		Alert: Wording{0, 10 * time.Second, "node NODE is not ready",
+			"If this lasts, check its disk and its network, also with large packets.", "node NODE is ready again"},
+		Find: func(members []consensus.Member) (found []Problem) {
+			for _, m := range members {
+				if why := m.Report.NotReady; why != "" {
+					found = append(found, Problem{Node: m.ID, Text: m.ID + " not ready", Detail: why, Unfit: true})
+				}
+			}
+			return found
+		},
 	}
 }

@@ -1,25 +1,27 @@
-package server
+package alerts
 
 import (
 	"fmt"
 	"time"
+
+	"todod/server/internal/consensus"
 )
 
-// clockCheck finds the members whose clocks are wrong. It waits for a leader, because a node that starts alone knows only the time
+// ClockCheck finds the members whose clocks are wrong. It waits for a leader, because a node that starts alone knows only the time
 // at which it stopped.
-func clockCheck() check {
-	return check{kind: "clock_wrong", needsLeader: true,
-		alert: alertKind{0, 10 * time.Second, "the clock of node NODE is wrong",
+func ClockCheck(g *consensus.Group) Check {
+	return Check{Kind: "clock_wrong", NeedsLeader: true,
+		Alert: Wording{0, 10 * time.Second, "the clock of node NODE is wrong",
 			"Let that machine use a time server: 'timedatectl set-ntp true'.", "the clock of node NODE is right again"},
-		find: func(g *group, members []Member) (found []Problem) {
+		Find: func(members []consensus.Member) (found []Problem) {
 			detail := "A majority of the voters agrees on the time."
-			if c := g.clock(); c.agreed && !c.confirmed() {
-				detail = "The cluster goes by its only voter, so check that clock too."
-			} else if !c.agreed {
+			if g.ClusterTime().Agreed.IsZero() {
 				detail = "No majority of the clocks agrees, so the cluster continues its own time, which misses any outage."
+			} else if len(g.VoterIDs()) == 1 {
+				detail = "The cluster goes by its only voter, so check that clock too."
 			}
 			for _, m := range members {
-				if off := g.clockError(m.ID); off != 0 && *m.Alive {
+				if off := g.ClockError(m.ID); off != 0 && *m.Alive {
 					text := "clock of " + m.ID + " " + offsetText(off)
 					found = append(found, Problem{Node: m.ID, Text: text, Detail: fmt.Sprintf("It is %s. %s", offsetText(off), detail)})
 				}
@@ -29,18 +31,18 @@ func clockCheck() check {
 	}
 }
 
-// clusterTimeCheck finds a cluster whose time is ahead of the clocks, and one whose clocks disagree although none is far off.
-func clusterTimeCheck() check {
-	return check{kind: "time_wrong", needsLeader: true,
-		alert: alertKind{0, 10 * time.Second, "the time of the cluster differs from the clocks",
+// ClusterTimeCheck finds a cluster whose time is ahead of the clocks, and one whose clocks disagree although none is far off.
+func ClusterTimeCheck(g *consensus.Group) Check {
+	return Check{Kind: "time_wrong", NeedsLeader: true,
+		Alert: Wording{0, 10 * time.Second, "the time of the cluster differs from the clocks",
 			"Check the clocks with 'timedatectl'. If they are right, run 'todod clock --set-back'.", "the time of the cluster is right again"},
-		find: func(g *group, members []Member) []Problem {
-			t := g.clusterTime()
+		Find: func(members []consensus.Member) []Problem {
+			t := g.ClusterTime()
 			if t.Ahead > 0 {
 				return []Problem{{Text: "the cluster's time is " + offsetText(t.Ahead) + " of the clocks",
 					Detail: "Reminders wait while the clocks are " + offsetText(-t.Ahead) + "."}}
 			}
-			if t.Disagree && len(clockCheck().find(g, members)) == 0 {
+			if t.Disagree && len(ClockCheck(g).Find(members)) == 0 {
 				return []Problem{{Text: "the clocks disagree", Detail: "No majority of the clocks agrees, so the trash is not emptied."}}
 			}
 			return nil

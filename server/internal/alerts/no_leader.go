@@ -1,14 +1,16 @@
-package server
+package alerts
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"todod/fsm"
-	"todod/server/datadir"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/reminders"
 )
 
@@ -22,29 +24,36 @@ const (
 )
 
 // reportLeader tells admins that the cluster has no leader, or has one again.
-func (a *alerter) reportLeader() {
-	g, n, p := a.g, a.g.node, alertKey{kind: fsm.AlertNoLeader}
+func (a *Alerter) reportLeader() {
+	g, p := a.g, alertKey{kind: fsm.AlertNoLeader}
 	o := a.seen[p]
 	if !o.present {
 		a.endSending()
 	}
-	since := n.noLeaderAlert.Load()
+	since := a.cfg.Noted()
 	switch {
-	case since != 0 && g.leaderID() != "":
-		if _, err := n.ChangeAccounts(g.ctx, a.ended(p, since), fsm.Root); err == nil { // else the next tick tries again
-			n.noteNoLeaderAlert(0)
+	case since != 0 && g.LeaderID() != "":
+		if err := a.cfg.WriteEnd(g.Context(), a.ended(p, since)); err == nil { // else the next tick tries again
+			a.cfg.Note(0)
 		}
-	case since != 0 || a.stopSending != nil || !a.settled(p, true) || o.lasted <= downAfter || g.successor() != nil:
-	case !g.peers.any(func(p *peerState) bool { return p.id < n.id || p.last.Alerted }):
-		o.detail = a.reach()
-		if addr := n.MovedTo(); addr != "" {
-			o.detail += " This machine has a new address. " + MovedAdvice(addr)
-		}
-		a.stopSending = g.sendWithoutLeader(a.begun(p, o))
+	case since != 0 || a.stopSending != nil || !a.settled(p, true) || o.lasted <= consensus.DownAfter || a.cfg.Yields():
+	case !a.anotherSends():
+		o.detail = strings.TrimSpace(a.reach() + " " + a.cfg.MovedAdvice())
+		a.stopSending = a.sendWithoutLeader(a.begun(p, o))
 	}
 }
 
-func (a *alerter) endSending() {
+// anotherSends reports whether a live member has sent the alert, or has a lower ID.
+func (a *Alerter) anotherSends() bool {
+	for id, notes := range a.g.LiveNotes() {
+		if id < a.cfg.ID || notes.Alerted {
+			return true
+		}
+	}
+	return false
+}
+
+func (a *Alerter) endSending() {
 	if a.stopSending != nil {
 		a.stopSending()
 		a.stopSending = nil
@@ -52,25 +61,25 @@ func (a *alerter) endSending() {
 }
 
 // reach says how many voters this node reaches.
-func (a *alerter) reach() string {
-	all, up := voters(a.g.configuration()), 0
-	for _, v := range all {
-		if !a.seen[alertKey{alertNodeDown, string(v.ID)}].present {
+func (a *Alerter) reach() string {
+	all, up := a.g.VoterIDs(), 0
+	for _, id := range all {
+		if !a.seen[alertKey{alertNodeDown, id}].present {
 			up++
 		}
 	}
-	return fmt.Sprintf("Node %s finds %d of %d voters up.", a.g.node.id, up, len(all))
+	return fmt.Sprintf("Node %s finds %d of %d voters up.", a.cfg.ID, up, len(all))
 }
 
 // sendWithoutLeader sends an alert to each target, and retries until stop is called or the group stops.
-func (g *group) sendWithoutLeader(alert fsm.Alert) (stop func()) {
-	n := g.node
+func (a *Alerter) sendWithoutLeader(alert fsm.Alert) (stop func()) {
+	g := a.g
 	var targets []fsm.Target
-	_ = g.replica.Read(func(v *fsm.View) { targets = v.AlertTargets(n.Now()) }) // an error has already stopped the node
-	n.log.Info("alerting the admins", "alert", alert.Title)
-	ctx, cancel := context.WithCancel(g.ctx)
+	_ = g.Replica().Read(func(v *fsm.View) { targets = v.AlertTargets(g.Now()) }) // an error has already stopped the node
+	a.cfg.Log.Info("alerting the admins", "alert", alert.Title)
+	ctx, cancel := context.WithCancel(g.Context())
 	var all sync.WaitGroup
-	send := g.sender()
+	send := a.cfg.Sender()
 	for _, t := range targets {
 		all.Go(func() {
 			for pause := sendTimeout; ctx.Err() == nil; pause = min(2*pause, maxSendPause) {
@@ -78,30 +87,20 @@ func (g *group) sendWithoutLeader(alert fsm.Alert) (stop func()) {
 				err := send(attempt, &t, alert.MessageTo(&t))
 				cancel()
 				if err == nil {
-					n.noteNoLeaderAlert(alert.Since)
+					a.cfg.Note(alert.Since)
 					return
 				}
-				n.log.Warn("an alert was not delivered", "kind", t.Kind, "target", t.ID, "err", err)
+				a.cfg.Log.Warn("an alert was not delivered", "kind", t.Kind, "target", t.ID, "err", err)
 				failed := &reminders.Failed{}
 				if errors.As(err, &failed) && (failed.Final || failed.Gone) {
 					return
 				}
-				wait(ctx, max(pause, failed.After))
+				tick.Wait(ctx, max(pause, failed.After))
 			}
 		})
 	}
 	return func() {
 		cancel()
 		all.Wait()
-	}
-}
-
-// noteNoLeaderAlert records that admins were told of a problem that began at since. 0 means that they know of its end.
-func (n *Node) noteNoLeaderAlert(since int64) {
-	if n.noLeaderAlert.Swap(since) == since {
-		return
-	}
-	if err := n.folder.Change(func(s *datadir.State) { s.NoLeaderAlert = since }); err != nil {
-		n.log.Warn("could not note an alert, so a restart may repeat it", "err", err)
 	}
 }

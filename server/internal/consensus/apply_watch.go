@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"sync/atomic"

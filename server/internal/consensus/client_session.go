@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 )
 
 // openSession opens the session of this process. Asking twice returns the same session.
-func (g *group) openSession(ctx context.Context) error {
+func (g *Group) openSession(ctx context.Context) error {
 	select {
 	case g.opening <- struct{}{}:
 		defer func() { <-g.opening }()
@@ -20,15 +20,15 @@ func (g *group) openSession(ctx context.Context) error {
 		g.session.Done(session, number)
 		return nil
 	}
-	w := write{n: g.node, g: g, cmd: fsm.Command{Type: fsm.TypeSession, Version: 1,
-		Payload: fsm.Session{Node: g.node.id, Boot: g.boot}.Encode()}}
+	w := write{g: g, cmd: fsm.Command{Type: fsm.TypeSession, Version: 1,
+		Payload: fsm.Session{Node: g.id, Boot: g.boot}.Encode()}}
 	res, err := w.try(ctx)
 	if err != nil {
 		failed := nodeerr.As(err)
 		return &nodeerr.Error{Kind: failed.Kind, Outcome: nodeerr.NotApplied, Detail: failed.Detail} // the write itself was never sent
 	}
 	if res.Code == fsm.MemberKnown {
-		return nodeerr.Refuse(nodeerr.Stopping, "node %s was removed from its cluster: ask another node", g.node.id)
+		return nodeerr.Refuse(nodeerr.Stopping, "node %s was removed from its cluster: ask another node", g.id)
 	}
 	g.session.Start(res.Value)
 	return nil

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"slices"
@@ -85,9 +85,9 @@ func (h *peerHealth) measureClock() *clockState {
 	var offsets []time.Duration
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	wall := h.g.node.cfg.Now().Round(0)
+	wall := h.g.cfg.Now().Round(0)
 	for _, v := range all {
-		if string(v.ID) == h.g.node.id {
+		if string(v.ID) == h.g.id {
 			offsets = append(offsets, 0)
 		} else if theirs, known := h.nodes[string(v.ID)].wallClock(); known {
 			offsets = append(offsets, theirs.Sub(wall))
@@ -107,16 +107,16 @@ func (p *peerState) wallClock() (now time.Time, known bool) {
 }
 
 // clock returns the last comparison. It makes a new one if this node's clock was set since, or the cluster's time went back.
-func (g *group) clock() *clockState {
+func (g *Group) clock() *clockState {
 	c := g.peers.clock.Load()
-	if c == nil || c.Step(g.node.cfg.Now()).Abs() > maxClockOffset || g.replica.Time() < c.logged {
+	if c == nil || c.Step(g.cfg.Now()).Abs() > maxClockOffset || g.replica.Time() < c.logged {
 		return g.peers.measureClock()
 	}
 	return c
 }
 
 // now returns the time of the cluster in Unix ms. An unconfirmed jump counts only once the log has it, and so holds it.
-func (g *group) now() int64 {
+func (g *Group) now() int64 {
 	c, logged := g.clock(), g.replica.Time()
 	if c.jumps(logged) && !c.confirmed() {
 		return max(c.steady.Add(time.Since(c.At)).UnixMilli(), logged)
@@ -125,24 +125,18 @@ func (g *group) now() int64 {
 }
 
 // Now returns the time of the cluster, which one wrong clock does not affect. It is the time on which a majority of the voters
-// agree, or else the time in the log, continued. It is never before the time in the log, but that can go back. A node without a
-// cluster returns its own clock. Now may be called concurrently.
-func (n *Node) Now() time.Time {
-	if g := n.group(); g != nil {
-		return time.UnixMilli(g.now())
-	}
-	return n.cfg.Now()
-}
+// agree, or else the time in the log, continued. It is never before the time in the log, but that can go back.
+func (g *Group) Now() time.Time { return time.UnixMilli(g.now()) }
 
 // clockOffset returns how far this node's clock is ahead of the median, 0 while that is unknown.
-func (g *group) clockOffset() time.Duration { return g.clock().Offset }
+func (g *Group) clockOffset() time.Duration { return g.clock().Offset }
 
-// clockError returns how far a member's clock is ahead of the majority's, or of the cluster's time if no majority agrees. It is 0
-// if that is unknown or within maxClockOffset.
-func (g *group) clockError(id string) time.Duration {
+// ClockError returns how far a member's clock is ahead of the majority's, or of the cluster's time if no majority agrees. It is 0
+// if that is unknown or within ten seconds.
+func (g *Group) ClockError(id string) time.Duration {
 	c := g.clock()
-	theirs, known := g.node.cfg.Now().Round(0), true
-	if id != g.node.id {
+	theirs, known := g.cfg.Now().Round(0), true
+	if id != g.id {
 		p, _ := g.peers.state(id)
 		theirs, known = p.wallClock()
 	}
@@ -158,14 +152,15 @@ func (g *group) clockError(id string) time.Duration {
 
 // ClusterTime is the time of the cluster as a node sees it.
 type ClusterTime struct {
-	Now      time.Time     // see Node.Now
+	Now      time.Time     // see Group.Now
 	Agreed   time.Time     // the time on which a majority's clocks agree; zero if there is none
 	Disagree bool          // a majority's clocks are known, but no majority agrees
 	Ahead    time.Duration // how far Now is ahead of Agreed; 0 unless that is more than five minutes
 	Held     time.Duration // the total of the jumps that do not count for deletion by age yet
 }
 
-func (g *group) clusterTime() ClusterTime {
+// ClusterTime returns the time of the cluster, and how it compares with the clocks.
+func (g *Group) ClusterTime() ClusterTime {
 	c, now := g.clock(), g.now()
 	t := ClusterTime{Now: time.UnixMilli(now), Disagree: c.Known && !c.agreed, Ahead: c.behind(g.replica.Time()),
 		Held: time.Duration(g.replica.HeldTime(now)) * time.Millisecond}
@@ -173,12 +168,4 @@ func (g *group) clusterTime() ClusterTime {
 		t.Agreed = time.UnixMilli(c.stamp())
 	}
 	return t
-}
-
-// heldTime returns ClusterTime.Held.
-func (n *Node) heldTime() time.Duration {
-	if g := n.group(); g != nil {
-		return g.clusterTime().Held
-	}
-	return 0
 }

@@ -1,9 +1,10 @@
-package server
+package consensus
 
 import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -18,14 +19,14 @@ const (
 // So a jump or a step back that it commits is in the log before the first write that has the new time.
 //
 // The first entries of a term carry no time. Until they are applied, the replica may lack the newest time and jumps.
-func (l *leadership) timestamp() (int64, error) {
+func (l *Leadership) timestamp() (int64, error) {
 	if !l.stamps.Load() {
 		return 0, nil
 	}
 	g := l.g
 	c := g.clock()
 	if !c.Known {
-		return 0, nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.node.id)
+		return 0, nodeerr.Refuse(nodeerr.Clock, "the leader %s has not compared its clock with the other nodes yet: try again", g.id)
 	}
 	stamp := c.stamp()
 	if why := g.timeChange(c, stamp); why != 0 {
@@ -37,7 +38,7 @@ func (l *leadership) timestamp() (int64, error) {
 }
 
 // timeChange returns why the time of the cluster must be set before an entry with this stamp, or 0.
-func (g *group) timeChange(c *clockState, stamp int64) fsm.TimeReason {
+func (g *Group) timeChange(c *clockState, stamp int64) fsm.TimeReason {
 	logged := g.replica.Time()
 	switch {
 	case g.replica.GroupVersion() < setTimeVersion:
@@ -52,7 +53,7 @@ func (g *group) timeChange(c *clockState, stamp int64) fsm.TimeReason {
 }
 
 // setTime commits a change of the time, bypassing the proposer that waits for it.
-func (l *leadership) setTime(change fsm.SetTime) error {
+func (l *Leadership) setTime(change fsm.SetTime) error {
 	g, cmd := l.g, change.Command("")
 	was := g.replica.Time()
 	if err := g.raft.Apply(fsm.EncodeLogEntry(fsm.EntryHeader{Term: l.term}, []*fsm.Command{&cmd}), setTimeTimeout).Error(); err != nil {
@@ -60,15 +61,15 @@ func (l *leadership) setTime(change fsm.SetTime) error {
 	}
 	switch from, to := time.UnixMilli(was).UTC(), time.UnixMilli(g.replica.Time()).UTC(); {
 	case to.Before(from):
-		g.node.log.Warn("set the time of the cluster back", "was", from, "now", to)
+		g.log.Warn("set the time of the cluster back", "was", from, "now", to)
 	case to.Sub(from) > minJump:
-		g.node.log.Info("the time of the cluster jumped", "was", from, "now", to, "held", change.Why == fsm.TimeJumped)
+		g.log.Info("the time of the cluster jumped", "was", from, "now", to, "held", change.Why == fsm.TimeJumped)
 	}
 	return nil
 }
 
 // logTime puts a jump or a step back into the log without waiting for a write. Any entry does that, and a mark changes no data.
-func (l *leadership) logTime() {
+func (l *Leadership) logTime() {
 	g := l.g
 	if c := g.clock(); c.jumps(g.replica.Time()) || g.timeChange(c, c.stamp()) != 0 {
 		_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // watchClock retries
@@ -77,27 +78,27 @@ func (l *leadership) logTime() {
 
 // watchClock keeps the time in the log current. It transfers leadership if a majority agrees that this node's clock is wrong,
 // because the leader's machine checks the certificates of reminder targets by that clock.
-func (l *leadership) watchClock() {
+func (l *Leadership) watchClock() {
 	g := l.g
-	for wait(l.ctx, untilTick(time.Second)) {
+	for tick.Wait(l.ctx, tick.Until(time.Second)) {
 		l.logTime()
 		c := g.clock()
 		if !c.agreed || c.Offset.Abs() <= maxClockOffset || c.behind(g.replica.Time()) > 0 {
 			continue
 		}
 		if to := g.voterWithRightClock(); to != "" {
-			g.node.log.Error("the clock is off, transferring leadership", "offset", c.Offset, "peer", to)
+			g.log.Error("the clock is off, transferring leadership", "offset", c.Offset, "peer", to)
 			if err := g.transferLeadership(l.ctx, to); err != nil {
-				g.node.log.Warn("leadership transfer failed", "err", err)
+				g.log.Warn("leadership transfer failed", "err", err)
 			}
 		}
 	}
 }
 
 // voterWithRightClock returns another voter that can lead and has the majority's time, or "".
-func (g *group) voterWithRightClock() string {
+func (g *Group) voterWithRightClock() string {
 	for _, v := range voters(g.configuration()) {
-		if p, alive := g.peers.state(string(v.ID)); alive && p.last.Disk.MayLead() && g.clockError(p.id) == 0 {
+		if p, alive := g.peers.state(string(v.ID)); alive && p.last.Disk.MayLead() && g.ClockError(p.id) == 0 {
 			return p.id
 		}
 	}

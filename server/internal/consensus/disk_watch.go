@@ -1,8 +1,7 @@
-package server
+package consensus
 
 import (
 	"errors"
-	"os"
 	"sync/atomic"
 	"time"
 
@@ -12,34 +11,35 @@ import (
 	"todod/server/datadir"
 	"todod/server/diskmeter"
 	"todod/server/events"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
-// diskWatch reacts to a stalled or full disk. The log and the replica report I/O errors themselves (Node.storageFailed).
+// diskWatch reacts to a stalled or full disk. The log and the replica report I/O errors themselves (Config.StorageFailed).
 //
 // Raft does not notice a leader whose disk hangs. Its heartbeats need no disk, so it would lead forever and commit nothing. Such
 // a leader exits, since it can no longer transfer leadership. It does so only while the disks of a majority of the voters
 // respond. If all nodes share one slow disk, exiting would not help.
 type diskWatch struct {
 	*diskmeter.Meter
-	g            *group
+	g            *Group
 	transferring atomic.Bool // a leadership transfer is in progress
 	full         atomic.Bool // too few voters have room for writes
 }
 
-func newDiskWatch(g *group) (d *diskWatch, err error) {
-	cfg := diskmeter.Config{Disk: g.node.cfg.disk, Reserve: g.node.cfg.DiskReserve, Log: g.node.log, Rarely: g.peers.needNoProbes, Failed: func(err error) {
+func newDiskWatch(g *Group) (d *diskWatch, err error) {
+	cfg := diskmeter.Config{Disk: g.cfg.Simulation.Disk, Reserve: g.cfg.DiskReserve, Log: g.log, Rarely: g.peers.needNoProbes, Failed: func(err error) {
 		switch exit, gone := errors.AsType[*nodeerr.Exit](err); {
 		case g.ctx.Err() != nil:
 		case gone:
-			g.node.end(exit)
+			g.cfg.End(exit)
 		default:
-			g.node.storageFailed(err)
+			g.cfg.StorageFailed(err)
 		}
 	}}
 	if cfg.Disk == nil {
-		cfg.Present = g.node.folder.CheckPresent
-		if cfg.Disk, err = datadir.OpenDisk(g.node.folder.Dir, g.node.cfg.NoSync); err != nil {
+		cfg.Present = g.cfg.Folder.CheckPresent
+		if cfg.Disk, err = datadir.OpenDisk(g.cfg.Folder.Dir, g.cfg.Simulation.NoSync); err != nil {
 			return nil, err
 		}
 	}
@@ -52,10 +52,10 @@ func newDiskWatch(g *group) (d *diskWatch, err error) {
 
 // watch acts on the state of the disk until the group stops. It never waits for the disk.
 func (d *diskWatch) watch() {
-	for wait(d.g.ctx, untilTick(diskmeter.TickEvery)) {
+	for tick.Wait(d.g.ctx, tick.Until(diskmeter.TickEvery)) {
 		was, now := d.Tick()
 		if now.State != was.State {
-			d.g.node.event(events.Disk(now.State), d.g.node.id, d.g.raft.CurrentTerm())
+			d.g.cfg.Event(events.Disk(now.State), d.g.id, d.g.raft.CurrentTerm())
 			d.g.notifyLeaderChange()
 		}
 		leads := d.g.raft.State() == raft.Leader
@@ -71,7 +71,7 @@ func (d *diskWatch) watch() {
 
 // recordSync records the duration of a log write.
 func (d *diskWatch) recordSync(took time.Duration) {
-	d.g.node.metrics.syncs.Observe(took.Seconds())
+	d.g.metrics.syncs.Observe(took.Seconds())
 	d.Wrote(took)
 }
 
@@ -80,19 +80,19 @@ func (d *diskWatch) stopLeading() {
 	if !d.othersHealthy() {
 		return
 	}
-	n := d.g.node
+	g := d.g
 	// Close the port first, because a thread blocked on a dead disk keeps the process's sockets open. The peers would otherwise
 	// have to wait for a heartbeat timeout.
 	cut := make(chan struct{})
 	go func() {
 		defer close(cut)
-		_ = n.port.Close()
+		_ = g.port.Close()
 	}()
 	select {
 	case <-cut:
 	case <-time.After(disconnectTimeout):
 	}
-	n.end(nodeerr.Exitf(nodeerr.ExitStorage, "the disk has not responded for %s, so another node takes over: check the disk, then start the node again",
+	g.cfg.End(nodeerr.Exitf(nodeerr.ExitStorage, "the disk has not responded for %s, so another node takes over: check the disk, then start the node again",
 		time.Duration(d.Health().Oldest)*time.Millisecond))
 }
 
@@ -127,7 +127,7 @@ func (d *diskWatch) majorityFull() bool {
 	up, roomy := 0, 0
 	for _, v := range all {
 		low, down := d.Low(), false
-		if id := string(v.ID); id != d.g.node.id {
+		if id := string(v.ID); id != d.g.id {
 			p, _ := d.g.peers.state(id) // a voter that never answered does not count as down
 			low, down = p.last.Disk.State == diskmeter.Low, p.down
 		}
@@ -156,11 +156,11 @@ func (d *diskWatch) transferLeadership() {
 	}
 	if !g.tasks.Go(func() {
 		defer d.transferring.Store(false)
-		g.node.log.Warn("the disk is full, transferring leadership", "peer", to, "free", d.Health().Free, "reserve", d.Reserve())
+		g.log.Warn("the disk is full, transferring leadership", "peer", to, "free", d.Health().Free, "reserve", d.Reserve())
 		if err := g.transferLeadership(g.ctx, to); err != nil {
-			g.node.log.Warn("leadership transfer failed, trying again", "err", err)
+			g.log.Warn("leadership transfer failed, trying again", "err", err)
 		}
-		wait(g.ctx, transferPause)
+		tick.Wait(g.ctx, transferPause)
 	}) {
 		d.transferring.Store(false)
 	}
@@ -171,7 +171,7 @@ func (d *diskWatch) stalled() error {
 	if d.Health().State != diskmeter.Stalled {
 		return nil
 	}
-	return nodeerr.Refuse(nodeerr.DiskStalled, "the disk of node %s does not respond: try again, or ask another node", d.g.node.id)
+	return nodeerr.Refuse(nodeerr.DiskStalled, "the disk of node %s does not respond: try again, or ask another node", d.g.id)
 }
 
 // checkWrite returns an error if the disks cannot take a command now. Full disks only block to-do commands and chunks.
@@ -186,29 +186,20 @@ func (d *diskWatch) checkWrite(typ fsm.Type) error {
 	return nil
 }
 
-// checkRoomForCopy refuses to copy a file if the copy would use the reserve.
-func (d *diskWatch) checkRoomForCopy(path string) error {
-	if err := d.stalled(); err != nil {
-		return err
-	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return nodeerr.Refuse(nodeerr.Internal, "%v", nodeerr.Cause(err))
-	}
-	return d.checkRoom(info.Size())
-}
+// CheckDisk returns an error while this node's disk does not respond.
+func (g *Group) CheckDisk() error { return g.disk.stalled() }
 
-func (d *diskWatch) checkRoom(size int64) error {
-	fits, err := d.HasRoom(size)
+// ErrNoRoom refuses a file for which the disk has no room.
+var ErrNoRoom = nodeerr.Refuse(nodeerr.DiskFull, "the disk does not have enough free space: free some, or ask another node")
+
+// CheckRoom returns ErrNoRoom if a file of size bytes would use the disk's reserve.
+func (g *Group) CheckRoom(size int64) error {
+	fits, err := g.disk.HasRoom(size)
 	if err != nil {
 		return nodeerr.Refuse(nodeerr.Internal, "the free disk space cannot be measured: %v", nodeerr.Cause(err))
 	}
 	if !fits {
-		return noRoom()
+		return ErrNoRoom
 	}
 	return nil
-}
-
-func noRoom() *nodeerr.Error {
-	return nodeerr.Refuse(nodeerr.DiskFull, "the disk does not have enough free space: free some, or ask another node")
 }

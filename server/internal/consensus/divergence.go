@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -16,6 +16,8 @@ import (
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/events"
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 )
 
 // Divergence describes nodes whose data differ at the same log entry.
@@ -29,7 +31,7 @@ type Divergence struct {
 // hashes, this node fences itself. If no hashes have a majority, nobody knows which data are right: all nodes report it, and none
 // sends its replica to another. A missing answer is ignored.
 type divergence struct {
-	g         *group
+	g         *Group
 	undecided atomic.Pointer[Divergence] // nil unless the nodes differ and no majority decides
 	agreed    atomic.Uint64              // the last mark at which this node agreed with a majority
 
@@ -68,7 +70,7 @@ func (d *divergence) lastMark() time.Time {
 
 // compare asks the others for their hashes until all have answered, this node is in a minority, or time runs out.
 func (d *divergence) compare(own fsm.Hash) {
-	for end := time.Now().Add(min(markTimeout, d.g.node.cfg.MarkInterval)); ; {
+	for end := time.Now().Add(min(markTimeout, d.g.cfg.MarkInterval)); ; {
 		conf := d.g.configuration()
 		d.ask(conf, own)
 		said := d.reports(conf, own)
@@ -81,7 +83,7 @@ func (d *divergence) compare(own fsm.Hash) {
 			d.conclude(own, said, decided)
 			return
 		}
-		if !wait(d.g.ctx, markPause) {
+		if !tick.Wait(d.g.ctx, markPause) {
 			return
 		}
 	}
@@ -96,11 +98,11 @@ func (d *divergence) ask(conf raft.Configuration, own fsm.Hash) {
 		if _, ok := said[id]; ok {
 			continue
 		}
-		client := d.g.node.port.Client(id)
+		client := d.g.port.Client(id)
 		asked.Go(func() {
-			ctx, cancel := context.WithTimeout(d.g.ctx, pingTimeout)
+			ctx, cancel := context.WithTimeout(d.g.ctx, calls.Timeout)
 			defer cancel()
-			body, err := client.Call(ctx, callMark, mustJSON(own))
+			body, err := client.Call(ctx, calls.Mark, calls.JSON(own))
 			var h fsm.Hash
 			if err == nil && json.Unmarshal(body, &h) == nil {
 				d.noteReport(id, h)
@@ -121,7 +123,7 @@ func (d *divergence) handle(from string, body []byte) []byte {
 	if !ok {
 		return nil
 	}
-	return mustJSON(own)
+	return calls.JSON(own)
 }
 
 func (d *divergence) noteReport(from string, h fsm.Hash) {
@@ -136,10 +138,10 @@ func (d *divergence) noteReport(from string, h fsm.Hash) {
 func (d *divergence) reports(conf raft.Configuration, own fsm.Hash) map[string]fsm.Hash {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	said := map[string]fsm.Hash{d.g.node.id: own}
+	said := map[string]fsm.Hash{d.g.id: own}
 	for _, s := range conf.Servers {
 		id := string(s.ID)
-		if h, ok := d.reported[reportKey{id, own.Index}]; ok && id != d.g.node.id {
+		if h, ok := d.reported[reportKey{id, own.Index}]; ok && id != d.g.id {
 			said[id] = h
 		}
 	}
@@ -162,25 +164,25 @@ func majority(conf raft.Configuration, said map[string]fsm.Hash) (right fsm.Hash
 
 // conclude acts on a mark at which this node is not in a minority.
 func (d *divergence) conclude(own fsm.Hash, said map[string]fsm.Hash, decided bool) {
-	n, term := d.g.node, d.g.raft.CurrentTerm()
+	g, term := d.g, d.g.raft.CurrentTerm()
 	others := differing(own, said)
 	switch {
 	case decided:
 		d.agreed.Store(own.Index)
 		d.g.replica.Quarantine(nil)
 		if d.undecided.Swap(nil) != nil {
-			n.event(events.Agreed, "", term)
+			g.cfg.Event(events.Agreed, "", term)
 		}
 		for _, id := range others {
-			n.log.Error("the data of a node differs from that of a majority, so it will fence itself", "peer", id, "index", own.Index)
-			n.event(events.Diverged, id, term)
+			g.log.Error("the data of a node differs from that of a majority, so it will fence itself", "peer", id, "index", own.Index)
+			g.cfg.Event(events.Diverged, id, term)
 		}
 	case len(others) > 0:
 		d.g.replica.Quarantine(errUndecided)
-		n.log.Error("the nodes' data differ and no majority agrees: compare the data, remove the nodes that are wrong, and join them again after 'todod reset'",
+		g.log.Error("the nodes' data differ and no majority agrees: compare the data, remove the nodes that are wrong, and join them again after 'todod reset'",
 			"index", own.Index, "last_agreed", d.agreed.Load(), "peer", strings.Join(others, ","))
 		if d.undecided.Swap(&Divergence{Index: own.Index, Agreed: d.agreed.Load(), Hashes: said}) == nil {
-			n.event(events.Diverged, "", term)
+			g.cfg.Event(events.Diverged, "", term)
 		}
 	}
 }
@@ -200,26 +202,26 @@ func differing(own fsm.Hash, said map[string]fsm.Hash) (ids []string) {
 
 // fence stops this node permanently, because a majority has different data. It first writes a report.
 func (d *divergence) fence(own fsm.Hash, said map[string]fsm.Hash) {
-	n := d.g.node
+	g := d.g
 	d.g.replica.Quarantine(errFenced)
-	report := fenceReport{
-		Node: n.id, Group: n.clusterName(), Time: n.cfg.Now().UTC(),
+	file := fenceReport{
+		Node: g.id, Group: g.cfg.Cluster, Time: g.cfg.Now().UTC(),
 		Divergence: Divergence{Index: own.Index, Agreed: d.agreed.Load(), Hashes: said},
 	}
 	for _, id := range differing(own, said) {
-		report.History = report.History || said[id].Chain != own.Chain
-		report.Rows = report.Rows || said[id].Set != own.Set
+		file.History = file.History || said[id].Chain != own.Chain
+		file.Rows = file.Rows || said[id].Set != own.Set
 	}
-	b, err := json.MarshalIndent(report, "", "  ")
+	b, err := json.MarshalIndent(file, "", "  ")
 	if err == nil {
-		err = n.folder.WriteFile(datadir.FenceFile, append(b, '\n'))
+		err = g.cfg.Folder.WriteFile(datadir.FenceFile, append(b, '\n'))
 	}
 	if err != nil {
-		n.log.Error("could not write the fence file", "err", err)
+		g.log.Error("could not write the fence file", "err", err)
 	}
 	// From here on this node sends no vote, no answer and no Raft message, even if the process does not end at once.
-	n.tasks.Go(func() { _ = n.port.Close() })
-	n.end(datadir.Fenced(n.id))
+	go func() { _ = g.port.Close() }()
+	g.cfg.End(datadir.Fenced(g.id))
 }
 
 var errFenced = errors.New("this node is fenced")
@@ -232,4 +234,13 @@ type fenceReport struct {
 	History bool      `json:"history_differs"` // the applied commands or their results differ
 	Rows    bool      `json:"rows_differ"`     // the stored rows differ
 	Divergence
+}
+
+// scrub periodically reads the replica's file to detect damage early. The replica reports damage to Config.StorageFailed.
+func (g *Group) scrub() {
+	for tick.Wait(g.ctx, g.cfg.ScrubInterval) {
+		if g.replica.Rescan(g.ctx) == nil {
+			g.metrics.scrubs.Inc()
+		}
+	}
 }

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 )
 
 // Fast failover replaces a dead leader as soon as its connections close and new ones are refused. Once a majority of the voters
@@ -45,18 +48,18 @@ func (h *peerHealth) onPeerExit(p *peerState) {
 func (h *peerHealth) mayReplaceLeader(leader string, term uint64) bool {
 	g := h.g
 	conf := g.configuration()
-	self, ok := find(conf, g.node.id)
+	self, ok := find(conf, g.id)
 	return ok && self.Suffrage == raft.Voter && g.raft.State() == raft.Follower &&
-		g.leaderID() == leader && g.raft.CurrentTerm() == term && g.ctx.Err() == nil
+		g.LeaderID() == leader && g.raft.CurrentTerm() == term && g.ctx.Err() == nil
 }
 
 func (h *peerHealth) replaceLeader(leader, boot string, term uint64) {
 	h.awaitStreams(boot)
-	rank, agreed := h.pollVoters(leader, callExited, exitQuery{leader, boot})
+	rank, agreed := h.pollVoters(leader, calls.Exited, exitQuery{leader, boot})
 	if !agreed {
 		return
 	}
-	if rank > 0 && !wait(h.g.ctx, time.Duration(rank)*rankPause) {
+	if rank > 0 && !tick.Wait(h.g.ctx, time.Duration(rank)*rankPause) {
 		return
 	}
 	if h.mayReplaceLeader(leader, term) {
@@ -67,8 +70,8 @@ func (h *peerHealth) replaceLeader(leader, boot string, term uint64) {
 // awaitStreams waits until this node's log holds everything that a dead leader sent. Before that, two survivors could
 // each see the other's log as the better one, and both would hold back.
 func (h *peerHealth) awaitStreams(boot string) {
-	for end := time.Now().Add(pollTimeout); h.g.node.port.RaftStreams(boot) > 0 && time.Now().Before(end); {
-		if !wait(h.g.ctx, time.Millisecond) {
+	for end := time.Now().Add(pollTimeout); h.g.port.RaftStreams(boot) > 0 && time.Now().Before(end); {
+		if !tick.Wait(h.g.ctx, time.Millisecond) {
 			return
 		}
 	}
@@ -87,20 +90,20 @@ func (h *peerHealth) pollVoters(leader string, kind uint8, query any) (rank int,
 	index, term := g.lastLog()
 	for _, v := range all {
 		id := string(v.ID)
-		if id == g.node.id || id == leader {
+		if id == g.id || id == leader {
 			continue
 		}
 		asked++
-		client := g.node.port.Client(id)
+		client := g.port.Client(id)
 		g.tasks.Go(func() {
 			for pause := pollFirst; ctx.Err() == nil; pause = min(2*pause, pollEvery) {
-				body, err := client.Call(ctx, kind, mustJSON(query))
+				body, err := client.Call(ctx, kind, calls.JSON(query))
 				var say exitReply
 				if err == nil && json.Unmarshal(body, &say) == nil && say.Exited {
-					says <- hasBetterLog(say, id, exitReply{true, term, index}, g.node.id)
+					says <- hasBetterLog(say, id, exitReply{true, term, index}, g.id)
 					return
 				}
-				wait(ctx, pause)
+				tick.Wait(ctx, pause)
 			}
 		})
 	}
@@ -134,7 +137,7 @@ func hasBetterLog(a exitReply, idA string, b exitReply, idB string) bool {
 }
 
 // handleExitQuery answers another survivor. It pings the node at once if this one has not noticed the exit.
-func (g *group) handleExitQuery(body []byte) any {
+func (g *Group) handleExitQuery(body []byte) any {
 	var ask exitQuery
 	if json.Unmarshal(body, &ask) != nil {
 		return exitReply{}
@@ -147,7 +150,7 @@ func (g *group) handleExitQuery(body []byte) any {
 	if !gone {
 		h.pingNow(ask.Node)
 	}
-	if !gone || g.node.port.RaftStreams(ask.Boot) > 0 {
+	if !gone || g.port.RaftStreams(ask.Boot) > 0 {
 		return exitReply{}
 	}
 	say := exitReply{Exited: true}
@@ -160,12 +163,12 @@ func (g *group) handleExitQuery(body []byte) any {
 func (h *peerHealth) electFirstLeader() {
 	g := h.g
 	index, term := g.lastLog()
-	if g.leaderID() != "" || g.raft.State() != raft.Follower || g.raft.CurrentTerm() != term {
+	if g.LeaderID() != "" || g.raft.State() != raft.Follower || g.raft.CurrentTerm() != term {
 		return
 	}
 	conf := g.configuration()
 	all := voters(conf)
-	if self, ok := find(conf, g.node.id); !ok || self.Suffrage != raft.Voter {
+	if self, ok := find(conf, g.id); !ok || self.Suffrage != raft.Voter {
 		return
 	}
 	self := exitReply{LastTerm: term, LastIndex: index}
@@ -173,7 +176,7 @@ func (h *peerHealth) electFirstLeader() {
 	there, best := 1, true
 	for _, v := range all {
 		p := h.nodes[string(v.ID)]
-		if p == nil || p.boot == "" || p.down || time.Since(p.lastHeard) > 2*pingEvery {
+		if p == nil || p.boot == "" || p.down || time.Since(p.lastHeard) > 2*PingEvery {
 			continue
 		}
 		if p.last.Leader != "" {
@@ -181,11 +184,11 @@ func (h *peerHealth) electFirstLeader() {
 			break
 		}
 		there++
-		if hasBetterLog(exitReply{LastTerm: p.last.LastTerm, LastIndex: p.last.LastIndex}, p.id, self, g.node.id) {
+		if hasBetterLog(exitReply{LastTerm: p.last.LastTerm, LastIndex: p.last.LastIndex}, p.id, self, g.id) {
 			best = false
 		}
 	}
-	begin := best && there > len(all)/2 && !h.sawLeader && time.Since(h.lastElection) > electionTimeout
+	begin := best && there > len(all)/2 && !h.sawLeader && time.Since(h.lastElection) > ElectionTimeout
 	if begin {
 		h.lastElection = time.Now()
 	}
@@ -195,25 +198,24 @@ func (h *peerHealth) electFirstLeader() {
 	}
 }
 
-func mustJSON(v any) []byte {
-	b, err := json.Marshal(v)
-	if err != nil {
-		panic(err) // plain structs of strings and numbers always encode
+// ElectIfAlone starts an election if this node is the only voter, so that it need not wait for a timeout.
+func (g *Group) ElectIfAlone() {
+	if g.soleVoter() {
+		g.startElection("it is the only voter")
 	}
-	return b
 }
 
 // startElection starts an election at once, without waiting for a timeout.
-func (g *group) startElection(why string) {
-	g.node.log.Info("starting an election", "reason", why, "term", g.raft.CurrentTerm())
-	g.node.metrics.elections.Inc()
+func (g *Group) startElection(why string) {
+	g.log.Info("starting an election", "reason", why, "term", g.raft.CurrentTerm())
+	g.metrics.elections.Inc()
 	if _, err := g.trans.Deliver(g.timeoutNow()); err != nil {
-		g.node.log.Debug("the election did not start", "err", err)
+		g.log.Debug("the election did not start", "err", err)
 	}
 }
 
 // timeoutNow is the message with which a leader asks a node to start an election.
-func (g *group) timeoutNow() *raft.TimeoutNowRequest {
+func (g *Group) timeoutNow() *raft.TimeoutNowRequest {
 	return &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
-		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.node.id), Addr: []byte(g.node.id)}}
+		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(g.id), Addr: []byte(g.id)}}
 }

@@ -1,10 +1,13 @@
-package server
+package consensus
 
 import (
 	"context"
 	"encoding/json"
 	"sync/atomic"
 	"time"
+
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 )
 
 // A leader that loses power or is paused closes no connections. A follower whose request gets no answer suspects it: it probes the
@@ -30,10 +33,10 @@ type silenceQuery struct {
 
 // callLeader makes a call for which a client waits, and suspects the leader if it falls silent meanwhile. The caller must cancel
 // ctx afterwards.
-func (g *group) callLeader(ctx context.Context, leader string, kind uint8, body []byte) ([]byte, error) {
+func (g *Group) callLeader(ctx context.Context, leader string, kind uint8, body []byte) ([]byte, error) {
 	late := time.AfterFunc(suspectAfter, func() { g.tasks.Go(func() { g.peers.watchLeader(ctx, leader) }) })
 	defer late.Stop()
-	return g.node.port.Client(leader).Call(ctx, kind, body)
+	return g.port.Client(leader).Call(ctx, kind, body)
 }
 
 // watchLeader raises a suspicion at all voters whenever the leader was not heard for suspectAfter, until ctx ends.
@@ -41,24 +44,24 @@ func (h *peerHealth) watchLeader(ctx context.Context, leader string) {
 	g := h.g
 	for ctx.Err() == nil {
 		if quiet := g.trans.LastContact(); quiet < suspectAfter {
-			wait(ctx, suspectAfter-quiet)
+			tick.Wait(ctx, suspectAfter-quiet)
 			continue
 		}
 		if q := (silenceQuery{leader, g.raft.CurrentTerm()}); h.suspect(q) {
 			for _, v := range voters(g.configuration()) {
-				if id := string(v.ID); id != leader && id != g.node.id { // all probe at the same time; the poll collects the results
-					g.tasks.Go(func() { _, _ = g.node.port.Client(id).Call(ctx, callSilent, mustJSON(q)) })
+				if id := string(v.ID); id != leader && id != g.id { // all probe at the same time; the poll collects the results
+					g.tasks.Go(func() { _, _ = g.port.Client(id).Call(ctx, calls.Silent, calls.JSON(q)) })
 				}
 			}
 		}
-		wait(ctx, suspectAfter)
+		tick.Wait(ctx, suspectAfter)
 	}
 }
 
 // suspect starts a suspicion. It returns false if there is one already, or if this node does not follow that leader in that term.
 func (h *peerHealth) suspect(q silenceQuery) bool {
 	g, s := h.g, &suspicion{silenceQuery: q, began: time.Now()}
-	if g.leaderID() != q.Leader || g.raft.CurrentTerm() != q.Term || !h.suspicion.CompareAndSwap(nil, s) {
+	if g.LeaderID() != q.Leader || g.raft.CurrentTerm() != q.Term || !h.suspicion.CompareAndSwap(nil, s) {
 		return false
 	}
 	return g.tasks.Go(func() {
@@ -66,7 +69,7 @@ func (h *peerHealth) suspect(q silenceQuery) bool {
 		ctx, cancel := context.WithCancel(g.ctx)
 		defer cancel()
 		g.tasks.Go(func() { // a send to a silent node may block
-			_, err := g.node.port.Client(q.Leader).Call(ctx, callTerm, nil)
+			_, err := g.port.Client(q.Leader).Call(ctx, calls.Term, nil)
 			s.answered.Store(err == nil)
 		})
 		h.replaceIfSilent(s)
@@ -80,7 +83,7 @@ func (h *peerHealth) replaceIfSilent(s *suspicion) {
 		return
 	}
 	s.unanswered.Store(true)
-	rank, agreed := h.pollVoters(s.Leader, callSilent, s.silenceQuery)
+	rank, agreed := h.pollVoters(s.Leader, calls.Silent, s.silenceQuery)
 	if agreed && rank == 0 && h.silent(s) && h.mayReplaceLeader(s.Leader, s.Term) {
 		h.g.startElection("the leader " + s.Leader + " is silent")
 	}
@@ -90,7 +93,7 @@ func (h *peerHealth) replaceIfSilent(s *suspicion) {
 // staysSilent reports whether the leader stays silent for d. It counts ticks, so that a pause of this process counts as one tick.
 func (h *peerHealth) staysSilent(s *suspicion, d time.Duration) bool {
 	for ; d > 0; d -= silenceTick {
-		if !wait(h.g.ctx, silenceTick) || !h.silent(s) {
+		if !tick.Wait(h.g.ctx, silenceTick) || !h.silent(s) {
 			return false
 		}
 	}

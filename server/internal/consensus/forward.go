@@ -1,23 +1,22 @@
-package server
+package consensus
 
 import (
 	"context"
 	"encoding/binary"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/calls"
 	"todod/server/nodeerr"
-	"todod/server/peer"
 	"todod/server/pipeline"
 )
 
 // forwarder sends a follower's writes to the leader. It batches waiting writes and makes a few calls at a time. The leader never
 // forwards, so a write takes one hop at most.
 type forwarder struct {
-	g     *group
+	g     *Group
 	mu    sync.Mutex
 	queue []*pipeline.Request
 	bytes int // of queue
@@ -117,16 +116,16 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 	if len(batch) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(g.ctx, g.node.cfg.RequestTimeout)
+	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout)
 	defer cancel()
 	defer g.afterLeader(to, cancel)()
-	g.node.metrics.forwards.Add(float64(len(batch)))
-	reply, err := g.callLeader(ctx, to.id, callForward, encodeForward(batch))
+	g.metrics.forwards.Add(float64(len(batch)))
+	reply, err := g.callLeader(ctx, to.id, calls.Forward, encodeForward(batch))
 	var answers []answer
 	if err == nil {
 		answers, err = decodeAnswers(reply, len(batch))
 	} else {
-		err = callError(err)
+		err = calls.Outcome(err)
 	}
 	for i, c := range batch {
 		if err != nil {
@@ -135,18 +134,6 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 			c.Done(answers[i].res, answers[i].err)
 		}
 	}
-}
-
-// callError returns the outcome of a write whose call failed.
-func callError(err error) *nodeerr.Error {
-	var refused *peer.Refused
-	switch {
-	case errors.As(err, &refused):
-		return nodeerr.Refuse(nodeerr.NoLeader, "the leader refused this node: %s", refused.Detail)
-	case !peer.Sent(err):
-		return nodeerr.Refuse(nodeerr.NoLeader, "the leader cannot be reached: try again")
-	}
-	return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the connection to the leader broke before the outcome was known")
 }
 
 // encodeForward encodes a batch as the list name of each command, followed by the commands in the encoding of package fsm.
@@ -161,12 +148,10 @@ func encodeForward(batch []*pipeline.Request) []byte {
 	return fsm.AppendCommands(b, cmds)
 }
 
-var errMalformed = nodeerr.Refuse(nodeerr.Invalid, "malformed message from a peer")
-
 func cutBytes(b []byte) (head, rest []byte, err error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)-used) {
-		return nil, nil, errMalformed
+		return nil, nil, calls.ErrMalformed
 	}
 	b = b[used:]
 	return b[:n], b[n:], nil
@@ -175,7 +160,7 @@ func cutBytes(b []byte) (head, rest []byte, err error) {
 func decodeForward(b []byte) ([]*pipeline.Request, error) {
 	n, used := binary.Uvarint(b)
 	if used <= 0 || n > uint64(len(b)) {
-		return nil, errMalformed
+		return nil, calls.ErrMalformed
 	}
 	b = b[used:]
 	lists := make([]string, n)
@@ -188,7 +173,7 @@ func decodeForward(b []byte) ([]*pipeline.Request, error) {
 	}
 	cmds, err := fsm.DecodeCommands(b)
 	if err != nil || len(cmds) != len(lists) {
-		return nil, errMalformed
+		return nil, calls.ErrMalformed
 	}
 	batch := make([]*pipeline.Request, n)
 	for i := range batch {
@@ -238,10 +223,10 @@ func decodeAnswers(b []byte, n int) ([]answer, error) {
 }
 
 // handleForward accepts a batch from a follower. It returns at once and replies when the last outcome is known.
-func (g *group) handleForward(body []byte, reply func([]byte)) {
+func (g *Group) handleForward(body []byte, reply func([]byte)) {
 	batch, err := decodeForward(body)
 	if err != nil {
-		g.node.log.Warn("received a malformed batch of writes")
+		g.log.Warn("received a malformed batch of writes")
 		reply(nil)
 		return
 	}
@@ -251,9 +236,9 @@ func (g *group) handleForward(body []byte, reply func([]byte)) {
 	}
 	// This node was elected and its first commit is still pending.
 	if !g.tasks.Go(func() {
-		ctx, cancel := context.WithTimeout(g.ctx, electionTimeout)
+		ctx, cancel := context.WithTimeout(g.ctx, ElectionTimeout)
 		defer cancel()
-		l, err := g.awaitLeadership(ctx)
+		l, err := g.AwaitLeadership(ctx)
 		g.acceptBatch(l, err, batch, reply)
 	}) {
 		reply(nil)
@@ -261,8 +246,8 @@ func (g *group) handleForward(body []byte, reply func([]byte)) {
 }
 
 // acceptBatch passes a batch to the list processes and replies asynchronously. If err is not nil, every command fails with it.
-func (g *group) acceptBatch(l *leadership, err error, batch []*pipeline.Request, reply func([]byte)) {
-	expires := time.Now().Add(g.node.cfg.RequestTimeout)
+func (g *Group) acceptBatch(l *Leadership, err error, batch []*pipeline.Request, reply func([]byte)) {
+	expires := time.Now().Add(g.cfg.RequestTimeout)
 	answers := make([]answer, len(batch))
 	var left sync.WaitGroup
 	left.Add(len(batch))
@@ -275,10 +260,10 @@ func (g *group) acceptBatch(l *leadership, err error, batch []*pipeline.Request,
 		if err != nil {
 			c.Fail(err)
 		} else {
-			l.accept(c)
+			l.Accept(c)
 		}
 	}
-	g.replyLater(reply, func() []byte {
+	g.ReplyLater(reply, func() []byte {
 		left.Wait()
 		return encodeAnswers(answers)
 	})

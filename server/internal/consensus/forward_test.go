@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -80,7 +80,7 @@ func TestAwaitSessionDoesNotSpin(t *testing.T) {
 		defer cancel()
 		tries := 0
 		_, _, err := new(clientsession.Numbers).Await(ctx, func(context.Context) error { tries++; return nil })
-		if kindOf(err) != nodeerr.Timeout || nodeerr.As(err).Outcome != nodeerr.NotApplied {
+		if err == nil || nodeerr.As(err).Kind != nodeerr.Timeout || nodeerr.As(err).Outcome != nodeerr.NotApplied {
 			t.Error(err)
 		}
 		if tries > int(time.Second/roundPause)+1 {

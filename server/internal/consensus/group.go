@@ -1,10 +1,11 @@
-package server
+package consensus
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -17,26 +18,29 @@ import (
 	"todod/server/datadir"
 	"todod/server/events"
 	"todod/server/nodeerr"
+	"todod/server/peer"
 	"todod/server/raftguard"
 	"todod/server/raftlog"
 	"todod/server/tasks"
 )
 
-// group runs this node's Raft group: Raft, the replica, and the goroutines on top of them. A node has none before it
-// belongs to a cluster. It gets another one when it joins another cluster.
-type group struct {
-	node    *Node
+// Group is one node's part of a Raft cluster: Raft, the log, the replica, and the goroutines on top of them. Its methods may be
+// called concurrently. Their errors are *nodeerr.Error, unless they say otherwise.
+type Group struct {
+	cfg     Config
+	id      string
+	log     *slog.Logger
+	port    *peer.Port
+	metrics *Metrics
+
 	logs    *raftlog.Log
 	cache   *raftguard.LogCache
 	replica *fsm.Replica
 	applier applyWatch
-	logged  map[string]fsm.Member // the members in entries that the replica lacked when it was opened
 	trans   *raftguard.Transport
 	raft    *raft.Raft
-	// removals are the removed nodes in those entries: data folder -> node ID.
-	removals map[string]string
 
-	leadership    atomic.Pointer[leadership] // nil unless this node leads and can accept writes
+	leadership    atomic.Pointer[Leadership] // nil unless this node leads and can accept writes
 	boot          string                     // ID of this run; each one opens its own client session
 	snapshotsSent snapshotCounter
 	logHold       raftguard.LogHold
@@ -45,15 +49,9 @@ type group struct {
 	forwarder     *forwarder
 	peers         *peerHealth
 	readiness     readiness
-	owners        owners
-	succession    succession
 	readIndex     *readIndex
 	disk          *diskWatch
 	divergence    *divergence
-	copies        *replicaCopies
-	staging       *backupStaging
-	restoring     chan struct{} // held while a client's backup is being restored
-	backups       chan struct{} // semaphore for the backups being made or read
 
 	leaderChange struct {
 		sync.Mutex
@@ -70,45 +68,35 @@ type group struct {
 	transferring chan struct{} // held while leadership is being transferred
 }
 
-// openGroup opens the files and starts Raft. If found is set and the files are empty, it first creates a cluster of one.
-//
-// A node that joins becomes a member once its files exist and before Raft runs. So it never votes with files that it
-// might still wipe, and a member without a log has lost it.
-func openGroup(n *Node, found bool) (g *group, err error) {
-	g = &group{node: n, logged: map[string]fsm.Member{}, removals: map[string]string{}, boot: rand.Text(), opening: make(chan struct{}, 1), backups: make(chan struct{}, maxBackups),
-		restoring: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{})}
+// Open opens the log and the replica. Start or Close must follow. A *nodeerr.Exit or a LostReplica says why the files cannot be used.
+func Open(cfg Config) (*Group, error) {
+	cfg.fill()
+	g := &Group{cfg: cfg, id: cfg.ID, log: cfg.Log, port: cfg.Port, metrics: cfg.Metrics, boot: rand.Text(),
+		opening: make(chan struct{}, 1), transferring: make(chan struct{}, 1), leadershipDone: make(chan struct{})}
 	g.ctx, g.cancel = context.WithCancel(context.Background())
 	g.leaderChange.next = make(chan struct{})
 	g.leaderChange.ctx, g.leaderChange.cancel = context.WithCancel(g.ctx)
 	g.forwarder = &forwarder{g: g, slots: make(chan struct{}, maxForwards)}
-	g.succession.asked = make(chan struct{})
 	g.readIndex = newReadIndex(g)
 	g.peers = newPeerHealth(g)
 	g.readiness.g = g
-	g.staging = &backupStaging{g: g, downloads: map[string]*download{}, retained: map[string]retention{}}
 	g.divergence = &divergence{g: g, reported: map[reportKey]fsm.Hash{}, last: time.Now()}
-	g.copies = &replicaCopies{g: g, files: map[string]*os.File{}, idle: map[string]*time.Timer{}}
 	if err := g.openFiles(); err != nil {
 		return nil, err
 	}
-	g.learnFromLog()
 	g.trans = raftguard.NewTransport(raftguard.Config{
-		Context: g.ctx, Stream: n.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: electionTimeout,
-		SnapshotSilence: snapshotSilence, Logger: n.log, Log: g.logs, Replica: g.replica, HangUp: n.port.HangUp,
-		SnapshotSent: g.onSnapshotSent, CaughtUp: g.logHold.CaughtUp, Restart: func() { n.restartGroup(g) }, Unguarded: n.cfg.keepStuck,
+		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
+		SnapshotSilence: snapshotSilence, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
+		SnapshotSent: g.onSnapshotSent, CaughtUp: g.logHold.CaughtUp, Restart: cfg.Restart, Unguarded: cfg.Simulation.Unguarded,
 	})
-	if n.folder.CurrentPhase() == datadir.Joining {
-		err = n.folder.Change(func(s *datadir.State) {
-			if s.Phase == datadir.Joining { // the node may have been removed by now
-				s.Phase, s.Group, s.Former, s.NonVoter = datadir.Member, n.clusterName(), "", false
-			}
-		})
-	}
-	if err == nil {
-		err = g.startRaft(found)
-	}
-	if err != nil {
-		return nil, errors.Join(err, g.trans.Close(), g.replica.Close(), g.logs.Close(), g.disk.Close())
+	return g, nil
+}
+
+// Start starts Raft. If found is set and the files are empty, it first creates a cluster of one. Its error is a *nodeerr.Exit.
+// Close must follow, also after an error.
+func (g *Group) Start(found bool) error {
+	if err := g.startRaft(found); err != nil {
+		return err
 	}
 	go func() {
 		defer close(g.leadershipDone)
@@ -123,19 +111,13 @@ func openGroup(n *Node, found bool) (g *group, err error) {
 	g.tasks.Go(g.truncateLog)
 	g.tasks.Go(g.peers.run)
 	g.tasks.Go(g.readiness.watch)
-	g.tasks.Go(g.announceAddresses)
-	g.tasks.Go(g.findMembers)
-	g.tasks.Go(g.watchSuccessors)
 	g.tasks.Go(g.disk.watch)
-	g.tasks.Go(g.staging.watch)
 	g.tasks.Go(g.divergence.watch)
 	g.tasks.Go(g.scrub)
-	g.tasks.Go(g.watchProblems)
-	return g, nil
+	return nil
 }
 
-func (g *group) openFiles() (err error) {
-	n := g.node
+func (g *Group) openFiles() (err error) {
 	if g.disk, err = newDiskWatch(g); err != nil {
 		return nodeerr.StorageExit(err, "the data folder cannot be used")
 	}
@@ -144,8 +126,8 @@ func (g *group) openFiles() (err error) {
 			_ = g.disk.Close() // keep the first error
 		}
 	}()
-	member := n.folder.CurrentPhase() == datadir.Member
-	if g.logs, err = raftlog.Open(n.folder.Dir, raftlog.Options{NoSync: n.cfg.NoSync, Writes: g.disk.Writes(), Fatal: n.storageFailed, Stored: g.disk.recordSync, Step: n.step}); err != nil {
+	member := g.cfg.Folder.CurrentPhase() == datadir.Member
+	if g.logs, err = raftlog.Open(g.cfg.Folder.Dir, raftlog.Options{NoSync: g.cfg.Simulation.NoSync, Writes: g.disk.Writes(), Fatal: g.cfg.StorageFailed, Stored: g.disk.recordSync, Step: g.step}); err != nil {
 		return raftlog.Exit(err)
 	}
 	defer func() {
@@ -153,27 +135,31 @@ func (g *group) openFiles() (err error) {
 			_ = g.logs.Close()
 		}
 	}()
-	if err := g.logs.Claim(n.folder.State.Folder, n.clusterName(), !member); err != nil {
+	if err := g.logs.Claim(g.cfg.Folder.State.Folder, g.cfg.Cluster, !member); err != nil {
 		return err
 	}
-	if err := g.openReplica(member && !n.folder.Has(datadir.ReplicaFile)); err != nil {
+	if err := g.openReplica(member && !g.cfg.Folder.Has(datadir.ReplicaFile)); err != nil {
 		if errors.Is(err, fsm.ErrCorrupt) {
-			return lostReplica{datadir.ReplicaExit(err)}
+			return LostReplica{datadir.ReplicaExit(err)}
 		}
 		return datadir.ReplicaExit(err)
 	}
-	n.step("replica: open")
+	g.step("replica: open")
 	if err := g.logs.ClearStale(g.replica.LastEntry()); err != nil {
 		return errors.Join(raftlog.Exit(err), g.replica.Abandon())
 	}
-	return n.folder.Sync()
+	return g.cfg.Folder.Sync()
 }
 
+// LostReplica is the Exit of a node whose replica cannot be used, but may be downloaded from others.
+type LostReplica struct{ *nodeerr.Exit }
+
+func (l LostReplica) Unwrap() error { return l.Exit }
+
 // openReplica opens the replica. If it was lost, it is rebuilt from the log, provided that the log is complete.
-func (g *group) openReplica(lost bool) (err error) {
-	n := g.node
-	g.replica, err = fsm.Open(fsm.Config{Dir: n.folder.Dir, Group: n.clusterName(), NoSync: n.cfg.NoSync, MaxVersion: n.cfg.reads, Fatal: n.storageFailed,
-		Fetch: g.staging.fetch, Step: n.step})
+func (g *Group) openReplica(lost bool) (err error) {
+	g.replica, err = fsm.Open(fsm.Config{Dir: g.cfg.Folder.Dir, Group: g.cfg.Cluster, NoSync: g.cfg.Simulation.NoSync, MaxVersion: g.cfg.MaxVersion, Fatal: g.cfg.StorageFailed,
+		Fetch: g.cfg.Fetch, Step: g.step})
 	if err != nil {
 		return err
 	}
@@ -185,7 +171,7 @@ func (g *group) openReplica(lost bool) (err error) {
 	case first > at+1, lost && first == 0:
 		err = fmt.Errorf("the replica ends at log entry %d, but the log begins at %d: %w", at, first, fsm.ErrCorrupt)
 	case lost:
-		n.log.Warn("the replica is missing, rebuilding it from the log")
+		g.log.Warn("the replica is missing, rebuilding it from the log")
 	}
 	if err != nil {
 		err = errors.Join(err, g.replica.Abandon())
@@ -197,20 +183,19 @@ func (g *group) openReplica(lost bool) (err error) {
 	return nil
 }
 
-func (g *group) startRaft(found bool) (err error) {
-	n := g.node
+func (g *Group) startRaft(found bool) (err error) {
 	conf := raft.DefaultConfig()
-	conf.LocalID = raft.ServerID(n.id)
-	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = electionTimeout, electionTimeout, electionTimeout
+	conf.LocalID = raft.ServerID(g.id)
+	conf.HeartbeatTimeout, conf.ElectionTimeout, conf.LeaderLeaseTimeout = ElectionTimeout, ElectionTimeout, ElectionTimeout
 	conf.CommitTimeout = commitTimeout
 	conf.MaxAppendEntries = maxAppendEntries
-	conf.TrailingLogs = n.cfg.TrailingLogs
+	conf.TrailingLogs = g.cfg.TrailingLogs
 	// truncateLog triggers snapshots, since it also counts bytes.
 	conf.SnapshotThreshold, conf.SnapshotInterval = 1<<40, 24*time.Hour
 	conf.NoSnapshotRestoreOnStart = true // the replica on disk is the snapshot
 	conf.NoLegacyTelemetry = true
 	conf.ShutdownOnRemove = false // the node shuts itself down cleanly
-	conf.Logger = raftguard.NewLogger(n.log)
+	conf.Logger = raftguard.NewLogger(g.log)
 
 	g.cache = raftguard.NewLogCache(g.trans.LogStore())
 	snaps := g.logHold.Snapshots(g.replica.Snapshots())
@@ -220,7 +205,7 @@ func (g *group) startRaft(found bool) (err error) {
 			return nodeerr.StorageExit(err, "the log cannot be read")
 		}
 		if !has {
-			alone := raft.Configuration{Servers: []raft.Server{{ID: conf.LocalID, Address: raft.ServerAddress(n.id)}}}
+			alone := raft.Configuration{Servers: []raft.Server{{ID: conf.LocalID, Address: raft.ServerAddress(g.id)}}}
 			if err := raft.BootstrapCluster(conf, g.cache, g.logs, snaps, g.trans, alone); err != nil {
 				return nodeerr.StorageExit(err, "the cluster cannot be created")
 			}
@@ -234,31 +219,47 @@ func (g *group) startRaft(found bool) (err error) {
 			}
 		}
 	}()
-	machine := raft.BatchingFSM(timedReplica{g.replica, n.metrics.applies})
-	if n.cfg.machine != nil {
-		machine = n.cfg.machine(machine)
+	machine := raft.BatchingFSM(timedReplica{g.replica, g.metrics.applies})
+	if g.cfg.Simulation.Machine != nil {
+		machine = g.cfg.Simulation.Machine(machine)
 	}
 	g.applier.BatchingFSM = machine
 	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, g.logs, snaps, g.trans); err != nil {
 		return nodeerr.StorageExit(err, "the log cannot be read")
 	}
-	began := g.raft.LastIndex()
-	n.logEnd.Store(&began)
+	g.cfg.Started(g.raft.LastIndex())
 	g.trans.Attach(g.raft)
 	return nil
 }
 
-// close stops everything that openGroup started and closes the files.
-func (g *group) close() error {
+// Close stops Raft and all goroutines of the group, and closes the files.
+func (g *Group) Close() (err error) {
 	g.cancel()
-	err := raftguard.Shutdown(g.raft, g.leadershipDone, closeTimeout)
+	if g.raft == nil {
+		err = g.trans.Close()
+	} else {
+		err = raftguard.Shutdown(g.raft, g.leadershipDone, closeTimeout)
+	}
 	g.tasks.Close()
-	g.copies.close()
 	return errors.Join(err, g.replica.Close(), g.logs.Close(), g.disk.Close())
 }
 
+// Replica returns the state machine. Reads of it are stale unless AwaitReadIndex comes first.
+func (g *Group) Replica() *fsm.Replica { return g.replica }
+
+// Context returns a context that ends when Close is called.
+func (g *Group) Context() context.Context { return g.ctx }
+
+// Go runs f in a goroutine for which Close waits. It returns false, and runs nothing, if the group is closing.
+func (g *Group) Go(f func()) bool { return g.tasks.Go(f) }
+
+// deadline bounds a client's request.
+func (g *Group) deadline(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, g.cfg.RequestTimeout)
+}
+
 // notifyLeaderChange wakes the goroutines that wait for a change of the leader or the members.
-func (g *group) notifyLeaderChange() {
+func (g *Group) notifyLeaderChange() {
 	g.trackLeader()
 	g.leaderChange.Lock()
 	defer g.leaderChange.Unlock()
@@ -266,54 +267,26 @@ func (g *group) notifyLeaderChange() {
 	g.leaderChange.next = make(chan struct{})
 }
 
-func (g *group) leaderChanged() <-chan struct{} {
+func (g *Group) leaderChanged() <-chan struct{} {
 	g.leaderChange.Lock()
 	defer g.leaderChange.Unlock()
 	return g.leaderChange.next
 }
 
 // observe reports changes of the leader.
-func (g *group) observe(observed <-chan raft.Observation) {
+func (g *Group) observe(observed <-chan raft.Observation) {
 	last := ""
 	for {
 		select {
 		case <-observed:
-			id := g.leaderID()
+			id := g.LeaderID()
 			if id != last {
 				last = id
-				g.node.event(events.LeaderChanged, id, g.raft.CurrentTerm())
+				g.cfg.Event(events.LeaderChanged, id, g.raft.CurrentTerm())
 			}
 			g.notifyLeaderChange()
 		case <-g.ctx.Done():
 			return
 		}
 	}
-}
-
-// restartGroup replaces a group whose Raft is stuck, as a process restart would. See raftguard/stuck_snapshot.go.
-func (n *Node) restartGroup(old *group) {
-	n.tasks.Go(func() {
-		n.membership <- struct{}{}
-		defer func() { <-n.membership }()
-		for n.group() == nil && wait(n.ctx, 10*time.Millisecond) { // startGroup has not stored the group yet
-		}
-		if n.ctx.Err() != nil || n.group() != old {
-			return
-		}
-		ctx, cancel := context.WithTimeout(n.ctx, restartGrace)
-		defer cancel()
-		n.writeGate.Close(ctx) // writes are refused for a moment
-		defer n.writeGate.Open()
-		if n.ctx.Err() != nil {
-			return
-		}
-		n.current.Store(nil)
-		err := old.close()
-		if err == nil {
-			err = n.startGroup(false)
-		}
-		if err != nil {
-			n.end(nodeerr.AsExit(err))
-		}
-	})
 }

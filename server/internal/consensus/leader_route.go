@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 // route is where a write goes: to this node's own leadership or to another node.
 type route struct {
-	own *leadership // not nil if this node leads
+	own *Leadership // not nil if this node leads
 	id  string      // the leader
 }
 
@@ -23,7 +23,7 @@ func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 	ch := make(chan answer, 1)
 	c.Done = func(res fsm.Result, err error) { ch <- answer{res, err} }
 	if l.own != nil {
-		l.own.accept(c)
+		l.own.Accept(c)
 	} else {
 		w.g.forwarder.submit(c)
 	}
@@ -44,7 +44,7 @@ type answer struct {
 }
 
 // awaitLeader returns the route to the leader, and waits until there is one that has not failed.
-func (g *group) awaitLeader(ctx context.Context, failed ...route) (route, error) {
+func (g *Group) awaitLeader(ctx context.Context, failed ...route) (route, error) {
 	for {
 		change := g.leaderChanged()
 		if l, ok := g.leader(); ok && !slices.Contains(failed, l) && g.ctx.Err() == nil {
@@ -61,16 +61,16 @@ func (g *group) awaitLeader(ctx context.Context, failed ...route) (route, error)
 }
 
 // leader returns the route to the current leader. This node counts as leader once it can accept writes.
-func (g *group) leader() (route, bool) {
+func (g *Group) leader() (route, bool) {
 	if l := g.leadership.Load(); l != nil {
-		return route{own: l, id: g.node.id}, true
+		return route{own: l, id: g.id}, true
 	}
-	id := g.leaderID()
-	return route{id: id}, id != "" && id != g.node.id
+	id := g.LeaderID()
+	return route{id: id}, id != "" && id != g.id
 }
 
 // afterLeader calls cancel once to is no longer the leader, because a paused leader never answers a call. stop ends the watch.
-func (g *group) afterLeader(to route, cancel context.CancelFunc) (stop func() bool) {
+func (g *Group) afterLeader(to route, cancel context.CancelFunc) (stop func() bool) {
 	current, ctx := g.trackLeader()
 	if current != to {
 		cancel()
@@ -79,7 +79,7 @@ func (g *group) afterLeader(to route, cancel context.CancelFunc) (stop func() bo
 }
 
 // trackLeader returns the current leader and a context that ends when the leader changes.
-func (g *group) trackLeader() (route, context.Context) {
+func (g *Group) trackLeader() (route, context.Context) {
 	c := &g.leaderChange
 	c.Lock()
 	defer c.Unlock()
@@ -91,7 +91,26 @@ func (g *group) trackLeader() (route, context.Context) {
 	return c.leader, c.ctx
 }
 
-func (g *group) leaderID() string {
+// LeaderID returns the leader that Raft knows, or "".
+func (g *Group) LeaderID() string {
 	_, id := g.raft.LeaderWithID()
 	return string(id)
+}
+
+// AwaitLeader returns the ID of the leader. It waits up to Config.RequestTimeout for an election.
+func (g *Group) AwaitLeader(ctx context.Context) (id string, err error) {
+	ctx, cancel := g.deadline(ctx)
+	defer cancel()
+	to, err := g.awaitLeader(ctx)
+	return to.id, err
+}
+
+// WhileLeader returns a context that ends once another node, id, is no longer the leader. A paused leader never answers a call.
+func (g *Group) WhileLeader(ctx context.Context, id string) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := g.afterLeader(route{id: id}, cancel)
+	return ctx, func() {
+		stop()
+		cancel()
+	}
 }

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -9,20 +9,19 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
-	"todod/server/attempts"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/pipeline"
 )
 
-// leadership is this node's leadership in one term of Raft. It starts when the election is won. It is closed, with all
+// Leadership is this node's leadership in one term of Raft. It starts when the election is won. It is closed, with all
 // its goroutines, before the next one starts.
-type leadership struct {
-	g        *group
+type Leadership struct {
+	g        *Group
 	term     uint64
 	registry *pipeline.Registry
 	proposer *pipeline.Proposer
-	signIns  attempts.Table // sign-in attempts on all nodes; a new leader starts from zero
-	stamps   atomic.Bool    // log entries carry the time; see timestamp
+	stamps   atomic.Bool // log entries carry the time; see timestamp
 
 	changing chan struct{} // held during a cluster change
 	// membersIndex is a log index that is not below the newest member row. changing guards it.
@@ -34,8 +33,8 @@ type leadership struct {
 }
 
 // manageLeadership starts and ends this node's leaderships until the group stops.
-func (g *group) manageLeadership() {
-	var l *leadership
+func (g *Group) manageLeadership() {
+	var l *Leadership
 	defer func() { g.endLeadership(l) }()
 	for {
 		select {
@@ -51,18 +50,17 @@ func (g *group) manageLeadership() {
 	}
 }
 
-func (g *group) startLeadership() *leadership {
-	n := g.node
-	l := &leadership{g: g, term: g.raft.CurrentTerm(), changing: make(chan struct{}, 1)}
+func (g *Group) startLeadership() *Leadership {
+	l := &Leadership{g: g, term: g.raft.CurrentTerm(), changing: make(chan struct{}, 1)}
 	l.ctx, l.cancel = context.WithCancel(g.ctx)
-	l.proposer = pipeline.NewProposer(g.raft, l.term, l.timestamp, n.metrics.pipeline)
-	l.registry = pipeline.NewRegistry(l.proposer.Submit, n.cfg.Expiry, n.log, n.metrics.pipeline)
-	n.log.Info("became leader", "term", l.term)
+	l.proposer = pipeline.NewProposer(g.raft, l.term, l.timestamp, g.metrics.pipeline)
+	l.registry = pipeline.NewRegistry(l.proposer.Submit, g.cfg.Expiry, g.log, g.metrics.pipeline)
+	g.log.Info("became leader", "term", l.term)
 	l.done.Go(l.run)
 	return l
 }
 
-func (g *group) endLeadership(l *leadership) {
+func (g *Group) endLeadership(l *Leadership) {
 	if l == nil {
 		return
 	}
@@ -72,27 +70,27 @@ func (g *group) endLeadership(l *leadership) {
 	l.proposer.Close()
 	l.done.Wait()
 	g.leadership.CompareAndSwap(l, nil) // run may have stored it since
-	g.node.metrics.pipeline.Processes.Set(0)
-	g.node.log.Info("lost leadership", "term", l.term)
+	g.metrics.pipeline.Processes.Set(0)
+	g.log.Info("lost leadership", "term", l.term)
 	g.notifyLeaderChange()
 }
 
 // run commits the term's first command, publishes the leadership and starts the leader's background tasks. Unlike Raft's no-op,
 // that command reaches every state machine, so reads can wait for the commit index to be applied.
-func (l *leadership) run() {
+func (l *Leadership) run() {
 	g := l.g
 	for tries := 0; tries < 100 && !g.clock().Known; tries++ {
-		if !wait(l.ctx, 10*time.Millisecond) { // wait for the first pongs
+		if !tick.Wait(l.ctx, 10*time.Millisecond) { // wait for the first pongs
 			return
 		}
 	}
-	g.awaitFirstSearch(l.ctx)
+	g.cfg.BeforeLeading(l.ctx)
 	for l.ctx.Err() == nil {
-		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: g.node.id, Epoch: fsm.NewEpoch()}.Encode())
+		_, err := l.propose(l.ctx, fsm.TypeTerm, fsm.Term{Node: g.id, Epoch: fsm.NewEpoch()}.Encode())
 		if err == nil {
 			break
 		}
-		if !wait(l.ctx, 10*time.Millisecond) {
+		if !tick.Wait(l.ctx, 10*time.Millisecond) {
 			return
 		}
 	}
@@ -105,10 +103,9 @@ func (l *leadership) run() {
 	l.logTime()
 	g.leadership.Store(l)
 	g.notifyLeaderChange()
-	l.done.Go(l.sweep)
-	l.done.Go(l.purge)
-	l.done.Go(l.sendBeats)
-	l.done.Go(l.remind)
+	for _, job := range g.cfg.LeaderJobs {
+		l.done.Go(func() { job(l) })
+	}
 	l.done.Go(l.promoteMembers)
 	l.done.Go(l.removeDeadMembers)
 	l.done.Go(l.watchClock)
@@ -116,8 +113,11 @@ func (l *leadership) run() {
 	l.done.Go(l.upgrade)
 }
 
-// awaitLeadership waits until this node, which was elected, can accept writes. It fails if the node does not lead.
-func (g *group) awaitLeadership(ctx context.Context) (*leadership, error) {
+// Leadership returns this node's leadership, or nil unless it leads and accepts writes.
+func (g *Group) Leadership() *Leadership { return g.leadership.Load() }
+
+// AwaitLeadership waits until this node, which was elected, can accept writes. It fails if the node does not lead.
+func (g *Group) AwaitLeadership(ctx context.Context) (*Leadership, error) {
 	for {
 		change := g.leaderChanged()
 		if l := g.leadership.Load(); l != nil {
@@ -133,12 +133,25 @@ func (g *group) awaitLeadership(ctx context.Context) (*leadership, error) {
 	}
 }
 
-// propose proposes a command of the leader itself and waits for the result.
-func (l *leadership) propose(ctx context.Context, typ fsm.Type, payload []byte) (fsm.Result, error) {
-	return l.proposeCommand(ctx, fsm.Command{Type: typ, Version: 1, Payload: payload})
+// Term returns the term of the leadership.
+func (l *Leadership) Term() uint64 { return l.term }
+
+// Context returns a context that ends with the leadership.
+func (l *Leadership) Context() context.Context { return l.ctx }
+
+// Processes returns the list processes, sorted by list.
+func (l *Leadership) Processes() []pipeline.Process { return l.registry.Processes() }
+
+// HasProcess reports whether the process of a list is alive.
+func (l *Leadership) HasProcess(list string) bool { return l.registry.Alive(list) }
+
+// propose is Propose for a command of version 1.
+func (l *Leadership) propose(ctx context.Context, typ fsm.Type, payload []byte) (fsm.Result, error) {
+	return l.Propose(ctx, fsm.Command{Type: typ, Version: 1, Payload: payload})
 }
 
-func (l *leadership) proposeCommand(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
+// Propose proposes a command of the leader itself and waits for the result. It has no session, and passes no list process.
+func (l *Leadership) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
 	type outcome struct {
 		res fsm.Result
 		err error
@@ -159,39 +172,10 @@ func (l *leadership) proposeCommand(ctx context.Context, cmd fsm.Command) (fsm.R
 	}
 }
 
-// sweep deletes the rows of deleted lists and counts stored ones, a bounded number at a time.
-func (l *leadership) sweep() {
-	for {
-		pause := untilTick(time.Second)
-		if l.g.replica.NeedsSweep() {
-			pause = 20 * time.Millisecond
-			_, _ = l.propose(l.ctx, fsm.TypeSweep, fsm.Sweep{Rows: sweepRows}.Encode()) // the loop retries
-		}
-		if !wait(l.ctx, pause) {
-			return
-		}
-	}
-}
-
-// purge deletes expired trash and history, a bounded number of rows at a time. The leader only triggers this: each node
-// decides by the time in the log. Nothing is purged while the clocks disagree.
-func (l *leadership) purge() {
-	for {
-		pause := purgeEvery
-		if l.g.clock().agreed && l.g.replica.HasExpired(l.g.now()) {
-			pause = 20 * time.Millisecond
-			_, _ = l.propose(l.ctx, fsm.TypePurge, fsm.Purge{Rows: sweepRows}.Encode()) // the loop retries
-		}
-		if !wait(l.ctx, pause) {
-			return
-		}
-	}
-}
-
 // proposeMarks makes the nodes compare their hashes at regular intervals, also across leader changes.
-func (l *leadership) proposeMarks() {
-	due := func() time.Duration { return time.Until(l.g.divergence.lastMark().Add(l.g.node.cfg.MarkInterval)) }
-	for wait(l.ctx, max(due(), time.Second)) {
+func (l *Leadership) proposeMarks() {
+	due := func() time.Duration { return time.Until(l.g.divergence.lastMark().Add(l.g.cfg.MarkInterval)) }
+	for tick.Wait(l.ctx, max(due(), time.Second)) {
 		if due() <= 0 { // lastMark lags a moment behind a proposal
 			_, _ = l.propose(l.ctx, fsm.TypeMark, nil) // the loop retries
 		}

@@ -1,18 +1,15 @@
-package server
+package consensus
 
 import (
 	"testing"
-	"testing/synctest"
 	"time"
 )
 
 // A leadership that ends just as it becomes usable must not stay published. The node would refuse all writes until it leads
 // again.
 func TestEndedLeadershipIsUnpublished(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newSim(t)
-		s.startCluster(1)
-		g := s.node("n1").group()
+	withCluster(t, 1, func(t *testing.T, s *sim) {
+		g := s.node("n1")
 		led := g.leadership.Load()
 		defer g.leadership.Store(led)
 		lost := g.startLeadership()

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -15,12 +17,12 @@ func remaining(ctx context.Context) time.Duration {
 	if end, ok := ctx.Deadline(); ok {
 		return max(time.Until(end), time.Millisecond)
 	}
-	return electionTimeout
+	return ElectionTimeout
 }
 
 // transferLeadership transfers leadership to a voter, and waits until this node knows the new leader. An empty to means
 // the best voter: one with a healthy disk and the longest log.
-func (g *group) transferLeadership(ctx context.Context, to string) error {
+func (g *Group) transferLeadership(ctx context.Context, to string) error {
 	conf := g.configuration()
 	var best raft.Server
 	var most uint64
@@ -36,7 +38,7 @@ func (g *group) transferLeadership(ctx context.Context, to string) error {
 			best, most, bestFit = v, p.last.Applied, fit
 		}
 	}
-	if to == g.node.id {
+	if to == g.id {
 		return nil
 	}
 	if best.ID == "" {
@@ -54,7 +56,7 @@ func (g *group) transferLeadership(ctx context.Context, to string) error {
 
 // transferTo pauses proposals, waits for a voter to catch up, and makes it start an election. See raftguard/transfer.go for why
 // Raft's own transfer is not used.
-func (l *leadership) transferTo(ctx context.Context, v raft.Server) error {
+func (l *Leadership) transferTo(ctx context.Context, v raft.Server) error {
 	g := l.g
 	select {
 	case g.transferring <- struct{}{}:
@@ -62,8 +64,8 @@ func (l *leadership) transferTo(ctx context.Context, v raft.Server) error {
 	default:
 		return nodeerr.Refuse(nodeerr.NoLeader, "leadership is already being transferred: try again")
 	}
-	g.node.step("transfer: started")
-	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
+	g.step("transfer: started")
+	ctx, cancel := context.WithTimeout(ctx, ElectionTimeout)
 	defer cancel()
 	leads, stop := context.WithCancel(ctx)
 	defer context.AfterFunc(l.ctx, stop)()
@@ -79,10 +81,10 @@ func (l *leadership) transferTo(ctx context.Context, v raft.Server) error {
 	if err := g.trans.TimeoutNow(v.ID, v.Address, g.timeoutNow(), &raft.TimeoutNowResponse{}); err != nil {
 		return nodeerr.New(nodeerr.Conflict, nodeerr.Unknown, "leadership could not be transferred: %v", err) // the message may have arrived
 	}
-	g.node.step("transfer: done")
+	g.step("transfer: done")
 	for over := l.ctx.Done(); ; {
 		change := g.leaderChanged()
-		if id := g.leaderID(); id != "" && id != g.node.id {
+		if id := g.LeaderID(); id != "" && id != g.id {
 			return nil
 		}
 		select {
@@ -100,9 +102,9 @@ func (l *leadership) transferTo(ctx context.Context, v raft.Server) error {
 }
 
 // awaitCaughtUp waits until a voter has all of this node's log.
-func (l *leadership) awaitCaughtUp(ctx context.Context, v raft.Server) error {
-	for client := l.g.node.port.Client(string(v.ID)); ; {
-		body, err := client.Call(ctx, callPing, nil)
+func (l *Leadership) awaitCaughtUp(ctx context.Context, v raft.Server) error {
+	for client := l.g.port.Client(string(v.ID)); ; {
+		body, err := client.Call(ctx, calls.Ping, nil)
 		if err != nil {
 			return fmt.Errorf("%s does not answer", v.ID)
 		}
@@ -113,20 +115,18 @@ func (l *leadership) awaitCaughtUp(ctx context.Context, v raft.Server) error {
 		if has.LastIndex >= l.g.raft.LastIndex() {
 			return nil
 		}
-		if !wait(ctx, time.Millisecond) {
+		if !tick.Wait(ctx, time.Millisecond) {
 			return fmt.Errorf("%s does not have the whole log yet", v.ID)
 		}
 	}
 }
 
-// HandOver transfers leadership if this node leads and another one can; otherwise it does nothing. The node still
-// forwards writes and serves reads afterwards.
-func (n *Node) HandOver(ctx context.Context) {
-	g := n.group()
-	if g == nil || g.leadership.Load() == nil || g.soleVoter() {
+// HandOver transfers leadership if this node leads and another one can. Otherwise it does nothing.
+func (g *Group) HandOver(ctx context.Context) {
+	if g.leadership.Load() == nil || g.soleVoter() {
 		return
 	}
 	if err := g.transferLeadership(ctx, ""); err != nil {
-		n.log.Info("stopping as leader: the others will elect one", "err", err) // normal if they have stopped already
+		g.log.Info("stopping as leader: the others will elect one", "err", err) // normal if they have stopped already
 	}
 }

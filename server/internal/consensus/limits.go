@@ -1,8 +1,19 @@
-package server
+package consensus
 
 import "time"
 
-// The limits of a node, each with its reason.
+// The timing of a cluster.
+const (
+	// ElectionTimeout is also the heartbeat and lease timeout. Shorter values cause needless elections on small, busy machines.
+	ElectionTimeout = 500 * time.Millisecond
+	// PingEvery is how often a node pings each other one. Twice as often costs an idle cluster a fifth more CPU, and a
+	// dead node is noticed by its streams anyway.
+	PingEvery = 500 * time.Millisecond
+	// DownAfter is how long a node may be silent before it counts as down.
+	DownAfter = 2 * time.Second
+)
+
+// The limits of a group, each with its reason.
 const (
 	// maxForwardQueue is how many commands may wait at a follower before it answers 503. The leader uses pipeline.MaxWaiting.
 	maxForwardQueue = 2048
@@ -13,11 +24,6 @@ const (
 	maxForwardBytes = 1 << 20
 	maxForwardOps   = 2000
 
-	// maxOwners bounds the owners cache, which is cleared when it is full.
-	maxOwners = 10_000
-
-	// electionTimeout is also the heartbeat and lease timeout. Shorter values cause needless elections on small, busy machines.
-	electionTimeout = 500 * time.Millisecond
 	// commitTimeout is how soon after the last write a leader sends its commit index. The timer also runs while idle, so
 	// a shorter one costs CPU. Reads do not wait for it; see catchUpTo.
 	commitTimeout = 75 * time.Millisecond
@@ -37,60 +43,20 @@ const (
 
 	// readTimeout is how long a linearizable read tries to confirm a leader. The API promises an answer within 1.5 s.
 	readTimeout = 1400 * time.Millisecond
-	// pingEvery is how often a node pings each other one. Twice as often costs an idle cluster a fifth more CPU, and a
-	// dead node is noticed by its streams anyway. A node that is silent for downAfter counts as down.
-	pingEvery = 500 * time.Millisecond
-	downAfter = 2 * time.Second
-	// restartGrace is how long a restart of Raft waits for this node's pending writes. That is enough for writes that can commit
-	// without this node. The others need the restart first.
-	restartGrace = electionTimeout / 2
 	// maxClockOffset is how far a clock may be off the median of the voters, and still agree with it. A time server keeps
 	// clocks within a fraction of that.
 	maxClockOffset = 10 * time.Second
-	// duplicateFor is how long other nodes must report a second process of this node before it believes them. It is
-	// longer than a hanging process counts as alive.
-	duplicateFor = 2 * downAfter
-	// joinEvery is how often a node repeats its request to join.
-	joinEvery = 500 * time.Millisecond
-	// maxBackups is the number of backups that a node makes and keeps for their readers at a time. Each takes as much
-	// disk space as there is data, and a reader may be slow.
-	maxBackups = 2
 	// markTimeout is how long a node polls the others for their hashes at a mark. Lagging nodes reach the mark late.
 	markTimeout = 10 * time.Second
 	markPause   = 250 * time.Millisecond
-	// copyTimeout is how long copying the replica for another node may take, and how long the copy is kept unused.
-	copyTimeout = time.Minute
 	// maxReported bounds the stored hashes of others for marks that this node has not reached.
 	maxReported = 1024
 	// upgradeEvery is how often the leader checks whether every member supports a higher version of the cluster.
 	upgradeEvery = time.Second
-	// restoreRoom is the disk space that a restore takes, as a multiple of the backup size: the file, and the replica made from
-	// it with its pages and index. The free space is checked every roomCheckBytes bytes.
-	restoreRoom    = 4
-	roomCheckBytes = 8 << 20
-	// chunkBytes is the chunk size for sending a backup to a peer. A chunk must be written within 2 s, even on a slow link.
-	chunkBytes = 256 << 10
-	// restoreTimeout is how long committing and applying a restore may take; the replica is prepared before. A restore
-	// survives restoreTries leader changes before that.
-	restoreTimeout = 2 * time.Minute
-	restoreTries   = 5
-	// stagingGrace is how long a restore waits for nodes that are slower than a majority.
-	stagingGrace = 5 * time.Second
-	// unusedBackupFor is how long a staged backup is kept if no leader asks for it.
-	unusedBackupFor = time.Hour
-	// fetchPause is the pause between attempts to download a backup during apply. Failures are logged every fetchLogEvery.
-	fetchPause    = 200 * time.Millisecond
-	fetchLogEvery = 10 * time.Second
-	// cleanEvery is how often a leader with --remove-dead-after checks for dead members. minRemoveDeadAfter is the flag's
-	// minimum. It leaves time for a restart or a quick reboot, because a removed node cannot return.
-	cleanEvery         = time.Second
-	minRemoveDeadAfter = 30 * time.Second
-	// sweepRows is the number of rows of deleted lists that one command deletes.
-	sweepRows = 1000
-	// raiseTimeout is how long a restore waits for a new cluster to raise its version.
+	// cleanEvery is how often a leader with --remove-dead-after checks for dead members.
+	cleanEvery = time.Second
+	// raiseTimeout is how long the first leader of a new cluster waits for the versions of its members.
 	raiseTimeout = 3 * time.Second
-	// purgeEvery is how often a leader looks for expired trash and history, which are kept for days.
-	purgeEvery = 10 * time.Minute
 )
 
 const (
@@ -98,12 +64,10 @@ const (
 	maxAppendEntries = 64
 	// snapshotSilence is how long a snapshot stream may be silent: long enough for TCP to send a lost segment three
 	// times, and as long as a node may be silent before it counts as down.
-	snapshotSilence = downAfter
+	snapshotSilence = DownAfter
 	// transportTimeout bounds one Raft RPC.
 	transportTimeout = 10 * time.Second
-	// pingTimeout bounds a call that should be answered at once.
-	pingTimeout = time.Second
-	// pingAgain is the pause after the first unanswered ping. It doubles up to pingEvery.
+	// pingAgain is the pause after the first unanswered ping. It doubles up to PingEvery.
 	pingAgain = 2 * time.Millisecond
 	// roundPause is the pause between attempts to find or confirm a leader.
 	roundPause = 5 * time.Millisecond

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -12,6 +12,8 @@ import (
 	"todod/fsm/todo"
 	"todod/server/datadir"
 	"todod/server/dial"
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/nodeerr"
 	"todod/server/peer"
@@ -25,83 +27,30 @@ type clusterChange struct {
 	Token    *fsm.JoinToken   `json:"token,omitempty"`
 }
 
-// AddMember asks the leader to add a node as a non-voter. The leader promotes it once it has caught up, unless req.NonVoter.
-func (n *Node) AddMember(ctx context.Context, req joining.Request) (joining.Joined, error) {
-	g, err := n.requireGroup()
-	if err == nil {
-		err = g.changeCluster(ctx, clusterChange{Add: &req})
-	}
-	if err != nil {
-		return joining.Joined{}, err
-	}
-	members := n.otherMembers()
-	if err := g.replica.Read(func(v *fsm.View) {
-		for _, m := range v.Members() {
-			if delete(members, m.ID); m.Status != fsm.Removed {
-				members[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
-			}
-		}
-	}); err != nil {
-		return joining.Joined{}, nodeerr.NodeStopping()
-	}
-	members[n.id] = datadir.Peer{Raft: n.advertise, Folder: n.identity().Folder}
-	delete(members, req.ID)
-	return joining.Joined{Group: n.clusterName(), Members: members}, nil
+// AddMember asks the leader to add a node as a non-voter, or to change a member's addresses. The leader promotes a new member once
+// it has caught up, unless req.NonVoter.
+func (g *Group) AddMember(ctx context.Context, req joining.Request) error {
+	return g.changeCluster(ctx, clusterChange{Add: &req})
 }
 
-// RemoveMember removes a node permanently. The request is forwarded to the leader.
-func (n *Node) RemoveMember(ctx context.Context, id string) error {
-	if id != n.id {
-		return n.changeCluster(ctx, clusterChange{Remove: id})
-	}
-	n.leaving.Store(true)
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	go func() {
-		select {
-		case <-n.Done(): // the others refuse this node already, so the answer may never arrive
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	err := n.changeCluster(ctx, clusterChange{Remove: id})
-	if why := n.Err(); err != nil && why != nil && why.Code == 0 {
-		return nil
-	}
-	return err
+// RemoveMember asks the leader to remove a node permanently.
+func (g *Group) RemoveMember(ctx context.Context, id string) error {
+	return g.changeCluster(ctx, clusterChange{Remove: id})
 }
 
-// RemoveStolen removes a node whose disk may have been stolen. It revokes the credentials on that disk: sessions, tokens, links
-// and the secret of --secret-file.
-func (n *Node) RemoveStolen(ctx context.Context, id, principal string) error {
-	if err := n.RemoveMember(ctx, id); err != nil {
-		return err
-	}
-	if err := n.recordFileSecret(ctx); err != nil {
-		return nodeerr.HalfDone(err)
-	}
-	if err := adminError(n.ChangeAccounts(ctx, fsm.SignOut{}, principal)); err != nil {
-		return nodeerr.HalfDone(err)
-	}
-	return nil
+// Transfer asks the leader to transfer leadership to a voter, "" for any.
+func (g *Group) Transfer(ctx context.Context, to string) error {
+	return g.changeCluster(ctx, clusterChange{Transfer: &to})
 }
 
-// Transfer transfers leadership to a voter, "" for any. The request is forwarded to the leader.
-func (n *Node) Transfer(ctx context.Context, to string) error {
-	return n.changeCluster(ctx, clusterChange{Transfer: &to})
+// AddToken asks the leader to record a join token.
+func (g *Group) AddToken(ctx context.Context, t fsm.JoinToken) error {
+	return g.changeCluster(ctx, clusterChange{Token: &t})
 }
 
 // changeCluster sends a change to the leader, and retries until a leader answers. Every change is safe to repeat.
-func (n *Node) changeCluster(ctx context.Context, a clusterChange) error {
-	g, err := n.requireGroup()
-	if err != nil {
-		return err
-	}
-	return g.changeCluster(ctx, a)
-}
-
-func (g *group) changeCluster(ctx context.Context, a clusterChange) error {
-	ctx, cancel := g.node.deadline(ctx)
+func (g *Group) changeCluster(ctx context.Context, a clusterChange) error {
+	ctx, cancel := g.deadline(ctx)
 	defer cancel()
 	for sent := false; ; {
 		to, err := g.awaitLeader(ctx)
@@ -111,30 +60,39 @@ func (g *group) changeCluster(ctx context.Context, a clusterChange) error {
 		case to.own != nil:
 			err = to.own.changeCluster(ctx, a)
 		default:
-			err = g.call(ctx, to, callAdmin, a, nil)
+			err = calls.Do(ctx, g.port.Client(to.id), calls.Admin, a, nil)
 		}
 		if err == nil {
 			return nil
 		}
 		failed := nodeerr.As(err)
 		sent = sent || failed.Outcome == nodeerr.Unknown
-		if last || !failed.Retryable() || !wait(ctx, roundPause) {
+		if last || !failed.Retryable() || !tick.Wait(ctx, roundPause) {
 			if sent {
 				failed = nodeerr.HalfDone(failed) // whatever the last attempt returned
 			}
-			return failed.WithLeader(g.leaderID())
+			return failed.WithLeader(g.LeaderID())
 		}
 	}
 }
 
-// changeCluster makes a change, one at a time.
-func (l *leadership) changeCluster(ctx context.Context, a clusterChange) error {
+// HoldMembers keeps the members and the cluster's version as they are until release is called. It waits for a change in progress.
+func (l *Leadership) HoldMembers(ctx context.Context) (release func(), err error) {
 	select {
 	case l.changing <- struct{}{}:
-		defer func() { <-l.changing }()
+		return func() { <-l.changing }, nil
 	case <-ctx.Done():
-		return nodeerr.Refuse(nodeerr.Timeout, "the members of the cluster are already being changed: try again")
+		return nil, nodeerr.Refuse(nodeerr.Timeout, "the members of the cluster are already being changed: try again")
 	}
+}
+
+// changeCluster makes a change, one at a time.
+func (l *Leadership) changeCluster(ctx context.Context, a clusterChange) error {
+	release, err := l.HoldMembers(ctx)
+	if err != nil {
+		return err
+	}
+	defer release()
 	switch {
 	case a.Add != nil:
 		return l.addMember(ctx, *a.Add)
@@ -151,8 +109,8 @@ func (l *leadership) changeCluster(ctx context.Context, a clusterChange) error {
 
 // addMember adds a node, or changes the addresses of a member. In Raft's configuration the address of a node is its ID. Only the
 // members table holds network addresses.
-func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
-	l.g.node.step("add: started")
+func (l *Leadership) addMember(ctx context.Context, req joining.Request) error {
+	l.g.step("add: started")
 	if err := l.checkJoin(req); err != nil {
 		return err
 	}
@@ -167,8 +125,8 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 		if err := l.admitByToken(ctx, req); err != nil {
 			return err
 		}
-	case !known && l.g.node.hasAccounts() && !l.isFounder(req):
-		return needsToken(req.ID)
+	case !known && l.g.replica.HasAccounts() && !l.isFounder(req):
+		return NeedsToken(req.ID)
 	}
 	m := fsm.Member{ID: req.ID, Folder: req.Folder, HTTP: req.HTTP, Raft: req.Raft, Status: fsm.Known, Token: req.Token}
 	if req.NonVoter {
@@ -178,33 +136,33 @@ func (l *leadership) addMember(ctx context.Context, req joining.Request) error {
 		return err
 	}
 	l.membersIndex, _ = l.g.replica.Applied()
-	l.g.node.port.Learn(req.ID, peer.Logged, req.Raft)
-	l.g.node.step("add: recorded")
+	l.g.port.Learn(req.ID, peer.Logged, req.Raft)
+	l.g.step("add: recorded")
 	if _, in := find(l.g.configuration(), req.ID); in {
 		return nil
 	}
 	if err := l.g.raft.AddNonvoter(raft.ServerID(req.ID), raft.ServerAddress(req.ID), 0, remaining(ctx)).Error(); err != nil {
 		return nodeerr.HalfDone(configError(err))
 	}
-	l.g.node.step("add: configured")
+	l.g.step("add: configured")
 	l.g.notifyLeaderChange() // so that it is pinged and gets its vote without delay
 	return nil
 }
 
 // isFounder reports whether a request is from a member without a row. The node that creates a cluster is in the configuration
 // before it logs its row. The first account may be created during that time.
-func (l *leadership) isFounder(req joining.Request) bool {
-	n := l.g.node
-	folder := n.folder.KnownPeers()[req.ID].Folder
-	if req.ID == n.id {
-		folder = n.identity().Folder
+func (l *Leadership) isFounder(req joining.Request) bool {
+	g := l.g
+	folder := g.cfg.Folder.KnownPeers()[req.ID].Folder
+	if req.ID == g.id {
+		folder = g.cfg.Folder.State.Folder
 	}
 	_, in := find(l.g.configuration(), req.ID)
 	return in && req.Folder == folder
 }
 
 // checkJoin checks a request against what this node knows. The state machine refuses the rest.
-func (l *leadership) checkJoin(req joining.Request) error {
+func (l *Leadership) checkJoin(req joining.Request) error {
 	if err := datadir.CheckID(req.ID); err != nil {
 		return nodeerr.Refuse(nodeerr.Invalid, "%v", err)
 	}
@@ -219,7 +177,7 @@ func (l *leadership) checkJoin(req joining.Request) error {
 	if err := l.checkMemberVersion(req); err != nil {
 		return err
 	}
-	if group := l.g.node.clusterName(); req.Group != "" && req.Group != group {
+	if group := l.g.cfg.Cluster; req.Group != "" && req.Group != group {
 		return nodeerr.Refuse(nodeerr.Conflict, "the data folder of node %s belongs to another cluster: run 'todod reset' on its machine", req.ID)
 	}
 	return l.checkAddresses(req)
@@ -227,7 +185,7 @@ func (l *leadership) checkJoin(req joining.Request) error {
 
 // checkAddresses refuses a new node whose address is in use by a member. An existing member may take any address, because the
 // previous owner may also have moved without announcing it yet.
-func (l *leadership) checkAddresses(req joining.Request) error {
+func (l *Leadership) checkAddresses(req joining.Request) error {
 	conf := l.g.configuration()
 	if _, member := find(conf, req.ID); member {
 		return nil
@@ -239,7 +197,7 @@ func (l *leadership) checkAddresses(req joining.Request) error {
 	for _, m := range members {
 		_, in := find(conf, m.ID)
 		_, alive := l.g.peers.state(m.ID)
-		there := in && (alive || m.ID == l.g.node.id) && l.g.node.port.Address(m.ID) == m.Raft
+		there := in && (alive || m.ID == l.g.id) && l.g.port.Address(m.ID) == m.Raft
 		host, _, _ := net.SplitHostPort(dial.HostPort(req.HTTP))
 		if there && (m.HTTP == req.HTTP && !dial.IsLoopback(host) || m.Raft == req.Raft) { // each machine has its own loopback
 			return nodeerr.Refuse(nodeerr.Conflict, "node %s already has one of the addresses %s and %s: give node %s other addresses", m.ID, req.HTTP, req.Raft, req.ID)
@@ -249,15 +207,15 @@ func (l *leadership) checkAddresses(req joining.Request) error {
 }
 
 // checkMove refuses a member's new address while another process with its ID answers. One of them runs on a copied folder.
-func (l *leadership) checkMove(ctx context.Context, req joining.Request) error {
+func (l *Leadership) checkMove(ctx context.Context, req joining.Request) error {
 	old, known, err := l.knownMember(req.ID)
-	if err != nil || req.Boot == "" || !known || old.Raft == req.Raft || req.ID == l.g.node.id {
+	if err != nil || req.Boot == "" || !known || old.Raft == req.Raft || req.ID == l.g.id {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
-	client := l.g.node.port.Client(req.ID)
-	if _, err := client.Call(ctx, callPing, nil); err != nil {
+	client := l.g.port.Client(req.ID)
+	if _, err := client.Call(ctx, calls.Ping, nil); err != nil {
 		return nil
 	}
 	if who, _ := client.Peer(); who.Boot != req.Boot {
@@ -267,12 +225,12 @@ func (l *leadership) checkMove(ctx context.Context, req joining.Request) error {
 }
 
 // recordMember stores a node in the replicated state.
-func (l *leadership) recordMember(ctx context.Context, m fsm.Member) error {
+func (l *Leadership) recordMember(ctx context.Context, m fsm.Member) error {
 	cmd := fsm.Command{Type: fsm.TypeMember, Version: 1, Payload: m.Encode()}
 	if m.Status == fsm.NonVoter {
-		cmd.Version = nonVoterVersion
+		cmd.Version = NonVoterVersion
 	}
-	res, err := l.proposeCommand(ctx, cmd)
+	res, err := l.Propose(ctx, cmd)
 	if err == nil && res.Code != 0 {
 		err = memberError(res.Code, m.ID)
 	}
@@ -280,7 +238,7 @@ func (l *leadership) recordMember(ctx context.Context, m fsm.Member) error {
 }
 
 // removeMember removes a node permanently.
-func (l *leadership) removeMember(ctx context.Context, id string) error {
+func (l *Leadership) removeMember(ctx context.Context, id string) error {
 	g := l.g
 	conf := g.configuration()
 	server, in := find(conf, id)
@@ -296,7 +254,7 @@ func (l *leadership) removeMember(ctx context.Context, id string) error {
 	if err := l.checkRemove(ctx, conf, server, in); err != nil {
 		return err
 	}
-	if id == g.node.id { // another node must lead to remove this one
+	if id == g.id { // another node must lead to remove this one
 		if err := g.transferLeadership(ctx, ""); err != nil {
 			return err
 		}
@@ -308,14 +266,14 @@ func (l *leadership) removeMember(ctx context.Context, id string) error {
 
 // removeFromConfig records a node as removed and then removes it from Raft's configuration. After a crash in between,
 // the next leader finishes the removal. In the other order a crash would leave a removed node that can return.
-func (l *leadership) removeFromConfig(ctx context.Context, m fsm.Member, server raft.Server, in bool) error {
+func (l *Leadership) removeFromConfig(ctx context.Context, m fsm.Member, server raft.Server, in bool) error {
 	g := l.g
 	if m.Status != fsm.Removed {
 		m.Status = fsm.Removed
 		if err := l.recordMember(ctx, m); err != nil {
 			return err
 		}
-		g.node.step("remove: recorded")
+		g.step("remove: recorded")
 	}
 	if !in {
 		return nil
@@ -323,16 +281,16 @@ func (l *leadership) removeFromConfig(ctx context.Context, m fsm.Member, server 
 	if err := g.raft.RemoveServer(server.ID, 0, remaining(ctx)).Error(); err != nil {
 		return nodeerr.HalfDone(configError(err))
 	}
-	g.node.step("remove: configured")
-	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	g.step("remove: configured")
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
 	// A node that misses this call learns of its removal when it returns.
-	_, _ = g.node.port.Client(m.ID).Call(ctx, callRemoved, nil)
-	g.node.step("remove: notified")
+	_, _ = g.port.Client(m.ID).Call(ctx, calls.Removed, nil)
+	g.step("remove: notified")
 	return nil
 }
 
-func (l *leadership) knownMember(id string) (fsm.Member, bool, error) {
+func (l *Leadership) knownMember(id string) (fsm.Member, bool, error) {
 	m, ok, err := l.g.replica.Member(id)
 	if err != nil {
 		return m, false, nodeerr.NodeStopping()
@@ -342,7 +300,7 @@ func (l *leadership) knownMember(id string) (fsm.Member, bool, error) {
 
 // checkRemove refuses to remove a voter if the rest could not continue. It pings the others again, because a node whose
 // machine lost power counts as alive for two seconds, and the majority may depend on the one to be removed.
-func (l *leadership) checkRemove(ctx context.Context, conf raft.Configuration, server raft.Server, in bool) error {
+func (l *Leadership) checkRemove(ctx context.Context, conf raft.Configuration, server raft.Server, in bool) error {
 	if !in || server.Suffrage != raft.Voter {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/server/events"
+	"todod/server/internal/tick"
 )
 
 // memberSilence is a member as deadMember sees it.
@@ -42,40 +43,40 @@ func deadMember(all []memberSilence, leads, after time.Duration) (id string) {
 
 // removeDeadMembers removes members that were down for RemoveDeadAfter, one at a time. It counts ticks, so that a pause of the
 // leader does not count as silence of the members.
-func (l *leadership) removeDeadMembers() {
-	n := l.g.node
-	after := n.cfg.RemoveDeadAfter
+func (l *Leadership) removeDeadMembers() {
+	g := l.g
+	after := g.cfg.RemoveDeadAfter
 	silent := map[string]time.Duration{}
-	for leads := time.Duration(0); after > 0 && wait(l.ctx, cleanEvery); {
+	for leads := time.Duration(0); after > 0 && tick.Wait(l.ctx, cleanEvery); {
 		leads += cleanEvery
 		var all []memberSilence
 		seen := map[string]time.Duration{}
 		for _, s := range l.g.configuration().Servers {
 			id := string(s.ID)
-			if _, alive := l.g.peers.state(id); !alive && id != l.g.node.id {
+			if _, alive := l.g.peers.state(id); !alive && id != l.g.id {
 				seen[id] = silent[id] + cleanEvery
 			}
 			all = append(all, memberSilence{id: id, voter: s.Suffrage == raft.Voter, silent: seen[id]})
 		}
 		silent = seen
-		if id := deadMember(all, leads, after); id != "" && l.g.successor() == nil { // only a person decides against a successor
+		if id := deadMember(all, leads, after); id != "" && g.cfg.RefuseWrites() == nil { // else a person must decide
 			l.tryChange(func() { l.removeDead(id, silent[id]) })
 		}
 	}
 }
 
 // removeDead removes a dead member, unless it has just returned.
-func (l *leadership) removeDead(id string, silent time.Duration) {
-	n := l.g.node
+func (l *Leadership) removeDead(id string, silent time.Duration) {
+	g := l.g
 	ctx, cancel := context.WithTimeout(l.ctx, closeTimeout)
 	defer cancel()
 	server, in := find(l.g.configuration(), id)
 	if !in || l.g.peers.countAnswering(ctx, []raft.Server{server}) > 0 {
 		return
 	}
-	n.log.Warn("removing a dead member", "peer", id, "silent", silent, "remove_dead_after", n.cfg.RemoveDeadAfter)
-	n.event(events.NodeDead, id, l.term)
+	g.log.Warn("removing a dead member", "peer", id, "silent", silent, "remove_dead_after", g.cfg.RemoveDeadAfter)
+	g.cfg.Event(events.NodeDead, id, l.term)
 	if err := l.removeMember(ctx, id); err != nil {
-		n.log.Warn("could not remove a dead member, trying again", "peer", id, "err", err)
+		g.log.Warn("could not remove a dead member, trying again", "peer", id, "err", err)
 	}
 }

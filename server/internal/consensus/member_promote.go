@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"context"
@@ -6,14 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 
 	"todod/fsm"
-	"todod/server/joining"
-	"todod/server/nodeerr"
+	"todod/server/internal/tick"
 )
 
 // promoteMembers promotes new members that have caught up, and finishes removals that an earlier leader began.
-func (l *leadership) promoteMembers() {
+func (l *Leadership) promoteMembers() {
 	for {
-		change, pause := l.g.leaderChanged(), untilTick(pingEvery)
+		change, pause := l.g.leaderChanged(), tick.Until(PingEvery)
 		removed := l.removedMembers()
 		for _, s := range l.g.configuration().Servers {
 			switch {
@@ -25,14 +24,14 @@ func (l *leadership) promoteMembers() {
 				l.tryChange(func() { l.promote(s.ID) })
 			}
 		}
-		if !waitOr(l.ctx, pause, change) {
+		if !tick.WaitOr(l.ctx, pause, change) {
 			return
 		}
 	}
 }
 
 // tryChange calls do unless another change of the cluster is in progress.
-func (l *leadership) tryChange(do func()) {
+func (l *Leadership) tryChange(do func()) {
 	select {
 	case l.changing <- struct{}{}:
 		defer func() { <-l.changing }()
@@ -42,7 +41,7 @@ func (l *leadership) tryChange(do func()) {
 }
 
 // removedMembers returns the nodes that are recorded as removed.
-func (l *leadership) removedMembers() map[string]bool {
+func (l *Leadership) removedMembers() map[string]bool {
 	ids := map[string]bool{}
 	_ = l.g.replica.Read(func(v *fsm.View) { // an error has already stopped the node
 		for _, m := range v.Members() {
@@ -55,20 +54,20 @@ func (l *leadership) removedMembers() map[string]bool {
 }
 
 // finishRemoval removes a node that is recorded as removed and still in the configuration.
-func (l *leadership) finishRemoval(id string) {
+func (l *Leadership) finishRemoval(id string) {
 	if l.removedMembers()[id] {
 		ctx, cancel := context.WithTimeout(l.ctx, closeTimeout)
 		defer cancel()
-		l.g.node.log.Info("finishing a removal", "peer", id)
+		l.g.log.Info("finishing a removal", "peer", id)
 		if err := l.removeMember(ctx, id); err != nil {
-			l.g.node.log.Warn("could not finish a removal, trying again", "peer", id, "err", err)
+			l.g.log.Warn("could not finish a removal, trying again", "peer", id, "err", err)
 		}
 	}
 }
 
 // promote makes a member a voter if it has caught up and answers. Promoting a dead node could cost the cluster its majority.
 // So could a node that lacks the row of another voter, because it would refuse that voter's key once the leader is gone.
-func (l *leadership) promote(id raft.ServerID) {
+func (l *Leadership) promote(id raft.ServerID) {
 	g := l.g
 	p, alive := g.peers.state(string(id))
 	if !alive || p.last.Applied < l.membersIndex || p.last.Applied+maxLag < g.raft.CommitIndex() {
@@ -79,42 +78,19 @@ func (l *leadership) promote(id raft.ServerID) {
 	if err != nil || !in || s.Suffrage != raft.Nonvoter || known && m.Status == fsm.Removed || g.peers.countAnswering(l.ctx, []raft.Server{s}) == 0 {
 		return
 	}
-	g.node.log.Info("adding voter", "peer", s.ID)
-	g.node.step("promote: started")
-	if err := g.raft.AddVoter(s.ID, s.Address, 0, electionTimeout).Error(); err != nil {
-		g.node.log.Debug("could not add voter, trying again", "peer", s.ID, "err", err)
+	g.log.Info("adding voter", "peer", s.ID)
+	g.step("promote: started")
+	if err := g.raft.AddVoter(s.ID, s.Address, 0, ElectionTimeout).Error(); err != nil {
+		g.log.Debug("could not add voter, trying again", "peer", s.ID, "err", err)
 	}
-	g.node.step("promote: done")
+	g.step("promote: done")
 }
 
-// nonVoterVersion is the cluster version from which a member's row can say that it stays without a vote.
-const nonVoterVersion = 2
-
-// JoinAsNonVoter is like JoinGroup, but the node gets no vote until fsm.Promote. It has a full copy and forwards writes, and no
-// majority counts it.
-func (n *Node) JoinAsNonVoter(ctx context.Context, target string) error {
-	return n.joinGroup(ctx, target, true)
-}
-
-// checkNonVoters refuses a cluster that would ignore the role and give this node a vote. A cluster's version never falls.
-func (n *Node) checkNonVoters(ctx context.Context, target string) error {
-	for _, addr := range joining.Addrs(target) {
-		ctx, cancel := context.WithTimeout(ctx, pingTimeout)
-		_, a, err := joining.Asker(n.port.Ask).Ask(ctx, addr, joining.Secret{}, nil)
-		cancel()
-		switch {
-		case err != nil:
-		case a.Version < nonVoterVersion:
-			return nodeerr.Refuse(nodeerr.Conflict, "a non-voter needs version %d of the cluster: upgrade todod on all its nodes first", nonVoterVersion)
-		default:
-			return nil
-		}
-	}
-	return nodeerr.Refuse(nodeerr.NoLeader, "no member of the cluster answers: try again")
-}
+// NonVoterVersion is the cluster version from which a member's row can say that it stays without a vote.
+const NonVoterVersion = 2
 
 // staysNonVoter reports whether a member's row keeps it without a vote.
-func (l *leadership) staysNonVoter(id string) bool {
+func (l *Leadership) staysNonVoter(id string) bool {
 	m, _, err := l.knownMember(id)
 	return err != nil || m.Status == fsm.NonVoter
 }

@@ -1,22 +1,19 @@
-package server
+package consensus
 
 import (
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/server/pipeline"
-	"todod/server/reminders"
 )
 
-type metrics struct {
+// Metrics are the metrics of a node's groups. They outlive a group.
+type Metrics struct {
 	pipeline  pipeline.Metrics
-	reminders *reminders.Metrics
 	forwards  prometheus.Counter
 	retries   prometheus.Counter
-	reads     *prometheus.CounterVec
 	rounds    prometheus.Counter
 	elections prometheus.Counter
 	snapshots prometheus.Counter
@@ -37,7 +34,8 @@ func (r timedReplica) ApplyBatch(logs []*raft.Log) []any {
 	return r.BatchingFSM.ApplyBatch(logs)
 }
 
-func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
+// NewMetrics registers the metrics. current returns the running group, or nil.
+func NewMetrics(reg prometheus.Registerer, current func() *Group) *Metrics {
 	counter := func(name, help string) prometheus.Counter {
 		c := prometheus.NewCounter(prometheus.CounterOpts{Namespace: "todod", Name: name, Help: help})
 		reg.MustRegister(c)
@@ -48,14 +46,13 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 		reg.MustRegister(h)
 		return h
 	}
-	m := &metrics{
+	m := &Metrics{
 		pipeline: pipeline.Metrics{
 			Commands:  counter("proposer_commands_total", "Commands this node proposed as leader."),
 			Entries:   counter("proposer_entries_total", "Log entries this node proposed; commands per entry is the size of a batch."),
 			Commits:   histogram("commit_seconds", "Time from proposing a log entry as leader until it is committed and applied."),
 			Processes: prometheus.NewGauge(prometheus.GaugeOpts{Namespace: "todod", Name: "registry_processes", Help: "Live list processes; on the leader only."}),
 		},
-		reminders: reminders.NewMetrics(reg),
 		forwards:  counter("forwarded_commands_total", "Commands this node sent to the leader."),
 		retries:   counter("write_retries_total", "Writes that were sent to a leader a second time, under the same number."),
 		rounds:    counter("read_rounds_total", "Times a majority confirmed the leader for linearizable reads."),
@@ -64,22 +61,17 @@ func newMetrics(reg prometheus.Registerer, n *Node) *metrics {
 		scrubs:    counter("replica_scrubs_total", "Times this node read its whole replica and found no damage."),
 		syncs:     histogram("log_sync_seconds", "Time to write entries to the log and sync them to the disk."),
 		applies:   histogram("apply_seconds", "Time to apply committed log entries to the replica, for each batch of them."),
-		reads:     prometheus.NewCounterVec(prometheus.CounterOpts{Namespace: "todod", Name: "reads_total", Help: "Reads by the level that was given."}, []string{"level"}),
 	}
-	reg.MustRegister(m.pipeline.Processes, m.reads, &memberMetrics{n})
+	reg.MustRegister(m.pipeline.Processes, &memberMetrics{current})
 	for _, g := range gauges {
-		opts := prometheus.Opts{Namespace: "todod", Name: g.name, Help: g.help}
+		opts := prometheus.GaugeOpts{Namespace: "todod", Name: g.name, Help: g.help}
 		value := func() float64 {
-			if group := n.group(); group != nil {
+			if group := current(); group != nil {
 				return g.value(group)
 			}
 			return 0
 		}
-		if strings.HasSuffix(g.name, "_total") {
-			reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts(opts), value))
-		} else {
-			reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts(opts), value))
-		}
+		reg.MustRegister(prometheus.NewGaugeFunc(opts, value))
 	}
 	return m
 }

@@ -1,9 +1,10 @@
-package server
+package consensus
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -14,12 +15,15 @@ import (
 	"todod/fsm"
 	"todod/server/diskmeter"
 	"todod/server/events"
+	"todod/server/internal/calls"
+	"todod/server/internal/report"
+	"todod/server/internal/tick"
 	"todod/server/peer"
 )
 
 // peerHealth tracks the liveness, applied index and clock offset of the other members.
 type peerHealth struct {
-	g         *group
+	g         *Group
 	clock     atomic.Pointer[clockState] // nil before the first comparison
 	suspicion atomic.Pointer[suspicion]  // nil unless the leader is suspected
 
@@ -67,55 +71,57 @@ type pong struct {
 	Version   string           `json:"version"`
 	Reads     uint64           `json:"reads"` // the highest version of a cluster that it supports
 	Disk      diskmeter.Health `json:"disk"`
-	Upkeep    Upkeep           `json:"upkeep,omitzero"`
-	Report    Report           `json:"report,omitzero"`
-	Alerted   bool             `json:"alerted,omitempty"` // it has told admins that there is no leader
+	report.Notes
 	// RareProbes says that the node does not rely on frequent disk probes by its peers until it reports a hanging write.
 	RareProbes bool          `json:"rare,omitempty"`
 	Holds      bool          `json:"holds,omitempty"`
 	Stuck      time.Duration `json:"stuck,omitempty"`
-	// Standby is the shared address that the node's machine can hold, if any.
-	Standby string `json:"shares,omitempty"`
 	// Addrs are the addresses of the nodes that the ping asked for, by ID.
 	Addrs map[string]string `json:"addrs,omitempty"`
 }
 
-func newPeerHealth(g *group) *peerHealth {
+func newPeerHealth(g *Group) *peerHealth {
 	return &peerHealth{g: g, nodes: map[string]*peerState{}, progress: map[string]progress{}}
 }
 
 // pong answers a ping. The request names the members that the other node does not reach, if any.
-func (g *group) pong(ping []byte) pong {
-	p := pong{Now: g.node.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.leaderID(),
-		Leads: g.raft.State() == raft.Leader, Version: g.node.cfg.Version, Reads: g.node.maxVersion(), Disk: g.disk.Health(), RareProbes: true}
-	p.Standby, p.Report = g.node.standsBy(), g.report()
-	p.Upkeep, p.Alerted = g.node.upkeep(), g.node.noLeaderAlert.Load() != 0
+func (g *Group) pong(ping []byte) pong {
+	p := pong{Now: g.cfg.Now().UnixMicro(), Term: g.raft.CurrentTerm(), Leader: g.LeaderID(),
+		Leads: g.raft.State() == raft.Leader, Version: g.cfg.Version, Reads: g.cfg.MaxVersion, Disk: g.disk.Health(), RareProbes: true}
+	p.Notes = g.notes()
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
-	p.Holds, p.Stuck = g.node.cfg.HoldVersion, g.applier.stuck()
+	p.Holds, p.Stuck = g.cfg.HoldVersion, g.applier.stuck()
 	var lost []string
 	if len(ping) > 0 && json.Unmarshal(ping, &lost) == nil {
 		p.Addrs = map[string]string{}
 		for _, id := range lost {
 			if _, alive := g.peers.state(id); alive { // else the address may be old
-				p.Addrs[id] = g.node.port.Address(id)
+				p.Addrs[id] = g.port.Address(id)
 			}
 		}
 	}
 	return p
 }
 
+// notes returns the application's notes with this node's readiness.
+func (g *Group) notes() report.Notes {
+	notes := g.cfg.Notes()
+	notes.Report.NotReady = g.readiness.lastingFailure()
+	return notes
+}
+
 // run keeps one goroutine for each other member.
 func (h *peerHealth) run() {
 	for {
 		change := h.g.leaderChanged()
-		pause := untilTick(pingEvery)
+		pause := tick.Until(PingEvery)
 		if !h.g.learnAddresses(h.g.configuration()) {
 			pause = promoteEvery
 		}
 		h.updateMembers()
 		h.measureClock()
-		if !waitOr(h.g.ctx, pause, change) {
+		if !tick.WaitOr(h.g.ctx, pause, change) {
 			return
 		}
 	}
@@ -129,7 +135,7 @@ func (h *peerHealth) updateMembers() {
 	for _, s := range conf.Servers {
 		id := string(s.ID)
 		members[id] = true
-		if id != g.node.id {
+		if id != g.id {
 			h.watch(id)
 		}
 	}
@@ -139,7 +145,7 @@ func (h *peerHealth) updateMembers() {
 	h.mu.Lock()
 	known := h.known
 	h.known = members
-	if g.leaderID() != "" {
+	if g.LeaderID() != "" {
 		h.sawLeader = true
 	}
 	for id, p := range h.nodes {
@@ -150,9 +156,9 @@ func (h *peerHealth) updateMembers() {
 		}
 	}
 	h.mu.Unlock()
-	for _, id := range g.node.port.Connected() { // a node may have joined and left since the last update
+	for _, id := range g.port.Connected() { // a node may have joined and left since the last update
 		if m, known, err := g.replica.Member(id); !members[id] && known && m.Status == fsm.Removed && err == nil {
-			g.node.port.Forget(id)
+			g.port.Forget(id)
 		}
 	}
 	if known == nil {
@@ -160,12 +166,12 @@ func (h *peerHealth) updateMembers() {
 	}
 	for id := range members {
 		if !known[id] {
-			g.node.event(events.MemberAdded, id, g.raft.CurrentTerm())
+			g.cfg.Event(events.MemberAdded, id, g.raft.CurrentTerm())
 		}
 	}
 	for id := range known {
 		if !members[id] {
-			g.node.event(events.MemberRemoved, id, g.raft.CurrentTerm())
+			g.cfg.Event(events.MemberRemoved, id, g.raft.CurrentTerm())
 		}
 	}
 }
@@ -177,7 +183,7 @@ func (h *peerHealth) watch(id string) {
 		return
 	}
 	ctx, cancel := context.WithCancel(h.g.ctx)
-	p := &peerState{id: id, client: h.g.node.port.Client(id), wake: make(chan struct{}, 1), cancel: cancel, lastHeard: time.Now()}
+	p := &peerState{id: id, client: h.g.port.Client(id), wake: make(chan struct{}, 1), cancel: cancel, lastHeard: time.Now()}
 	h.nodes[id] = p
 	h.g.tasks.Go(func() { h.pingLoop(ctx, p) })
 }
@@ -190,14 +196,17 @@ func (h *peerHealth) pingLoop(ctx context.Context, p *peerState) {
 		// An exiting process closes its streams before its listener. A connection made in between breaks, and only the
 		// next one is refused.
 		if err := h.ping(ctx, p); err == nil || errors.Is(err, syscall.ECONNREFUSED) {
-			pause, again = untilTick(pingEvery), pingAgain
+			pause, again = tick.Until(PingEvery), pingAgain
 		} else {
-			pause = min(again, pingEvery)
+			pause = min(again, PingEvery)
 			again = 2 * pause
 		}
-		waitOr(ctx, pause, p.wake)
+		tick.WaitOr(ctx, pause, p.wake)
 	}
 }
+
+// PingNow pings a member at once, as after its stream has closed. It does not wait for the answer.
+func (g *Group) PingNow(id string) { g.peers.pingNow(id) }
 
 // pingNow makes pingLoop ping a node at once.
 func (h *peerHealth) pingNow(id string) {
@@ -211,18 +220,11 @@ func (h *peerHealth) pingNow(id string) {
 	}
 }
 
-// onStreamClosed checks whether a peer's process has exited when its stream closes.
-func (n *Node) onStreamClosed(p peer.Identity) {
-	if g := n.group(); g != nil {
-		g.peers.pingNow(p.Node)
-	}
-}
-
 func (h *peerHealth) ping(ctx context.Context, p *peerState) error {
-	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
 	began := time.Now()
-	body, err := p.client.Call(ctx, callPing, h.lost())
+	body, err := p.client.Call(ctx, calls.Ping, h.lost())
 	var got pong
 	if err == nil {
 		err = json.Unmarshal(body, &got)
@@ -232,7 +234,7 @@ func (h *peerHealth) ping(ctx context.Context, p *peerState) error {
 		return err
 	}
 	for id, addr := range got.Addrs {
-		h.g.node.port.Learn(id, peer.Heard, addr)
+		h.g.port.Learn(id, peer.Heard, addr)
 	}
 	who, _ := p.client.Peer()
 	h.onPong(p, got, who.Boot, time.Since(began))
@@ -252,7 +254,7 @@ func (h *peerHealth) lost() []byte {
 	if ids == nil {
 		return nil
 	}
-	return mustJSON(ids)
+	return calls.JSON(ids)
 }
 
 func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Duration) {
@@ -264,7 +266,7 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 		p.exitedBoot = p.boot
 	}
 	was := p.last.Disk.State
-	if before == boot && time.Since(p.lastHeard) < pingEvery+electionTimeout { // else it measured a start or an outage
+	if before == boot && time.Since(p.lastHeard) < PingEvery+ElectionTimeout { // else it measured a start or an outage
 		p.slowTrip = max(took, p.slowTrip-p.slowTrip/slowTripPings)
 	}
 	p.lastHeard, p.last, p.boot = time.Now(), got, boot
@@ -275,16 +277,14 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 	if before != boot {
 		// Disconnect other processes with this ID, such as a copy of the folder. Keep the previous process's streams to drain
 		// them.
-		h.g.node.port.Only(p.id, boot, before)
+		h.g.port.Only(p.id, boot, before)
 	}
-	if up || h.g.node.removals.Unasked(p.id) {
-		h.g.tasks.Go(func() { h.g.node.askRemovals(h.g.node.port.Address(p.id)) })
-	}
+	h.g.cfg.Heard(p.id, up)
 	if up {
-		h.g.node.event(events.NodeUp, p.id, h.g.raft.CurrentTerm())
+		h.g.cfg.Event(events.NodeUp, p.id, h.g.raft.CurrentTerm())
 	}
 	if disk := got.Disk.State; disk != was && disk != "" && (was != "" || disk != diskmeter.OK) {
-		h.g.node.event(events.Disk(disk), p.id, h.g.raft.CurrentTerm())
+		h.g.cfg.Event(events.Disk(disk), p.id, h.g.raft.CurrentTerm())
 	}
 	if restarted && !got.Leads {
 		h.onPeerExit(p)
@@ -302,46 +302,20 @@ func (h *peerHealth) onSilence(p *peerState, err error) {
 	if refused {
 		p.exitedBoot = p.boot
 	}
-	down := !p.down && (refused || time.Since(p.lastHeard) > downAfter)
+	down := !p.down && (refused || time.Since(p.lastHeard) > DownAfter)
 	if down {
 		p.down = true
 	}
 	h.mu.Unlock()
 	if down && h.g.ctx.Err() == nil {
-		h.g.node.event(events.NodeDown, p.id, h.g.raft.CurrentTerm(), "addr", h.g.node.port.Address(p.id), "err", err)
+		h.g.cfg.Event(events.NodeDown, p.id, h.g.raft.CurrentTerm(), "addr", h.g.port.Address(p.id), "err", err)
 	}
 	if refused {
 		h.onPeerExit(p)
 	}
 }
 
-// describe fills in a member's health.
-func (h *peerHealth) describe(to *Member) {
-	alive := true
-	to.Alive = &alive
-	if to.ID == h.g.node.id {
-		to.Applied, _ = h.g.replica.Applied()
-		to.Version, to.Reads = h.g.node.cfg.Version, h.g.node.maxVersion()
-		to.Holds, to.Stuck, to.Report = h.g.node.cfg.HoldVersion, h.g.applier.stuck(), h.g.report()
-		disk := h.g.disk.Health()
-		to.Disk, to.Free, to.Upkeep = disk.State, disk.Free, h.g.node.upkeep()
-		return
-	}
-	p, _ := h.state(to.ID)
-	if p.boot == "" {
-		alive, to.Contact = false, -1
-		return
-	}
-	alive = !p.down
-	to.Contact, to.Applied, to.Version = time.Since(p.lastHeard), p.last.Applied, p.last.Version
-	to.Reads, to.RoundTrip, to.Upkeep = p.last.Reads, p.roundTrip, p.last.Upkeep
-	if alive {
-		to.Disk, to.Free = p.last.Disk.State, p.last.Disk.Free
-		to.Holds, to.Stuck, to.Report = p.last.Holds, p.last.Stuck, p.last.Report
-	}
-}
-
-// state returns what is known about another member, and whether it has answered within downAfter. The zero value stands
+// state returns what is known about another member, and whether it has answered within DownAfter. The zero value stands
 // for a member that was never watched.
 func (h *peerHealth) state(id string) (p peerState, alive bool) {
 	h.mu.Lock()
@@ -365,19 +339,19 @@ func (h *peerHealth) any(holds func(*peerState) bool) bool {
 }
 
 func (p *peerState) alive() bool {
-	return p.boot != "" && !p.down && time.Since(p.lastHeard) < downAfter
+	return p.boot != "" && !p.down && time.Since(p.lastHeard) < DownAfter
 }
 
 // countAnswering pings nodes and returns how many answer, this node included.
 func (h *peerHealth) countAnswering(ctx context.Context, nodes []raft.Server) int {
-	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
 	var answered atomic.Int64
 	var all sync.WaitGroup
 	for _, s := range nodes {
 		all.Go(func() {
-			if string(s.ID) != h.g.node.id {
-				b, err := h.g.node.port.Client(string(s.ID)).Call(ctx, callPing, nil)
+			if string(s.ID) != h.g.id {
+				b, err := h.g.port.Client(string(s.ID)).Call(ctx, calls.Ping, nil)
 				if err != nil || len(b) == 0 { // empty: it belongs to no cluster yet
 					return
 				}
@@ -387,4 +361,27 @@ func (h *peerHealth) countAnswering(ctx context.Context, nodes []raft.Server) in
 	}
 	all.Wait()
 	return int(answered.Load())
+}
+
+// A copied data folder duplicates a voter. A folder restored from a copy has lost votes and acknowledged entries. Only peers can
+// detect this. They see two processes of one node, or a log that ends below the node's earlier applied index. Applied entries are
+// committed, so an intact log never ends there.
+
+// AdmitProcess compares a member's process with those seen before. An inbound process may not replace a process that still answers.
+func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
+	h := g.peers
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r := h.progress[p.Node]; r.boot != "" && r.boot != p.Boot && p.Last != 0 && p.Last < r.applied {
+		return &peer.Refused{Reason: peer.Older,
+			Detail: fmt.Sprintf("node %s had applied log entry %d, but its log ends at %d: its data folder is an old copy", p.Node, r.applied, p.Last)}
+	}
+	if w := h.nodes[p.Node]; inbound && w != nil && w.alive() && w.boot != p.Boot {
+		select { // check that the old process is still alive
+		case w.wake <- struct{}{}:
+		default:
+		}
+		return &peer.Refused{Reason: peer.DuplicateFolder, Detail: fmt.Sprintf("node %s is already running in another process", p.Node)}
+	}
+	return nil
 }

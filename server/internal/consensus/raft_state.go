@@ -1,15 +1,24 @@
-package server
+package consensus
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/diskmeter"
+	"todod/server/internal/report"
+	"todod/server/peer"
 )
 
 // configuration returns the newest configuration in the log, committed or not. Raft does not return its index, so a change cannot
-// name the configuration it is based on. leadership.changing serializes changes instead.
-func (g *group) configuration() raft.Configuration {
+// name the configuration it is based on. Leadership.changing serializes changes instead.
+func (g *Group) configuration() raft.Configuration {
 	return g.raft.GetConfiguration().Configuration()
 }
 
@@ -32,7 +41,7 @@ func find(c raft.Configuration, id string) (raft.Server, bool) {
 }
 
 // lastLog returns the index and term of the last log entry. Right after a snapshot install they come from the replica.
-func (g *group) lastLog() (index, term uint64) {
+func (g *Group) lastLog() (index, term uint64) {
 	index = g.raft.LastIndex()
 	if term, err := g.termOf(index); err == nil {
 		return index, term
@@ -44,7 +53,7 @@ func (g *group) lastLog() (index, term uint64) {
 }
 
 // lastSnapshot returns the index of the last snapshot. Raft only has it in its statistics.
-func (g *group) lastSnapshot() uint64 {
+func (g *Group) lastSnapshot() uint64 {
 	index, err := strconv.ParseUint(g.raft.Stats()["last_snapshot_index"], 10, 64)
 	if err != nil {
 		return 0
@@ -53,7 +62,7 @@ func (g *group) lastSnapshot() uint64 {
 }
 
 // termOf returns the term of an entry of this node's log.
-func (g *group) termOf(index uint64) (uint64, error) {
+func (g *Group) termOf(index uint64) (uint64, error) {
 	var l raft.Log
 	if err := g.cache.GetLog(index, &l); err != nil {
 		return 0, fmt.Errorf("term of log entry %d: %w", index, err)
@@ -62,8 +71,168 @@ func (g *group) termOf(index uint64) (uint64, error) {
 }
 
 // soleVoter reports whether this node is the only voter of its cluster.
-func (g *group) soleVoter() bool {
+func (g *Group) soleVoter() bool {
 	conf := g.configuration()
 	v := voters(conf)
-	return len(v) == 1 && string(v[0].ID) == g.node.id
+	return len(v) == 1 && string(v[0].ID) == g.id
+}
+
+// Status is the state of this node's Raft.
+type Status struct {
+	Term     uint64
+	Commit   uint64      // the commit index
+	Last     uint64      // the index of the last log entry
+	Snapshot uint64      // the index of the last snapshot
+	Diverged *Divergence // nil unless the nodes' data differ and no majority decides
+}
+
+// Status returns the state of this node's Raft.
+func (g *Group) Status() Status {
+	return Status{g.raft.CurrentTerm(), g.raft.CommitIndex(), g.raft.LastIndex(), g.lastSnapshot(), g.divergence.undecided.Load()}
+}
+
+// MemberIDs returns the members in the newest configuration, committed or not. A node that has just joined may know none.
+func (g *Group) MemberIDs() []string { return idsOf(g.configuration().Servers) }
+
+// VoterIDs is MemberIDs without the non-voters.
+func (g *Group) VoterIDs() []string { return idsOf(voters(g.configuration())) }
+
+func idsOf(servers []raft.Server) (ids []string) {
+	for _, s := range servers {
+		ids = append(ids, string(s.ID))
+	}
+	return ids
+}
+
+// Member is a member of the cluster as a node sees it.
+type Member struct {
+	ID        string
+	HTTP      string // advertised address
+	Raft      string // advertised address
+	Voter     bool
+	NonVoter  bool            // it joined to stay without a vote
+	Alive     *bool           // nil if unknown
+	Contact   time.Duration   // time since it last answered, -1 if never
+	RoundTrip time.Duration   // of its last answer to a ping
+	Applied   uint64          // the log index that it last reported as applied
+	Version   string          // of its todod
+	Reads     uint64          // the highest cluster version that it supports, 0 if unknown
+	Disk      diskmeter.State // "" if unknown, as for a member that is down
+	Upkeep    report.Upkeep   // as last reported
+	Report    report.Report   // as last reported; empty for a member that is down or older
+	Free      int64           // free bytes on its disk, 0 if unknown
+
+	Holds bool          // it runs with Config.HoldVersion
+	Stuck time.Duration // how long its state machine has made no progress; 0 unless that is too long
+}
+
+// Members returns the members in the newest configuration, with what this node knows about them, sorted by ID.
+func (g *Group) Members() (all []Member) {
+	conf := g.configuration()
+	if err := g.replica.Read(func(view *fsm.View) {
+		for _, s := range conf.Servers {
+			m := Member{ID: string(s.ID), Voter: s.Suffrage == raft.Voter}
+			if known, ok := view.Member(m.ID); ok {
+				m.HTTP, m.Raft, m.NonVoter = known.HTTP, known.Raft, known.Status == fsm.NonVoter
+			}
+			if m.ID == g.id { // they may be newer than the log
+				m.HTTP, m.Raft = g.cfg.AdvertiseHTTP, g.cfg.AdvertiseRaft
+			}
+			all = append(all, m)
+		}
+	}); err != nil {
+		return nil
+	}
+	for i := range all {
+		g.peers.describe(&all[i])
+	}
+	slices.SortFunc(all, func(a, b Member) int { return strings.Compare(a.ID, b.ID) })
+	return all
+}
+
+// describe fills in a member's health.
+func (h *peerHealth) describe(to *Member) {
+	alive := true
+	to.Alive = &alive
+	if to.ID == h.g.id {
+		notes := h.g.notes()
+		to.Applied, _ = h.g.replica.Applied()
+		to.Version, to.Reads = h.g.cfg.Version, h.g.cfg.MaxVersion
+		to.Holds, to.Stuck, to.Report = h.g.cfg.HoldVersion, h.g.applier.stuck(), notes.Report
+		disk := h.g.disk.Health()
+		to.Disk, to.Free, to.Upkeep = disk.State, disk.Free, notes.Upkeep
+		return
+	}
+	p, _ := h.state(to.ID)
+	if p.boot == "" {
+		alive, to.Contact = false, -1
+		return
+	}
+	alive = !p.down
+	to.Contact, to.Applied, to.Version = time.Since(p.lastHeard), p.last.Applied, p.last.Version
+	to.Reads, to.RoundTrip, to.Upkeep = p.last.Reads, p.roundTrip, p.last.Upkeep
+	if alive {
+		to.Disk, to.Free = p.last.Disk.State, p.last.Disk.Free
+		to.Holds, to.Stuck, to.Report = p.last.Holds, p.last.Stuck, p.last.Report
+	}
+}
+
+// Alive reports whether another member has answered within DownAfter. It is false for this node.
+func (g *Group) Alive(id string) bool {
+	_, alive := g.peers.state(id)
+	return alive
+}
+
+// LiveNotes returns the last notes of each other member that is alive, by ID.
+func (g *Group) LiveNotes() map[string]report.Notes {
+	notes := map[string]report.Notes{}
+	g.peers.any(func(p *peerState) bool {
+		notes[p.id] = p.last.Notes
+		return false
+	})
+	return notes
+}
+
+// AnyKnowsLeader reports whether this node or another live member knows a leader.
+func (g *Group) AnyKnowsLeader() bool {
+	return g.LeaderID() != "" || g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })
+}
+
+// UnappliedMembers returns the member rows in the log entries that the replica lacks, oldest first. Call it before Start.
+func (g *Group) UnappliedMembers() (all []fsm.Member) {
+	index, term := g.replica.LastEntry()
+	_ = g.logs.Tail(index, term, func(l *raft.Log) error { // Raft reports damage
+		if l.Type != raft.LogCommand {
+			return nil
+		}
+		members, err := fsm.LoggedMembers(l.Data)
+		all = append(all, members...)
+		return err
+	})
+	return all
+}
+
+// learnAddresses passes the members' logged addresses to the port, and stores the members in the data folder. It returns false if
+// this node has not applied the rows of all members yet.
+func (g *Group) learnAddresses(conf raft.Configuration) (complete bool) {
+	peers := map[string]datadir.Peer{}
+	complete = len(conf.Servers) > 0
+	err := g.replica.Read(func(v *fsm.View) {
+		for _, s := range conf.Servers {
+			if m, ok := v.Member(string(s.ID)); ok {
+				peers[m.ID] = datadir.Peer{Raft: m.Raft, Folder: m.Folder}
+			} else {
+				complete = false
+			}
+		}
+	})
+	for id, m := range peers {
+		if g.port.Learn(id, peer.Logged, m.Raft) {
+			g.peers.pingNow(id)
+		}
+	}
+	if delete(peers, g.id); complete && err == nil {
+		g.cfg.SavePeers(peers)
+	}
+	return complete
 }

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"cmp"
@@ -9,9 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"todod/server/nodeerr"
-
 	"github.com/hashicorp/raft"
+
+	"todod/server/internal/calls"
+	"todod/server/internal/tick"
+	"todod/server/nodeerr"
 )
 
 // Linearizable reads use ReadIndex (the thesis, section 6.4). Raft's VerifyLeader is not enough, since it counts
@@ -30,7 +32,7 @@ type commitPoint struct {
 // readIndex confirms the leader for many reads at once. A read joins the next round, never the current one, which may
 // have begun before the read.
 type readIndex struct {
-	g       *group
+	g       *Group
 	mu      sync.Mutex
 	next    *readRound
 	running bool
@@ -50,7 +52,7 @@ type readRound struct {
 	at     atomic.Pointer[commitPoint] // nil unless a leader was confirmed
 }
 
-func newReadIndex(g *group) *readIndex {
+func newReadIndex(g *Group) *readIndex {
 	r := &readIndex{g: g}
 	r.catchUp.news = make(chan struct{}, 1)
 	return r
@@ -89,11 +91,11 @@ func (r *readIndex) run() {
 // confirm tries to confirm a leader. It returns nil if ctx ends first.
 func (r *readIndex) confirm(ctx context.Context) *commitPoint {
 	for {
-		r.g.node.metrics.rounds.Inc()
+		r.g.metrics.rounds.Inc()
 		if at, err := r.attempt(ctx); err == nil {
 			return &at
 		}
-		if !wait(ctx, roundPause) {
+		if !tick.Wait(ctx, roundPause) {
 			return nil
 		}
 	}
@@ -129,8 +131,8 @@ func (r *readIndex) attempt(ctx context.Context) (commitPoint, error) {
 }
 
 // localCommit returns the commit index of this node as leader. The caller must confirm afterwards that it still leads.
-func (g *group) localCommit(l *leadership) (commitPoint, error) {
-	at := commitPoint{leader: g.node.id, term: l.term, index: g.raft.CommitIndex()}
+func (g *Group) localCommit(l *Leadership) (commitPoint, error) {
+	at := commitPoint{leader: g.id, term: l.term, index: g.raft.CommitIndex()}
 	if g.raft.State() != raft.Leader || g.raft.CurrentTerm() != l.term {
 		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "this node is no longer the leader")
 	}
@@ -138,13 +140,13 @@ func (g *group) localCommit(l *leadership) (commitPoint, error) {
 }
 
 // confirmLeadership asks a majority of the voters to confirm that they know no newer term than l's.
-func (g *group) confirmLeadership(ctx context.Context, l *leadership) (commitPoint, error) {
+func (g *Group) confirmLeadership(ctx context.Context, l *Leadership) (commitPoint, error) {
 	at, err := g.localCommit(l)
 	if err != nil {
 		return at, err
 	}
 	sameTerm := func(b []byte) bool { return len(b) == 8 && binary.BigEndian.Uint64(b) == l.term }
-	if !sameTerm(g.askNearest(ctx)) && !g.majorityAgrees(ctx, callTerm, nil, sameTerm) {
+	if !sameTerm(g.askNearest(ctx)) && !g.MajorityAgrees(ctx, calls.Term, nil, sameTerm) {
 		return commitPoint{}, nodeerr.Refuse(nodeerr.NoLeader, "no majority of the nodes confirms the leader: try again")
 	}
 	return at, nil
@@ -152,9 +154,9 @@ func (g *group) confirmLeadership(ctx context.Context, l *leadership) (commitPoi
 
 // askNearest returns the term of the nearest follower, if that follower and this node are a majority of three voters. That
 // saves a call in each round. It returns nil if no follower is near or the answer is late.
-func (g *group) askNearest(ctx context.Context) []byte {
+func (g *Group) askNearest(ctx context.Context) []byte {
 	all := voters(g.configuration())
-	if _, votes := find(raft.Configuration{Servers: all}, g.node.id); !votes || len(all) != 3 {
+	if _, votes := find(raft.Configuration{Servers: all}, g.id); !votes || len(all) != 3 {
 		return nil
 	}
 	nearest := peerState{roundTrip: nearTimeout / 2}
@@ -168,7 +170,7 @@ func (g *group) askNearest(ctx context.Context) []byte {
 	}
 	ctx, cancel := context.WithTimeout(ctx, nearTimeout)
 	defer cancel()
-	term, _ := nearest.client.Call(ctx, callTerm, nil) // after an error the caller asks all voters
+	term, _ := nearest.client.Call(ctx, calls.Term, nil) // after an error the caller asks all voters
 	return term
 }
 
@@ -176,9 +178,9 @@ func (g *group) askNearest(ctx context.Context) []byte {
 // Checking this node's term after the reply then replaces the leader's round.
 func (r *readIndex) askLeader(ctx context.Context, to route) (commitPoint, error) {
 	g := r.g
-	b, err := g.callLeader(ctx, to.id, callReadIndex, nil)
+	b, err := g.callLeader(ctx, to.id, calls.ReadIndex, nil)
 	if err != nil {
-		return commitPoint{}, callError(err)
+		return commitPoint{}, calls.Outcome(err)
 	}
 	at, confirmed, ok := decodeCommitPoint(b)
 	if !ok || !confirmed && g.raft.CurrentTerm() != at.term {
@@ -212,7 +214,7 @@ func decodeCommitPoint(b []byte) (at commitPoint, confirmed, ok bool) {
 }
 
 // handleReadIndex answers a follower's read.
-func (g *group) handleReadIndex(from string, reply func([]byte)) {
+func (g *Group) handleReadIndex(from string, reply func([]byte)) {
 	l := g.leadership.Load()
 	if l == nil {
 		reply(nil)
@@ -230,15 +232,15 @@ func (g *group) handleReadIndex(from string, reply func([]byte)) {
 		reply(g.readIndexReply(at, false))
 		return
 	}
-	g.replyLater(reply, func() []byte {
-		if at := g.readIndex.await(g.ctx); at != nil && at.leader == g.node.id {
+	g.ReplyLater(reply, func() []byte {
+		if at := g.readIndex.await(g.ctx); at != nil && at.leader == g.id {
 			return g.readIndexReply(*at, true)
 		}
 		return nil
 	})
 }
 
-func (g *group) readIndexReply(at commitPoint, confirmed bool) []byte {
+func (g *Group) readIndexReply(at commitPoint, confirmed bool) []byte {
 	at.indexTerm, _ = g.termOf(at.index) // with 0 the follower waits for the next heartbeat
 	return encodeCommitPoint(at, confirmed)
 }
@@ -306,9 +308,9 @@ func (r *readIndex) awaitCatchUp(pause time.Duration) bool {
 // advanceCommit gives this follower the message that its leader would send: an empty AppendEntries after the committed
 // entry. A follower with another entry there refuses it. The previous entry is never 0, because Raft skips that check
 // then and would commit a diverged tail.
-func (g *group) advanceCommit(at commitPoint) {
+func (g *Group) advanceCommit(at commitPoint) {
 	if at.index == 0 || at.indexTerm == 0 || g.raft.LastIndex() < at.index ||
-		g.raft.State() != raft.Follower || g.raft.CurrentTerm() != at.term || g.leaderID() != at.leader {
+		g.raft.State() != raft.Follower || g.raft.CurrentTerm() != at.term || g.LeaderID() != at.leader {
 		return
 	}
 	_, _ = g.trans.Deliver(&raft.AppendEntriesRequest{
@@ -318,8 +320,9 @@ func (g *group) advanceCommit(at commitPoint) {
 	})
 }
 
-// awaitReadIndex waits up to readTimeout until this node has applied all writes acknowledged before the call.
-func (g *group) awaitReadIndex(ctx context.Context) error {
+// AwaitReadIndex waits until this node has applied all writes acknowledged before the call. After 1.4 s it returns the error of a
+// context.
+func (g *Group) AwaitReadIndex(ctx context.Context) error {
 	end := time.Now().Add(readTimeout)
 	at := g.readIndex.await(ctx)
 	if applied, _ := g.replica.Applied(); at != nil && applied >= at.index {
@@ -333,4 +336,29 @@ func (g *group) awaitReadIndex(ctx context.Context) error {
 		}
 	}
 	return g.replica.WaitIndex(ctx, at.index)
+}
+
+// AwaitRev waits up to Config.RequestTimeout until this node has applied a rev.
+func (g *Group) AwaitRev(ctx context.Context, rev uint64) error {
+	_, now := g.replica.Applied()
+	if rev <= now {
+		return nil
+	}
+	// A follower learns from the leader's next heartbeat that an entry is committed. A round of readIndex tells it at once.
+	g.readIndex.join()
+	ctx, cancel := g.deadline(ctx)
+	defer cancel()
+	if err := g.replica.WaitRev(ctx, rev); err != nil {
+		_, now = g.replica.Applied()
+		return nodeerr.Refuse(nodeerr.Behind, "this node has applied rev %d, not yet %d: try again, or ask another node", now, rev).WithLeader(g.LeaderID())
+	}
+	return nil
+}
+
+// LastContact returns the time since this node heard from a leader: 0 on the leader, -1 for never.
+func (g *Group) LastContact() time.Duration {
+	if g.raft.State() == raft.Leader {
+		return 0
+	}
+	return g.trans.LastContact()
 }

@@ -1,10 +1,16 @@
-package server
+package consensus
 
 import (
-	"cmp"
+	"context"
+	"encoding/json"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"todod/server/diskmeter"
+	"todod/server/internal/calls"
+	"todod/server/internal/report"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -12,12 +18,12 @@ const (
 	// maxLag is how many log entries a ready node may be behind.
 	maxLag = 2 * maxAppendEntries
 	// notReadyAfter is how long a member may be not ready before that is a problem. Elections and restarts take less.
-	notReadyAfter = downAfter
+	notReadyAfter = DownAfter
 )
 
 // readiness decides whether this node is ready, and times how long it has not been. It counts in ticks, so a pause adds nothing.
 type readiness struct {
-	g          *group
+	g          *Group
 	standstill atomic.Pointer[standstill] // nil unless the leader had applied more at the last tick
 	failing    atomic.Int64               // how long check has failed while the cluster had a leader, as a time.Duration
 }
@@ -28,15 +34,8 @@ type standstill struct {
 	lasted  time.Duration
 }
 
-// Ready returns nil when this node can serve requests: it is in a cluster, its disk answers, it hears from a leader, and it
-// is not far behind that leader. The error is an *nodeerr.Error.
-func (n *Node) Ready() error {
-	g, err := n.requireGroup()
-	if err != nil {
-		return err
-	}
-	return cmp.Or(g.checkSuccessor(), g.readiness.check())
-}
+// Ready returns nil when this node can serve requests: its disk answers, it hears from a leader, and it is not far behind.
+func (g *Group) Ready() error { return g.readiness.check() }
 
 func (r *readiness) check() error {
 	g := r.g
@@ -64,10 +63,10 @@ func (r *readiness) check() error {
 // with its own log (Raft dissertation, figure 3.1).
 func (r *readiness) goal() (uint64, error) {
 	g := r.g
-	switch leader := g.leaderID(); {
+	switch leader := g.LeaderID(); {
 	case leader == "":
 		return 0, nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
-	case leader != g.node.id:
+	case leader != g.id:
 		p, alive := g.peers.state(leader)
 		if !alive {
 			return 0, nodeerr.Refuse(nodeerr.NoLeader, "this node has no answer from the leader %s: try again", leader)
@@ -82,19 +81,19 @@ func (r *readiness) goal() (uint64, error) {
 // watch times standstills and failures until the group stops.
 func (r *readiness) watch() {
 	g := r.g
-	for wait(g.ctx, untilTick(pingEvery)) {
+	for tick.Wait(g.ctx, tick.Until(PingEvery)) {
 		goal, _ := r.goal() // 0 without a leader
 		applied, _ := g.replica.Applied()
 		switch was := r.standstill.Load(); {
 		case applied >= goal:
 			r.standstill.Store(nil)
 		case was != nil && was.applied == applied:
-			r.standstill.Store(&standstill{applied, was.lasted + pingEvery})
+			r.standstill.Store(&standstill{applied, was.lasted + PingEvery})
 		default:
 			r.standstill.Store(&standstill{applied: applied})
 		}
-		if r.check() != nil && (g.leaderID() != "" || g.peers.any(func(p *peerState) bool { return p.last.Leader != "" })) {
-			r.failing.Add(int64(pingEvery))
+		if r.check() != nil && g.AnyKnowsLeader() {
+			r.failing.Add(int64(PingEvery))
 		} else {
 			r.failing.Store(0)
 		}
@@ -114,22 +113,26 @@ func (r *readiness) lastingFailure() string {
 	case nodeerr.As(err).Kind == nodeerr.Behind:
 		return "It has not applied the leader's log entries."
 	default:
-		return "It answers: " + shorten(err.Error()) + "."
+		return "It answers: " + report.Shorten(err.Error()) + "."
 	}
 }
 
-// readinessCheck finds the members that answer pings and still cannot serve.
-func readinessCheck() check {
-	return check{kind: "node_not_ready", needsLeader: true,
-		alert: alertKind{0, 10 * time.Second, "node NODE is not ready",
-			"If this lasts, check its disk and its network, also with large packets.", "node NODE is ready again"},
-		find: func(_ *group, members []Member) (found []Problem) {
-			for _, m := range members {
-				if why := m.Report.NotReady; why != "" {
-					found = append(found, Problem{Node: m.ID, Text: m.ID + " not ready", Detail: why, Unfit: true})
+// ReachesReadyMember reports whether another member knows a leader and has a working disk. It pings them, because their
+// last pongs would still name a leader that was just lost.
+func (g *Group) ReachesReadyMember(ctx context.Context) bool {
+	var ready atomic.Bool
+	var all sync.WaitGroup
+	for _, s := range g.configuration().Servers {
+		if p, alive := g.peers.state(string(s.ID)); alive {
+			all.Go(func() {
+				var got pong
+				body, err := p.client.Call(ctx, calls.Ping, nil)
+				if err == nil && json.Unmarshal(body, &got) == nil && got.Leader != "" && got.Disk.State != diskmeter.Stalled {
+					ready.Store(true)
 				}
-			}
-			return found
-		},
+			})
+		}
 	}
+	all.Wait()
+	return ready.Load()
 }

@@ -1,10 +1,11 @@
-package server
+package consensus
 
 import (
 	"sync"
 	"time"
 
 	"todod/server/events"
+	"todod/server/internal/tick"
 )
 
 // Sending loopCount snapshots to one node within loopWithin counts as a snapshot loop.
@@ -61,16 +62,16 @@ func (s *snapshotCounter) loops() (n int) {
 
 // onSnapshotSent counts a snapshot and reports a loop. In a loop it pauses after each snapshot. The pause is short: the
 // log is truncated meanwhile, and the next snapshot must not be too old again.
-func (g *group) onSnapshotSent(to string) {
-	g.node.metrics.snapshots.Inc()
+func (g *Group) onSnapshotSent(to string) {
+	g.metrics.snapshots.Inc()
 	g.logHold.Installed(to)
 	count, tell := g.snapshotsSent.add(to)
 	if tell {
-		g.node.event(events.SnapshotLoop, to, g.raft.CurrentTerm())
-		g.node.log.Error("a node is sent snapshots over and over: check its log, its disk and its network",
+		g.cfg.Event(events.SnapshotLoop, to, g.raft.CurrentTerm())
+		g.log.Error("a node is sent snapshots over and over: check its log, its disk and its network",
 			"peer", to, "times", count, "within", loopWithin)
 	}
 	if count >= loopCount {
-		wait(g.ctx, loopPause)
+		tick.Wait(g.ctx, loopPause)
 	}
 }

@@ -1,11 +1,11 @@
-package server
+package consensus
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/tick"
 	"todod/server/joining"
 	"todod/server/nodeerr"
 )
@@ -13,11 +13,8 @@ import (
 // The cluster has a version. A command above it is refused before it is proposed, so that no member meets a log entry
 // that it cannot apply. See fsm/version.go.
 
-// maxVersion returns the highest cluster version that this node supports.
-func (n *Node) maxVersion() uint64 { return cmp.Or(n.cfg.reads, fsm.MaxVersion) }
-
 // checkVersion refuses a command that some member could not apply, and stamps any other with the cluster's version.
-func (g *group) checkVersion(c *fsm.Command) error {
+func (g *Group) checkVersion(c *fsm.Command) error {
 	g.replica.Stamp(c)
 	if err := g.replica.CanPropose(c); err != nil {
 		return nodeerr.Refuse(nodeerr.Version, "%v: run a newer todod on every node of the cluster first, without --hold-version", err)
@@ -26,10 +23,10 @@ func (g *group) checkVersion(c *fsm.Command) error {
 }
 
 // upgrade raises the cluster's version once every member supports a higher one.
-func (l *leadership) upgrade() {
+func (l *Leadership) upgrade() {
 	for {
 		l.raiseVersion()
-		if !wait(l.ctx, untilTick(upgradeEvery)) {
+		if !tick.Wait(l.ctx, tick.Until(upgradeEvery)) {
 			return
 		}
 	}
@@ -37,13 +34,13 @@ func (l *leadership) upgrade() {
 
 // raiseFirstVersion raises the version before the leader accepts writes. In a cluster without data it first waits briefly for
 // every member to answer, so that a new cluster has the newest rules from its first write on.
-func (l *leadership) raiseFirstVersion() {
+func (l *Leadership) raiseFirstVersion() {
 	g := l.g
-	if _, rev := g.replica.Applied(); rev == 0 && !g.replica.HasAccounts() && g.replica.GroupVersion() < g.node.maxVersion() {
+	if _, rev := g.replica.Applied(); rev == 0 && !g.replica.HasAccounts() && g.replica.GroupVersion() < g.cfg.MaxVersion {
 		ctx, cancel := context.WithTimeout(l.ctx, raiseTimeout)
 		defer cancel()
 		for g.sharedVersion() == 0 {
-			if !wait(ctx, 10*time.Millisecond) {
+			if !tick.Wait(ctx, 10*time.Millisecond) {
 				break
 			}
 		}
@@ -52,7 +49,7 @@ func (l *leadership) raiseFirstVersion() {
 }
 
 // raiseVersion raises the cluster version if possible. It blocks other cluster changes, so no older node can join meanwhile.
-func (l *leadership) raiseVersion() {
+func (l *Leadership) raiseVersion() {
 	if l.g.sharedVersion() <= l.g.replica.GroupVersion() {
 		return
 	}
@@ -61,25 +58,25 @@ func (l *leadership) raiseVersion() {
 		if to <= l.g.replica.GroupVersion() {
 			return
 		}
-		ctx, cancel := context.WithTimeout(l.ctx, electionTimeout)
+		ctx, cancel := context.WithTimeout(l.ctx, ElectionTimeout)
 		defer cancel()
 		if _, err := l.propose(ctx, fsm.TypeVersion, fsm.Version{Group: to}.Encode()); err != nil {
-			l.g.node.log.Warn("could not raise the cluster version yet", "to", to, "err", err)
+			l.g.log.Warn("could not raise the cluster version yet", "to", to, "err", err)
 			return
 		}
-		l.g.node.log.Info("raised the cluster version, so older versions of todod can no longer join", "version", to)
+		l.g.log.Info("raised the cluster version, so older versions of todod can no longer join", "version", to)
 	})
 }
 
 // sharedVersion returns the highest version that every member supports, non-voters included. It is 0 if some member is
 // not alive or its process has exited: it may return with another program. A member that holds the version allows no rise.
-func (g *group) sharedVersion() uint64 {
-	if g.node.cfg.HoldVersion {
+func (g *Group) sharedVersion() uint64 {
+	if g.cfg.HoldVersion {
 		return g.replica.GroupVersion()
 	}
-	least := g.node.maxVersion()
+	least := g.cfg.MaxVersion
 	for _, s := range g.configuration().Servers {
-		if id := string(s.ID); id != g.node.id {
+		if id := string(s.ID); id != g.id {
 			p, alive := g.peers.state(id)
 			if !alive || p.boot == p.exitedBoot {
 				return 0
@@ -94,7 +91,7 @@ func (g *group) sharedVersion() uint64 {
 }
 
 // checkMemberVersion refuses a node that does not support the cluster's version.
-func (l *leadership) checkMemberVersion(req joining.Request) error {
+func (l *Leadership) checkMemberVersion(req joining.Request) error {
 	group, reads := l.g.replica.GroupVersion(), max(req.Reads, 1)
 	if reads >= group {
 		return nil

@@ -1,4 +1,4 @@
-package server
+package consensus
 
 import (
 	"cmp"
@@ -6,8 +6,7 @@ import (
 	"errors"
 
 	"todod/fsm"
-	"todod/fsm/todo"
-	"todod/fsm/todo/propose"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/pipeline"
 )
@@ -16,88 +15,26 @@ import (
 // number, so that it is never applied twice. Attempts that were certainly not applied do not count.
 const maxTries = 2
 
-// Write makes the cluster apply a command, and returns the result once a majority has it on disk. A refusal is in Result.Code.
-// The error is a *todo.Invalid if the command itself is wrong, else an *nodeerr.Error with an accurate Outcome. It may be called
-// concurrently.
-func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error) {
-	cmd.Accounts = n.hasAccounts()
-	if !cmd.Accounts && opt.Principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
-		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
-		if err != nil {
-			return fsm.Result{}, err
-		}
-		cmd.Accounts = v.HasAccounts()
-		v.Close()
-	}
-	if err := propose.Check(&cmd); err != nil {
-		return fsm.Result{}, err
-	}
-	if mayBeLarge(&cmd) {
-		var cancel context.CancelFunc
-		ctx, cancel = n.deadline(ctx)
-		defer cancel()
-		if err := n.beginLargeWrite(ctx); err != nil {
-			return fsm.Result{}, err
-		}
-		defer n.endLargeWrite()
-	}
-	if refusal, exceeds, err := n.checkBounds(ctx, &cmd, opt); exceeds || err != nil {
-		return refusal, err
-	}
-	list := ""
-	if len(cmd.Ops) == 1 {
-		list = cmd.Ops[0].List
-	}
-	return n.write(ctx, func(g *group) write {
-		w := write{n: n, g: g, list: g.process(list, opt.Principal), ops: len(cmd.Ops), cmd: fsm.TodoCommand(&cmd)}
-		w.cmd.Principal, w.cmd.Key = opt.Principal, opt.Key
-		return w
-	})
-}
-
-// SetSettings changes settings of the cluster. Fields that are 0 stay as they are. Errors are those of Write.
-func (n *Node) SetSettings(ctx context.Context, s fsm.Settings, principal string) error {
-	if err := s.Check(); err != nil {
-		return err
-	}
-	return adminError(n.write(ctx, func(g *group) write {
-		return write{n: n, g: g, cmd: fsm.Command{Type: fsm.TypeSettings, Version: 1, Principal: principal, Payload: s.Encode()}}
-	}))
-}
-
-// SetSecret changes a secret of the cluster. It reports whether the condition of the command held. Errors are those of Write.
-func (n *Node) SetSecret(ctx context.Context, s fsm.SetSecret) (done bool, err error) {
-	res, err := n.write(ctx, func(g *group) write { return write{n: n, g: g, cmd: s.Command()} })
-	return err == nil && res.Code == todo.OK, err
-}
-
-// write makes the cluster apply a command of this node's client.
-func (n *Node) write(ctx context.Context, of func(*group) write) (fsm.Result, error) {
-	if !n.writeGate.Enter() {
-		return fsm.Result{}, nodeerr.Refuse(nodeerr.Joining, "this node is joining a cluster: try again, or ask another node")
-	}
-	defer n.writeGate.Leave()
-	g, err := n.requireGroup()
-	if err != nil {
-		return fsm.Result{}, err
-	}
-	ctx, cancel := n.deadline(ctx)
+// Write makes the cluster apply a command once, and returns the result when a majority has it on disk. A follower forwards it.
+// The commands of one list pass that list's process in order; list is "" for none. ops is the number of operations, which bounds
+// a forwarded batch. The error has an accurate Outcome.
+func (g *Group) Write(ctx context.Context, cmd fsm.Command, list string, ops int) (fsm.Result, error) {
+	ctx, cancel := g.deadline(ctx)
 	defer cancel()
-	if err := cmp.Or(g.disk.stalled(), g.checkSuccessor()); err != nil {
+	if err := cmp.Or(g.disk.stalled(), g.cfg.RefuseWrites()); err != nil {
 		return fsm.Result{}, err
 	}
-	w := of(g)
+	w := write{g: g, list: list, ops: ops, cmd: cmd}
 	res, err := w.run(ctx)
 	if err != nil {
-		return fsm.Result{}, nodeerr.As(err).WithLeader(w.g.leaderID())
+		return fsm.Result{}, nodeerr.As(err).WithLeader(g.LeaderID())
 	}
 	return res, nil
 }
 
 // write is a write of this node's client.
 type write struct {
-	n    *Node
-	g    *group
+	g    *Group
 	list string
 	ops  int
 	cmd  fsm.Command
@@ -120,7 +57,7 @@ func (w *write) run(ctx context.Context) (fsm.Result, error) {
 		if closed.code == fsm.SessionClosed {
 			w.g.session.End(session)
 		}
-		if w.sent || closed.code == fsm.NumberClosed || !wait(ctx, roundPause) {
+		if w.sent || closed.code == fsm.NumberClosed || !tick.Wait(ctx, roundPause) {
 			return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the node's session was closed before the outcome was known")
 		}
 	}
@@ -161,8 +98,8 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 		if tries == maxTries || ctx.Err() != nil || !failed.Retryable() {
 			return res, failed
 		}
-		w.n.metrics.retries.Inc()
-		change, cancel := context.WithTimeout(ctx, electionTimeout)
+		w.g.metrics.retries.Inc()
+		change, cancel := context.WithTimeout(ctx, ElectionTimeout)
 		_, unchanged := w.g.awaitLeader(change, to)
 		cancel()
 		if unchanged != nil && failed.Kind == nodeerr.Clock {
@@ -171,14 +108,18 @@ func (w *write) try(ctx context.Context) (res fsm.Result, err error) {
 	}
 }
 
-// accept passes a command to its list process, or straight to the proposer if it changes several lists.
-func (l *leadership) accept(c *pipeline.Request) {
+// CheckDisks returns an error if the disks of the leader or of a majority cannot take a write of to-dos.
+func (l *Leadership) CheckDisks() error { return l.g.disk.checkWrite(fsm.TypeTodo) }
+
+// Accept passes a command to its list process, or straight to the proposer if it changes several lists. It does not block.
+// c.Done gets the result.
+func (l *Leadership) Accept(c *pipeline.Request) {
 	err := l.g.checkVersion(&c.Cmd)
 	if err == nil {
 		err = l.g.disk.checkWrite(c.Cmd.Type)
 	}
-	if err == nil && c.Cmd.Type != fsm.TypeDelivery { // an old cluster rings no reminders, but still sends its alerts
-		err = l.g.checkSuccessor()
+	if err == nil && c.Cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
+		err = l.g.cfg.RefuseWrites()
 	}
 	if err != nil {
 		c.Fail(err)

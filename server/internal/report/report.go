@@ -1,4 +1,5 @@
-package server
+// Package report has what a node says about itself in each pong. Package consensus carries it to the other members.
+package report
 
 import (
 	"strings"
@@ -21,13 +22,39 @@ type Report struct {
 	DNSCommand bool `json:"dns,omitempty"`
 }
 
-// report returns this node's report. It must not block.
-func (g *group) report() (r Report) {
-	r.NotReady = g.readiness.lastingFailure()
-	r.DNSCommand = g.node.cfg.HasDNSCommand
-	r.Successor, r.OldNodes = g.succession.met.Load(), strings.Join(g.node.oldNodes.recent(), " ")
-	if m := g.node.machine.Load(); m != nil {
-		r.Machine = *m
-	}
-	return r
+// MachineReport says what a node's machine does with the shared address. Nodes of release 0.2.0 send none.
+type MachineReport struct {
+	Shared   string `json:"shared"` // the address that was looked for; "" if the machine's addresses are unknown
+	Holds    bool   `json:"holds,omitempty"`
+	Outside  bool   `json:"outside,omitempty"` // no network of the machine contains the address
+	Outdated bool   `json:"outdated,omitempty"`
 }
+
+// Upkeep is the state of a node's scheduled backups and certificates. Nodes send it with each pong, so the names are short.
+type Upkeep struct {
+	Backups     bool   `json:"b,omitempty"`     // backups are scheduled
+	LastBackup  int64  `json:"last,omitempty"`  // when the last good one was made, Unix ms; 0 for none
+	BackupDue   bool   `json:"due,omitempty"`   // the next one is being made, or is late
+	BackupError string `json:"error,omitempty"` // why the last attempt failed
+	// ForeignBackups counts the scheduled backups of other clusters in the same folder.
+	ForeignBackups int `json:"foreign,omitempty"`
+	// LastOffSite is when server.Config.BackupCommand last succeeded, Unix ms; 0 for never.
+	LastOffSite int64 `json:"off,omitempty"`
+
+	CertificateError   string `json:"cert,omitempty"` // see server.Config.Certificates
+	CertificateExpired bool   `json:"expired,omitempty"`
+}
+
+// Notes are the application's part of a pong.
+type Notes struct {
+	Upkeep  Upkeep `json:"upkeep,omitzero"`
+	Report  Report `json:"report,omitzero"`
+	Alerted bool   `json:"alerted,omitempty"` // the node has told admins that there is no leader
+	Standby string `json:"shares,omitempty"`  // the shared address that the node's machine can hold, if any
+}
+
+// maxDetail limits a quoted error, in bytes. Chat services accept about 2,000 in all.
+const maxDetail = 300
+
+// Shorten cuts an error's text to a length that fits into a pong and an alert.
+func Shorten(text string) string { return strings.ToValidUTF8(text[:min(len(text), maxDetail)], "") }

@@ -1,4 +1,8 @@
-package server
+// Package restore replaces all lists with those of a backup, on every node at the same log entry. A majority of the voters
+// has the complete, checked file before that entry is proposed. Any other node gets the file from one of them before it
+// applies the entry. raft.Restore is not used: it changes the leader first, and a leader that dies before the others
+// hear of it comes back with diverged data.
+package restore
 
 import (
 	"cmp"
@@ -7,84 +11,42 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"syscall"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"todod/fsm"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
-// A restore replaces all lists with those of a backup, on every node at the same log entry. A majority of the voters
-// has the complete, checked file before that entry is proposed. Any other node gets the file from one of them before it
-// applies the entry. raft.Restore is not used: it changes the leader first, and a leader that dies before the others
-// hear of it comes back with diverged data.
+// The limits of a restore, each with its reason.
+const (
+	// restoreRoom is the disk space that a restore takes, as a multiple of the backup size: the file, and the replica made from
+	// it with its pages and index. The free space is checked every roomCheckBytes bytes.
+	restoreRoom    = 4
+	roomCheckBytes = 8 << 20
+	// restoreTimeout is how long committing and applying a restore may take; the replica is prepared before. A restore
+	// survives restoreTries leader changes before that.
+	restoreTimeout = 2 * time.Minute
+	restoreTries   = 5
+	// stagingGrace is how long a restore waits for nodes that are slower than a majority.
+	stagingGrace = 5 * time.Second
+	// fetchPause is the pause between attempts to download a backup during apply. Failures are logged every fetchLogEvery.
+	fetchPause    = 200 * time.Millisecond
+	fetchLogEvery = 10 * time.Second
+	// raiseTimeout is how long a restore waits for a new cluster to raise its version.
+	raiseTimeout = 3 * time.Second
+)
 
-// RestoreOptions configure a restore.
-type RestoreOptions struct {
-	Size      int64  // of the backup in bytes; 0 or less if unknown
-	Foreign   bool   // accept a backup of another cluster although this one has data
-	Principal string // the person who requests the restore
-}
-
-// Restored is the result of a restore.
-type Restored struct {
-	Backup     fsm.BackupInfo
-	Epoch, Rev uint64              // the new state of the cluster: a new epoch, and a rev above all earlier ones
-	NewNames   map[string]string   // old name -> new name, for people whose name was already taken
-	Shares     []fsm.ReturnedShare // of lists that the cluster did not have
-}
-
-// RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
-// completely. Errors are *nodeerr.Error with an accurate Outcome. The kind is Invalid if the file is damaged, too new or not a
-// backup. It may be called concurrently, but each node runs one restore at a time.
-func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOptions) (Restored, error) {
-	g, err := n.requireGroup()
-	if err != nil {
-		return Restored{}, err
-	}
-	select {
-	case g.restoring <- struct{}{}:
-		defer func() { <-g.restoring }()
-	default:
-		return Restored{}, nodeerr.Refuse(nodeerr.Overloaded, "this node is already restoring a backup: try again later")
-	}
-	about, err := g.receiveBackup(from, opt.Size)
-	if err != nil {
-		return Restored{}, err
-	}
-	g.node.step("received")
-	if err := g.checkRestore(ctx, &about, opt); err != nil {
-		return Restored{}, err
-	}
-	if !n.writeGate.Enter() {
-		return Restored{}, nodeerr.Refuse(nodeerr.Joining, "this node is joining a cluster: try again, or ask another node")
-	}
-	defer n.writeGate.Leave()
-	if n.group() != g {
-		return Restored{}, nodeerr.Refuse(nodeerr.Joining, "this node has just joined another cluster: try again")
-	}
-	to, err := g.restore(ctx, restoreRequest{fsm.RestoreBackup{Hash: about.Hash, Size: about.Size}, opt.Principal})
-	if err != nil {
-		return Restored{}, nodeerr.As(err).WithLeader(g.leaderID())
-	}
-	res := Restored{Backup: about, Epoch: to.Epoch, Rev: to.Rev}
-	if about.People > 0 {
-		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: to.Rev, Principal: fsm.Root}); err == nil { // best effort
-			res.NewNames, res.Shares = v.NewNames(), v.ReturnedShares()
-			v.Close()
-		}
-	}
-	return res, nil
-}
-
-// receiveBackup stages a backup that a client sends.
-func (g *group) receiveBackup(from io.Reader, size int64) (fsm.BackupInfo, error) {
-	if err := g.disk.stalled(); err != nil {
+// Receive stages a backup that a client sends. size is 0 or less if unknown.
+func (s *Staging) Receive(from io.Reader, size int64) (fsm.BackupInfo, error) {
+	if err := s.g.CheckDisk(); err != nil {
 		return fsm.BackupInfo{}, err
 	}
-	about, err := g.replica.StageBackup(&roomChecker{from: from, d: g.disk, left: restoreRoom * size}, true)
+	about, err := s.replica.StageBackup(&roomChecker{from: from, g: s.g, left: restoreRoom * size}, true)
 	if err == nil {
 		return about, nil
 	}
@@ -95,7 +57,7 @@ func (g *group) receiveBackup(from io.Reader, size int64) (fsm.BackupInfo, error
 	case errors.Is(err, fsm.ErrUnknown):
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: run a todod that reads it, nothing was changed", err)
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		err = noRoom()
+		err = consensus.ErrNoRoom
 	case errors.As(err, &errno) && errors.As(err, new(*os.PathError)):
 		err = nodeerr.Refuse(nodeerr.Internal, "the backup could not be written: %v", nodeerr.Cause(err))
 	case !errors.As(err, new(*nodeerr.Error)):
@@ -107,14 +69,14 @@ func (g *group) receiveBackup(from io.Reader, size int64) (fsm.BackupInfo, error
 // roomChecker checks the free disk space while a backup is received.
 type roomChecker struct {
 	from io.Reader
-	d    *diskWatch
+	g    *consensus.Group
 	left int64 // bytes still to be written, if known
 	read int64 // bytes since the last check; the first check comes before the first byte
 }
 
 func (r *roomChecker) Read(b []byte) (int, error) {
 	if r.read == 0 {
-		if err := r.d.checkRoom(max(r.left, 0)); err != nil {
+		if err := r.g.CheckRoom(max(r.left, 0)); err != nil {
 			return 0, err
 		}
 	}
@@ -126,56 +88,38 @@ func (r *roomChecker) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// checkRestore refuses a backup of another cluster if this one has data. A new cluster accepts any backup: a lost
-// cluster is rebuilt that way.
-func (g *group) checkRestore(ctx context.Context, about *fsm.BackupInfo, opt RestoreOptions) error {
-	view, err := g.node.Read(ctx, ReadOptions{Level: Linearizable, Principal: opt.Principal})
-	if err != nil {
-		return err
-	}
-	defer view.Close()
-	if !view.IsAdmin() {
-		return errNotAdmin
-	}
-	if about.Group != g.node.clusterName() && !view.Empty() && !opt.Foreign {
-		return nodeerr.New(nodeerr.Conflict, nodeerr.NotApplied,
-			"the backup is of another cluster (%s) and would replace the lists of this one: add --foreign (?foreign=true) to restore it anyway", about.Group)
-	}
-	return g.checkBackupVersion(ctx, about)
-}
-
-// checkBackupVersion refuses a backup that some member could not read. It waits briefly for a new cluster to raise its version.
-func (g *group) checkBackupVersion(ctx context.Context, about *fsm.BackupInfo) error {
+// CheckVersion refuses a backup that some member could not read. It waits briefly for a new cluster to raise its version.
+func (s *Staging) CheckVersion(ctx context.Context, about *fsm.BackupInfo) error {
 	ctx, cancel := context.WithTimeout(ctx, raiseTimeout)
 	defer cancel()
-	for g.replica.GroupVersion() < about.Needs {
-		if !wait(ctx, 50*time.Millisecond) {
+	for s.replica.GroupVersion() < about.Needs {
+		if !tick.Wait(ctx, 50*time.Millisecond) {
 			return nodeerr.Refuse(nodeerr.Version, "the backup needs cluster version %d, and the cluster is at %d: run a newer todod on every node first",
-				about.Needs, g.replica.GroupVersion())
+				about.Needs, s.replica.GroupVersion())
 		}
 	}
 	return nil
 }
 
-// restore stages a backup on a majority and asks the leader to propose it. It retries only if nothing was proposed.
-func (g *group) restore(ctx context.Context, what restoreRequest) (res restoredAt, err error) {
+// Restore stages a received backup on a majority and asks the leader to propose it. It retries only if nothing was proposed. It
+// returns the new state of the cluster.
+func (s *Staging) Restore(ctx context.Context, about *fsm.BackupInfo, principal string) (epoch, rev uint64, err error) {
+	what := restoreRequest{fsm.RestoreBackup{Hash: about.Hash, Size: about.Size}, principal}
 	for try := 0; ; try++ {
-		var to route
-		looking, cancel := g.node.deadline(ctx)
-		to, err = g.awaitLeader(looking)
-		cancel()
+		var res restoredAt
+		leader, err := s.g.AwaitLeader(ctx)
 		if err == nil {
-			err = g.stageEverywhere(ctx, what.RestoreBackup, to)
+			err = s.stageEverywhere(ctx, what.RestoreBackup, leader)
 		}
 		if err == nil {
-			g.node.step("staged")
-			res, err = g.requestRestore(ctx, what, to)
+			s.cfg.Step("staged")
+			res, err = s.requestRestore(ctx, what, leader)
 		}
 		failed := nodeerr.As(err)
-		if err == nil || failed.Outcome != nodeerr.NotApplied || !failed.Retryable() || try == restoreTries || !wait(ctx, electionTimeout) {
-			return res, err
+		if err == nil || failed.Outcome != nodeerr.NotApplied || !failed.Retryable() || try == restoreTries || !tick.Wait(ctx, consensus.ElectionTimeout) {
+			return res.Epoch, res.Rev, err
 		}
-		g.node.log.Warn("restore failed, trying again", "err", err)
+		s.cfg.Log.Warn("restore failed, trying again", "err", err)
 	}
 }
 
@@ -189,51 +133,52 @@ type restoreRequest struct {
 type restoredAt struct{ Epoch, Rev uint64 }
 
 // requestRestore asks the leader to propose the restore.
-func (g *group) requestRestore(ctx context.Context, what restoreRequest, to route) (res restoredAt, err error) {
+func (s *Staging) requestRestore(ctx context.Context, what restoreRequest, leader string) (res restoredAt, err error) {
 	ctx, cancel := context.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
-	if to.own != nil {
-		return to.own.restore(ctx, what)
+	if leader == s.cfg.ID {
+		return s.propose(ctx, what)
 	}
-	defer g.afterLeader(to, cancel)()
-	err = g.call(ctx, to, callRestore, what, &res)
+	ctx, stop := s.g.WhileLeader(ctx, leader)
+	defer stop()
+	err = calls.Do(ctx, s.cfg.Port.Client(leader), calls.Restore, what, &res)
 	return res, err
 }
 
-// restore proposes a restore once a majority of the voters has confirmed in this term that it has the backup. It blocks
-// membership changes meanwhile.
-func (l *leadership) restore(ctx context.Context, what restoreRequest) (restoredAt, error) {
-	select {
-	case l.changing <- struct{}{}:
-		defer func() { <-l.changing }()
-	case <-ctx.Done():
+// propose proposes a restore once a majority of the voters has confirmed in this term that it has the backup. It blocks
+// membership changes meanwhile. It fails unless this node leads.
+func (s *Staging) propose(ctx context.Context, what restoreRequest) (restoredAt, error) {
+	l, err := s.g.AwaitLeadership(ctx)
+	if err != nil {
+		return restoredAt{}, err
+	}
+	release, err := l.HoldMembers(ctx)
+	if err != nil {
 		return restoredAt{}, nodeerr.Refuse(nodeerr.Overloaded, "the members of the cluster are being changed: try again")
 	}
-	g := l.g
-	if err := g.disk.checkWrite(fsm.TypeTodo); err != nil {
+	defer release()
+	if err := l.CheckDisks(); err != nil {
 		return restoredAt{}, err
 	}
-	if err := l.confirmStaged(ctx, what.Hash); err != nil {
+	if err := s.confirmStaged(ctx, stagedQuery{Term: l.Term(), Hash: what.Hash}); err != nil {
 		return restoredAt{}, err
 	}
-	g.node.step("confirmed")
+	s.cfg.Step("confirmed")
 	what.Epoch = fsm.NewEpoch()
-	g.node.log.Info("restoring a backup", "sha256", what.Hash, "bytes", what.Size, "epoch", what.Epoch)
-	res, err := l.proposeCommand(ctx, fsm.Command{Type: fsm.TypeRestore, Version: 1, Principal: what.Principal, Payload: what.Encode()})
-	g.node.step("applied")
-	return restoredAt{res.Epoch, res.Rev}, adminError(res, err)
+	s.cfg.Log.Info("restoring a backup", "sha256", what.Hash, "bytes", what.Size, "epoch", what.Epoch)
+	res, err := l.Propose(ctx, fsm.Command{Type: fsm.TypeRestore, Version: 1, Principal: what.Principal, Payload: what.Encode()})
+	s.cfg.Step("applied")
+	return restoredAt{res.Epoch, res.Rev}, s.cfg.Refusal(res, err)
 }
 
-// confirmStaged asks the voters whether they have a backup. A voter that confirms must keep it; see backupStaging.
-func (l *leadership) confirmStaged(ctx context.Context, hash string) error {
-	g := l.g
-	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+// confirmStaged asks the voters whether they have a backup. A voter that confirms must keep it; see Staging.
+func (s *Staging) confirmStaged(ctx context.Context, req stagedQuery) error {
+	ctx, cancel := context.WithTimeout(ctx, calls.Timeout)
 	defer cancel()
-	req := stagedQuery{Term: l.term, Hash: hash}
-	if !g.staging.hasBackup(req) {
+	if !s.hasBackup(req) {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the leader does not have the backup yet: try again")
 	}
-	if g.majorityAgrees(ctx, callHasBackup, mustJSON(req), func(b []byte) bool { return string(b) == yes }) {
+	if s.g.MajorityAgrees(ctx, calls.HasBackup, calls.JSON(req), func(b []byte) bool { return string(b) == yes }) {
 		return nil
 	}
 	return nodeerr.Refuse(nodeerr.NoLeader, "too few nodes have the backup: try again when a majority is up")
@@ -244,31 +189,31 @@ const yes = "yes"
 
 // stageEverywhere stages a backup at all members at once. It returns once the leader and a majority of the voters have
 // it. It gives the others stagingGrace more, so that they need not wait when the log entry comes.
-func (g *group) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, to route) error {
-	conf := g.configuration()
+func (s *Staging) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, leader string) error {
+	members, voters := s.g.MemberIDs(), s.g.VoterIDs()
 	type said struct {
-		server raft.Server
-		err    error
+		id  string
+		err error
 	}
-	answers := make(chan said, len(conf.Servers))
-	for _, s := range conf.Servers {
-		if !g.tasks.Go(func() { answers <- said{s, g.stageAt(string(s.ID), what)} }) {
+	answers := make(chan said, len(members))
+	for _, id := range members {
+		if !s.g.Go(func() { answers <- said{id, s.stageAt(id, what)} }) {
 			return nodeerr.NodeStopping()
 		}
 	}
-	need, led := len(voters(conf))/2+1, false
+	need, led := len(voters)/2+1, false
 	var grace <-chan time.Time
-	for range conf.Servers {
+	for range members {
 		select {
 		case a := <-answers:
 			switch {
 			case a.err != nil:
-				g.node.log.Warn("could not send the backup to a node", "peer", a.server.ID, "err", a.err)
+				s.cfg.Log.Warn("could not send the backup to a node", "peer", a.id, "err", a.err)
 				continue
-			case a.server.Suffrage == raft.Voter:
+			case slices.Contains(voters, a.id):
 				need--
 			}
-			led = led || string(a.server.ID) == to.id
+			led = led || a.id == leader
 		case <-grace:
 			return nil
 		case <-ctx.Done():
@@ -285,23 +230,23 @@ func (g *group) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, to 
 }
 
 // stageAt makes a node download a backup from this one. It gives up when that node is down.
-func (g *group) stageAt(id string, what fsm.RestoreBackup) error {
-	if id == g.node.id {
-		if ok, err := g.replica.PrepareBackup(what.Hash); !ok {
+func (s *Staging) stageAt(id string, what fsm.RestoreBackup) error {
+	if id == s.cfg.ID {
+		if ok, err := s.replica.PrepareBackup(what.Hash); !ok {
 			return cmp.Or(err, os.ErrNotExist)
 		}
 		return nil
 	}
-	ctx, cancel := context.WithCancel(g.ctx)
+	ctx, cancel := context.WithCancel(s.g.Context())
 	defer cancel()
-	g.tasks.Go(func() {
-		for wait(ctx, downAfter) {
-			if _, alive := g.peers.state(id); !alive {
+	s.g.Go(func() {
+		for tick.Wait(ctx, consensus.DownAfter) {
+			if !s.g.Alive(id) {
 				cancel()
 			}
 		}
 	})
-	err := g.call(ctx, route{id: id}, callStage, stageRequest{what, g.node.id}, nil)
+	err := calls.Do(ctx, s.cfg.Port.Client(id), calls.Stage, stageRequest{what, s.cfg.ID}, nil)
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("node %s does not respond", id)
 	}

@@ -1,30 +1,51 @@
-package server
+package restore
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
 	"io"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"todod/fsm"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
+	"todod/server/peer"
 )
 
-// backupStaging downloads backups that are to be restored, and keeps them until no log entry can need them.
+// Config configures a Staging.
+type Config struct {
+	ID         string // of this node
+	Port       *peer.Port
+	Log        *slog.Logger
+	KeepUnused time.Duration                 // how long a staged backup is kept if no leader asks for it
+	Step       func(at string)               // called wherever a node may crash
+	Refusal    func(fsm.Result, error) error // converts the refusal of an admin's command into an error
+}
+
+// Staging downloads backups that are to be restored, and keeps them until no log entry can need them.
 //
 // A pending restore can only be logged in the last term in which this node confirmed the backup. Terms in the log never decrease,
 // so applying an entry of a later term rules the restore out. After a restore is applied, the backup stays until the entry has
 // left this node's log and every member has applied it.
-type backupStaging struct {
-	g         *group
+type Staging struct {
+	cfg     Config
+	g       *consensus.Group
+	replica *fsm.Replica
+
 	mu        sync.Mutex
 	downloads map[string]*download // by hash
 	retained  map[string]retention // by hash
+}
+
+// New returns the staging of a group. Its methods may be called concurrently, and their errors are those of package consensus.
+func New(g *consensus.Group, cfg Config) *Staging {
+	return &Staging{cfg: cfg, g: g, replica: g.Replica(), downloads: map[string]*download{}, retained: map[string]retention{}}
 }
 
 // download is a download in progress.
@@ -60,93 +81,84 @@ type chunkRequest struct {
 }
 
 // loadExisting retains the backups of an earlier process as if they had been confirmed at the current term and index.
-func (s *backupStaging) loadExisting() {
+func (s *Staging) loadExisting() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, f := range s.g.replica.StagedBackups() {
-		s.retained[f.Hash] = retention{term: s.g.raft.CurrentTerm(), index: s.g.raft.LastIndex(), asked: true}
+	now := s.g.Status()
+	for _, f := range s.replica.StagedBackups() {
+		s.retained[f.Hash] = retention{term: now.Term, index: now.Last, asked: true}
 	}
 }
 
 // hasBackup reports whether a backup is staged, and retains it for the leader's term. It returns false if this node is in another
 // term, because it could not tell later whether the entry may still arrive.
-func (s *backupStaging) hasBackup(v stagedQuery) bool {
+func (s *Staging) hasBackup(v stagedQuery) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.g.raft.CurrentTerm() != v.Term || !s.g.replica.HasStaged(v.Hash) {
+	now := s.g.Status()
+	if now.Term != v.Term || !s.replica.HasStaged(v.Hash) {
 		return false
 	}
 	k := s.retained[v.Hash]
-	s.retained[v.Hash] = retention{term: v.Term, index: max(k.index, s.g.raft.LastIndex()), asked: true}
+	s.retained[v.Hash] = retention{term: v.Term, index: max(k.index, now.Last), asked: true}
 	return true
 }
 
-// watch deletes backups that are no longer needed.
-func (s *backupStaging) watch() {
+// Watch deletes backups that are no longer needed, until the group stops.
+func (s *Staging) Watch() {
 	s.loadExisting()
-	for wait(s.g.ctx, untilTick(time.Second)) {
+	for tick.Wait(s.g.Context(), tick.Until(time.Second)) {
 		s.dropUnneeded()
 	}
 }
 
-func (s *backupStaging) dropUnneeded() {
+func (s *Staging) dropUnneeded() {
 	s.mu.Lock() // no stagedQuery may come between the check and the deletion
 	defer s.mu.Unlock()
-	for _, f := range s.g.replica.StagedBackups() {
+	for _, f := range s.replica.StagedBackups() {
 		if s.unneeded(f) {
-			s.g.node.log.Info("deleted a staged backup that is no longer needed", "sha256", f.Hash)
-			s.g.replica.DropStaged(f.Hash)
+			s.cfg.Log.Info("deleted a staged backup that is no longer needed", "sha256", f.Hash)
+			s.replica.DropStaged(f.Hash)
 			delete(s.retained, f.Hash)
 		}
 	}
 }
 
 // unneeded reports whether a backup can be deleted. The caller holds mu.
-func (s *backupStaging) unneeded(f fsm.StagedBackup) bool {
+func (s *Staging) unneeded(f fsm.StagedBackup) bool {
 	k, known := s.retained[f.Hash]
 	if !known {
 		s.retained[f.Hash] = retention{since: time.Now()}
 		return false
 	}
 	if !k.asked && f.Applied == 0 {
-		return time.Since(k.since) > unusedBackupFor && s.downloads[f.Hash] == nil
+		return time.Since(k.since) > s.cfg.KeepUnused && s.downloads[f.Hash] == nil
 	}
-	index := max(k.index, f.Applied)
-	_, term, err1 := s.g.replica.Durable()
-	first, err2 := s.g.logs.FirstIndex()
-	return err1 == nil && err2 == nil && first > index && s.g.peers.allApplied(index) && (f.Applied != 0 || term > k.term)
-}
-
-// allApplied reports whether every other member has reported that it applied index.
-func (h *peerHealth) allApplied(index uint64) bool {
-	return !slices.ContainsFunc(h.g.configuration().Servers, func(s raft.Server) bool {
-		p, _ := h.state(string(s.ID))
-		return string(s.ID) != h.g.node.id && p.last.Applied < index
-	})
+	_, term, err := s.replica.Durable()
+	return err == nil && s.g.Compacted(max(k.index, f.Applied)) && (f.Applied != 0 || term > k.term)
 }
 
 // stage downloads a backup from the node that is about to restore it.
-func (s *backupStaging) stage(ctx context.Context, req stageRequest) error {
-	if ok, err := s.g.replica.PrepareBackup(req.What.Hash); ok || err != nil {
+func (s *Staging) stage(ctx context.Context, req stageRequest) error {
+	if ok, err := s.replica.PrepareBackup(req.What.Hash); ok || err != nil {
 		return err
 	}
-	from, in := find(s.g.configuration(), req.From)
-	if !in {
+	if !slices.Contains(s.g.MemberIDs(), req.From) {
 		return nodeerr.Refuse(nodeerr.NotFound, "node %s is not a member of this node's cluster", req.From)
 	}
-	return s.download(ctx, from, req.What)
+	return s.download(ctx, req.From, req.What)
 }
 
-// fetch downloads a backup whose restore is being applied, from any member. It tries until it succeeds.
-func (s *backupStaging) fetch(ctx context.Context, what fsm.RestoreBackup) error {
+// Fetch downloads a backup whose restore is being applied, from any member. It tries until it succeeds.
+func (s *Staging) Fetch(ctx context.Context, what fsm.RestoreBackup) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(s.g.ctx, cancel)()
+	defer context.AfterFunc(s.g.Context(), cancel)()
 	lastWarning := time.Time{}
 	for {
 		var last error
-		for _, from := range s.g.configuration().Servers {
-			if string(from.ID) == s.g.node.id {
+		for _, from := range s.g.MemberIDs() {
+			if from == s.cfg.ID {
 				continue
 			}
 			if last = s.download(ctx, from, what); last == nil {
@@ -155,16 +167,16 @@ func (s *backupStaging) fetch(ctx context.Context, what fsm.RestoreBackup) error
 		}
 		if time.Since(lastWarning) > fetchLogEvery && ctx.Err() == nil {
 			lastWarning = time.Now()
-			s.g.node.log.Warn("cannot download the backup of a restore from any node, trying again", "sha256", what.Hash, "err", last)
+			s.cfg.Log.Warn("cannot download the backup of a restore from any node, trying again", "sha256", what.Hash, "err", last)
 		}
-		if !wait(ctx, fetchPause) {
+		if !tick.Wait(ctx, fetchPause) {
 			return ctx.Err()
 		}
 	}
 }
 
 // download downloads a backup from a node. If that is in progress already, it waits for the result.
-func (s *backupStaging) download(ctx context.Context, from raft.Server, what fsm.RestoreBackup) error {
+func (s *Staging) download(ctx context.Context, from string, what fsm.RestoreBackup) error {
 	s.mu.Lock()
 	p := s.downloads[what.Hash]
 	mine := p == nil
@@ -189,27 +201,27 @@ func (s *backupStaging) download(ctx context.Context, from raft.Server, what fsm
 	return p.err
 }
 
-func (s *backupStaging) get(ctx context.Context, from raft.Server, what fsm.RestoreBackup) error {
-	if err := s.g.disk.checkRoom(restoreRoom * what.Size); err != nil {
+func (s *Staging) get(ctx context.Context, from string, what fsm.RestoreBackup) error {
+	if err := s.g.CheckRoom(restoreRoom * what.Size); err != nil {
 		return err
 	}
-	c := &backupReader{ctx: ctx, g: s.g, from: from, what: what}
-	about, err := s.g.replica.StageBackup(c, false)
+	c := &backupReader{ctx: ctx, client: s.cfg.Port.Client(from), from: from, what: what}
+	about, err := s.replica.StageBackup(c, false)
 	if err == nil && about.Hash != what.Hash {
-		s.g.replica.DropStaged(about.Hash) // intact, but the wrong backup
-		err = nodeerr.Refuse(nodeerr.Internal, "node %s sent another backup", from.ID)
+		s.replica.DropStaged(about.Hash) // intact, but the wrong backup
+		err = nodeerr.Refuse(nodeerr.Internal, "node %s sent another backup", from)
 	}
 	return err
 }
 
 // backupReader reads a backup from another node in parts.
 type backupReader struct {
-	ctx  context.Context
-	g    *group
-	from raft.Server
-	what fsm.RestoreBackup
-	at   int64
-	buf  []byte
+	ctx    context.Context
+	client *peer.Client
+	from   string
+	what   fsm.RestoreBackup
+	at     int64
+	buf    []byte
 }
 
 func (c *backupReader) Read(b []byte) (int, error) {
@@ -217,15 +229,14 @@ func (c *backupReader) Read(b []byte) (int, error) {
 		if c.at >= c.what.Size {
 			return 0, io.EOF
 		}
-		ctx, cancel := context.WithTimeout(c.ctx, transportTimeout)
+		ctx, cancel := context.WithTimeout(c.ctx, calls.PartTimeout)
 		defer cancel()
-		client := c.g.node.port.Client(string(c.from.ID))
-		reply, err := client.Call(ctx, callChunk, mustJSON(chunkRequest{c.what.Hash, c.at}))
+		reply, err := c.client.Call(ctx, calls.Chunk, calls.JSON(chunkRequest{c.what.Hash, c.at}))
 		switch {
 		case err != nil:
 			return 0, err
 		case len(reply) == 0:
-			return 0, nodeerr.Refuse(nodeerr.NotFound, "node %s does not have the backup", c.from.ID)
+			return 0, nodeerr.Refuse(nodeerr.NotFound, "node %s does not have the backup", c.from)
 		}
 		c.buf = reply
 		c.at += int64(len(reply))
@@ -236,17 +247,17 @@ func (c *backupReader) Read(b []byte) (int, error) {
 }
 
 // chunk returns a part of a staged backup, empty if there is none.
-func (s *backupStaging) chunk(body []byte) []byte {
+func (s *Staging) chunk(body []byte) []byte {
 	var req chunkRequest
 	if json.Unmarshal(body, &req) != nil || req.At < 0 {
 		return nil
 	}
-	f, err := s.g.replica.OpenStaged(req.Hash)
+	f, err := s.replica.OpenStaged(req.Hash)
 	if err != nil {
 		return nil
 	}
 	defer f.Close()
-	b := make([]byte, chunkBytes)
+	b := make([]byte, calls.PartBytes)
 	n, err := f.ReadAt(b, req.At)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil
@@ -255,7 +266,7 @@ func (s *backupStaging) chunk(body []byte) []byte {
 }
 
 // handleQuery answers a leader that asks whether this node has a backup.
-func (s *backupStaging) handleQuery(body []byte) []byte {
+func (s *Staging) handleQuery(body []byte) []byte {
 	var q stagedQuery
 	if json.Unmarshal(body, &q) == nil && s.hasBackup(q) {
 		return []byte(yes)
@@ -263,28 +274,39 @@ func (s *backupStaging) handleQuery(body []byte) []byte {
 	return nil
 }
 
-func (s *backupStaging) handleStage(body []byte) error {
+func (s *Staging) handleStage(body []byte) error {
 	var req stageRequest
 	if json.Unmarshal(body, &req) != nil {
-		return errMalformed
+		return calls.ErrMalformed
 	}
-	if err := s.stage(s.g.ctx, req); err != nil {
+	if err := s.stage(s.g.Context(), req); err != nil {
 		return nodeerr.New(nodeerr.As(err).Kind, nodeerr.NotApplied, "%v", err)
 	}
 	return nil
 }
 
 // handleRestore handles a restore that another node received.
-func (g *group) handleRestore(body []byte) (any, error) {
-	ctx, cancel := context.WithTimeout(g.ctx, restoreTimeout)
+func (s *Staging) handleRestore(body []byte) (any, error) {
+	ctx, cancel := context.WithTimeout(s.g.Context(), restoreTimeout)
 	defer cancel()
 	var what restoreRequest
 	if json.Unmarshal(body, &what) != nil {
-		return nil, errMalformed
+		return nil, calls.ErrMalformed
 	}
-	l, err := g.awaitLeadership(ctx)
-	if err != nil {
-		return nil, err
+	return s.propose(ctx, what)
+}
+
+// Answer answers the calls Chunk, HasBackup, Stage and Restore of a peer. It may block for minutes.
+func (s *Staging) Answer(kind uint8, body []byte) []byte {
+	switch kind {
+	case calls.Chunk:
+		return s.chunk(body)
+	case calls.HasBackup:
+		return s.handleQuery(body)
+	case calls.Stage:
+		return calls.Reply(nil, s.handleStage(body))
+	case calls.Restore:
+		return calls.Reply(s.handleRestore(body))
 	}
-	return l.restore(ctx, what)
+	return nil
 }

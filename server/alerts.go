@@ -1,0 +1,95 @@
+package server
+
+import (
+	"context"
+	"strings"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/internal/alerts"
+	"todod/server/internal/report"
+)
+
+// checks lists the checks. Describe each kind in deploy/docs/alerts.md.
+func (g *group) checks() []alerts.Check {
+	return []alerts.Check{
+		alerts.ReadinessCheck(),
+		alerts.ClockCheck(g.Group),
+		alerts.ClusterTimeCheck(g.Group),
+		g.renewerCheck(),
+		g.replacedCheck(), oldClusterCheck(),
+		g.addressCheckFor(AddressDown), g.addressCheckFor(AddressConflict), g.addressCheckFor(AddressOutside),
+	}
+}
+
+func (g *group) newAlerter() *alerts.Alerter {
+	n := g.node
+	return alerts.New(g.Group, alerts.Config{
+		ID: n.id, Log: n.log, Checks: g.checks(),
+		Inspect: func() {
+			n.checkCertificates()
+			n.inspectMachine()
+		},
+		Yields:     func() bool { return g.successor() != nil },
+		DownAdvice: g.addressAdvice,
+		MovedAdvice: func() string {
+			if addr := n.MovedTo(); addr != "" {
+				return "This machine has a new address. " + MovedAdvice(addr)
+			}
+			return ""
+		},
+		Sender: g.sender, Noted: n.noLeaderAlert.Load, Note: n.noteNoLeaderAlert,
+		WriteEnd: func(ctx context.Context, end fsm.Alert) error {
+			_, err := n.ChangeAccounts(ctx, end, fsm.Root)
+			return err
+		},
+	})
+}
+
+// Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster.
+func (n *Node) Diagnose() *Diagnosis {
+	if g := n.group(); g != nil {
+		return g.alerter.Diagnose()
+	}
+	return nil
+}
+
+// noteNoLeaderAlert records that admins were told of a problem that began at since. 0 means that they know of its end.
+func (n *Node) noteNoLeaderAlert(since int64) {
+	if n.noLeaderAlert.Swap(since) == since {
+		return
+	}
+	if err := n.folder.Change(func(s *datadir.State) { s.NoLeaderAlert = since }); err != nil {
+		n.log.Warn("could not note an alert, so a restart may repeat it", "err", err)
+	}
+}
+
+// notes returns this node's part of a pong. It must not block.
+func (g *group) notes() report.Notes {
+	n := g.node
+	r := Report{DNSCommand: n.cfg.HasDNSCommand, Successor: g.succession.met.Load(), OldNodes: strings.Join(n.oldNodes.recent(), " ")}
+	if m := n.machine.Load(); m != nil {
+		r.Machine = *m
+	}
+	return report.Notes{Upkeep: n.upkeep(), Report: r, Alerted: n.noLeaderAlert.Load() != 0, Standby: n.standsBy()}
+}
+
+// upkeep returns this node's state. It does not block.
+func (n *Node) upkeep() (u Upkeep) {
+	if c := n.certificates.Load(); c != nil {
+		u = *c
+	}
+	if s := n.schedule; s.Dir != "" {
+		u.Backups, u.LastBackup, u.BackupDue, u.BackupError = true, s.Last(), s.Due(), report.Shorten(s.Failure())
+		u.ForeignBackups, u.LastOffSite = s.Foreign(), s.LastOffSite()
+	}
+	return u
+}
+
+// checkCertificates updates the state of the certificates for upkeep.
+func (n *Node) checkCertificates() {
+	if n.cfg.Certificates != nil {
+		problem, expired := n.cfg.Certificates()
+		n.certificates.Store(&Upkeep{CertificateError: report.Shorten(problem), CertificateExpired: expired})
+	}
+}

@@ -1,0 +1,85 @@
+package server
+
+import (
+	"context"
+	"io"
+
+	"todod/fsm"
+	"todod/server/nodeerr"
+)
+
+// RestoreOptions configure a restore.
+type RestoreOptions struct {
+	Size      int64  // of the backup in bytes; 0 or less if unknown
+	Foreign   bool   // accept a backup of another cluster although this one has data
+	Principal string // the person who requests the restore
+}
+
+// Restored is the result of a restore.
+type Restored struct {
+	Backup     fsm.BackupInfo
+	Epoch, Rev uint64              // the new state of the cluster: a new epoch, and a rev above all earlier ones
+	NewNames   map[string]string   // old name -> new name, for people whose name was already taken
+	Shares     []fsm.ReturnedShare // of lists that the cluster did not have
+}
+
+// RestoreBackup reads a backup and replaces the cluster's lists with it. Nothing changes until the backup was read and checked
+// completely. Errors are *nodeerr.Error with an accurate Outcome. The kind is Invalid if the file is damaged, too new or not a
+// backup. It may be called concurrently, but each node runs one restore at a time.
+func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOptions) (Restored, error) {
+	g, err := n.requireGroup()
+	if err != nil {
+		return Restored{}, err
+	}
+	select {
+	case g.restoring <- struct{}{}:
+		defer func() { <-g.restoring }()
+	default:
+		return Restored{}, nodeerr.Refuse(nodeerr.Overloaded, "this node is already restoring a backup: try again later")
+	}
+	about, err := g.staging.Receive(from, opt.Size)
+	if err != nil {
+		return Restored{}, err
+	}
+	g.node.step("received")
+	if err := g.checkRestore(ctx, &about, opt); err != nil {
+		return Restored{}, err
+	}
+	if !n.writeGate.Enter() {
+		return Restored{}, nodeerr.Refuse(nodeerr.Joining, "this node is joining a cluster: try again, or ask another node")
+	}
+	defer n.writeGate.Leave()
+	if n.group() != g {
+		return Restored{}, nodeerr.Refuse(nodeerr.Joining, "this node has just joined another cluster: try again")
+	}
+	epoch, rev, err := g.staging.Restore(ctx, &about, opt.Principal)
+	if err != nil {
+		return Restored{}, nodeerr.As(err).WithLeader(g.LeaderID())
+	}
+	res := Restored{Backup: about, Epoch: epoch, Rev: rev}
+	if about.People > 0 {
+		if v, err := n.Read(ctx, ReadOptions{Level: Stale, MinRev: rev, Principal: fsm.Root}); err == nil { // best effort
+			res.NewNames, res.Shares = v.NewNames(), v.ReturnedShares()
+			v.Close()
+		}
+	}
+	return res, nil
+}
+
+// checkRestore refuses a backup of another cluster if this one has data. A new cluster accepts any backup: a lost
+// cluster is rebuilt that way.
+func (g *group) checkRestore(ctx context.Context, about *fsm.BackupInfo, opt RestoreOptions) error {
+	view, err := g.node.Read(ctx, ReadOptions{Level: Linearizable, Principal: opt.Principal})
+	if err != nil {
+		return err
+	}
+	defer view.Close()
+	if !view.IsAdmin() {
+		return errNotAdmin
+	}
+	if about.Group != g.node.clusterName() && !view.Empty() && !opt.Foreign {
+		return nodeerr.New(nodeerr.Conflict, nodeerr.NotApplied,
+			"the backup is of another cluster (%s) and would replace the lists of this one: add --foreign (?foreign=true) to restore it anyway", about.Group)
+	}
+	return g.staging.CheckVersion(ctx, about)
+}

@@ -1,0 +1,146 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"todod/fsm"
+	"todod/server/attempts"
+	"todod/server/datadir"
+	"todod/server/internal/alerts"
+	"todod/server/internal/consensus"
+	"todod/server/internal/restore"
+	"todod/server/internal/tick"
+	"todod/server/nodeerr"
+)
+
+// group is this node's membership in a cluster: the Raft engine, and the application's parts on top of it. A node has none before it
+// belongs to a cluster. It gets another one when it joins another cluster.
+type group struct {
+	*consensus.Group
+	node    *Node
+	ctx     context.Context // ends when the group closes
+	replica *fsm.Replica
+
+	logged   map[string]fsm.Member // the members in entries that the replica lacked when it was opened
+	removals map[string]string     // the removed nodes in those entries: data folder -> node ID
+
+	owners     owners
+	succession succession
+	signIns    atomic.Pointer[attempts.Table] // sign-in attempts on all nodes; a new leader starts from zero
+	copies     *replicaCopies
+	staging    *restore.Staging
+	alerter    *alerts.Alerter
+	restoring  chan struct{} // held while a client's backup is being restored
+	backups    chan struct{} // semaphore for the backups being made or read
+}
+
+// openGroup opens the files and starts Raft. If found is set and the files are empty, it first creates a cluster of one.
+//
+// A node that joins becomes a member once its files exist and before Raft runs. So it never votes with files that it
+// might still wipe, and a member without a log has lost it.
+func openGroup(n *Node, found bool) (_ *group, err error) {
+	g := &group{node: n, logged: map[string]fsm.Member{}, removals: map[string]string{},
+		backups: make(chan struct{}, maxBackups), restoring: make(chan struct{}, 1)}
+	g.succession.asked = make(chan struct{})
+	g.copies = &replicaCopies{g: g, files: map[string]*os.File{}, idle: map[string]*time.Timer{}}
+	if g.Group, err = consensus.Open(g.engineConfig()); err != nil {
+		return nil, err
+	}
+	g.ctx, g.replica = g.Context(), g.Replica()
+	g.staging = restore.New(g.Group, restore.Config{ID: n.id, Port: n.port, Log: n.log, KeepUnused: n.cfg.keepStaged, Step: n.step, Refusal: adminError})
+	g.alerter = g.newAlerter()
+	g.learnFromLog()
+	if n.folder.CurrentPhase() == datadir.Joining {
+		err = n.folder.Change(func(s *datadir.State) {
+			if s.Phase == datadir.Joining { // the node may have been removed by now
+				s.Phase, s.Group, s.Former, s.NonVoter = datadir.Member, n.clusterName(), "", false
+			}
+		})
+	}
+	if err == nil {
+		err = g.Start(found)
+	}
+	if err != nil {
+		return nil, errors.Join(err, g.Close())
+	}
+	g.Go(g.announceAddresses)
+	g.Go(g.findMembers)
+	g.Go(g.watchSuccessors)
+	g.Go(g.staging.Watch)
+	g.Go(g.alerter.Watch)
+	return g, nil
+}
+
+// engineConfig connects the engine to the application.
+func (g *group) engineConfig() consensus.Config {
+	n, c := g.node, &g.node.cfg
+	return consensus.Config{
+		ID: n.id, Cluster: n.clusterName(), AdvertiseHTTP: c.AdvertiseHTTP, AdvertiseRaft: n.advertise,
+		Version: c.Version, MaxVersion: c.maxVersion(), HoldVersion: c.HoldVersion,
+		Folder: n.folder, Port: n.port, Log: n.log, Metrics: n.metrics.consensus, Now: c.Now,
+		RequestTimeout: c.RequestTimeout, Expiry: c.Expiry, RemoveDeadAfter: c.RemoveDeadAfter, MarkInterval: c.MarkInterval,
+		ScrubInterval: c.ScrubInterval, SnapshotEntries: c.SnapshotEntries, TrailingLogs: c.TrailingLogs, DiskReserve: c.DiskReserve,
+		Simulation: consensus.Simulation{NoSync: c.NoSync, Disk: c.disk, Machine: c.machine, Step: n.step, Unguarded: c.keepStuck},
+
+		Started: func(lastIndex uint64) { n.logEnd.Store(&lastIndex) },
+		Event:   n.event, End: n.end, StorageFailed: n.storageFailed,
+		Restart: func() { n.restartGroup(g) },
+
+		Notes: g.notes, SavePeers: n.savePeers,
+		Heard: func(id string, wasDown bool) {
+			if wasDown || n.removals.Unasked(id) {
+				g.Go(func() { n.askRemovals(n.port.Address(id)) })
+			}
+		},
+		RefuseWrites: g.checkSuccessor,
+		Fetch:        func(ctx context.Context, what fsm.RestoreBackup) error { return g.staging.Fetch(ctx, what) },
+
+		BeforeLeading: func(ctx context.Context) {
+			g.signIns.Store(new(attempts.Table))
+			g.awaitFirstSearch(ctx)
+		},
+		LeaderJobs:     []func(*consensus.Leadership){g.sweep, g.purge, g.sendBeats, g.remind, g.keepPushKey},
+		AnswerAsLeader: g.answerAsLeader,
+	}
+}
+
+// Close stops everything that openGroup started and closes the files.
+func (g *group) Close() error {
+	defer g.copies.close()
+	return g.Group.Close()
+}
+
+// now returns the time of the cluster in Unix ms.
+func (g *group) now() int64 { return g.Now().UnixMilli() }
+
+// restartGroup replaces a group whose Raft is stuck, as a process restart would. See raftguard/stuck_snapshot.go.
+func (n *Node) restartGroup(old *group) {
+	n.tasks.Go(func() {
+		n.membership <- struct{}{}
+		defer func() { <-n.membership }()
+		for n.group() == nil && tick.Wait(n.ctx, 10*time.Millisecond) { // startGroup has not stored the group yet
+		}
+		if n.ctx.Err() != nil || n.group() != old {
+			return
+		}
+		ctx, cancel := context.WithTimeout(n.ctx, restartGrace)
+		defer cancel()
+		n.writeGate.Close(ctx) // writes are refused for a moment
+		defer n.writeGate.Open()
+		if n.ctx.Err() != nil {
+			return
+		}
+		n.current.Store(nil)
+		err := old.Close()
+		if err == nil {
+			err = n.startGroup(false)
+		}
+		if err != nil {
+			n.end(nodeerr.AsExit(err))
+		}
+	})
+}

@@ -1,0 +1,104 @@
+// Package calls numbers the calls between peers, and encodes their replies. Package peer carries them.
+package calls
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"time"
+
+	"todod/server/nodeerr"
+	"todod/server/peer"
+)
+
+// The kinds of call between peers. Nodes send these numbers to each other: never change one.
+const (
+	Forward   = 1 // writes of a follower's clients
+	Term      = 2 // returns the peer's term
+	ReadIndex = 3 // returns the leader's commit index
+	Ping      = 4
+	Exited    = 5  // asks whether the peer sees that another node's process exited
+	Admin     = 6  // a change of the members; for the leader
+	Registry  = 7  // returns the list processes; for the leader
+	Removed   = 8  // tells a node that it was removed
+	Mark      = 9  // exchanges hashes at a mark
+	Stage     = 10 // makes the peer download a backup from this node
+	Chunk     = 11 // returns a part of a staged backup
+	HasBackup = 12 // asks whether the peer has a backup and will keep it
+	Restore   = 13 // restores a backup; for the leader
+	// A node that lost its replica asks for a copy of the peer's, and then for its parts.
+	Replica     = 14
+	ReplicaPart = 15
+	Member      = 16 // returns what the peer knows about a member
+	SignIn      = 17 // counts a sign-in with a password; for the leader
+	Silent      = 18 // asks whether the peer finds the leader silent
+)
+
+const (
+	// Timeout bounds a call that should be answered at once.
+	Timeout = time.Second
+	// PartBytes is the size of the parts in which a file is sent. A part must be written within 2 s, even on a slow link.
+	PartBytes = 256 << 10
+	// PartTimeout bounds the call for one part.
+	PartTimeout = 10 * time.Second
+)
+
+// ErrMalformed refuses a call that cannot be decoded.
+var ErrMalformed = nodeerr.Refuse(nodeerr.Invalid, "malformed message from a peer")
+
+// reply is the reply to calls that return JSON: an error or a value.
+type reply struct {
+	Failure *nodeerr.Error  `json:"failure,omitempty"`
+	Value   json.RawMessage `json:"value,omitempty"`
+}
+
+// Reply encodes the result of a call for Do.
+func Reply(value any, err error) []byte {
+	if err != nil {
+		return JSON(reply{Failure: nodeerr.As(err)})
+	}
+	return JSON(reply{Value: JSON(value)})
+}
+
+// Do makes a call with a JSON request, and decodes its Reply. into may be nil.
+func Do(ctx context.Context, to *peer.Client, kind uint8, req, into any) error {
+	body, err := to.Call(ctx, kind, JSON(req))
+	if err != nil {
+		return Outcome(err)
+	}
+	if len(body) == 0 {
+		return nodeerr.New(nodeerr.NoLeader, nodeerr.Unknown, "the leader is stopping: try again")
+	}
+	var s reply
+	if err := json.Unmarshal(body, &s); err != nil {
+		return nodeerr.New(nodeerr.Internal, nodeerr.Unknown, "the leader's answer could not be read")
+	}
+	switch {
+	case s.Failure != nil:
+		return s.Failure
+	case into != nil:
+		return json.Unmarshal(s.Value, into)
+	}
+	return nil
+}
+
+// Outcome returns the outcome of a write whose call failed.
+func Outcome(err error) *nodeerr.Error {
+	var refused *peer.Refused
+	switch {
+	case errors.As(err, &refused):
+		return nodeerr.Refuse(nodeerr.NoLeader, "the leader refused this node: %s", refused.Detail)
+	case !peer.Sent(err):
+		return nodeerr.Refuse(nodeerr.NoLeader, "the leader cannot be reached: try again")
+	}
+	return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the connection to the leader broke before the outcome was known")
+}
+
+// JSON encodes a plain value. It panics if the value cannot be encoded.
+func JSON(v any) []byte {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // plain structs of strings and numbers always encode
+	}
+	return b
+}

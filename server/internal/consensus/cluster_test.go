@@ -1,0 +1,214 @@
+package consensus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server/datadir"
+	"todod/server/internal/report"
+	"todod/server/joining"
+	"todod/server/nodeerr"
+	"todod/server/peer"
+)
+
+// sim is a cluster of bare groups in virtual time, for tests that look inside one. The simulator of package server has the rest.
+type sim struct {
+	t       *testing.T
+	net     *pipes
+	ids     []string
+	groups  map[string]*Group
+	free    fakeDisk // all nodes share it
+	mu      sync.Mutex
+	outcome map[string]nodeerr.Outcome // of each title that was sent
+	next    atomic.Int64
+}
+
+// fakeDisk is the free space of a disk that always answers.
+type fakeDisk struct{ atomic.Int64 }
+
+const plenty = 1 << 40
+
+func (d *fakeDisk) Room() (free, size int64, err error) { return d.Load(), 2 * plenty, nil }
+func (d *fakeDisk) Probe() error                        { return nil }
+func (d *fakeDisk) Close() error                        { return nil }
+
+// withCluster runs a test with a cluster of voters, and then compares the answers to its writes with the replicas.
+func withCluster(t *testing.T, size int, test func(*testing.T, *sim)) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &sim{t: t, net: newPipes(), groups: map[string]*Group{}, outcome: map[string]nodeerr.Outcome{}}
+		defer s.net.heal()
+		s.free.Store(plenty)
+		for i := range size {
+			s.ids = append(s.ids, fmt.Sprint("n", i+1))
+		}
+		for _, id := range s.ids {
+			s.groups[id] = s.start(id)
+			req := joining.Request{ID: id, HTTP: id + ":80", Raft: id + ":70", Folder: s.node(id).cfg.Folder.State.Folder, Reads: fsm.MaxVersion}
+			if err := s.node("n1").AddMember(t.Context(), req); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.await("all to vote", func() bool { return len(s.node("n1").VoterIDs()) == size })
+		time.Sleep(2 * PingEvery) // until all nodes have pinged each other
+		test(t, s)
+		s.net.heal()
+		s.check()
+	})
+}
+
+// start starts a group with an application that does nothing. n1 creates the cluster.
+func (s *sim) start(id string) *Group {
+	t, log := s.t, slog.New(slog.DiscardHandler)
+	folder, err := datadir.Open(t.TempDir(), id)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var running atomic.Pointer[Group]
+	port := peer.NewPort(peer.Config{
+		Listener: s.net.listen(id + ":70"), Dial: s.net.dialFrom(id + ":70"), Log: log, Key: folder.Key,
+		Lookup: func(_ context.Context, addr string) ([]string, error) { return []string{addr}, nil },
+		Self: func() peer.Identity {
+			return peer.Identity{Group: "G", Node: id, Folder: folder.State.Folder, Boot: id, Addr: id + ":70"}
+		},
+		Admit: func(context.Context, peer.Identity, bool) *peer.Refused { return nil },
+		Lost:  func(peer.Identity) {}, Refused: func(*peer.Refused) {},
+		Handle: func(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
+			if g := running.Load(); g != nil {
+				g.HandleCall(from.Node, kind, body, reply)
+			} else {
+				reply(nil)
+			}
+		},
+	})
+	g, err := Open(Config{
+		ID: id, Cluster: "G", MaxVersion: fsm.MaxVersion, Folder: folder, Port: port, Log: log, Now: time.Now,
+		Metrics:        NewMetrics(prometheus.NewRegistry(), running.Load),
+		RequestTimeout: 5 * time.Second, Expiry: time.Minute, MarkInterval: time.Hour, ScrubInterval: time.Hour,
+		Simulation: Simulation{NoSync: true, Disk: &s.free},
+
+		End:           func(why *nodeerr.Exit) { t.Errorf("%s exited: %v", id, why) },
+		StorageFailed: func(err error) { t.Errorf("the storage of %s failed: %v", id, err) },
+		Restart:       func() { t.Errorf("Raft is stuck at %s", id) },
+		Started:       func(uint64) {},
+		Event:         func(string, string, uint64, ...any) {},
+		Notes:         func() (none report.Notes) { return none },
+		Heard:         func(string, bool) {},
+		SavePeers:     func(map[string]datadir.Peer) {},
+		RefuseWrites:  func() error { return nil },
+		BeforeLeading: func(context.Context) {},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := errors.Join(g.Close(), port.Close(), folder.Close()); err != nil {
+			t.Errorf("close %s: %v", id, err)
+		}
+	})
+	if err := g.Start(id == "n1"); err != nil {
+		t.Fatal(err)
+	}
+	running.Store(g)
+	g.ElectIfAlone()
+	return g
+}
+
+func (s *sim) node(id string) *Group { return s.groups[id] }
+
+func (s *sim) isolate(id string) { s.net.cutOff(id + ":70") }
+
+// fillDisks sets the free space, and waits until the nodes have noticed.
+func (s *sim) fillDisks(free int64) {
+	s.free.Store(free)
+	time.Sleep(time.Second)
+}
+
+func (s *sim) await(what string, holds func() bool) {
+	s.t.Helper()
+	for began := time.Now(); !holds(); time.Sleep(time.Millisecond) {
+		if time.Since(began) > time.Minute {
+			s.t.Fatalf("waited a minute for: %s", what)
+		}
+	}
+}
+
+// leader waits for a leader, and returns the one of the newest term.
+func (s *sim) leader() (leader *Group) {
+	s.t.Helper()
+	s.await("a leader", func() bool {
+		newest := uint64(0)
+		for _, g := range s.groups {
+			if l := g.Leadership(); l != nil && l.term > newest {
+				leader, newest = g, l.term
+			}
+		}
+		return leader != nil
+	})
+	return leader
+}
+
+func (s *sim) followers() []string {
+	leader := s.leader().id
+	return slices.DeleteFunc(slices.Clone(s.ids), func(id string) bool { return id == leader })
+}
+
+func addCommand(list, title string) todo.Command {
+	return todo.Command{Ops: []todo.Op{{Kind: todo.Add, List: list, Fields: todo.Fields{Title: title}}}}
+}
+
+// add adds a to-do with a unique title at a node, and records the outcome.
+func (s *sim) add(ctx context.Context, id string) error {
+	title := fmt.Sprint("t", s.next.Add(1))
+	_, err := s.node(id).Write(ctx, fsm.TodoCommand(new(addCommand("bob", title))), "bob", 1)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.outcome[title] = nodeerr.Applied; err != nil {
+		s.outcome[title] = nodeerr.As(err).Outcome
+	}
+	return err
+}
+
+func (s *sim) mustAdd(id string, times int) {
+	s.t.Helper()
+	for range times {
+		if err := s.add(s.t.Context(), id); err != nil {
+			s.t.Fatalf("add at %s: %v", id, err)
+		}
+	}
+}
+
+// check checks that all replicas become equal, and have each acknowledged write once and no refused one.
+func (s *sim) check() {
+	s.t.Helper()
+	s.await("equal replicas", func() bool {
+		return !slices.ContainsFunc(s.ids, func(id string) bool { return s.node(id).replica.Hash() != s.node("n1").replica.Hash() })
+	})
+	count := map[string]int{}
+	if err := s.node("n1").replica.Read(func(v *fsm.View) {
+		for _, e := range first(v.Entries("bob", fsm.Query{Limit: 1 << 20})) {
+			count[strings.Clone(e.Title)]++
+		}
+	}); err != nil {
+		s.t.Fatal(err)
+	}
+	for title, outcome := range s.outcome {
+		if n := count[title]; n > 1 || outcome == nodeerr.Applied && n == 0 || outcome == nodeerr.NotApplied && n > 0 {
+			s.t.Errorf("%s is stored %d times, and its outcome was %s", title, n, outcome)
+		}
+	}
+}
+
+func first[A, B any](a A, _ B) A { return a }

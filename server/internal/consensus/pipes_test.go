@@ -1,0 +1,105 @@
+package consensus
+
+import (
+	"context"
+	"net"
+	"slices"
+	"sync"
+	"syscall"
+)
+
+// pipes is a network in memory. The data of an address that is cut off waits until the network heals.
+type pipes struct {
+	mu        sync.Mutex
+	healed    *sync.Cond
+	cut       map[string]bool
+	listeners map[string]*listener
+}
+
+func newPipes() *pipes {
+	p := &pipes{cut: map[string]bool{}, listeners: map[string]*listener{}}
+	p.healed = sync.NewCond(&p.mu)
+	return p
+}
+
+type listener struct {
+	conns  chan net.Conn
+	closed chan struct{}
+}
+
+func (l *listener) Addr() net.Addr { return &net.TCPAddr{} }
+func (l *listener) Close() error   { close(l.closed); return nil }
+
+func (l *listener) Accept() (net.Conn, error) {
+	select {
+	case c := <-l.conns:
+		return c, nil
+	case <-l.closed:
+		return nil, net.ErrClosed
+	}
+}
+
+func (p *pipes) listen(addr string) net.Listener {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.listeners[addr] = &listener{make(chan net.Conn), make(chan struct{})}
+	return p.listeners[addr]
+}
+
+func (p *pipes) dialFrom(from string) func(context.Context, string) (net.Conn, error) {
+	return func(_ context.Context, to string) (net.Conn, error) {
+		p.mu.Lock()
+		l := p.listeners[to]
+		p.mu.Unlock()
+		if l == nil {
+			return nil, syscall.EHOSTUNREACH
+		}
+		client, a := net.Pipe()
+		b, server := net.Pipe()
+		select {
+		case l.conns <- server:
+		case <-l.closed:
+			return nil, syscall.ECONNREFUSED
+		}
+		go p.relay(a, b, from, to)
+		go p.relay(b, a, from, to)
+		return client, nil
+	}
+}
+
+// relay carries one direction of a connection between two addresses. It buffers, so that a sender never blocks.
+func (p *pipes) relay(in, out net.Conn, addr1, addr2 string) {
+	defer out.Close()
+	queue := make(chan []byte, 4096)
+	go func() {
+		defer close(queue)
+		for b := make([]byte, 32<<10); ; {
+			n, err := in.Read(b)
+			if err != nil {
+				return
+			}
+			queue <- slices.Clone(b[:n])
+		}
+	}()
+	for b := range queue {
+		p.mu.Lock()
+		for p.cut[addr1] || p.cut[addr2] {
+			p.healed.Wait()
+		}
+		p.mu.Unlock()
+		_, _ = out.Write(b) // the other direction reports a closed end
+	}
+}
+
+func (p *pipes) cutOff(addr string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.cut[addr] = true
+}
+
+func (p *pipes) heal() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	clear(p.cut)
+	p.healed.Broadcast()
+}

@@ -1,0 +1,130 @@
+package server
+
+import (
+	"slices"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server/internal/calls"
+	"todod/server/internal/consensus"
+	"todod/server/nodeerr"
+	"todod/server/peer"
+	"todod/server/pipeline"
+	"todod/server/raftguard"
+	"todod/server/raftlog"
+)
+
+// These limits of package consensus are stated again, so that the tests notice a change.
+const (
+	electionTimeout = consensus.ElectionTimeout
+	snapshotSilence = downAfter
+	notReadyAfter   = downAfter
+
+	applyStall      = 5 * time.Second
+	commitTimeout   = 75 * time.Millisecond
+	compactEvery    = 250 * time.Millisecond
+	loopPause       = 100 * time.Millisecond
+	markTimeout     = 10 * time.Second
+	maxCatchUpPause = 8 * time.Millisecond
+	maxClockOffset  = 10 * time.Second
+	nearTimeout     = 20 * time.Millisecond
+	promoteEvery    = 25 * time.Millisecond
+	rankPause       = 200 * time.Millisecond
+	readTimeout     = 1400 * time.Millisecond
+
+	loopCount     = 3
+	maxForwards   = 4
+	maxLag        = 128
+	snapshotBytes = 32 << 20
+	trailingBytes = 16 << 20
+	trailingLogs  = 1024
+)
+
+func (g *group) hooks() consensus.Hooks      { return consensus.HooksOf(g.Group) }
+func (g *group) raft() *raft.Raft            { return g.hooks().Raft }
+func (g *group) logs() *raftlog.Log          { return g.hooks().Log }
+func (g *group) trans() *raftguard.Transport { return g.hooks().Transport }
+func (g *group) startElection(why string)    { g.hooks().StartElection(why) }
+
+// processes returns the list processes of a leader.
+func (g *group) processes() *pipeline.Registry { return first(g.hooks().Leading()) }
+
+// configCommitted reports whether the leader's newest configuration is committed.
+func (g *group) configCommitted() bool {
+	processes, changing := g.hooks().Leading()
+	return processes != nil && !changing
+}
+
+func (g *group) configuration() raft.Configuration {
+	return g.raft().GetConfiguration().Configuration()
+}
+
+func voters(c raft.Configuration) []raft.Server {
+	return slices.DeleteFunc(slices.Clone(c.Servers), func(s raft.Server) bool { return s.Suffrage != raft.Voter })
+}
+
+func find(c raft.Configuration, id string) (raft.Server, bool) {
+	if i := slices.IndexFunc(c.Servers, func(s raft.Server) bool { return string(s.ID) == id }); i >= 0 {
+		return c.Servers[i], true
+	}
+	return raft.Server{}, false
+}
+
+// termOf returns the term of an entry of the log.
+func (g *group) termOf(index uint64) (uint64, error) {
+	var l raft.Log
+	err := g.logs().GetLog(index, &l)
+	return l.Term, err
+}
+
+// lastLog returns the index and term of the last log entry. Right after a snapshot install they come from the replica.
+func (g *group) lastLog() (index, term uint64) {
+	index = g.raft().LastIndex()
+	if term, err := g.termOf(index); err == nil {
+		return index, term
+	}
+	return g.replica.LastEntry()
+}
+
+// holdMembers keeps the leader from changing the cluster until release is called.
+func (s *sim) holdMembers() (release func()) {
+	s.t.Helper()
+	release, err := s.leader().group().Leadership().HoldMembers(s.t.Context())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return release
+}
+
+// recordRemoval takes only the first step of a removal: the member's row says so, and Raft's configuration does not.
+func (s *sim) recordRemoval(id string) {
+	s.t.Helper()
+	g := s.leader().group()
+	m, _, err := g.replica.Member(id)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	m.Status = fsm.Removed
+	if res, err := g.Leadership().Propose(s.t.Context(), fsm.Command{Type: fsm.TypeMember, Version: 1, Payload: m.Encode()}); err != nil || res.Code != todo.OK {
+		s.t.Fatal(res.Code, err)
+	}
+}
+
+// disksFull reports whether a leader knows that too few voters have room.
+func (s *sim) disksFull() bool {
+	if n := s.leader(); n != nil {
+		l := n.group().Leadership()
+		return l != nil && kindOf(l.CheckDisks()) == nodeerr.DiskFull
+	}
+	return false
+}
+
+// call passes a call to a node as if a peer had made it, and returns the reply.
+func (n *Node) call(kind uint8, req any) []byte {
+	reply := make(chan []byte, 1)
+	n.handleCall(peer.Identity{}, kind, calls.JSON(req), func(b []byte) { reply <- b })
+	return <-reply
+}

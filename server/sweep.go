@@ -1,0 +1,38 @@
+package server
+
+import (
+	"time"
+
+	"todod/fsm"
+	"todod/server/internal/consensus"
+	"todod/server/internal/tick"
+)
+
+// sweep deletes the rows of deleted lists and counts stored ones, a bounded number at a time.
+func (g *group) sweep(l *consensus.Leadership) {
+	for {
+		pause := tick.Until(time.Second)
+		if g.replica.NeedsSweep() {
+			pause = 20 * time.Millisecond
+			_, _ = l.Propose(l.Context(), fsm.Command{Type: fsm.TypeSweep, Version: 1, Payload: fsm.Sweep{Rows: sweepRows}.Encode()}) // the loop retries
+		}
+		if !tick.Wait(l.Context(), pause) {
+			return
+		}
+	}
+}
+
+// purge deletes expired trash and history, a bounded number of rows at a time. The leader only triggers this: each node
+// decides by the time in the log. Nothing is purged while the clocks disagree.
+func (g *group) purge(l *consensus.Leadership) {
+	for {
+		pause := purgeEvery
+		if t := g.ClusterTime(); !t.Agreed.IsZero() && g.replica.HasExpired(t.Now.UnixMilli()) {
+			pause = 20 * time.Millisecond
+			_, _ = l.Propose(l.Context(), fsm.Command{Type: fsm.TypePurge, Version: 1, Payload: fsm.Purge{Rows: sweepRows}.Encode()}) // the loop retries
+		}
+		if !tick.Wait(l.Context(), pause) {
+			return
+		}
+	}
+}

@@ -1,0 +1,74 @@
+package server
+
+import (
+	"context"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/fsm/todo/propose"
+	"todod/server/nodeerr"
+)
+
+// Write makes the cluster apply a command, and returns the result once a majority has it on disk. A refusal is in Result.Code.
+// The error is a *todo.Invalid if the command itself is wrong, else an *nodeerr.Error with an accurate Outcome. It may be called
+// concurrently.
+func (n *Node) Write(ctx context.Context, cmd todo.Command, opt WriteOptions) (fsm.Result, error) {
+	cmd.Accounts = n.hasAccounts()
+	if !cmd.Accounts && opt.Principal != "" && cmd.NamesOwner() { // this node may not know the accounts yet
+		v, err := n.Read(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
+		if err != nil {
+			return fsm.Result{}, err
+		}
+		cmd.Accounts = v.HasAccounts()
+		v.Close()
+	}
+	if err := propose.Check(&cmd); err != nil {
+		return fsm.Result{}, err
+	}
+	if mayBeLarge(&cmd) {
+		var cancel context.CancelFunc
+		ctx, cancel = n.deadline(ctx)
+		defer cancel()
+		if err := n.beginLargeWrite(ctx); err != nil {
+			return fsm.Result{}, err
+		}
+		defer n.endLargeWrite()
+	}
+	if refusal, exceeds, err := n.checkBounds(ctx, &cmd, opt); exceeds || err != nil {
+		return refusal, err
+	}
+	list := ""
+	if len(cmd.Ops) == 1 {
+		list = cmd.Ops[0].List
+	}
+	c := fsm.TodoCommand(&cmd)
+	c.Principal, c.Key = opt.Principal, opt.Key
+	return n.write(ctx, c, list, len(cmd.Ops))
+}
+
+// SetSettings changes settings of the cluster. Fields that are 0 stay as they are. Errors are those of Write.
+func (n *Node) SetSettings(ctx context.Context, s fsm.Settings, principal string) error {
+	if err := s.Check(); err != nil {
+		return err
+	}
+	return adminError(n.write(ctx, fsm.Command{Type: fsm.TypeSettings, Version: 1, Principal: principal, Payload: s.Encode()}, "", 0))
+}
+
+// SetSecret changes a secret of the cluster. It reports whether the condition of the command held. Errors are those of Write.
+func (n *Node) SetSecret(ctx context.Context, s fsm.SetSecret) (done bool, err error) {
+	res, err := n.write(ctx, s.Command(), "", 0)
+	return err == nil && res.Code == todo.OK, err
+}
+
+// write makes the cluster apply a command of this node's client. list is "" unless the command is for exactly one list.
+func (n *Node) write(ctx context.Context, cmd fsm.Command, list string, ops int) (fsm.Result, error) {
+	if !n.writeGate.Enter() {
+		return fsm.Result{}, nodeerr.Refuse(nodeerr.Joining, "this node is joining a cluster: try again, or ask another node")
+	}
+	defer n.writeGate.Leave()
+	g, err := n.requireGroup()
+	if err != nil {
+		return fsm.Result{}, err
+	}
+	return g.Write(ctx, cmd, g.process(list, cmd.Principal), ops)
+}
