@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"todod/fsm/todo"
 )
@@ -129,7 +130,10 @@ func TestRemindersGoToAssignee(t *testing.T) {
 		n.fire(n.elapsed, "home", 1, 2, 3)
 		var got []string
 		for _, m := range n.outbox() {
-			got = append(got, m.Target+":"+m.Reminders[0].Title)
+			v := n.view()
+			_, send := v.Deliverable(&m, time.UnixMilli(m.Next))
+			got = append(got, m.Target+":"+send.Reminders[0].Title)
+			v.Close()
 		}
 		if slices.Sort(got); strings.Join(got, " ") != want {
 			t.Errorf("%s: got %v, want %s", what, got, want)

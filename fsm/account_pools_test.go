@@ -139,7 +139,7 @@ func TestQuotaSettingFollowsTheData(t *testing.T) {
 	old.restoreFrom(fresh.backup())
 	fresh.restoreFrom(older)
 	got := []string{old.setting(SettingQuota), old.setting(SettingAlertAfter), fresh.setting(SettingQuota), fresh.setting(SettingAlertAfter)}
-	if !slices.Equal(got, []string{"2048", "", "", "1m"}) {
+	if !slices.Equal(got, []string{"2048", "1m", "", "1m"}) {
 		t.Errorf("after the restores: %q", got)
 	}
 }

@@ -241,7 +241,7 @@ func (v *View) SharedWithInvited(id string, limit int) (lists []SharedList, coun
 	slices.SortStableFunc(all, func(a, b todo.List) int { return cmp.Compare(title(a), title(b)) })
 	for _, l := range all[:min(len(all), limit)] {
 		owner, _ := names.owner(l.Name)
-		guests := slices.DeleteFunc(v.rows.sharers(l.Num), func(guest string) bool { return guest == id })
+		guests := slices.DeleteFunc(v.rows.guests(l.Num), func(guest string) bool { return guest == id })
 		lists = append(lists, SharedList{title(l), l.More.Get().Colour, append([]string{owner}, guests...), l.Identity})
 	}
 	return lists, len(all)

@@ -3,7 +3,9 @@ package fsm
 import (
 	"cmp"
 	"encoding/binary"
+	"maps"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -61,6 +63,16 @@ func (r *Replica) storePayer(l *todo.List) {
 	if r.storage.next != "" && l.Num != 0 {
 		r.store.Put(numKey(tabPayer, l.Num), append(boltstore.NewRow(idSize), payerOf(l.Name)...))
 	}
+}
+
+// recountStorage makes the cursor start again, which gives every list a payer. Before version 4, a list got none if it took the
+// name that another list gave up in the same command.
+func (r *Replica) recountStorage() {
+	p := &r.pools[poolStorage]
+	p.changed = slices.AppendSeq(p.changed, maps.Keys(p.held))
+	clear(p.held)
+	r.storage.next = ""
+	r.store.Delete(countKey)
 }
 
 func (r *Replica) onResize(key string, from, to int) {

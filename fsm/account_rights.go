@@ -162,6 +162,9 @@ func (r rows) listNum(stored string) uint64 {
 // returns the code and the index of the refused operation. A list that the actor may not read is reported as missing.
 func (a *actor) authorize(cmd *todo.Command) (code todo.Code, at int) {
 	if a.first == "" {
+		if a.rules >= 4 && len(cmd.Ops) > 0 && cmd.Ops[0].Kind == todo.Share && cmd.Ops[0].May != todo.NoRight {
+			return NoAccounts, 0
+		}
 		return todo.OK, 0
 	}
 	if a.anonymous() {

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"slices"
+
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
@@ -89,7 +91,7 @@ func (a *actor) sharesFull(stored, person string) bool {
 // storeSharing writes the rows of a share, or deletes them.
 func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 	key, reverse := numKey(tabShare, s.Num)+s.Person, sharedKey(s.Person, s.Num)
-	if s.May == todo.NoRight {
+	if s.May == todo.NoRight || r.meta.Group >= 4 && r.meta.First == "" { // an older command must leave no stray share
 		r.store.Delete(key)
 		r.store.Delete(reverse)
 		r.store.Delete(sharedAtKey(s.Num, s.Person))
@@ -114,5 +116,34 @@ func (r *Replica) storeSharing(s *todo.Sharing, name string) {
 func (r *Replica) unshare(num uint64) {
 	for _, person := range r.rows().sharers(num) {
 		r.storeSharing(&todo.Sharing{Num: num, Person: person}, "")
+	}
+}
+
+// A stray share was made before version 4, in a cluster without accounts. Its rows have a name in place of an ID, so it grants
+// nothing. Views and backups omit it, and the rise to version 4 deletes it.
+
+// maxStraysAtRise limits the stray shares that the rise deletes.
+const maxStraysAtRise = 10_000
+
+// guests returns the sharers of a list without those of stray shares.
+func (r rows) guests(num uint64) []string {
+	return slices.DeleteFunc(r.sharers(num), func(id string) bool { return !r.isPerson(id) })
+}
+
+func (r rows) isPerson(id string) bool { return r.Raw(textKey(tabPerson, id)) != nil }
+
+// dropStrayShares deletes the stray shares. It reads one share of each person.
+func (r *Replica) dropStrayShares() {
+	for from, left := string(tabShared), maxStraysAtRise; left > 0; {
+		keys := r.rows().Keys(from, after(string(tabShared)), 1)
+		if len(keys) == 0 {
+			return
+		}
+		if person := keys[0][1 : len(keys[0])-8]; r.rows().isPerson(person) {
+			from = after(textKey(tabShared, person))
+		} else {
+			r.storeSharing(&todo.Sharing{Num: lastNum(keys[0]), Person: person}, "")
+			from, left = keys[0], left-1
+		}
 	}
 }

@@ -111,7 +111,7 @@ type Share struct {
 func (v *View) Shares(list string) (shares []Share) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	num := v.list(list).Num
-	for _, id := range v.rows.sharers(num) {
+	for _, id := range v.rows.guests(num) {
 		shares = append(shares, Share{v.rows.nameOf(id), v.rows.shared(num, id)})
 	}
 	slices.SortFunc(shares, func(a, b Share) int { return strings.Compare(a.Person, b.Person) })

@@ -52,6 +52,12 @@ func (n *node) checkComments() (used int64) {
 	n.elapsed += uploadLife
 	n.do(markCommand())
 	n.checkUsage()
+	return n.checkThreads()
+}
+
+// checkThreads is checkComments for a node that has swept everything, without the quotas.
+func (n *node) checkThreads() (used int64) {
+	n.tb.Helper()
 	v := n.view()
 	defer v.Close()
 	v.rows.checkFiles()

@@ -20,7 +20,7 @@ import (
 // A backup is a logical dump of user data, independent of the replica's storage layout:
 //
 //	"todod backup 5\n" | BackupInfo as a line of JSON
-//	the people, their preferences, then the rows of newer tables
+//	the settings, the people, their preferences, then the rows of newer tables
 //	for each list: its record, then the records of its entries, trash, history, shares, mutes and newer tables
 //	the idempotency keys in arrival order, then a record with the counts
 //	SHA-256 of everything before it (32 bytes)
@@ -49,20 +49,21 @@ func backupFormat(clusterVersion uint64) int {
 
 // The kinds of record. They are stored: never renumber.
 const (
-	recList   = 'l' // name, whether it was deleted, highest ID ever used, entries, open ones, rev, identity
-	recEntry  = 'e' // as in appendEntry
-	recTrash  = 't' // as in appendTrashed
-	recTrace  = 'h' // ID of the entry, count, and as in appendTrace; the newest change of an entry first
-	recPerson = 'p' // whether they are the first person, ID, and as in a row
-	recShare  = 's' // ID of the person, right
-	recMute   = 'm' // ID of a person who gets no reminders of the list, "" for the first one
-	recPrefer = 'f' // ID of the person, a slash and the name of the preference, value
-	recKey    = 'k' // hash of principal and key, time, fingerprint of the request, result
-	recRow    = 'r' // from format 3: letter of a table, key without letter and list number, payload
-	recChunk  = 'c' // from format 4: the next bytes of the file of the last comment
-	recEnd    = 'z' // backupCounts as JSON
+	recList    = 'l' // name, whether it was deleted, highest ID ever used, entries, open ones, rev, identity
+	recEntry   = 'e' // as in appendEntry
+	recTrash   = 't' // as in appendTrashed
+	recTrace   = 'h' // ID of the entry, count, and as in appendTrace; the newest change of an entry first
+	recPerson  = 'p' // whether they are the first person, ID, and as in a row
+	recShare   = 's' // ID of the person, right
+	recMute    = 'm' // ID of a person who gets no reminders of the list, "" for the first one
+	recPrefer  = 'f' // ID of the person, a slash and the name of the preference, value
+	recKey     = 'k' // hash of principal and key, time, fingerprint of the request, result
+	recRow     = 'r' // from format 3: letter of a table, key without letter and list number, payload
+	recChunk   = 'c' // from format 4: the next bytes of the file of the last comment
+	recSetting = 'g' // from format 5: name, value
+	recEnd     = 'z' // backupCounts as JSON
 
-	recKinds = "lethkzpsmfrc"
+	recKinds = "lethkzpsmfrcg"
 )
 
 // recordVersion is the version of the payload of each kind.
@@ -88,7 +89,12 @@ type BackupInfo struct {
 	Size int64  `json:"size,omitempty"` // in bytes
 	Hash string `json:"hash,omitempty"` // SHA-256 of everything but itself, hexadecimal
 
-	Original string `json:"-"` // the Hash of a backup of format 0 before StageBackup converted it
+	Original string `json:"-"` // the Hash of a backup before StageBackup converted it or dropped stray shares
+
+	// Only a reader of the whole backup sets these.
+	TrashDays   uint64 `json:"-"` // the setting; 0 if the backup lacks it
+	OldestTrash int64  `json:"-"` // when the oldest to-do or list in the trash was deleted, Unix ms; 0 for none
+	ReplicaSize int64  `json:"-"` // of the file that StageBackup built, in bytes
 }
 
 // backupCounts holds the record counts that a reader verifies at the end of a backup.
@@ -175,6 +181,7 @@ func (w *backupWriter) record(kind byte, payload []byte) {
 // rows writes all records but the last. It fails only at a damaged row.
 func (w *backupWriter) rows(in rows, m *meta) (err error) {
 	defer boltstore.Guard(&err, debug.SetPanicOnFault(true))
+	w.settings(in, m)
 	w.people(in, m.First)
 	w.preferences(in)
 	w.tableRows(in, 0)
@@ -239,18 +246,22 @@ func (w *backupWriter) list(in rows, l todo.List) {
 }
 
 func (w *backupWriter) trash(in rows, num uint64) {
-	before := w.about.Trash
+	found := uint64(0)
 	in.Scan(numKey(tabTrash, num, 0), after(numKey(tabTrash, num)), func(_ string, payload []byte) bool {
-		w.about.Trash++
-		if t := decodeTrashed(payload); t.Kind == todo.MovedAway { // a restore gives lists new numbers
-			t.List, t.Num = w.nameOf(in, t.Num, t.List), 0
+		found++
+		if t := decodeTrashed(payload); t.Kind == todo.MovedAway {
+			if in.purged(num, t.Entry.ID) {
+				return true // the to-do was deleted permanently in its new list
+			}
+			t.List, t.Num = w.nameOf(in, t.Num, t.List), 0 // a restore gives lists new numbers
 			w.buf = appendTrashed(w.buf[:0], &t)
 			payload = w.buf
 		}
+		w.about.Trash++
 		w.record(recTrash, payload)
 		return w.err == nil
 	})
-	w.checkCount("entries in the trash of a list", w.about.Trash-before, in.trashCount(num))
+	w.checkCount("entries in the trash of a list", found, in.trashCount(num))
 }
 
 // nameOf returns the present stored name of the list to which an entry was moved. From version 3 that may be a name in the trash.
@@ -274,7 +285,7 @@ func (w *backupWriter) traces(in rows, num uint64) {
 		id := binary.BigEndian.Uint64([]byte(key[1+8:]))
 		if id != last {
 			last = id
-			kept = in.Get(numKey(tabEntry, num, id)) != nil || in.Get(numKey(tabTrash, num, id)) != nil && in.Raw(numKey(tabGarbage, num, id)) == nil
+			kept = in.Get(numKey(tabEntry, num, id)) != nil || !in.purged(num, id) && in.Raw(numKey(tabGarbage, num, id)) == nil
 		}
 		if kept {
 			w.about.Traces++
@@ -303,6 +314,11 @@ func (w *backupWriter) end() error {
 		return err
 	}
 	w.record(recEnd, counts)
+	return w.seal()
+}
+
+// seal ends the backup with its hash.
+func (w *backupWriter) seal() error {
 	sum := w.sum.Sum(nil)
 	w.write(sum)
 	w.about.Hash = hex.EncodeToString(sum)
@@ -335,6 +351,9 @@ func (w *backupWriter) tableRows(in rows, num uint64) {
 			if table.scope == scopeEntry && in.Get(numKey(tabGarbage, num, binary.BigEndian.Uint64([]byte(key)))) != nil {
 				return true // it waits to be swept
 			}
+			if table.letter == tabSharedAt && !in.isPerson(key) {
+				return true // of a stray share
+			}
 			w.buf = appendBytes(appendBytes(append(w.buf[:0], table.letter), key), payload)
 			w.record(recRow, w.buf)
 			if table.letter == tabComment {
@@ -358,6 +377,9 @@ func (r *backupReader) takeRow(in *reader) error {
 	placed := r.named == ""
 	if table.inList() {
 		placed = r.live
+	}
+	if r.skip = in.end() == nil && placed && table.letter == tabSharedAt && r.isStray(key); r.skip {
+		return nil
 	}
 	if in.end() != nil || table.record != recRow || table.since > r.about.Needs || !placed || len(key) > maxRowKey ||
 		table.scope == scopeEntry && len(key) < 8 || !table.valid(key, payload) {

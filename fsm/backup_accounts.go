@@ -46,7 +46,7 @@ func (w *backupWriter) mutes(in rows, num uint64) {
 
 // shares writes a record for each share of the list.
 func (w *backupWriter) shares(in rows, num uint64) {
-	for _, id := range in.sharers(num) {
+	for _, id := range in.guests(num) {
 		w.record(recShare, append(appendBytes(w.buf[:0], id), byte(in.shared(num, id))))
 	}
 }
@@ -74,11 +74,12 @@ func (r *backupReader) takePerson(in *reader) error {
 
 func (r *backupReader) takeShare(in *reader) error {
 	s := todo.Sharing{Person: in.string(), May: todo.Right(in.byte())}
-	if in.end() != nil || r.list.Identity == 0 || r.about.Keys != 0 || !r.knows(s.Person) || s.Person <= r.shared || s.May != todo.Read && s.May != todo.Write {
+	r.skip = r.isStray(s.Person)
+	if in.end() != nil || r.list.Identity == 0 || r.about.Keys != 0 || !r.knows(s.Person) && !r.skip || s.Person <= r.shared || s.May != todo.Read && s.May != todo.Write {
 		return damagedBackup("a share cannot be read")
 	}
 	r.shared = s.Person
-	if r.to == nil {
+	if r.to == nil || r.skip {
 		return nil
 	}
 	return r.to.share(r.list.OwnName(), &s)
@@ -110,6 +111,11 @@ func (r *backupReader) takePreference(in *reader) error {
 func (r *backupReader) knows(person string) bool {
 	_, ok := slices.BinarySearch(r.people, person)
 	return ok
+}
+
+// isStray reports whether the person of a share is that of a stray share. Only the backups of earlier releases have those.
+func (r *backupReader) isStray(person string) bool {
+	return r.fresh && r.about.Needs < 4 && !r.knows(person) && validPersonName(person)
 }
 
 // validStoredName checks the name of a list, which may begin with the ID of its owner.

@@ -31,7 +31,7 @@ func CheckBackup(from io.Reader) (BackupInfo, error) {
 	if err != nil {
 		return BackupInfo{}, err
 	}
-	about, err := readBackup(from, true, nil)
+	about, err := readBackup(from, true, nil, nil)
 	if old != nil {
 		about.Size, about.Hash = old.Size, old.Hash
 	}
@@ -50,9 +50,13 @@ func BackupHead(from io.Reader) (BackupInfo, error) {
 }
 
 // readBackup reads a whole backup. It checks texts as CheckBackup does if fresh is set, and passes all records to a builder
-// unless it is nil. Trust the result only if it returns no error.
-func readBackup(from io.Reader, fresh bool, to *builder) (BackupInfo, error) {
+// unless it is nil. Unless out is nil, it writes a copy without stray shares there, and describes that copy. Trust the result only if
+// it returns no error.
+func readBackup(from io.Reader, fresh bool, to *builder, out io.Writer) (BackupInfo, error) {
 	r := &backupReader{in: bufio.NewReaderSize(from, 64<<10), sum: sha256.New(), fresh: fresh, to: to}
+	if out != nil {
+		r.copy = &backupWriter{out: bufio.NewWriterSize(out, 64<<10), sum: sha256.New(), about: new(BackupInfo)}
+	}
 	err := r.all()
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, errShort) {
 		err = errCutBackup
@@ -67,6 +71,10 @@ type backupReader struct {
 	buf   []byte
 	fresh bool
 	to    *builder
+
+	copy *backupWriter // nil for none
+	raw  []byte        // read, and not yet copied
+	skip bool          // the copy omits the current record
 
 	// The current list, and how far it was read.
 	list       todo.List
@@ -87,6 +95,9 @@ func (r *backupReader) all() error {
 		return err
 	}
 	for {
+		if err := r.copyRaw(); err != nil {
+			return err
+		}
 		kind, payload, err := r.record()
 		if err != nil {
 			return err
@@ -103,9 +114,29 @@ func (r *backupReader) all() error {
 	}
 }
 
+// copyRaw copies the head or the record that was read last, byte for byte.
+func (r *backupReader) copyRaw() error {
+	if r.copy == nil {
+		return nil
+	}
+	if !r.skip {
+		r.copy.write(r.raw)
+	}
+	r.raw, r.skip = r.raw[:0], false
+	return r.copy.err
+}
+
+// consumed adds bytes to the hash and to the copy.
+func (r *backupReader) consumed(b []byte) {
+	r.sum.Write(b)
+	if r.copy != nil {
+		r.raw = append(r.raw, b...)
+	}
+}
+
 func (r *backupReader) read(b []byte) error {
 	_, err := io.ReadFull(r.in, b)
-	r.sum.Write(b)
+	r.consumed(b)
 	r.about.Size += int64(len(b))
 	return err
 }
@@ -119,7 +150,7 @@ func (r *backupReader) head() error {
 	if string(magic) != backupMagic {
 		return ErrNotBackup
 	}
-	r.sum.Write(magic)
+	r.consumed(magic)
 	version, err := r.line()
 	if err != nil {
 		return err
@@ -154,7 +185,7 @@ func (r *backupReader) line() (string, error) {
 		if err != nil {
 			return "", err
 		}
-		r.sum.Write([]byte{c})
+		r.consumed([]byte{c})
 		if c == '\n' {
 			return string(line), nil
 		}
@@ -224,6 +255,8 @@ func (r *backupReader) take(kind byte, in *reader) error {
 		return r.takeRow(in)
 	case recChunk:
 		return r.takeChunk(in.b)
+	case recSetting:
+		return r.takeSetting(in)
 	case recPrefer:
 		return r.takePreference(in)
 	}
@@ -249,6 +282,7 @@ func (r *backupReader) takeList(in *reader) error {
 		r.about.Deleted++
 	default:
 		r.about.count(&l, l.Entries)
+		r.noteTrash(l.More.Get().Deleted)
 	}
 	r.list, r.named, r.left, r.open, r.last, r.trashed, r.traced, r.shared = l, l.Name, l.Entries, l.Open, 0, 0, [2]uint64{}, ""
 	r.files = fileReader{}
@@ -289,7 +323,9 @@ func (r *backupReader) takeTrash(in *reader) error {
 		return damagedBackup("an entry in the trash has an invalid field")
 	}
 	r.trashed = id
-	r.about.Trash++
+	if r.about.Trash++; t.Kind == todo.Deleted {
+		r.noteTrash(t.At)
+	}
 	if r.to == nil {
 		return nil
 	}
@@ -347,6 +383,9 @@ func (r *backupReader) end(payload []byte) error {
 	if err := json.Unmarshal(payload, &counts); err != nil || r.left != 0 || r.open != 0 || counts != r.about.backupCounts {
 		return damagedBackup("it does not hold what it counts")
 	}
+	if err := r.copyRaw(); err != nil {
+		return err
+	}
 	sum := r.sum.Sum(nil)
 	var want [sha256.Size]byte
 	if err := r.read(want[:]); err != nil {
@@ -361,8 +400,14 @@ func (r *backupReader) end(payload []byte) error {
 	case !errors.Is(err, io.EOF):
 		return err
 	}
-	r.about.Hash = hex.EncodeToString(sum)
-	return nil
+	if r.about.Hash = hex.EncodeToString(sum); r.copy == nil {
+		return nil
+	}
+	err := r.copy.seal()
+	if c := r.copy.about; c.Hash != r.about.Hash {
+		r.about.Original, r.about.Hash, r.about.Size = r.about.Hash, c.Hash, c.Size
+	}
+	return err
 }
 
 func validListName(name string) bool {

@@ -159,15 +159,15 @@ func (b *builder) adopt(cluster rows, first string) (err error) {
 	return nil
 }
 
-// adoptTable copies the rows of a table that the backup does not have.
+// adoptTable copies the rows of a table that the backup does not have. Of two settings, the cluster's wins.
 func (b *builder) adoptTable(cluster rows, table byte, first string) (err error) {
 	rekeys := b.rules >= 2 && first != "" && b.m.First != "" && b.m.First != first
 	cluster.Scan(string(table), after(string(table)), func(key string, payload []byte) bool {
 		if rekeys {
 			key, payload = b.keepOwner(cluster, key, payload, first)
 		}
-		if b.Get(key) == nil {
-			err = b.Insert(key, append(boltstore.NewRow(len(payload)), payload...))
+		if b.Get(key) == nil || table == tabSetting {
+			err = b.Put(key, append(boltstore.NewRow(len(payload)), payload...))
 		}
 		return err == nil
 	})
@@ -195,7 +195,7 @@ func (s *backupRestore) setMeta(m, cluster *meta) {
 		m.Time = now // a backup from a wrong date must not move the cluster there
 	}
 	m.NextSession = cluster.NextSession
-	m.TrashDays, m.EventsMiB = cluster.TrashDays, cluster.EventsMiB
+	m.adoptSettings(cluster)
 	m.Quiet, m.NextMessage = uint64(m.Time), cluster.NextMessage
 	m.FirstChange = m.Rev + 1
 	m.Chain = cluster.Chain

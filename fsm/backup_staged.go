@@ -62,7 +62,7 @@ func (s *staged) path(hash string) string {
 
 // StageBackup reads and checks a whole backup, stores it, and builds a replica from it. Set fresh for a backup from a
 // client rather than another node. Its texts must then follow the rules for requests too. It fails as CheckBackup does.
-// A backup of format 0 is staged in format 1, which every node reads. It may be called concurrently.
+// Every node can read what it stores: format 0 becomes format 1, and stray shares are dropped. It may be called concurrently.
 func (r *Replica) StageBackup(from io.Reader, fresh bool) (BackupInfo, error) {
 	from, old, err := converted(from)
 	if err != nil {
@@ -89,14 +89,18 @@ func (s *staged) stage(from io.Reader, fresh bool) (about BackupInfo, err error)
 		return about, err
 	}
 	defer b.drop()
-	if about, err = readBackup(io.TeeReader(from, file), fresh, b); err != nil {
+	if about, err = readBackup(from, fresh, b, file); err != nil {
 		return about, err
 	}
 	s.at("stage: checked")
 	if err := b.finish(&about); err != nil {
 		return about, err
 	}
-	if !s.noSync {
+	built, err := os.Stat(b.Path)
+	if err != nil {
+		return about, fmt.Errorf("stage a backup: %w", err)
+	}
+	if about.ReplicaSize = built.Size(); !s.noSync {
 		err = file.Sync()
 	}
 	if err == nil {
@@ -166,7 +170,7 @@ func (s *staged) take(hash string) (path string, m meta, ok bool, err error) {
 		return "", m, false, err
 	}
 	defer b.drop()
-	about, err := readBackup(file, false, b)
+	about, err := readBackup(file, false, b, nil)
 	if err != nil || about.Hash != hash { // damaged since staging; fetch it from another node
 		s.drop(hash)
 		return "", m, false, nil

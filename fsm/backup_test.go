@@ -64,7 +64,7 @@ func TestBackup(t *testing.T) {
 	h := n.r.Hash()
 	want := BackupInfo{Group: "g1", Node: "n1", Program: "test", Made: testTime, Epoch: 7, Rev: v.Rev(), Index: h.Index, Time: testTime,
 		Chain: h.Chain, Set: h.Set, backupCounts: backupCounts{Lists: uint64(len(lists)), Entries: entries, Deleted: 1, Keys: n.r.meta.Keys, Trash: 13, Traces: 2},
-		Size: int64(len(b)), Hash: hex.EncodeToString(b[len(b)-sha256.Size:])}
+		Size: int64(len(b)), Hash: hex.EncodeToString(b[len(b)-sha256.Size:]), OldestTrash: testTime}
 	if about != want || about.Keys < 10 || about.Lists != 4 {
 		t.Errorf("got %+v, want %+v", about, want)
 	}

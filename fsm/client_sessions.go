@@ -88,7 +88,34 @@ func (r *Replica) recordResult(ses *session, c *Command, row []byte) {
 	res := &sessionResult{row: row, hash: boltstore.Hash(key, row)}
 	ses.results[c.Number] = res
 	r.meta.Set += res.hash
-	if low := min(c.Low, c.Number); low > ses.low {
+	r.closeNumbers(ses, min(c.Low, c.Number))
+}
+
+// resultLife is how long an idle session keeps a result, in ms. No request lasts that long.
+const resultLife = 60 * minute
+
+// dropOldAnswers drops the results beyond resultLife and some expired idempotency keys, from version 4. Otherwise they would stay until
+// the next write, with the text of a to-do that may be deleted permanently.
+func (r *Replica) dropOldAnswers() {
+	if r.rules() < 4 {
+		return
+	}
+	for n := 0; n < maxEvictions && r.evictKey(nobody, r.limits.keyLife); n++ {
+	}
+	for _, ses := range r.sessions { // in any order: each has its own rows
+		low := ses.low
+		for number := range ses.results {
+			if res, _ := ses.replay(number); r.meta.age(res.Time) >= resultLife || res.Time-r.meta.Time >= resultLife {
+				low = max(low, number+1)
+			}
+		}
+		r.closeNumbers(ses, low)
+	}
+}
+
+// closeNumbers closes the numbers of a session below low, and drops their results.
+func (r *Replica) closeNumbers(ses *session, low uint64) {
+	if low > ses.low {
 		r.dropResults(ses, low)
 		ses.low = low
 		if !ses.moved {

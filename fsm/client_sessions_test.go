@@ -173,3 +173,23 @@ func TestRemovedNodesLeaveNoSession(t *testing.T) {
 		n.crash()
 	}
 }
+
+// A cluster without writes only applies marks.
+func TestIdleClusterDropsOldAnswers(t *testing.T) {
+	n := newCurrentNode(t)
+	session := n.do(openSession("n1", "boot"))[0].Value
+	add := numbered(keyed(addCommand("l", "x"), "a key"), session, 1, 1)
+	n.do(add)
+	for _, c := range []struct {
+		elapsed int64
+		tables  string
+	}{{resultLife - 1, "kr"}, {resultLife, "k"}, {dayMS - 1, "k"}, {dayMS, ""}} {
+		n.elapsed = c.elapsed
+		n.do(markCommand())
+		if n.flushAndCheck(); nonEmptyTables(n, tabKey, tabResult) != c.tables {
+			t.Errorf("after %d ms the tables %q have rows", c.elapsed, nonEmptyTables(n, tabKey, tabResult))
+		}
+	}
+	n.want(NumberClosed, add)
+	n.want(todo.OK, numbered(addCommand("l", "y"), session, 2, 2))
+}

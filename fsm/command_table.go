@@ -64,6 +64,7 @@ var commandTable = [...]commandSpec{
 		return r.applyPreference(Preference{Name: in.string(), Value: in.string()}, by)
 	})},
 	TypeMark: {1, adminSessions, payload(func(r *Replica, _ *reader, _ *actor) Result {
+		r.dropOldAnswers()
 		return r.result(todo.OK) // applyLog records the hashes after the whole entry
 	})},
 

@@ -17,7 +17,7 @@ const (
 	TypeTodo     Type = 3  // a todo.Command
 	TypeSweep    Type = 4  // deletes some rows of deleted lists
 	TypeMember   Type = 5  // records a member of the cluster
-	TypeMark     Type = 6  // changes nothing: the nodes compare their hashes here
+	TypeMark     Type = 6  // changes no list: the nodes compare their hashes here
 	TypeRestore  Type = 7  // replaces all lists with those of a backup
 	TypeVersion  Type = 8  // raises the version of the cluster
 	TypePurge    Type = 9  // deletes some trash and history that is too old
@@ -156,6 +156,7 @@ const (
 
 	OverQuota     todo.Code = 85 // the owner of a list would exceed the storage quota
 	TooManyGrants todo.Code = 86 // the person has made too many shares, tokens or new names recently
+	NoAccounts    todo.Code = 87 // a list cannot be shared before the first person exists
 
 	NoTarget    todo.Code = 90 // there is no such target of reminders
 	TargetsFull todo.Code = 91 // the person has MaxTargets targets

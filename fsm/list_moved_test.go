@@ -105,6 +105,7 @@ func TestPurgeDeletesTheCopiesOfAMovedTodo(t *testing.T) {
 
 func TestOlderCopiesAreHiddenAtOnceAndFreedLater(t *testing.T) {
 	n := secretTrail(t, 2)
+	backup := n.backup()
 	n.do(as("ann", purgeOps("c", 1)...))
 	n.sweepSlowly()
 	n.viewAs("ann", func(v *View) {
@@ -112,13 +113,13 @@ func TestOlderCopiesAreHiddenAtOnceAndFreedLater(t *testing.T) {
 			t.Error("version 2 shows the purged to-do")
 		}
 	})
-	backup := n.backup()
-	if !bytes.Contains(backup, []byte("secret")) {
-		t.Fatal("version 2 has deleted the copies")
+	if nonEmptyTables(n, tabTrash) == "" || bytes.Contains(n.backup(), []byte("secret")) {
+		t.Fatal("version 2 has deleted the copies, or its backup has them")
 	}
 	n.do(versionCommand(3))
 	n.wantNoCopies()
 	n.restoreFrom(backup)
+	n.do(as("ann", purgeOps("c", 1)...)) // before the copies are indexed
 	n.wantNoCopies()
 }
 
@@ -195,5 +196,25 @@ func TestActivityEndsAtTheFirstChangeOfItsList(t *testing.T) {
 		if page, next := v.Activity(list, "", ActivityPlace{}, 100); len(page) != want || next != (ActivityPlace{}) {
 			t.Errorf("%s: %d changes, and a next page at %v", list, len(page), next)
 		}
+	}
+}
+
+// A batch moves a to-do that it has just added or moved. After the undo, one purge must reach every copy.
+func TestUndoOfAMoveAfterAnotherStep(t *testing.T) {
+	onward := todo.Op{Kind: todo.Move, List: "m", IDOf: 1, To: "n"}
+	n := newCurrentNode(t)
+	n.do(undoOf(n.want(todo.OK, todoCommand(addWithComments("m", todo.Comment{Text: "hello"}), onward))))
+	n.want(todo.OK, todoCommand(restoreOp("n", 1)))
+	n.wantThread("", "n", 1, "1  hello")
+	n.want(todo.OK, todoCommand(purgeOps("n", 1)...))
+
+	n.do(addCommand("l", "secret"))
+	n.do(undoOf(n.want(todo.OK, todoCommand(movedOp("l", 1, "m"), onward))))
+	n.want(todo.OK, todoCommand(purgeOps("l", 1)...))
+	if backup := n.backup(); bytes.Contains(backup, []byte("secret")) {
+		t.Error("a backup before the sweep has the text")
+	}
+	if n.finishSweeps(); nonEmptyTables(n, tabTrash, tabHistory, tabComment) != "" {
+		t.Errorf("the tables %q have rows", nonEmptyTables(n, tabTrash, tabHistory, tabComment))
 	}
 }

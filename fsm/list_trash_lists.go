@@ -20,8 +20,10 @@ func (r *Replica) storeList(l *todo.List) {
 	}
 	if l.Num == 0 {
 		r.store.Delete(key)
-	} else if r.rows().Raw(key) == nil { // a new list may have the name of an old one
+	} else if was := r.rows().Get(key); was == nil { // a new list may have the name of an old one
 		r.store.Delete(textKey(tabFormer, l.Name))
+		r.storePayer(l)
+	} else if num := (&reader{b: was}).uvarint(); num != l.Num && r.meta.Group >= 4 { // the old one left in this command
 		r.storePayer(l)
 	}
 	r.store.Put(listKey(l), appendList(boltstore.NewRow(32), l))

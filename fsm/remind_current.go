@@ -1,8 +1,10 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
+	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
 
@@ -10,6 +12,23 @@ import (
 
 // maxChecked limits the entries that are read for one message.
 const maxChecked = 2000
+
+// messageRow returns the row of a message. From version 4 it has no titles, which would outlast a permanent deletion.
+func (r *Replica) messageRow(m *Message) []byte {
+	stored := *m
+	if r.meta.Group >= 4 {
+		stored.Reminders, stored.Notices = slices.Clone(m.Reminders), slices.Clone(m.Notices)
+		for i := range stored.Reminders {
+			if x := &stored.Reminders[i]; x.num != 0 { // else the to-do cannot be found again
+				x.Title = ""
+			}
+		}
+		for i := range stored.Notices {
+			stored.Notices[i].Title = ""
+		}
+	}
+	return stored.append(boltstore.NewRow(256))
+}
 
 // readable returns a message with the present state of its to-dos. It leaves out what its recipient may no longer read, and
 // notices that are no longer true. ok is false if that leaves nothing.
@@ -66,7 +85,9 @@ func (a *actor) updateReminder(x *Reminder) bool {
 	l, live := a.currentList(x.num, x.List)
 	e, there := a.rows.entry(x.num, x.ID)
 	if !live || !there {
-		return !a.rows.purged(x.num, x.ID)
+		t, _ := a.rows.trashed(x.num, x.ID)
+		x.Title = cmp.Or(x.Title, truncateTitle(e.Title), truncateTitle(t.Entry.Title))
+		return x.Title != "" && !a.rows.purged(x.num, x.ID)
 	}
 	x.List, x.Title = a.displayName(l.Name), truncateTitle(e.Title)
 	if id := e.More.Get().Assignee; id != "" && id != a.id && a.mayBeAssigned(&l, id) {

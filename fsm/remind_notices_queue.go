@@ -3,7 +3,6 @@ package fsm
 import (
 	"slices"
 
-	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
 
@@ -243,7 +242,7 @@ func (r *Replica) sendNews(t *Target, n *news) {
 		for _, x := range m.Notices {
 			r.addNotice(&waiting.Notices, &waiting.More, x)
 		}
-		r.store.Put(messageKey(tabOutbox, &waiting), waiting.append(boltstore.NewRow(256)))
+		r.store.Put(messageKey(tabOutbox, &waiting), r.messageRow(&waiting))
 		return
 	} else {
 		r.addMessage(&m)

@@ -7,7 +7,6 @@ import (
 	"runtime/debug"
 	"unicode/utf8"
 
-	"todod/fsm/boltstore"
 	"todod/fsm/todo"
 )
 
@@ -181,7 +180,7 @@ func (r *Replica) collect(t *Target, identity uint64, reminders []Reminder) {
 	end := t.From + minute + minuteMargin
 	if m, ok := r.rows().message(tabOutbox, end, t.Last); ok && t.Last != 0 {
 		m.add(reminders)
-		r.store.Put(messageKey(tabOutbox, &m), m.append(boltstore.NewRow(256)))
+		r.store.Put(messageKey(tabOutbox, &m), r.messageRow(&m))
 		return
 	}
 	m := newMessage(t, identity, reminders, end)
@@ -197,14 +196,14 @@ func (r *Replica) addMessage(m *Message) {
 		r.giveUp(m)
 		return
 	}
-	r.store.Insert(messageKey(tabOutbox, m), m.append(boltstore.NewRow(256)))
+	r.store.Insert(messageKey(tabOutbox, m), r.messageRow(m))
 	r.meta.Outbox++
 }
 
 // giveUp stores a message as failed, and deletes the oldest failed messages beyond the limits.
 func (r *Replica) giveUp(m *Message) {
 	m.Next = r.meta.Time
-	r.store.Insert(messageKey(tabFailed, m), m.append(boltstore.NewRow(256)))
+	r.store.Insert(messageKey(tabFailed, m), r.messageRow(m))
 	r.meta.Failed++
 	for r.meta.Failed > 0 {
 		oldest := r.rows().first(string(tabFailed))
@@ -316,7 +315,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 		}
 	case Postponed:
 		m.Next = d.Again
-		r.store.Insert(messageKey(tabOutbox, &m), m.append(boltstore.NewRow(256)))
+		r.store.Insert(messageKey(tabOutbox, &m), r.messageRow(&m))
 		r.meta.Outbox++
 	default:
 		r.giveUp(&m)

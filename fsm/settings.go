@@ -61,6 +61,8 @@ const (
 	SettingAttachments = "attachments_mib" // the limit for all attachments in MiB, decimal
 
 	SettingHeartbeatURL = "heartbeat_url" // the outside monitor that the leader calls; no backup has it, so a copy cannot hide a dead original
+
+	SettingMembers32Bit = "members_32bit" // the data folders of the members that run a 32-bit program, separated by spaces
 )
 
 // namedSettings has the cluster version that introduced each setting, and its table.
@@ -76,6 +78,8 @@ var namedSettings = map[string]struct {
 	SettingAttachments: {3, tabDataSetting},
 
 	SettingHeartbeatURL: {3, tabSetting},
+
+	SettingMembers32Bit: {4, tabSetting},
 }
 
 // maxSetting limits the value of a named setting, in bytes.

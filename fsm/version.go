@@ -91,6 +91,10 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 			r.storeSharedZones()
 			r.findInvited()
 		}
+		if m.Group < 4 && v.Group >= 4 {
+			r.dropStrayShares()
+			r.recountStorage()
+		}
 		m.Group = v.Group
 		r.indexOldCopies()
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder

@@ -52,7 +52,7 @@ var peopleRoutes = []route{
 	}},
 	{http.MethodPut, "/v1/lists/{list}/shares/{who}", putShare, nil, about{
 		id: "share", who: self, does: "Let a person read or write a list", more: "The list is created if it does not exist.",
-		how: writes | matches, body: api.May{May: "read"}, fails: []api.Code{api.CodeNotFound},
+		how: writes | matches, body: api.May{May: "read"}, fails: []api.Code{api.CodeNotFound, api.CodeConflict},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/shares/{who}", deleteShare, nil, about{
 		id: "unshare", who: self, does: "No longer share a list with a person", how: writes | matches, fails: []api.Code{api.CodeNotFound},
@@ -301,8 +301,26 @@ func (req *request) share(may todo.Right) error {
 	if err != nil {
 		return err
 	}
+	if may != todo.NoRight && req.lacksAccounts() { // Apply refuses that only from version 4
+		return problem.Refusal(fsm.NoAccounts)
+	}
 	if _, err := req.writeHere(todo.Op{Kind: todo.Share, To: name, May: may}); err != nil {
 		return err
 	}
 	return req.sendStatus(http.StatusNoContent)
+}
+
+// lacksAccounts reports whether the cluster has no accounts. It asks the leader only if this node knows of none.
+func (req *request) lacksAccounts() bool {
+	for _, level := range []server.Level{server.Stale, server.Auto} {
+		r, err := req.view(server.ReadOptions{Level: level})
+		if err != nil {
+			return false // the write reports it
+		}
+		has := r.HasAccounts()
+		if r.Close(); has {
+			return false
+		}
+	}
+	return true
 }

@@ -60,6 +60,7 @@ func TestAccountLifecycle(t *testing.T) {
 	w.do("GET", "/v1/session", "").want(200, `{}`)
 	w.do("POST", "/v1/session", signInBody("ann", testPassword)).problem(api.CodeConflict, "not_applied", "todod user add")
 	w.do("POST", "/v1/tokens", `{"name":"phone"}`).problem(api.CodeConflict, "not_applied", "no accounts")
+	w.do("PUT", "/v1/lists/home/shares/bob", `{"may":"write"}`).problem(api.CodeConflict, "not_applied", "no accounts")
 	w.do("GET", "/v1/lists/home", "", "Cookie: todod-"+port(w)+"=left-from-another-cluster").want(200, "")
 
 	w.do("POST", "/v1/people", `{"name":"mallory"}`, "Host: todo.example", "X-Forwarded-For: 203.0.113.5").problem(api.CodeForbidden, "not_applied", "on a machine of the cluster")

@@ -18,7 +18,7 @@ import (
 
 // notInBackups names what a cluster lacks after it has restored the backup of another.
 const notInBackups = `A backup does not carry these, so this cluster keeps its own:
-- the settings trash_days, events_mib, alert_after, heartbeat_url and push_contact: see 'todod settings'
+- the setting heartbeat_url: see 'todod settings'
 - the cluster's address and certificates: see 'todod setup'
 - the token for a DNS provider, and the provider for signing in: see 'todod setup' and 'todod oidc'
 - sessions, tokens, links and feeds: everybody signs in again
@@ -58,6 +58,9 @@ terminal, restore asks first.`,
 			return fmt.Errorf("%s: %w", args[0], err)
 		}
 		before, _ := c.Cluster(cmd.Context()) // the restore reports a node that does not answer
+		if !carriesSettings(&about) {
+			warnOfOldTrash(cmd.Context(), cmd.ErrOrStderr(), c, &about)
+		}
 		if !yes {
 			err = confirm(cmd, fmt.Sprintf("%s from %s will replace all lists of the cluster at %s.", describeBackup(about), args[0], strings.Join(c.Addrs(), ", ")))
 		}
@@ -69,6 +72,9 @@ terminal, restore asks first.`,
 		if err != nil {
 			return err
 		}
+		if carriesSettings(&about) {
+			warnOfOldTrash(cmd.Context(), cmd.ErrOrStderr(), c, &about)
+		}
 		if !conn.JSON() {
 			for _, was := range slices.Sorted(maps.Keys(res.NewNames)) {
 				fmt.Fprintf(cmd.ErrOrStderr(), "%s of the backup is called %s now, because this cluster has another %[1]s\n", cli.Safe(was), cli.Safe(res.NewNames[was]))
@@ -78,6 +84,9 @@ terminal, restore asks first.`,
 			}
 			if about.Group != before.Group {
 				fmt.Fprint(cmd.ErrOrStderr(), notInBackups)
+				if !carriesSettings(&about) {
+					fmt.Fprintln(cmd.ErrOrStderr(), "- trash_days, events_mib, alert_after and push_contact, because this backup is of an earlier release")
+				}
 			}
 		}
 		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)

@@ -8,6 +8,7 @@ type netChange struct {
 	id      uint64
 	was, is bool    // whether it was in the list before and after the rev
 	origin  Ref     // where the rev moved it from
+	home    Ref     // where it was before the rev, which may have moved it several times; zero if the rev added it
 	trace   Trace   // if it was in the list before
 	trashed Trashed // if it was in the list before, but not after
 	exact   bool    // all fields are as the rev left them, not only those that it changed
@@ -40,8 +41,12 @@ func netChanges(items []Item) (all []netChange, at map[Ref]int, code Code) {
 		case Delete:
 			met(entry, true, false)
 		case Move:
-			met(item.Origin, true, false)
-			met(entry, false, true).origin = item.Origin
+			from := *met(item.Origin, true, false)
+			if from.was {
+				from.home = item.Origin
+			}
+			to := met(entry, false, true)
+			to.origin, to.home = item.Origin, from.home
 		case Purge:
 			return nil, nil, UndoExpired
 		case PatchList: // see undoLists
@@ -312,8 +317,12 @@ func (tx *Txn) undoAdd(n *netChange, now int64, rev uint64) {
 	e, _ := tx.entry(list.Num, n.id)
 	list.Rev = rev
 	t := Trashed{Kind: Deleted, Rev: rev, At: now, Entry: e, Undone: n.trace.Rev == 0}
-	if n.origin != (Ref{}) {
-		t.Kind, t.List, t.ID, t.Num = MovedAway, n.origin.List, n.origin.ID, tx.list(n.origin.List).Num
+	back := n.home
+	if tx.Rules < 4 {
+		back = n.origin // which may be a copy that points here
+	}
+	if back != (Ref{}) {
+		t.Kind, t.List, t.ID, t.Num = MovedAway, back.List, back.ID, tx.list(back.List).Num
 	}
 	tx.toTrash(&list, t)
 	tx.setList(list)

@@ -70,6 +70,7 @@ var refusals = [...]struct {
 
 	fsm.OverQuota:     {api.CodeConflict, "over_quota", "", "the owner of the list has used up their storage quota: delete to-dos and empty the trash, or ask an admin for more"},
 	fsm.TooManyGrants: {api.CodeConflict, "too_many_grants", "", "you have reached the limit of 1,000 new shares, tokens and names a day: try again in a few minutes"},
+	fsm.NoAccounts:    {api.CodeConflict, "no_accounts", "", "this cluster has no accounts, so everybody can use every list: to share with one person, first run 'todod user add NAME' for each"},
 	fsm.KeyReused:     {api.CodeKeyReused, "", "", "the idempotency key was used with another request: use a new one"},
 	fsm.KeysFull:      {api.CodeKeysFull, "", "", "too many new idempotency keys in the last minute: try again later"},
 	fsm.SessionClosed: {api.CodeOverloaded, "", "", "the node restarted while it sent the write: try again"},

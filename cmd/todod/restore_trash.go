@@ -1,0 +1,31 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/httpapi/api"
+)
+
+// carriesSettings reports whether a backup is new enough to have trash_days and the other settings of its cluster.
+func carriesSettings(b *fsm.BackupInfo) bool { return b.Needs >= 4 }
+
+// warnOfOldTrash warns if the cluster's trash_days would delete a part of the trash that the backup's own cluster may have kept.
+// Call it before the restore of a backup without settings, and after that of any other.
+func warnOfOldTrash(ctx context.Context, out io.Writer, c *api.Client, b *fsm.BackupInfo) {
+	if b.OldestTrash == 0 {
+		return
+	}
+	s, err := c.Settings(ctx)
+	age := uint64(max(0, time.Since(time.UnixMilli(b.OldestTrash))/(24*time.Hour)))
+	if err != nil || age < s.TrashDays || carriesSettings(b) && b.TrashDays <= s.TrashDays {
+		return
+	}
+	fmt.Fprintf(out, "warning: the oldest item in the backup's trash was deleted %d days ago, and this cluster has trash_days %d. "+
+		"It deletes older items permanently, soon after a restore. To keep them, run 'todod settings trash_days %d', and restore after that.\n",
+		age, s.TrashDays, min(max(b.TrashDays, age+todo.TrashDays), todo.MaxTrashDays))
+}

@@ -1,0 +1,64 @@
+package fsm
+
+import (
+	"bytes"
+	"fmt"
+	"testing"
+)
+
+func (n *node) setSettings(numbers Settings, alertAfter, contact string) {
+	n.do(new(TypeSettings.Command(numbers.Encode())))
+	n.account(Root, SetSetting{SettingAlertAfter, alertAfter}, SetSetting{SettingPushContact, contact})
+}
+
+func TestBackupCarriesSettings(t *testing.T) {
+	const ann, bob = "mailto:ann@example.org", "mailto:bob@example.org"
+	for _, c := range []struct {
+		name            string
+		version         uint64
+		backup, cluster Settings
+		own             string
+		want            string
+	}{
+		{"a new cluster", 4, Settings{365, 9}, Settings{}, "", "{365 9} 1h " + ann},
+		{"the cluster has its own", 4, Settings{365, 9}, Settings{14, 500}, bob, "{14 500} 1h " + bob},
+		{"fewer days than the default", 4, Settings{7, 0}, Settings{}, "", "{30 128} 1h " + ann},
+		{"fewer days than the cluster", 4, Settings{60, 0}, Settings{90, 0}, "", "{90 128} 1h " + ann},
+		{"release 0.3.0 must read it", 3, Settings{365, 9}, Settings{}, "", "{30 128}  "},
+	} {
+		from, to := newNode(t), newCurrentNode(t)
+		from.do(versionCommand(c.version))
+		from.setSettings(c.backup, "1h", ann)
+		for _, name := range []string{SettingHeartbeatURL, SettingDNS, SettingAddress} {
+			from.account(Root, SetSetting{name, "secret"})
+		}
+		to.setSettings(c.cluster, "", c.own)
+		backup := from.backup()
+		to.restoreFrom(backup)
+		to.flushAndCheck()
+		to.crash()
+		if got := fmt.Sprint(to.r.meta.settings(), " ", to.setting(SettingAlertAfter), " ", to.setting(SettingPushContact)); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+		if bytes.Contains(backup, []byte("secret")) {
+			t.Errorf("%s: the backup has a secret", c.name)
+		}
+	}
+}
+
+func TestRestoreOnNewHardwareKeepsOldTrash(t *testing.T) {
+	from, to := newCurrentNode(t), newCurrentNode(t)
+	from.setSettings(Settings{TrashDays: 365}, "", "")
+	from.do(addCommand("l", "moved"), addCommand("l", "deleted"), addCommand("gone", "x"), todoCommand(movedOp("l", 1, "m")))
+	from.doAt(dayMS, todoCommand(deleteListOp("gone")))
+	from.doAt(2*dayMS, todoCommand(deleteOp("l", 2)))
+	backup := from.backup()
+	if about, err := CheckBackup(bytes.NewReader(backup)); err != nil || about.TrashDays != 365 || about.OldestTrash != testTime+dayMS {
+		t.Errorf("got %+v, %v", about, err)
+	}
+	to.elapsed = 60 * dayMS
+	to.restoreFrom(backup)
+	if to.do(purgeCommand(100)); to.r.HasExpired(testTime+to.elapsed) || to.code(restoreOp("l", 2)) != 0 || to.code(untrashListOp("gone", "")) != 0 {
+		t.Error("the trash lost something")
+	}
+}

@@ -1,0 +1,275 @@
+package fsm
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+// logSteps is the length of a random log, in calls of a generator.
+const logSteps = 800
+
+// logPlan says when the cluster of a random log gets accounts and versions.
+type logPlan struct {
+	accounts int            // the step that adds the people; logSteps for never
+	versions map[int]uint64 // by step
+}
+
+var logPlans = []logPlan{
+	{0, map[int]uint64{0: releaseVersion}},
+	{logSteps, map[int]uint64{0: releaseVersion}},
+	{200, map[int]uint64{0: releaseVersion}},
+	{0, map[int]uint64{0: 3, 400: releaseVersion}},
+	{150, map[int]uint64{0: 3, 500: releaseVersion}},
+	{500, map[int]uint64{0: 3, 250: releaseVersion}},
+	{100, map[int]uint64{200: 2, 400: 3, 600: releaseVersion}},
+	{100, map[int]uint64{0: 2, 400: releaseVersion}},
+}
+
+// TestRandomLogs applies random logs of all commands, and checks the rules in random_checks_test.go at random points. A seed
+// selects one log and its plan. SIM_SEED is the first seed. SIM_RUNS is the number of logs, which then start at a fresh seed.
+func TestRandomLogs(t *testing.T) {
+	t.Parallel()
+	from, _ := strconv.ParseUint(os.Getenv("SIM_SEED"), 10, 64)
+	runs, _ := strconv.ParseUint(os.Getenv("SIM_RUNS"), 10, 64)
+	if from == 0 && runs > 0 {
+		from = uint64(rand.Uint32())
+	}
+	if runs = cmp.Or(runs, 2*uint64(len(logPlans))); testing.Short() {
+		runs = 1
+	}
+	succeeded, ran := map[any]int{}, 0
+	for seed := from; seed < from+runs; seed++ {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			t.Logf("print this log with SIM_SEED=%d SIM_RUNS=1", seed)
+			g := newRandomLog(t, seed, succeeded)
+			defer g.printHistory()
+			g.run(logPlans[seed%uint64(len(logPlans))])
+			ran++
+		})
+	}
+	if ran < 2*len(logPlans) {
+		return
+	}
+	for _, what := range slices.Concat(keysAsAny(commandGenerators), keysAsAny(opGenerators)) {
+		if t.Logf("%T %v succeeded %d times", what, what, succeeded[what]); succeeded[what] == 0 {
+			t.Errorf("no %T %v succeeded: give its generator better values or more weight", what, what)
+		}
+	}
+}
+
+func keysAsAny[K cmp.Ordered, V any](m map[K]V) (all []any) {
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		all = append(all, key)
+	}
+	return all
+}
+
+func TestEveryCommandHasAGenerator(t *testing.T) {
+	for n := range 256 {
+		if since := Type(n).spec().since; since != 0 && since <= releaseVersion && commandGenerators[Type(n)].weight == 0 {
+			t.Errorf("the command of type %d needs a row in commandGenerators, in random_commands_test.go", n)
+		}
+		if op := (todo.Op{Kind: todo.Kind(n), Comments: make([]todo.Comment, 1)}); op.Known() && opGenerators[op.Kind].weight == 0 {
+			t.Errorf("the operation of kind %d needs a row in opGenerators, in random_ops_test.go", n)
+		}
+	}
+}
+
+// randomLog is a node that applies random commands.
+type randomLog struct {
+	*node
+	*rand.Rand
+	t    *testing.T
+	twin *node // applies the same log, and often restarts
+	ops  map[todo.Kind]opGenerator
+
+	who     string   // the principal of the current step
+	session uint64   // of the node
+	tokens  []string // their hashes
+	backups [][]byte
+	history []sent
+
+	texts        int             // how many text has made
+	oldTexts     int             // how many it made before version 4
+	mayLackPayer bool            // a batch may have hit the fault that version 4 corrects: see recountStorage
+	movesAgain   map[uint64]bool // the revs of batches that may have moved what they added or moved
+	succeeded    map[any]int     // by Type and by todo.Kind
+}
+
+func newRandomLog(t *testing.T, seed uint64, succeeded map[any]int) *randomLog {
+	g := &randomLog{node: newNode(t), twin: newNode(t), t: t, Rand: rand.New(rand.NewPCG(seed, 5)), ops: opGenerators,
+		movesAgain: map[uint64]bool{}, succeeded: succeeded}
+	small := defaultLimits
+	small.trash, small.traces, small.historyBytes, small.keys, small.changeFew = 12, 8, 20_000, 25, 20
+	g.limit, g.r.limits, g.twin.limit, g.twin.r.limits = &small, small, &small, small
+	return g
+}
+
+func (g *randomLog) run(plan logPlan) {
+	g.send(TypeTerm.Command(Term{"n1", 7}.Encode()))
+	for step := range logSteps {
+		if version := plan.versions[step]; version != 0 {
+			g.send(*versionCommand(version))
+		}
+		if step == plan.accounts {
+			for _, name := range []string{"ann", "bob", "eve"} {
+				g.signIn(name)
+			}
+			g.send(*as("ann", shareOp("l", "bob", todo.Write)))
+		}
+		g.elapsed += pick(g, g.Int64N(5000), g.Int64N(5000), g.Int64N(hourMS))
+		g.who = g.principal()
+		commandGenerators[weighted(g, commandGenerators, func(c commandGenerator) int { return c.weight })].run(g)
+		if g.oneIn(40) {
+			g.flush()
+		}
+		if g.oneIn(120) || step == logSteps-1 {
+			g.check()
+		}
+		g.checkTwin()
+	}
+	g.flushAndCheck()
+}
+
+// send applies a command, unless the cluster's version does not allow it. A few keep an older version, as if they were stamped
+// before the rise.
+func (g *randomLog) send(c Command) Result {
+	if g.r.CanPropose(&c) != nil {
+		return Result{Code: 255}
+	}
+	if version := uint8(g.r.GroupVersion()); c.Version < version && g.oneIn(60) {
+		g.late, c.Version = true, max(c.Version, version-1)
+	}
+	res := g.do(&c)[0]
+	g.history = append(g.history, sent{len(g.log), c, res})
+	if g.late = false; res.Code == todo.OK {
+		g.succeeded[c.Type]++
+	}
+	return res
+}
+
+// sent is a command of a random log.
+type sent struct {
+	entry int
+	Command
+	res Result
+}
+
+// printHistory prints the successful commands of a failed log, if SIM_RUNS is 1.
+func (g *randomLog) printHistory() {
+	if !g.t.Failed() || os.Getenv("SIM_RUNS") != "1" {
+		return
+	}
+	for _, s := range g.history {
+		what := fmt.Sprintf("%.40q", s.Payload)
+		if cmd, _ := DecodeTodo(s.Payload); s.Type == TypeTodo {
+			what = ""
+			for _, op := range cmd.Ops {
+				what += fmt.Sprintf("[kind %d %q id %d of %d to %q rev %d %s] ", op.Kind, op.List, op.ID, op.IDOf, op.To, op.Rev, op.Fields.Title)
+			}
+			for _, item := range s.res.Items {
+				what += fmt.Sprintf("-> %q %d ", item.List, item.Entry.ID)
+			}
+		}
+		if s.res.Code == todo.OK {
+			g.t.Logf("entry %d, rev %d, type %d: %s", s.entry, s.res.Rev, s.Type, what)
+		}
+	}
+}
+
+func pick[T any](g *randomLog, all ...T) T { return all[g.IntN(len(all))] }
+
+func weighted[K cmp.Ordered, V any](g *randomLog, all map[K]V, weight func(V) int) K {
+	total := 0
+	for _, v := range all {
+		total += weight(v)
+	}
+	roll, keys := g.IntN(total), slices.Sorted(maps.Keys(all))
+	return keys[slices.IndexFunc(keys, func(key K) bool { roll -= weight(all[key]); return roll < 0 })]
+}
+
+func (g *randomLog) oneIn(n int) bool { return g.IntN(n) == 0 }
+
+// text returns a text that no other call returns. The checks search rows and backups for it.
+func (g *randomLog) text() string {
+	if g.texts++; g.r.GroupVersion() < 4 {
+		g.oldTexts = g.texts
+	}
+	return fmt.Sprintf("<text %d>", g.texts)
+}
+
+func (g *randomLog) name() string { return pick(g, "ann", "ann", "ann", "bob", "bob", "eve") }
+
+func (g *randomLog) principal() string {
+	switch {
+	case !g.r.HasAccounts():
+		return ""
+	case g.oneIn(20):
+		return Root
+	case g.oneIn(10) && g.tokens != nil:
+		return pick(g, g.tokens...)
+	}
+	return hashOf(g.name())
+}
+
+// read calls f with a view of g.who.
+func (g *randomLog) read(f func(v *View)) {
+	v := g.view()
+	defer v.Close()
+	v.As(g.who, 0)
+	f(v)
+}
+
+// listName returns a name that may or may not have a list.
+func (g *randomLog) listName() string {
+	name := pick(g, "l", "l", "l", "m", "m", "n", "o")
+	if g.r.HasAccounts() && g.oneIn(2) {
+		return g.name() + "/" + name
+	}
+	return name
+}
+
+// list returns the name of a list that g.who can mostly read.
+func (g *randomLog) list() (name string) {
+	g.read(func(v *View) {
+		for range 1 + g.IntN(8) {
+			if name = g.listName(); first(v.List(name)).Num != 0 {
+				return
+			}
+		}
+	})
+	return name
+}
+
+// id returns one of the newest IDs of a list. Most of them are still in the list.
+func (g *randomLog) id(list string) (id uint64) {
+	g.read(func(v *View) {
+		l, _ := v.List(list)
+		id = max(1, l.LastID-min(l.LastID, g.Uint64N(6)))
+		if page, _ := v.Entries(list, Query{Limit: 200}); len(page) > 0 && !g.oneIn(4) {
+			id = pick(g, page[max(0, len(page)-4):]...).ID
+		}
+	})
+	return id
+}
+
+// trashedID returns an ID that is mostly in the trash of a list.
+func (g *randomLog) trashedID(list string) uint64 {
+	id := g.id(list)
+	g.read(func(v *View) {
+		if page, _ := v.Trash(list, 0, 200); len(page) > 0 && !g.oneIn(4) {
+			id = pick(g, page...).Entry.ID
+		}
+	})
+	return id
+}
+
+func (g *randomLog) recentRev() uint64 { return max(1, g.r.meta.Rev-min(g.r.meta.Rev, g.Uint64N(7)/2)) }

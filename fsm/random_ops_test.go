@@ -1,0 +1,220 @@
+package fsm
+
+import (
+	"fmt"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/propose"
+)
+
+// opGenerator makes operations of one kind for TestRandomLogs.
+type opGenerator struct {
+	weight int
+	// fill completes an operation of g.who. It gets a list that mostly exists, and an ID that is mostly in that list.
+	fill func(g *randomLog, op *todo.Op)
+}
+
+// opGenerators has a row for each kind of operation. Take every text of a user from g.text.
+var opGenerators = map[todo.Kind]opGenerator{
+	todo.Add: {20, func(g *randomLog, op *todo.Op) {
+		op.Fields, op.ID = g.fields(op.ID), 0
+		if g.oneIn(5) {
+			op.Comments = []todo.Comment{{Text: g.text(), Author: "x", Time: -5}}
+		}
+	}},
+	todo.Put:     {3, func(g *randomLog, op *todo.Op) { op.Fields = g.fields(op.ID) }},
+	todo.Patch:   {12, (*randomLog).fillPatch},
+	todo.Delete:  {9, func(*randomLog, *todo.Op) {}},
+	todo.Untrash: {3, func(g *randomLog, op *todo.Op) { op.ID = g.trashedID(op.List) }},
+	todo.Purge:   {5, func(g *randomLog, op *todo.Op) { op.ID = g.trashedID(op.List) }},
+	todo.Move:    {10, func(g *randomLog, op *todo.Op) { op.To = g.list() }},
+	todo.Copy:    {2, func(g *randomLog, op *todo.Op) { op.To = g.list() }},
+	todo.Arrange: {2, func(g *randomLog, op *todo.Op) { op.Where.Rel = pick(g, todo.First, todo.Last) }},
+	todo.Undo:    {14, func(g *randomLog, op *todo.Op) { *op = todo.Op{Kind: todo.Undo, Rev: g.recentRev()} }},
+
+	todo.AddList:    {1, func(g *randomLog, op *todo.Op) { op.List, op.ID = g.listName(), 0 }},
+	todo.PatchList:  {6, (*randomLog).fillPatchList},
+	todo.DeleteList: {2, func(_ *randomLog, op *todo.Op) { op.ID = 0 }},
+	todo.UntrashList: {5, func(g *randomLog, op *todo.Op) {
+		op.List, op.ID, op.To = g.listName(), 0, pick(g, "", "", "l", "m", "o")
+	}},
+	todo.PurgeList: {1, func(g *randomLog, op *todo.Op) { op.List, op.ID = g.listName(), 0 }},
+	todo.Share: {9, func(g *randomLog, op *todo.Op) {
+		op.ID, op.To, op.May = 0, g.name(), pick(g, todo.Write, todo.Write, todo.Write, todo.Read, todo.NoRight)
+	}},
+
+	todo.AddComment: {12, func(g *randomLog, op *todo.Op) {
+		if *op = commentOp(op.List, op.ID, g.text()+" @bob"); g.oneIn(2) {
+			data := append(make([]byte, pick(g, 0, 0, 0, 0, 0, 0, 0, ChunkSize)), g.text()...)
+			*op = attachOp(op.List, op.ID, data, g.uploadFile(data))
+		}
+	}},
+	todo.DeleteComment: {4, func(g *randomLog, op *todo.Op) { op.Comment = 1 + g.Uint64N(2) }},
+}
+
+// op returns a random operation that may be in a batch, or any.
+func (g *randomLog) op(inBatch bool) todo.Op {
+	for {
+		op := todo.Op{Kind: weighted(g, g.ops, func(o opGenerator) int { return o.weight }), List: g.list()}
+		if inBatch && (op.Kind == todo.Undo || op.Kind >= todo.UntrashList) {
+			continue
+		}
+		op.ID = g.id(op.List)
+		g.ops[op.Kind].fill(g, &op)
+		return op
+	}
+}
+
+func (g *randomLog) fields(id uint64) todo.Fields {
+	f, m := todo.Fields{Title: g.text(), Date: pick(g, "2023-11-20", "2023-12-01", "2023-11-15", "")}, todo.More{}
+	on := func(bit todo.FieldSet, odds int) bool {
+		if !g.oneIn(odds) {
+			return false
+		}
+		f.Set |= bit
+		return true
+	}
+	on(todo.FieldTitle, 3)
+	on(todo.FieldDate, 6)
+	f.Done = on(todo.FieldDone, 3) && !g.oneIn(4)
+	if on(todo.FieldParent, 5) {
+		m.Parent = id - min(id, g.Uint64N(3))
+	}
+	if on(todo.FieldNotes, 6) {
+		m.Notes = g.text() + strings.Repeat("n", g.IntN(300))
+	}
+	if on(todo.FieldSection, 4) {
+		m.Section = pick(g, "A", "a", "B", "Ä", "ä", "")
+	}
+	if on(todo.FieldUID, 8) {
+		m.UID = pick(g, "u1", "u2", "u3")
+	}
+	if on(todo.FieldAbove, 20) {
+		m.Above = pick(g, "u1", "u2", "u3")
+	}
+	if on(todo.FieldAssignee, 6) {
+		m.Assignee = pick(g, g.name(), g.name(), "")
+	}
+	if f.Date != "" && on(todo.FieldRepeat, 4) {
+		if m.Repeat = "FREQ=DAILY"; on(todo.FieldRotation, 2) {
+			m.Rotation = pick(g, []string{"ann", "bob"}, []string{"bob", "ann"}, []string{"bob"})
+		}
+	}
+	if f.Date != "" && on(todo.FieldRemind, 3) {
+		m.Remind = []string{"-PT15M"}
+	}
+	f.More = m.Normalized()
+	return f
+}
+
+func (g *randomLog) fillPatch(op *todo.Op) {
+	if op.Fields = g.fields(op.ID); !g.oneIn(3) {
+		return
+	}
+	op.Action, op.Made = todo.Action(g.IntN(4)), g.Int64N(2)*(g.r.Time()-g.Int64N(dayMS))
+	switch op.Action {
+	case todo.Reopen:
+		g.read(func(v *View) {
+			e, _ := v.Entry(op.List, op.ID)
+			op.Fields = todo.Fields{More: (&todo.More{Completed: e.More.Get().Completed}).Normalized()}
+		})
+	case todo.Skip:
+		op.Fields = todo.Fields{Set: todo.FieldDone, Done: true}
+	case todo.HandOver:
+		op.Fields = todo.Fields{Set: todo.FieldAssignee, More: &todo.More{Assignee: g.name()}}
+	}
+}
+
+func (g *randomLog) fillPatchList(op *todo.Op) {
+	op.ID = 0
+	switch f := new(todo.ListFields); g.IntN(6) {
+	case 0:
+		op.To = pick(g, "l", "m", "n", "o")
+	case 1:
+		f.Set, f.TZ, op.ListFields = todo.ListTZ, pick(g, "", "Europe/Berlin", "Asia/Tokyo"), f
+	case 2:
+		f.Set, f.Title, op.ListFields = todo.ListTitle, g.text(), f
+	case 3:
+		f.Set, f.Sections, op.ListFields = todo.ListSections, pick(g, "A\nB", "a\nÄ", ""), f
+	case 4:
+		op.Section = &todo.SectionChange{From: pick(g, "A", "a", "B"), To: pick(g, "A", "b", "ä", "")}
+	case 5:
+		op.Listing = &todo.SectionPlace{Name: pick(g, "A", "b"), Before: pick(g, "", "B")}
+	}
+}
+
+// uploadFile sends the chunks of a file, which may be refused, and returns its ID.
+func (g *randomLog) uploadFile(data []byte) string {
+	file := fmt.Sprintf("file %11d", len(g.log))
+	for at := 0; at < len(data); at += ChunkSize {
+		if g.send(*chunkCommand(file, at, data[at:min(at+ChunkSize, len(data))])); g.oneIn(6) {
+			g.send(*sweepCommand(3))
+		}
+	}
+	return file
+}
+
+// batch returns operations of which most refer to the one before.
+func (g *randomLog) batch() (ops []todo.Op) {
+	for n := range 2 + g.IntN(2) {
+		op := g.op(true)
+		if n > 0 && !g.oneIn(3) {
+			switch last := ops[n-1]; {
+			case last.Kind == todo.DeleteList, last.Kind == todo.PatchList && last.To != "":
+				op = addOp(last.List, g.text())
+			case op.ID == 0:
+				op.List = last.List
+			case last.Kind == todo.Add:
+				op.List, op.ID, op.IDOf = last.List, 0, uint64(n)
+			case last.Kind == todo.Move, last.Kind == todo.Copy:
+				op.List, op.ID, op.IDOf = last.To, 0, uint64(n)
+			default:
+				op.List, op.ID = last.List, max(1, last.ID)
+			}
+		}
+		ops = append(ops, op)
+	}
+	return ops
+}
+
+// write sends a command on lists, as a node does for a request. Some are sent twice.
+func (g *randomLog) write() {
+	cmd := todo.Command{Accounts: g.r.HasAccounts(), Zone: pick(g, "", "", "", "Europe/Berlin", "Asia/Tokyo"), Batch: g.oneIn(6)}
+	if cmd.Batch {
+		cmd.Ops = g.batch()
+	} else {
+		cmd.Ops = []todo.Op{g.op(false)}
+	}
+	if propose.Check(&cmd) != nil {
+		return
+	}
+	for i := range cmd.Ops {
+		if op := &cmd.Ops[i]; op.MayComplete() && op.Kind == todo.Patch && op.IDOf == 0 {
+			g.read(func(v *View) { op.At = first(v.Entry(op.List, op.ID)).Rev })
+			op.Next = &todo.Next{Date: "2024-01-01", Repeat: "FREQ=DAILY"}
+		}
+	}
+	c := TodoCommand(&cmd)
+	if c.Principal = g.who; g.oneIn(3) {
+		c.Key = fmt.Sprint("key", len(g.log))
+	}
+	if number := uint64(len(g.log)); g.oneIn(4) {
+		c.Session, c.Number, c.Low = g.session, number, number
+	}
+	if g.movesAgain[cmd.Ops[0].Rev] {
+		c.Version = 4 // an older undo leaves two copies that point at each other
+	}
+	if res := g.send(c); res.Code == todo.OK {
+		for i, op := range cmd.Ops {
+			if g.succeeded[op.Kind]++; op.Kind == todo.Move && i > 0 && res.Rev > 0 {
+				g.movesAgain[res.Rev] = true
+			}
+			freesName := op.Kind == todo.DeleteList || op.Kind == todo.PatchList && op.To != ""
+			g.mayLackPayer = g.mayLackPayer || freesName && i < len(cmd.Ops)-1
+		}
+	}
+	if g.oneIn(10) {
+		g.send(c)
+	}
+}
