@@ -90,3 +90,13 @@ func LoggedMembers(data []byte) (members []Member, err error) {
 	}
 	return members, nil
 }
+
+// Space is the size of the replica's file and of its unused part, in bytes.
+type Space = boltstore.Space
+
+// Space returns the size of the file after the last flush. It is zero after Config.Fatal was called.
+func (r *Replica) Space() Space { return r.store.Space() }
+
+// Shrink rewrites the file if it is mostly free. Call it before anything is applied. If it fails without a call of Config.Fatal,
+// as on a full disk, the old file stays in use.
+func (r *Replica) Shrink() error { return r.store.Shrink() }
