@@ -127,7 +127,7 @@ func (r *record) when(e *Entry, cell string) (wallTime, bool) {
 // asTyped yields the ways to read a cell like a typed line: in English, translated word by word, and in German.
 func (r *record) asTyped(cell string) iter.Seq2[string, quick.Options] {
 	zone, _ := r.zone()
-	english := quick.Options{At: r.t.in.Now.In(zone), Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[r.t.order&eitherFirst]}
+	english := quick.Options{At: r.t.in.Now.In(zone), Past: true, Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[r.t.order&eitherFirst]}
 	german := english
 	german.Lang = "de"
 	return func(yield func(string, quick.Options) bool) {

@@ -37,11 +37,11 @@ func (r *reading) readDigits(w []string, said bool) int {
 	if !r.setDay(ways[0], false) {
 		return 0
 	}
-	r.sure += 2
+	r.sure, r.yearless = r.sure+2, short
 	if !short && sep == "." && len(w[0]) == len("15.1.27") && !said {
 		r.sure-- // probably a version number, unless next to a time
 	}
-	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && r.in.Lang != "de") {
+	if short && sep == "." && !said && (w[0][len(w[0])-1] != '.' || ways[0].Day() <= 12 && r.in.Order != "dmy" && languages[r.in.Lang] == nil) {
 		r.sure-- // it may be a price or a version too
 		if ways[0].Day() <= 12 {
 			r.unclear = fmt.Sprintf("%s can be a date or a number: for the date write %s", w[0], ways[0].Format("2 Jan"))
@@ -156,14 +156,15 @@ func (r *reading) readMonthDay(w []string, _ bool) int {
 		return 0
 	}
 	t, ok := nextOn(r.today(), month, day)
-	if year := r.year(at(w, n)); year != 0 {
+	year := r.year(at(w, n))
+	if year != 0 {
 		n++
 		t, ok = date(year, month, day)
 	}
 	if !ok || !r.setDay(t, false) {
 		return 0
 	}
-	r.sure += 2
+	r.sure, r.yearless = r.sure+2, year == 0
 	if isRange {
 		return -n
 	}

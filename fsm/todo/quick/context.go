@@ -1,6 +1,7 @@
 package quick
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,11 +47,7 @@ var (
 	feasts = set("good black cyber ash easter palm super fat shrove whit maundy giving holy taco casual freaky manic bloody")
 	// solid are the words for days and months that cannot be names or verbs. They are not parsed as dates by
 	// themselves, but a time in the same line must not default to today.
-	solid = set(`january february feb july jul september sep sept october oct november nov december yesterday
-		heute morgen übermorgen montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag jeden jede täglich wöchentlich monatlich
-		aujourd'hui demain lundi mardi mercredi jeudi vendredi samedi dimanche chaque hoy mañana`)
-	// germanDays are abbreviated German weekdays. They count as such only before a time that ends in "Uhr".
-	germanDays = set("mo di mi do fr sa so")
+	solid = set(`january february feb july jul september sep sept october oct november nov december yesterday jeden jede chaque cada`)
 )
 
 // find returns the runs of the line in order, or nil if there are more than maxDates.
@@ -129,11 +126,15 @@ var (
 func (l *line) choose(runs []run) (all reading, remark string) {
 	w := l.cores()
 	var first *run
+	var taken []run
 	doubt := false
 	for i := range runs {
 		r := &runs[i]
 		if l.classify(w, r) != free {
 			continue
+		}
+		if r.dated() {
+			taken = append(taken, *r)
 		}
 		if !all.merge(&r.reading) {
 			doubt = true
@@ -144,13 +145,16 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 		}
 	}
 	if !all.dated() {
-		return all, numberRemark(w, runs)
+		return all, cmp.Or(numberRemark(w, runs), l.keptRemark(w, runs))
 	}
 	if all.either && all.part == "" && l.namesEvening(w, runs) {
 		all.part = "evening"
 	}
+	if !all.hasDay && (slices.ContainsFunc(w, func(word string) bool { return mornings[word] }) || begins(w, "get up") > 0) {
+		all.spoken = false
+	}
 	if all.sure < 2 && !all.hasDay {
-		return all.priorityOnly(), "" // 3:16 need not be a time
+		return all.priorityOnly(), l.keptRemark(w, runs) // 3:16 need not be a time
 	}
 	for i := range runs {
 		r := &runs[i]
@@ -169,11 +173,15 @@ func (l *line) choose(runs []run) (all reading, remark string) {
 	if doubt || all.sure < 2 {
 		return all.priorityOnly(), remark
 	}
-	if all.hasDay || all.freq != "" {
-		return all, ""
+	word := ""
+	if !all.hasDay && all.freq == "" {
+		word = l.leftover(w, runs)
 	}
-	if word := l.leftover(w, runs); word != "" {
-		return all.priorityOnly(), fmt.Sprintf("%q may say when too and was not understood, so the text was kept as typed", word)
+	if word = cmp.Or(word, l.unreadDay(w, taken, &all)); word != "" {
+		return all.priorityOnly(), unreadRemark(word)
+	}
+	if all.freq == "" && all.justPassed(recentDays) {
+		return all, fmt.Sprintf("%s has just passed, so it was read as %s: add the year if you mean the past", all.day.Format("2 January"), all.day.Format("2 January 2006"))
 	}
 	return all, ""
 }
@@ -195,7 +203,7 @@ func (r *run) sameDate(all *reading) bool {
 	return r.hasDay && all.hasDay && r.day.Equal(all.day) && !r.hasClock && r.freq == ""
 }
 
-// leftover returns a word that looks like a part of a date but was not understood: "december", "the 21/12-23/12", "Montag". It
+// leftover returns a word that looks like a part of a date but was not understood: "december", "the 21/12-23/12". It
 // returns "" if there is none.
 func (l *line) leftover(w []string, runs []run) string {
 	next := 0 // the first run that does not end before the word
@@ -208,9 +216,8 @@ func (l *line) leftover(w []string, runs []run) string {
 		}
 		_, isDay := ordinal(word)
 		unit := word != "day" && units[strings.TrimSuffix(word, "s")].freq != ""
-		if next < len(runs) && isHoliday(w[i:runs[next].from]) || isHoliday(w[i:]) || isDay || unit || word == unsure || solid[word] || unreadDate(word) || germanDays[word[:min(2, len(word))]] && (len(word) == 2 || word[2] == '/') && next < len(runs) && runs[next].from == i+1 && slices.Contains(w[i:], "uhr") {
-			at := l.words[l.rest[i]]
-			return l.text[at.first:at.last]
+		if next < len(runs) && isHoliday(w[i:runs[next].from]) || isHoliday(w[i:]) || isDay || unit || word == unsure || solid[word] || unreadDate(word) {
+			return l.typed(i)
 		}
 	}
 	return ""
@@ -251,11 +258,11 @@ func (l *line) classify(w []string, r *run) standing {
 		return free
 	case joins[behind] && r.sure >= 2:
 		return held // daily except sunday
-	case joins[behind], zones[behind], !r.dated(), follows[behind] && (months[at(w, end+1)] != 0 || seasons[at(w, end+1)]):
+	case joins[behind], zones[behind], !r.dated(), follows[behind] && behind != "with" && (months[at(w, end+1)] != 0 || seasons[at(w, end+1)]):
 		return r.orPlain(held)
 	case both, comma, behind == "-", before == "" && !r.loose, l.finalVerb(end):
 		return free
-	case follows[behind] && before != "" && !(digit(w[r.from]) && behind == "of"):
+	case (follows[behind] || l.lang.follows[behind] && !digit(at(w, end+1))) && before != "" && !(digit(w[r.from]) && behind == "of"):
 		return free
 	}
 	if r.to == r.from+1 && strings.Contains(w[r.from], "/") {

@@ -74,6 +74,9 @@ func (r *reading) readDate(w []string) int {
 		next = *r
 		if n := form(&next, w[said:], said > 0); n != 0 {
 			next.sure = min(next.sure, r.sure+2)
+			if w[0] == "due" && next.justPassed(overdueDays) {
+				next.day, next.yearless = next.day.AddDate(-1, 0, 0), false
+			}
 			*r = next
 			if n < 0 {
 				return n - said
@@ -82,6 +85,16 @@ func (r *reading) readDate(w []string) int {
 		}
 	}
 	return 0
+}
+
+// A date without a year means the past if it follows "due" and was at most overdueDays ago. Otherwise it means next year, with a remark
+// if it was at most recentDays ago.
+const overdueDays, recentDays = 31, 7
+
+// justPassed reports whether the date has no year, and was last at most the given number of days ago.
+func (r *reading) justPassed(days int) bool {
+	last := r.day.AddDate(-1, 0, 0)
+	return r.yearless && last.Day() == r.day.Day() && last.Before(r.today()) && !last.Before(r.today().AddDate(0, 0, -days))
 }
 
 func (r *reading) readName(w []string, _ bool) int {
@@ -98,6 +111,7 @@ func (r *reading) readName(w []string, _ bool) int {
 	for _, name := range names {
 		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(name.day(r.today()), false) {
 			r.sure += 2
+			r.saidToday = w[the+n-1] == "today"
 			return the + n
 		}
 	}
@@ -223,11 +237,11 @@ func (r *reading) nextDay(number int) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// nthOf returns the nth occurrence of a weekday in the month that begins at first, or the last for n = -1.
+// nthOf returns the nth occurrence of a weekday in the month that begins at first, counted from the end if n is negative.
 func nthOf(first time.Time, n int, wd time.Weekday) time.Time {
 	if n < 0 {
 		last := first.AddDate(0, 1, -1)
-		return last.AddDate(0, 0, -(int(last.Weekday()-wd)+7)%7)
+		return last.AddDate(0, 0, 7*(n+1)-(int(last.Weekday()-wd)+7)%7)
 	}
 	return first.AddDate(0, 0, (int(wd-first.Weekday())+7)%7+7*(n-1))
 }

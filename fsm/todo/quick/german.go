@@ -12,7 +12,7 @@ var german = language{
 		montag=monday, dienstag=tuesday, mittwoch=wednesday, donnerstag=thursday, freitag=friday, samstag|sonnabend=saturday, sonntag=sunday
 		montags=mondays, dienstags=tuesdays, mittwochs=wednesdays, donnerstags=thursdays, freitags=fridays, samstags|sonnabends=saturdays
 		sonntags=sundays, werktag|wochentag|arbeitstag=weekday, werktags|wochentags|werktagen|wochentagen=weekdays, wochenende=weekend
-		maerz|mrz=march, monatsende=end of month, jahresende=end of year
+		maerz|mrz=march, monatsende=end of month, monatsanfang|monatsbeginn=start of month, monatsmitte=mid month, kw|kalenderwoche=week, jahresende=end of year
 		früh|vormittag=morning, nachmittag=afternoon, abend=evening, nacht=night, mittag|mittags=noon, mitternacht=midnight
 		morgens|vormittags=in the morning, nachmittags=in the afternoon, abends=in the evening, nachts=at night
 		minute=minute, minuten=minutes, stunde=hour, stunden|std=hours, tag=day, tage|tagen=days, woche=week, wochen=weeks
@@ -66,10 +66,17 @@ var german = language{
 		(um|gegen) NUMBER nach NUMBER = $1 minutes past $3
 		(um|gegen) NUMBER vor NUMBER = $1 minutes to $3
 		ein uhr = 1 uhr
+		(DAY) woche = wk
 		immer (DAY) = every
 		an (werktagen|wochentagen|diesem) = on
 		DAY bis DAY = $1 to $3
 		DAY den|dem|der (DIGITS) = $1
+		(monatlich|monat|monate|vierteljährlich|quartal) zum|am letzten|monatsletzten (EDGE|um) = on the last day
+		(monatlich|monat|monate) zum|am monatsanfang|monatsersten = on the 1st
+		(monatlich|monat|monate|vierteljährlich|quartal|jährlich|jahr) zum (ORDINAL|DATE) = on
+		zum ORDINAL (jeden|jedes|des) = on $2
+		(jeden) vorletzten = 2nd-last
+		bis spätestens zum = bis
 		bis zum|spätestens = bis
 		(DIGITS) bis (NUMBER) = till
 		ab dem = starting

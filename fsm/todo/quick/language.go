@@ -1,29 +1,37 @@
 package quick
 
 import (
+	"cmp"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"todod/fsm/todo/fold"
 )
 
 // A language translates the words of a line into the English phrases that the parser reads. Titles keep the typed words.
 type language struct {
-	words       map[string]string
-	shortDays   map[string]string // weekdays that are also ordinary words; only an idiom translates them
-	idioms      []idiom           // the first match wins, and comes before words
-	dotOrdinals bool              // "3." means 3rd
-	verbEndings []string          // a verb may follow a date at the end of the line
+	words          map[string]string
+	shortDays      map[string]string // weekdays that are also ordinary words; only an idiom translates them
+	idioms         []idiom           // the first match wins, and comes before words
+	spellings      []idiom           // apply before all else, and join the words that idioms treat as one: "9 h 30"
+	follows        map[string]bool   // more words that start a new part of the title after a phrase
+	ignoresAccents bool
+	dotOrdinals    bool     // "3." means 3rd
+	verbEndings    []string // a verb may follow a date at the end of the line
 }
 
 // An idiom translates several words at once.
 type idiom struct {
 	before, after []string   // alternatives for the neighbouring words, which are not replaced
 	pattern       [][]string // alternatives for each word
-	english       []string
+	english       string
 }
 
-var languages = map[string]*language{"de": &german}
+var languages = map[string]*language{"de": &german, "es": &spanish, "fr": &french}
 
 // english has the idioms that are other words for a phrase. They apply in every language.
 var english = idioms(`
@@ -33,15 +41,25 @@ var english = idioms(`
 	in an hour and a half = in 90 minutes
 	in a quarter of an hour = in 15 minutes
 	once daily|weekly|monthly|yearly = $2
-	semiannually|semi-annually|half-yearly = every 6 months`)
+	semiannually|semi-annually|half-yearly = every 6 months
+	(ORDINAL|every|each) working|business|work day = weekday
+	2nd|second|next to last = 2nd-last
+	2nd|second last = 2nd-last
+	second-last|second-to-last|penultimate = 2nd-last
+	3rd|third to last = 3rd-last
+	3rd|third last = 3rd-last
+	4th|fourth last = 4th-last
+	1er (MONTH|mars) = 1st
+	le NUMBER|1er mars = le #2 march`)
 
 // idioms parses lines of the form "pattern = english". In a pattern, | separates alternatives, and a first or last word in
-// parentheses is a neighbour. The classes are those of language.matches. $2 is the translation of the pattern's second word.
+// parentheses is a neighbour. The classes are those of language.matches. $2 is the translation of the pattern's second word,
+// and #2 its form in a date: see language.inDate.
 func idioms(table string) []idiom {
 	var all []idiom
 	for line := range strings.Lines(strings.TrimSpace(table)) {
 		pattern, english, _ := strings.Cut(line, " = ")
-		m := idiom{english: strings.Fields(english)}
+		m := idiom{english: strings.TrimSpace(english)}
 		for i, word := range strings.Fields(pattern) {
 			switch options := strings.Split(strings.Trim(word, "()"), "|"); {
 			case word[0] != '(':
@@ -78,7 +96,7 @@ func (g *language) days(word string) string {
 		}
 		rest = word[i:i+1] + rest
 	}
-	day := g.shortDays[strings.TrimSuffix(first, ".")] + g.words[first]
+	day := cmp.Or(g.shortDays[strings.TrimSuffix(first, ".")], g.words[first])
 	if _, ok := weekdays[strings.TrimSuffix(day, "s")]; !ok {
 		return ""
 	}
@@ -96,6 +114,28 @@ func (g *language) word(word string, inIdiom bool) string {
 	return word
 }
 
+// clockForm matches 9h, 9h30 and 9:30.
+var clockForm = regexp.MustCompile(`^([01]?[0-9]|2[0-3])(?:h|[h:]([0-5][0-9]))$`)
+
+// inDate translates a word to its form in a date: 5 to 5th, 9h to 9:00, and "lundis" to "monday". 3h becomes 3, which is in the afternoon.
+func (g *language) inDate(word string) string {
+	if word == "1er" {
+		return "1st"
+	}
+	english := g.word(word, true)
+	if n, ok := count(english); ok {
+		return nth(n)
+	}
+	switch m := clockForm.FindStringSubmatch(word); {
+	case m == nil:
+		return strings.TrimSuffix(english, "s")
+	case m[2] == "" && len(m[1]) == 1 && "1" <= m[1] && m[1] <= "5":
+		return m[1]
+	default:
+		return m[1] + ":" + cmp.Or(m[2], "00")
+	}
+}
+
 // matches reports whether a word is one of the options. An option in capitals is a class of words.
 func (g *language) matches(word string, options []string) bool {
 	return options == nil || slices.ContainsFunc(options, func(option string) bool {
@@ -107,11 +147,21 @@ func (g *language) matches(word string, options []string) bool {
 			return digit(word)
 		case "ORDINAL":
 			_, ok := ordinal(word)
-			return ok || places[g.words[word]] != 0
+			return ok || places[cmp.Or(g.words[word], word)] != 0
 		case "DAY":
 			return g.days(word) != ""
 		case "MONTH":
-			return months[word] != 0
+			return months[cmp.Or(g.words[word], word)] != 0
+		case "DATE": // 21/12
+			return digit(word) && strings.ContainsAny(word, "/.-") && !strings.ContainsAny(word, "h:")
+		case "YEAR":
+			return digit(word) && len(word) == len("2031") && !strings.ContainsAny(word, "h:")
+		case "MINUTES":
+			return len(word) == 2 && word[0] <= '5' && digit(word) && (word[1] == '0' || word[1] == '5')
+		case "CLOCK":
+			return digit(word) && clockForm.MatchString(word)
+		case "DAYTIME": // 9h, but not 2h, which is a duration
+			return digit(word) && clockForm.MatchString(word) && strings.Contains(word, "h") && (word[1] != 'h' || word[0] > '5')
 		case "EDGE": // of the line
 			return word == ""
 		}
@@ -119,47 +169,75 @@ func (g *language) matches(word string, options []string) bool {
 	})
 }
 
-// phrase translates the idiom or word at w[i], and returns how many words it covers.
-func (g *language) phrase(w []string, i int) (string, int) {
+// reference matches $2 and #2 in an idiom.
+var reference = regexp.MustCompile(`[$#][1-9]`)
+
+// idiom translates the first idiom of the tables that begins at w[i], and returns how many words it covers, 0 for none.
+func (g *language) idiom(w []string, i int, tables ...[]idiom) (string, int) {
 	before := ""
 	if i > 0 {
 		before = w[i-1]
 	}
-	for _, table := range [][]idiom{g.idioms, english} {
+	for _, table := range tables {
 		for _, m := range table {
 			end := i + len(m.pattern)
 			if end > len(w) || !slices.EqualFunc(w[i:end], m.pattern, g.matches) || !g.matches(before, m.before) || !g.matches(at(w, end), m.after) {
 				continue
 			}
-			out := slices.Clone(m.english)
-			for j, word := range out {
-				if word[0] == '$' {
-					out[j] = g.word(w[i+int(word[1]-'1')], true)
+			return reference.ReplaceAllStringFunc(m.english, func(ref string) string {
+				word := w[i+int(ref[1]-'1')]
+				if ref[0] == '#' {
+					return g.inDate(word)
 				}
-			}
-			return strings.Join(out, " "), len(m.pattern)
+				if word = g.word(word, true); small[word] > 0 {
+					return strconv.Itoa(small[word])
+				}
+				return word
+			}), len(m.pattern)
 		}
 	}
-	return g.word(w[i], false), 1
+	return "", 0
+}
+
+// withoutAccents returns a word in lower case without its accents.
+func withoutAccents(word string) string {
+	if !strings.ContainsFunc(word, func(c rune) bool { return c > unicode.MaxASCII }) {
+		return word
+	}
+	return strings.ReplaceAll(fold.String(word), " ", "")
 }
 
 // translate replaces the cores of the words. An idiom becomes one word, whose core may have spaces.
 func (l *line) translate() {
-	typed := make([]string, len(l.words))
+	g := l.lang
 	for i := range l.words {
 		w := &l.words[i]
-		behind := l.text[w.last:w.to]
-		if n, ok := number(w.core); ok && l.lang.dotOrdinals && 1 <= n && n <= 31 && strings.HasPrefix(behind, ".") {
-			w.core, w.last = nth(n), w.last+1
-		} else if l.lang.words[w.core+"!"] != "" && strings.HasPrefix(behind, "!") {
-			w.core, w.last = w.core+"!", w.last+1
+		if g.ignoresAccents && months[w.core] == 0 {
+			w.core = withoutAccents(w.core)
 		}
+		behind := l.text[w.last:w.to]
+		if n, ok := number(w.core); ok && g.dotOrdinals && 1 <= n && n <= 31 && strings.HasPrefix(behind, ".") {
+			w.core, w.last = nth(n), w.last+1
+		} else if behind != "" && g.words[w.core+behind[:1]] != "" && (behind[0] == '!' || i+1 < len(l.words)) { // jeden!, jeu.
+			w.core, w.last = w.core+behind[:1], w.last+1
+		}
+	}
+	l.replace(func(word string) string { return word }, g.spellings)
+	l.replace(func(word string) string { return g.word(word, false) }, g.idioms, english)
+}
+
+// replace merges the words of each idiom, and passes the other words to single.
+func (l *line) replace(single func(string) string, tables ...[]idiom) {
+	typed := make([]string, len(l.words))
+	for i, w := range l.words {
 		typed[i] = w.core
 	}
 	merged := l.words[:0]
 	for i, n := 0, 0; i < len(typed); i += n {
 		w := l.words[i]
-		w.core, n = l.lang.phrase(typed, i)
+		if w.core, n = l.lang.idiom(typed, i, tables...); n == 0 {
+			w.core, n = single(typed[i]), 1
+		}
 		w.last, w.to = l.words[i+n-1].last, l.words[i+n-1].to
 		merged = append(merged, w)
 	}

@@ -10,7 +10,7 @@
 //   - Prices and fractions are no dates (amounts.go). Attributes such as recur:weekly count anywhere (taskwarrior.go).
 //   - Phrases for a date, a time, a repeat and a priority are found by the tables in date.go, time.go and repeat.go.
 //   - A phrase counts at the end of the line, and elsewhere only if the words around it leave no doubt (context.go).
-//   - If a date is found but other date-like text would stay in the title, all dates stay as typed. The same goes
+//   - If a date is found but other date-like text would stay in the title, all dates stay as typed (leftover.go). The same goes
 //     for a phrase with two meanings, such as 5/6. Result.Remarks explains why.
 //   - If the title would be empty, the entire line is the title.
 //
@@ -33,7 +33,8 @@ type Options struct {
 	Order   string    // how the user writes 5/6: "dmy", "mdy", "ymd", or "" if unknown
 	Date    string    // of the to-do, if it is known already: a repeat begins there
 	Literal []string  // pieces of the line that always stay in the title
-	Lang    string    // "de" reads German too; English is always read
+	Lang    string    // "de", "es" or "fr" reads German, Spanish or French too; English is always read
+	Past    bool      // the text may name a time that has passed, as a file does: "today at 9" stays in the morning
 }
 
 // Result is a parsed line. Fields that the line does not specify are zero.

@@ -118,9 +118,11 @@ func FuzzParse(f *testing.F) {
 		f.Add(line, int64(1544605200))
 	}
 	f.Add("Sport @halle jeden 2. Mo/Mi um halb 9 bis Ende des Monats übermorgen", int64(1544605201))
+	f.Add("Sport tous les 1er jeu. du mois à 9 h 30 jusqu’au 5 mars", int64(1544605202))
+	f.Add("Yoga el mar 5 de julio a las 5 y media cada año", int64(1544605203))
 	f.Fuzz(func(t *testing.T, line string, at int64) {
 		// 1970 to 2100, the clocks of real machines.
-		e := Parse(line, Options{At: time.Unix(int64(uint64(at)%4102444800), 0).UTC(), Lang: []string{"", "de"}[at&1]})
+		e := Parse(line, Options{At: time.Unix(int64(uint64(at)%4102444800), 0).UTC(), Lang: []string{"", "de", "fr", "es"}[at&3]})
 		var joined strings.Builder
 		for _, part := range e.Parts {
 			joined.WriteString(part.Text)

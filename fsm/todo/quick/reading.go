@@ -19,15 +19,18 @@ type reading struct {
 	loose   bool   // at the beginning of a line it belongs to the title: "Monday meeting"
 	unclear string // remark for the user if the reading is ambiguous
 
-	hasDay  bool
-	day     time.Time // midnight, in UTC: days are counted without a zone
-	weekday bool      // day is known by its weekday alone
+	hasDay    bool
+	day       time.Time // midnight, in UTC: days are counted without a zone
+	weekday   bool      // day is known by its weekday alone
+	yearless  bool      // a day and a month were given without a year
+	saidToday bool
 
 	hasClock bool
 	clock    int // minutes of the day
 	midnight bool
 	early    bool   // 1 to 5 o'clock, which defaults to the afternoon
 	either   bool   // 6 to 10 o'clock without am or pm, which defaults to the morning
+	spoken   bool   // 6 to 11 o'clock as people say it, which means the evening once that hour of today has passed
 	part     string // of the day: morning, afternoon, evening
 	wantsDay bool   // it is a time only next to a date: 9.30 may be a price
 
@@ -82,7 +85,7 @@ func (r reading) longest(w []string) (reading, int) {
 
 // complete reports whether the reading has the date or time that its phrases require.
 func (r *reading) complete() bool {
-	return (r.hasClock || !r.wantsClock && (r.by == "" || r.part == "")) && (r.hasDay || !r.wantsDay)
+	return (r.hasClock || !r.wantsClock && (r.by == "" || r.part != "night")) && (r.hasDay || !r.wantsDay)
 }
 
 func (r *reading) readPriority(w []string) int {
@@ -102,10 +105,10 @@ func (r *reading) merge(o *reading) bool {
 	r.in, r.sure, r.unclear = o.in, r.sure+o.sure, r.unclear+o.unclear
 	r.phrases += copy(r.marks[r.phrases:], o.marks[:o.phrases])
 	if o.hasDay {
-		r.hasDay, r.day, r.weekday = true, o.day, o.weekday
+		r.hasDay, r.day, r.weekday, r.yearless, r.saidToday = true, o.day, o.weekday, o.yearless, o.saidToday
 	}
 	if o.hasClock {
-		r.hasClock, r.clock, r.midnight, r.early, r.either = true, o.clock, o.midnight, o.early, o.either
+		r.hasClock, r.clock, r.midnight, r.early, r.either, r.spoken = true, o.clock, o.midnight, o.early, o.either, o.spoken
 	}
 	if o.part != "" {
 		r.part = o.part
@@ -143,6 +146,9 @@ func (r *reading) resolve() (Result, bool) {
 		return res, false
 	}
 	r.midnight = r.midnight && r.freq == "" // "every day at midnight" means 00:00 of each day
+	if r.yearless && r.freq == "YEARLY" && r.interval == 1 && r.month == 0 && r.day.Format("01-02") == "02-29" {
+		r.day, r.month, r.monthDays = r.today(), time.February, []int{29} // as "every 29 Feb", which does not wait for a leap year
+	}
 	day, given := r.day, false
 	if at, err := time.Parse(time.DateOnly, r.in.Date); err == nil && !r.hasDay {
 		day, given = at, true

@@ -18,7 +18,8 @@ var units = map[string]struct {
 	"daily": {"DAILY", 1}, "weekly": {"WEEKLY", 1}, "fortnightly": {"WEEKLY", 2}, "monthly": {"MONTHLY", 1}, "quarterly": {"MONTHLY", 3}, "yearly": {"YEARLY", 1}, "annually": {"YEARLY", 1},
 }
 
-var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1, "1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5}
+var places = map[string]int{"first": 1, "second": 2, "third": 3, "fourth": 4, "fifth": 5, "last": -1, "1st": 1, "2nd": 2, "3rd": 3, "4th": 4, "5th": 5,
+	"2nd-last": -2, "3rd-last": -3, "4th-last": -4}
 
 // readRepeat reads a repeat phrase.
 func (r *reading) readRepeat(w []string) int {
@@ -55,7 +56,7 @@ func (r *reading) readRepeat(w []string) int {
 	}
 	r.done = strings.HasSuffix(w[0], "!")
 	for _, form := range []func(*reading, []string) int{
-		(*reading).everyUnit, (*reading).everyWeekday, (*reading).everyPlace, (*reading).everyDate,
+		(*reading).everyUnit, (*reading).everyWeekday, (*reading).everyPlace, (*reading).everyDate, (*reading).everyMonth,
 	} {
 		next := *r
 		if n := form(&next, w[every:]); n > 0 && next.freq != "" {
@@ -124,9 +125,24 @@ func (r *reading) everyCount(s string) (int, bool) {
 	return n, n > 1
 }
 
+// monthEnds are the words for the last day after "monthly".
+var monthEnds = []string{"at the end of the month", "at end of month", "the end of the month", "end of the month", "end of month", "at month end", "at month-end", "month end", "month-end"}
+
 // readOn reads the days after a unit: "on mon and wed", "on the 15th", "on the last friday".
 func (r *reading) readOn(w []string) int {
 	on := begins(w, "on")
+	if r.freq == "MONTHLY" {
+		if n := begins(w[on:], monthEnds...); n > 0 {
+			r.monthDays = []int{-1}
+			return on + n
+		}
+		if _, _, n, _ := monthDay(append(w[min(1, len(w)):len(w):len(w)], "")); n > 0 && (on > 0 || w[0] == "bis") {
+			return 0 // the first or the last date
+		}
+		if _, ok := ordinal(at(w, 1)); ok && w[0] == "bis" || begins(w, "by the last") > 0 { // "monatlich bis zum 3." names the day, not the end
+			on = 1
+		}
+	}
 	if on == len(w) {
 		return 0
 	}
@@ -301,15 +317,15 @@ func (r *reading) onPlaces(w []string) int {
 			}
 			nths, end = append(nths, place), n+1
 			continue
-		case word == "day" && n > 0 && w[n-1] == "last":
-			nths, end = append(nths[:len(nths)-1], -1-31), n+1 // distinct from -1, a "last" without a noun yet
+		case word == "day" && n > 0 && places[w[n-1]] < 0:
+			nths, end = append(nths[:len(nths)-1], places[w[n-1]]-31), n+1 // distinct from -1, a "last" without a noun yet
 			continue
 		case more > 0 && len(nths) > 0 && len(list) == 5 && len(nths) == 1 && days == nil: // the last weekday
 			r.by = ";BYDAY=MO,TU,WE,TH,FR;BYSETPOS=" + strconv.Itoa(nths[0])
 			return n + 1 + begins(w[n+1:], append(ofTheMonth, ofEachMonth...)...)
 		case more > 0 && len(nths) > 0 && len(list) == 1 && !strings.HasSuffix(word, "days"):
 			for _, nth := range nths {
-				if nth > 5 || nth < -1 {
+				if nth > 5 || nth < -5 {
 					return 0
 				}
 				days = append(days, strconv.Itoa(nth)+byDay[list[0]])
@@ -322,11 +338,13 @@ func (r *reading) onPlaces(w []string) int {
 	if end == 0 || days != nil && nths != nil {
 		return 0
 	}
+	needsNoun := r.freq == "" || !slices.Contains(w[:end], "the") || end < len(w) && begins(w[end:], "at", "starting", "until", "for") == 0
 	for i, nth := range nths {
-		if nth == -1 {
-			return 0 // "last" without a noun
+		if nth < -31 {
+			nths[i] += 31
+		} else if nth < 0 && needsNoun { // "every month on the last" needs none
+			return 0
 		}
-		nths[i] = max(nth, -1)
 	}
 	r.monthDays = nths
 	if days != nil {
@@ -346,6 +364,18 @@ func (r *reading) everyDate(w []string) int {
 	}
 	r.freq, r.month, r.monthDays = "YEARLY", month, []int{day}
 	return n
+}
+
+// everyMonth reads "january on the 15th" and "may on the last friday".
+func (r *reading) everyMonth(w []string) int {
+	if months[w[0]] == 0 || at(w, 1) != "on" {
+		return 0
+	}
+	r.freq, r.month = "YEARLY", months[w[0]]
+	if n := r.onPlaces(w[2:]); n > 0 {
+		return 2 + n
+	}
+	return 0
 }
 
 // withoutEvery reads repeats without "every": "mondays", "mon wed fri", "1st and 3rd monday", "last friday of each
@@ -387,39 +417,4 @@ func (r *reading) withoutEvery(w []string) int {
 		return 0
 	}
 	return said + n
-}
-
-// readEnd reads the end of a preceding repeat: "until 31 Jan", "10 times", "for 3 weeks".
-func (r *reading) readEnd(w []string) int {
-	if n := begins(w, "after completion"); n > 0 && r.freq != "" {
-		r.done = true
-		return n
-	}
-	if r.freq == "" || r.ends != "" || r.lasts != [2]int{} {
-		return 0
-	}
-	if n := begins(w, "until", "till", "bis", "ending on", "ending", "through"); n > 0 && n < len(w) {
-		end := reading{in: r.in}
-		more := end.readDate(w[n:])
-		if more <= 0 || end.hasClock || end.unclear != "" {
-			return 0
-		}
-		r.ends = ";UNTIL=" + end.day.Format("20060102")
-		return n + more
-	}
-	n := begins(w, "for")
-	c, ok := count(at(w, n))
-	if !ok || c == 0 {
-		return 0
-	}
-	if at(w, n+1) == "times" {
-		r.ends = ";COUNT=" + strconv.Itoa(c)
-		return n + 2
-	}
-	span, ok := spans[strings.TrimSuffix(at(w, n+1), "s")]
-	if !ok || span.minutes > 0 || n == 0 {
-		return 0
-	}
-	r.lasts = [2]int{c * span.months, c * span.days}
-	return n + 2
 }

@@ -29,10 +29,13 @@ func (r *reading) readPart(w []string) int {
 		}
 		return n
 	}
-	if !r.hasDay && !r.hasClock && r.freq == "" {
-		return 0
-	}
 	n = begins(w, "in the", "at")
+	if !r.dated() {
+		if n == 0 {
+			return 0
+		}
+		r.wantsClock = true // in the evening at 8
+	}
 	if part := at(w, n); partsOfDay[part] > 0 {
 		r.part = part
 		if r.early {
@@ -49,8 +52,8 @@ func (r *reading) partOfDay() bool {
 	usual, ok := partsOfDay[r.part]
 	switch {
 	case !ok:
-		if r.early {
-			r.clock += 12 * 60 // hardly anybody means the night
+		if r.early || r.meansEvening() {
+			r.clock += 12 * 60 // hardly anybody means the night, or the past
 		}
 	case !r.hasClock:
 		if usual <= r.in.At.Hour()*60+r.in.At.Minute() && r.day.Equal(r.today()) {
@@ -59,6 +62,8 @@ func (r *reading) partOfDay() bool {
 		r.clock, r.hasClock = usual, true
 	case r.part == "morning":
 		return r.clock < 12*60
+	case r.part != "afternoon" && r.clock/60 == 12:
+		return false // 12 at night
 	case r.midnight || r.clock >= 12*60:
 	case r.clock >= 5*60 || r.part == "afternoon":
 		r.clock += 12 * 60
@@ -66,6 +71,19 @@ func (r *reading) partOfDay() bool {
 		return false // 2 at night
 	}
 	return true
+}
+
+// meansEvening reports whether an hour of the morning means this evening. "Today at 9" does once 09:00 has passed. Without a day,
+// only "at 6" and "at 7" do, between noon and that hour.
+func (r *reading) meansEvening() bool {
+	now := r.in.At.Hour()*60 + r.in.At.Minute()
+	if !r.spoken || r.freq != "" || r.in.Past {
+		return false
+	}
+	if r.hasDay {
+		return r.saidToday && r.clock < now
+	}
+	return !r.alone && r.in.Date == "" && r.clock < 8*60 && 12*60 <= now && now < r.clock+12*60
 }
 
 // readTime reads a time of day: 9am, 9:30 pm, 21:00, at 9, 14h30, half past 9, noon; or a range such as 9-10am, which
@@ -96,6 +114,8 @@ func (r *reading) readTime(w []string) int {
 	r.clock, r.hasClock, r.midnight = c.minutes%(24*60), true, c.minutes == 24*60
 	r.sure += c.sure
 	r.either = !c.half && w[said][0] != '0' && 6*60 <= c.minutes && c.minutes < 11*60
+	exact := strings.ContainsAny(w[said], ":.h") && digit(w[said]) && (said == 0 || r.alone || c.minutes >= 10*60) // as a 24-hour clock shows it
+	r.spoken = !c.half && !exact && w[said][0] != '0' && 6*60 <= c.minutes && c.minutes < 12*60
 	if r.early = c.early; c.early && !c.bare && r.part == "" {
 		r.unclear = fmt.Sprintf("%s can be in the night or in the afternoon: write 0%[1]s or %[1]spm", w[said])
 	}

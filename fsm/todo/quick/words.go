@@ -122,6 +122,8 @@ func onDays(parts map[string]string) (days, short string) {
 		names = append(names, time.Weekday(slices.Index(byDay[:], name)).String())
 		if n, err := strconv.Atoi(place); err == nil && n > 0 {
 			place = nth(n)
+		} else if n < -1 {
+			place = nth(-n) + " last"
 		} else if err == nil {
 			place = "last"
 		}

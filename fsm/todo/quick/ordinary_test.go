@@ -1,0 +1,148 @@
+package quick
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+)
+
+// checkRemarks checks lines of the form "typed => result". A line without a result must stay the title, without a remark.
+// With the result "!" it must stay the title, with a remark. It returns the number of lines, and of those without a result.
+func checkRemarks(t *testing.T, o Options, table string) (lines, undated int) {
+	t.Helper()
+	for line := range strings.Lines(strings.TrimSpace(table)) {
+		typed, want, changed := strings.Cut(strings.TrimSpace(line), " => ")
+		if strings.HasPrefix(typed, "//") {
+			continue
+		}
+		if lines++; !changed {
+			want, undated = typed, undated+1
+		}
+		got := brief(Parse(typed, o))
+		if got != want && (want != "!" || !strings.HasPrefix(got, typed+" | ! ")) {
+			t.Errorf("%s (%q)\n got %s\nwant %s", typed, o.Lang, got, want)
+		}
+	}
+	return lines, undated
+}
+
+func TestOrdinaryLines(t *testing.T) {
+	for _, lang := range []string{"en", "de", "fr", "es"} {
+		table, err := os.ReadFile("testdata/ordinary_" + lang + ".txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		lines, undated := checkRemarks(t, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang}, string(table))
+		if lines < 60 || undated < 20 {
+			t.Errorf("%s has %d lines, %d of them without a date", lang, lines, undated)
+		}
+	}
+}
+
+func TestHardLines(t *testing.T) {
+	for _, lang := range []string{"en", "de", "fr", "es"} {
+		table, err := os.ReadFile("testdata/hard_" + lang + ".txt")
+		if err != nil {
+			t.Fatal(err)
+		}
+		checkRemarks(t, Options{At: time.Date(2031, 3, 5, 10, 0, 0, 0, time.UTC), Lang: lang, Order: "dmy"}, string(table))
+	}
+}
+
+// saturday is 26 December 2026 at 17:00.
+var saturday = time.Date(2026, 12, 26, 17, 0, 0, 0, time.UTC)
+
+func TestForeignDayIsNeverDropped(t *testing.T) {
+	for own, table := range map[string]string{
+		"es": `Reunión el martes 17:00
+			Yoga cada jueves 19:00
+			Cena 31 dic 21:00
+			Reunión 5 de enero 10:00
+			Reunión 5 de julio 10:00
+			Reunión el 5 10:00
+			Reunión pasado manana 10:00
+			Reunión mié 10:00
+			Piscina sábados 10:00
+			Pastilla todos los días 10:00
+			Taller la semana que viene 10:00
+			Yoga jueves every week`,
+		"fr": `Sport tous les lundis à 19:00
+			Réunion après-demain 10:00
+			Réunion jeu. 10:00
+			Réunion mer 10:00
+			Foot sam 10h30
+			Réunion 12 mars 10:00
+			Réunion le 12 à 10h
+			Réunion dans 3 jours à 10h
+			Garage la semaine prochaine 10:00`,
+		"de": `Arzt Dienstag 10:00
+			Chor montags 19:00
+			Kino Freitagabend 20:00
+			Arzt Di. 10:00
+			Arzt nächste Woche 10:00
+			Arzt übermorgen 10:00`,
+	} {
+		for _, lang := range []string{"", "de", "fr", "es"} {
+			if lang != own {
+				checkRemarks(t, Options{At: saturday, Lang: lang}, strings.ReplaceAll(table+"\n", "\n", " => !\n"))
+			}
+		}
+	}
+}
+
+func TestWordsThatSayWhichDay(t *testing.T) {
+	for _, lang := range []string{"", "de", "fr", "es"} {
+		checkRemarks(t, Options{At: saturday, Lang: lang}, `
+			Report monday of week 2 => !
+			Report week 2 monday => !
+			Party NYE 8pm => !
+			Invoices monthly at the start => !
+			Invoices every month in the last week => !
+			Boiler every year at easter => !
+			Réunion le 1er février => Réunion | 2027-02-01
+			Réunion le 12 mars => Réunion | 2027-03-12
+			Club every 2nd last friday => Club | 2027-01-22 | FREQ=MONTHLY;BYDAY=-2FR
+			Club every month on the 2nd last Friday => Club | 2027-01-22 | FREQ=MONTHLY;BYDAY=-2FR
+			Club every 2nd and last friday => Club | 2027-01-08 | FREQ=MONTHLY;BYDAY=-1FR,2FR
+			Club second to last friday of january => Club | 2027-01-22
+			Rent every month on the last => Rent | 2026-12-31 | FREQ=MONTHLY;BYMONTHDAY=-1
+			Rent every month on the 2nd last day => Rent | 2026-12-30 | FREQ=MONTHLY;BYMONTHDAY=-2
+			Tax every January on the 15th => Tax | 2027-01-15 | FREQ=YEARLY;BYMONTH=1;BYMONTHDAY=15
+			Fair every May on the last Friday => Fair | 2027-05-28 | FREQ=YEARLY;BYMONTH=5;BYDAY=-1FR`)
+	}
+	if got := Words("FREQ=MONTHLY;BYDAY=-2FR", ""); got != "every month on the 2nd last Friday" {
+		t.Error(got)
+	}
+}
+
+func TestTodayIsNotInThePast(t *testing.T) {
+	checkRemarks(t, Options{At: saturday, Lang: "de"}, `
+		Call mum today at 6 => Call mum | 2026-12-26 18:00
+		Call mum today at 8 => Call mum | 2026-12-26 20:00
+		Call mum at 6:30 today => Call mum | 2026-12-26 18:30
+		Anrufen heute um 6 => Anrufen | 2026-12-26 18:00
+		Anrufen heute halb acht => Anrufen | 2026-12-26 19:30
+		Call mum at 6 => Call mum | 2026-12-26 18:00
+		Wake up at 6 => Wake up | 2026-12-27 06:00
+		Dentist at 9 => Dentist | 2026-12-27 09:00
+		Call mum tomorrow at 6 => Call mum | 2026-12-27 06:00
+		Log run today at 6am => Log run | 2026-12-26 06:00
+		Log run today 06:00 => Log run | 2026-12-26 06:00
+		Log run today at 10:30 => Log run | 2026-12-26 10:30
+		Pills every day at 6 => Pills | 2026-12-27 06:00 | FREQ=DAILY`)
+	checkRemarks(t, Options{At: saturday, Past: true}, "Call today at 6 => Call | 2026-12-26 06:00")
+	checkRemarks(t, Options{At: saturday, Lang: "es"}, "Llamar hoy a las 6 => Llamar | 2026-12-26 18:00")
+	checkRemarks(t, Options{At: saturday, Lang: "fr"}, "Appeler aujourd'hui à 6h => Appeler | 2026-12-26 18:00")
+}
+
+func TestDateThatHasJustPassed(t *testing.T) {
+	checkRemarks(t, Options{At: saturday, Lang: "de"}, `
+		Pay invoice due 23 Dec => Pay invoice | 2026-12-23
+		Rechnung fällig 23.12. => Rechnung | 2026-12-23
+		Pay invoice due 23 Dec 2027 => Pay invoice | 2027-12-23
+		Pay invoice due 1 Oct => Pay invoice | 2027-10-01
+		Pay invoice 23 Dec => Pay invoice | 2027-12-23 | ! 23 December has just passed, so it was read as 23 December 2027: add the year if you mean the past
+		Birthday 23 Dec every year => Birthday | 2027-12-23 | FREQ=YEARLY
+		Anniversary 29 Feb every year => Anniversary | 2027-02-28 | FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1`)
+}
