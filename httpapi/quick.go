@@ -13,6 +13,7 @@ import (
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/problem"
 	"todod/httpapi/openapi"
 	"todod/server"
 )
@@ -21,7 +22,7 @@ var quickRoutes = []route{
 	{http.MethodPost, "/v1/quick", accept(postQuick), nil, about{
 		id: "quick", who: person, does: "Read a to-do that was typed as one line, without adding it",
 		more: "No text is refused: what is not understood stays in the title, and `remarks` say why. Add the to-do by sending the same line as `quick`.",
-		body: api.Quick{Text: "Dentist 21/12 9am", TZ: "Europe/Berlin", Typed: api.Typed{DateOrder: "dmy"}},
+		body: api.Quick{Text: "Dentist 21/12 9am", TZ: "Europe/Berlin", Typed: api.Typed{DateOrder: "dmy"}}, fails: []api.Code{api.CodeVersion},
 		gives: api.QuickResult{Entry: api.NewEntry{Title: "Dentist", Date: "2018-12-21", More: api.More{Time: "09:00"}},
 			Parts: []api.QuickPart{{Text: "Dentist "}, {Text: "21/12", As: "date"}, {Text: " "}, {Text: "9am", As: "time"}}},
 	}},
@@ -33,7 +34,7 @@ var quickWords = openapi.Words{
 	"quick":       {Description: "The to-do as a person types it: title, date, time, repeat, #tags and p1 to p9 in one line. With it, tz in the body is that person's time zone, unless the query names one."},
 	"text":        {Description: "The line, or a part of it."},
 	"literal":     {Description: "Parts of the line that belong to the title, whatever they look like.", Items: &openapi.Schema{}},
-	"lang":        {Description: "The language of dates and repeats in the line. English is always read.", Enum: []any{"en", "de"}},
+	"lang":        {Description: "The language of dates and repeats in the line. English is always read. es and fr need cluster version 4.", Enum: []any{"en", "de", "es", "fr"}},
 	"date_order":  {Description: "How the person writes 5/6. Without it such a date stays in the title.", Enum: []any{"dmy", "mdy", "ymd"}},
 	"at":          {Description: "When the line was typed; now if left out. Today and tomorrow are counted from it."},
 	"Quick.date":  {Description: "The date of the to-do, if it has one already. A repeat in the line begins there.", Format: "date"},
@@ -138,14 +139,37 @@ func (req *request) readLine(text string, zone *time.Location, date string, type
 	if !slices.Contains([]string{"", "dmy", "mdy", "ymd"}, typed.DateOrder) {
 		return res, &todo.Invalid{Field: "date_order", Reason: "must be dmy, mdy or ymd"}
 	}
-	if !slices.Contains([]string{"", "en", "de"}, typed.Lang) {
-		return res, &todo.Invalid{Field: "lang", Reason: "must be en or de"}
+	if !slices.Contains([]string{"", "en", "de", "es", "fr"}, typed.Lang) {
+		return res, &todo.Invalid{Field: "lang", Reason: "must be en, de, es or fr"}
+	}
+	if err := req.checkLanguage(typed.Lang); err != nil {
+		return res, err
 	}
 	at := typed.At
 	if at.IsZero() {
 		at = req.s.cfg.Now()
 	}
 	return quick.Parse(text, quick.Options{At: at.In(zone), Order: typed.DateOrder, Date: date, Literal: typed.Literal, Lang: typed.Lang}), nil
+}
+
+// checkLanguage refuses Spanish and French below cluster version 4, where another node may not read them.
+func (req *request) checkLanguage(lang string) error {
+	if lang != "es" && lang != "fr" {
+		return nil
+	}
+	ctx, cancel := req.bounded()
+	defer cancel()
+	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know the new version yet
+		r, err := req.open(ctx, server.ReadOptions{Level: level})
+		if err != nil {
+			return err
+		}
+		version := r.Version()
+		if r.Close(); version >= 4 {
+			return nil
+		}
+	}
+	return problem.New(api.CodeVersion, "lines in Spanish and French need cluster version 4: leave out lang, or upgrade all nodes first")
 }
 
 func entryOf(r *quick.Result) api.NewEntry {

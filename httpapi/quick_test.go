@@ -24,6 +24,24 @@ func TestQuickPreview(t *testing.T) {
 	w.do("GET", "/v1/lists/bob", "").problem(api.CodeNotFound, "")
 }
 
+func TestQuickLanguagesNeedVersion4(t *testing.T) {
+	inHousehold(t, func(h *household) {
+		lines := map[string]string{"fr": "Dentiste le 3 mars 2040 à 9h", "es": "Dentiste el 3 de marzo de 2040 a las 9"}
+		for lang, line := range lines {
+			h.as("ann", "POST", "/v1/quick", `{"text":"`+line+`","lang":"`+lang+`"}`).problem(api.CodeVersion, "not_applied")
+			h.as("ann", "POST", "/v1/lists/home/entries", `{"quick":"`+line+`","lang":"`+lang+`"}`).problem(api.CodeVersion, "not_applied")
+		}
+		h.upgrade()
+		for lang, line := range lines {
+			var e api.Entry
+			h.must("ann", "POST", "/v1/lists/home/entries", `{"quick":"`+line+`","lang":"`+lang+`"}`).decode(&e)
+			if e.Title != "Dentiste" || e.Date != "2040-03-03" || e.Time != "09:00" {
+				h.t.Errorf("%s was stored as %+v", line, e)
+			}
+		}
+	})
+}
+
 func TestQuickAdd(t *testing.T) {
 	w := newWorld(t, withSaturdayClock)
 	const path = "/v1/lists/bob/entries"

@@ -77,7 +77,7 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 				return err
 			}
 		}
-		said := quick.Parse(line, a.quickOptions()) // for the remarks
+		said := a.readLine(ctx, c, line) // for the remarks
 		added, meta, err := a.store(ctx, c, list, line, rest, said, p, opt)
 		if err != nil {
 			return err
@@ -95,13 +95,27 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	})
 }
 
+// typedLine is a parsed line, with the language in which it was read.
+type typedLine struct {
+	quick.Result
+	lang string
+}
+
+// readLine parses a line as the cluster will. Spanish and French count from cluster version 4.
+func (a *app) readLine(ctx context.Context, c *api.Client, line string) typedLine {
+	o := a.quickOptions()
+	if o.Lang != "" && o.Lang != "de" && !cli.AtVersion(ctx, c, 4) {
+		o.Lang = ""
+	}
+	return typedLine{quick.Parse(line, o), o.Lang}
+}
+
 // store adds a to-do. The node parses the line, so a retry with the same key is the same request even after midnight.
-func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said quick.Result, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
+func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
 	opt.TZ = zone(a.now())
-	lang := language(a.env)
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
-	if rest != "" || lang != "" && !cli.AtVersion(ctx, c, 2) {
-		e := entryOf(said)
+	if rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, 2) {
+		e := entryOf(said.Result)
 		if rest != "" {
 			e.Title = strings.TrimLeft(said.Title+" "+rest, " ")
 		}
@@ -114,7 +128,7 @@ func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string,
 		}
 		return c.AddEntry(ctx, list, e, opt)
 	}
-	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: lang}}
+	in := api.AddEntry{NewEntry: apply(api.NewEntry{}, p), Quick: line, Typed: api.Typed{DateOrder: a.quickOptions().Order, At: a.at, Lang: said.lang}}
 	return c.AddQuick(ctx, list, in, opt)
 }
 

@@ -38,7 +38,7 @@ var settings = map[string]struct {
 		return nil
 	}},
 	"date-order":  {"how you write 5 June: dmy (5/6), mdy (6/5) or ymd; by default from LC_TIME", oneOf("dmy", "mdy", "ymd")},
-	"lang":        {"the language of typed dates: en or de; by default from LANG", oneOf("en", "de")},
+	"lang":        {"the language of typed dates: en, de, es or fr; by default from LANG", oneOf("en", "de", "es", "fr")},
 	"consistency": {"how fresh answers must be, as in --consistency", oneOf(levels...)},
 	"view":        {"the layout of 'todo ls': date, tree, table or sections", oneOf(views...)},
 }
@@ -85,11 +85,11 @@ func dateOrder(env func(string) string) string {
 	return "dmy"
 }
 
-// language returns "de" if the settings or else the locale ask for German, and "" for English.
+// language returns "de", "es" or "fr" if the settings or else the locale ask for that language, and "" for English.
 func language(env func(string) string) string {
 	locale := cmp.Or(env("TODO_LANG"), env("LC_ALL"), env("LC_MESSAGES"), env("LANG"))
-	if locale == "de" || strings.HasPrefix(locale, "de_") {
-		return "de"
+	if code, _, _ := strings.Cut(locale, "_"); code == "de" || code == "es" || code == "fr" {
+		return code
 	}
 	return ""
 }
@@ -120,7 +120,7 @@ func (a *app) configCommand() *cobra.Command {
 			case len(args) == 1 && args[0] == "list":
 				return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "lang":
-				return []string{"en", "de"}, cobra.ShellCompDirectiveNoFileComp
+				return []string{"en", "de", "es", "fr"}, cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "view":
 				return views, cobra.ShellCompDirectiveNoFileComp
 			case len(args) == 1 && args[0] == "consistency":

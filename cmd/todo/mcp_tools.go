@@ -9,7 +9,6 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"todod/cmd/internal/cli"
-	"todod/fsm/todo/quick"
 	"todod/httpapi/api"
 )
 
@@ -163,7 +162,7 @@ type addInput struct {
 }
 
 func (t *mcpTools) addEntry(ctx context.Context, in addInput) (any, error) {
-	said := quick.Parse(in.Quick, t.app.quickOptions())
+	said := t.app.readLine(ctx, t.client, in.Quick)
 	list := t.app.resolveShared(ctx, t.client, in.List) // else a second, private list of that name would be created
 	e, meta, err := t.app.store(ctx, t.client, list, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
 	return writeOutput{meta.Rev, withETag(e, meta), said.Remarks}, err

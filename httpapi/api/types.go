@@ -51,7 +51,7 @@ type Typed struct {
 	Literal   []string  `json:"literal,omitempty"`    // parts of the line that must stay in the title
 	DateOrder string    `json:"date_order,omitempty"` // dmy, mdy or ymd: how the person writes 5/6
 	At        time.Time `json:"at,omitzero"`          // when it was typed; now if left out
-	Lang      string    `json:"lang,omitempty"`       // de reads German too; needs cluster version 2
+	Lang      string    `json:"lang,omitempty"`       // de (cluster version 2), es or fr (version 4) reads that language too
 }
 
 // Quick is the body of POST /v1/quick: a line to read.

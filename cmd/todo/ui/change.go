@@ -61,13 +61,17 @@ func (m *model) target() string {
 
 // add adds a to-do, or a subtask if parent is not 0.
 func (m *model) add(text, list string, parent uint64) tea.Cmd {
-	r, lang := quick.Parse(text, m.Typed()), m.Typed().Lang
+	typed := m.Typed()
+	r := quick.Parse(text, typed)
 	in := api.AddEntry{NewEntry: api.NewEntry{More: api.More{Parent: parent, TZ: m.TZ}}, Quick: text, Typed: api.Typed{DateOrder: m.Typed().Order}}
 	when := m.when(list)
 	return m.change(list, "add "+r.Title, func(ctx context.Context) (string, api.Meta, error) {
-		if lang != "" && cli.AtVersion(ctx, m.client, 2) {
-			in.Lang = lang
+		since := map[string]uint64{"de": 2, "es": 4, "fr": 4}[typed.Lang] // the first cluster version that reads the language
+		if since > 0 && cli.AtVersion(ctx, m.client, since) {
+			in.Lang = typed.Lang
 		}
+		typed.Lang = in.Lang
+		r := quick.Parse(text, typed) // for the remarks
 		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{})
 		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, when(&e), m.marks(&e)}, r.Remarks...), "  ")
 		return strings.TrimSpace(message), meta, err

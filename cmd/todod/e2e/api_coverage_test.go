@@ -401,6 +401,13 @@ func (d *day) exportAndImport() {
 
 // quickAdd adds quick-add lines in each date order.
 func (d *day) quickAdd() {
+	for lang, line := range map[string]string{"es": "Leer el 5 de junio de 2030", "fr": "Lire le 5 juin 2030"} {
+		read := decoded[api.QuickResult](d.walk, d.sendOK("POST", "/v1/quick", fmt.Sprintf(`{"text":%q,"lang":%q}`, line, lang)))
+		added := decoded[api.Entry](d.walk, d.send(201, "POST", d.path("typed", "/entries"), fmt.Sprintf(`{"quick":%q,"lang":%q}`, line, lang)))
+		if read.Entry.Date != "2030-06-05" || added.Date != "2030-06-05" {
+			d.t.Errorf("%s was read as %q and added as %q", line, read.Entry.Date, added.Date)
+		}
+	}
 	for order, date := range map[string]string{"dmy": "2030-06-05", "mdy": "2030-05-06", "ymd": "2030-05-06"} {
 		typed := fmt.Sprintf(`"literal":["tonight"],"date_order":%q,"at":"2030-01-01T09:00:00Z","tz":"Europe/Berlin","lang":%q`, order, map[bool]string{true: "de", false: "en"}[order == "dmy"])
 		line := "Read tonight 5/6"

@@ -13,10 +13,34 @@ import (
 	"todod/cmd/localnode"
 )
 
-// A French page shows French dates and reads them back, and sends typed lines as English. 3 March 2040 is a Saturday.
-func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
+// A French or Spanish page reads lines, days and repeats in its language.
+func TestFrenchAndSpanishLines(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
+	for locale, c := range map[string][4]string{
+		"fr-FR": {"maison", "Dentiste le 3 mars 2040 à 9h", "6 mars 2040 à 14h30", "tous les mardis"},
+		"es-ES": {"casa", "Dentista el 3 de marzo de 2040 a las 9", "6 de marzo de 2040 a las 14:30", "cada martes"},
+	} {
+		b := open(t, node, "/docs")
+		b.setLanguage(locale)
+		b.visit("/list/" + c[0])
+		b.click(addInput)
+		b.write(c[1])
+		b.keys(kb.Enter)
+		waitStored(t, node, c[0], "date", "2040-03-03")
+		b.click(`li.row a[href="/list/` + c[0] + `/1"]`)
+		b.click(whenInput)
+		b.replace("date", c[2])
+		waitStored(t, node, c[0], "time", "14:30")
+		b.replace("repeat", c[3])
+		waitStored(t, node, c[0], "repeat", "FREQ=WEEKLY;BYDAY=TU")
+	}
+}
+
+// Below cluster version 4, a French page shows French dates and reads them back, and sends typed lines as English. 3 March 2040 is a Saturday.
+func TestLanguageThatTheNodeDoesNotParse(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1, func(n *localnode.Node) { n.Args = append(n.Args, "--hold-version") })[0]
 	b := open(t, node, "/docs")
 	b.setLanguage("fr-FR")
 	b.visit("/list/maison")

@@ -1,4 +1,4 @@
-// Reads a date as the page writes it, in a language that the node does not parse.
+// Reads a date as the page writes it, in a language that the node may not parse.
 
 import { addDays, dateText, today } from "./dates.ts";
 

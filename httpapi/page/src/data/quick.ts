@@ -12,5 +12,6 @@ export async function parseLine(text: string, literal: string[] = [], more: { da
   const reply = await request("POST", "/v1/quick", { body, readOnly: true, timeout });
   if (reply.status !== 200) throw reply.body;
   const quick = reply.body as Quick;
+  if (quick.entry.date) return quick; // the translated remark says that no date was understood
   return { ...quick, remarks: quick.remarks?.map((remark) => t.remark || remark) };
 }

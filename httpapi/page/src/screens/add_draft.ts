@@ -6,9 +6,10 @@ import { t } from "../base/messages.ts";
 import type { Entry, Fields } from "../base/types.ts";
 import { computed, type Signal, signal } from "../base/view.ts";
 import { editEntries, findEntry, lastAdded, quickAdd, rowKey } from "../data/changes.ts";
-import { belowVersion } from "../data/client.ts";
+import { knownVersion } from "../data/client.ts";
 import { doneBefore, rememberedParents } from "../data/done_titles.ts";
 import { readDraft, writeDraft } from "../data/drafts.ts";
+import { languageSince } from "../data/line_options.ts";
 import { inList } from "../data/listed.ts";
 import { canReopen, caseless, type Earlier, type Index, indexOf } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
@@ -28,7 +29,7 @@ function spareLine(text: string, literal: string[], known: Fields, day?: string)
     date: day && known.date,
     tz: zone,
     date_order: dateOrder,
-    lang: language === "de" && !belowVersion(2) ? "de" : undefined,
+    lang: languageSince && (knownVersion || 3) >= languageSince ? language : undefined, // an unknown cluster may be at version 3
   };
 }
 
