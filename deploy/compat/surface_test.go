@@ -8,10 +8,17 @@ import (
 	"go/token"
 	"maps"
 	"os/exec"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"todod/fsm"
+	"todod/server"
+	"todod/server/datadir"
+	"todod/server/diskmeter"
 )
 
 // names is a set of things that programs rely on.
@@ -139,6 +146,86 @@ func TestRoutesAndMetricsStay(t *testing.T) {
 // raised matches apidiff's report of a version or a limit with another value.
 var raised = regexp.MustCompile(`\.(?:Max\w+|\w*Version): value changed from (\d+) to (\d+)$`)
 
+// aliased are apidiff's false reports about the eight types that package server declares as aliases of internal ones. It no longer
+// sees their fields, so TestAliasedTypesKeepTheirFields checks those.
+var aliased = []string{
+	"- ./server.(*Node).Diagnose: changed from func() *Diagnosis to func() *Diagnosis",
+	"- ./server.Cluster.Diverged: changed from *Divergence to *Divergence",
+	"- ./server.Cluster.Members: changed from []Member to []Member",
+	"- ./server.Cluster.Time: changed from ClusterTime to todod/server/internal/consensus.ClusterTime",
+	"- ./server.ClusterTime: changed from ClusterTime to todod/server/internal/consensus.ClusterTime",
+	"- ./server.DNS.Renewers: changed from func([]Member) []string to func([]Member) []string",
+	"- ./server.Diagnosis: changed from Diagnosis to todod/server/internal/alerts.Diagnosis",
+	"- ./server.Divergence: changed from Divergence to todod/server/internal/consensus.Divergence",
+	"- ./server.MachineReport: changed from MachineReport to todod/server/internal/report.MachineReport",
+	"- ./server.Member: changed from Member to todod/server/internal/consensus.Member",
+	"- ./server.Problem: changed from Problem to todod/server/internal/alerts.Problem",
+	"- ./server.Report: changed from Report to todod/server/internal/report.Report",
+	"- ./server.Upkeep: changed from Upkeep to todod/server/internal/report.Upkeep",
+}
+
+func TestAliasedTypesKeepTheirFields(t *testing.T) {
+	for now, released := range map[reflect.Type]any{
+		reflect.TypeFor[server.Member](): struct {
+			ID, HTTP, Raft, Version   string
+			Voter, NonVoter, Holds    bool
+			Alive                     *bool
+			Contact, RoundTrip, Stuck time.Duration
+			Applied, Reads            uint64
+			Disk                      diskmeter.State
+			Upkeep                    server.Upkeep
+			Report                    server.Report
+			Free                      int64
+		}{},
+		reflect.TypeFor[server.ClusterTime](): struct {
+			Now, Agreed time.Time
+			Disagree    bool
+			Ahead, Held time.Duration
+		}{},
+		reflect.TypeFor[server.Divergence](): struct {
+			Index, Agreed uint64
+			Hashes        map[string]fsm.Hash
+		}{},
+		reflect.TypeFor[server.Problem](): struct {
+			Kind, Node, Text, Detail string
+			Unfit, StopsWrites       bool
+		}{},
+		reflect.TypeFor[server.Diagnosis](): struct {
+			Problems                     []server.Problem
+			AlertTargets, FailingTargets int
+		}{},
+		reflect.TypeFor[server.Upkeep](): struct {
+			Backups, BackupDue, CertificateExpired bool
+			LastBackup, LastOffSite                int64
+			BackupError, CertificateError          string
+			ForeignBackups                         int
+		}{},
+		reflect.TypeFor[server.Report](): struct {
+			NotReady, OldNodes string
+			Machine            server.MachineReport
+			Successor          *datadir.Successor
+			DNSCommand         bool
+		}{},
+		reflect.TypeFor[server.MachineReport](): struct {
+			Shared                   string
+			Holds, Outside, Outdated bool
+		}{},
+	} {
+		was := reflect.TypeOf(released)
+		for want := range was.Fields() {
+			if got, _ := now.FieldByName(want.Name); got.Type != want.Type {
+				t.Errorf("%s.%s has the type %v, want %v", now.Name(), want.Name, got.Type, want.Type)
+			}
+		}
+		if was.Comparable() && !now.Comparable() {
+			t.Errorf("programs can no longer compare two values of %s", now.Name())
+		}
+	}
+	if a, b := (server.Member{ID: "n1"}), (server.Member{ID: "n2"}); a == b {
+		t.Error("two different members are equal")
+	}
+}
+
 func TestGoNamesStay(t *testing.T) {
 	for _, old := range releases[1:] {
 		t.Run(string(old), func(t *testing.T) { wantGoNames(t, old) })
@@ -156,6 +243,9 @@ func wantGoNames(t *testing.T, old release) {
 	number := func(text string) constant.Value { return constant.MakeFromLiteral(text, token.INT, 0) }
 	for line := range strings.Lines(string(out)) {
 		line = strings.TrimSpace(line)
+		if slices.Contains(aliased, line) {
+			continue
+		}
 		if m := raised.FindStringSubmatch(line); m == nil || constant.Compare(number(m[2]), token.LSS, number(m[1])) {
 			t.Error(line)
 		}
