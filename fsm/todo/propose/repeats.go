@@ -40,7 +40,17 @@ const maxDerived = 4 << 20
 
 // Edits is Repeats, and also stores the results of derive in Op.Derived, which needs version 2. derive may be nil.
 func Edits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
-	p := planner{c: c, derive: derive, view: view, now: now, reader: reader, seen: map[todo.Ref]*state{}, made: make([]*state, len(c.Ops))}
+	return (&planner{derive: derive, view: view, now: now, reader: reader}).plan(c)
+}
+
+// SeriesEdits is Edits for a command that moves whole series. If a patch gives a series a new day and names no rule, the rule
+// follows the day: see recur.Fit.
+func SeriesEdits(c *todo.Command, view View, now time.Time, reader *time.Location, derive Derive) error {
+	return (&planner{derive: derive, view: view, now: now, reader: reader, fits: true}).plan(c)
+}
+
+func (p *planner) plan(c *todo.Command) error {
+	p.c, p.seen, p.made = c, map[todo.Ref]*state{}, make([]*state, len(c.Ops))
 	for i := range c.Ops {
 		if err := p.op(i); err != nil {
 			if inv, ok := err.(*todo.Invalid); ok && c.Batch {
@@ -59,8 +69,9 @@ type planner struct {
 	now    time.Time
 	reader *time.Location
 	derive Derive
-	size   int // bytes of x that derive returned
-	read   int // bytes of to-dos from the view
+	fits   bool // rules follow new dates
+	size   int  // bytes of x that derive returned
+	read   int  // bytes of to-dos from the view
 
 	seen map[todo.Ref]*state // to-dos after the operations so far
 	made []*state            // the to-do that each operation creates, nil for none
@@ -118,8 +129,10 @@ func (p *planner) target(op *todo.Op) *state {
 func (p *planner) change(op *todo.Op, e *state) error {
 	before, asked := e.Entry, todo.Changed(op, &e.Entry, p.now.UnixMilli())
 	var derived bool
-	e.Entry, derived = p.derived(op.List, &before, asked, false)
-	pinned, set := derived, differing(&asked, &e.Entry)
+	e.Entry, derived = p.derived(op.List, &before, p.fitted(op, &before, asked), false)
+	set := differing(&asked, &e.Entry)
+	derived = derived || set != 0
+	pinned := derived
 	ends := op.Next != nil && *op.Next == todo.Next{}
 	if asked.Done && !before.Done && asked.More.Get().Repeat != "" && asked.Date != "" && !ends { // Apply refuses a repeat without a date
 		done := e.Entry
@@ -143,6 +156,19 @@ func (p *planner) change(op *todo.Op, e *state) error {
 		}
 	}
 	return nil
+}
+
+// fitted returns a patched to-do with the rule that follows from its date. A postponed date becomes that of the series, even if the
+// patch does not name it.
+func (p *planner) fitted(op *todo.Op, before *todo.Entry, after todo.Entry) todo.Entry {
+	m := *after.More.Get()
+	if !p.fits || op.Kind != todo.Patch || op.Action != 0 || m.Repeat == "" || op.Fields.Set&todo.FieldRepeat != 0 ||
+		op.Fields.Set&todo.FieldDate == 0 && (after.Done || RegularDate(before) == before.Date) {
+		return after
+	}
+	m.Repeat = recur.Fit(before, &after)
+	after.More = &m
+	return after
 }
 
 // keepRhythm adjusts next, which subtasks follow, to the distance between the regular dates of two occurrences. Otherwise

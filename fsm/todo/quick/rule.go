@@ -56,7 +56,10 @@ func (r *repeat) rule(date string) (string, bool) {
 		}
 		text += ";UNTIL=" + first.AddDate(0, r.lasts[0], r.lasts[1]-1).Format("20060102")
 	}
-	rule, err := recur.Check(anchor(text, date))
+	if !r.done {
+		text = recur.Clamp(text, date)
+	}
+	rule, err := recur.Check(text)
 	return rule, err == nil
 }
 
@@ -89,20 +92,4 @@ func onMonthDays(days []int, month time.Month) string {
 		texts[i] = strconv.Itoa(d)
 	}
 	return ";BYMONTHDAY=" + strings.Join(texts, ",") + places
-}
-
-// anchor adapts a typed rule to its start date. "Every month" starting on the 31st means the last day of each month.
-// RFC 5545 would skip shorter months, so the rule must be explicit. Rules that need no such fix are returned unchanged.
-func anchor(rule, date string) string {
-	day, err := time.Parse(time.DateOnly, date)
-	if err != nil || day.Day() <= 28 || strings.Contains(rule, ";BY") {
-		return rule
-	}
-	switch {
-	case strings.HasPrefix(rule, "FREQ=MONTHLY"):
-		return rule + onMonthDays([]int{day.Day()}, 0)
-	case strings.HasPrefix(rule, "FREQ=YEARLY") && day.Month() == time.February:
-		return rule + ";BYMONTH=2" + onMonthDays([]int{day.Day()}, time.February)
-	}
-	return rule
 }

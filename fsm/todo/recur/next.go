@@ -19,7 +19,7 @@ const lastYear = 9999
 // The date is the first match after the to-do's own date and after the day on which it was done; with a time of day,
 // after the instant. Skipped dates also decrement COUNT. ok is false if the rule has ended or there is none. Next fails
 // for a to-do without a date or with a rule that cannot be parsed. SeriesOf decides whether the rule applies to the
-// start or to the due date.
+// start or to the due date. A repeat that counts from its completion skips no month, and loses the month's end of Clamp.
 func Next(e *todo.Entry, done time.Time) (date, repeat string, ok bool, err error) {
 	if e.More == nil || e.More.Repeat == "" {
 		return "", "", false, nil
@@ -192,7 +192,7 @@ func (r *Rule) match(d *day) bool {
 	if r.months != 0 && r.months&(1<<d.month) == 0 {
 		return false
 	}
-	if r.monthDays != [2]uint32{} && r.monthDays[0]&(1<<d.monthDay) == 0 && r.monthDays[1]&(1<<(d.monthLen-d.monthDay+1)) == 0 {
+	if r.monthDays != [2]uint32{} && !r.matchMonthDay(d) {
 		return false
 	}
 	if r.yearDays != nil && !slices.Contains(r.yearDays, d.yearDay) && !slices.Contains(r.yearDays, d.yearDay-d.yearLen-1) {
@@ -208,11 +208,19 @@ func (r *Rule) match(d *day) bool {
 	return true
 }
 
+// matchMonthDay reports whether a day satisfies BYMONTHDAY.
+func (r *Rule) matchMonthDay(d *day) bool {
+	return r.monthDays[0]&(1<<d.monthDay) != 0 || r.monthDays[1]&(1<<(d.monthLen-d.monthDay+1)) != 0 ||
+		r.lenient && d.monthDay == d.monthLen && r.monthDays[0]>>d.monthLen != 0
+}
+
 // matchDay reports whether a day is the nth weekday of its month; of its year in a yearly rule without BYMONTH.
 func (r *Rule) matchDay(d *day, want nthDay) bool {
 	at, length := d.monthDay, d.monthLen
 	if r.freq == yearly && r.months == 0 {
 		at, length = d.yearDay, d.yearLen
+	} else if r.lenient && want.n == 5 {
+		want.n = -1
 	}
 	return d.weekday == want.day && (want.n == 0 || want.n == (at-1)/7+1 || want.n == -((length-at)/7+1))
 }

@@ -44,6 +44,8 @@ type Rule struct {
 	days      []nthDay  // BYDAY
 	places    []int     // BYSETPOS
 	weekStart time.Weekday
+
+	lenient bool // a month that lacks the day uses its last one; String does not write this
 }
 
 // nthDay is a weekday, or with n the nth one of the month or year. A negative n counts from the end.

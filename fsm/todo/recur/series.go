@@ -207,6 +207,10 @@ func (s *Series) passed(now time.Time) string {
 
 // restart moves the current occurrence, so that the rule counts from a day.
 func (s *Series) restart(day string) {
+	if s.rule.isClamped() {
+		*s.rule = s.rule.unclamped()
+	}
+	s.rule.lenient = true
 	date, lead := dayNumber(day), s.Regular.lead()
 	if s.Anchor == StartRule {
 		date += lead
