@@ -1,6 +1,7 @@
 package format
 
 import (
+	"bytes"
 	"iter"
 	"maps"
 	"regexp"
@@ -24,11 +25,14 @@ func (v ClientView) pins(e *Entry) bool { return v.Zone != "" && e.Time != "" &&
 
 // open returns the stored object of a to-do with the zone of the view. It is nil if the view shows the object unchanged.
 func (v ClientView) open(e *Entry) *Object {
-	if e == nil || !v.pins(e) && !HasOverrides(string(e.X)) {
+	if e == nil || !v.pins(e) && !HasOverrides(string(e.X)) && !mayHaveStrayStart(e) {
 		return nil
 	}
 	o, err := parseObject(WriteObject(e))
-	if err != nil || !v.pins(e) && !o.todos.postponed() {
+	if err != nil {
+		return nil
+	}
+	if aligned := mayHaveStrayStart(e) && o.todos.alignStart(); !aligned && !v.pins(e) && !o.todos.postponed() {
 		return nil
 	}
 	if zone, err := due.Zone(v.Zone); err == nil && v.pins(e) {
@@ -38,6 +42,29 @@ func (v ClientView) open(e *Entry) *Object {
 		}
 	}
 	return o
+}
+
+// mayHaveStrayStart reports whether a client may have changed the type of DUE beside a DTSTART that todod wrote. Home Assistant
+// does that, and its library python-caldav then fails on the pair. A to-do that another client created keeps that client's lines.
+func mayHaveStrayStart(e *Entry) bool {
+	if !bytes.Contains(e.X, []byte(`"DTSTART"`)) {
+		return false
+	}
+	x := icalXOf(e.X)
+	return x.As["CREATED"] == nil || strings.Contains(x.By, "python-caldav")
+}
+
+// alignStart gives DTSTART the type of DUE (RFC 5545, section 3.8.2.3). It reports whether it had another.
+func (s *todoSet) alignStart() bool {
+	at := s.span(s.master)
+	if !at.start.set || !at.due.set || at.start.timed == at.due.timed && (at.start.tz == "") == (at.due.tz == "") {
+		return false
+	}
+	if at.start.timed && at.due.tz != "" {
+		s.rezone("", at.due.tz)
+	}
+	s.master.set("DTSTART", "DTSTART"+at.valid().start.String())
+	return true
 }
 
 // shown returns the object that clients get for a to-do, or nil if that is the stored one.

@@ -1,35 +1,58 @@
-"""Makes the calls to python-caldav with which Home Assistant keeps a to-do list: home_assistant.py URL TOKEN."""
+"""Makes the calls to python-caldav with which Home Assistant keeps a to-do list: home_assistant.py URL TOKEN.
+
+The calls are those of homeassistant/components/caldav/todo.py in home-assistant/core. It sends all fields in every update.
+"""
 import datetime
 import sys
+import zoneinfo
 
 import caldav
 
+ZONE = zoneinfo.ZoneInfo("Europe/Berlin")
 client = caldav.DAVClient(url=sys.argv[1], username="ann", password=sys.argv[2])
 (home,) = [c for c in client.principal().calendars() if "VTODO" in c.get_supported_components()]
 
 
+def read():
+    """Returns the items by title. A time gets Home Assistant's own zone."""
+    items = {}
+    for todo in home.search(todo=True, include_completed=True):
+        item = {name: lines[0].value for name, lines in todo.instance.vtodo.contents.items() if name in ("uid", "summary", "status", "due", "description")}
+        if isinstance(due := item.get("due"), datetime.datetime):
+            item["due"] = due.astimezone(ZONE) if due.tzinfo else due.replace(tzinfo=ZONE)
+        items[item["summary"]] = item
+    return items
+
+
 def show():
-    todos = sorted((t.instance.vtodo for t in home.search(todo=True, include_completed=True)), key=lambda t: t.summary.value)
-    print(", ".join(" ".join(str(t.contents[name][0].value) for name in ("summary", "status", "due") if name in t.contents) for t in todos))
-    return {t.summary.value: t.uid.value for t in todos}
+    print(", ".join(f"{title} {item['status']} {item['due']}" for title, item in sorted(read().items())))
 
 
-def update(uid, title, done):
-    todo = home.todo_by_uid(uid)
-    todo.icalendar_component["SUMMARY"] = title
-    if done:
-        todo.complete(completion_timestamp=datetime.datetime.now())
-    else:
-        todo.icalendar_component["STATUS"] = "NEEDS-ACTION"
+def update(title, **changes):
+    item = read()[title] | changes
+    todo = home.todo_by_uid(item["uid"])
+    fields = todo.icalendar_component
+    fields["SUMMARY"], fields["STATUS"] = item["summary"], item["status"]
+    todo.set_due(item["due"])
+    if "description" in item:
+        fields["DESCRIPTION"] = item["description"]
     todo.save(no_create=True, obj_type="todo")
 
 
 home.save_todo(summary="Milk", status="NEEDS-ACTION", due=datetime.date(2099, 3, 4), description="two litres")
-uids = show()
-update(uids["Milk"], "Oat milk", True)
-update(uids["Bins"], "Bins", True)
 show()
-update(uids["Milk"], "Oat milk", False)
+update("Milk", summary="Oat milk", status="COMPLETED")
+update("Bins", status="COMPLETED")
+update("Pills", description="the red ones")
+update("Pills", status="COMPLETED")
 show()
-home.todo_by_uid(uids["Milk"]).delete()
+update("Oat milk", status="NEEDS-ACTION")
+update("Bins", due=datetime.datetime(2099, 3, 9, 18, 0, tzinfo=ZONE))
+update("Bins", status="COMPLETED")
+update("Pills", due=datetime.datetime(2099, 3, 10, 7, 0, tzinfo=ZONE))
+update("Pills", status="COMPLETED")
+show()
+home.todo_by_uid(read()["Oat milk"]["uid"]).delete()
+update("Bins", due=datetime.date(2099, 3, 16))
+update("Bins", status="COMPLETED")
 show()
