@@ -61,6 +61,8 @@ type Entry struct {
 	dueRead, startRead wallTime       // what its date and start were made from
 	series             string         // ID of its series, for programs that write a task per occurrence
 	template           bool           // it is the template of its series
+	clamps             bool           // its repeat is no given RRULE, and uses the last day of a shorter month
+	ownDate            string         // a date of its series with the day to which such a repeat returns
 	keep               map[string]any // data of other programs, to be stored in x
 
 }

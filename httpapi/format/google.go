@@ -51,7 +51,7 @@ func googleList(in *input, list value, first bool) {
 		series := task.get("task_recurrence_id").text()
 		googleWhen(e, task, schedules[series], in.Zone)
 		if rule := googleRule(schedules[series].get("interval")); rule != "" && !e.Done {
-			e.Repeat, e.series = rule, series
+			e.Repeat, e.series, e.clamps = rule, series, true
 		}
 		in.emit(e)
 	}

@@ -71,7 +71,7 @@ func microsoftTask(in *input, task value, list string) {
 		e.remindAt(microsoftTime(task.get("reminderDateTime")))
 	}
 	if !e.Done { // To Do has made a new task for the next occurrence
-		e.Repeat = microsoftRule(task.get("recurrence"))
+		e.Repeat, e.clamps = microsoftRule(task.get("recurrence")), true
 	}
 	in.emit(e)
 	for item := range task.each("checklistItems") {

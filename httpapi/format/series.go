@@ -48,6 +48,9 @@ func (r *decodeRun) run(decode decoder) {
 }
 
 func (r *decodeRun) pass(e *Entry, err error) bool {
+	if e != nil && e.clamps && e.RepeatFrom == "" {
+		e.Repeat = recur.Clamp(e.Repeat, e.ownDate)
+	}
 	r.stopped = r.stopped || !r.yield(e, err)
 	return !r.stopped
 }
@@ -79,6 +82,7 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 	e.place(r.opt.Job)
 	e.repair()
 	e.noteUnread()
+	e.ownDate = cmp.Or(e.ownDate, e.Date)
 	held := r.last[e.series]
 	if e.series == "" || held == nil && len(r.last) == maxSeries {
 		return r.pass(e, nil)
@@ -91,11 +95,21 @@ func (r *decodeRun) take(e *Entry, err error) bool {
 		return true
 	}
 	delete(r.number, held)
+	e.keepOwnDay(held.ownDate)
 	if held.template {
 		return r.pass(nil, skippedFault(held.Line, "the template of a recurring task was left out: the tasks that it made are taken"))
 	}
 	held.Repeat, held.RepeatFrom = "", ""
 	return r.pass(held, nil)
+}
+
+// keepOwnDay takes the day of the month from an earlier date of the series, if the month of e is too short for it.
+func (e *Entry) keepOwnDay(earlier string) {
+	const day = len("2006-01-")
+	at, err := time.Parse(time.DateOnly, e.Date)
+	if err == nil && at.AddDate(0, 0, 1).Day() == 1 && isDay(earlier) && earlier[day:] > e.ownDate[day:] {
+		e.ownDate = earlier
+	}
 }
 
 // skip advances a repeating to-do by n occurrences.
@@ -104,7 +118,7 @@ func (e *Entry) skip(n int) {
 	base, every, _ := strings.Cut(rule, ";INTERVAL=")
 	interval, _ := strconv.Atoi(every)
 	if n > 0 {
-		e.Repeat = fmt.Sprintf("%s;INTERVAL=%d", base, n*max(interval, 1))
+		e.Repeat, e.ownDate = recur.Clamp(fmt.Sprintf("%s;INTERVAL=%d", base, n*max(interval, 1)), e.Date), e.Date
 		e.advance()
 		e.Repeat = rule
 	}

@@ -344,5 +344,6 @@ func (r *record) repeat(e *Entry, cell string) bool {
 		e.remark("the repeat has no date and begins on %s", e.Date)
 	}
 	e.Repeat, e.RepeatFrom, e.Time = got.Repeat, cmp.Or(got.RepeatFrom, e.RepeatFrom), cmp.Or(e.Time, got.Time)
+	e.clamps = true
 	return true
 }

@@ -77,6 +77,7 @@ func tasksOrgTask(in *input, task value, line int) *Entry {
 	if e.Repeat = strings.Replace(rule, ";FROM=COMPLETION", "", 1); task.get("repeatFrom").number() == 1 || e.Repeat != rule {
 		e.RepeatFrom = "done"
 	}
+	e.clamps = true // the app writes a plain rule, but does not skip February
 	return e
 }
 

@@ -297,7 +297,7 @@ func (t taskDecoder) take(e *Entry, as *task) {
 		if e.Repeat = recurrence(as.Recur); e.Repeat == "" {
 			e.lost("the recurrence", as.Recur, nil)
 		}
-		e.series = as.Parent
+		e.series, e.clamps = as.Parent, as.Own == ""
 		if as.Status == "recurring" {
 			e.series, e.template = as.UUID, true
 			e.skip(len(as.Mask))

@@ -107,6 +107,9 @@ func todoistEvery(parts map[string]string, date string) string {
 	if place == "-1" && strings.HasPrefix(monthDays, "28,29") { // that day, or the last of a shorter month
 		monthDays, place = monthDays[len(monthDays)-2:], ""
 	}
+	if monthDays == "-1" && interval != "" && at.Day() == 31 { // Todoist has no words for that, but the date implies it
+		monthDays = "31"
+	}
 	by := parts["BYMONTH"] + "/" + monthDays + "/" + days + place
 	implied := map[string]string{"week": "//" + strings.ToUpper(at.Format("Mon"))[:2], "month": at.Format("/2/"), "year": at.Format("1/2/")}
 	monthly := unit == "month" && interval == "" && parts["BYMONTH"] == ""

@@ -152,7 +152,7 @@ func (e *Entry) recurrence(v string) bool {
 	if !known || err != nil || n == 0 {
 		return false
 	}
-	e.Repeat = "FREQ=" + freq
+	e.Repeat, e.clamps = "FREQ="+freq, true
 	if n > 1 {
 		e.Repeat += fmt.Sprintf(";INTERVAL=%d", n)
 	}

@@ -103,7 +103,7 @@ func vikunjaRepeat(e *Entry, seconds int, mode float64) {
 	const day = 24 * 60 * 60
 	switch {
 	case mode == 1:
-		e.Repeat = "FREQ=MONTHLY"
+		e.Repeat, e.clamps = "FREQ=MONTHLY", true
 	case seconds == 0:
 	case seconds < 0 || seconds%day != 0:
 		e.remark("the repeat after %d seconds was left out: a to-do repeats after whole days", seconds)
