@@ -148,7 +148,7 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Location", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"/v1/lists/bob/entries/1"}}, Description: "The path of the new entry."},
 	{Name: "Todod-Index", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)}, Description: "The revision that the answer reflects."},
 	{Name: "Todod-Rev", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)}, Description: "The revision that the write made. It can be undone. Absent if nothing changed."},
-	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client."},
+	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client. After a series was moved, it names the rule and the next date."},
 	{Name: "Todod-Consistency", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}}, Description: "The consistency of the answer."},
 	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},
 	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},

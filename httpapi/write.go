@@ -111,7 +111,11 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	}
 	ctx, cancel := context.WithTimeout(ctx, req.s.cfg.RequestTimeout)
 	defer cancel()
-	var completes bool
+	var ops []todo.Op
+	plan := propose.Edits
+	if scope == format.Series && req.choose == nil { // a bulk change keeps the rules, because nobody has looked at them
+		plan = propose.SeriesEdits
+	}
 	p := server.Proposal{Level: server.Stale, Principal: req.principal, Work: func(r *server.Reading) (todo.Command, server.WriteOptions, error) {
 		worked := cmd
 		worked.Ops = slices.Clone(cmd.Ops)
@@ -123,8 +127,8 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 				return worked, opt, err
 			}
 		}
-		completes = slices.ContainsFunc(worked.Ops, func(op todo.Op) bool { return op.MayComplete() })
-		err := propose.Edits(&worked, r, req.s.cfg.Now(), reader, dav.Editor(r, false, scope))
+		ops = worked.Ops
+		err := plan(&worked, r, req.s.cfg.Now(), reader, dav.Editor(r, false, scope))
 		return worked, opt, err
 	}, Again: func(res *fsm.Result) bool {
 		// Do not retry an operation that is pinned to a rev.
@@ -137,8 +141,11 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	if err == nil && res.Code == todo.OK && scope != "" {
 		req.awaitRev(ctx, res.Rev) // the next edit at this node must see the moved occurrence
 	}
-	if err == nil && res.Code == todo.OK && completes {
+	if err == nil && res.Code == todo.OK && slices.ContainsFunc(ops, func(op todo.Op) bool { return op.MayComplete() }) {
 		req.noteEndedSeries(res.Items)
+	}
+	if err == nil && res.Code == todo.OK && len(ops) == len(res.Items) {
+		req.noteRules(ops, res.Items, scope, reader)
 	}
 	return res, err
 }
@@ -147,7 +154,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 func (req *request) noteEndedSeries(items []todo.Item) {
 	for i := range items {
 		if e := &items[i].Entry; items[i].Changed && e.Done && todo.UnfollowedSeries(e.More.Get().Repeat, e.More.Get().X) {
-			req.header("Todod-Note", "the whole series of entry "+strconv.FormatUint(e.ID, 10)+
+			req.note("the whole series of entry " + strconv.FormatUint(e.ID, 10) +
 				" has ended, because todod has no next date for it: set done to false to resume it")
 			return
 		}

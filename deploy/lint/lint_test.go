@@ -76,7 +76,7 @@ var layers = map[string][]string{
 
 	"todod/httpapi/api":    {"todod/fsm/todo", "todod/server/dial"},
 	"todod/httpapi/format": {"todod/httpapi/internal/importjob", "todod/httpapi/api", "todod/httpapi/strict", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur"},
-	"todod/httpapi": {"todod/httpapi/https", "todod/httpapi/page", "todod/httpapi/signin/pages", "todod/httpapi/internal/sharedpage", "todod/server/languages", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/server/reminders/deliver",
+	"todod/httpapi": {"todod/httpapi/https", "todod/httpapi/page", "todod/httpapi/signin/pages", "todod/httpapi/internal/sharedpage", "todod/server/languages", "todod/server", "todod/server/attempts", "todod/server/datadir", "todod/server/dial", "todod/server/events", "todod/server/jointoken", "todod/server/pipeline", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/alarm", "todod/fsm/todo/due", "todod/fsm/todo/filter", "todod/fsm/todo/fold", "todod/fsm/todo/propose", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/server/reminders/deliver",
 		"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/search", "todod/httpapi/strict", "todod/httpapi/internal/feed", "todod/httpapi/internal/importjob", "todod/httpapi/internal/wire",
 		"todod/httpapi/internal/problem", "todod/httpapi/internal/dav", "todod/httpapi/internal/importer"},
 
@@ -110,7 +110,7 @@ var layers = map[string][]string{
 	"todod/cmd/todo/ui":             {"todod/cmd/todo/internal/zones", "todod/cmd/todo/journal", "todod/httpapi/api", "todod/fsm/todo/fold", "todod/cmd/internal/cli", "todod/fsm/todo/quick", "todod/cmd/todo/show"},
 	"todod/cmd/todo/internal/zones": {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due"},
 	"todod/cmd/todo/journal":        {"todod/httpapi/api"},
-	"todod/cmd/todo/show":           {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/cmd/internal/cli"},
+	"todod/cmd/todo/show":           {"todod/httpapi/api", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/fold", "todod/fsm/todo/quick", "todod/fsm/todo/recur", "todod/cmd/internal/cli"},
 	// chaos reads Raft logs from disk and uses the API for everything else.
 	"todod/deploy/chaos":         {"todod/cmd/localnode", "todod/cmd/chart", "todod/fsm", "todod/fsm/boltfile", "todod/server/raftlog", "todod/server/raftlog/raftlogtest", "todod/httpapi/api", "todod/deploy/chaos/cable", "todod/deploy/chaos/history"},
 	"todod/deploy/chaos/cable":   {},
