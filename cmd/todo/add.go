@@ -77,7 +77,12 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 				return err
 			}
 		}
-		said := a.readLine(ctx, c, line) // for the remarks
+		said := a.readLine(ctx, c, line, apply(api.NewEntry{}, p).Date) // for the remarks
+		if repeat := cmd.Flag("repeat"); repeat.Changed {
+			if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
+				return err
+			}
+		}
 		added, meta, err := a.store(ctx, c, list, line, rest, said, p, opt)
 		if err != nil {
 			return err
@@ -101,9 +106,10 @@ type typedLine struct {
 	lang string
 }
 
-// readLine parses a line as the cluster will. Spanish and French count from cluster version 4.
-func (a *app) readLine(ctx context.Context, c *api.Client, line string) typedLine {
+// readLine parses a line as the cluster will, for a to-do that may have a date. Spanish and French count from cluster version 4.
+func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) typedLine {
 	o := a.quickOptions()
+	o.Date = date
 	if o.Lang != "" && o.Lang != "de" && !cli.AtVersion(ctx, c, 4) {
 		o.Lang = ""
 	}

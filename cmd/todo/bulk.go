@@ -66,9 +66,7 @@ func (a *app) bulk(ctx context.Context, c *api.Client, cmd *cobra.Command, args 
 	if !do.DryRun {
 		a.recordRev(cmd, list, meta.Rev, fmt.Sprint(what, " ", b.filter))
 	}
-	if meta.Note != "" {
-		fmt.Fprintln(cmd.ErrOrStderr(), "todo: "+cli.Safe(meta.Note))
-	}
+	printNote(cmd, meta)
 	if b.dry {
 		what = "would be " + what
 	}

@@ -28,9 +28,9 @@ func (a *app) editCommand() *cobra.Command {
 EDITOR) and stores what you changed there. If somebody else changed the to-do meanwhile, nothing is stored; your text is kept, and
 --file sends it again.
 
---date moves the whole series of a to-do that repeats; 'todo postpone' moves one occurrence.
+--date moves the whole series of a to-do that repeats, and its rule follows the day; 'todo postpone' moves one occurrence.
 
---filter changes all to-dos that match, as one change. At a terminal it lists them and asks first.`,
+--filter changes all to-dos that match, as one change, and keeps their rules. At a terminal it lists them and asks first.`,
 		Example: `  todo edit bob 1
   todo edit bob 1 --title 'Dentist, bring the x-rays'
   todo edit bob 1 --date "next friday" --time 9am
@@ -75,9 +75,7 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 		}
 		do := api.Bulk{Op: "patch", EntryPatch: p, AddTags: *tags(addTags), RemoveTags: *tags(removeTags)}
 		retags := len(do.AddTags)+len(do.RemoveTags) > 0
-		if p.Date != nil && *p.Date != "" && cli.AtVersion(ctx, c, 2) { // if the cluster cannot be asked, the write says why
-			opt.Scope = api.ScopeSeries
-		}
+		opt.Scope = seriesScope(ctx, c, &p)
 		if many.requested() {
 			if isEmptyPatch(p) && !retags {
 				return cli.UsageError("--filter needs a flag that changes a field")
@@ -89,6 +87,14 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 		}
 		return a.editOne(ctx, c, cmd, args, do, noDate, file, opt)
 	})
+}
+
+// seriesScope returns the scope with which the date of a patch moves a whole series.
+func seriesScope(ctx context.Context, c *api.Client, p *api.EntryPatch) string {
+	if p.Date != nil && *p.Date != "" && cli.AtVersion(ctx, c, 2) { // if the cluster cannot be asked, the write says why
+		return api.ScopeSeries
+	}
+	return ""
 }
 
 // editOne applies do to one to-do. If do is empty, the user edits the to-do as text.
@@ -123,8 +129,7 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 		case noDate:
 			do.Remind = cmp.Or(do.Remind, api.WithoutDate(e).Remind)
 		default:
-			i := slices.IndexFunc(settable, func(f field) bool { return f.name == "repeat" })
-			if err := settable[i].setFor(a, &do.EntryPatch, repeat.Value.String(), e.Date); err != nil {
+			if err := a.setRepeatFor(&do.EntryPatch, repeat.Value.String(), e.Date); err != nil {
 				return err
 			}
 		}
@@ -140,10 +145,18 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	case file != "":
 		return cli.UsageError("--file cannot be combined with flags that change fields")
 	}
+	return a.patchOne(ctx, c, cmd, list, id, do.EntryPatch, opt)
+}
+
+// patchOne patches a to-do and prints the outcome.
+func (a *app) patchOne(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, p api.EntryPatch, opt api.WriteOptions) error {
 	opt.TZ = zone(a.now())
-	e, meta, err := c.PatchEntry(ctx, list, id, do.EntryPatch, opt)
+	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)
 	if err != nil {
 		return err
+	}
+	if opt.Scope != "" {
+		printNote(cmd, meta)
 	}
 	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)
@@ -153,6 +166,14 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, do api.Bulk, file string, opt api.WriteOptions) error {
 	if file != "" || opt.IfMatch != "" {
 		return cli.UsageError("--add-tag and --remove-tag cannot be combined with --file or --if-match")
+	}
+	if opt.Scope != "" && do.Tags == nil { // a bulk change would keep the rule
+		e, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
+		if err == nil && e.Repeat != "" {
+			do.Tags = new(slices.DeleteFunc(append(e.Tags, do.AddTags...), func(tag string) bool { return slices.Contains(do.RemoveTags, tag) }))
+			opt.IfMatch = meta.ETag
+			return a.patchOne(ctx, c, cmd, list, id, do.EntryPatch, opt)
+		}
 	}
 	do.Filter, opt.TZ = fmt.Sprint("id=", id), zone(a.now())
 	res, meta, err := c.Bulk(ctx, list, do, opt)
@@ -212,7 +233,9 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 		}
 	}
 	beginRotation(&p, before.Assignee)
-	opt.TZ = zone(a.now())
+	if opt.TZ = zone(a.now()); before.Repeat != "" {
+		opt.Scope = seriesScope(ctx, c, &p)
+	}
 	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)
 	switch {
 	case errors.Is(err, api.CodePrecondition):
@@ -222,6 +245,9 @@ func (a *app) editText(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	}
 	if !keep {
 		os.Remove(file)
+	}
+	if opt.Scope != "" {
+		printNote(cmd, meta)
 	}
 	a.recordRev(cmd, list, meta.Rev, "edit "+e.Title)
 	return a.printEntry(cmd, "changed", e)

@@ -244,6 +244,12 @@ func (f *field) setFor(a *app, p *api.EntryPatch, value, date string) error {
 	return f.set(a, p, value)
 }
 
+// setRepeatFor sets the repeat of a to-do that is due on date, unless the patch has a date.
+func (a *app) setRepeatFor(p *api.EntryPatch, text, date string) error {
+	i := slices.IndexFunc(settable, func(f field) bool { return f.name == "repeat" })
+	return settable[i].setFor(a, p, text, date)
+}
+
 // setRepeat takes English or an RRULE.
 func (a *app) setRepeat(p *api.EntryPatch, text string) error {
 	typed := a.quickOptions()

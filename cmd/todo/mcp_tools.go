@@ -9,7 +9,9 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"todod/cmd/internal/cli"
+	"todod/cmd/todo/show"
 	"todod/httpapi/api"
+	"todod/httpapi/format"
 )
 
 // mcpPage is how many lists, to-dos or comments a tool returns at once. A model has little room.
@@ -162,7 +164,7 @@ type addInput struct {
 }
 
 func (t *mcpTools) addEntry(ctx context.Context, in addInput) (any, error) {
-	said := t.app.readLine(ctx, t.client, in.Quick)
+	said := t.app.readLine(ctx, t.client, in.Quick, "")
 	list := t.app.resolveShared(ctx, t.client, in.List) // else a second, private list of that name would be created
 	e, meta, err := t.app.store(ctx, t.client, list, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
 	return writeOutput{meta.Rev, withETag(e, meta), said.Remarks}, err
@@ -185,7 +187,7 @@ func (t *mcpTools) options(etag string) api.WriteOptions {
 type patchInput struct {
 	changeInput
 	Title    *string   `json:"title,omitempty"`
-	Date     *string   `json:"date,omitempty" jsonschema:"as in 2027-01-31; removing it also removes the time and the repeat"`
+	Date     *string   `json:"date,omitempty" jsonschema:"as in 2027-01-31; of an entry that repeats, only the current occurrence moves; removing it also removes the time and the repeat"`
 	Time     *string   `json:"time,omitempty" jsonschema:"as in 15:04, in the user's time zone"`
 	Repeat   *string   `json:"repeat,omitempty" jsonschema:"an RRULE, as in FREQ=WEEKLY;BYDAY=MO"`
 	Priority *uint8    `json:"priority,omitempty" jsonschema:"1 (highest) to 9, or 0 for none"`
@@ -193,6 +195,7 @@ type patchInput struct {
 	Notes    *string   `json:"notes,omitempty" jsonschema:"replaces the notes, so read them with get_entry first"`
 	Section  *string   `json:"section,omitempty" jsonschema:"the heading under which it is shown"`
 	Assignee *string   `json:"assignee,omitempty" jsonschema:"the name of a person who may write the list"`
+	Series   bool      `json:"series,omitempty" jsonschema:"the new date or time is also that of all later occurrences, and the rule follows the day"`
 	Reopen   bool      `json:"reopen,omitempty" jsonschema:"mark a done entry as not done"`
 }
 
@@ -221,8 +224,28 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, p, t.options(in.ETag))
-	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta)}, err
+	opt := t.options(in.ETag)
+	if moves := p.Date != nil && *p.Date != "" || p.Time != nil && *p.Time != ""; moves && cli.AtVersion(ctx, t.client, 2) {
+		if opt.Scope = api.ScopeOccurrence; in.Series {
+			opt.Scope = api.ScopeSeries
+		}
+	}
+	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, p, opt)
+	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta), Remarks: patchRemarks(&e, meta, opt.Scope)}, err
+}
+
+// patchRemarks returns what a model should tell the user about a patched entry.
+func patchRemarks(e *api.Entry, meta api.Meta, scope string) (remarks []string) {
+	if meta.Note != "" {
+		remarks = append(remarks, meta.Note)
+	}
+	if scope == api.ScopeOccurrence && format.HasOverrides(string(e.X)) {
+		remarks = append(remarks, "only the current occurrence was moved; with series, all later ones move too")
+	}
+	if skipped := show.Skipped(e); skipped != "" {
+		remarks = append(remarks, "the rule skips "+skipped+"; BYMONTHDAY=-1 is the last day of every month")
+	}
+	return remarks
 }
 
 type completeInput struct {

@@ -87,6 +87,7 @@ func (t Whole) Lines(opt Options) []string {
 	}
 	if t.Repeat != "" {
 		field("repeats", Repeat(t.Repeat, t.RepeatFrom))
+		field("skips", Skipped(&t.Entry))
 	}
 	for _, f := range todo.Labels() {
 		field(f.Name, plainValue(f, &t.More))

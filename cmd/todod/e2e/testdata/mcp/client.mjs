@@ -74,6 +74,20 @@ assert.deepEqual([count, comments.length, comments[0].text, comments.at(-1).text
 await refused("add_comment", { ...plants, text: " " }, /empty/);
 await refused("add_comment", { list: "diary", id: 1, text: "Peek" }, /./);
 
+// A new date postpones one occurrence, unless the call names the series.
+const { entry } = await call("add_entry", { list: "many", quick: "Rent every month on the 1st starting 2091-03-01" });
+const rent = { list: "many", id: entry.id };
+for (const [move, says, next] of [
+  [{ date: "2091-03-03" }, /only the current occurrence/, "2091-04-01"],
+  [{ date: "2091-04-05", series: true }, /every month on the 5th/, "2091-05-05"],
+  [{ date: "2091-05-31", repeat: "FREQ=MONTHLY" }, /skips June 2091/, "2091-07-31"],
+]) {
+  const moved = await call("patch_entry", { ...rent, ...move });
+  assert.equal(moved.entry.date, move.date);
+  assert.match(moved.remarks.join(), says);
+  assert.equal((await call("complete_entry", { ...rent, etag: moved.entry.etag })).entry.date, next);
+}
+
 const deleted = await call("delete_entry", plants);
 assert.deepEqual(await titles({ list: "home" }), ["Milk"]);
 await call("undo", { rev: deleted.rev });
