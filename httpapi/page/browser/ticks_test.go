@@ -77,10 +77,24 @@ func TestTicks(t *testing.T) {
 			b.waitText(".toasts", "Sheets: only this time")
 			b.saveScreenshot("postponed")
 			b.click(".toast button:last-of-type") // Every time
-			b.wait(`!document.querySelector(".toast.on")`)
+			b.waitText(".toasts", "Sheets: every 2 weeks. After this one: ")
 			b.click(boxOf("Sheets"))
 			want("date", day(4)+"|"+day(15))
 		})
+
+	run("the rule follows a moved series", "flat", []map[string]any{{"title": "Rent", "date": "2431-01-01", "repeat": "FREQ=MONTHLY;BYMONTHDAY=1"},
+		{"title": "Filter", "date": "2431-01-31", "repeat": "FREQ=MONTHLY"}}, func(t *testing.T, b *tab, want func(string, string)) {
+		b.eval(fmt.Sprintf(`document.querySelector(%q).focus()`, boxOf("Rent")))
+		b.setDate("2431-01-31")
+		b.waitText(".toasts", "Rent: only this time")
+		b.click(".toast button:last-of-type") // Every time
+		b.waitText(".toasts", "Rent: every month on the last day. After this one: ")
+		b.click(boxOf("Rent"))
+		want("date", "2431-02-28|2431-01-31")
+		b.visit("/list/flat/2")
+		b.waitText(`aside [data-field="repeat"]`, "Skips February 2431 and other months without this day.")
+		b.saveScreenshot("skips")
+	})
 
 	run("a parent completes its subtasks", "move", []map[string]any{{"title": "Move"}, {"title": "Pack", "parent": 1}, {"title": "Books", "parent": 2}, {"title": "Other"}},
 		func(t *testing.T, b *tab, want func(string, string)) {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import "./american_browser.ts";
 import { filterOf } from "../src/data/filter_words.ts";
 import { pastedLines } from "../src/data/pasted_lines.ts";
-import { repeatText } from "../src/base/repeat.ts";
+import { repeatText, simpleRepeat } from "../src/base/repeat.ts";
 
 test("pastedLines", () => {
   const brief = (text: string) => pastedLines(text, 2).map((l) => `${l.parent ?? "-"}${l.done ? "x" : " "}${l.text}`).join("|");
@@ -47,4 +47,17 @@ test("repeatText", () => {
     ["FREQ=WEEKLY;BYMONTH=6;BYDAY=MO"],
     ["FREQ=YEARLY;BYWEEKNO=20"],
   ]) assert.equal(repeatText({ repeat }), want);
+});
+
+test("a repeat that the page makes skips no month", () => {
+  for (const [text, date, want] of [
+    ["every month", "2031-01-28", "FREQ=MONTHLY"],
+    ["every month", "2031-01-29", "FREQ=MONTHLY;BYMONTHDAY=28,29;BYSETPOS=-1"],
+    ["every 3 months", "2031-01-30", "FREQ=MONTHLY;INTERVAL=3;BYMONTHDAY=28,29,30;BYSETPOS=-1"],
+    ["every month", "2031-01-31", "FREQ=MONTHLY;BYMONTHDAY=-1"],
+    ["every year", "2032-02-29", "FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1"],
+    ["every year", "2031-01-31", "FREQ=YEARLY"],
+    ["every month after completion", "2031-01-31", "FREQ=MONTHLY"],
+  ]) assert.equal(simpleRepeat(text, date)?.repeat, want);
+  assert.equal(repeatText({ repeat: "FREQ=MONTHLY;INTERVAL=2;BYMONTHDAY=-1", repeat_from: "done" }), "every 2 months after completion");
 });

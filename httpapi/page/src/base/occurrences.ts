@@ -1,24 +1,72 @@
 // The later days of simple repeats, for the calendar. Only a node works out the others.
 
+import type { Entry } from "./types.ts";
+
 const dayMs = 86_400_000;
 const weekdays = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
 const numberOf = (day: string): number => Date.parse(day) / dayMs + 3; // 0 is a Monday
 const monthOf = (day: string): number => Number(day.slice(0, 4)) * 12 + Number(day.slice(5, 7));
+const lengthOf = (month: number): number => new Date(Date.UTC(0, month - 1900 * 12, 0)).getUTCDate(); // month as of monthOf
+
+const partsOf = (rule: string): Record<string, string> =>
+  Object.fromEntries(rule.split(";").map((part) => part.split("=")));
+
+/** regularDate returns the date that the rule gives the current occurrence of a to-do, even if that was postponed. */
+export function regularDate({ date = "", x }: Entry): string {
+  const regular = x?.ical_series?.regular?.date;
+  return typeof regular === "string" && x?.ical_series?.moved?.[regular]?.date === date ? regular : date;
+}
+
+/**
+ * firstSkipped returns the first day of the first month that a repeat skips because the month lacks its day, or "".
+ * It knows rules that name days of the month or one fifth weekday, and those that name no day.
+ */
+export function firstSkipped(e: Entry): string {
+  const first = regularDate(e);
+  const {
+    FREQ,
+    INTERVAL = 1,
+    COUNT = 49,
+    UNTIL = "99999999",
+    BYMONTH,
+    BYMONTHDAY,
+    BYDAY,
+    ...rest
+  } = partsOf(e.repeat ?? "");
+  const months = BYMONTH?.split(",").map(Number);
+  const isYearly = FREQ === "YEARLY" && (months ? months.length === 1 : !BYMONTHDAY && !BYDAY);
+  const fifth = weekdays.findIndex((day) => BYDAY === `5${day}`);
+  if (e.done || e.repeat_from === "done" || !(isYearly || FREQ === "MONTHLY")) return "";
+  if ((BYDAY && fifth < 0) || rest.BYYEARDAY || rest.BYWEEKNO) return "";
+  const least = Math.min(...(BYMONTHDAY ?? first.slice(8)).split(",").map((day) => Math.abs(Number(day))));
+  for (let n = 1; n < Math.min(Number(COUNT), 49); n++) {
+    const month = monthOf(first) + n * Number(INTERVAL) * (isYearly ? 12 : 1);
+    const inYear = ((month - 1) % 12) + 1;
+    const day = `${(month - inYear) / 12}-${String(inYear).padStart(2, "0")}-01`;
+    if (day.length > 10 || day.replaceAll("-", "") > UNTIL) break;
+    const needed = BYDAY ? 29 + ((fifth + 7 - (numberOf(day) % 7)) % 7) : least;
+    if (needed > lengthOf(month) && (!months || months.includes(inYear))) return day;
+  }
+  return "";
+}
 
 /**
  * repeatsOn returns a test for the days after first on which a rule of RFC 5545 repeats. It knows daily and weekly rules, and
  * monthly ones on one day of the month. For any other rule, and for one with COUNT, the test is always false.
  */
 export function repeatsOn(rule: string, first: string): (day: string) => boolean {
-  const parts: Record<string, string> = Object.fromEntries(rule.split(";").map((part) => part.split("=")));
-  const { FREQ, INTERVAL = "1", BYDAY, BYMONTHDAY, UNTIL = "99999999", ...rest } = parts;
+  const named = rule.replace(/=28,(?:29,)?(?:30,)?(\d+);BYSETPOS=-1/, "=$1"); // that day, or the last of a shorter month
+  const { FREQ, INTERVAL = "1", BYDAY, BYMONTHDAY, UNTIL = "99999999", ...rest } = partsOf(named);
+  const own = Number(BYMONTHDAY ?? first.slice(8));
   const start = numberOf(first);
   const isStep = (distance: number): boolean => distance % Number(INTERVAL) === 0;
   const isWeekday = (n: number): boolean => (BYDAY ?? weekdays[start % 7]).split(",").includes(weekdays[n % 7]);
   const fits = (day: string, n: number): boolean => {
     if (FREQ === "MONTHLY" && !BYDAY) {
-      return isStep(monthOf(day) - monthOf(first)) && Number(day.slice(8)) === Number(BYMONTHDAY ?? first.slice(8));
+      const last = lengthOf(monthOf(day));
+      const wanted = own < 0 ? last + 1 + own : named === rule ? own : Math.min(own, last);
+      return isStep(monthOf(day) - monthOf(first)) && Number(day.slice(8)) === wanted;
     }
     if (BYMONTHDAY) return false;
     if (FREQ === "DAILY") return isStep(n - start) && (!BYDAY || isWeekday(n));

@@ -5,6 +5,7 @@ import { t } from "./messages.ts";
 import type { Fields } from "./types.ts";
 
 const units = { DAILY: "day", WEEKLY: "week", MONTHLY: "month", YEARLY: "year" } as const;
+const monthEnd = /^(FREQ=MONTHLY[^B]*);BYMONTHDAY=(?:-1|28,29(?:,30)?;BYSETPOS=-1)$|^(FREQ=YEARLY[^B]*);BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1$/;
 const codes = ["MO", "TU", "WE", "TH", "FR", "SA", "SU"];
 
 /** daysText words the BY parts of a rule. It returns undefined if it has no words for them. */
@@ -27,6 +28,7 @@ function daysText({ FREQ, BYDAY = "", BYMONTHDAY = "", BYMONTH, BYSETPOS }: Reco
 
 export function repeatText({ repeat: rule, repeat_from }: Fields): string {
   if (!rule) return "";
+  if (repeat_from === "done") rule = rule.replace(monthEnd, "$1$2"); // the node ignores it
   const parts: Record<string, string> = Object.fromEntries(rule.split(";").map((part) => part.split("=")));
   const unit = units[parts.FREQ as keyof typeof units];
   const days = unit && !/BYWEEKNO|BYYEARDAY/.test(rule) ? daysText(parts) : undefined;
@@ -40,8 +42,15 @@ export function repeatText({ repeat: rule, repeat_from }: Fields): string {
 export const simpleRepeats = (n: number): Fields[] =>
   ["", "done"].flatMap((repeat_from) => Object.keys(units).map((unit) => ({ repeat: `FREQ=${unit}` + (n > 1 ? `;INTERVAL=${n}` : ""), repeat_from })));
 
-/** simpleRepeat is the inverse of repeatText for simple repeats. The node parses all others, and fits a rule to a date that not every month has. */
+/** clamped makes a simple rule that begins on a date use the last day of a shorter month, as recur.Clamp does in Go. */
+function clamped(rule: string, date: string): string {
+  const days = { 29: "28,29;BYSETPOS=-1", 30: "28,29,30;BYSETPOS=-1", 31: "-1" }[date.slice(8)];
+  if (days && rule.includes("MONTHLY")) return `${rule};BYMONTHDAY=${days}`;
+  return rule.includes("YEARLY") && date.endsWith("-02-29") ? `${rule};BYMONTH=2;BYMONTHDAY=${days}` : rule;
+}
+
+/** simpleRepeat is the inverse of repeatText for simple repeats that begin on a date. The node parses all others. */
 export function simpleRepeat(text: string, date: string): Fields | undefined {
   const found = simpleRepeats(Number(/\d+/.exec(text) ?? 1)).find((fields) => repeatText(fields).toLowerCase() === text.trim().toLowerCase());
-  return date.slice(8) > "28" && /MONTH|YEAR/.test(found?.repeat ?? "") ? undefined : found;
+  return found && !found.repeat_from ? { ...found, repeat: clamped(found.repeat!, date) } : found;
 }

@@ -36,6 +36,7 @@ export interface Entry extends Fields {
   created?: string;
   comment_count?: number;
   attachment_count?: number;
+  x?: { ical_series?: { regular?: Fields; moved?: Record<string, Fields | undefined> } }; // clients may store anything in it
 }
 
 export interface Comment {

@@ -14,7 +14,7 @@ import {
   weekStart,
 } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import { repeatsOn } from "../base/occurrences.ts";
+import { regularDate, repeatsOn } from "../base/occurrences.ts";
 import type { Entry } from "../base/types.ts";
 import { computed, h, signal } from "../base/view.ts";
 import { byDay, byTime } from "../data/listed.ts";
@@ -39,7 +39,7 @@ function daysFrom(first: string, count: number): Day[] {
     .filter((e) => e.repeat && e.repeat_from !== "done" && !e.done)
     .map((e) => {
       const date = e.date ?? "";
-      return { e, fits: repeatsOn(e.repeat ?? "", e.instead_of ?? date), shift: daysBetween(due(e).day, date) };
+      return { e, fits: repeatsOn(e.repeat ?? "", regularDate(e)), shift: daysBetween(due(e).day, date) };
     });
   return Array.from({ length: count }, (_, i) => {
     const day = addDays(first, i);

@@ -1,7 +1,8 @@
 // The properties in the details of a to-do, in their order.
 
-import { dueText, reminderText } from "../base/dates.ts";
+import { dueText, monthName, reminderText } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
+import { firstSkipped } from "../base/occurrences.ts";
 import { repeatText, simpleRepeats } from "../base/repeat.ts";
 import type { Entry } from "../base/types.ts";
 import { each, effect, h, icon } from "../base/view.ts";
@@ -115,6 +116,12 @@ function reminders(e: Todo): HTMLElement {
   return box;
 }
 
+/** skipNote names the first month that a repeat skips. */
+function skipNote(e: Todo): HTMLElement {
+  const month = (): string => firstSkipped(e());
+  return h("p", { class: "skips", hidden: () => !month() }, () => month() && words.skips(monthName(month())));
+}
+
 /** repeatMenu offers the common repeats, and asks for any other as text. */
 function repeatMenu(e: Todo): HTMLElement {
   const value = (): string => repeatText(e());
@@ -135,13 +142,15 @@ function repeatMenu(e: Todo): HTMLElement {
     ],
     choose: (text) => (text === "other" ? ask(value()) : save(text)),
   };
-  return menuFact(factOf(e, "repeat", "again", t.repeat, value), menu, () => capitalized(value()));
+  const row = menuFact(factOf(e, "repeat", "again", t.repeat, value), menu, () => capitalized(value()));
+  row.append(skipNote(e));
+  return row;
 }
 
 function repeatField(e: Todo): HTMLElement {
   const suggestions = simpleRepeats(1).map((fields) => h("option", { value: repeatText(fields) }));
   const p = { label: t.repeat, hint: words.repeatHint, suggestions: "repeats", show: repeatText, save: editRepeat };
-  return typed(e, "again", { name: "repeat", ...p }, h("datalist", { id: "repeats" }, ...suggestions));
+  return typed(e, "again", { name: "repeat", ...p }, h("datalist", { id: "repeats" }, ...suggestions), skipNote(e));
 }
 
 /** who returns the assignee and the turns. They are offered where people share the work. */

@@ -1,13 +1,14 @@
 // Toasts: status messages at the bottom of the screen, with an Undo button. Screen readers announce them.
 
 import { effect, h, signal } from "../base/view.ts";
-import { knownVersion } from "../data/client.ts";
+import { get, knownVersion } from "../data/client.ts";
 import type { Edit } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, undo } from "../data/changes.ts";
-import { due, dueText, fullDay } from "../base/dates.ts";
+import { due, dueText, fullDay, zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
-import type { Entry } from "../base/types.ts";
+import { repeatText } from "../base/repeat.ts";
+import type { Entry, Fields } from "../base/types.ts";
 
 const texts = TEXTS("queue");
 
@@ -43,6 +44,7 @@ outcomeHandlers.made = (change: Change, entry?: Entry) => {
   const edits = change.edits ?? [];
   const series = entry && edits.map((e) => (e.set?.done ? findEntry(e.list, e.id) : undefined)).find(isEndedSeries);
   if (series) return toast(t.completedSeries(series.title), change.key);
+  if (change.scope === "series" && entry?.repeat) return void showSeries(entry, change.key);
   const postponed = change.scope === "occurrence" && knownVersion !== 1 && edits.length === 1 && findEntry(edits[0].list, edits[0].id);
   if (postponed) return toast(texts.postponed(postponed.title), change.key, [texts.everyTime, () => editEntries([[postponed, { set: { date: postponed.date } }]], t.changed(postponed.title), "series")]);
   const ended = edits.find(({ set, old }) => set?.repeat === "" && old?.repeat);
@@ -51,6 +53,15 @@ outcomeHandlers.made = (change: Change, entry?: Entry) => {
   const byFinger = navigator.maxTouchPoints > 0 && !route().open && edits.some((e) => e.op === "place" || e.set?.date !== undefined); // it may have slipped
   if (!obvious || byFinger) toast(change.says, change.key); // no toast if the row itself shows the change
 };
+
+/** showSeries names the rule of a series that was moved. It adds the following day once a node has named it. */
+async function showSeries(e: Entry, key: string): Promise<void> {
+  const series = { title: e.title, rule: repeatText(e) };
+  toast(texts.series(series), key);
+  const path = `/v1/lists/${encodeURIComponent(e.list)}/entries/${e.id}/occurrences`;
+  const [next] = await get<{ occurrences: Fields[] }>(path, { tz: zone }).then((all) => all.occurrences, () => []); // older nodes lack the route
+  if (next && currentToast()?.key === key) toast(texts.seriesNext({ ...series, day: fullDay(due({ ...next, list: e.list }).day) }), key);
+}
 
 /** isEndedSeries reports whether a done to-do is a series that only calendar programs can follow, as todo.UnfollowedSeries does in Go. */
 function isEndedSeries(e?: Entry & { x?: { ical?: unknown; ical_as?: { RRULE?: string[] } } }): boolean {
