@@ -35,6 +35,7 @@ var (
 	uploads   = checker{"./server", "TestUploadsAreWhole"}
 	household = checker{"./httpapi/page/household", "TestHousehold"}
 	marks     = checker{"./server/internal/consensus", "TestMissingHashIsNotAgreement"}
+	calendar  = checker{"./cmd/internal/calendartest", "TestSweep"}
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
@@ -68,6 +69,10 @@ var bugs = []struct {
 	{"late_tick_counts_from_arrival", household},
 	{"shared_list_follows_owner", household},
 	{"sections_replaced_whole", household},
+	{"after_done_skips_a_month", calendar},
+	{"after_done_keeps_the_months_end", calendar},
+	{"moved_series_keeps_its_rule", calendar},
+	{"import_skips_short_months", calendar},
 	{"no_answer_passes_a_mark", marks},
 	{"removed_node_let_in", keys},
 	{"log_keeps_truncated_entries", logModel},
