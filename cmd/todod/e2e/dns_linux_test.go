@@ -119,6 +119,7 @@ func (s *transcript) run(m *machine, line string, succeeds bool, says string) st
 
 // The token is mistyped, accepted, revoked at the provider, and stolen with a disk. Nobody can read it anywhere meanwhile.
 func TestE2EDNSTokenStaysSecret(t *testing.T) {
+	slow(t)
 	if testing.Short() {
 		t.Skip("it waits for a certificate to be due")
 	}

@@ -141,6 +141,7 @@ func (m *machine) startProxy(kind, printed string) (p *localnode.Process, trust 
 }
 
 func TestE2ESharedAddress(t *testing.T) {
+	slow(t)
 	needPrograms(t, "keepalived")
 	t.Parallel()
 	m, todod := newMachines(t, 4, "10.77.0"), installed(t)
@@ -262,6 +263,7 @@ func TestE2EClusterGrowsAndKeepsItsAddress(t *testing.T) {
 
 // Machines with one host name join. They follow new addresses while they run, and after they all moved.
 func TestE2EMachinesMove(t *testing.T) {
+	slow(t)
 	t.Parallel()
 	m := newMachines(t, 3, "10.77.0")
 	for _, at := range m {
