@@ -27,6 +27,7 @@ func (id HookID) key() string { return textKey(tabHook, id.Owner) + "/" + id.Tar
 type hook struct {
 	epoch, rev uint64     // the target has got everything up to here
 	lists      []hookList // empty for all
+	missed     bool       // see HookCursor.Missed. It is stored only if true
 }
 
 // hookList is a chosen list. A restore changes numbers and names, so they are then found again by the identity.
@@ -44,6 +45,7 @@ func (r rows) hook(id HookID) (h hook, ok bool) {
 	for i := range h.lists {
 		h.lists[i] = hookList{in.uvarint(), in.uvarint(), in.string()}
 	}
+	h.missed = len(in.b) > 0 && in.bool()
 	in.must()
 	return h, true
 }
@@ -52,6 +54,9 @@ func (r *Replica) storeHook(id HookID, h *hook) {
 	b := appendUvarints(boltstore.NewRow(32+32*len(h.lists)), h.epoch, h.rev, uint64(len(h.lists)))
 	for _, l := range h.lists {
 		b = appendBytes(appendUvarints(b, l.identity, l.num), l.name)
+	}
+	if h.missed {
+		b = appendBool(b, true)
 	}
 	r.store.Put(id.key(), b)
 }
@@ -145,26 +150,33 @@ type HookCursor struct {
 	Tried      bool   // there was an attempt since the last command
 	Error      string // of that attempt; "" if the message arrived
 	Gone       bool   // the error turns the target off
+	Missed     bool   // a message was skipped, and no reset has arrived since. It needs version 4
 }
 
 // Encode returns the payload.
 func (p HookCursor) Encode() []byte {
 	b := appendUvarints(appendBytes(appendBytes(nil, p.Owner), p.Target), p.Epoch, p.Rev)
-	return appendBool(appendBytes(appendBool(b, p.Tried), p.Error), p.Gone)
+	if b = appendBool(appendBytes(appendBool(b, p.Tried), p.Error), p.Gone); p.Missed {
+		b = appendBool(b, true)
+	}
+	return b
 }
 
 func applyHookCursor(r *Replica, in *reader, _ *actor) Result {
-	p := HookCursor{HookID{in.string(), in.string()}, in.uvarint(), in.uvarint(), in.bool(), in.string(), in.bool()}
+	p := HookCursor{HookID{in.string(), in.string()}, in.uvarint(), in.uvarint(), in.bool(), in.string(), in.bool(), len(in.b) > 0 && in.bool()}
 	h, on := r.rows().hook(p.HookID)
 	t, known := r.rows().target(p.Owner, p.Target)
 	if !on || !known {
 		return r.result(NoTarget)
 	}
+	changed := h.missed != p.Missed
 	if p.Epoch == r.meta.Epoch && (p.Epoch != h.epoch || p.Rev > h.rev) {
 		if p.Epoch != h.epoch {
 			r.rows().findAgain(h.lists)
 		}
-		h.epoch, h.rev = p.Epoch, p.Rev
+		h.epoch, h.rev, changed = p.Epoch, p.Rev, true
+	}
+	if h.missed = p.Missed; changed {
 		r.storeHook(p.HookID, &h)
 	}
 	if p.Tried && t.Off == "" {

@@ -18,6 +18,15 @@ type HookMessage struct {
 	Reset     bool   // changes are missing: the receiver must read its lists again
 	Change           // Rev is where the hook goes on. Only a change has items
 	Completed []bool // for each item: it completes its to-do
+	Missed    bool   // as in the stored HookCursor
+	Short     bool   // the body leaves the entries out
+	since     uint64 // the cursor
+}
+
+// ResetInstead returns a reset that leaves the cursor where it is, so m is still the next message afterwards.
+func (m *HookMessage) ResetInstead() HookMessage {
+	id := messageID(m.Target.ID, appendUvarints([]byte("skipped"), m.Epoch, m.since))
+	return HookMessage{ID: id, Target: m.Target, Epoch: m.Epoch, Reset: true, Change: Change{Rev: m.since, Time: m.Time}}
 }
 
 // NextForHook returns the first message of a hook after a rev of an epoch, or after the stored cursor if that is later. Without a
@@ -35,7 +44,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	if epoch != h.epoch || since < h.rev {
 		since = h.rev
 	}
-	m = HookMessage{Target: t, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}}
+	m = HookMessage{Target: t, Epoch: v.meta.Epoch, Change: Change{Rev: v.meta.Rev, Time: v.meta.Time}, Missed: h.missed, since: since}
 	if h.epoch != m.Epoch || !v.Window().Has(since) {
 		// The ID depends on the rev. Else a receiver could drop a later reset as a duplicate, and miss the changes in between.
 		m.Reset, m.ID = true, messageID(t.ID, appendUvarints([]byte("reset"), m.Epoch, m.Rev))

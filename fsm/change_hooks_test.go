@@ -13,7 +13,7 @@ func goldenHooks(n *node) {
 	n.account(Root, Target{ID: "hook", Kind: "webhook", Address: "https://example.org"}, ChooseChanges{Target: "hook", On: true},
 		ChooseChanges{Target: "hook"}, ChooseChanges{Target: "hook", On: true, Lists: []string{"hooked"}})
 	res := n.do(own)[0]
-	cursor := HookCursor{HookID: HookID{Target: "hook"}, Epoch: res.Epoch, Rev: res.Rev, Tried: true, Error: "it answered 410", Gone: true}
+	cursor := HookCursor{HookID: HookID{Target: "hook"}, Epoch: res.Epoch, Rev: res.Rev, Tried: true, Error: "it answered 410", Gone: true, Missed: true}
 	if got := n.do(new(TypeHookCursor.Command(cursor.Encode())))[0]; got.Code != todo.OK || got.Rev != res.Rev {
 		n.tb.Fatalf("the cursor gave %+v, want OK and no new rev", got)
 	}

@@ -176,7 +176,7 @@ func TestHookRetries(t *testing.T) {
 		}
 		h.hooks.answers(nil)
 		h.must("ann", "POST", strings.TrimSuffix(h.changesPath("ann"), "changes")+"test", "")
-		h.wantChanges(time.Minute, "ann", "ann add l c, ann add l d")
+		h.wantChanges(time.Minute, "ann", "reset, ann add l c, ann add l d")
 	})
 }
 

@@ -34,13 +34,16 @@ type hookPost struct {
 	err          error
 }
 
+// hookBody is the key of a message's body in the context of an answer.
+type hookBody struct{}
+
 func (r *hookReceiver) post(ctx context.Context, t *fsm.Target, id string, body []byte) error {
 	p := hookPost{to: strings.TrimPrefix(t.Address, hookPrefix), id: id, body: string(body), at: time.Now()}
 	r.mu.Lock()
 	answer := r.answer
 	r.mu.Unlock()
 	if answer != nil {
-		p.err = answer(ctx, p.to)
+		p.err = answer(context.WithValue(ctx, hookBody{}, p.body), p.to)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -3,6 +3,7 @@ package reminders
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -15,6 +16,9 @@ const (
 	hookPause = 100 * time.Millisecond
 	// maxHookRetry is the longest pause before a change is sent again. The pause begins at retryPause, and doubles.
 	maxHookRetry = 10 * time.Minute
+	// hookPatience is how long a 404 is tried again, and how long a failing reset holds up the changes. A receiver behind a proxy
+	// answers 404 while it restarts.
+	hookPatience = 5 * time.Minute
 	// The cursor is proposed at most every saveSent after an attempt, and every saveIdle if it only passed the changes of others.
 	saveSent = 5 * time.Second
 	saveIdle = time.Hour
@@ -49,6 +53,9 @@ func (l *Leader) sendChanges(ctx context.Context) {
 }
 
 // hook sends changes to one target, in order. It reads a change again for each attempt, so the rights of that moment apply.
+//
+// After a skipped message, at.Missed is set, and a reset is tried before each further change until one arrives. A reset that fails
+// after a change has arrived is not waited for. If it is refused then, the receiver takes no resets, and at.Missed ends.
 type hook struct {
 	*Leader
 	at       fsm.HookCursor // the position and the last result
@@ -56,6 +63,23 @@ type hook struct {
 	saved    time.Time
 	retry    time.Duration // the last pause after a failure; 0 after a success
 	notUntil time.Time     // of the next attempt
+
+	loaded      bool      // at.Missed was read from the replica
+	resetFailed bool      // the next attempt is a change, although at.Missed is set
+	idled       bool      // there was nothing to send since the last attempt
+	arrived     bool      // the last attempt succeeded, not counting extra resets
+	short       bool      // the receiver answered 413 to this change
+	patient     time.Time // when the present series of failures that hookPatience limits began
+}
+
+// hookPost is an encoded message. It is all that an attempt holds while it waits for the receiver.
+type hookPost struct {
+	target     fsm.Target
+	id         string // "" if there is nothing to send
+	body       []byte
+	epoch, rev uint64 // where the hook goes on
+	reset      bool
+	extra      bool // a reset for a skipped message
 }
 
 func (h *hook) run(ctx context.Context) {
@@ -82,35 +106,60 @@ func (h *hook) run(ctx context.Context) {
 	}
 }
 
-// step sends the next message, if there is one. It returns false if there is nothing to do until the replica changes.
-func (h *hook) step(ctx context.Context, w fsm.Window) bool {
+// read returns the next message. ok is false if the hook may get nothing now.
+func (h *hook) read() (p hookPost, ok bool) {
 	var m fsm.HookMessage
 	now, err := h.Now()
-	ok := false
 	if err != nil || h.Replica.Read(func(v *fsm.View) { m, ok = v.NextForHook(h.at.HookID, h.at.Epoch, h.at.Rev, now.UnixMilli()) }) != nil || !ok {
+		return p, false
+	}
+	if !h.loaded {
+		h.at.Missed, h.loaded = m.Missed, true
+	}
+	extra := h.at.Missed && !h.resetFailed && !m.Reset
+	if extra {
+		m = m.ResetInstead()
+	}
+	p = hookPost{target: m.Target, id: m.ID, epoch: m.Epoch, rev: m.Rev, reset: m.Reset, extra: extra}
+	if m.Short = h.short; m.ID != "" {
+		p.body = h.EncodeChange(&m)
+	}
+	return p, true
+}
+
+// step sends the next message, if there is one. It returns false if there is nothing to do until the replica changes.
+func (h *hook) step(ctx context.Context, w fsm.Window) bool {
+	p, ok := h.read()
+	if !ok {
 		return false
 	}
-	if m.ID == "" {
-		h.at.Epoch, h.at.Rev, h.retry = m.Epoch, m.Rev, 0
-		return m.Rev < w.Rev
+	if p.id == "" {
+		h.at.Epoch, h.at.Rev, h.retry, h.idled = p.epoch, p.rev, 0, true
+		return p.rev < w.Rev
 	}
+	if h.resetFailed && h.idled { // this change came later, and the receiver may be back
+		h.resetFailed = false
+		return true
+	}
+	h.idled = false
 	sending, cancel := context.WithTimeout(ctx, maxDelivery)
-	err = h.Post(sending, &m.Target, m.ID, h.EncodeChange(&m))
+	err := h.Post(sending, &p.target, p.id, p.body)
 	if cancel(); ctx.Err() != nil {
 		return false // the next leader tries again
 	}
-	passed := h.note(err)
+	missed := h.at.Missed
+	passed := h.note(&p, err)
 	if passed {
-		h.at.Epoch, h.at.Rev = m.Epoch, m.Rev
+		h.at.Epoch, h.at.Rev = p.epoch, p.rev
 	}
-	if h.at.Gone || passed && m.Reset { // the next read depends on the stored rows
+	if h.at.Gone || passed && p.reset && !p.extra || missed != h.at.Missed { // the next read or the next leader depends on the stored rows
 		h.save(ctx)
 	}
 	return true
 }
 
 // note keeps the result of an attempt, and sets the time of the next one. It reports whether the message arrived or is skipped.
-func (h *hook) note(err error) (passed bool) {
+func (h *hook) note(p *hookPost, err error) (passed bool) {
 	failed, ok := errors.AsType[*Failed](err)
 	if !ok {
 		failed = &Failed{}
@@ -123,8 +172,16 @@ func (h *hook) note(err error) (passed bool) {
 		h.Log.Warn("a change was not delivered", "target", h.at.Target, "err", reason)
 	}
 	h.at.Tried, h.at.Error, h.at.Gone = true, reason, failed.Gone
-	if err == nil || failed.Final {
-		h.retry, h.notUntil = 0, time.Now().Add(hookPause)
+	unwanted := p.extra && h.arrived && failed.Final && failed.Status != http.StatusNotFound
+	passed = h.passes(p, failed, err == nil)
+	if h.resetFailed = p.extra && passed && err != nil; !p.extra {
+		h.arrived = err == nil
+	}
+	if passed {
+		h.at.Missed = !unwanted && (err != nil || h.at.Missed && !p.reset)
+		if h.notUntil = time.Now().Add(hookPause); !h.resetFailed {
+			h.retry, h.short = 0, false
+		}
 		return true
 	}
 	h.retry = min(max(2*h.retry, retryPause), maxHookRetry)
@@ -132,9 +189,29 @@ func (h *hook) note(err error) (passed bool) {
 	return false
 }
 
+// passes reports whether the hook is done with a message after an attempt.
+func (h *hook) passes(p *hookPost, failed *Failed, arrived bool) bool {
+	limited := !arrived && !failed.Gone && (failed.Status == http.StatusNotFound || p.extra && !failed.Final)
+	if limited && h.patient.IsZero() {
+		h.patient = time.Now()
+	} else if arrived || !limited && !p.extra {
+		h.patient = time.Time{}
+	}
+	switch {
+	case limited:
+		return p.extra && h.arrived || time.Since(h.patient) >= hookPatience
+	case failed.Status == http.StatusRequestEntityTooLarge && !p.reset && !h.short:
+		h.short = true
+		return false
+	}
+	return arrived || failed.Final
+}
+
 // save proposes the cursor until it is applied, or until the hook or the leadership ends.
 func (h *hook) save(ctx context.Context) {
-	for ctx.Err() == nil && h.commit(fsm.TypeHookCursor, h.at.Encode()) != nil {
+	cursor := h.at
+	cursor.Missed = cursor.Missed && h.Replica.GroupVersion() >= 4
+	for ctx.Err() == nil && h.commit(fsm.TypeHookCursor, cursor.Encode()) != nil {
 		wait(ctx, retryPause, nil, nil)
 	}
 	h.at.Tried, h.at.Gone, h.savedRev, h.saved = false, false, h.at.Rev, time.Now()

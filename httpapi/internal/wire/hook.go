@@ -15,8 +15,10 @@ func HookBody(m *fsm.HookMessage) []byte {
 	if m.Reset {
 		return append(appendTime([]byte(`{"type":"reset","timestamp":`), m.Time), '}')
 	}
-	if b := changeBody(m, appendItem); len(b) <= maxHookBody {
-		return b
+	if !m.Short {
+		if b := changeBody(m, appendItem); len(b) <= maxHookBody {
+			return b
+		}
 	}
 	return changeBody(m, appendBareItem)
 }
