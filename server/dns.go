@@ -30,6 +30,7 @@ type DNS struct {
 	Zone     string        `json:"zone,omitempty"`
 	Wait     time.Duration `json:"wait"`                // from adding a record until the ACME server may look for it
 	HasToken bool          `json:"has_token,omitempty"` // setup stored a token; 'todod remove --stolen' may have deleted it
+	Address  string        `json:"address,omitempty"`   // that the name points to, if the cluster has no shared address
 }
 
 // DNS returns the DNS setting in the state that is read, and the provider's token or "".

@@ -57,6 +57,8 @@ func adviceFor(c *api.Cluster, records []string) (lines []string) {
 		} else if !slices.Contains(records, a.Shared) && (len(records) == 0 || !https.IsPublic(records[0])) { // a public one is the router's
 			lines = append(lines, "Make this the only DNS record of the name: "+record(host, a.Shared))
 		}
+	case a.DNS != nil && a.DNS.Name == host && a.DNS.Address != "":
+		lines = append(nameAdvice(a, records), "The address leads only to "+a.DNS.Address+", so phones and bookmarks fail with that machine.")
 	case a.Node != "":
 		lines = nodeAdvice(c)
 	case a.Local != "":

@@ -21,15 +21,16 @@ import (
 // addDNS adds the flags of setup for the validation by DNS. No flag takes the token itself, because other users can read flags.
 func (f *setupFlags) addDNS(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&f.DNS, "dns", "", "get the certificate for NAME through its DNS `PROVIDER`, without an open port: duckdns, cloudflare, command or off")
+	cmd.Flags().StringVar(&f.DNSAddress, "dns-address", "", "the `IP` address that NAME points to, for one machine without a shared address")
 	cmd.Flags().StringVar(&f.tokenFile, "dns-token-file", "", "`FILE` with the provider's token, or - for standard input (default ask for it)")
-	cmd.Flags().DurationVar(&f.dnsWait, "dns-wait", 0, "how long the provider needs to publish a record, from 1s to 10m (default 1m)")
+	cmd.Flags().DurationVar(&f.dnsWait, "dns-wait", 0, "how long the provider needs to publish a record, from 1s to 30m (default 1m)")
 	_ = cmd.RegisterFlagCompletionFunc("dns", cobra.FixedCompletions(dnsChoices, cobra.ShellCompDirectiveNoFileComp))
 }
 
 // askForDNS checks the DNS flags, reads the token, and asks before a public record changes.
 func (f *setupFlags) askForDNS(cmd *cobra.Command, before *api.Cluster) (err error) {
 	if cmd.Flags().Changed("dns-wait") && (f.dnsWait < minDNSWait || f.dnsWait > maxDNSWait) {
-		return cli.UsageError("--dns-wait must be from 1s to 10m")
+		return cli.UsageError("--dns-wait must be from 1s to 30m")
 	}
 	f.DNSWait = int(f.dnsWait.Seconds())
 	if err := checkDNS(f.Setup); err != nil {
@@ -42,7 +43,7 @@ func (f *setupFlags) askForDNS(cmd *cobra.Command, before *api.Cluster) (err err
 		return nil
 	}
 	old := cmp.Or(before.Address, &api.ClusterAddress{})
-	name, shared := cmp.Or(plainHost(f.Host), hostOf(old.URL)), cmp.Or(f.Shared, old.Shared)
+	name, shared := cmp.Or(plainHost(f.Host), hostOf(old.URL)), cmp.Or(f.Shared, f.DNSAddress, pointedTo(old))
 	if name == "" || isIP(name) || shared == "" { // the node says what is missing
 		return nil
 	}
@@ -107,25 +108,33 @@ func dnsOf(c *api.Cluster) *api.ClusterDNS {
 	return c.Address.DNS
 }
 
+// pointedTo returns the address of the name that is validated by DNS.
+func pointedTo(a *api.ClusterAddress) string {
+	if a.Shared != "" || a.DNS == nil {
+		return a.Shared
+	}
+	return a.DNS.Address
+}
+
 // waitingText says why setup waits for a certificate.
 func waitingText(a *api.ClusterAddress) string {
 	text := fmt.Sprintf("waiting for the certificate of %s: the provider gets %v to publish a DNS record\n", cli.Safe(a.DNS.Name), time.Duration(a.DNS.Wait)*time.Second)
 	if a.DNS.Provider == server.DNSCommand {
-		text += "meanwhile, add this record at the provider: " + cli.Safe(record(a.DNS.Name, a.Shared)) + "\n"
+		text += "meanwhile, add this record at the provider: " + cli.Safe(record(a.DNS.Name, pointedTo(a))) + "\n"
 	}
 	return text
 }
 
-// nameAdvice returns what to do if a name that is validated by DNS does not lead to the shared address. records are the addresses
+// nameAdvice returns what to do if a name that is validated by DNS does not lead to its address. records are the addresses
 // to which it resolves on this machine.
 func nameAdvice(a *api.ClusterAddress, records []string) (lines []string) {
-	if slices.Contains(records, a.Shared) {
+	name, ip := a.DNS.Name, pointedTo(a)
+	if slices.Contains(records, ip) {
 		return nil
 	}
-	name := a.DNS.Name
-	lines = []string{name + " does not lead to " + a.Shared + " in this network, so phones do not find the cluster."}
+	lines = []string{name + " does not lead to " + ip + " in this network, so phones do not find the cluster."}
 	if a.DNS.Provider == server.DNSCommand || len(records) > 0 {
-		lines = append(lines, "Make this the only DNS record of the name at its provider: "+record(name, a.Shared))
+		lines = append(lines, "Make this the only DNS record of the name at its provider: "+record(name, ip))
 	}
 	return append(lines, "If this lasts, the router drops answers with a private address. Allow "+name+" in its DNS rebind protection.",
 		"Or give the name a local record in the router, which also works while the internet is down.")

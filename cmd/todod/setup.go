@@ -57,7 +57,7 @@ fails. On the internet, give a NAME with a DNS record for each machine: it gets 
 nginx or a load balancer, give --proxy and a NAME. Otherwise the address is that of this machine, and fails with it.
 
 At home, add --dns and a NAME for a certificate that browsers trust, without an open port. setup asks for the token of the DNS
-provider, and points NAME to the shared address. Without a name, each device must install the cluster's own authority.
+provider, and points NAME to the shared address, or to --dns-address. Without a name, each device must install the cluster's own authority.
 
 Run setup again to change the address. Without arguments it keeps the cluster's address, and adapts this machine to it. That also
 works without a leader.`,

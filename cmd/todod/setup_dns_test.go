@@ -15,6 +15,9 @@ func TestNextDNS(t *testing.T) {
 	duck := server.DNS{Name: name, Provider: "duckdns", Zone: "duckdns.org", Wait: 2 * time.Minute, HasToken: true}
 	slow := duck
 	slow.Wait = 10 * time.Minute
+	const own = "192.168.1.20"
+	single := duck
+	single.Address = own
 	for i, c := range []struct {
 		old     server.DNS
 		in      api.Setup
@@ -39,11 +42,19 @@ func TestNextDNS(t *testing.T) {
 		{none, api.Setup{DNS: "command", Forget: []string{ip}}, none, "add --shared-address"},
 		{none, api.Setup{DNSToken: token}, none, "needs a provider"},
 		{none, api.Setup{DNSWait: 5}, none, "needs a provider"},
-		{duck, api.Setup{DNSWait: 601}, duck, "from 1s to 10m"},
+		{duck, api.Setup{DNSWait: 1801}, duck, "from 1s to 30m"},
+		{duck, api.Setup{Forget: []string{ip}, DNSAddress: own}, single, ""},
+		{single, api.Setup{Forget: []string{ip}}, single, ""},
+		{single, api.Setup{}, duck, ""}, // it has got a shared address
+		{single, api.Setup{Host: name, Proxies: []string{"10.0.0.9"}}, single, "add --dns off"},
+		{duck, api.Setup{DNSAddress: own}, duck, "leave it out"},
+		{none, api.Setup{Forget: []string{ip}, DNSAddress: own}, none, "needs a provider"},
+		{duck, api.Setup{DNSAddress: "127.0.0.1"}, duck, "takes the IPv4 address"},
+		{duck, api.Setup{DNSAddress: "nas"}, duck, "takes the IPv4 address"},
 		{none, api.Setup{DNS: "command", DNSToken: token + "\nmore"}, none, "one line"},
 		{none, api.Setup{DNS: "command", DNSToken: strings.Repeat(token, 1000)}, none, "at most 4096"},
 	} {
-		got, err := nextDNS(c.old, nextAddress(home, c.in, c.in.Host), c.in, 3)
+		got, err := nextDNS(c.old, nextAddress(home, c.in, c.in.Host), c.in, 4)
 		if got != c.want || (err == nil) != (c.refusal == "") || err != nil && (!strings.Contains(err.Error(), c.refusal) || strings.Contains(err.Error(), token)) {
 			t.Errorf("case %d: got %+v, %v; want %+v, %q", i, got, err, c.want, c.refusal)
 		}

@@ -14,9 +14,10 @@ type Setup struct {
 	Shared  string   `json:"shared_address,omitempty"` // an IPv4 address that the machines share
 	Forget  []string `json:"forget,omitempty"`         // names and addresses that the cluster stops using
 
-	DNS      string `json:"dns,omitempty"`              // duckdns, cloudflare, command or off
-	DNSToken string `json:"dns_token,omitempty"`        // of that provider
-	DNSWait  int    `json:"dns_wait_seconds,omitempty"` // 1 to 600
+	DNS        string `json:"dns,omitempty"`              // duckdns, cloudflare, command or off
+	DNSToken   string `json:"dns_token,omitempty"`        // of that provider
+	DNSWait    int    `json:"dns_wait_seconds,omitempty"` // 1 to 1,800
+	DNSAddress string `json:"dns_address,omitempty"`      // an IPv4 address for the name, in place of a shared one
 }
 
 // Addresses are the advertised addresses of a node.
@@ -58,10 +59,11 @@ type ClusterAddress struct {
 // ClusterDNS describes the name that gets its certificate through its DNS provider.
 type ClusterDNS struct {
 	Name     string   `json:"name"`
-	Provider string   `json:"provider"`           // duckdns, cloudflare or command
-	Wait     int      `json:"dns_wait_seconds"`   // how long the provider gets to publish a record
-	HasToken bool     `json:"has_token"`          // setup was given a token
-	Renewers []string `json:"renewers,omitempty"` // the members that can order the certificate
+	Provider string   `json:"provider"`              // duckdns, cloudflare or command
+	Wait     int      `json:"dns_wait_seconds"`      // how long the provider gets to publish a record
+	Address  string   `json:"dns_address,omitempty"` // as in Setup
+	HasToken bool     `json:"has_token"`             // setup was given a token
+	Renewers []string `json:"renewers,omitempty"`    // the members that can order the certificate
 }
 
 // Setup sets the addresses of this client's only node. The node restarts if they change. Setup requires the admin socket.

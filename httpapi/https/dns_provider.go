@@ -111,6 +111,8 @@ func (s *solver) explain(err error) error {
 		return nil
 	case errors.As(err, &lost):
 		return providerError(provider + " does not answer (" + s.quote(lost.Err.Error()) + "): check this machine's internet connection, and run setup again")
+	case strings.Contains(err.Error(), "{Code:9003 "):
+		return providerError("Cloudflare proxies " + s.Name + ", which allows no private address: turn the record's proxy off (DNS only), and run setup again")
 	case s.Provider == server.Cloudflare:
 		return providerError("Cloudflare did not change the record (" + s.quote(err.Error()) + "): check the token and its right to edit the zone's DNS records, and run setup again")
 	case strings.Contains(err.Error(), "got (KO)"):

@@ -72,6 +72,9 @@ func TestProviderErrorsHideTheToken(t *testing.T) {
 	garbled := func(r *http.Request) (*http.Response, error) {
 		return &http.Response{StatusCode: http.StatusBadGateway, Body: io.NopCloser(strings.NewReader(`{"errors":[{"message":"` + echo(r) + `"}]}`))}, nil
 	}
+	proxied := func(*http.Request) (*http.Response, error) { // as in github.com/maxfield-allison/dnsweaver/issues/161
+		return &http.Response{StatusCode: http.StatusBadRequest, Body: io.NopCloser(strings.NewReader(`{"errors":[{"code":9003,"message":"Target is not allowed for a proxied record"}]}`))}, nil
+	}
 	silent := func(r *http.Request) (*http.Response, error) { <-r.Context().Done(); return nil, r.Context().Err() }
 	for _, c := range []struct {
 		provider, token, name string
@@ -90,6 +93,7 @@ func TestProviderErrorsHideTheToken(t *testing.T) {
 		{server.Cloudflare, flareToken, "todo.example.net", nil, "no zone for todo.example.net"},
 		{server.Cloudflare, flareToken, "todo.example.org", lost, "Cloudflare does not answer"},
 		{server.Cloudflare, flareToken, "todo.example.org", garbled, "HTTP 502"},
+		{server.Cloudflare, flareToken, "todo.example.org", proxied, "turn the record's proxy off"},
 		{server.Cloudflare, flareToken, "todo.example.org", silent, "Cloudflare does not answer"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net/url"
 	"reflect"
+	"strings"
 	"time"
 
 	"github.com/caddyserver/certmagic"
@@ -181,6 +182,8 @@ func reason(err error) string {
 		return ""
 	case errors.As(err, &provider):
 		return string(provider)
+	case errors.As(err, &refused) && strings.Contains(refused.Detail, "TXT"):
+		return "the ACME server did not find the DNS record, so give the provider more time with 'sudo todod setup --dns-wait DURATION': " + refused.Detail
 	case errors.As(err, &refused):
 		return "the ACME server refused it: " + refused.Detail
 	case errors.As(err, &lost):

@@ -147,7 +147,7 @@ func TestE2EDNSTokenStaysSecret(t *testing.T) {
 		"--dns command --dns-token-file mistyped " + homeName:                "(exit status 22, 401 for [token]): check it and its token",
 		"--dns duckdns --dns-token-file token " + homeName:                   "is no name of DuckDNS",
 		"--dns command --dns-token-file token todo.lan":                      "needs a public name",
-		"--dns command --dns-wait 11m " + homeName:                           "from 1s to 10m",
+		"--dns command --dns-wait 31m " + homeName:                           "from 1s to 30m",
 		"--dns command --dns-token-file " + dnsToken + " " + homeName:        "cannot be read",
 		"--dns command --dns-token-file token --server 127.0.0.1:5454 a.org": "run 'todod setup' there, as root",
 	} {
@@ -200,4 +200,25 @@ func TestE2EDNSTokenStaysSecret(t *testing.T) {
 			t.Errorf("the token is in %s", source)
 		}
 	}
+}
+
+// One machine has the variables of the container image, and no keepalived. Its first DNS command publishes nothing.
+func TestE2EDNSForOneMachine(t *testing.T) {
+	slow(t)
+	skipInShortRace(t)
+	needPrograms(t, "nft", "curl", "openssl")
+	t.Parallel()
+	m := newMachines(t, 2, "10.77.0")
+	n1, internet := m[0], m[1]
+	internet.becomeInternet(time.Hour)
+	n1.moveIntoHouse(internet)
+	n1.env = append(n1.env, "TODOD_HTTP=0.0.0.0:5454", "TODOD_RAFT=0.0.0.0:7454")
+	n1.run("install /bin/true hook", "")
+	n1.start("n1")
+	n1.run("todod setup --dns command --dns-wait 1s --dns-token-file token --dns-address "+n1.ip+" "+homeName, "'sudo todod setup --dns-wait DURATION'")
+	n1.run("install hook.txt hook", "")
+	n1.run("todod setup", homeName+". 60 IN A "+n1.ip)
+	n1.await("todod status", homeName+", certificate until")
+	internet.run("curl -sSf --cacert cert.pem -o root.pem https://"+internet.ip+":15000/roots/0", "")
+	n1.await("curl -sSf --cacert "+filepath.Join(internet.dir, "root.pem")+" --resolve "+homeName+":443:"+n1.ip+" https://"+homeName+"/readyz", "OK")
 }
