@@ -28,6 +28,7 @@ const (
 	AuditRemoveProvider = "remove sign-in provider"
 	AuditSubject        = "link to sign-in provider"
 	AuditRemoveSubject  = "unlink from sign-in provider"
+	AuditSubjectName    = "account at sign-in provider" // follows AuditSubject. Of is the name of the account
 )
 
 // SetProvider is the payload of TypeProvider. It stores Value as SecretProvider, or deletes that if Value is "". Subjects stay, so
@@ -40,6 +41,7 @@ type SubjectSignIn struct {
 	Subject Subject
 	Session Credential
 	Link    string
+	Name    string // of the account, up to MaxSubject bytes. It needs version 4
 }
 
 // SetSubject is the payload of TypeSubject, which a person's session sends. Without a Password, it sets that person's subject. A zero
@@ -47,6 +49,7 @@ type SubjectSignIn struct {
 type SetSubject struct {
 	Subject  Subject
 	Password string
+	Name     string // as in SubjectSignIn
 }
 
 // Command implements AccountCommand.
@@ -57,12 +60,27 @@ func (p SetProvider) Command(principal string) Command {
 // Command implements AccountCommand.
 func (p SubjectSignIn) Command(principal string) Command {
 	b := p.Session.append(appendBytes(p.Subject.append(nil), p.Session.Hash))
-	return Command{Type: TypeSubjectSignIn, Version: 3, Principal: principal, Payload: appendBytes(b, p.Link)}
+	return withSubjectName(Command{Type: TypeSubjectSignIn, Version: 3, Principal: principal, Payload: appendBytes(b, p.Link)}, p.Name)
 }
 
 // Command implements AccountCommand.
 func (p SetSubject) Command(principal string) Command {
-	return Command{Type: TypeSubject, Version: 3, Principal: principal, Payload: appendBytes(p.Subject.append(nil), p.Password)}
+	return withSubjectName(Command{Type: TypeSubject, Version: 3, Principal: principal, Payload: appendBytes(p.Subject.append(nil), p.Password)}, p.Name)
+}
+
+func withSubjectName(c Command, name string) Command {
+	if name != "" {
+		c.Version, c.Payload = 4, appendBytes(c.Payload, name)
+	}
+	return c
+}
+
+// subjectName reads the optional end of a payload or a row.
+func (r *reader) subjectName() string {
+	if len(r.b) == 0 {
+		return ""
+	}
+	return r.string()
 }
 
 func applyProvider(r *Replica, in *reader, by *actor) Result {
@@ -81,9 +99,9 @@ func (r *Replica) hasProvider() bool {
 }
 
 func applySubjectSignIn(r *Replica, in *reader, by *actor) Result {
-	s := SubjectSignIn{Subject: in.subject(), Session: in.credential(in.string()), Link: in.string()}
+	s := SubjectSignIn{Subject: in.subject(), Session: in.credential(in.string()), Link: in.string(), Name: in.subjectName()}
 	holder := r.rows().holder(s.Subject)
-	if !r.hasProvider() || !s.Subject.valid() {
+	if !r.hasProvider() || !s.Subject.valid() || len(s.Name) > MaxSubject {
 		return r.result(NoSubject)
 	}
 	if s.Link == "" {
@@ -100,12 +118,12 @@ func applySubjectSignIn(r *Replica, in *reader, by *actor) Result {
 	case holder != "" && holder != p.ID:
 		return r.result(SubjectKnown)
 	}
-	r.storeSubject(p.ID, s.Subject)
+	r.storeSubject(p.ID, s.Subject, s.Name)
 	return r.applySignIn(&SignIn{Credential: s.Session, Link: s.Link}, by)
 }
 
 func applySubject(r *Replica, in *reader, by *actor) Result {
-	set := SetSubject{Subject: in.subject(), Password: in.string()}
+	set := SetSubject{Subject: in.subject(), Password: in.string(), Name: in.subjectName()}
 	p, known := r.rows().person(by.id)
 	old := r.rows().subject(by.id)
 	switch {
@@ -113,7 +131,7 @@ func applySubject(r *Replica, in *reader, by *actor) Result {
 		return r.result(Forbidden)
 	case set == SetSubject{}:
 		return r.removeSubject(&p, old)
-	case !r.hasProvider() || !set.Subject.valid() || set.Password != "" && set.Subject != old:
+	case !r.hasProvider() || !set.Subject.valid() || len(set.Name) > MaxSubject || set.Password != "" && set.Subject != old:
 		return r.result(NoSubject)
 	case set.Password != "":
 		return r.applyPerson(&Person{ID: p.ID, Password: set.Password}, by)
@@ -124,7 +142,7 @@ func applySubject(r *Replica, in *reader, by *actor) Result {
 	case !r.takeGrant(by):
 		return r.result(TooManyGrants)
 	}
-	r.storeSubject(p.ID, set.Subject)
+	r.storeSubject(p.ID, set.Subject, set.Name)
 	return r.result(todo.OK)
 }
 
@@ -141,9 +159,13 @@ func (r *Replica) removeSubject(p *Person, old Subject) Result {
 	return r.result(todo.OK)
 }
 
-func (r *Replica) storeSubject(id string, s Subject) {
-	r.store.Put(textKey(tabSubject, id), s.append(boltstore.NewRow(96)))
-	r.audit(id, AuditSubject, id, s.Issuer)
+func (r *Replica) storeSubject(id string, s Subject, name string) {
+	row := s.append(boltstore.NewRow(96))
+	if r.audit(id, AuditSubject, id, s.Issuer); name != "" {
+		row = appendBytes(row, name)
+		r.audit(id, AuditSubjectName, id, name)
+	}
+	r.store.Put(textKey(tabSubject, id), row)
 }
 
 func (r *Replica) dropSubject(id string) {
@@ -165,15 +187,15 @@ func decodeSubject(b []byte) Subject {
 		return Subject{}
 	}
 	in := &reader{b: b}
-	s := in.subject()
+	s, _ := in.subject(), in.subjectName()
 	in.must()
 	return s
 }
 
 func validSubject(id string, payload []byte) bool {
 	in := &reader{b: payload}
-	s := in.subject()
-	return in.end() == nil && len(id) == idSize && s.valid()
+	s, name := in.subject(), in.subjectName()
+	return in.end() == nil && len(id) == idSize && s.valid() && len(name) <= MaxSubject
 }
 
 func (r rows) subject(id string) Subject { return decodeSubject(r.Get(textKey(tabSubject, id))) }
@@ -193,6 +215,14 @@ func (r rows) holder(s Subject) (id string) {
 func (v *View) Subject(person string) Subject {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return v.rows.subject(person)
+}
+
+// SubjectName returns the name that a person's account at the provider had when they linked it, or "" if that is unknown.
+func (v *View) SubjectName(person string) string {
+	defer v.guard(debug.SetPanicOnFault(true))
+	in := &reader{b: v.rows.Get(textKey(tabSubject, person))}
+	in.subject()
+	return in.subjectName()
 }
 
 // adoptSubjects keeps the subject of each person whom the cluster knows, or its absence, so that a restore brings back no link that

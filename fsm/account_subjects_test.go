@@ -26,8 +26,8 @@ func goldenSubjects(n *node) {
 	n.addPeople("ola")
 	n.account(Root, testProvider, addPerson("oli", 0), addPerson("oda", 0))
 	n.account("", viaProvider("1", "oli"), viaProvider("1", "oda"), viaProvider("2", "oda"), viaProvider("1", ""), viaProvider("3", ""))
-	n.account(hashOf("via 1"), SetSubject{}, SetSubject{subjectOf("1"), "p"}, SetSubject{})
-	n.account(hashOf("ola"), SetSubject{Subject: subjectOf("2")}, SetSubject{Subject: subjectOf("3")})
+	n.account(hashOf("via 1"), SetSubject{}, SetSubject{Subject: subjectOf("1"), Password: "p"}, SetSubject{})
+	n.account(hashOf("ola"), SetSubject{Subject: subjectOf("2")}, SetSubject{Subject: subjectOf("3"), Name: "ola at home"})
 	n.account(Root, SetPerson{Person{ID: idOf("oda"), Link: hashOf("reset of oda"), LinkEnd: 1000}}, SetProvider{})
 }
 
@@ -68,13 +68,13 @@ func TestSubjectRules(t *testing.T) {
 		{"ended", SetSubject{Subject: subjectOf("b")}, SignedOut},
 		{"bob", SetSubject{Subject: subjectOf("e")}, SubjectKnown},
 		{"bob", SetSubject{Subject: subjectOf("b")}, todo.OK},
-		{"bob", SetSubject{subjectOf("b"), "new"}, Forbidden}, // he has a password
+		{"bob", SetSubject{Subject: subjectOf("b"), Password: "new"}, Forbidden}, // he has a password
 		{"bob", SetSubject{}, todo.OK},
 		{"", viaProvider("b", ""), NoSubject},
 
 		{"via e", SetSubject{}, NoPassword},
-		{"via e", SetSubject{subjectOf("t"), "first"}, NoSubject},
-		{"via e", SetSubject{subjectOf("e"), "first"}, todo.OK},
+		{"via e", SetSubject{Subject: subjectOf("t"), Password: "first"}, NoSubject},
+		{"via e", SetSubject{Subject: subjectOf("e"), Password: "first"}, todo.OK},
 		{"", SignIn{Credential: Credential{Hash: hashOf("eve"), Person: idOf("eve")}, Password: "first"}, todo.OK},
 		{"ann", SetPerson{Person{ID: idOf("eve"), Link: hashOf("reset"), LinkEnd: 1000}}, todo.OK},
 		{"", viaProvider("e", ""), NoSubject},

@@ -2,9 +2,7 @@ package httpapi
 
 import (
 	"cmp"
-	"errors"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"todod/fsm"
@@ -13,7 +11,6 @@ import (
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/provider"
 	"todod/httpapi/openapi"
-	"todod/httpapi/signin"
 	"todod/server"
 )
 
@@ -47,6 +44,9 @@ var oidcWords = openapi.Words{
 	"SignInWays.label":        {Description: "The name of the provider. Absent if there is none."},
 	"SignInWays.linked":       {Description: "You are signed in, and your account is linked to the provider."},
 	"SignInWays.no_password":  {Description: "You are signed in, and have no password."},
+	"SignInWays.account":      {Description: "The name that your account at the provider had when you linked it. Absent if that is unknown."},
+	"SignInWays.pending":      {Description: "The name of an account at the provider that this browser may link. The provider confirmed no new sign-in, so `confirm` decides."},
+	"ProviderSignIn.confirm":  {Description: "Your answer to `pending`: true links that account, and false ends the attempt. Other fields are then ignored."},
 	"ProviderSignIn.next":     {Description: "The local path to show afterwards. Default: /.", MaxLength: maxNext},
 	"ProviderSignIn.code":     {Description: "The code of a one-time link. The sign-in uses it up, and links that person's account."},
 	"ProviderSignIn.password": {Description: "Your password, to link your account. It needs your session."},
@@ -67,6 +67,8 @@ const (
 	outcomeGone     outcome = "gone" // the one-time link
 	outcomeName     outcome = "name" // somebody took the display name meanwhile
 	outcomeNotFresh outcome = "stale"
+	outcomeUntimed  outcome = "untimed" // the provider can confirm no new sign-in
+	outcomeNotMine  outcome = "notMine" // the person said no to the pending account
 	outcomeFailed   outcome = "failed"
 )
 
@@ -89,7 +91,14 @@ func getSignInWays(req *request, _ *nothing) (out api.SignInWays, err error) {
 	defer r.Close()
 	s, err := providerIn(r)
 	who, _ := r.Who()
-	return api.SignInWays{Label: s.Label, Linked: s.Issuer != "" && r.Subject(who.ID).Issuer == s.Issuer, NoPassword: who.ID != "" && who.Password == ""}, err
+	out = api.SignInWays{Label: s.Label, Linked: s.Issuer != "" && r.Subject(who.ID).Issuer == s.Issuer, NoPassword: who.ID != "" && who.Password == ""}
+	if out.Linked {
+		out.Account = r.SubjectName(who.ID)
+	}
+	if f := req.flowIn(&s); f != nil {
+		out.Pending = f.Pending.Name
+	}
+	return out, err
 }
 
 // isLocalPath reports whether a browser stays on this site when it is sent to path.
@@ -110,6 +119,8 @@ func (req *request) isAt(origin string) bool {
 // postProviderSignIn begins a flow. It writes nothing to the log.
 func postProviderSignIn(req *request, in *api.ProviderSignIn) (out api.ProviderLink, err error) {
 	switch in.Next = cmp.Or(in.Next, "/"); {
+	case in.Confirm != nil:
+		return api.ProviderLink{Link: req.placeAfter(req.answerQuestion(*in.Confirm))}, nil
 	case !isLocalPath(in.Next):
 		return out, &todo.Invalid{Field: "next", Reason: "must be an escaped path on this site of at most 1,000 characters, such as /upcoming"}
 	case in.Code != "" && in.Password+in.NewPassword != "", in.Password != "" && in.NewPassword != "":
@@ -149,11 +160,15 @@ func (req *request) beginFlow(p *provider.Provider, f *provider.Flow) (out api.P
 		req.s.log.Warn("could not begin a sign-in at the provider", "err", err)
 		return out, &problem.Error{Code: api.CodeConflict, Reason: "provider_down", Detail: "the sign-in provider does not answer: try again later, or use your password"}
 	}
+	return out, req.keepFlow(p, f)
+}
+
+func (req *request) keepFlow(p *provider.Provider, f *provider.Flow) error {
 	cookie, err := p.Seal(f)
 	if err == nil {
 		req.setCookie(flowCookie, cookie, provider.FlowLasts)
 	}
-	return out, err
+	return err
 }
 
 // namingOf checks the one-time link of a flow, and returns the command for its display name. That is zero if none was chosen.
@@ -201,113 +216,6 @@ func (req *request) bindToSession(f *provider.Flow, in *api.ProviderSignIn) erro
 	defer cancel()
 	f.Password, err = req.hashPassword(ctx, in.NewPassword)
 	return err
-}
-
-// pageOf returns the path of the page on which a flow began, with an outcome for it to explain.
-func pageOf(f *provider.Flow, o outcome) string {
-	query := url.Values{"oidc": {string(o)}}
-	switch {
-	case f == nil:
-	case f.Code != "":
-		return "/welcome?" + query.Encode() + "#" + f.Code
-	case f.Session != "":
-		return "/account?" + query.Encode()
-	case string(f.Next) != "/":
-		query.Set("next", string(f.Next))
-	}
-	return "/signin?" + query.Encode()
-}
-
-// getProviderReturn finishes a flow. A person sees this answer, so a failure leads to a page too.
-func getProviderReturn(req *request) error {
-	f, err := req.finishFlow()
-	if err == nil {
-		req.header("Location", string(f.Next))
-	} else {
-		req.header("Location", pageOf(f, req.outcomeOf(err)))
-	}
-	req.w.Header()["Cache-Control"] = noStore
-	req.w.Header()["Referrer-Policy"] = noReferrer
-	return req.sendStatus(http.StatusSeeOther)
-}
-
-// outcomeOf returns the outcome for an error, and logs those that an admin may have to repair.
-func (req *request) outcomeOf(err error) outcome {
-	if o, ok := errors.AsType[outcome](err); ok {
-		return o
-	}
-	if refusal, ok := errors.AsType[*problem.Error](err); ok && reasonOutcomes[refusal.Reason] != "" {
-		return reasonOutcomes[refusal.Reason]
-	}
-	req.s.log.Warn("could not finish a sign-in at the provider", "err", err)
-	switch {
-	case errors.Is(err, provider.ErrUnreachable):
-		return outcomeDown
-	case errors.Is(err, provider.ErrNotFresh):
-		return outcomeNotFresh
-	}
-	return outcomeFailed
-}
-
-// finishFlow verifies the provider's answer and applies the flow's command. The flow is nil if the answer belongs to none.
-func (req *request) finishFlow() (*provider.Flow, error) {
-	cookie, err := req.r.Cookie(req.cookieName(flowCookie))
-	if err != nil {
-		return nil, outcomeExpired
-	}
-	s, err := req.providerState()
-	if err != nil {
-		return nil, err
-	}
-	f, answer := s.Open(cookie.Value), req.r.URL.Query()
-	if f == nil || answer.Get("state") != f.State { // the cookie stays, because it may be that of a later attempt
-		return nil, outcomeExpired
-	}
-	req.setCookie(flowCookie, "", 0)
-	switch {
-	case s.now.Sub(f.Began) >= provider.FlowLasts, f.Session != "" && f.Session != req.principal:
-		return f, outcomeExpired
-	case answer.Get("error") == "access_denied":
-		return f, outcomeDenied
-	case answer.Get("code") == "":
-		return f, problem.New(api.CodeInvalid, "the provider sent no code, but the error %.40q", answer.Get("error"))
-	}
-	ctx, cancel := req.providerContext()
-	defer cancel()
-	subject := fsm.Subject{Issuer: s.Issuer}
-	if subject.ID, err = s.Subject(ctx, f, answer.Get("code"), s.now); err != nil {
-		return f, err
-	}
-	if f.Session == "" {
-		return f, req.signInAs(subject, f)
-	}
-	_, err = req.changeAccounts(fsm.SetSubject{Subject: subject, Password: f.Password}, f.Session)
-	return f, err
-}
-
-// signInAs creates a session for a verified subject. As in postWelcome, the display name comes first, so that its refusal leaves
-// the one-time link unused.
-func (req *request) signInAs(subject fsm.Subject, f *provider.Flow) error {
-	secret := signin.NewSecret()
-	in := fsm.SubjectSignIn{Subject: subject, Session: fsm.Credential{Hash: fsm.HashSecret(secret), Idle: sessionIdle.Milliseconds(), Name: device(req.r.UserAgent())}}
-	if f.Code != "" {
-		in.Link = fsm.HashSecret(f.Code)
-	}
-	if f.DisplayName != "" {
-		naming, err := req.namingOf(f)
-		if err == nil {
-			_, err = req.changeAccounts(naming, "")
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if _, err := req.changeAccounts(in, ""); err != nil {
-		return err
-	}
-	req.s.metrics.signIns.WithLabelValues("right").Inc()
-	req.setCookie("", secret, cookieFor)
-	return nil
 }
 
 func deleteSubject(req *request, _ *nothing) (none nothing, err error) {

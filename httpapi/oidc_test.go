@@ -22,18 +22,23 @@ import (
 	"todod/httpapi/api"
 )
 
-// These tests use a provider that misbehaves. The browser tests use a real one.
+// These tests use a provider that misbehaves. The browser tests use real ones.
+// Its answers follow OpenID Connect Core 1.0, sections 3.1.2 and 3.1.3, and Discovery 1.0, section 4.
 
-const testClientSecret = "s3cret-of-the-client"
+const (
+	testClientSecret = "s3cret-of-the-client"
+	discoveryPath    = "/.well-known/openid-configuration"
+)
 
 var providerKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
 
 type fakeProvider struct {
 	*people
-	url   string
-	hangs atomic.Bool
-	hung  chan struct{} // gets a value for each request that hangs
-	fail  chan struct{} // closing it ends them with an error
+	url     string
+	hangs   atomic.Bool
+	hung    chan struct{} // gets a value for each request that hangs
+	fail    chan struct{} // closing it ends them with an error
+	instead sync.Map      // by path: an http.HandlerFunc that answers in the provider's place
 }
 
 // newFakeProvider returns a cluster with an address, and a provider for it. A code is the ID token itself. The token endpoint
@@ -48,7 +53,9 @@ func newFakeProvider(t *testing.T) *fakeProvider {
 		code, issuer := r.FormValue("code"), "http://"+r.Host
 		_, secret, _ := r.BasicAuth()
 		w.Header().Set("Content-Type", "application/json")
-		switch {
+		switch other, _ := f.instead.Load(r.URL.Path); {
+		case other != nil:
+			other.(http.HandlerFunc)(w, r)
 		case f.hangs.Load():
 			f.hung <- struct{}{}
 			select {
@@ -56,8 +63,8 @@ func newFakeProvider(t *testing.T) *fakeProvider {
 			case <-f.fail:
 				w.WriteHeader(http.StatusBadGateway)
 			}
-		case r.URL.Path == "/.well-known/openid-configuration":
-			fmt.Fprintf(w, `{"issuer":"%s","authorization_endpoint":"%[1]s/auth","token_endpoint":"%[1]s/token","jwks_uri":"%[1]s/keys"}`, issuer)
+		case r.URL.Path == discoveryPath, r.URL.Path == "/index.php"+discoveryPath:
+			fmt.Fprintf(w, `{"issuer":"%s","authorization_endpoint":"%[1]s/auth","token_endpoint":"%[1]s/token","jwks_uri":"%[1]s/keys","userinfo_endpoint":"%[1]s/me"}`, issuer)
 		case r.URL.Path == "/keys":
 			fmt.Fprintf(w, `{"keys":[{"kty":"RSA","e":"AQAB","n":%q}]}`, base64.RawURLEncoding.EncodeToString(key.N.Bytes()))
 		case r.URL.Path != "/token":
@@ -105,7 +112,7 @@ func (f *fakeProvider) begin(body string, header ...string) visit {
 // token returns an ID token for the subject s1, with some claims replaced.
 func (v visit) token(change map[string]any) string {
 	now := v.srv.cfg.Now().Unix()
-	claims := map[string]any{"iss": v.url, "aud": "todod", "sub": "s1", "exp": now + 3600, "nonce": v.query.Get("nonce"), "auth_time": now}
+	claims := map[string]any{"iss": v.url, "aud": "todod", "sub": "s1", "exp": now + 3600, "nonce": v.query.Get("nonce"), "iat": now, "auth_time": now}
 	maps.Copy(claims, change)
 	payload, _ := json.Marshal(claims)
 	encode := base64.RawURLEncoding.EncodeToString
@@ -233,13 +240,13 @@ func TestFirstPasswordNeedsAFreshSignIn(t *testing.T) {
 	t.Parallel()
 	f := newFakeProvider(t)
 	eve := f.join()
-	f.do("GET", "/v1/session/oidc", "", eve).want(200, `{"label":"127.0.0.1","linked":true,"no_password":true}`)
+	f.do("GET", "/v1/session/oidc", "", eve).want(200, `{"label":"127.0.0.1","linked":true,"no_password":true,"account":"s1"}`)
 	f.do("DELETE", "/v1/session/oidc", "", eve).want(409, "")
 	f.do("PUT", "/v1/session/password", `{"old":"","new":"four other words"}`, eve).want(400, "")
 	_, session, _ := strings.Cut(eve, "; ") // the first cookie is the deleted one of the flow
 	eve = "Cookie: " + session
 	v := f.begin(`{"new_password":"four other words","next":"/account"}`, eve)
-	v.finish(v.token(map[string]any{"auth_time": nil}), "/account?oidc=stale", eve)
+	v.finish(v.token(map[string]any{"auth_time": nil}), "/account?oidc=untimed", eve)
 	v.finish(v.token(map[string]any{"auth_time": f.srv.cfg.Now().Unix() - 3600}), "/account?oidc=stale", eve)
 	v.finish(v.token(map[string]any{"sub": "s2"}), "/account?oidc=unknown", eve)
 	v.finish(v.token(nil), "/account?oidc=expired") // without her session

@@ -26,6 +26,8 @@ type SignInWays struct {
 	Label      string `json:"label,omitempty"`       // of the provider; "" if there is none
 	Linked     bool   `json:"linked,omitempty"`      // the caller can sign in through it
 	NoPassword bool   `json:"no_password,omitempty"` // the caller has no password
+	Account    string `json:"account,omitempty"`     // the name of the caller's linked account, if it is known
+	Pending    string `json:"pending,omitempty"`     // the name of an account that waits for ProviderSignIn.Confirm
 }
 
 // ProviderSignIn is the body of POST /v1/session/oidc. It has at most one of Code, Password and NewPassword.
@@ -35,6 +37,7 @@ type ProviderSignIn struct {
 	DisplayName string `json:"display_name,omitempty"` // only with the Code of an invitation
 	Password    string `json:"password,omitempty"`     // the caller's password, to link their account
 	NewPassword string `json:"new_password,omitempty"` // a first password for the caller
+	Confirm     *bool  `json:"confirm,omitempty"`      // alone: whether to link the pending account
 }
 
 // ProviderLink is where the browser goes to sign in.

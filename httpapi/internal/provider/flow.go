@@ -26,7 +26,16 @@ type Flow struct {
 	DisplayName string `json:",omitempty"` // chosen with Code
 	Session     string `json:",omitempty"` // the principal whose account to change
 	Password    string `json:",omitempty"` // the hash of a first password for Session; without it the flow links
+
+	NoProfile bool    `json:",omitempty"` // the provider has refused that scope
+	Pending   Account `json:",omitzero"`  // waits for the person's yes, because its sign-in was not fresh
 }
+
+// Links reports whether the flow links a person to an account at the provider.
+func (f *Flow) Links() bool { return f.Code != "" || f.Session != "" && f.Password == "" }
+
+// AsksForProfile reports whether the flow asks for the scope that has the account's name.
+func (f *Flow) AsksForProfile() bool { return f.Links() && !f.NoProfile }
 
 // NewFlow returns a flow with new random values.
 func NewFlow(now time.Time, redirect, next string) *Flow {

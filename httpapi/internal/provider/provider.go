@@ -3,15 +3,19 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
@@ -20,6 +24,9 @@ import (
 const (
 	maxAnswer      = 1 << 20 // bytes of an answer of the provider
 	maxConnections = 16      // to one host; further requests wait until their context ends
+	maxRedirects   = 3       // of discovery
+	maxName        = 60      // characters of an account's name
+	discoveryPath  = "/.well-known/openid-configuration"
 	// freshFor is how long before the start of a flow a fresh sign-in may have happened. It allows for the provider's clock.
 	freshFor = 2 * time.Minute
 )
@@ -29,6 +36,8 @@ var (
 	ErrUnreachable = errors.New("the provider does not answer")
 	ErrClient      = errors.New("the provider refuses the client ID or the client secret")
 	ErrNotFresh    = errors.New("the provider did not confirm a new sign-in")
+	ErrNoAuthTime  = errors.New("the provider does not report the time of a sign-in")
+	errRedirect    = errors.New("the issuer redirects to another origin, or too often: enter the address that the provider calls its issuer")
 )
 
 // Provider is the configuration that the cluster stores as a secret.
@@ -40,14 +49,33 @@ type Provider struct {
 	Key          []byte `json:"key"` // seals flows; see NewKey
 }
 
-// client follows no redirects, because one could carry the client secret to another host. With HTTP/1, the limit of connections
-// is one of requests too.
-var client = func() *http.Client {
+// transport uses HTTP/1, so that its limit of connections is one of requests too.
+var transport = func() http.RoundTripper {
 	t := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxConnsPerHost: maxConnections, IdleConnTimeout: time.Minute,
-		TLSHandshakeTimeout: 10 * time.Second, Protocols: new(http.Protocols)}
+		DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, TLSHandshakeTimeout: 10 * time.Second, Protocols: new(http.Protocols)}
 	t.Protocols.SetHTTP1(true)
-	return &http.Client{Transport: limited{t}, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return limited{t}
 }()
+
+// withClient gives ctx a client for the libraries. The client repeats the deadline, because go-oidc fetches keys without it.
+func withClient(ctx context.Context) context.Context {
+	client := &http.Client{Transport: transport, CheckRedirect: checkRedirect}
+	if end, ok := ctx.Deadline(); ok {
+		client.Timeout = max(time.Until(end), time.Nanosecond)
+	}
+	return oidc.ClientContext(ctx, client)
+}
+
+// checkRedirect lets discovery follow redirects within its origin. Other requests follow none, because they may carry a secret.
+func checkRedirect(next *http.Request, via []*http.Request) error {
+	switch first := via[0]; {
+	case first.Method != http.MethodGet || !strings.HasSuffix(first.URL.Path, discoveryPath):
+		return http.ErrUseLastResponse
+	case len(via) > maxRedirects || next.URL.Scheme != first.URL.Scheme || !strings.EqualFold(next.URL.Host, first.URL.Host):
+		return errRedirect
+	}
+	return nil
+}
 
 // limited cuts off long answers.
 type limited struct{ http.RoundTripper }
@@ -70,11 +98,17 @@ func IsSafeURL(text string) bool {
 	return u.Scheme == "https" || u.Scheme == "http" && (ip.IsLoopback() || u.Hostname() == "localhost")
 }
 
+// publicKeyAlgorithm matches the algorithms that go-oidc verifies.
+var publicKeyAlgorithm = regexp.MustCompile(`^([REP]S(256|384|512)|EdDSA)$`)
+
 // discover reads the provider's configuration (OpenID Connect Discovery 1.0, section 4).
 func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provider, *oauth2.Config, error) {
 	found, err := oidc.NewProvider(ctx, p.Issuer)
 	if other, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
 		return nil, nil, fmt.Errorf("the provider calls itself %.200q: enter exactly that as the issuer", other.Discovered)
+	}
+	if errors.Is(err, errRedirect) {
+		return nil, nil, errRedirect
 	}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		return nil, nil, fmt.Errorf("%w (%v): check the issuer, and that the node reaches it", ErrUnreachable, failed.Err)
@@ -85,6 +119,12 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 	if e := found.Endpoint(); !IsSafeURL(e.AuthURL) || !IsSafeURL(e.TokenURL) {
 		return nil, nil, errors.New("the provider names endpoints without HTTPS: correct its public address")
 	}
+	var signs struct {
+		With []string `json:"id_token_signing_alg_values_supported"`
+	}
+	if found.Claims(&signs) == nil && len(signs.With) > 0 && !slices.ContainsFunc(signs.With, publicKeyAlgorithm.MatchString) {
+		return nil, nil, fmt.Errorf("the provider signs only with %.40q, which todod cannot verify: choose a signing key at the provider, such as one for RS256", strings.Join(signs.With, ", "))
+	}
 	return found, &oauth2.Config{ClientID: p.ClientID, ClientSecret: p.ClientSecret, Endpoint: found.Endpoint(), RedirectURL: redirect,
 		Scopes: []string{oidc.ScopeOpenID}}, nil
 }
@@ -92,7 +132,7 @@ func (p *Provider) discover(ctx context.Context, redirect string) (*oidc.Provide
 // Check discovers the provider, and tries the client's credentials with a code that does not exist. A provider that looks at the
 // code first passes with any credentials.
 func (p *Provider) Check(ctx context.Context, redirect string) error {
-	ctx = oidc.ClientContext(ctx, client)
+	ctx = withClient(ctx)
 	_, config, err := p.discover(ctx, redirect)
 	if err != nil {
 		return err
@@ -130,37 +170,43 @@ func (p *Provider) exchangeError(err error) error {
 }
 
 // Link returns the address at which the browser signs in. A flow that changes an account asks for a new sign-in, because somebody
-// else may be signed in at the provider.
+// else may be signed in at the provider. With max_age, the token must have auth_time (OpenID Connect Core 1.0, section 3.1.2.1).
 func (p *Provider) Link(ctx context.Context, f *Flow) (string, error) {
-	_, config, err := p.discover(oidc.ClientContext(ctx, client), f.Redirect)
+	_, config, err := p.discover(withClient(ctx), f.Redirect)
 	if err != nil {
 		return "", err
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(f.Nonce), oauth2.S256ChallengeOption(f.Verifier)}
 	if f.Code != "" || f.Session != "" {
-		options = append(options, oauth2.SetAuthURLParam("prompt", "login"))
+		options = append(options, oauth2.SetAuthURLParam("prompt", "login"), oauth2.SetAuthURLParam("max_age", "60"))
 	}
-	if f.Password != "" { // with max_age the token must have auth_time
-		options = append(options, oauth2.SetAuthURLParam("max_age", "60"))
+	if f.AsksForProfile() {
+		config.Scopes = append(config.Scopes, "profile")
 	}
 	return config.AuthCodeURL(f.State, options...), nil
 }
 
-// Subject redeems the code of a flow, verifies the ID token at now, and returns its subject.
-func (p *Provider) Subject(ctx context.Context, f *Flow, code string, now time.Time) (string, error) {
-	ctx = oidc.ClientContext(ctx, client)
+// Account is a verified account at the provider.
+type Account struct {
+	ID   string // the subject
+	Name string // only in a flow that links. It is the ID if the provider gives no name
+}
+
+// Verify redeems the code of a flow and verifies the ID token at now. fresh reports whether the sign-in happened during the flow.
+func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time) (a Account, fresh bool, err error) {
+	ctx = withClient(ctx)
 	found, config, err := p.discover(ctx, f.Redirect)
 	if err != nil {
-		return "", err
+		return a, false, err
 	}
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	if err != nil {
-		return "", p.exchangeError(err)
+		return a, false, p.exchangeError(err)
 	}
 	raw, _ := tokens.Extra("id_token").(string)
 	token, err := found.VerifierContext(ctx, &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}).Verify(ctx, raw)
 	if err != nil {
-		return "", fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
+		return a, false, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
 	}
 	var claims struct {
 		AuthTime float64 `json:"auth_time"`
@@ -168,9 +214,37 @@ func (p *Provider) Subject(ctx context.Context, f *Flow, code string, now time.T
 	}
 	switch {
 	case token.Claims(&claims) != nil || token.Nonce != f.Nonce || claims.Party != "" && claims.Party != p.ClientID:
-		return "", errors.New("the ID token was made for another sign-in")
+		return a, false, errors.New("the ID token was made for another sign-in")
+	case f.Password != "" && claims.AuthTime == 0:
+		return a, false, ErrNoAuthTime
 	case f.Password != "" && int64(claims.AuthTime) < f.Began.Add(-freshFor).Unix():
-		return "", ErrNotFresh
+		return a, false, ErrNotFresh
 	}
-	return token.Subject, nil
+	if a.ID = token.Subject; f.Links() {
+		if a.Name = nameIn(token); a.Name == "" && f.AsksForProfile() && IsSafeURL(found.UserInfoEndpoint()) {
+			if info, err := found.UserInfo(ctx, oauth2.StaticTokenSource(tokens)); err == nil && info.Subject == a.ID {
+				a.Name = nameIn(info)
+			}
+		}
+		a.Name = cmp.Or(a.Name, visible(a.ID), "?")
+	}
+	// Each side measures with its own clock, so a wrong clock makes no old sign-in fresh. The provider rounds to seconds.
+	age := token.IssuedAt.Sub(time.Unix(int64(claims.AuthTime), 0))
+	return a, claims.AuthTime > 0 && age >= -time.Second && age <= now.Sub(f.Began)+time.Second, nil
+}
+
+// nameIn returns the name in an ID token or in user info, or "".
+func nameIn(from interface{ Claims(any) error }) string {
+	var claims struct {
+		User string `json:"preferred_username"`
+		Name string `json:"name"`
+	}
+	_ = from.Claims(&claims) // a claim of another type counts as absent
+	return cmp.Or(visible(claims.User), visible(claims.Name))
+}
+
+// visible returns the beginning of a text, without control characters and direction marks.
+func visible(text string) string {
+	kept := slices.DeleteFunc([]rune(text), func(r rune) bool { return !unicode.IsGraphic(r) })
+	return strings.TrimSpace(string(kept[:min(len(kept), maxName)]))
 }

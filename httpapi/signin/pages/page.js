@@ -88,6 +88,18 @@ async function visitProvider() {
   location.assign(to.link);
 }
 
+// askAbout replaces the form by the question whether an account at the provider is the person's own.
+function askAbout(account, label) {
+  document.querySelector("h1").replaceChildren(...providerTexts.question.split(/(\{account\})/).map((part) => (part === "{account}" ? element("bdi", "", account) : part)));
+  at("intro").textContent = fill(providerTexts.questionHelp, label);
+  const answer = (confirm, textContent) => Object.assign(element("button", ""), { type: "button", id: confirm ? "send" : "provider", textContent, async onclick() {
+    const to = await ask("/v1/session/oidc", { confirm });
+    if (to) location.replace(to.link);
+  } });
+  form.replaceChildren(problem, answer(true, providerTexts.yes), answer(false, providerTexts.no));
+  document.querySelector(".lost").remove();
+}
+
 // offerProvider shows the button if the cluster has a provider, and says why a visit there has failed.
 async function offerProvider() {
   const here = new URL(location.href), outcome = here.searchParams.get("oidc");
@@ -96,7 +108,9 @@ async function offerProvider() {
     here.searchParams.delete("oidc");
     history.replaceState(null, "", here);
   }
-  const { label } = await fetch("/v1/session/oidc").then((answer) => answer.json()).catch(() => ({}));
+  const { label, pending } = await fetch("/v1/session/oidc").then((answer) => answer.json()).catch(() => ({}));
+  if (outcome === "confirm" && pending) return askAbout(pending, label);
+  if (outcome === "confirm") problem.textContent = providerTexts.outcomes.expired;
   if (label) Object.assign(at("provider"), { textContent: fill(invited ? providerTexts.join : providerTexts.signIn, label), hidden: false, onclick: visitProvider });
 }
 

@@ -16,6 +16,7 @@ interface Ways {
   label?: string;
   linked?: boolean;
   no_password?: boolean;
+  account?: string;
 }
 
 /** visitForm returns a form that takes a password to the node, and then leaves for the provider. */
@@ -34,14 +35,15 @@ function visitForm(field: "password" | "new_password", label: string, button: st
 
 function linkParts(label: string, ways: Ways, box: HTMLElement): HTMLElement[] {
   if (!ways.linked) return [h("p", {}, t.notLinked(label)), visitForm("password", t.yourPassword, t.link)];
-  if (ways.no_password) return [h("p", {}, t.onlyWay(label))];
+  const account = ways.account ? [h("p", {}, t.account(ways.account))] : [];
+  if (ways.no_password) return [...account, h("p", {}, t.onlyWay(label))];
   const unlink = async (): Promise<void> => {
     await requestWithCookie("DELETE", path);
     box.replaceChildren(...linkParts(label, { label }, box));
     box.querySelector("button")?.focus();
     toast(t.unlinked(label));
   };
-  return [h("p", {}, t.linked(label)), requestForm(t.unlink, unlink)];
+  return [...account, h("p", {}, t.linked(label)), requestForm(t.unlink, unlink)];
 }
 
 function firstPassword({ label, linked }: Ways): HTMLElement[] {
