@@ -226,9 +226,6 @@ func TestDisagreeingClocksKeepOneLeader(t *testing.T) {
 func TestMachinesReturnInAnyOrderWithWrongClocks(t *testing.T) {
 	wrong := []time.Duration{-time.Hour, in1970, fortyDays}
 	for last := range wrong {
-		if last > 0 && testing.Short() {
-			break
-		}
 		withHome(t, 3, func(*Config) {}, func(h *home) {
 			h.change(fsm.SetSetting{Name: fsm.SettingAlertAfter})
 			h.remind("before the correction", 10*time.Second)

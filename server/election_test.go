@@ -124,7 +124,7 @@ func TestFailoverTime(t *testing.T) {
 					stop := s.load(writers)
 					defer stop()
 					var longest time.Duration
-					for range 3 {
+					for range 5 {
 						old := s.resolve("leader")
 						s.crash(old)
 						longest = max(longest, s.awaitWrite(s.running()[0]))

@@ -253,14 +253,8 @@ func TestUploadsAreWhole(t *testing.T) {
 		story(name, func(u *uploadStory) {
 			const chunks = 2
 			for steps := 1; steps <= chunks+2; steps++ {
-				if testing.Short() && steps != chunks {
-					continue
-				}
 				at := u.pick(u.ids)
 				u.attachWith(at, chunks, steps, func(name string, data []byte) bool { return fault(u, at, name, data) })
-			}
-			if !testing.Short() { // the last story has a sweep in the short run too
-				u.checkSweep()
 			}
 		})
 	}
@@ -273,7 +267,6 @@ func TestUploadsAreWhole(t *testing.T) {
 			u.await("the first sweep", func() bool { return u.attachmentBytes(leader) < uploaded })
 			return true
 		})
-		u.checkSweep()
 	})
 }
 
@@ -292,13 +285,7 @@ func runUploadStory(t *testing.T, seed uint64, run func(u *uploadStory)) {
 	u.attach("n1", name, data, undisturbed)
 	u.backUpFiles()
 	run(u)
-	u.close()
-	u.checkFolders()
-}
 
-// checkSweep waits for the sweep, and checks that it has left only the chunks of attachments.
-func (u *uploadStory) checkSweep() {
-	t := u.t
 	time.Sleep(uploadTimeout + 2*u.markEvery)
 	u.settle()
 	total := u.checkFiles()
@@ -312,4 +299,6 @@ func (u *uploadStory) checkSweep() {
 			t.Errorf("at %s the owner pays %d bytes for attachments of %d: %v", id, paid, total, err)
 		}
 	}
+	u.close()
+	u.checkFolders()
 }
