@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -38,6 +39,9 @@ a token for only the lists that it needs.`,
 	}
 	cmd.Flags().BoolVar(&readOnly, "read-only", false, "offer only the tools that read")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if a.Token == "" && a.env(tokenVariable) != "" { // the saved session would give the assistant all lists
+			return &cli.Error{Code: cli.NotAllowed, Err: errors.New(tokenVariable + " is set but empty: put a token of 'todo token' into it, or unset it")}
+		}
 		a.NeedLeader = true
 		c, err := a.Client()
 		if err != nil {
@@ -72,17 +76,37 @@ func (keptOpen) Close() error { return nil }
 // addTool offers a function as a tool. Its input type gives the schema. Its error is a tool error, which the model reads.
 func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name, does string, do func(context.Context, In) (any, error)) {
 	hints.OpenWorldHint = new(false)
-	tool := &mcp.Tool{Name: name, Description: does, Annotations: &hints}
-	mcp.AddTool(s, tool, func(ctx context.Context, _ *mcp.CallToolRequest, in In) (*mcp.CallToolResult, any, error) {
-		out, err := do(ctx, in)
-		switch e := api.AsError(err); {
-		case errors.Is(err, api.CodeSignedOut):
-			err = t.app.signInAdvice(err)
-		case errors.Is(err, api.CodePrecondition):
-			err = fmt.Errorf("%w; read it with get_entry, and check whether this call is still needed", err)
-		case errors.Is(err, api.CodeMoved) && e.Current != nil:
-			err = fmt.Errorf("%w: it is %d in the list %s now", err, e.Current.ID, e.Current.List)
+	schema, err := plainSchema[In]()
+	if err != nil {
+		panic(err) // the input types are fixed
+	}
+	tool := &mcp.Tool{Name: name, Description: does, Annotations: &hints, InputSchema: schema.Schema()}
+	s.AddTool(tool, func(ctx context.Context, req *mcp.CallToolRequest) (*mcp.CallToolResult, error) {
+		var in In
+		var out any
+		err := readArguments(req.Params.Arguments, schema, &in)
+		if err == nil {
+			out, err = do(ctx, in)
 		}
-		return nil, out, err
+		if err != nil {
+			var refusal mcp.CallToolResult
+			refusal.SetError(t.advise(err))
+			return &refusal, nil
+		}
+		text, err := json.Marshal(out)
+		return &mcp.CallToolResult{Content: []mcp.Content{&mcp.TextContent{Text: string(text)}}, StructuredContent: json.RawMessage(text)}, err
 	})
+}
+
+// advise adds to an error what a model can do next.
+func (t *mcpTools) advise(err error) error {
+	switch e := api.AsError(err); {
+	case errors.Is(err, api.CodeSignedOut):
+		return t.app.signInAdvice(err)
+	case errors.Is(err, api.CodePrecondition):
+		return fmt.Errorf("%w; read it with get_entry, and check whether this call is still needed", err)
+	case errors.Is(err, api.CodeMoved) && e.Current != nil:
+		return fmt.Errorf("%w: it is %d in the list %s now", err, e.Current.ID, e.Current.List)
+	}
+	return err
 }

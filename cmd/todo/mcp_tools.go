@@ -2,20 +2,32 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 
 	"todod/cmd/internal/cli"
-	"todod/cmd/todo/show"
 	"todod/httpapi/api"
-	"todod/httpapi/format"
 )
 
-// mcpPage is how many lists, to-dos or comments a tool returns at once. A model has little room.
-const mcpPage = 50
+// A tool returns at most mcpPage lists, to-dos or comments at once, with mcpPageBytes of JSON. A model has little room.
+const mcpPage, mcpPageBytes = 50, 24 << 10
+
+// fitting returns how many of the first items fit into a page. The first one always does.
+func fitting[T any](items []T) (n int) {
+	for size := 0; n < min(len(items), mcpPage); n++ {
+		text, _ := json.Marshal(items[n]) // it was JSON
+		if size += len(text); size > mcpPageBytes && n > 0 {
+			break
+		}
+	}
+	return n
+}
 
 // mcpTools has the tools of 'todo mcp'. They keep no state, and may run concurrently.
 type mcpTools struct {
@@ -25,16 +37,16 @@ type mcpTools struct {
 
 func (t *mcpTools) addReading(s *mcp.Server) {
 	reads := mcp.ToolAnnotations{ReadOnlyHint: true}
-	addTool(s, t, reads, "list_lists", "Get the names of the lists, and how many entries each has.", t.listLists)
+	addTool(s, t, reads, "list_lists", "Get the names of the lists, and how many entries each has. While the answer has next, there are more.", t.listLists)
 	addTool(s, t, reads, "find_entries", "Find entries, also done ones, and get the user's current time. Notes are left out. While the answer has next, there may be more.", t.findEntries)
-	addTool(s, t, reads, "get_entry", "Get one entry with its notes, its etag and its last 50 comments. Of attached files it has only the names.", t.getEntry)
+	addTool(s, t, reads, "get_entry", "Get one entry with its notes, its etag and its last comments. Of attached files it has only the names.", t.getEntry)
 }
 
 func (t *mcpTools) addWriting(s *mcp.Server) {
 	adds, changes := mcp.ToolAnnotations{DestructiveHint: new(false)}, mcp.ToolAnnotations{DestructiveHint: new(true)}
 	addTool(s, t, adds, "add_entry", "Add an entry. A list that does not exist is created, so take the name from list_lists.", t.addEntry)
 	addTool(s, t, adds, "add_comment", "Add a comment to an entry, in the user's name. Others may get a notice. It cannot be undone.", t.addComment)
-	addTool(s, t, changes, "patch_entry", "Change the given fields of an entry. The others stay. An empty value removes a field.", t.patchEntry)
+	addTool(s, t, changes, "patch_entry", "Change the given fields of an entry. Leave out the others, and they stay. remove takes fields away.", t.patchEntry)
 	addTool(s, t, changes, "complete_entry", "Mark an entry as done. One that repeats stays open and moves to its next date.", t.completeEntry)
 	addTool(s, t, changes, "delete_entry", "Move an entry and its subtasks to the trash.", t.deleteEntry)
 	addTool(s, t, changes, "undo", "Undo a change of the last 24 hours. What was changed again since then stays.", t.undo)
@@ -57,8 +69,12 @@ type writeOutput struct {
 }
 
 func (t *mcpTools) listLists(ctx context.Context, in pageInput) (any, error) {
-	lists, _, err := t.client.Lists(ctx, "", mcpPage, in.Cursor, api.ReadOptions{})
-	return lists, err
+	for limit := mcpPage; ; { // a shorter page needs its own cursor
+		page, _, err := t.client.Lists(ctx, "", limit, in.Cursor, api.ReadOptions{})
+		if limit = fitting(page.Lists); err != nil || limit == len(page.Lists) {
+			return page, err
+		}
+	}
 }
 
 type findInput struct {
@@ -91,18 +107,22 @@ type foundEntry struct {
 func (t *mcpTools) findEntries(ctx context.Context, in findInput) (any, error) {
 	now := t.app.now()
 	q := api.EntriesQuery{Filter: in.expression(), TZ: zone(now), Limit: mcpPage, Cursor: in.Cursor}
-	var entries []api.Entry
-	// A node scans a limited number of rows for each page. A model would take an empty page for the end.
-	for more := true; more; more = len(entries) == 0 && q.Cursor != "" {
-		var err error
-		if entries, q.Cursor, err = t.page(ctx, in.List, q); err != nil {
+	var found []foundEntry
+	for {
+		entries, next, err := t.page(ctx, in.List, q)
+		if err != nil {
 			return nil, err
 		}
-	}
-	found := make([]foundEntry, len(entries))
-	for i, e := range entries {
-		found[i] = foundEntry{e, e.Notes != ""}
-		found[i].Notes, found[i].X = "", nil
+		found = make([]foundEntry, len(entries))
+		for i, e := range entries {
+			found[i] = foundEntry{e, e.Notes != ""}
+			found[i].Notes, found[i].X = "", nil
+		}
+		if n := fitting(found); n < len(found) {
+			q.Limit = n // a shorter page needs its own cursor
+		} else if q.Cursor = next; n > 0 || next == "" {
+			break // a node scans a limited number of rows for each page, and a model would take an empty page for the end
+		}
 	}
 	return struct {
 		Now     string       `json:"now"`
@@ -124,16 +144,33 @@ func (t *mcpTools) page(ctx context.Context, list string, q api.EntriesQuery) (e
 	return p.Entries, p.Next, err
 }
 
-func (t *mcpTools) getEntry(ctx context.Context, in entryInput) (any, error) {
+type getInput struct {
+	entryInput
+	Before uint64 `json:"comments_before,omitempty" jsonschema:"get the comments before the one with this id"`
+}
+
+func (t *mcpTools) getEntry(ctx context.Context, in getInput) (any, error) {
 	e, meta, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
 	var all []api.Comment
 	if err == nil && e.CommentCount+e.AttachmentCount > 0 {
 		all, _, err = t.client.Comments(ctx, in.List, in.ID, api.ReadOptions{})
 	}
+	if i := slices.IndexFunc(all, func(c api.Comment) bool { return c.ID == in.Before }); i >= 0 {
+		all = all[:i]
+	} else if in.Before > 0 { // that comment was deleted
+		all = slices.DeleteFunc(all, func(c api.Comment) bool { return c.ID > in.Before })
+	}
+	newest := slices.Clone(all)
+	slices.Reverse(newest)
+	left, remarks := len(all)-fitting(newest), []string(nil)
+	if left > 0 {
+		remarks = []string{fmt.Sprintf("%s left out: call get_entry with comments_before %d", cli.Count(left, "earlier comment is", "earlier comments are"), all[left].ID)}
+	}
 	return struct {
 		*api.Entry
 		Comments []api.Comment `json:"comments,omitempty"`
-	}{withETag(e, meta), all[max(0, len(all)-mcpPage):]}, err
+		Remarks  []string      `json:"remarks,omitempty"`
+	}{withETag(e, meta), all[left:], remarks}, err
 }
 
 type commentInput struct {
@@ -184,70 +221,6 @@ func (t *mcpTools) options(etag string) api.WriteOptions {
 	return opt
 }
 
-type patchInput struct {
-	changeInput
-	Title    *string   `json:"title,omitempty"`
-	Date     *string   `json:"date,omitempty" jsonschema:"as in 2027-01-31; of an entry that repeats, only the current occurrence moves; removing it also removes the time and the repeat"`
-	Time     *string   `json:"time,omitempty" jsonschema:"as in 15:04, in the user's time zone"`
-	Repeat   *string   `json:"repeat,omitempty" jsonschema:"an RRULE, as in FREQ=WEEKLY;BYDAY=MO"`
-	Priority *uint8    `json:"priority,omitempty" jsonschema:"1 (highest) to 9, or 0 for none"`
-	Tags     *[]string `json:"tags,omitempty" jsonschema:"all tags of the entry, without #"`
-	Notes    *string   `json:"notes,omitempty" jsonschema:"replaces the notes, so read them with get_entry first"`
-	Section  *string   `json:"section,omitempty" jsonschema:"the heading under which it is shown"`
-	Assignee *string   `json:"assignee,omitempty" jsonschema:"the name of a person who may write the list"`
-	Series   bool      `json:"series,omitempty" jsonschema:"the new date or time is also that of all later occurrences, and the rule follows the day"`
-	Reopen   bool      `json:"reopen,omitempty" jsonschema:"mark a done entry as not done"`
-}
-
-func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
-	p := api.EntryPatch{Date: in.Date, Time: in.Time, Repeat: in.Repeat}
-	if in.Date != nil && *in.Date == "" {
-		e, _, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
-		if err != nil {
-			return nil, err
-		}
-		p = api.WithoutDate(e)
-	} else if in.Time != nil && *in.Time == "" {
-		p.TZ = in.Time // a zone needs a time
-	}
-	p.Title, p.Priority, p.Tags, p.Notes, p.Section, p.Assignee = in.Title, in.Priority, in.Tags, in.Notes, in.Section, in.Assignee
-	if in.Reopen {
-		p.Done = new(false)
-	}
-	if isEmptyPatch(p) {
-		return nil, errors.New("give at least one field to change")
-	}
-	if err := checkVersion(ctx, t.client, &p); err != nil {
-		return nil, err
-	}
-	p, err := t.app.typedFor(ctx, t.client, in.List, in.ID, p)
-	if err != nil {
-		return nil, err
-	}
-	opt := t.options(in.ETag)
-	if moves := p.Date != nil && *p.Date != "" || p.Time != nil && *p.Time != ""; moves && cli.AtVersion(ctx, t.client, 2) {
-		if opt.Scope = api.ScopeOccurrence; in.Series {
-			opt.Scope = api.ScopeSeries
-		}
-	}
-	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, p, opt)
-	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta), Remarks: patchRemarks(&e, meta, opt.Scope)}, err
-}
-
-// patchRemarks returns what a model should tell the user about a patched entry.
-func patchRemarks(e *api.Entry, meta api.Meta, scope string) (remarks []string) {
-	if meta.Note != "" {
-		remarks = append(remarks, meta.Note)
-	}
-	if scope == api.ScopeOccurrence && format.HasOverrides(string(e.X)) {
-		remarks = append(remarks, "only the current occurrence was moved; with series, all later ones move too")
-	}
-	if skipped := show.Skipped(e); skipped != "" {
-		remarks = append(remarks, "the rule skips "+skipped+"; BYMONTHDAY=-1 is the last day of every month")
-	}
-	return remarks
-}
-
 type completeInput struct {
 	entryInput
 	ETag string `json:"etag" jsonschema:"the etag of the entry as you read it, so that a repeated call cannot skip a date"`
@@ -272,6 +245,6 @@ type undoInput struct {
 
 func (t *mcpTools) undo(ctx context.Context, in undoInput) (any, error) {
 	res, meta, err := t.client.Undo(ctx, in.Rev, api.WriteOptions{})
-	res.Rev, res.Results = meta.Rev, res.Results[:min(len(res.Results), mcpPage)]
+	res.Rev, res.Results = meta.Rev, res.Results[:fitting(res.Results)]
 	return res, err
 }

@@ -2,12 +2,22 @@ package main
 
 import (
 	"fmt"
+	"os"
 
 	"todod/httpapi/api"
 )
 
 // tokenVariable names the variable whose token replaces the saved login. There is no flag, because others can see a command line.
 const tokenVariable = "TODO_TOKEN"
+
+// getenv is os.Getenv, except that it returns a space if tokenVariable is set but empty. 'todo mcp' refuses a blank token.
+func getenv(name string) string {
+	value, set := os.LookupEnv(name)
+	if set && value == "" && name == tokenVariable {
+		return " "
+	}
+	return value
+}
 
 // signInAdvice adds what to do to an error with api.CodeSignedOut.
 func (a *app) signInAdvice(err error) error {

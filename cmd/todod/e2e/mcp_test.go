@@ -56,18 +56,21 @@ func TestE2ETokenInEnvironment(t *testing.T) {
 	t.Parallel()
 	p, n := withTokens(t)
 	home, some := t.TempDir(), p.secrets["some"]
-	const wrong = "tdd_not-the-token"
+	const wrong, unset = "tdd_not-the-token", "unset"
 	for _, step := range []struct {
 		token, line, input string
 		code               int
 		says               string
 	}{
-		{"", "mcp", "", 6, "todo login"},
+		{unset, "mcp", "", 6, "todo login"},
 		{some + "\n", "ls home", "", 0, "Milk"},
 		{some, "mcp", "", 0, ""},
 		{some, "mcp", "not JSON\n", 1, "the session with the assistant ended"},
 		{wrong, "login --name ann", testPassword + "\n", 0, "signed in as ann"},
 		{"", "show diary 1", "", 0, "A secret"},
+		{"", "mcp", "", 6, "TODO_TOKEN is set but empty"},
+		{" ", "mcp", "", 6, "TODO_TOKEN is set but empty"},
+		{unset, "mcp", "", 0, ""},
 		{some, "show diary 1", "", 3, ""},
 		{wrong, "ls home", "", 6, "TODO_TOKEN"},
 		{wrong, "mcp", "", 6, "TODO_TOKEN"},
@@ -77,6 +80,9 @@ func TestE2ETokenInEnvironment(t *testing.T) {
 	} {
 		cmd := exec.Command(program(t, "todo"), strings.Fields(step.line)...)
 		cmd.Env, cmd.Stdin = []string{"HOME=" + home, "TODO_SERVER=http://" + n.HTTP, "TODO_TOKEN=" + step.token}, strings.NewReader(step.input)
+		if step.token == unset {
+			cmd.Env = cmd.Env[:2]
+		}
 		out, errs, code := runCommand(t, cmd)
 		if all := out + errs; code != step.code || !strings.Contains(all, step.says) || strings.Contains(all, "tdd_") || step.line == "mcp" && out != "" {
 			t.Errorf("todo %s: exit code %d, want %d and %q\n%s", step.line, code, step.code, step.says, all)

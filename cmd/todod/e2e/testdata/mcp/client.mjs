@@ -92,6 +92,47 @@ const deleted = await call("delete_entry", plants);
 assert.deepEqual(await titles({ list: "home" }), ["Milk"]);
 await call("undo", { rev: deleted.rev });
 
+// Gemini refuses a list of types, and some clients then send the value as a string.
+for (const tool of (await client.listTools()).tools) {
+  for (const [name, { type }] of Object.entries(tool.inputSchema.properties)) assert.equal(typeof type, "string", `${tool.name} ${name}`);
+}
+const bill = { list: "home", id: `${(await call("add_entry", { list: "home", quick: "Rent 2091-03-01 9am every month", notes: null, parent: "" })).entry.id}` };
+const patch = async (args) => some((await call("patch_entry", { ...bill, ...args })).entry);
+assert.deepEqual(await patch({ tags: '["a","b"]', priority: "1", notes: "n", etag: null, reopen: "false" }), ["Rent", "2091-03-01", "09:00", ["a", "b"], 1, "n"]);
+await refused("patch_entry", { ...bill, priority: "high" }, /priority/);
+
+// Some models fill in every argument.
+const empty = { title: "", date: "", time: "", repeat: "", priority: 0, tags: [], notes: "", section: "", assignee: "" };
+const renamed = await call("patch_entry", { ...bill, ...empty, section: null, title: "Pay" });
+assert.deepEqual([...some(renamed.entry), renamed.entry.repeat], ["Pay", "2091-03-01", "09:00", ["a", "b"], 1, "n", "FREQ=MONTHLY"]);
+assert.match(renamed.remarks[0], /left as they are: assignee, date, notes, priority, repeat, tags, time;/);
+await refused("patch_entry", { ...bill, ...empty }, /remove/);
+assert.deepEqual(await patch({ ...empty, remove: ["tags", "notes"] }), ["Pay", "2091-03-01", "09:00", undefined, 1, undefined]);
+assert.deepEqual(await patch({ remove: "priority, date", tags: "c" }), ["Pay", undefined, undefined, ["c"], undefined, undefined]);
+await refused("patch_entry", { ...bill, remove: ["title"] }, /title/);
+await refused("patch_entry", { ...bill, remove: ["notes"], notes: "n" }, /leave one/);
+
+// Long comments and titles come in pages, each once. Notes come whole.
+const notes = "n".repeat(16 << 10);
+await patch({ notes });
+for (let n = 1; n <= 12; n++) await call("add_comment", { ...bill, text: "語".repeat(1300) });
+const ids = [];
+for (let before = 0; before !== undefined; ) {
+  const got = await call("get_entry", { ...bill, comments_before: before });
+  assert.ok(got.notes === notes && Buffer.byteLength(JSON.stringify(got.comments)) < 25_000);
+  ids.unshift(...got.comments.map((c) => c.id));
+  before = got.remarks?.[0].match(/comments_before (\d+)/)[1];
+}
+assert.deepEqual(ids, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12]);
+for (let n = 1; n <= 20; n++) await call("add_entry", { list: "many", quick: `long ${"語".repeat(900)}` });
+const long = new Set();
+for (let cursor = ""; cursor !== undefined; ) {
+  const got = await call("find_entries", { words: "long", cursor });
+  assert.ok(Buffer.byteLength(JSON.stringify(got.entries)) < 25_000 && got.entries.every((e) => !long.has(e.id) && long.add(e.id)));
+  cursor = got.next;
+}
+assert.equal(long.size, 20);
+
 await refused("patch_entry", plants, /at least one field/);
 await refused("patch_entry", { ...plants, date: "soon" }, /date/);
 await refused("patch_entry", { ...plants, colour: "red" }, /colour/);

@@ -1,0 +1,142 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"todod/cmd/internal/cli"
+	"todod/cmd/todo/show"
+	"todod/httpapi/api"
+	"todod/httpapi/format"
+)
+
+type patchInput struct {
+	changeInput
+	Title    *string   `json:"title,omitempty"`
+	Date     *string   `json:"date,omitempty" jsonschema:"as in 2027-01-31; of an entry that repeats, only the current occurrence moves; removing it also removes the time and the repeat"`
+	Time     *string   `json:"time,omitempty" jsonschema:"as in 15:04, in the user's time zone"`
+	Repeat   *string   `json:"repeat,omitempty" jsonschema:"an RRULE, as in FREQ=WEEKLY;BYDAY=MO"`
+	Priority *uint8    `json:"priority,omitempty" jsonschema:"1 (highest) to 9, or 0 for none"`
+	Tags     *[]string `json:"tags,omitempty" jsonschema:"all tags of the entry, without #"`
+	Notes    *string   `json:"notes,omitempty" jsonschema:"replaces the notes, so read them with get_entry first"`
+	Section  *string   `json:"section,omitempty" jsonschema:"the heading under which it is shown"`
+	Assignee *string   `json:"assignee,omitempty" jsonschema:"the name of a person who may write the list"`
+	Series   bool      `json:"series,omitempty" jsonschema:"the new date or time is also that of all later occurrences, and the rule follows the day"`
+	Reopen   bool      `json:"reopen,omitempty" jsonschema:"mark a done entry as not done"`
+	Remove   []string  `json:"remove,omitempty" jsonschema:"the fields to remove: date, time, repeat, priority, tags, notes, section or assignee"`
+
+	filledIn bool // the call has all nine fields, as some models send it
+}
+
+// patchField is a field of patchInput.
+type patchField struct {
+	isEmpty, hasValue bool
+	drop, empty       func()
+}
+
+func fieldAt[T any](p **T, isEmpty func(T) bool, empty T) patchField {
+	return patchField{*p != nil && isEmpty(**p), *p != nil && !isEmpty(**p), func() { *p = nil }, func() { *p = &empty }}
+}
+
+func (in *patchInput) fields() map[string]patchField {
+	text := func(p **string) patchField { return fieldAt(p, func(s string) bool { return s == "" }, "") }
+	return map[string]patchField{
+		"title": text(&in.Title), "date": text(&in.Date), "time": text(&in.Time), "repeat": text(&in.Repeat),
+		"notes": text(&in.Notes), "section": text(&in.Section), "assignee": text(&in.Assignee),
+		"priority": fieldAt(&in.Priority, func(p uint8) bool { return p == 0 }, 0),
+		"tags":     fieldAt(&in.Tags, func(tags []string) bool { return len(tags) == 0 }, []string{}),
+	}
+}
+
+func (in *patchInput) sent(arguments map[string]any) {
+	in.filledIn = true
+	for name := range in.fields() {
+		_, has := arguments[name]
+		in.filledIn = in.filledIn && has
+	}
+}
+
+// settleRemovals leaves exactly those fields empty that the call removes. It returns remarks on what it ignores.
+func (in *patchInput) settleRemovals() (remarks []string, err error) {
+	fields, ignored := in.fields(), []string(nil)
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		if f := fields[name]; in.filledIn && f.isEmpty && !slices.Contains(in.Remove, name) {
+			f.drop()
+			ignored = append(ignored, name)
+		}
+	}
+	if len(ignored) > 0 {
+		remarks = append(remarks, "the call has every field, so these empty ones were left as they are: "+strings.Join(ignored, ", ")+"; remove takes a field away")
+	}
+	for _, name := range in.Remove {
+		switch f, known := fields[name]; {
+		case !known || name == "title":
+			return nil, fmt.Errorf("remove cannot take %.40q: name date, time, repeat, priority, tags, notes, section or assignee", name)
+		case f.hasValue:
+			return nil, fmt.Errorf("%s has a value and is in remove: leave one of them out", name)
+		default:
+			f.empty()
+		}
+	}
+	if in.Date != nil && *in.Date == "" && (fields["time"].hasValue || fields["repeat"].hasValue) {
+		remarks = append(remarks, "the date was removed, so the time and the repeat were not set")
+	}
+	return remarks, nil
+}
+
+func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
+	remarks, err := in.settleRemovals()
+	if err != nil {
+		return nil, err
+	}
+	p := api.EntryPatch{Date: in.Date, Time: in.Time, Repeat: in.Repeat}
+	if in.Date != nil && *in.Date == "" {
+		e, _, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
+		if err != nil {
+			return nil, err
+		}
+		p = api.WithoutDate(e)
+	} else if in.Time != nil && *in.Time == "" {
+		p.TZ = in.Time // a zone needs a time
+	}
+	p.Title, p.Priority, p.Tags, p.Notes, p.Section, p.Assignee = in.Title, in.Priority, in.Tags, in.Notes, in.Section, in.Assignee
+	if in.Reopen {
+		p.Done = new(false)
+	}
+	if isEmptyPatch(p) {
+		return nil, errors.New("give at least one field to change, or name one in remove")
+	}
+	if err := checkVersion(ctx, t.client, &p); err != nil {
+		return nil, err
+	}
+	p, err = t.app.typedFor(ctx, t.client, in.List, in.ID, p)
+	if err != nil {
+		return nil, err
+	}
+	opt := t.options(in.ETag)
+	if moves := p.Date != nil && *p.Date != "" || p.Time != nil && *p.Time != ""; moves && cli.AtVersion(ctx, t.client, 2) {
+		if opt.Scope = api.ScopeOccurrence; in.Series {
+			opt.Scope = api.ScopeSeries
+		}
+	}
+	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, p, opt)
+	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta), Remarks: append(remarks, patchRemarks(&e, meta, opt.Scope)...)}, err
+}
+
+// patchRemarks returns what a model should tell the user about a patched entry.
+func patchRemarks(e *api.Entry, meta api.Meta, scope string) (remarks []string) {
+	if meta.Note != "" {
+		remarks = append(remarks, meta.Note)
+	}
+	if scope == api.ScopeOccurrence && format.HasOverrides(string(e.X)) {
+		remarks = append(remarks, "only the current occurrence was moved; with series, all later ones move too")
+	}
+	if skipped := show.Skipped(e); skipped != "" {
+		remarks = append(remarks, "the rule skips "+skipped+"; BYMONTHDAY=-1 is the last day of every month")
+	}
+	return remarks
+}
