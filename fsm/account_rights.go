@@ -238,6 +238,10 @@ func (a *actor) authorizeOp(op *todo.Op) (code todo.Code) {
 		a.storePeople(op)
 	case todo.DeleteComment:
 		code = a.mayDeleteComment(op)
+	case todo.AddComment:
+		if a.rules >= 4 && op.Comment != 0 { // it replaces that comment
+			code = a.mayDeleteComment(op)
+		}
 	case todo.Move, todo.Copy:
 		op.To, code = a.authorizeList(op.To, needsTo)
 	case todo.PatchList, todo.UntrashList: // the list stays with its owner

@@ -90,11 +90,13 @@ func NewUploader(node UploadNode) *Uploader {
 // The sweep deletes the chunks of an upload that fails.
 func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOptions, from io.ReaderAt, step time.Duration) (fsm.Result, error) {
 	op := cmd.Ops[0]
-	file := *op.Comments[0].File
+	comment := op.Comments[0]
+	file := *comment.File
 	write := func() (fsm.Result, error) {
 		ctx, cancel := context.WithTimeout(ctx, step)
 		defer cancel()
-		op.Comments = []todo.Comment{{File: new(file)}}
+		comment.File = new(file)
+		op.Comments = []todo.Comment{comment}
 		cmd.Ops = []todo.Op{op}
 		return u.node.Write(ctx, cmd, opt)
 	}

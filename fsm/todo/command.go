@@ -135,7 +135,7 @@ type Op struct {
 	Made    int64          // when the user made a change that was sent later, Unix ms; 0: now. See MadeAt and sectionMeant
 
 	Comments []Comment // of an AddComment; of an Add: imported comments, oldest first
-	Comment  uint64    // of a DeleteComment
+	Comment  uint64    // of a DeleteComment; of an imported file: the comment that it replaces, or 0
 }
 
 // Known reports whether this program knows the kind of the operation and all fields that it sets.

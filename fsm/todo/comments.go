@@ -18,11 +18,11 @@ func (t Thread) Len() int { return int(t.Texts + t.Files) }
 type Comment struct {
 	Number uint64 // from 1 in each entry; Apply sets it
 	By     string // the ID of the sender, or their name in the view of a principal; "" without accounts. Apply sets it
-	Time   int64  // Unix ms. Only a comment of an Add can bring its own, which Apply limits to the present
+	Time   int64  // Unix ms. Only an imported comment can bring its own, which Apply limits to the present
 	Text   string
 	File   *Attachment // nil for a text
 
-	Imported bool   // it came with the Add of its entry; Apply sets it
+	Imported bool   // it came with the Add of its entry, or is a file of an import. Only the latter is set in an operation
 	Author   string // of an imported comment: the writer, as the file names them
 
 	Mentions []string // only in an operation: see Mentions. Check sets it
@@ -89,8 +89,9 @@ func (t *Thread) count(c *Comment, by int) {
 
 // commentKind returns AddComment or DeleteComment if a change of an entry was one, and otherwise Patch.
 func (e *TxnEntry) commentKind() Kind {
-	switch grown := e.Entry.More.Get().Thread.Len() - e.Old.More.Get().Thread.Len(); {
-	case grown > 0:
+	is, was := e.Entry.More.Get().Thread, e.Old.More.Get().Thread
+	switch grown := is.Len() - was.Len(); {
+	case grown > 0, is.Files > was.Files:
 		return AddComment
 	case grown < 0:
 		return DeleteComment
@@ -108,24 +109,53 @@ func (tx *Txn) thread(at ThreadKey) []Comment {
 // comment runs an AddComment or a DeleteComment. Both raise the rev of the entry, so that clients learn its new counts.
 func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old, Comment: op.Comment}
-	at, thread := ThreadKey{list.Num, old.ID}, old.More.Get().Thread
+	at, thread, imported := ThreadKey{list.Num, old.ID}, old.More.Get().Thread, tx.Rules >= 4 && op.importsFile()
 	switch {
 	case op.Kind == DeleteComment:
 		if !tx.dropComment(at, &thread, op.Comment) {
 			return Item{}, NoComment
 		}
+	case imported && op.Comment != 0:
+		if !tx.replaceName(at, &thread, op.Comment, op.Comments[0].File) {
+			return Item{}, NoComment
+		}
 	case thread.Len() >= MaxComments:
 		return is, CommentsFull
 	default:
-		tx.appendComment(at, &thread, Comment{Time: now, Text: op.Comments[0].Text, File: op.Comments[0].File})
+		c := Comment{Time: now, Text: op.Comments[0].Text, File: op.Comments[0].File}
+		if given := &op.Comments[0]; imported {
+			c.Imported, c.Author, c.Time = true, given.Author, min(cmp.Or(max(0, given.Time), now), now)
+		}
+		tx.appendComment(at, &thread, c)
 		is.Comment = thread.Last
 	}
 	e := old
 	e.Rev, e.Updated, e.More, list.Rev = rev, now, old.More.withThread(thread), rev
 	tx.setEntry(list.Num, e, old, true)
-	tx.setList(list)
+	if tx.setList(list); imported { // the import that added the entry can still be undone
+		tx.staged(list.Num, e.ID).As = old.Rev
+	}
 	is.Entry, is.Changed = e, true
 	return is, OK
+}
+
+// importsFile reports whether the operation attaches a file of an import.
+func (op *Op) importsFile() bool {
+	return op.Kind == AddComment && len(op.Comments) == 1 && op.Comments[0].Imported && op.Comments[0].File != nil
+}
+
+// replaceName puts a file in the place of the imported text that names it. The number, the author and the time stay.
+func (tx *Txn) replaceName(at ThreadKey, thread *Thread, number uint64, file *Attachment) (found bool) {
+	for _, c := range tx.thread(at) {
+		if c.Number == number && c.Imported && c.File == nil {
+			tx.Comments = append(tx.Comments, TxnComment{Comment: c, From: at})
+			c.By, c.Text, c.File = tx.By, "", file
+			tx.Comments = append(tx.Comments, TxnComment{Comment: c, To: at})
+			thread.Texts, thread.Files = thread.Texts-1, thread.Files+1
+			return true
+		}
+	}
+	return false
 }
 
 func (tx *Txn) appendComment(to ThreadKey, thread *Thread, c Comment) {

@@ -10,7 +10,7 @@ type Trace struct {
 	Kind     Kind   // Patch (also for a Put), Delete, Untrash, AddComment or DeleteComment
 	Action   Action // of a Patch
 	Was      uint64 // the rev that produced the entry's previous state
-	As       uint64 // of an undo: the rev that originally produced the restored state; otherwise 0
+	As       uint64 // of an undo: the rev that originally produced the restored state; of an imported file: Was; otherwise 0
 	From, To Fields // the values that changed; all others are zero in both. Set is not used
 }
 
