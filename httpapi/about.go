@@ -43,6 +43,7 @@ const (
 	indexed                     // sends a Todod-Index, as all reads and writes do
 	fixed                       // does not depend on to-dos: sends an ETag and checks If-None-Match
 	follows                     // a stream of changes that can start after an event id
+	exports                     // sends a file, and says what it leaves out
 	webDAV                      // a WebDAV route, omitted from the OpenAPI description
 )
 

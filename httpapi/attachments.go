@@ -144,7 +144,6 @@ func (req *request) receiveFile(to *server.Spool) (*todo.Attachment, error) {
 	return file, nil
 }
 
-// getAttachment holds no view while it writes. It copies each chunk in a view of its own.
 func getAttachment(req *request) error {
 	file, err := req.findAttachment()
 	if err != nil {
@@ -161,15 +160,25 @@ func getAttachment(req *request) error {
 	req.header("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": file.Name}))
 	req.header("Content-Security-Policy", "default-src 'none'; sandbox")
 	req.w.WriteHeader(http.StatusOK)
+	req.cut = req.r.Method != http.MethodHead && req.copyAttachment(timedWriter{req}, file) != nil
+	return nil
+}
+
+// copyAttachment holds no view while it writes. It copies each chunk in a view of its own.
+func (req *request) copyAttachment(to io.Writer, file *todo.Attachment) error {
 	var chunk []byte
-	for offset := int64(0); offset < file.Size && req.r.Method != http.MethodHead && !req.cut; offset += fsm.ChunkSize {
+	for offset := int64(0); offset < file.Size; offset += fsm.ChunkSize {
 		r, err := req.s.node.Read(req.r.Context(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
-		if err == nil {
-			chunk = r.AppendChunk(chunk[:0], file, offset)
-			r.Close()
-			_, err = timedWriter{req}.Write(chunk)
+		if err != nil {
+			return err
 		}
-		req.cut = err != nil || len(chunk) == 0 // the file was deleted meanwhile
+		chunk = r.AppendChunk(chunk[:0], file, offset)
+		if r.Close(); len(chunk) == 0 {
+			return errors.New("an attached file was deleted meanwhile")
+		}
+		if _, err := to.Write(chunk); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -85,6 +85,9 @@ func (r *route) headers() (names []string) {
 	if r.how&(reads|writes|indexed) != 0 {
 		names = append(names, "Todod-Index")
 	}
+	if r.how&exports != 0 {
+		names = append(names, "Todod-Left-Out")
+	}
 	if r.how&follows != 0 {
 		names = append(names, "Preference-Applied")
 	}
@@ -149,6 +152,7 @@ var responseHeaders = []openapi.Parameter{
 	{Name: "Todod-Index", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)}, Description: "The revision that the answer reflects."},
 	{Name: "Todod-Rev", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)}, Description: "The revision that the write made. It can be undone. Absent if nothing changed."},
 	{Name: "Todod-Note", Schema: str(), Description: "A warning, and what to do: reminders ring in UTC because the list has no time zone, or a completion has ended the whole series of a CalDAV client. After a series was moved, it names the rule and the next date."},
+	{Name: "Todod-Left-Out", Schema: str(), Description: "What the file leaves out, with counts, such as `attachments=2, comments=3`. A key is a field of an entry, `postponement`, `sections` for their order, or `shared_lists`. Absent if there is nothing."},
 	{Name: "Todod-Consistency", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Enum: []any{"linearizable", "stale"}}, Description: "The consistency of the answer."},
 	{Name: "Todod-Last-Contact", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "int64", Minimum: openapi.Int(-1)}, Description: "For a stale read: milliseconds since the node heard from a leader. 0 on the leader, -1 for never."},
 	{Name: "Todod-Cluster-Version", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(1)},

@@ -32,13 +32,14 @@ var fileWords = openapi.Words{
 var exportRoutes = []route{
 	{http.MethodGet, "/v1/lists/{list}/export", getExport, exportParams, about{
 		id: "exportList", who: reader, does: "Export a list as a file",
-		more: "The file has the list as it was at one moment, in the order that people gave it.",
-		how:  reads | tagged, gives: listFile, needs: []string{"format"}, fails: []api.Code{api.CodeNotFound}, words: fileWords,
+		more: "The file has the list as it was at one moment, in the order that people gave it. Only zip has the attached files.",
+		how:  reads | tagged | exports, gives: listFile, needs: []string{"format"}, fails: []api.Code{api.CodeNotFound}, words: fileWords,
 	}},
-	{http.MethodGet, "/v1/export", getExport, []string{"consistency"}, about{
-		id: "exportAll", who: lists, does: "Export all your lists as one JSON file",
+	{http.MethodGet, "/v1/export", getExport, []string{"format", "consistency"}, about{
+		id: "exportAll", who: lists, does: "Export all your lists as one file",
 		more: "The file has the lists that you own, with their properties, as they were at one moment. POST /v1/import reads it.",
-		how:  reads | tagged, gives: formats{"application/json": ""},
+		how:  reads | tagged | exports, gives: formats{"application/json": "", "application/zip": ""},
+		words: openapi.Words{"format": {Description: "The format of the file. Only zip has the attached files. Default: json.", Enum: enumOf(formatsOfAll)}},
 	}},
 }
 
@@ -53,7 +54,9 @@ func getExport(req *request) error {
 	list, f, zone := req.list, format.Find(format.JSON), req.query.zone()
 	if list != "" {
 		req.query.require("format")
-		f = req.query.format(format.Names())
+		f = req.query.format(exportFormats())
+	} else {
+		f = cmp.Or(req.query.format(formatsOfAll), f)
 	}
 	if err := req.query.err; err != nil {
 		return err
@@ -87,6 +90,12 @@ func getExport(req *request) error {
 		return err
 	}
 	req.noTimeLimit()
+	if f.Name == zipFormat {
+		x.f, x.archive = format.Find(format.JSON), &exportArchive{req: req}
+	}
+	if err := x.reportOmissions(list); err != nil {
+		return err
+	}
 	h["Content-Type"] = []string{f.Type}
 	h["X-Content-Type-Options"] = noSniff
 	h["Cache-Control"] = noCache
@@ -119,7 +128,12 @@ func (q *query) format(names []string) *format.Format {
 }
 
 // formatNames returns the names of the formats of an export, for the description.
-func formatNames() []any { return enumOf(format.Names()) }
+func formatNames() []any { return enumOf(exportFormats()) }
+
+func exportFormats() []string { return append(format.Names(), zipFormat) }
+
+// formatsOfAll are the formats that hold several lists.
+var formatsOfAll = []string{format.JSON, zipFormat}
 
 func enumOf(names []string) (all []any) {
 	for _, name := range names {
@@ -139,6 +153,8 @@ type export struct {
 	spool *server.Spool // what comes before buf; nil for nothing
 	to    io.Writer     // nil until the first flush
 	done  bool
+
+	archive *exportArchive // nil unless the file is a ZIP
 }
 
 func (x *export) close() {
@@ -182,7 +198,12 @@ func (x *export) dropSpool() {
 }
 
 // flush sends the spool and the buffer in chunks, each with a deadline. They are compressed if the client accepts that.
-func (x *export) flush() error {
+func (x *export) flush() (err error) {
+	if x.to == nil && x.archive != nil {
+		if x.to, err = x.archive.begin(); err != nil {
+			return err
+		}
+	}
 	if x.to == nil {
 		x.to = timedWriter{x.req}
 		if (x.spool != nil || len(x.buf) >= minGzip) && acceptsGzip(x.req.r.Header["Accept-Encoding"]) {
@@ -208,6 +229,9 @@ func (x *export) flush() error {
 // finish sends the rest of the file.
 func (x *export) finish() error {
 	err := x.flush()
+	if x.archive != nil && err == nil {
+		return x.archive.finish()
+	}
 	if z, ok := x.to.(*gzip.Writer); ok && err == nil {
 		return z.Close()
 	}
@@ -229,22 +253,30 @@ func (x *export) oneList(head format.Head) error {
 // allLists writes the JSON exports of the caller's own lists as the elements of an array.
 func (x *export) allLists() error {
 	x.buf = append(x.buf, `{"format":"todod","version":1,"lists":[`+"\n"...)
-	for after, comma, more := "", "", true; more; {
+	comma := ""
+	err := x.eachList(func(own bool) error {
+		if !own {
+			return nil
+		}
+		x.buf, comma = append(x.buf, comma...), ","
+		return x.oneList(format.Head{List: x.list.Name, Rev: x.list.Rev, Properties: wireList(x.r.View, x.list)})
+	})
+	x.buf = append(x.buf, "]}\n"...)
+	return err
+}
+
+// eachList calls do with x.list set to each list that the caller may read.
+func (x *export) eachList(do func(own bool) error) error {
+	for after, more := "", true; more; {
 		var page []todo.List
 		page, more = x.r.Lists("", after, todo.MaxPage)
 		for i := range page {
 			x.list, after = &page[i], page[i].Name
-			properties := wireList(x.r.View, x.list)
-			if properties.Owner != "" {
-				continue
-			}
-			x.buf, comma = append(x.buf, comma...), ","
-			if err := x.oneList(format.Head{List: x.list.Name, Rev: x.list.Rev, Properties: properties}); err != nil {
+			if err := do(wireList(x.r.View, x.list).Owner == ""); err != nil {
 				return err
 			}
 		}
 	}
-	x.buf = append(x.buf, "]}\n"...)
 	return nil
 }
 
@@ -290,7 +322,9 @@ func (x *export) encode(enc format.Encoder, e *todo.Entry, depth int) error {
 	if x.f.Name == format.JSON && e.More.Get().Thread.Len() > 0 {
 		all, _ := x.r.Comments(x.list.Name, e.ID)
 		for i := range all {
-			out.Comments = append(out.Comments, wire.Comment(&all[i]))
+			if out.Comments = append(out.Comments, wire.Comment(&all[i])); x.archive != nil {
+				x.archive.add(x.list.Name, e.ID, &all[i])
+			}
 		}
 	}
 	return enc.Encode(&out)

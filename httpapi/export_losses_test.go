@@ -11,17 +11,16 @@ import (
 	"testing"
 
 	"todod/httpapi/api"
-	"todod/httpapi/format"
 )
 
-// The manual's table of export formats names exactly the fields that do not come back from an export.
+// The manual's table of export formats and each export name exactly the fields that do not come back.
 func TestManualNamesWhatExportsLose(t *testing.T) {
 	manual, err := os.ReadFile("../deploy/docs/import-export.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	p := newPeople(t, "ann", "eve")
-	for _, list := range append(format.Names(), "home") {
+	for _, list := range append(exportFormats(), "home") {
 		p.as("ann", "PUT", "/v1/lists/"+list+"/shares/eve", `{"may":"write"}`).want(http.StatusNoContent, "")
 	}
 	for _, entry := range []string{
@@ -46,14 +45,17 @@ func TestManualNamesWhatExportsLose(t *testing.T) {
 		all["parent"], all["postponement"] = string(page.Entries[1]["parent"]), rent.Date
 		return all
 	}
-	for _, name := range format.Names() {
-		p.as("ann", "POST", "/v1/lists/"+name+"/import?format="+name, p.as("ann", "GET", "/v1/lists/home/export?format="+name, "").body).want(http.StatusOK, "")
+	headers := map[string]string{}
+	for _, name := range exportFormats() {
+		export := p.as("ann", "GET", "/v1/lists/home/export?format="+name, "")
+		headers[name] = export.header.Get("Todod-Left-Out")
+		p.as("ann", "POST", "/v1/lists/"+name+"/import?format="+name, export.body).want(http.StatusOK, "")
 	}
 	home := values("home")
 	if home["postponement"] != "2431-04-20" {
 		t.Fatalf("after the postponed rent comes %s", home["postponement"])
 	}
-	for _, name := range format.Names() {
+	for _, name := range exportFormats() {
 		var lost, named []string
 		back := values(name)
 		for key, value := range home {
@@ -71,6 +73,9 @@ func TestManualNamesWhatExportsLose(t *testing.T) {
 		slices.Sort(lost)
 		if slices.Sort(named); !slices.Equal(lost, named) {
 			t.Errorf("%s loses %v, but the manual names %v: %v", name, lost, named, back)
+		}
+		if said := regexp.MustCompile("[a-z]+").FindAllString(headers[name], -1); !slices.Equal(lost, said) {
+			t.Errorf("%s loses %v, but its export names %s", name, lost, headers[name])
 		}
 	}
 }

@@ -31,6 +31,7 @@ var (
 		"text/plain":       "Dentist due:2018-12-19 uid:a7\n",
 		"text/calendar":    "BEGIN:VCALENDAR\r\nBEGIN:VTODO\r\nUID:a7\r\nSUMMARY:Dentist\r\nDUE;VALUE=DATE:20181219\r\nEND:VTODO\r\nEND:VCALENDAR\r\n",
 		"application/json": "",
+		"application/zip":  "",
 	}
 )
 
@@ -48,7 +49,7 @@ var importParamWords = openapi.Words{
 var importRoutes = []route{
 	{http.MethodPost, "/v1/lists/{list}/import", postImport, importParams, about{
 		id: "importList", who: writer, does: "Import the entries of a file into a list",
-		more: "The format is recognised from the content if format is left out. The file may have 256 MiB and is imported in parts of up to 1,000 entries, each completely or not at all.\n\nEntries are found again by their uid or, if the file has none, by title, date, time and parent. You can therefore send a file again after a failure, and importing it twice changes nothing. A second import replaces a field only if the file changed it, and leaves deleted entries in the trash. An entry with an error is refused and named in the report; the others are imported.",
+		more: "The format is recognised from the content if format is left out. The file may have 256 MiB, and a ZIP export attachments_mib more. It is imported in parts of up to 1,000 entries, each completely or not at all.\n\nEntries are found again by their uid or, if the file has none, by title, date, time and parent. You can therefore send a file again after a failure, and importing it twice changes nothing. A second import replaces a field only if the file changed it, and leaves deleted entries in the trash. An entry with an error is refused and named in the report; the others are imported.",
 		how:  writes, body: listFile, gives: imported, words: importParamWords,
 	}},
 	{http.MethodPost, "/v1/import", postImport, append([]string{"list"}, importParams...), about{
@@ -114,16 +115,17 @@ func postImport(req *request) error {
 	if err := req.isPlain(); err != nil {
 		return err
 	}
-	if req.r.ContentLength > maxImport {
-		return errImport
-	}
 	end, err := req.beginTransfer()
 	if err != nil {
 		return err
 	}
 	defer end()
 	im, file := importer.New(cfg), &body{from: timedReader{req}}
+	if err := file.checkLength(req.r.ContentLength, &cfg); err != nil {
+		return err
+	}
 	defer req.s.imports.begin(&cfg, im, file)()
+	defer req.spoolArchives(&cfg, file)()
 	req.noTimeLimit()
 	if err := im.Run(req.r.Context(), file); err != nil {
 		req.drain()
@@ -141,7 +143,7 @@ var errImport = problem.New(api.CodeTooLarge, "the file must be at most 256 MiB 
 func importConfig(req *request) (cfg importer.Config, err error) {
 	q := &req.query
 	opt := format.Options{Zone: q.zone(), DateOrder: q.oneOf("date_order", "must be dmy or mdy", format.DayFirst, format.MonthFirst)}
-	cfg = importer.Config{Node: req.s.node, Principal: req.principal, Timeout: req.s.cfg.StreamTimeout,
+	cfg = importer.Config{Node: req.s.node, Uploads: req.s.uploads, Principal: req.principal, Timeout: req.s.cfg.StreamTimeout,
 		Format: q.format(format.ImportNames()), DryRun: q.is("dry_run"), Overwrite: q.is("overwrite")}
 	if opt.Job = (&importjob.Job{Map: q.columnMap(), Split: req.list == ""}); opt.Job.Split {
 		req.list = param(q, "list", defaultImportList, todo.ListName)
@@ -156,7 +158,7 @@ func importConfig(req *request) (cfg importer.Config, err error) {
 	if err != nil {
 		return cfg, err
 	}
-	opt.Job.Comments = req.storesComments()
+	req.describeCluster(opt.Job)
 	if opt.Zone != nil {
 		cfg.Zone = opt.Zone.String()
 	}
@@ -167,14 +169,13 @@ func importConfig(req *request) (cfg importer.Config, err error) {
 	return cfg, err
 }
 
-// storesComments reports whether the local replica is known to be at a version that has comments.
-func (req *request) storesComments() bool {
-	r, err := req.view(server.ReadOptions{Level: server.Stale})
-	if err != nil {
-		return false
+// describeCluster tells a job whether the cluster stores comments, and how much room it has for files. It asks the local replica.
+func (req *request) describeCluster(job *importjob.Job) {
+	if r, err := req.view(server.ReadOptions{Level: server.Stale}); err == nil {
+		defer r.Close()
+		job.Comments = r.Version() >= 3
+		_, job.FileRoom = r.AttachmentUsage()
 	}
-	defer r.Close()
-	return r.Version() >= 3
 }
 
 // maxMapped limits the columns that a request maps. No table has more.
@@ -203,16 +204,18 @@ func (q *query) columnMap() map[string]string {
 // body limits the size of the file.
 type body struct {
 	from  io.Reader
-	n     int
+	n     int64
+	extra int64     // bytes that it may have beyond maxImport
 	until time.Time // when the upload must end; zero for never
 }
 
 func (b *body) Read(p []byte) (int, error) {
 	n, err := b.from.Read(p)
-	if b.n += n; b.n > maxImport {
+	switch b.n += int64(n); {
+	case b.n > maxImport && b.extra == 0:
 		return 0, errImport
-	}
-	switch {
+	case b.n > maxImport+b.extra:
+		return 0, errArchive(maxImport + b.extra)
 	case !b.until.IsZero() && time.Now().After(b.until):
 		return n, problem.New(api.CodeInvalid, "the file must arrive within %d minutes: send a smaller one", int(largeUpload.Minutes()))
 	case err == nil || err == io.EOF:

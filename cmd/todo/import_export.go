@@ -22,12 +22,17 @@ import (
 	"todod/httpapi/format"
 )
 
+// zipFormat names the export that has the JSON and the attached files.
+const zipFormat = "zip"
+
+func exportFormats() []string { return append(format.Names(), zipFormat) }
+
 // exportFormat returns the requested format or else infers it from the file name.
 func exportFormat(name, file string) (string, error) {
-	if err := checkFormat(name, format.Names()); err != nil || name != "" {
+	if err := checkFormat(name, exportFormats()); err != nil || name != "" {
 		return name, err
 	}
-	for _, name := range format.Names() {
+	for _, name := range exportFormats() {
 		if suffix := format.Find(name).Suffix; suffix != "" && strings.EqualFold(filepath.Ext(file), suffix) {
 			return name, nil
 		}
@@ -78,13 +83,14 @@ func (a *app) exportCommand() *cobra.Command {
 		Use: "export LIST [FILE]", Short: "write a list to a file or to standard output",
 		Long: `Writes a list as it is at one moment. An existing file is replaced only once the export is complete. Devices and pipes are written to.
 
---all in place of LIST writes all lists that you own as one JSON file, which 'todo import --all' reads.
+--all in place of LIST writes all lists that you own as one ZIP or JSON file, which 'todo import --all' reads.
 
-JSON has the comments, but not the attached files. --attachments saves those as DIR/LIST/ID/NUMBER-NAME. Only a backup brings them back.`,
-		Example: "  todo export bob bob.json\n  todo export bob bob.ics\n  todo export bob --format taskwarrior | task import\n  todo export --all lists.json",
+A ZIP has everything, and 'todo import' brings it back. JSON lacks the attached files. --attachments saves those as DIR/LIST/ID/NUMBER-NAME.
+Standard error says what the file leaves out.`,
+		Example: "  todo export bob bob.json\n  todo export bob bob.ics\n  todo export bob --format taskwarrior | task import\n  todo export --all lists.zip",
 		Args:    listUnlessAll(&all, 0), ValidArgsFunction: a.listAndFile,
 	}
-	formatFlag(cmd, &name, format.Names(), "from the name of the file, else json")
+	formatFlag(cmd, &name, exportFormats(), "from the name of the file, else json")
 	cmd.Flags().BoolVar(&all, "all", false, "export all lists that you own")
 	cmd.Flags().StringVar(&filesDir, "attachments", "", "also download the attached files into the folder `DIR`")
 	_ = cmd.MarkFlagDirname("attachments")
@@ -100,18 +106,30 @@ JSON has the comments, but not the attached files. --attachments saves those as 
 		case !all:
 			list = a.resolveShared(ctx, c, args[0])
 			d, err = c.Export(ctx, list, name, zone(a.now()), opt)
+		case name == zipFormat:
+			d, err = c.ExportAllZIP(ctx, opt)
 		case name != format.JSON:
-			err = cli.UsageError("--all writes only JSON: name a .json file, or export one list as %s", name)
+			err = cli.UsageError("--all writes only JSON and ZIP: name a .json or .zip file, or export one list as %s", name)
 		default:
 			d, err = c.ExportAll(ctx, opt)
 			err = explainOldNode(err)
+		}
+		if e := api.AsError(err); e != nil && name == zipFormat && strings.Trim(e.Field, `"`) == "format" {
+			return errors.New("this node is too old for a ZIP: upgrade it, or export JSON with --attachments")
 		}
 		if err != nil {
 			return err
 		}
 		defer d.Close()
-		if err := a.saveExport(cmd, file, d); err != nil || filesDir == "" {
+		if err := a.saveExport(cmd, file, d); err != nil {
 			return err
+		}
+		leftOut := d.LeftOut()
+		if filesDir != "" {
+			delete(leftOut, "attachments")
+		}
+		if printOmissions(ctx, c, cmd.ErrOrStderr(), leftOut, opt); filesDir == "" {
+			return nil
 		}
 		return exportAttachments(ctx, c, cmd, list, filesDir, opt)
 	})
@@ -173,7 +191,8 @@ The report says which column became which field, and names everything that was l
 --all in place of LIST imports each list of the file into your list of that name. 'todo undo' reverts the whole import.
 
 The same file can be imported again, for example after a failure. That replaces a field only if the file changed it, and deleted
-to-dos stay deleted. With --overwrite, and for todod's own JSON export, the file wins. --dry-run shows what would happen.`,
+to-dos stay deleted. A ZIP of 'todo export' also adds the attached files that are missing. With --overwrite, and for todod's own
+JSON export, the file wins. --dry-run shows what would happen.`,
 		Example: "  todo import bob Todoist.csv --dry-run\n  todo import bob plan.xlsx --map 'Complete by=date'\n  todo import --all backup.zip\n" +
 			"  todo import bob todo.txt --format todotxt\n  task export | todo import work -",
 		Args: listUnlessAll(&f.all, 1), ValidArgsFunction: a.listAndFile,

@@ -19,6 +19,8 @@ type Download struct {
 	Size int64 // in bytes
 	body io.ReadCloser
 	idle *stallTimer
+
+	leftOut string // the header Todod-Left-Out
 }
 
 // Backup downloads a backup of all lists. With consistency "" or linearizable it includes every acknowledged write. With stale it
@@ -49,7 +51,7 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 			defer resp.Body.Close()
 			return Meta{}, problem(node, resp)
 		}
-		d.Size, d.body, d.idle = resp.ContentLength, resp.Body, idle
+		d.Size, d.body, d.idle, d.leftOut = resp.ContentLength, resp.Body, idle, resp.Header.Get("Todod-Left-Out")
 		if resp.Header.Get("Content-Encoding") == "gzip" {
 			d.Size, d.body = -1, &gunzip{ReadCloser: resp.Body}
 		}

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -25,6 +27,23 @@ func (c *Client) Export(ctx context.Context, list, format, tz string, opt ReadOp
 // ExportAll downloads all lists that the caller owns as one JSON file, which ImportAll reads. Otherwise it is like Export.
 func (c *Client) ExportAll(ctx context.Context, opt ReadOptions) (*Download, error) {
 	return c.export(ctx, reading("/v1/export", url.Values{}, opt))
+}
+
+// ExportAllZIP is like ExportAll, but the file is a ZIP archive that also has the attached files. For one list, use Export with the
+// format zip.
+func (c *Client) ExportAllZIP(ctx context.Context, opt ReadOptions) (*Download, error) {
+	return c.export(ctx, reading("/v1/export", url.Values{"format": {"zip"}}, opt))
+}
+
+// LeftOut counts what an export leaves out, by kind, such as comments, attachments or shared_lists. Older nodes name nothing.
+func (d *Download) LeftOut() map[string]int {
+	counts := map[string]int{}
+	for pair := range strings.SplitSeq(d.leftOut, ",") {
+		if kind, count, ok := strings.Cut(strings.TrimSpace(pair), "="); ok {
+			counts[kind], _ = strconv.Atoi(count)
+		}
+	}
+	return counts
 }
 
 // export downloads a file that the node may compress.

@@ -4,7 +4,6 @@ import (
 	"archive/zip"
 	"bytes"
 	"cmp"
-	"errors"
 	"io"
 	"path"
 	"regexp"
@@ -28,19 +27,26 @@ type member struct {
 	decode     decoder // nil if it cannot hold to-dos
 }
 
-// openArchive reads an archive into memory and checks its limits.
+const anArchive = "a ZIP archive or a workbook"
+
+// openArchive stores an archive and checks its limits.
 func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
-	raw, err := readWhole(r, job, "a ZIP archive or a workbook")
+	file, err := holdArchive(r, job)
 	if err != nil {
 		return nil, err
 	}
-	// The directory is counted before it is parsed, because each record costs memory.
-	if bytes.Count(raw, []byte("PK\x01\x02")) > maxMembers {
-		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
+	archive, err := readDirectory(file, job)
+	if err != nil {
+		return nil, err
 	}
-	archive, err := zip.NewReader(bytes.NewReader(raw), int64(len(raw)))
-	if err != nil && !errors.Is(err, zip.ErrInsecurePath) {
-		return nil, fatalFault(1, "the ZIP archive is damaged or incomplete: download it again")
+	switch export := ownExport(archive); {
+	case export != nil:
+		f, err := openOwnArchive(archive, export, job)
+		return f, cmp.Or(job.Err(), err)
+	case file.Size() > maxWhole:
+		return nil, tooLargeFault(anArchive)
+	case len(archive.File) > maxMembers:
+		return nil, fatalFault(1, "the archive has more than %d files: unpack it and import the files with to-dos", maxMembers)
 	}
 	size, names := uint64(0), map[string]bool{}
 	for _, f := range archive.File {
@@ -49,7 +55,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 		}
 		names[f.Name] = true
 	}
-	if size >= smallFile {
+	if size >= smallFile || file.Size() >= smallFile {
 		if err := reserve(job); err != nil {
 			return nil, err
 		}
@@ -59,7 +65,7 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	switch {
 	case names["xl/workbook.xml"] && job.Sheets != nil:
 		f = *xlsxFormat
-		members, err = sheetsOf(raw, job)
+		members, err = sheetsOf(file, job)
 	case names["mimetype"] || names["[Content_Types].xml"] || names["Index/Document.iwa"]:
 		err = fatalFault(1, "this kind of office document is not read: save the table as xlsx or CSV")
 	default:
@@ -93,15 +99,15 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 		base, ext := path.Base(f.Name), strings.ToLower(path.Ext(f.Name))
 		m := member{name: f.Name, list: listOf(f.Name)}
 		switch {
-		case strings.HasSuffix(f.Name, "/") || strings.HasPrefix(f.Name, "__MACOSX/") || base == ".DS_Store":
+		case isClutter(f.Name):
 			continue
 		case !slices.Contains([]string{".csv", ".tsv", ".json", ".ics", ".md"}, ext), strings.HasPrefix(f.Name, "attachments/"):
 		case has["data.json"] && has["VERSION"] && base != "data.json": // Vikunja's filters and attachments
 		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") && (complete[m.list] || ext == ".md" && len(complete) > 0):
 			// Notion repeats the rows of a database in its views and pages.
 		default:
-			if err := withMember(f, job, func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }); err != nil {
-				return nil, fatalFault(1, "%.100q in the archive is damaged or encrypted: unpack the archive, or download it again", f.Name)
+			if err := verify(f, job); err != nil {
+				return nil, err
 			}
 			m.decode = func(outer *source, opt Options, take yieldFunc) error {
 				return withMember(f, job, func(r io.Reader) error { return decodeMember(r, outer, opt, take) })
@@ -110,6 +116,19 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 		all = append(all, m)
 	}
 	return all, nil
+}
+
+// isClutter reports whether a member is a folder, or a file that macOS adds.
+func isClutter(name string) bool {
+	return strings.HasSuffix(name, "/") || strings.HasPrefix(name, "__MACOSX/") || path.Base(name) == ".DS_Store"
+}
+
+// verify checks that a member can be unpacked.
+func verify(f *zip.File, job *importjob.Job) error {
+	if withMember(f, job, func(r io.Reader) error { _, err := io.Copy(io.Discard, r); return err }) != nil {
+		return fatalFault(1, "%.100q in the archive is damaged or encrypted: unpack the archive, or download it again", f.Name)
+	}
+	return nil
 }
 
 func withMember(f *zip.File, job *importjob.Job, read func(io.Reader) error) error {
@@ -132,7 +151,11 @@ func decodeMember(r io.Reader, src *source, opt Options, take yieldFunc) error {
 }
 
 // sheetsOf returns the sheets of a workbook.
-func sheetsOf(raw []byte, job *importjob.Job) (all []member, err error) {
+func sheetsOf(file *io.SectionReader, job *importjob.Job) (all []member, err error) {
+	raw := make([]byte, file.Size())
+	if _, err := io.ReadFull(file, raw); err != nil {
+		return nil, err
+	}
 	sheets, err := job.Sheets(job, raw)
 	if err != nil {
 		return nil, fatalFault(1, "%s", err)

@@ -92,3 +92,22 @@ func FuzzWorkbook(f *testing.F) {
 	f.Add(sheetRows)
 	f.Fuzz(func(t *testing.T, rows string) { checkStorable(t, importIn(workbookOf("", rows))) })
 }
+
+// Todod's own archive may have more files than others, but a directory cannot take any amount of memory.
+func TestLimitsOfOwnArchives(t *testing.T) {
+	const export = `{"format":"todod","version":1,"list":"home","rev":1,"entries":[{"title":"Tap"}]}`
+	withFiles := func(n int) string {
+		files := []string{"todod.json", export}
+		for i := range n {
+			files = append(files, "attachments/"+strconv.Itoa(i), "")
+		}
+		return zipOf(files...)
+	}
+	checkExamples(t, []example{
+		{withFiles(maxMembers + 1), "", "Tap", ""},
+		{withFiles(maxOwnMembers), "", "", "more than 100000 files"},
+		{zipOf("todod.json", export, "b.md", "- [ ] B"), "all", "home: Tap / b: B", ""},
+		{zipClaiming("todod.json", 1<<40), "", "", "more than 256 MiB"},
+		{strings.Replace(withFiles(1), "Tap", "Top", 1), "", "", "damaged"},
+	})
+}

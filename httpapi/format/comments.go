@@ -60,13 +60,18 @@ func firstPart(text string) string {
 
 // leaveOutFiles reports that a file names attachments. An import never fetches an address.
 func (in *input) leaveOutFiles(line int) {
+	reason := "attached files were left out: their names and addresses stay as text"
+	if in.src.own {
+		reason = "attached files were left out, and their names stay as comments: import the ZIP export to get them"
+	}
 	if in.Job.Comments && !in.toldFiles {
 		in.toldFiles = true
-		in.report(&Fault{Line: line, Reason: "attached files were left out: their names and addresses stay as text", Extra: true, Values: true})
+		in.report(&Fault{Line: line, Reason: reason, Extra: true, Values: true})
 	}
 }
 
-// readOwnComments takes the comments of todod's own JSON out of the fields that a to-do lacks.
+// readOwnComments takes the comments of todod's own JSON out of the fields that a to-do lacks. The name of an attached file
+// becomes a text. It keeps its Attachment if the bytes may be in the archive.
 func (in *input) readOwnComments(e *Entry, odd map[string]json.RawMessage) {
 	var all []api.Comment
 	if !in.Job.Comments || json.Unmarshal(odd["comments"], &all) != nil {
@@ -75,9 +80,14 @@ func (in *input) readOwnComments(e *Entry, odd map[string]json.RawMessage) {
 	delete(odd, "comments")
 	for _, c := range all {
 		if c.Attachment != nil {
-			c.Text = cmp.Or(c.Text, c.Attachment.Name)
+			c.Text = cmp.Or(c.Text, strings.TrimSpace(c.Attachment.Name), "file")
+		}
+		n := len(e.Comments)
+		in.comment(e, c.Text, func() (string, time.Time) { return cmp.Or(c.Author, c.By), c.Time })
+		if c.Attachment != nil && in.Job.File != nil && len(e.Comments) > n {
+			e.Comments[n].Attachment = c.Attachment
+		} else if c.Attachment != nil {
 			in.leaveOutFiles(e.Line)
 		}
-		in.comment(e, c.Text, func() (string, time.Time) { return cmp.Or(c.Author, c.By), c.Time })
 	}
 }

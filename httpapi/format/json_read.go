@@ -59,7 +59,7 @@ var tododJSON = reader{"todod", []string{".format=todod", ".list .rev .entries",
 	in.src.own = true
 	w := newJSONWalk(in)
 	w.item = func(line int, raw []byte) {
-		e := &Entry{Line: line, Names: keptKeys(raw), origin: Origin{Complete: true}}
+		e := &Entry{Line: line, Names: keptKeys(raw), origin: Origin{Complete: in.Job.File == nil}}
 		odd, err := readFields(raw, &e.Entry)
 		if err != nil {
 			in.report(fault(line, "%s", err.(*Fault).Reason))

@@ -20,6 +20,9 @@ const (
 	// maxMembers and maxUnpacked limit the files of an archive and their bytes. The bytes are those of the largest plain file.
 	maxMembers  = 10_000
 	maxUnpacked = 256 << 20
+	// maxOwnMembers and maxDirectory limit the files of todod's own archive and the bytes of their records, which stay in memory.
+	maxOwnMembers = 100_000
+	maxDirectory  = 24 << 20
 	// headBytes is how much of a file Open searches for a signature or a header.
 	headBytes = 32 << 10
 	// maxSamples is how many values of a column show whether it fits a field. As many distinct later values are added.

@@ -226,9 +226,13 @@ func readWhole(r io.Reader, job *importjob.Job, what string) ([]byte, error) {
 	}
 	all, err := io.ReadAll(io.LimitReader(io.MultiReader(strings.NewReader(string(small)), r), maxWhole+1))
 	if len(all) > maxWhole {
-		return nil, fatalFault(1, "%s may have at most %d MiB: export fewer lists at a time, without attachments", what, maxWhole>>20)
+		return nil, tooLargeFault(what)
 	}
 	return all, err
+}
+
+func tooLargeFault(what string) error {
+	return fatalFault(1, "%s may have at most %d MiB: export fewer lists at a time, without attachments", what, maxWhole>>20)
 }
 
 func reserve(job *importjob.Job) error {

@@ -86,8 +86,8 @@ type Origin struct {
 	Parent     string // identifies its parent from file to file
 	Tag        string // the tag that was made from its section
 	TagRepeats bool   // the tag says no more than the section
-	Note       string // the line that was added to its notes to name its people
-	Complete   bool   // the file is todod's own JSON
+	Note       string // the lines that were added to its notes, such as the names of its people
+	Complete   bool   // the file is todod's own JSON, outside a ZIP export
 }
 
 // Origin returns the origin of a to-do that was read.

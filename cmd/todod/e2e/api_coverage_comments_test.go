@@ -29,6 +29,9 @@ func (d *day) comments() {
 	if status, _, _ := command(d.t, "status", "--server", download.Addr); !regexp.MustCompile(`\nfiles   \d+\.?\d?KiB of \d+MiB for attachments\n`).MatchString(status) {
 		d.t.Errorf("the status does not count the photo:\n%s", status)
 	}
+	if archive := d.read("/v1/export", "format", "zip"); !strings.Contains(archive, "/1/2-tap.jpg") {
+		d.t.Error("the ZIP of all lists lacks the photo")
+	}
 	_, err = d.c.DeleteComment(ctx, list, 1, 1, api.WriteOptions{})
 	d.ok(err)
 	if all, _, err := d.c.Comments(ctx, list, 1, api.ReadOptions{}); err != nil || len(all) != 1 || *all[0].Attachment != *file.Attachment {

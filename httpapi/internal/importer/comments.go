@@ -40,7 +40,7 @@ func (it *item) planComments(r *server.Reading, op *todo.Op, old *todo.Entry, s 
 	}
 	for _, c := range it.source.Comments {
 		switch {
-		case has[c.Text]:
+		case has[c.Text], c.Attachment != nil:
 		case !strings.Contains(old.More.Get().Notes, c.Text):
 			missing++
 		default:

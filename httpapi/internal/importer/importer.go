@@ -37,6 +37,7 @@ const (
 // Config describes one import.
 type Config struct {
 	Node      server.ReadWriter
+	Uploads   *server.Uploader
 	Principal string
 	Timeout   time.Duration  // of one command
 	List      string         // receives the entries. With Options.Job.Split, only those for which the file names no list
@@ -57,6 +58,7 @@ type Importer struct {
 	names    format.Namer
 	lists    fileLists
 	sections fileSections
+	files    fileCounts
 	handled  atomic.Int64    // entries of the file so far
 	current  string          // the list of the entry that item is checking
 	again    map[string]bool // the lists that had some of the file's entries already
@@ -207,7 +209,7 @@ func (im *Importer) Interrupted(err error) (_ *problem.Error, applied bool) {
 			applied = true
 		}
 	}
-	if !im.cfg.DryRun && f.Outcome != nodeerr.Unknown && slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created }) {
+	if !im.cfg.DryRun && f.Outcome != nodeerr.Unknown && (im.files.added > 0 || slices.ContainsFunc(report.Lists, func(l api.ImportList) bool { return l.Created })) {
 		applied = true
 	}
 	f.Report = &report

@@ -22,6 +22,7 @@ type step struct {
 	kept    bool   // todod has something else than the file, and keeps it
 	again   bool   // an earlier import could set the sections of its list
 	section string // that the step gives the entry
+	files   []missingFile
 	remarks []string
 }
 
@@ -120,7 +121,7 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 			differ |= x.set
 		}
 		hash, known := stored[x.letter]
-		fills := x.text(old) == "" && x.set != todo.FieldDone
+		fills := x.text(old) == "" && x.set != todo.FieldDone && (im.job.File == nil || len(stored) > 0) // else somebody has cleared it
 		if !wins && (known && hash == read[x.letter] || !known && !fills) {
 			keep |= x.set
 		}

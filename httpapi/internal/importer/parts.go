@@ -136,8 +136,12 @@ func (im *Importer) importPart(part []*item) error {
 		}
 		switch res.Code {
 		case todo.OK:
+			for n := range res.Items {
+				p.steps[p.item[n]].id = res.Items[n].Entry.ID
+			}
+			err = im.attachFiles(p)
 			im.recordOutcome(p, &res)
-			return nil
+			return err
 		case todo.TooMany, todo.TooLarge:
 			return problem.InHalves(part, &res, im.importPart)
 		case todo.Outdated, todo.NoEntry, todo.NoList, todo.NoParent, todo.UIDTaken, todo.Precondition, todo.Moved, todo.Cycle, todo.TooDeep, todo.TooManyDescendants, todo.Inconsistent:
@@ -179,11 +183,13 @@ type plan struct {
 	steps []step // for each item
 	ops   []todo.Op
 	item  []int // the item of each operation
+
+	version uint64 // of the cluster
 }
 
 // plan compares a part with the list.
 func (im *Importer) plan(r *server.Reading, part []*item) *plan {
-	p := &plan{part: part, steps: make([]step, len(part))}
+	p := &plan{part: part, steps: make([]step, len(part)), version: r.Version()}
 	made, pending := map[uint64]madeEntry{}, make(map[uint64]bool, len(part)) // by hash
 	for _, it := range part {
 		pending[it.hash] = true
@@ -213,7 +219,8 @@ func (im *Importer) plan(r *server.Reading, part []*item) *plan {
 			op.Fields.Set &^= todo.FieldParent
 		}
 		it.planComments(r, &op, &old.Entry, s)
-		if !im.complete(r, it, &op, &old.Entry, s) {
+		needed := im.complete(r, it, &op, &old.Entry, s)
+		if im.planFiles(r, it, &old.Entry, s); !needed {
 			continue
 		}
 		if op.MayComplete() {
@@ -260,9 +267,6 @@ func withParent(f *todo.Fields, parent uint64) {
 // recordOutcome records the outcome of a part.
 func (im *Importer) recordOutcome(p *plan, res *fsm.Result) {
 	im.report.recordRev(res)
-	for n := range res.Items {
-		p.steps[p.item[n]].id = res.Items[n].Entry.ID
-	}
 	for i, it := range p.part {
 		s, t := &p.steps[i], im.known[it.hash]
 		if t.id = s.id; s.gone {

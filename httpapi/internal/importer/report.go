@@ -88,7 +88,7 @@ func (r *report) remark(text string) {
 // Report returns the report with the findings of the reader.
 func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
-	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, im.report.remarks
+	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
 	out.Needs = im.report.needs
 	if lost := im.report.withRemarks - maxReported; lost > 0 {
 		out.Remarks = append(out.Remarks, fmt.Sprintf("%d more lines have remarks and are not listed", lost))

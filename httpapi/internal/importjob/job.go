@@ -12,6 +12,9 @@ import (
 // MaxLists limits the lists of one file. The report names each of them.
 const MaxLists = 10_000
 
+// ExportName is the name of the JSON in a ZIP export.
+const ExportName = "todod.json"
+
 // Job is one import. The zero value is valid. Only Total may be used concurrently.
 type Job struct {
 	// Map assigns fields to columns. A key is a heading, or #N for the Nth column. The field "" leaves a column out.
@@ -26,6 +29,14 @@ type Job struct {
 	Reserve func() error
 	// Stopped returns an error once nobody waits for the import. It may be nil.
 	Stopped func() error
+	// Spool stores a large archive on disk until the import ends. If it is nil, the archive stays in memory.
+	Spool func(archive io.Reader) (*io.SectionReader, error)
+	// FileRoom is how many bytes of attached files the cluster may hold.
+	FileRoom int64
+
+	// File finds an attached file by its size and its SHA-256 in hex. content is nil if it is missing. The reader sets File for a
+	// ZIP export of todod, and for no other file.
+	File func(size int64, sha256 string) (content io.ReaderAt, mediaType string)
 
 	Program string             // the program that wrote the file, if it was recognised
 	Columns []api.ImportColumn // the columns and JSON keys that were read or left out

@@ -51,14 +51,15 @@ export interface ImportResult {
   error?: unknown;
 }
 
-/** fetchFile sends one request without a time limit to a node that has just answered. */
+/** fetchFile sends one request without a time limit to a node that has just answered. Every node of version since can answer it. */
 async function fetchFile(
   path: string,
   init: RequestInit = {},
   headers: Record<string, string> = {},
+  since = 2,
 ): Promise<Response> {
   // While the cluster is being upgraded, only the page's own node is known to have these routes.
-  const origin = (await clusterVersion()) >= 2 ? currentNode() : location.origin;
+  const origin = (await clusterVersion()) >= since ? currentNode() : location.origin;
   const send = () =>
     fetch(origin + path, { ...init, headers: { ...authHeader(), ...headers }, cache: "no-store", credentials: "omit" });
   const reply = await send();
@@ -101,9 +102,9 @@ export async function upload(
   }
 }
 
-/** download saves the answer to a request as a file, once it is complete. It throws a Problem or an Error. */
-export async function download(path: string): Promise<void> {
-  const reply = await fetchFile(path);
+/** download saves the answer to a request as a file, once it is complete, and returns its headers. It throws a Problem or an Error. */
+export async function download(path: string, since?: number): Promise<Headers> {
+  const reply = await fetchFile(path, {}, {}, since);
   if (!reply.ok) throw await problemOf(reply);
   const [, plain = "todod", encoded] =
     /filename="(.*?)"(?:; filename\*=UTF-8''(.*))?/.exec(reply.headers.get("Content-Disposition") ?? "") ?? [];
@@ -112,6 +113,7 @@ export async function download(path: string): Promise<void> {
   link.href = URL.createObjectURL(await reply.blob());
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+  return reply.headers;
 }
 
 /** What is left to undo of an import. */

@@ -220,13 +220,7 @@ export function importSection(list?: string): { node: HTMLElement; take(files: F
   const take = (files?: FileList | null) => {
     if (job.busy() || !files?.length) return;
     refusal.set(
-      files.length > 1
-        ? text.oneFile
-        : files[0].size > job.maxFile
-          ? text.tooLarge
-          : files[0].size
-            ? ""
-            : text.emptyFile,
+      files.length > 1 ? text.oneFile : job.isTooLarge(files[0]) ? text.tooLarge : files[0].size ? "" : text.emptyFile,
     );
     if (!refusal()) job.begin(files[0], list);
   };

@@ -1,57 +1,18 @@
 // The screen for import, export and backup.
 
-import { zone } from "../base/dates.ts";
-import { t } from "../base/messages.ts";
-import { effect, h, signal, untrack } from "../base/view.ts";
-import { orderedLists } from "../data/preferences.ts";
+import { h } from "../base/view.ts";
 import { isAdmin } from "../data/role.ts";
 import { route } from "../data/route.ts";
 import { download } from "../data/transfer.ts";
-import { listTitle } from "../ui/row.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { mayWrite } from "../ui/sharing.ts";
-import { choice, labelled, submitTo, task } from "./controls.ts";
+import { task } from "./controls.ts";
+import { exportSection } from "./export.ts";
 import { importSection } from "./import.ts";
 import { feedSection } from "./public_links.ts";
 import { section, settingsScreen } from "./settings.ts";
 
 const text = TEXTS("import");
-
-function exportSection(first = ""): HTMLElement {
-  const chosen = signal(first);
-  const list = choice("list", [], "", chosen.set);
-  effect(() => {
-    const all = orderedLists().map((l) => h("option", { value: l.name }, listTitle(l.name)));
-    list.replaceChildren(h("option", { value: "" }, text.allLists), ...all);
-    list.value = untrack(chosen);
-    list.selectedIndex = Math.max(0, list.selectedIndex);
-    chosen.set(list.value);
-  });
-  const format = choice("format", Object.entries(text.formats), "json");
-  effect(() => {
-    format.disabled = !chosen();
-    if (format.disabled) format.value = "json";
-  });
-  const path = () =>
-    chosen()
-      ? `/v1/lists/${encodeURIComponent(chosen())}/export?${new URLSearchParams({ format: format.value, tz: zone })}`
-      : "/v1/export";
-  const job = task();
-  const form = h(
-    "form",
-    { class: "line export", onsubmit: submitTo(job, () => download(path())) },
-    labelled(t.list, list),
-    labelled(text.format, format),
-  );
-  form.append(h("button", { class: "button" }, text.download));
-  return section(
-    text.export,
-    form,
-    h("small", { hidden: () => chosen() !== "" }, text.exportHelp),
-    h("progress", { "aria-label": text.download, hidden: () => !job.running() }),
-    job.error,
-  );
-}
 
 function backupSection(): HTMLElement {
   const job = task();

@@ -12,7 +12,10 @@ import {
   upload,
 } from "../data/transfer.ts";
 
-export const maxFile = 256 << 20; // bytes; the limit of the API
+const maxFile = 256 << 20; // bytes; the limit of the API
+
+/** isTooLarge reports whether no node takes a file. Only the node knows the limit of a ZIP export. */
+export const isTooLarge = (chosen: File): boolean => chosen.size > maxFile && !/\.zip$/i.test(chosen.name);
 
 /** What the user has chosen for a file. */
 export interface Choices {

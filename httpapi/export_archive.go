@@ -1,0 +1,83 @@
+package httpapi
+
+import (
+	"archive/zip"
+	"compress/flate"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"strings"
+	"time"
+	"unicode"
+
+	"todod/fsm/todo"
+	"todod/httpapi/internal/importjob"
+)
+
+// zipFormat names the export that has the JSON and the attached files.
+const zipFormat = "zip"
+
+// exportArchive writes a ZIP export. It streams the files after the JSON, and holds no view meanwhile.
+type exportArchive struct {
+	req   *request
+	to    *zip.Writer
+	files []exportedFile
+}
+
+type exportedFile struct {
+	path string
+	time int64 // Unix ms
+	*todo.Attachment
+}
+
+// begin starts the archive and returns the writer of its JSON.
+func (a *exportArchive) begin() (io.Writer, error) {
+	a.to = zip.NewWriter(timedWriter{a.req})
+	packer, _ := flate.NewWriter(nil, flate.BestSpeed) // photos do not shrink
+	a.to.RegisterCompressor(zip.Deflate, func(w io.Writer) (io.WriteCloser, error) {
+		packer.Reset(w)
+		return packer, nil
+	})
+	return a.create(importjob.ExportName, a.req.s.cfg.Now())
+}
+
+func (a *exportArchive) create(path string, modified time.Time) (io.Writer, error) {
+	return a.to.CreateHeader(&zip.FileHeader{Name: path, Method: zip.Deflate, Modified: modified.UTC()})
+}
+
+// add remembers the file of a comment, if it has one.
+func (a *exportArchive) add(list string, id uint64, c *todo.Comment) {
+	if c.File != nil {
+		path := fmt.Sprintf("attachments/%s/%d/%d-%s", portableName(list), id, c.Number, portableName(c.File.Name))
+		a.files = append(a.files, exportedFile{path, c.Time, c.File})
+	}
+}
+
+// finish writes the files and the end of the archive.
+func (a *exportArchive) finish() error {
+	for _, f := range a.files {
+		w, err := a.create(f.path, time.UnixMilli(f.time))
+		if err == nil {
+			err = a.req.copyAttachment(w, f.Attachment)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return a.to.Close()
+}
+
+// portableName turns a name into one that any system can unpack. A name that had to change gets a hash, so that it stays unique.
+func portableName(name string) string {
+	const most = 64 // bytes; the end tells the type
+	plain := strings.Map(func(r rune) rune {
+		if strings.ContainsRune(`/\:*?"<>|`, r) || !unicode.IsPrint(r) {
+			return '_'
+		}
+		return r
+	}, strings.ToValidUTF8(name[max(0, len(name)-most):], ""))
+	if plain = strings.Trim(plain, ". "); plain != name {
+		return fmt.Sprintf("%08x%s", crc32.ChecksumIEEE([]byte(name)), strings.TrimSuffix("-"+plain, "-"))
+	}
+	return name
+}

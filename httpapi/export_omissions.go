@@ -1,0 +1,47 @@
+package httpapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"todod/fsm/todo"
+	"todod/httpapi/format"
+)
+
+// reportOmissions counts what the file will leave out, for the header Todod-Left-Out. The list "" stands for all.
+func (x *export) reportOmissions(list string) (err error) {
+	counts := map[string]int{}
+	count := func() error {
+		if x.archive != nil {
+			return nil
+		}
+		if x.f.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
+			counts["sections"] = len(x.list.More.Get().SectionNames())
+		}
+		return x.each(func(e *todo.Entry) error {
+			x.f.CountOmitted(e, counts)
+			return nil
+		})
+	}
+	if list != "" {
+		err = count()
+	} else {
+		err = x.eachList(func(own bool) error {
+			if own {
+				return count()
+			}
+			counts["shared_lists"]++
+			return nil
+		})
+	}
+	var all []string
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		all = append(all, fmt.Sprintf("%s=%d", name, counts[name]))
+	}
+	if all != nil {
+		x.req.header("Todod-Left-Out", strings.Join(all, ", "))
+	}
+	return err
+}

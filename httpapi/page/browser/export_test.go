@@ -1,0 +1,50 @@
+package browser_test
+
+import (
+	"strings"
+	"testing"
+)
+
+// Eve takes a list with comments and photos from one cluster to another, by the page alone.
+func TestListMovesWithItsPhotos(t *testing.T) {
+	t.Parallel()
+	old, next := start(t, 1), start(t, 1)
+	people, axe := withAccounts(t, old), axeCore(t)
+	ann, eve := people["ann"], people["eve"]
+	ann.send("PUT", "/v1/lists/club/shares/eve", `{"may":"write"}`)
+	add(t, old[0], "home", "Mend the tap")
+	eve.visit("/list/home/1")
+	eve.attach("before.jpg", cameraPhoto(t))
+	waitThread(t, old[0], "home/entries/1", "before.jpg")
+	eve.comment("It drips.")
+	waitThread(t, old[0], "home/entries/1", "before.jpg", "It drips.")
+	eve.attach("after.jpg", cameraPhoto(t))
+	waitThread(t, old[0], "home/entries/1", "before.jpg", "It drips.", "after.jpg")
+
+	eve.visit("/settings/import")
+	eve.saved("Download")
+	eve.waitText(".left-out", "Not in this file: attached files (2). The ZIP has everything. 1 list that is shared with you is not in the file.")
+	eve.checkLook(axe, "export")
+	eve.pick(`.export [name="format"]`, "zip")
+	name, archive := eve.saved("Download")
+	eve.waitText(".left-out", "1 list that is shared with you")
+	if got := eve.eval(`document.querySelector(".left-out").textContent`); name != "lists.zip" || strings.Contains(got, "attached") {
+		t.Errorf("%s leaves out: %s", name, got)
+	}
+
+	b := open(t, next[0], "/settings/import")
+	b.waitText(".import", "Choose a file")
+	b.chooseFile(name, archive)
+	b.waitText(".summary", "2 attached files would be added")
+	b.press("Import 1 to-do")
+	b.waitText(".import", "2 attached files were added")
+	b.visit("/list/home/1")
+	b.wait(`[...document.querySelectorAll(".comments .photo img")].filter((img) => img.naturalWidth).length === 2`)
+	b.waitText(".comments", "eve, imported")
+	waitThread(t, next[0], "home/entries/1", "before.jpg", "It drips.", "after.jpg")
+
+	b.visit("/settings/import")
+	b.waitText(".import", "Choose a file")
+	b.dropFile("old.md", "- [-] Paint\n- [-] Mow\n- [-] Sweep\n")
+	b.waitText(".summary", "line 1 · line 2 · line 3 (3 times)")
+}
