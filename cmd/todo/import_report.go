@@ -55,6 +55,48 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 	return err
 }
 
+// maxPlaces is how many further lines of the file a repeated remark names.
+const maxPlaces = 10
+
+// remarkLines returns a line of text for each line of the file that has remarks. A repeated remark comes once, with its count.
+func remarkLines(lines []api.ImportLine) (all []string) {
+	type remark struct{ file, did, text string }
+	places := map[remark][]int{}
+	for _, l := range lines {
+		for _, text := range l.Remarks {
+			key := remark{l.File, l.Did, text}
+			places[key] = append(places[key], l.Line)
+		}
+	}
+	for _, l := range lines {
+		start := fmt.Sprintf("%s %d: %s: ", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did)
+		var single []string
+		for _, text := range l.Remarks {
+			key := remark{l.File, l.Did, text}
+			at := places[key]
+			if delete(places, key); len(at) == 1 {
+				single = append(single, text)
+			} else if len(at) > 1 {
+				all = append(all, fmt.Sprintf("%s%s (%d times%s)", start, text, len(at), furtherLines(slices.Compact(at)[1:])))
+			}
+		}
+		if single != nil {
+			all = append(all, start+strings.Join(single, "; "))
+		}
+	}
+	return all
+}
+
+func furtherLines(numbers []int) (text string) {
+	for i, n := range numbers {
+		if i == maxPlaces {
+			return text + ", …"
+		}
+		text += map[bool]string{true: ", also in line ", false: ", "}[i == 0] + strconv.Itoa(n)
+	}
+	return text
+}
+
 func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	w := bufio.NewWriter(to)
 	say := func(format string, args ...any) { fmt.Fprintln(w, cli.Safe(fmt.Sprintf(format, args...))) }
@@ -76,10 +118,8 @@ func writeReport(to io.Writer, r *api.ImportReport, all bool) error {
 	for _, remark := range append(remarks, r.Remarks...) {
 		say("%s", remark)
 	}
-	for _, l := range r.Lines {
-		if len(l.Remarks) > 0 {
-			say("%s %d: %s: %s", strings.TrimPrefix(l.File+", line", ", "), l.Line, l.Did, strings.Join(l.Remarks, "; "))
-		}
+	for _, line := range remarkLines(r.Lines) {
+		say("%s", line)
 	}
 	subject, would := r.List, ""
 	if all {

@@ -12,6 +12,7 @@ import { listTitle } from "../ui/row.ts";
 const text = TEXTS("import");
 
 const maxRemarks = 200; // shown; a report has up to 10,000
+const maxPlaces = 5; // of a repeated remark
 
 export const stored = (r: ImportReport): number => r.added + r.changed + r.left;
 
@@ -74,13 +75,25 @@ export function previewRows(r: ImportReport): HTMLElement[] {
     : [];
 }
 
+/** lineRemarks returns the place and the text of each remark about a line. A repeated remark comes once, with its count. */
+function lineRemarks(lines: ImportLine[]): string[][] {
+  const byText = new Map<string, ImportLine[]>();
+  for (const line of lines)
+    for (const remark of line.remarks ?? []) byText.get(remark)?.push(line) ?? byText.set(remark, [line]);
+  const place = (l: ImportLine) => [l.file, text.line(l.line)].filter(Boolean).join(", ");
+  return [...byText].map(([remark, at]) => {
+    const places = [...new Set(at.map(place))];
+    const shown = places.slice(0, maxPlaces).join(" · ") + (places.length > maxPlaces ? " …" : "");
+    return [at.length > 1 ? `${shown} (${text.times(at.length)})` : shown, remark];
+  });
+}
+
 /** remarks shows what was left out or not understood. The node words these in English. */
 export function remarks(r: ImportReport): HTMLElement[] {
-  const place = (l: ImportLine) => [l.file, text.line(l.line)].filter(Boolean).join(", ");
   const all = [
     ...(r.remarks ?? []).map((remark) => ["", remark]),
     ...(r.columns ?? []).flatMap((c) => (c.remark ? [[c.name, c.remark]] : [])),
-    ...r.lines.flatMap((line) => (line.remarks?.length ? [[place(line), line.remarks.join("; ")]] : [])),
+    ...lineRemarks(r.lines),
   ];
   const rows = all
     .slice(0, maxRemarks)

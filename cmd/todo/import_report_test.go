@@ -1,0 +1,19 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"todod/httpapi/api"
+)
+
+func TestEqualRemarksAreOneLine(t *testing.T) {
+	lines := []api.ImportLine{{Line: 1, Did: "added", Remarks: []string{"archived", "a", "b"}}, {Line: 1, Did: "refused", Remarks: []string{"archived"}}}
+	for _, n := range []int{1, 4, 9} {
+		lines = append(lines, api.ImportLine{Line: n, Did: "added", Remarks: []string{"archived"}})
+	}
+	want := []string{"line 1: added: archived (4 times, also in line 4, 9)", "line 1: added: a; b", "line 1: refused: archived"}
+	if got := remarkLines(lines); !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
