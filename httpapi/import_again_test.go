@@ -218,3 +218,17 @@ func TestLargeExportsAreCompressed(t *testing.T) {
 		t.Errorf("the client got %d of %d bytes: %v", len(got), len(plain.body), err)
 	}
 }
+
+// Notes get the place of a calendar file, and keep a later edit.
+func TestSecondImportKeepsEditedPlace(t *testing.T) {
+	w := newWorld(t)
+	const file = "BEGIN:VCALENDAR\r\nBEGIN:VTODO\r\nUID:a\r\nSUMMARY:Boiler\r\nLOCATION:Cellar\r\nEND:VTODO\r\nEND:VCALENDAR\r\n"
+	w.imports("", file, "1 0 0 0 0", "Boiler (Location: Cellar)")
+	w.imports("", file, "0 0 1 0 0", "Boiler (Location: Cellar)")
+	w.patchBob(1, `{"notes":"Attic"}`)
+	w.imports("", file, "0 0 1 0 0", "Boiler (Attic)")
+}
+
+func TestSectionWithADecomposedAccentMakesNoTag(t *testing.T) {
+	newWorld(t).imports("", "Task,Section,Parent\nTiles,Caf\u00e9,\nGlue,Cafe\u0301,Tiles\n", "2 0 0 0 0", "Tiles @Caf\u00e9 / Glue ^1")
+}

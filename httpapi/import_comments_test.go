@@ -27,6 +27,7 @@ func TestImportsMakeComments(t *testing.T) {
 			"comments":[{"comment":"<p>It drips</p>","author":{"name":"Eve Lee"},"created":"2017-03-04T18:00:00+01:00"}]}]}]`,
 		"wekan": `{"_format":"wekan-board-1.0.0","title":"B","users":[{"_id":"u","username":"Eve Lee"}],"cards":[{"_id":"c","title":"Tap","description":"Kitchen"}],
 			"comments":[{"cardId":"c","userId":"u","text":"It drips","createdAt":"2017-03-04T17:00:00.000Z"}]}`,
+		"jira":     "Summary,Issue key,Description,Comment\nTap,H-1,Kitchen,04/Mar/17 5:00 PM;Eve Lee;It drips\n",
 		"tasksorg": `{"data":{"tasks":[{"task":{"remoteId":"r","title":"Tap","notes":"Kitchen"},"comments":[{"message":"It drips","created":1488646800000}]}]}}`,
 	} {
 		want := api.Comment{ID: 1, By: "ann", Author: "Eve Lee", Time: time.Date(2017, 3, 4, 17, 0, 0, 0, time.UTC), Text: "It drips"}

@@ -31,15 +31,16 @@ const (
 
 var orderNames = map[string]orders{DayFirst: dayFirst, MonthFirst: monthFirst | evenDotted}
 
-// months are the folded names of the months in English, German and French.
+// months are the folded names of the months in English, German, French and Spanish.
 var months = [12]string{
-	" jan january januar janv janvier ", " feb february februar fev fevr fevrier ", " mar march marz maerz mrz mars ", " apr april avr avril ", " may mai ", " jun june juni juin ",
-	" jul july juli juil juillet ", " aug august aout ", " sep sept september septembre ", " oct october okt oktober octobre ", " nov november novembre ", " dec december dez dezember decembre ",
+	" jan january januar janv janvier ene enero ", " feb february februar fev fevr fevrier febrero ", " mar march marz maerz mrz mars marzo ", " apr april avr avril abr abril ", " may mai mayo ", " jun june juni juin junio ",
+	" jul july juli juil juillet julio ", " aug august aout ago agosto ", " sep sept september septembre septiembre ", " oct october okt oktober octobre octubre ", " nov november novembre noviembre ", " dec december dez dezember decembre dic diciembre ",
 }
 
 // ignoredWords lists the folded words that are ignored in a date.
 const ignoredWords = " monday tuesday wednesday thursday friday saturday sunday mon tue wed thu fri sat sun montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag " +
-	"mo di mi do fr sa so lundi mardi mercredi jeudi vendredi samedi dimanche lun mer jeu ven sam dim st nd rd th er the of at um a le "
+	"mo di mi do fr sa so lundi mardi mercredi jeudi vendredi samedi dimanche lun mer jeu ven sam dim lunes martes miercoles jueves viernes sabado domingo " +
+	"st nd rd th er the of at um a le el de del las "
 
 // monthOf returns the month that a folded word names, 0 for none.
 func monthOf(word string) int {
@@ -130,7 +131,7 @@ func cutClock(text string) (before, clock, offset string) {
 	return strings.TrimSuffix(text, m[0]), strconv.Itoa(100 + hour)[1:] + ":" + cmp.Or(m[2], "00"), m[5]
 }
 
-// parseWall parses a date with an optional time, as spreadsheets and people write it in English, German and French. The result
+// parseWall parses a date with an optional time, as spreadsheets and people write it in the languages of months. The result
 // can holds the possible orders of day and month, or 0 if the order does not matter. If both are possible, the argument in
 // selects one.
 func parseWall(text string, in orders) (w wallTime, can orders, ok bool) {

@@ -115,6 +115,8 @@ func (s *todoSet) imported(clock due.Clock) *Entry {
 	if s.own {
 		v.series.Anchor = was.Series.Anchor
 		v.ownRule()
+	} else {
+		v.noteHiddenLines()
 	}
 	v.keepSeries()
 	if v.series.Regular.Date != "" { // the master has other dates than the to-do
@@ -126,6 +128,19 @@ func (s *todoSet) imported(clock due.Clock) *Entry {
 		delete(e.keep, triggersField)
 	}
 	return e
+}
+
+// noteHiddenLines copies the comments, the place and the link into the notes, because nobody sees them in x.
+func (v *vtodo) noteHiddenLines() {
+	labels := map[string]string{"COMMENT": "", "LOCATION": "Location: ", "URL": "Link: "}
+	var lines []string
+	for _, p := range v.master.props {
+		if label, ok := labels[p.name]; ok && !strings.Contains(v.e.Notes, strings.TrimSpace(p.text())) {
+			lines = append(lines, label+strings.TrimSpace(p.text()))
+		}
+	}
+	v.e.origin.Note = strings.Join(lines, "\n") // so the hash of the notes stays that of earlier releases
+	v.e.addNote(v.e.origin.Note)
 }
 
 // ownRule restores the repeat of an export, unless another program has changed the RRULE that was derived from it.

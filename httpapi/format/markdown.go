@@ -31,6 +31,7 @@ type checklist struct {
 	unused  int    // the line of the heading, until it has a to-do
 	begun   bool   // there was a line with text
 	code    bool   // in a code block
+	order   orders // of day and month on Kanban cards
 	closer  string // the mark that ends the open comment, "" if there is none
 }
 
@@ -42,7 +43,7 @@ type indented struct {
 }
 
 func readMarkdown(in *input) error {
-	c, lines := &checklist{in: in}, lineReader{source: in.src}
+	c, lines := &checklist{in: in, order: in.kanbanOrder()}, lineReader{source: in.src}
 	defer c.startSection("", 0)
 	for !in.stopped {
 		raw, err := lines.next()
@@ -113,7 +114,9 @@ func (c *checklist) item(mark, title string, at indented, line int) {
 	} else if !e.Done && !isBlank(mark) {
 		e.remark("the mark [%s] was read as open", mark)
 	}
+	due := e.cutCard(c.order)
 	c.in.readObsidian(e)
+	e.setCardDue(due)
 	var above indented
 	if len(c.open) > 0 {
 		above = c.open[len(c.open)-1]

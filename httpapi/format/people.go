@@ -11,7 +11,7 @@ import (
 
 // peopleColumns are the columns about people. Only todod's own tables are read as names of accounts.
 var peopleColumns = []*column{
-	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable", field: todo.FieldAssignee,
+	{name: "assignee", other: "assignees assigneename assignedto responsible owner who zustandig verantwortlich wer responsable personneassignee personaasignada asignadoa", field: todo.FieldAssignee,
 		out: func(e *Entry) string { return guard(e.Assignee) }, in: func(r *record, e *Entry, s string) bool {
 			if r.t.in.src.own {
 				return set(&e.Assignee, s)

@@ -36,12 +36,6 @@ var asana = reader{"Asana", []string{"taskid name completedat", "name sectioncol
 	return in.table.read(usual("title", "name"), usual("completed", "completedat"), usual("done", ""), usual("status", ""), usual("percent", ""))
 }}
 
-// jira reads the CSV of a search in Jira. It repeats a heading for each label and comment.
-var jira = reader{"Jira", []string{"summary issuekey", "summary issuetype"}, func(in *input) error {
-	in.table.fiveLevels = true
-	return in.table.read(usual("title", "summary"), usual("id", "issueid"))
-}}
-
 // recognise returns the reader for a file with these headings or paths, or nil.
 func recognise(has func(word string) bool) *reader {
 	for _, r := range readers() {
@@ -130,7 +124,7 @@ func (e *Entry) place(job *importjob.Job) {
 	if e.addTag(clip(e.section)); len(e.Tags) > n {
 		_, cut, err := fitSection(e.section)
 		e.origin.Tag, _ = todo.Label(e.Tags[n])
-		e.origin.TagRepeats = err == nil && !cut && !slices.Contains(e.Tags[:n], e.Tags[n]) && (e.Parent == 0 && e.Above == "" || e.heading == e.section)
+		e.origin.TagRepeats = err == nil && !cut && !slices.Contains(e.Tags[:n], e.Tags[n]) && (e.Parent == 0 && e.Above == "" || todo.NFC(e.heading) == todo.NFC(e.section))
 	}
 	if people := slices.DeleteFunc(e.assignees, isBlank); len(people) > 0 {
 		e.origin.Note = strings.TrimSpace("Assigned to: " + strings.Join(people, ", "))

@@ -10,7 +10,7 @@ import (
 )
 
 // sectionColumn holds the section. For the section of another program, see Entry.place.
-var sectionColumn = &column{name: "section", other: "sectioncolumn sectionname columnname bucket bucketname abschnitt abschnittspalte sectioncolonne", field: todo.FieldTags,
+var sectionColumn = &column{name: "section", other: "sectioncolumn sectionname columnname bucket bucketname abschnitt abschnittspalte sectioncolonne seccion", field: todo.FieldTags,
 	out: func(e *Entry) string { return guard(e.Section) }, in: func(r *record, e *Entry, s string) bool {
 		if r.t.in.src.own {
 			return set(&e.Section, s)

@@ -56,6 +56,7 @@ type table struct {
 
 	json       bool // the rows are JSON objects
 	instants   bool // a time at midnight UTC is a time, not a plain date
+	localTimes bool // a timestamp without an offset is in the zone of the import, not in UTC
 	fiveLevels bool // the program has the priorities Highest and Lowest
 }
 

@@ -238,7 +238,7 @@ func (t *table) hasUnknownText() bool {
 // mayBeChoices reports whether a table looks like the values of drop-down lists. It has no dates, a column of people's names might
 // hold the titles, and no status or priority comes twice.
 func (t *table) mayBeChoices() (may bool) {
-	if title := t.slot("title"); title == nil || !among("|name|nom|", title.forms[0]) || t.slot("date") != nil {
+	if title := t.slot("title"); title == nil || !among("|name|nom|nombre|", title.forms[0]) || t.slot("date") != nil {
 		return false
 	}
 	for _, s := range []*slot{t.slot("status"), t.slot("priority")} {

@@ -171,13 +171,14 @@ func (r *record) tags(e *Entry, cell string) bool {
 
 // The folded words for true and false, and those that mark a to-do as done or open.
 const (
-	trueWords  = "|true|t|1|1.0|yes|y|x|on|checked|wahr|ja|j|ein|vrai|oui|"
-	falseWords = "|false|f|0|0.0|no|n|off|unchecked|falsch|nein|aus|faux|non|"
-	doneWords  = "|done|completed|complete|finished|closed|resolved|fixed|erledigt|abgeschlossen|fertig|termine|terminee|fait|faite|acheve|achevee|"
-	openWords  = "|open|new|notstarted|notdone|notcompleted|notcomplete|incomplete|needsaction|inprogress|started|doing|active|waiting|waitingonothers|waitingonsomeoneelse|" +
+	trueWords  = "|true|t|1|1.0|yes|y|x|on|checked|wahr|ja|j|ein|vrai|oui|sí|si\u0301|si|verdadero|"
+	falseWords = "|false|f|0|0.0|no|n|off|unchecked|falsch|nein|aus|faux|non|falso|"
+	doneWords  = "|done|completed|complete|finished|closed|resolved|fixed|erledigt|abgeschlossen|fertig|termine|terminee|fait|faite|acheve|achevee|" +
+		"hecho|hecha|completado|completada|terminado|terminada|finalizado|finalizada|listo|resuelta|cerrada|"
+	openWords = "|open|new|notstarted|notdone|notcompleted|notcomplete|incomplete|needsaction|inprogress|started|doing|active|waiting|waitingonothers|waitingonsomeoneelse|" +
 		"deferred|onhold|blocked|backlog|planned|planning|inreview|todo|pending|offen|neu|nichtbegonnen|nichterledigt|inbearbeitung|inarbeit|afaire|encours|pascommence|" +
-		"noncommence|noncommencee|"
-	droppedWords = "|cancelled|canceled|archived|wontdo|abandoned|abgebrochen|archiviert|annule|annulee|"
+		"noncommence|noncommencee|zuerledigen|pendiente|porhacer|tareasporhacer|encurso|enprogreso|abierto|abierta|"
+	droppedWords = "|cancelled|canceled|archived|wontdo|abandoned|abgebrochen|archiviert|annule|annulee|cancelado|cancelada|"
 )
 
 func among(words, word string) bool {
@@ -273,7 +274,8 @@ func readArchived(_ *record, e *Entry, cell string) bool {
 // priorityWords maps folded words to priorities.
 var priorityWords = map[string]uint8{"highest": 1, "critical": 1, "urgent": 1, "important": 2, "wichtig": 2, "h": 1, "m": 5, "l": 9, "high": 1, "hoch": 1, "dringend": 1, "haute": 1, "elevee": 1,
 	"medium": 5, "mittel": 5, "moyenne": 5, "normal": 0, "normale": 0, "none": 0, "keine": 0, "aucune": 0,
-	"low": 9, "lowest": 9, "niedrig": 9, "gering": 9, "basse": 9, "faible": 9}
+	"low": 9, "lowest": 9, "niedrig": 9, "gering": 9, "basse": 9, "faible": 9,
+	"urgente": 1, "alta": 1, "media": 5, "ninguna": 0, "baja": 9}
 
 // fiveLevels has the priorities of programs that have one above high and one below low.
 var fiveLevels = map[string]uint8{"highest": 1, "high": 2, "medium": 5, "low": 8, "lowest": 9}

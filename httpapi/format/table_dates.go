@@ -182,6 +182,8 @@ func (r *record) instant(to *time.Time, cell string) bool {
 	w, _, ok := parseWall(cell, r.t.order)
 	if ok && w.time == "" && w.at.IsZero() {
 		*to = withinDay(w.date, r.t.in.Zone)
+	} else if ok && r.t.localTimes {
+		*to = w.instant(r.t.in.Zone)
 	} else if ok {
 		*to = w.instant(time.UTC)
 	}

@@ -23,7 +23,7 @@ func foldHeading(heading string) string {
 
 var (
 	headingHint    = regexp.MustCompile(`\s*[(\[][^%]*[)\]]\s*$`)
-	headingSubject = regexp.MustCompile(`^(task|card|item|todo|issue|aufgaben)|(deraufgabe|delatache)$`)
+	headingSubject = regexp.MustCompile(`^(task|card|item|todo|issue|aufgaben)|(deraufgabe|delatache|delatarea)$`)
 )
 
 // headingForms returns the folded heading, also without a hint in brackets and without a word for "task". "Task due (UTC)" names

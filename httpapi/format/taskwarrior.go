@@ -21,6 +21,7 @@ import (
 
 // Taskwarrior's JSON is the format of `task export` and `task import`. Notes become annotations, priorities become H, M and L,
 // and one tag becomes the project. Repeats are not exported as recur, because Taskwarrior would generate tasks from them.
+// Only a task that came with recur keeps it.
 //
 // The attribute todod holds the complete to-do, and Taskwarrior preserves it. An import restores each field from it unless that
 // field was edited in Taskwarrior. A round trip therefore loses nothing and keeps the edits. Unknown attributes are stored in x
@@ -46,7 +47,7 @@ type task struct {
 	Modified    string       `json:"modified,omitempty"`
 	End         string       `json:"end,omitempty"`
 	Own         string       `json:"todod,omitempty"`
-	// Imported but never exported.
+	// Imported, and exported only from x.
 	Recur  string `json:"recur,omitempty"`
 	Parent string `json:"parent,omitempty"` // the template of a recurring task
 	Mask   string `json:"mask,omitempty"`   // one character for each task that a template made
@@ -73,7 +74,7 @@ var (
 	// taskRead lists the attributes that map to fields of a to-do.
 	taskRead = []string{"description", "due", "wait", "priority", "project", "tags", "annotations", "recur"}
 	// taskMade lists the attributes that Taskwarrior generates. An import ignores them.
-	taskMade = []string{"id", "urgency", "imask", "rtype", "template", "last"}
+	taskMade = []string{"id", "urgency", "rtype", "template", "last"}
 )
 
 // taskEntry is the value of the attribute todod.
@@ -118,6 +119,9 @@ func (t *taskEncoder) Encode(e *Entry) error {
 	var x map[string]json.RawMessage
 	if json.Unmarshal(e.X, &x) == nil {
 		_ = json.Unmarshal(x[taskField], &fields)
+	}
+	if as.Due == "" { // Taskwarrior refuses a recurring task without one
+		delete(fields, "recur")
 	}
 	if err := json.Unmarshal(raw, &fields); err != nil { // our attributes override those from x
 		return err
@@ -244,6 +248,8 @@ func (t taskDecoder) entry(raw []byte) (*Entry, error) {
 		delete(odd, name)
 	}
 	t.take(e, &as)
+	t.readSchedule(e, &as, odd)
+	keepRecurrence(&as, odd)
 	if kept, err := json.Marshal(odd); err != nil || len(kept) > maxKept {
 		e.remark("the attributes that are not known are too long to be kept")
 	} else if len(odd) > 0 {
@@ -268,11 +274,7 @@ func (t taskDecoder) take(e *Entry, as *task) {
 		e.lost("status", as.Status, nil)
 	}
 	if at, err := time.Parse(taskTime, as.Due); err == nil {
-		at = at.In(t.zone)
-		if e.Date = at.Format(time.DateOnly); at.Format("150405") != "000000" {
-			e.Time, e.TZ = at.Format("15:04"), t.zone.String()
-		}
-		e.dueRead = wallTime{date: e.Date, time: e.Time, at: at}
+		t.setDue(e, at)
 	} else if w, can, ok := parseWall(as.Due, 0); ok && can != eitherFirst {
 		e.setDue(w.local(t.zone))
 	} else if as.Due != "" {
@@ -334,6 +336,10 @@ func recurrence(text string) string {
 	if m == nil {
 		return ""
 	}
+	if strings.HasPrefix(m[2], "q") {
+		n, _ := strconv.Atoi(m[1])
+		return fmt.Sprintf("FREQ=MONTHLY;INTERVAL=%d", 3*max(n, 1))
+	}
 	for _, unit := range recurUnits {
 		if !strings.HasPrefix(m[2], unit.name) {
 			continue
@@ -364,6 +370,9 @@ func (t taskDecoder) restoreTododFields(e *Entry, as *task) {
 	}
 	if e.Date != "" {
 		e.Repeat, e.RepeatFrom, e.Remind = was.Repeat, was.RepeatFrom, was.Remind
+	}
+	if was.Repeat == "" {
+		e.series = ""
 	}
 	if says.Wait == as.Wait {
 		e.Start = was.Start

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,27 +24,7 @@ func TestTaskwarriorRoundTrip(t *testing.T) {
 
 // The real Taskwarrior imports an export and edits it. Its own export is then imported.
 func TestTaskwarriorInterop(t *testing.T) {
-	program, err := exec.LookPath("task")
-	if err != nil {
-		t.Skip("task is not here: apt-get install taskwarrior")
-	}
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "rc"), []byte("confirmation=no\nverbose=nothing\nrecurrence=yes\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	run := func(stdin string, args ...string) string {
-		t.Helper()
-		cmd := exec.Command(program, args...)
-		cmd.Env = append(os.Environ(), "TASKRC="+filepath.Join(dir, "rc"), "TASKDATA="+dir, "TZ=UTC", "HOME="+dir)
-		cmd.Stdin = strings.NewReader(stdin)
-		var errors strings.Builder
-		cmd.Stderr = &errors
-		out, err := cmd.Output()
-		if err != nil {
-			t.Fatalf("task %v: %v\n%s%s", args, err, out, &errors)
-		}
-		return string(out)
-	}
+	dir, run := taskwarrior(t)
 	a, b := &Entry{}, &Entry{Above: "list of ann"}
 	a.List, a.ID, a.Title, a.Notes, a.Tags, a.Priority, a.Date, a.Time, a.TZ = "bob", 1, `Dentist "upstairs" [2]`, "bring\n\ncard \\ é", []string{"health", "home"}, 3, "2026-12-19", "09:30", "Europe/Berlin"
 	a.UID, a.Created, a.Repeat, a.X = "1-ab@todod", time.Unix(1700000000, 0).UTC(), "FREQ=YEARLY", json.RawMessage(`{"n":1,"projects":["health"]}`)
@@ -73,13 +54,69 @@ func TestTaskwarriorInterop(t *testing.T) {
 	}
 }
 
+// taskwarrior returns the folder of an empty database, and a function that runs the real program on it.
+func taskwarrior(t *testing.T) (string, func(stdin string, args ...string) string) {
+	program, err := exec.LookPath("task")
+	if err != nil {
+		t.Skip("task is not here: apt-get install taskwarrior")
+	}
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "rc"), []byte("confirmation=no\nverbose=nothing\nrecurrence=yes\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir, func(stdin string, args ...string) string {
+		t.Helper()
+		cmd := exec.Command(program, args...)
+		cmd.Env = append(os.Environ(), "TASKRC="+filepath.Join(dir, "rc"), "TASKDATA="+dir, "TZ=UTC", "HOME="+dir)
+		cmd.Stdin = strings.NewReader(stdin)
+		var errors strings.Builder
+		cmd.Stderr = &errors
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("task %v: %v\n%s%s", args, err, out, &errors)
+		}
+		return string(out)
+	}
+}
+
+// An export goes back into the database that its recurring tasks came from, and into an empty one.
+func TestTaskwarriorTakesItsRecurringTasksBack(t *testing.T) {
+	_, run := taskwarrior(t)
+	run("", "add", "Course", "recur:weekly", "due:today-8d", "until:today+60d")
+	run("", "add", "Bike", "scheduled:2037-01-09")
+	run("", "list")
+	entries, _ := decode(t, Find(Task), run("", "export"))
+	file, before := encode(t, Find(Task), entries), run("", "count")
+	if run(file, "import"); run("", "count") != before || len(entries) < 3 {
+		t.Errorf("%s tasks became %d to-dos and then %s tasks", before, len(entries), run("", "count"))
+	}
+	_, empty := taskwarrior(t)
+	empty(file, "import")
+	empty("", "list")
+	for _, export := range []string{run("", "export"), empty("", "export")} {
+		back, _ := decode(t, Find(Task), export)
+		if got, want := schedules(back), schedules(entries); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+func schedules(entries []*Entry) string {
+	var all []string
+	for _, e := range entries {
+		all = append(all, e.Title+" "+e.Date+" "+e.Start+" "+e.Repeat)
+	}
+	slices.Sort(all)
+	return strings.Join(all, " / ")
+}
+
 func FuzzTaskwarrior(f *testing.F) {
 	fuzz(f, Find(Task), `[{"uuid":"a","description":"b","due":"20261218T230000Z","tags":["x"],"annotations":[{"entry":"","description":"n"}],"recur":"2w","wait":"x"}]`,
 		`[{"description":"a","todod":"{\"title\":\"a\",\"above\":\"b\",\"x\":{\"c\":1}}"}]`, `[{"status":"deleted"},{"status":"recurring"}]`)
 }
 
 func TestRecurrences(t *testing.T) {
-	for text, want := range map[string]string{"2w": "FREQ=WEEKLY;INTERVAL=2", "P1M": "FREQ=MONTHLY", "3mo": "FREQ=MONTHLY;INTERVAL=3", "weekdays": "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "1d": "FREQ=DAILY", "Yearly": "FREQ=YEARLY", "5min": "", "x": ""} {
+	for text, want := range map[string]string{"2w": "FREQ=WEEKLY;INTERVAL=2", "P1M": "FREQ=MONTHLY", "3mo": "FREQ=MONTHLY;INTERVAL=3", "weekdays": "FREQ=WEEKLY;BYDAY=MO,TU,WE,TH,FR", "1d": "FREQ=DAILY", "Yearly": "FREQ=YEARLY", "2q": "FREQ=MONTHLY;INTERVAL=6", "5min": "", "x": ""} {
 		if got := recurrence(text); got != want {
 			t.Errorf("%s is %q, want %q", text, got, want)
 		}

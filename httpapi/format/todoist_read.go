@@ -198,11 +198,22 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 		for _, line := range []string{"task " + words, "task on " + words} {
 			if got := quick.Parse(line, typed); got.Title == "task" && got.Date != "" {
 				e.Date, e.Time, e.Repeat, e.RepeatFrom = got.Date, got.Time, got.Repeat, got.RepeatFrom
+				if e.Repeat != "" && dependsOnToday(e, line, typed) {
+					e.remark("the repeat %.40q has no date and begins on %s: correct the date if it is due on another day", text, e.Date)
+				}
 				return true
 			}
 		}
 	}
 	return false
+}
+
+// dependsOnToday reports whether the line that gave a to-do its repeat gives another series if it is read on a later day.
+func dependsOnToday(e *Entry, line string, typed quick.Options) bool {
+	first, _ := time.ParseInLocation(time.DateOnly, e.Date, typed.At.Location())
+	typed.At = first.AddDate(0, 0, 1)
+	later, next := quick.Parse(line, typed).Date, Entry{Entry: e.Entry}
+	return later != e.Date && next.advance() && later != next.Date && !strings.Contains(line, "starting")
 }
 
 // todoistPhrases rewrites the phrases that mean something else in Todoist than in a typed line.

@@ -2,8 +2,10 @@ package format
 
 import (
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"todod/fsm/todo"
@@ -20,6 +22,8 @@ type trelloBoard struct {
 	name                           string
 	lists, closed, members, labels map[string]value
 	checklists, comments           map[string][]value
+
+	missing, incomplete int // the comments that the file lacks, and their cards
 }
 
 func readTrello(in *input) error {
@@ -35,6 +39,7 @@ func readTrello(in *input) error {
 			b.comments[card] = append(b.comments[card], action)
 		}
 	}
+	defer b.reportMissing()
 	if !root.get("cards").isArray() {
 		if root.get("idList").peek() == "" {
 			return noTable(1, "the file is neither a board nor a card of Trello: export a board as JSON")
@@ -59,12 +64,21 @@ func readTrello(in *input) error {
 	return nil
 }
 
+// reportMissing reports the comments that cards count, but the file lacks.
+func (b *trelloBoard) reportMissing() {
+	if b.missing > 0 {
+		b.in.report(&Fault{Line: 1, Extra: true, Values: true, Reason: fmt.Sprintf("comments are missing in the file, because Trello exports only its last 1,000 actions: "+
+			"%d of them, on %d of the cards. Keep the board, or copy them by hand", b.missing, b.incomplete)})
+	}
+}
+
 func (b *trelloBoard) card(card value) {
 	e := b.in.entry(card.line(), boardFields|todo.FieldRemind)
 	id, list := card.get("id").text(), card.get("idList").text()
 	e.UID, e.Title, e.Notes, e.Done = id, card.get("name").text(), card.get("desc").text(), card.get("dueComplete").truth()
 	e.From, e.untagged, e.section = b.name, true, b.lists[list].text()
-	if card.get("closed").truth() || b.closed[list].truth() {
+	archived := card.get("closed").truth() || b.closed[list].truth()
+	if archived {
 		e.archive("archived")
 	}
 	e.setDue(wallAt(card.get("due").time(), b.in.Zone))
@@ -83,7 +97,12 @@ func (b *trelloBoard) card(card value) {
 		e.addNote(file.get("name").text() + " " + file.get("url").text())
 		b.in.leaveOutFiles(e.Line)
 	}
-	for _, comment := range slices.Backward(claim(b.comments, id)) { // the newest is first
+	comments := claim(b.comments, id)
+	if n := int(min(card.get("badges.comments").number(), maxObjects)) - len(comments); n > 0 {
+		b.missing, b.incomplete = b.missing+n, b.incomplete+1
+		e.remark("%d of the comments of %.60q are not in the file", n, e.Title)
+	}
+	for _, comment := range slices.Backward(comments) { // the newest is first
 		b.in.comment(e, comment.get("data.text").text(), func() (string, time.Time) {
 			return comment.get("memberCreator.fullName").text(), comment.get("date").time()
 		})
@@ -94,10 +113,20 @@ func (b *trelloBoard) card(card value) {
 		checklists = slices.Collect(card.each("checklists"))
 	}
 	for _, checklist := range inOrder(checklists, numberAt("pos")) {
+		name := ""
+		if len(checklists) > 1 {
+			name = strings.TrimSpace(clip(checklist.get("name").text()))
+		}
 		for _, item := range inOrder(slices.Collect(checklist.each("checkItems")), numberAt("pos")) {
 			step := e.step(item.line(), item.get("name").text(), oneOf(item.get("state"), map[string]bool{"complete": true, "incomplete": false}))
 			step.UID, step.Lacks = item.get("id").text(), step.Lacks&^dueFields
 			step.setDue(wallAt(item.get("due").time(), b.in.Zone))
+			if name != "" {
+				step.Title = name + ": " + step.Title
+			}
+			if archived {
+				step.archive("archived")
+			}
 			b.in.emit(step)
 		}
 	}

@@ -28,7 +28,8 @@ var wekan = reader{"Wekan", []string{"._format", ".cards.listId"}, func(in *inpu
 		e.UID, e.Above, e.Title, e.Notes = id, card.get("parentId").text(), card.get("title").text(), card.get("description").text()
 		e.From, e.untagged, e.section = name, true, lists[list].text()
 		e.Done, e.Created = !end.IsZero(), card.get("createdAt").time()
-		if e.completeAt(end); card.get("archived").truth() || archived[list].truth() {
+		away := card.get("archived").truth() || archived[list].truth()
+		if e.completeAt(end); away {
 			e.archive("archived")
 		}
 		e.setDue(wallAt(card.get("dueAt").time(), in.Zone))
@@ -43,7 +44,9 @@ var wekan = reader{"Wekan", []string{"._format", ".cards.listId"}, func(in *inpu
 		in.emit(e)
 		for _, item := range inOrder(claim(items, id), numberAt("sort")) {
 			step := e.step(item.line(), item.get("title").text(), item.get("isFinished").truth())
-			step.UID = item.get("_id").text()
+			if step.UID = item.get("_id").text(); away {
+				step.archive("archived")
+			}
 			in.emit(step)
 		}
 	}

@@ -1,0 +1,76 @@
+package format
+
+import (
+	"regexp"
+	"strings"
+
+	"todod/fsm/todo"
+)
+
+// Obsidian's Kanban plugin writes a card as one line. The board's settings choose the form of its date:
+//
+//	- [ ] Vet<br>Bring the card @{2031-03-04} @@{10:30}
+
+var (
+	// kanbanField matches a time, a date, or a date that links to a daily note.
+	kanbanField = regexp.MustCompile(`\pZ*(?:@@\{([^{}]{1,40})\}|@\{([^{}]{1,40})\}|@\[\[([0-9][^\[\]]{1,40})\]\])`)
+	lineBreak   = regexp.MustCompile(`(?i)<br ?/?>`)
+)
+
+// kanbanOrder returns the order of day and month that the import names, or else that the first dates of the file show. It returns 0
+// if neither decides.
+func (in *input) kanbanOrder() orders {
+	if order := orderNames[in.DateOrder]; order != 0 {
+		return order
+	}
+	head, _ := in.src.Peek(headBytes)
+	var clues dateOrderClues
+	for _, m := range kanbanField.FindAllSubmatch(head, -1) {
+		if _, can, ok := parseWall(string(m[2])+string(m[3]), 0); ok && can != eitherFirst {
+			clues.seen |= can
+		}
+	}
+	order, _ := clues.order()
+	return order
+}
+
+// cutCard takes the date and the time out of the title of a card, and moves all lines but the first into its notes.
+func (e *Entry) cutCard(order orders) (due wallTime) {
+	title := kanbanField.ReplaceAllStringFunc(e.Title, func(text string) string {
+		m := kanbanField.FindStringSubmatch(text)
+		switch w, can, ok := parseWall(m[2]+m[3], order); {
+		case due.time == "" && parseClock(m[1]) != "":
+			due.time = parseClock(m[1])
+		case due.date == "" && ok && can == eitherFirst && order == 0:
+			e.remark("%.40q can be read as day/month and as month/day, and was kept as text: say which with date_order (todo import --date-order)", strings.TrimSpace(text))
+			return text
+		case due.date == "" && ok:
+			due.date = w.date
+		default:
+			e.remark("%.40q was not understood and was kept as text", strings.TrimSpace(text))
+			return text
+		}
+		return ""
+	})
+	first, rest, _ := strings.Cut(strings.TrimSpace(lineBreak.ReplaceAllString(title, "\n")), "\n")
+	if isBlank(first) || first == strings.TrimSpace(e.Title) {
+		return due
+	}
+	if e.Title = strings.TrimSpace(first); !isBlank(rest) {
+		e.addNote(rest)
+		e.Lacks &^= todo.FieldNotes
+	}
+	return due
+}
+
+// setCardDue sets the date and the time of a card, unless the fields of the Tasks plugin have given it another date.
+func (e *Entry) setCardDue(due wallTime) {
+	if due.date != "" && e.Date != "" && e.Date != due.date {
+		e.lost("the date", due.date, &todo.Invalid{Reason: "has no place beside another date"})
+	} else if due.date != "" {
+		e.Date, e.Lacks = due.date, e.Lacks&^todo.FieldDate
+	}
+	if due.time != "" {
+		e.Time, e.Lacks = due.time, e.Lacks&^todo.FieldTime
+	}
+}

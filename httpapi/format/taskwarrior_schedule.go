@@ -1,0 +1,62 @@
+package format
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+)
+
+// readSchedule applies the attributes scheduled and until. They also stay in x, for an export to Taskwarrior.
+func (t taskDecoder) readSchedule(e *Entry, as *task, odd map[string]json.RawMessage) {
+	instant := func(name string) (at time.Time, ok bool) {
+		var text string
+		if json.Unmarshal(odd[name], &text) != nil || text == "" || strings.Contains(as.Own, `"`+name+`":"`+text) { // an earlier import applied it
+			return at, false
+		}
+		at, err := time.Parse(taskTime, text)
+		if err != nil {
+			e.lost(name, text, nil)
+		}
+		return at.In(t.zone), err == nil
+	}
+	switch at, ok := instant("scheduled"); {
+	case !ok:
+	case e.Date == "":
+		t.setDue(e, at)
+	case e.Start == "":
+		e.setStart(wallAt(at, t.zone))
+		e.Start = moved(e.Start, e.dueRead.date, e.Date) // a template has advanced
+	default:
+		e.remark("scheduled %s has no effect: the to-do has a date and a start", at.Format(time.DateOnly))
+	}
+	switch at, ok := instant("until"); {
+	case !ok || e.Done:
+	case e.Repeat == "" || strings.Contains(e.Repeat, "UNTIL=") || strings.Contains(e.Repeat, "COUNT="):
+		e.remark("until %s has no effect: a to-do does not expire", at.Format(time.DateOnly))
+	default:
+		if at.Format("15:04") < e.Time { // that day's occurrence would be too late
+			at = at.AddDate(0, 0, -1)
+		}
+		e.Repeat += ";UNTIL=" + at.Format("20060102")
+	}
+}
+
+// setDue sets the date. Midnight means no time.
+func (t taskDecoder) setDue(e *Entry, at time.Time) {
+	at = at.In(t.zone)
+	if e.Date = at.Format(time.DateOnly); at.Format("150405") != "000000" {
+		e.Time, e.TZ = at.Format("15:04"), t.zone.String()
+	}
+	e.dueRead = wallTime{date: e.Date, time: e.Time, at: at}
+}
+
+// keepRecurrence adds to odd what ties a task to its series. Taskwarrior refuses an import that removes it.
+func keepRecurrence(as *task, odd map[string]json.RawMessage) {
+	if as.Recur == "" || as.Parent == "" && as.Status != "recurring" {
+		delete(odd, "imask")
+		return
+	}
+	if odd["recur"], _ = json.Marshal(as.Recur); as.Parent != "" {
+		odd["parent"], _ = json.Marshal(as.Parent)
+	}
+}
