@@ -68,6 +68,14 @@ func TestKanbanCards(t *testing.T) {
 	})
 }
 
+func TestObsidianRepeatsAtTheEndOfAMonthAndInOneMonth(t *testing.T) {
+	for words, want := range map[string]string{"every month on the last": "BYMONTHDAY=-1", "every January on the 15th": "FREQ=YEARLY", "every month on the 2nd last Friday": "BYDAY=-2FR"} {
+		if got := importIn("- [ ] Rent 🔁 " + words + " 📅 2027-01-15"); !strings.Contains(got.todos, want) || got.report != "" {
+			t.Errorf("%s: %s | %s", words, got.todos, got.report)
+		}
+	}
+}
+
 func TestJiraAndTablesInOtherLanguages(t *testing.T) {
 	checkExamples(t, []example{
 		{"Résumé,Clé de ticket,État\nToit,H-1,À faire\nMur,H-2,Terminé(e)", "", "Toit / x Mur", "Clé de ticket"},

@@ -23,7 +23,7 @@ func TestListMovesWithItsPhotos(t *testing.T) {
 
 	eve.visit("/settings/import")
 	eve.saved("Download")
-	eve.waitText(".left-out", "Not in this file: attached files (2). The ZIP has everything. 1 list that is shared with you is not in the file.")
+	eve.waitText(".left-out", "Not in this file: attached files (2). The ZIP has them. 1 list that is shared with you is not in the file.")
 	eve.checkLook(axe, "export")
 	eve.pick(`.export [name="format"]`, "zip")
 	name, archive := eve.saved("Download")
