@@ -81,6 +81,12 @@ func (f *serveFlags) add(cmd *cobra.Command) {
 	fs.StringVar(&f.logLevel, "log-level", "info", "`LEVEL`: debug, info, warn or error")
 	fs.StringVar(&f.logFormat, "log-format", "text", "`FORMAT`: text or json")
 	fs.StringVar(&f.pprof, "pprof", "", "`ADDR` on loopback for Go's profiles (default off)")
+	cli.GroupFlags(cmd, "The node", "id", "data", "http", "raft", "socket", "log-level", "log-format")
+	cli.GroupFlags(cmd, "Backups", "backup-dir", "schedule", "keep", "backup-command")
+	cli.GroupFlags(cmd, "The cluster", "join", "secret-file", "bootstrap-expect", "advertise-http", "advertise-raft", "hold-version", "remove-dead-after")
+	cli.GroupFlags(cmd, "HTTPS, where 'todod setup' is not enough", "https", "redirect", "cert", "key", "acme-url", "acme-ca", "dns-command")
+	cli.GroupFlags(cmd, "Proxies and access", "proxy", "allow-host", "cors-origin", "private-targets", "insecure")
+	cli.GroupFlags(cmd, "Tuning", "disk-reserve", "request-timeout", "expiry", "mark-interval", "scrub-interval", "pprof")
 	for name, values := range map[string][]string{"log-level": {"debug", "info", "warn", "error"}, "log-format": {"text", "json"}} {
 		_ = cmd.RegisterFlagCompletionFunc(name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 	}

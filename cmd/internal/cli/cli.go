@@ -110,7 +110,9 @@ func (p Program) prepare(started *bool) {
 	if columns, _, ok := Size(p.Out); ok {
 		width = min(columns, maxHelp)
 	}
-	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", fmt.Sprint(".FlagUsagesWrapped ", width)))
+	addFlagsByGroup()
+	root.SetUsageTemplate(strings.NewReplacer("Flags:\n{{.LocalFlags.FlagUsages", fmt.Sprint("{{flagsByGroup . ", width),
+		".FlagUsages", fmt.Sprint(".FlagUsagesWrapped ", width)).Replace(root.UsageTemplate()))
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error { return p.FromEnv(cmd) }
 	walkCommands(root, func(cmd *cobra.Command) {
 		cmd.Long = Reflow(cmd.Long, width)

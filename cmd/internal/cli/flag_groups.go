@@ -1,0 +1,49 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// flagGroups annotates a command with the groups of its flags. Each is a line with a title, a colon and the names.
+const flagGroups = "flag groups"
+
+// addFlagsByGroup lets help templates call flagsByGroup. cobra has one table for the whole process.
+var addFlagsByGroup = sync.OnceFunc(func() { cobra.AddTemplateFunc("flagsByGroup", flagsByGroup) })
+
+// GroupFlags lists flags under a title in the command's help. Groups appear in the order of the calls.
+func GroupFlags(cmd *cobra.Command, title string, names ...string) {
+	if cmd.Annotations == nil {
+		cmd.Annotations = map[string]string{}
+	}
+	cmd.Annotations[flagGroups] += title + ":" + strings.Join(names, " ") + "\n"
+}
+
+// flagsByGroup returns the help for a command's own flags. Those without a group come last.
+func flagsByGroup(cmd *cobra.Command, width int) string {
+	var text strings.Builder
+	var shown []string
+	section := func(title string, has func(name string) bool) {
+		set := pflag.NewFlagSet(title, pflag.ContinueOnError)
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if has(f.Name) && !slices.Contains(shown, f.Name) {
+				set.AddFlag(f)
+				shown = append(shown, f.Name)
+			}
+		})
+		fmt.Fprintf(&text, "%s:\n%s\n", title, set.FlagUsagesWrapped(width))
+	}
+	rest := "Flags"
+	for line := range strings.Lines(cmd.Annotations[flagGroups]) {
+		title, names, _ := strings.Cut(line, ":")
+		section(title, func(name string) bool { return slices.Contains(strings.Fields(names), name) })
+		rest = "Other flags"
+	}
+	section(rest, func(string) bool { return true })
+	return text.String()
+}
