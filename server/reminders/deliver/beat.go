@@ -2,10 +2,14 @@ package deliver
 
 import (
 	"context"
+	"io"
 	"net/http"
+	"strings"
 )
 
-// Beat sends GET to the URL of a monitor, and returns an error unless the answer is a 2xx. The error does not have the URL.
+const unknownCheck = "OK (not found)"
+
+// Beat sends GET to the URL of a monitor, and returns an error unless the monitor took the beat. The error does not have the URL.
 func (c *Client) Beat(ctx context.Context, to string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, to, nil)
 	if err != nil {
@@ -18,5 +22,9 @@ func (c *Client) Beat(ctx context.Context, to string) error {
 		return unreachable(err)
 	}
 	defer res.Body.Close()
+	// The hosted service of healthchecks.io answers an unknown key with 200. That check never starts, so it never alerts.
+	if answer, _ := io.ReadAll(io.LimitReader(res.Body, 64)); strings.TrimSpace(string(answer)) == unknownCheck {
+		return final(`it answered "` + unknownCheck + `": copy the address from the monitor again`)
+	}
 	return c.statusError(res, "") // the body may quote the URL
 }
