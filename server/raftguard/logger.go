@@ -2,6 +2,7 @@ package raftguard
 
 import (
 	"context"
+	"errors"
 	"io"
 	"log"
 	"log/slog"
@@ -33,7 +34,7 @@ func (l *logger) Log(level hclog.Level, msg string, args ...any) {
 	switch {
 	case msg == lostMajority: // also when the whole cluster is stopped
 		to = slog.LevelInfo
-	case repeated(msg):
+	case repeated(msg), slices.ContainsFunc(args, isNothingNew):
 	case level >= hclog.Error:
 		to = slog.LevelError
 	case level == hclog.Warn:
@@ -63,6 +64,12 @@ func standardKeys(args []any) []any {
 		}
 	}
 	return args
+}
+
+// isNothingNew reports whether a value is the error of a snapshot that was not needed.
+func isNothingNew(value any) bool {
+	err, _ := value.(error)
+	return errors.Is(err, raft.ErrNothingNewToSnapshot)
 }
 
 // lostMajority is Raft's message when a leader steps down.
