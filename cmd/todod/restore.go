@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -35,7 +36,7 @@ was written since the backup is lost. FILE is checked before anything changes, a
 at the same moment. ETags and cursors from before are refused afterwards.
 
 A cluster that has lists takes only its own backups, unless --foreign is given. An empty one takes any. At a
-terminal, restore asks first.`,
+terminal, restore asks first. Without one, as in a script, it does not.`,
 		Example: "  todod restore lists.backup\n  todod restore lists.backup --server 127.0.0.1:5455 --foreign --yes",
 		Args:    cobra.ExactArgs(1),
 	}
@@ -62,7 +63,7 @@ terminal, restore asks first.`,
 			warnOfOldTrash(cmd.Context(), cmd.ErrOrStderr(), c, &about)
 		}
 		if !yes {
-			err = confirm(cmd, fmt.Sprintf("%s from %s will replace all lists of the cluster at %s.", describeBackup(about), args[0], strings.Join(c.Addrs(), ", ")))
+			err = confirm(cmd, restoreQuestion(args[0], &about, before.ID))
 		}
 		if err != nil {
 			return err
@@ -92,6 +93,16 @@ terminal, restore asks first.`,
 		return printResult(cmd, &conn, res, "restored %s: the cluster is at rev %d, epoch %d", entriesOf(res.Entries, res.Lists), res.Rev, res.Epoch)
 	}
 	return cmd
+}
+
+// restoreQuestion says what a restore would do. node is the ID of the node that was asked, "" if it did not answer.
+func restoreQuestion(file string, b *fsm.BackupInfo, node string) string {
+	cluster := "the cluster"
+	if node != "" {
+		cluster += " of node " + node
+	}
+	return fmt.Sprintf("%s was made on %s, and has %s (%s). It will replace all lists of %s.", file,
+		time.UnixMilli(b.Made).Local().Format("2 Jan 2006 15:04"), entriesOf(b.Entries, b.Lists), bytesText(b.Size), cluster)
 }
 
 // seekableBackup returns the backup as a file that can be read more than once.
