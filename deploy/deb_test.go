@@ -61,7 +61,16 @@ func TestDebianPackage(t *testing.T) {
 // An upgrade is refused if the restart of this node would stop all writes, and only then.
 func TestUpgradeKeepsTheMajority(t *testing.T) {
 	bin := t.TempDir()
+	const one = "\n\nleader  n1\n\nID  ROLE    ALIVE  LAG\nn1  leader  yes    0"
+	const two = one + "\nn2  voter   yes    0"
 	for state, code := range map[string]int{
+		"degraded: n1 backups fail, can lose 0" + one:                             0,
+		"degraded: off-site copies overdue, can lose 0" + two:                     0,
+		"degraded: n1 backups gone, can lose 0" + two + "\nn3  non-voter  yes  0": 0,
+		"degraded: n3 backups fail, can lose 1" + two + "\nn3  voter  yes  0":     0,
+		"degraded: n3 backups fail, can lose 0" + two + "\nn3  voter  yes  9000":  1, // n3 is also behind
+		"degraded: n3 down, can lose 0" + two + "\nn3  voter  no  0":              1,
+
 		"degraded: n3 down since 14:17, can lose 0": 1,
 		"degraded: n3 is behind, can lose 1":        0,
 		"healthy: 1 of 1 node, can lose 0":          0,
