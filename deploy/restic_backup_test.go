@@ -8,11 +8,11 @@ import (
 	"testing"
 )
 
-// lockedRestic stands for a restic whose repository is locked for the first $LOCKED calls of forget. TestE2EOffSiteBackups uses the
+// lockedRestic stands for a restic whose repository is locked for the first $LOCKED calls of forget. The other tests use the
 // real one.
 const lockedRestic = `#!/bin/sh
-echo "$3" >>calls
-[ "$3" != forget ] || [ "$(grep -c forget calls)" -gt "$LOCKED" ] && exit
+echo "$2" >>calls
+[ "$2" != forget ] || [ "$(grep -c forget calls)" -gt "$LOCKED" ] && exit
 echo "unable to create lock in backend: repository is already locked by PID 7" >&2
 exit 1
 `
@@ -25,8 +25,9 @@ func TestResticScriptChecksItsSettingsAndWaitsForLocks(t *testing.T) {
 		}
 	}
 	for _, c := range []struct{ env, says, calls string }{
-		{"LOCKED=1", "", "backup forget unlock forget"},
-		{"LOCKED=99", "stays locked", "backup forget" + strings.Repeat(" unlock forget", 40)},
+		{"LOCKED=1", "", "backup check forget unlock forget"},
+		{"RESTIC_KEEP_SNAPSHOTS=all", "", "backup check"},
+		{"LOCKED=99", "stays locked", "backup check forget" + strings.Repeat(" unlock forget", 40)},
 		{"TODOD_CLUSTER_ID=", "--backup-command", ""},
 		{"RESTIC_REPOSITORY=", "set RESTIC_REPOSITORY", ""},
 		{"RESTIC_PASSWORD=", "set RESTIC_PASSWORD", ""},
@@ -38,7 +39,7 @@ func TestResticScriptChecksItsSettingsAndWaitsForLocks(t *testing.T) {
 		cmd.Env = []string{"PATH=" + bin + ":" + os.Getenv("PATH"), "TODOD_CLUSTER_ID=c", "TODOD_NODE_ID=n1", "RESTIC_REPOSITORY=r", "RESTIC_PASSWORD=p", c.env}
 		out, err := cmd.CombinedOutput()
 		calls, _ := os.ReadFile(filepath.Join(dir, "calls")) // missing if restic did not run
-		if (err == nil) != (c.says == "") || !strings.Contains(string(out), c.says) || strings.Join(strings.Fields(string(calls)), " ") != c.calls {
+		if (err == nil) != (c.calls != "") || !strings.Contains(string(out), c.says) || strings.Join(strings.Fields(string(calls)), " ") != c.calls {
 			t.Errorf("%s: %v: %s\nrestic ran for %q", c.env, err, out, calls)
 		}
 	}
