@@ -213,6 +213,7 @@ func goldenHistory(n *node) {
 	n.do(keyed(addCommand("list3", "again"), "a key of its own"), keyed(addCommand("list3", "again"), "a key of its own"))
 	goldenAccounts(n)
 	n.account(Root, SetSetting{SettingAddress, "https://todo.example.org"}, SetSetting{SettingQuota, "100"})
+	n.account(Root, SetSetting{SettingOffSite, `{"last":1,"every":86400000}`}, SetSetting{SettingRestored, "1"})
 	for _, step := range goldenSteps {
 		step(n)
 	}

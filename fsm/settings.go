@@ -63,6 +63,9 @@ const (
 	SettingHeartbeatURL = "heartbeat_url" // the outside monitor that the leader calls; no backup has it, so a copy cannot hide a dead original
 
 	SettingMembers32Bit = "members_32bit" // the data folders of the members that run a 32-bit program, separated by spaces
+
+	SettingOffSite  = "off_site" // the last off-site copy and its interval, as JSON
+	SettingRestored = "restored" // when the cluster last restored the backup of another, in Unix ms, decimal
 )
 
 // namedSettings has the cluster version that introduced each setting, and its table.
@@ -80,6 +83,9 @@ var namedSettings = map[string]struct {
 	SettingHeartbeatURL: {3, tabSetting},
 
 	SettingMembers32Bit: {4, tabSetting},
+
+	SettingOffSite:  {4, tabSetting},
+	SettingRestored: {4, tabSetting},
 }
 
 // maxSetting limits the value of a named setting, in bytes.

@@ -21,7 +21,14 @@ const (
 	stopGrace = 3 * time.Second
 	// maxOutput is how many bytes at the end of its output are kept.
 	maxOutput = 16 << 10
+
+	warningMark = "todod-warning:"
 )
+
+// warning is the result of a program that made the copy, and failed at something else.
+type warning string
+
+func (w warning) Error() string { return string(w) }
 
 var (
 	// ownVariable matches the variables that a program does not inherit. Those of the node may hold a join token.
@@ -32,6 +39,7 @@ var (
 
 // Command returns a Config.Copy that runs a program with dir as its only argument, or nil if program is "". The program finds
 // the IDs in TODOD_CLUSTER_ID and TODOD_NODE_ID. The error of a failed run is the last line of its output, without secrets.
+// A run that succeeds may begin its last line with "todod-warning:". The result is then an error that the Schedule counts as a good copy.
 func Command(program, dir, node string) func(ctx context.Context, cluster string) error {
 	if program == "" {
 		return nil
@@ -52,10 +60,14 @@ func Command(program, dir, node string) func(ctx context.Context, cluster string
 		if ctx.Err() != nil {
 			_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if all have exited
 		}
+		line := lastLine(withoutSecrets(string(out), os.Environ()))
 		if err == nil || errors.Is(err, exec.ErrWaitDelay) { // a child, such as a shared ssh connection, keeps the output open
+			if text, marked := strings.CutPrefix(line, warningMark); marked {
+				return warning(strings.TrimSpace(text))
+			}
 			return nil
 		}
-		if line := lastLine(withoutSecrets(string(out), os.Environ())); line != "" {
+		if line != "" {
 			return errors.New(line)
 		}
 		return fmt.Errorf("%s: %w", program, err)

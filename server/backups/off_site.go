@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,7 @@ type offSite struct {
 	last    atomic.Int64
 	idle    atomic.Bool  // the last attempt has its result
 	failure atomic.Value // string
+	warning atomic.Value // string; of the last good copy
 
 	folder  sync.Mutex // held while backups are written or deleted
 	running bool       // Config.Copy reads the folder; guarded by folder
@@ -37,10 +39,17 @@ type offSiteRecord struct {
 	Cluster string `json:"cluster"`
 	Backup  string `json:"backup"` // the newest file when the copy began
 	Time    int64  `json:"time"`   // when it ended, in Unix ms
+	Warning string `json:"warning,omitempty"`
 }
 
 // LastOffSite returns when Config.Copy last succeeded for this cluster, in Unix ms; 0 for never.
 func (s *Schedule) LastOffSite() int64 { return s.offSite.last.Load() }
+
+// OffSiteWarning returns what else went wrong at the last good copy, such as its clean-up, or "". See Command.
+func (s *Schedule) OffSiteWarning() string {
+	text, _ := s.offSite.warning.Load().(string)
+	return text
+}
 
 // runOffSite copies the folder at the start and after each backup, until ctx ends.
 func (s *Schedule) runOffSite(ctx context.Context) {
@@ -75,19 +84,25 @@ func (s *Schedule) runOffSite(ctx context.Context) {
 func (s *Schedule) copyOffSite(ctx context.Context) error {
 	cluster, path := s.Cluster(), filepath.Join(s.Dir, ".off-site-"+s.Node+".json")
 	var last offSiteRecord
-	if text, err := os.ReadFile(path); err != nil || json.Unmarshal(text, &last) != nil || last.Cluster != cluster {
+	if text, err := os.ReadFile(path); err != nil || json.Unmarshal(text, &last) != nil || last.Cluster != cluster || s.wasEmpty(last.Backup) {
 		last = offSiteRecord{} // the next copy replaces the file
 	}
-	s.offSite.last.Store(last.Time)
-	newest, err := s.newestToCopy()
+	s.offSite.publish(last)
+	newest := s.newestToCopy()
 	if newest == "" || newest == last.Backup {
-		return err
+		return nil
 	}
+	last = offSiteRecord{Cluster: cluster, Backup: newest}
 	if err := s.copyWithoutRotation(ctx, cluster); err != nil {
-		return err
+		w, ok := errors.AsType[warning](err)
+		if !ok {
+			return err
+		}
+		last.Warning = string(w)
+		s.Log.Warn("the off-site copy has a warning", "dir", s.Dir, "err", w)
 	}
-	last = offSiteRecord{cluster, newest, s.Now().UnixMilli()}
-	s.offSite.last.Store(last.Time)
+	last.Time = s.Now().UnixMilli()
+	s.offSite.publish(last)
 	s.Log.Info("copied the backups off site", "dir", s.Dir, "file", newest)
 	text, _ := json.Marshal(last) // strings and numbers always have a JSON form
 	if err := os.WriteFile(path, text, 0o600); err != nil {
@@ -96,20 +111,27 @@ func (s *Schedule) copyOffSite(ctx context.Context) error {
 	return nil
 }
 
-// newestToCopy returns the file name of the newest backup, or "". It takes the signal of that backup too, which would otherwise
+func (o *offSite) publish(last offSiteRecord) {
+	o.warning.Store(last.Warning)
+	o.last.Store(last.Time)
+}
+
+// wasEmpty reports whether a file name is that of a backup from before the first write. Older releases copied those.
+func (s *Schedule) wasEmpty(name string) bool {
+	return s.Epoch != nil && strings.HasSuffix(name, "-0.backup")
+}
+
+// newestToCopy returns the file name of the newest good backup, or "". It takes the signal of that backup too, which would otherwise
 // cut short the pause after a failed copy.
-func (s *Schedule) newestToCopy() (string, error) {
+func (s *Schedule) newestToCopy() string {
 	s.offSite.folder.Lock()
 	defer s.offSite.folder.Unlock()
 	select {
 	case <-s.offSite.made:
 	default:
 	}
-	own, _, err := s.ownBackups()
-	if err != nil || len(own) == 0 {
-		return "", err
-	}
-	return filepath.Base(own[len(own)-1].path), nil
+	_, name := filepath.Split(s.lastGood().path)
+	return name
 }
 
 // copyWithoutRotation calls Config.Copy, and deletes old backups only afterwards.

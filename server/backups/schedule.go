@@ -3,24 +3,17 @@
 package backups
 
 import (
-	"bufio"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"path/filepath"
-	"regexp"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"todod/fsm"
-	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
 
@@ -40,14 +33,30 @@ type Config struct {
 
 	// Copy copies Dir off site after each backup; optional. No backup is deleted while it runs. See Command.
 	Copy func(ctx context.Context, cluster string) error
+
+	// Epoch returns the epoch of the data, or 0 before the first write. No backup is made while it is 0, and an extra one whenever
+	// it changes. Joined reports whether this process has joined its cluster, which calls for an extra one too. Both are optional.
+	Epoch  func() uint64
+	Joined func() bool
+
+	// Data is the node's folder, where the schedule notes which backups it has; optional. With Data, Write and Room are required.
+	Data string
+	// Write replaces Make if Dir is on the disk of Data. It checks the room of that disk.
+	Write func(context.Context, io.Writer) (fsm.BackupInfo, error)
+	// Room returns the size of a backup and the reserve of the data disk, in bytes.
+	Room func() (size, reserve int64, err error)
 }
 
 const (
 	// checkEvery is how often the schedule is checked. The first backup waits readyFor for a leader, and a failed backup is
-	// retried within retryAfter.
+	// retried after retryAfter. That pause doubles with each failure, up to maxRetryAfter.
 	checkEvery = time.Second
 	readyFor   = time.Minute
 	retryAfter = time.Minute
+
+	maxRetryAfter = time.Hour
+	// hungAfter is how long the schedule may wait for its folder before that counts as a failure. The largest backup takes less.
+	hungAfter = 6 * time.Hour
 	// maxAhead is how far the newest backup may be dated ahead. Beyond that, the time was wrong and has gone back.
 	maxAhead = fsm.MinJump * time.Millisecond
 )
@@ -59,16 +68,29 @@ const (
 // after a full interval without writes.
 type Schedule struct {
 	Config
-	last     atomic.Int64
-	since    atomic.Pointer[time.Time] // the monotonic time of the last backup, or of the start
+	good     atomic.Pointer[goodBackup] // nil if there is none
+	interval atomic.Pointer[span]       // since the last regular backup; nil before the folder was read
+	covered  atomic.Uint64              // the epoch of the last backup, 0 if an extra one is wanted
+	awake    atomic.Pointer[time.Time]  // when Run last began a step
 	foreign  atomic.Int64
 	failures atomic.Int64
 	failure  atomic.Value // string
 	offSite  offSite
+	memory   memory
+
+	rotationDue bool // guarded by offSite.folder
 }
 
-// Last returns when the newest backup was made, in Unix ms; 0 if there is none.
-func (s *Schedule) Last() int64 { return s.last.Load() }
+// span is a time that runs by two clocks, because the cluster's time may jump, and stands still while the clocks are behind it.
+type span struct{ cluster, monotonic time.Time }
+
+func (s *Schedule) beginSpan(at time.Time) *span { return &span{at, time.Now()} }
+
+// lasted reports whether a span has lasted for d by either clock, or the cluster's time has gone back since it began.
+func (s *Schedule) lasted(p *span, d time.Duration) bool {
+	age := s.Now().Sub(p.cluster)
+	return age < -maxAhead || max(age, time.Since(p.monotonic)) >= d
+}
 
 // Foreign returns how many scheduled backups of other clusters were in the folder at the last backup, not counting empty ones.
 // They are left after a recovery or a reset, and are never deleted.
@@ -81,11 +103,33 @@ func (s *Schedule) Failures() int64 { return s.failures.Load() }
 func (s *Schedule) Failure() string {
 	local, _ := s.failure.Load().(string)
 	copied, _ := s.offSite.failure.Load().(string)
+	if awake := s.awake.Load(); awake != nil && time.Since(*awake) > hungAfter {
+		return fmt.Sprintf("the backup folder has not responded for %.0f hours", hungAfter.Hours())
+	}
 	return cmp.Or(local, copied)
 }
 
-// Due reports whether the newest backup is older than the schedule allows, or an off-site copy has no result yet.
-func (s *Schedule) Due() bool { return s.left() <= 0 || s.Copy != nil && !s.offSite.idle.Load() }
+// Due reports whether a backup is due, or an off-site copy has no result yet.
+func (s *Schedule) Due() bool {
+	regular, extra := s.due()
+	return regular || extra || s.Copy != nil && !s.offSite.idle.Load()
+}
+
+// due reports whether the interval is over, and whether an extra backup is wanted.
+func (s *Schedule) due() (regular, extra bool) {
+	interval, epoch := s.interval.Load(), s.epoch()
+	if s.Epoch != nil && epoch == 0 {
+		return false, false
+	}
+	return interval == nil || s.lasted(interval, s.Every), epoch != s.covered.Load()
+}
+
+func (s *Schedule) epoch() uint64 {
+	if s.Epoch == nil {
+		return 0
+	}
+	return s.Epoch()
+}
 
 // MakeDir creates the backup folder. Call it at startup, when an operator will see the error.
 func MakeDir(dir string) error {
@@ -98,53 +142,78 @@ func MakeDir(dir string) error {
 	return nil
 }
 
-// Run makes backups until ctx ends. After a restart it resumes the schedule from the newest file. A failed backup is retried
-// within a minute.
+// Run makes backups until ctx ends. After a restart it resumes the schedule from the files.
 func (s *Schedule) Run(ctx context.Context) {
 	for began := time.Now(); !s.Ready() && time.Since(began) < readyFor; {
 		if !wait(ctx, checkEvery) {
 			return
 		}
 	}
-	if own, _, err := s.ownBackups(); err == nil && len(own) > 0 {
-		s.last.Store(own[len(own)-1].made)
-	}
-	s.since.Store(new(time.Now()))
+	s.awake.Store(new(time.Now()))
+	s.resume(ctx)
 	if s.Copy != nil {
 		var copies sync.WaitGroup
 		defer copies.Wait()
 		s.offSite.made = make(chan struct{}, 1)
 		copies.Go(func() { s.runOffSite(ctx) })
 	}
-	for {
-		// Sleep in short steps, since the clock may jump and the machine may be suspended.
-		for left := s.left(); left > 0; left = s.left() {
-			if !wait(ctx, min(left, checkEvery)) {
-				return
-			}
+	var last failedAttempt
+	// Sleep in short steps, since the clock may jump and the machine may be suspended.
+	for ok := true; ok; ok = wait(ctx, min(s.Every, checkEvery)) {
+		s.awake.Store(new(time.Now()))
+		s.watchFolder(ctx)
+		regular, extra := s.due()
+		if !regular && !extra || last.pauses(s) || extra && !s.Ready() { // a new member catches up first
+			continue
 		}
-		err := s.makeBackup(ctx)
+		epoch := s.epoch()
+		err := s.makeBackup(ctx, regular, extra)
 		if ctx.Err() != nil {
 			return
 		}
 		s.report(err)
-		if err != nil && !wait(ctx, min(s.Every, retryAfter)) {
-			return
-		}
+		last = last.next(s, err, epoch)
 	}
 }
 
-// left returns the time until the next backup is due. An interval also ends by the monotonic clock, because the cluster's time
-// stands still while the clocks are behind it.
-func (s *Schedule) left() time.Duration {
-	age := s.Now().Sub(time.UnixMilli(s.last.Load()))
-	if age < -maxAhead {
-		return 0
+// resume takes up the schedule from the files of the cluster.
+func (s *Schedule) resume(ctx context.Context) {
+	s.memory.cluster = s.Cluster()
+	own, _ := s.readFolder(ctx)
+	var began time.Time
+	var covered uint64
+	if good := s.good.Load(); good != nil && good.path == own[len(own)-1].path {
+		counted := regular(own)
+		began = time.UnixMilli(counted[len(counted)-1].made)
+		if s.Epoch != nil && (s.Joined == nil || !s.Joined()) {
+			covered = good.epoch
+		}
 	}
-	if since := s.since.Load(); since != nil {
-		age = max(age, time.Since(*since))
+	s.covered.Store(covered)
+	s.interval.Store(s.beginSpan(began))
+}
+
+// failedAttempt describes the last attempt. It is the zero value after a good one.
+type failedAttempt struct {
+	at    *span
+	pause time.Duration
+	epoch uint64
+}
+
+// pauses reports whether the next attempt must wait. A restore ends the pause.
+func (f failedAttempt) pauses(s *Schedule) bool {
+	return f.at != nil && f.epoch == s.epoch() && !s.lasted(f.at, min(f.pause, s.Every))
+}
+
+// next returns the state after another attempt. The pause does not grow without a leader, because those attempts cost nothing.
+func (f failedAttempt) next(s *Schedule, err error, epoch uint64) failedAttempt {
+	if err == nil {
+		return failedAttempt{}
 	}
-	return s.Every - age
+	if !s.Ready() {
+		f.pause = 0
+	}
+	return failedAttempt{s.beginSpan(s.Now()), min(max(2*f.pause, retryAfter), maxRetryAfter), epoch}
 }
 
 func wait(ctx context.Context, d time.Duration) bool {
@@ -170,140 +239,33 @@ func (s *Schedule) report(err error) {
 	s.failure.Store(why)
 }
 
-// makeBackup makes a backup and deletes old ones.
-func (s *Schedule) makeBackup(ctx context.Context) error {
-	about, b, err := s.Make(ctx)
+// makeBackup makes a backup. It begins the next interval if this one is over, and deletes old backups unless it is an extra one.
+func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) error {
+	s.offSite.folder.Lock()
+	defer s.offSite.folder.Unlock()
+	s.removeUnfinished()
+	about, path, err := s.write(ctx)
 	if err != nil {
 		return err
 	}
-	defer b.Close()
-	s.offSite.folder.Lock()
-	defer s.offSite.folder.Unlock()
-	if err := s.save(ctx, about, b); err != nil {
-		return fmt.Errorf("the backup cannot be written: %w", nodeerr.Cause(err))
+	s.good.Store(&goodBackup{path, about.Group, about.Made, about.Epoch, about.Entries})
+	if s.Epoch != nil {
+		extra = extra || about.Epoch != s.covered.Load() // a restore may have come in between
+		s.covered.Store(about.Epoch)
 	}
-	s.last.Store(about.Made)
-	s.since.Store(new(time.Now()))
+	if intervalOver {
+		s.interval.Store(s.beginSpan(time.UnixMilli(about.Made)))
+	}
 	s.Log.Info("made scheduled backup", "dir", s.Dir, "file", fileName(&about), "entries", about.Entries, "bytes", about.Size)
 	select {
 	case s.offSite.made <- struct{}{}:
 	default: // a signal waits already, or nothing is copied
 	}
-	if s.offSite.running {
+	_, _ = s.readFolder(ctx) // so that the note has the new file before the old ones go
+	if s.rotationDue = !extra; s.offSite.running {
 		return nil
 	}
 	return s.rotate()
-}
-
-// save writes a backup to a temporary file, verifies it and renames it.
-func (s *Schedule) save(ctx context.Context, about fsm.BackupInfo, b io.Reader) (err error) {
-	name := filepath.Join(s.Dir, fileName(&about))
-	tmp, err := os.OpenFile(filepath.Join(s.Dir, "."+filepath.Base(name)+".tmp"), os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err = errors.Join(err, tmp.Close()); err != nil {
-			_ = os.Remove(tmp.Name())
-		}
-	}()
-	if _, err := io.Copy(CancelableWriter{ctx, tmp}, b); err != nil {
-		return err
-	}
-	if err := tmp.Sync(); err != nil {
-		return err
-	}
-	if _, err := tmp.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	if written, err := fsm.CheckBackup(tmp); err != nil || written.Hash != about.Hash {
-		return errors.Join(err, fmt.Errorf("the file differs from what was written"))
-	}
-	if err := os.Rename(tmp.Name(), name); err != nil {
-		return err
-	}
-	return datadir.SyncDir(s.Dir)
-}
-
-func fileName(b *fsm.BackupInfo) string {
-	return fmt.Sprintf("todod-%s-%s-%d.backup", b.Node, time.UnixMilli(b.Made).UTC().Format("20060102T150405Z"), b.Rev)
-}
-
-// ownFile is a backup that this schedule wrote.
-type ownFile struct {
-	path  string
-	made  int64
-	index uint64 // of the log, which orders backups even if their dates are wrong
-}
-
-// ownBackups returns the backups that this schedule wrote, oldest first, and the paths of those that it did not finish.
-func (s *Schedule) ownBackups() (own []ownFile, unfinished []string, err error) {
-	files, err := os.ReadDir(s.Dir)
-	if err != nil {
-		return nil, nil, fmt.Errorf("the backups cannot be listed: %w", nodeerr.Cause(err))
-	}
-	foreign := int64(0)
-	for _, f := range files {
-		bare, half := strings.CutPrefix(strings.TrimSuffix(f.Name(), ".tmp"), ".")
-		rest, named := strings.CutPrefix(bare, "todod-"+s.Node+"-")
-		if !f.Type().IsRegular() || !strings.HasPrefix(bare, "todod-") {
-			continue
-		}
-		path := filepath.Join(s.Dir, f.Name())
-		about, err := headOf(path)
-		mine := err == nil && about.Scheduled && about.Node == s.Node && about.Group == s.Cluster() && fileName(&about) == bare
-		switch {
-		case mine && !half:
-			own = append(own, ownFile{path, about.Made, about.Index})
-		case mine, named && half && err != nil && timeAndRev.MatchString(rest) && s.untouched(f):
-			unfinished = append(unfinished, path)
-		case err == nil && !half && about.Scheduled && about.Group != s.Cluster() && about.Rev > 0:
-			foreign++
-		}
-	}
-	s.foreign.Store(foreign)
-	slices.SortFunc(own, func(a, b ownFile) int { return cmp.Or(cmp.Compare(a.index, b.index), cmp.Compare(a.made, b.made)) })
-	return own, unfinished, nil
-}
-
-// timeAndRev matches the end of a fileName.
-var timeAndRev = regexp.MustCompile(`^\d{8}T\d{6}Z-\d+\.backup$`)
-
-// untouched reports whether nobody has written to a file for a whole interval. Another cluster may use the same folder, with a
-// node of the same name.
-func (s *Schedule) untouched(f os.DirEntry) bool {
-	now := s.Now()
-	if s.Held != nil {
-		now = now.Add(-s.Held())
-	}
-	info, err := f.Info()
-	return err == nil && now.Sub(info.ModTime()) > s.Every
-}
-
-func headOf(path string) (fsm.BackupInfo, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return fsm.BackupInfo{}, err
-	}
-	defer f.Close()
-	return fsm.BackupHead(bufio.NewReader(f))
-}
-
-// rotate deletes unfinished files and all but the newest Keep backups.
-func (s *Schedule) rotate() error {
-	own, gone, err := s.ownBackups()
-	if err != nil {
-		return err
-	}
-	for _, f := range own[:max(0, len(own)-s.Keep)] {
-		gone = append(gone, f.path)
-	}
-	for _, path := range gone {
-		if err := os.Remove(path); err != nil {
-			return fmt.Errorf("an old backup cannot be deleted: %w", nodeerr.Cause(err))
-		}
-	}
-	return nil
 }
 
 // CancelableWriter stops a long write when its context ends.

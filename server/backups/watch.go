@@ -1,0 +1,170 @@
+package backups
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"todod/server/datadir"
+	"todod/server/nodeerr"
+)
+
+// noteFile is the file in the node's folder that has the note.
+const noteFile = "backups.json"
+
+// goodBackup is the newest backup that was verified by this process and is still there.
+type goodBackup struct {
+	path, cluster  string
+	made           int64
+	epoch, entries uint64
+}
+
+// note names the backups that a node has. It is kept outside the backup folder, so it shows when that folder is another one, as
+// when a disk is not mounted.
+type note struct {
+	Cluster string      `json:"cluster"`
+	Dir     string      `json:"dir"`
+	Files   []notedFile `json:"files,omitempty"`
+	Gone    []notedFile `json:"gone,omitempty"` // the former Files, after all of them disappeared
+}
+
+// notedFile identifies a backup. Two of the same second may have one name.
+type notedFile struct {
+	Name string `json:"name"`
+	Made int64  `json:"made"`
+}
+
+// memory holds the note.
+type memory struct {
+	cluster string // whose files were read last; belongs to the goroutine of Run
+	gone    atomic.Bool
+
+	mu     sync.Mutex // never held while the backup folder is used
+	note   note
+	stored string // the content of noteFile
+}
+
+// Last returns when the newest good backup of this cluster was made, in Unix ms; 0 if there is none.
+func (s *Schedule) Last() int64 { return s.lastGood().made }
+
+// LastEntries returns how many to-dos that backup has.
+func (s *Schedule) LastEntries() uint64 { return s.lastGood().entries }
+
+func (s *Schedule) lastGood() goodBackup {
+	if good := s.good.Load(); good != nil && good.cluster == s.Cluster() {
+		return *good
+	}
+	return goodBackup{}
+}
+
+// Gone reports whether all earlier backups have disappeared from the folder. That lasts until one returns, or until Dismiss.
+func (s *Schedule) Gone() bool { return s.memory.gone.Load() }
+
+// Dismiss forgets the backups that are gone. It fails if the node's folder cannot be written.
+func (s *Schedule) Dismiss() error {
+	if !s.Gone() {
+		return nil
+	}
+	return s.changeNote(func(n *note) { n.Gone = nil })
+}
+
+// watchFolder reads the folder again if the node is in another cluster, or if a backup has disappeared or returned. Otherwise it only
+// looks for files by name, which lets an idle disk sleep.
+func (s *Schedule) watchFolder(ctx context.Context) {
+	if s.memory.cluster != s.Cluster() {
+		s.resume(ctx)
+		return
+	}
+	s.memory.mu.Lock()
+	gone := s.memory.note.Gone
+	s.memory.mu.Unlock()
+	exists := func(f notedFile) bool {
+		_, err := os.Stat(filepath.Join(s.Dir, f.Name))
+		return err == nil
+	}
+	if good := s.good.Load(); (good == nil || exists(notedFile{Name: filepath.Base(good.path)})) && !slices.ContainsFunc(gone, exists) {
+		return
+	}
+	// A loss that is known calls for no extra backup. A --backup-command that moves the files away would cause them without end.
+	if _, err := s.readFolder(ctx); err != nil || s.Gone() != (len(gone) > 0) {
+		s.covered.Store(0)
+	}
+}
+
+// readFolder finds the newest good backup, and updates the note. It returns the backups that are not empty.
+func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
+	own, _, err := s.ownBackups()
+	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
+	s.good.Store(s.newestGood(ctx, own))
+	if err == nil && s.Cluster() != "" {
+		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own) }); err != nil {
+			s.Log.Warn("the backups were not noted", "err", err)
+		}
+	}
+	return own, err
+}
+
+func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
+	known := s.good.Load()
+	for _, f := range slices.Backward(own) {
+		if known != nil && known.path == f.path {
+			return known
+		}
+		about, err := verify(ctx, f.path)
+		if err == nil {
+			return &goodBackup{f.path, about.Group, about.Made, about.Epoch, about.Entries}
+		}
+		if ctx.Err() != nil {
+			break
+		}
+		s.Log.Warn("a scheduled backup is damaged", "file", f.name(), "err", nodeerr.Cause(err))
+	}
+	return nil
+}
+
+// update records the backups that the folder has now. Another cluster or another --backup-dir begins anew.
+func (n *note) update(cluster, dir string, own []ownFile) {
+	var files []notedFile
+	for _, f := range own {
+		files = append(files, notedFile{f.name(), f.made})
+	}
+	there := func(f notedFile) bool { return slices.Contains(files, f) }
+	switch {
+	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, there):
+		n.Gone = nil
+	case len(n.Gone) == 0 && !slices.ContainsFunc(n.Files, there):
+		n.Gone = n.Files
+	}
+	n.Cluster, n.Dir, n.Files = cluster, dir, files
+}
+
+// changeNote changes the note, and stores it if it differs.
+func (s *Schedule) changeNote(change func(*note)) error {
+	m := &s.memory
+	if s.Data == "" {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.note.Cluster == "" {
+		if text, err := os.ReadFile(filepath.Join(s.Data, noteFile)); err == nil && json.Unmarshal(text, &m.note) == nil {
+			m.stored = string(text)
+		}
+	}
+	change(&m.note)
+	m.gone.Store(len(m.note.Gone) > 0)
+	text, _ := json.Marshal(m.note) // strings and numbers always have a JSON form
+	if string(text) == m.stored {
+		return nil
+	}
+	if err := datadir.WriteFile(s.Data, noteFile, text); err != nil {
+		return fmt.Errorf("write %s: %w", noteFile, nodeerr.Cause(err))
+	}
+	m.stored = string(text)
+	return nil
+}
