@@ -109,6 +109,8 @@ var clusterWords = openapi.Words{
 	"raft":                {Description: "The address for other nodes, HOST:PORT."},
 	"backups_scheduled":   {Description: "The node makes scheduled backups."},
 	"last_backup":         {Description: "When it made its last good scheduled backup, in UTC."},
+	"last_backup_entries": {Description: "How many entries that backup has. Absent for none, and from older members."},
+	"private_targets":     {Description: "Whether the member runs with --private-targets. Absent if that is not known."},
 	"last_off_site":       {Description: "When its --backup-command last succeeded, in UTC."},
 	"foreign_backups":     {Description: "How many scheduled backups of other clusters are in its backup folder. todod never deletes them."},
 	"backup_error":        {Description: "Why its last scheduled backup or off-site copy failed. Absent after a good one."},
@@ -157,6 +159,9 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
 		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
 		setUpkeep(&out.Members[i], m.Upkeep)
+		if reach := m.Report.Targets; reach != "" {
+			out.Members[i].PrivateTargets = new(reach == "private")
+		}
 	}
 	if d := c.Diverged; d != nil {
 		out.Diverged = &api.Divergence{Index: d.Index, Agreed: d.Agreed, Hashes: map[string]api.Hash{}}
@@ -169,7 +174,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 
 func setUpkeep(m *api.Member, u server.Upkeep) {
 	m.BackupsScheduled, m.BackupError, m.CertificateError, m.CertificateExpired = u.Backups, u.BackupError, u.CertificateError, u.CertificateExpired
-	m.ForeignBackups = u.ForeignBackups
+	m.ForeignBackups, m.LastBackupEntries = u.ForeignBackups, u.LastEntries
 	if u.LastBackup != 0 {
 		m.LastBackup = time.UnixMilli(u.LastBackup).UTC()
 	}

@@ -35,6 +35,7 @@ var preferenceWords = openapi.Words{
 	"PreferencesPatch.lists": {Description: "Lists in the order in which you want to see them. Others follow by name."},
 	"remind_at":              {Description: "The time of day at which to-dos with only a date remind you, 09:00 if it is not set. It applies to your own lists, for everybody who sees them.", Examples: []any{"08:30"}},
 	"language":               {Description: "The language of messages to your targets, English if it is not set. Setting it needs cluster version 3.", Examples: []any{"de"}},
+	"targets_lost":           {Description: "The cluster has restored the backup of another, and you have no reminder target. Backups do not carry them. Set it to false once you know."},
 	"filters":                {Description: "Filters that you want to keep.", MaxItems: maxFilters},
 	"NamedFilter":            {Description: "A filter with a name."},
 	"NamedFilter.name":       {Description: "What you call it.", MinLength: 1, MaxLength: todo.MaxTitle},
@@ -60,6 +61,7 @@ func wirePreferences(v *fsm.View) api.Preferences {
 	out.DefaultRemind = v.Preference(fsm.DefaultRemind)
 	out.Language = v.Preference(fsm.Language)
 	out.NewsSeen = v.Preference(fsm.NewsSeen)
+	out.TargetsLost = targetsLost(v)
 	out.SummaryAt = v.Preference(fsm.SummaryAt)
 	for name, to := range map[string]any{listOrder: &out.Lists, keptFilters: &out.Filters} {
 		if text := v.Preference(name); text != "" {
@@ -106,6 +108,13 @@ func patchPreferences(req *request, in *api.PreferencesPatch) (out api.Preferenc
 			return out, &todo.Invalid{Field: fsm.SummaryAt, Reason: "must be a time of day like 07:00, or empty for no summary"}
 		}
 		changes = append(changes, fsm.Preference{Name: fsm.SummaryAt, Value: *at})
+	}
+	if in.TargetsLost != nil {
+		told, err := req.lostTargetsChange(*in.TargetsLost)
+		if err != nil {
+			return out, err
+		}
+		changes = append(changes, told)
 	}
 	if in.Lists != nil {
 		changes = append(changes, preference(listOrder, *in.Lists))

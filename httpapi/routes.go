@@ -76,7 +76,7 @@ var features = []feature{
 	{qrRoutes, nil},
 	{davRoutes, nil},
 	{nil, addressWords},
-	{nil, healthWords},
+	{problemRoutes, healthWords},
 }
 
 // table returns the routes of all features.

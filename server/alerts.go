@@ -14,6 +14,7 @@ import (
 func (g *group) checks() []alerts.Check {
 	return []alerts.Check{
 		alerts.ReadinessCheck(),
+		backupsGoneCheck(), offSiteWarningCheck(), g.offSiteOverdueCheck(),
 		alerts.ClockCheck(g.Group),
 		alerts.ClusterTimeCheck(g.Group),
 		g.renewerCheck(),
@@ -49,7 +50,9 @@ func (g *group) newAlerter() *alerts.Alerter {
 // Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster.
 func (n *Node) Diagnose() *Diagnosis {
 	if g := n.group(); g != nil {
-		return g.alerter.Diagnose()
+		d := g.alerter.Diagnose()
+		g.describeBeat(d)
+		return d
 	}
 	return nil
 }
@@ -71,6 +74,12 @@ func (g *group) notes() report.Notes {
 	if m := n.machine.Load(); m != nil {
 		r.Machine = *m
 	}
+	if r.Targets = "public"; n.cfg.PrivateTargets {
+		r.Targets = "private"
+	}
+	if b := g.beat.Load(); b != nil {
+		r.LastBeat, r.BeatError = b.good, b.failure
+	}
 	return report.Notes{Upkeep: n.upkeep(), Report: r, Alerted: n.noLeaderAlert.Load() != 0, Standby: n.standsBy()}
 }
 
@@ -82,6 +91,7 @@ func (n *Node) upkeep() (u Upkeep) {
 	if s := n.schedule; s.Dir != "" {
 		u.Backups, u.LastBackup, u.BackupDue, u.BackupError = true, s.Last(), s.Due(), report.Shorten(s.Failure())
 		u.ForeignBackups, u.LastOffSite = s.Foreign(), s.LastOffSite()
+		u.OffSiteWarning, u.LastEntries, u.BackupEvery, u.BackupsGone = report.Shorten(s.OffSiteWarning()), s.LastEntries(), s.Every.Milliseconds(), s.Gone()
 	}
 	return u
 }

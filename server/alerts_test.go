@@ -131,6 +131,7 @@ func TestAlertsForUpkeep(t *testing.T) {
 			c.BackupDir, c.BackupEvery = dir, 4*time.Second
 		}
 	}, func(s *alertSim) {
+		s.mustAdd("n1", 1)
 		s.disks["n3"].free.Store(0)
 		s.within(12, "the disk of node n3 is almost full")
 		s.disks["n3"].free.Store(plenty)

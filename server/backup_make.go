@@ -40,7 +40,53 @@ func (n *Node) Backup(ctx context.Context, opt ReadOptions) (*Backup, error) {
 	return n.backup(ctx, opt, false)
 }
 
-func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *Backup, err error) {
+func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (*Backup, error) {
+	b, err := n.beginBackup(ctx, opt)
+	if err != nil {
+		return nil, err
+	}
+	defer b.written()
+	file, err := unnamedFile(n.folder.Dir)
+	if err != nil {
+		b.done()
+		return nil, spoolError(err)
+	}
+	spool := &spooledFile{file, b.done}
+	about, err := b.write(ctx, file, scheduled)
+	if err == nil {
+		_, err = file.Seek(0, io.SeekStart)
+	}
+	if err != nil {
+		return nil, errors.Join(spoolError(err), spool.Close())
+	}
+	return &Backup{about, b.level, spool}, nil
+}
+
+// writeScheduled writes a scheduled backup to a file on the data disk.
+func (n *Node) writeScheduled(ctx context.Context, to io.Writer) (fsm.BackupInfo, error) {
+	b, err := n.beginBackup(ctx, ReadOptions{Level: Linearizable, Principal: fsm.Root})
+	if err != nil {
+		return fsm.BackupInfo{}, err
+	}
+	defer b.done()
+	defer b.written()
+	about, err := b.write(ctx, to, true)
+	if err != nil {
+		return about, spoolError(err)
+	}
+	return about, nil
+}
+
+// begunBackup is a backup that has a slot, and room on the data disk.
+type begunBackup struct {
+	g     *group
+	level Level
+	size  int64  // its share of group.backupBytes
+	done  func() // releases the slot
+}
+
+// beginBackup checks that the caller may make a backup, and that it fits. Call written and done of the result.
+func (n *Node) beginBackup(ctx context.Context, opt ReadOptions) (_ *begunBackup, err error) {
 	g, err := n.requireGroup()
 	if err != nil {
 		return nil, err
@@ -53,10 +99,11 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	default:
 		return nil, nodeerr.Refuse(nodeerr.Overloaded, "this node is already making %d backups: try again, or ask another node", maxBackups)
 	}
-	done := sync.OnceFunc(func() { <-g.backups })
+	b := &begunBackup{g: g, done: sync.OnceFunc(func() { <-g.backups })}
 	defer func() {
 		if err != nil {
-			done()
+			b.written()
+			b.done()
 		}
 	}()
 	view, err := n.Read(ctx, opt)
@@ -65,6 +112,7 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	}
 	_, by := view.Who()
 	admin := view.IsAdmin() && !by.ReadOnly // a backup has the hashes of all passwords
+	b.level = view.Level
 	view.Close()
 	if !admin {
 		return nil, errNotAdmin
@@ -72,23 +120,40 @@ func (n *Node) backup(ctx context.Context, opt ReadOptions, scheduled bool) (_ *
 	if err := g.replica.Quarantined(); err != nil {
 		return nil, nodeerr.Refuse(nodeerr.Conflict, "cannot back up this node: %v", err)
 	}
-	if err := g.checkRoomForCopy(); err != nil {
+	size, free, reserve, err := g.measureBackup()
+	if err != nil {
 		return nil, err
 	}
-	file, err := unnamedFile(n.folder.Dir)
-	if err != nil {
-		return nil, spoolError(err)
+	b.size = size
+	others := g.backupBytes.Add(size) - size
+	if err := backups.CheckRoom("the disk", size, free-others, reserve); err != nil {
+		return nil, err
 	}
-	about := fsm.BackupInfo{Group: n.clusterName(), Node: n.id, Program: n.cfg.Version, Made: g.now(), Scheduled: scheduled}
-	about, err = g.replica.Backup(backups.CancelableWriter{Context: ctx, To: file}, about)
-	if err == nil {
-		_, err = file.Seek(0, io.SeekStart)
-	}
-	if err != nil {
-		return nil, errors.Join(spoolError(err), file.Close())
-	}
-	return &Backup{about, view.Level, &spooledFile{file, done}}, nil
+	return b, nil
 }
+
+// measureBackup returns the size of a backup, and the free space and the reserve of the data disk, in bytes.
+func (g *group) measureBackup() (size, free, reserve int64, err error) {
+	if err := g.CheckDisk(); err != nil {
+		return 0, 0, 0, err
+	}
+	if size, err = g.replica.BackupSize(); err == nil {
+		free, reserve, err = g.DiskRoom()
+	}
+	if err != nil {
+		err = spoolError(err)
+	}
+	return size, free, reserve, err
+}
+
+func (b *begunBackup) write(ctx context.Context, to io.Writer, scheduled bool) (fsm.BackupInfo, error) {
+	n := b.g.node
+	about := fsm.BackupInfo{Group: n.clusterName(), Node: n.id, Program: n.cfg.Version, Made: b.g.now(), Scheduled: scheduled}
+	return b.g.replica.Backup(backups.CancelableWriter{Context: ctx, To: to}, about)
+}
+
+// written ends the claim on the disk, whose free space now accounts for the file.
+func (b *begunBackup) written() { b.g.backupBytes.Add(-b.size) }
 
 // checkRoomForCopy refuses to copy the replica if the copy would use the disk's reserve.
 func (g *group) checkRoomForCopy() error {
@@ -142,6 +207,22 @@ func (n *Node) newSchedule() *backups.Schedule {
 				return fsm.BackupInfo{}, nil, err
 			}
 			return b.BackupInfo, b, nil
+		},
+		Data: n.folder.Dir, Write: n.writeScheduled, Joined: n.joined.Load,
+		Room: func() (size, reserve int64, err error) {
+			g, err := n.requireGroup()
+			if err == nil {
+				size, _, reserve, err = g.measureBackup()
+			}
+			return size, reserve, err
+		},
+		Epoch: func() uint64 {
+			if g := n.group(); g != nil {
+				if w, _ := g.replica.Window(); w.Rev > 0 {
+					return w.Epoch
+				}
+			}
+			return 0
 		},
 		Event: func(made bool) {
 			n.event(map[bool]string{true: events.BackupMade, false: events.BackupFailed}[made], n.id, 0)

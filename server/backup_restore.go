@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"io"
+	"strconv"
 
 	"todod/fsm"
 	"todod/server/nodeerr"
@@ -63,7 +64,22 @@ func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOpt
 			v.Close()
 		}
 	}
+	if about.Group != n.clusterName() {
+		g.noteForeignRestore(ctx, &about)
+	}
 	return res, nil
+}
+
+// noteForeignRestore stores fsm.SettingRestored, by which people learn that their reminder targets are lost. The restore stands even
+// if that fails.
+func (g *group) noteForeignRestore(ctx context.Context, b *fsm.BackupInfo) {
+	note := fsm.SetSetting{Name: fsm.SettingRestored, Value: strconv.FormatInt(max(g.now(), b.Time), 10)}
+	if g.replica.GroupVersion() < uint64(note.Command("").Version) {
+		return
+	}
+	if _, err := g.node.ChangeAccounts(context.WithoutCancel(ctx), note, fsm.Root); err != nil {
+		g.node.log.Warn("people will not be told to add their reminder targets again", "err", err)
+	}
 }
 
 // checkRestore refuses a backup of another cluster if this one has data. A new cluster accepts any backup: a lost

@@ -2,8 +2,6 @@ package server
 
 import (
 	"context"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -13,6 +11,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/events"
 )
 
 const (
@@ -183,11 +182,9 @@ func TestClockBehindAfterABootDoesNoHarm(t *testing.T) {
 			if off := h.remind("after", 40*time.Second); off < -10*time.Second {
 				t.Errorf("a write is dated %s", off)
 			}
-			if err := os.Remove(filepath.Join(dir, names(t, dir)[0])); err != nil {
-				t.Fatal(err)
-			}
+			made := h.any().countEvents(events.BackupMade)
 			h.wantSent(15*time.Second, "time of the cluster differs")
-			if len(names(t, dir)) != 1 {
+			if h.any().countEvents(events.BackupMade) == made || len(names(t, dir)) != 1 {
 				t.Error("no backup is made while the cluster's time stands still")
 			}
 			h.correctClocks()

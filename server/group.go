@@ -36,6 +36,9 @@ type group struct {
 	alerter    *alerts.Alerter
 	restoring  chan struct{} // held while a client's backup is being restored
 	backups    chan struct{} // semaphore for the backups being made or read
+
+	backupBytes atomic.Int64             // the size of the backups that are being written
+	beat        atomic.Pointer[lastBeat] // nil unless this node leads and has tried one
 }
 
 // openGroup opens the files and starts Raft. If found is set and the files are empty, it first creates a cluster of one.
@@ -103,7 +106,7 @@ func (g *group) engineConfig() consensus.Config {
 			g.signIns.Store(new(attempts.Table))
 			g.awaitFirstSearch(ctx)
 		},
-		LeaderJobs:     []func(*consensus.Leadership){g.sweep, g.purge, g.sendBeats, g.remind, g.keepPushKey},
+		LeaderJobs:     []func(*consensus.Leadership){g.sweep, g.purge, g.sendBeats, g.rememberOffSite, g.remind, g.keepPushKey},
 		AnswerAsLeader: g.answerAsLeader,
 	}
 }

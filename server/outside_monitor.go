@@ -6,6 +6,7 @@ import (
 
 	"todod/fsm"
 	"todod/server/internal/consensus"
+	"todod/server/internal/report"
 	"todod/server/internal/tick"
 	"todod/server/reminders/deliver"
 )
@@ -18,6 +19,22 @@ const (
 	beatTimeout = 10 * time.Second
 )
 
+// lastBeat is the result of a leader's beats to one address.
+type lastBeat struct {
+	good    int64  // when one last arrived, in Unix ms
+	failure string // why the last one failed
+}
+
+// describeBeat adds the state of the heartbeat, as the leader reports it.
+func (g *group) describeBeat(d *Diagnosis) {
+	_ = g.replica.Read(func(v *fsm.View) { d.Heartbeat = v.Setting(fsm.SettingHeartbeatURL) != "" }) // an error has stopped the node
+	for _, m := range g.Members() {
+		if d.Heartbeat && m.ID == g.LeaderID() {
+			d.LastBeat, d.BeatError = m.Report.LastBeat, m.Report.BeatError
+		}
+	}
+}
+
 // sendBeats calls fsm.SettingHeartbeatURL while this node leads and the cluster works. The monitor reports the silence, so a
 // failure raises no alert. The URL is a secret, and is never logged.
 func (g *group) sendBeats(l *consensus.Leadership) {
@@ -28,13 +45,15 @@ func (g *group) sendBeats(l *consensus.Leadership) {
 	}
 	var to, last string
 	var next time.Time
-	failing := false
+	var state lastBeat
+	defer g.beat.Store(nil)
 	for ok := true; ok; ok = tick.Wait(l.Context(), tick.Until(beatCheck)) {
 		if g.replica.Read(func(v *fsm.View) { to = v.Setting(fsm.SettingHeartbeatURL) }) != nil {
 			return // the error has stopped the node
 		}
 		if to != last {
-			last, next, failing = to, time.Time{}, false
+			last, next, state = to, time.Time{}, lastBeat{}
+			g.beat.Store(nil)
 		}
 		if to == "" || time.Now().Before(next) || !g.acceptsWrites(l) {
 			continue
@@ -43,14 +62,19 @@ func (g *group) sendBeats(l *consensus.Leadership) {
 		ctx, cancel := context.WithTimeout(l.Context(), beatTimeout)
 		err := send(ctx, to)
 		cancel()
-		switch {
+		switch failing := state.failure != ""; {
 		case l.Context().Err() != nil:
 		case err != nil && !failing:
 			n.log.Warn("heartbeat failed, check the setting heartbeat_url", "err", err)
 		case err == nil && failing:
 			n.log.Info("heartbeat works again")
 		}
-		failing = err != nil
+		if err != nil {
+			state.failure = report.Shorten(err.Error())
+		} else {
+			state = lastBeat{good: g.now()}
+		}
+		g.beat.Store(new(state))
 	}
 }
 

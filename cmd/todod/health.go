@@ -154,6 +154,9 @@ func backupText(m api.Member) string {
 	text := "no good one known"
 	if !m.LastBackup.IsZero() {
 		text = "last good one " + m.LastBackup.Local().Format("2 Jan 2006 15:04")
+		if m.LastBackupEntries > 0 || m.Reads >= 4 { // an older node does not count them
+			text += " with " + cli.Count(m.LastBackupEntries, "to-do", "to-dos")
+		}
 	}
 	if !m.LastOffSite.IsZero() {
 		text += ", copied off site " + m.LastOffSite.Local().Format("2 Jan 2006 15:04")

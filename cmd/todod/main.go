@@ -40,7 +40,7 @@ unreachable (try again later), 6 not allowed.`,
 	}
 	addGroup(root, "Every day", statusCommand(env), userCommand(), settingsCommand())
 	addGroup(root, "Set up", serveCommand(), setupCommand(env), tokenCommand(env), joinCommand(), oidcCommand())
-	addGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand())
+	addGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
 	addGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
 	addGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), clockCommand(), recoverCommand(), resetCommand())
 	addGroup(root, "Try it out", bench.DemoCommand(env), bench.Command())

@@ -202,6 +202,7 @@ func (v *view) print(c api.Cluster) error {
 		}
 		if c.Group != "" {
 			fmt.Fprintln(v.out, alertsLine(c.Alerts))
+			printOutside(v.out, &c)
 		}
 		if c.Expect > 0 {
 			fmt.Fprintf(v.out, "sees    %d of the %d nodes that --bootstrap-expect waits for\n", len(c.Sees), c.Expect)

@@ -21,6 +21,8 @@ type Preferences struct {
 	NewsSeen string `json:"news_seen,omitempty"`
 	// Language is the code, such as "de", of the language of messages to the person's targets. "" means English.
 	Language string `json:"language,omitempty"`
+	// TargetsLost says that the person has no reminder target after the restore of another cluster's backup, and has not been told.
+	TargetsLost bool `json:"targets_lost,omitempty"`
 }
 
 // NamedFilter is a saved filter.
@@ -40,11 +42,18 @@ type PreferencesPatch struct {
 	DefaultRemind *string `json:"default_remind,omitempty"` // needs cluster version 2
 	NewsSeen      *string `json:"news_seen,omitempty"`      // needs cluster version 3
 	Language      *string `json:"language,omitempty"`       // needs cluster version 3
+	TargetsLost   *bool   `json:"targets_lost,omitempty"`   // false records that the person has been told
 }
 
 // SetDefaultReminder sets the preference DefaultRemind. It needs cluster version 2.
 func (c *Client) SetDefaultReminder(ctx context.Context, remind string) error {
 	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{DefaultRemind: &remind}, idempotent: true}, nil)
+	return err
+}
+
+// AcknowledgeLostTargets ends the preference TargetsLost, until the next such restore.
+func (c *Client) AcknowledgeLostTargets(ctx context.Context) error {
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{TargetsLost: new(false)}, idempotent: true}, nil)
 	return err
 }
 

@@ -100,6 +100,7 @@ func TestRequests(t *testing.T) {
 		{func() error { _, err := c.Registry(ctx); return err }, `GET /v1/registry`},
 		{func() error { _, err := c.Where(ctx, "bob"); return err }, `GET /v1/registry/bob`},
 		{func() error { _, err := c.Clock(ctx); return err }, `GET /v1/cluster/clock`},
+		{func() error { return c.DismissProblem(ctx, "backups_gone") }, `DELETE /v1/cluster/problems/backups_gone`},
 		{func() error { return c.SetClockBack(ctx) }, `POST /v1/cluster/clock/set-back`},
 		{func() error { _, err := c.Hash(ctx); return err }, `GET /v1/hash`},
 		{func() error {

@@ -334,8 +334,9 @@ type Cluster struct {
 	Certificates []Certificate   `json:"certificates,omitempty"` // of this node, for public names and addresses
 	Address      *ClusterAddress `json:"address,omitempty"`      // nil before 'todod setup'
 
-	Problems []ClusterProblem `json:"problems,omitempty"`
-	Alerts   *AlertTargets    `json:"alerts,omitempty"` // nil from an older node
+	Problems  []ClusterProblem `json:"problems,omitempty"`
+	Alerts    *AlertTargets    `json:"alerts,omitempty"`    // nil from an older node
+	Heartbeat *Heartbeat       `json:"heartbeat,omitempty"` // nil from an older node
 
 	Attachments *AttachmentUsage `json:"attachments,omitempty"` // for admins, from cluster version 3 on
 }
@@ -356,12 +357,15 @@ type Member struct {
 	DiskFree      int64  `json:"disk_free_bytes"` // as last reported
 
 	BackupsScheduled   bool      `json:"backups_scheduled,omitempty"`
-	LastBackup         time.Time `json:"last_backup,omitzero"`   // the last good scheduled one
-	LastOffSite        time.Time `json:"last_off_site,omitzero"` // the last success of --backup-command
+	LastBackup         time.Time `json:"last_backup,omitzero"`          // the last good scheduled one
+	LastBackupEntries  uint64    `json:"last_backup_entries,omitempty"` // the to-dos in it; 0 also from an older node
+	LastOffSite        time.Time `json:"last_off_site,omitzero"`        // the last success of --backup-command
 	BackupError        string    `json:"backup_error,omitempty"`
 	ForeignBackups     int       `json:"foreign_backups,omitempty"`
 	CertificateError   string    `json:"certificate_error,omitempty"`
 	CertificateExpired bool      `json:"certificate_expired,omitempty"`
+
+	PrivateTargets *bool `json:"private_targets,omitempty"` // it runs with --private-targets; nil if not known
 
 	HoldsVersion bool  `json:"holds_version,omitempty"` // it runs with --hold-version
 	StuckMS      int64 `json:"stuck_ms,omitempty"`      // how long it has made no progress applying the log, if that is too long

@@ -111,6 +111,12 @@ func (m *Meter) Slow() bool { return m.slow.Load() }
 // Reserve returns the reserve in bytes, negative for none.
 func (m *Meter) Reserve() int64 { return m.cfg.Reserve }
 
+// Free measures the free space in bytes.
+func (m *Meter) Free() (int64, error) {
+	free, _, err := m.cfg.Disk.Room()
+	return free, err
+}
+
 // HasRoom reports whether size bytes can be written without using the reserve.
 func (m *Meter) HasRoom(size int64) (bool, error) {
 	free, _, err := m.cfg.Disk.Room()

@@ -48,6 +48,10 @@ type Diagnosis struct {
 
 	AlertTargets   int // how many targets get alerts
 	FailingTargets int // how many of those did not receive their last message
+
+	Heartbeat bool   // the address of an outside monitor is set
+	LastBeat  int64  // the present leader's last good beat, in Unix ms; 0 if none is known
+	BeatError string // why its last beat failed
 }
 
 // Diagnose runs the checks. It asks no other node, and may be called concurrently.

@@ -192,6 +192,12 @@ func (g *Group) CheckDisk() error { return g.disk.stalled() }
 // ErrNoRoom refuses a file for which the disk has no room.
 var ErrNoRoom = nodeerr.Refuse(nodeerr.DiskFull, "the disk does not have enough free space: free some, or ask another node")
 
+// DiskRoom measures the disk's free space, and returns it with the reserve, in bytes. A negative reserve is none.
+func (g *Group) DiskRoom() (free, reserve int64, err error) {
+	free, err = g.disk.Free()
+	return free, g.disk.Reserve(), err
+}
+
 // CheckRoom returns ErrNoRoom if a file of size bytes would use the disk's reserve.
 func (g *Group) CheckRoom(size int64) error {
 	fits, err := g.disk.HasRoom(size)

@@ -20,6 +20,11 @@ type Report struct {
 	OldNodes  string             `json:"old,omitempty"`
 	// DNSCommand says that the member runs with --dns-command.
 	DNSCommand bool `json:"dns,omitempty"`
+	// Targets is "private" if the member runs with --private-targets, and else "public".
+	Targets string `json:"targets,omitempty"`
+	// LastBeat is when the member last reached the outside monitor as leader, in Unix ms. BeatError says why its last beat failed.
+	LastBeat  int64  `json:"beat,omitempty"`
+	BeatError string `json:"beat_error,omitempty"`
 }
 
 // MachineReport says what a node's machine does with the shared address. Nodes of release 0.2.0 send none.
@@ -40,6 +45,12 @@ type Upkeep struct {
 	ForeignBackups int `json:"foreign,omitempty"`
 	// LastOffSite is when server.Config.BackupCommand last succeeded, Unix ms; 0 for never.
 	LastOffSite int64 `json:"off,omitempty"`
+	// OffSiteWarning says what else went wrong then, such as the clean-up.
+	OffSiteWarning string `json:"warning,omitempty"`
+
+	LastEntries uint64 `json:"entries,omitempty"` // the to-dos in the last good backup
+	BackupEvery int64  `json:"every,omitempty"`   // the interval in ms
+	BackupsGone bool   `json:"gone,omitempty"`    // all earlier backups have disappeared from the folder
 
 	CertificateError   string `json:"cert,omitempty"` // see server.Config.Certificates
 	CertificateExpired bool   `json:"expired,omitempty"`
