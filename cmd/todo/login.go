@@ -97,6 +97,7 @@ func (a *app) saveSession(ctx context.Context, cmd *cobra.Command, c *api.Client
 	if again, err := a.Client(); err == nil {
 		defer again.Close()
 		a.adoptZone(ctx, again)
+		tellOfLostTargets(ctx, again, cmd)
 		if cluster, err := again.Cluster(ctx); err == nil {
 			servers = withServers(servers, shareSession(secrets, secret, c, &cluster)...)
 		}

@@ -39,6 +39,9 @@ Exit codes: 0 done, 1 failed, 2 usage, 3 not found, 4 conflict, 5 no leader or u
 			return err
 		}
 		return a.printEntries(cmd, whole, entries, func(w io.Writer) error {
+			if opt.Consistency == "" { // a stale read must not wait for a leader
+				defer tellOfLostTargets(ctx, c, cmd)
+			}
 			entries, late := show.Started(entries, a.now())
 			counts, later, err := a.outlook(ctx, c, opt)
 			if err != nil {

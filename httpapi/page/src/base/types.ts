@@ -92,6 +92,7 @@ export interface Preferences {
   remind_at?: string;
   default_remind?: string;
   language?: string;
+  targets_lost?: boolean;
   lists: string[];
   filters: { name: string; filter: string }[];
 }

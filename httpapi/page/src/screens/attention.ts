@@ -6,11 +6,13 @@ import { until } from "../base/view.ts";
 import { me } from "../data/accounts.ts";
 import { isInstalled } from "../data/install.ts";
 import { followNews, keepNews } from "../data/news.ts";
+import { preferences } from "../data/preferences.ts";
 import { loadRings, ringing } from "../data/ringing.ts";
 import { signedInAs } from "../data/session.ts";
 import { isPhone } from "../ui/dock.ts";
 import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
+import { showLostTargets } from "./lost_targets.ts";
 import { showReminderCards } from "./reminder_card.ts";
 
 /** greet shows the steps that are left on this phone. The page of the invitation has stored them. */
@@ -29,6 +31,7 @@ export function speakUp(followers: ((item: Item) => void)[]): void {
   sendComments();
   void loadRings();
   void until(() => ringing().length > 0).then(showReminderCards);
+  void until(() => Boolean(preferences().targets_lost)).then(showLostTargets);
   if (!signedInAs()) return;
   followers.push(followNews);
   void keepNews();
