@@ -68,6 +68,7 @@ func TestE2EAlerts(t *testing.T) {
 	must(n1.Client().SetAlerts(t.Context(), made.ID, true))
 	status(0, "alerts  go to 1 target")
 	wantCommand(t, 0, "settings", "alert_after", "1s", "--server", n1.HTTP)
+	n1.add("home", "Milk")
 	status(0, "backup  n2, last good one ")
 
 	must(os.Rename(dir, dir+".away"))

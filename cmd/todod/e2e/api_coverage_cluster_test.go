@@ -35,6 +35,7 @@ func (d *day) membership() {
 		d.t.Errorf("the cluster's clock is %+v", clock)
 	}
 	waitFor(d.t, "clocks that agree", func() error { return d.c.SetClockBack(ctx) })
+	d.ok(d.c.DismissProblem(ctx, "off_site_overdue"))
 	d.send(200, "GET", "/readyz?for=proxy", "")
 
 	if a := d.send(410, "POST", "/v1/cluster/members", ""); a.header.Get("Deprecation") == "" {

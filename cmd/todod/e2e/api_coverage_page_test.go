@@ -16,6 +16,7 @@ func (d *day) pageAndReminders() {
 	d.read("/v1/reminders")
 	d.read("/v1/news")
 	d.ok(d.c.SetLanguage(d.t.Context(), "en"))
+	d.ok(d.c.AcknowledgeLostTargets(d.t.Context()))
 	d.ok(d.c.SetNewsSeen(d.t.Context(), time.Now()))
 	d.send(200, "PATCH", "/v1/preferences", fmt.Sprintf(`{"lists":[%q],"filters":[{"name":"Calls","filter":"!done"}],"remind_at":"08:00","tz":"","default_remind":"","summary_at":"07:00"}`, list))
 	d.send(204, "PUT", d.path("evening", "/mute"), "")

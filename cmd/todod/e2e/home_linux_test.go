@@ -21,7 +21,7 @@ func manualLines(t *testing.T, page, pattern string) (lines []string) {
 	t.Helper()
 	text, err := os.ReadFile("../../../deploy/docs/" + page)
 	must(t, err)
-	for _, m := range regexp.MustCompile(`(?m)^    (`+pattern+`)$`).FindAllStringSubmatch(string(text), -1) {
+	for _, m := range regexp.MustCompile(`(?m)^ {4,}(`+pattern+`)$`).FindAllStringSubmatch(string(text), -1) {
 		lines = append(lines, m[1])
 	}
 	if len(lines) == 0 {
@@ -132,12 +132,14 @@ func TestHomeWithAHookThatHangs(t *testing.T) {
 func TestHomeWithoutAnOpenPort(t *testing.T) {
 	enterHomeTest(t)
 	needPrograms(t, "keepalived", "nft", "curl", "openssl", "restic", "chromium", "certutil")
-	m := newMachines(t, 7, "10.77.0")
-	nodes, spare, ann, bob, internet := m[:3], m[3], m[4], m[5], m[6]
+	m := newMachines(t, 8, "10.77.0")
+	nodes, spares, ann, bob, internet := m[:3], m[3:5], m[5], m[6], m[7]
 	internet.becomeInternet(homeCertificatesLast)
 	restic := append(manualLines(t, "off-site.md", "(?:RESTIC_PASSWORD|AWS_).*"), "RESTIC_REPOSITORY="+t.TempDir())
-	for _, at := range m[:4] {
+	for _, at := range m[:5] {
 		at.moveIntoHouse(internet)
+	}
+	for _, at := range nodes {
 		at.configure(restic...)
 	}
 	for _, device := range []*machine{ann, bob} {
@@ -159,25 +161,27 @@ func TestHomeWithoutAnOpenPort(t *testing.T) {
 	bob.run("todo add garden Tulips", "Tulips")
 	before := ann.everything("home", "gifts") + bob.everything("ann/home", "garden")
 
-	commands := manualLines(t, "off-site.md", `n1\$ .*`)
-	restore := slices.IndexFunc(commands, func(line string) bool { return strings.Contains(line, "restic snapshots") })
-	copyOffSite(t, left[0], commands[:restore])
+	copyOffSite(t, left[0], manualLines(t, "off-site.md", `n1\$ .*`)[:2])
 	for _, at := range left {
 		at.destroy()
 	}
 
-	spare.start("n4")
-	restoreFromOffSite(spare, commands[restore:])
-	spare.setUpHome("Users connect at https://" + homeName)
+	followChecklist(t, spares, restic)
 	for name, device := range map[string]*machine{"ann": ann, "bob": bob} {
 		device.await("curl -sSf -m 2 --cacert root.pem https://"+homeName+"/readyz", "OK")
-		device.run("todo login https://"+homeName+" --name "+name, "signed in as "+name) // with the old password
+		// With the old password. Each person is told once.
+		if out := device.run("todo login https://"+homeName+" --name "+name, "signed in as "+name); !strings.Contains(out, "no reminder targets") {
+			t.Errorf("%s is not told of the targets:\n%s", name, out)
+		}
+		if out := device.run("todo", ""); strings.Contains(out, "no reminder targets") {
+			t.Errorf("%s is told twice", name)
+		}
 	}
 	if after := ann.everything("home", "gifts") + bob.everything("ann/home", "garden"); after != before {
 		t.Errorf("before the fire:\n%s\nafter it:\n%s", before, after)
 	}
-	for _, at := range m[:4] {
-		if env, _ := os.ReadFile(filepath.Join(at.dir, "hook.env")); regexp.MustCompile("RESTIC_|AWS_|TODOD_").Match(env) || at == spare && len(env) == 0 {
+	for _, at := range m[:5] {
+		if env, _ := os.ReadFile(filepath.Join(at.dir, "hook.env")); regexp.MustCompile("RESTIC_|AWS_|TODOD_").Match(env) || at == spares[0] && len(env) == 0 {
 			t.Errorf("the environment of the hook on %s:\n%s", at.name, env)
 		}
 	}
@@ -235,31 +239,64 @@ func copyOffSite(t *testing.T, m *machine, commands []string) {
 	for _, line := range commands {
 		m.shell(line, "")
 	}
-	deploy, err := filepath.Abs("../../../deploy")
-	must(t, err)
-	m.configure(strings.Replace(manualLines(t, "off-site.md", "TODOD_BACKUP_COMMAND=.*")[0], "/usr/share/todod", deploy, 1),
-		"TODOD_BACKUP_DIR="+filepath.Join(m.dir, "backups"))
+	m.addBackupCommand()
 	m.node.Kill()
 	m.start("")
-	must(t, poll(3*waitTimeout, func() error {
+	m.awaitCopy()
+}
+
+func (m *machine) addBackupCommand() {
+	deploy, err := filepath.Abs("../../../deploy")
+	must(m.t, err)
+	m.configure(strings.Replace(manualLines(m.t, "off-site.md", "TODOD_BACKUP_COMMAND=.*")[0], "/usr/share/todod", deploy, 1),
+		"TODOD_BACKUP_DIR="+filepath.Join(m.dir, "backups"))
+}
+
+// awaitCopy waits until the status has a copy of all five to-dos.
+func (m *machine) awaitCopy() {
+	must(m.t, poll(3*waitTimeout, func() error {
 		out, err := m.try("todod status")
-		if err == nil && !regexp.MustCompile(`copied off site \d`).MatchString(out) {
+		if err == nil && !regexp.MustCompile(`with 5 to-dos, copied off site \d`).MatchString(out) {
 			err = errors.New(out)
 		}
 		return err
 	}))
 }
 
-// restoreFromOffSite runs the manual's commands. It takes SNAPSHOT and FILE from what they print, as a reader does.
-func restoreFromOffSite(m *machine, commands []string) {
-	var snapshot, file string
-	for _, line := range commands {
-		out := m.shell(strings.NewReplacer("SNAPSHOT", snapshot, "FILE", file).Replace(line), "")
+// followChecklist runs each command of "Restore after losing every machine" on two new machines. It takes SNAPSHOT, FILE and the
+// token from what the commands print, as a reader does. env has the lines that were kept outside the house.
+func followChecklist(t *testing.T, machines []*machine, env []string) {
+	first, second := machines[0], machines[1]
+	first.start("n4")
+	second.start("n5")
+	first.configure(env...)
+	first.addBackupCommand()
+	var snapshot, file, out string
+	for _, line := range manualLines(t, "off-site.md", `n[12]\$ .*`)[2:] {
+		switch {
+		case strings.Contains(line, "systemctl restart"):
+			first.node.Kill()
+			first.start("")
+		case strings.Contains(line, "todod setup"): // with the arguments from before
+			out = first.setUpHome("Users connect at https://" + homeName)
+		case strings.Contains(line, "todod join"):
+			second.run(lineWithPrefix(t, out, "sudo todod join "), "joined the cluster")
+			second.startKeepalived()
+		case strings.Contains(line, "todod status"):
+			first.awaitCopy()
+			first.await("todod status --check", "healthy: 2 of 2 nodes")
+			out = first.shell(line, "copied off site")
+		default:
+			out = first.shell(strings.NewReplacer("SNAPSHOT", snapshot, "FILE", file).Replace(line), "")
+		}
 		for _, found := range regexp.MustCompile(`(?m)^([0-9a-f]{8})  \d{4}-`).FindAllStringSubmatch(out, -1) {
 			snapshot = found[1]
 		}
 		for _, found := range regexp.MustCompile(`(?m)^\S+\.backup$`).FindAllString(out, -1) {
 			file = found
 		}
+	}
+	if !strings.HasPrefix(out, "healthy") {
+		t.Errorf("the checklist does not end with the status:\n%s", out)
 	}
 }

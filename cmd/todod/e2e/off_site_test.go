@@ -2,6 +2,7 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -27,7 +28,7 @@ func newOffSite(t *testing.T, password string) *offSite {
 	must(t, os.WriteFile(o.dir+"/env", []byte(strings.Join(o.env, "\n")), 0o600))
 	page, err := os.ReadFile("../../../deploy/docs/off-site.md")
 	must(t, err)
-	for _, line := range regexp.MustCompile(`(?m)^    n1\$ sudo (.*)$`).FindAllStringSubmatch(string(page), -1) {
+	for _, line := range regexp.MustCompile(`(?m)^ +n1\$ sudo ((?:chmod|sh|ls|todod restore) .*)$`).FindAllStringSubmatch(string(page), -1) {
 		o.manual = append(o.manual, line[1])
 	}
 	return o
@@ -36,8 +37,15 @@ func newOffSite(t *testing.T, password string) *offSite {
 // next runs the next line of the manual, with pairs of texts replaced.
 func (o *offSite) next(replace ...string) string {
 	o.t.Helper()
-	cmd := exec.Command("sh", "-c", strings.NewReplacer(append(replace, "/etc/todod.env", "./env")...).Replace(o.manual[0]))
-	cmd.Dir, cmd.Env, o.manual = o.dir, append(os.Environ(), "RESTIC_CACHE_DIR="+o.dir+"/cache"), o.manual[1:]
+	line := strings.NewReplacer(append(replace, "/etc/todod.env", "./env")...).Replace(o.manual[0])
+	o.manual = o.manual[1:]
+	return o.run(line)
+}
+
+func (o *offSite) run(line string) string {
+	o.t.Helper()
+	cmd := exec.Command("sh", "-c", line)
+	cmd.Dir, cmd.Env = o.dir, append(os.Environ(), "RESTIC_CACHE_DIR="+o.dir+"/cache")
 	out, errs, code := runCommand(o.t, cmd)
 	if code != 0 {
 		o.t.Fatalf("%s: exit code %d\n%s%s", cmd, code, out, errs)
@@ -49,7 +57,7 @@ func (o *offSite) next(replace ...string) string {
 func (o *offSite) restartAndCopy(n *node, code int, says string, env ...string) string {
 	o.t.Helper()
 	n.Kill()
-	must(o.t, os.RemoveAll(o.backups))
+	must(o.t, errors.Join(os.RemoveAll(o.backups), os.RemoveAll(filepath.Join(n.Data, n.ID, "backups.json")))) // or they would be missed
 	n.Args, n.Env = []string{"--backup-dir", o.backups, "--backup-command", "../../../deploy/restic-backup"}, slices.Concat(o.env, env)
 	n.start()
 	waitFor(o.t, says, func() error {
@@ -66,7 +74,7 @@ func (o *offSite) restartAndCopy(n *node, code int, says string, env ...string) 
 	return status
 }
 
-// The shipped script copies a node's backups. A new, empty node with the same name and folder expires none of them, and gets
+// The shipped script copies a node's backups. A new, empty node with the same name and folder copies nothing. It gets
 // the lists back by the manual.
 func TestE2EOffSiteBackups(t *testing.T) {
 	if _, err := exec.LookPath("restic"); err != nil {
@@ -98,19 +106,26 @@ func TestE2EOffSiteBackups(t *testing.T) {
 	}
 
 	fresh := newNode(t, "n1")
-	o.restartAndCopy(fresh, 0, "copied off site")
+	fresh.Args, fresh.Env = old.Args, o.env
+	fresh.start()
+	waitStatus(t, fresh, "no good one known")
+	o.next() // chmod
 	var snapshots []struct {
 		ID, Hostname string
 		Tags         []string
 	}
 	must(t, json.Unmarshal([]byte(o.next("snapshots", "snapshots --json")), &snapshots))
-	if len(snapshots) != 2 || fmt.Sprint(snapshots[0].Tags) != "["+lost.Group+"]" || snapshots[0].Hostname != "n1" {
-		t.Fatalf("want one snapshot of %s and one of the new cluster, got %+v", lost.Group, snapshots)
+	if len(snapshots) != 1 || fmt.Sprint(snapshots[0].Tags) != "["+lost.Group+"]" || snapshots[0].Hostname != "n1" {
+		t.Fatalf("want one snapshot of %s, got %+v", lost.Group, snapshots)
 	}
 	o.next("SNAPSHOT", snapshots[0].ID)
 	file := strings.TrimSpace(o.next())
 	o.next("todod restore", program(t, "todod")+" restore --server "+fresh.HTTP, "FILE", file)
 	fresh.wantTitles("home", []string{"Milk", "Bread"})
+	waitStatus(t, fresh, "with 2 to-dos, copied off site")
+	if all := o.run("sh -ac '. ./env; restic snapshots'"); !strings.Contains(all, "2 snapshots") || !strings.Contains(all, lost.Group) {
+		t.Errorf("want a snapshot of each cluster:\n%s", all)
+	}
 	if len(o.manual) > 0 {
 		t.Errorf("lines of the manual that were not tried: %q", o.manual)
 	}

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -59,11 +60,13 @@ func TestE2EHeartbeat(t *testing.T) {
 	}
 	set(monitor.URL + "/once/" + secret) // it takes the first beat, and then redirects
 	g.waitLogged("it answered 302")
+	waitStatus(t, g.nodes[2], "monitor the last heartbeat failed: it answered 302")
 	if beats.Load() != 0 {
 		t.Error("the leader followed a redirect")
 	}
 	set(monitor.URL + path)
 	reaches("the leader's beat after the trial", &beats, 2)
+	waitStatus(t, g.nodes[2], "monitor last heartbeat ")
 
 	set(monitor.URL + "/hang/" + secret)
 	reaches("a beat that hangs", &hanging, 1)
@@ -99,4 +102,16 @@ func TestE2EWrongMonitorIsRefused(t *testing.T) {
 			t.Errorf("the settings are %s", now)
 		}
 	}
+}
+
+// waitStatus waits for a text in the status at a node, and returns that status.
+func waitStatus(t *testing.T, n *node, says string) (out string) {
+	t.Helper()
+	waitFor(t, says, func() error {
+		if out, _, _ = command(t, "status", "--server", n.HTTP); !strings.Contains(out, says) {
+			return errors.New(out)
+		}
+		return nil
+	})
+	return out
 }
