@@ -74,6 +74,14 @@ func DecodeLogEntry(data []byte) (header EntryHeader, cmds []Command, err error)
 	return header, cmds, nil
 }
 
+// LogEntryTime returns the leader's time in the data of a log entry, Unix ms, or 0 if it has none. It checks nothing.
+func LogEntryTime(data []byte) int64 {
+	if len(data) < headerSize || string(data[:len(magic)]) != magic {
+		return 0
+	}
+	return int64(binary.BigEndian.Uint64(data[headerSize-8:]))
+}
+
 // AppendCommands appends a sequence of commands without a header, as nodes forward them.
 func AppendCommands(b []byte, cmds []*Command) []byte {
 	b = binary.AppendUvarint(b, uint64(len(cmds)))

@@ -18,36 +18,40 @@ import (
 // lockTimeout is how long to wait for a file that another process has open.
 const lockTimeout = time.Second
 
-// check reads all pages of a hard state that is not in use. It fails with fsm.ErrDamaged. A missing or an empty file is a new
-// log.
+// check reads all pages of a hard state that is not in use, and returns the ID of its last transaction. It fails with
+// fsm.ErrDamaged. A missing or an empty file is a new log.
 //
 // bolt does not validate pages. When it opens a file for writing, it walks them in a separate goroutine, where a damaged page
 // causes a fatal panic. Both meta pages must be valid, or bolt would silently roll back the newest transaction, perhaps a vote. A
 // power failure cannot tear a meta page, since its data fits in one sector.
-func check(path string) error {
+func check(path string) (txID uint64, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {
-		return nil
+		return 1, nil // bolt begins with the transactions 0 and 1
 	}
 	switch {
 	case err != nil:
-		return err
+		return 0, err
 	case !info.Mode().IsRegular():
-		return errors.New("it is not a file")
+		return 0, errors.New("it is not a file")
 	case info.Size() < 2*4096:
-		return fmt.Errorf("its meta pages are missing: %w", fsm.ErrDamaged)
+		return 0, fmt.Errorf("its meta pages are missing: %w", fsm.ErrDamaged)
 	}
 	err = guard(func() error {
 		db, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
 		if err != nil {
 			return err
 		}
-		return errors.Join(checkPages(path, info.Size()), db.Close())
+		defer db.Close() // it was only read
+		if err := checkPages(path, info.Size()); err != nil {
+			return err
+		}
+		return db.View(func(tx *bolt.Tx) error { txID = uint64(tx.ID()); return nil })
 	})
 	if errors.Is(err, berrors.ErrInvalid) || errors.Is(err, berrors.ErrChecksum) || errors.Is(err, berrors.ErrVersionMismatch) || errors.Is(err, errPages) {
-		return fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
+		return 0, fmt.Errorf("%w: %w", err, fsm.ErrDamaged)
 	}
-	return err
+	return txID, err
 }
 
 // checkPages reads the file page by page.

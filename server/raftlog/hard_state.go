@@ -105,7 +105,7 @@ func (l *Log) store(key, value []byte) error {
 	if bytes.Equal(key, termKey) {
 		doing = "write the term"
 	}
-	err := l.write(doing, func() error { return guard(func() error { return l.bolt.Set(key, seal(key, value)) }) })
+	err := l.write(doing, func() error { return l.put(key, seal(key, value)) })
 	if err != nil {
 		return err
 	}
@@ -114,6 +114,14 @@ func (l *Log) store(key, value []byte) error {
 	l.hard.mu.Unlock()
 	l.opt.Step("hard state: stored " + string(key))
 	return nil
+}
+
+// put writes a row of raft.db, and counts the transaction in the manifest of the segments.
+func (l *Log) put(key, value []byte) error {
+	if err := guard(func() error { return l.bolt.Set(key, value) }); err != nil || l.entries == nil {
+		return err
+	}
+	return l.entries.AdvanceStamp()
 }
 
 // SetUint64 stores the current term durably, and waits while Term is locked. The term of a vote is only held in memory, until
@@ -192,5 +200,5 @@ func (l *Log) writeEnd(end *segment.End) error {
 	if end != nil {
 		value = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint64(nil, end.Index), end.Sum)
 	}
-	return l.write("write the end of the log", func() error { return l.bolt.Set(endKey, seal(endKey, value)) })
+	return l.write("write the end of the log", func() error { return l.put(endKey, seal(endKey, value)) })
 }

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"runtime/debug"
@@ -37,6 +38,7 @@ type Log struct {
 	dir       string
 	opt       Options
 	bolt      *raftboltdb.BoltStore
+	txID      uint64       // of the last transaction in raft.db before it was opened
 	entries   *segment.Log // nil until the log has an owner
 	failed    atomic.Bool  // a disk error was reported
 	replacing atomic.Bool  // the newest entries were deleted, and no others stored since
@@ -50,6 +52,7 @@ type Options struct {
 	Writes *datadir.PendingWrites // tracks writes in progress; optional
 	Fatal  func(error)            // called with the first disk error, or damage; optional
 	Stored func(time.Duration)    // called with how long it took to store entries durably; optional
+	Logger *slog.Logger           // optional
 	Step   func(string)           // for tests: called wherever a crash may happen; optional
 
 	readOnly bool
@@ -77,6 +80,9 @@ func Open(dir string, opt Options) (*Log, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the log: %w", err)
 	}
+	if l.entries != nil && l.entries.Dropped() > 0 && opt.Logger != nil {
+		opt.Logger.Warn("dropped an incomplete write at the end of the log", "last_index", l.entries.End().Index, "bytes", l.entries.Dropped())
+	}
 	return l, nil
 }
 
@@ -88,25 +94,35 @@ func OpenReadOnly(dir string) (*Log, error) {
 	return open(dir, Options{}, true)
 }
 
-func open(dir string, opt Options, readOnly bool) (l *Log, err error) {
-	path := filepath.Join(dir, datadir.HardStateFile)
-	if err := check(path); err != nil {
+func open(dir string, opt Options, readOnly bool) (*Log, error) {
+	l, err := openHardState(dir, opt, readOnly)
+	if err != nil {
 		return nil, err
 	}
+	if err := l.openEntries(readOnly); err != nil {
+		return nil, errors.Join(err, l.bolt.Close())
+	}
 	opt.readOnly = readOnly
-	l = &Log{dir: dir, opt: Options{NoSync: opt.NoSync, Writes: opt.Writes, Step: opt.Step}.withDefaults()} // errors are not fatal yet
+	l.opt = opt.withDefaults()
+	return l, nil
+}
+
+// openHardState opens raft.db and reads the term and the vote.
+func openHardState(dir string, opt Options, readOnly bool) (*Log, error) {
+	path := filepath.Join(dir, datadir.HardStateFile)
+	txID, err := check(path)
+	if err != nil {
+		return nil, err
+	}
+	l := &Log{dir: dir, txID: txID, opt: Options{NoSync: opt.NoSync, Writes: opt.Writes, Step: opt.Step}.withDefaults()} // errors are not fatal yet
 	l.bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, NoSync: opt.NoSync,
 		BoltOptions: &bolt.Options{ReadOnly: readOnly, NoSync: opt.NoSync, Timeout: lockTimeout}})
 	if err != nil {
 		return nil, err
 	}
-	if err = l.readHardState(); err == nil {
-		err = l.openEntries(readOnly)
-	}
-	if err != nil {
+	if err := l.readHardState(); err != nil {
 		return nil, errors.Join(err, l.bolt.Close())
 	}
-	l.opt = opt.withDefaults()
 	return l, nil
 }
 
@@ -139,7 +155,7 @@ func (l *Log) openEntries(readOnly bool) error {
 
 // openSegments opens or creates the segments.
 func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
-	opt.Owner, opt.NoSync, opt.Steps = o.String(), l.opt.NoSync, stepFunc(l.opt.Step)
+	opt.Owner, opt.NoSync, opt.Stamp, opt.Steps = o.String(), l.opt.NoSync, l.txID, stepFunc(l.opt.Step)
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
@@ -155,12 +171,12 @@ func (l *Log) Close() error {
 	if l.entries == nil {
 		return l.bolt.Close()
 	}
-	err := l.entries.Close()
-	if err == nil && !l.failed.Load() && !l.opt.readOnly {
+	var err error
+	if l.entries.Freeze(); !l.failed.Load() && !l.opt.readOnly {
 		end := l.entries.End()
 		err = l.writeEnd(&end)
 	}
-	return errors.Join(err, l.bolt.Close())
+	return errors.Join(err, l.entries.Close(), l.bolt.Close())
 }
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -261,6 +277,14 @@ func (l *Log) Fresh() int64 { return l.fresh.Load() }
 // Snapshotted subtracts the bytes that a snapshot covers from Fresh.
 func (l *Log) Snapshotted(size int64) { l.fresh.Add(-size) }
 
+// Expired returns the index before which the entries are old enough to be deleted, or 0. See segment.Log.Expired.
+func (l *Log) Expired() uint64 {
+	if l.entries == nil {
+		return 0
+	}
+	return l.entries.Expired()
+}
+
 // Size is the size of a log on disk in bytes. Free is the part of the segments that holds no entries.
 type Size struct{ File, Free int64 }
 
@@ -326,7 +350,7 @@ func (l *Log) Tail(index, term uint64, visit func(*raft.Log) error) error {
 		return err
 	}
 	if first > index+1 {
-		return fmt.Errorf("entries are missing between the replica and the log: the replica ends at entry %d, the log begins at %d", index, first)
+		return gap(index, first)
 	}
 	for i := index + 1; i <= last; i++ {
 		var entry raft.Log
@@ -344,6 +368,10 @@ func (l *Log) Tail(index, term uint64, visit func(*raft.Log) error) error {
 		}
 	}
 	return nil
+}
+
+func gap(index, first uint64) error {
+	return fmt.Errorf("entries are missing between the replica and the log: the replica ends at entry %d, the log begins at %d", index, first)
 }
 
 // Exit returns why a node whose log failed with err cannot run.

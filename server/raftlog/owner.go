@@ -76,7 +76,7 @@ func (l *Log) create(o owner) error {
 	if err != nil {
 		return err
 	}
-	err = l.write("write the owner", func() error { return l.bolt.Set(ownerKey, b) })
+	err = l.write("write the owner", func() error { return l.put(ownerKey, b) })
 	l.opt.Step("log: claimed")
 	return err
 }

@@ -1,7 +1,8 @@
 // Package segment keeps Raft's log entries in files of 8 MiB, the segments of the log.
 //
 // StoreLogs costs one write and one fdatasync. The checksum of each entry also covers the one before it, so Open finds
-// an entry that was changed, lost or replaced.
+// an entry that was changed, lost or replaced. A segment keeps its allocated size and the manifest names the newest one, so
+// Open also finds a log that has lost its end.
 //
 // The front of the log is truncated by deleting whole files, its end by cutting the last file. A crash in between
 // leaves a log without a gap.
@@ -14,14 +15,9 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/hashicorp/raft"
-
-	"todod/fsm"
 )
 
 // ErrForeign is returned by Open for the log of another owner.
@@ -35,6 +31,7 @@ type Options struct {
 	NoSync   bool   // do not wait for the disk
 	End      *End   // the end of the log at a clean stop; nil after a crash
 	Size     int64  // of a segment in bytes; 0 is 8 MiB
+	Stamp    uint64 // the count of transactions in raft.db before it was opened; see manifest
 
 	Steps interface{ Step(name string) } // for tests: called after a file was added, cut or removed; optional
 }
@@ -58,6 +55,9 @@ type Log struct {
 	opt   Options
 	spare chan spare // the next segment's file, created ahead of its use
 
+	manifest manifestFile
+	dropped  int // see Dropped
+
 	writing sync.Mutex // held by StoreLogs, DeleteRange and Close
 	broken  error      // the first write error; the content of the files is unknown after it
 	number  uint64     // of the newest segment
@@ -74,119 +74,6 @@ type spare struct {
 	err  error
 }
 
-// Open opens the log in a folder and checks every entry.
-//
-// A power failure may tear the last write. Open drops a torn write if nothing follows it and Options.End is nil. It fails with
-// fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
-func Open(dir string, opt Options) (*Log, error) {
-	if opt.Size == 0 {
-		opt.Size = defaultSize
-	}
-	l := &Log{dir: dir, opt: opt, spare: make(chan spare, 1)}
-	if err := l.open(); err != nil {
-		return nil, errors.Join(err, l.closeFiles())
-	}
-	if opt.ReadOnly {
-		l.broken = errors.New("the log is open for reading only")
-		l.spare <- spare{err: l.broken}
-		return l, nil
-	}
-	go l.makeSpare()
-	return l, nil
-}
-
-func (l *Log) open() error {
-	numbers, err := l.list()
-	if err != nil {
-		return err
-	}
-	if len(numbers) == 0 && !l.opt.Create {
-		return fmt.Errorf("the log holds no segment: %w", fsm.ErrDamaged)
-	}
-	if !l.opt.ReadOnly {
-		if err := os.MkdirAll(l.dir, 0o700); err != nil {
-			return err
-		}
-		if l.names, err = os.Open(l.dir); err != nil {
-			return err
-		}
-	}
-	if len(numbers) == 0 {
-		l.makeSpare()
-		return l.addSegment(0, 0)
-	}
-	l.number = numbers[len(numbers)-1]
-	for _, n := range numbers {
-		s, err := openSegment(l.path(n), l.opt.Owner, l.opt.ReadOnly)
-		if err != nil {
-			return err
-		}
-		if s.first == 0 && len(l.segments) > 0 { // clear began a new log here and did not finish
-			if err := l.remove(len(l.segments), 0); err != nil {
-				return errors.Join(err, s.file.Close())
-			}
-		}
-		l.segments = append(l.segments, s)
-	}
-	for i := range l.segments {
-		if err := l.load(i); err != nil {
-			return err
-		}
-	}
-	l.first = l.segments[0].first
-	if end := l.End(); l.opt.End != nil && *l.opt.End != end {
-		return fmt.Errorf("the log ends at entry %d, and ended at %d when the node stopped: %w", end.Index, l.opt.End.Index, fsm.ErrDamaged)
-	}
-	return nil
-}
-
-// list returns the numbers of the segments in order.
-func (l *Log) list() (numbers []uint64, err error) {
-	files, err := os.ReadDir(l.dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	for _, f := range files {
-		if name, ok := strings.CutSuffix(f.Name(), suffix); ok {
-			n, err := strconv.ParseUint(name, 10, 64)
-			if err != nil {
-				return nil, fmt.Errorf("%s is not a segment: %w", f.Name(), fsm.ErrDamaged)
-			}
-			numbers = append(numbers, n)
-		}
-	}
-	slices.Sort(numbers)
-	return numbers, nil
-}
-
-func (l *Log) path(number uint64) string {
-	return filepath.Join(l.dir, fmt.Sprintf("%016d%s", number, suffix))
-}
-
-// load reads the entries of one segment and checks that they continue those of the segment before.
-func (l *Log) load(i int) error {
-	s := l.segments[i]
-	rest, err := s.load()
-	if err != nil {
-		return err
-	}
-	if i > 0 {
-		if p := l.segments[i-1]; p.next() != s.first || p.sumBefore(len(p.records)) != s.before {
-			return fmt.Errorf("log entry %d: %w", p.next(), fsm.ErrDamaged)
-		}
-	}
-	if i < len(l.segments)-1 || !slices.ContainsFunc(rest, func(b byte) bool { return b != 0 }) {
-		return nil
-	}
-	if l.opt.End != nil || !torn(rest, s.start(len(s.records)), s.salt) || writeFollows(rest, s.salt, s.next()) {
-		return fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
-	}
-	if l.opt.ReadOnly {
-		return nil
-	}
-	return l.cut(s, len(s.records))
-}
-
 // makeSpare preallocates the next segment's file, so that a full disk or a lack of descriptors is detected before a write depends
 // on it.
 func (l *Log) makeSpare() {
@@ -199,20 +86,31 @@ func (l *Log) makeSpare() {
 	l.spare <- spare{file, err}
 }
 
-// addSegment makes the spare file the newest segment. Its first entry will have the index first, or any if that is 0, and
-// continues the checksum before. It can be called again after it failed.
-func (l *Log) addSegment(first uint64, before uint32) error {
+// awaitSpare waits until the next segment's file exists.
+func (l *Log) awaitSpare() error {
 	next := <-l.spare
 	if next.err != nil { // perhaps there is room by now
 		l.makeSpare()
 		next = <-l.spare
 	}
-	if next.err != nil {
-		l.spare <- next
-		return fmt.Errorf("create the next segment of the log: %w", next.err)
+	l.spare <- next
+	return next.err
+}
+
+// addSegment makes the spare file the newest segment, with room for at least need bytes of records. Its first entry will have
+// the index first, or any if that is 0, and continues the checksum before. Unless the log is broken, it can be called again
+// after it failed.
+func (l *Log) addSegment(first uint64, before uint32, need int64) error {
+	if err := l.awaitSpare(); err != nil {
+		return fmt.Errorf("create the next segment of the log: %w", err)
 	}
-	s := &segment{file: next.file, path: l.path(l.number + 1), first: first, before: before, salt: rand.Uint32()}
+	next := <-l.spare
+	s := &segment{file: next.file, path: l.path(l.number + 1), first: first, before: before, salt: rand.Uint32(),
+		size: max(l.opt.Size, headerSize+need)}
 	_, err := s.file.WriteAt(s.header(l.opt.Owner), 0)
+	if err == nil && s.size > l.opt.Size {
+		err = allocate(s.file, s.size)
+	}
 	if err == nil {
 		err = l.sync(s.file)
 	}
@@ -222,12 +120,17 @@ func (l *Log) addSegment(first uint64, before uint32) error {
 	if err == nil {
 		err = l.syncDir()
 	}
+	if err == nil {
+		l.step("segment: added")
+		if err = l.saveManifest(l.number+1, 0); err != nil {
+			l.broken = err
+		}
+	}
 	if err != nil {
 		l.spare <- spare{err: err}
 		return errors.Join(err, s.file.Close())
 	}
 	l.number++
-	l.step("segment: added")
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.segments = append(l.segments, s)
@@ -255,12 +158,13 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 			return fmt.Errorf("log entry %d does not follow the one before it", e.Index)
 		}
 	}
-	size := recordSize * len(entries)
+	size, aged := int64(recordSize*len(entries)), false
 	for _, e := range entries {
-		size += len(e.Data)
+		size += int64(len(e.Data))
+		aged = aged || apart(s.oldest, timeOf(e))
 	}
-	if len(s.records) > 0 && s.start(len(s.records))+int64(size) > l.opt.Size {
-		if err := l.addSegment(next, before); err != nil {
+	if s.start(len(s.records))+size > s.size || aged && l.awaitSpare() == nil { // age alone must not fail a write
+		if err := l.addSegment(next, before, size); err != nil {
 			return err // nothing was written
 		}
 		go l.makeSpare()
@@ -293,6 +197,9 @@ func (l *Log) StoreLogs(entries []*raft.Log) error {
 		l.first = entries[0].Index
 	}
 	s.records = append(s.records, records...)
+	for _, e := range entries {
+		s.noteTime(e)
+	}
 	return nil
 }
 
@@ -341,11 +248,14 @@ func (l *Log) Size() (files, entries int64) {
 	defer l.mu.RUnlock()
 	for _, s := range l.segments {
 		end := s.start(len(s.records))
-		files += max(l.opt.Size, end)
+		files += max(s.size, end)
 		entries += end - headerSize
 	}
 	return files, entries
 }
+
+// Dropped returns how many bytes of a torn write Open found after the last entry.
+func (l *Log) Dropped() int { return l.dropped }
 
 // fail disables all further writes, because the content of the files is unknown.
 func (l *Log) fail(err error) error {
@@ -374,13 +284,18 @@ func (l *Log) Broken() bool {
 	return l.broken != nil
 }
 
-// Close waits for a write in progress and closes the files.
-func (l *Log) Close() error {
+// Freeze waits for a write in progress and refuses all later ones.
+func (l *Log) Freeze() {
 	l.writing.Lock()
 	defer l.writing.Unlock()
 	if l.broken == nil {
 		l.broken = fs.ErrClosed
 	}
+}
+
+// Close waits for a write in progress and closes the files.
+func (l *Log) Close() error {
+	l.Freeze()
 	next := <-l.spare
 	l.spare <- spare{err: fs.ErrClosed}
 	if next.err == nil {
@@ -396,8 +311,10 @@ func (l *Log) closeFiles() (err error) {
 	for _, s := range l.segments {
 		err = errors.Join(err, s.file.Close())
 	}
-	if l.names != nil {
-		err = errors.Join(err, l.names.Close())
+	for _, file := range []*os.File{l.names, l.manifest.file} {
+		if file != nil {
+			err = errors.Join(err, file.Close())
+		}
 	}
 	return err
 }

@@ -410,7 +410,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add(b[:50])
 	f.Fuzz(func(t *testing.T, content []byte) {
 		dir := t.TempDir()
-		s := segment{salt: 7}
+		s := segment{salt: 7, size: headerSize + int64(len(content))}
 		write(t, filepath.Join(dir, fmt.Sprintf("%016d%s", 1, suffix)), append(s.header("n1"), content...))
 		l, err := tryOpen(dir, Options{})
 		if err != nil {

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -17,15 +18,15 @@ import (
 
 // A segment file begins with a header of headerSize bytes:
 //
-//	magic 16 | first index 8 | sum of the entry before it 4 | salt 4 | length of owner 2 | owner | ... | CRC32C 4
+//	magic 16 | first index 8 | sum of the entry before it 4 | salt 4 | length of owner 2 | owner | ... | size 4 | CRC32C 4
 //
 // and continues with records, one for each log entry, without gaps:
 //
 //	check 4 | size of data 4 | index 8 | term 8 | kind 1 | sum 4 | data
 //
 // The check covers the 21 bytes after it and is salted with the segment's salt, so that no data can pass for a record. The sum
-// covers index, term, type, data and the sum of the entry before. After the last record the file holds zeros. All numbers are
-// big-endian.
+// covers index, term, type, data and the sum of the entry before. After the last record the file holds zeros, up to its allocated
+// size. Earlier releases wrote 0 for that size. All numbers are big-endian.
 const (
 	magic      = "todod raft log 1"
 	sector     = 512
@@ -51,7 +52,10 @@ type segment struct {
 	first   uint64 // index of the first entry, 0 while there is none and any index may come
 	before  uint32 // sum of the entry before the first
 	salt    uint32
+	size    int64 // as allocated
 	records []record
+
+	oldest, newest int64 // the times of the first and the last entry that have one, Unix ms; see Expired
 }
 
 // next returns the index of the entry that comes next, 0 if it may be any.
@@ -86,7 +90,8 @@ func (s *segment) header(owner string) []byte {
 	binary.BigEndian.PutUint32(b[24:], s.before)
 	binary.BigEndian.PutUint32(b[28:], s.salt)
 	binary.BigEndian.PutUint16(b[32:], uint16(len(owner)))
-	copy(b[34:headerSize-4], owner)
+	copy(b[34:headerSize-8], owner)
+	binary.BigEndian.PutUint32(b[headerSize-8:], uint32(s.size))
 	binary.BigEndian.PutUint32(b[headerSize-4:], crc32.Checksum(b[:headerSize-4], castagnoli))
 	return b
 }
@@ -105,17 +110,27 @@ func openSegment(path, owner string, readOnly bool) (*segment, error) {
 	if _, err = file.ReadAt(b, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, errors.Join(err, file.Close())
 	}
-	n := min(int(binary.BigEndian.Uint16(b[32:])), headerSize-38)
+	s, has, ok := parseHeader(b)
 	switch {
-	case string(b[:len(magic)]) != magic || crc32.Checksum(b[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(b[headerSize-4:]):
+	case !ok:
 		err = fmt.Errorf("the header of %s: %w", filepath.Base(path), fsm.ErrDamaged)
-	case owner != "" && string(b[34:34+n]) != owner:
+	case owner != "" && has != owner:
 		err = ErrForeign
 	default:
-		return &segment{file: file, path: path, first: binary.BigEndian.Uint64(b[16:]), before: binary.BigEndian.Uint32(b[24:]),
-			salt: binary.BigEndian.Uint32(b[28:])}, nil
+		s.file, s.path = file, path
+		return s, nil
 	}
 	return nil, errors.Join(err, file.Close())
+}
+
+// parseHeader is the reverse of header.
+func parseHeader(b []byte) (s *segment, owner string, ok bool) {
+	if len(b) < headerSize || string(b[:len(magic)]) != magic || crc32.Checksum(b[:headerSize-4], castagnoli) != binary.BigEndian.Uint32(b[headerSize-4:]) {
+		return nil, "", false
+	}
+	n := min(int(binary.BigEndian.Uint16(b[32:])), headerSize-38)
+	return &segment{first: binary.BigEndian.Uint64(b[16:]), before: binary.BigEndian.Uint32(b[24:]), salt: binary.BigEndian.Uint32(b[28:]),
+		size: cmp.Or(int64(binary.BigEndian.Uint32(b[headerSize-8:])), defaultSize)}, string(b[34 : 34+n]), true
 }
 
 // appendRecord appends one entry to b and returns its sum.
@@ -168,17 +183,18 @@ func isRecord(b []byte, salt uint32) bool {
 	return len(b) >= recordSize && crc32.Update(salt, castagnoli, b[4:25]) == binary.BigEndian.Uint32(b)
 }
 
-// load reads and checks all entries of the file. It returns the part of the file after them.
-func (s *segment) load() (rest []byte, err error) {
+// load reads and checks all entries of the file. It returns the records of the last write, and the part of the file after them.
+func (s *segment) load() (last, rest []byte, err error) {
 	info, err := s.file.Stat()
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	b := make([]byte, info.Size())
 	if _, err := io.ReadFull(io.NewSectionReader(s.file, 0, info.Size()), b); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	rest = b[headerSize:]
+	last = rest
 	anyFirst := s.first == 0
 	if anyFirst && isRecord(rest, s.salt) {
 		s.first = binary.BigEndian.Uint64(rest[8:])
@@ -190,8 +206,12 @@ func (s *segment) load() (rest []byte, err error) {
 			if anyFirst && len(s.records) == 0 {
 				s.first = 0
 			}
-			return rest, nil
+			return last[:len(last)-len(rest)], rest, nil
 		}
+		if rest[24]&startsWrite != 0 {
+			last = rest
+		}
+		s.noteTime(&l)
 		rest = rest[size:]
 		s.records = append(s.records, record{end: uint32(len(b) - len(rest)), sum: sum})
 	}
@@ -206,13 +226,15 @@ func torn(b []byte, at int64, salt uint32) bool {
 	}
 	for from := 0; from < size; {
 		to := min(from+sector-int(at+int64(from))%sector, size)
-		if from >= len(b) || !slices.ContainsFunc(b[from:min(to, len(b))], func(c byte) bool { return c != 0 }) {
+		if from >= len(b) || zero(b[from:min(to, len(b))]) {
 			return true
 		}
 		from = to
 	}
 	return false
 }
+
+func zero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
 
 // writeFollows reports whether rest contains the start of a write with an index above next. If so, more than the last write was
 // lost, which a crash cannot explain.

@@ -29,7 +29,7 @@ func (l *Log) DeleteRange(from, to uint64) error {
 
 // clear begins a new log in the next segment and deletes all before it.
 func (l *Log) clear() error {
-	if err := l.addSegment(0, 0); err != nil {
+	if err := l.addSegment(0, 0, 0); err != nil {
 		return err
 	}
 	go l.makeSpare()
@@ -45,32 +45,20 @@ func (l *Log) truncateFront(first uint64) error {
 	return l.remove(n, first)
 }
 
-// truncateBack deletes the entries starting at from. It removes later segments first, from newest to oldest.
+// truncateBack deletes the entries starting at from.
 func (l *Log) truncateBack(from uint64) error {
-	for last := len(l.segments) - 1; l.segments[last].first >= from; last-- {
-		s := l.segments[last]
-		if err := os.Remove(s.path); err != nil {
-			return l.fail(err)
-		}
-		l.mu.Lock()
-		l.segments = l.segments[:last]
-		l.mu.Unlock()
-		l.number--
-		if err := errors.Join(s.file.Close(), l.syncDir()); err != nil {
-			return l.fail(err)
-		}
-		l.step("segment: removed")
+	i := len(l.segments) - 1
+	for l.segments[i].first >= from {
+		i--
 	}
-	s := l.segments[len(l.segments)-1]
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if err := l.cut(s, int(from-s.first)); err != nil {
+	if err := l.cut(i, int(from-l.segments[i].first)); err != nil {
 		return l.fail(err)
 	}
 	return nil
 }
 
-// remove deletes the oldest n segments in order, and sets the log's first index.
+// remove deletes the oldest n segments in order, and sets the log's first index. Each removal is durable before the next,
+// because a file system that reorders them would leave a gap.
 func (l *Log) remove(n int, first uint64) error {
 	l.mu.Lock()
 	old := l.segments[:n]
@@ -79,7 +67,7 @@ func (l *Log) remove(n int, first uint64) error {
 	for _, s := range old {
 		err := s.file.Close()
 		if !l.opt.ReadOnly {
-			err = errors.Join(err, os.Remove(s.path))
+			err = errors.Join(err, os.Remove(s.path), l.syncDir())
 		}
 		if err != nil {
 			return l.fail(err)
@@ -89,15 +77,36 @@ func (l *Log) remove(n int, first uint64) error {
 	return nil
 }
 
-// cut deletes the entries of a segment from position n on, and fills their place with zeros.
-func (l *Log) cut(s *segment, n int) error {
-	if err := s.file.Truncate(s.start(n)); err != nil {
+// cut deletes the entries from position n of segment i on, and fills their place with zeros. It removes later segments first,
+// from newest to oldest. The file is short for a moment, so the manifest announces the cut.
+func (l *Log) cut(i, n int) error {
+	s, later := l.segments[i], l.segments[i+1:]
+	l.number -= uint64(len(later))
+	if err := l.saveManifest(l.number, s.start(n)); err != nil {
 		return err
 	}
+	for _, gone := range slices.Backward(later) {
+		if err := os.Remove(gone.path); err != nil {
+			return err
+		}
+		l.mu.Lock()
+		l.segments = l.segments[:len(l.segments)-1]
+		l.mu.Unlock()
+		if err := errors.Join(gone.file.Close(), l.syncDir()); err != nil {
+			return err
+		}
+		l.step("segment: removed")
+	}
+	l.mu.Lock()
 	s.records = s.records[:n]
-	l.step("segment: cut")
-	if err := allocate(s.file, l.opt.Size); err != nil {
+	l.mu.Unlock()
+	if err := errors.Join(s.file.Truncate(s.start(n)), l.sync(s.file)); err != nil {
 		return err
 	}
-	return l.sync(s.file)
+	l.step("segment: cut")
+	if err := errors.Join(allocate(s.file, s.size), l.sync(s.file)); err != nil {
+		return err
+	}
+	l.step("segment: allocated again")
+	return l.saveManifest(l.number, 0)
 }

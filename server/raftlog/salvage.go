@@ -1,0 +1,100 @@
+package raftlog
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/raftlog/segment"
+)
+
+// Remains are what a recovery can use of the log of a stopped node.
+type Remains struct {
+	Term    uint64      // of the hard state, 0 if that is lost
+	Entries []*raft.Log // they continue the replica without a gap
+	Damage  error       // why the node cannot start with this log, or nil
+	// Lost is the first entry that is neither in the replica nor in Entries, or 0 if there is none. LostTo is the last one, or 0 if
+	// the end of the log is unknown. Intact entries after a lost one count as lost, because they may depend on it.
+	Lost, LostTo uint64
+}
+
+// Salvage reads the entries after the replica's last one, which index and term identify. Damage in earlier entries and in the hard
+// state loses nothing. It changes no file. It fails if the log cannot be read, is newer, or belongs to another folder or cluster.
+func Salvage(dir, folder, group string, index, term uint64) (r Remains, err error) {
+	want := owner{version, folder, group}
+	opt := segment.Options{Owner: want.String()}
+	if r.Damage, err = r.check(dir, want, index, &opt); err != nil {
+		return r, err
+	}
+	found, err := segment.Salvage(filepath.Join(dir, datadir.LogFolder), index, opt)
+	if errors.Is(err, segment.ErrForeign) {
+		return r, foreign()
+	} else if err != nil {
+		return r, err
+	}
+	for _, e := range found.Entries {
+		if e.Term < term { // see Tail
+			return r, nil
+		}
+		if e.Index != index+1 || e.Index > found.Last {
+			break
+		}
+		r.Entries, index, term = append(r.Entries, e), e.Index, e.Term
+	}
+	if found.Open {
+		r.Lost = index + 1
+	} else if found.Last > index {
+		r.Lost, r.LostTo = index+1, found.Last
+	}
+	return r, nil
+}
+
+// check checks the log as a start does. It sets the term, and the options that raft.db or an intact log provide.
+func (r *Remains) check(dir string, want owner, index uint64, opt *segment.Options) (damage, err error) {
+	if info, err := os.Stat(filepath.Join(dir, datadir.HardStateFile)); errors.Is(err, os.ErrNotExist) || err == nil && info.Size() == 0 {
+		return fmt.Errorf("raft.db is missing or empty: %w", fsm.ErrDamaged), nil
+	}
+	l, err := openHardState(dir, Options{}, true)
+	if err != nil {
+		return onlyDamage(err)
+	}
+	defer l.bolt.Close() // it was only read
+	if got, err := l.owner(); err == nil && got.Version > version {
+		return nil, l.Claim(want.Folder, want.Group, false)
+	} else if err != nil || got != want {
+		return fmt.Errorf("the owner in raft.db: %w", fsm.ErrDamaged), nil
+	}
+	r.Term, opt.Stamp = l.Term.Load(), l.txID
+	if opt.End, err = l.readEnd(); err == nil {
+		err = l.openEntries(true)
+	}
+	if err != nil {
+		return onlyDamage(err)
+	}
+	defer l.entries.Close()
+	opt.End = new(l.entries.End())
+	if first, _ := l.FirstIndex(); first > index+1 {
+		return gap(index, first), nil
+	}
+	return nil, nil
+}
+
+// onlyDamage returns an error as the first result if it means damage, and else as the second.
+func onlyDamage(err error) (damage, other error) {
+	if errors.Is(err, fsm.ErrDamaged) {
+		return err, nil
+	}
+	return nil, err
+}
+
+// Owner returns the data folder and the cluster that the segments in a node's folder belong to, or "" if none of them says.
+func Owner(dir string) (folder, group string) {
+	folder, group, _ = strings.Cut(segment.Owner(filepath.Join(dir, datadir.LogFolder)), " ")
+	return folder, group
+}

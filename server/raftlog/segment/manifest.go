@@ -1,0 +1,80 @@
+package segment
+
+import (
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"sync"
+)
+
+const (
+	manifestName = "manifest"
+	manifestSize = 3*8 + crc32.Size
+)
+
+// manifest records how far the files of the log reach. It is overwritten in place, and fits in one sector:
+//
+//	stamp 8 | newest 8 | cut 8 | CRC32C 4
+//
+// Earlier releases change the segments and ignore the manifest. But each of their starts adds a transaction to raft.db. So the
+// manifest counts these transactions, and is valid only while its count is that of raft.db.
+type manifest struct {
+	stamp  uint64
+	newest uint64 // the number of a segment that exists; one more may have been added
+	cut    int64  // the offset at which that segment is being cut, or 0
+}
+
+// manifestFile is the manifest of a log that is open for writing. The file stays open, so saving needs no descriptor.
+type manifestFile struct {
+	mu   sync.Mutex
+	file *os.File
+	manifest
+}
+
+// readManifest returns the zero manifest if the file is missing or damaged.
+func readManifest(dir string) (manifest, error) {
+	b, err := os.ReadFile(filepath.Join(dir, manifestName))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return manifest{}, err
+	}
+	if len(b) < manifestSize || crc32.Checksum(b[:24], castagnoli) != binary.BigEndian.Uint32(b[24:]) {
+		return manifest{}, nil
+	}
+	return manifest{binary.BigEndian.Uint64(b), binary.BigEndian.Uint64(b[8:]), int64(binary.BigEndian.Uint64(b[16:]))}, nil
+}
+
+// write overwrites the file. The caller holds mu.
+func (m *manifestFile) write() error {
+	var b []byte
+	for _, n := range []uint64{m.stamp, m.newest, uint64(m.cut)} {
+		b = binary.BigEndian.AppendUint64(b, n)
+	}
+	_, err := m.file.WriteAt(binary.BigEndian.AppendUint32(b, crc32.Checksum(b, castagnoli)), 0)
+	return err
+}
+
+// saveManifest stores the manifest durably.
+func (l *Log) saveManifest(newest uint64, cut int64) error {
+	m := &l.manifest
+	m.mu.Lock()
+	m.newest, m.cut = newest, cut
+	err := m.write()
+	m.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	return l.sync(m.file)
+}
+
+// AdvanceStamp counts a transaction in raft.db. It does not wait for the disk, since that would slow down elections. If a power
+// failure loses the count, the next Open checks the log as one of an earlier release.
+func (l *Log) AdvanceStamp() error {
+	m := &l.manifest
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.stamp++
+	return m.write()
+}

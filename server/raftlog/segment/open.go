@@ -1,0 +1,207 @@
+package segment
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"todod/fsm"
+)
+
+// Open opens the log in a folder and checks every entry. Unless Options.ReadOnly is set, all entries are durable afterwards, and
+// the caller must have made one transaction in raft.db since Options.Stamp.
+//
+// A power failure may tear the last write. Open drops a torn write if nothing follows it and Options.End is nil. It fails with
+// fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
+func Open(dir string, opt Options) (*Log, error) {
+	if opt.Size == 0 {
+		opt.Size = defaultSize
+	}
+	l := &Log{dir: dir, opt: opt, spare: make(chan spare, 1)}
+	if err := l.open(); err != nil {
+		return nil, errors.Join(err, l.closeFiles())
+	}
+	if opt.ReadOnly {
+		l.broken = errors.New("the log is open for reading only")
+		l.spare <- spare{err: l.broken}
+		return l, nil
+	}
+	go l.makeSpare()
+	return l, nil
+}
+
+func (l *Log) open() error {
+	numbers, err := list(l.dir)
+	if err != nil {
+		return err
+	}
+	if len(numbers) == 0 && !l.opt.Create {
+		return fmt.Errorf("the log holds no segment: %w", fsm.ErrDamaged)
+	}
+	m, err := readManifest(l.dir)
+	if err != nil {
+		return err
+	}
+	if m.stamp != l.opt.Stamp {
+		m = manifest{} // an earlier release ran last
+	}
+	if !l.opt.ReadOnly {
+		if err := l.openForWriting(m); err != nil {
+			return err
+		}
+	}
+	if len(numbers) == 0 {
+		l.makeSpare()
+		return l.addSegment(0, 0, 0)
+	}
+	if l.number = numbers[len(numbers)-1]; l.number < m.newest {
+		return fmt.Errorf("%s is missing: %w", filepath.Base(l.path(m.newest)), fsm.ErrDamaged)
+	}
+	if l.number > m.newest {
+		m.cut = 0 // it had not begun
+	}
+	if err := l.openSegments(numbers); err != nil {
+		return err
+	}
+	var t tail
+	for i := range l.segments {
+		if t, err = l.load(i, m); err != nil {
+			return err
+		}
+	}
+	l.first = l.segments[0].first
+	if end := l.End(); l.opt.End != nil && *l.opt.End != end {
+		return fmt.Errorf("the log ends at entry %d, and ended at %d when the node stopped: %w", end.Index, l.opt.End.Index, fsm.ErrDamaged)
+	}
+	if l.opt.ReadOnly {
+		return nil
+	}
+	return l.settle(t)
+}
+
+// openForWriting opens the folder and the manifest. A valid manifest gets the new stamp at once, so that a log which is refused
+// now is refused at the next start too.
+func (l *Log) openForWriting(m manifest) (err error) {
+	if err := os.MkdirAll(l.dir, 0o700); err != nil {
+		return err
+	}
+	if l.names, err = os.Open(l.dir); err != nil {
+		return err
+	}
+	if l.manifest.file, err = os.OpenFile(filepath.Join(l.dir, manifestName), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+		return err
+	}
+	if l.manifest.stamp = l.opt.Stamp + 1; m.newest == 0 {
+		return nil
+	}
+	return l.saveManifest(m.newest, m.cut)
+}
+
+// list returns the numbers of the segments in order.
+func list(dir string) (numbers []uint64, err error) {
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, f := range files {
+		if name, ok := strings.CutSuffix(f.Name(), suffix); ok {
+			n, err := strconv.ParseUint(name, 10, 64)
+			if err != nil {
+				return nil, fmt.Errorf("%s is not a segment: %w", f.Name(), fsm.ErrDamaged)
+			}
+			numbers = append(numbers, n)
+		}
+	}
+	slices.Sort(numbers)
+	return numbers, nil
+}
+
+func (l *Log) path(number uint64) string {
+	return filepath.Join(l.dir, fmt.Sprintf("%016d%s", number, suffix))
+}
+
+// openSegments opens the files and reads their headers.
+func (l *Log) openSegments(numbers []uint64) error {
+	for _, n := range numbers {
+		s, err := openSegment(l.path(n), l.opt.Owner, l.opt.ReadOnly)
+		if err != nil {
+			return err
+		}
+		if s.first == 0 && len(l.segments) > 0 { // clear began a new log here and did not finish
+			if err := l.remove(len(l.segments), 0); err != nil {
+				return errors.Join(err, s.file.Close())
+			}
+		}
+		l.segments = append(l.segments, s)
+	}
+	return nil
+}
+
+// tail describes the end of the newest segment.
+type tail struct {
+	lastWrite []byte
+	needsCut  bool // the file is short, or may hold more than zeros after its last entry
+}
+
+// load reads the entries of one segment and checks that they continue those of the segment before. m is zero if the log has no
+// valid manifest.
+func (l *Log) load(i int, m manifest) (tail, error) {
+	s := l.segments[i]
+	last, rest, err := s.load()
+	if err != nil {
+		return tail{}, err
+	}
+	if i > 0 {
+		if p := l.segments[i-1]; p.next() != s.first || p.sumBefore(len(p.records)) != s.before {
+			return tail{}, fmt.Errorf("log entry %d: %w", p.next(), fsm.ErrDamaged)
+		}
+	}
+	end, newest := s.start(len(s.records)), i == len(l.segments)-1
+	if newest && m.cut != 0 && end >= m.cut {
+		return tail{last, true}, nil
+	}
+	// An earlier release may have crashed in a cut. That leaves a file which ends at a record, or has the default size.
+	length := end + int64(len(rest))
+	short := length < s.size
+	if short && (m.newest != 0 || len(rest) > 0 && length != defaultSize) {
+		return tail{}, fmt.Errorf("%s has only %d of its %d bytes: %w", filepath.Base(s.path), length, s.size, fsm.ErrDamaged)
+	}
+	switch {
+	case !newest && short && !l.opt.ReadOnly:
+		return tail{}, errors.Join(s.file.Truncate(s.size), l.sync(s.file))
+	case !newest || zero(rest):
+		return tail{last, short}, nil
+	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
+		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
+	}
+	l.dropped = len(bytes.TrimRight(rest, "\x00"))
+	return tail{last, true}, nil
+}
+
+// settle makes the end of the log durable as it was read.
+//
+// After a crash the last write may be only in the kernel's cache. After a failed sync Linux even marks those pages as clean, so
+// another sync would skip them. They must be written again.
+func (l *Log) settle(t tail) error {
+	i := len(l.segments) - 1
+	s := l.segments[i]
+	if l.opt.End == nil {
+		_, err := s.file.WriteAt(t.lastWrite, s.start(len(s.records))-int64(len(t.lastWrite)))
+		if err := errors.Join(err, l.sync(s.file)); err != nil {
+			return err
+		}
+	}
+	if err := l.syncDir(); err != nil {
+		return err
+	}
+	if t.needsCut {
+		return l.cut(i, len(s.records))
+	}
+	return l.saveManifest(l.number, 0)
+}

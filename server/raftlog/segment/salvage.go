@@ -1,0 +1,146 @@
+package segment
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"os"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+)
+
+// Remains are the parts of a log that Salvage could read.
+type Remains struct {
+	Entries []*raft.Log // the intact ones that were asked for, in order, perhaps with gaps
+	Last    uint64      // the highest index that the log is known to have held
+	Open    bool        // the log has lost its end, so it may have held more
+}
+
+// Salvage reads the entries after an index from a log that may be damaged, and changes nothing. It uses Owner, End and Stamp of
+// the options. Stamp is 0 if raft.db cannot be read. It fails with ErrForeign for another owner's log.
+func Salvage(dir string, after uint64, opt Options) (Remains, error) {
+	numbers, err1 := list(dir)
+	m, err2 := readManifest(dir)
+	if err := errors.Join(err1, err2); err != nil {
+		return Remains{}, err
+	}
+	r := Remains{Open: true}
+	for i, n := range numbers {
+		b, err := os.ReadFile((&Log{dir: dir}).path(n))
+		if err != nil {
+			return r, err
+		}
+		s, owner, ok := parseHeader(b)
+		switch {
+		case !ok && len(b) < headerSize+recordSize:
+			r.Open = true
+			continue
+		case !ok:
+			s = &segment{salt: saltOf(b[headerSize:])}
+		case owner != opt.Owner:
+			return r, ErrForeign
+		case s.first == 0: // the log was cleared
+			r = Remains{}
+		default:
+			r.Last = max(r.Last, s.first-1)
+		}
+		r.scan(s, b, after, opt.End == nil && i == len(numbers)-1)
+	}
+	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest && (m.stamp == opt.Stamp || opt.Stamp == 0) {
+		r.Open = true
+	}
+	if opt.End != nil {
+		r.Last, r.Open = opt.End.Index, false
+	}
+	return r, nil
+}
+
+// scan adds the entries in the file b. It sets Open unless it sees where the records end.
+func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) {
+	before, used := s.before, len(bytes.TrimRight(b, "\x00"))
+	at := headerSize // the end of the last record
+	for from := at; from < used && from+recordSize <= len(b); {
+		rest := b[from:]
+		if from == at {
+			mend(rest, s.salt)
+		}
+		isNext := isRecord(rest, s.salt) && binary.BigEndian.Uint64(rest[8:]) > r.Last
+		var e *raft.Log
+		if isNext {
+			e = intactEntry(rest, s.salt, before)
+		}
+		if e == nil && from == at && mayBeTorn && torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
+			r.Open = len(b) < int(s.size) && (isNext || len(rest) < sector) || s.size == 0 && at == headerSize
+			return
+		}
+		if !isNext {
+			from++
+			continue
+		}
+		r.Last, before = binary.BigEndian.Uint64(rest[8:]), binary.BigEndian.Uint32(rest[25:])
+		if e != nil && e.Index > after {
+			r.Entries = append(r.Entries, e)
+		}
+		at = from + recordSize + int(binary.BigEndian.Uint32(rest[4:]))
+		from = at
+	}
+	r.Open = at+recordSize > len(b) && len(b) != int(s.size) || at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1
+}
+
+// intactEntry returns the entry of the record at the beginning of b, or nil. The sum before it may be lost. A command has a
+// checksum of its own, which is enough then.
+func intactEntry(b []byte, salt, before uint32) *raft.Log {
+	e := &raft.Log{Index: binary.BigEndian.Uint64(b[8:]), Term: binary.BigEndian.Uint64(b[16:]), Type: raft.LogType(b[24] &^ startsWrite)}
+	if _, _, ok := parseRecord(b, salt, before, e.Index, e); ok {
+		return e
+	}
+	size := recordSize + int(binary.BigEndian.Uint32(b[4:]))
+	if size > len(b) {
+		return nil
+	}
+	e.Data = b[recordSize:size:size]
+	if _, _, err := fsm.DecodeLogEntry(e.Data); len(e.Data) > 0 && errors.Is(err, fsm.ErrDamaged) {
+		return nil
+	}
+	return e
+}
+
+// mend corrects one flipped bit in the part of a record that its check covers.
+func mend(b []byte, salt uint32) {
+	for bit := 0; bit < 25*8 && !isRecord(b, salt); bit++ {
+		if b[bit/8] ^= 1 << (bit % 8); !isRecord(b, salt) {
+			b[bit/8] ^= 1 << (bit % 8)
+		}
+	}
+}
+
+// saltOf returns the salt with which the record at the beginning of b was written. It runs the CRC of its check backwards.
+func saltOf(b []byte) uint32 {
+	crc := ^binary.BigEndian.Uint32(b)
+	for i := 24; i >= 4; i-- {
+		for range 8 {
+			if top := crc >> 31; top == 1 {
+				crc = (crc^crc32.Castagnoli)<<1 | 1
+			} else {
+				crc <<= 1
+			}
+		}
+		crc ^= uint32(b[i])
+	}
+	return ^crc
+}
+
+// Owner returns the owner in the first intact header in a folder, or "".
+func Owner(dir string) string {
+	numbers, _ := list(dir) // Salvage reports errors
+	for _, n := range numbers {
+		b, _ := os.ReadFile((&Log{dir: dir}).path(n))
+		if _, owner, ok := parseHeader(b); ok {
+			return owner
+		}
+	}
+	return ""
+}
