@@ -17,6 +17,7 @@ type NewCluster struct {
 	Index, Term uint64 // where its log begins: above everything that the old cluster logged
 	Conf        raft.Configuration
 	Epoch       uint64
+	NewFolder   string // the folder ID of the member's new key, if the old one was lost
 }
 
 // ForceNewCluster durably turns the newest state into the state of a new cluster. Lists, entries, rev, changes and
@@ -49,6 +50,11 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	}
 	for _, ses := range r.sessions {
 		r.closeSession(ses)
+	}
+	if own, known := r.rows().member(c.Node); known && c.NewFolder != "" {
+		r.forgetMembers("")
+		own.Folder, own.Token = c.NewFolder, ""
+		r.applyMember(own)
 	}
 	r.forgetMembers(c.Node)
 	r.applyPromote(c.Node) // a non-voter becomes the only voter

@@ -16,6 +16,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/server/datadir"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
@@ -275,9 +276,11 @@ func TestFullDiskExitMessage(t *testing.T) {
 	if why := n.Err(); why.Code != nodeerr.ExitStorage || why.Reason != want {
 		t.Errorf("%d %q", why.Code, why.Reason)
 	}
-	damaged := &Node{log: n.log, ended: make(chan struct{})}
-	damaged.storageFailed(fmt.Errorf("read the log: %w", fsm.ErrDamaged))
-	if code := damaged.Err().Code; code != nodeerr.ExitUnknownEntry {
-		t.Errorf("a damaged entry: code %d", code)
+	for advice, peers := range map[string]map[string]datadir.Peer{"todod recover": nil, "todod reset": {"n2": {}}} {
+		damaged := &Node{log: n.log, ended: make(chan struct{}), folder: &datadir.Folder{State: datadir.State{Peers: peers}}}
+		damaged.storageFailed(fmt.Errorf("read the log: %w", fsm.ErrDamaged))
+		if why := damaged.Err(); why.Code != nodeerr.ExitUnknownEntry || !strings.Contains(why.Reason, advice) {
+			t.Errorf("a damaged entry: %d %q", why.Code, why.Reason)
+		}
 	}
 }

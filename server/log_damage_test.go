@@ -77,6 +77,9 @@ func TestReplicaBehindTheLog(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			data, _ := logFolder(t, c.first, c.last)
 			wantRefused(t, data, nodeerr.ExitStorage, "replica is damaged")
+			if _, err := (&offline.Recovery{AcceptLoss: true}).Do(data, "n1", nil); err == nil || !strings.Contains(err.Error(), "since the last backup are lost") {
+				t.Errorf("recover: %v", err)
+			}
 		})
 	}
 	t.Run("an old replica was restored", func(t *testing.T) {
@@ -114,12 +117,14 @@ func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 // A log belongs to one node and one cluster. It is refused elsewhere, even in the same folder with another cluster ID.
 func TestLogOwner(t *testing.T) {
 	data, dir := logFolder(t, 1, 3)
-	f, err := datadir.OpenReadOnly(data, "n1")
+	f, err := datadir.OpenStopped(data, "n1")
 	if err != nil {
 		t.Fatal(err)
 	}
 	folder := f.State.Folder
-	f.Close()
+	if err := errors.Join(f.Change(func(s *datadir.State) { s.Peers = map[string]datadir.Peer{"n2": {}} }), f.Close()); err != nil {
+		t.Fatal(err) // a sole node would be told to recover instead
+	}
 	edit := func(change func(b *bolt.Bucket) error) {
 		t.Helper()
 		db, err := bolt.Open(filepath.Join(dir, datadir.HardStateFile), 0o600, nil)

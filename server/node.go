@@ -82,7 +82,7 @@ func Open(cfg Config) (*Node, error) {
 	f, err := openFolder(&cfg)
 	if err != nil {
 		listener.Close()
-		return nil, err
+		return nil, offline.Advise(cfg.Data, cfg.ID, err)
 	}
 	n := &Node{cfg: cfg, id: f.State.ID, boot: rand.Text(), log: cfg.Logger.With("node", f.State.ID),
 		largeWrites: make(chan struct{}, maxLargeWrites),
@@ -96,7 +96,8 @@ func Open(cfg Config) (*Node, error) {
 	n.metrics = newMetrics(cfg.Metrics, n)
 	n.openPort(listener)
 	if err := n.start(); err != nil {
-		return nil, errors.Join(err, n.Close())
+		closed := n.Close()
+		return nil, errors.Join(offline.Advise(cfg.Data, n.id, err), closed)
 	}
 	if cfg.BackupDir != "" {
 		n.tasks.Go(func() { n.schedule.Run(n.ctx) })

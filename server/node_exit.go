@@ -40,6 +40,8 @@ func (n *Node) storageFailed(err error) {
 	switch {
 	case errors.Is(err, fsm.ErrUnknown):
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: run that version (%v)", nodeerr.Cause(err)))
+	case errors.Is(err, fsm.ErrDamaged) && n.hasNoPeers():
+		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged, and this is the only node: run 'todod recover' here (%v)", err))
 	case errors.Is(err, fsm.ErrDamaged):
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged: remove this node, then run 'todod reset' here and join again (%v)", err))
 	case errors.Is(err, fsm.ErrCorrupt):
@@ -73,7 +75,7 @@ func (n *Node) Err() *nodeerr.Exit { return n.exit.Load() }
 // replicaDamaged stops a node whose replica is damaged. A leader first transfers leadership, which only needs the log.
 func (n *Node) replicaDamaged(err error) {
 	if n.hasNoPeers() {
-		n.end(noOtherReplica(err))
+		n.end(nodeerr.Exitf(errOnlyReplica.Code, "%v (%v)", errOnlyReplica, nodeerr.Cause(err)))
 		return
 	}
 	attrs := []any{"err", err}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
 	"todod/server/offline"
@@ -167,13 +168,14 @@ func TestRecoverRefusals(t *testing.T) {
 			{"not a member yet", set(datadir.Joining), nodeerr.ExitFolderRefused, "does not belong to a cluster (joining)"},
 			{"removed", set(datadir.Removed), nodeerr.ExitFolderRefused, "does not belong to a cluster (removed)"},
 			{"holds nothing", remove(datadir.HardStateFile, datadir.LogFolder, datadir.ReplicaFile), nodeerr.ExitFolderRefused, "has no data of its cluster"},
-			{"no node", remove(datadir.StateFile), nodeerr.ExitFailed, "has no folder here"},
+			{"no node", remove(datadir.StateFile, datadir.ReplicaFile), nodeerr.ExitFailed, "has no folder here"},
 			{"a gap", func(dir string) {
 				remove(datadir.ReplicaFile)(dir)
 				skipEntries(t, dir)
 			}, nodeerr.ExitStorage, "entries are missing"},
-			{"a damaged entry", func(dir string) { damageLog(t, dir) }, nodeerr.ExitUnknownEntry, "the log is damaged"},
-			{"a damaged replica", func(dir string) {
+			{"a damaged entry that the replica lacks", func(dir string) { damageLog(t, dir) }, nodeerr.ExitUnknownEntry, "A recovery loses log entr"},
+			{"a damaged replica, and a truncated log", func(dir string) {
+				skipEntries(t, dir)
 				if err := os.WriteFile(filepath.Join(dir, datadir.ReplicaFile), []byte(strings.Repeat("x", 1<<16)), 0o600); err != nil {
 					t.Fatal(err)
 				}
@@ -225,7 +227,8 @@ func skipEntries(t *testing.T, dir string) {
 
 func damageLog(t *testing.T, dir string) {
 	t.Helper()
-	if err := raftlogtest.FlipEntry(dir, rand.New(rand.NewPCG(1, 1)), func(uint64) bool { return true }); err != nil {
+	replica, err := fsm.Inspect(dir)
+	if err := errors.Join(err, raftlogtest.FlipEntry(dir, rand.New(rand.NewPCG(1, 1)), func(i uint64) bool { return i > replica.Index })); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -27,13 +27,12 @@ import (
 
 // hasNoPeers reports whether no other node has a replica, as far as this one knows.
 func (n *Node) hasNoPeers() bool {
-	return len(n.folder.KnownPeers()) == 0
+	g := n.group()
+	return len(n.folder.KnownPeers()) == 0 && (g == nil || len(g.MemberIDs()) <= 1)
 }
 
-// noOtherReplica returns the Exit for damage to a cluster's only replica.
-func noOtherReplica(err error) *nodeerr.Exit {
-	return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged and no other node has one: run 'todod reset', start the node, then restore the last backup with 'todod restore FILE' (%v)", nodeerr.Cause(err))
-}
+// errOnlyReplica is the Exit for damage to a cluster's only replica.
+var errOnlyReplica = nodeerr.Exitf(nodeerr.ExitStorage, datadir.OnlyReplicaLost)
 
 // orRepair starts a repair if only a lost replica keeps this node from running. Other errors are returned.
 func (n *Node) orRepair(err error) error {
@@ -42,7 +41,7 @@ func (n *Node) orRepair(err error) error {
 	case !errors.As(err, &lost):
 		return err
 	case n.hasNoPeers():
-		return noOtherReplica(lost)
+		return errOnlyReplica
 	}
 	n.log.Error("the replica is damaged, downloading another one", "err", lost.Reason)
 	n.tasks.Go(n.repair)
@@ -82,7 +81,7 @@ const (
 // file, none, or the new one; in the first two cases the next start tries again.
 func (n *Node) fetchReplica() (err error) {
 	dir := n.folder.Dir
-	logs, err := raftlog.Open(dir, raftlog.Options{NoSync: n.cfg.NoSync, Fatal: n.storageFailed})
+	logs, err := raftlog.Open(dir, raftlog.Options{NoSync: n.cfg.NoSync, Fatal: n.storageFailed, Logger: n.log})
 	if err != nil {
 		return raftlog.Exit(err)
 	}

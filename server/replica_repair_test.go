@@ -204,7 +204,7 @@ func TestDamagedSingleNodeRefusesToStart(t *testing.T) {
 			t.Fatal(err)
 		}
 		var why *nodeerr.Exit
-		if _, err := s.start("n1", nil); !errors.As(err, &why) || why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "todod restore") {
+		if _, err := s.start("n1", nil); !errors.As(err, &why) || why.Code != nodeerr.ExitStorage || !strings.Contains(why.Reason, "todod recover") {
 			t.Errorf("unexpected result: %v", err)
 		}
 		if after, err := os.ReadFile(s.replicaPath("n1")); err != nil || !bytes.Equal(before, after) {

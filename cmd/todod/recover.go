@@ -26,6 +26,7 @@ type recoverFlags struct {
 	join     []string
 	nonVoter bool
 	yes      bool
+	lose     bool
 	conn     cli.Connection
 }
 
@@ -48,6 +49,9 @@ An old node that comes back later refuses writes once it reaches the new cluster
 majority of the old voters still accepts them. The old files are kept in before-recover-1 in the
 node's folder. If recover is interrupted, run the same command again.
 
+The only node of a cluster needs just step 2 when one of its files is damaged. If log entries are
+lost that the replica lacks, recover names them and changes nothing, unless you add --accept-loss.
+
 The same steps upgrade a cluster whose data folders have format 0.`,
 		Example: `  sudo todod recover --show
   sudo todod recover
@@ -61,6 +65,7 @@ The same steps upgrade a cluster whose data folders have format 0.`,
 	fs.StringSliceVar(&f.join, "join", nil, "move the old files aside and join the new cluster with this `TOKEN`; without accounts, HTTP addresses of members work too")
 	fs.BoolVar(&f.nonVoter, "non-voter", false, "with --join: join without a vote, as the second of two machines (default the role that the node had)")
 	fs.BoolVar(&f.yes, "yes", false, "do not ask")
+	fs.BoolVar(&f.lose, "accept-loss", false, "continue although the log has lost entries, and with them perhaps acknowledged writes")
 	cmd.MarkFlagsMutuallyExclusive("show", "join")
 	f.conn.AddOutput(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -95,6 +100,9 @@ type folderJSON struct {
 	Chain     string       `json:"chain"`
 	Set       string       `json:"set"`
 	Members   []memberJSON `json:"members"`
+	Damage    string       `json:"damage,omitempty"`
+	LostFrom  uint64       `json:"lost_from,omitempty"`
+	LostTo    uint64       `json:"lost_to,omitempty"` // absent beside lost_from if the end of the log is unknown
 }
 
 type memberJSON struct {
@@ -106,7 +114,8 @@ type memberJSON struct {
 
 func folderJSONOf(s *offline.Info) folderJSON {
 	t := folderJSON{ID: s.ID, Group: s.Group, Phase: s.Phase, Term: max(s.Term, s.LastTerm), LastTerm: s.LastTerm, LastIndex: s.LastIndex,
-		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberJSON{}}
+		Applied: s.Replica.Index, Rev: s.Replica.Rev, Epoch: s.Replica.Epoch, Chain: s.Replica.Chain, Set: s.Replica.Set, Members: []memberJSON{},
+		Damage: s.Damage(), LostFrom: s.Lost.From, LostTo: s.Lost.To}
 	for _, m := range s.Servers {
 		id := string(m.ID)
 		t.Members = append(t.Members, memberJSON{ID: id, HTTP: s.Members[id].HTTP, Raft: s.Members[id].Raft, Voter: s.Voter(id)})
@@ -130,6 +139,13 @@ func (t *folderJSON) table() [][]string {
 			vote = "no vote"
 		}
 		rows = append(rows, []string{"member", fmt.Sprintf("%s, %s, http %s, raft %s", m.ID, vote, m.HTTP, m.Raft)})
+	}
+	if t.Damage != "" {
+		lost := "nothing"
+		if t.LostFrom != 0 {
+			lost = offline.Loss{From: t.LostFrom, To: t.LostTo}.String()
+		}
+		rows = append(rows, []string{"damage", t.Damage}, []string{"lost", lost})
 	}
 	return rows
 }
@@ -160,15 +176,21 @@ func (f *recoverFlags) createCluster(cmd *cobra.Command) error {
 		if err := checkNoLeader(cmd.Context(), s); err != nil {
 			return err
 		}
-		if !f.yes {
+		if !f.yes && (s.Lost.From == 0 || f.lose) { // otherwise the recovery is refused below
 			if err := f.confirm(cmd, s); err != nil {
 				return err
 			}
 		}
 	}
-	done, err := offline.Recover(f.data, f.id)
+	done, err := (&offline.Recovery{AcceptLoss: f.lose}).Do(f.data, f.id, nil)
 	if err != nil {
 		return withExitCode(err)
+	}
+	if s.Lost.From != 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "lost: %s\n", s.Lost)
+	}
+	if s.Sole() {
+		return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it; the old files are in %s", done.ID, done.Group, done.Aside)
 	}
 	return f.printResult(cmd, done, "%s is a new cluster of one, %s: start it, run 'todod token', then 'todod recover --join TOKEN' on each other node; the old files are in %s",
 		done.ID, done.Group, done.Aside)
@@ -180,11 +202,12 @@ func (f *recoverFlags) confirm(cmd *cobra.Command, s *offline.Info) error {
 	if err := cli.Table(out, t.table()); err != nil {
 		return err
 	}
-	fmt.Fprintf(out, `
-This turns %s into a new cluster of one, with the data shown above. What only other nodes have is lost.
-Check that no majority can be brought back, that all other nodes are stopped, and that none of them shows
-a higher last term, or the same term with a higher last index.
-Type the name of this node to continue: `, cli.Safe(s.ID))
+	fmt.Fprintf(out, "\nThis turns %s into a new cluster of one, with the data shown above.\n", cli.Safe(s.ID))
+	if !s.Sole() {
+		fmt.Fprintln(out, `What only other nodes have is lost. Check that no majority can be brought back, that all other nodes
+are stopped, and that none of them shows a higher last term, or the same term with a higher last index.`)
+	}
+	fmt.Fprint(out, "Type the name of this node to continue: ")
 	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
 	if strings.TrimSpace(line) != s.ID {
 		return errors.New("nothing was changed")
@@ -254,7 +277,7 @@ func checkNoLeader(ctx context.Context, s *offline.Info) error {
 		if s.Format0() {
 			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the old cluster still takes writes, led by %s: stop all its nodes first", id)}
 		}
-		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the cluster works without %s, led by %s: there is nothing to recover; start this node again", s.ID, id)}
+		return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("the cluster works without %s, led by %s: there is nothing to recover; start this node again, and do what it says if it exits", s.ID, id)}
 	default:
 		return nil
 	}

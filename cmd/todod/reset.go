@@ -42,6 +42,7 @@ func resetCommand() *cobra.Command {
 		Long: `reset is for a machine whose node was removed, is an old copy or has a damaged folder. It renames the node's
 folder to ID+before-reset-1 and deletes nothing. The node then starts as a new, empty one, which can join a cluster.
 To undo it, stop the node and put the old folder in the place of the new one.
+The only node of a cluster keeps its lists with 'todod recover' instead.
 
 reset does not remove the old node from its cluster. 'todod token --replace ID' on a member does that when this machine joins.`,
 		Example: "  sudo todod reset\n  todod reset --data ./data --id n3 --yes",
@@ -72,7 +73,19 @@ reset does not remove the old node from its cluster. 'todod token --replace ID' 
 			return withExitCode(err)
 		}
 		return printResult(cmd, &conn, map[string]string{"id": f.ID, "aside": aside},
-			"the old files are in %s: start the node, run 'todod token --replace %s' on a member, then 'todod join TOKEN' here", aside, f.ID)
+			"the old files are in %s: %s", aside, afterReset(&f.State))
 	}
 	return cmd
+}
+
+// afterReset says how a machine continues whose folder had this state.
+func afterReset(s *datadir.State) string {
+	const join = "start the node, run %s, then 'todod join TOKEN' here"
+	switch {
+	case s.Phase == datadir.Member && len(s.Peers)+len(s.Targets) == 0:
+		return "start the node, which is then a new, empty cluster. 'todod restore FILE' brings back a backup"
+	case len(s.Successors) > 0:
+		return fmt.Sprintf(join, "'todod token' on "+s.Successors[0].Node)
+	}
+	return fmt.Sprintf(join, "'todod token --replace "+s.ID+"' on a member") + ". Leave out --replace if the cluster was recovered without this node"
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"todod/cmd/localnode"
+	"todod/server/datadir"
 )
 
 func TestFindData(t *testing.T) {
@@ -28,6 +29,14 @@ func TestFindData(t *testing.T) {
 	want("./data", "./data")
 	create("data/n1/node.json")
 	want("", "./data")
+}
+
+// The recovered cluster has no old member, so it refuses --replace.
+func TestResetAfterARecoveryNamesAPlainToken(t *testing.T) {
+	s := datadir.State{ID: "n3", Phase: datadir.Member, Peers: map[string]datadir.Peer{"n1": {}}, Successors: []datadir.Successor{{Node: "n1"}}}
+	if got := afterReset(&s); !strings.Contains(got, "'todod token' on n1") || strings.Contains(got, "--replace") {
+		t.Error(got)
+	}
 }
 
 func TestJoinOfAStoppedNodeNamesReset(t *testing.T) {

@@ -64,29 +64,44 @@ func Open(data, id string) (*Folder, error) {
 
 // OpenStopped locks the existing folder of a stopped node.
 func OpenStopped(data, id string) (*Folder, error) {
-	dir, id, err := findNode(data, id)
-	if err != nil {
-		return nil, err
-	}
-	f := &Folder{Dir: dir}
-	if err := f.acquire(); err != nil {
-		return nil, err
-	}
-	return f.orClose(f.readState(id))
+	return refuseUnusable(OpenToRecover(data, id, false))
 }
 
 // OpenReadOnly is OpenStopped for a caller that changes nothing.
 func OpenReadOnly(data, id string) (*Folder, error) {
-	dir, id, err := findNode(data, id)
+	return refuseUnusable(OpenToRecover(data, id, true))
+}
+
+func refuseUnusable(f *Folder, unusable, err error) (*Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Folder{Dir: dir}
-	f.lock, err = os.Open(filepath.Join(dir, LockFile)) // a copy of a folder may have no lock file
-	if err == nil && syscall.Flock(int(f.lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
-		return f.orClose(nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first", id))
+	return f.orClose(unusable)
+}
+
+// OpenToRecover is OpenStopped or OpenReadOnly, but also opens a folder whose node.json is missing, damaged or that of another
+// node. unusable says so then, and State has only the ID and what could be read of the peers.
+func OpenToRecover(data, id string, readOnly bool) (f *Folder, unusable, err error) {
+	dir, id, err := findNode(data, id)
+	if err != nil {
+		return nil, nil, err
 	}
-	return f.orClose(f.readState(id))
+	f = &Folder{Dir: dir}
+	if !readOnly {
+		err = f.acquire()
+	} else if f.lock, _ = os.Open(filepath.Join(dir, LockFile)); f.lock != nil && // a copy of a folder may have no lock file
+		syscall.Flock(int(f.lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) != nil {
+		err = nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first", id)
+	}
+	if err == nil {
+		err = f.readState(id)
+	}
+	if err != nil && nodeerr.AsExit(err).Code == nodeerr.ExitFolderRefused && f.Format <= format {
+		f.State = State{ID: id, Peers: f.Peers}
+		return f, err, nil
+	}
+	f, err = f.orClose(err)
+	return f, nil, err
 }
 
 // orClose returns the folder, or closes it if there is an error.
@@ -139,10 +154,19 @@ func findNode(data, id string) (dir, name string, err error) {
 		return "", "", nodeerr.Exitf(nodeerr.ExitFailed, "%v", err)
 	}
 	dir = filepath.Join(data, id)
-	if _, err := os.Stat(filepath.Join(dir, StateFile)); err != nil {
+	if holdsNode(dir) != nil {
 		return "", "", nodeerr.Exitf(nodeerr.ExitFailed, "node %s has no folder here: give the --data and --id that the node is started with", id)
 	}
 	return dir, id, nil
+}
+
+// holdsNode returns nil if a folder is that of a node, even one that has lost node.json.
+func holdsNode(dir string) error {
+	_, err := os.Stat(filepath.Join(dir, StateFile))
+	if errors.Is(err, os.ErrNotExist) {
+		_, err = os.Stat(filepath.Join(dir, ReplicaFile))
+	}
+	return err
 }
 
 // defaultID returns the only node folder in data, or the host name if there is none. It fails if a possible node folder is
@@ -160,7 +184,7 @@ func defaultID(data string) (string, error) {
 		if CheckID(dir.Name()) != nil { // lost+found belongs to root
 			continue
 		}
-		_, err := os.Stat(filepath.Join(data, dir.Name(), StateFile))
+		err := holdsNode(filepath.Join(data, dir.Name()))
 		switch {
 		case err == nil:
 			found = append(found, dir.Name())
@@ -221,7 +245,7 @@ func (f *Folder) Has(name string) bool {
 func (f *Folder) load(id string) error {
 	if _, err := os.Stat(filepath.Join(f.Dir, StateFile)); errors.Is(err, os.ErrNotExist) {
 		if f.Has(HardStateFile) || f.Has(ReplicaFile) {
-			return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
+			return errStateMissing
 		}
 		folder, err := f.NewKey()
 		if err != nil {

@@ -7,6 +7,10 @@ import (
 	"todod/server/nodeerr"
 )
 
+// OnlyReplicaLost is the message of a sole node whose replica is damaged or missing.
+const OnlyReplicaLost = "the replica is damaged and no other node has one: run 'todod recover' here. If that cannot rebuild it, " +
+	"the way back is the last backup and 'todod restore'"
+
 // ReplicaExit returns why a node whose replica failed to open with err cannot run.
 func ReplicaExit(err error) *nodeerr.Exit {
 	if newer := TooNew(err); newer != nil {
@@ -18,7 +22,7 @@ func ReplicaExit(err error) *nodeerr.Exit {
 	case errors.Is(err, fsm.ErrForeign):
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the replica (replica.db) belongs to another cluster: put the right file back, or remove this node, then run 'todod reset' here and join again")
 	case errors.Is(err, fsm.ErrCorrupt):
-		return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged: start the node again, and it downloads a new one from another node; if it is the only node, run 'todod reset' and restore a backup")
+		return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged: start the node again, and it downloads a new one from another node; if it is the only node, run 'todod recover'")
 	}
 	return nodeerr.StorageExit(err, "the replica cannot be opened")
 }

@@ -13,7 +13,7 @@ import (
 // resetFormat names a folder that was moved aside. The plus sign is in no node ID, so no node starts on it.
 const resetFormat = "%s+before-reset-%d"
 
-// OpenToReset locks the folder of a stopped node without reading its state, which may be damaged or missing. It sets only ID.
+// OpenToReset locks the folder of a stopped node. Its state may be damaged or missing, and then has only the ID.
 // The error is an *nodeerr.Exit.
 func OpenToReset(data, id string) (_ *Folder, err error) {
 	if id == "" {
@@ -33,6 +33,9 @@ func OpenToReset(data, id string) (_ *Folder, err error) {
 		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "node %s is running: stop it first, for example with 'systemctl stop todod'", id)
 	} else if err != nil {
 		return nil, err
+	}
+	if f.readState(id) != nil {
+		f.State = State{ID: id}
 	}
 	return f, nil
 }

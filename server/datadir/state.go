@@ -92,12 +92,17 @@ func (s *State) valid() bool {
 	return false
 }
 
-var errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
+var (
+	errStateDamaged = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is damaged: restore it, or run 'todod reset' and join again")
+	errStateMissing = nodeerr.Exitf(nodeerr.ExitFolderRefused, "node.json is missing from the data folder: restore it, or run 'todod reset' and join again")
+)
 
 // readState reads node.json, which must name the node id.
 func (f *Folder) readState(id string) error {
 	b, err := os.ReadFile(filepath.Join(f.Dir, StateFile))
 	switch {
+	case errors.Is(err, os.ErrNotExist):
+		return errStateMissing
 	case errors.Is(err, os.ErrPermission):
 		return nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be read: %v", nodeerr.Cause(err))
 	case err != nil:
@@ -109,7 +114,7 @@ func (f *Folder) readState(id string) error {
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && old && strings.HasPrefix(wrong.Field, "peers") {
 		s.Peers, err = nil, nil // they were addresses
 	}
-	if err != nil || s.Folder == "" {
+	if err != nil || s.Folder == "" || s.Format == 0 && !old {
 		return errStateDamaged
 	}
 	switch {
@@ -118,7 +123,7 @@ func (f *Folder) readState(id string) error {
 	case !s.valid():
 		return errStateDamaged
 	case s.ID != id:
-		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder belongs to node %s, not to %s: give --id %s", s.ID, id, s.ID)
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder belongs to node %s, not to %s: if it was renamed, rename it back and give --id %s; otherwise run 'todod reset' and join again", s.ID, id, s.ID)
 	}
 	return nil
 }

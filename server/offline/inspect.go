@@ -2,6 +2,7 @@
 package offline
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -24,8 +25,13 @@ type Info struct {
 	Replica           fsm.State
 	Servers           []raft.Server         // the members in the newest configuration, committed or not
 	Members           map[string]fsm.Member // with their addresses, by node ID
+	Lost              Loss
 
-	old *fsm.Format0 // nil for later formats
+	old         *fsm.Format0 // nil for later formats
+	entries     []*raft.Log  // those after the replica's last one
+	damage      error        // an *nodeerr.Exit without advice, or nil
+	replicaLost bool         // Replica is empty because the file is damaged
+	knowsPeers  bool         // node.json names other nodes
 }
 
 // Server returns a member of the newest configuration.
@@ -43,14 +49,23 @@ func (s *Info) Voter(id string) bool {
 	return ok && server.Suffrage == raft.Voter
 }
 
+// Damage says which file keeps the node from starting, or is "".
+func (s *Info) Damage() string {
+	if s.damage == nil {
+		return ""
+	}
+	return s.damage.Error()
+}
+
 // Interrupted reports whether a recovery began and did not finish. The folder is then unusable until Recover or RecoverJoin is
 // called again.
 func (s *Info) Interrupted() bool { return s.Phase == datadir.Recovering }
 
 // Inspect reads the folder of node id in data, or of the only node there if id is empty. It changes nothing. The error
-// is an *nodeerr.Exit: there is no such folder, the node runs, or its files cannot be read.
+// is an *nodeerr.Exit: there is no such folder, the node runs, or its files cannot be read. Damaged files are no error:
+// the result describes what a recovery can use.
 func Inspect(data, id string) (*Info, error) {
-	f, err := datadir.OpenReadOnly(data, id)
+	f, err := openStopped(data, id, true)
 	if err != nil {
 		return nil, err
 	}
@@ -58,32 +73,36 @@ func Inspect(data, id string) (*Info, error) {
 	return inspect(f)
 }
 
-func inspect(f *datadir.Folder) (s *Info, err error) {
-	s = &Info{ID: f.ID, Group: f.Group, Folder: f.Folder, Phase: f.Phase, NonVoter: f.NonVoter}
+func inspect(f stoppedNode) (s *Info, err error) {
+	s = &Info{ID: f.ID, Group: f.Group, Folder: f.State.Folder, Phase: f.Phase, NonVoter: f.NonVoter,
+		damage: f.identityDamage(), knowsPeers: len(f.Peers)+len(f.Targets) > 0}
 	if s.Interrupted() {
 		return s, nil
 	}
 	if f.Format == 0 {
-		return inspectFormat0(f, s)
+		return inspectFormat0(f.Folder, s)
 	}
-	if s.Replica, err = fsm.Inspect(f.Dir); err != nil {
+	if s.Replica, err = fsm.Inspect(f.Dir); errors.Is(err, fsm.ErrCorrupt) || err != nil && !f.Has(datadir.ReplicaFile) {
+		s.Replica, s.replicaLost = fsm.State{}, true
+		s.damage = cmp.Or[error](s.damage, nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged"))
+	} else if err != nil {
 		return nil, datadir.ReplicaExit(err)
 	}
 	s.LastIndex, s.LastTerm, s.Servers = s.Replica.Index, s.Replica.Term, s.Replica.Servers
 	s.learn(s.Replica.Members)
-	log, err := raftlog.OpenReadOnly(f.Dir)
+	if f.Phase != datadir.Member && !f.Has(datadir.HardStateFile) {
+		return s, nil
+	}
+	log, err := raftlog.Salvage(f.Dir, s.Folder, s.Group, s.Replica.Index, s.Replica.Term)
 	if err != nil {
 		return nil, logExit(err)
 	}
-	if log == nil {
-		return s, nil
+	s.Term, s.entries, s.Lost = log.Term, log.Entries, Loss{log.Lost, log.LostTo}
+	if s.Lost.From != 0 { // the log explains the loss
+		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
 	}
-	defer func() { err = errors.Join(err, log.Close()) }()
-	if err := log.Claim(f.Folder, f.Group, false); err != nil {
-		return nil, err
-	}
-	s.Term = log.Term.Load()
-	err = log.Tail(s.Replica.Index, s.Replica.Term, func(l *raft.Log) error {
+	s.damage = cmp.Or(s.damage, logDamage(log.Damage))
+	for _, l := range s.entries {
 		s.LastIndex, s.LastTerm = l.Index, l.Term
 		switch l.Type {
 		case raft.LogConfiguration:
@@ -91,14 +110,13 @@ func inspect(f *datadir.Folder) (s *Info, err error) {
 		case raft.LogCommand:
 			known, err := fsm.LoggedMembers(l.Data)
 			if err != nil {
-				return err
+				return nil, logExit(err)
 			}
 			s.learn(known)
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, logExit(err)
+	}
+	if _, in := s.Server(s.ID); f.stateLost && !in && len(s.Servers) > 0 {
+		return nil, nodeerr.Exitf(nodeerr.ExitFolderRefused, "the folder %s holds the files of another node: give it the name of that node", s.ID)
 	}
 	return s, nil
 }

@@ -13,7 +13,6 @@ import (
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
-	"todod/server/nodekey"
 )
 
 // A folder of format 0 is migrated by the exchange of files that a recovery uses. A single node keeps its cluster ID and
@@ -25,7 +24,7 @@ const migratedVersion = 2
 // Migrate brings the folder of a stopped single node from format 0 to the current format, or finishes an interrupted
 // migration. It returns nil, nil if there is no folder of format 0. Errors are those of Recover.
 func (r *Recovery) Migrate(data, id string) (done *Recovered, err error) {
-	if r.f, err = datadir.OpenStopped(data, id); err != nil {
+	if r.f.Folder, err = datadir.OpenStopped(data, id); err != nil {
 		return nil, nil // datadir.Open reports what is wrong
 	}
 	defer func() { err = errors.Join(err, r.f.Close()) }()
@@ -105,24 +104,14 @@ func (r *Recovery) migrateReplica(dir string, s *Info, c *fsm.NewCluster) (err e
 	return err
 }
 
-// finishMigration moves the files that only a migration exchanges, and returns the folder ID of the new key.
-func (r *Recovery) finishMigration() (folder string, err error) {
+// moveStagedAside moves the staged backups of format 0 to the old log, which may need them.
+func (r *Recovery) moveStagedAside() error {
 	f := r.f
 	files, err := os.ReadDir(f.Dir)
 	for _, file := range files {
-		if fsm.IsStagedName(file.Name()) { // the old log may need it
+		if fsm.IsStagedName(file.Name()) {
 			err = cmp.Or(err, os.Rename(filepath.Join(f.Dir, file.Name()), filepath.Join(f.Dir, f.Aside, file.Name())))
 		}
 	}
-	if err != nil || f.Next == "" {
-		return "", err
-	}
-	if err := r.exchangeFile(datadir.KeyFile); err != nil {
-		return "", err
-	}
-	key, err := os.ReadFile(filepath.Join(f.Dir, datadir.KeyFile))
-	if err == nil {
-		_, folder, err = nodekey.Parse(key)
-	}
-	return folder, err
+	return err
 }

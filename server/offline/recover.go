@@ -14,12 +14,14 @@ import (
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/nodeerr"
+	"todod/server/nodekey"
 	"todod/server/raftlog"
 )
 
 // A cluster that lost its majority permanently continues from one survivor, as a new cluster. Its new ID keeps out the nodes of
 // the old one. Its new epoch is needed because revs that only the lost nodes had acknowledged are used again. The survivor's
-// entire log is applied, committed or not, because it is unknown which entries were acknowledged.
+// entire log is applied, committed or not, because it is unknown which entries were acknowledged. A sole node with a damaged
+// file is recovered in the same way.
 //
 // The new files are written beside the old ones. Once they are complete, node.json records that files are being exchanged. After
 // a crash at any step, calling Recover again finishes the exchange.
@@ -55,8 +57,11 @@ type Recovery struct {
 	Step func(string) // for tests: called wherever a crash may happen; optional
 	// NonVoter makes a node that joins another cluster do so without a vote.
 	NonVoter bool
-	f        *datadir.Folder
-	single   bool // a single node is migrated, and stays in its cluster
+	// AcceptLoss lets a recovery continue although Info.Lost names entries.
+	AcceptLoss bool
+
+	f      stoppedNode
+	single bool // a single node is migrated, and stays in its cluster
 }
 
 func (r *Recovery) at(step string) {
@@ -67,7 +72,7 @@ func (r *Recovery) at(step string) {
 
 // Do is Recover if targets is nil, else RecoverJoin.
 func (r *Recovery) Do(data, id string, targets []string) (done *Recovered, err error) {
-	if r.f, err = datadir.OpenStopped(data, id); err != nil {
+	if r.f, err = openStopped(data, id, false); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, r.f.Close()) }()
@@ -108,10 +113,16 @@ func (r *Recovery) prepare() error {
 		return datadir.Fenced(s.ID)
 	case r.single && (len(s.Servers) != 1 || !in):
 		return errOldCluster
+	case s.LastIndex == 0 && s.Sole():
+		return errNoReplica
+	case s.LastIndex == 0 && (s.replicaLost || s.Lost.To != 0):
+		return nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged or missing, and entries are missing from the log to rebuild it: recover another node")
 	case s.LastIndex == 0:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s has no data of its cluster yet: recover another node", s.ID)
 	case !in:
 		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "node %s is no longer in its cluster: recover another node", s.ID)
+	case s.Lost.From != 0 && !r.AcceptLoss:
+		return s.lossExit()
 	}
 	group := rand.Text()
 	if r.single {
@@ -143,12 +154,14 @@ func (r *Recovery) writeFiles(s *Info, address raft.ServerAddress, group string)
 	if err := errors.Join(os.RemoveAll(fresh), os.Mkdir(fresh, 0o700)); err != nil {
 		return err
 	}
-	if err := copyFile(filepath.Join(f.Dir, datadir.ReplicaFile), filepath.Join(fresh, datadir.ReplicaFile)); err != nil {
-		return err
+	if !s.replicaLost {
+		if err := copyFile(filepath.Join(f.Dir, datadir.ReplicaFile), filepath.Join(fresh, datadir.ReplicaFile)); err != nil {
+			return err
+		}
 	}
 	r.at("recover: replica copied")
 	// Index and term are above any that a node of the old cluster used, so that none of its entries looks newer.
-	index, term := s.LastIndex+1, max(s.Term, s.LastTerm)+1
+	index, term := max(s.LastIndex, s.Lost.To)+1, max(s.Term, s.LastTerm)+1
 	alone := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(s.ID), Address: address}}}
 	if err := r.writeReplica(fresh, s, &fsm.NewCluster{Group: group, Node: s.ID, Index: index, Term: term, Conf: alone, Epoch: fsm.NewEpoch()}); err != nil {
 		return err
@@ -172,25 +185,27 @@ func (r *Recovery) writeReplica(dir string, s *Info, found *fsm.NewCluster) (err
 	var failed error
 	var replica *fsm.Replica
 	fetch := func(_ context.Context, what fsm.RestoreBackup) error { return replica.StageBackupFrom(r.f.Dir, what) }
-	replica, err = fsm.Open(fsm.Config{Dir: dir, Fetch: fetch, Fatal: func(err error) { failed = err }})
+	replica, err = fsm.Open(fsm.Config{Dir: dir, Group: s.Group, Fetch: fetch, Fatal: func(err error) { failed = err }})
 	if err != nil {
 		return datadir.ReplicaExit(err)
 	}
 	defer func() { err = errors.Join(err, replica.Close()) }()
-	log, err := raftlog.OpenReadOnly(r.f.Dir)
-	if log != nil {
-		defer log.Close()
-		err = log.Tail(s.Replica.Index, s.Replica.Term, func(l *raft.Log) error {
-			if l.Type == raft.LogCommand || l.Type == raft.LogConfiguration { // Raft passes on the same types
-				if err, not := replica.Apply(l).(error); not && failed == nil {
-					failed = nodeerr.Exitf(nodeerr.ExitFailed, "the log restores a backup that is missing from this folder: recover another node (%v)", nodeerr.Cause(err))
-				}
-			}
-			return failed
-		})
+	for _, l := range s.entries {
+		if l.Type != raft.LogCommand && l.Type != raft.LogConfiguration { // Raft passes on the same types
+			continue
+		}
+		err, not := replica.Apply(l).(error)
+		if failed != nil {
+			return logExit(failed)
+		} else if not {
+			return nodeerr.Exitf(nodeerr.ExitFailed, "the log restores a backup that is missing from this folder: recover another node (%v)", nodeerr.Cause(err))
+		}
 	}
-	if err != nil {
-		return logExit(err)
+	if r.f.keyLost {
+		if s.Folder, err = (&datadir.Folder{Dir: dir}).NewKey(); err != nil {
+			return err
+		}
+		found.NewFolder = s.Folder
 	}
 	if found.Epoch == s.Replica.Epoch { // the same random number by chance
 		found.Epoch += 2
@@ -266,24 +281,23 @@ func (r *Recovery) exchange() (*Recovered, error) {
 			return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the files could not be replaced: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 		}
 	}
-	folder := f.Folder
-	if f.Format == 0 {
-		var err error
-		if folder, err = r.finishMigration(); err != nil {
-			return nil, nodeerr.StorageExit(err, "the files could not be replaced: run the same command again")
-		}
+	folder, err := r.exchangeKey()
+	if err == nil && f.Format == 0 {
+		err = r.moveStagedAside()
+	}
+	if err != nil {
+		return nil, nodeerr.StorageExit(err, "the files could not be replaced: run the same command again")
 	}
 	if err := f.ChownFiles(); err != nil {
 		return nil, nodeerr.Exitf(nodeerr.StorageCode(err), "the owner of the new files could not be set: run the same 'todod recover' command again (%v)", nodeerr.Cause(err))
 	}
 	if f.Next == "" { // a new key, so that no cluster mistakes this folder for its former member
-		var err error
 		if folder, err = f.NewKey(); err != nil {
 			return nil, err
 		}
 		r.at("recover: new key in place")
 	}
-	err := f.Change(func(st *datadir.State) {
+	err = f.Change(func(st *datadir.State) {
 		st.LeaveCluster()
 		st.Phase, st.Group, st.Folder = datadir.Member, st.Next, folder
 		if st.Format == 0 && st.Next == "" && len(st.Targets) == 0 {
@@ -307,10 +321,10 @@ func (r *Recovery) exchange() (*Recovered, error) {
 func (r *Recovery) exchangeFile(name string) error {
 	f := r.f
 	fresh := filepath.Join(datadir.RecoverDir, name)
-	if f.Next != "" && !f.Has(fresh) {
+	if f.Next != "" && !exists(filepath.Join(f.Dir, fresh)) {
 		return nil // in place already
 	}
-	if f.Has(name) {
+	if exists(filepath.Join(f.Dir, name)) {
 		aside := filepath.Join(f.Dir, f.Aside)
 		if err := os.Rename(filepath.Join(f.Dir, name), filepath.Join(aside, name)); err != nil {
 			return err
@@ -328,6 +342,28 @@ func (r *Recovery) exchangeFile(name string) error {
 	}
 	r.at("recover: new " + name + " in place")
 	return errors.Join(f.Sync(), datadir.SyncDir(filepath.Join(f.Dir, datadir.RecoverDir)))
+}
+
+// exists reports whether a path exists. Some file systems give a folder the size 0, so Folder.Has would miss the log.
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+// exchangeKey puts the key of the new cluster's member in place, if it needs a new one, and returns the key's folder ID. It
+// returns "" for a node that will join a cluster.
+func (r *Recovery) exchangeKey() (folder string, err error) {
+	if r.f.Next == "" {
+		return "", nil
+	}
+	if err := r.exchangeFile(datadir.KeyFile); err != nil {
+		return "", err
+	}
+	key, err := os.ReadFile(filepath.Join(r.f.Dir, datadir.KeyFile))
+	if err == nil {
+		_, folder, err = nodekey.Parse(key)
+	}
+	return folder, err
 }
 
 // copyFile copies a file durably. It does nothing if the file does not exist.

@@ -18,6 +18,11 @@ type Verified struct {
 // of its replica. It checks that they are consistent, and changes nothing. An empty id means the only node in data. The error is
 // an *nodeerr.Exit with the code that the node would exit with, or with ExitFailed if there is no such folder or the node runs.
 func Verify(data, id string) (*Verified, error) {
+	v, err := verify(data, id)
+	return v, Advise(data, id, err)
+}
+
+func verify(data, id string) (*Verified, error) {
 	f, err := datadir.OpenReadOnly(data, id)
 	if err != nil {
 		return nil, err
@@ -28,33 +33,41 @@ func Verify(data, id string) (*Verified, error) {
 	}
 	v := &Verified{}
 	if f.Format == 0 {
-		if v.Info, err = inspect(f); err != nil {
+		if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 			return nil, err
 		} else if v.old != nil {
 			v.FirstIndex = v.old.FirstIndex
 		}
 		return v, nil
 	}
-	if v.FirstIndex, err = verifyLog(f.Dir); err != nil {
-		return nil, raftlog.Exit(err)
+	if v.FirstIndex, err = verifyLog(f); err != nil {
+		return nil, err
 	}
 	if f.Has(datadir.ReplicaFile) {
 		if err := fsm.Check(f.Dir); err != nil {
 			return nil, datadir.ReplicaExit(err)
 		}
 	}
-	if v.Info, err = inspect(f); err != nil {
+	if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 		return nil, err
+	}
+	if v.Lost.From != 0 { // the log does not continue the replica
+		return nil, datadir.ReplicaExit(fsm.ErrCorrupt)
 	}
 	return v, nil
 }
 
 // verifyLog reads the whole log and returns the index of its first entry.
-func verifyLog(dir string) (first uint64, err error) {
-	log, err := raftlog.OpenReadOnly(dir)
-	if log == nil || err != nil {
-		return 0, err
+func verifyLog(f *datadir.Folder) (first uint64, err error) {
+	log, err := raftlog.OpenReadOnly(f.Dir)
+	if err != nil {
+		return 0, raftlog.Exit(err)
+	} else if log == nil {
+		return 0, nil
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
+	if err := log.Claim(f.Folder, f.Group, false); err != nil {
+		return 0, err
+	}
 	return log.FirstIndex()
 }

@@ -1,0 +1,145 @@
+package offline
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+	"todod/server/datadir"
+	"todod/server/nodeerr"
+	"todod/server/nodekey"
+	"todod/server/raftlog"
+)
+
+// A member with a damaged folder starts over, since the others have its data. A sole node has nobody to join. Its data is in the
+// replica and the log, and a recovery writes all other files anew.
+
+// Loss names the log entries that a recovery cannot apply. They may hold acknowledged writes.
+type Loss struct {
+	From uint64 // 0 if nothing is lost
+	To   uint64 // 0 if the end of the log is unknown
+}
+
+func (l Loss) String() string {
+	switch l.To {
+	case 0:
+		return fmt.Sprintf("any log entries from %d on", l.From)
+	case l.From:
+		return fmt.Sprintf("log entry %d", l.From)
+	}
+	return fmt.Sprintf("log entries %d to %d", l.From, l.To)
+}
+
+// Sole reports whether no file in the folder knows another member.
+func (s *Info) Sole() bool {
+	return !s.knowsPeers && !slices.ContainsFunc(s.Servers, func(m raft.Server) bool { return string(m.ID) != s.ID })
+}
+
+// othersHaveMajority reports whether the cluster can work without this node.
+func (s *Info) othersHaveMajority() bool {
+	voters := 0
+	for _, m := range s.Servers {
+		if m.Suffrage == raft.Voter {
+			voters++
+		}
+	}
+	return !s.Voter(s.ID) || voters > 2
+}
+
+// lossExit returns why a recovery with a loss is refused.
+func (s *Info) lossExit() *nodeerr.Exit {
+	exit := nodeerr.AsExit(s.damage)
+	advice := "recover another node if it has them, or add --accept-loss"
+	if s.Sole() {
+		advice = "add --accept-loss to continue with what is left"
+	}
+	return nodeerr.Exitf(exit.Code, "%s. A recovery loses %s: %s", exit.Reason, s.Lost, advice)
+}
+
+// stoppedNode is the locked folder of a stopped node.
+type stoppedNode struct {
+	*datadir.Folder
+	stateLost bool // node.json is unusable, and State comes from the log
+	keyLost   bool
+}
+
+// openStopped locks the folder of a stopped node. If node.json is lost or contradicts both the key and the log, the log says
+// which member the folder belongs to. That changes no file.
+func openStopped(data, id string, readOnly bool) (n stoppedNode, err error) {
+	f, unusable, err := datadir.OpenToRecover(data, id, readOnly)
+	if err != nil {
+		return n, err
+	}
+	n.Folder = f
+	if unusable == nil && (f.Format == 0 || f.Phase != datadir.Member && f.Phase != datadir.Empty) {
+		return n, nil
+	}
+	b, err := os.ReadFile(filepath.Join(f.Dir, datadir.KeyFile))
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return n, errors.Join(nodeerr.StorageExit(err, "the node's key cannot be read"), f.Close())
+	}
+	_, key, _ := nodekey.Parse(b) // "" if it is damaged
+	folder, group := raftlog.Owner(f.Dir)
+	switch {
+	case group == "" && unusable != nil:
+		return n, errors.Join(unusable, f.Close())
+	case unusable != nil, group != "" && key == folder && (f.Folder != folder || f.Group != group):
+		n.stateLost = true
+		f.Format, f.Version, f.Phase, f.Folder, f.Group = 1, 0, datadir.Member, folder, group
+	}
+	n.keyLost = f.Phase == datadir.Member && key != f.Folder
+	return n, nil
+}
+
+// identityDamage describes a lost node.json or node.key, or returns nil.
+func (n stoppedNode) identityDamage() error {
+	switch {
+	case n.stateLost:
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.json is missing or damaged")
+	case n.keyLost:
+		return nodeerr.Exitf(nodeerr.ExitFolderRefused, "the data folder's node.key is missing or damaged")
+	}
+	return nil
+}
+
+// logDamage describes why a log does not allow a start, or returns nil.
+func logDamage(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fsm.ErrDamaged):
+		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged (%s)", strings.TrimSuffix(err.Error(), ": "+fsm.ErrDamaged.Error()))
+	}
+	return nodeerr.Exitf(nodeerr.ExitStorage, "%v", err)
+}
+
+// errNoReplica is the refusal to recover a sole node whose replica is lost.
+var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged or missing, and entries are missing from the log to rebuild it. "+
+	"All changes since the last backup are lost: run 'todod reset', start the node, then run 'todod restore FILE'")
+
+// Advise returns the error with which a stopped node refused to start. If the cause is a damaged file and no other node can
+// replace this one, the error says how to recover instead. The exit code stays.
+func Advise(data, id string, refused error) error {
+	exit, ok := errors.AsType[*nodeerr.Exit](refused)
+	if !ok || !slices.Contains([]int{nodeerr.ExitFolderRefused, nodeerr.ExitStorage, nodeerr.ExitUnknownEntry}, exit.Code) {
+		return refused
+	}
+	s, err := Inspect(data, id)
+	switch {
+	case err != nil || s.damage == nil || s.Phase != datadir.Member:
+		return refused
+	case s.Sole() && s.LastIndex == 0:
+		return nodeerr.Exitf(exit.Code, "%s", datadir.OnlyReplicaLost)
+	case s.Sole():
+		return nodeerr.Exitf(exit.Code, "%v, and this is the only node: run 'todod recover' here, which names any loss before it changes anything", s.damage)
+	case !s.othersHaveMajority() && exit.Code != nodeerr.ExitStorage: // a replica is downloaded
+		return nodeerr.Exitf(exit.Code, "%v, and the other nodes have no majority without this one: follow the steps of 'todod recover --help'", s.damage)
+	}
+	return refused
+}
