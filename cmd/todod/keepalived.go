@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"strings"
 
+	"todod/server/datadir"
 	"todod/server/nodeerr"
 )
 
@@ -149,7 +150,7 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 			continue
 		}
 		action = "restart"
-		if err := cmp.Or(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, text, 0o644)); err != nil {
+		if err := k.writeFile(name, text); err != nil {
 			return false, fmt.Errorf("write %s: %w", path, nodeerr.Cause(err))
 		}
 	}
@@ -163,7 +164,29 @@ func (k *keepalived) install(out io.Writer) (started bool, err error) {
 		_, err := fmt.Fprintf(out, "systemd does not run here. Start this command as root, now and at every boot:\n\n  %s\n\n", k.command())
 		return false, err
 	}
-	return true, systemctl("daemon-reload", "enable "+addressUnit, action+" "+addressUnit)
+	if err := systemctl("daemon-reload", "enable "+addressUnit, action+" "+addressUnit); err != nil {
+		return true, err
+	}
+	return true, datadir.SyncDir(filepath.Join(k.etc, "systemd/system/multi-user.target.wants")) // the link that enable made
+}
+
+// writeFile writes a file below etc durably, and makes it readable by everybody.
+func (k *keepalived) writeFile(name string, text []byte) error {
+	path := filepath.Join(k.etc, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	file, err := os.Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = file.Write(text)
+	err = cmp.Or(err, file.Chmod(0o644), file.Sync(), file.Close())
+	for dir := name; err == nil && dir != "."; { // the folders may be new too
+		dir = filepath.Dir(dir)
+		err = datadir.SyncDir(filepath.Join(k.etc, dir))
+	}
+	return err
 }
 
 // selinuxMode is the file that contains 1 while SELinux enforces its policy.
