@@ -114,8 +114,9 @@ func TestRestoreWhileNodeIsDown(t *testing.T) {
 				s.acked = slices.Clone(had)
 				s.addRoundRobin(3)
 				if cut {
+					s.wantStagedDeleted(false) // the member that is down may still need it
 					s.truncateLogs()
-					s.wantStagedDeleted(false) // a member that is down may still need it
+					s.wantStagedDeleted(true) // now it needs a snapshot
 				}
 				s.mustStart(away, nil)
 				s.check()

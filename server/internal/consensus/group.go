@@ -127,7 +127,7 @@ func (g *Group) openFiles() (err error) {
 		}
 	}()
 	member := g.cfg.Folder.CurrentPhase() == datadir.Member
-	if g.logs, err = raftlog.Open(g.cfg.Folder.Dir, raftlog.Options{NoSync: g.cfg.Simulation.NoSync, Writes: g.disk.Writes(), Fatal: g.cfg.StorageFailed, Stored: g.disk.recordSync, Step: g.step}); err != nil {
+	if g.logs, err = raftlog.Open(g.cfg.Folder.Dir, raftlog.Options{NoSync: g.cfg.Simulation.NoSync, Writes: g.disk.Writes(), Fatal: g.cfg.StorageFailed, Stored: g.disk.recordSync, Logger: g.log, Step: g.step}); err != nil {
 		return raftlog.Exit(err)
 	}
 	defer func() {

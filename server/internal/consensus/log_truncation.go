@@ -1,29 +1,38 @@
 package consensus
 
 import (
-	"slices"
+	"time"
 
 	"github.com/hashicorp/raft"
 
 	"todod/server/internal/tick"
 )
 
-// truncateLog makes Raft take a snapshot and truncate the log when the log gets long. A snapshot costs a replica flush. Raft's
-// own threshold is not used. It counts from zero after each restart, so a node that restarts often would never reach it.
+// returnGrace is how long after its start a node keeps old entries for members that lack them.
+const returnGrace = time.Minute
+
+// truncateLog makes Raft take a snapshot and truncate the log when the log gets long, or has old entries. A snapshot costs
+// a replica flush. Raft's own threshold is not used. It counts from zero after each restart, so a node that restarts often
+// would never reach it.
 func (g *Group) truncateLog() {
+	began := time.Now()
 	for tried := uint64(0); tick.Wait(g.ctx, tick.Until(compactEvery)); {
 		first, err1 := g.logs.FirstIndex()
 		last, err2 := g.logs.LastIndex()
 		if err1 != nil || err2 != nil {
 			continue // reported by the log itself
 		}
-		if last-first < g.cfg.TrailingLogs+g.cfg.SnapshotEntries && g.logs.Fresh() < snapshotBytes || last == tried || g.holdsLog() {
+		long, keep := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.expired(began)
+		if !long && keep == 0 || last == tried || g.holdsLog() {
 			continue
 		}
 		tried = last
 		conf := g.raft.ReloadableConfig()
 		if conf.TrailingLogs = g.trailingEntries(first, last); conf.TrailingLogs == 0 {
 			continue // reported by the log itself
+		}
+		if keep != 0 {
+			conf.TrailingLogs = min(conf.TrailingLogs, max(last, keep)-keep+1)
 		}
 		if err := g.raft.ReloadConfig(conf); err != nil {
 			g.log.Error("could not set how many log entries to keep", "err", err)
@@ -35,6 +44,19 @@ func (g *Group) truncateLog() {
 		}
 		g.logs.Snapshotted(size)
 	}
+}
+
+// expired returns the index before which the log is deleted for its age, or 0. So it does not keep what was deleted permanently.
+// After the whole cluster was off, members that return a little later still get the entries instead of a snapshot.
+func (g *Group) expired(began time.Time) uint64 {
+	keep := g.logs.Expired()
+	if applied, _ := g.replica.Applied(); keep == 0 || applied < keep {
+		return 0
+	}
+	if some, _ := g.Lagging(keep); some && time.Since(began) < returnGrace {
+		return 0
+	}
+	return keep
 }
 
 // trailingEntries returns how many entries stay in the log after a snapshot, 0 if the log cannot be read.
@@ -56,11 +78,19 @@ func (g *Group) holdsLog() bool {
 	return g.logs.Fresh() < maxHeldLog && !g.disk.Low() && g.logHold.Active()
 }
 
-// Compacted reports whether a log entry has left this node's log, and every other member has reported that it applied it.
+// Compacted reports whether a log entry has left this node's log.
 func (g *Group) Compacted(index uint64) bool {
 	first, err := g.logs.FirstIndex()
-	return err == nil && first > index && !slices.ContainsFunc(g.MemberIDs(), func(id string) bool {
-		p, _ := g.peers.state(id)
-		return id != g.id && p.last.Applied < index
-	})
+	return err == nil && first > index
+}
+
+// Lagging reports whether some other member has not reported that it applied a log entry, and whether such a member has answered
+// within DownAfter.
+func (g *Group) Lagging(index uint64) (some, heard bool) {
+	for _, id := range g.MemberIDs() {
+		if p, _ := g.peers.state(id); id != g.id && p.last.Applied < index {
+			some, heard = true, heard || time.Since(p.lastHeard) < DownAfter
+		}
+	}
+	return some, heard
 }

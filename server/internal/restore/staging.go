@@ -32,7 +32,7 @@ type Config struct {
 //
 // A pending restore can only be logged in the last term in which this node confirmed the backup. Terms in the log never decrease,
 // so applying an entry of a later term rules the restore out. After a restore is applied, the backup stays until the entry has
-// left this node's log and every member has applied it.
+// left this node's log, and every member has applied it or needs a snapshot.
 type Staging struct {
 	cfg     Config
 	g       *consensus.Group
@@ -60,7 +60,16 @@ type retention struct {
 	term, index uint64
 	asked       bool      // this process or an earlier one confirmed the backup to a leader
 	since       time.Time // when it arrived
+
+	// A member that lacks the restore may have stored entries up to reach. Once they have left the log, it needs a snapshot.
+	reach uint64
+	// A term can last for months, but a leader proposes the restore right after it asked. So at deadline, by the cluster's time,
+	// the restore is in the log or will never come. Then index moves to the end of the log, and term becomes 0.
+	deadline time.Time
 }
+
+// proposedWithin is far more than the time between a confirmation and the proposal of its restore.
+const proposedWithin = time.Hour
 
 // stagedQuery asks a node, on behalf of the leader, whether it has a backup.
 type stagedQuery struct {
@@ -134,8 +143,25 @@ func (s *Staging) unneeded(f fsm.StagedBackup) bool {
 	if !k.asked && f.Applied == 0 {
 		return time.Since(k.since) > s.cfg.KeepUnused && s.downloads[f.Hash] == nil
 	}
+	last := s.g.Status().Last
+	switch {
+	case f.Applied != 0 || k.term == 0 || s.g.Ready() != nil:
+	case k.deadline.IsZero():
+		k.deadline = s.g.Now().Add(proposedWithin)
+	case s.g.Now().After(k.deadline):
+		k.index, k.term = last, 0
+	}
+	index := max(k.index, f.Applied)
+	lagging, heard := s.g.Lagging(index)
+	if heard {
+		k.reach = last
+	}
+	s.retained[f.Hash] = k
+	if lagging {
+		index = max(index, k.reach) + 1
+	}
 	_, term, err := s.replica.Durable()
-	return err == nil && s.g.Compacted(max(k.index, f.Applied)) && (f.Applied != 0 || term > k.term)
+	return err == nil && s.g.Compacted(index) && (f.Applied != 0 || term > k.term)
 }
 
 // stage downloads a backup from the node that is about to restore it.

@@ -1,0 +1,144 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/server/datadir"
+)
+
+const privateText = "nobody may read this later"
+
+// addPrivate adds to-do 1 of the list private, with a photo that repeats privateText.
+func (s *sim) addPrivate(at string) {
+	s.t.Helper()
+	s.mustWrite(at, todo.Op{Kind: todo.Add, List: "private", Fields: todo.Fields{Title: "Photo"}})
+	data := bytes.Repeat([]byte(privateText), 1000)
+	file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "private", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+	if res, err := NewUploader(s.node(at)).Attach(context.Background(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second); err != nil || res.Code != todo.OK {
+		s.t.Fatal(res, err)
+	}
+	s.settle()
+}
+
+func (s *sim) mustWrite(at string, op todo.Op) {
+	s.t.Helper()
+	if res, err := s.node(at).Write(context.Background(), todo.Command{Ops: []todo.Op{op}}, WriteOptions{}); err != nil || res.Code != todo.OK {
+		s.t.Fatal(res, err)
+	}
+}
+
+// filesWithPrivateText searches the files of a node, except its replica, whose unused pages keep old bytes.
+func (s *sim) filesWithPrivateText(id string) (found []string) {
+	s.t.Helper()
+	top, _ := filepath.Glob(filepath.Join(s.data(id), id, "*"))
+	log, _ := filepath.Glob(filepath.Join(s.data(id), id, datadir.LogFolder, "*"))
+	for _, path := range append(top, log...) {
+		if b, _ := os.ReadFile(path); bytes.Contains(b, []byte(privateText)) && filepath.Base(path) != datadir.ReplicaFile {
+			found = append(found, filepath.Base(path))
+		}
+	}
+	return found
+}
+
+// passHours advances all clocks by an hour at a time. Nobody writes, so only marks reach the log.
+func (s *sim) passHours(hours int, each func()) {
+	for range hours {
+		for _, skew := range s.skew {
+			skew.Add(int64(time.Hour))
+		}
+		each()
+		time.Sleep(3 * time.Second)
+	}
+}
+
+// A day after a photo was deleted permanently, no log has its bytes, and a node that joins does not get them through its log.
+// Restarts and a member that is down do not delay that.
+func TestDeletedBytesLeaveTheLog(t *testing.T) {
+	for _, restarts := range []bool{false, true} {
+		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := newSim(t)
+				s.markEvery = time.Second
+				s.startCluster(3)
+				s.addPrivate("n1")
+				s.mustWrite("n1", todo.Op{Kind: todo.Delete, List: "private", ID: 1})
+				s.mustWrite("n1", todo.Op{Kind: todo.Purge, List: "private", ID: 1})
+				s.addRoundRobin(3)
+				if !restarts {
+					s.crash("n3")
+				}
+				s.passHours(10, func() {})
+				if len(s.filesWithPrivateText("n2")) == 0 {
+					t.Fatal("the log is truncated too early, or the search finds nothing")
+				}
+				time.Sleep(30 * time.Second)
+				s.passHours(14, func() {
+					if restarts {
+						s.crash("n2")
+						s.mustStart("n2", nil)
+					}
+				})
+				if !restarts {
+					s.mustStart("n3", nil)
+				}
+				s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
+				s.awaitWrite("n4")
+				s.check()
+				for _, id := range s.ids {
+					if found := s.filesWithPrivateText(id); found != nil {
+						t.Errorf("%s has the photo in %q", id, found)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A day after a restore, neither the log nor a staged backup has the bytes of a photo that the next restore dropped. That also
+// holds beside a member that is down, and at a follower that restarted and so has forgotten that the restore was applied.
+func TestRestoredBytesLeaveTheFolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.markEvery = time.Second
+		s.startCluster(5)
+		s.addRoundRobin(3)
+		leader := s.resolve("leader")
+		without := s.backup(leader)
+		s.addPrivate(leader)
+		with, away, restarted := s.backup(leader), s.others(leader)[0], s.others(leader)[1]
+		s.crash(away)
+		for _, b := range [][]byte{with, without} {
+			if _, err := s.restore(leader, b, false); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(2 * time.Second)
+		s.crash(restarted)
+		s.mustStart(restarted, nil)
+		time.Sleep(time.Minute)
+		if found := s.filesWithPrivateText(restarted); len(found) < 2 || !slices.ContainsFunc(found, fsm.IsStagedName) {
+			t.Fatalf("the photo is only in %q", found)
+		}
+		s.passHours(24, func() {})
+		s.wantStagedDeleted(true)
+		s.mustStart(away, nil)
+		s.check()
+		for _, id := range s.ids {
+			if found := s.filesWithPrivateText(id); found != nil {
+				t.Errorf("%s has the photo in %q", id, found)
+			}
+		}
+	})
+}
