@@ -157,9 +157,10 @@ versus: build ## compare todod with etcd on this machine
 	cd deploy/versus && go run . -todod ../../bin/todod
 
 # Fresh seeds. A story that fails is kept in server/testdata/stories.
-simulate: ## crash simulated nodes after each durable write, and apply random logs; with DURATION, random stories for that long follow
+simulate: ## crash simulated nodes after each durable write, apply random logs, and damage each file; with DURATION, random stories follow
 	SIM_RUNS=3 go test -timeout 1h -count=1 -vet=off ./server -run '^TestCrashPoints$$'
 	SIM_RUNS=500 go test -timeout 1h -count=1 -vet=off ./fsm -run '^TestRandomLogs$$'
+	DAMAGE_RUNS=1 go test -timeout 1h -count=1 -vet=off ./cmd/todod/e2e -run '^TestE2EFollowTheAdvice$$'
 	$(if $(filter file,$(origin DURATION)),,SIM_TIME=$(DURATION) go test -timeout 0 -count=1 -vet=off ./server -run '^TestSimulator$$')
 
 planted: ## plant bugs, one at a time, and check that the tests find each

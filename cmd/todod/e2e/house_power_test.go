@@ -20,7 +20,7 @@ const reminderTimeout = 150 * time.Second
 // The whole house loses power. The machines have no clock battery, and return one by one with wrong clocks. 'make plug-test' runs this.
 func TestHouseLosesPower(t *testing.T) {
 	enterPlugTest(t)
-	dir, err := build("bin-clock", "-tags=chaos")
+	dir, err := chaosPrograms()
 	must(t, err)
 	h := newHousehold(t, "keepalived", func(m *machine) {
 		m.server = filepath.Join(dir, "todod")

@@ -18,6 +18,7 @@ type load struct {
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 	acks  atomic.Int64
+	gate  sync.RWMutex // a test locks it to pause the load between writes
 
 	mu      sync.Mutex
 	acked   map[string]bool // titles that were acknowledged
@@ -37,11 +38,12 @@ func startLoad(t *testing.T, nodes []*node, workers int) *load {
 		l.done.Go(func() {
 			for i := 0; ctx.Err() == nil; i++ {
 				title := fmt.Sprintf("w%d-%d", w, i)
-				if w%2 == 0 {
+				if l.gate.RLock(); w%2 == 0 {
 					l.retryWithKey(w, i, title)
 				} else {
 					l.once(w, i, title)
 				}
+				l.gate.RUnlock()
 			}
 		})
 	}

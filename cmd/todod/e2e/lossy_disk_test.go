@@ -31,9 +31,13 @@ type lossyDisk struct {
 
 	left  int           // changes until the power fails; negative means never
 	down  chan struct{} // closed when the power fails; later changes block
+	harsh bool          // a power failure loses all unsynced sectors
 	syncs int
 	kept  int // sectors that were not synced when the power failed
 	lost  int
+
+	failing string // the path whose sync will fail, below dir; a rename does not count
+	failIn  int    // syncs of that path until one fails; 0 if none will
 }
 
 const sector = 512
@@ -66,7 +70,7 @@ func newLossyDisk(t *testing.T, seed uint64) *lossyDisk {
 }
 
 func (d *lossyDisk) mount() (err error) {
-	opt := &fs.Options{MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: "todod-test", MaxWrite: 1 << 20}}
+	opt := &fs.Options{MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: "todod-test", MaxWrite: 1 << 19}}
 	d.server, err = fs.Mount(d.dir, &dirNode{d: d, p: d.root}, opt)
 	return err
 }
@@ -77,6 +81,48 @@ func (d *lossyDisk) failAfter(changes int) <-chan struct{} {
 	defer d.mu.Unlock()
 	d.left = changes
 	return d.down
+}
+
+// failSync makes the nth sync of a path fail. As on Linux, the unwritten sectors stay visible, and no later sync writes them.
+func (d *lossyDisk) failSync(path string, nth int) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.failing, d.failIn = path, nth
+}
+
+// syncFails counts a sync, and reports whether it fails. The caller holds mu.
+func (d *lossyDisk) syncFails(n *fs.Inode) bool {
+	if d.syncs++; d.failIn == 0 || n.Path(nil) != d.failing {
+		return false
+	}
+	d.failIn--
+	return d.failIn == 0
+}
+
+// writeBack makes everything durable, as the kernel does after a while.
+func (d *lossyDisk) writeBack() {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.root.syncAll()
+}
+
+func (p *diskDir) syncAll() {
+	p.sync()
+	for _, what := range p.live {
+		switch what := what.(type) {
+		case *diskDir:
+			what.syncAll()
+		case *diskFile:
+			what.sync()
+		}
+	}
+}
+
+func (p *diskDir) sync() {
+	for _, do := range p.pending {
+		do(p.saved)
+	}
+	p.pending = nil
 }
 
 // change locks mu for a change to the disk. It returns false if the power has failed.
@@ -135,6 +181,9 @@ func (d *lossyDisk) crashFile(f *diskFile) {
 	after := make([]byte, size)
 	copy(after, f.saved)
 	keep := d.random.Float64() // the fraction of this file's dirty sectors that survive
+	if d.harsh {
+		keep = 0
+	}
 	for s := range f.dirty {
 		from, to := s*sector, min((s+1)*sector, len(f.live))
 		if from >= size || d.random.Float64() >= keep {
@@ -255,13 +304,19 @@ func (n *dirNode) Unlink(ctx context.Context, name string) syscall.Errno {
 	return 0
 }
 
+func (n *dirNode) Rmdir(ctx context.Context, name string) syscall.Errno { return n.Unlink(ctx, name) }
+
 func (n *dirNode) Rename(ctx context.Context, name string, to fs.InodeEmbedder, newName string, _ uint32) syscall.Errno {
 	defer n.d.mu.Unlock()
 	if !n.d.change(ctx) {
 		return syscall.EINTR
 	}
-	if to.(*dirNode).p != n.p {
-		return syscall.EXDEV
+	if other, what := to.(*dirNode).p, n.p.live[name]; other != n.p { // one step for both folders, so it is durable at once
+		n.p.do(func(names map[string]any) { delete(names, name) })
+		other.do(func(names map[string]any) { names[newName] = what })
+		n.p.sync()
+		other.sync()
+		return 0
 	}
 	n.p.do(func(names map[string]any) {
 		names[newName] = names[name]
@@ -289,11 +344,10 @@ func (n *dirNode) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall.
 	if !n.d.change(ctx) {
 		return syscall.EINTR
 	}
-	n.d.syncs++
-	for _, do := range n.p.pending {
-		do(n.p.saved)
+	if n.d.syncFails(&n.Inode) {
+		return syscall.EIO
 	}
-	n.p.pending = nil
+	n.p.sync()
 	return 0
 }
 
@@ -305,6 +359,10 @@ func (n *dirNode) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut)
 func (n *dirNode) Statfs(_ context.Context, out *fuse.StatfsOut) syscall.Errno {
 	out.Bsize, out.Frsize, out.Blocks, out.Bfree, out.Bavail, out.NameLen = 4096, 4096, 1<<22, 1<<22, 1<<22, 255
 	return 0
+}
+
+func (n *fileNode) Statfs(ctx context.Context, out *fuse.StatfsOut) syscall.Errno {
+	return new(dirNode).Statfs(ctx, out)
 }
 
 func (n *fileNode) Open(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
@@ -341,7 +399,10 @@ func (n *fileNode) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall
 	if !n.d.change(ctx) {
 		return syscall.EINTR
 	}
-	n.d.syncs++
+	if n.d.syncFails(&n.Inode) {
+		clear(n.f.dirty)
+		return syscall.EIO
+	}
 	n.f.sync()
 	return 0
 }

@@ -26,6 +26,9 @@ const waitTimeout = 40 * time.Second
 // programs builds both programs once, beside the test's own binary, which go test deletes with its folder.
 var programs = sync.OnceValues(func() (dir string, err error) { return build("bin") })
 
+// chaosPrograms are built with the hooks of deploy/chaos, which shift the clock and truncate the log often.
+var chaosPrograms = sync.OnceValues(func() (dir string, err error) { return build("bin-chaos", "-tags=chaos") })
+
 func build(name string, flags ...string) (dir string, err error) {
 	self, err := os.Executable()
 	if err != nil {

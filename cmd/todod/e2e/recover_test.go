@@ -18,6 +18,7 @@ type recoverInfo struct {
 	Group     string `json:"group"`
 	LastTerm  uint64 `json:"last_term"`
 	LastIndex uint64 `json:"last_index"`
+	Applied   uint64 `json:"applied"`
 	Chain     string `json:"chain"`
 	Members   []struct {
 		ID    string `json:"id"`

@@ -1,0 +1,78 @@
+//go:build compat
+
+package compat_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"todod/cmd/localnode"
+)
+
+// segments returns the files of a node's log, oldest first.
+func segments(t *testing.T, n *localnode.Node) []string {
+	files, err := filepath.Glob(filepath.Join(n.Data, n.ID, "log", "*.log"))
+	check(t, err)
+	slices.Sort(files)
+	return files
+}
+
+// With --hold-version, a node changes between 0.3.0 and this release, after clean stops and crashes. 0.3.0 does not know the manifest
+// of the log. What it does to the segments must not look like damage later, and real damage must still be found.
+func TestLogChangesHands(t *testing.T) {
+	t.Parallel()
+	n, p := start(t, format3, 1)[0], newPerson(t)
+	var titles []string
+	run := func(r release, crash bool) {
+		t.Helper()
+		if r == current {
+			restart(t, n, r, "--hold-version")
+		} else {
+			restart(t, n, r)
+		}
+		wantIn(t, p.call(n, "GET", "/v1/lists/home/entries", ""), titles...)
+		titles = append(titles, fmt.Sprint("run ", len(titles)+1, " of ", r))
+		p.call(n, "POST", "/v1/lists/home/entries", `{"title":"`+titles[len(titles)-1]+`"}`)
+		if crash {
+			n.Kill()
+		}
+	}
+	// cutAtTheEnd leaves the newest segment as a crash in a cut of 0.3.0 does: it ends with its last record.
+	cutAtTheEnd := func() {
+		path := slices.Max(segments(t, n))
+		b, err := os.ReadFile(path)
+		check(t, err)
+		end, used := 512, len(bytes.TrimRight(b, "\x00"))
+		for end < used {
+			end += 29 + int(b[end+5])<<16 + int(b[end+6])<<8 + int(b[end+7])
+		}
+		check(t, os.Truncate(path, int64(end)))
+	}
+	p.call(n, "POST", "/v1/lists/home/entries", `{"title":"first"}`)
+	for _, crash := range []bool{false, true} {
+		run(current, crash)
+		run(format3, crash)
+	}
+	cutAtTheEnd()
+	run(current, true)
+
+	run(format3, true)
+	cutAtTheEnd()
+	run(format3, false) // it appends to the short file, and then begins another one
+	for len(segments(t, n)) < 2 {
+		p.call(n, "POST", "/v1/lists/home/entries/1/attachments?name=photo", strings.Repeat("photo", 1<<20), "Content-Type", "application/octet-stream")
+	}
+	run(current, true)
+	run(format3, true)
+	run(current, true)
+	p.run(0, current, "todod", "verify", "--data", n.Data)
+	p.run(0, format3, "todod", "verify", "--data", n.Data)
+
+	cutAtTheEnd()
+	wantIn(t, p.run(78, current, "todod", "verify", "--data", n.Data), "log is damaged", "todod recover")
+}
