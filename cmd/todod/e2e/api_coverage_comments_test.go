@@ -29,8 +29,10 @@ func (d *day) comments() {
 	if status, _, _ := command(d.t, "status", "--server", download.Addr); !regexp.MustCompile(`\nfiles   \d+\.?\d?KiB of \d+MiB for attachments\n`).MatchString(status) {
 		d.t.Errorf("the status does not count the photo:\n%s", status)
 	}
-	if archive := d.read("/v1/export", "format", "zip"); !strings.Contains(archive, "/1/2-tap.jpg") {
-		d.t.Error("the ZIP of all lists lacks the photo")
+	for _, path := range []string{"/v1/export", d.path("talk", "/export")} {
+		if !strings.Contains(d.read(path, "format", "zip"), "/1/2-tap.jpg") || !strings.Contains(d.read(path, "format", "json"), "It drips.") {
+			d.t.Errorf("%s lacks the photo as a ZIP, or the comment as JSON", path)
+		}
 	}
 	_, err = d.c.DeleteComment(ctx, list, 1, 1, api.WriteOptions{})
 	d.ok(err)
