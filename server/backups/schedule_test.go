@@ -35,6 +35,7 @@ type machine struct {
 
 	replica         *fsm.Replica
 	index           uint64
+	hangs           atomic.Bool
 	full, joined    atomic.Bool
 	writes, spooled atomic.Int64
 	skipped         atomic.Int64 // see pass
@@ -78,7 +79,10 @@ func (m *machine) restore(path string) {
 	m.apply(fsm.TypeRestore.Command(fsm.RestoreBackup{Hash: about.Hash, Size: about.Size, Epoch: fsm.NewEpoch()}.Encode()))
 }
 
-func (m *machine) backup(_ context.Context, to io.Writer) (fsm.BackupInfo, error) {
+func (m *machine) backup(ctx context.Context, to io.Writer) (fsm.BackupInfo, error) {
+	if m.hangs.Load() {
+		<-ctx.Done()
+	}
 	if m.writes.Add(1); m.full.Load() {
 		return fsm.BackupInfo{}, errors.New("no room")
 	}
@@ -240,6 +244,19 @@ func TestAnotherDiskIsCheckedFirstAndGetsASpooledBackup(t *testing.T) {
 		m.pass(time.Minute)
 		if m.want("with room", 1, 1, false); m.spooled.Load() != 1 {
 			t.Error("it was not spooled")
+		}
+	})
+}
+
+func TestBackupThatHangsIsAFailure(t *testing.T) {
+	withMachine(t, func(m *machine) {
+		m.hangs.Store(true)
+		m.add()
+		if time.Sleep(5 * time.Hour); m.Failure() != "" {
+			t.Errorf("a slow backup: %s", m.Failure())
+		}
+		if time.Sleep(2 * time.Hour); !strings.Contains(m.Failure(), "has not responded for 6 hours") {
+			t.Errorf("the failure is %q", m.Failure())
 		}
 	})
 }

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"todod/fsm"
+)
+
+func TestRestoreQuestionGivesDateAndSize(t *testing.T) {
+	b := fsm.BackupInfo{Made: time.Date(2027, 1, 31, 4, 10, 0, 0, time.Local).UnixMilli(), Size: 3 << 20}
+	b.Entries, b.Lists = 12, 1
+	const want = "a.backup was made on 31 Jan 2027 04:10, and has 12 to-dos in 1 list (3MiB). It will replace all lists of the cluster of node n1."
+	if got := restoreQuestion("a.backup", &b, "n1"); got != want {
+		t.Error(got)
+	}
+}
+
+func TestBackupWithoutALeaderNamesTheFlag(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusServiceUnavailable)
+		fmt.Fprint(w, `{"code":"no_leader","status":503,"detail":"the cluster has no leader: try again, or read at consistency=stale"}`)
+	}))
+	defer node.Close()
+	var out strings.Builder
+	code := run(t.Context(), []string{"backup", "-", "--server", node.URL, "--timeout", "1s"}, nil, &out, &out, func(string) string { return "" })
+	if code != 5 || !strings.Contains(out.String(), "--consistency stale") {
+		t.Errorf("exit code %d: %s", code, &out)
+	}
+}
