@@ -37,7 +37,7 @@ NORACE   = todod/(deploy|deploy/lint|deploy/planted|httpapi/page/.*|fsm/todo|fsm
 RACEENV  = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 \
            GOFLAGS='$(GOFLAGS) $(foreach p,mlkem edwards25519 nistec bigmod,-gcflags=crypto/internal/fips140/$(p)/...=-race=false)'
 
-.PHONY: help run demo quick test slow-test browser household race fuzz golden lint vuln format bench chaos plug-test home-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
+.PHONY: help run demo quick test slow-test browser household race fuzz golden lint vuln format bench chaos plug-test home-test arm-test soak versus simulate planted client compat check page pictures build install install-test dist deb man clean
 .DEFAULT_GOAL := help
 
 help: ## print this list
@@ -151,6 +151,10 @@ soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.htm
 # It needs root, keepalived, nftables, restic, chromium and certutil. Its machines are network namespaces without a way out.
 home-test: ## get a certificate without an open port, renew it after a machine died, and restore from restic after a fire
 	HOME_TEST=1 $(GOTEST) -v -run '^TestHome' ./cmd/todod/e2e
+
+# It needs qemu-user-static, and 8 GiB of free disk space.
+arm-test: ## run amd64, arm64 and 32-bit ARM in one cluster, and fill the 32-bit node
+	ARM_TEST=1 $(GOTEST) -v ./deploy/arm
 
 # A module of its own, so that only this fetches etcd.
 versus: build ## compare todod with etcd on this machine

@@ -94,7 +94,7 @@ func LoggedMembers(data []byte) (members []Member, err error) {
 // Space is the size of the replica's file and of its unused part, in bytes.
 type Space = boltstore.Space
 
-// Space returns the size of the file after the last flush. It is zero after Config.Fatal was called.
+// Space returns the size of the file after the last flush. It does not block.
 func (r *Replica) Space() Space { return r.store.Space() }
 
 // Shrink rewrites the file if it is mostly free. Call it before anything is applied. If it fails without a call of Config.Fatal,

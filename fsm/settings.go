@@ -62,7 +62,7 @@ const (
 
 	SettingHeartbeatURL = "heartbeat_url" // the outside monitor that the leader calls; no backup has it, so a copy cannot hide a dead original
 
-	SettingMembers32Bit = "members_32bit" // the data folders of the members that run a 32-bit program, separated by spaces
+	SettingMembers32Bit = "members_32bit" // the IDs of the members that run a 32-bit program, separated by spaces
 
 	SettingOffSite  = "off_site" // the last off-site copy and its interval, as JSON
 	SettingRestored = "restored" // when the cluster last restored the backup of another, in Unix ms, decimal

@@ -51,14 +51,14 @@ func getBackup(req *request) error {
 		return nil
 	}
 	req.noTimeLimit()
-	opt.Principal = req.principal
+	opt.Principal, opt.Strict = req.principal, false // 'todod backup' always names a level, and must work in a replaced cluster
 	b, err := req.s.node.Backup(req.r.Context(), opt)
 	if err != nil {
 		return err
 	}
 	defer b.Close()
 	if req.principal != "" {
-		if _, err := req.changeAccounts(fsm.Note{Action: fsm.AuditBackup}, req.principal); err != nil && opt.Level != server.Stale { // a stale backup must work without a quorum
+		if _, err := req.changeAccounts(fsm.Note{Action: fsm.AuditBackup}, req.principal); err != nil && b.Level != server.Stale { // a stale backup must work without a quorum
 			return err
 		}
 	}

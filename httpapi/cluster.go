@@ -121,6 +121,7 @@ var clusterWords = openapi.Words{
 	"alive":               {Description: "Whether the node responds. null if not known."},
 	"last_contact_ms":     {Description: "Milliseconds since the last contact, or -1 for never."},
 	"disk":                {Description: "The state of its disk: ok, slow, low or stalled. \"\" if not known, as for a member that is down."},
+	"reclaimable_bytes":   {Description: "About how many bytes a restart of the member would free, because its data file is mostly empty. Absent below 16 MiB."},
 	"disk_free_bytes":     {Description: "Free bytes on its disk, or 0 if not known."},
 	"addr":                {Description: "The HTTP address of a member of the cluster to join, as HOST:PORT."},
 	"token":               {Description: "A join token from `todod token`."},
@@ -158,6 +159,7 @@ func getCluster(req *request, _ *nothing) (api.Cluster, error) {
 		out.Members[i] = api.Member{ID: m.ID, HTTP: m.HTTP, Raft: m.Raft, Voter: m.Voter, NonVoter: m.NonVoter, Alive: m.Alive,
 			LastContactMS: millis(m.Contact), Applied: m.Applied, Version: m.Version, Reads: m.Reads, Disk: string(m.Disk), DiskFree: m.Free}
 		out.Members[i].HoldsVersion, out.Members[i].StuckMS = m.Holds, m.Stuck.Milliseconds()
+		out.Members[i].Reclaimable = m.Report.Reclaimable
 		setUpkeep(&out.Members[i], m.Upkeep)
 		if reach := m.Report.Targets; reach != "" {
 			out.Members[i].PrivateTargets = new(reach == "private")

@@ -92,7 +92,7 @@ func (req *request) readAs(opt server.ReadOptions) (*server.Reading, error) {
 func (req *request) readOptions(level server.Level) (server.ReadOptions, error) {
 	opt := server.ReadOptions{Level: level}
 	if name := req.query.oneOf("consistency", "must be linearizable, stale or auto", string(server.Linearizable), string(server.Stale), string(server.Auto)); name != "" {
-		opt.Level = server.Level(name)
+		opt.Level, opt.Strict = server.Level(name), true
 	}
 	if least := req.r.Header["Todod-Min-Index"]; least != nil {
 		n, err := strconv.ParseUint(least[0], 10, 64)

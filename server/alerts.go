@@ -15,6 +15,7 @@ func (g *group) checks() []alerts.Check {
 	return []alerts.Check{
 		alerts.ReadinessCheck(),
 		backupsGoneCheck(), offSiteWarningCheck(), g.offSiteOverdueCheck(),
+		g.wordSizeCheck(),
 		alerts.ClockCheck(g.Group),
 		alerts.ClusterTimeCheck(g.Group),
 		g.renewerCheck(),
@@ -30,6 +31,7 @@ func (g *group) newAlerter() *alerts.Alerter {
 		Inspect: func() {
 			n.checkCertificates()
 			n.inspectMachine()
+			g.learnWordSizes()
 		},
 		Yields:     func() bool { return g.successor() != nil },
 		DownAdvice: g.addressAdvice,
@@ -67,10 +69,17 @@ func (n *Node) noteNoLeaderAlert(since int64) {
 	}
 }
 
+// muchRoom is the room in bytes from which the status advises a restart, which rewrites the replica.
+const muchRoom = 16 << 20
+
 // notes returns this node's part of a pong. It must not block.
 func (g *group) notes() report.Notes {
 	n := g.node
 	r := Report{DNSCommand: n.cfg.HasDNSCommand, Successor: g.succession.met.Load(), OldNodes: strings.Join(n.oldNodes.recent(), " ")}
+	r.Bits = n.cfg.bits
+	if room := g.replica.Space().Reclaimable(); room >= muchRoom {
+		r.Reclaimable = room
+	}
 	if m := n.machine.Load(); m != nil {
 		r.Machine = *m
 	}

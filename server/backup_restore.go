@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strconv"
@@ -37,6 +38,9 @@ func (n *Node) RestoreBackup(ctx context.Context, from io.Reader, opt RestoreOpt
 		defer func() { <-g.restoring }()
 	default:
 		return Restored{}, nodeerr.Refuse(nodeerr.Overloaded, "this node is already restoring a backup: try again later")
+	}
+	if err := cmp.Or(g.checkSuccessor(), g.checkRestoredSize(opt.Size)); err != nil {
+		return Restored{}, err
 	}
 	about, err := g.staging.Receive(from, opt.Size)
 	if err != nil {
@@ -97,5 +101,5 @@ func (g *group) checkRestore(ctx context.Context, about *fsm.BackupInfo, opt Res
 		return nodeerr.New(nodeerr.Conflict, nodeerr.NotApplied,
 			"the backup is of another cluster (%s) and would replace the lists of this one: add --foreign (?foreign=true) to restore it anyway", about.Group)
 	}
-	return g.staging.CheckVersion(ctx, about)
+	return cmp.Or(g.checkRestoredSize(about.ReplicaSize), g.staging.CheckVersion(ctx, about))
 }

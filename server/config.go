@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strconv"
 	"time"
 
 	"todod/fsm"
@@ -91,6 +92,9 @@ type Config struct {
 	keepStuck bool
 	// keepStaged replaces unusedBackupFor.
 	keepStaged time.Duration
+	// bits and maxFile32 replace the word size of this program and the constant.
+	bits      int
+	maxFile32 int64
 }
 
 func (c *Config) fill() {
@@ -100,6 +104,7 @@ func (c *Config) fill() {
 	c.RequestTimeout = cmp.Or(c.RequestTimeout, 5*time.Second)
 	c.MarkInterval = cmp.Or(c.MarkInterval, time.Minute)
 	c.keepStaged = cmp.Or(c.keepStaged, unusedBackupFor)
+	c.bits, c.maxFile32 = cmp.Or(c.bits, strconv.IntSize), cmp.Or(c.maxFile32, maxFile32)
 	c.ScrubInterval = cmp.Or(c.ScrubInterval, 10*time.Minute)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Metrics == nil {

@@ -30,6 +30,7 @@ type group struct {
 
 	owners     owners
 	succession succession
+	wordSizes  wordSizes
 	signIns    atomic.Pointer[attempts.Table] // sign-in attempts on all nodes; a new leader starts from zero
 	copies     *replicaCopies
 	staging    *restore.Staging
@@ -54,7 +55,8 @@ func openGroup(n *Node, found bool) (_ *group, err error) {
 		return nil, err
 	}
 	g.ctx, g.replica = g.Context(), g.Replica()
-	g.staging = restore.New(g.Group, restore.Config{ID: n.id, Port: n.port, Log: n.log, KeepUnused: n.cfg.keepStaged, Step: n.step, Refusal: adminError})
+	g.staging = restore.New(g.Group, restore.Config{ID: n.id, Port: n.port, Log: n.log, KeepUnused: n.cfg.keepStaged, Step: n.step, Refusal: adminError,
+		RefuseWrites: g.checkSuccessor})
 	g.alerter = g.newAlerter()
 	g.learnFromLog()
 	if n.folder.CurrentPhase() == datadir.Joining {
@@ -99,14 +101,15 @@ func (g *group) engineConfig() consensus.Config {
 				g.Go(func() { n.askRemovals(n.port.Address(id)) })
 			}
 		},
-		RefuseWrites: g.checkSuccessor,
-		Fetch:        func(ctx context.Context, what fsm.RestoreBackup) error { return g.staging.Fetch(ctx, what) },
+		RefuseWrites: g.checkSuccessor, RefuseUpload: g.checkUpload, RefuseNewcomer: g.checkNewcomer,
+		Fetch: func(ctx context.Context, what fsm.RestoreBackup) error { return g.staging.Fetch(ctx, what) },
 
 		BeforeLeading: func(ctx context.Context) {
 			g.signIns.Store(new(attempts.Table))
+			g.learnWordSizes()
 			g.awaitFirstSearch(ctx)
 		},
-		LeaderJobs:     []func(*consensus.Leadership){g.sweep, g.purge, g.sendBeats, g.rememberOffSite, g.remind, g.keepPushKey},
+		LeaderJobs:     []func(*consensus.Leadership){g.sweep, g.purge, g.sendBeats, g.rememberOffSite, g.remind, g.storeWordSizes, g.keepPushKey},
 		AnswerAsLeader: g.answerAsLeader,
 	}
 }

@@ -18,7 +18,8 @@ import (
 
 // joinRequest describes this node to the cluster.
 func (n *Node) joinRequest() joining.Request {
-	return joining.Request{ID: n.id, HTTP: n.cfg.AdvertiseHTTP, Raft: n.advertise, Folder: n.identity().Folder, Group: n.clusterName(), Reads: n.cfg.maxVersion()}
+	return joining.Request{ID: n.id, HTTP: n.cfg.AdvertiseHTTP, Raft: n.advertise, Folder: n.identity().Folder, Group: n.clusterName(),
+		Reads: n.cfg.maxVersion(), Bits: n.cfg.bits}
 }
 
 // announceAddresses asks the leader to log this node's addresses whenever they differ from those in the log.

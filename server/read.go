@@ -16,10 +16,13 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 	}
 	level := opt.Level
 	if level == Linearizable || level == Auto {
-		switch err := g.AwaitReadIndex(ctx); {
-		case err == nil:
+		err := g.AwaitReadIndex(ctx)
+		switch successor := g.successor(); { // it may have acknowledged writes that this cluster lacks
+		case successor != nil && opt.Strict && level == Linearizable:
+			return nil, nodeerr.Refuse(nodeerr.Joining, "node %s was recovered as a new cluster, so this old one has only stale data: ask %[1]s, or read at the consistency stale", successor.Node)
+		case successor == nil && err == nil:
 			level = Linearizable
-		case level == Auto && ctx.Err() == nil:
+		case err == nil, level == Auto && ctx.Err() == nil:
 			level = Stale
 		default:
 			return nil, &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}

@@ -21,6 +21,7 @@ import (
 
 // 'todod recover' turns one member into a new cluster, the successor. The old cluster may return with a majority. It has the same
 // address, certificates and tokens, so no client would notice. Its nodes therefore yield: they refuse writes and are not ready.
+// Their reads count as stale, and they make no scheduled backups.
 
 const (
 	// successorRounds is how many ping intervals pass between two searches for a successor.

@@ -36,6 +36,19 @@ func (s *sim) wantYields(id, to string) {
 		s.t.Errorf("%s still invites clients", id)
 	}
 	s.wantDiagnosis(id, to+" was recovered as a new cluster")
+	if _, err := n.Read(s.t.Context(), ReadOptions{Level: Linearizable, Strict: true}); err == nil || !strings.Contains(err.Error(), "ask "+to) {
+		s.t.Errorf("a strict read at %s: %v", id, err)
+	}
+	for _, opt := range []ReadOptions{{Level: Linearizable}, {Level: Auto, Strict: true}, {Level: Stale, Strict: true}} {
+		r, err := n.Read(s.t.Context(), opt)
+		if err != nil || r.Level != Stale {
+			s.t.Fatalf("a read at %s with %+v: %+v, %v", id, opt, r, err)
+		}
+		r.Close()
+	}
+	if _, err := s.restore(id, s.backup(id), false); err == nil || nodeerr.As(err).Outcome != nodeerr.NotApplied || !strings.Contains(err.Error(), "recover --join") {
+		s.t.Errorf("a restore at %s: %v", id, err)
+	}
 }
 
 // wantDiagnosis checks that the status of a node has a problem.
@@ -223,5 +236,28 @@ func TestSuccessorIsFoundAtTheSharedAddress(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		s.wantYields("n1", "n2")
+	})
+}
+
+func TestReplacedClusterPausesItsBackups(t *testing.T) {
+	withRecoveredCopy(t, func(s *alertSim) {
+		t := s.t
+		dir := t.TempDir()
+		s.isolate("n2")
+		s.mustStart("n1", func(c *Config) { c.BackupDir, c.BackupEvery, c.BackupKeep = dir, 10*time.Second, 100 })
+		s.await("a backup", func() bool { return s.node("n1").schedule.Last() != 0 })
+		s.net.heal()
+		time.Sleep(5 * time.Second)
+		s.wantYields("n1", "n2")
+		before := names(t, dir)
+		if time.Sleep(time.Minute); !slices.Equal(names(t, dir), before) || s.node("n1").schedule.Failure() != "" {
+			t.Errorf("the backups %q became %q; failure: %q", before, names(t, dir), s.node("n1").schedule.Failure())
+		}
+		if err := s.node("n1").RemoveMember(t.Context(), "n2"); err != nil {
+			t.Fatal(err)
+		}
+		if time.Sleep(15 * time.Second); slices.Equal(names(t, dir), before) {
+			t.Error("the backups do not resume")
+		}
 	})
 }

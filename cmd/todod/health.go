@@ -135,6 +135,9 @@ func upkeepLines(c api.Cluster) (lines []string) {
 		if m.CertificateError != "" && m.ID != c.ID {
 			lines = append(lines, "https   "+m.ID+": "+m.CertificateError)
 		}
+		if m.Reclaimable > 0 {
+			lines = append(lines, "disk    restart "+m.ID+" to free "+bytesText(m.Reclaimable)+" of deleted data")
+		}
 		if m.BackupsScheduled {
 			backups = append(backups, "backup  "+m.ID+", "+backupText(m))
 		} else if m.Reads < 2 { // an older node, or one that has not answered

@@ -87,6 +87,8 @@ func (s *Store) writeFlush(db *bolt.DB, frozen *tree, m Meta) (err error) {
 		return err
 	}
 	err = tx.Commit() // rolls back by itself when the disk fails
-	s.stuck = false
-	return err
+	if s.stuck = false; err != nil {
+		return err
+	}
+	return s.measure(db)
 }

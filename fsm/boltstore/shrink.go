@@ -22,15 +22,16 @@ func (s Space) Reclaimable() int64 {
 	return s.Free
 }
 
-// Space returns the space of the file after the last flush. It is zero if the store has failed or is closed.
-func (s *Store) Space() Space {
-	tx, img, err := s.beginRead()
-	if err != nil {
-		return Space{}
-	}
-	defer tx.Rollback()
-	stats := img.db.Stats()
-	return Space{tx.Size(), int64(stats.FreePageN+stats.PendingPageN) * int64(img.db.Info().PageSize)}
+// Space returns the space of the file after the last flush. It does not block.
+func (s *Store) Space() Space { return *s.space.Load() }
+
+// measure updates Space. Nothing may write the file meanwhile.
+func (s *Store) measure(db *bolt.DB) error {
+	return db.View(func(tx *bolt.Tx) error {
+		stats := db.Stats()
+		s.space.Store(&Space{tx.Size(), int64(stats.FreePageN+stats.PendingPageN) * int64(db.Info().PageSize)})
+		return nil
+	})
 }
 
 // Shrink replaces a mostly free file by a checked copy of its rows. The store must have no change that is not flushed, and get none

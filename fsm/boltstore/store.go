@@ -72,6 +72,7 @@ type Store struct {
 	Options
 	image  atomic.Pointer[image]
 	failed atomic.Pointer[error]
+	space  atomic.Pointer[Space]
 	ended  chan struct{} // closed at the first failure
 	due    chan struct{} // receives when the unflushed rows exceed flushAt
 	// replacing asks a rescan to stop: the file is about to be closed.
@@ -124,7 +125,7 @@ func (s *Store) open() (err error) {
 		return fmt.Errorf("read the replica: %w", err)
 	}
 	defer tx.Rollback()
-	if err := readMeta(tx, s.Meta); err != nil {
+	if err := cmp.Or(readMeta(tx, s.Meta), s.measure(db)); err != nil {
 		return err
 	}
 	s.Loaded(FileRows(tx))

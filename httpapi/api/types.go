@@ -356,6 +356,8 @@ type Member struct {
 	Disk          string `json:"disk"`            // ok, slow, low, stalled; "" if not known
 	DiskFree      int64  `json:"disk_free_bytes"` // as last reported
 
+	Reclaimable int64 `json:"reclaimable_bytes,omitempty"` // the room that its restart would free, if that is much
+
 	BackupsScheduled   bool      `json:"backups_scheduled,omitempty"`
 	LastBackup         time.Time `json:"last_backup,omitzero"`          // the last good scheduled one
 	LastBackupEntries  uint64    `json:"last_backup_entries,omitempty"` // the to-dos in it; 0 also from an older node

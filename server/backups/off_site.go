@@ -54,6 +54,11 @@ func (s *Schedule) OffSiteWarning() string {
 // runOffSite copies the folder at the start and after each backup, until ctx ends.
 func (s *Schedule) runOffSite(ctx context.Context) {
 	for {
+		for s.paused() {
+			if !wait(ctx, checkEvery) {
+				return
+			}
+		}
 		s.offSite.idle.Store(false)
 		err := s.copyOffSite(ctx)
 		if ctx.Err() != nil {

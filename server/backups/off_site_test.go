@@ -17,6 +17,9 @@ import (
 	"todod/fsm"
 )
 
+// paused pauses the schedules of runSchedule. No test that uses them is parallel.
+var paused atomic.Bool
+
 // runSchedule runs a schedule that keeps one backup of an empty replica. It returns when the schedule is idle.
 func runSchedule(t *testing.T, dir, cluster string, every time.Duration, copyTo func(context.Context, string) error) (s *Schedule, stop func()) {
 	t.Helper()
@@ -25,7 +28,7 @@ func runSchedule(t *testing.T, dir, cluster string, every time.Duration, copyTo 
 		t.Fatal(err)
 	}
 	s = &Schedule{Config: Config{Dir: dir, Every: every, Keep: 1, Node: "n1", Cluster: func() string { return cluster }, Now: time.Now,
-		Ready: func() bool { return true }, Event: func(bool) {}, Log: slog.New(slog.DiscardHandler), Copy: copyTo,
+		Ready: func() bool { return true }, Event: func(bool) {}, Log: slog.New(slog.DiscardHandler), Copy: copyTo, Paused: paused.Load,
 		Make: func(context.Context) (fsm.BackupInfo, io.ReadCloser, error) {
 			if cluster == "" {
 				return fsm.BackupInfo{}, nil, errors.New("no cluster")
@@ -99,6 +102,24 @@ func TestHangingCopyDelaysNoBackup(t *testing.T) {
 		time.Sleep(2 * time.Minute)
 		if files() != 1 || calls.Load() != 2 || !strings.Contains(s.Failure(), "stopped after 6 hours") {
 			t.Errorf("after the time limit: %d backups, %d calls, %q", files(), calls.Load(), s.Failure())
+		}
+	})
+}
+
+func TestPausedScheduleRetriesNoCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls atomic.Int64
+		paused.Store(false)
+		runSchedule(t, t.TempDir(), "c1", 24*time.Hour, func(context.Context, string) error {
+			calls.Add(1)
+			return errors.New("no route")
+		})
+		paused.Store(true)
+		time.Sleep(3 * time.Hour)
+		during := calls.Load()
+		paused.Store(false)
+		if time.Sleep(time.Minute); during != 1 || calls.Load() != 2 {
+			t.Errorf("%d copies until the end of the pause, and %d after it", during, calls.Load())
 		}
 	})
 }

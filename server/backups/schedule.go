@@ -31,6 +31,9 @@ type Config struct {
 	Event   func(made bool) // called for each backup, and for the first failure in a row
 	Log     *slog.Logger
 
+	// Paused reports whether no backup and no off-site copy may begin now; optional.
+	Paused func() bool
+
 	// Copy copies Dir off site after each backup; optional. No backup is deleted while it runs. See Command.
 	Copy func(ctx context.Context, cluster string) error
 
@@ -163,7 +166,7 @@ func (s *Schedule) Run(ctx context.Context) {
 		s.awake.Store(new(time.Now()))
 		s.watchFolder(ctx)
 		regular, extra := s.due()
-		if !regular && !extra || last.pauses(s) || extra && !s.Ready() { // a new member catches up first
+		if !regular && !extra || s.paused() || last.pauses(s) || extra && !s.Ready() { // a new member catches up first
 			continue
 		}
 		epoch := s.epoch()
@@ -215,6 +218,8 @@ func (f failedAttempt) next(s *Schedule, err error, epoch uint64) failedAttempt 
 	}
 	return failedAttempt{s.beginSpan(s.Now()), min(max(2*f.pause, retryAfter), maxRetryAfter), epoch}
 }
+
+func (s *Schedule) paused() bool { return s.Paused != nil && s.Paused() }
 
 func wait(ctx context.Context, d time.Duration) bool {
 	select {

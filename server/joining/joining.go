@@ -28,6 +28,7 @@ type Request struct {
 	Boot           string // boot ID, set if a member announces new addresses
 	Token          string // the ID of the token by which it joins, "" for none
 	NonVoter       bool   // it wants no vote; see Answer.Version
+	Bits           int    `json:",omitempty"` // the word size of its program; 0 if unknown
 }
 
 // Joined is the answer to a Request that was granted.

@@ -131,6 +131,18 @@ func oldMajorityComesBack(t *testing.T, g *group, best *node) {
 		})
 	}
 	best.add("ours", "beside them")
+	at := old.leader()
+	at.must(503, "GET", "/v1/lists?consistency=linearizable", "")
+	for _, path := range []string{"/v1/lists", "/v1/lists?consistency=auto", "/v1/backup?consistency=linearizable"} {
+		if level := at.must(200, "GET", path, "").header.Get("Todod-Consistency"); level != "stale" {
+			t.Errorf("%s in the old cluster is %q", path, level)
+		}
+	}
+	file := filepath.Join(t.TempDir(), "old.backup")
+	wantCommand(t, 0, "backup", file, "--server", at.HTTP)
+	if _, stderr, code := command(t, "restore", file, "--yes", "--server", at.HTTP, "--timeout", "2s"); code == 0 || !strings.Contains(stderr, "recover --join") {
+		t.Errorf("a restore in the old cluster: exit code %d, %s", code, stderr)
+	}
 	for _, n := range old.nodes {
 		n.terminate()
 	}

@@ -99,16 +99,18 @@ func (s *sim) start(id string) *Group {
 		RequestTimeout: 5 * time.Second, Expiry: time.Minute, MarkInterval: time.Hour, ScrubInterval: time.Hour,
 		Simulation: Simulation{NoSync: true, Disk: &s.free},
 
-		End:           func(why *nodeerr.Exit) { t.Errorf("%s exited: %v", id, why) },
-		StorageFailed: func(err error) { t.Errorf("the storage of %s failed: %v", id, err) },
-		Restart:       func() { t.Errorf("Raft is stuck at %s", id) },
-		Started:       func(uint64) {},
-		Event:         func(string, string, uint64, ...any) {},
-		Notes:         func() (none report.Notes) { return none },
-		Heard:         func(string, bool) {},
-		SavePeers:     func(map[string]datadir.Peer) {},
-		RefuseWrites:  func() error { return nil },
-		BeforeLeading: func(context.Context) {},
+		End:            func(why *nodeerr.Exit) { t.Errorf("%s exited: %v", id, why) },
+		StorageFailed:  func(err error) { t.Errorf("the storage of %s failed: %v", id, err) },
+		Restart:        func() { t.Errorf("Raft is stuck at %s", id) },
+		Started:        func(uint64) {},
+		Event:          func(string, string, uint64, ...any) {},
+		Notes:          func() (none report.Notes) { return none },
+		Heard:          func(string, bool) {},
+		SavePeers:      func(map[string]datadir.Peer) {},
+		RefuseWrites:   func() error { return nil },
+		RefuseUpload:   func() error { return nil },
+		RefuseNewcomer: func(joining.Request) error { return nil },
+		BeforeLeading:  func(context.Context) {},
 	})
 	if err != nil {
 		t.Fatal(err)

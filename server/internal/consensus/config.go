@@ -25,6 +25,7 @@ import (
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/internal/report"
+	"todod/server/joining"
 	"todod/server/nodeerr"
 	"todod/server/peer"
 )
@@ -61,6 +62,10 @@ type Config struct {
 
 	// RefuseWrites returns why the application accepts no writes now, or nil. No dead member is removed meanwhile.
 	RefuseWrites func() error
+	// RefuseUpload returns why the leader accepts no chunk of a file now, or nil. It must not block.
+	RefuseUpload func() error
+	// RefuseNewcomer returns why the leader does not add a node that is no member yet, or nil.
+	RefuseNewcomer func(joining.Request) error
 	// Fetch downloads the backup that a log entry restores.
 	Fetch func(context.Context, fsm.RestoreBackup) error
 

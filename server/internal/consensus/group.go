@@ -145,10 +145,21 @@ func (g *Group) openFiles() (err error) {
 		return datadir.ReplicaExit(err)
 	}
 	g.step("replica: open")
+	g.shrinkReplica()
 	if err := g.logs.ClearStale(g.replica.LastEntry()); err != nil {
 		return errors.Join(raftlog.Exit(err), g.replica.Abandon())
 	}
 	return g.cfg.Folder.Sync()
+}
+
+// shrinkReplica rewrites a replica that is mostly free. The node can run without that, as on a disk with no room for the copy.
+func (g *Group) shrinkReplica() {
+	before := g.replica.Space()
+	if err := g.replica.Shrink(); err != nil {
+		g.log.Warn("the replica keeps its free room", "err", err)
+	} else if before.Reclaimable() > 0 {
+		g.log.Info("rewrote the replica, which was mostly free", "bytes_before", before.Size, "bytes", g.replica.Space().Size)
+	}
 }
 
 // LostReplica is the Exit of a node whose replica cannot be used, but may be downloaded from others.

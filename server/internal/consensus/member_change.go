@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -180,16 +181,16 @@ func (l *Leadership) checkJoin(req joining.Request) error {
 	if group := l.g.cfg.Cluster; req.Group != "" && req.Group != group {
 		return nodeerr.Refuse(nodeerr.Conflict, "the data folder of node %s belongs to another cluster: run 'todod reset' on its machine", req.ID)
 	}
-	return l.checkAddresses(req)
+	if _, member := find(l.g.configuration(), req.ID); member {
+		return nil
+	}
+	return cmp.Or(l.g.cfg.RefuseNewcomer(req), l.checkAddresses(req))
 }
 
 // checkAddresses refuses a new node whose address is in use by a member. An existing member may take any address, because the
 // previous owner may also have moved without announcing it yet.
 func (l *Leadership) checkAddresses(req joining.Request) error {
 	conf := l.g.configuration()
-	if _, member := find(conf, req.ID); member {
-		return nil
-	}
 	var members []fsm.Member
 	if err := l.g.replica.Read(func(v *fsm.View) { members = v.Members() }); err != nil {
 		return nodeerr.NodeStopping()

@@ -121,6 +121,9 @@ func (l *Leadership) Accept(c *pipeline.Request) {
 	if err == nil && c.Cmd.Type != fsm.TypeDelivery { // the result of a message that was sent is recorded in any case
 		err = l.g.cfg.RefuseWrites()
 	}
+	if err == nil && c.Cmd.Type == fsm.TypeChunk {
+		err = l.g.cfg.RefuseUpload()
+	}
 	if err != nil {
 		c.Fail(err)
 		return

@@ -12,6 +12,9 @@ import (
 type Report struct {
 	// NotReady says why the member has not been ready for a while, although the cluster has a leader.
 	NotReady string `json:"unready,omitempty"`
+	// Bits is the word size of the member's program. Reclaimable is the room that its restart would free, in bytes, if that is much.
+	Bits        int   `json:"bits,omitempty"`
+	Reclaimable int64 `json:"reclaim,omitempty"`
 	// Machine says whether the member's machine has the shared address.
 	Machine MachineReport `json:"machine,omitzero"`
 	// Successor is a recovered cluster that the member has met. OldNodes are the IDs of the nodes of a predecessor that call the

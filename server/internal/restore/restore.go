@@ -157,7 +157,7 @@ func (s *Staging) propose(ctx context.Context, what restoreRequest) (restoredAt,
 		return restoredAt{}, nodeerr.Refuse(nodeerr.Overloaded, "the members of the cluster are being changed: try again")
 	}
 	defer release()
-	if err := l.CheckDisks(); err != nil {
+	if err := cmp.Or(l.CheckDisks(), s.cfg.RefuseWrites()); err != nil {
 		return restoredAt{}, err
 	}
 	if err := s.confirmStaged(ctx, stagedQuery{Term: l.Term(), Hash: what.Hash}); err != nil {

@@ -20,6 +20,8 @@ import (
 
 // Config configures a Staging.
 type Config struct {
+	RefuseWrites func() error // as in consensus.Config
+
 	ID         string // of this node
 	Port       *peer.Port
 	Log        *slog.Logger
