@@ -44,7 +44,7 @@ var (
 		issue bug pr gate locker box lot house pay paid owe owes price cost costs refund transfer $ € £ python node ubuntu ios macos android postgres java php ruby django`)
 	seasons = set("spring summer autumn fall winter")
 	// feasts are the words that turn a weekday into a proper name: "Good Friday".
-	feasts = set("good black cyber ash easter palm super fat shrove whit maundy giving holy taco casual freaky manic bloody")
+	feasts = set("good black cyber ash easter palm super fat shrove whit maundy giving holy taco casual freaky manic bloody herr herrn mr mrs")
 	// solid are the words for days and months that cannot be names or verbs. They are not parsed as dates by
 	// themselves, but a time in the same line must not default to today.
 	solid = set(`january february feb july jul september sep sept october oct november nov december yesterday jeden jede chaque cada`)

@@ -111,7 +111,7 @@ func (r *reading) readName(w []string, _ bool) int {
 	for _, name := range names {
 		if n := begins(w[the:], name.texts...); n > 0 && r.setDay(name.day(r.today()), false) {
 			r.sure += 2
-			r.saidToday = w[the+n-1] == "today"
+			r.saidToday, r.weekend = w[the+n-1] == "today", w[the+n-1] == "weekend"
 			return the + n
 		}
 	}

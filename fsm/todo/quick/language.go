@@ -49,6 +49,8 @@ var english = idioms(`
 	3rd|third to last = 3rd-last
 	3rd|third last = 3rd-last
 	4th|fourth last = 4th-last
+	mother's|mother’s|mothers|father's|father’s|fathers day = feast-day
+	bank holiday monday = feast-day
 	1er (MONTH|mars) = 1st
 	le NUMBER|1er mars = le #2 march`)
 

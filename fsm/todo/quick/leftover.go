@@ -27,6 +27,12 @@ var (
 	// articles are the words after which a number is a day of the month. After nounMarks, "mer" and "Mar" are no weekdays.
 	articles  = set("the le el du del dia día")
 	nounMarks = set("the a of to in with near for my")
+	// weeksAhead are the numbers that move a French or Spanish day by one or two weeks.
+	weeksAhead = set("eight 8 15")
+	// occasions name a day that only the person knows, if they follow one of onOccasions.
+	occasions = set(`day payday birthday anniversary spring summer autumn fall winter zahltag geburtstag hochzeitstag fruhling fruhjahr sommer herbst
+		paie paye anniversaire printemps ete automne hiver cobrar cumpleanos aniversario puente primavera verano otono invierno`)
+	onOccasions = set("on in am zum im à au en al")
 
 	// areInitials matches the Spanish initials of weekdays: L-X-V.
 	areInitials  = regexp.MustCompile(`^[lmxjvsd]([-/,][lmxjvsd])+$`).MatchString
@@ -83,6 +89,12 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 				return l.typed(i)
 			}
 		}
+		if i := l.occasion(from, to, n > 0, n < len(taken), all); i >= 0 {
+			return l.typed(i)
+		}
+		if n > 0 && l.lang.ignoresAccents && at(m[:to], from) == "in" && weeksAhead[at(m[:to], from+1)] && at(m[:to], from+2) == "" {
+			return l.typed(from + 1) // lundi en quinze
+		}
 		if i := qualifier(m[from:to]); n > 0 && i >= 0 && (all.weekday || !all.hasDay) {
 			return l.typed(from + i)
 		}
@@ -91,6 +103,24 @@ func (l *line) unreadDay(w []string, taken []run, all *reading) string {
 		}
 	}
 	return ""
+}
+
+// occasion returns the index of a word in [from, to) that names the day of a time or a repeat: "on payday", "in the spring".
+// The phrase must follow or lead a run. The result is -1 if there is none, or if the runs have their day.
+func (l *line) occasion(from, to int, follows, leads bool, all *reading) int {
+	if all.hasDay || all.freq == "DAILY" || all.by != "" || all.monthDays != nil {
+		return -1
+	}
+	const longest = 4 // on my mother's birthday
+	for on := from; on < to; on++ {
+		for i := on + 1; i < min(to, on+longest) && onOccasions[l.bare(l.rest[on])]; i++ {
+			word := withoutAccents(l.bare(l.rest[i]))
+			if (occasions[word] || word == "date" && all.freq != "") && (follows && on == from || leads && i == to-1) {
+				return i
+			}
+		}
+	}
+	return -1
 }
 
 // onlyGlue reports whether the words are a few prepositions, articles and numbers.

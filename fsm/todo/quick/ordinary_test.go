@@ -146,3 +146,47 @@ func TestDateThatHasJustPassed(t *testing.T) {
 		Birthday 23 Dec every year => Birthday | 2027-12-23 | FREQ=YEARLY
 		Anniversary 29 Feb every year => Anniversary | 2027-02-28 | FREQ=YEARLY;BYMONTH=2;BYMONTHDAY=28,29;BYSETPOS=-1`)
 }
+
+// The lines are model-written.
+func TestOccasionsAreNotToday(t *testing.T) {
+	for lang, table := range map[string]string{
+		"en": `Save every month on payday => !
+			Save on payday every month => !
+			Call at 5pm on payday => !
+			Cake every year on Mum's birthday => !
+			Bins every week on bin day => !
+			Pay card every month on the due date => !
+			Gutters every year in the spring => !
+			Dinner on our anniversary at 7pm => !
+			Dinner Father's day 7pm => !
+			Dinner bank holiday monday 7pm => !
+			Buy mother's day card at 6pm => Buy mother's day card | 2026-12-26 18:00
+			Work on birthday present at 6pm => Work on birthday present | 2026-12-26 18:00
+			Go on a date at 7pm => Go on a date | 2026-12-26 19:00
+			Backup every week on the server => Backup on the server | 2026-12-26 | FREQ=WEEKLY
+			Save on payday every 25th => Save on payday | 2027-01-25 | FREQ=MONTHLY;BYMONTHDAY=25
+			Brunch this weekend at 11 => Brunch | 2026-12-27 11:00
+			Film this weekend at 8pm => Film | 2026-12-26 20:00
+			Tidy up this weekend => Tidy up | 2026-12-26`,
+		"de": `Sparen am Zahltag monatlich => !
+			Kuchen jährlich zum Geburtstag => !
+			Heizung jedes Jahr im Frühling => !
+			Essen am Hochzeitstag um 19 Uhr => !
+			Essen Gründonnerstag 19 Uhr => !
+			Herrn Freitag anrufen`,
+		"fr": `Épargne chaque mois à la paie => !
+			Ramonage tous les ans en automne => !
+			Déjeuner fête des mères 12h => !
+			Ski à la rentrée 9h => !
+			Rdv lundi en quinze => !
+			Rdv lundi en 15 à 10h => !
+			Rdv demain en huit => !
+			Rdv lundi en huit => Rdv | 2027-01-04`,
+		"es": `Tarta cada año en su cumpleaños => !
+			Caldera cada año en otoño => !
+			Cita el lunes en quince => !
+			Cita mañana en ocho => !`,
+	} {
+		checkRemarks(t, Options{At: saturday, Lang: lang}, table)
+	}
+}

@@ -24,6 +24,7 @@ type reading struct {
 	weekday   bool      // day is known by its weekday alone
 	yearless  bool      // a day and a month were given without a year
 	saidToday bool
+	weekend   bool // Sunday will do as well
 
 	hasClock bool
 	clock    int // minutes of the day
@@ -105,7 +106,7 @@ func (r *reading) merge(o *reading) bool {
 	r.in, r.sure, r.unclear = o.in, r.sure+o.sure, r.unclear+o.unclear
 	r.phrases += copy(r.marks[r.phrases:], o.marks[:o.phrases])
 	if o.hasDay {
-		r.hasDay, r.day, r.weekday, r.yearless, r.saidToday = true, o.day, o.weekday, o.yearless, o.saidToday
+		r.hasDay, r.day, r.weekday, r.yearless, r.saidToday, r.weekend = true, o.day, o.weekday, o.yearless, o.saidToday, o.weekend
 	}
 	if o.hasClock {
 		r.hasClock, r.clock, r.midnight, r.early, r.either, r.spoken = true, o.clock, o.midnight, o.early, o.either, o.spoken
@@ -152,7 +153,7 @@ func (r *reading) resolve() (Result, bool) {
 	day, given := r.day, false
 	if at, err := time.Parse(time.DateOnly, r.in.Date); err == nil && !r.hasDay {
 		day, given = at, true
-	} else if !r.hasDay {
+	} else if !r.hasDay || r.weekend && !r.in.Past && day.Equal(r.today()) && day.Weekday() == time.Saturday {
 		day = r.today()
 		if r.hasClock && !r.midnight && r.clock <= r.in.At.Hour()*60+r.in.At.Minute() {
 			day = day.AddDate(0, 0, 1)
