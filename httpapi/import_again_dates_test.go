@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -57,4 +58,26 @@ func TestSecondImportReplacesValuesThatShareACell(t *testing.T) {
 	w.imports("", "uid,Task,Due,Repeat\na,Vet,2431-03-04 09:00,every 3 days\n", "1 0 0 0 0", "Vet 2431-03-04")
 	w.imports("", "uid,Task,Due,Repeat\na,Vet,2431-03-04 15:00,every! 3 days\n", "0 1 0 0 0", "Vet 2431-03-04", `time (was "09:00")`)
 	w.do("GET", "/v1/lists/bob/entries/1", "").contains(`"time":"15:00"`).contains(`"repeat_from":"done"`)
+}
+
+// An import used to read rec:+1m on the 31st as the plain rule. The calendar file stores the hashes of such an import.
+func TestSecondImportAddsAMonthsEndOnlyToAnUntouchedSeries(t *testing.T) {
+	const file = "BEGIN:VCALENDAR\r\nBEGIN:VTODO\r\nUID:a\r\nSUMMARY:Rent\r\nDUE;VALUE=DATE:24310131\r\nRRULE:%s\r\nEND:VTODO\r\nEND:VCALENDAR\r\n"
+	const plain, lastDay = "FREQ=MONTHLY", "FREQ=MONTHLY;BYMONTHDAY=-1"
+	w := newWorld(t)
+	for i, c := range []struct{ edit, read, want string }{
+		{`{"notes":"cash"}`, lastDay, lastDay},
+		{`{"done":true}`, lastDay, lastDay},
+		{`{"repeat":"FREQ=WEEKLY"}`, lastDay, "FREQ=WEEKLY"},
+		{`{"date":"2431-02-15"}`, lastDay, plain},
+		{`{"repeat":"FREQ=WEEKLY"}`, "FREQ=YEARLY", "FREQ=YEARLY"},
+	} {
+		list := fmt.Sprint("/v1/lists/l", i)
+		w.do("POST", list+"/import", fmt.Sprintf(file, plain)).want(http.StatusOK, "")
+		w.do("PATCH", list+"/entries/1", c.edit).want(http.StatusOK, "")
+		for range 2 {
+			w.do("POST", list+"/import", fmt.Sprintf(file, c.read)).want(http.StatusOK, "")
+			w.do("GET", list+"/entries/1", "").contains(`"repeat":"` + c.want + `"`)
+		}
+	}
 }

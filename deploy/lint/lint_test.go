@@ -91,7 +91,7 @@ var layers = map[string][]string{
 	"todod/httpapi/internal/importjob": {"todod/httpapi/api"},
 	"todod/httpapi/internal/problem":   {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/server/nodeerr"},
 	"todod/httpapi/internal/dav":       {"todod/httpapi/api", "todod/httpapi/caldav", "todod/httpapi/format", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/server", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/propose"},
-	"todod/httpapi/internal/importer":  {"todod/httpapi/api", "todod/httpapi/format", "todod/httpapi/internal/importjob", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/httpapi/internal/xlsx", "todod/server", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/propose"},
+	"todod/httpapi/internal/importer":  {"todod/httpapi/api", "todod/httpapi/format", "todod/httpapi/internal/importjob", "todod/httpapi/internal/problem", "todod/httpapi/internal/wire", "todod/httpapi/internal/xlsx", "todod/server", "todod/server/nodeerr", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/propose", "todod/fsm/todo/recur"},
 	"todod/httpapi/internal/wire":      {"todod/httpapi/api", "todod/fsm", "todod/fsm/todo", "todod/fsm/todo/due", "todod/fsm/todo/filter"},
 
 	"todod/httpapi/https":        {"todod/server", "todod/fsm"},

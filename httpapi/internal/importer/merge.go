@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"todod/fsm/todo"
+	"todod/fsm/todo/propose"
+	"todod/fsm/todo/recur"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
 	"todod/httpapi/internal/wire"
@@ -122,6 +124,9 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		}
 		hash, known := stored[x.letter]
 		fills := x.text(old) == "" && x.set != todo.FieldDone && (im.job.File == nil || len(stored) > 0) // else somebody has cleared it
+		if x.set&todo.FieldRepeat != 0 && known && keepsRule(x, hash, old, &after, keep&todo.FieldDate != 0) {
+			hash = read[x.letter]
+		}
 		if !wins && (known && hash == read[x.letter] || !known && !fills) {
 			keep |= x.set
 		}
@@ -143,6 +148,20 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		f.Set, f.More = f.Set|todo.FieldNotes, m.Normalized()
 	}
 	return op.ParentOf != 0 || !wire.Unchanged(op, old)
+}
+
+// keepsRule reports whether a to-do keeps its rule, because that of the file differs from the last import's only by the month's end
+// of recur.Clamp. Such a difference comes from the date or from the release that read the file. It only corrects a rule that
+// nobody has changed, of a series that is still on the file's day. hash is that of the last import.
+func keepsRule(x *field, hash string, old, read *todo.Entry, keepsDate bool) bool {
+	rule := read.More.Get().Repeat
+	plain, from := recur.Unclamp(rule), strings.TrimPrefix(x.text(read), rule)
+	for _, date := range []string{"2000-01-01", "2000-01-29", "2000-01-30", "2000-01-31", "2000-02-29"} {
+		if hashOf(recur.Clamp(plain, date)+from) == hash {
+			return hashOf(x.text(old)) != hash || keepsDate && recur.Clamp(plain, propose.RegularDate(old)) != rule
+		}
+	}
+	return false
 }
 
 // describe adds the remarks that name the replaced fields with their old values, and the kept ones.
