@@ -103,6 +103,15 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 	} else if in.Time != nil && *in.Time == "" {
 		p.TZ = in.Time // a zone needs a time
 	}
+	if in.Series && p.Date != nil && *p.Date != "" && p.Repeat != nil {
+		e, _, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
+		if err != nil {
+			return nil, err
+		}
+		if e.Repeat == *p.Repeat {
+			p.Repeat = nil // models send the old rule back, and a patch that names a rule keeps it
+		}
+	}
 	p.Title, p.Priority, p.Tags, p.Notes, p.Section, p.Assignee = in.Title, in.Priority, in.Tags, in.Notes, in.Section, in.Assignee
 	if in.Reopen {
 		p.Done = new(false)

@@ -80,6 +80,7 @@ const rent = { list: "many", id: entry.id };
 for (const [move, says, next] of [
   [{ date: "2091-03-03" }, /only the current occurrence/, "2091-04-01"],
   [{ date: "2091-04-05", series: true }, /every month on the 5th/, "2091-05-05"],
+  [{ date: "2091-04-07", series: true, repeat: "FREQ=MONTHLY;BYMONTHDAY=5" }, /every month on the 7th/, "2091-05-07"],
   [{ date: "2091-05-31", repeat: "FREQ=MONTHLY" }, /skips June 2091/, "2091-07-31"],
 ]) {
   const moved = await call("patch_entry", { ...rent, ...move });
