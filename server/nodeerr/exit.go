@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"strings"
 	"syscall"
 
 	"todod/fsm"
@@ -44,6 +45,8 @@ func StorageExit(err error, what string) *Exit {
 		what = "the disk is full: free some room, then start the node again"
 	case fsm.Exhausted(err):
 		what = "this process has no file descriptors or no memory left: raise its limits"
+	case errors.Is(err, syscall.EIO) && !strings.Contains(what, ":"): // it has no advice yet
+		what += ": check the disk, then start the node again"
 	}
 	return Exitf(StorageCode(err), "%s (%v)", what, Cause(err))
 }

@@ -10,7 +10,7 @@ import (
 // The message tells the operator what to do. The exit code is 74 only for a disk failure.
 func TestStorageExit(t *testing.T) {
 	for errno, want := range map[syscall.Errno]string{
-		syscall.EIO:    "74 the log cannot be opened (input/output error)",
+		syscall.EIO:    "74 the log cannot be opened: check the disk, then start the node again (input/output error)",
 		syscall.ENOSPC: "74 the disk is full: free some room, then start the node again (no space left on device)",
 		syscall.EMFILE: "1 this process has no file descriptors or no memory left: raise its limits (too many open files)",
 		syscall.EACCES: "1 start the node as the owner of its data folder (open raft.db: permission denied)",

@@ -40,7 +40,8 @@ type fault struct {
 // quickFaults are those of 'make check', by the size of the cluster.
 var quickFaults = map[int][]fault{
 	1: {{false, "flip", oldSegment}, {true, "flip", oldSegment}, {true, "cut", newSegment}, {true, "remove", newSegment}, {true, "remove", "raft.db"},
-		{true, "cut", "replica.db"}, {true, "cut", "node.json"}, {true, "remove", "node.key"}, {false, "sync", newSegment}},
+		{true, "cut", "replica.db"}, {true, "cut", "node.json"}, {true, "remove", "node.key"}, {false, "sync", newSegment},
+		{true, "sync", "log/manifest"}},
 	3: {{true, "cut", newSegment}, {true, "remove", newSegment}, {true, "sync", newSegment}},
 }
 

@@ -149,7 +149,10 @@ func (g *Group) openFiles() (err error) {
 	if err := g.logs.ClearStale(g.replica.LastEntry()); err != nil {
 		return errors.Join(raftlog.Exit(err), g.replica.Abandon())
 	}
-	return g.cfg.Folder.Sync()
+	if err := g.cfg.Folder.Sync(); err != nil {
+		return errors.Join(nodeerr.StorageExit(err, "the data folder cannot be written"), g.replica.Abandon())
+	}
+	return nil
 }
 
 // shrinkReplica rewrites a replica that is mostly free. The node can run without that, as on a disk with no room for the copy.
