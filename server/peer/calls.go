@@ -2,6 +2,7 @@ package peer
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -23,28 +24,38 @@ const (
 // wire is a connection that carries frames. Any goroutine may write to it.
 type wire struct {
 	net.Conn
-	in *bufio.Reader
-	mu sync.Mutex // one frame at a time
+	in      *bufio.Reader
+	writing chan struct{} // held while a frame is written, which may take long on a slow link
 }
 
-func newWire(conn net.Conn) *wire { return &wire{Conn: conn, in: bufio.NewReaderSize(conn, 64<<10)} }
+func newWire(conn net.Conn) *wire {
+	return &wire{Conn: conn, in: bufio.NewReaderSize(conn, 64<<10), writing: make(chan struct{}, 1)}
+}
 
-// send writes a frame. After an error it closes the connection, since part of the frame may have been sent.
-func (w *wire) send(call uint64, kind uint8, body []byte) error {
+// send writes a frame, at the pace of a client's link unless that is nil. Only then may ctx interrupt it. After an error it closes
+// the connection, since part of the frame may have been sent.
+func (w *wire) send(ctx context.Context, paced *Client, call uint64, kind uint8, body []byte) (err error) {
 	if len(body) > maxFrame-frameHead {
 		return fmt.Errorf("message of %d bytes: more than %d", len(body), maxFrame)
 	}
 	b := binary.BigEndian.AppendUint32(make([]byte, 0, frameHead+len(body)), uint32(frameHead-4+len(body)))
 	b = binary.BigEndian.AppendUint64(b, call)
 	b = append(append(b, kind), body...)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.SetWriteDeadline(time.Now().Add(writeTimeout))
-	if _, err := w.Write(b); err != nil {
-		w.Close()
-		return err
+	w.writing <- struct{}{}
+	defer func() { <-w.writing }()
+	if paced == nil {
+		w.SetWriteDeadline(time.Now().Add(writeTimeout))
+		_, err = w.Write(b)
+	} else {
+		_, err = paced.writePaced(ctx, w.Conn, b, func(piece []byte) (int, error) {
+			w.SetWriteDeadline(time.Now().Add(streamTimeout))
+			return w.Write(piece)
+		})
 	}
-	return nil
+	if err != nil {
+		w.Close()
+	}
+	return err
 }
 
 func (w *wire) receive() (call uint64, kind uint8, body []byte, err error) {
@@ -94,10 +105,14 @@ func (n *activityConn) Read(b []byte) (int, error) {
 	return got, err
 }
 
+func (n *activityConn) NetConn() net.Conn { return n.Conn }
+
 // quiet reports whether since is at least stallTimeout ago and nothing has arrived after it.
 func (c *callConn) quiet(since time.Time) bool {
-	return time.Since(since) >= stallTimeout && c.begun.Add(time.Duration(c.heard.Load())).Before(since)
+	return time.Since(since) >= stallTimeout && c.lastHeard().Before(since)
 }
+
+func (c *callConn) lastHeard() time.Time { return c.begun.Add(time.Duration(c.heard.Load())) }
 
 // read passes replies to their callers until the connection ends.
 func (c *callConn) read() {

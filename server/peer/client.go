@@ -9,10 +9,12 @@ import (
 	"time"
 )
 
-// Client makes calls to one peer over one connection, which it opens when needed. It may be used concurrently.
+// Client makes calls to one peer over a connection that it opens when needed. It may be used concurrently.
 type Client struct {
-	p  *Port
-	id string
+	p     *Port
+	id    string
+	bulk  *Client // has a second connection for long messages, so that short ones do not wait behind them; nil in itself
+	pacer pacer
 
 	mu      sync.Mutex
 	conn    *callConn
@@ -44,31 +46,78 @@ var ErrBroken = errors.New("the connection to the peer broke")
 // Call sends a request and returns the reply. After an error, Sent tells whether the request may have arrived. The
 // error wraps a *Refused if the peer refused this node.
 func (c *Client) Call(ctx context.Context, kind uint8, body []byte) ([]byte, error) {
+	via, paced := c, (*Client)(nil)
+	if len(body) > largeWrite {
+		via, paced = c.bulk, c
+	}
+	sent, err := via.start(ctx, paced, kind, body)
+	if err != nil {
+		return nil, err
+	}
+	return sent.await(ctx)
+}
+
+// Download is Call for a short request with a long reply. It takes as long as the link needs, and fails after 10 s in which
+// nothing arrives.
+func (c *Client) Download(ctx context.Context, kind uint8, body []byte) ([]byte, error) {
+	sent, err := c.bulk.start(ctx, nil, kind, body)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for left := streamTimeout; left > 0; left = streamTimeout - time.Since(sent.conn.lastHeard()) {
+			select {
+			case <-time.After(left):
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	return sent.await(ctx)
+}
+
+// sentCall is a call that waits for its reply.
+type sentCall struct {
+	conn   *callConn
+	number uint64
+	reply  chan []byte
+	began  time.Time
+}
+
+// start sends a request, at the pace of a client's link unless that is nil.
+func (c *Client) start(ctx context.Context, paced *Client, kind uint8, body []byte) (sentCall, error) {
 	conn, err := c.connect(ctx)
 	if err != nil {
-		return nil, unsent{err}
+		return sentCall{}, unsent{err}
 	}
-	began := time.Now()
-	call, reply := conn.begin()
-	if err := conn.send(call, kind, body); err != nil {
-		conn.forget(call)
-		return nil, fmt.Errorf("%w: %v", ErrBroken, err)
+	s := sentCall{conn: conn, began: time.Now()}
+	s.number, s.reply = conn.begin()
+	if err := conn.send(ctx, paced, s.number, kind, body); err != nil {
+		conn.forget(s.number)
+		return sentCall{}, fmt.Errorf("%w: %v", ErrBroken, err)
 	}
+	return s, nil
+}
+
+func (s sentCall) await(ctx context.Context) ([]byte, error) {
 	select {
-	case b := <-reply:
+	case b := <-s.reply:
 		return b, nil
-	case <-conn.ended:
+	case <-s.conn.ended:
 		select { // the reply may have come just before the end
-		case b := <-reply:
+		case b := <-s.reply:
 			return b, nil
 		default:
 			return nil, ErrBroken
 		}
 	case <-ctx.Done():
-		conn.forget(call)
+		s.conn.forget(s.number)
 		// TCP takes minutes to detect a dead peer or path. Later calls must not wait for that.
-		if conn.quiet(began) {
-			conn.Close()
+		if s.conn.quiet(s.began) {
+			s.conn.Close()
 		}
 		return nil, ctx.Err()
 	}
@@ -148,6 +197,9 @@ func (c *Client) serve(conn *callConn) {
 }
 
 func (c *Client) close() {
+	if c.bulk != nil {
+		c.bulk.close()
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.closed = true

@@ -2,6 +2,7 @@ package peer
 
 import (
 	"fmt"
+	"net"
 	"syscall"
 	"time"
 
@@ -23,4 +24,17 @@ func boundUnacked(conn syscall.Conn, d time.Duration) error {
 		return fmt.Errorf("set TCP_USER_TIMEOUT on a peer connection: %w", err)
 	}
 	return nil
+}
+
+// unsentBytes returns how many bytes of a connection the kernel has not sent yet, or 0 if that is unknown.
+func unsentBytes(conn net.Conn) (n int) {
+	switch c := conn.(type) {
+	case interface{ NetConn() net.Conn }:
+		return unsentBytes(c.NetConn())
+	case syscall.Conn:
+		if raw, err := c.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { n, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQNSD) }) // the next write reports an error
+		}
+	}
+	return n
 }

@@ -75,6 +75,26 @@ func TestDeadPath(t *testing.T) {
 	}
 }
 
+// The pacer sees the bytes that wait in the socket below TLS.
+func TestUnsentBytes(t *testing.T) {
+	b, a := port(t, named("b"), nil), port(t, named("a"), nil)
+	b.RaftLayer() // it accepts and reads nothing
+	a.Learn("b", Logged, b.cfg.Self().Addr)
+	stream, err := a.RaftLayer().Dial("b", time.Minute)
+	if err != nil {
+		t.Fatal(err)
+	}
+	conn := newCallConn(stream.(*dialled).Conn, named("b")).Conn
+	if n := unsentBytes(conn); n != 0 {
+		t.Errorf("%d bytes before a write", n)
+	}
+	for unsentBytes(conn) == 0 {
+		if _, err := conn.Write(make([]byte, minPiece)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // The kernels watch the socket below TLS.
 func TestPathsAreWatchedBelowTLS(t *testing.T) {
 	b, a := port(t, named("b"), nil), port(t, named("a"), nil)

@@ -125,7 +125,7 @@ func (p *Port) Client(id string) *Client {
 	defer p.mu.Unlock()
 	c := p.clients[id]
 	if c == nil {
-		c = &Client{p: p, id: id, closed: p.closed}
+		c = &Client{p: p, id: id, closed: p.closed, bulk: &Client{p: p, id: id, closed: p.closed}}
 		p.clients[id] = c
 	}
 	return c
@@ -171,11 +171,12 @@ func (p *Port) Only(id string, boots ...string) {
 		}
 	}
 	p.mu.Unlock()
-	c := p.Client(id)
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.conn != nil && !slices.Contains(boots, c.conn.peer.Boot) {
-		c.conn.Close()
+	for c := p.Client(id); c != nil; c = c.bulk {
+		c.mu.Lock()
+		if c.conn != nil && !slices.Contains(boots, c.conn.peer.Boot) {
+			c.conn.Close()
+		}
+		c.mu.Unlock()
 	}
 }
 
@@ -316,9 +317,18 @@ func (p *Port) answer(conn net.Conn, from Identity) {
 		if err != nil {
 			return
 		}
-		p.cfg.Handle(from, kind, body, func(b []byte) {
-			_ = w.send(call, 0, b) // a disconnected caller retries
-		})
+		reply := func(b []byte) {
+			var paced *Client
+			if len(b) > largeWrite {
+				paced = p.Client(from.Node)
+			}
+			_ = w.send(p.ctx, paced, call, 0, b) // a disconnected caller retries
+		}
+		if kind == callProbe {
+			reply(nil)
+		} else {
+			p.cfg.Handle(from, kind, body, reply)
+		}
 	}
 }
 

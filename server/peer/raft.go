@@ -118,21 +118,39 @@ func (l *raftLayer) Dial(id raft.ServerAddress, timeout time.Duration) (net.Conn
 		l.p.drop(s.Conn)
 		return nil, refused
 	}
-	return &dialled{s.Conn, l.p}, nil
+	return &dialled{Conn: s.Conn, p: l.p, to: l.p.Client(string(id))}, nil
 }
 
 // dialled is an outbound Raft connection. It closes with the port, since peers wait for a dead leader's streams to end. It also
 // closes when the port forgets the node. Raft would otherwise pool three connections for every former member.
 type dialled struct {
 	net.Conn
-	p *Port
+	p     *Port
+	to    *Client
+	limit time.Duration // that Raft gave the current message
 }
 
 // streamTimeout is how long a write to a Raft stream may block. Raft has no deadline for a pipeline. Its deadline for a snapshot
 // grows by 10 s for each 256 KiB, which may be hours after a machine lost power.
 const streamTimeout = 10 * time.Second
 
+func (d *dialled) SetDeadline(t time.Time) error {
+	d.limit = time.Until(t)
+	return d.Conn.SetDeadline(t)
+}
+
+// Write paces a large write. Raft's time limit for the message begins again with each piece.
 func (d *dialled) Write(b []byte) (int, error) {
+	if len(b) <= largeWrite {
+		return d.write(b)
+	}
+	return d.to.writePaced(d.p.ctx, d.Conn, b, func(piece []byte) (int, error) {
+		d.Conn.SetDeadline(time.Now().Add(max(d.limit, streamTimeout)))
+		return d.write(piece)
+	})
+}
+
+func (d *dialled) write(b []byte) (int, error) {
 	stuck := time.AfterFunc(streamTimeout, func() { d.Conn.Close() })
 	defer stuck.Stop()
 	return d.Conn.Write(b)

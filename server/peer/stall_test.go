@@ -121,7 +121,7 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		defer far.Close()
-		d := &dialled{near, &Port{}}
+		d := &dialled{Conn: near, p: &Port{}}
 		go func() {
 			for range 10 {
 				time.Sleep(streamTimeout - time.Second) // slow, and alive
@@ -144,6 +144,43 @@ func TestBlockedWriteTimesOut(t *testing.T) {
 		}
 		if _, err := far.Read(make([]byte, 1)); err == nil {
 			t.Error("the stream is still open")
+		}
+	})
+}
+
+// A download takes as long as its reply keeps arriving, and ends after streamTimeout of silence.
+func TestDownloadFollowsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bulk, far := connected(t)
+		c, calls := &Client{bulk: bulk}, readCalls(far)
+		go func() {
+			reply := binary.BigEndian.AppendUint32(nil, 10+frameHead-4)
+			for _, b := range append(binary.BigEndian.AppendUint64(reply, <-calls), make([]byte, 1+10)...) {
+				time.Sleep(streamTimeout - time.Second)
+				_, _ = far.Write([]byte{b}) // Download reports a failure
+			}
+		}()
+		if b, err := c.Download(t.Context(), 1, nil); err != nil || len(b) != 10 {
+			t.Fatalf("%d bytes, %v", len(b), err)
+		}
+		time.Sleep(time.Second)
+		began := time.Now()
+		if _, err := c.Download(t.Context(), 1, nil); err == nil || time.Since(began) != streamTimeout {
+			t.Errorf("without a reply: %v after %v", err, time.Since(began))
+		}
+	})
+}
+
+// A peer that hangs gets one window of a large write, which then fails as a blocked one does.
+func TestPacedWriteToHungPeer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, far := connected(t)
+		c.p = &Port{ctx: t.Context()}
+		readCalls(far)
+		began := time.Now()
+		n, err := c.writePaced(t.Context(), nil, make([]byte, 1<<20), func(b []byte) (int, error) { return len(b), nil })
+		if took := time.Since(began); !errors.Is(err, errNoProgress) || n != firstWindow || took != streamTimeout {
+			t.Errorf("wrote %d bytes in %v: %v", n, took, err)
 		}
 	})
 }

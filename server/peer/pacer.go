@@ -1,0 +1,224 @@
+package peer
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+)
+
+// All connections to a peer share the queue in front of a slow link. TCP fills that queue, and heartbeats then wait in it for longer
+// than an election timeout. So large writes go out in pieces, and a probe follows a piece: an empty call on the connection for
+// calls. Its answer shows that the piece has left the queue, and how long that took. The bytes in flight are limited to what the
+// link carries in one round trip and queueTarget, as in LEDBAT (RFC 6817). Every release answers a call that it does not know.
+const (
+	// largeWrite is the size above which a write is paced. Smaller ones never wait, and few of them are in flight at a time.
+	largeWrite = 4 << 10
+	// queueTarget is how long a heartbeat may wait behind large writes. Together with the round trip, it must stay well below
+	// the election timeout.
+	queueTarget = 75 * time.Millisecond
+	// firstWindow takes about queueTarget at 1 Mbit/s. A larger window shrinks to it within windowMemory of idle time.
+	firstWindow  = 8 << 10
+	windowMemory = time.Second
+	// A window has windowPieces pieces of minPiece to maxPiece bytes, and at least two.
+	windowPieces       = 8
+	minPiece, maxPiece = 2 << 10, 64 << 10
+	// A window is at most lanWindow plus one round trip at maxRate bytes a second. That much is queued if a fast link turns slow.
+	lanWindow, maxRate = 256 << 10, 64 << 20
+	// probeGap is the time after which even a short piece gets a probe.
+	probeGap = 20 * time.Millisecond
+	// basePeriod is how often the queue is drained, to measure the round trip without it. That happens on multiples of the clock,
+	// so that all senders who share a link drain it together.
+	basePeriod = 5 * time.Second
+	// minPause is the shortest pause between pieces that is worth a timer.
+	minPause = 2 * time.Millisecond
+
+	// callProbe is the kind of a probe. Never change it.
+	callProbe = 255
+)
+
+var errNoProgress = errors.New("the peer has not confirmed any data in time")
+
+// pacer limits the bytes of large writes that are in flight to one peer. The zero value is ready to use.
+type pacer struct {
+	mu       sync.Mutex
+	window   int
+	flight   int           // bytes that no answer has confirmed
+	unprobed int           // those of them that no probe follows yet
+	probes   int           // without an answer
+	base     time.Duration // the shortest round trip of this period
+	period   time.Time
+	measured bool          // base is of this period
+	doubted  bool          // the last measurement was much longer than base, and is repeated
+	next     time.Time     // when the next piece is due
+	probed   time.Time     // when the last probe was due
+	active   time.Time     // when the last piece was due, or the last probe ended
+	answered time.Time     // when the last answer came
+	changed  chan struct{} // closed when a probe ends; nil unless a writer waits
+}
+
+// piece is the permission to write size bytes. If confirms is not 0, a probe for that many bytes must follow.
+type piece struct {
+	size, confirms int
+	flight         int // including this piece
+}
+
+// writePaced passes b in pieces to write, which writes to conn. It fails if ctx ends, or if the peer answers no probe for
+// streamTimeout.
+func (c *Client) writePaced(ctx context.Context, conn net.Conn, b []byte, write func([]byte) (int, error)) (n int, err error) {
+	for began := time.Now(); n < len(b) && err == nil; {
+		c.pacer.awaitKernel(conn)
+		var next piece
+		if next, err = c.pacer.await(ctx, len(b)-n, began); err != nil {
+			break
+		}
+		var wrote int
+		wrote, err = write(b[n : n+next.size])
+		n += wrote
+		if next.confirms > 0 {
+			c.probe(ctx, next)
+		}
+	}
+	return n, err
+}
+
+// probe sends a probe before it returns, so that no later piece gets in front of it. A goroutine waits for the answer.
+func (c *Client) probe(ctx context.Context, after piece) {
+	sent, err := c.start(ctx, nil, callProbe, nil)
+	if err != nil || !c.p.spawn(func() {
+		ctx, cancel := context.WithTimeout(c.p.ctx, streamTimeout)
+		defer cancel()
+		_, err := sent.await(ctx)
+		c.pacer.confirm(after, time.Since(sent.began), err == nil)
+	}) {
+		c.pacer.confirm(after, 0, false)
+	}
+}
+
+// awaitKernel waits for up to a round trip while TCP holds back earlier pieces. Probes would overtake them and show an empty queue,
+// and TCP would later send them at its own pace. A short round trip leaves enough time for that.
+func (p *pacer) awaitKernel(conn net.Conn) {
+	const polls = 16
+	p.mu.Lock()
+	pause, most := p.base/polls, max(p.window/windowPieces, minPiece)
+	p.mu.Unlock()
+	for i := 0; i < polls && pause >= minPause && unsentBytes(conn) > most; i++ {
+		time.Sleep(pause)
+	}
+}
+
+// await waits until a piece of up to want bytes may be written. began is when the write began.
+func (p *pacer) await(ctx context.Context, want int, began time.Time) (piece, error) {
+	for {
+		p.mu.Lock()
+		left := streamTimeout - min(time.Since(began), time.Since(p.answered))
+		if left <= 0 {
+			p.mu.Unlock()
+			return piece{}, errNoProgress
+		}
+		next, pause := p.reserve(want, time.Now())
+		if next.size > 0 {
+			p.mu.Unlock()
+			return next, nil
+		}
+		if p.changed == nil {
+			p.changed = make(chan struct{})
+		}
+		changed := p.changed
+		p.mu.Unlock()
+		select {
+		case <-changed:
+		case <-time.After(min(pause, left)):
+		case <-ctx.Done():
+			return piece{}, ctx.Err()
+		}
+	}
+}
+
+// reserve returns the next piece, or else how long to wait for it at most. The caller holds mu.
+func (p *pacer) reserve(want int, now time.Time) (next piece, pause time.Duration) {
+	period := now.Truncate(basePeriod)
+	if p.probes == 0 {
+		p.resume(now, period)
+	}
+	share := max(p.window/windowPieces, minPiece)
+	size := min(want, share, maxPiece)
+	if p.probes > 0 && (p.flight+size > p.window || !period.Equal(p.period)) {
+		return piece{}, streamTimeout
+	}
+	if pause = p.next.Sub(now); pause > minPause {
+		return piece{}, pause
+	}
+	// Spread a window over a round trip. Written at once, all of it would be in the queue.
+	p.next = now.Add(max(pause, 0) + p.base*time.Duration(size)/time.Duration(p.window))
+	p.active, p.flight, p.unprobed = now, p.flight+size, p.unprobed+size
+	next = piece{size: size, flight: p.flight}
+	if p.unprobed >= share || now.Sub(p.probed) >= probeGap {
+		next.confirms, p.unprobed, p.probed = p.unprobed, 0, now
+		p.probes++
+	}
+	return next, 0
+}
+
+// resume forgets what is outdated while no probe is under way. The caller holds mu.
+func (p *pacer) resume(now, period time.Time) {
+	idle := now.Sub(p.active)
+	switch {
+	case p.window == 0:
+		p.window = firstWindow
+	case p.window > firstWindow:
+		p.window = max(firstWindow, scale(p.window, max(windowMemory-idle, 0), windowMemory))
+	}
+	if idle > p.base+queueTarget {
+		p.flight, p.unprobed = 0, 0
+	}
+	if p.active = now; !period.Equal(p.period) {
+		p.period, p.measured = period, false
+	}
+}
+
+// confirm ends the probe after a piece, and fits the window to its round trip.
+func (p *pacer) confirm(after piece, trip time.Duration, answered bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.probes--
+	p.flight -= after.confirms
+	p.active = time.Now()
+	if p.changed != nil {
+		close(p.changed)
+		p.changed = nil
+	}
+	if !answered {
+		p.window = max(p.window/2, 2*minPiece)
+		return
+	}
+	p.answered = p.active
+	p.measure(trip)
+	allowed := p.base + queueTarget
+	fits := scale(after.flight, allowed, max(trip, time.Microsecond))
+	if trip > allowed { // with little in flight, fits says little: the delay may come from the way back
+		p.window = max(min(p.window, fits), scale(p.window, allowed, trip), 2*minPiece)
+	} else { // the bytes in flight are whole pieces, so a small window could not grow without one more
+		p.window = min(max(p.window, min(fits+minPiece, p.window+after.confirms)), lanWindow+scale(maxRate, p.base, time.Second))
+	}
+}
+
+// measure updates base. One delayed answer would allow a longer queue for a whole period, so a rise must be measured twice.
+// The caller holds mu.
+func (p *pacer) measure(trip time.Duration) {
+	switch {
+	case p.measured:
+		p.base = min(p.base, trip)
+	case p.base > 0 && trip > p.base+queueTarget/3 && !p.doubted:
+		p.doubted, p.period = true, time.Time{}
+	default:
+		p.doubted, p.base = false, trip
+	}
+	p.measured = true
+}
+
+// scale returns bytes * a / b, and at most 1 GiB.
+func scale(bytes int, a, b time.Duration) int {
+	return int(min(float64(bytes)*float64(a)/float64(b), 1<<30))
+}
