@@ -49,12 +49,17 @@ func (g *group) newAlerter() *alerts.Alerter {
 	})
 }
 
-// Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster.
+// Diagnose runs the checks. It asks no other node. It returns nil if the node belongs to no cluster. During the repair
+// of its replica, it returns only the progress.
 func (n *Node) Diagnose() *Diagnosis {
 	if g := n.group(); g != nil {
 		d := g.alerter.Diagnose()
 		g.describeBeat(d)
 		return d
+	}
+	if progress := n.repairing.Load(); progress != nil {
+		return &Diagnosis{Problems: []Problem{{Kind: alerts.ReadinessCheck().Kind, Node: n.id, Text: n.id + " " + *progress, Unfit: true,
+			Detail: "It replaces its damaged replica, and counts as down until then."}}}
 	}
 	return nil
 }
@@ -80,6 +85,7 @@ func (g *group) notes() report.Notes {
 	if room := g.replica.Space().Reclaimable(); room >= muchRoom {
 		r.Reclaimable = room
 	}
+	r.Progress = g.staging.Progress()
 	if m := n.machine.Load(); m != nil {
 		r.Machine = *m
 	}

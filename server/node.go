@@ -56,6 +56,7 @@ type Node struct {
 	ranked        atomic.Pointer[addressCheck]  // keepalived's last question for the priority
 	machine       atomic.Pointer[MachineReport] // nil before the first look
 	refusal       atomic.Pointer[string]        // the reason for the last refused join
+	repairing     atomic.Pointer[string]        // the progress while a replica is downloaded
 
 	ctx    context.Context
 	cancel context.CancelFunc

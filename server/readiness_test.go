@@ -66,7 +66,7 @@ func TestMemberWithoutProgressIsAProblem(t *testing.T) {
 	withAlerts(t, 3, link.configure, func(s *alertSim) {
 		s.within(20) // an idle member makes no progress either
 		s.wantProblems("n1")
-		link.mtu.Store(2500)
+		link.mtu.Store(2000)
 		long := addCommand("bob", strings.Repeat("x", 500))
 		long.Ops = slices.Repeat(long.Ops, 10)
 		if _, err := s.node("n1").Write(s.t.Context(), long, WriteOptions{}); err != nil {

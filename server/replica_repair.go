@@ -16,6 +16,7 @@ import (
 	"todod/server/datadir"
 	"todod/server/internal/calls"
 	"todod/server/internal/consensus"
+	"todod/server/internal/report"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/raftlog"
@@ -160,10 +161,10 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 	if err != nil {
 		return nil, err
 	}
+	defer n.repairing.Store(nil)
 	for at := int64(0); at < copied.Size; {
-		ctx, cancel := context.WithTimeout(n.ctx, calls.PartTimeout)
-		part, err := client.Call(ctx, calls.ReplicaPart, calls.JSON(at))
-		cancel()
+		n.repairing.Store(new(report.Receiving("the data", at, copied.Size)))
+		part, err := client.Download(n.ctx, calls.ReplicaPart, calls.JSON(at))
 		if err == nil && len(part) == 0 {
 			err = errors.New("the download broke off")
 		}

@@ -22,9 +22,10 @@ type simNet struct {
 	names      map[string][]string // the results of lookup
 	moved      map[string]string   // address -> the node that now answers there, "" for none
 	listeners  map[string]*simListener
-	dead       map[string]bool    // addresses that cannot dial until they listen again
-	cut        map[[2]string]bool // from, to: one direction
-	refuse     map[[2]string]bool // from, to: dials are refused
+	dead       map[string]bool        // addresses that cannot dial until they listen again
+	cut        map[[2]string]bool     // from, to: one direction
+	refuse     map[[2]string]bool     // from, to: dials are refused
+	narrow     map[[2]string]*simLink // from, to
 	conns      map[*simConn]bool
 	healed     int                  // number of heals
 	latency    func() time.Duration // the current latency; nil for none
@@ -32,7 +33,8 @@ type simNet struct {
 }
 
 func newSimNet() *simNet {
-	n := &simNet{names: map[string][]string{}, moved: map[string]string{}, listeners: map[string]*simListener{}, dead: map[string]bool{}, cut: map[[2]string]bool{}, refuse: map[[2]string]bool{}, conns: map[*simConn]bool{}}
+	n := &simNet{names: map[string][]string{}, moved: map[string]string{}, listeners: map[string]*simListener{}, dead: map[string]bool{}, cut: map[[2]string]bool{}, refuse: map[[2]string]bool{}, conns: map[*simConn]bool{},
+		narrow: map[[2]string]*simLink{}}
 	n.changed = sync.NewCond(&n.mu)
 	return n
 }
@@ -118,6 +120,12 @@ func (n *simNet) dial(ctx context.Context, from, addr string) (net.Conn, error) 
 	})
 	defer stop()
 	n.mu.Lock()
+	if link := n.narrow[[2]string{from, addr}]; link != nil { // TCP's handshake
+		trip := 2*link.delay + max(time.Until(link.empty), 0)
+		n.mu.Unlock()
+		time.Sleep(trip)
+		n.mu.Lock()
+	}
 	defer n.mu.Unlock()
 	to, moved := n.moved[addr]
 	if !moved {
@@ -242,6 +250,7 @@ func (n *simNet) heal() {
 	defer n.mu.Unlock()
 	clear(n.cut)
 	clear(n.refuse)
+	clear(n.narrow)
 	n.latency = nil
 	n.healed++
 	n.wakeAll()
@@ -307,10 +316,9 @@ func (c *simConn) deliver() {
 }
 
 // receive is called when the other end sends data. The caller holds net.mu.
-func (c *simConn) receive(b []byte) {
-	var latency time.Duration
+func (c *simConn) receive(b []byte, latency time.Duration) {
 	if c.net.latency != nil {
-		latency = c.net.latency()
+		latency += c.net.latency()
 	}
 	if latency == 0 && len(c.inFlight) == 0 {
 		c.buf = append(c.buf, b...)
@@ -396,7 +404,10 @@ func (c *simConn) Write(b []byte) (int, error) {
 	case c.peer.closed && !c.net.cut[[2]string{c.local, c.remote}]:
 		return 0, syscall.EPIPE
 	}
-	c.peer.receive(b)
+	if link := c.net.narrow[[2]string{c.local, c.remote}]; link != nil {
+		return link.write(c, b)
+	}
+	c.peer.receive(b, 0)
 	return len(b), nil
 }
 

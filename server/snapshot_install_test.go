@@ -318,18 +318,21 @@ func interruptSnapshot(t *testing.T, s *sim) (leader, behind string) {
 	return leader, behind
 }
 
-// hookConn calls onLargeWrite before a large write. Only snapshots have large writes here. Raft writes 256 KiB at a time, and TLS makes
-// 16 records of that.
+// hookConn calls onLargeWrite after the first 64 KiB of a message, and then after every 256 KiB. Only snapshots are that long here.
 type hookConn struct {
 	net.Conn
 	onLargeWrite func()
-	full         int // records since the last small one
+	run          atomic.Int64 // bytes since the last answer
+}
+
+func (h *hookConn) Read(b []byte) (int, error) {
+	defer h.run.Store(0)
+	return h.Conn.Read(b)
 }
 
 func (h *hookConn) Write(b []byte) (int, error) {
-	if len(b) <= 16<<10 {
-		h.full = 0
-	} else if h.full++; h.full%16 == 4 {
+	const first, every = 64 << 10, 256 << 10
+	if end := h.run.Add(int64(len(b))) + every - first; end/every > (end-int64(len(b)))/every {
 		h.onLargeWrite()
 	}
 	return h.Conn.Write(b)

@@ -74,11 +74,14 @@ type UploadNode interface {
 }
 
 // Uploader sends attachments through the log. It has one chunk under way, for all uploads in turn, and then pauses for as long as
-// that took. So small writes keep most of the log. A node needs one Uploader, which may be used concurrently.
+// that took, up to maxChunkPause. So small writes keep most of the log. A node needs one Uploader, which may be used concurrently.
 type Uploader struct {
 	node UploadNode
 	turn chan struct{}
 }
+
+// maxChunkPause is about the time that a slow disk needs for a chunk. A longer pause would leave a slow link idle for half the time.
+const maxChunkPause = 50 * time.Millisecond
 
 // NewUploader returns the Uploader of a node.
 func NewUploader(node UploadNode) *Uploader {
@@ -129,7 +132,7 @@ func (u *Uploader) send(ctx context.Context, chunk fsm.Chunk, limit time.Duratio
 	defer cancel()
 	res, err := u.node.ChangeAccounts(bounded, chunk, "")
 	if err == nil {
-		tick.Wait(ctx, time.Since(began))
+		tick.Wait(ctx, min(time.Since(began), maxChunkPause))
 	}
 	return res, err
 }

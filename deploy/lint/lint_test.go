@@ -71,7 +71,7 @@ var layers = map[string][]string{
 	"todod/server/internal/calls":     {"todod/server/nodeerr", "todod/server/peer"},
 	"todod/server/internal/report":    {"todod/server/datadir"},
 	"todod/server/internal/consensus": {"todod/server/internal/calls", "todod/server/internal/report", "todod/server/internal/tick", "todod/server/clientsession", "todod/server/clocks", "todod/server/datadir", "todod/server/dial", "todod/server/diskmeter", "todod/server/events", "todod/server/joining", "todod/server/nodeerr", "todod/server/peer", "todod/server/pipeline", "todod/server/raftguard", "todod/server/raftlog", "todod/server/tasks", "todod/fsm", "todod/fsm/todo"},
-	"todod/server/internal/restore":   {"todod/server/internal/calls", "todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/nodeerr", "todod/server/peer", "todod/fsm"},
+	"todod/server/internal/restore":   {"todod/server/internal/calls", "todod/server/internal/report", "todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/nodeerr", "todod/server/peer", "todod/fsm"},
 	"todod/server/internal/alerts":    {"todod/server/internal/consensus", "todod/server/internal/tick", "todod/server/diskmeter", "todod/server/reminders", "todod/fsm"},
 
 	"todod/httpapi/api":    {"todod/fsm/todo", "todod/server/dial"},

@@ -11,7 +11,7 @@ import (
 // Each workaround names a test that shows it.
 func TestEachFileNamesItsTest(t *testing.T) {
 	var tests strings.Builder
-	for _, pattern := range []string{"*_test.go", "../*_test.go"} {
+	for _, pattern := range []string{"*_test.go", "../*_test.go", "../internal/consensus/*_test.go"} {
 		paths, err := filepath.Glob(pattern)
 		if err != nil {
 			t.Fatal(err)

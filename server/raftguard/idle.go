@@ -2,6 +2,7 @@ package raftguard
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -27,6 +28,11 @@ const (
 
 // pace tracks the messages to one follower. Times are counted from the start of the transport.
 type pace struct {
+	budget atomic.Int64                   // bytes for a message; see long_message.go
+	down   atomic.Bool                    // the last heartbeat failed; see down_follower.go
+	beat   chan struct{}                  // holds a token after a heartbeat to a follower that was down
+	early  atomic.Pointer[earlyHeartbeat] // see distant_follower.go
+
 	mu        sync.Mutex
 	last      position      // of the last message in the pipeline
 	sent      time.Duration // when that was sent
@@ -41,7 +47,7 @@ type position struct{ term, index, commit uint64 }
 func (t *Transport) paceOf(id raft.ServerID) *pace {
 	p, ok := t.paces.Load(id)
 	if !ok {
-		p, _ = t.paces.LoadOrStore(id, &pace{})
+		p, _ = t.paces.LoadOrStore(id, &pace{beat: make(chan struct{}, 1)})
 	}
 	return p.(*pace)
 }
@@ -91,7 +97,7 @@ func (p *pace) onHeartbeat(ok bool, now time.Duration) {
 // AppendEntries implements raft.Transport.
 func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
 	if req.PrevLogEntry != 0 || len(req.Entries) > 0 { // not a heartbeat
-		return t.NetworkTransport.AppendEntries(id, to, req, resp)
+		return t.replicate(id, to, req, resp)
 	}
 	p := t.paceOf(id)
 	if delay := p.delayHeartbeat(time.Since(t.start)); delay > 0 {
@@ -100,7 +106,8 @@ func (t *Transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, req *
 		case <-t.cfg.Context.Done():
 		}
 	}
-	err := t.NetworkTransport.AppendEntries(id, to, req, resp)
+	err := t.sendHeartbeat(p, id, to, req, resp)
+	p.noteHeartbeat(err == nil)
 	p.onHeartbeat(err == nil && resp.Success, time.Since(t.start))
 	return err
 }

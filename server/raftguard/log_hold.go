@@ -12,16 +12,16 @@ import (
 // Raft truncates its log while a follower receives a snapshot. If the entries after the snapshot are gone when the
 // follower needs them, it is sent the next snapshot, and so on for as long as clients write faster than it receives.
 //
-// LogHold delays log truncation while a follower installs a snapshot and gets the entries after it.
+// LogHold delays log truncation while a follower installs a snapshot, and while it catches up from the log.
 //
 // Tests: TestSnapshotInstallDelaysTruncation, TestLogHoldIsBounded.
 type LogHold struct {
 	mu     sync.Mutex
 	open   int                  // snapshots that are being sent
-	behind map[string]time.Time // when each node that is still catching up installed its snapshot
+	behind map[string]time.Time // when each node that is still catching up last made progress
 }
 
-// HoldFor is how long a node may take to catch up after its snapshot.
+// HoldFor is how long the log is held for a node that makes no progress.
 const HoldFor = time.Minute
 
 // Snapshots returns a store that holds the log from the moment a snapshot is opened until it is closed.
@@ -58,7 +58,7 @@ func (h *LogHold) add(n int) {
 	h.open += n
 }
 
-// Installed records that a node has installed a snapshot.
+// Installed records that a node has installed a snapshot or received entries, and needs those after them.
 func (h *LogHold) Installed(node string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

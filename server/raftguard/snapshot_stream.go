@@ -3,6 +3,7 @@ package raftguard
 import (
 	"context"
 	"io"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 )
@@ -10,7 +11,7 @@ import (
 // Raft reads a snapshot in its main goroutine without a deadline. Until the read finishes, the node cannot time out, vote or
 // stop. If the leader's machine loses power in the middle, that lasts as long as TCP waits, and in a cluster of three the one
 // node left could not be elected. So the leader's streams are closed when nothing arrives for Config.SnapshotSilence, or when
-// Config.Context ends.
+// Config.Context ends. A leader that stops does not finish a snapshot either, which may take hours on a slow link.
 //
 // Tests: TestLeaderLostDuringSnapshotInstall, TestStopDuringSnapshotInstall.
 
@@ -18,10 +19,12 @@ type boundedStream struct {
 	io.Reader
 	t    *Transport
 	from string
+	size int64
+	read atomic.Int64
 }
 
 func (t *Transport) boundStream(req *raft.InstallSnapshotRequest, r io.Reader) io.Reader {
-	return &boundedStream{r, t, string(req.ID)}
+	return &boundedStream{Reader: r, t: t, from: string(req.ID), size: req.Size}
 }
 
 func (s *boundedStream) Read(b []byte) (int, error) {
@@ -29,5 +32,28 @@ func (s *boundedStream) Read(b []byte) (int, error) {
 	defer cancel()
 	stop := context.AfterFunc(ctx, func() { s.t.cfg.HangUp(s.from) })
 	defer stop()
-	return s.Reader.Read(b)
+	n, err := s.Reader.Read(b)
+	s.read.Add(int64(n))
+	return n, err
+}
+
+// Receiving returns how many bytes of a snapshot have arrived, and its size. Both are 0 unless one is being installed.
+func (t *Transport) Receiving() (read, size int64) {
+	if s := t.receiving.Load(); s != nil {
+		return s.read.Load(), s.size
+	}
+	return 0, 0
+}
+
+// stoppingReader fails once a context has ended.
+type stoppingReader struct {
+	ctx context.Context
+	io.Reader
+}
+
+func (r stoppingReader) Read(b []byte) (int, error) {
+	if err := r.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return r.Reader.Read(b)
 }

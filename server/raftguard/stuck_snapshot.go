@@ -15,6 +15,8 @@ import (
 
 // installSnapshot passes a snapshot to Raft. It returns false if this Raft must get no more messages.
 func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotRequest) bool {
+	t.receiving.Store(rpc.Reader.(*boundedStream))
+	defer t.receiving.Store(nil)
 	if t.skipSnapshot(rpc, req) {
 		return true
 	}

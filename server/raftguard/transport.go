@@ -24,8 +24,9 @@ type Transport struct {
 	in              chan raft.RPC
 	raft            atomic.Pointer[raft.Raft] // nil until Attach
 	start           time.Time
-	heard           atomic.Int64 // when the last message of a leader came, in ns since start; 0 for never
-	paces           sync.Map     // raft.ServerID -> *pace
+	heard           atomic.Int64                  // when the last message of a leader came, in ns since start; 0 for never
+	paces           sync.Map                      // raft.ServerID -> *pace
+	receiving       atomic.Pointer[boundedStream] // the snapshot that is arriving, or nil
 	closed          chan struct{}
 	once            sync.Once
 	done            sync.WaitGroup
@@ -44,6 +45,7 @@ type Config struct {
 
 	HangUp       func(node string) // closes the streams that a node opened to this one
 	SnapshotSent func(to string)   // called after a node received a snapshot
+	Behind       func(node string) // called while a node receives entries and lacks more; optional
 	CaughtUp     func(node string) // called once a node has all entries that the log held
 	Restart      func()            // called when Raft must be started again on the same files; see stuck_snapshot.go
 
@@ -67,6 +69,9 @@ func NewTransport(cfg Config) *Transport {
 	now := time.Now()
 	start := now.Add(-time.Duration(now.UnixNano()) % idleHeartbeat) // idle heartbeats share their wake-ups with the node's other loops
 	t := &Transport{cfg: cfg, store: cfg.Log, in: make(chan raft.RPC), closed: make(chan struct{}), start: start}
+	if cfg.Behind == nil {
+		t.cfg.Behind = func(string) {}
+	}
 	if !cfg.Unguarded {
 		t.store = &logStore{cfg.Log, cfg.Replica}
 	}
@@ -174,10 +179,15 @@ func (t *Transport) Deliver(command any) (any, error) {
 
 // InstallSnapshot implements raft.Transport.
 func (t *Transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := t.NetworkTransport.InstallSnapshot(id, to, req, resp, data)
+	err := t.NetworkTransport.InstallSnapshot(id, to, req, resp, stoppingReader{t.cfg.Context, data})
 	if err == nil {
 		t.cfg.SnapshotSent(string(id))
+		return nil
 	}
+	if snapshot, ok := data.(io.Closer); ok {
+		_ = snapshot.Close() // it holds the log and the replica's pages; Raft closes it again
+	}
+	t.awaitFollower(id, req.Term)
 	return err
 }
 

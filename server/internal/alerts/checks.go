@@ -1,6 +1,8 @@
 package alerts
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"todod/fsm"
@@ -58,6 +60,9 @@ type Diagnosis struct {
 func (a *Alerter) Diagnose() *Diagnosis {
 	g := a.g
 	d, members := &Diagnosis{}, g.Members()
+	if self := g.Self(); !slices.ContainsFunc(members, func(m consensus.Member) bool { return m.ID == self.ID }) {
+		members = append(members, self) // it has joined, and has not received that entry yet
+	}
 	for _, c := range a.cfg.Checks {
 		found, _ := c.run(g, members)
 		for _, p := range found {
@@ -88,7 +93,7 @@ func ReadinessCheck() Check {
 		Find: func(members []consensus.Member) (found []Problem) {
 			for _, m := range members {
 				if why := m.Report.NotReady; why != "" {
-					found = append(found, Problem{Node: m.ID, Text: m.ID + " not ready", Detail: why, Unfit: true})
+					found = append(found, Problem{Node: m.ID, Text: m.ID + " " + cmp.Or(m.Report.Progress, "not ready"), Detail: why, Unfit: true})
 				}
 			}
 			return found

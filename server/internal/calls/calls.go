@@ -37,10 +37,8 @@ const (
 const (
 	// Timeout bounds a call that should be answered at once.
 	Timeout = time.Second
-	// PartBytes is the size of the parts in which a file is sent. A part must be written within 2 s, even on a slow link.
+	// PartBytes is the size of the parts in which a file is sent. Each is fetched with peer.Client.Download.
 	PartBytes = 256 << 10
-	// PartTimeout bounds the call for one part.
-	PartTimeout = 10 * time.Second
 )
 
 // ErrMalformed refuses a call that cannot be decoded.

@@ -116,11 +116,12 @@ func (f *forwarder) send(batch []*pipeline.Request) {
 	if len(batch) == 0 {
 		return
 	}
-	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout)
+	body := encodeForward(batch)
+	ctx, cancel := context.WithTimeout(g.ctx, g.cfg.RequestTimeout+transferTime(len(body)))
 	defer cancel()
 	defer g.afterLeader(to, cancel)()
 	g.metrics.forwards.Add(float64(len(batch)))
-	reply, err := g.callLeader(ctx, to.id, calls.Forward, encodeForward(batch))
+	reply, err := g.callLeader(ctx, to.id, calls.Forward, body)
 	var answers []answer
 	if err == nil {
 		answers, err = decodeAnswers(reply, len(batch))

@@ -2,7 +2,9 @@ package consensus
 
 import (
 	"context"
+	"errors"
 	"slices"
+	"time"
 
 	"todod/fsm"
 	"todod/server/nodeerr"
@@ -34,9 +36,20 @@ func (l route) send(ctx context.Context, w *write) (fsm.Result, error) {
 		if c.Claim() {
 			return fsm.Result{}, nodeerr.Refuse(nodeerr.Timeout, "the write did not start in time: try again")
 		}
-		return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the write did not finish in time")
 	}
+	if more := transferTime(w.cmd.Size()); more > 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		select { // a dead link ends this too, with the leadership or with the call to the leader
+		case a := <-ch:
+			return a.res, a.err
+		case <-time.After(more):
+		}
+	}
+	return fsm.Result{}, nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the write did not finish in time")
 }
+
+// transferTime is how much longer than its request a command may take once it is under way: a second for each whole 32 KiB. At
+// 1 Mbit/s that lets it go to the leader, and come back in the log and in the answer.
+func transferTime(bytes int) time.Duration { return time.Duration(bytes/(32<<10)) * time.Second }
 
 type answer struct {
 	res fsm.Result

@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -91,7 +92,7 @@ func (g *Group) pong(ping []byte) pong {
 	p.Notes = g.notes()
 	p.LastIndex, p.LastTerm = g.lastLog()
 	p.Applied, _ = g.replica.Applied()
-	p.Holds, p.Stuck = g.cfg.HoldVersion, g.applier.stuck()
+	p.Holds, p.Stuck = g.cfg.HoldVersion, g.stuck(&p.Notes)
 	var lost []string
 	if len(ping) > 0 && json.Unmarshal(ping, &lost) == nil {
 		p.Addrs = map[string]string{}
@@ -107,8 +108,21 @@ func (g *Group) pong(ping []byte) pong {
 // notes returns the application's notes with this node's readiness.
 func (g *Group) notes() report.Notes {
 	notes := g.cfg.Notes()
-	notes.Report.NotReady = g.readiness.lastingFailure()
+	r := &notes.Report
+	if r.NotReady = g.readiness.lastingFailure(); r.NotReady == "" {
+		r.Progress = ""
+	} else if r.Progress = cmp.Or(r.Progress, g.readiness.progress()); r.Progress != "" {
+		r.NotReady = "It makes progress, and serves requests once it has caught up."
+	}
 	return notes
+}
+
+// stuck returns how long the state machine has made no progress. Downloading the backup of a restore is progress.
+func (g *Group) stuck(notes *report.Notes) time.Duration {
+	if notes.Report.Progress != "" {
+		return 0
+	}
+	return g.applier.stuck()
 }
 
 // run keeps one goroutine for each other member.

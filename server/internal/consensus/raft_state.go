@@ -150,6 +150,13 @@ func (g *Group) Members() (all []Member) {
 	return all
 }
 
+// Self returns this node's health, also before it knows the members.
+func (g *Group) Self() Member {
+	m := Member{ID: g.id}
+	g.peers.describe(&m)
+	return m
+}
+
 // describe fills in a member's health.
 func (h *peerHealth) describe(to *Member) {
 	alive := true
@@ -158,7 +165,7 @@ func (h *peerHealth) describe(to *Member) {
 		notes := h.g.notes()
 		to.Applied, _ = h.g.replica.Applied()
 		to.Version, to.Reads = h.g.cfg.Version, h.g.cfg.MaxVersion
-		to.Holds, to.Stuck, to.Report = h.g.cfg.HoldVersion, h.g.applier.stuck(), notes.Report
+		to.Holds, to.Stuck, to.Report = h.g.cfg.HoldVersion, h.g.stuck(&notes), notes.Report
 		disk := h.g.disk.Health()
 		to.Disk, to.Free, to.Upkeep = disk.State, disk.Free, notes.Upkeep
 		return

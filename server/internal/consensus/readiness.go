@@ -1,8 +1,10 @@
 package consensus
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +27,7 @@ const (
 type readiness struct {
 	g          *Group
 	standstill atomic.Pointer[standstill] // nil unless the leader had applied more at the last tick
+	overdue    atomic.Uint64              // the index that the leader had applied applyStall ago
 	failing    atomic.Int64               // how long check has failed while the cluster had a leader, as a time.Duration
 }
 
@@ -50,13 +53,36 @@ func (r *readiness) check() error {
 		return err
 	}
 	applied, _ := g.replica.Applied()
-	if goal = max(goal, g.raft.CommitIndex()); applied+maxLag < goal {
+	goal = max(goal, g.raft.CommitIndex())
+	far := applied+maxLag < goal
+	if lasted := r.stalled(applied); lasted > 0 && !far {
+		return nodeerr.Refuse(nodeerr.Behind, "this node has received no new log entries for %v: ask another node", lasted.Round(time.Second))
+	}
+	if far || applied < r.overdue.Load() { // a few long entries may take minutes on a slow link
 		return nodeerr.Refuse(nodeerr.Behind, "this node is catching up: it has applied %d of %d log entries", applied, goal)
 	}
-	if s := r.standstill.Load(); s != nil && s.applied == applied && s.lasted >= applyStall {
-		return nodeerr.Refuse(nodeerr.Behind, "this node has received no new log entries for %v: ask another node", s.lasted.Round(time.Second))
-	}
 	return nil
+}
+
+// stalled returns how long the applied index has stood still behind the leader's, or 0 if that is less than applyStall.
+func (r *readiness) stalled(applied uint64) time.Duration {
+	if s := r.standstill.Load(); s != nil && s.applied == applied && s.lasted >= applyStall {
+		return s.lasted
+	}
+	return 0
+}
+
+// progress says how far this node is with a snapshot or with the log. It returns "" if neither advances.
+func (r *readiness) progress() string {
+	g := r.g
+	if read, size := g.trans.Receiving(); size > 0 {
+		return report.Receiving("the data", read, size)
+	}
+	goal, _ := r.goal() // 0 without a leader
+	if applied, _ := g.replica.Applied(); applied < goal && r.stalled(applied) == 0 && cmp.Or(g.disk.stalled(), g.applier.check()) == nil {
+		return fmt.Sprintf("is catching up: %d of %d log entries", applied, goal)
+	}
+	return ""
 }
 
 // goal returns the applied index that the leader last reported. A follower's own commit index is no measure, because it ends
@@ -81,8 +107,11 @@ func (r *readiness) goal() (uint64, error) {
 // watch times standstills and failures until the group stops.
 func (r *readiness) watch() {
 	g := r.g
-	for tick.Wait(g.ctx, tick.Until(PingEvery)) {
+	var goals [applyStall / PingEvery]uint64 // of the last ticks
+	for i := 0; tick.Wait(g.ctx, tick.Until(PingEvery)); i = (i + 1) % len(goals) {
 		goal, _ := r.goal() // 0 without a leader
+		r.overdue.Store(min(goals[i], goal))
+		goals[i] = goal
 		applied, _ := g.replica.Applied()
 		switch was := r.standstill.Load(); {
 		case applied >= goal:

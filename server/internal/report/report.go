@@ -2,6 +2,7 @@
 package report
 
 import (
+	"fmt"
 	"strings"
 
 	"todod/server/datadir"
@@ -15,6 +16,9 @@ type Report struct {
 	// Bits is the word size of the member's program. Reclaimable is the room that its restart would free, in bytes, if that is much.
 	Bits        int   `json:"bits,omitempty"`
 	Reclaimable int64 `json:"reclaim,omitempty"`
+	// Progress says how far a member that is not ready has caught up, such as "receives the data: 180 of 266 MiB". It has a colon and
+	// no comma.
+	Progress string `json:"progress,omitempty"`
 	// Machine says whether the member's machine has the shared address.
 	Machine MachineReport `json:"machine,omitzero"`
 	// Successor is a recovered cluster that the member has met. OldNodes are the IDs of the nodes of a predecessor that call the
@@ -65,6 +69,11 @@ type Notes struct {
 	Report  Report `json:"report,omitzero"`
 	Alerted bool   `json:"alerted,omitempty"` // the node has told admins that there is no leader
 	Standby string `json:"shares,omitempty"`  // the shared address that the node's machine can hold, if any
+}
+
+// Receiving returns the Progress of a transfer. done and size are bytes.
+func Receiving(what string, done, size int64) string {
+	return fmt.Sprintf("receives %s: %d of %d MiB", what, done>>20, (size+1<<20-1)>>20)
 }
 
 // maxDetail limits a quoted error, in bytes. Chat services accept about 2,000 in all.

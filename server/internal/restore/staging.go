@@ -8,11 +8,13 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"todod/fsm"
 	"todod/server/internal/calls"
 	"todod/server/internal/consensus"
+	"todod/server/internal/report"
 	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 	"todod/server/peer"
@@ -39,6 +41,8 @@ type Staging struct {
 	cfg     Config
 	g       *consensus.Group
 	replica *fsm.Replica
+
+	progress atomic.Pointer[string] // of the last part that arrived, nil without a download
 
 	mu        sync.Mutex
 	downloads map[string]*download // by hash
@@ -233,13 +237,22 @@ func (s *Staging) get(ctx context.Context, from string, what fsm.RestoreBackup) 
 	if err := s.g.CheckRoom(restoreRoom * what.Size); err != nil {
 		return err
 	}
-	c := &backupReader{ctx: ctx, client: s.cfg.Port.Client(from), from: from, what: what}
+	c := &backupReader{ctx: ctx, client: s.cfg.Port.Client(from), from: from, what: what, progress: &s.progress}
+	defer s.progress.Store(nil)
 	about, err := s.replica.StageBackup(c, false)
 	if err == nil && about.Hash != what.Hash {
 		s.replica.DropStaged(about.Hash) // intact, but the wrong backup
 		err = nodeerr.Refuse(nodeerr.Internal, "node %s sent another backup", from)
 	}
 	return err
+}
+
+// Progress returns the report.Report.Progress of a download, or "" if there is none. It does not block.
+func (s *Staging) Progress() string {
+	if text := s.progress.Load(); text != nil {
+		return *text
+	}
+	return ""
 }
 
 // backupReader reads a backup from another node in parts.
@@ -250,6 +263,8 @@ type backupReader struct {
 	what   fsm.RestoreBackup
 	at     int64
 	buf    []byte
+
+	progress *atomic.Pointer[string]
 }
 
 func (c *backupReader) Read(b []byte) (int, error) {
@@ -257,9 +272,7 @@ func (c *backupReader) Read(b []byte) (int, error) {
 		if c.at >= c.what.Size {
 			return 0, io.EOF
 		}
-		ctx, cancel := context.WithTimeout(c.ctx, calls.PartTimeout)
-		defer cancel()
-		reply, err := c.client.Call(ctx, calls.Chunk, calls.JSON(chunkRequest{c.what.Hash, c.at}))
+		reply, err := c.client.Download(c.ctx, calls.Chunk, calls.JSON(chunkRequest{c.what.Hash, c.at}))
 		switch {
 		case err != nil:
 			return 0, err
@@ -268,6 +281,7 @@ func (c *backupReader) Read(b []byte) (int, error) {
 		}
 		c.buf = reply
 		c.at += int64(len(reply))
+		c.progress.Store(new(report.Receiving("a backup", c.at, c.what.Size)))
 	}
 	n := copy(b, c.buf)
 	c.buf = c.buf[n:]

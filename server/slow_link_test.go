@@ -1,0 +1,350 @@
+package server
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"todod/fsm/todo"
+	"todod/server/nodeerr"
+)
+
+const (
+	megabit = 1_000_000 / 8 // bytes a second
+	mib     = 1 << 20
+)
+
+// slowSim is a cluster of three with a to-do. The follower far can be put behind a slow link.
+type slowSim struct {
+	*sim
+	lead, near, far string
+	rate            int
+	term            uint64
+	began           time.Time
+}
+
+func withSlowSim(t *testing.T, f func(s *slowSim)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		s := &slowSim{sim: newSim(t)}
+		s.keepShortLogs()
+		s.startCluster(3)
+		s.lead, s.near, s.far = s.resolve("leader"), s.followers()[0], s.followers()[1]
+		s.mustAdd(s.lead, 1)
+		time.Sleep(2 * time.Second)
+		s.term = s.node(s.lead).Cluster().Term
+		f(s)
+		s.net.heal()
+		s.check()
+	})
+}
+
+// slowDown puts a node behind a link with a rate and a round trip, and starts the clock.
+func (s *slowSim) slowDown(id string, rate int, trip time.Duration) {
+	others := slices.DeleteFunc(slices.Clone(s.ids), func(other string) bool { return other == id })
+	s.narrow(others, []string{id}, rate, trip/2)
+	s.narrow([]string{id}, others, rate, trip/2)
+	s.rate, s.began = rate, time.Now()
+}
+
+func (s *slowSim) attach(at string, size int) {
+	s.t.Helper()
+	data := make([]byte, size)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(data) // it never fails
+	file := &todo.Attachment{Name: "photo", Type: "image/jpeg", Size: int64(size), SHA256: sha256.Sum256(data)}
+	cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+	res, err := NewUploader(s.node(at)).Attach(s.t.Context(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second)
+	if err != nil || res.Code != todo.OK {
+		s.t.Fatalf("upload at %s after %v: code %d, %v", at, time.Since(s.began), res.Code, err)
+	}
+}
+
+// awaitLevel waits until a node has the leader's data. That must take at most twice the time that size bytes need on the slow
+// link, with no election. It returns what the nodes said meanwhile, as lines such as "n1: n3 not ready".
+func (s *slowSim) awaitLevel(id string, size int) (said string) {
+	s.t.Helper()
+	needs := time.Duration(size) * time.Second / time.Duration(s.rate)
+	for ; ; time.Sleep(20 * time.Millisecond) {
+		for _, at := range s.running() {
+			c := s.node(at).Cluster()
+			if c.Term > s.term || at == s.lead && c.Leader != at {
+				s.t.Fatalf("an election after %v:\n%s", time.Since(s.began), s.describe())
+			}
+			if d := s.node(at).Diagnose(); d != nil {
+				for _, p := range d.Problems {
+					if line := at + ": " + p.Text + "\n"; !strings.Contains(said, line) {
+						said += line
+					}
+				}
+			}
+		}
+		took := time.Since(s.began)
+		if s.node(id).Hash() == s.node(s.lead).Hash() {
+			s.t.Logf("%v for bytes that need %v", took, needs)
+		} else if took <= 2*needs {
+			continue
+		}
+		if took > 2*needs {
+			s.t.Fatalf("%s is at entry %d of %d after %v, and the bytes need %v\n%s", id, s.node(id).Cluster().Applied, s.node(s.lead).Cluster().Applied, took, needs, said)
+		}
+		return said
+	}
+}
+
+func (s *slowSim) wantSaid(said, what string, at ...string) {
+	s.t.Helper()
+	for _, id := range at {
+		if found := regexp.MustCompile("(?m)^"+id+": "+what+"$").FindAllString(said, -1); len(found) < 2 {
+			s.t.Errorf("want %s to show progress as %q, got:\n%s", id, what, said)
+		}
+	}
+}
+
+// truncateLeaderLog leaves the leader's log without the entries that a stopped node lacks. It returns the size of its replica.
+func (s *slowSim) truncateLeaderLog() int {
+	s.t.Helper()
+	s.mustAdd(s.lead, simTrailing+10)
+	if err := s.groupOf(s.lead).hooks().Raft.Snapshot().Error(); err != nil {
+		s.t.Fatal(err)
+	}
+	return s.replicaSize()
+}
+
+func (s *slowSim) replicaSize() int {
+	s.t.Helper()
+	replica := s.groupOf(s.lead).Replica()
+	if err := replica.Flush(); err != nil {
+		s.t.Fatal(err)
+	}
+	meta, rc, err := replica.Snapshots().Open("replica")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer rc.Close()
+	return int(meta.Size)
+}
+
+// After the upload the other follower dies, so the leader depends on heartbeats that share the link with the photo.
+func TestSlowFollowerCatchesUp(t *testing.T) {
+	for _, c := range []struct {
+		size, rate int
+		trip       time.Duration
+	}{{10 * mib, megabit, 200 * time.Millisecond}, {5 * mib, 3 * megabit, 0}, {mib, megabit / 2, 60 * time.Millisecond}} {
+		withSlowSim(t, func(s *slowSim) {
+			s.slowDown(s.far, c.rate, c.trip)
+			s.attach(s.lead, c.size)
+			s.crash(s.near)
+			said := s.awaitLevel(s.far, c.size)
+			s.wantSaid(said, s.far+` is catching up: \d+ of \d+ log entries`, s.far, s.lead)
+			s.mustAdd(s.far, 1)
+		})
+	}
+}
+
+// A link with a long round trip and much bandwidth is not held to the pace of a slow one.
+func TestDistantFollowerCatchesUp(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.slowDown(s.far, 20*megabit, 100*time.Millisecond)
+		s.attach(s.lead, 10*mib)
+		s.awaitLevel(s.far, 10*mib)
+	})
+}
+
+// A round trip of 450 ms and Raft's pause after it are longer than the election timeout.
+func TestLongRoundTripKeepsLeader(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.slowDown(s.far, 100*megabit, 200*time.Millisecond)
+		time.Sleep(time.Second)
+		s.slowDown(s.far, 100*megabit, 450*time.Millisecond)
+		time.Sleep(time.Second)
+		s.crash(s.near)
+		for range 1000 {
+			time.Sleep(20 * time.Millisecond)
+			if c := s.node(s.lead).Cluster(); c.Leader != s.lead || c.Term != s.term {
+				s.t.Fatalf("an election after %v", time.Since(s.began))
+			}
+		}
+	})
+}
+
+// Both followers share the leader's uplink.
+func TestSlowLeaderStaysInOffice(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.slowDown(s.lead, megabit, 200*time.Millisecond)
+		s.attach(s.lead, 2*mib)
+		s.awaitLevel(s.far, 2*2*mib)
+	})
+}
+
+func TestOnlyReceivedEntriesCommit(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.crash(s.far)
+		s.attach(s.lead, mib)
+		s.slowDown(s.far, megabit, 0)
+		s.mustStart(s.far, nil)
+		s.await("the follower to hear the leader", func() bool { return s.node(s.far).Cluster().Leader != "" })
+		s.crash(s.near)
+		before := s.node(s.lead).Cluster().Commit
+		go func() { _, _ = s.add(s.lead, "bob", WriteOptions{}) }() // add records the outcome
+		s.net.sever(s.far+":70", "")                                // the next message holds the photo and the new entry
+		s.await("the write to commit", func() bool { return s.node(s.lead).Cluster().Commit > before })
+		if commit, has := s.node(s.lead).Cluster().Commit, s.groupOf(s.far).hooks().Raft.LastIndex(); has < commit {
+			s.t.Fatalf("entry %d is committed, and only the leader has it: the follower's log ends at %d", commit, has)
+		}
+	})
+}
+
+// A command of 1 MiB takes longer than a request may, and at 1 Mbit/s about as long as Raft allows a message.
+func TestLargeCommandOverSlowLink(t *testing.T) {
+	for _, c := range []struct {
+		at        string
+		rate      int
+		crossings int // forwarded, it comes back in the log and in the answer
+	}{{"leader", megabit / 2, 1}, {"follower", megabit, 3}} {
+		withSlowSim(t, func(s *slowSim) {
+			s.crash(s.near)
+			s.slowDown(s.far, c.rate, 200*time.Millisecond)
+			cmd := todo.Command{Batch: true}
+			for i := range 130 {
+				title := fmt.Sprint("large", i)
+				s.acked = append(s.acked, title)
+				cmd.Ops = append(cmd.Ops, todo.Op{Kind: todo.Add, List: "bob", Fields: todo.Fields{Title: title, Date: "2018-12-19"}})
+				cmd.Ops[i].Fields.More = &todo.More{Notes: strings.Repeat("n", 8000)}
+			}
+			if res, err := s.node(s.resolve(c.at)).Write(s.t.Context(), cmd, WriteOptions{}); err != nil || res.Code != todo.OK {
+				s.t.Fatalf("at the %s after %v: code %d, %v", c.at, time.Since(s.began), res.Code, err)
+			}
+			s.awaitLevel(s.far, c.crossings*130*8000)
+		})
+	}
+}
+
+// The time for a large command does not delay the answer when the link is dead.
+func TestLargeCommandOverDeadLink(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.slowDown(s.far, megabit, 200*time.Millisecond)
+		cmd := addCommand("bob", "large")
+		cmd.Ops[0].Fields.More = &todo.More{Notes: strings.Repeat("n", 8000)}
+		cmd.Ops, cmd.Batch = slices.Repeat(cmd.Ops, 130), true
+		time.AfterFunc(time.Second, func() { s.isolate(s.far) })
+		_, err := s.node(s.far).Write(s.t.Context(), cmd, WriteOptions{})
+		if took := time.Since(s.began); err == nil || nodeerr.As(err).Outcome != nodeerr.Unknown || took > 5*time.Second {
+			s.t.Errorf("after %v: %v", took, err)
+		}
+	})
+}
+
+func TestUploadForwardedOverSlowLink(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.slowDown(s.far, megabit, 200*time.Millisecond)
+		s.attach(s.far, 3*mib)
+		s.awaitLevel(s.far, 3*mib)
+	})
+}
+
+func TestSnapshotOverSlowLink(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.crash(s.far)
+		s.attach(s.lead, 3*mib)
+		size := s.truncateLeaderLog()
+		s.slowDown(s.far, megabit, 200*time.Millisecond)
+		s.mustStart(s.far, nil)
+		time.AfterFunc(5*time.Second, func() { s.net.kill(s.near + ":70") })
+		s.wantSaid(s.awaitLevel(s.far, size), s.far+` receives the data: \d+ of \d+ MiB`, s.far, s.lead)
+		s.crash(s.near)
+	})
+}
+
+// A new node is no member in its own eyes until the snapshot or the log is whole, and still reports its progress.
+func TestJoinOverSlowLink(t *testing.T) {
+	for _, snapshot := range []bool{true, false} {
+		withSlowSim(t, func(s *slowSim) {
+			size, says := 2*mib, `n4 is catching up: \d+ of \d+ log entries`
+			if s.attach(s.lead, size); snapshot {
+				size, says = s.truncateLeaderLog(), `n4 receives the data: \d+ of \d+ MiB`
+			}
+			s.slowDown("n4", megabit, 200*time.Millisecond)
+			s.mustStart("n4", func(c *Config) { c.Join = []string{s.lead + ":80"} })
+			s.wantSaid(s.awaitLevel("n4", size), says, s.ids...)
+			s.awaitVoters(4)
+		})
+	}
+}
+
+func TestRepairOverSlowLink(t *testing.T) {
+	withSlowSim(t, func(s *slowSim) {
+		s.attach(s.lead, 3*mib)
+		s.settle()
+		s.crash(s.far)
+		if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
+			s.t.Fatal(err)
+		}
+		size := s.replicaSize()
+		s.slowDown(s.far, megabit, 200*time.Millisecond)
+		s.mustStart(s.far, nil)
+		s.wantSaid(s.awaitLevel(s.far, size), s.far+` receives the data: \d+ of \d+ MiB`, s.far)
+	})
+}
+
+// A backup crosses the slow link to the follower, or from it to the two others.
+func TestRestoreOverSlowLink(t *testing.T) {
+	for crossings := 1; crossings <= 2; crossings++ {
+		withSlowSim(t, func(s *slowSim) {
+			s.attach(s.lead, 3*mib)
+			s.settle()
+			backup := s.backup(s.lead)
+			s.slowDown(s.far, megabit, 200*time.Millisecond)
+			if _, err := s.restore([]string{s.lead, s.far}[crossings-1], backup, false); err != nil {
+				s.t.Fatal(err)
+			}
+			if said := s.awaitLevel(s.far, crossings*len(backup)); crossings == 1 {
+				s.wantSaid(said, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
+			}
+		})
+	}
+}
+
+// lineCounter counts the lines of a log that contain a text.
+type lineCounter struct {
+	text  string
+	lines atomic.Int64
+}
+
+func (c *lineCounter) Write(line []byte) (int, error) {
+	c.lines.Add(int64(bytes.Count(line, []byte(c.text))))
+	return len(line), nil
+}
+
+// Opening a snapshot reads the whole replica. A node that returns gets one at once.
+func TestNoSnapshotForNodeThatIsDown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, opened := &slowSim{sim: newSim(t)}, &lineCounter{text: "opening snapshot"}
+		s.log = slog.New(slog.NewTextHandler(opened, &slog.HandlerOptions{Level: slog.LevelDebug}))
+		s.keepShortLogs()
+		s.startCluster(3)
+		s.lead, s.far = s.resolve("leader"), s.followers()[0]
+		s.crash(s.far)
+		time.Sleep(time.Second)
+		s.truncateLeaderLog()
+		time.Sleep(40 * time.Second)
+		if n := opened.lines.Load(); n != 0 {
+			s.t.Errorf("%d snapshots were opened for a node that is down", n)
+		}
+		s.mustStart(s.far, nil)
+		began := time.Now()
+		s.check()
+		if n, took := opened.lines.Load(), time.Since(began); n != 1 || took > time.Second {
+			s.t.Errorf("its return took %d snapshots and %v", n, took)
+		}
+	})
+}
