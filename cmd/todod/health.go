@@ -89,6 +89,9 @@ func problemClauses(c api.Cluster, now time.Time) (wrong []string) {
 			wrong = append(wrong, cli.Safe(m.ID)+" "+what)
 		}
 	}
+	if len(c.Members) == 0 && len(c.Problems) == 0 { // it has joined, and the leader's data has not arrived
+		wrong = append(wrong, cli.Safe(c.ID)+" does not know the members yet")
+	}
 	if c.Diverged != nil {
 		wrong = append(wrong, "the nodes' data differ")
 	}

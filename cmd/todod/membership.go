@@ -59,7 +59,7 @@ If other machines cannot reach this node yet, join first chooses its address, as
 The machine takes on the cluster's shared address or proxy. If a member has the same host name, this node adds a suffix to its ID.
 An unused node on a cloned card takes a new identity.
 Instead of a token you can give the HTTP address of a member, if this machine reaches it.
-A node that holds to-dos is refused.`,
+A node that holds to-dos is refused. join then prints the progress while the node receives the data.`,
 		Example: `  todod join todod1-mfrggzdfmy2tqnrz...
   todod join < token.txt
   todod join 127.0.0.1:5454 --server 127.0.0.1:5455`,
@@ -118,7 +118,10 @@ A node that holds to-dos is refused.`,
 		}
 		defer ports.afterJoin(cmd, &conn, c, at)
 		if !conn.JSON() {
-			defer explainRole(ctx, cmd.ErrOrStderr(), c, nonVoter)
+			defer explainRole(cmd.Context(), cmd.ErrOrStderr(), c, nonVoter)
+		}
+		if !conn.JSON() || at.URL != "" {
+			defer awaitCatchUp(cmd.Context(), cmd.ErrOrStderr(), c.Cluster)
 		}
 		return printResult(cmd, &conn, now, "%s joined the cluster %s", now.ID, now.Group)
 	})

@@ -1,7 +1,12 @@
 package main
 
 import (
+	"context"
+	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"todod/httpapi/api"
 )
@@ -24,5 +29,33 @@ func TestHasCaughtUp(t *testing.T) {
 		if got := hasCaughtUp(api.Cluster{ID: "n3", Leader: "n1", Applied: c.applied, Members: c.members}); got != c.want {
 			t.Errorf("%s: got %v", c.name, got)
 		}
+	}
+}
+
+// join waits for a transfer of any length, and not for a node that is stuck.
+func TestJoinShowsProgress(t *testing.T) {
+	for _, finishes := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			var out strings.Builder
+			began := time.Now()
+			awaitCatchUp(t.Context(), &out, func(context.Context) (api.Cluster, error) {
+				c, text := api.Cluster{ID: "n3", Leader: "n1"}, "n3 not ready"
+				if done := time.Since(began) / time.Second; done < 266 {
+					text = fmt.Sprintf("n3 receives the data: %d of 266 MiB", done)
+				} else if finishes {
+					c.Applied, c.Members = 9, []api.Member{{ID: "n1", Applied: 9}, {ID: "n3"}}
+				}
+				c.Problems = []api.ClusterProblem{{Kind: "node_not_ready", Node: "n3", Text: text}}
+				return c, nil
+			})
+			want := 266 * time.Second
+			if !finishes {
+				want += catchUpPatience
+			}
+			if took := time.Since(began).Round(time.Second); took != want || strings.Contains(out.String(), "has not caught up") == finishes ||
+				!strings.Contains(out.String(), "data: 180 of 266 MiB\nn3 receives the data: 185 of 266 MiB\n") {
+				t.Errorf("after %v, want %v:\n%s", took, want, &out)
+			}
+		})
 	}
 }

@@ -200,7 +200,7 @@ func (v *view) print(c api.Cluster) error {
 		for _, line := range upkeepLines(c) {
 			fmt.Fprintln(v.out, cli.Safe(line))
 		}
-		if c.Group != "" {
+		if len(c.Members) > 0 {
 			fmt.Fprintln(v.out, alertsLine(c.Alerts))
 			printOutside(v.out, &c)
 		}
@@ -268,6 +268,9 @@ func memberRows(c api.Cluster) [][]string {
 
 // versionOf returns the version of the cluster, and the members that an upgrade waits for.
 func versionOf(c api.Cluster) string {
+	if c.State == "member" && len(c.Members) == 0 {
+		return "not known yet"
+	}
 	text := strconv.FormatUint(c.GroupVersion, 10)
 	var old, holding []string
 	most := c.Reads

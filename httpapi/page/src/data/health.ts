@@ -91,13 +91,14 @@ export function healthOf(c: ClusterStatus): Health {
     const fault = faultOf(c, m);
     return fault ? [{ node: m.id, fault }] : [];
   });
-  const problems = (c.problems ?? []).filter((p) => p.kind !== notReady);
+  const problems = (c.problems ?? []).filter((p) => p.kind !== notReady || !c.members.length);
   const refusesWrites =
     storing.length < Math.min(up.length, majority) ||
     up.some((m) => m.id === c.leader && (m.stuck_ms || m.disk === "stalled")) ||
     problems.some((p) => p.stops_writes);
-  const wrong = faults.length || problems.length || c.diverged || isAddressDown(c);
-  const verdict = !leaderOf(c) ? "leaderless" : wrong ? "degraded" : "healthy";
+  const isNew = Boolean(c.leader) && !c.members.length; // it has joined, and the leader's data has not arrived
+  const wrong = isNew || faults.length || problems.length || c.diverged || isAddressDown(c);
+  const verdict = !leaderOf(c) && !isNew ? "leaderless" : wrong ? "degraded" : "healthy";
   const canLose = refusesWrites ? 0 : Math.max(0, storing.filter((m) => isFit(c, m)).length - majority);
   return { verdict, alive: up.length, voters: voters.length, canLose, refusesWrites, faults, problems };
 }
