@@ -51,6 +51,8 @@ func (l *load) beGreedy() {
 		return members[random.IntN(len(members))].HTTP
 	}
 	send := func(addr, method, path, body string, header ...string) (ok bool) {
+		l.hushed.RLock()
+		defer l.hushed.RUnlock()
 		ctx, cancel := context.WithTimeout(context.Background(), tryTimeout)
 		defer cancel()
 		a, _ := l.web.do(ctx, addr, method, path, body, append(header, "Authorization", l.r.authorization(greedy), "Prefer", "wait=1")...)

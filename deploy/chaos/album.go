@@ -47,7 +47,7 @@ func (l *load) fillAlbum() *album {
 			if a.pending == nil {
 				a.pending = a.nextWrite()
 			}
-			_ = a.send(l.ctx) // the next round repeats it
+			l.whenLoud(func() { _ = a.send(l.ctx) }) // the next round repeats it
 			if ids, members := a.ids(), l.r.members(); len(ids) > 0 {
 				_ = a.download(members[a.random.IntN(len(members))], ids[a.random.IntN(len(ids))], tryTimeout) // a fault may prevent it
 			}

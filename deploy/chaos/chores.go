@@ -43,7 +43,7 @@ func (l *load) takeTurns() *chores {
 		for _, name := range housemates {
 			l.done.Go(func() {
 				for ; l.ctx.Err() == nil; l.r.sleep(chorePause) {
-					c.complete(name)
+					l.whenLoud(func() { c.complete(name) })
 				}
 			})
 		}

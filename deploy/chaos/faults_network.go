@@ -115,11 +115,15 @@ func (r *run) background(kind string, f fault) (end func()) {
 		return r.slowClients(f)
 	case "loss":
 		link = cable.Link{Stall: 0.01 + f.Part*0.05}
+	case "slow-links":
+		link = slowLink(f, megabit+int(f.Part*15*megabit))
 	}
 	all := names(r.members()...)
-	for _, a := range all {
-		for _, b := range all {
-			r.net.Set(a, b, link)
+	for i, a := range all {
+		for j, b := range all {
+			if link.Rate == 0 || f.Pick/8%2 == 0 || i < j { // a slow link may be fast on the way back
+				r.net.Set(a, b, link)
+			}
 		}
 	}
 	// A replica of 100 MB does not pass such a link within waitTimeout. No fault that cuts links lasts this long.

@@ -20,7 +20,8 @@ import (
 // httpClient sends requests of the clients. Unlike the Go client it tries each request once, at one node.
 type httpClient struct {
 	client *http.Client
-	deaf   sync.Map // addresses whose answers get lost
+	deaf   sync.Map     // addresses whose answers get lost
+	held   sync.RWMutex // requests wait while it is locked
 }
 
 // response is a node's HTTP response.
@@ -48,6 +49,12 @@ type lossyConn struct {
 	net.Conn
 	addr string
 	w    *httpClient
+}
+
+func (l *lossyConn) Write(b []byte) (int, error) {
+	l.w.held.RLock()
+	defer l.w.held.RUnlock()
+	return l.Conn.Write(b)
 }
 
 func (l *lossyConn) Read(b []byte) (int, error) {

@@ -44,6 +44,7 @@ type load struct {
 	guests      *guests
 	album       *album
 	rev         atomic.Uint64 // the highest rev that an answer showed
+	hushed      sync.RWMutex  // see hush
 
 	mu        sync.Mutex
 	registers [inUse]*register
@@ -73,7 +74,7 @@ func newLoad(r *run, part int) *load {
 		c := l.client(i, i%2 == 0)
 		l.done.Go(func() {
 			for n := 0; l.ctx.Err() == nil; n++ {
-				c.step(fmt.Sprintf("%d.%d.%d", part, i, n))
+				l.whenLoud(func() { c.step(fmt.Sprintf("%d.%d.%d", part, i, n)) })
 			}
 		})
 	}

@@ -44,7 +44,7 @@ const (
 
 // newNode creates a node. One member gets a small disk if this machine can mount one.
 func (r *run) newNode() *node {
-	id := fmt.Sprintf("n%d", len(r.all)+1)
+	id := r.nextID()
 	made, err := localnode.New(r.bin, filepath.Join(r.dir, id), id)
 	r.must(err)
 	n := &node{Node: made, r: r, clock: filepath.Join(r.dir, id+".clock")}

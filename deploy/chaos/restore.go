@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// restore makes a backup, changes lists, and restores the backup while a node is killed or paused. Afterwards all lists are as they
-// were, at every node, and the rev is higher than before.
+// restore makes a backup, changes lists, and restores the backup while a node is killed or paused, and perhaps behind a slow
+// link. Afterwards all lists are as they were, at every node, and the rev is higher than before.
 func (r *run) restore() {
 	r.begin("restore")
 	began, l, nodes := time.Now(), r.load, r.members()
@@ -24,6 +24,9 @@ func (r *run) restore() {
 	l.album.changeUnrecorded()
 	_, before := r.add("since", "since")
 
+	if f := (fault{Pick: r.random.Uint64()}); r.random.IntN(2) == 0 {
+		r.slowDown(f.pickNode(nodes).ID, slowLink(f, r.rateFor(file)), f.Pick/8%2 == 0)
+	}
 	var restored sync.WaitGroup
 	restored.Go(func() { r.retryCommand("restore", file, "--yes", "--server", strings.Join(addrs(nodes), ",")) })
 	random := rand.New(rand.NewPCG(r.random.Uint64(), 0))
@@ -43,6 +46,7 @@ func (r *run) restore() {
 		r.violation("rev %d comes after rev %d, with a restore in between", after, before)
 	}
 	r.sameHashes()
+	r.net.Heal()
 	for _, n := range nodes {
 		is := r.contents(n, "stale")
 		for name, want := range was {

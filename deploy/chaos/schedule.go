@@ -34,7 +34,7 @@ func (f fault) pickNode(nodes []*node) *node { return nodes[f.Pick%uint64(len(no
 
 // kinds is the table of all faults.
 func kinds() []kind {
-	return slices.Concat(processFaults(), networkFaults(), diskFaults(), clusterFaults(), addressFaults())
+	return slices.Concat(processFaults(), networkFaults(), slowFaults(), diskFaults(), clusterFaults(), addressFaults())
 }
 
 func kindOf(name string) (k kind, known bool) {
@@ -46,7 +46,7 @@ func kindOf(name string) (k kind, known bool) {
 }
 
 // inBackground are the faults that may last while another one happens.
-var inBackground = []string{"delay", "loss", "lost-answers", "slow-clients"}
+var inBackground = []string{"delay", "loss", "slow-links", "lost-answers", "slow-clients"}
 
 // schedule returns the faults for a seed.
 func schedule(seed uint64, only []string, count int) ([]fault, error) {

@@ -40,6 +40,8 @@ var (
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
 	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
+	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
+	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
 
 // bugs are the patches, each with the checker that must find it.
@@ -73,6 +75,8 @@ var bugs = []struct {
 	{"after_done_keeps_the_months_end", calendar},
 	{"moved_series_keeps_its_rule", calendar},
 	{"import_skips_short_months", calendar},
+	{"message_of_any_size", slowChaos},
+	{"shortened_copy_sent", slowSim},
 	{"no_answer_passes_a_mark", marks},
 	{"removed_node_let_in", keys},
 	{"log_keeps_truncated_entries", logModel},
@@ -216,7 +220,7 @@ func (t tree) check(by checker, budget time.Duration) (found string, took time.D
 	for err == nil && time.Since(began) < budget { // the simulator uses the full budget; other tests are repeated
 		cmd := t.command(binary, "-test.run", "^"+by.test+"$", "-test.timeout", (2*budget + time.Minute).String())
 		cmd.Dir = filepath.Join(t.dir, by.pkg)
-		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String(), "HOUSEHOLD_STORIES=1")
+		cmd.Env = append(cmd.Env, "SIM_TIME="+budget.String(), "HOUSEHOLD_STORIES=1", "CHAOS_PLANTED=1")
 		said, err = cmd.CombinedOutput()
 	}
 	took = time.Since(began)

@@ -1,5 +1,5 @@
 // Package cable simulates the network between the nodes of a cluster on one machine. Each node advertises a proxy in this
-// package. Each direction between two nodes can be cut, delayed, stalled as by packet loss, or reset.
+// package. Each direction between two nodes can be cut, delayed, limited in bandwidth, stalled as by packet loss, or reset.
 package cable
 
 import (
@@ -22,7 +22,17 @@ type Link struct {
 	Stall float64
 	// MTU holds up a larger piece, with all later data, until the link changes. 0 means no limit.
 	MTU int
+	// Rate is the bandwidth in bytes a second, 0 for no limit. All connections of the link wait in one queue.
+	Rate int
 }
+
+const (
+	// maxQueue is how much data a connection may have in the queue of a link with a rate. Home routers hold as much.
+	maxQueue = time.Second
+	// pieceTime is how long a piece in that queue takes to leave it, unless it is a single packet.
+	pieceTime = 20 * time.Millisecond
+	packet    = 1500
+)
 
 // The retransmission timeout of TCP: Linux starts at 200 ms and doubles it.
 const minStall, maxStall = 200 * time.Millisecond, 800 * time.Millisecond
@@ -32,7 +42,8 @@ type Net struct {
 	mu      sync.Mutex
 	changed *sync.Cond
 	plugs   map[string]*proxy
-	links   map[[2]string]Link // from, to
+	links   map[[2]string]Link      // from, to
+	queues  map[[2]string]time.Time // when the queue of a link is empty
 	open    map[net.Conn][2]string
 	closed  bool
 	begin   []byte // the first bytes that some node sent to another
@@ -47,7 +58,7 @@ type proxy struct {
 
 // New returns a network without nodes.
 func New() *Net {
-	c := &Net{plugs: map[string]*proxy{}, links: map[[2]string]Link{}, open: map[net.Conn][2]string{}}
+	c := &Net{plugs: map[string]*proxy{}, links: map[[2]string]Link{}, queues: map[[2]string]time.Time{}, open: map[net.Conn][2]string{}}
 	c.changed = sync.NewCond(&c.mu)
 	return c
 }
@@ -126,6 +137,7 @@ func (c *Net) Heal() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	clear(c.links)
+	clear(c.queues)
 	c.changed.Broadcast()
 }
 
@@ -185,10 +197,20 @@ func (c *Net) awaitOpen(from, to string, size int) bool {
 
 func (l Link) holdsUp(size int) bool { return l.Cut || l.MTU > 0 && size > l.MTU }
 
-func (c *Net) link(from, to string) Link {
+// enqueue puts the start of some data into the queue of a link. It returns how many bytes that is, and when they leave the queue.
+func (c *Net) enqueue(from, to string, size int) (l Link, taken int, leaves time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.links[[2]string{from, to}]
+	ends := [2]string{from, to}
+	if l, leaves = c.links[ends], time.Now(); l.Rate == 0 {
+		return l, size, leaves
+	}
+	if c.queues[ends].After(leaves) {
+		leaves = c.queues[ends]
+	}
+	taken = min(size, max(packet, l.Rate/int(time.Second/pieceTime)))
+	c.queues[ends] = leaves.Add(time.Duration(taken) * time.Second / time.Duration(l.Rate))
+	return l, taken, c.queues[ends]
 }
 
 // nextDelay returns the delay of the next piece.

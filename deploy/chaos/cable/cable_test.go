@@ -111,6 +111,34 @@ func TestDelay(t *testing.T) {
 	wantRead(t, a, soon, "3")
 }
 
+// A short message on another connection waits behind a long one. The way back has no limit.
+func TestRateIsShared(t *testing.T) {
+	c, dial, accepted := pair(t)
+	var near, far [2]net.Conn
+	for i := range near {
+		near[i] = dial()
+		send(t, near[i], "1")
+		far[i] = <-accepted
+		wantRead(t, far[i], soon, "1")
+	}
+	c.Set("a", "b", Link{Rate: 100_000})
+	began := time.Now()
+	send(t, near[0], string(make([]byte, 50_000)))
+	if _, err := io.ReadFull(far[0], make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	send(t, far[1], "2")
+	wantRead(t, near[1], soon, "2")
+	send(t, near[1], "3")
+	wantRead(t, far[1], soon, "3")
+	if took := time.Since(began); took < 300*time.Millisecond { // the first read of the proxy has more than 30,000 bytes
+		t.Errorf("a message passed 50,000 bytes at 100,000 a second in %v", took)
+	}
+	if _, err := io.ReadFull(far[0], make([]byte, 49_999)); err != nil || time.Since(began) < 500*time.Millisecond {
+		t.Errorf("after %v: %v", time.Since(began), err)
+	}
+}
+
 func TestResetAndPull(t *testing.T) {
 	c, dial, accepted := pair(t)
 	a := dial()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -71,27 +72,32 @@ func (c *Net) pump(src, dst net.Conn, from, to string) {
 func (c *Net) read(src net.Conn, from, to string, pieces chan<- piece, gone <-chan struct{}) {
 	defer close(pieces)
 	var due time.Time
+	send := func(data []byte, end error) (rest []byte, ok bool) {
+		link, n, leaves := c.enqueue(from, to, len(data))
+		if at := leaves.Add(link.nextDelay()); at.After(due) { // a piece never overtakes an earlier one
+			due = at
+		}
+		select {
+		case pieces <- piece{slices.Clone(data[:n]), due, end}:
+		case <-gone:
+			return nil, false
+		}
+		time.Sleep(time.Until(leaves) - maxQueue)
+		return data[n:], true
+	}
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := src.Read(buf)
 		if n > 0 {
 			c.note(buf[:n])
 		}
-		// A piece never overtakes an earlier one.
-		if at := time.Now().Add(c.link(from, to).nextDelay()); at.After(due) {
-			due = at
-		}
-		for _, p := range []piece{{data: append([]byte(nil), buf[:n]...), due: due}, {end: err, due: due}} {
-			if p.end == nil && len(p.data) == 0 {
-				continue
-			}
-			select {
-			case pieces <- p:
-			case <-gone:
+		for rest, ok := buf[:n], true; len(rest) > 0; {
+			if rest, ok = send(rest, nil); !ok {
 				return
 			}
 		}
 		if err != nil {
+			send(nil, err)
 			return
 		}
 	}

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestSlowUpload is the checker of deploy/planted for a follower that never catches up. The seed gives an upload at the leader.
+func TestSlowUpload(t *testing.T) {
+	if os.Getenv("CHAOS_PLANTED") == "" {
+		t.Skip("it runs real nodes for a minute: 'make planted' and 'make chaos' do that")
+	}
+	var out strings.Builder
+	err := chaos(t.Context(), options{seed: plantedSeed(t), faults: 1, most: waitTimeout, part: 1, nodes: 3, clients: 4, alarms: 60, only: []string{"slow-upload"}}, &out)
+	if _, finding, found := strings.Cut(out.String(), "FINDING: "); found {
+		t.Fatalf("%s\n%v", finding, err)
+	} else if err != nil || !strings.Contains(out.String(), "slow-upload n") {
+		t.Fatalf("%v\n%s", err, &out)
+	}
+}
+
+// plantedSeed returns the first seed whose photo is not forwarded, and whose link has about 1 Mbit/s. Its nodes keep long
+// logs, so no snapshot helps the follower.
+func plantedSeed(t *testing.T) uint64 {
+	for seed := uint64(1); ; seed++ {
+		faults, err := schedule(seed, []string{"slow-upload"}, 1)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := faults[0]; !f.forwardsPhoto() && f.Part < 0.1 && seed%3 == 0 {
+			return seed
+		}
+	}
+}
