@@ -39,9 +39,9 @@ func openArchive(r io.Reader, job *importjob.Job) (*Format, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch export := ownExport(archive); {
+	switch export, strays := ownExport(archive); {
 	case export != nil:
-		f, err := openOwnArchive(archive, export, job)
+		f, err := openOwnArchive(archive, export, strays, job)
 		return f, cmp.Or(job.Err(), err)
 	case file.Size() > maxWhole:
 		return nil, tooLargeFault(anArchive)
@@ -101,7 +101,7 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 		switch {
 		case isClutter(f.Name):
 			continue
-		case !slices.Contains([]string{".csv", ".tsv", ".json", ".ics", ".md"}, ext), strings.HasPrefix(f.Name, "attachments/"):
+		case !mayHoldToDos(base), strings.HasPrefix(f.Name, "attachments/"):
 		case has["data.json"] && has["VERSION"] && base != "data.json": // Vikunja's filters and attachments
 		case notionFile.MatchString(base) && !strings.HasSuffix(base, "_all.csv") && (complete[m.list] || ext == ".md" && len(complete) > 0):
 			// Notion repeats the rows of a database in its views and pages.
@@ -116,6 +116,11 @@ func filesOf(archive *zip.Reader, job *importjob.Job) (all []member, err error) 
 		all = append(all, m)
 	}
 	return all, nil
+}
+
+// mayHoldToDos reports whether a member has the name of a file that is read.
+func mayHoldToDos(name string) bool {
+	return slices.Contains([]string{".csv", ".tsv", ".json", ".ics", ".md"}, strings.ToLower(path.Ext(name)))
 }
 
 // isClutter reports whether a member is a folder, or a file that macOS adds.

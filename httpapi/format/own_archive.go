@@ -19,8 +19,9 @@ import (
 // Todod's own archive has the JSON export as importjob.ExportName, and the attached files in folders beside it. They are found by
 // their size and SHA-256, so the archive may be unpacked and packed again.
 
-// ownExport returns the JSON of todod's own archive, or nil for any other archive.
-func ownExport(archive *zip.Reader) *zip.File {
+// ownExport returns the JSON of todod's own archive, or nil for any other archive. strays are the files beside it, such as
+// Thumbs.db. None of them can hold to-dos.
+func ownExport(archive *zip.Reader) (export *zip.File, strays []string) {
 	var top []*zip.File // the files that are nested least
 	least := 0
 	for _, f := range archive.File {
@@ -33,14 +34,21 @@ func ownExport(archive *zip.Reader) *zip.File {
 			top = append(top, f)
 		}
 	}
-	if len(top) != 1 || path.Base(strings.ReplaceAll(top[0].Name, `\`, "/")) != importjob.ExportName {
-		return nil
+	for _, f := range top {
+		switch base := path.Base(strings.ReplaceAll(f.Name, `\`, "/")); {
+		case base == importjob.ExportName && export == nil:
+			export = f
+		case mayHoldToDos(base):
+			return nil, nil
+		default:
+			strays = append(strays, base)
+		}
 	}
-	return top[0]
+	return export, strays
 }
 
 // openOwnArchive checks the limits of todod's own archive, and gives the job its files.
-func openOwnArchive(archive *zip.Reader, export *zip.File, job *importjob.Job) (*Format, error) {
+func openOwnArchive(archive *zip.Reader, export *zip.File, strays []string, job *importjob.Job) (*Format, error) {
 	if export.UncompressedSize64 > maxUnpacked {
 		return nil, fatalFault(1, "%s has more than %d MiB: export fewer lists at a time", importjob.ExportName, maxUnpacked>>20)
 	}
@@ -60,6 +68,9 @@ func openOwnArchive(archive *zip.Reader, export *zip.File, job *importjob.Job) (
 	job.File = files.find
 	f := *zipFormat
 	f.decode = func(src *source, opt Options, take yieldFunc) error {
+		if strays != nil && !take(nil, skippedFault(1, "files beside %s were left out: %.200q", importjob.ExportName, strings.Join(strays, ", "))) {
+			return io.EOF
+		}
 		return withMember(export, job, func(r io.Reader) error { return decodeMember(r, src, opt, take) })
 	}
 	return &f, nil
