@@ -103,6 +103,8 @@ var importWords = openapi.Words{
 	"ImportProgress.running": {Description: "Whether this node is running the import."},
 	"ImportProgress.handled": {Description: "How many entries of the file have been handled."},
 	"ImportProgress.total":   {Description: "About how many there are. Absent if that is not known."},
+
+	"ImportReport.refused_files": {Description: "Attached files of a ZIP export that were left out. The remarks say why."},
 }
 
 // postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a

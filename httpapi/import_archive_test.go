@@ -156,7 +156,7 @@ func TestSecondArchiveAddsTheMissingFiles(t *testing.T) {
 	to.importAll("", archive, "2 0 0 0 0", "2 attached files were added", "1 attached file was left out", "raise attachments_mib")
 	to.change(fsm.SetSetting{Name: fsm.SettingAttachments, Value: "9"}, fsm.Root)
 	to.change(fsm.SetSetting{Name: fsm.SettingQuota, Value: "1"}, fsm.Root)
-	to.importAll("", archive, "0 0 2 0 0", "1 attached file was left out", "quota")
+	to.importAll("", archive, "0 0 2 0 0", "1 attached file was left out", "quota", `"refused_files":1`)
 	to.change(fsm.SetSetting{Name: fsm.SettingQuota, Value: "9"}, fsm.Root)
 	to.importAll("", archive, "0 1 1 0 0", "1 attached file was added")
 	to.wantTalk(from.talk())
@@ -182,6 +182,20 @@ func TestArchiveThatWasPackedAgain(t *testing.T) {
 	}), "2 0 0 0 0", "1 attached file was added", "2 attached files were left out", "lacks the file")
 	to.importAll("", archive, "0 1 1 0 0", "2 attached files were added")
 	to.wantTalk(from.talk())
+}
+
+func TestArchiveWithAStrayFile(t *testing.T) {
+	from, to := newAlbum(t), laterCluster(t)
+	archive := repack(t, from.archive(), func(name, content string) (string, string) {
+		if strings.HasSuffix(name, ".csv") {
+			name = "Thumbs.db" // a file is found by its content
+		}
+		return "lists/" + name, content
+	})
+	to.importAll("", archive, "2 0 0 0 1", "3 attached files were added", "Thumbs.db")
+	to.wantTalk(from.talk())
+	to.as("ann", "PATCH", ownTap, `{"title":"Old tap"}`).want(http.StatusOK, "")
+	to.importAll("", archive, "0 0 2 0 1", "though the file differs: title")
 }
 
 func TestArchiveBelowVersion4(t *testing.T) {

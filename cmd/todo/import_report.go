@@ -52,6 +52,9 @@ func (a *app) printReport(cmd *cobra.Command, r api.ImportReport, all bool) erro
 		}
 		return &cli.Error{Code: cli.Failed, Err: err}
 	}
+	if err == nil && r.RefusedFiles > 0 {
+		return &cli.Error{Code: cli.Failed, Err: fmt.Errorf("%s cannot be imported", cli.Count(r.RefusedFiles, "attached file", "attached files"))}
+	}
 	return err
 }
 

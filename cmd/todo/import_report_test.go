@@ -1,9 +1,14 @@
 package main
 
 import (
+	"errors"
+	"io"
 	"slices"
 	"testing"
 
+	"github.com/spf13/cobra"
+
+	"todod/cmd/internal/cli"
 	"todod/httpapi/api"
 )
 
@@ -15,5 +20,15 @@ func TestEqualRemarksAreOneLine(t *testing.T) {
 	want := []string{"line 1: added: archived (4 times, also in line 4, 9)", "line 1: added: a; b", "line 1: refused: archived"}
 	if got := remarkLines(lines); !slices.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestRefusedFilesFailAnImport(t *testing.T) {
+	a, cmd := &app{}, &cobra.Command{}
+	a.Output = "text"
+	cmd.SetOut(io.Discard)
+	err := a.printReport(cmd, api.ImportReport{Added: 1, RefusedFiles: 2}, false)
+	if e, ok := errors.AsType[*cli.Error](err); !ok || e.Code != cli.Failed {
+		t.Errorf("got %v", err)
 	}
 }

@@ -170,6 +170,8 @@ type ImportReport struct {
 	Lists   []ImportList   `json:"lists,omitempty"`   // that the file names, or that ImportAll imported into
 	Remarks []string       `json:"remarks,omitempty"` // about the whole file
 	Kept    int            `json:"kept,omitempty"`    // changed or left entries that still differ from the file
+	// RefusedFiles counts the attached files of a ZIP export that were left out. Remarks has the reasons.
+	RefusedFiles int `json:"refused_files,omitempty"`
 	// Needs names the parameter without which the file, or a table in it, was refused: format, date_order or map.
 	Needs string `json:"needs,omitempty"`
 }

@@ -56,7 +56,7 @@ func (f *fileCounts) remarks(dry bool) (all []string) {
 		return fmt.Sprintf("%d attached files were", n)
 	}
 	if f.added > 0 {
-		all = append(all, files(f.added)+" added")
+		all = append(all, files(f.added)+" added"+map[bool]string{true: ", if there is room"}[dry])
 	}
 	for _, l := range f.leftOut {
 		all = append(all, fmt.Sprintf("%s left out, such as %.60q: %s", files(l.n), l.first, l.why))

@@ -90,6 +90,9 @@ func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
 	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
 	out.Needs = im.report.needs
+	for _, l := range im.files.leftOut {
+		out.RefusedFiles += l.n
+	}
 	if lost := im.report.withRemarks - maxReported; lost > 0 {
 		out.Remarks = append(out.Remarks, fmt.Sprintf("%d more lines have remarks and are not listed", lost))
 	}
