@@ -227,6 +227,7 @@ func TestSecondImportKeepsEditedPlace(t *testing.T) {
 	w.imports("", file, "0 0 1 0 0", "Boiler (Location: Cellar)")
 	w.patchBob(1, `{"notes":"Attic"}`)
 	w.imports("", file, "0 0 1 0 0", "Boiler (Attic)")
+	w.imports("", strings.Replace(file, "Cellar", "Shed", 1), "0 1 0 0 0", "Boiler (Location: Shed)", `notes (was "Attic")`)
 }
 
 func TestSectionWithADecomposedAccentMakesNoTag(t *testing.T) {

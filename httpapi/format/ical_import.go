@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 )
 
@@ -139,8 +140,10 @@ func (v *vtodo) noteHiddenLines() {
 			lines = append(lines, label+strings.TrimSpace(p.text()))
 		}
 	}
-	v.e.origin.Note = strings.Join(lines, "\n") // so the hash of the notes stays that of earlier releases
-	v.e.addNote(v.e.origin.Note)
+	if lines != nil {
+		v.e.addNote(strings.Join(lines, "\n"))
+		v.e.origin.Reread |= todo.FieldNotes
+	}
 }
 
 // ownRule restores the repeat of an export, unless another program has changed the RRULE that was derived from it.

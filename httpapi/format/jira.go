@@ -23,6 +23,7 @@ func jiraComment(r *record, e *Entry, cell string) bool {
 	if len(parts) < 3 || !r.t.in.Job.Comments || !r.instant(&at, parts[0]) {
 		return readNotes(r, e, cell)
 	}
+	e.origin.Reread |= todo.FieldNotes
 	r.t.in.comment(e, parts[2], func() (string, time.Time) { return parts[1], at })
 	return true
 }

@@ -56,6 +56,7 @@ func (e *Entry) cutCard(order orders) (due wallTime) {
 	if isBlank(first) || first == strings.TrimSpace(e.Title) {
 		return due
 	}
+	e.origin.Reread |= todo.FieldTitle | todo.FieldDate | todo.FieldTime | todo.FieldNotes
 	if e.Title = strings.TrimSpace(first); !isBlank(rest) {
 		e.addNote(rest)
 		e.Lacks &^= todo.FieldNotes

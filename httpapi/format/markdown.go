@@ -127,6 +127,9 @@ func (c *checklist) item(mark, title string, at indented, line int) {
 	if e.Title != title || e.lineage != above.lineage {
 		e.former = digest(oneLine(strings.TrimSpace(title)), "", above.lineage)
 	}
+	if e.lineage != above.lineage {
+		e.origin.Reread |= todo.FieldParent
+	}
 	at.Entry, at.lineage = e, digest(above.lineage, strings.TrimSpace(clip(title)))
 	c.open, c.held, c.unused = append(c.open[:min(len(c.open), maxNesting)], at), e, 0
 }

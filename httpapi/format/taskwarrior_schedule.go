@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"time"
+
+	"todod/fsm/todo"
 )
 
 // readSchedule applies the attributes scheduled and until. They also stay in x, for an export to Taskwarrior.
@@ -23,9 +25,11 @@ func (t taskDecoder) readSchedule(e *Entry, as *task, odd map[string]json.RawMes
 	case !ok:
 	case e.Date == "":
 		t.setDue(e, at)
+		e.origin.Reread |= todo.FieldDate | todo.FieldTime
 	case e.Start == "":
 		e.setStart(wallAt(at, t.zone))
 		e.Start = moved(e.Start, e.dueRead.date, e.Date) // a template has advanced
+		e.origin.Reread |= todo.FieldStart
 	default:
 		e.remark("scheduled %s has no effect: the to-do has a date and a start", at.Format(time.DateOnly))
 	}

@@ -122,7 +122,7 @@ func (b *trelloBoard) card(card value) {
 			step.UID, step.Lacks = item.get("id").text(), step.Lacks&^dueFields
 			step.setDue(wallAt(item.get("due").time(), b.in.Zone))
 			if name != "" {
-				step.Title = name + ": " + step.Title
+				step.Title, step.origin.Reread = name+": "+step.Title, todo.FieldTitle
 			}
 			if archived {
 				step.archive("archived")

@@ -86,8 +86,10 @@ type Origin struct {
 	Parent     string // identifies its parent from file to file
 	Tag        string // the tag that was made from its section
 	TagRepeats bool   // the tag says no more than the section
-	Note       string // the lines that were added to its notes, such as the names of its people
+	Note       string // the line that was added to its notes to name its people
 	Complete   bool   // the file is todod's own JSON, outside a ZIP export
+
+	Reread todo.FieldSet // the fields that release 0.3.0 may have read differently
 }
 
 // Origin returns the origin of a to-do that was read.
@@ -98,7 +100,9 @@ func (e *Entry) Origin() Origin {
 		o.Due = e.dueRead.written(e.Date)
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
 	}
-	o.Start = e.startRead.written(e.Start)
+	if o.Start = e.startRead.written(e.Start); e.clamps {
+		o.Reread |= todo.FieldRepeat
+	}
 	return o
 }
 

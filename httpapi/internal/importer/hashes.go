@@ -23,6 +23,8 @@ const (
 	dateLetter    = 'd'
 	headingLetter = 'h' // the section under which the row stood, also for a subtask
 	parentLetter  = 'u'
+	repeatLetter  = 'r'
+	readerLetter  = 'v' // no field: the hashes are from a release that knows Origin.Reread
 )
 
 // hashLength is the length of a hash. With 36 bits, one change in 70 billion goes unnoticed.
@@ -81,7 +83,7 @@ var fields = []field{
 	{dateLetter, "date", todo.FieldDate},
 	{'m', "time", todo.FieldTime | todo.FieldTZ},
 	{'b', "start", todo.FieldStart},
-	{'r', "repeat", todo.FieldRepeat | todo.FieldRepeatFrom},
+	{repeatLetter, "repeat", todo.FieldRepeat | todo.FieldRepeatFrom},
 	{'e', "remind", todo.FieldRemind},
 	{'p', "priority", todo.FieldPriority},
 	{'g', "tags", todo.FieldTags},
@@ -154,7 +156,32 @@ func (it *item) hashes(set todo.FieldSet) hashes {
 func storeHashes(f *todo.Fields, old *todo.Entry, h hashes) bool {
 	all, m := storedHashes(old), *f.More.Get()
 	maps.Copy(all, h)
-	m.Imported = all.String()
+	if m.Imported = all.String(); m.Imported != old.More.Get().Imported {
+		all[readerLetter] = ""
+		m.Imported = all.String()
+	}
 	f.Set, f.More = f.Set|todo.FieldImported, m.Normalized()
 	return m.Imported != old.More.Get().Imported
+}
+
+// misread returns the fields that release 0.3.0 has read differently, if somebody has edited one of them since. Their hashes
+// differ although the file may be the same. They stay together, because a value may have moved from one to another.
+func (it *item) misread(old *todo.Entry, stored, read hashes) (differ todo.FieldSet) {
+	reread, edited := it.origin.Reread, false
+	if _, current := stored[readerLetter]; current || len(stored) == 0 {
+		return 0
+	}
+	if reread&todo.FieldRepeat != 0 && stored[repeatLetter] == "" { // the notes may have its words
+		reread |= todo.FieldNotes
+	}
+	for i := range fields {
+		x := &fields[i]
+		if hash, has := read[x.letter]; has && x.set&reread != 0 && hash != stored[x.letter] {
+			differ, edited = differ|x.set, edited || hashOf(x.text(old)) != stored[x.letter]
+		}
+	}
+	if !edited {
+		return 0
+	}
+	return differ
 }

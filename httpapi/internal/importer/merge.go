@@ -131,6 +131,9 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 			keep |= x.set
 		}
 	}
+	if !wins {
+		keep |= it.misread(old, stored, read)
+	}
 	if keep&differ&todo.FieldDate != 0 { // x holds the postponements of a series
 		keep |= todo.FieldX
 	}
