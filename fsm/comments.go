@@ -3,6 +3,7 @@ package fsm
 import (
 	"encoding/binary"
 	"runtime/debug"
+	"slices"
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
@@ -17,6 +18,7 @@ const (
 	commentImported = 5
 	commentAuthor   = 6
 	commentMentions = 7
+	commentKeeper   = 8
 )
 
 func appendComment(b []byte, c *todo.Comment) []byte {
@@ -31,7 +33,7 @@ func appendComment(b []byte, c *todo.Comment) []byte {
 		b = appendNumber(b, commentImported, 1)
 	}
 	b = appendText(b, commentAuthor, c.Author)
-	return append(appendTexts(b, commentMentions, c.Mentions), 0)
+	return append(appendText(appendTexts(b, commentMentions, c.Mentions), commentKeeper, c.Keeper), 0)
 }
 
 func (r *reader) comment() (c todo.Comment) {
@@ -56,6 +58,8 @@ func (r *reader) comment() (c todo.Comment) {
 			c.Author = in.rest()
 		case commentMentions:
 			c.Mentions = in.texts()
+		case commentKeeper:
+			c.Keeper = in.rest()
 		default:
 			r.unknown = true
 			in.b = nil
@@ -127,13 +131,38 @@ func (v *applyView) Thread(num, id uint64) []todo.Comment {
 	return all
 }
 
-// mayDeleteComment refuses a DeleteComment unless the actor wrote the comment or owns the list.
+// mayDeleteComment refuses a DeleteComment unless the actor wrote the comment or owns the list. An owner must be its keeper
+// too, if it has one.
 func (a *actor) mayDeleteComment(op *todo.Op) todo.Code {
 	c, ok := a.rows.comment(a.rows.list(op.List).Num, op.ID, op.Comment)
-	if owner, _ := a.owner(op.List); ok && c.By != a.id && a.may(owner, op.List) != todo.Own {
+	owner, _ := a.owner(op.List)
+	keeps := c.Keeper == "" || c.Keeper == a.id || a.inherits(c.Keeper)
+	if ok && c.By != a.id && (a.may(owner, op.List) != todo.Own || !keeps) {
 		return NotAuthor
 	}
 	return todo.OK
+}
+
+// setKeepers records the owner of a list in the comments of others that a guest moves out of it. Otherwise the guest could delete
+// them in a list of their own, and move the to-do back. An owner's move passes the right on, and an undo leaves it as it is.
+func (r *Replica) setKeepers(cmd *todo.Command, by *actor) {
+	if r.rules() < 4 || cmd.Ops[0].Kind == todo.Undo {
+		return
+	}
+	for i := range r.txn.Comments {
+		c := &r.txn.Comments[i]
+		from := slices.IndexFunc(r.txn.Lists, func(l todo.List) bool { return l.Num == c.From.Num })
+		if c.From.Num == 0 || c.To.Num == 0 || from < 0 {
+			continue
+		}
+		owner, _ := by.owner(r.txn.Lists[from].Name)
+		switch owns := owner == by.id || by.inherits(owner); {
+		case owns && c.Keeper == owner:
+			c.Keeper = ""
+		case !owns && c.Keeper == "" && c.By != by.id:
+			c.Keeper = owner
+		}
+	}
 }
 
 // storeComments writes the comments that a command added, moved or deleted. A move touches no chunk.

@@ -225,3 +225,39 @@ func TestCommentsTellThoseConcerned(t *testing.T) {
 	n.do(as("ann", commentOp("l", 2, "one")), as("ann", commentOp("l", 2, "two")))
 	n.wantSent(0, "bob: ann comment bins in ann/l; bob: ann comment bins in ann/l")
 }
+
+func TestAGuestCannotTakeCommentsAway(t *testing.T) {
+	n := newFamily(t)
+	move := func(list string, id uint64, to string) todo.Op {
+		return todo.Op{Kind: todo.Move, List: list, ID: id, To: to}
+	}
+	n.do(as("ann", addOp("l", "tap")), as("ann", commentOp("l", 1, "too dear")), as("bob", commentOp("ann/l", 1, "cheap")))
+	n.attach("ann", "l", 1, []byte("a photo"))
+	n.want(todo.OK, as("bob", move("ann/l", 1, "own")))
+	n.want(NotAuthor, as("bob", deleteCommentOp("own", 1, 1)))
+	n.want(todo.OK, as("bob", move("own", 1, "other")))
+	n.undoLast("bob")
+	n.restoreFrom(n.backup())
+	n.want(NotAuthor, as("bob", deleteCommentOp("own", 1, 3)))
+	n.want(todo.OK, as("bob", deleteCommentOp("own", 1, 2)))
+	n.want(todo.OK, as("bob", move("own", 1, "ann/l")))
+	n.wantThread("ann", "l", 2, "1 ann too dear, 3 ann tap.jpg")
+
+	// The undo of this batch would bring the to-do back, and leave its comments in bob's list.
+	gone := n.want(todo.OK, as("bob", move("ann/l", 2, "own"), todo.Op{Kind: todo.Delete, List: "own", IDOf: 1}))
+	n.want(todo.OK, as("bob", todo.Op{Kind: todo.Untrash, List: "own", ID: 2}))
+	n.want(todo.UndoConflict, as("bob", todo.Op{Kind: todo.Undo, Rev: gone.Rev}))
+	n.want(todo.OK, as("bob", move("own", 2, "ann/l")))
+
+	// The owner keeps her right to the comments of others, and passes it on with her own move.
+	n.want(todo.OK, as("ann", shareOp("l", "eve", todo.Write)))
+	n.do(as("eve", commentOp("ann/l", 3, "one")), as("eve", commentOp("ann/l", 3, "two")))
+	n.want(todo.OK, as("bob", move("ann/l", 3, "own")))
+	n.want(NotAuthor, as("bob", deleteCommentOp("own", 3, 4)))
+	n.undoLast("bob")
+	n.want(todo.OK, as("ann", deleteCommentOp("l", 3, 4)))
+	n.want(todo.OK, as("bob", shareOp("own", "ann", todo.Write)))
+	n.want(todo.OK, as("ann", move("l", 3, "bob/own")))
+	n.want(todo.OK, as("bob", deleteCommentOp("own", 4, 5)))
+	n.checkComments()
+}

@@ -79,6 +79,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	if by.first != "" {
 		r.setAdders(changed, by)
+		r.setKeepers(cmd, by)
 	}
 	to := r.audienceOf(changed)
 	r.storeTxn(by)

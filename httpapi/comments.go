@@ -26,7 +26,7 @@ var commentRoutes = []route{
 		how:  writes | matches, body: api.NewComment{Text: remark.Text}, gives: remark, status: http.StatusCreated, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 	{http.MethodDelete, "/v1/lists/{list}/entries/{id}/comments/{comment}", deleteComment, nil, about{
-		id: "deleteComment", who: writer, does: "Delete a comment or an attachment permanently", more: "Only its sender and the owner of the list may.",
+		id: "deleteComment", who: writer, does: "Delete a comment or an attachment permanently", more: "Only its sender and the owner of the list may. A guest who moves the entry into a list of their own does not gain that right.",
 		how: writes | matches, fails: []api.Code{api.CodeNotFound, api.CodeMoved},
 	}},
 }
@@ -109,7 +109,25 @@ func deleteComment(req *request) error {
 	if err != nil {
 		return err
 	}
-	return req.drop(todo.Op{Kind: todo.DeleteComment, Comment: number})
+	res, err := req.writeHere(todo.Op{Kind: todo.DeleteComment, Comment: number})
+	switch {
+	case res.Code == todo.NoEntry && req.isInTrash(res.Rev):
+		return problem.New(api.CodeNotFound, "the to-do is in the trash: restore it first, or delete it permanently with all its comments")
+	case err != nil:
+		return err
+	}
+	return req.sendStatus(http.StatusNoContent)
+}
+
+// isInTrash reports whether the entry in the path, which a write at rev has missed, is in the trash.
+func (req *request) isInTrash(rev uint64) bool {
+	r, err := req.view(server.ReadOptions{Level: server.Stale, MinRev: rev})
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	_, ok := r.Comments(req.list, req.id)
+	return ok
 }
 
 // commentNumber returns the comment that the path names.

@@ -26,6 +26,8 @@ type Comment struct {
 	Author   string // of an imported comment: the writer, as the file names them
 
 	Mentions []string // only in an operation: see Mentions. Check sets it
+
+	Keeper string // the ID of the owner out of whose list a guest moved it, or ""; Apply sets it
 }
 
 // Attachment describes the file of a comment. Package fsm stores its bytes.
@@ -223,7 +225,7 @@ func (tx *Txn) tooManyComments() bool {
 
 // returnThreads ends an undo. A moved entry that comes back takes its comments from the entry that it had become, which then
 // points back to it. If the undone command also deleted that entry, it stays in the trash without comments. If it was changed
-// since, it keeps them.
+// since, it keeps them, and from version 4 the undo is refused.
 func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 	for i := range all {
 		n := &all[i]
@@ -244,6 +246,8 @@ func (tx *Txn) returnThreads(all []netChange, undone uint64) Code {
 				t.Entry.More = t.Entry.More.withThread(Thread{Last: thread.Last})
 			}
 			tx.setTrash(from.Num, from.ID, t)
+		} else if tx.Rules >= 4 {
+			return UndoConflict
 		}
 		e := &tx.staged(to.Num, to.ID).Entry
 		e.More = e.More.withThread(thread)

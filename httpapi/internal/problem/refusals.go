@@ -58,7 +58,7 @@ var refusals = [...]struct {
 	todo.NoComment:       {api.CodeNotFound, "no_comment", "", "the to-do has no such comment or attachment"},
 	todo.CommentsFull:    {api.CodeConflict, "comments_full", "", "the to-do has 500 comments and attachments already: delete some first"},
 	todo.TooManyComments: {api.CodeConflict, "too_many_comments", "", "it would move more than 2,000 comments, or 2 MiB of them: move fewer to-dos at a time"},
-	fsm.NotAuthor:        {api.CodeForbidden, "not_author", "", "only its author and the owner of the list may delete a comment: ask one of them"},
+	fsm.NotAuthor:        {api.CodeForbidden, "not_author", "", "only its author and the owner of the list in which it was written may delete a comment: ask one of them"},
 	fsm.NoBytes:          {api.CodeOverloaded, "", "", "the upload was interrupted, and nothing was stored: send the file again"},
 	fsm.AttachmentsFull:  {api.CodeConflict, "attachments_full", "", "the server has no room for this file: delete attachments and empty the trash, or ask an admin to raise attachments_mib"},
 
