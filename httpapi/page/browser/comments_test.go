@@ -380,3 +380,20 @@ func TestNotificationOfAComment(t *testing.T) {
 		t.Errorf("got %q, %v", got, err)
 	}
 }
+
+// The author in a file can neither hide the importer nor turn the words around.
+func TestImportedCommentNamesItsImporter(t *testing.T) {
+	t.Parallel()
+	_, ann, _ := sharedHome(t)
+	ann.send("POST", "/v1/lists/eve%2Fhome/import", `[{"title":"B","tasks":[{"title":"Tap","comments":[{"comment":"I agree","author":{"name":"Eve\u202e"}},
+		{"comment":"I pay","author":{"name":"Eve`+strings.Repeat("\u2800", 40)+`"}}]}]}]`)
+	ann.visit("/list/eve%2Fhome/1")
+	ann.waitText(".comments", "I pay")
+	waitFor(t, "true,true", func() string {
+		return ann.eval(`[...document.querySelectorAll(".comments .by bdi")].map((name) => {
+			const text = name.firstChild, at = text.data.indexOf("imported by Ann"), range = new Range();
+			const left = (i) => (range.setStart(text, i), range.setEnd(text, i + 1), range.getBoundingClientRect().left);
+			return at > 0 && at < 50 && left(at) < left(at + 7);
+		})`)
+	})
+}

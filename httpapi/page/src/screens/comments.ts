@@ -41,8 +41,13 @@ function content(text: string | undefined, file: ShownFile | undefined, by = "")
 
 const heading = (name: Child, ...rest: Child[]): HTMLElement => h("div", { class: "by" }, h("bdi", {}, name), ...rest);
 
-function writer({ by = "", author }: Comment): string {
-  if (!author) return displayName(by);
+const maxAuthor = 40; // characters
+
+/** writer names who wrote a comment. The author in a file can be any text, so it is cut and cannot turn the words after it. */
+function writer({ by = "", author: given }: Comment): string {
+  if (!given) return displayName(by);
+  const all = [...plainName(given).replace(/\s+/g, " ")];
+  const author = `\u2068${all.slice(0, maxAuthor).join("")}${all.length > maxAuthor ? "…" : ""}\u2069`;
   return by ? words.importedBy({ author, name: displayName(by) }) : words.imported(author);
 }
 
