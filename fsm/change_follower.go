@@ -45,7 +45,7 @@ func (f *Follower) changes(v *View, since uint64, limit, size int, only *Names) 
 	if since+1 < v.meta.FirstChange {
 		return nil, since, false
 	}
-	s := sight{v: v, past: &f.past, followed: &f.names}
+	s := sight{v: v, past: &f.past, followed: &f.names, chosen: f.names.now != ""}
 	upto = max(since, v.meta.Rev)
 	v.scanChanges(v.as.cred.Person, since, func(rev uint64, payload []byte) bool {
 		if c, ok := changeOf(&f.names, rev, &reader{b: payload}); ok && s.show(&c, only) {
@@ -73,10 +73,11 @@ func (v *View) Show(c *Change) bool {
 
 // sight decides what the principal of a view sees of changes. Owners see everything. Guests see a change to an entry if the list
 // was shared with them then and still is. For a change to a list itself the right at that time is enough, so they learn that a
-// list was renamed and then withdrawn. A token's scope works alike.
+// list was renamed and then withdrawn. A token's scope works alike. Among all lists, an admin is a guest of inherited ones.
 type sight struct {
 	v        *View
 	followed *Names
+	chosen   bool     // the reader has named the lists, so they may be inherited ones
 	scope    []uint64 // cache for inScope
 
 	// For changes without an audience:
@@ -132,7 +133,7 @@ func (s *sight) access(c *Change, i int, origin bool) (shared, scoped bool) {
 		name = it.Origin.List
 	}
 	owner, _ := a.owner(name)
-	owns := owner == a.id || a.inherits(owner)
+	owns := owner == a.id || (s.chosen || a.id == Root || a.cred.Lists != nil) && a.inherits(owner)
 	switch {
 	case owns && a.cred.Lists == nil:
 		return true, true

@@ -87,7 +87,7 @@ func (v *View) News() (items []NewsItem, more bool) {
 	return n.items[:min(len(n.items), MaxNews)], n.cut || len(n.items) > MaxNews
 }
 
-// newsList returns the list with a number. It returns nil if the reader may not read the list or has muted it, if it is in the
+// newsList returns the list with a number. It returns nil if it is not among the reader's lists or is muted, if it is in the
 // trash, or if it has no row of names. Every list that was ever shared has one.
 func (n *newsRead) newsList(num uint64) *newsList {
 	found, known := n.lists[num]
@@ -95,7 +95,7 @@ func (n *newsRead) newsList(num uint64) *newsList {
 		return found
 	}
 	if name := n.rows.names(num).now; name != "" {
-		if l := n.rows.list(name); l.Num == num && !l.InTrash() && n.as.reads(name) && !n.rows.muted(num, n.as.settings()) {
+		if l := n.rows.list(name); l.Num == num && !l.InTrash() && n.as.isListed(name) && !n.rows.muted(num, n.as.settings()) {
 			wanted := decodeNotify(n.rows.Get(notifyKey(num, n.as.settings())))&NoticeAssigned != 0
 			found = &newsList{l, n.as.displayName(name), wanted && n.as.mayBeAssigned(&l, n.me), wanted}
 		}

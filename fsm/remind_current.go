@@ -108,7 +108,7 @@ func (a *actor) currentNotices(m *Message) (all []Notice, more uint64) {
 	seen, unchecked, left, allTrue := map[event]int{}, m.More, maxChecked, true
 	for _, x := range m.Notices {
 		l, ok := a.currentList(x.num, x.List)
-		if !ok || !a.reads(l.Name) {
+		if !ok || !a.isListed(l.Name) {
 			allTrue = false
 			continue
 		}

@@ -1,0 +1,51 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+// followedTitles returns the titles in the events of a list, or of all lists, that a person gets after a rev.
+func (n *node) followedTitles(name, list string, since uint64) (titles string) {
+	n.viewAs(name, func(v *View) {
+		changes, _, ok := v.Changes(list, since, 100, 1<<20)
+		if !ok {
+			n.tb.Fatalf("%s cannot follow %q", name, list)
+		}
+		for _, c := range changes {
+			for _, it := range c.Items {
+				titles += it.Entry.Title
+			}
+		}
+	})
+	return titles
+}
+
+// The admin ann hands a list of the removed eve over to bob. She gets its changes only where she names it, or shares it with herself.
+func TestInheritedListsStayOutOfAnAdminsViews(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("eve", addOp("mine", "a")), as("eve", commentOp("mine", 1, "private, about @ann")))
+	n.account(hashOf("ann"), SetPerson{Person{ID: idOf("eve"), Role: Dismissed}})
+	n.account(hashOf("ann"), Target{ID: "chosen", Kind: "webhook"}, ChooseChanges{Target: "chosen", On: true, Lists: []string{"eve/mine"}}, ChooseChanges{Target: "ann", On: true})
+	n.addToken("token", "ann", "eve/mine")
+	n.send(0)
+	since := n.want(todo.OK, as("ann", shareOp("eve/mine", "bob", todo.Write))).Rev
+	n.do(as("bob", addOp("eve/mine", "b")), as("bob", commentOp("eve/mine", 2, "@ann")))
+	n.wantSent(pastWindow, "")
+	if got := n.followedTitles("ann", "", 0) + n.hookTitles(HookID{Target: "ann"}) + n.newsOf("ann"); got != "" {
+		t.Errorf("her events, webhook and news have %q", got)
+	}
+	for what, got := range map[string]string{"bob": n.followedTitles("bob", "", since), "the list's events": n.followedTitles("ann", "eve/mine", since),
+		"a token for it": n.followedTitles("token", "", since), "a webhook for it": n.hookTitles(HookID{Target: "chosen"})} {
+		if got != "bb" {
+			t.Errorf("%s: %q", what, got)
+		}
+	}
+	n.want(todo.OK, as("ann", shareOp("eve/mine", "ann", todo.Read)))
+	n.do(as("bob", addOp("eve/mine", "c")), as("bob", commentOp("eve/mine", 3, "now @ann")))
+	n.wantSent(pastWindow, "ann: bob comment c in eve/mine")
+	if events, hook := n.followedTitles("ann", "", since), n.hookTitles(HookID{Target: "ann"}); events != "cc" || hook != "cc" || n.newsOf("ann") == "" {
+		t.Errorf("after the share: events %q, webhook %q, news %q", events, hook, n.newsOf("ann"))
+	}
+}
