@@ -175,7 +175,7 @@ func (r *Replica) overQuota(cmd *todo.Command) bool {
 		}
 	}
 	for payer, by := range growth {
-		if by > 0 && r.pools[poolStorage].held[payer].bytes+int64(by) > r.storage.quota {
+		if by > 0 && r.pools[poolStorage].held[payer].bytes+r.reservedQuota(cmd, payer)+int64(by) > r.storage.quota {
 			return true
 		}
 	}
@@ -212,7 +212,11 @@ func (v *View) StorageUsed(person string) int64 {
 	if person == v.meta.First {
 		person = ""
 	}
-	if row := v.rows.Get(usageKey(poolStorage, person)); row != nil {
+	return v.rows.storageUsed(person)
+}
+
+func (r rows) storageUsed(payer string) int64 {
+	if row := r.Get(usageKey(poolStorage, payer)); row != nil {
 		return decodeUsage(row).bytes
 	}
 	return 0

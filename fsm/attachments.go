@@ -44,6 +44,11 @@ func looseKey(file string) string { return textKey(tabLoose, file) }
 type looseFile struct {
 	size int64 // of its chunks, in bytes
 	end  int64 // Unix ms; 0 once it is deleted
+
+	// Of an upload with a Reservation:
+	reserved int64  // the size of the whole file
+	payer    string // see payerOf
+	request  string // see requestKey
 }
 
 // ended reports whether the file may be swept. An end too far ahead is from before a step back of the time.
@@ -51,27 +56,39 @@ func (f looseFile) ended(now int64) bool { return f.end <= now || f.end > now+up
 
 func decodeLoose(b []byte) looseFile {
 	in := &reader{b: b}
-	f := looseFile{in.int(), in.int()}
+	f := looseFile{size: in.int(), end: in.int()}
+	if len(in.b) > 0 {
+		f.reserved, f.payer, f.request = in.int(), in.string(), in.string()
+	}
 	in.must()
 	return f
 }
 
+func (r rows) loose(file string) (f looseFile, ok bool) {
+	if b := r.Get(looseKey(file)); b != nil {
+		return decodeLoose(b), true
+	}
+	return f, false
+}
+
 // uploaded returns the bytes of a file that is being uploaded, or 0 if there is no such file.
 func (r *Replica) uploaded(file string) int64 {
-	if b := r.rows().Get(looseKey(file)); b != nil {
-		if f := decodeLoose(b); !f.ended(r.meta.Time) {
-			return f.size
-		}
+	if f, _ := r.rows().loose(file); !f.ended(r.meta.Time) {
+		return f.size
 	}
 	return 0
 }
 
 func (r *Replica) storeLoose(file string, f looseFile) {
-	if f.size == 0 {
+	if f.size == 0 && f.reserved == 0 {
 		r.store.Delete(looseKey(file))
-	} else {
-		r.store.Put(looseKey(file), appendUvarints(boltstore.NewRow(12), uint64(f.size), uint64(f.end)))
+		return
 	}
+	row := appendUvarints(boltstore.NewRow(12), uint64(f.size), uint64(f.end))
+	if f.reserved != 0 {
+		row = appendBytes(appendBytes(appendUvarints(row, uint64(f.reserved)), f.payer), f.request)
+	}
+	r.store.Put(looseKey(file), row)
 }
 
 // releaseFile leaves the file of a deleted comment to the sweep. file may be nil.
@@ -109,7 +126,7 @@ func (r *Replica) storeChunkTotal(used int64) {
 }
 
 // Chunk is the payload of TypeChunk: the next part of a file. It takes no rev. A chunk that does not continue an upload is refused
-// with NoBytes, and one beyond the cluster's limit with AttachmentsFull.
+// with NoBytes, and one beyond the cluster's limit with AttachmentsFull, unless its room is reserved.
 type Chunk struct {
 	File   string // from NewFileID
 	Offset int64  // a multiple of ChunkSize
@@ -126,28 +143,41 @@ func applyChunk(r *Replica, in *reader, by *actor) Result {
 	p := Chunk{File: in.string(), Offset: in.int(), Bytes: in.bytes()}
 	size, key := int64(len(p.Bytes)), chunkKey(p.File, p.Offset)
 	used, limit := r.rows().attachmentUsage()
+	f, known := r.rows().loose(p.File)
+	if r.rules() >= 4 && f.reserved == 0 {
+		all := r.rows().looseUsage(r.meta.Time, "", "")
+		limit += all.chunks - all.room
+	}
 	switch {
 	case by.id != "":
 		return r.result(Forbidden)
 	case len(p.File) != fileIDSize, size == 0, size > ChunkSize, p.Offset != r.uploaded(p.File), p.Offset%ChunkSize != 0,
 		p.Offset+size > todo.MaxAttachment, r.rows().Raw(key) != nil:
 		return r.result(NoBytes)
-	case used+size > limit:
+	case r.rules() >= 4 && known && f.ended(r.meta.Time), f.reserved != 0 && p.Offset+size > f.reserved:
+		return r.result(NoBytes)
+	case f.reserved == 0 && used+size > limit:
 		return r.result(AttachmentsFull)
 	}
+	f.size, f.end = p.Offset+size, r.meta.Time+uploadLife
 	r.store.Insert(key, append(boltstore.NewRow(len(p.Bytes)), p.Bytes...))
-	r.storeLoose(p.File, looseFile{p.Offset + size, r.meta.Time + uploadLife})
+	r.storeLoose(p.File, f)
 	r.storeChunkTotal(used + size)
 	return r.result(todo.OK)
 }
 
 // admitFile checks that the file of a new attachment is uploaded. Before the upload it checks that there is room for it.
+// From version 4 it leaves other uploads to the Reservation, because one of them may be an earlier attempt.
 func (r *Replica) admitFile(op *todo.Op) todo.Code {
 	if op.Kind != todo.AddComment || op.Comments[0].File == nil {
 		return todo.OK
 	}
 	f := op.Comments[0].File
-	if used, limit := r.rows().attachmentUsage(); f.ID == "" && used+f.Size > limit {
+	used, limit := r.rows().attachmentUsage()
+	if f.ID == "" && r.rules() >= 4 {
+		used -= r.rows().looseUsage(r.meta.Time, "", "").chunks
+	}
+	if f.ID == "" && used+f.Size > limit {
 		return AttachmentsFull
 	}
 	if f.Size <= 0 || r.uploaded(f.ID) != f.Size {
@@ -176,7 +206,7 @@ func (r *Replica) sweepFiles() {
 		}
 		used, _ := r.rows().attachmentUsage()
 		rest := (size - 1) / ChunkSize * ChunkSize
-		r.store.Delete(chunkKey(id, rest))
+		r.store.Delete(chunkKey(id, rest)) // a reservation may have no chunk
 		r.storeLoose(id, looseFile{size: rest})
 		r.storeChunkTotal(used - (size - rest))
 	}

@@ -77,7 +77,8 @@ var commandTable = [...]commandSpec{
 
 	TypeDisplayName: {3, anybody, payload(applyDisplayName)},
 
-	TypeChunk: {3, adminSessions, payload(applyChunk)},
+	TypeChunk:   {3, adminSessions, payload(applyChunk)},
+	TypeReserve: {4, anybody, payload(applyReservation)},
 
 	TypeProvider:      {3, adminSessions, payload(applyProvider)},
 	TypeSubjectSignIn: {3, anybody, payload(applySubjectSignIn)},

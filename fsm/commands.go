@@ -55,7 +55,8 @@ const (
 
 	TypeDisplayName Type = 80 // sets a person's display name
 
-	TypeChunk Type = 90 // stores a part of an attachment
+	TypeChunk   Type = 90 // stores a part of an attachment
+	TypeReserve Type = 91 // reserves room for an upload, or ends one
 
 	TypeProvider      Type = 100 // sets or removes the OpenID Connect provider
 	TypeSubjectSignIn Type = 101 // creates a session for an account at that provider
@@ -171,7 +172,7 @@ const (
 
 	DisplayNameKnown todo.Code = 140 // somebody else has the display name, or has it as their account name
 
-	NotAuthor       todo.Code = 150 // somebody else wrote the comment, and the principal does not own the list
+	NotAuthor       todo.Code = 150 // somebody else wrote the comment, and the principal does not own its list
 	NoBytes         todo.Code = 151 // the file of an attachment is not uploaded, or no longer
 	AttachmentsFull todo.Code = 152 // the attachments of the cluster would exceed SettingAttachments
 

@@ -49,9 +49,10 @@ var commandGenerators = map[Type]commandGenerator{
 	TypeSetTime: {5, (*randomLog).changeTime},
 	TypeRestore: {2, (*randomLog).restoreOrBackUp},
 
-	TypeSweep: byNode(10, func(g *randomLog) Command { return *sweepCommand(pick(g, g.Uint64N(5), g.Uint64N(5), 1000)) }),
-	TypePurge: byNode(3, func(g *randomLog) Command { return *purgeCommand(1 + g.Uint64N(20)) }),
-	TypeChunk: {1, func(g *randomLog) { g.uploadFile([]byte(g.text())) }}, // an upload that is abandoned
+	TypeSweep:   byNode(10, func(g *randomLog) Command { return *sweepCommand(pick(g, g.Uint64N(5), g.Uint64N(5), 1000)) }),
+	TypePurge:   byNode(3, func(g *randomLog) Command { return *purgeCommand(1 + g.Uint64N(20)) }),
+	TypeChunk:   {1, func(g *randomLog) { g.uploadFile([]byte(g.text())) }}, // an upload that is abandoned
+	TypeReserve: {3, (*randomLog).reserveAndUpload},
 	TypeEraseMoved: byUser(4, func(g *randomLog) AccountCommand {
 		p := EraseMoved{List: g.list()}
 		g.read(func(v *View) { p.IDs = append(v.MovedCopies(p.List, g.Uint64N(9)), 1, 2) })
@@ -115,6 +116,23 @@ var commandGenerators = map[Type]commandGenerator{
 }
 
 func (g *randomLog) target() string { return pick(g, "t1", "t1", "t2") }
+
+// reserveAndUpload reserves room for a file, and perhaps sends it. Then it attaches, ends or abandons the upload.
+func (g *randomLog) reserveAndUpload() {
+	data := []byte(g.text())
+	p := Reservation{fmt.Sprintf("file %11d", len(g.log)), int64(len(data)), g.list(), pick(g, "", "an upload")}
+	if g.send(p.Command(g.who)); !g.oneIn(3) {
+		g.send(*chunkCommand(p.File, 0, data))
+	}
+	switch g.IntN(3) {
+	case 0:
+		c := todoCommand(attachOp(p.List, g.id(p.List), data, p.File))
+		c.Principal = g.who
+		g.send(*c)
+	case 1:
+		g.send(Reservation{File: p.File}.Command(""))
+	}
+}
 
 // changeTime lets the time jump, or sets it back.
 func (g *randomLog) changeTime() {

@@ -55,7 +55,7 @@ const (
 
 	tabComment = 'W' // list number, ID, number -> a comment
 	tabChunk   = '9' // ID of a file, index -> a part of an attachment; nothing -> the bytes of all parts
-	tabLoose   = '0' // ID of a file -> its size and its end, while no comment has it
+	tabLoose   = '0' // ID of a file -> its size, its end and its reservation, while no comment has it
 
 	tabAudience = 'I' // ID of a person, rev -> nothing: the changes that concern them; nothing -> the first rev in this index
 	tabMaker    = 'J' // as tabTarget -> hash of the credential with which the target ends

@@ -63,7 +63,11 @@ var errFileTooLarge = problem.New(api.CodeTooLarge, "a file may have at most %d 
 // addAttachment reads the whole file first, so that a slow or cut upload never reaches the log.
 func addAttachment(req *request) (err error) {
 	defer func() {
-		if err != nil && req.r.Header["Expect"] == nil { // such a client has not begun to send, or looks for an answer
+		switch {
+		case err == nil, req.r.Header["Expect"] != nil: // such a client has not begun to send, or looks for an answer
+		case api.Statuses[problem.From(err).Code] < http.StatusTooManyRequests:
+			req.unread = true
+		default: // the client will send the file again, and must be done with it by then
 			req.drain()
 		}
 	}()
@@ -74,6 +78,9 @@ func addAttachment(req *request) (err error) {
 	}
 	by, err := req.commenter()
 	if err != nil {
+		return err
+	}
+	if err := req.checkRoom(); err != nil {
 		return err
 	}
 	end, err := req.beginTransfer()
@@ -107,6 +114,26 @@ func (req *request) checkUpload(name string) error {
 		return errFileTooLarge
 	}
 	return req.isPlain()
+}
+
+// checkRoom refuses an announced size for which the cluster or the quota has no room. It reserves nothing, because the file may
+// never arrive. If this node cannot tell, the write decides.
+func (req *request) checkRoom() error {
+	if req.r.ContentLength <= 0 {
+		return nil
+	}
+	code, upload := todo.OK, fsm.Reservation{Size: req.r.ContentLength, List: req.list, Key: req.r.Header.Get("Idempotency-Key")}
+	for _, level := range []server.Level{server.Stale, server.Linearizable} { // this replica may not know a deletion or a first answer yet
+		r, err := req.view(server.ReadOptions{Level: level})
+		if err != nil {
+			return nil
+		}
+		code = r.CheckUpload(upload)
+		if r.Close(); code != fsm.AttachmentsFull && code != fsm.OverQuota {
+			return nil
+		}
+	}
+	return problem.Refusal(code)
 }
 
 // spool returns a temporary file, in the data folder if the node has one.

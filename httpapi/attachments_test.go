@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -126,6 +128,38 @@ func TestBadUploadsLeaveNothing(t *testing.T) {
 	w.wantStored(0)
 }
 
+// The answer comes while the client has sent only the header. An announced size reserves nothing.
+func TestAnnouncedSizeIsCheckedAtOnce(t *testing.T) {
+	p := newPeople(t, "ann", "eve", "bob")
+	p.list("home")
+	p.srv.cfg.BodyTimeout = time.Hour
+	const path = tapPath + "/attachments?name=a"
+	announce := func(size int, more string) *http.Response {
+		conn := p.dial()
+		_ = conn.SetDeadline(time.Now().Add(time.Minute))
+		fmt.Fprintf(conn, "POST %s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n%s\r\n", path, p.secrets["eve"], size, more)
+		resp, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err != nil {
+			t.Fatalf("%d bytes: %v", size, err)
+		}
+		return resp
+	}
+	p.as("ann", "PATCH", "/v1/cluster/settings", `{"quota_mib":2,"attachments_mib":1}`).want(200, "")
+	for size, says := range map[int]string{50 << 20: "too_large", 3 << 20: "over_quota", 1<<20 + 1: "attachments_full"} {
+		if got, err := io.ReadAll(announce(size, "").Body); err != nil || !bytes.Contains(got, []byte(says)) {
+			t.Errorf("%d bytes: %s, %v", size, got, err)
+		}
+	}
+	if resp := announce(1<<20, "Expect: 100-continue\r\n"); resp.StatusCode != http.StatusContinue {
+		t.Fatal(resp.Status)
+	}
+	p.as("ann", "POST", path, strings.Repeat("x", 1<<20)).asComment()
+	p.as("ann", "PATCH", "/v1/cluster/settings", `{"attachments_mib":-1}`).problem(api.CodeInvalid, "not_applied", "attachments_mib", "from 0")
+	p.as("ann", "DELETE", tapPath, "").want(204, "")
+	p.as("ann", "DELETE", tapPath+"/comments/1", "").problem(api.CodeNotFound, "not_applied", "restore it")
+	p.as("ann", "DELETE", "/v1/lists/home/entries/9/comments/1", "").problem(api.CodeNotFound, "not_applied", "no to-do")
+}
+
 // duringWrite is a client whose first part of an answer takes as long as a function.
 type duringWrite struct {
 	*httptest.ResponseRecorder
@@ -178,4 +212,15 @@ func TestDownloadsHoldNoView(t *testing.T) {
 	if !cut || len(got) != fsm.ChunkSize {
 		t.Errorf("the download of a swept file sent %d bytes, cut: %v", len(got), cut)
 	}
+}
+
+// A cluster at version 3 refuses the reservation, which must not end the upload.
+func TestUploadWithoutAReservation(t *testing.T) {
+	inHousehold(t, func(h *household) {
+		h.apply(fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: 3}.Encode()})
+		data := strings.Repeat("photo", fsm.ChunkSize)
+		h.must("ann", "POST", "/v1/lists/l/entries", `{"title":"Tap"}`)
+		h.must("ann", "POST", "/v1/lists/l/entries/1/attachments?name=a", data)
+		h.must("ann", "GET", "/v1/lists/l/entries/1/attachments/1", "").want(200, data)
+	})
 }

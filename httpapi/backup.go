@@ -129,3 +129,16 @@ func (req *request) drain() {
 	_ = req.control().SetReadDeadline(time.Now().Add(req.s.cfg.BodyTimeout))
 	_, _ = io.Copy(io.Discard, req.r.Body)
 }
+
+// failAndDrain answers before it drains the body. With HTTP/2 it drains only for browsers. Other clients stop sending, and would
+// wait for the end of the stream.
+func (req *request) failAndDrain(err error) {
+	if req.r.ProtoMajor == 1 {
+		_ = req.control().EnableFullDuplex() // else net/http reads the body first
+		req.w.Header()["Connection"] = closes
+	}
+	if req.fail(err); req.r.ProtoMajor == 1 || req.r.Header["Sec-Fetch-Mode"] != nil {
+		_ = req.control().Flush()
+		req.drain()
+	}
+}

@@ -25,6 +25,7 @@ var (
 	noReferrer      = []string{"no-referrer"}
 	noCache         = []string{"no-cache"} // clients revalidate each time, because a read promises freshness
 	noStore         = []string{"no-store"}
+	privateNoStore  = []string{"private, no-store"}
 	noSniff         = []string{"nosniff"}
 	isTrue          = []string{"true"}
 	isNo            = []string{"no"}
@@ -48,6 +49,7 @@ type request struct {
 	cut       bool                                                        // truncated response: abort the connection
 	choose    func(context.Context, *server.Reading, *todo.Command) error // sets the operations of a bulk change; nil for other requests
 	upload    io.ReaderAt                                                 // the file of an attachment; nil for other requests
+	unread    bool                                                        // the client may still be sending the body of a refused request
 	applied   bool                                                        // its command took effect, even if the request fails after that
 	values    []string                                                    // backs the headers of the answer
 	few       [6]string                                                   // backs values

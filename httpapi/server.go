@@ -209,7 +209,11 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if me != nil && me.who != anyone && req.needsSignIn(err) {
 			err = problem.Refusal(fsm.SignedOut)
 		}
-		req.fail(err)
+		if req.unread {
+			req.failAndDrain(err)
+		} else {
+			req.fail(err)
+		}
 	}
 }
 

@@ -252,7 +252,7 @@ func TestUploadsAreWhole(t *testing.T) {
 	for name, fault := range uploadFaults {
 		story(name, func(u *uploadStory) {
 			const chunks = 2
-			for steps := 1; steps <= chunks+2; steps++ {
+			for steps := 1; steps <= chunks+3; steps++ {
 				at := u.pick(u.ids)
 				u.attachWith(at, chunks, steps, func(name string, data []byte) bool { return fault(u, at, name, data) })
 			}
@@ -260,7 +260,7 @@ func TestUploadsAreWhole(t *testing.T) {
 	}
 	story("the sweep has begun", func(u *uploadStory) {
 		const chunks = 20 // more than one sweep deletes
-		u.attachWith(u.pick(u.ids), chunks, chunks+1, func(string, []byte) bool {
+		u.attachWith(u.pick(u.ids), chunks, chunks+2, func(string, []byte) bool {
 			leader := u.resolve("leader")
 			uploaded := u.attachmentBytes(leader)
 			time.Sleep(uploadTimeout - time.Second)

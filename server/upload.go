@@ -89,9 +89,9 @@ func NewUploader(node UploadNode) *Uploader {
 }
 
 // Attach is Write for an AddComment whose file has no ID yet. It proposes the comment without the bytes first, so a refusal or a
-// retry uploads nothing. Then it sends the chunks, and the comment again. Each of these steps has the time limit step.
-// The sweep deletes the chunks of an upload that fails.
-func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOptions, from io.ReaderAt, step time.Duration) (fsm.Result, error) {
+// retry uploads nothing. Then it reserves room, and sends the chunks and the comment again. Each of these steps has the time limit
+// step. An upload that fails frees its room. Below cluster version 4 nothing is reserved, and its chunks expire.
+func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOptions, from io.ReaderAt, step time.Duration) (res fsm.Result, err error) {
 	op := cmd.Ops[0]
 	comment := op.Comments[0]
 	file := *comment.File
@@ -107,17 +107,34 @@ func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOption
 		return res, err
 	}
 	file.ID = fsm.NewFileID()
+	res, err = u.change(ctx, fsm.Reservation{File: file.ID, Size: file.Size, List: op.List, Key: opt.Key}, opt.Principal, step)
+	if err != nil && nodeerr.As(err).Kind == nodeerr.Version {
+		res, err = fsm.Result{}, nil
+	} else if res.Code == todo.OK { // also if the outcome is unknown
+		defer func() {
+			if err != nil || res.Code != todo.OK || res.Replayed {
+				_, _ = u.change(context.WithoutCancel(ctx), fsm.Reservation{File: file.ID}, "", step) // else the reservation expires
+			}
+		}()
+	}
 	buf := make([]byte, min(fsm.ChunkSize, file.Size))
-	for offset := int64(0); offset < file.Size; offset += fsm.ChunkSize {
+	for offset := int64(0); offset < file.Size && err == nil && res.Code == todo.OK; offset += fsm.ChunkSize {
 		chunk := fsm.Chunk{File: file.ID, Offset: offset, Bytes: buf[:min(fsm.ChunkSize, file.Size-offset)]}
 		if n, err := from.ReadAt(chunk.Bytes, offset); n < len(chunk.Bytes) {
 			return fsm.Result{}, spoolFileError(err)
 		}
-		if res, err := u.send(ctx, chunk, step); err != nil || res.Code != todo.OK {
-			return res, chunkError(err)
-		}
+		res, err = u.send(ctx, chunk, step)
+	}
+	if err != nil || res.Code != todo.OK && res.Code != fsm.NoBytes { // after NoBytes, a retry may have stored the result
+		return res, chunkError(err)
 	}
 	return write()
+}
+
+func (u *Uploader) change(ctx context.Context, cmd fsm.AccountCommand, principal string, limit time.Duration) (fsm.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return u.node.ChangeAccounts(ctx, cmd, principal)
 }
 
 func (u *Uploader) send(ctx context.Context, chunk fsm.Chunk, limit time.Duration) (fsm.Result, error) {
@@ -128,9 +145,7 @@ func (u *Uploader) send(ctx context.Context, chunk fsm.Chunk, limit time.Duratio
 		return fsm.Result{}, ctx.Err()
 	}
 	began := time.Now()
-	bounded, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	res, err := u.node.ChangeAccounts(bounded, chunk, "")
+	res, err := u.change(ctx, chunk, "", limit)
 	if err == nil {
 		tick.Wait(ctx, min(time.Since(began), maxChunkPause))
 	}

@@ -66,11 +66,46 @@ func TestUploadThroughFaults(t *testing.T) {
 		if used := d.attachmentBytes(at); used != int64(len(data)+2*fsm.ChunkSize) {
 			t.Errorf("%d bytes before the sweep", used)
 		}
-		time.Sleep(4 * time.Minute) // only marks advance the time of the log
+		time.Sleep(5 * time.Second) // the upload has ended itself
 		for _, id := range d.running() {
 			if used := d.attachmentBytes(id); used != int64(len(data)) {
 				t.Errorf("%s has %d bytes after the sweep, want %d", id, used, len(data))
 			}
+		}
+	})
+}
+
+// There is room for one file. Other uploads begin in the middle of the first.
+func TestUploadsReserveTheirRoom(t *testing.T) {
+	withDisks(t, 3, func(d *diskSim) {
+		at, data := d.other(d.leader().id), bytes.Repeat([]byte("photo"), 3*fsm.ChunkSize)
+		d.mustAdd(at, 1)
+		if _, err := d.node(at).ChangeAccounts(context.Background(), fsm.SetSetting{Name: fsm.SettingAttachments, Value: "1"}, fsm.Root); err != nil {
+			t.Fatal(err)
+		}
+		attach := func(ctx context.Context, key string, midway func()) (fsm.Result, error) {
+			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
+			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+			return NewUploader(d.node(at)).Attach(ctx, cmd, WriteOptions{Key: key}, readerWithStep{bytes.NewReader(data), midway}, 5*time.Second)
+		}
+		ctx, leave := context.WithCancel(context.Background())
+		if _, err := attach(ctx, "a client that leaves", leave); err == nil {
+			t.Fatal("the upload went on")
+		}
+		first, err := attach(context.Background(), "first", func() {
+			if res, err := attach(context.Background(), "second", func() { t.Error("it sent chunks") }); err != nil || res.Code != fsm.AttachmentsFull {
+				t.Errorf("another upload: code %d, %v", res.Code, err)
+			}
+			if res, err := attach(context.Background(), "first", func() {}); err != nil || res.Code != todo.OK {
+				t.Errorf("a retry: code %d, %v", res.Code, err)
+			}
+		})
+		if err != nil || first.Code != todo.OK || !first.Replayed {
+			t.Errorf("the first attempt: %+v, %v", first, err)
+		}
+		time.Sleep(5 * time.Second)
+		if used := d.attachmentBytes(at); used != int64(len(data)) {
+			t.Errorf("%d bytes are stored, want %d", used, len(data))
 		}
 	})
 }

@@ -109,7 +109,7 @@ func readNumberOrZero(dec *jsontext.Decoder, to **uint64) error {
 		return nil
 	}
 	if **to, err = Number(string(raw)); err != nil {
-		return reason(err.Error())
+		return reason("must be a whole number from 0")
 	}
 	return nil
 }
