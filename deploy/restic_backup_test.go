@@ -9,7 +9,7 @@ import (
 )
 
 // lockedRestic stands for a restic whose repository is locked for the first $LOCKED calls of forget. The other tests use the
-// real one.
+// real one. The message is as in github.com/restic/restic/issues/4324.
 const lockedRestic = `#!/bin/sh
 echo "$2" >>calls
 [ "$2" != forget ] || [ "$(grep -c forget calls)" -gt "$LOCKED" ] && exit

@@ -104,7 +104,8 @@ func (f *fakeProviders) duckDNS(r *http.Request) string {
 	return "OK\n" + set.Content + "\nUPDATED"
 }
 
-// cloudflare answers the routes of API v4 for zones and their records. A zone's name serves as its ID.
+// cloudflare answers the routes of API v4 for zones and their records. A zone's name serves as its ID. Routes and filters are
+// those in client.go of github.com/libdns/cloudflare v0.2.2. Error 81058 is as in github.com/jeessy2/ddns-go/issues/1378.
 func (f *fakeProviders) cloudflare(r *http.Request) (status int, result any) {
 	if r.Header.Get("Authorization") != "Bearer "+flareToken {
 		return http.StatusForbidden, "Invalid access token"

@@ -158,6 +158,7 @@ func TestDNSCommandThatHangs(t *testing.T) {
 }
 
 // The manual's script sends what deSEC's API takes: a list of record sets, in which one without records is deleted.
+// See github.com/desec-io/desec-stack, docs/dns/rrsets.rst, "Bulk Operations".
 func TestManualScriptForDeSEC(t *testing.T) {
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip(err)
