@@ -112,6 +112,7 @@ func (r *Replica) rename(p *Person, name string, by *actor) bool {
 	if p.Name != "" {
 		r.store.Delete(textKey(tabPersonName, p.Name))
 		r.audit(by.id, AuditRename, p.ID, p.Name)
+		r.noteRenaming()
 	}
 	r.storePersonName(name, p.ID)
 	p.Name = name

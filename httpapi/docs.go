@@ -80,6 +80,7 @@ func (req *request) sendStatic(f staticResponse, kind []string) error {
 	if f.err != nil {
 		return &problem.Error{Code: api.CodeInternal, Cause: f.err}
 	}
+	req.w.private = false // it is the same for everybody
 	if err := req.checkTag(f.tag); err != nil {
 		return err
 	}

@@ -249,7 +249,7 @@ func getEntry(req *request) error {
 	if !ok {
 		return problem.Missing(r.View, req.list, req.id)
 	}
-	if err := req.fresh(true, r.Epoch(), e.Rev); err != nil {
+	if err := req.fresh(r, true, e.Rev); err != nil {
 		return err
 	}
 	return req.sendEntry(http.StatusOK, r.Epoch(), req.list, &e)
@@ -292,7 +292,7 @@ func (req *request) readPage(buf *bytes.Buffer, q fsm.Query, at cursor) error {
 	if at.stale(r.Epoch(), l.Num) {
 		return errStale
 	}
-	if err := req.fresh(exists, r.Epoch(), l.Rev); err != nil {
+	if err := req.fresh(r, exists, l.Rev); err != nil {
 		return err
 	}
 	ctx := context.Background()

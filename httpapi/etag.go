@@ -10,6 +10,19 @@ import (
 )
 
 // Our entity tags are "EPOCH.REV". They are opaque to clients, so any other tag is valid but matches nothing.
+// A read may add a suffix for its viewer, which only If-None-Match of a read compares. The tag of one to-do or list gets none until
+// a person is renamed in cluster version 4, because older nodes would refuse it in If-Match.
+
+// viewerDigits is the length of that suffix after its hyphen.
+const viewerDigits = 16
+
+// withoutViewer removes the suffix for a viewer from the text of a tag.
+func withoutViewer(text string) string {
+	if before, viewer, _ := strings.Cut(text, "-"); len(viewer) == viewerDigits {
+		return before
+	}
+	return text
+}
 
 // foreignETag matches nothing: there is no epoch 0, and todo.AnyETag has rev 0.
 var foreignETag = todo.ETag{Epoch: 0, Rev: 1}
@@ -97,7 +110,7 @@ func quoted(text string) int {
 
 // parseETag parses the text between the quotes. Anything but the canonical form yields foreignETag.
 func parseETag(text string) todo.ETag {
-	text = strings.TrimSuffix(text, gzipSuffix)
+	text = withoutViewer(strings.TrimSuffix(text, gzipSuffix))
 	left, right, _ := strings.Cut(text, ".")
 	epoch, err1 := strconv.ParseUint(left, 10, 64)
 	rev, err2 := strconv.ParseUint(right, 10, 64)

@@ -154,7 +154,7 @@ func (req *request) confirmedWindow() (w fsm.Window, err error) {
 
 // parseSince reads EPOCH.REV, or REV alone, which gives epoch 0.
 func parseSince(field, text string) (epoch, rev uint64, err error) {
-	first, last, both := strings.Cut(text, ".")
+	first, last, both := strings.Cut(withoutViewer(text), ".") // programs follow from the tag of a read
 	if !both {
 		first, last = "", first
 	}

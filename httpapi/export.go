@@ -86,7 +86,7 @@ func getExport(req *request) error {
 	if !exists {
 		return problem.NoList(r.View, list)
 	}
-	if err := req.fresh(exists, r.Epoch(), l.Rev); err != nil {
+	if err := req.fresh(r, exists, l.Rev); err != nil {
 		return err
 	}
 	req.noTimeLimit()

@@ -27,7 +27,7 @@ var (
 var listRoutes = []route{
 	{http.MethodGet, "/v1/lists", getLists, listsParams, about{
 		id: "listLists", who: lists, does: "Read a page of all lists, ordered by name",
-		more: "The ETag changes with every change of any list.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
+		more: "The ETag changes with every change of any list, and differs from person to person.\n\nWith deleted you get the lists in the trash, which can be restored.\n\nThe prefix `OWNER/` selects the lists of one person. Only with it do admins get the lists that they inherit from a removed person.",
 		how:  reads | tagged, gives: api.Lists{Lists: []api.List{bobs}},
 	}},
 	{http.MethodPost, "/v1/lists", postList, nil, about{
@@ -90,7 +90,7 @@ var getLists = paged(
 		if req.query.is("deleted") { // lists leave the trash without a rev
 			req.r.Header.Del("If-None-Match")
 		}
-		if err := req.fresh(true, r.Epoch(), r.Rev()); err != nil {
+		if err := req.fresh(r, true, r.Rev()); err != nil {
 			return page, err
 		}
 		lists, more := r.Lists(req.listPrefix(), at.text, limit)
@@ -193,7 +193,7 @@ var getList = view(func(req *request, r *server.Reading) (api.List, error) {
 	if !ok {
 		return api.List{}, problem.NoList(r.View, req.list)
 	}
-	return req.wireList(r.View, &l), req.fresh(true, r.Epoch(), l.Rev)
+	return req.wireList(r.View, &l), req.fresh(r, true, l.Rev)
 })
 
 // postList creates an empty list.

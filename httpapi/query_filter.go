@@ -231,7 +231,7 @@ func (req *request) readChoice(buf *bytes.Buffer, c *choice, list, prefix string
 		return errStale
 	}
 	if !c.expr.Timed() { // otherwise the answer changes with the clock
-		if err := req.fresh(exists, r.Epoch(), rev); err != nil {
+		if err := req.fresh(r, exists, rev); err != nil {
 			return err
 		}
 	}

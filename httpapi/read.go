@@ -10,6 +10,7 @@ import (
 
 	"todod/fsm/todo"
 	"todod/httpapi/internal/problem"
+	"todod/httpapi/internal/wire"
 	"todod/server"
 )
 
@@ -117,18 +118,22 @@ var errNotModified = errors.New("answered with 304")
 
 // fresh sets the ETag and checks If-Match and If-None-Match against it. It fails with errNotModified if the client
 // has the current state.
-func (req *request) fresh(exists bool, epoch, rev uint64) error {
-	req.setETag(epoch, rev)
+func (req *request) fresh(r *server.Reading, exists bool, rev uint64) error {
+	tag := string(wire.AppendETagText(make([]byte, 0, 44), r.Epoch(), rev))
+	if r.HasAccounts() && (req.list == "" || r.RenamedSince(rev)) {
+		tag += "-" + r.ViewerHash()[:viewerDigits]
+	}
+	req.header("Etag", `"`+tag+`"`)
 	c, err := conditions(req.r.Header)
 	if err != nil {
 		return err
 	}
-	at := todo.ETag{Epoch: epoch, Rev: rev}
+	at := todo.ETag{Epoch: r.Epoch(), Rev: rev}
 	if c.Match != nil && !holds(c.Match, exists, at) {
 		return problem.Refusal(todo.Precondition)
 	}
 	if c.NoneMatch != nil && holds(c.NoneMatch, exists, at) {
-		return req.notModified()
+		return req.checkTag(tag)
 	}
 	return nil
 }

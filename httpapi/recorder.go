@@ -15,22 +15,29 @@ type recorder struct {
 	written int
 	view    *fsm.View // the view that the response is read from, if any
 	aborted bool      // the response is incomplete, so the connection must close
+	private bool      // the response is for one person, so no cache may store it
 }
 
 // buffered is how much of a response net/http takes without writing to the connection.
 const buffered = 2048
 
-func (w *recorder) WriteHeader(status int) {
-	if w.status == 0 {
-		w.status = status
+// begin records the status before the header is sent.
+func (w *recorder) begin(status int) {
+	if w.status != 0 {
+		return
 	}
+	if w.status = status; w.private {
+		w.Header()["Cache-Control"] = privateNoStore
+	}
+}
+
+func (w *recorder) WriteHeader(status int) {
+	w.begin(status)
 	w.ResponseWriter.WriteHeader(status)
 }
 
 func (w *recorder) Write(b []byte) (int, error) {
-	if w.status == 0 {
-		w.status = http.StatusOK
-	}
+	w.begin(http.StatusOK)
 	if w.written += len(b); w.written > buffered && w.view != nil {
 		if overdue := w.view.Overdue(); overdue != nil {
 			return w.writeUntil(overdue, b)

@@ -231,6 +231,7 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 		me.ends.setHeaders(req.w.Header())
 	}
 	req.identify() // first, because an invalid request without a principal gets 401
+	req.w.private = req.principal != "" && req.principal != unknown
 	req.query.known = me.params
 	if err := req.query.add(req.r.URL.RawQuery, res.strict); err != nil {
 		return err
