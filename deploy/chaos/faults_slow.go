@@ -23,9 +23,9 @@ func slowFaults() []kind {
 
 const (
 	megabit = 1_000_000 / 8 // bytes a second
-	// photoBytes need more than one message of 64 entries. At up to 3 Mbit/s, such a message exceeds Raft's time limit of 10 s.
+	// photoBytes need more than one message of 64 entries. At up to 2 Mbit/s, two thirds of one exceed Raft's time limit of 10 s.
 	// Socket buffers still deliver a message that has timed out, so only the next one shows that the leader is stuck.
-	photoBytes = 6 << 20
+	photoBytes = 5 << 20
 	// slowSlack is the time that a busy machine, and the clients that are not paused, may add to a transfer.
 	slowSlack = 10 * time.Second
 	// slowTransfer is about how long a replica or a backup takes over its slow link.
@@ -77,7 +77,7 @@ func (r *run) slowUpload(f fault) {
 	entry, rev := r.add(photoList, "Holiday")
 	n, at := r.follower(f), r.leader()
 	r.awaitRev(n, rev, waitTimeout)
-	forwards, rate := f.forwardsPhoto(), 2*megabit+int(f.Part*megabit)
+	forwards, rate := f.forwardsPhoto(), megabit+int(f.Part*megabit)
 	r.slowDown(n.ID, slowLink(f, rate), forwards || f.Pick/8%2 == 0)
 	if forwards {
 		r.detail("which forwards it")

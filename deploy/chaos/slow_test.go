@@ -20,7 +20,7 @@ func TestSlowUpload(t *testing.T) {
 	}
 }
 
-// plantedSeed returns the first seed whose photo is not forwarded, and whose link has about 2 Mbit/s. Its nodes keep long
+// plantedSeed returns the first seed whose photo is not forwarded, and whose link has about 1 Mbit/s. Its nodes keep long
 // logs, so no snapshot helps the follower.
 func plantedSeed(t *testing.T) uint64 {
 	for seed := uint64(1); ; seed++ {
