@@ -114,6 +114,26 @@ func TestDamagedAppliedEntryIsDetected(t *testing.T) {
 	}
 }
 
+// A running node that finds a damaged entry is told to start over only if the other nodes can remove it.
+func TestAdviceForALogThatIsDamagedWhileRunning(t *testing.T) {
+	for voters, advice := range map[int]string{1: "todod recover --help", 2: "todod recover --help", 3: "todod reset"} {
+		withCluster(t, voters, func(t *testing.T, s *sim) {
+			if err := s.joinAsNonVoter("n4"); err != nil {
+				t.Fatal(err)
+			}
+			s.settle()
+			for id, want := range map[string]string{"n1": advice, "n4": "todod reset"} {
+				damaged := &Node{id: id, log: s.log, ended: make(chan struct{}), folder: s.node(id).folder}
+				damaged.current.Store(s.groupOf(id))
+				damaged.storageFailed(fsm.ErrDamaged)
+				if why := damaged.Err(); why.Code != nodeerr.ExitUnknownEntry || !strings.Contains(why.Reason, want) {
+					t.Errorf("%s in a cluster of %d voters: %d %q", id, voters, why.Code, why.Reason)
+				}
+			}
+		})
+	}
+}
+
 // A log belongs to one node and one cluster. It is refused elsewhere, even in the same folder with another cluster ID.
 func TestLogOwner(t *testing.T) {
 	data, dir := logFolder(t, 1, 3)

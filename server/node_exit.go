@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 
 	"todod/fsm"
 	"todod/server/datadir"
@@ -42,6 +43,9 @@ func (n *Node) storageFailed(err error) {
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: run that version (%v)", nodeerr.Cause(err)))
 	case errors.Is(err, fsm.ErrDamaged) && n.hasNoPeers():
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged, and this is the only node: run 'todod recover' here (%v)", err))
+	case errors.Is(err, fsm.ErrDamaged) && n.neededForMajority():
+		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged, and the other nodes have no majority without this one: "+
+			"follow the steps of 'todod recover --help' (%v)", err))
 	case errors.Is(err, fsm.ErrDamaged):
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged: remove this node, then run 'todod reset' here and join again (%v)", err))
 	case errors.Is(err, fsm.ErrCorrupt):
@@ -49,6 +53,17 @@ func (n *Node) storageFailed(err error) {
 	default:
 		n.end(nodeerr.StorageExit(err, "the storage failed: free or replace the disk, then start the node again"))
 	}
+}
+
+// neededForMajority reports whether this node is one of at most two voters. The others cannot remove it then, and may lack its
+// data: an old log entry is first read again for a node that joins.
+func (n *Node) neededForMajority() bool {
+	g := n.group()
+	if g == nil {
+		return false
+	}
+	voters := g.VoterIDs()
+	return len(voters) <= 2 && slices.Contains(voters, n.id)
 }
 
 func (n *Node) end(why *nodeerr.Exit) {
