@@ -147,7 +147,7 @@ func MakeDir(dir string) error {
 
 // Run makes backups until ctx ends. After a restart it resumes the schedule from the files.
 func (s *Schedule) Run(ctx context.Context) {
-	for began := time.Now(); !s.Ready() && time.Since(began) < readyFor; {
+	for began := time.Now(); !s.Ready() && !s.paused() && time.Since(began) < readyFor; {
 		if !wait(ctx, checkEvery) {
 			return
 		}

@@ -326,3 +326,17 @@ func TestWarningOfACopyIsNoFailure(t *testing.T) {
 		}
 	})
 }
+
+// A replaced cluster never becomes ready.
+func TestPausedScheduleKnowsItsBackupsAtOnce(t *testing.T) {
+	withMachine(t, func(m *machine) {
+		m.add()
+		m.pass(0)
+		m.stop()
+		m.Schedule = &Schedule{Config: m.Config}
+		m.Ready, m.Paused = func() bool { return false }, func() bool { return true }
+		go m.Run(m.t.Context())
+		m.pass(day)
+		m.want("after a start", 1, 1, false)
+	})
+}
