@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/httpapi/api"
 )
 
 func TestRestoreQuestionGivesDateAndSize(t *testing.T) {
@@ -17,6 +18,17 @@ func TestRestoreQuestionGivesDateAndSize(t *testing.T) {
 	const want = "a.backup was made on 31 Jan 2027 04:10, and has 12 to-dos in 1 list (3MiB). It will replace all lists of the cluster of node n1."
 	if got := restoreQuestion("a.backup", &b, "n1"); got != want {
 		t.Error(got)
+	}
+}
+
+// A node of cluster version 3 answers without the counts, also for newer members.
+func TestStatusInventsNoEmptyBackup(t *testing.T) {
+	m := api.Member{ID: "n1", Reads: 4, BackupsScheduled: true, LastBackup: time.Date(2027, 1, 31, 4, 10, 0, 0, time.Local)}
+	for version, count := range map[uint64]string{3: "", 4: " with 0 to-dos"} {
+		got := upkeepLines(api.Cluster{GroupVersion: version, Members: []api.Member{m}})
+		if len(got) != 1 || got[0] != "backup  n1, last good one 31 Jan 2027 04:10"+count {
+			t.Errorf("version %d: %q", version, got)
+		}
 	}
 }
 

@@ -142,7 +142,7 @@ func upkeepLines(c api.Cluster) (lines []string) {
 			lines = append(lines, "disk    restart "+m.ID+" to free "+bytesText(m.Reclaimable)+" of deleted data")
 		}
 		if m.BackupsScheduled {
-			backups = append(backups, "backup  "+m.ID+", "+backupText(m))
+			backups = append(backups, "backup  "+m.ID+", "+backupText(m, c.GroupVersion))
 		} else if m.Reads < 2 { // an older node, or one that has not answered
 			unknown = append(unknown, m.ID)
 		}
@@ -156,11 +156,11 @@ func upkeepLines(c api.Cluster) (lines []string) {
 	return append(lines, backups...)
 }
 
-func backupText(m api.Member) string {
+func backupText(m api.Member, version uint64) string {
 	text := "no good one known"
 	if !m.LastBackup.IsZero() {
 		text = "last good one " + m.LastBackup.Local().Format("2 Jan 2006 15:04")
-		if m.LastBackupEntries > 0 || m.Reads >= 4 { // an older node does not count them
+		if m.LastBackupEntries > 0 || version >= 4 { // an older node neither counts them nor passes the count on
 			text += " with " + cli.Count(m.LastBackupEntries, "to-do", "to-dos")
 		}
 	}
