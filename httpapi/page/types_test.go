@@ -2,6 +2,7 @@ package page
 
 import (
 	"encoding"
+	"encoding/json"
 	"os"
 	"reflect"
 	"regexp"
@@ -66,6 +67,8 @@ func (c typeChecker) check(path, ts string, typ reflect.Type) {
 			return
 		}
 	case ts == "number" && reflect.Int <= kind && kind <= reflect.Float64, (ts == "boolean" || ts == "true") && kind == reflect.Bool:
+		return
+	case typ == reflect.TypeFor[json.RawMessage]() && strings.HasSuffix(ts, "}"): // any object
 		return
 	case isArray && kind == reflect.Slice:
 		c.check(path+"[]", item, typ.Elem())

@@ -1,6 +1,7 @@
 package e2e_test
 
 import (
+	"archive/zip"
 	"bytes"
 	"context"
 	"encoding/json"
@@ -248,6 +249,21 @@ func (w *walk) sendOK(method, path, body string, header ...string) response {
 // madeField matches the timestamp in some responses.
 var madeField = regexp.MustCompile(`"made":"[^"]*"`)
 
+// content returns a response without the time at which it was made. A ZIP is unpacked.
+func (w *walk) content(body string) string {
+	if archive, err := zip.NewReader(strings.NewReader(body), int64(len(body))); err == nil {
+		body = ""
+		for _, f := range archive.File {
+			file, err := f.Open()
+			must(w.t, err)
+			text, err := io.ReadAll(file)
+			must(w.t, err)
+			body += f.Name + "\n" + string(text)
+		}
+	}
+	return madeField.ReplaceAllString(body, "")
+}
+
 // read reads path at each consistency level, rotating through the nodes. The responses must be current and equal.
 func (w *walk) read(path string, query ...string) string {
 	w.t.Helper()
@@ -264,7 +280,7 @@ func (w *walk) read(path string, query ...string) string {
 		}
 		if first == "" {
 			first = a.body
-		} else if madeField.ReplaceAllString(a.body, "") != madeField.ReplaceAllString(first, "") {
+		} else if w.content(a.body) != w.content(first) {
 			w.t.Fatalf("GET %s?%s: at the level %s\n%s\nbefore that\n%s", path, q.Encode(), level, a.body, first)
 		}
 	}

@@ -31,6 +31,7 @@ func TestE2ERestoreIntoNewCluster(t *testing.T) {
 	wantCommand(t, 0, "backup", file, "--server", g.nodes[0].HTTP)
 	g.nodes[0].Kill()
 
+	want = strings.Replace(want, "]}", `],"targets_lost":true}`, 1) // it is another cluster's backup
 	fresh := newGroup(t, 3)
 	wantCommand(t, 0, "restore", file, "--server", fresh.nodes[2].HTTP)
 	for _, n := range fresh.nodes {
