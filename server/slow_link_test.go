@@ -348,3 +348,28 @@ func TestNoSnapshotForNodeThatIsDown(t *testing.T) {
 		}
 	})
 }
+
+// Raft starts its pipeline while a distant follower still lacks the writes of several seconds. They must stay in the log.
+func TestDistantFollowerNeedsOneSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &slowSim{sim: newSim(t)}
+		s.set = func(c *Config) { c.SnapshotEntries, c.TrailingLogs = 32, 128 }
+		s.startCluster(3)
+		s.lead, s.far = s.resolve("leader"), s.followers()[0]
+		s.mustAdd(s.lead, 1)
+		s.crash(s.far)
+		s.attach(s.lead, mib)
+		s.addAtLeader(200)
+		s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 50 })
+		s.slowDown(s.far, 4*megabit, 200*time.Millisecond)
+		s.mustStart(s.far, nil)
+		for end := time.Now().Add(20 * time.Second); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
+			s.mustAdd(s.lead, 1)
+		}
+		if count := len(s.leader().group().hooks().SnapshotsSent(s.far)); count != 1 {
+			t.Errorf("it got %d snapshots, want 1", count)
+		}
+		s.net.heal()
+		s.check()
+	})
+}

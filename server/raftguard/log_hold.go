@@ -14,7 +14,7 @@ import (
 //
 // LogHold delays log truncation while a follower installs a snapshot, and while it catches up from the log.
 //
-// Tests: TestSnapshotInstallDelaysTruncation, TestLogHoldIsBounded.
+// Tests: TestSnapshotInstallDelaysTruncation, TestDistantFollowerNeedsOneSnapshot, TestLogHoldIsBounded.
 type LogHold struct {
 	mu     sync.Mutex
 	open   int                  // snapshots that are being sent

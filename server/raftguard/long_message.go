@@ -66,17 +66,18 @@ type cutPipeline struct {
 	t      *Transport
 	id     raft.ServerID
 	pace   *pace
-	behind bool // the last message was cut
+	behind bool // the last message was full
 }
 
 func (p *cutPipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	size, shortened := p.pace.cut(req)
-	if shortened {
+	full := shortened || len(req.Entries) > 0 && len(req.Entries) == p.t.cfg.MaxEntries // Raft starts a pipeline before a distant follower has caught up
+	if full {
 		p.t.cfg.Behind(string(p.id))
 	} else if p.behind {
 		p.t.cfg.CaughtUp(string(p.id))
 	}
-	p.behind = shortened
+	p.behind = full
 	began := time.Now()
 	future, err := p.send(req, resp, size)
 	p.pace.onSent(size, shortened, time.Since(began), err)

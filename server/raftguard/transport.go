@@ -39,6 +39,7 @@ type Config struct {
 	Timeout         time.Duration // of a message
 	ElectionTimeout time.Duration
 	SnapshotSilence time.Duration // see snapshot_stream.go
+	MaxEntries      int           // Raft's limit for one message
 	Logger          *slog.Logger
 	Log             *raftlog.Log
 	Replica         Replica
