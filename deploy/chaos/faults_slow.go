@@ -79,11 +79,12 @@ func (r *run) slowUpload(f fault) {
 	r.awaitRev(n, rev, waitTimeout)
 	forwards, rate := f.forwardsPhoto(), megabit+int(f.Part*megabit)
 	r.slowDown(n.ID, slowLink(f, rate), forwards || f.Pick/8%2 == 0)
-	if forwards {
+	needs := photoBytes * time.Second / time.Duration(rate)
+	limit := 2*needs + slowSlack
+	if forwards { // the photo comes back over the same link, and the other clients go on writing
 		r.detail("which forwards it")
-		at = n
+		at, limit = n, limit+needs
 	}
-	limit := 2*photoBytes*time.Second/time.Duration(rate) + slowSlack
 	ctx, cancel := context.WithTimeout(r.ctx, limit)
 	defer cancel()
 	photo := make([]byte, photoBytes)
