@@ -179,7 +179,9 @@ func (w *world) checkTerm(l *raft.Log) {
 func (w *world) checkHashes() {
 	index, _ := w.node(w.resolve("leader")).group().replica.Applied()
 	for _, id := range w.members() {
-		w.await(id+" to agree with a majority", func() bool { return w.node(id).group().hooks().Agreed() > index })
+		w.await(id+" to agree with a majority", func() bool {
+			return w.gone[id] && w.node(id).Err() != nil || w.node(id).group().hooks().Agreed() > index // a removal may take effect late
+		})
 	}
 	w.reap()
 	for _, id := range w.running() {

@@ -326,7 +326,8 @@ func (w *world) repairAll() {
 	w.tracef("all faults repaired")
 	w.net.heal()
 	w.repairNodes()
-	well := w.healthy()
+	// A new node may have asked the removed one, which takes a request's time limit to answer.
+	well := slices.DeleteFunc(w.healthy(), func(id string) bool { return len(w.gone) > 0 && w.node(id).Cluster().State != StateMember })
 	if wrong := w.checkLiveness(len(well), well); wrong != "" {
 		w.errorf("after all repairs: %s", wrong)
 		w.describe()
