@@ -31,7 +31,7 @@ type lossyDisk struct {
 
 	left  int           // changes until the power fails; negative means never
 	down  chan struct{} // closed when the power fails; later changes block
-	harsh bool          // a power failure loses all unsynced sectors
+	harsh bool          // a power failure loses all unsynced sectors, and syncing a file syncs all
 	syncs int
 	kept  int // sectors that were not synced when the power failed
 	lost  int
@@ -403,7 +403,9 @@ func (n *fileNode) Fsync(ctx context.Context, _ fs.FileHandle, _ uint32) syscall
 		clear(n.f.dirty)
 		return syscall.EIO
 	}
-	n.f.sync()
+	if n.f.sync(); n.d.harsh { // so a flush of the replica never gets ahead of a log that is not synced
+		n.d.root.syncAll()
+	}
 	return 0
 }
 
