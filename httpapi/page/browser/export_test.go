@@ -40,7 +40,7 @@ func TestListMovesWithItsPhotos(t *testing.T) {
 	b.waitText(".import", "2 attached files were added")
 	b.visit("/list/home/1")
 	b.wait(`[...document.querySelectorAll(".comments .photo img")].filter((img) => img.naturalWidth).length === 2`)
-	b.waitText(".comments", "eve, imported")
+	b.waitText(".comments", "\u2068eve\u2069, imported")
 	waitThread(t, next[0], "home/entries/1", "before.jpg", "It drips.", "after.jpg")
 
 	b.visit("/settings/import")
