@@ -10,7 +10,10 @@ import "github.com/hashicorp/raft"
 // Only a heartbeat of the current term at a follower takes this fast path, because it cannot change anything. All others go
 // through the main goroutine.
 //
-// Test: TestHeartbeatOfANewerTerm.
+// That goroutine is busy for as long as a snapshot arrives. A candidate would answer no heartbeat meanwhile, and the leader could lose
+// its majority. So a heartbeat precedes each snapshot, and makes this node a follower.
+//
+// Tests: TestHeartbeatOfANewerTerm, TestSnapshotOverSlowLink.
 
 // SetHeartbeatHandler implements raft.Transport.
 func (t *Transport) SetHeartbeatHandler(handle func(raft.RPC)) {
@@ -46,4 +49,10 @@ func (t *Transport) handleInPlace(rpc raft.RPC) bool {
 	}
 	t.handleHeartbeat(rpc)
 	return true
+}
+
+// followSender passes a heartbeat of a snapshot's sender to Raft. It returns false if the transport is closed.
+func (t *Transport) followSender(req *raft.InstallSnapshotRequest) bool {
+	beat := &raft.AppendEntriesRequest{RPCHeader: req.RPCHeader, Term: req.Term}
+	return t.pass(raft.RPC{Command: beat, RespChan: make(chan raft.RPCResponse, 1)})
 }

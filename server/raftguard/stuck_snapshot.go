@@ -23,7 +23,7 @@ func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 	stuck := t.lastInMemory() >= req.LastLogIndex
 	answer, own := rpc.RespChan, make(chan raft.RPCResponse, 1)
 	rpc.RespChan = own
-	if !t.pass(rpc) {
+	if !t.followSender(req) || !t.pass(rpc) {
 		return false
 	}
 	var got raft.RPCResponse
