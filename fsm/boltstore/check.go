@@ -148,6 +148,8 @@ func (s *Store) Rescan(ctx context.Context) error {
 		case <-rest.C:
 		case <-ctx.Done():
 			return ctx.Err()
+		case <-s.streams.Load().Done():
+			return errReplacing
 		}
 		if s.replacing.Load() {
 			return errReplacing
