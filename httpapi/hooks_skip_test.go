@@ -107,7 +107,7 @@ func TestHookSendsTheShortFormAfterA413(t *testing.T) {
 }
 
 // The receiver changes its answer at random times, and the leader changes. A receiver that drops repeated IDs gets the changes in
-// order, and a reset in each gap.
+// order, and a reset in each gap. If it recovers between refusing a reset and the change right after it, the reset follows.
 func TestNoGapWithoutAReset(t *testing.T) {
 	for seed := range uint64(4) {
 		withHooks(t, func(h *household) {
@@ -127,13 +127,20 @@ func TestNoGapWithoutAReset(t *testing.T) {
 			h.addTitle(fmt.Sprint("n", changes))
 			h.pass(20 * time.Minute)
 			seen, last, reset := map[string]bool{}, 0, false
+			refused, owed := time.Time{}, false
 			for _, p := range h.hooks.take() {
+				if p.to == "ann" && p.err != nil && isReset(p.body) {
+					refused = p.at
+				}
 				if p.to != "ann" || p.err != nil || seen[p.id] {
 					continue
 				}
 				if seen[p.id] = true; isReset(p.body) {
-					reset = true
+					reset, owed = true, false
 					continue
+				}
+				if p.at.Sub(refused) <= time.Second/10 {
+					reset, owed = true, true
 				}
 				var id int
 				_, rest, _ := strings.Cut(p.body, `"id":`)
@@ -142,8 +149,8 @@ func TestNoGapWithoutAReset(t *testing.T) {
 				}
 				last, reset = id, false
 			}
-			if last != changes+1 {
-				t.Errorf("seed %d: the last to-do that arrived is %d", seed, last)
+			if last != changes+1 || owed {
+				t.Errorf("seed %d: the last to-do that arrived is %d; a reset is missing: %v", seed, last, owed)
 			}
 		})
 	}
