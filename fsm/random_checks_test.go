@@ -193,6 +193,7 @@ func (g *randomLog) checkBackupForgets(backup []byte) {
 
 // checkRowsForget expects no permanently deleted text in any row after the sweeps, except in events and answers. Only from version 3
 // do sweeps find the copies of moved to-dos. Before version 4, messages had titles and sessions kept their last results.
+// Those also stay while a jump of the clock is held.
 func (g *randomLog) checkRowsForget() {
 	if g.r.GroupVersion() < 3 {
 		return
@@ -200,7 +201,7 @@ func (g *randomLog) checkRowsForget() {
 	kept, v := g.keptTexts(), g.view()
 	defer v.Close()
 	for _, table := range tableSpecs {
-		if table.letter == tabChange || table.letter == tabKey || table.letter == tabResult && v.meta.Group < 4 {
+		if table.letter == tabChange || table.letter == tabKey || table.letter == tabResult && (v.meta.Group < 4 || v.meta.jumps.held(v.meta.Time) > 0) {
 			continue
 		}
 		v.rows.Scan(string(table.letter), after(string(table.letter)), func(key string, payload []byte) bool {
