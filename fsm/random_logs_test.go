@@ -83,6 +83,24 @@ func TestEveryCommandHasAGenerator(t *testing.T) {
 	}
 }
 
+// A batch without a key or a session is applied again when it is sent twice. The undo of each rev must wait for version 4.
+func TestRandomLogUndoesARepeatedMoveOnlyFromVersion4(t *testing.T) {
+	g := newRandomLog(t, 1, map[any]int{})
+	send := func(ops ...todo.Op) Result { return g.sendOps(*todoCommand(ops...), ops) }
+	g.do(versionCommand(3))
+	batch := []todo.Op{addOp("m", g.text()), {Kind: todo.Move, List: "m", IDOf: 1, To: "o"}}
+	send(batch...)
+	undo := todo.Op{Kind: todo.Undo, Rev: send(batch...).Rev}
+	if send(undo).Code == todo.OK {
+		t.Fatal("the undo was sent at version 3")
+	}
+	g.do(versionCommand(4))
+	if send(undo).Code != todo.OK || send(purgeOps("o", 1)...).Code != todo.OK {
+		t.Fatal("version 4 refuses the undo or the purge")
+	}
+	g.checkBackupForgets(g.backup())
+}
+
 // randomLog is a node that applies random commands.
 type randomLog struct {
 	*node

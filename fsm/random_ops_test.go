@@ -202,19 +202,26 @@ func (g *randomLog) write() {
 	if number := uint64(len(g.log)); g.oneIn(4) {
 		c.Session, c.Number, c.Low = g.session, number, number
 	}
-	if g.movesAgain[cmd.Ops[0].Rev] {
+	if g.sendOps(c, cmd.Ops); g.oneIn(10) {
+		g.sendOps(c, cmd.Ops)
+	}
+}
+
+// sendOps sends a command with its operations, and records which faults of older versions it may cause.
+func (g *randomLog) sendOps(c Command, ops []todo.Op) Result {
+	if g.movesAgain[ops[0].Rev] {
 		c.Version = 4 // an older undo leaves two copies that point at each other
 	}
-	if res := g.send(c); res.Code == todo.OK {
-		for i, op := range cmd.Ops {
-			if g.succeeded[op.Kind]++; op.Kind == todo.Move && i > 0 && res.Rev > 0 {
-				g.movesAgain[res.Rev] = true
-			}
-			freesName := op.Kind == todo.DeleteList || op.Kind == todo.PatchList && op.To != ""
-			g.mayLackPayer = g.mayLackPayer || freesName && i < len(cmd.Ops)-1
+	res := g.send(c)
+	if res.Code != todo.OK {
+		return res
+	}
+	for i, op := range ops {
+		if g.succeeded[op.Kind]++; op.Kind == todo.Move && i > 0 && res.Rev > 0 {
+			g.movesAgain[res.Rev] = true
 		}
+		freesName := op.Kind == todo.DeleteList || op.Kind == todo.PatchList && op.To != ""
+		g.mayLackPayer = g.mayLackPayer || freesName && i < len(ops)-1
 	}
-	if g.oneIn(10) {
-		g.send(c)
-	}
+	return res
 }
