@@ -7,7 +7,7 @@ import (
 	"todod/cmd/localnode"
 )
 
-// The restore of another cluster's backup is told until the user answers. That of an own backup is not.
+// After a restore of another cluster's backup, the page shows a note until the user answers. The cluster's own backup gives none.
 func TestLostTargetsAreToldOnce(t *testing.T) {
 	t.Parallel()
 	burnt, fresh := start(t, 1)[0], start(t, 1)[0]
