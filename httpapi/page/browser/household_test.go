@@ -141,7 +141,7 @@ func shareAndRemind(t *testing.T, ann, eve *tab) {
 	}
 	importFile("garden.csv", "Task,Project\nMow,Garden\nPaint the fence,Garden\n", "Import 2 to-dos")
 	ann.click(`.side a[href="/list/Garden"]`)
-	ann.click(`header button[aria-label="Edit list"]`)
+	ann.fromListMenu("Edit list")
 	ann.click(`dialog [name="sharing"]`)
 	ann.click(`[aria-label="Add: eve"]:enabled`)
 	ann.waitText(".said", "Eve can change this list.")

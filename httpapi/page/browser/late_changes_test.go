@@ -50,12 +50,12 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 	run("sections", "shop", map[string]any{"title": "Milk", "section": "Dairy"}, func(t *testing.T, ann, eve *tab, _ func(string, string)) {
 		eve.send("PATCH", "/v1/lists/shop", `{"sections":["Produce","Dairy","Bakery","Household"]}`)
 		eve.waitSections("Produce: Dairy:Milk Bakery: Household:")
-		eve.click(sectionsButton) // loads the dialog's script
+		eve.fromListMenu("Sections") // loads the dialog's script
 		eve.press("Close")
 		eve.setOffline(true)
 		eve.click(`section[data-section="Dairy"] h2 button`)
 		eve.addLine("Butter")
-		eve.click(sectionsButton)
+		eve.fromListMenu("Sections")
 		eve.click("dialog form input")
 		eve.write("Frozen")
 		eve.keys(kb.Enter)
@@ -64,7 +64,7 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 
 		ann.visit("/list/eve%2Fshop")
 		ann.send("PATCH", "/v1/lists/eve%2Fshop/sections/Dairy", `{"name":"Fridge"}`)
-		ann.click(sectionsButton)
+		ann.fromListMenu("Sections")
 		ann.click("dialog form input")
 		ann.write("Drinks")
 		ann.keys(kb.Enter)

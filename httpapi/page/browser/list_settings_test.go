@@ -23,7 +23,7 @@ func TestListSettingsAndTrash(t *testing.T) {
 	add(t, node, "home", "Milk")
 	call(t, node, "PATCH", "/v1/preferences", map[string]string{"default_remind": "-PT1H"})
 	settings := func() {
-		b.click(`header button[aria-label="Edit list"]`)
+		b.fromListMenu("Edit list")
 		b.click(`dialog [name="settings"]`)
 		b.wait(`document.querySelector('[name="tz"]')`)
 	}

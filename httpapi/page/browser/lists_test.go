@@ -25,7 +25,7 @@ func TestEditLists(t *testing.T) {
 	other.click("main .add input")
 	other.write("Half a line")
 
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.wait(`document.querySelector("dialog input").value === "work"`)
 	b.write("Office / home")
 	b.click(`.colours input[aria-label="teal"]`)
@@ -42,7 +42,7 @@ func TestEditLists(t *testing.T) {
 		t.Errorf("title and colour: got %s, want Office / home#2f9490", got)
 	}
 
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(`dialog button.late`)
 	b.wait(`location.pathname === "/lists" && !document.querySelector(".side .lists a")`)
 	other.waitText(".empty", "This list is in the trash.")
@@ -59,7 +59,7 @@ func TestEditLists(t *testing.T) {
 		list, _ := try(t, node, "GET", "/v1/lists/work", nil)
 		return fmt.Sprint(list["entries"])
 	})
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(`dialog button.late`)
 	b.followLink("/trash")
 	b.saveScreenshot("trash")
@@ -86,7 +86,7 @@ func TestPreferences(t *testing.T) {
 	storedOrder := func() string { return fmt.Sprint(call(t, node, "GET", "/v1/preferences", nil)["lists"]) }
 	waitFor(t, "abc", lists(b))
 	b.waitSaved(3) // the page has asked for the preferences
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(orderButton)
 	b.press("Move up")
 	waitFor(t, "acb", lists(b))
@@ -147,7 +147,7 @@ func TestMoveListOffline(t *testing.T) {
 	add(t, node, "b", "Second")
 	b := open(t, node, "/list/b")
 	b.wait(`document.querySelectorAll(".side .lists li a > span").length === 2`)
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(orderButton)
 	b.waitText("dialog + dialog", "Move up")
 	b.setOffline(true)

@@ -38,7 +38,7 @@ func TestNoticesAndSnoozes(t *testing.T) {
 	}
 
 	eve.visit("/list/ann%2Fhome")
-	eve.click(`header button[aria-label="Edit list"]`)
+	eve.fromListMenu("Edit list")
 	eve.press("Notices …")
 	eve.wait(`document.querySelector("dialog [name=assigned]")?.checked`)
 	eve.click(`dialog [name=done]`)

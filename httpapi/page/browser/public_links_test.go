@@ -35,7 +35,7 @@ func TestLinksAndFeeds(t *testing.T) {
 	}
 
 	b.visit("/list/Shopping")
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(`dialog [name="links"]`)
 	b.click(`[name="notes"]`)
 	b.click(`[name="secret-name"]`)

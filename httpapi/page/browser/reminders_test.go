@@ -65,7 +65,7 @@ func TestOpenPageShowsReminders(t *testing.T) {
 	b := open(t, node, "/list/work")
 	allowNotifications(t, b)
 	b.eval(recordNotificationsJS)
-	b.click(`header button[aria-label="Edit list"]`)
+	b.fromListMenu("Edit list")
 	b.click(`dialog label.check input`)
 	b.click(`dialog button.main`)
 	waitFor(t, `[work]`, func() string { return fmt.Sprint(call(t, node, "GET", "/v1/reminders", nil)["muted"]) })

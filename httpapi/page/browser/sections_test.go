@@ -62,8 +62,6 @@ func (b *tab) fingerAt(kind input.DispatchTouchEventType, xy ...float64) {
 	devTools(b, input.DispatchTouchEvent, input.DispatchTouchEventParams{Type: kind, TouchPoints: points})
 }
 
-const sectionsButton = `header button[aria-label="Sections"]`
-
 // holdListsJS delays each reply to a read of all lists until the test releases it, once a list's first section is Fruit.
 // Earlier replies pass, because the page may still need them to start.
 const holdListsJS = `(() => {
@@ -109,7 +107,7 @@ func TestSections(t *testing.T) {
 		add(t, node, "shop", "Soap")
 		stored := storedSections(t, node, "shop")
 		b.visit("/list/shop")
-		b.click(sectionsButton)
+		b.fromListMenu("Sections")
 		b.wait(`document.activeElement.matches("dialog form input")`)
 		b.keys("Fruit" + kb.Enter + "Dairy" + kb.Enter + "Dairy" + kb.Enter)
 		b.waitText("dialog [role=alert]", "already")
@@ -122,7 +120,7 @@ func TestSections(t *testing.T) {
 		b.click(`[aria-label="Add to Dairy"]`)
 		b.keys("Milk" + kb.Enter)
 		b.waitSections(":Soap Dairy:Milk Fruit:")
-		b.click(sectionsButton)
+		b.fromListMenu("Sections")
 		b.click(`dialog [aria-label="Name of Dairy"]`)
 		b.keys(kb.End + "/Eggs" + kb.Enter + kb.Escape)
 		b.waitSections(":Soap Dairy/Eggs:Milk Fruit:")
@@ -132,7 +130,7 @@ func TestSections(t *testing.T) {
 		b.setOffline(false)
 		waitFor(t, "[Dairy/Eggs Fruit] Soap: Milk:Fruit", stored)
 
-		b.click(sectionsButton)
+		b.fromListMenu("Sections")
 		b.click(`dialog [aria-label="Delete Fruit"]`)
 		waitFor(t, "[Dairy/Eggs] Soap: Milk:", stored)
 		b.click("dialog [role=status] button")
@@ -148,7 +146,7 @@ func TestSections(t *testing.T) {
 		stored := storedSections(t, node, "market")
 		b.waitQueue(0)
 		b.visit("/list/market")
-		b.click(sectionsButton)
+		b.fromListMenu("Sections")
 		b.wait(`document.activeElement.matches("dialog form input")`)
 		b.eval(holdListsJS)
 		b.keys("Fruit" + kb.Enter)
@@ -249,7 +247,10 @@ func TestSections(t *testing.T) {
 		ann.waitSections(want)
 		ann.keys("jL")
 		ann.waitSections(want)
-		ann.wait(`![...document.querySelectorAll('.rows button, ` + sectionsButton + `')].some(e => e.checkVisibility())`)
+		ann.wait(`![...document.querySelectorAll('.rows button')].some(e => e.checkVisibility())`)
+		ann.click(listMenuButton)
+		ann.wait(`document.querySelector(".list-menu")?.innerText.includes("Sections") === false`)
+		ann.keys(kb.Escape)
 	})
 
 	step("a board by finger", func(t *testing.T) {

@@ -70,7 +70,7 @@ func TestShareAList(t *testing.T) {
 	ann.keys(kb.Enter)
 	ann.waitRows("Milk")
 
-	ann.click(`header button[aria-label="Edit list"]`)
+	ann.fromListMenu("Edit list")
 	ann.click(sharingButton)
 	ann.waitText(".share", "Does not see this list")
 	choose := func(b *tab, label, value string) {
@@ -97,7 +97,7 @@ func TestShareAList(t *testing.T) {
 	eve.visit("/list/ann%2FGroceries")
 	eve.waitRows("Milk", "Bread")
 	eve.wait(`document.querySelector("main .add").hidden`)
-	eve.click(`header button[aria-label="Edit list"]`)
+	eve.fromListMenu("Edit list")
 	eve.waitText("dialog", "Ann shares this list with you. You may read it.")
 	eve.saveScreenshot("shared")
 	choose(ann, "eve", "")

@@ -370,7 +370,7 @@ func TestArrangeASharedList(t *testing.T) {
 		b.keys(kb.Escape)
 	})
 	b.step(t, "case makes no new section, and a rename is one line of the activity", func(t *testing.T) {
-		b.click(sectionsButton)
+		b.fromListMenu("Sections")
 		b.wait(`document.activeElement.matches("dialog form input")`)
 		b.keys("produce" + kb.Enter)
 		b.waitText("dialog .late", "has this section already")

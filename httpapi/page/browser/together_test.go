@@ -122,7 +122,7 @@ func TestLeavingAListAsksFirst(t *testing.T) {
 		return fmt.Sprint(len(call(t, node, "GET", "/v1/lists/home/shares", nil)["shares"].([]any)))
 	}
 	ann.click(`.side a[href="/list/eve%2Fhome"]`)
-	ann.click(`header button[aria-label="Edit list"]`)
+	ann.fromListMenu("Edit list")
 	ann.press("Leave list")
 	ann.waitText("dialog + dialog", "Leave home?")
 	ann.saveScreenshot("question")
@@ -158,7 +158,7 @@ func TestListsOfARemovedPerson(t *testing.T) {
 	ann.click(`.share [aria-label="Close"]`)
 	ann.click(`.side a[href="/list/eve%2Fgarden"]`)
 	ann.waitRows("Mow")
-	ann.click(`header button[aria-label="Edit list"]`)
+	ann.fromListMenu("Edit list")
 	ann.wait(`document.querySelector('dialog [name="name"]')?.value === "garden"`)
 	ann.retype(`dialog [name="name"]`, "Yard")
 	ann.wait(`location.pathname === "/list/eve%2FYard"`)

@@ -151,7 +151,7 @@ func TestBackAndShortcuts(t *testing.T) {
 	b.step(t, "Back closes the top layer", func(t *testing.T) {
 		b.click(`.side a[href="/list/home"]`)
 		b.click(`li.row a`)
-		b.click(`header button[aria-label="Edit list"]`)
+		b.fromListMenu("Edit list")
 		b.click(orderButton)
 		at("/list/home/1", "33")
 		for _, want := range [][2]string{{"/list/home/1", "22"}, {"/list/home/1", "11"}, {"/list/home", "00"}, {"/trash", "00"}} {

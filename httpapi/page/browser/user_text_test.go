@@ -127,7 +127,7 @@ func TestNothingIsSharedUnawares(t *testing.T) {
 	})
 	b.step(t, "sharing is not beside Cancel", func(t *testing.T) {
 		b.followLink("/list/Chores")
-		b.click(`header button[aria-label="Edit list"]`)
+		b.fromListMenu("Edit list")
 		b.click(sharingButton)
 		b.wait(`document.querySelector('[aria-label="Add: eve"]:enabled')`)
 		b.wait(`!document.querySelector(".share").innerText.includes("Cancel")`)

@@ -45,7 +45,7 @@ export function listScreen(list: string, asked: string): ScreenSpec {
     title: () => listTitle(list),
     note: () => t.toDo(counts().open) + (counts().done ? `, ${t.doneCount(counts().done)}` : ""),
     tabs: views,
-    button: listButtons(list, views),
+    tools: [listButtons(list, views)],
     back: "/lists",
     field,
     rows,
