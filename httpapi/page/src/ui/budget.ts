@@ -33,7 +33,7 @@ export interface Budget {
 
 /** The height of a row on a long screen, in px. It follows the size of the text. */
 const rowHeight = computed(() =>
-  isPhone() ? Math.round(3.5 * Number.parseFloat(getComputedStyle(document.documentElement).fontSize)) : 36,
+  Math.round((isPhone() ? 3.5 : 2.25) * Number.parseFloat(getComputedStyle(document.documentElement).fontSize)),
 );
 
 function rangeInView(node: HTMLElement, view: DOMRect): Range {
