@@ -3,6 +3,9 @@ package browser_test
 import (
 	"testing"
 
+	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
 
@@ -51,4 +54,36 @@ func TestDraftWaitsForEarlierChanges(t *testing.T) {
 	b.refresh()
 	waitStored(t, node, "home", "notes", "Oat or soy")
 	b.waitQueue(0)
+}
+
+// draftKeysJS lists the keys of all drafts in the browser.
+const draftKeysJS = `Object.keys(localStorage).filter((key) => key.startsWith("draft "))`
+
+// Half-typed text outlasts the app and the session. Another person does not see it, and signing out deletes it.
+func TestDraftsBelongToTheirPerson(t *testing.T) {
+	t.Parallel()
+	_, _, first := sharedHome(t)
+	first.visit("/docs")
+	b := first.openTab("/")
+	b.click(addInput)
+	b.write("A present for A")
+	b.end()
+	b = first
+	devTools(b, page.BringToFront, cdp.Empty{})
+	b.visit("/")
+	b.waitValue(addInput, "A present for A")
+
+	for _, turn := range [][2]string{{"ann", ""}, {"eve", "A present for A"}} {
+		b.send("DELETE", "/v1/session", "")
+		b.visit("/signin")
+		b.signInAs(turn[0])
+		b.waitValue(addInput, turn[1])
+	}
+	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.wait(`document.querySelector("dialog input")`)
+	b.keys("Sign out" + kb.Enter)
+	b.wait(`location.pathname === "/signin"`)
+	if left := b.eval(draftKeysJS); left != "" {
+		t.Errorf("drafts after signing out: %s", left)
+	}
 }

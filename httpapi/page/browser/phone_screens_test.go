@@ -100,7 +100,7 @@ var phoneScreens = []phoneScreen{
 func (b *tab) show(s phoneScreen, language string) {
 	b.t.Helper()
 	devTools(b, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true}) // a new size ends it
-	b.eval(`sessionStorage.clear()`)                                                                         // typed text
+	b.eval(draftKeysJS + `.forEach((key) => localStorage.removeItem(key))`)
 	b.setLanguage(language)
 	waitFor(b.t, language[:2], func() string { // after a slow answer the service worker shows its copy, in the previous language
 		b.visit(s.path)

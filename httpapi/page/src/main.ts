@@ -16,6 +16,7 @@ import { type Route, interceptLinks, renameListInRoute, route } from "./data/rou
 import { followReminders, readReminders, remindsInBackground } from "./ui/reminders.ts";
 import { isSelecting } from "./ui/actions.ts";
 import { keepPeople } from "./data/accounts.ts";
+import { deleteOldDrafts } from "./data/drafts.ts";
 import "./data/install.ts";
 import { toastBar } from "./ui/toast.ts";
 import { selectionBar } from "./screens/selection.ts";
@@ -76,6 +77,7 @@ function loadGestures(main: HTMLElement): void {
 async function run(start: InitialData): Promise<void> {
   useTheme();
   initData(start);
+  deleteOldDrafts();
   initCluster(start.members ?? []);
   listHandlers.renamed = (from, to) => {
     renameListInQueue(from, to);

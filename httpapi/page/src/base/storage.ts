@@ -1,8 +1,10 @@
-// Browser storage. IndexedDB holds the queued changes ("changes") and a snapshot of the store ("picture"). localStorage holds settings.
+// Browser storage. IndexedDB holds the queued changes ("changes") and a snapshot of the store ("picture"). localStorage holds settings and drafts.
 // Comments have a second database, because release 0.2.0 opens the first one too. See outbox.ts and threads.ts.
-// If IndexedDB refuses a write, the page continues from memory and sets storageError.
+// A browser may close a database at any time, as iOS does in the background. The page opens it again, and repeats the failed writes of its queues.
 
 import { type Signal, signal } from "./view.ts";
+
+const texts = TEXTS("storage");
 
 /** The stores of each database, by the end of its name. */
 const databases = { "": ["changes", "picture"], ".comments": ["outbox", "opened", "uses"] } as const;
@@ -10,14 +12,31 @@ const databases = { "": ["changes", "picture"], ".comments": ["outbox", "opened"
 type Suffix = keyof typeof databases;
 type Store = (typeof databases)[Suffix][number];
 
-/** The error of the last write, or "". */
+const attempts = 3; // of one transaction, each on a new connection
+const repeatAfter = 2000; // ms until a failed write of a queue is repeated
+
+/** A sentence that says why a queue is not saved, or "". */
 export const storageError = signal("");
 
 const opened: { [suffix in Suffix]?: Promise<IDBDatabase> } = {};
+/** The values of the two queues by key, as this tab last read or wrote them; undefined if deleted. The other stores hold only copies. */
+const queues: { [store in Store]?: Map<string, unknown> } = { changes: new Map(), outbox: new Map() };
+const unsaved = new Map<string, Store>(); // the keys of the queues whose last write failed
+let timer = 0;
 let name = "todod";
 
 /** selectDatabase selects the user's database. Users who share a browser must not see or send each other's data. */
 export const selectDatabase = (person: string) => void (name = person ? `todod-${person}` : "todod");
+
+/** draftPrefix returns the start of the user's keys for drafts in localStorage. */
+export const draftPrefix = (): string => `draft ${name} `;
+
+/** deleteDrafts deletes the user's drafts, or those whose key passes a test. */
+export function deleteDrafts(test = (_key: string): boolean => true): void {
+  try {
+    for (const key of Object.keys(localStorage)) if (key.startsWith(draftPrefix()) && test(key)) localStorage.removeItem(key);
+  } catch { /* blocked */ }
+}
 
 /** leave hides the user's data at once, and opens another address. */
 export function leave(url: string): void {
@@ -28,56 +47,128 @@ export function leave(url: string): void {
   location.replace(url);
 }
 
-/** deleteDatabase deletes the user's databases. That also makes the user's other tabs leave. */
-export async function deleteDatabase(): Promise<void> {
+/** closeForGood closes both databases. Later transactions never begin, so that none creates a database again. */
+function closeForGood(): void {
   for (const suffix of [".comments", ""] as const) {
-    (await opened[suffix]?.catch(() => undefined))?.close();
-    opened[suffix] = new Promise(() => {}); // a late write must not create it again
-    globalThis.indexedDB?.deleteDatabase(name + suffix);
+    opened[suffix]?.then((db) => db.close(), () => {});
+    opened[suffix] = new Promise(() => {});
   }
 }
 
-function database(store: Store): Promise<IDBDatabase> {
-  const suffix = store === "changes" || store === "picture" ? "" : ".comments";
-  return (opened[suffix] ??= new Promise((resolve, reject) => {
+/** deleteDatabase deletes the user's databases and drafts. That also makes the user's other tabs leave. */
+export function deleteDatabase(): void {
+  closeForGood();
+  deleteDrafts();
+  for (const suffix of [".comments", ""]) globalThis.indexedDB?.deleteDatabase(name + suffix);
+}
+
+/** forget makes the next transaction open a database again, unless that has happened already. */
+function forget(suffix: Suffix, connection: Promise<IDBDatabase>): void {
+  if (opened[suffix] === connection) opened[suffix] = undefined;
+  connection.then((db) => db.close(), () => {});
+}
+
+function database(suffix: Suffix): Promise<IDBDatabase> {
+  const connection: Promise<IDBDatabase> = (opened[suffix] ??= new Promise((resolve, reject) => {
     const request = indexedDB.open(name + suffix, 1);
-    request.onupgradeneeded = () => {
-      for (const one of databases[suffix]) request.result.createObjectStore(one);
+    request.onupgradeneeded = () => { // the first visit, or the browser has lost the database
+      for (const store of databases[suffix]) {
+        const created = request.result.createObjectStore(store);
+        queues[store]?.forEach((value, key) => value && created.put(value, key));
+      }
     };
     request.onsuccess = () => {
       request.result.onversionchange = (event) => { // the user has signed out in another tab
-        request.result.close();
-        if (!suffix && !event.newVersion) indexedDB.deleteDatabase(name + ".comments"); // a tab of release 0.2.0 does not know it
+        closeForGood();
+        if (!suffix && !event.newVersion) { // a tab of an older release does not know these
+          deleteDrafts();
+          indexedDB.deleteDatabase(name + ".comments");
+        }
         leave("/");
+      };
+      request.result.onclose = () => {
+        forget(suffix, connection);
+        void dbCount(databases[suffix][0], ""); // only an open database hears of a sign-out
       };
       resolve(request.result);
     };
     request.onerror = () => reject(request.error);
   }));
+  return connection;
 }
 
-async function transact<T>(store: Store, mode: IDBTransactionMode, operation: (s: IDBObjectStore) => IDBRequest<T>): Promise<T | undefined> {
-  try {
-    const tx = (await database(store)).transaction(store, mode);
-    const request = operation(tx.objectStore(store));
-    await new Promise<void>((resolve, reject) => {
-      tx.oncomplete = () => resolve();
-      tx.onabort = () => reject(tx.error);
-    });
-    if (mode === "readwrite") storageError.set("");
-    return request.result;
-  } catch (error) {
-    if (mode === "readwrite") storageError.set(error instanceof DOMException ? error.name : String(error));
-    return undefined;
+const isFull = (error: unknown): boolean => (error as Error | null)?.name === "QuotaExceededError";
+
+/** transact runs one request in a transaction. It throws the error of the last attempt. */
+async function transact<T>(store: Store, mode: IDBTransactionMode, operation: (s: IDBObjectStore) => IDBRequest<T>): Promise<T> {
+  const suffix = store === "changes" || store === "picture" ? "" : ".comments";
+  for (let attempt = 1; ; attempt++) {
+    const connection = database(suffix);
+    try {
+      const tx = (await connection).transaction(store, mode);
+      const request = operation(tx.objectStore(store));
+      await new Promise<void>((resolve, reject) => {
+        tx.oncomplete = () => resolve();
+        tx.onabort = () => reject(tx.error);
+      });
+      return request.result;
+    } catch (error) {
+      if (isFull(error)) throw error;
+      forget(suffix, connection);
+      if (attempt === attempts) throw error;
+      if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, 200));
+    }
   }
 }
 
-export const dbPut = (store: Store, key: string, value: unknown) => transact(store, "readwrite", (s) => s.put(value, key));
-export const dbDelete = (store: Store, key: string) => transact(store, "readwrite", (s) => s.delete(key));
-export const dbGet = <T>(store: Store, key: string) => transact<T>(store, "readonly", (s) => s.get(key));
+const orUndefined = <T>(result: Promise<T>): Promise<T | undefined> => result.catch(() => undefined);
+
+/** saveQueued writes the newest value of a key of a queue, so the order of its attempts does not matter. It reports success. */
+async function saveQueued(store: Store, key: string): Promise<boolean> {
+  const values = queues[store]!;
+  try {
+    await transact<unknown>(store, "readwrite", (s) => (values.get(key) ? s.put(values.get(key), key) : s.delete(key)) as IDBRequest);
+    unsaved.delete(key);
+    if (!unsaved.size) storageError.set("");
+    return true;
+  } catch (error) {
+    unsaved.set(key, store);
+    storageError.set(isFull(error) ? texts.full : texts.failed);
+    timer ||= window.setTimeout(saveAgain, isFull(error) ? 15 * repeatAfter : repeatAfter);
+    return false;
+  }
+}
+
+function saveAgain(): void {
+  clearTimeout(timer);
+  timer = 0;
+  for (const [key, store] of unsaved) void saveQueued(store, key);
+}
+
+document.addEventListener("visibilitychange", saveAgain); // a hidden page may be closed
+
+/** dbPut saves a value, and reports whether that worked. */
+export async function dbPut(store: Store, key: string, value: unknown): Promise<boolean> {
+  if (queues[store]?.set(key, value)) return saveQueued(store, key);
+  return (await orUndefined(transact(store, "readwrite", (s) => s.put(value, key)))) !== undefined;
+}
+
+export function dbDelete(store: Store, key: string): Promise<unknown> {
+  if (queues[store]?.set(key, undefined)) return saveQueued(store, key);
+  return orUndefined(transact(store, "readwrite", (s) => s.delete(key)));
+}
+
+export const dbGet = <T>(store: Store, key: string) => orUndefined(transact<T>(store, "readonly", (s) => s.get(key)));
 /** dbCount returns 1 if a key has a value, 0 if it has none, and undefined if the read fails. */
-export const dbCount = (store: Store, key: string) => transact(store, "readonly", (s) => s.count(key));
-export const dbGetAll = async <T>(store: Store) => (await transact<T[]>(store, "readonly", (s) => s.getAll())) ?? [];
+export const dbCount = (store: Store, key: string) => orUndefined(transact(store, "readonly", (s) => s.count(key)));
+
+/** dbGetAll returns the values of a store, or none if the read fails. A value of a queue has its key in the field key. */
+export async function dbGetAll<T>(store: Store): Promise<T[]> {
+  const all = (await orUndefined(transact<T[]>(store, "readonly", (s) => s.getAll()))) ?? [];
+  const values = queues[store];
+  for (const value of values ? (all as { key?: string }[]) : []) if (value?.key && !values!.has(value.key)) values!.set(value.key, value);
+  return all;
+}
 
 /** setting returns a signal backed by localStorage. If that is full or blocked, the value lasts until the page closes. */
 export function setting(key: string): Signal<string> {

@@ -1,5 +1,7 @@
-// Text that was typed and is not saved yet. It belongs to the tab, and outlives a reload, Back and a new sign-in.
+// Text that was typed and is not saved yet. It belongs to the user, and outlives closing the app and the end of the session.
+// localStorage writes at once, which matters when a phone closes the app. Signing out deletes the drafts.
 
+import { deleteDrafts, draftPrefix } from "../base/storage.ts";
 import type { Entry } from "../base/types.ts";
 import { untrack } from "../base/view.ts";
 import { signedInAs } from "./session.ts";
@@ -11,8 +13,9 @@ export interface Draft {
   base?: string;
 }
 
-const memory = new Map<string, Draft | undefined>(); // sessionStorage may be blocked or full
-const storageKey = (key: string): string => `draft ${untrack(signedInAs)} ${key}`;
+const maxAge = 30 * 86_400_000; // ms; the field of a draft may be gone
+const memory = new Map<string, Draft | undefined>(); // localStorage may be blocked or full
+const keyInTab = (key: string): string => `draft ${untrack(signedInAs)} ${key}`; // as release 0.3.0 writes it
 
 /** draftKey names a field of a to-do. It stays the same when the to-do gets its id or its list gets another name. */
 export const draftKey = (field: string, e: Entry): string =>
@@ -20,7 +23,8 @@ export const draftKey = (field: string, e: Entry): string =>
 
 export function readDraft(key: string): Draft | undefined {
   try {
-    return memory.has(key) ? memory.get(key) : JSON.parse(sessionStorage.getItem(storageKey(key)) ?? "");
+    if (memory.has(key)) return memory.get(key);
+    return JSON.parse(localStorage.getItem(draftPrefix() + key) ?? sessionStorage.getItem(keyInTab(key)) ?? "");
   } catch {
     return undefined;
   }
@@ -30,12 +34,18 @@ export function readDraft(key: string): Draft | undefined {
 export function writeDraft(key: string, draft?: Draft): void {
   memory.set(key, draft);
   try {
-    if (draft) sessionStorage.setItem(storageKey(key), JSON.stringify(draft));
-    else sessionStorage.removeItem(storageKey(key));
+    sessionStorage.removeItem(keyInTab(key));
+    if (draft) localStorage.setItem(draftPrefix() + key, JSON.stringify({ ...draft, at: Date.now() }));
+    else localStorage.removeItem(draftPrefix() + key);
+    memory.delete(key); // another tab may send it
   } catch {
     // It stays in memory.
   }
 }
+
+/** deleteOldDrafts deletes the drafts that nobody has touched for maxAge. */
+export const deleteOldDrafts = (): void =>
+  deleteDrafts((key) => Date.now() - JSON.parse(localStorage[key]).at > maxAge);
 
 /** keepTyped restores the draft of a field and saves what is typed. It returns a function that drops the draft. */
 export function keepTyped(field: HTMLInputElement | HTMLTextAreaElement, key: string): () => void {

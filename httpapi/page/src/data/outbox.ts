@@ -1,8 +1,7 @@
 // The user's comments and files that wait to be sent. They have their own queue and database, so an upload holds up no tick, and
 // a page of release 0.2.0 never meets one.
 
-import { t } from "../base/messages.ts";
-import { dbCount, dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
+import { dbCount, dbDelete, dbGetAll, dbPut, storageError } from "../base/storage.ts";
 import type { Comment, Entry, Problem } from "../base/types.ts";
 import { computed, effect, signal, until } from "../base/view.ts";
 import { blockedChanges, pending } from "./changes.ts";
@@ -100,7 +99,7 @@ export async function post(to: Target, content: Pick<Waiting, "text" | "file">):
   if (content.file && bytes > maxWaitingBytes) throw words.tooMuchWaits;
   void startOutbox();
   if (!(await put({ key: newKey(), n: counter++, epoch: epoch(), to, ...content })) && !connected())
-    throw t.storageFull;
+    throw storageError();
 }
 
 const targetAt = (e: Entry): Target => ({

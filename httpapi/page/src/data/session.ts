@@ -42,6 +42,6 @@ export async function signOut(): Promise<void> {
   const origin = await endSession();
   if (!origin) return alert(t.offline(0));
   await Promise.race([unsubscribe(), sleep(2000)]);
-  await deleteDatabase();
+  deleteDatabase();
   leave(origin + "/signin");
 }

@@ -10,7 +10,7 @@ import { members, pendingLongerThan } from "./cluster.ts";
 
 function warning(): string {
   const waiting = pendingLongerThan(1000) ? pending().length : 0;
-  if (storageError() && waiting) return t.storageFull;
+  if (storageError() && waiting + unsentComments()) return storageError();
   const all = members().length;
   if (outage() === "minority") return t.minority({ needed: Math.floor(all / 2) + 1, all });
   return outage() === "offline" ? t.offline(waiting + unsentComments()) : "";
