@@ -244,12 +244,15 @@ func TestLargeCommandOverDeadLink(t *testing.T) {
 	})
 }
 
+// At the higher rate, a chunk takes hardly longer than its answer. The link must not be idle for each answer.
 func TestUploadForwardedOverSlowLink(t *testing.T) {
-	withSlowSim(t, func(s *slowSim) {
-		s.slowDown(s.far, megabit, 200*time.Millisecond)
-		s.attach(s.far, 3*mib)
-		s.awaitLevel(s.far, 3*mib)
-	})
+	for _, rate := range []int{megabit, megabit * 17 / 10} {
+		withSlowSim(t, func(s *slowSim) {
+			s.slowDown(s.far, rate, 200*time.Millisecond)
+			s.attach(s.far, 3*mib)
+			s.awaitLevel(s.far, 3*mib)
+		})
+	}
 }
 
 func TestSnapshotOverSlowLink(t *testing.T) {

@@ -73,15 +73,19 @@ type UploadNode interface {
 	ChangeAccounts(ctx context.Context, cmd fsm.AccountCommand, principal string) (fsm.Result, error)
 }
 
-// Uploader sends attachments through the log. It has one chunk under way, for all uploads in turn, and then pauses for as long as
-// that took, up to maxChunkPause. So small writes keep most of the log. A node needs one Uploader, which may be used concurrently.
+// Uploader sends attachments through the log. It has one or two chunks under way, for all uploads in turn, and then pauses for as
+// long as that took, up to maxChunkPause. So small writes keep most of the log. A node needs one Uploader, which may be used concurrently.
 type Uploader struct {
 	node UploadNode
 	turn chan struct{}
 }
 
-// maxChunkPause is about the time that a slow disk needs for a chunk. A longer pause would leave a slow link idle for half the time.
-const maxChunkPause = 50 * time.Millisecond
+const (
+	// maxChunkPause is about the time that a slow disk needs for a chunk. A longer pause would leave a slow link idle for half the time.
+	maxChunkPause = 50 * time.Millisecond
+	// overlapAfter is how long a chunk is under way alone. A link with a long round trip would be idle while its answer travels.
+	overlapAfter = 100 * time.Millisecond
+)
 
 // NewUploader returns the Uploader of a node.
 func NewUploader(node UploadNode) *Uploader {
@@ -117,13 +121,15 @@ func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOption
 			}
 		}()
 	}
-	buf := make([]byte, min(fsm.ChunkSize, file.Size))
-	for offset := int64(0); offset < file.Size && err == nil && res.Code == todo.OK; offset += fsm.ChunkSize {
-		chunk := fsm.Chunk{File: file.ID, Offset: offset, Bytes: buf[:min(fsm.ChunkSize, file.Size-offset)]}
+	propose := func(offset int64) (fsm.Result, error) {
+		chunk := fsm.Chunk{File: file.ID, Offset: offset, Bytes: make([]byte, min(fsm.ChunkSize, file.Size-offset))}
 		if n, err := from.ReadAt(chunk.Bytes, offset); n < len(chunk.Bytes) {
 			return fsm.Result{}, spoolFileError(err)
 		}
-		res, err = u.send(ctx, chunk, step)
+		return u.change(ctx, chunk, "", step)
+	}
+	for offset := int64(0); offset < file.Size && err == nil && res.Code == todo.OK; {
+		offset, res, err = u.send(ctx, offset, file.Size, propose)
 	}
 	if err != nil || res.Code != todo.OK && res.Code != fsm.NoBytes { // after NoBytes, a retry may have stored the result
 		return res, chunkError(err)
@@ -137,19 +143,34 @@ func (u *Uploader) change(ctx context.Context, cmd fsm.AccountCommand, principal
 	return u.node.ChangeAccounts(ctx, cmd, principal)
 }
 
-func (u *Uploader) send(ctx context.Context, chunk fsm.Chunk, limit time.Duration) (fsm.Result, error) {
+// send waits for its turn, and proposes the chunk at an offset. If that takes long, it proposes the next one too. It returns the
+// offset of the first chunk that is still to be sent.
+func (u *Uploader) send(ctx context.Context, offset, size int64, propose func(offset int64) (fsm.Result, error)) (int64, fsm.Result, error) {
 	select {
 	case u.turn <- struct{}{}:
 		defer func() { <-u.turn }()
 	case <-ctx.Done():
-		return fsm.Result{}, ctx.Err()
+		return offset, fsm.Result{}, ctx.Err()
 	}
-	began := time.Now()
-	res, err := u.change(ctx, chunk, "", limit)
+	began, next := time.Now(), offset+fsm.ChunkSize
+	second, secondErr, secondDone := fsm.Result{Code: fsm.NoBytes}, error(nil), make(chan struct{})
+	overlap := time.AfterFunc(overlapAfter, func() {
+		defer close(secondDone)
+		if next < size {
+			second, secondErr = propose(next)
+		}
+	})
+	res, err := propose(offset)
+	if !overlap.Stop() {
+		<-secondDone
+	}
+	if err == nil && res.Code == todo.OK && second.Code != fsm.NoBytes { // after a change of leader, the second may overtake the first
+		next, res, err = next+fsm.ChunkSize, second, secondErr
+	}
 	if err == nil {
 		tick.Wait(ctx, min(time.Since(began), maxChunkPause))
 	}
-	return res, err
+	return next, res, err
 }
 
 // chunkError returns the error of an upload whose chunk failed. Whatever became of the chunk, the attachment was not added.
