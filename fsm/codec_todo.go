@@ -274,6 +274,7 @@ const (
 
 	opMade    = 12
 	opAction  = 13
+	opSeen    = 19
 	opListing = 22
 
 	opComments = 23
@@ -301,6 +302,7 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	}
 	b = appendNumber(b, opMade, uint64(op.Made))
 	b = appendNumber(b, opAction, uint64(op.Action))
+	b = appendNumber(b, opSeen, op.Seen)
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListFields(nil, f)))
 	}
@@ -339,6 +341,8 @@ func (r *reader) operands(op *todo.Op) {
 			op.Comment = in.nonzero()
 		case opMade:
 			op.Made = int64(in.nonzero())
+		case opSeen:
+			op.Seen = in.nonzero()
 		case opAction:
 			op.Action = todo.Action(in.small())
 		case opWhere:

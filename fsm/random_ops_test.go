@@ -109,6 +109,10 @@ func (g *randomLog) fields(id uint64) todo.Fields {
 }
 
 func (g *randomLog) fillPatch(op *todo.Op) {
+	if g.oneIn(5) {
+		op.Fields, op.Seen = todo.Fields{Set: todo.FieldDone, Done: true}, pick(g, 1, g.recentRev())
+		return
+	}
 	if op.Fields = g.fields(op.ID); !g.oneIn(3) {
 		return
 	}

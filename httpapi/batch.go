@@ -22,6 +22,7 @@ var batchRoutes = []route{
 
 var batchWords = openapi.Words{
 	"if_match":       {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
+	"seen_rev":       {Type: number, Description: "For a patch that only sets done to true: the rev of the entry that the user saw. If the entry was completed or reopened after that, the patch changes nothing and the batch goes on. Needs cluster version 4."},
 	"commands":       {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
 	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge", "reopen", "skip", "hand_over"}},
 	"Command.to":     {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},
@@ -98,7 +99,7 @@ func refOf(of *uint64) uint64 {
 func batchOp(op *todo.Op, c *api.Command) (err error) {
 	fields := wire.ChangeOf(&c.EntryPatch)
 	op.Kind, op.List, op.ID, op.To = batchKinds[c.Op], c.List, c.ID, c.To
-	op.IDOf, op.ParentOf = refOf(c.IDOf), refOf(c.ParentOf)
+	op.IDOf, op.ParentOf, op.Seen = refOf(c.IDOf), refOf(c.ParentOf), c.SeenRev
 	onEntry := op.Kind != todo.Add && op.Kind != todo.DeleteList
 	takesFields := op.Kind == todo.Add || op.Kind == todo.Put || op.Kind == todo.Patch
 	switch {

@@ -133,6 +133,7 @@ type Op struct {
 	Listing *SectionPlace  // of PatchList
 	Action  Action         // of a Patch
 	Made    int64          // when the user made a change that was sent later, Unix ms; 0: now. See MadeAt and sectionMeant
+	Seen    uint64         // of a Patch that only completes: the rev of the entry that the user saw; 0: none. See dropsTick
 
 	Comments []Comment // of an AddComment; of an Add: imported comments, oldest first
 	Comment  uint64    // of a DeleteComment; of an imported file: the comment that it replaces, or 0

@@ -27,6 +27,7 @@ var laterParts = []laterPart{
 	{"Op.Listing", 3, func(_ *Command, op *Op) bool { return op.Listing != nil }},
 	{"Op.Action", 3, func(_ *Command, op *Op) bool { return op.Action != 0 }},
 	{"Op.Made", 3, func(_ *Command, op *Op) bool { return op.Made != 0 }},
+	{"Op.Seen", 4, func(_ *Command, op *Op) bool { return op.Seen != 0 }},
 	{"Op.Comments", 3, func(_ *Command, op *Op) bool { return len(op.Comments) > 0 }},
 	{"Op.Comment", 3, func(_ *Command, op *Op) bool { return op.Comment != 0 }},
 	{"Comment.Imported", 4, func(_ *Command, op *Op) bool { return op.importsFile() }},

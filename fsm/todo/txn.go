@@ -72,6 +72,7 @@ type Txn struct {
 	fileAt   map[uidKey]uint64 // the last entry that took a file name
 	belowTop map[entryKey]int  // cached descendant counts of top-level entries
 	reopened map[entryKey]bool // subtasks of a repeating to-do that the command completed
+	ticks    staleTicks
 }
 
 // TxnEntry is an entry that a command changed.
@@ -154,7 +155,7 @@ func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 func (tx *Txn) reset() {
 	tx.ZoneChanged = false
 	tx.Lists, tx.Entries, tx.Trash, tx.Unlinked, tx.Renamed, tx.also = tx.Lists[:0], tx.Entries[:0], tx.Trash[:0], tx.Unlinked[:0], tx.Renamed[:0], tx.also[:0]
-	tx.Sharing, tx.Comments = nil, nil
+	tx.Sharing, tx.Comments, tx.ticks = nil, nil, staleTicks{}
 	clear(tx.subtasks)
 	clear(tx.listAt)
 	clear(tx.entryAt)
@@ -210,6 +211,9 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old}
 	if !tx.holds(op.If, true, old.Rev) {
 		return is, Precondition
+	}
+	if tx.dropsTick(op, list.Num, &old) {
+		return is, OK
 	}
 	if !tx.current(op, list.Num, &old) {
 		return is, Outdated

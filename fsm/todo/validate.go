@@ -100,7 +100,7 @@ func (c *Command) Check(more ...func(*Op) error) error {
 			}
 		}
 		if err == nil {
-			err = cmp.Or(c.checkRefs(i), c.checkReopened(i))
+			err = cmp.Or(c.checkRefs(i), c.checkReopened(i), c.checkSeen(i))
 		}
 		if err != nil {
 			if inv, ok := err.(*Invalid); ok && c.Batch {

@@ -206,6 +206,10 @@ type Command struct {
 	IfMatch  string  `json:"if_match,omitempty"`
 
 	Completed *time.Time `json:"completed,omitempty"` // for reopen: Entry.Completed
+
+	// SeenRev is the Entry.Rev that the user saw, for a patch that only sets Done. The patch changes nothing if the entry was
+	// completed or reopened after that rev. It needs cluster version 4.
+	SeenRev uint64 `json:"seen_rev,omitempty"`
 }
 
 // Place is a place in the order of a list. Set exactly one field.

@@ -66,6 +66,7 @@ func (d *day) remainingSteps() {
 	d.assignees()
 	d.comments()
 	d.lateChanges()
+	d.staleTicks()
 	d.postponing()
 	d.exportAndImport()
 	d.importsOfOtherFiles()
