@@ -89,6 +89,20 @@ for (const [name, edit, current, want] of plans) {
   test(`plan: ${name}`, () => assert.deepEqual(plain(planBatch([edit], () => current).commands), want));
 }
 
+test("plan: a tick names the rev that the user saw only to a cluster of version 4", () => {
+  const sent = (edit: Edit, version: number) => plain(planBatch([edit], () => weekly, version).commands[0]).seen_rev;
+  assert.equal(sent({ ...tick, seen: 5 }, 4), 5);
+  assert.equal(sent({ ...tick, seen: 5 }, 3), undefined);
+  assert.equal(sent({ ...tick, seen: 5, old: undefined }, 4), undefined); // the user has insisted
+  assert.equal(sent(tick, 4), undefined); // release 0.3.0 has saved it
+});
+
+test("plan: a suggestion is sent although its to-do seems open", () => {
+  const edit: Edit = { op: "patch", list: "home", id: 1, set: { done: false }, old: { done: true } };
+  assert.deepEqual(planBatch([edit], () => weekly, 4).commands, []);
+  assert.deepEqual(plain(planBatch([edit], () => weekly, 4, true).commands), [{ ...done, done: false, if_match: '"1.9"' }]);
+});
+
 test("plan: a field in conflict is held back, and the others go out", () => {
   const edit: Edit = { op: "patch", list: "home", id: 1, set: { title: "Mine", priority: 1 }, old: { title: "Old" } };
   const plan = planBatch([edit], () => weekly);

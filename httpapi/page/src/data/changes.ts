@@ -5,7 +5,8 @@ import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, 
 import { ownUids, rowKey, waitingTicks } from "./holds.ts";
 import { lineOptions } from "./line_options.ts";
 import { problemText } from "./problems.ts";
-import { type Change, type Edit, type ListEdit, type QuickAdd, asSaved, followed, inEffect, isLate, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds, withSection } from "./queue.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, asSaved, followed, hasWaited, inEffect, isLate, isTwin, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds, withSection } from "./queue.ts";
+import { type Toggle, afterToggle, droppedTicks, isTick, isToggle, toggleOf } from "./ticks.ts";
 import { type TurnEdit, isTurnEdit } from "./turns.ts";
 import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
 import { oldValues } from "../base/merge.ts";
@@ -83,26 +84,25 @@ export const lastAdded = signal("");
 
 export function quickAdd(typed: QuickAdd): void {
   const key = newKey();
-  enqueue({ key, says: typed.text, typed });
+  enqueue({ key, says: typed.text, typed, isFirst: !entries().some((e) => isTwin(e, typed)) });
   lastAdded.set(key);
 }
 
 /** An EntryEdit is a to-do and an operation on it. */
 export type EntryEdit = [Entry, { set: Fields } | { op: "delete" | "restore" } | { op: "place"; place: Place } | { op: "move"; to: string } | TurnEdit];
 
-/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change.
- * before has the to-dos that the store lacks. */
-export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"], before?: Entry[]): void {
+/** editEntries queues edits in batches of up to 1,000. A batch is atomic and is undone as a whole. It leaves out what the user may not change. */
+export function editEntries(all: EntryEdit[], says: string, scope?: Change["scope"], more?: Partial<Change>): void {
   const edits = all.filter(([e, action]) => mayWrite(e.list) && !("to" in action && !mayWrite(action.to))).map(([e, action]): Edit => {
     const { id } = (provisionalUids.has(e.id) && findEntry(e.list, e.id)) || e; // it may have been stored during the edit
     const name = { list: e.list, id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
     const losesSection = "to" in action && knownVersion >= 3 && !storedLists().get(action.to)?.sections?.includes(e.section!);
     if ("op" in action) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }), ...(losesSection && { set: { section: "" } }) };
     const set = withDefaultReminder(e, action.set, preferences().default_remind);
-    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
+    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(isTick(set) && { seen: e.rev || 1 }), ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
   });
   if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);
-  enqueueBatches(edits, says, { scope, before });
+  enqueueBatches(edits, says, { scope, ...more });
 }
 
 const maxBatch = 1000; // the API's limit on commands in a batch
@@ -158,7 +158,7 @@ export function undo(key?: string): boolean {
   undoStack = undoStack.filter((d) => d !== target);
   if (target.revert) return target.revert(), true;
   const before = target.rev ? undefined : target.edits?.flatMap((edit) => storedEntry(edit.list, edit.id) ?? []);
-  enqueue({ says: target.says, undo: target.key, rev: target.rev, before });
+  enqueue({ says: target.says, undo: target.key, rev: target.rev, before, undoesToggle: isToggle(target) });
   return true;
 }
 
@@ -246,6 +246,7 @@ async function sendOne(c: Change): Promise<void> {
     return handleReply(c, await write(c, "POST", "/v1/undo", c.body));
   }
   if (!knownVersion) await clusterVersion();
+  if (c.isFirst && (!connected() || hasWaited(c, Date.now()))) await import("../screens/twins.ts").then((m) => m.dropIfTwin(c), () => {});
   if (!queue().includes(c)) return;
   if (!c.body) {
     if (isUndone(c)) return drop(c);
@@ -343,7 +344,7 @@ async function sendListEdit(c: Change, whole: ListEdit): Promise<void> {
 /** prepareBatch merges the edits with the current to-dos and builds the request body. It returns false if nothing is left to send. */
 function prepareBatch(c: Change): boolean {
   const find = ({ uid, list, id }: Edit) => storedEntry(list, id) ?? (uid ? storedEntries().find((e) => e.uid === uid) : undefined);
-  const { commands, edits, clashes } = planBatch(c.edits!, find);
+  const { commands, edits, clashes } = planBatch(c.edits!, find, knownVersion, Boolean(c.instead));
   for (const edit of clashes) enqueue({ says: c.says, scope: c.scope, stuck: "clash", kind: "clash", edits: [edit] });
   if (commands.length) update(c, { edits, body: { commands } });
   return commands.length > 0;
@@ -352,6 +353,7 @@ function prepareBatch(c: Change): boolean {
 async function handleReply(c: Change, reply: Reply): Promise<void> {
   if (reply.status === 404 && (await followRename(c, reply))) return;
   const problem = reply.body as Problem | undefined;
+  if (c.instead && (reply.status === 404 || reply.status === 410)) return addInstead(c, c.instead);
   switch (reply.status) {
     case 200:
     case 201:
@@ -366,6 +368,7 @@ async function handleReply(c: Change, reply: Reply): Promise<void> {
         const { current } = problem;
         const at = failedCommandIndex(problem);
         putEntry(current);
+        redirect(c.edits[at], current.list, current.id);
         c.edits[at] = { ...c.edits[at], list: current.list, id: current.id };
         return resend({ ...c, lists: listsOf(c, storedLists()) });
       }
@@ -391,10 +394,28 @@ async function handleReply(c: Change, reply: Reply): Promise<void> {
 /** failedCommandIndex returns the index of the refused command of a batch. */
 const failedCommandIndex = (problem?: Problem) => problem?.command ?? Number(/commands\[(\d+)\]/.exec(problem?.detail ?? "")?.[1] ?? 0);
 
-/** resendWithout resends a batch without the edit of a remotely deleted to-do. A dropped patch becomes a blocked change. */
+/** redirect points the unsent edits of a to-do at another one. */
+function redirect(from: Edit, list: string, id: number): void {
+  const names = (edit: Edit) => edit.list === from.list && edit.id === from.id;
+  for (const c of queue()) {
+    if (c.body || !c.edits?.some(names)) continue;
+    const edits = c.edits.map((edit) => (names(edit) ? { ...edit, list, id } : edit));
+    update(c, { edits, lists: listsOf({ edits }, storedLists()) });
+  }
+}
+
+/** addInstead turns a suggestion whose to-do was deleted or moved away into an add. */
+function addInstead(c: Change, typed: QuickAdd): void {
+  const [gone] = c.edits!;
+  ownUids.add(uidOf(c));
+  redirect(gone, gone.list, -c.n);
+  resend({ ...c, typed: { ...typed, list: gone.list }, isFirst: true, edits: undefined, instead: undefined, before: undefined });
+}
+
+/** resendWithout resends a batch without the edit of a remotely deleted to-do. A patch other than a tick becomes a blocked change. */
 function resendWithout(c: Change, at: number): void {
   const [lost] = c.edits!.splice(at, 1);
-  if (lost.op === "patch" && !isUndone(c)) enqueue({ says: c.says, at: c.at, zone: c.zone, stuck: "lost", kind: "lost", edits: [lost] });
+  if (lost.op === "patch" && !isTick(lost.set) && !isUndone(c)) enqueue({ says: c.says, at: c.at, zone: c.zone, stuck: "lost", kind: "lost", edits: [lost] });
   if (c.edits!.length) resend(c);
   else drop(c);
 }
@@ -402,12 +423,25 @@ function resendWithout(c: Change, at: number): void {
 /** resend queues a change under a new idempotency key, because its body will differ. */
 function resend(c: Change): void {
   const key = newKey();
-  const next = { ...c, key, body: undefined, uid: c.typed && uidOf(c) };
+  const next = { ...c, key, body: undefined, uid: c.typed ? uidOf(c) : c.uid };
   setQueue([next, ...queue()]);
   for (const other of queue()) if (other.undo === c.key) update(other, { undo: key });
   save(next);
   dequeue(c); // last, so that closing the page in between loses nothing
 }
+
+/** seeToggle keeps the user's own change from dropping the ticks that were made after it. */
+function seeToggle(toggle: Toggle, isLater: (c: Change) => boolean): void {
+  for (const c of queue()) {
+    const named = followed(c, storedLists());
+    const now = afterToggle(named, toggle);
+    if (now !== named && !c.body && isLater(c)) update(c, now);
+  }
+}
+
+/** Tabs share the saved queue, so another one may send the change before a tick. */
+const otherTabs = new BroadcastChannel("toggles");
+otherTabs.onmessage = ({ data }: MessageEvent<Toggle>) => seeToggle(data, (c) => c.at > data.at);
 
 function handleSuccess(c: Change, reply: Reply): void {
   const rev = Number(reply.header("Todod-Rev"));
@@ -421,13 +455,22 @@ function handleSuccess(c: Change, reply: Reply): void {
   if (list || c.whole?.op === "delete") putList(items[0].list, list);
   if (c.typed && !storedLists().has(c.typed.list)) putList(c.typed.list, { name: c.typed.list, entries: 1, open: 1, rev });
   number(c.typed ? [[-c.n, items[0]?.entry]] : (c.edits ?? []).map((edit, i) => [edit.as, items[i]?.entry]));
+  if (rev && isToggle(c)) {
+    const toggle = toggleOf(c, items, rev);
+    seeToggle(toggle, () => true);
+    otherTabs.postMessage(toggle);
+  }
   const undoing = queue().find((other) => other.undo === c.key);
   const undoable = rev && !c.whole?.set?.name;
   if (undoing && undoable) update(undoing, { rev });
   else if (undoable && !c.undo) undoStack.push({ ...c, rev, body: undefined });
   if (rev) dequeue(c);
   else drop(c);
-  if (!undoing) outcomeHandlers.made(c, items[0]?.entry);
+  if (undoing) return;
+  const dropped = droppedTicks(c, items, rev);
+  if (dropped.length === 0) return outcomeHandlers.made(c, items[0]?.entry);
+  if (!rev) rememberForUndo(c.says, { revert() {} }); // otherwise Undo would take back the change before it
+  outcomeHandlers.failed(texts.tickDropped(dropped.length > 1 ? t.toDo(dropped.length) : dropped[0].title));
 }
 
 /** storePosition keeps a moved to-do in its new position until the list's order is read again. */

@@ -9,7 +9,7 @@ import { effect, scope, signal } from "../base/view.ts";
 import { get } from "./client.ts";
 import { epoch, isDeleted, keyOf, storedEntries, storedEntry, storedLists } from "./store.ts";
 import { connected } from "./stream.ts";
-import type { Earlier } from "./suggestions.ts";
+import { type Earlier, hasDetails } from "./suggestions.ts";
 
 const maxTitles = 500; // of one list
 const maxAge = 86_400_000; // ms; until then, only the stream updates a list to which the user adds nothing
@@ -45,11 +45,24 @@ export function rememberedParents(name: string): number[] {
   return (list ? memoryOf(list).done : []).filter((e) => e.hasSubtasks).map((e) => e.id);
 }
 
-const fields = "id,rev,title,done,completed,section,date,parent,assignee";
+const fields = "id,rev,title,done,completed,section,date,parent,assignee,priority,notes,comment_count,attachment_count";
 
 function brief(e: Earlier, hasSubtasks: boolean): Earlier {
   const { list, id, rev, title, done, completed, section, date, parent, assignee } = e;
-  return { list, id, rev, title, done, completed, section, date, parent, assignee, hasSubtasks };
+  return {
+    list,
+    id,
+    rev,
+    title,
+    done,
+    completed,
+    section,
+    date,
+    parent,
+    assignee,
+    hasSubtasks,
+    hadDetails: hasDetails(e),
+  };
 }
 
 let savedAs = "";

@@ -52,6 +52,8 @@ export function targetOf(e: Entry): Target {
   let { list, id, uid } = e;
   const moves = pending().flatMap((c) => c.edits?.filter((edit) => edit.op === "move") ?? []);
   for (const move of moves.reverse()) if (move.as === id) [list, id, uid] = [move.list, move.id, move.uid];
+  const suggestion = pending().find(({ instead, edits }) => instead && edits?.[0].list === list && edits[0].id === id);
+  if (suggestion && id > 0) uid = suggestion.uid; // it adds a to-do with that uid if this one is gone
   return { list, id, uid, listId: storedLists().get(list)?.id, title: e.title };
 }
 
@@ -159,6 +161,9 @@ async function sendOne(w: Waiting): Promise<void> {
   const reply = await send(w);
   if (reply.status === 201) return stored(w, reply.body as Comment);
   const problem = (reply.body ?? { code: reply.status === 413 ? "too_large" : "" }) as Problem; // a proxy sends none
+  const successor =
+    w.to.uid && storedEntries().find((e) => e.uid === w.to.uid && e.list === w.to.list && e.id !== w.to.id);
+  if (successor) return retry(w, targetAt(successor));
   if (problem.code === "moved" && problem.current) return retry(w, targetAt(problem.current));
   if (problem.code === "key_reused") return afterEarlierAttempt(w);
   if (reply.status === 404) await readLists();

@@ -1,6 +1,6 @@
 // The rules of the queue as pure functions: how waiting changes are shown, how they follow their lists and to-dos, and what is sent.
 
-import { merge } from "../base/merge.ts";
+import { merge, same } from "../base/merge.ts";
 import type { Entry, Fields, List, ListFields, Place } from "../base/types.ts";
 import { placedSections, renamedSections, type SectionPlace, type SectionRename } from "./sections.ts";
 import { isTurnEdit, type TurnEdit, turnOutcome } from "./turns.ts";
@@ -16,6 +16,7 @@ export interface Edit {
   set?: Fields & { uid?: string; parent_of?: number }; // only an add has these two
   old?: Fields;
   etag?: string; // of the to-do that the user saw
+  seen?: number; // of a tick: the rev that the user saw. See ticks.ts
   occurrence?: string; // of a tick or a TurnEdit: when the user saw the repeating to-do last completed, "" for never
   place?: Place;
   to?: string;
@@ -51,7 +52,7 @@ export interface ListEdit {
  */
 export interface Change {
   key: string; // the idempotency key
-  uid?: string; // of the typed to-do, if that is not the key
+  uid?: string; // of the typed to-do or of instead, if that is not the key
   n: number; // the position in the queue; negated, the provisional id of the typed to-do
   at: string;
   zone?: string; // the time zone in which it was made
@@ -60,10 +61,13 @@ export interface Change {
   lists?: [name: string, id: string][]; // the lists that it changes; the id is "" if it is unknown
   scope?: "occurrence" | "series"; // what a new date of a repeating to-do moves
   typed?: QuickAdd;
+  isFirst?: boolean; // the user saw no twin of the typed to-do
   edits?: Edit[];
+  instead?: QuickAdd; // of a suggestion: added if the to-do that it reopens is gone
   whole?: ListEdit;
   undo?: string; // the key of the change that it undoes
   rev?: number; // of the change that it undoes
+  undoesToggle?: boolean; // that change completed or reopened to-dos
   before?: Entry[]; // shown until the change is stored: to-dos that are not loaded, or those from before the change that it undoes
   body?: unknown; // the request body, once sent; a retry with the same key must repeat it
   isSpare?: boolean; // body is only for a page of release 0.2.0
@@ -74,6 +78,14 @@ export interface Change {
 }
 
 export const uidOf = (c: Change): string => c.uid ?? c.key;
+
+/** isTwin reports whether an open to-do has the title and the place of a typed line. */
+export const isTwin = (e: Entry, { list, text, section, parent }: QuickAdd): boolean =>
+  !e.done &&
+  e.list === list &&
+  e.title.toLowerCase() === text.toLowerCase() &&
+  same(e.section, section) &&
+  same(e.parent, parent);
 
 /** asSaved returns a change as IndexedDB keeps it. A page of release 0.2.0 ignores picked fields, but sends a body unchanged. */
 export function asSaved(c: Change): Change {
@@ -254,6 +266,7 @@ export function withSection(c: Change, list: string, from: string, to: string): 
   return {
     ...c,
     typed: typed?.list === list ? replace(typed, /^section$/) : typed,
+    instead: edits?.[0]?.list === list ? replace(c.instead, /^section$/) : c.instead,
     edits: edits?.map((e) =>
       e.list === list ? { ...e, set: replace(e.set, /^section$/), old: replace(e.old, /^section$/) } : e,
     ),
@@ -298,13 +311,16 @@ export function withIds(c: Change, ids: Map<number | undefined, number>): Change
   return { ...c, typed: replace(c.typed), edits };
 }
 
+/** hasWaited reports whether a change was not sent at once. */
+export const hasWaited = (c: Change, now: number): boolean => now - Date.parse(c.at) > 1000;
+
 /**
  * isLate reports whether the request of a change says when it was made. A tick that has not waited counts from the cluster's
  * clock, which is better than the device's. A named section may have been renamed at any time.
  */
 export function isLate(c: Change, now: number): boolean {
   const namesSection = c.typed?.section || c.whole?.listing || c.edits?.some((edit) => edit.set?.section);
-  return Boolean(namesSection) || now - Date.parse(c.at) > 1000;
+  return Boolean(namesSection) || hasWaited(c, now);
 }
 
 /** listRequest returns the method, the path and the body for a change of a list. */
@@ -331,8 +347,16 @@ export interface Plan {
   clashes: Edit[]; // fields that others changed too
 }
 
-/** planBatch merges edits with the current to-dos. If a to-do is not loaded, the node checks that it is still as the user saw it. */
-export function planBatch(edits: Edit[], find: (edit: Edit) => Entry | undefined): Plan {
+/**
+ * planBatch merges edits with the current to-dos. If a to-do is not loaded, the node checks that it is still as the user saw it.
+ * version is that of the cluster. A suggestion is sent even if its to-do seems open, because that may be out of date.
+ */
+export function planBatch(
+  edits: Edit[],
+  find: (edit: Edit) => Entry | undefined,
+  version = 0,
+  isSuggestion = false,
+): Plan {
   const plan: Plan = { commands: [], edits: [], clashes: [] };
   const patched = new Set<string>();
   for (const edit of edits) {
@@ -357,11 +381,20 @@ export function planBatch(edits: Edit[], find: (edit: Edit) => Entry | undefined
     const mine = edit.set ?? {};
     const { set, conflict } = current && old ? merge(current, mine, old, edit.occurrence) : { set: mine, conflict: {} };
     if (Object.keys(conflict).length) plan.clashes.push({ op, list, id, set: conflict });
+    if (isSuggestion) set.done = false;
     if (Object.keys(set).length === 0) continue;
     const etag = old && !patched.has(keyOf(list, id)) && (current ?? edit).etag;
     patched.add(keyOf(list, id));
-    plan.edits.push({ ...edit, set });
-    plan.commands.push({ op, list, id, ...set, if_match: etag ? `"${etag}"` : undefined });
+    const seen = old && version >= 4 ? edit.seen : undefined;
+    plan.edits.push({ ...edit, set, seen });
+    plan.commands.push({
+      op,
+      list,
+      id,
+      ...set,
+      ...(seen && { seen_rev: seen }),
+      if_match: etag ? `"${etag}"` : undefined,
+    });
   }
   return plan;
 }

@@ -6,7 +6,7 @@ import type { Entry } from "../base/types.ts";
 const maxSuggestions = 3;
 
 /** An Earlier is a to-do that the add field can suggest. */
-export type Earlier = Entry & { hasSubtasks?: boolean };
+export type Earlier = Entry & { hasSubtasks?: boolean; hadDetails?: boolean };
 
 /** caseless returns a text in the form in which titles and section names count as equal. */
 export const caseless = (text: string): string => text.normalize().trim().replace(/\s+/g, " ").toLowerCase();
@@ -65,8 +65,12 @@ export function splitMatch(title: string, typed: string): [string, string, strin
   return [title, "", ""];
 }
 
-/** canReopen reports whether a done to-do can stand for a new one. A date, a parent or subtasks would come back with it. */
-export const canReopen = (e: Earlier): boolean => e.done && !e.date && !e.parent && !e.hasSubtasks;
+/** hasDetails reports whether a to-do has an assignee, a priority, notes or comments. A remembered one keeps only the answer. */
+export const hasDetails = (e: Earlier): boolean =>
+  Boolean(e.hadDetails || e.assignee || e.priority || e.notes || e.comment_count || e.attachment_count);
+
+/** canReopen reports whether a done to-do can stand for a new one. A date, a parent, subtasks or details would come back with it. */
+export const canReopen = (e: Earlier): boolean => e.done && !e.date && !e.parent && !e.hasSubtasks && !hasDetails(e);
 
 /** A Sign is a word that asks for people (@t, +t) or sections (/d). */
 export interface Sign {

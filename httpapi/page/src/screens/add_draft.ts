@@ -3,19 +3,21 @@
 import { dueText, zone } from "../base/dates.ts";
 import { dateOrder, language } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
-import type { Entry, Fields } from "../base/types.ts";
+import type { Fields } from "../base/types.ts";
 import { computed, type Signal, signal } from "../base/view.ts";
-import { editEntries, findEntry, lastAdded, quickAdd, rowKey } from "../data/changes.ts";
+import { lastAdded, quickAdd } from "../data/changes.ts";
 import { knownVersion } from "../data/client.ts";
 import { doneBefore, rememberedParents } from "../data/done_titles.ts";
 import { readDraft, writeDraft } from "../data/drafts.ts";
 import { languageSince } from "../data/line_options.ts";
 import { inList } from "../data/listed.ts";
+import type { QuickAdd } from "../data/queue.ts";
 import { canReopen, caseless, type Earlier, type Index, indexOf } from "../data/suggestions.ts";
 import { withTypedZone } from "../data/zones.ts";
 import { type AddField, defaultList } from "../ui/add_field.ts";
 import { toast } from "../ui/toast.ts";
 import { type TypedLine, typedLine } from "./add_line.ts";
+import { reopenSuggestion } from "./reopen_suggestion.ts";
 
 /** Picks are the fields that the user chose. The date "" removes the date that the screen would give. */
 type Picks = Pick<Fields, "date" | "time" | "remind" | "assignee" | "rotation" | "notes">;
@@ -131,25 +133,24 @@ export class Draft {
       return;
     }
     const given = Object.entries({ ...withTypedZone(e.list, set), section: this.section() }).filter(([, v]) => v);
-    const unloaded: Entry[] | undefined = findEntry(e.list, e.id) ? undefined : [e];
-    editEntries(
-      [[e, { set: { ...Object.fromEntries(given), done: false } }]],
-      t.reopened(e.title),
-      undefined,
-      unloaded,
-    );
-    lastAdded.set(rowKey(e));
+    reopenSuggestion(e, Object.fromEntries(given), this.typed(e.title, [e.title], { ...set, title: e.title }));
     this.clear();
   }
 
-  /** add queues a new to-do. Without a chosen section it gets that of an earlier to-do with its title. */
-  private add(text: string, literal: string[], known: Fields): void {
+  /** typed describes a new to-do. Without a chosen section it gets that of an earlier to-do with its title. */
+  private typed(text: string, literal: string[], known: Fields): QuickAdd {
     const [list, day] = [this.list(), this.defaultDay()];
     const { title = text } = known;
     const section = this.section() || this.earlier().get(caseless(title))?.e.section;
     const fields = { ...this.picked(), rotation: known.rotation };
     const spare = Object.values(fields).some(Boolean) ? spareLine(text, literal, known, day) : undefined;
-    quickAdd({ list, text, literal, shown: withTypedZone(list, known), day, section, fields, spare });
+    return { list, text, literal, shown: withTypedZone(list, known), day, section, fields, spare };
+  }
+
+  /** add queues a new to-do. */
+  private add(text: string, literal: string[], known: Fields): void {
+    const [day, { title = text }] = [this.defaultDay(), known];
+    quickAdd(this.typed(text, literal, known));
     if (this.field.day && !day && known.date !== this.field.day()) {
       toast([t.added(title), dueText(known)].filter(Boolean).join(", "), lastAdded()); // its row is on another screen
     }
