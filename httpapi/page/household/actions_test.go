@@ -14,14 +14,15 @@ var actions = []func(s *story, p *person, sees screen){
 	(*story).addSection, (*story).moveSection, (*story).renameSection,
 }
 
-// make lets a page make a change, and notes what it must do when it reaches the node.
-func (s *story) make(p *person, command string, args object, arrive func(a *answer)) {
+// make lets a page make a change, and notes what it must do when it reaches the node. It returns the screen after the change.
+func (s *story) make(p *person, command string, args object, arrive func(a *answer)) screen {
 	s.note("%s: %s %v", p.name, command, args)
-	waiting := s.do(p, command, args).Waiting
-	if len(waiting) == 0 {
+	after := s.do(p, command, args)
+	if len(after.Waiting) == 0 {
 		s.fail("the page of %s did not queue the change", p.name)
 	}
-	p.queue = append(p.queue, change{waiting[len(waiting)-1], arrive})
+	p.queue = append(p.queue, change{after.Waiting[len(after.Waiting)-1], arrive})
+	return after
 }
 
 // unique returns a new name.

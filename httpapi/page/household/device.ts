@@ -1,30 +1,39 @@
 // One person's page without its screens. It reads a command from each line of its input, and answers with what the person sees.
 
-import { machine, saveDatabase, stores, wake } from "./browser.ts";
+import { closeDatabase, machine, saveDatabase, stores, wake } from "./browser.ts";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { due } from "../src/base/dates.ts";
 import type { Entry, InitialData } from "../src/base/types.ts";
 import { changedBy } from "../src/data/changed_by.ts";
 import { blockedChanges, type Change, dequeue, entries, findEntry, outcomeHandlers, pending, quickAdd, retry } from "../src/data/changes.ts";
+import { discard, outbox, post, startOutbox, targetOf } from "../src/data/outbox.ts";
 import { fullyLoaded } from "../src/data/store.ts";
+import { connected } from "../src/data/stream.ts";
+import { canReopen, caseless, indexOf } from "../src/data/suggestions.ts";
 import { initData, synchronize } from "../src/data/sync.ts";
+import { deleteDone } from "../src/data/whole_list.ts";
+import { reopenSuggestion } from "../src/screens/reopen_suggestion.ts";
 import { complete, setFields } from "../src/ui/actions.ts";
 import { setWhen } from "../src/ui/schedule.ts";
 import { addSection, moveSection, renameSection, sectionNames } from "../src/ui/section_edits.ts";
 
 const list = process.env.LIST;
+const shop = list.replace("home", "shop");
 
 /** nameOf returns the first word of a title. A line that was typed offline still has its date in the title. */
 const nameOf = (e?: Entry) => e?.title.split(" ")[0];
 const open = () => entries().filter((e) => e.list === list && !e.done);
 const todo = (name: string) => open().find((e) => nameOf(e) === name);
+const items = () => entries().filter((e) => e.list === shop);
 
 /** The messages about changes that had no effect, by the number of the change. */
 const told: Record<number, string> = {};
 let sending = 0;
-machine.onWrite = () => (sending = pending()[0]?.n);
+machine.onRequest = () => (sending = pending()[0]?.n);
 outcomeHandlers.failed = (text) => (told[sending] = text);
+const confirmed: Record<number, boolean> = {};
+outcomeHandlers.made = (c, stored) => (confirmed[c.n] = Boolean(stored));
 
 function question(c: Change) {
   const { id = 0, set = {} } = c.edits?.[0] ?? {};
@@ -39,21 +48,37 @@ function screen() {
     return { name: nameOf(e), when: `${day} ${time}`.trim(), notes: e.notes, assignee: e.assignee, section: e.section, completed: e.completed };
   });
   const waiting = pending().map((c) => c.n);
-  return { loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
+  const stuckComments = outbox().filter((w) => w.stuck).length;
+  const shopping = { items: items().toSorted((a, b) => a.id - b.id), confirmed, comments: outbox().length - stuckComments, stuckComments };
+  return { ...shopping, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
 }
 
 const blocked = (n: number) => blockedChanges().find((c) => c.n === n);
 
+/** putOnList does what the add field does with a title. */
+function putOnList({ name }): void {
+  const earlier = indexOf(items()).get(caseless(name))?.e;
+  const typed = { list: shop, text: name, literal: [name], shown: { title: name } };
+  if (earlier && canReopen(earlier)) reopenSuggestion(earlier, {}, typed);
+  else quickAdd(typed);
+}
+
 /** The commands. Each change goes through the function that the page's own control calls. */
 const commands = {
   look() {},
-  wake: ({ now, zone, online, losesReply }) => (wake(now, zone, online), (machine.losesReply = losesReply)),
+  wake: ({ now, zone, online, hangs, losesReply }) => (wake(now, zone, online, hangs), (machine.losesReply = losesReply)),
   add: ({ value, section }) => quickAdd({ list, text: value, literal: [], shown: { title: value }, section: section || undefined }),
   tick: ({ name }) => complete([todo(name)]),
   edit: ({ name, field, value }) => (field === "when" ? setWhen([todo(name)], value) : setFields([todo(name)], { [field]: value })),
   addSection: ({ name }) => addSection(list, name),
   moveSection: ({ name, by }) => moveSection(list, name, by),
   renameSection: ({ name, value }) => renameSection(list, name, value),
+  putOnList,
+  buy: ({ id }) => complete([findEntry(shop, id)]),
+  comment: ({ id, value }) => post(targetOf(findEntry(shop, id)), { text: value }),
+  discardComments: () => outbox().forEach(discard),
+  deleteDone: () => deleteDone(shop),
+  closeDatabase,
   keepTheirs: ({ n }) => dequeue(blocked(n)),
   useMine: ({ n }) => retry(blocked(n)),
 };
@@ -68,6 +93,7 @@ if (machine.online) stores.picture.shell = await embedded("/shell"); // the serv
 const start = machine.online ? await embedded("/") : (stores.picture.shell as InitialData);
 initData(start);
 await new Promise<void>((subscribed) => void synchronize(start, { inBackground: () => false, onItem() {}, subscribed }));
+await startOutbox();
 
 for await (const line of createInterface({ input: process.stdin })) {
   const command = JSON.parse(line);

@@ -55,6 +55,9 @@ type person struct {
 	list         string // the shared list, as this person calls it
 	zone         *time.Location
 	online       bool
+	hangs        bool // the link is dead, but the device takes it for working
+	closed       bool // the app
+	basket       basket
 	queue        []change // made, and not yet at the node
 
 	page   *exec.Cmd
@@ -63,7 +66,7 @@ type person struct {
 	errors bytes.Buffer
 }
 
-// screen is what a person sees of the shared list.
+// screen is what a person sees of the shared lists.
 type screen struct {
 	Loaded    bool
 	Todos     []row // the open ones
@@ -71,6 +74,12 @@ type screen struct {
 	Waiting   []int64 // the numbers of the changes in the queue
 	Questions []question
 	Told      map[int64]string // why a change had no effect, by its number
+
+	Connected     bool
+	Items         []itemRow      // of the shopping list, by ID
+	Confirmed     map[int64]bool // the changes that the page has reported as stored
+	Comments      int            // that wait to be sent
+	StuckComments int
 }
 
 type row struct {
@@ -159,7 +168,8 @@ func (s *story) call(p *person, method, path string, body, out any) {
 func (s *story) openPage(p *person) {
 	p.page = exec.CommandContext(s.t.Context(), "node", filepath.Join(s.programs, "device.mjs"))
 	p.page.Env = append(os.Environ(), "ORIGIN=http://"+s.node.HTTP, "COOKIE="+p.cookie, "LIST="+p.list, "TZ="+p.zone.String(),
-		"DATABASE="+filepath.Join(s.dir, p.name+".json"), fmt.Sprint("NOW=", s.now.UnixMilli()), fmt.Sprint("ONLINE=", p.online))
+		"DATABASE="+filepath.Join(s.dir, p.name+".json"), fmt.Sprint("NOW=", s.now.UnixMilli()), fmt.Sprint("ONLINE=", p.online),
+		fmt.Sprint("HANGS=", p.hangs))
 	p.page.Stderr = &p.errors
 	in, err := p.page.StdinPipe()
 	s.must(err)

@@ -1,5 +1,5 @@
-// Package household_test runs the page's own queue and merge code against a real node. Three people share a list. They go offline,
-// travel and reload, while the test clock passes midnights and a clock change. `make household` runs it.
+// Package household_test runs the page's own queue and merge code against a real node. Three people share chores and a shopping list.
+// They go offline, travel and close the app, while the test clock passes midnights and a clock change. `make household` runs it.
 //
 // A seed decides the story. HOUSEHOLD_SEED=n repeats one, and HOUSEHOLD_STORIES=n sets how many seeds follow it.
 package household_test
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -60,7 +61,8 @@ func TestHousehold(t *testing.T) {
 			}
 			for _, p := range s.people {
 				s.note("%s is online in the end", p.name)
-				p.online = true
+				p.online, p.hangs = true, false
+				s.reopenApp(p)
 				s.wake()
 				s.settle(p)
 			}
@@ -108,6 +110,7 @@ func (s *story) moveIn() {
 	s.startNode()
 	for i, name := range names {
 		s.people = append(s.people, &person{name: name, list: "ann/home", zone: s.zone(zones[i]), online: true})
+		s.people[i].basket.added = map[int64]*item{}
 		var invited struct{ Link string }
 		s.call(s.people[0], "POST", "/v1/people", object{"name": name}, &invited)
 		_, code, _ := strings.Cut(invited.Link, "#")
@@ -124,7 +127,9 @@ func (s *story) moveIn() {
 		s.called[name] = &section{name: name}
 		s.sections = append(s.sections, s.called[name])
 	}
+	s.call(ann, "POST", "/v1/lists", object{"name": "shop"}, nil)
 	for _, guest := range names[1:] {
+		s.call(ann, "PUT", "/v1/lists/shop/shares/"+guest, object{"may": "write"}, nil)
 		s.call(ann, "PUT", "/v1/lists/home/shares/"+guest, object{"may": "write"}, nil)
 	}
 	chore := func(t todo, fields object) {
@@ -141,15 +146,24 @@ func (s *story) moveIn() {
 	s.settle(ann)
 }
 
-// step lets time pass, and one person do one thing.
+// step lets time pass, and one person do one thing and some shopping.
 func (s *story) step() {
 	s.now = s.now.Add(time.Duration(1+s.rand.IntN(30)) * stepUnit)
 	s.setClock()
 	p, dice := pick(s, s.people), s.rand.IntN(100)
 	switch {
-	case dice < 16:
+	case p.closed:
+		p.online = s.rand.IntN(3) > 0
+		p.hangs, dice = p.hangs && !p.online, 0
+		s.reopenApp(p)
+	case dice < 14:
 		p.online = !p.online
-		s.note("%s: online %v", p.name, p.online)
+		p.hangs = !p.online && s.rand.IntN(4) == 0
+		s.note("%s: online %v, the link hangs %v", p.name, p.online, p.hangs)
+	case dice < 18:
+		s.note("%s: closes the app", p.name)
+		s.closePage(p)
+		p.closed, p.online = true, false
 	case dice < 24:
 		p.zone = s.zone(pick(s, zones))
 		s.note("%s: travels to %s", p.name, p.zone)
@@ -157,18 +171,43 @@ func (s *story) step() {
 		s.note("%s: reloads", p.name)
 		s.closePage(p)
 		s.openPage(p)
+	case dice < 33:
+		s.note("%s: the browser closes the database", p.name)
+		s.do(p, "closeDatabase", nil)
 	}
 	s.wake()
 	if dice >= 28 {
 		pick(s, actions)(s, p, s.do(p, "look", nil))
 	}
 	s.settle(p)
+	for i := 0; i < 2 && !p.closed; i++ {
+		pick(s, shoppingActions)(s, p, s.do(p, "look", nil))
+		s.settle(p)
+	}
+}
+
+// reopenApp opens a person's page if it is closed. With a connection, it sends its changes before it knows those of the others.
+func (s *story) reopenApp(p *person) {
+	if p.closed {
+		s.note("%s: opens the app, online %v", p.name, p.online)
+		p.closed = false
+		s.openPage(p)
+	}
 }
 
 // wake gives all devices their time, zone and connection. Sometimes the reply to a device's next write is lost.
 func (s *story) wake() {
 	for _, p := range s.people {
-		s.do(p, "wake", object{"now": s.now.UnixMilli(), "zone": p.zone.String(), "online": p.online, "losesReply": s.rand.IntN(5) == 0})
+		if p.closed {
+			continue
+		}
+		s.do(p, "wake", object{"now": s.now.UnixMilli(), "zone": p.zone.String(), "online": p.online, "hangs": p.hangs, "losesReply": s.rand.IntN(5) == 0})
+		s.waitFor(func() string { // a step is minutes long, so the page has time to notice
+			if s.do(p, "look", nil).Connected != p.online {
+				return fmt.Sprintf("the page of %s has not noticed that online is %v", p.name, p.online)
+			}
+			return ""
+		})
 	}
 }
 
@@ -177,6 +216,7 @@ func (s *story) settle(author *person) {
 	if author.online {
 		s.deliver(author)
 	}
+	toBuy := openItems(s.checkShopping())
 	for _, p := range s.people {
 		if !p.online {
 			continue
@@ -185,6 +225,9 @@ func (s *story) settle(author *person) {
 			sees := s.do(p, "look", nil)
 			if problem := s.differs(sees, p.zone); problem != "" || !sees.Loaded {
 				return fmt.Sprintf("%s sees %s (in %s, loaded %v)", p.name, problem, p.zone, sees.Loaded)
+			}
+			if got := openItems(sees.Items); !slices.Equal(got, toBuy) {
+				return fmt.Sprintf("%s sees the shopping list %+v, want %+v", p.name, got, toBuy)
 			}
 			return ""
 		})
@@ -195,8 +238,8 @@ func (s *story) settle(author *person) {
 // sent waits until a page has sent all its changes.
 func (s *story) sent(p *person) (sees screen) {
 	s.waitFor(func() string {
-		if sees = s.do(p, "look", nil); len(sees.Waiting) > 0 {
-			return fmt.Sprintf("%d changes of %s still wait", len(sees.Waiting), p.name)
+		if sees = s.do(p, "look", nil); len(sees.Waiting)+sees.Comments > 0 {
+			return fmt.Sprintf("%d changes and %d comments of %s still wait", len(sees.Waiting), sees.Comments, p.name)
 		}
 		return ""
 	})
@@ -208,7 +251,7 @@ func (s *story) deliver(p *person) {
 	sees := s.sent(p)
 	a := &answer{questions: sees.Questions}
 	for _, c := range p.queue {
-		a.told = sees.Told[c.n]
+		a.told, a.confirmed = sees.Told[c.n], sees.Confirmed[c.n]
 		if c.arrive(a); a.told != "" {
 			s.fail("a change of %s was refused without need: %s", p.name, a.told)
 		}
@@ -217,6 +260,7 @@ func (s *story) deliver(p *person) {
 	if len(a.questions) > 0 {
 		s.fail("%s was asked without need: %+v", p.name, a.questions)
 	}
+	s.deliverComments(p, sees)
 	for i, c := range a.asked {
 		if want := s.todos[c.Todo].changedBy[c.Field]; c.Field != "section" { // renaming a section changes that field too
 			s.waitFor(func() string {

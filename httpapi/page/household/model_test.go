@@ -30,6 +30,7 @@ type model struct {
 	todos    map[string]*todo
 	sections []*section
 	called   map[string]*section // by every name that somebody gave it
+	items    []*item             // of the shopping list
 }
 
 // change is what a person did. arrive applies it to the model, given what the page then asked or said.
@@ -41,6 +42,7 @@ type change struct {
 // answer is the reaction of a page to the changes that it has sent.
 type answer struct {
 	told      string     // about this change
+	confirmed bool       // the page reported this change as stored
 	questions []question // those that no change has explained yet
 	asked     []conflict
 }
