@@ -23,7 +23,7 @@ var searchRoutes = []route{
 }
 
 var searchWords = openapi.Words{
-	"near":           {Description: "No entry has the words. These entries have similar ones."},
+	"near":           {Description: "No entry has the words. These entries have them inside longer words, or have similar ones."},
 	"Search.more":    {Type: truth, Description: "Whether there are more results."},
 	"Search.entries": {Description: "The best matches first."},
 }

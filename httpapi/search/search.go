@@ -47,8 +47,8 @@ type Found struct {
 	Near  bool // it is only a fuzzy match
 }
 
-// Search returns the best matches in a view and reports whether there are more. If nothing matches, it tries similar words while
-// time remains. It returns only errors from q.Pause.
+// Search returns the best matches in a view and reports whether there are more. If nothing matches, it tries parts of words and
+// similar words while time remains. It returns only errors from q.Pause.
 func Search(v View, q Query) (page []Found, more bool, err error) {
 	best, near, err := Hits(v, q)
 	for _, h := range best[:min(len(best), q.Limit)] {

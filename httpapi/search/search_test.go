@@ -100,7 +100,7 @@ func TestMatchingAndRanking(t *testing.T) {
 		{"health zahn", []string{"bob/2"}},
 		{"creme brulee", []string{"eve/4"}},
 		{"牛", []string{"eve/5"}},
-		{"ilk", nil},
+		{"lk", nil},
 		{"mlik", []string{"bob/1", "eve/5", "eve/4", "eve/3"}}, // a near miss
 		{"dentost", nil},
 		{"milk dentist", nil},
@@ -124,6 +124,29 @@ func TestUnspacedTextAndPhoneNumbers(t *testing.T) {
 	} {
 		if got := s.find(words(query)); !slices.Equal(got, want) {
 			t.Errorf("%q finds %v, want %v", query, got, want)
+		}
+	}
+}
+
+// If no word begins with a term, the similar hits include the words that have it inside, from three letters on.
+func TestNearInsideWords(t *testing.T) {
+	s := newStore(t)
+	for _, title := range []string{"Hafermilch", "Bio Buttermilch", "Milcz anrufen", "Kartoffelbrei", "Room A1234", "Брокколи"} {
+		s.do(add("bob", title, nil))
+	}
+	v := s.view()
+	defer v.Close()
+	for query, want := range map[string]string{
+		"milch": "[2 1 3] true", "bio milch": "[2] true", "hafer": "[1] false", "rei": "[4] true", "ei": "[] false",
+		"bia": "[] false", "234": "[] false", "кол": "[6] true", "ко": "[] false", "milch brei": "[] false",
+	} {
+		hits, near, err := Hits(v, words(query))
+		ids := []uint64{}
+		for _, h := range hits {
+			ids = append(ids, h.ID)
+		}
+		if got := fmt.Sprint(ids, near); got != want || err != nil {
+			t.Errorf("%q finds %s (%v), want %s", query, got, err, want)
 		}
 	}
 }

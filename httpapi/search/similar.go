@@ -1,6 +1,8 @@
 package search
 
 import (
+	"bytes"
+	"cmp"
 	"strings"
 	"unicode/utf8"
 
@@ -11,6 +13,8 @@ import (
 const (
 	// minSimilar is the length in bytes of the shortest term that is replaced by a similar word.
 	minSimilar = 4
+	// minInside is the length in letters of the shortest term that is also looked for inside words.
+	minInside = 3
 	// maxCompared is how many words are compared with a term, some 0.2 s.
 	maxCompared = 200_000
 )
@@ -22,17 +26,18 @@ type guess struct {
 	most     int             // maximum edit distance
 	word     string          // the most similar one so far
 	compared map[string]bool // words that were compared
-	there    bool            // the entries have the term itself
+	there    bool            // a word begins with the term
+	inside   bool            // a word has it further on
 }
 
-// similar replaces terms that occur in no entry with the closest words. ok is false if nothing needs replacing, no word is close
-// enough, or time runs out.
+// similar widens the terms that begin no word: they then match inside words, and the closest word matches too. ok is false if
+// no term needs that, one would still match nothing, or time runs out.
 func (s *scan) similar(wanted []term) (out []term, ok bool) {
 	var guesses []*guess
 	for _, t := range wanted {
 		g := &guess{term: t.text, most: 1, compared: map[string]bool{}}
-		if len(t.text) < minSimilar || t.inside || isNumber(t.text) {
-			g.there = true // never replace such a term
+		if len(t.text) < minSimilar && utf8.RuneCountInString(t.text) < minInside || t.inside || isNumber(t.text) {
+			g.there = true // never widen such a term
 		}
 		if len(t.text) >= 2*minSimilar {
 			g.most = 2
@@ -45,6 +50,9 @@ func (s *scan) similar(wanted []term) (out []term, ok bool) {
 	if s.each(func(_ string, e *todo.Entry) {
 		texts.read(e)
 		for i := range texts.fields {
+			for _, g := range guesses {
+				g.inside = g.inside || !g.there && bytes.Contains(texts.fields[i].text, []byte(g.term))
+			}
 			fold.EachWord(texts.fields[i].text, func(word []byte, _ int) {
 				for _, g := range guesses {
 					if !g.there && strings.HasPrefix(string(word), g.first) {
@@ -59,10 +67,16 @@ func (s *scan) similar(wanted []term) (out []term, ok bool) {
 	for i, g := range guesses {
 		t := wanted[i]
 		if !g.there {
-			if g.word == "" {
+			if g.inside && utf8.RuneCountInString(t.text) >= minInside {
+				t.part = t.text
+			}
+			if len(t.text) < minSimilar {
+				g.word = ""
+			}
+			if g.word == "" && t.part == "" {
 				return nil, false
 			}
-			t.text, ok = g.word, true
+			t.text, ok = cmp.Or(g.word, t.text), true
 		}
 		out = append(out, t)
 	}

@@ -27,6 +27,7 @@ const (
 // term is a part of a query that an entry must have.
 type term struct {
 	text   string
+	part   string // if not empty, it matches in place of text, anywhere in a word
 	inside bool // it may match inside a word, because its script has no spaces
 	phone  bool // it may be a part of a phone number
 }
@@ -138,8 +139,11 @@ func (t *texts) score(e *todo.Entry, wanted []term) (sum int) {
 	return sum
 }
 
-// in returns exact if a field has the term as a word, 1 if a word begins with it, else 0.
+// in returns exact if a field has the term as a word, 1 if a word begins with it, else 0. The term's part counts more than both.
 func (t *term) in(f *field) (match int) {
+	if t.part != "" && bytes.Contains(f.text, []byte(t.part)) {
+		return exact + 1
+	}
 	match = occurs(f.text, t.text, t.inside)
 	if t.phone {
 		match = max(match, occurs(f.phones, t.text, true))
