@@ -180,7 +180,6 @@ func TestPicksInTheAddField(t *testing.T) {
 		b.wait(`document.querySelector(".typed mark")`)
 		b.touchText(".chip button", "When")
 		b.touchText("dialog button", "Tomorrow")
-		b.touchText("dialog button", "Set to")
 		b.waitValue(addInput, "Dentist ")
 		b.touchText(".add button", "Add")
 		added(t, "home", "Dentist|"+day(1)+"|<nil>|<nil>", "date", "assignee", "section")

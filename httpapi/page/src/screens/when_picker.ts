@@ -1,4 +1,4 @@
-// The picker for a day and a time. It needs no connection, and saves nothing before its main button is pressed.
+// The picker for a day and a time. It needs no connection. The common days save at once, all else with the main button.
 
 import {
   addDays,
@@ -56,15 +56,11 @@ function stepped(time: string, by: 1 | -1): string {
   return [Math.floor(minutes / 60), minutes % 60].map((n) => String(n).padStart(2, "0")).join(":");
 }
 
-function choice(chosen: Signal<string>, value: string, ...content: (string | HTMLElement)[]): HTMLElement {
-  return h(
-    "button",
-    { "aria-pressed": () => String(chosen() === value), onclick: () => chosen.set(value) },
-    ...content,
-  );
+function choice(chosen: Signal<string>, value: string, text: string): HTMLElement {
+  return h("button", { "aria-pressed": () => String(chosen() === value), onclick: () => chosen.set(value) }, text);
 }
 
-function commonDays(day: Signal<string>): HTMLElement {
+function commonDays(save: (day: string) => void): HTMLElement {
   const days = [
     [t.Today, today()],
     [words.tomorrow, addDays(today(), 1)],
@@ -72,7 +68,7 @@ function commonDays(day: Signal<string>): HTMLElement {
     [words.nextWeek, mondayOf(addDays(today(), 7))],
   ];
   const all = days.map(([name, date]) =>
-    choice(day, date, name, h("small", {}, `${weekday(date)} ${dayNumber(date)}`)),
+    h("button", { onclick: () => save(date) }, name, h("small", {}, `${weekday(date)} ${dayNumber(date)}`)),
   );
   return h("div", { class: "when-common" }, ...all);
 }
@@ -142,15 +138,15 @@ export function askWhen(q: Question, done: (when: When) => void): void {
     const time = signal(q.time);
     const [remindRow, reminders] = reminderSwitch(q, () => time() !== "");
     const [warning, remove] = noDate(q, close, () => answer({ day: "", time: "" }));
-    const save = (): void => {
+    const save = (chosen: string): void => {
       const remind = time() ? reminders() : undefined;
-      answer({ day: day(), time: time(), remind });
+      answer({ day: chosen, time: time(), remind });
       if (remind && remind.length > (q.remind?.length ?? 0)) offerNotifications();
     };
     const result = (): string => words.setTo([dayText(day()), timeText(time())].filter(Boolean).join(", "));
-    const main = h("button", { class: "btn main grow", onclick: save }, result);
+    const main = h("button", { class: "btn main grow", onclick: () => save(day()) }, result);
     const foot = h("div", { class: "when-foot" }, warning, remove, main);
-    return [commonDays(day), ...dayGrid(day), ...timeRows(time), remindRow, foot];
+    return [commonDays(save), ...dayGrid(day), ...timeRows(time), remindRow, foot];
   });
   const box = sheet({ title: t.when, note: q.title, class: "when-picker" }, ...content);
   box.addEventListener("close", dispose);
