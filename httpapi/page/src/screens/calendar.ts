@@ -16,7 +16,7 @@ import {
 import { t } from "../base/messages.ts";
 import { regularDate, repeatsOn } from "../base/occurrences.ts";
 import type { Entry } from "../base/types.ts";
-import { computed, h, signal } from "../base/view.ts";
+import { computed, h, icon, signal } from "../base/view.ts";
 import { byDay, byTime } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { assigneeOf } from "../data/people.ts";
@@ -65,6 +65,15 @@ function entry(e: Entry, isRepeat: boolean): HTMLElement {
   return h("li", { class: e.done ? "done" : isRepeat ? "again" : "" }, link);
 }
 
+const maxDots = 4;
+
+/** dots stands for the to-dos of a day where a phone has no room for their titles. Digits would read as dates. */
+function dots(todos: Entry[]): HTMLElement | false {
+  const all = todos.slice(0, todos.length > maxDots ? maxDots - 1 : maxDots).map((e) => listDot(() => e.list));
+  const props = { class: "day-dots", role: "img", "aria-label": t.toDo(todos.length) };
+  return todos.length > 0 && h("span", props, ...all, todos.length > maxDots && icon("plus"));
+}
+
 /** cell shows the first to-dos of a day. Its date links to all that are due on it. */
 function cell({ day, todos, repeats }: Day, otherMonth: boolean, limit: number): HTMLElement {
   const all = [...todos, ...repeats];
@@ -72,7 +81,7 @@ function cell({ day, todos, repeats }: Day, otherMonth: boolean, limit: number):
   const href = `/filter?f=${encodeURIComponent(`!done & due=${day}`)}`;
   const more = todos.length > limit && h("li", { class: "soft" }, h("a", { href }, t.andMore(todos.length - limit)));
   const date = h("time", { datetime: day }, h("span", {}, `${weekday(day)} `), dayNumber(day));
-  const link = h("a", { href, title: longDay(day) }, date, h("b", {}, todos.length || ""));
+  const link = h("a", { href, title: longDay(day) }, date, dots(todos.filter((e) => !e.done)));
   const kind = (day === today() ? "now" : "") + (otherMonth ? " other" : "");
   return h("li", { class: kind }, link, h("ul", {}, ...rows, more));
 }
