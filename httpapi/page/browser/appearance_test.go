@@ -108,7 +108,6 @@ func TestScreensAreAccessible(t *testing.T) {
 				b.waitText(".selection", "1 selected")
 			default:
 				b.followLink("/list/Home")
-				b.fromListMenu("Edit list")
 				b.click(sharingButton)
 				b.waitText(".share", "eve")
 				b.wait(`document.getAnimations().length === 0`)

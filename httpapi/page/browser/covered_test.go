@@ -75,16 +75,13 @@ func TestNothingCoversAControl(t *testing.T) {
 		b.checkUncovered("a selection")
 		b.keys(kb.Escape)
 		for _, opener := range []string{listMenuButton, "Sections", "Edit list", sharingButton} {
-			if opener != sharingButton {
-				b.wait(`(document.querySelector("dialog")?.close(), !document.querySelector("dialog"))`)
-			}
-			open := b.eval(`document.querySelectorAll("dialog").length`)
-			if strings.Contains(opener, "[") {
+			b.wait(`(document.querySelector("dialog")?.close(), !document.querySelector("dialog"))`)
+			if strings.ContainsAny(opener, "[.") {
 				b.click(opener)
 			} else {
 				b.fromListMenu(opener)
 			}
-			b.wait(`document.querySelectorAll("dialog").length > ` + open)
+			b.wait(`document.querySelector("dialog")`)
 			b.wait(`document.getAnimations().length === 0`)
 			b.checkUncovered(opener)
 		}

@@ -141,8 +141,7 @@ func shareAndRemind(t *testing.T, ann, eve *tab) {
 	}
 	importFile("garden.csv", "Task,Project\nMow,Garden\nPaint the fence,Garden\n", "Import 2 to-dos")
 	ann.click(`.side a[href="/list/Garden"]`)
-	ann.fromListMenu("Edit list")
-	ann.click(`dialog [name="sharing"]`)
+	ann.click(sharingButton)
 	ann.click(`[aria-label="Add: eve"]:enabled`)
 	ann.waitText(".said", "Eve can change this list.")
 	ann.visit("/")

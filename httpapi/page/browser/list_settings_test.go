@@ -24,11 +24,11 @@ func TestListSettingsAndTrash(t *testing.T) {
 	call(t, node, "PATCH", "/v1/preferences", map[string]string{"default_remind": "-PT1H"})
 	settings := func() {
 		b.fromListMenu("Edit list")
-		b.click(`dialog [name="settings"]`)
+		b.click("dialog .zone")
 		b.wait(`document.querySelector('[name="tz"]')`)
 	}
 	save := func() {
-		b.click("dialog .settings .main")
+		b.click("dialog + dialog .main")
 		b.wait(`document.querySelectorAll("dialog").length === 1`)
 		b.keys(kb.Escape)
 		b.wait(`!document.querySelector("dialog")`)

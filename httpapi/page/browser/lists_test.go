@@ -8,8 +8,9 @@ import (
 )
 
 const (
-	sharingButton = `dialog button[name="sharing"]`
-	orderButton   = `dialog button[name="order"]`
+	sharingButton = `.list-tools .chip`
+	linksButton   = `.share .item:has([href="#chain"])`
+	orderButton   = `dialog button.order`
 )
 
 // A list can be created, renamed, coloured, deleted and brought back, and other tabs follow it.
@@ -26,7 +27,7 @@ func TestEditLists(t *testing.T) {
 	other.write("Half a line")
 
 	b.fromListMenu("Edit list")
-	b.wait(`document.querySelector("dialog input").value === "work"`)
+	b.wait(`document.querySelector("dialog input")?.value === "work"`)
 	b.write("Office / home")
 	b.click(`.colours input[aria-label="teal"]`)
 	b.saveScreenshot("dialog")
@@ -51,6 +52,7 @@ func TestEditLists(t *testing.T) {
 	b.waitText(".side .lists a", "Office / home")
 
 	b.click(`.side h2 button`)
+	b.waitFocusOn("dialog input")
 	b.write("work") // the renamed list had it
 	b.keys(kb.Enter)
 	b.waitText("h1", "work")

@@ -35,8 +35,8 @@ func TestLinksAndFeeds(t *testing.T) {
 	}
 
 	b.visit("/list/Shopping")
-	b.fromListMenu("Edit list")
-	b.click(`dialog [name="links"]`)
+	b.click(sharingButton)
+	b.click(linksButton)
 	b.click(`[name="notes"]`)
 	b.click(`[name="secret-name"]`)
 	b.keys(kb.Enter)

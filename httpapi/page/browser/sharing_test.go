@@ -62,6 +62,7 @@ func TestShareAList(t *testing.T) {
 	people := withAccounts(t, nodes)
 	ann, eve := people["ann"], people["eve"]
 	ann.click(".side h2 button")
+	ann.waitFocusOn("dialog input")
 	ann.write("Groceries")
 	ann.keys(kb.Enter)
 	ann.waitText("h1", "Groceries")
@@ -70,7 +71,6 @@ func TestShareAList(t *testing.T) {
 	ann.keys(kb.Enter)
 	ann.waitRows("Milk")
 
-	ann.fromListMenu("Edit list")
 	ann.click(sharingButton)
 	ann.waitText(".share", "Does not see this list")
 	choose := func(b *tab, label, value string) {

@@ -137,6 +137,7 @@ func TestTicks(t *testing.T) {
 		b.followLink("/list/shed")
 		b.click(boxOf("Paint")) // in its old list it had the id of Spade
 		b.click(".side h2 button")
+		b.waitFocusOn("dialog input")
 		b.write("Attic")
 		b.keys(kb.Enter)
 		b.waitText(".side", "Attic")

@@ -120,6 +120,7 @@ func TestNothingIsSharedUnawares(t *testing.T) {
 	b.step(t, "lists sort by the alphabet, and case makes no new one", func(t *testing.T) {
 		waitFor(t, "Chores home Trip", sidebar)
 		b.click(".side h2 button")
+		b.waitFocusOn("dialog input")
 		b.write("chores")
 		b.keys(kb.Enter)
 		b.waitText("dialog .late", "Another list has this name.")
@@ -127,7 +128,6 @@ func TestNothingIsSharedUnawares(t *testing.T) {
 	})
 	b.step(t, "sharing is not beside Cancel", func(t *testing.T) {
 		b.followLink("/list/Chores")
-		b.fromListMenu("Edit list")
 		b.click(sharingButton)
 		b.wait(`document.querySelector('[aria-label="Add: eve"]:enabled')`)
 		b.wait(`!document.querySelector(".share").innerText.includes("Cancel")`)

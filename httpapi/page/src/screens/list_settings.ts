@@ -1,4 +1,4 @@
-// The dialog with the rarely used settings of a list: its time zone, archiving, and its files.
+// The sheet with the rarely used settings of a list: its time zone, archiving, and its files.
 
 import { zone } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
@@ -9,10 +9,11 @@ import { knownVersion } from "../data/client.ts";
 import { preferences } from "../data/preferences.ts";
 import { navigate } from "../data/route.ts";
 import { lists } from "../data/store.ts";
-import { dialog } from "../ui/dialog.ts";
 import { listTitle } from "../ui/row.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
-import { choice, labelled } from "./controls.ts";
+import { choice } from "./controls.ts";
+import { action, checkRow, foot } from "./list_parts.ts";
 
 const text = TEXTS("listSettings");
 
@@ -23,7 +24,7 @@ function zoneMenu(current: string, follows: boolean): HTMLSelectElement {
   return choice("tz", [["", none], ...options], current);
 }
 
-/** listSettings opens the dialog for one of the user's own lists. */
+/** listSettings opens the sheet for one of the user's own lists. */
 export function listSettings(list: string): void {
   const { tz: stored = "", tz_chosen, shared, archived = false } = lists().get(list) ?? {};
   const follows = knownVersion >= 3 && !shared;
@@ -49,16 +50,11 @@ export function listSettings(list: string): void {
   };
   const form = h(
     "form",
-    { class: "stack", onsubmit: save },
-    h("div", {}, labelled(t.ownZone, zones), h("small", {}, text.zoneHelp)),
-    h("div", {}, h("label", { class: "check" }, archive, text.archive), h("small", {}, text.archiveHelp)),
-    h(
-      "div",
-      { class: "line" },
-      h("button", { class: "button main" }, t.save),
-      h("button", { type: "button", class: "button", onclick: () => box.close() }, t.cancel),
-      h("button", { type: "button", class: "button files", onclick: files }, text.files),
-    ),
+    { onsubmit: save },
+    h("label", { class: "named" }, h("span", {}, t.ownZone), zones, h("small", {}, text.zoneHelp)),
+    checkRow("lists", archive, text.archive, text.archiveHelp),
+    action("file", text.files, files, "files"),
+    foot(t.save, () => box.close()),
   );
-  const box = dialog(title, h("h2", { dir: "auto" }, title), h("div", { class: "settings controls" }, form));
+  const box = sheet({ title, class: "list-sheet" }, form);
 }

@@ -1,47 +1,48 @@
-// The dialogs that arrange a list for the user alone: its place, its notices, and leaving it. Their controls act at once.
+// The sheets that arrange a list for the user alone: its place, its notices, and leaving it. Their controls act at once.
 
 import { t as common } from "../base/messages.ts";
-import { h } from "../base/view.ts";
+import { type Child, h } from "../base/view.ts";
+import { knownVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
 import { moveList, orderedLists } from "../data/preferences.ts";
 import { requestWithCookie, signedInAs } from "../data/session.ts";
-import { dialog } from "../ui/dialog.ts";
-import { muteBox } from "../ui/list_dialog.ts";
-import { noticesButton } from "../ui/notice_buttons.ts";
-import { mute } from "../ui/reminders.ts";
+import { mute, muted } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { mayWrite, ownerOf, sharesPath } from "../ui/sharing.ts";
+import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { askFirst } from "./forms.ts";
+import { action, checkRow } from "./list_parts.ts";
 
 const t = TEXTS("sharing");
 
 export const sharePath = (list: string, person: string): string => `${sharesPath(list)}/${encodeURIComponent(person)}`;
 
-/** moveButtons returns the buttons that move a list in the user's order. */
-function moveButtons(list: string): HTMLElement {
-  const button = (by: 1 | -1, text: string): HTMLElement => {
-    const onclick = (): void => {
-      const all = orderedLists().map((l) => l.name);
-      const at = all.indexOf(list) + by;
-      if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
-    };
-    return h("button", { type: "button", onclick }, text);
+/** muteRow returns the checkbox that turns off the reminders of a list. */
+export function muteRow(list: string, changed?: (quiet: boolean) => void): HTMLElement {
+  const onchange = (): void => changed?.(box.checked);
+  const box = h("input", { type: "checkbox", name: "mute", checked: muted().has(list), onchange });
+  return checkRow("bell", box, TEXTS("listSheet").noReminders);
+}
+
+/** ownRows returns the rows that move a list in the user's order, and that of its notices. Those need accounts. */
+function ownRows(list: string): Child[] {
+  const move = (by: 1 | -1): void => {
+    const all = orderedLists().map((l) => l.name);
+    const at = all.indexOf(list) + by;
+    if (all[at]) void moveList(list, by > 0 ? all[at + 1] : all[at]).then((error) => error && toast(error));
   };
-  return h("div", { class: "buttons" }, button(-1, common.moveUp), button(1, common.moveDown), noticesButton(list));
+  const notices = (): unknown => import("./notices.ts").then((m) => m.notifyDialog(list), toast);
+  return [
+    action("down", common.moveUp, () => move(-1), "up"),
+    action("down", common.moveDown, () => move(1)),
+    signedInAs() !== "" && knownVersion !== 1 && action("news", TEXTS("noticeButtons").notices, notices),
+  ];
 }
 
-/** closableDialog opens a dialog with a heading and a Close button. */
-function closableDialog(title: string, content: HTMLElement[], moreButton?: HTMLElement): HTMLDialogElement {
-  const close = h("button", { class: "main", onclick: () => box.close() }, common.Close);
-  const buttons = h("div", { class: "buttons" }, close, moreButton);
-  const box = dialog(title, h("h2", { dir: "auto" }, title), ...content, buttons);
-  return box;
-}
-
-/** orderDialog opens the dialog for a list that the user owns. */
-export function orderDialog(list: string): void {
-  closableDialog(`${common.changeOrder}: ${listTitle(list)}`, [moveButtons(list)]);
+/** orderSheet opens the sheet for a list that the user owns. */
+export function orderSheet(list: string): void {
+  sheet({ title: `${common.changeOrder}: ${listTitle(list)}`, class: "list-sheet" }, ...ownRows(list));
 }
 
 /** askToLeave asks before the user leaves another person's list. close ends the dialog behind, which would hide an error. */
@@ -51,13 +52,13 @@ export function askToLeave(list: string, close: () => void): void {
   askFirst(t.leaveAsk(listTitle(list)), t.leaveDoes, t.leave, leave);
 }
 
-/** guestDialog opens the dialog for another person's list. */
-export function guestDialog(list: string): void {
-  const onclick = (): void => askToLeave(list, () => box.close());
-  const muting = muteBox(list, (on) => void mute(list, on));
-  const content = [
-    h("p", {}, (mayWrite(list) ? t.sharedToWrite : t.sharedToRead)(displayName(ownerOf(list)))),
-    h("form", {}, moveButtons(list), muting),
-  ];
-  const box = closableDialog(listTitle(list), content, h("button", { class: "late", onclick }, t.leave));
+/** guestSheet opens the sheet for another person's list. */
+export function guestSheet(list: string): void {
+  const note = (mayWrite(list) ? t.sharedToWrite : t.sharedToRead)(displayName(ownerOf(list)));
+  const box = sheet(
+    { title: listTitle(list), note, class: "list-sheet" },
+    muteRow(list, (quiet) => void mute(list, quiet)),
+    ...ownRows(list),
+    action("out", t.leave, () => askToLeave(list, () => box.close()), "late"),
+  );
 }

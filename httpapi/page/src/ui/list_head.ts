@@ -29,7 +29,7 @@ export function listButtons(list: string, views: View[]): HTMLElement {
   return h(
     "div",
     { class: "list-tools", hidden: () => !lists().has(list) },
-    h("button", { class: "chip", hidden: !signedInAs(), onclick: () => shareList(list) }, avatars(others), () =>
+    h("button", { class: "chip", onclick: () => shareList(list) }, avatars(others), () =>
       isShared(list) ? words.shared : words.share,
     ),
     h("button", { class: "icon", "aria-label": words.menu, title: words.menu, onclick: menu }, icon("dots")),
