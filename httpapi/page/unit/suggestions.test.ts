@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Earlier, indexOf, sharedPage, signAt, splitMatch, suggestionsFor } from "../src/data/suggestions.ts";
+import { type Earlier, indexOf, sharedPage, signAt, splitMatch, suggestionsFor, titleFor } from "../src/data/suggestions.ts";
 
 /** A title with a day of January is done. */
 const todos = (...all: [title: string, day?: number][]): Earlier[] =>
@@ -16,9 +16,36 @@ test("suggestionsFor", () => {
     ["suss", "Süßstoff"],
     ["mi", "Milk powder|Milk|Oat milk"],
     ["milk ", "Milk|Milk powder|Oat milk"],
-    ["ilk", ""],
+    ["ilk", "Oat milk|Milk powder|Milk"],
+    ["lk", ""],
     [" ", ""],
   ]) assert.equal(suggestionsFor(index, typed).map((e) => e.title).join("|"), want, typed);
+});
+
+test("words as in search, parts of words, and amounts", () => {
+  const titles = ["Hafermilch", "Milchreis", "Œufs", "Huile d'olive", "Semi-skimmed milk", "Coffee", "3 Coffee", "7 Up", "Vitamin B 12", "500 g flour", "Limes x2", "🥛", "低脂牛乳"];
+  const index = indexOf(todos(...titles.map((title): [string, number] => [title, 1])));
+  for (const [typed, want] of [
+    ["milch", "Milchreis|Hafermilch"],
+    ["oeu", "Œufs"],
+    ["olive", "Huile d'olive"],
+    ["d’ol", "Huile d'olive"],
+    ["skimmed", "Semi-skimmed milk"],
+    ["milk semi", "Semi-skimmed milk"],
+    ["牛乳", "低脂牛乳"],
+    ["🥛", "🥛"],
+    ["2 coffee", "2 Coffee"],
+    ["coffee x2", "Coffee x2"],
+    ["2x cof", "2x Coffee"],
+    ["3 cof", "3 Coffee"],
+    ["7", "7 Up"],
+    ["7 u", "7 Up"],
+    ["2 vit", "2 Vitamin B 12"],
+    ["1,5 kg flo", "1,5 kg flour"],
+    ["flour x2", "500 g flour x2"],
+    ["4 l", "4 Limes"],
+    ["2 tea", ""],
+  ]) assert.equal(suggestionsFor(index, typed).map((e) => titleFor(e, typed)).join("|"), want, typed);
 });
 
 test("completions within a second and within a millisecond", () => {
@@ -33,6 +60,10 @@ test("splitMatch", () => {
     ["Oat milk", "MI", "Oat |mi|lk"],
     ["Cre\u0300me", "cre", "|Cre\u0300|me"],
     ["Süßstoff", "sus", "|Süß|stoff"],
+    ["Hafermilch", "milch", "Hafer|milch|"],
+    ["Huile d'olive", "ol", "Huile d'|ol|ive"],
+    ["2 Œufs", "2 oeu", "2 |Œu|fs"],
+    ["Semi-skimmed milk", "milk semi", "Semi-skimmed |milk|"],
     ["Tea", "x", "Tea||"],
   ]) assert.equal(splitMatch(title, typed).join("|"), want);
 });

@@ -2,6 +2,8 @@
 
 import { latestFirst } from "../base/completion.ts";
 import type { Entry } from "../base/types.ts";
+import { folded, matchOf, spaced, wordsOf } from "../base/words.ts";
+import { splitAmount, withAmount } from "./amounts.ts";
 
 const maxSuggestions = 3;
 
@@ -11,18 +13,11 @@ export type Earlier = Entry & { hasSubtasks?: boolean; hadDetails?: boolean };
 /** caseless returns a text in the form in which titles and section names count as equal. */
 export const caseless = (text: string): string => text.normalize().trim().replace(/\s+/g, " ").toLowerCase();
 
-/** folded is caseless without accents. */
-export const folded = (text: string): string =>
-  caseless(text)
-    .normalize("NFD")
-    .replace(/[\u0300-\u036f]/g, "")
-    .replaceAll("ß", "ss");
-
 /** sectionLike returns the section that differs from a name at most in case. */
 export const sectionLike = (names: string[], name: string): string | undefined =>
   names.includes(name) ? name : names.find((other) => caseless(other) === caseless(name));
 
-/** An Index has one to-do for each caseless title, with its folded title. */
+/** An Index has one to-do for each caseless title, with its spaced title. */
 export type Index = Map<string, { e: Earlier; text: string }>;
 
 /** indexOf orders to-dos from the one done last to the open ones. Of those with one title it keeps an open one, else the first. */
@@ -31,35 +26,53 @@ export function indexOf(todos: Earlier[]): Index {
   for (const e of [...latestFirst(todos.filter((e) => e.done)), ...todos.filter((e) => !e.done)]) {
     const key = caseless(e.title);
     if (!e.done && index.get(key)?.e.done) index.delete(key);
-    if (!index.has(key)) index.set(key, { e, text: folded(e.title) });
+    if (!index.has(key)) index.set(key, { e, text: spaced(e.title) });
   }
   return index;
 }
 
+/** titleFor returns the title that a suggestion stands for. It has the typed amount, unless that is the start of its own title. */
+export const titleFor = (e: Earlier, typed: string): string =>
+  spaced(e.title).startsWith(spaced(typed)) ? e.title : withAmount(e.title, typed);
+
 /**
- * suggestionsFor returns up to three to-dos for a typed text: the exact title, then titles that begin with it, then titles with a later
- * word that does. If an open title begins with it, one open to-do is among them.
+ * suggestionsFor returns up to three to-dos for a typed text: the exact title, then titles that begin with it, then titles with its words,
+ * then those that have them inside words. An amount is ignored. If an open title begins with the text, one open to-do is among them.
  */
 export function suggestionsFor(index: Index, typed: string): Earlier[] {
-  const start = folded(typed);
-  if (!start) return [];
+  const [, name] = splitAmount(typed);
+  const [whole, start, words] = [spaced(typed), spaced(name), wordsOf(name)];
+  if (!name) return [];
   const having = (test: (text: string) => boolean): Earlier[] =>
     [...index.values()].filter(({ text }) => test(text)).map(({ e }) => e);
-  const starting = having((text) => text.startsWith(start));
-  const exact = index.get(caseless(typed))?.e ?? [];
-  const all = new Set([exact, starting, having((text) => text.includes(` ${start}`))].flat());
-  const best = [...all].slice(0, maxSuggestions);
+  const starting = words.length
+    ? [...having((text) => text.startsWith(whole)), ...having((text) => text.startsWith(start))]
+    : having(() => true).filter((e) => e.title.startsWith(name)); // an emoji is no word
+  const exact = [typed, name].flatMap((text) => index.get(caseless(text))?.e ?? []);
+  const later = [2, 1].flatMap((match) => having((text) => matchOf(text, words) === match));
+  const byTitle = new Map<string, Earlier>(); // with a typed amount, "2 eggs" and "6 eggs" are one suggestion
+  for (const e of new Set([...exact, ...starting, ...later])) {
+    const key = caseless(titleFor(e, typed));
+    const rival = byTitle.get(key);
+    if (rival ? rival.done && !e.done : byTitle.size < maxSuggestions) byTitle.set(key, e);
+    if (name === typed.trim() && byTitle.size === maxSuggestions) break;
+  }
+  const best = [...byTitle.values()];
   const open = starting.find((e) => !e.done);
   return open && best.every((e) => e.done) ? best.with(-1, open) : best;
 }
 
-/** splitMatch splits a title into the parts before, of and after a typed text. */
+/** splitMatch splits a title into the parts before, of and after a typed text, or else its first word. It prefers the start of a word. */
 export function splitMatch(title: string, typed: string): [string, string, string] {
-  const wanted = folded(typed);
-  for (const { index: from } of title.matchAll(/(?<!\S)\S/gu)) {
-    if (!folded(title.slice(from)).startsWith(wanted)) continue;
+  const [, name] = splitAmount(typed);
+  const starts = [...title.matchAll(/(?<![\p{L}\p{N}\p{M}])\S/gu), ...title.matchAll(/\S/gu)];
+  for (const wanted of [folded(name), ...wordsOf(name).slice(0, 1)]) {
+    const from = starts.find(({ index }) => folded(title.slice(index)).startsWith(wanted))?.index;
+    if (from === undefined) continue;
+    const goesOn = (to: number): boolean =>
+      !folded(title.slice(from, to)).startsWith(wanted) || /\p{M}/u.test(title[to] ?? "");
     let to = from + 1;
-    while (!folded(title.slice(from, to)).startsWith(wanted) || /\p{M}/u.test(title[to] ?? "")) to++;
+    while (to < title.length && goesOn(to)) to++;
     return [title.slice(0, from), title.slice(from, to), title.slice(to)];
   }
   return [title, "", ""];

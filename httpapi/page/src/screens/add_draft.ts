@@ -124,6 +124,13 @@ export class Draft {
     else this.add(text, this.line.literal(), { title: text, date: this.defaultDay(), ...this.picked() });
   }
 
+  /** addLike adds a new to-do with another title in the section of an earlier one. */
+  addLike(e: Earlier, title: string): void {
+    this.line.set(""); // its words are no date
+    if (e.section && !this.section()) this.pickSection(e.section);
+    this.add(title, [title], { date: this.defaultDay(), ...this.picked(), rotation: undefined, title });
+  }
+
   /** addAgain reopens a done to-do, or adds a new one with its title. */
   addAgain(e: Earlier): void {
     this.line.set(""); // its words are no date

@@ -9,6 +9,7 @@ import { isPhone } from "../ui/dock.ts";
 import { chips } from "./add_chips.ts";
 import { Draft } from "./add_draft.ts";
 import { listbox } from "./add_listbox.ts";
+import { recentChips } from "./add_recent.ts";
 import "./add_helper.css";
 
 export { keepDoneTitles } from "../data/done_titles.ts";
@@ -75,7 +76,7 @@ function build(field: AddField): void {
   });
   const label = words.add.length > maxButtonText ? icon("plus") : words.add;
   form.firstElementChild?.append(h("button", { class: "btn main", "aria-label": words.add }, label));
-  form.append(preview, options.node, h("p", { class: "spoken", role: "status" }, double));
+  form.append(preview, options.node, recentChips(draft, isOpen), h("p", { class: "spoken", role: "status" }, double));
   effect(() => {
     form.classList.toggle("open", isOpen());
     // A desktop has the field above the rows. They must not move when a click on one takes the focus.

@@ -14,9 +14,10 @@ import {
   signAt,
   splitMatch,
   suggestionsFor,
+  titleFor,
   turnsFrom,
 } from "../data/suggestions.ts";
-import { screenEntries } from "../ui/actions.ts";
+import { screenEntries, setFields } from "../ui/actions.ts";
 import { avatar, avatars } from "../ui/avatar.ts";
 import { focusRow } from "../ui/row.ts";
 import { sectionNames } from "../ui/section_edits.ts";
@@ -56,17 +57,29 @@ function showRow(draft: Draft, e: Earlier): void {
   document.activeElement?.closest("li")?.animate({ backgroundColor: ["var(--mark)", "var(--mark)"] }, 1500);
 }
 
+/** earlierOption offers an earlier to-do. A typed amount goes into its title, also if it is on the list already. */
 function earlierOption(draft: Draft, e: Earlier): Option {
-  const [before, match, after] = splitMatch(e.title, draft.line.text());
-  const note = e.done ? draft.section() || e.section : words.alreadyThere;
+  const title = titleFor(e, draft.line.text());
+  const [before, match, after] = splitMatch(title, draft.line.text());
+  const note = e.done
+    ? draft.section() || e.section
+    : title === e.title
+      ? words.alreadyThere
+      : words.insteadOf(e.title);
   return {
-    key: [e.title, match, note].join("\n"),
+    key: [title, match, note].join("\n"),
     content: () => [
       icon(e.done ? "plus" : "lists"),
       h("span", { class: "grow cut" }, h("bdi", {}, before, h("b", {}, match), after)),
       h("small", { class: e.done ? "cut" : "double" }, note),
     ],
-    pick: () => (e.done ? draft.addAgain(e) : showRow(draft, e)),
+    pick(): void {
+      if (!e.done) {
+        if (title !== e.title) setFields([e], { title });
+        showRow(draft, e);
+      } else if (title === e.title) draft.addAgain(e);
+      else draft.addLike(e, title);
+    },
   };
 }
 
