@@ -1,9 +1,9 @@
-// The search and filter screens. The node runs the queries. Offline, search falls back to the loaded to-dos.
+// The search and filter screens. The node runs the queries. Search shows the loaded to-dos at once, and adds the node's below them.
 
 import { computed, effect, h, icon, onCleanup, signal } from "../base/view.ts";
 import { get } from "../data/client.ts";
 import { defaultList } from "../ui/add_field.ts";
-import { entries, findEntry, quickAdd } from "../data/changes.ts";
+import { entries, findEntry, quickAdd, rowKey } from "../data/changes.ts";
 import { zone } from "../base/dates.ts";
 import { promptText } from "../ui/dialog.ts";
 import { preferences, updatePreferences } from "../data/preferences.ts";
@@ -16,7 +16,11 @@ import { getUpTo } from "../data/pages.ts";
 import { filterOf } from "../data/filter_words.ts";
 import { problemText } from "../data/problems.ts";
 import { t } from "../base/messages.ts";
+import { matchOf, spaced, wordsOf } from "../base/words.ts";
+import { commentCount } from "../ui/row_texts.ts";
 import type { Entry, Preferences } from "../base/types.ts";
+
+const maxHits = 50; // of the loaded to-dos, and of the node
 
 interface SearchResult {
   entries: Entry[];
@@ -50,12 +54,36 @@ function debouncedSearch(delay: number, query: (text: string, stop: AbortSignal)
   return { found, errorText, search };
 }
 
-const folded = (text: string) => text.normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+const spacedTexts = new WeakMap<Entry, [title: string, all: string]>();
 
-/** searchLocally searches the loaded to-dos. */
-function searchLocally(text: string): SearchResult {
-  const words = folded(text).split(/\s+/).filter(Boolean);
-  return { entries: entries().filter((e) => words.every((w) => folded(`${e.title} ${e.tags?.join(" ") ?? ""} ${e.notes ?? ""}`).includes(w))).slice(0, 50) };
+function textsOf(e: Entry): [title: string, all: string] {
+  const texts = spacedTexts.get(e) ?? [spaced(e.title), spaced(`${e.title} ${e.tags ?? ""} ${e.notes ?? ""}`)];
+  spacedTexts.set(e, texts);
+  return texts;
+}
+
+/** searchLocally searches the loaded to-dos. Matches in the title come first. A text without words, such as an emoji, is looked for as it is. */
+function searchLocally(text: string): Entry[] {
+  const words = wordsOf(text);
+  if (!text) return [];
+  const all = entries().filter((e) => (words.length ? matchOf(textsOf(e)[1], words) : e.title.includes(text)));
+  const ranks = Map.groupBy(all, (e) => matchOf(textsOf(e)[0], words));
+  return [2, 1, 0].flatMap((rank) => ranks.get(rank) ?? []).slice(0, maxHits);
+}
+
+/** commentExcerpts returns the excerpts of hits that have some of the words only in their comments. */
+function commentExcerpts(): { of(e: Entry): string; read(hits: Entry[], text: string, stop: AbortSignal): void } {
+  const all = signal<Record<string, string>>({});
+  const show = (e: Entry, excerpt: string) => all.set({ ...all(), [rowKey(e)]: excerpt });
+  return {
+    of: (e) => all()[rowKey(e)] ?? "",
+    read(hits, text, stop) {
+      const missing = (e: Entry): [Entry, string[]] => [e, wordsOf(text).filter((word) => !matchOf(textsOf(e)[1], [word]))];
+      const wanted = hits.filter(commentCount).map(missing).filter(([, words]) => words.length);
+      stop.addEventListener("abort", () => all.set({}));
+      if (wanted.length) import("./search_excerpts.ts").then((m) => m.readExcerpts(wanted, stop, show)).catch(() => {});
+    },
+  };
 }
 
 function searchField(label: string, hint: string, text: string | (() => string), symbol: string, more: HTMLElement[] = []): [HTMLElement, HTMLInputElement] {
@@ -69,25 +97,46 @@ const searchTabs = (on: string) => [{ text: t.words, href: "/search", on: on ===
 
 export function searchScreen(text: string): ScreenSpec {
   const rows = scroller();
-  const { found, errorText, search } = debouncedSearch(150, (q, signal) => get<SearchResult>("/v1/search", { q, limit: "50" }, { signal, timeout: 2000 }).catch((error) => (error instanceof DOMException ? Promise.reject(error) : searchLocally(q))));
+  const typed = signal(text.trim());
+  const excerpts = commentExcerpts();
+  const { found, search } = debouncedSearch(150, async (q, signal) => {
+    const result = await get<SearchResult>("/v1/search", { q, limit: String(maxHits) }, { signal, timeout: 2000 }).catch((): SearchResult => ({ entries: [] }));
+    signal.throwIfAborted();
+    excerpts.read(result.entries, q, signal);
+    return result;
+  });
   const [form, input] = searchField(t.Search, t.Search, text, "find");
-  form.append(h("div", { class: "preview", hidden: () => found() !== undefined }, h("span", {}, t.searchHint)));
-  const order = computed(() => (found()?.entries ?? []).map((e) => findEntry(e.list, e.id)).filter((e) => e !== undefined));
-  const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => (found(), t.addInstead(input.value)));
-  const none = h("div", { class: "empty", hidden: () => found() === undefined || order().length > 0 }, h("p", {}, t.noMatch), addButton);
-  rows.append(h("p", { class: "empty", hidden: () => !found()?.near }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true }))), rows), none, h("p", { class: "empty", role: "alert" }, errorText));
+  form.append(h("div", { class: "preview", hidden: () => typed() !== "" }, h("span", {}, t.searchHint)));
+  const shown = new Map<string, Entry>(); // for the typed text, in the order of arrival, so that no row moves
+  const local = computed(() => searchLocally(typed()));
+  const order = computed(() => {
+    for (const e of [...local(), ...(found()?.entries ?? [])]) shown.set(rowKey(e), e);
+    return [...new Set([...shown.values()].flatMap((e) => findEntry(e.list, e.id) ?? []))];
+  });
+  const onlyNear = signal(false); // the note would move rows that are there already
+  const addButton = h("button", { class: "link", onclick: () => (quickAdd({ list: defaultList(), text: input.value, literal: [], shown: { title: input.value } }), navigate("/")) }, () => t.addInstead(typed()));
+  const none = h("div", { class: "empty", hidden: () => !typed() || order().length > 0 }, h("p", {}, () => (found() ? t.noMatch : t.searching)), addButton);
+  rows.append(h("p", { class: "empty", hidden: () => !found()?.near || !onlyNear() }, t.nearMatches), rowList(computed(() => order().map((e) => ({ e, withList: true, excerpt: excerpts.of }))), rows), none);
+  const ask = (immediately: boolean) => {
+    onlyNear.set(local().length === 0);
+    search(typed(), immediately);
+  };
   input.addEventListener("input", () => {
     navigate("/search?q=" + encodeURIComponent(input.value), { replace: true });
-    search(input.value);
+    if (input.value.trim() === typed()) return;
+    shown.clear();
+    found.set(undefined);
+    typed.set(input.value.trim());
+    ask(false);
   });
   input.addEventListener("keydown", (event) => {
     if (event.key !== "ArrowDown" && event.key !== "Enter") return;
     event.preventDefault();
     if (order()[0]) focusRow(order()[0]);
   });
-  search(text, true);
+  ask(true);
   queueMicrotask(() => input.focus());
-  return { title: () => t.Search, note: () => (found() ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, order };
+  return { title: () => t.Search, note: () => (found() || order().length ? String(order().length) : ""), tabs: searchTabs("words"), tabsOnPhone: true, field: form, rows, order };
 }
 
 const isSaved = (text: string) => preferences().filters.some((f) => f.filter === text);

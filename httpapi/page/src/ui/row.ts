@@ -32,6 +32,7 @@ export interface RowItem {
   depth?: number; // the subtask level; set only if the list is shown in manual order
   byTime?: boolean; // show the time instead of the day, which is in the heading
   withList?: boolean;
+  excerpt?: (e: Entry) => string; // of the comment that a search has found
 }
 
 /** checkbox returns a native checkbox that shows the priority until it is checked. When disabled, it still takes the focus for its row. */
@@ -99,7 +100,7 @@ function commentFact(e: Entry): Fact | false {
   );
 }
 
-function factsOf({ e, withList }: RowItem, subtasks: string): Fact[] {
+function factsOf({ e, withList, excerpt }: RowItem, subtasks: string): Fact[] {
   const all: (Fact | false)[] = [
     e.done && ["by", doneText(e), "tick"],
     withList === true && ["in", listTitle(e.list)],
@@ -108,6 +109,7 @@ function factsOf({ e, withList }: RowItem, subtasks: string): Fact[] {
     Boolean(e.notes) && ["noted", "", "note"],
     ["subtasks", subtasks],
     commentFact(e),
+    ["excerpt", excerpt?.(e) ?? ""],
     ["unseen", newsMarks().get(keyOf(e.list, e.id)) ?? ""],
     isPhone() && ["tags", tagText(e)],
   ];
