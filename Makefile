@@ -70,7 +70,7 @@ test: ## all tests, except those of slow-test, browser and household
 slow-test: ## the slowest tests on real processes
 	$(GOTEST) -run '$(SLOW)' ./cmd/todod/e2e
 
-browser: ## the tests of the web page, in Chromium and Firefox
+browser: ## the tests of the web page, in Chromium, Firefox and WebKit
 	$(GOTEST) $(BROWSER)
 
 household: ## three people use the page's queue offline and on journeys, against a real node
