@@ -81,7 +81,7 @@ func startWebKit(t *testing.T) *webKit {
 		_, err := w.try("GET", "/status", nil)
 		return fmt.Sprint(err)
 	})
-	session := w.post("/session", object{"capabilities": object{"alwaysMatch": object{"timeouts": object{"implicit": waitTimeout.Milliseconds()}}}})
+	session := w.post("/session", object{"capabilities": object{}})
 	w.url += fmt.Sprint("/session/", session.(object)["sessionId"])
 	w.post("/window/rect", object{"width": 390, "height": 900})
 	t.Cleanup(func() {
@@ -137,6 +137,7 @@ func (w *webKit) waitFor(js, want string) {
 // find waits for an element and for the end of all animations, and returns the element's path.
 func (w *webKit) find(selector string) string {
 	w.t.Helper()
+	w.waitFor(query(selector)+" !== null", "true") // the driver's own wait fails if another page loads
 	found := w.post("/element", object{"using": "css selector", "value": selector})
 	w.waitFor(`document.getAnimations().filter((a) => a.effect.getTiming().iterations === 1).length`, "0")
 	return fmt.Sprint("/element/", found.(object)["element-6066-11e4-a52e-4f735466cecf"])

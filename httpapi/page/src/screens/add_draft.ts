@@ -127,8 +127,8 @@ export class Draft {
   /** addLike adds a new to-do with another title in the section of an earlier one. */
   addLike(e: Earlier, title: string): void {
     this.line.set(""); // its words are no date
-    if (e.section && !this.section()) this.pickSection(e.section);
-    this.add(title, [title], { date: this.defaultDay(), ...this.picked(), rotation: undefined, title });
+    const set: Fields = { date: this.defaultDay(), ...this.picked(), rotation: undefined };
+    this.add(title, [title], { ...set, title, section: this.section() || e.section });
   }
 
   /** addAgain reopens a done to-do, or adds a new one with its title. */
@@ -148,7 +148,7 @@ export class Draft {
   private typed(text: string, literal: string[], known: Fields): QuickAdd {
     const [list, day] = [this.list(), this.defaultDay()];
     const { title = text } = known;
-    const section = this.section() || this.earlier().get(caseless(title))?.e.section;
+    const section = this.section() || known.section || this.earlier().get(caseless(title))?.e.section;
     const fields = { ...this.picked(), rotation: known.rotation };
     const spare = Object.values(fields).some(Boolean) ? spareLine(text, literal, known, day) : undefined;
     return { list, text, literal, shown: withTypedZone(list, known), day, section, fields, spare };

@@ -42,7 +42,13 @@ export function recentChips(draft: Draft, isOpen: () => boolean): HTMLElement {
       "aria-disabled": () => !done() && "true",
       "aria-description": () => !done() && words.alreadyThere,
     };
-    const button = h("button", { type: "button", ...states, onclick }, icon("plus"), icon("tick"), h("bdi", {}, title));
+    const button = h(
+      "button",
+      { type: "button", ...states, onclick },
+      icon("plus"),
+      icon("lists"),
+      h("bdi", {}, title),
+    );
     return { node: h("span", { class: "chip" }, button), update(): void {} };
   };
   // On a desktop the chips lie over the rows, so they stay away from somebody who types one line after another.
