@@ -28,8 +28,8 @@ const (
 type term struct {
 	text   string
 	part   string // if not empty, it matches in place of text, anywhere in a word
-	inside bool // it may match inside a word, because its script has no spaces
-	phone  bool // it may be a part of a phone number
+	inside bool   // it may match inside a word, because its script has no spaces
+	phone  bool   // it may be a part of a phone number
 }
 
 // terms turns the words of a query into terms.
