@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,8 +40,8 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 		if err := c.checkReachable(patience, node); err != nil {
 			return Meta{}, err
 		}
-		idle := newStallTimer(ctx)
-		begun := c.waitWhileAlive(idle, node)
+		idle := newStallTimer(ctx, stallTimeout)
+		begun := c.waitWhileAlive(idle, node, prepareTimeout)
 		resp, err := c.send(idle.ctx, node, r, nil, 0)
 		if begun(); err != nil {
 			idle.stop()
@@ -69,13 +70,17 @@ func (c *Client) download(ctx context.Context, r call) (*Download, error) {
 // prepareTimeout is how long a node may take until the first byte of a download. It writes and checks a whole backup first.
 const prepareTimeout = time.Hour
 
-// waitWhileAlive keeps a stall timer from running out while the node answers other requests, until begun is called.
-func (c *Client) waitWhileAlive(idle *stallTimer, node string) (begun func()) {
-	ctx, cancel := context.WithTimeout(idle.ctx, prepareTimeout)
+// slowestRate is the lowest rate at which an upload is expected to reach all nodes, in bytes a second. An upload may take
+// prepareTimeout longer than that.
+const slowestRate = 32 << 10
+
+// waitWhileAlive keeps a stall timer from running out while the node answers other requests, until stop is called or the limit ends.
+func (c *Client) waitWhileAlive(idle *stallTimer, node string, limit time.Duration) (stop func()) {
+	ctx, cancel := context.WithTimeout(idle.ctx, limit)
 	go func() {
-		for sleep(ctx, stallTimeout/6) {
+		for sleep(ctx, idle.limit/6) {
 			if c.checkReachable(ctx, node) == nil && ctx.Err() == nil {
-				idle.timer.Reset(stallTimeout)
+				idle.reset()
 			}
 		}
 	}()
@@ -84,7 +89,7 @@ func (c *Client) waitWhileAlive(idle *stallTimer, node string) (begun func()) {
 
 // Read returns io.EOF at the end and otherwise an *Error.
 func (d *Download) Read(b []byte) (int, error) {
-	d.idle.timer.Reset(stallTimeout)
+	d.idle.reset()
 	n, err := d.body.Read(b)
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = transportError(d.Addr, d.idle.cause(err))
@@ -103,26 +108,28 @@ type stallTimer struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
 	timer  *time.Timer
+	limit  time.Duration
 }
-
-var errStalled = fmt.Errorf("nothing moved for %s: %w", stallTimeout, os.ErrDeadlineExceeded)
 
 // stallTimeout is how long a transfer may stall. Nodes use the same limit.
 const stallTimeout = 30 * time.Second
 
-func newStallTimer(ctx context.Context) *stallTimer {
+func newStallTimer(ctx context.Context, limit time.Duration) *stallTimer {
 	ctx, cancel := context.WithCancelCause(ctx)
-	return &stallTimer{ctx, cancel, time.AfterFunc(stallTimeout, func() { cancel(errStalled) })}
+	stalled := func() { cancel(fmt.Errorf("nothing moved for %s: %w", limit, os.ErrDeadlineExceeded)) }
+	return &stallTimer{ctx, cancel, time.AfterFunc(limit, stalled), limit}
 }
+
+func (i *stallTimer) reset() { i.timer.Reset(i.limit) }
 
 func (i *stallTimer) stop() {
 	i.timer.Stop()
 	i.cancel(nil)
 }
 
-// cause returns errStalled if the stream stalled, and err otherwise.
+// cause returns the timeout if the stream stalled, and err otherwise.
 func (i *stallTimer) cause(err error) error {
-	if cause := context.Cause(i.ctx); errors.Is(cause, errStalled) {
+	if cause := context.Cause(i.ctx); errors.Is(cause, os.ErrDeadlineExceeded) {
 		return cause
 	}
 	return err
@@ -152,7 +159,8 @@ type RestoredShare struct {
 
 // Restore replaces all lists with those of a backup. A backup of another cluster fails with CodeConflict if there are
 // any lists, unless foreign is set. The client tries the next node only if nothing was changed. Its patience applies
-// only until the upload begins; the context ends it at any time.
+// only until the upload begins. It then waits while the node answers other requests, for an hour and a second for each 32 KiB. The
+// context ends it at any time.
 func (c *Client) Restore(ctx context.Context, from io.ReadSeeker, size int64, foreign bool) (Restored, error) {
 	r := call{method: http.MethodPost, path: "/v1/restore", query: url.Values{}, header: http.Header{"Content-Type": {"application/octet-stream"}}}
 	if foreign {
@@ -174,8 +182,9 @@ func (c *Client) upload(ctx context.Context, r call, u upload, size int64, out a
 		if _, err := u.from.Seek(0, io.SeekStart); err != nil {
 			return Meta{}, &Error{Err: err, Problem: Problem{Outcome: NotApplied, Detail: "the file cannot be read: " + err.Error()}}
 		}
-		idle := newStallTimer(ctx)
+		idle := newStallTimer(ctx, cmp.Or(u.silence, stallTimeout))
 		defer idle.stop()
+		defer c.waitWhileAlive(idle, node, prepareTimeout+time.Duration(size/slowestRate)*time.Second)()
 		u.idle, u.sent = idle, 0
 		resp, err := c.send(idle.ctx, node, r, &u, size)
 		if err != nil {
@@ -185,26 +194,20 @@ func (c *Client) upload(ctx context.Context, r call, u upload, size int64, out a
 	})
 }
 
-// upload is a request body with a stall timeout. After the last byte, the response may take up to restoreWait.
+// upload is a request body with a stall timeout. After the last byte, the node may need long to copy it to the others.
 type upload struct {
 	from     io.ReadSeeker
 	progress func(sent int64) // may be nil
+	silence  time.Duration    // how long the node may be silent; stallTimeout by default
 	sent     int64
 	idle     *stallTimer
 }
 
 func (u *upload) Read(b []byte) (int, error) {
 	n, err := u.from.Read(b)
-	if err == nil {
-		u.idle.timer.Reset(stallTimeout)
-	} else {
-		u.idle.timer.Reset(restoreWait)
-	}
+	u.idle.reset()
 	if u.sent += int64(n); u.progress != nil && n > 0 {
 		u.progress(u.sent)
 	}
 	return n, err
 }
-
-// restoreWait is how long the cluster may take to restore a backup that it has received.
-const restoreWait = 10 * time.Minute

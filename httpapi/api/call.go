@@ -53,6 +53,9 @@ const (
 	maxPause   = time.Second
 )
 
+// largeBody is the size in bytes from which a call is sent as an upload. Nodes give a write of this size more time.
+const largeBody = 32 << 10
+
 // do sends a call to one node after the other until one gives a definite answer or ctx ends. It decodes the answer
 // into out, unless that is nil.
 func (c *Client) do(ctx context.Context, r call, out any) (Meta, error) {
@@ -62,6 +65,9 @@ func (c *Client) do(ctx context.Context, r call, out any) (Meta, error) {
 		if body, err = encode(r.in); err != nil {
 			return Meta{}, err
 		}
+	}
+	if len(body) >= largeBody {
+		return c.upload(ctx, r, upload{from: bytes.NewReader(body), silence: cmp.Or(c.perTry(r), c.opt.Patience)}, int64(len(body)), out)
 	}
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
@@ -151,11 +157,19 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// perTry returns how long one node may take before the next one is tried, or 0 if the call cannot move on.
+func (c *Client) perTry(r call) time.Duration {
+	if r.idempotent && len(c.nodes) > 1 {
+		return c.opt.PerTry
+	}
+	return 0
+}
+
 // try sends a call to one node.
 func (c *Client) try(ctx context.Context, node string, r call, body []byte, out any) (Meta, *Error) {
-	if r.idempotent && len(c.nodes) > 1 {
+	if limit := c.perTry(r); limit > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.opt.PerTry)
+		ctx, cancel = context.WithTimeout(ctx, limit)
 		defer cancel()
 	}
 	resp, err := c.send(ctx, node, r, bytes.NewReader(body), int64(len(body)))

@@ -21,7 +21,8 @@ type Options struct {
 	// Patience is how long a call keeps trying if its context has no deadline; 10 s by default.
 	Patience time.Duration
 	// PerTry is how long one node may take before the next one is tried; 3 s by default, and at most half of Patience.
-	// It does not apply to a client with one address.
+	// It does not apply to a client with one address. A write of 32 KiB or more may exceed both limits, for as long as its node
+	// answers other requests within them.
 	PerTry time.Duration
 	// NeedLeader ends a call as soon as all nodes have failed and one of them says that there is no leader. By default the
 	// call keeps trying.
