@@ -53,6 +53,7 @@ type State struct {
 	Time       int64 // the highest leader time applied, Unix ms
 	Servers    []raft.Server
 	Members    []Member
+	Cluster    string // "" if the file names none
 }
 
 // Inspect checks and reads the replica in dir, which must not be in use, and changes nothing. It fails with ErrCorrupt,
@@ -69,6 +70,9 @@ func Inspect(dir string) (st State, err error) {
 	st = State{Hash: m.hash(), Term: m.Term, Rev: m.Rev, Epoch: m.Epoch, Time: m.Time}
 	if len(m.Conf) > 0 {
 		st.Servers = raft.DecodeConfiguration(m.Conf).Servers
+	}
+	if st.Cluster, err = boltstore.Cluster(path); err != nil {
+		return st, err
 	}
 	err = boltstore.Read(path, func(in boltstore.Rows) { st.Members = rows{in}.members() })
 	return st, err

@@ -122,15 +122,7 @@ func claim(db *bolt.DB, cluster string) (err error) {
 		return nil
 	}
 	defer Guard(&err, debug.SetPanicOnFault(true))
-	var has string
-	err = db.View(func(tx *bolt.Tx) error {
-		if b := tx.Bucket(clusterBucket); b != nil {
-			row, err := Unseal(string(clusterKey), b.Get(clusterKey))
-			has = string(row)
-			return err
-		}
-		return nil
-	})
+	has, err := clusterOf(db)
 	switch {
 	case err != nil, has == cluster:
 		return err
@@ -138,6 +130,29 @@ func claim(db *bolt.DB, cluster string) (err error) {
 		return fmt.Errorf("the replica is of cluster %s, this node of %s: %w", has, cluster, ErrForeign)
 	}
 	return setCluster(db, cluster)
+}
+
+// Cluster returns the cluster that a checked file belongs to, or "" if it names none. The file must not be in use.
+func Cluster(path string) (cluster string, err error) {
+	defer Guard(&err, debug.SetPanicOnFault(true))
+	db, err := openFile(path, &bolt.Options{ReadOnly: true})
+	if err != nil {
+		return "", err
+	}
+	defer func() { err = errors.Join(err, db.Close()) }()
+	return clusterOf(db)
+}
+
+func clusterOf(db *bolt.DB) (cluster string, err error) {
+	err = db.View(func(tx *bolt.Tx) error {
+		if b := tx.Bucket(clusterBucket); b != nil {
+			row, err := Unseal(string(clusterKey), b.Get(clusterKey))
+			cluster = string(row)
+			return err
+		}
+		return nil
+	})
+	return cluster, err
 }
 
 // SetCluster changes the cluster that the file belongs to.

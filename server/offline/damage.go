@@ -70,7 +70,7 @@ type stoppedNode struct {
 }
 
 // openStopped locks the folder of a stopped node. If node.json is lost or contradicts both the key and the log, the log says
-// which member the folder belongs to. That changes no file.
+// which member the folder belongs to. Without a log, the key and the replica do. That changes no file.
 func openStopped(data, id string, readOnly bool) (n stoppedNode, err error) {
 	f, unusable, err := datadir.OpenToRecover(data, id, readOnly)
 	if err != nil {
@@ -86,6 +86,10 @@ func openStopped(data, id string, readOnly bool) (n stoppedNode, err error) {
 	}
 	_, key, _ := nodekey.Parse(b) // "" if it is damaged
 	folder, group := raftlog.Owner(f.Dir)
+	if group == "" && unusable != nil && key != "" {
+		replica, _ := fsm.Inspect(f.Dir) // a damaged one names no cluster
+		folder, group = key, replica.Cluster
+	}
 	switch {
 	case group == "" && unusable != nil:
 		return n, errors.Join(unusable, f.Close())
@@ -113,15 +117,23 @@ func logDamage(err error) error {
 	switch {
 	case err == nil:
 		return nil
+	case raftlog.Exit(err).Code == nodeerr.ExitFolderRefused:
+		return errForeignLog
 	case errors.Is(err, fsm.ErrDamaged):
 		return nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log is damaged (%s)", strings.TrimSuffix(err.Error(), ": "+fsm.ErrDamaged.Error()))
 	}
 	return nodeerr.Exitf(nodeerr.ExitStorage, "%v", err)
 }
 
+// A foreign file counts as lost. Unlike a damaged one, it may have replaced a file that still exists elsewhere.
+var (
+	errForeignReplica = nodeerr.Exitf(nodeerr.ExitFolderRefused, "the replica (replica.db) belongs to another cluster")
+	errForeignLog     = nodeerr.Exitf(nodeerr.ExitFolderRefused, "a file of the log belongs to another data folder")
+)
+
 // errNoReplica is the refusal to recover a sole node whose replica is lost.
-var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged or missing, and entries are missing from the log to rebuild it. "+
-	"All changes since the last backup are lost: run 'todod reset', start the node, then run 'todod restore FILE'")
+var errNoReplica = nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged, missing or foreign, and entries are missing from the log to rebuild it. "+
+	"Without the right files, all changes since the last backup are lost: run 'todod reset', start the node, then run 'todod restore FILE'")
 
 // Advise returns the error with which a stopped node refused to start. If the cause is a damaged file and no other node can
 // replace this one, the error says how to recover instead. The exit code stays.
@@ -134,6 +146,8 @@ func Advise(data, id string, refused error) error {
 	switch {
 	case err != nil || s.damage == nil || s.Phase != datadir.Member:
 		return refused
+	case s.Sole() && (s.damage == errForeignReplica || s.damage == errForeignLog):
+		return nodeerr.Exitf(exit.Code, "%v, and this is the only node: put the right file back, or run 'todod recover' here", s.damage)
 	case s.Sole() && s.LastIndex == 0:
 		return nodeerr.Exitf(exit.Code, "%s", datadir.OnlyReplicaLost)
 	case s.Sole():

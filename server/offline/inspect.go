@@ -30,7 +30,7 @@ type Info struct {
 	old         *fsm.Format0 // nil for later formats
 	entries     []*raft.Log  // those after the replica's last one
 	damage      error        // an *nodeerr.Exit without advice, or nil
-	replicaLost bool         // Replica is empty because the file is damaged
+	replicaLost bool         // Replica is empty because the file is damaged or foreign
 	knowsPeers  bool         // node.json names other nodes
 }
 
@@ -87,6 +87,9 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		s.damage = cmp.Or[error](s.damage, nodeerr.Exitf(nodeerr.ExitStorage, "the replica is damaged"))
 	} else if err != nil {
 		return nil, datadir.ReplicaExit(err)
+	} else if c := s.Replica.Cluster; c != "" && c != s.Group && f.Phase == datadir.Member {
+		s.Replica, s.replicaLost = fsm.State{}, true
+		s.damage = cmp.Or[error](s.damage, errForeignReplica)
 	}
 	s.LastIndex, s.LastTerm, s.Servers = s.Replica.Index, s.Replica.Term, s.Replica.Servers
 	s.learn(s.Replica.Members)
@@ -98,7 +101,7 @@ func inspect(f stoppedNode) (s *Info, err error) {
 		return nil, logExit(err)
 	}
 	s.Term, s.entries, s.Lost = log.Term, log.Entries, Loss{log.Lost, log.LostTo}
-	if s.Lost.From != 0 { // the log explains the loss
+	if s.Lost.From != 0 && s.damage != errForeignReplica { // the log explains the loss
 		s.damage = cmp.Or(logDamage(log.Damage), s.damage)
 	}
 	s.damage = cmp.Or(s.damage, logDamage(log.Damage))

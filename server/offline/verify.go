@@ -51,6 +51,9 @@ func verify(data, id string) (*Verified, error) {
 	if v.Info, err = inspect(stoppedNode{Folder: f}); err != nil {
 		return nil, err
 	}
+	if v.damage == errForeignReplica {
+		return nil, datadir.ReplicaExit(fsm.ErrForeign)
+	}
 	if v.Lost.From != 0 { // the log does not continue the replica
 		return nil, datadir.ReplicaExit(fsm.ErrCorrupt)
 	}

@@ -25,7 +25,7 @@ type Remains struct {
 }
 
 // Salvage reads the entries after the replica's last one, which index and term identify. Damage in earlier entries and in the hard
-// state loses nothing. It changes no file. It fails if the log cannot be read, is newer, or belongs to another folder or cluster.
+// state loses nothing. It changes no file. It fails if the log cannot be read or is newer.
 func Salvage(dir, folder, group string, index, term uint64) (r Remains, err error) {
 	want := owner{version, folder, group}
 	opt := segment.Options{Owner: want.String()}
@@ -33,9 +33,7 @@ func Salvage(dir, folder, group string, index, term uint64) (r Remains, err erro
 		return r, err
 	}
 	found, err := segment.Salvage(filepath.Join(dir, datadir.LogFolder), index, opt)
-	if errors.Is(err, segment.ErrForeign) {
-		return r, foreign()
-	} else if err != nil {
+	if err != nil {
 		return r, err
 	}
 	for _, e := range found.Entries {
@@ -87,7 +85,7 @@ func (r *Remains) check(dir string, want owner, index uint64, opt *segment.Optio
 
 // onlyDamage returns an error as the first result if it means damage, and else as the second.
 func onlyDamage(err error) (damage, other error) {
-	if errors.Is(err, fsm.ErrDamaged) {
+	if errors.Is(err, fsm.ErrDamaged) || errors.Is(err, segment.ErrForeign) {
 		return err, nil
 	}
 	return nil, err

@@ -20,7 +20,7 @@ type Remains struct {
 }
 
 // Salvage reads the entries after an index from a log that may be damaged, and changes nothing. It uses Owner, End and Stamp of
-// the options. Stamp is 0 if raft.db cannot be read. It fails with ErrForeign for another owner's log.
+// the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost.
 func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	numbers, err1 := list(dir)
 	m, err2 := readManifest(dir)
@@ -35,13 +35,11 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 		}
 		s, owner, ok := parseHeader(b)
 		switch {
-		case !ok && len(b) < headerSize+recordSize:
+		case !ok && len(b) < headerSize+recordSize, ok && owner != opt.Owner:
 			r.Open = true
 			continue
 		case !ok:
 			s = &segment{salt: saltOf(b[headerSize:])}
-		case owner != opt.Owner:
-			return r, ErrForeign
 		case s.first == 0: // the log was cleared
 			r = Remains{}
 		default:

@@ -1,0 +1,68 @@
+package server
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"todod/server/datadir"
+	"todod/server/nodeerr"
+	"todod/server/offline"
+)
+
+// A sole node gets a file of another cluster, or loses two files at once. It never says to join, and its advice keeps all to-dos.
+func TestSoleNodeRecoversFromForeignFiles(t *testing.T) {
+	for _, c := range []struct {
+		name, foreign, says string
+		removed             []string
+		truncated           bool // its only segment still has all entries
+	}{
+		{name: "replica", foreign: datadir.ReplicaFile, says: "belongs to another cluster, and this is the only node: put the right file back"},
+		{name: "replica beside a truncated log", foreign: datadir.ReplicaFile, says: "put the right file back", truncated: true},
+		{name: "segment", foreign: "log/0000000000000001.log", says: "belongs to another data folder, and this is the only node: put the right file back"},
+		{name: "no node.json and no log", removed: []string{datadir.StateFile, datadir.LogFolder}, says: "node.json is missing"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				other, s := newSim(t), newSim(t)
+				other.startCluster(1)
+				other.mustAdd("n1", 1)
+				if c.truncated {
+					s = withTruncatedLogs(t, 1)
+				} else {
+					s.startCluster(1)
+				}
+				s.mustAdd("n1", 3)
+				err := cmp.Or(other.node("n1").Close(), s.node("n1").Close())
+				other.crash("n1")
+				s.crash("n1")
+				dir := filepath.Join(s.data("n1"), "n1")
+				for _, name := range c.removed {
+					err = cmp.Or(err, os.RemoveAll(filepath.Join(dir, name)))
+				}
+				if c.foreign != "" {
+					err = cmp.Or(err, os.Rename(filepath.Join(other.data("n1"), "n1", c.foreign), filepath.Join(dir, c.foreign)))
+				}
+				if err != nil {
+					t.Fatal(err)
+				}
+				_, verified := offline.Verify(s.data("n1"), "n1")
+				_, started := s.start("n1", nil)
+				for _, err := range []error{verified, started} {
+					if err == nil || nodeerr.AsExit(err).Code != nodeerr.ExitFolderRefused || strings.Contains(err.Error(), "join") ||
+						!strings.Contains(err.Error(), c.says) || !strings.Contains(err.Error(), "run 'todod recover' here") {
+						t.Fatalf("verify says %v\nthe start says %v", verified, started)
+					}
+				}
+				if _, err = offline.Recover(s.data("n1"), "n1"); err != nil {
+					t.Fatal(err)
+				}
+				s.mustStart("n1", nil)
+				s.check()
+			})
+		})
+	}
+}
