@@ -133,8 +133,10 @@ func (l *Leadership) addMember(ctx context.Context, req joining.Request) error {
 	if req.NonVoter {
 		m.Status = fsm.NonVoter
 	}
-	if err := l.recordMember(ctx, m); err != nil {
-		return err
+	if !l.hasMember(m) { // a new node repeats its request until it has caught up
+		if err := l.recordMember(ctx, m); err != nil {
+			return err
+		}
 	}
 	l.membersIndex, _ = l.g.replica.Applied()
 	l.g.port.Learn(req.ID, peer.Logged, req.Raft)
@@ -148,6 +150,13 @@ func (l *Leadership) addMember(ctx context.Context, req joining.Request) error {
 	l.g.step("add: configured")
 	l.g.notifyLeaderChange() // so that it is pinged and gets its vote without delay
 	return nil
+}
+
+// hasMember reports whether a node is in the configuration, and recorded with this folder and these addresses.
+func (l *Leadership) hasMember(m fsm.Member) bool {
+	old, _, err := l.knownMember(m.ID)
+	_, in := find(l.g.configuration(), m.ID)
+	return err == nil && in && old.Status != fsm.Removed && old.Folder == m.Folder && old.HTTP == m.HTTP && old.Raft == m.Raft
 }
 
 // isFounder reports whether a request is from a member without a row. The node that creates a cluster is in the configuration
