@@ -55,13 +55,23 @@ func (n *Node) Diagnose() *Diagnosis {
 	if g := n.group(); g != nil {
 		d := g.alerter.Diagnose()
 		g.describeBeat(d)
+		for _, id := range g.MemberIDs() {
+			if progress := g.RepairProgress(id); progress != "" {
+				d.Problems = append(d.Problems, repairProblem(id, progress))
+			}
+		}
 		return d
 	}
 	if progress := n.repairing.Load(); progress != nil {
-		return &Diagnosis{Problems: []Problem{{Kind: alerts.ReadinessCheck().Kind, Node: n.id, Text: n.id + " " + *progress, Unfit: true,
-			Detail: "It replaces its damaged replica, and counts as down until then."}}}
+		return &Diagnosis{Problems: []Problem{repairProblem(n.id, *progress)}}
 	}
 	return nil
+}
+
+// repairProblem describes a node that downloads a replica. It has no alert of its own, because the node counts as down.
+func repairProblem(id, progress string) Problem {
+	return Problem{Kind: alerts.ReadinessCheck().Kind, Node: id, Text: id + " " + progress, Unfit: true,
+		Detail: "It replaces its damaged replica, and counts as down until then."}
 }
 
 // noteNoLeaderAlert records that admins were told of a problem that began at since. 0 means that they know of its end.

@@ -223,6 +223,9 @@ func (n *Node) requireGroup() (*group, error) {
 	if g := n.group(); g != nil {
 		return g, nil
 	}
+	if progress := n.repairing.Load(); progress != nil {
+		return nil, nodeerr.Refuse(nodeerr.Joining, "this node replaces its damaged replica and %s; ask another node", *progress)
+	}
 	if n.folder.CurrentPhase() == datadir.Member {
 		return nil, nodeerr.Refuse(nodeerr.Joining, "this node is downloading a new replica because its own was damaged: try again, or ask another node")
 	}

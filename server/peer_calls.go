@@ -12,6 +12,10 @@ import (
 
 // handleCall passes a peer's call to the part that answers it. Package calls lists them.
 func (n *Node) handleCall(from peer.Identity, kind uint8, body []byte, reply func([]byte)) {
+	if progress := n.repairing.Load(); progress != nil && kind == calls.Repair {
+		reply([]byte(*progress))
+		return
+	}
 	g := n.group()
 	if g == nil || n.exit.Load() != nil { // not in a cluster, or about to stop
 		reply(nil)

@@ -74,6 +74,11 @@ func (s *slowSim) attach(at string, size int) {
 func (s *slowSim) awaitLevel(id string, size int) (said string) {
 	s.t.Helper()
 	needs := time.Duration(size) * time.Second / time.Duration(s.rate)
+	note := func(line string) {
+		if !strings.Contains(said, line+"\n") {
+			said += line + "\n"
+		}
+	}
 	for ; ; time.Sleep(20 * time.Millisecond) {
 		for _, at := range s.running() {
 			c := s.node(at).Cluster()
@@ -82,10 +87,11 @@ func (s *slowSim) awaitLevel(id string, size int) (said string) {
 			}
 			if d := s.node(at).Diagnose(); d != nil {
 				for _, p := range d.Problems {
-					if line := at + ": " + p.Text + "\n"; !strings.Contains(said, line) {
-						said += line
-					}
+					note(at + ": " + p.Text)
 				}
+			}
+			if err := s.node(at).Ready(); err != nil {
+				note("readyz of " + at + ": " + err.Error())
 			}
 		}
 		took := time.Since(s.began)
@@ -278,8 +284,16 @@ func TestJoinOverSlowLink(t *testing.T) {
 			}
 			s.slowDown("n4", megabit, 200*time.Millisecond)
 			s.mustStart("n4", func(c *Config) { c.Join = []string{s.lead + ":80"} })
-			s.wantSaid(s.awaitLevel("n4", size), says, s.ids...)
+			before := s.node(s.lead).Cluster().Commit
+			said := s.awaitLevel("n4", size)
+			s.wantSaid(said, says, s.ids...)
+			if snapshot {
+				s.wantSaid(said, `this node receives the data: \d+ of \d+ MiB`, "readyz of n4")
+			}
 			s.awaitVoters(4)
+			if grown := s.node(s.lead).Cluster().Commit - before; grown > 10 { // its row, its session and two configurations
+				s.t.Errorf("the join took %d log entries", grown)
+			}
 		})
 	}
 }
@@ -295,8 +309,42 @@ func TestRepairOverSlowLink(t *testing.T) {
 		size := s.replicaSize()
 		s.slowDown(s.far, megabit, 200*time.Millisecond)
 		s.mustStart(s.far, nil)
-		s.wantSaid(s.awaitLevel(s.far, size), s.far+` receives the data: \d+ of \d+ MiB`, s.far)
+		said := s.awaitLevel(s.far, size)
+		s.wantSaid(said, s.far+` receives the data: \d+ of \d+ MiB`, s.ids...)
+		s.wantSaid(said, `this node replaces its damaged replica and receives the data: \d+ of \d+ MiB; ask another node`, "readyz of "+s.far)
+		s.await("the repair to leave the status", func() bool { return len(s.node(s.lead).Diagnose().Problems) == 0 })
 	})
+}
+
+// The download takes about 100 s. A node that dies during it is removed as usual.
+func TestNodeUnderRepairIsNotDead(t *testing.T) {
+	for _, dies := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &slowSim{sim: newSim(t)}
+			s.set = func(c *Config) { c.RemoveDeadAfter = minRemoveDeadAfter }
+			s.startCluster(3)
+			s.lead, s.far = s.resolve("leader"), s.followers()[0]
+			s.mustAdd(s.lead, 1)
+			s.attach(s.lead, 3*mib)
+			s.settle()
+			s.crash(s.far)
+			if err := os.WriteFile(s.replicaPath(s.far), bytes.Repeat([]byte("damaged"), 10_000), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			s.slowDown(s.far, megabit/4, 0)
+			s.mustStart(s.far, nil)
+			time.Sleep(10 * time.Second)
+			if dies {
+				s.crash(s.far)
+			}
+			time.Sleep(2 * minRemoveDeadAfter)
+			if members := s.leader().group().MemberIDs(); slices.Contains(members, s.far) == dies {
+				t.Fatalf("%s died: %v, and the members are %v", s.far, dies, members)
+			}
+			s.net.heal()
+			s.check()
+		})
+	}
 }
 
 // A backup crosses the slow link to the follower, or from it to the two others.
@@ -312,6 +360,7 @@ func TestRestoreOverSlowLink(t *testing.T) {
 			}
 			if said := s.awaitLevel(s.far, crossings*len(backup)); crossings == 1 {
 				s.wantSaid(said, s.far+` receives a backup: \d+ of \d+ MiB`, s.ids...)
+				s.wantSaid(said, `this node receives a backup: \d+ of \d+ MiB`, "readyz of "+s.far)
 			}
 		})
 	}

@@ -32,6 +32,7 @@ const (
 	Member      = 16 // returns what the peer knows about a member
 	SignIn      = 17 // counts a sign-in with a password; for the leader
 	Silent      = 18 // asks whether the peer finds the leader silent
+	Repair      = 19 // returns the progress of a peer that downloads a replica, as text
 )
 
 const (

@@ -1,7 +1,6 @@
 package consensus
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,6 +57,7 @@ type peerState struct {
 	boot         string // boot ID of the process that answered last
 	exitedBoot   string // boot ID of the process known to have exited
 	replacedBoot string // boot ID of the last exit that onPeerExit handled
+	repair       string // its progress while it downloads a replica
 }
 
 // pong is a node's answer to a ping.
@@ -111,7 +111,7 @@ func (g *Group) notes() report.Notes {
 	r := &notes.Report
 	if r.NotReady = g.readiness.lastingFailure(); r.NotReady == "" {
 		r.Progress = ""
-	} else if r.Progress = cmp.Or(r.Progress, g.readiness.progress()); r.Progress != "" {
+	} else if r.Progress = g.readiness.progress(); r.Progress != "" {
 		r.NotReady = "It makes progress, and serves requests once it has caught up."
 	}
 	return notes
@@ -239,6 +239,7 @@ func (h *peerHealth) ping(ctx context.Context, p *peerState) error {
 	defer cancel()
 	began := time.Now()
 	body, err := p.client.Call(ctx, calls.Ping, h.lost())
+	h.askRepair(p, err == nil && len(body) == 0)
 	var got pong
 	if err == nil {
 		err = json.Unmarshal(body, &got)

@@ -45,9 +45,18 @@ func (r *readiness) check() error {
 	if err := g.disk.stalled(); err != nil {
 		return err
 	}
-	if err := g.applier.check(); err != nil {
-		return err
+	err := cmp.Or(g.applier.check(), r.checkLog())
+	if err != nil {
+		if transfer := r.transfer(); transfer != "" {
+			return nodeerr.Refuse(nodeerr.Behind, "this node %s", transfer)
+		}
 	}
+	return err
+}
+
+// checkLog returns nil if this node hears from a leader, and is not far behind it.
+func (r *readiness) checkLog() error {
+	g := r.g
 	goal, err := r.goal()
 	if err != nil {
 		return err
@@ -72,11 +81,19 @@ func (r *readiness) stalled(applied uint64) time.Duration {
 	return 0
 }
 
-// progress says how far this node is with a snapshot or with the log. It returns "" if neither advances.
+// transfer says how much of a snapshot or of the backup of a restore has arrived. It returns "" if neither is arriving.
+func (r *readiness) transfer() string {
+	if read, size := r.g.trans.Receiving(); size > 0 {
+		return report.Receiving("the data", read, size)
+	}
+	return r.g.cfg.Notes().Report.Progress
+}
+
+// progress says how far this node is with a transfer or with the log. It returns "" if neither advances.
 func (r *readiness) progress() string {
 	g := r.g
-	if read, size := g.trans.Receiving(); size > 0 {
-		return report.Receiving("the data", read, size)
+	if transfer := r.transfer(); transfer != "" {
+		return transfer
 	}
 	goal, _ := r.goal() // 0 without a leader
 	if applied, _ := g.replica.Applied(); applied < goal && r.stalled(applied) == 0 && cmp.Or(g.disk.stalled(), g.applier.check()) == nil {
@@ -94,7 +111,9 @@ func (r *readiness) goal() (uint64, error) {
 		return 0, nodeerr.Refuse(nodeerr.NoLeader, "the cluster has no leader: try again")
 	case leader != g.id:
 		p, alive := g.peers.state(leader)
-		if !alive {
+		if p.id == "" { // only members are pinged
+			return 0, nodeerr.Refuse(nodeerr.Behind, "this node is catching up: it does not know all members yet")
+		} else if !alive {
 			return 0, nodeerr.Refuse(nodeerr.NoLeader, "this node has no answer from the leader %s: try again", leader)
 		}
 		return p.last.Applied, nil

@@ -1,0 +1,27 @@
+package consensus
+
+import (
+	"context"
+
+	"todod/server/internal/calls"
+	"todod/server/internal/report"
+)
+
+// askRepair updates the progress of a member's repair after a ping. A node under repair runs without Raft, and its pong is empty.
+func (h *peerHealth) askRepair(p *peerState, emptyPong bool) {
+	var progress []byte
+	if emptyPong {
+		ctx, cancel := context.WithTimeout(h.g.ctx, calls.Timeout)
+		defer cancel()
+		progress, _ = p.client.Call(ctx, calls.Repair, nil) // empty after an error, and from an older node
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	p.repair = report.Shorten(string(progress))
+}
+
+// RepairProgress returns the progress of another member that is downloading a replica, or "".
+func (g *Group) RepairProgress(id string) string {
+	p, _ := g.peers.state(id)
+	return p.repair
+}
