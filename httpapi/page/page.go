@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"embed"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -31,9 +32,16 @@ type Page struct {
 // CompleteCookie is the name of the cookie with which a browser asks for a document that contains the main script.
 const CompleteCookie = "todod-complete"
 
-// askForComplete reloads the page with CompleteCookie if the main script fails to load. That happens during an upgrade, when one
-// address leads to nodes of two releases.
-const askForComplete = `addEventListener("error",e=>{if(e.target.integrity){document.cookie="` + CompleteCookie + `=1;path=/;max-age=60";` +
+// guard is the first script of the document. It is ECMAScript 5, so that every browser can run it.
+//
+// In a browser that is too old, it shows a sentence and stops the page before its main script. The tested features are the newest
+// that the page needs.
+//
+// It reloads the page with CompleteCookie if the main script fails to load. That happens during an upgrade, when one address leads
+// to nodes of two releases.
+const guard = `if(!(window.Map&&Map.groupBy&&URL.canParse&&CSS.supports("color","light-dark(red,red)")&&CSS.supports("selector(:has(a))"))){` +
+	`document.body.appendChild(document.createElement("p")).appendChild(document.createTextNode(%s));stop()}` +
+	`addEventListener("error",function(e){if(e.target.integrity){document.cookie="` + CompleteCookie + `=1;path=/;max-age=60";` +
 	`document.cookie.includes("` + CompleteCookie + `")&&location.reload()}},true)`
 
 // Load returns the page in English.
@@ -57,12 +65,15 @@ func LoadIn(language string) (*Page, error) {
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
 	}
-	link := fmt.Sprintf(`%s</script><script src="/main.js?v=%s" integrity="%s">`, askForComplete, version(p.Script), hash(script))
-	p.before, p.complete, p.linked = []byte(before), []byte(strings.Replace(after, "SCRIPT", script, 1)), []byte(strings.Replace(after, "SCRIPT", link, 1))
+	tooOld, _ := json.Marshal(languages.In(language).Get("oldBrowser").Get("text").Value) // encoding a string cannot fail
+	first := fmt.Sprintf(guard, tooOld)
+	with := func(main string) []byte { return []byte(strings.Replace(after, "SCRIPT", first+"</script>"+main, 1)) }
+	p.before, p.complete = []byte(before), with("<script>"+script)
+	p.linked = with(fmt.Sprintf(`<script src="/main.js?v=%s" integrity="%s">`, version(p.Script), hash(script)))
 
 	_, style, _ := strings.Cut(before, "<style>")
 	style, _, _ = strings.Cut(style, "</style>")
-	p.policy = fmt.Sprintf("default-src 'none'; script-src '%s' '%s' '%s'; style-src '%s'", hash(script), hash(string(p.Screens)), hash(askForComplete), hash(style)) +
+	p.policy = fmt.Sprintf("default-src 'none'; script-src '%s' '%s' '%s'; style-src '%s'", hash(script), hash(string(p.Screens)), hash(first), hash(style)) +
 		"; img-src 'self' blob:; manifest-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'" +
 		"; require-trusted-types-for 'script'; trusted-types todod; connect-src 'self'"
 	return p, nil

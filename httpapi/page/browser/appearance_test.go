@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp/kb"
 
 	"todod/cmd/localnode"
@@ -181,9 +182,11 @@ func (b *tab) violations(axe string) string {
 	return b.eval(violationsJS)
 }
 
-// setLanguage sets the language of the browser for the next visit.
+// setLanguage sets the language of the browser for the next visit. That does not reach the service worker, so the tab bypasses it.
 func (b *tab) setLanguage(language string) {
 	b.t.Helper()
+	devTools(b, network.Enable, network.EnableParams{})
+	devTools(b, network.SetBypassServiceWorker, network.SetBypassServiceWorkerParams{Bypass: true})
 	devTools(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: language})
 }
 

@@ -41,8 +41,8 @@ const rowsPaintedJS = `console.timeStamp("begun"); new MutationObserver((_, obse
 }).observe(document, {childList: true, subtree: true})`
 
 // BenchmarkVisit measures visits to Today on a cheap phone, whose CPU is slowed 4 times. For repeat visits it reports the medians of
-// the time until the rows are painted and of all bytes received, and the result of cpuUntilRows. It also reports the bytes of the
-// first visit, and of the one after somebody made a list. The sizes count open to-dos, since the page loads no others.
+// the time until the rows are painted and of all bytes received, and the result of cpuUntilRows. It also reports that time on a link
+// that hangs, and the bytes of the first visit and of the one after somebody made a list. The sizes count open to-dos, since the page loads no others.
 func BenchmarkVisit(bench *testing.B) {
 	for _, size := range []int{1_500, 15_000} {
 		bench.Run(fmt.Sprint(size), func(b *testing.B) { measureVisits(b, size) })
@@ -59,19 +59,23 @@ func measureVisits(b *testing.B, size int) {
 	tab := openIn(b, browser, m.URL, "/docs")
 	devTools(tab, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: rowsPaintedJS})
 	m.benchSlowDown()
-	visit := func() (ms, kb float64) {
+	paint := func() float64 {
 		tab.leavePage()
 		devTools(tab, emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 4})
 		m.reset()
 		devTools(tab, page.Navigate, page.NavigateParams{URL: m.URL})
 		tab.wait(`window.rowsPainted`)
 		devTools(tab, emulation.SetCPUThrottlingRate, emulation.SetCPUThrottlingRateParams{Rate: 1})
+		return number(tab.eval(`rowsPainted`))
+	}
+	visit := func() (ms, kb float64) {
+		ms = paint()
 		m.waitLoaded(b)
 		tab.waitSaved(size + 30) // a new list is saved beside these
-		return number(tab.eval(`rowsPainted`)), float64(m.bytes()) / 1000
+		return ms, float64(m.bytes()) / 1000
 	}
 	_, first := visit()
-	var times, sizes []float64
+	var times, sizes, hanging []float64
 	for b.Loop() {
 		ms, kb := visit()
 		times, sizes = append(times, ms), append(sizes, kb)
@@ -80,7 +84,12 @@ func measureVisits(b *testing.B, size int) {
 	tab.leavePage()
 	addMany(b, node, "new", 20, nil)
 	_, newList := visit()
+	defer m.hang()()
+	for range times {
+		hanging = append(hanging, paint())
+	}
 	b.ReportMetric(median(times), "repeat-ms")
+	b.ReportMetric(median(hanging), "hanging-ms")
 	b.ReportMetric(median(sizes), "repeat-KB")
 	b.ReportMetric(first, "first-KB")
 	b.ReportMetric(newList, "new-list-KB")

@@ -267,8 +267,19 @@ func devTools[P, R any](b *tab, cmd cdp.Command[P, R], params P) R {
 	return res
 }
 
-// visit loads an address and waits until the page has drawn itself.
+// settledJS is false while a page that has started from its copy neither is current nor says why not.
+const settledJS = `(document.hidden || document.querySelector("#start")?.text.includes('"last":') || !document.querySelector(".updating:not([hidden])"))`
+
+// visit loads an address and waits until the page has drawn itself and is current.
 func (b *tab) visit(path string) {
+	b.t.Helper()
+	b.navigate(path)
+	// A browser gives the focus to a field with autofocus a moment after the field is there.
+	b.wait(`document.querySelector("h1") && ` + settledJS + ` && !document.querySelector(".panel[aria-busy]") && [...document.querySelectorAll("[autofocus]")].every(e => !e.checkVisibility() || e === document.activeElement)`)
+}
+
+// navigate loads an address.
+func (b *tab) navigate(path string) {
 	b.t.Helper()
 	res := devTools(b, page.Navigate, page.NavigateParams{URL: b.url + path})
 	if res.ErrorText == "net::ERR_ABORTED" { // the page was still changing its history after a tap, which cancels a navigation
@@ -277,8 +288,6 @@ func (b *tab) visit(path string) {
 	if res.ErrorText != "" {
 		b.t.Fatalf("%s: %s", path, res.ErrorText)
 	}
-	// A browser gives the focus to a field with autofocus a moment after the field is there.
-	b.wait(`document.querySelector("h1") && !document.querySelector(".panel[aria-busy]") && [...document.querySelectorAll("[autofocus]")].every(e => !e.checkVisibility() || e === document.activeElement)`)
 }
 
 // eval evaluates JavaScript in the page, and returns the result as text.

@@ -181,8 +181,8 @@ func TestRepeatVisitBytes(t *testing.T) {
 	}
 }
 
-// The service worker shows its copy if the document stalls, or if the script of a new release does. It keeps a copy that is complete.
-func TestSlowConnectionAndHalfARelease(t *testing.T) {
+// The service worker keeps a copy that is complete, if a script of a new release is missing.
+func TestHalfARelease(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
 	add(t, node, "home", "Milk today")
@@ -190,26 +190,11 @@ func TestSlowConnectionAndHalfARelease(t *testing.T) {
 	b := openIn(t, browser, m.URL, "/")
 	b.waitSaved(1)
 	var refused atomic.Int32
-	newRelease := func(w http.ResponseWriter, version string) {
-		w.Header().Set("Content-Type", "text/html")
-		fmt.Fprintf(w, `<!doctype html><h1>New</h1><script src="/main.js?v=%s"></script>`, version)
-	}
-	stall := func(w http.ResponseWriter) {
-		_ = http.NewResponseController(w).Flush()
-		<-t.Context().Done()
-	}
 	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
 		switch r.RequestURI {
-		case "/?stalls":
-			w.Header().Set("Content-Type", "text/html")
-			fmt.Fprint(w, "<!doctype html><title>")
-			stall(w)
-		case "/?script-stalls":
-			newRelease(w, "stalls")
-		case "/main.js?v=stalls":
-			stall(w)
 		case "/shell?script=linked":
-			newRelease(w, "new")
+			w.Header().Set("Content-Type", "text/html")
+			fmt.Fprint(w, `<!doctype html><h1>New</h1><script src="/main.js?v=new"></script>`)
 		case "/main.js?v=new":
 			fmt.Fprint(w, `"/screens.js?v=new"`)
 		case "/screens.js?v=new":
@@ -223,10 +208,8 @@ func TestSlowConnectionAndHalfARelease(t *testing.T) {
 	b.visit("/")
 	waitFor(t, "true", func() string { return fmt.Sprint(refused.Load() > 0) })
 	devTools(b, network.ClearBrowserCache, cdp.Empty{})
-	for _, path := range []string{"/?stalls", "/?script-stalls"} {
-		b.visit(path)
-		b.waitRows("Milk")
-	}
+	b.visit("/")
+	b.waitRows("Milk")
 }
 
 // During an upgrade, one address may lead to a node that lacks the script. The page then gets a document that contains it.

@@ -102,10 +102,8 @@ func (b *tab) show(s phoneScreen, language string) {
 	devTools(b, emulation.SetTouchEmulationEnabled, emulation.SetTouchEmulationEnabledParams{Enabled: true}) // a new size ends it
 	b.eval(draftKeysJS + `.forEach((key) => localStorage.removeItem(key))`)
 	b.setLanguage(language)
-	waitFor(b.t, language[:2], func() string { // after a slow answer the service worker shows its copy, in the previous language
-		b.visit(s.path)
-		return b.eval(`document.documentElement.lang`)
-	})
+	b.visit(s.path)
+	b.wait(`document.documentElement.lang === "` + language[:2] + `"`)
 	s.then(b)
 	b.wait(`document.getAnimations().length === 0`)
 }

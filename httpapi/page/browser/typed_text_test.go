@@ -25,7 +25,7 @@ func (b *tab) refresh() {
 	b.t.Helper()
 	b.eval(`window.stale = true`)
 	devTools(b, page.Reload, page.ReloadParams{})
-	b.wait(`!window.stale && document.querySelector("h1") && !document.querySelector(".panel[aria-busy]")`)
+	b.wait(`!window.stale && document.querySelector("h1") && ` + settledJS + ` && !document.querySelector(".panel[aria-busy]")`)
 }
 
 func (b *tab) waitValue(selector, want string) {

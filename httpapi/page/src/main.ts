@@ -1,4 +1,4 @@
-// The entry point. It renders the data embedded in the document, then loads the rest and subscribes to changes.
+// The entry point. It renders the rows of the document or of the browser's copy, then loads the rest and subscribes to changes.
 
 import { computed, effect, flush, h } from "./base/view.ts";
 import { renameListInQueue } from "./data/changes.ts";
@@ -16,6 +16,7 @@ import { type Route, interceptLinks, renameListInRoute, route } from "./data/rou
 import { followReminders, readReminders, remindsInBackground } from "./ui/reminders.ts";
 import { isSelecting } from "./ui/actions.ts";
 import { keepPeople } from "./data/accounts.ts";
+import { sleep } from "./data/client.ts";
 import { deleteOldDrafts } from "./data/drafts.ts";
 import "./data/install.ts";
 import { toastBar } from "./ui/toast.ts";
@@ -74,10 +75,30 @@ function loadGestures(main: HTMLElement): void {
   requestAnimationFrame(() => setTimeout(load));
 }
 
+const maxWait = 2000; // ms for the copy, whose database may hang, and for a paint, which a hidden page never has
+const painted = () => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)));
+
+const followers = [followReminders];
+let shown: Promise<unknown> | undefined;
+
+/** show renders the page, once. After the first paint it loads what the first rows do not need. */
+function show(start: InitialData): Promise<unknown> {
+  if (shown) return shown;
+  render();
+  flush();
+  void painted().then(() => {
+    preloadDetails();
+    deleteOldDrafts();
+    import("./screens/attention.ts").then((m) => m.speakUp(followers), () => {});
+    import("./screens/updates.ts").then((m) => m.followUpdates(start), () => {});
+  });
+  navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it
+  return (shown = Promise.race([painted(), sleep(document.hidden ? 0 : maxWait)]));
+}
+
 async function run(start: InitialData): Promise<void> {
   useTheme();
   initData(start);
-  deleteOldDrafts();
   initCluster(start.members ?? []);
   listHandlers.renamed = (from, to) => {
     renameListInQueue(from, to);
@@ -86,18 +107,13 @@ async function run(start: InitialData): Promise<void> {
   interceptLinks();
   listenForInput();
   followKeyboard();
-  render();
-  flush();
-  requestAnimationFrame(() => setTimeout(preloadDetails)); // after the first paint
-  const followers = [followReminders];
+  if (start.last) void show(start);
+  else setTimeout(show, maxWait, start);
   if (start.person) void keepPeople();
-  requestAnimationFrame(() => setTimeout(() => import("./screens/attention.ts").then((m) => m.speakUp(followers), () => {})));
-  await synchronize(start, { inBackground: remindsInBackground, onItem: (item) => followers.forEach((follow) => follow(item)), subscribed: pollCluster });
+  await synchronize(start, { show: () => show(start), inBackground: remindsInBackground, onItem: (item) => followers.forEach((follow) => follow(item)), subscribed: pollCluster });
   void readReminders().catch(() => {});
   const hasDone = [...lists().values()].some((l) => l.entries > l.open);
   if (hasDone) void import("./screens/add_helper.ts").then((m) => m.keepDoneTitles(), () => {}); // for suggestions without a connection
 }
-
-navigator.serviceWorker?.register(policy?.createScriptURL("/sw.js") ?? "/sw.js").catch(() => {}); // the page works without it
 
 void run(JSON.parse(document.getElementById("start")!.textContent || "{}") as InitialData);

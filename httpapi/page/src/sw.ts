@@ -1,7 +1,7 @@
-// The service worker. It serves a cached page without data when the node is down, and shows Web Push messages. It never caches the API.
+// The service worker. It starts the page from its copy, and shows Web Push messages. It never caches the API.
 
 import { instantOf } from "./base/instant.ts";
-import { cachedScript, dropCompleteCopy, keepMainScript, offlineCopy, updateCopy } from "./base/offline_copy.ts";
+import { cachedScript, dropCompleteCopy, dropCopy, fetchWithin, limits, offlineCopy, updateCopy } from "./base/offline_copy.ts";
 
 interface WorkerEvent extends Event {
   waitUntil(work: Promise<unknown>): void;
@@ -9,35 +9,33 @@ interface WorkerEvent extends Event {
   request: Request;
 }
 
-const timeout = 3000; // ms for the whole document, and for its script if that is new
+/** The addresses of the app. All others go to the node: signing in, invitations, public links and the API. */
+const appPath = /^\/(upcoming|mine|lists|list\/[^/]+(\/\d+)?|search|filter|trash|group|account|news|settings(\/[^/]+)?)?$/;
+const ask = (url: string, init?: RequestInit) => fetchWithin(limits.answer, url, init);
 
 addEventListener("install", (event) => (event as WorkerEvent).waitUntil(updateCopy().then(() => (globalThis as unknown as { skipWaiting(): Promise<void> }).skipWaiting())));
 addEventListener("activate", (event) => (event as WorkerEvent).waitUntil(dropCompleteCopy()));
 
-/** fromNode returns the node's document once the browser has all that it needs to show it, or undefined if the copy is better. */
-async function fromNode(reply: Response): Promise<Response | undefined> {
-  if (reply.status >= 502) return undefined; // from a proxy whose node is down
-  if (reply.status === 404 && /^\/(settings|news)\b/.test(new URL(reply.url).pathname)) return undefined; // from an older node
-  if (!reply.headers.get("Content-Type")?.includes("html")) return reply;
-  await keepMainScript(await reply.clone().text()).catch(() => {}); // the document has its own way to get the script
-  return reply;
+/** openPage answers a navigation with the copy, if there is one. It updates the copy for the next time. */
+async function openPage(event: WorkerEvent): Promise<Response> {
+  const page = offlineCopy().catch(() => undefined).then((copy) => copy ?? fetchWithin(limits.download, event.request));
+  event.waitUntil(page.then(updateCopy).catch(() => {}));
+  return page;
 }
 
-/** openPage answers a navigation. A slow connection gets the copy, as no connection does. The downloads go on for the next visit. */
-async function openPage(event: WorkerEvent): Promise<Response> {
-  const reply = fetch(event.request);
-  const complete = reply.then(fromNode).catch(() => undefined);
-  event.waitUntil(complete.then((page) => page && updateCopy()).catch(() => {}));
-  const late = new Promise<undefined>((resolve) => setTimeout(resolve, timeout));
-  return (await Promise.race([complete, late])) ?? (await offlineCopy()) ?? reply;
+/** openScript answers with the main script. If that is lost, the copy goes too, so that the page's reload reaches the node. */
+async function openScript(request: Request): Promise<Response> {
+  const script = (await cachedScript(request.url).catch(() => undefined)) ?? (await fetchWithin(limits.download, request));
+  if (script.status === 404) await dropCopy();
+  return script;
 }
 
 addEventListener("fetch", (fetchEvent) => {
   const event = fetchEvent as WorkerEvent;
   const { request } = event;
   const { pathname } = new URL(request.url);
-  if (pathname === "/main.js") event.respondWith(cachedScript(request.url).then((script) => script ?? fetch(request)));
-  else if (request.mode === "navigate" && !/^\/(docs|v1|shared\/|feed\/)/.test(pathname)) event.respondWith(openPage(event));
+  if (pathname === "/main.js") event.respondWith(openScript(request));
+  else if (request.mode === "navigate" && request.method === "GET" && appPath.test(pathname)) event.respondWith(openPage(event));
 });
 
 interface Reminder {
@@ -143,12 +141,12 @@ addEventListener("push", (event) => {
 /** The push service has replaced or ended the subscription. The session's cookie registers a new one. */
 addEventListener("pushsubscriptionchange", (event) => {
   const renew = async () => {
-    const { push_key: key, targets = [] } = await (await fetch("/v1/reminders")).json();
+    const { push_key: key, targets = [] } = await (await ask("/v1/reminders")).json();
     if (!key) return; // signed out
     const { endpoint, keys } = (await registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key })).toJSON();
     const notices = targets.some((target: { kind: string; notices?: boolean }) => target.kind === "push" && target.notices) || undefined;
     const body = JSON.stringify({ kind: "push", notices, address: endpoint, secret: `${keys!.p256dh} ${keys!.auth}` });
-    await fetch("/v1/reminders/targets", { method: "POST", headers: { "Content-Type": "application/json" }, body });
+    await ask("/v1/reminders/targets", { method: "POST", headers: { "Content-Type": "application/json" }, body });
   };
   (event as WorkerEvent).waitUntil(renew());
 });
@@ -156,11 +154,11 @@ addEventListener("pushsubscriptionchange", (event) => {
 /** putOff runs a button of a reminder, with the session's cookie, and reports whether that worked. */
 async function putOff(action: string, path: string): Promise<boolean> {
   const url = path.replace(/^\/list\/(.+)\/(\d+)$/, "/v1/lists/$1/entries/$2");
-  const send = async (method: string, to: string, body: object, headers = {}) => (await fetch(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
+  const send = async (method: string, to: string, body: object, headers = {}) => (await ask(to, { method, headers: { "Content-Type": "application/json", ...headers }, body: JSON.stringify(body) })).ok;
   if (action === "snooze") return send("PUT", url + "/snooze", { until: new Date(Date.now() + 3_600_000).toISOString() });
-  const read = await fetch(url, { cache: "no-store" });
+  const read = await ask(url, { cache: "no-store" });
   const { done, repeat, repeat_from: from, date = "", time, tz } = await read.json();
-  const listZone = async () => (await (await fetch(url.replace(/\/entries\/\d+$/, ""), { cache: "no-store", headers: { Prefer: "list-ids" } })).json()).zone;
+  const listZone = async () => (await (await ask(url.replace(/\/entries\/\d+$/, ""), { cache: "no-store", headers: { Prefer: "list-ids" } })).json()).zone;
   const instant = time ? instantOf(date, time, tz || (await listZone())) : NaN;
   const shown = Number.isNaN(instant) ? date : dayFromNow(0, new Date(instant)); // in the to-do's own zone it may be another date
   const ahead = date ? (Date.parse(date) - Date.parse(shown)) / 86_400_000 : 0;

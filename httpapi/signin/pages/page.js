@@ -71,7 +71,7 @@ form.addEventListener("submit", async (event) => {
   const done = welcome ? await ask("/v1/welcome", { code, password, display_name: chosenName() }) : await ask("/v1/session", { name: at("name").value, password });
   button.disabled = false;
   if (done) planFirstSteps();
-  if (done) location.replace(next());
+  if (done) deleteCopies().then(() => location.replace(next()));
   else if (![words.invalid, words.conflict].includes(problem.textContent)) at("password").select();
 });
 
@@ -85,6 +85,7 @@ async function visitProvider() {
   at("provider").disabled = false;
   if (!to) return;
   planFirstSteps();
+  await deleteCopies();
   location.assign(to.link);
 }
 
@@ -189,6 +190,28 @@ globalThis.indexedDB?.databases?.().then((all) => {
   }
 }, () => {});
 
+// deleteCopies deletes what the web page starts from: its document, which names a person, and everybody's to-dos, threads and
+// pictures. Waiting changes and drafts stay. It waits at most two seconds for a database.
+async function deleteCopies() {
+  const clear = ({ name }) => new Promise((done) => {
+    const open = indexedDB.open(name);
+    open.onupgradeneeded = () => open.transaction.abort(); // a sign-out has just deleted it
+    open.onerror = (event) => done(event.preventDefault());
+    open.onsuccess = () => {
+      const stores = ["picture", "opened", "uses"].filter((store) => open.result.objectStoreNames.contains(store));
+      const tx = stores.length ? open.result.transaction(stores, "readwrite") : undefined;
+      for (const store of stores) tx.objectStore(store).clear();
+      open.result.close();
+      if (tx) tx.oncomplete = tx.onabort = done;
+      else done();
+    };
+  });
+  const clearAll = async () => Promise.all((await indexedDB.databases()).filter((db) => /^todod\b/.test(db.name)).map(clear));
+  await Promise.race([clearAll().catch(() => {}), new Promise((done) => setTimeout(done, 2000))]);
+  await globalThis.caches?.delete("page").catch(() => {});
+}
+
+if (!welcome) deleteCopies();
 if (!welcome) offerProvider();
 if (form.dataset.kind === "welcome") {
   form.hidden = true;

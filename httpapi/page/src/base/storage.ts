@@ -23,7 +23,10 @@ const opened: { [suffix in Suffix]?: Promise<IDBDatabase> } = {};
 const queues: { [store in Store]?: Map<string, unknown> } = { changes: new Map(), outbox: new Map() };
 const unsaved = new Map<string, Store>(); // the keys of the queues whose last write failed
 let timer = 0;
+let keepsCopies = true;
 let name = "todod";
+
+const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** selectDatabase selects the user's database. Users who share a browser must not see or send each other's data. */
 export const selectDatabase = (person: string) => void (name = person ? `todod-${person}` : "todod");
@@ -38,13 +41,24 @@ export function deleteDrafts(test = (_key: string): boolean => true): void {
   } catch { /* blocked */ }
 }
 
-/** leave hides the user's data at once, and opens another address. */
-export function leave(url: string): void {
+/** dropDocument deletes the service worker's document, which names the user. See offline_copy.ts. */
+const dropDocument = (): Promise<unknown> | undefined => globalThis.caches?.delete("page").catch(() => {});
+
+/** leave hides the user's data at once. It opens another address when the deletions are done, and that comes from the node. */
+export function leave(url: string, deletions?: Promise<unknown>): void {
+  if (document.body.hidden) return;
   document.body.hidden = true;
   try {
     sessionStorage.clear();
   } catch { /* blocked */ }
-  location.replace(url);
+  const done = Promise.all([dropDocument(), deletions]);
+  void Promise.race([done, pause(3000)]).then(() => location.replace(url));
+}
+
+/** deleteCopies deletes the user's to-dos, threads and pictures, and saves no more. Waiting changes and drafts stay. */
+export function deleteCopies(): Promise<unknown> {
+  keepsCopies = false;
+  return Promise.all((["picture", "opened", "uses"] as const).map((store) => orUndefined(transact(store, "readwrite", (s) => s.clear()))));
 }
 
 /** closeForGood closes both databases. Later transactions never begin, so that none creates a database again. */
@@ -116,7 +130,7 @@ async function transact<T>(store: Store, mode: IDBTransactionMode, operation: (s
       if (isFull(error)) throw error;
       forget(suffix, connection);
       if (attempt === attempts) throw error;
-      if (attempt > 1) await new Promise((resolve) => setTimeout(resolve, 200));
+      if (attempt > 1) await pause(200);
     }
   }
 }
@@ -150,7 +164,7 @@ document.addEventListener("visibilitychange", saveAgain); // a hidden page may b
 /** dbPut saves a value, and reports whether that worked. */
 export async function dbPut(store: Store, key: string, value: unknown): Promise<boolean> {
   if (queues[store]?.set(key, value)) return saveQueued(store, key);
-  return (await orUndefined(transact(store, "readwrite", (s) => s.put(value, key)))) !== undefined;
+  return keepsCopies && (await orUndefined(transact(store, "readwrite", (s) => s.put(value, key)))) !== undefined;
 }
 
 export function dbDelete(store: Store, key: string): Promise<unknown> {

@@ -195,14 +195,13 @@ export function retry(blocked: Change): void {
   dequeue(c); // last, so that closing the page in between loses nothing
 }
 
-/** resumeQueue loads and sends the changes left by an earlier visit. */
-export async function resumeQueue(): Promise<void> {
+/** resumeQueue loads the changes left by an earlier visit. It sends none before the page knows whether a backup was restored. */
+export async function resumeQueue(known?: Promise<unknown>): Promise<void> {
   const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
   for (const c of saved) for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
   for (const c of saved) if (c.isSpare) c.body = c.isSpare = undefined;
   if (saved.length) setQueue([...saved, ...queue()]);
-  sending = false;
-  void sendQueue();
+  void Promise.resolve(known).then(() => ((sending = false), sendQueue()));
 }
 
 const timeout = 10_000; // ms for one request; after that the queue waits for the stream to connect

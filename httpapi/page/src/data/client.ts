@@ -1,7 +1,7 @@
 // The HTTP client, with retries, hedging and failover. Any node can serve any request.
 
 import { signal } from "../base/view.ts";
-import { leave } from "../base/storage.ts";
+import { deleteCopies, leave } from "../base/storage.ts";
 import type { Problem } from "../base/types.ts";
 
 const hedgeDelay = 500; // ms without a reply before the next node is tried too
@@ -38,6 +38,8 @@ export let person = "";
 export let knownVersion = 0;
 /** belowVersion reports whether the cluster is known to be older than a version. */
 export const belowVersion = (version: number) => knownVersion > 0 && knownVersion < version;
+/** The number of writes that wait for their reply. */
+export let writesUnderWay = 0;
 let renewing: Promise<boolean> | undefined;
 
 const nodes = [location.origin];
@@ -109,12 +111,13 @@ export const authHeader = (): Record<string, string> => (token ? { Authorization
 
 /**
  * renewToken gets a new page token, from the page's own node with the cookie or from another node with the old token. It returns
- * false on failure. If the session has ended, it opens the sign-in page. Queued changes stay in IndexedDB.
+ * false on failure. If the session has ended, it deletes the copy and opens the sign-in page. Queued changes stay in IndexedDB.
  */
 export const renewToken = (): Promise<boolean> => (renewing ??= fetchToken().finally(() => (renewing = undefined)));
 
 async function fetchToken(): Promise<boolean> {
   const refused: string[] = [];
+  const here = location.pathname + location.search;
   for (const origin of nodes) {
     const own = origin === location.origin;
     try {
@@ -122,15 +125,14 @@ async function fetchToken(): Promise<boolean> {
       if (res.status === 401) refused.push(origin);
       if (res.status !== 200) continue;
       if (!takeToken(((await res.json()) as { token: string }).token)) { // somebody else has signed in
-        if (person) leave("/");
-        else location.reload();
+        leave(person ? "/" : here, deleteCopies());
         return false;
       }
       signInAt.set("");
       return true;
     } catch { /* try the next node */ }
   }
-  if (refused[0] === location.origin) location.assign("/signin?next=" + encodeURIComponent(location.pathname + location.search));
+  if (refused[0] === location.origin) leave("/signin?next=" + encodeURIComponent(here), deleteCopies());
   else signInAt.set(refused[0] ?? "");
   return false;
 }
@@ -156,7 +158,8 @@ export async function request(method: string, path: string | (() => string), opt
     return undefined;
   };
   const minPause = () => Math.max(0, ...[...failed.values()].map((one) => (one?.status === 429 ? 1000 * Number(one.header("Retry-After")) : 0)));
-  const reply = await askNodes(attempt, { ...opt, hedge: !opt.upload && (!writes || opt.key !== undefined), minPause });
+  writesUnderWay += Number(writes);
+  const reply = await askNodes(attempt, { ...opt, hedge: !opt.upload && (!writes || opt.key !== undefined), minPause }).finally(() => (writesUnderWay -= Number(writes)));
   if (writes && !reply.header("Todod-Index")) wroteWithoutIndex();
   if (writes || outage() === "offline") outage.set(""); // a successful read does not prove a majority
   return reply;

@@ -1,13 +1,17 @@
-// Saves the store in the browser, so that the page can start offline.
+// Saves the store in the browser, so that the page can start without a request.
 //
 // The key "all" has a whole snapshot. Writing a large one blocks the page, so the key "recent" has what changed since then.
 // "all" is valid without "recent", which release 0.2.0 does not read.
+// Reading a large one takes long too, so the key "first" has the rows of Today and of the list that was open.
 
+import { addDays, today } from "../base/dates.ts";
 import { difference } from "../base/groups.ts";
-import { dbGet, dbPut } from "../base/storage.ts";
+import { dbDelete, dbGet, dbPut } from "../base/storage.ts";
+import type { Entry } from "../base/types.ts";
 import { effect } from "../base/view.ts";
 import { newKey } from "./client.ts";
 import { preferences } from "./preferences.ts";
+import { route } from "./route.ts";
 import {
   isValidSnapshot,
   keyOf,
@@ -15,10 +19,12 @@ import {
   type Snapshot,
   storedEntries,
   storedLists,
+  storedPosition,
   takeSnapshot,
 } from "./store.ts";
 
 const maxRecent = 1000; // to-dos; a smaller store, or one with more changes, is saved whole
+const firstRows = 100; // of each of the two screens
 const placesPerEntry = 10; // positions that take as long to write as one to-do
 
 interface Whole extends Snapshot {
@@ -30,6 +36,12 @@ interface Recent extends Whole {
   gone: string[]; // the keys of the to-dos that changed or left
 }
 
+/** First has the first rows of Today, and of one list. */
+interface First extends Snapshot {
+  list: string;
+}
+
+let mayHaveFirst = true;
 let whole: Whole | undefined; // the last one that this tab read or wrote
 
 /** readSnapshot returns the saved store, or undefined if there is no valid one. */
@@ -41,6 +53,32 @@ export async function readSnapshot(): Promise<Snapshot | undefined> {
   const gone = new Set(recent.gone);
   const entries = all.entries.filter((e) => !gone.has(keyOf(e.list, e.id))).concat(recent.entries);
   return { ...recent, entries, places: [...new Map([...all.places, ...recent.places])] };
+}
+
+/** readFirstRows returns a small part of the saved store, if that fills the screen on which the page starts. */
+export async function readFirstRows(): Promise<Snapshot | undefined> {
+  const first = await dbGet<First>("picture", "first");
+  const { view, list, open, query } = route();
+  const fits = view === "today" || (view === "list" && list === first?.list && !open && !query.has("by"));
+  return fits && isValidSnapshot(first) ? first : undefined;
+}
+
+function writeFirstRows(): void {
+  if (storedEntries().length <= 2 * firstRows) {
+    if (mayHaveFirst) void dbDelete("picture", "first");
+    mayHaveFirst = false;
+    return;
+  }
+  const [{ list }, soon] = [route(), addDays(today(), 1)];
+  const open = (test: (e: Entry) => unknown): Entry[] => storedEntries().filter((e) => !e.done && test(e));
+  const due = open((e) => e.date && e.date <= soon).sort((a, b) => Date.parse(a.date ?? "") - Date.parse(b.date ?? ""));
+  const listed = open((e) => e.list === list).map((e) => ({ e, at: storedPosition(e) }));
+  const top = listed.sort((a, b) => a.at - b.at).slice(0, firstRows);
+  const entries = [...due.slice(0, firstRows), ...top.map(({ e }) => e)];
+  const places = entries.map((e): [string, number] => [keyOf(e.list, e.id), storedPosition(e)]);
+  const lists = [...storedLists().values()];
+  mayHaveFirst = true;
+  void dbPut("picture", "first", { last: lastEventId, preferences: preferences(), lists, list, entries, places });
 }
 
 /** changesSince returns the changes since a saved snapshot, or undefined if the store is to be saved whole. */
@@ -70,10 +108,10 @@ async function write(): Promise<void> {
 export function saveSnapshots(): void {
   let timer = 0;
   const save = (): void => {
-    if (!timer) return;
     clearTimeout(timer);
     timer = 0;
     void write();
+    writeFirstRows();
   };
   effect(() => {
     storedLists();
@@ -83,7 +121,8 @@ export function saveSnapshots(): void {
   });
   document.addEventListener("visibilitychange", async () => {
     if (!document.hidden) return;
-    save();
+    if (timer) save();
+    else writeFirstRows(); // another list may be open by now
     // A tab of release 0.2.0 replaces "all" and leaves "recent", so write does not notice it.
     if (storedEntries().length <= maxRecent || (await dbGet<Whole>("picture", "all"))?.id) return;
     whole = undefined;

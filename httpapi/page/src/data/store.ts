@@ -108,11 +108,11 @@ async function* pages(path: string, query: Record<string, string>): AsyncGenerat
 }
 
 /** readAll reads all lists and open to-dos. It yields between pages to keep the UI responsive. */
-export async function readAll(): Promise<void> {
+export async function readAll(put: (e: Entry) => unknown = putEntry): Promise<void> {
   await readLists();
   let count = 0;
   for await (const batch of pages("/v1/entries", { done: "false" })) {
-    batch.forEach(putEntry);
+    batch.forEach(put);
     if ((count += batch.length) >= maxEntries) return;
     await new Promise((resolve) => setTimeout(resolve));
   }
@@ -143,6 +143,7 @@ const newestRead = new Map<string, symbol>(); // by list; only this read knows t
 /** readList reads a list in its order, with its done to-dos if asked. If it has all open ones, it reads only their ids. */
 export async function readList(list: string, done = false): Promise<void> {
   if (done) return readWholeList(list, true);
+  await checked;
   const read = Symbol();
   newestRead.set(list, read);
   const ids: number[] = [];
@@ -156,6 +157,7 @@ export async function readList(list: string, done = false): Promise<void> {
 
 /** readWholeList is readList without the short cut. */
 export async function readWholeList(list: string, done = false): Promise<void> {
+  await checked;
   const read = Symbol();
   newestRead.set(list, read);
   let from = 0;
@@ -174,15 +176,36 @@ export async function readDone(since: string, tz: string): Promise<void> {
 /** epoch returns the epoch of the data, which changes when a backup is restored. */
 export const epoch = () => lastEventId.split(".")[0];
 
-/** reload clears the store and reads everything again. It is needed after a restore or a long disconnection. */
-export async function reload(): Promise<void> {
+/** readPosition returns the id of a node's newest event. It throws as get does. */
+export async function readPosition(): Promise<string> {
+  const probe = await request("GET", "/v1/entries?limit=1&consistency=stale", { timeout: 10_000 });
+  if (probe.status !== 200) throw probe.body;
+  return /\d+\.\d+/.exec(probe.header("ETag"))?.[0] ?? "";
+}
+
+/** dropEntries forgets the to-dos that pass a test. */
+export function dropEntries(test: (e: Entry) => boolean): void {
+  for (const [key, e] of entries) if (test(e) && entries.delete(key)) touch();
+}
+
+/** reload reads everything again, after a restore or a long disconnection. The old rows stay until then, because the link may hang. */
+export async function reload(isOld = (_: Entry): boolean => true): Promise<void> {
   resetMinIndex();
-  const probe = await request("GET", "/v1/entries?limit=1&consistency=stale");
-  entries.clear();
-  tombstones.clear();
-  positions.clear();
-  lastEventId = /\d+\.\d+/.exec(probe.header("ETag"))?.[0] ?? "";
-  await readAll();
+  const now = await readPosition();
+  const [epochNow, rev] = now.split(".");
+  if (epochNow !== epoch()) { // no revision compares with those of another epoch
+    dropEntries(isOld);
+    tombstones.clear();
+    positions.clear();
+    lastEventId = now;
+  }
+  const all: Entry[] = [];
+  const isEmpty = entries.size === 0;
+  await readAll((e) => all.push(e) && isEmpty && putEntry(e));
+  dropEntries((e) => e.rev <= Number(rev) && isOld(e));
+  for (const [key, at] of tombstones) if (at <= Number(rev)) tombstones.delete(key);
+  all.forEach(putEntry);
+  lastEventId = now;
   touch(); // even if there are no to-dos
 }
 
@@ -314,14 +337,19 @@ export function isValidSnapshot(snap: Snapshot | undefined): boolean {
 const maxMissed = 1000; // changes since the last visit; with more of them it is cheaper to read everything
 
 /** canResumeFrom reports whether the stream can bring a snapshot up to date. It may miss events of a renamed list. */
-export function canResumeFrom(snap: Snapshot): boolean {
-  const [[epochNow, now], [epochThen, then]] = [lastEventId.split("."), snap.last.split(".")];
+export function canResumeFrom(snap: Snapshot, position = lastEventId): boolean {
+  const [[epochNow, now], [epochThen, then]] = [position.split("."), snap.last.split(".")];
   const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
   const keptItsName = ({ id, name }: List) => (storedLists().has(name) ? storedLists().get(name)!.id === id : id && !names.has(id));
   return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.every(keptItsName);
 }
 
 let resumed: Promise<unknown> | undefined;
+
+let checked: Promise<unknown> | undefined;
+
+/** awaitCheck makes the reads of a list wait until the copy from which the page started is checked, or replaced. */
+export const awaitCheck = (checking: Promise<unknown>) => void (checked = checking);
 
 /** awaitSnapshot makes readList wait for the saved to-dos before it decides that some are missing. */
 export const awaitSnapshot = (loading: Promise<unknown>) => void (resumed = loading);

@@ -7,6 +7,7 @@ import { h, type Signal } from "../base/view.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { browserLanguage, messageLanguage, setMessageLanguage } from "./message_language.ts";
 import { settingsScreen } from "./settings.ts";
+import { reloadAnew } from "./updates.ts";
 import "./language.css";
 
 const words = TEXTS("language");
@@ -26,7 +27,7 @@ export function screen(): ScreenSpec {
     for (const [setting, select] of selects) setting.set(select.value);
     sendLanguage();
     await setMessageLanguage(chosen.language() || browserLanguage());
-    location.reload();
+    await reloadAnew();
   };
   const form = h(
     "form",

@@ -40,7 +40,6 @@ export async function readCluster(): Promise<Cluster | undefined> {
   const reply = await request("GET", "/v1/cluster", { timeout: 3000 }).catch(() => undefined);
   if (reply?.status !== 200) return undefined;
   const latest = reply.body as Cluster;
-  if (latest.members.map((m) => m.http).sort().join() !== members().map((m) => m.http).sort().join()) reloadWhenHidden();
   cluster.set(latest);
   setMembers(latest.members);
   if (!latest.leader) findMajority();
@@ -59,14 +58,6 @@ export function pollCluster(): void {
     if (pending().length) clock.set(Date.now());
     if (++ticks % 20 === 0 && !document.hidden) void readCluster();
   }, 500);
-}
-
-/** reloadWhenHidden reloads the page once it is hidden and idle. Its Content-Security-Policy blocks members that joined later. */
-function reloadWhenHidden(): void {
-  document.addEventListener("visibilitychange", () => {
-    const typing = [...document.querySelectorAll<HTMLInputElement>("input, textarea")].some((field) => field.matches(".draft") && field.value) || document.querySelector(".handover"); // a link or command is shown only once
-    if (document.hidden && !typing && pending().length === 0) location.reload();
-  });
 }
 
 const isUp = (m: Pick<Member, "id" | "alive">) => m.alive !== false && !(lastFailover() && nodeName(lastFailover()!.from) === m.id && nodeName(currentNode()) !== m.id && m.alive !== true);

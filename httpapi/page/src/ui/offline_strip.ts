@@ -1,4 +1,4 @@
-// The strip above the rows that explains why changes wait.
+// The strip above the rows that explains why changes wait, and the mark on rows that may be out of date.
 
 import { t } from "../base/messages.ts";
 import { storageError } from "../base/storage.ts";
@@ -6,7 +6,10 @@ import { h, icon } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { nodeName, outage, signInAt } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
+import { connected } from "../data/stream.ts";
+import { isCatchingUp } from "../data/sync.ts";
 import { members, pendingLongerThan } from "./cluster.ts";
+import "./offline_strip.css";
 
 function warning(): string {
   const waiting = pendingLongerThan(1000) ? pending().length : 0;
@@ -21,4 +24,10 @@ export function offlineStrip(): HTMLElement {
   const signIn = h("a", { href: signInAt, target: "_blank", hidden: () => !signInAt() }, where);
   const kind = (): string => (warning() ? "toast off on" : "toast off");
   return h("div", { class: kind, role: "status" }, icon("off"), h("span", {}, warning, " ", signIn));
+}
+
+/** updatingMark says that the rows are not current yet, unless the strip says why. */
+export function updatingMark(): HTMLElement {
+  const hidden = (): boolean => (connected() && !isCatchingUp()) || warning() !== "";
+  return h("div", { class: "updating", hidden }, h("span", {}, t.updating));
 }

@@ -18,7 +18,7 @@ import {
 import { route } from "../data/route.ts";
 import { endSelection, isSelecting, screenEntries, selecting } from "./actions.ts";
 import { budgetOf } from "./budget.ts";
-import { offlineStrip } from "./offline_strip.ts";
+import { offlineStrip, updatingMark } from "./offline_strip.ts";
 import { type RowItem, rowList } from "./row.ts";
 import { belowRows } from "./toast.ts";
 
@@ -91,7 +91,7 @@ export function renderScreen(spec: ScreenSpec): HTMLElement[] {
     tabs && tabs.length > 0 && h("nav", { class: spec.tabsOnPhone ? "always" : "" }, ...tabs),
     h("div", { class: "tools" }, ...(spec.tools ?? [selectButton(rows), spec.button])),
   );
-  return [header, ...(field ? [field] : []), offlineStrip(), rows];
+  return [header, ...(field ? [field] : []), offlineStrip(), updatingMark(), rows];
 }
 
 /** Rows are the rows of a section. With count, items is read only while some of them are rendered. */
