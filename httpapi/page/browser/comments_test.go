@@ -290,10 +290,13 @@ func TestWaitingCommentsFollowTheirToDos(t *testing.T) {
 const holdFilesJS = `(() => {
 	const plain = fetch, held = () => new Promise((go) => (window.release = go));
 	window.transfers = [];
+	window.XMLHttpRequest = class extends XMLHttpRequest {
+		open(method, url) { transfers.push(new URL(url).host), super.open(method, url) }
+		send(body) { held().then(() => super.send(body)) }
+	};
 	window.fetch = async (url, init) => {
 		if (!url.includes("/attachments")) return plain(url, init);
 		transfers.push(new URL(url).host);
-		if (init.method === "POST") return held().then(() => plain(url, init));
 		const reply = await plain(url, init);
 		if (transfers.length > 1) return reply;
 		const { value } = await reply.body.getReader().read();
@@ -313,6 +316,7 @@ func TestTransfersOfAttachments(t *testing.T) {
 	content := strings.Repeat("0123456789abcdef", 6<<16) // more than one read returns
 	b.attach("scan.txt", content)
 	b.waitText(".comments .waits", "being sent")
+	b.wait(`window.release`)
 	b.click("aside .head .tick input")
 	waitStored(t, first, "home", "done", "true")
 	b.eval(`new Promise((done) => setTimeout(done, 700))`) // longer than a write waits before it asks the next node
@@ -333,23 +337,32 @@ func TestTransfersOfAttachments(t *testing.T) {
 	}
 }
 
-// The browser keeps at most 50 MB of what was opened, and drops the oldest first.
+// The browser keeps at most 50 MB, and drops first what was opened longest ago. Threads of open to-dos come last.
 func TestKeptCommentsAreLimited(t *testing.T) {
 	t.Parallel()
 	node := start(t, 1)[0]
-	add(t, node, "home", "Tap")
-	b := open(t, node, "/list/home/1")
-	b.comment("First")
-	b.waitCommentStore("opened", 1)
+	for id := 1; id <= 5; id++ {
+		add(t, node, "home", "Tap")
+		say(t, node, fmt.Sprint("home/entries/", id), fmt.Sprint("On ", id))
+	}
+	b := open(t, node, "/list/home/5")
+	b.waitKept("On 1|On 2|On 3|On 4|On 5")
+	for id := 2; id <= 4; id++ {
+		call(t, node, "PATCH", fmt.Sprint("/v1/lists/home/entries/", id), object{"done": true})
+	}
+	say(t, node, "home/entries/1", "Again")
+	upload(t, node, "home/entries/1", "a.png", plainPNG(t, 1, 1))
+	b.waitKept("On 1,Again,a.png|On 2|On 3|On 4|On 5|picture") // the last step of a pass
 	b.eval(`new Promise((done) => (indexedDB.open("todod.comments").onsuccess = ({target: {result: db}}) => {
-		const tx = db.transaction(["uses", "opened"], "readwrite");
-		for (const at of [1, 2, 3]) tx.objectStore("uses").put({key: "old" + at, size: 20e6, at}, "old" + at), tx.objectStore("opened").put("old" + at, "old" + at);
+		const tx = db.transaction("uses", "readwrite"), uses = tx.objectStore("uses");
+		uses.getAll().onsuccess = ({target: {result: all}}) => all.forEach((use) => {
+			const id = Number(use.key.split("/")[2]);
+			if (id < 5) uses.put({...use, at: id, size: id > 1 ? 20e6 : 1}, use.key);
+		});
 		tx.oncomplete = done;
 	}))`)
 	b.comment("Second")
-	waitFor(t, "Second,old2,old3", func() string {
-		return b.eval(commentStoreJS("opened") + `.then((all) => all.map((v) => v[1]?.text ?? v))`)
-	})
+	b.waitKept("On 1,Again,a.png|On 3|On 4|On 5,Second|picture")
 }
 
 // Below version 3 the details have no field for comments.

@@ -112,6 +112,7 @@ async function run(start: InitialData): Promise<void> {
   if (start.person) void keepPeople();
   await synchronize(start, { show: () => show(start), inBackground: remindsInBackground, onItem: (item) => followers.forEach((follow) => follow(item)), subscribed: pollCluster });
   void readReminders().catch(() => {});
+  void import("./data/threads_ahead.ts").then((m) => m.keepThreads(), () => {});
   const hasDone = [...lists().values()].some((l) => l.entries > l.open);
   if (hasDone) void import("./screens/add_helper.ts").then((m) => m.keepDoneTitles(), () => {}); // for suggestions without a connection
 }

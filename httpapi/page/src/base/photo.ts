@@ -1,7 +1,10 @@
 // Shrinks photos before they are sent. The copy is upright, and has no location or other metadata.
 
 const maxSide = 2048; // px; an iPhone refuses a canvas of a photo's full size
-const quality = 0.8;
+const qualities = [0.8, 0.6, 0.4, 0.2]; // the first one counts with which the photo is small
+
+/** The bytes of a picture that is fetched ahead, and loads without a tap. */
+export const maxSmallBytes: number = 1 << 20;
 
 /** isPhoto reports whether a file has a format of cameras. The name of a JPEG may be wrong, so its first bytes count too. */
 export async function isPhoto(file: File): Promise<boolean> {
@@ -28,7 +31,12 @@ export async function shrink(file: File): Promise<Blob | null> {
     if (known.some((value) => value < 250) || known.every((value) => value === 255)) return null;
     pen.imageSmoothingQuality = "high";
     pen.drawImage(photo, 0, 0, canvas.width, canvas.height);
-    return await new Promise((resolve) => canvas.toBlob(resolve, "image/jpeg", quality));
+    let copy: Blob | null = null;
+    for (const quality of qualities) {
+      copy = await new Promise<Blob | null>((resolve) => canvas.toBlob(resolve, "image/jpeg", quality));
+      if (!copy || copy.size <= maxSmallBytes) break;
+    }
+    return copy;
   } finally {
     photo.close();
     canvas.width = 0; // Safari frees its memory late otherwise

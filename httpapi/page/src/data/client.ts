@@ -44,7 +44,7 @@ let renewing: Promise<boolean> | undefined;
 
 const nodes = [location.origin];
 const names = new Map<string, string>();
-let minIndex = 0; // the highest index seen; a lagging node catches up to it before it serves a read
+export let minIndex = 0; // the highest index seen; a lagging node catches up to it before it serves a read
 
 let freshUntil = 0; // until then, reads ask the leader
 

@@ -3,16 +3,17 @@
 
 import { dbCount, dbDelete, dbGetAll, dbPut, storageError } from "../base/storage.ts";
 import type { Comment, Entry, Problem } from "../base/types.ts";
-import { computed, effect, signal, until } from "../base/view.ts";
+import { effect, type Signal, signal, until } from "../base/view.ts";
 import { blockedChanges, pending } from "./changes.ts";
-import { clusterVersion, get, knownVersion, newKey, type Reply, request, sleep, Unreachable } from "./client.ts";
+import { clusterVersion, get, knownVersion, newKey, request, sleep, Unreachable } from "./client.ts";
 import { unsentComments } from "./comment_counts.ts";
+import { type FileReply, upload } from "./file_requests.ts";
 import { problemText } from "./problems.ts";
 import { uidOf } from "./queue.ts";
 import { signedInAs } from "./session.ts";
 import { epoch, fullyLoaded, readLists, storedEntries, storedLists } from "./store.ts";
 import { connected } from "./stream.ts";
-import { type Address, keepPicture, keepThread, keptThread, ownChange, pathOf, threadKey } from "./threads.ts";
+import { type Address, keepOwnComment, ownChange, pathOf, threadKey } from "./threads.ts";
 
 const words = TEXTS("comments");
 
@@ -41,8 +42,13 @@ const queue = signal<Waiting[]>([]);
 const onlyInMemory = new Set<string>(); // keys
 let counter = Date.now();
 
-/** The key of the comment that is being sent. It may be stored already. */
-export const sending = signal("");
+/** The key of the text that is being sent. It may be stored already. */
+export const sending: Signal<string> = signal("");
+/** The key of the file that is being sent. */
+export const uploading: Signal<string> = signal("");
+/** How much of that file the browser has sent, from 0 to 1. */
+export const uploaded: Signal<number> = signal(0);
+let cancelUpload = new AbortController();
 
 /** outbox returns the waiting comments, oldest first. */
 export const outbox = (): Waiting[] => queue();
@@ -82,8 +88,9 @@ async function amend(w: Waiting): Promise<void> {
   if (!(await isGone(w)) && queue().includes(w)) await put(w);
 }
 
-/** discard removes a comment from the queue. */
+/** discard removes a comment from the queue, and ends its upload. A file that has arrived already stays in the thread. */
 export function discard({ key }: Waiting): void {
+  if (uploading() === key) cancelUpload.abort();
   queue.set(queue().filter((w) => w.key !== key));
   void dbDelete("outbox", key);
 }
@@ -127,17 +134,17 @@ function findTarget(w: Waiting): void {
     void amend({ ...w, stuck: problemText({ reason: "no_entry" }) });
 }
 
-function send({ key, to, text, file }: Waiting): Promise<Reply> {
+function send({ key, to, text, file }: Waiting): Promise<FileReply> {
   const opt = { key, lists: to.listId, timeout: 1 }; // one round over the nodes
   if (!file) return request("POST", `${pathOf(to)}/comments`, { ...opt, body: { text } });
   const path = `${pathOf(to)}/attachments?name=${encodeURIComponent(file.name)}`;
-  return request("POST", path, { ...opt, upload: new Blob([file.bytes]) });
+  cancelUpload = new AbortController();
+  const { signal: cancel } = cancelUpload;
+  return upload(path, { key, listId: to.listId, bytes: file.bytes, cancel, onProgress: uploaded.set });
 }
 
 async function stored(w: Waiting, comment: Comment): Promise<void> {
-  if (w.file && comment.attachment) void keepPicture(comment.attachment, w.file.bytes);
-  const known = await keptThread(w.to);
-  await keepThread(w.to, [...known.filter((c) => c.id !== comment.id), comment]);
+  await keepOwnComment(w.to, comment, w.file?.bytes);
   ownChange.set({ thread: threadKey(w.to), comment });
   discard(w);
 }
@@ -158,6 +165,7 @@ async function sendOne(w: Waiting): Promise<void> {
   if (await isGone(w)) return;
   if (w.epoch && epoch() && w.epoch !== epoch()) throw words.restored;
   if (knownVersion < 3 && (await clusterVersion()) < 3) throw { code: "version" };
+  if (!queue().some(({ key }) => key === w.key)) return; // discarded meanwhile
   const reply = await send(w);
   if (reply.status === 201) return stored(w, reply.body as Comment);
   const problem = (reply.body ?? { code: reply.status === 413 ? "too_large" : "" }) as Problem; // a proxy sends none
@@ -174,23 +182,31 @@ async function sendOne(w: Waiting): Promise<void> {
   retry(w, { ...w.to, list });
 }
 
-/** The next comment to send. It follows the user's earlier changes, which may assign its to-do or put it back. */
-const next = computed(() => connected() && pending().length === 0 && queue().find((w) => !w.stuck && w.to.id > 0));
+/** sendable returns the comments that can be sent. They follow the user's earlier changes, which may assign a to-do or put it back. */
+const sendable = (): Waiting[] =>
+  connected() && pending().length === 0 ? queue().filter((w) => !w.stuck && w.to.id > 0) : [];
 
-async function sendAll(): Promise<never> {
+/** A text passes the files before it. A file passes nothing. */
+const nextText = (): Waiting | undefined => sendable().find((w) => !w.file);
+const nextFile = (): Waiting | undefined => sendable().find((w, i) => i === 0 && w.file);
+
+/** sendAll sends the comments that next returns, one at a time. current gets the key of the one under way. */
+async function sendAll(next: () => Waiting | undefined, current: Signal<string>): Promise<never> {
   for (let pause = pauses.first; ; ) {
     await until(() => Boolean(next()));
     const w = next();
     if (!w) continue;
-    sending.set(w.key);
+    if (w.file) uploaded.set(0);
+    current.set(w.key);
     const error = await sendOne(w).then(
       () => undefined,
       (thrown: unknown) => thrown ?? {},
     );
-    sending.set("");
-    if (error instanceof Unreachable) await Promise.race([sleep(pause), until(() => !connected())]);
+    current.set("");
+    const isStillNext = (): boolean => next()?.key === w.key;
+    if (error instanceof Unreachable) await Promise.race([sleep(pause), until(() => !isStillNext())]);
     else if (error) await amend({ ...w, stuck: problemText(error) });
-    pause = error instanceof Unreachable ? Math.min(2 * pause, pauses.last) : pauses.first;
+    pause = error instanceof Unreachable && isStillNext() ? Math.min(2 * pause, pauses.last) : pauses.first;
   }
 }
 
@@ -205,7 +221,8 @@ export function startOutbox(): Promise<void> {
     effect(() => {
       for (const w of queue()) if (w.to.id < 0) findTarget(w);
     });
-    void sendAll();
+    void sendAll(nextText, sending);
+    void sendAll(nextFile, uploading);
   });
   return started;
 }

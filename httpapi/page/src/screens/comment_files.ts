@@ -1,17 +1,20 @@
 // Shows the file of a comment. A blob has the page's origin and none of the node's headers, so only pictures get their type.
 
+import { maxSmallBytes } from "../base/photo.ts";
+import { pictureSize } from "../base/picture_size.ts";
 import type { Comment } from "../base/types.ts";
 import { effect, h, icon, onCleanup, signal, untrack } from "../base/view.ts";
 import { problemText } from "../data/problems.ts";
 import { connected } from "../data/stream.ts";
-import { type Address, isPicture, readFile, readThread } from "../data/threads.ts";
+import { type Address, isPicture, keptThread, readFile, readThread } from "../data/threads.ts";
 import { sheet } from "../ui/sheet.ts";
 import { sizeText } from "../ui/sizes.ts";
 import { toast } from "../ui/toast.ts";
+import { zoomable } from "./photo_zoom.ts";
 
 const words = TEXTS("comments");
 
-const maxAutomatic = 1 << 20; // bytes of a picture that loads without a tap
+const maxPixels = 16e6; // of a picture that shows without a tap; each takes four bytes
 
 /** A ShownFile is a stored or a waiting file. */
 export interface ShownFile {
@@ -38,19 +41,29 @@ async function save(file: ShownFile): Promise<void> {
 
 const report = (error: unknown): void => toast(problemText(error));
 
-/** picture returns the address of a file's picture, which is "" until load has succeeded. It ends with the current scope. */
-function picture(): { url(): string; load(file: ShownFile): Promise<void> } {
-  const url = signal("");
+interface Picture {
+  url(): string; // "" until load has succeeded
+  held(): string; // the size of a picture that waits for a tap, because it may have too many pixels
+  load(file: ShownFile, tapped?: boolean): Promise<void>;
+}
+
+/** picture returns the address of a file's picture. It ends with the current scope. */
+function picture(): Picture {
+  const [url, held] = [signal(""), signal("")];
   let ended = false;
   onCleanup(() => {
     ended = true;
     URL.revokeObjectURL(url());
   });
-  const load = async (file: ShownFile): Promise<void> => {
-    const blob = new Blob([await file.read()], { type: file.type });
-    if (!ended && !url() && isPicture(file.type)) url.set(URL.createObjectURL(blob));
+  const load = async (file: ShownFile, tapped = false): Promise<void> => {
+    const bytes = await file.read();
+    if (ended || url() || !isPicture(file.type)) return;
+    const size = pictureSize(bytes);
+    if (tapped || (size && size[0] * size[1] <= maxPixels))
+      url.set(URL.createObjectURL(new Blob([bytes], { type: file.type })));
+    else held.set(size?.join(" × ") ?? sizeText(file.size));
   };
-  return { url, load };
+  return { url, held, load };
 }
 
 /** whenSeen calls load when an element first scrolls into view. If that fails, it tries again once the page has reconnected. */
@@ -72,26 +85,26 @@ function whenSeen(node: Element, load: () => Promise<unknown>): void {
 
 function enlarge(file: ShownFile, label: string, src: string): void {
   const button = h("button", { class: "btn plain", onclick: () => save(file).catch(report) }, words.save);
-  sheet({ title: label, class: "enlarged" }, h("img", { src, alt: label }), button);
+  sheet({ title: label, class: "enlarged", full: true }, zoomable(src, label), button);
 }
 
 /** fileButton shows a picture, which a tap enlarges, or the name of another file, which a tap saves. label describes a picture. */
 export function fileButton(file: ShownFile, label: string): HTMLElement {
-  const { url, load } = picture();
+  const { url, load, held } = picture();
   const [busy, broken] = [signal(false), signal(false)];
   const shows = (): boolean => url() !== "" && !broken();
   const onclick = async (): Promise<void> => {
     if (shows()) return enlarge(file, label, url());
     if (busy()) return;
     busy.set(true);
-    await (isPicture(file.type) && !broken() ? load(file) : save(file)).catch(report);
+    await (isPicture(file.type) && !broken() ? load(file, true) : save(file)).catch(report);
     busy.set(false);
   };
-  const automatic = isPicture(file.type) && file.size <= maxAutomatic;
-  const size = h("small", {}, () => (busy() ? words.loading : sizeText(file.size)));
+  const automatic = isPicture(file.type) && file.size <= maxSmallBytes;
+  const size = h("small", {}, () => (busy() ? words.loading : held() || sizeText(file.size)));
   const node = h(
     "button",
-    { class: () => (shows() ? "photo" : automatic && !broken() ? "attached photo" : "attached"), onclick },
+    { class: () => (shows() ? "photo" : automatic && !broken() && !held() ? "attached photo" : "attached"), onclick },
     h("img", { src: () => url() || undefined, alt: label, hidden: () => !shows(), onerror: () => broken.set(true) }),
     h(
       "span",
@@ -114,9 +127,10 @@ export function thumbnail(e: Address, id: number): HTMLElement {
     h("img", { src: () => url() || undefined, alt: "", hidden: () => !url() }),
   );
   whenSeen(node, async () => {
-    const comment = (await readThread(e)).find((c) => c.id === id);
+    const isIt = (c: Comment): boolean => c.id === id;
+    const comment = (await keptThread(e)).find(isIt) ?? (await readThread(e)).find(isIt);
     const file = comment && fileOf(e, comment);
-    if (file && file.size <= maxAutomatic) await load(file);
+    if (file && file.size <= maxSmallBytes) await load(file);
   });
   return node;
 }

@@ -1,12 +1,24 @@
 // The comments of the open to-do: the stored ones from old to new, and then those that wait.
 
 import { dayAt, shortDay, timeOf, today } from "../base/dates.ts";
+import { language } from "../base/locale.ts";
 import { t } from "../base/messages.ts";
 import type { Comment, Entry } from "../base/types.ts";
 import { type Child, computed, each, effect, h, icon, type Row, scope, signal, stable, untrack } from "../base/view.ts";
 import { outage, Unreachable } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
-import { discard, isSameTarget, outbox, retry, sending, startOutbox, targetOf, type Waiting } from "../data/outbox.ts";
+import {
+  discard,
+  isSameTarget,
+  outbox,
+  retry,
+  sending,
+  startOutbox,
+  targetOf,
+  uploaded,
+  uploading,
+  type Waiting,
+} from "../data/outbox.ts";
 import { problemText } from "../data/problems.ts";
 import { signedInAs } from "../data/session.ts";
 import { lists, mayWrite } from "../data/store.ts";
@@ -15,7 +27,6 @@ import {
   type Address,
   deleteComment,
   isPicture,
-  keepThread,
   keptThread,
   ownChange,
   readThread,
@@ -81,13 +92,17 @@ function waitingRow(first: Waiting, name = displayName(signedInAs())): Row<Waiti
   const { file } = first;
   const shown = file && { ...file, size: file.bytes.byteLength, read: async () => file.bytes };
   const isSent = (): boolean => sending() === first.key;
-  const state = (): string => (w().stuck ? t.failed : isSent() ? words.sending : t.pending);
+  const isUploaded = (): boolean => uploading() === first.key;
+  const share = (): string => uploaded().toLocaleString(language, { style: "percent" });
+  const progress = (): string => (isUploaded() && connected() ? `${words.sending}, ${share()}` : t.pending);
+  const state = (): string => (w().stuck ? t.failed : isSent() ? words.sending : progress());
   const node = h(
     "li",
     { class: "waits" },
     avatar(signedInAs),
     heading(name, h("span", {}, state)),
     content(first.text, shown, signedInAs()),
+    h("progress", { value: uploaded, hidden: () => !isUploaded(), "aria-label": words.sending }),
     h("p", { class: "late", role: "alert" }, () => w().stuck ?? ""),
     h("button", { class: "link", hidden: () => !w().stuck, onclick: () => retry(w()) }, t.retry),
     h("button", { class: "link", hidden: isSent, onclick: () => discard(w()) }, t.discard),
@@ -97,13 +112,16 @@ function waitingRow(first: Waiting, name = displayName(signedInAs())): Row<Waiti
 
 /** followThread returns the stored comments of a to-do. It shows the kept ones, and reads them whenever the to-do has changed. */
 function followThread(e: () => Entry, at: () => Address): { comments(): Comment[]; problem(): string } {
-  const [comments, problem] = [signal<Comment[]>([]), signal("")];
+  const [comments, problem, isMissing] = [signal<Comment[]>([]), signal(""), signal(false)];
   let [reads, isFresh] = [0, false];
   const read = async (isOnline: boolean): Promise<void> => {
     const [number, address, any] = [++reads, at(), commentCount(e()) > 0];
     if (address.id < 0) return;
     const kept = any && !isFresh && (await keptThread(address));
-    if (kept && !isFresh) comments.set(kept);
+    if (kept && !isFresh) {
+      comments.set(kept);
+      isMissing.set(kept.length === 0);
+    }
     try {
       if (any && !isOnline) throw new Unreachable();
       const all = any ? await readThread(address) : []; // so an older node is never asked
@@ -111,7 +129,7 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
       isFresh = true;
       comments.set(all);
       problem.set("");
-      void keepThread(address, all);
+      isMissing.set(false);
     } catch (error) {
       if (number === reads) problem.set(error instanceof Unreachable ? words.offline : problemText(error));
     }
@@ -130,7 +148,8 @@ function followThread(e: () => Entry, at: () => Address): { comments(): Comment[
     comments.set(change.deleted ? others : [...others, change.comment].sort((a, b) => a.id - b.id));
   });
   const isConnecting = (): boolean => !connected() && !outage();
-  return { comments, problem: () => (comments().length === commentCount(e()) || isConnecting() ? "" : problem()) };
+  const reason = (): string => (!isConnecting() && problem()) || (isMissing() ? words.loading : "");
+  return { comments, problem: () => (comments().length === commentCount(e()) ? "" : reason()) };
 }
 
 /** commentList returns the thread of a to-do, and the line that says why a part of it is missing. */

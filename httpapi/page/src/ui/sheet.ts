@@ -34,7 +34,9 @@ export function pullToClose(box: HTMLElement, close: () => void): void {
     pulled = 0;
   };
   const begin = (event: TouchEvent): void => {
-    const free = isPhone() && event.touches.length === 1 && !isScrolled(event.target as Element, box);
+    end(event); // a second finger takes a pull back
+    const isZoomed = (window.visualViewport?.scale ?? 1) > 1.01; // then a finger moves the page
+    const free = isPhone() && !isZoomed && event.touches.length === 1 && !isScrolled(event.target as Element, box);
     start = free ? event.touches[0] : undefined;
   };
   const move = (event: TouchEvent): void => {
