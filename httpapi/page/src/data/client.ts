@@ -6,7 +6,6 @@ import type { Problem } from "../base/types.ts";
 
 const hedgeDelay = 500; // ms without a reply before the next node is tried too
 export const attemptTimeout = 6000; // ms
-const fileTimeout = (bytes: number) => 120_000 + bytes / 50; // ms for one attempt; enough at 400 kbit/s
 const backoff = { first: 50, last: 5000 }; // ms between two rounds over all nodes
 
 interface RequestOptions {
@@ -15,8 +14,6 @@ interface RequestOptions {
   readOnly?: boolean; // marks a POST that changes nothing, so it can be hedged too
   lists?: string; // the ids of the lists that a write may change; needs cluster version 2
   ifMatch?: string;
-  upload?: Blob; // in place of body. The next node is asked only after one has failed
-  download?: number; // the size of a file, which becomes the body of the reply
   signal?: AbortSignal;
   timeout?: number; // ms after which retries stop; unlimited if unset
 }
@@ -159,13 +156,13 @@ export async function request(method: string, path: string | (() => string), opt
   };
   const minPause = () => Math.max(0, ...[...failed.values()].map((one) => (one?.status === 429 ? 1000 * Number(one.header("Retry-After")) : 0)));
   writesUnderWay += Number(writes);
-  const reply = await askNodes(attempt, { ...opt, hedge: !opt.upload && (!writes || opt.key !== undefined), minPause }).finally(() => (writesUnderWay -= Number(writes)));
+  const reply = await askNodes(attempt, { ...opt, hedge: !writes || opt.key !== undefined, minPause }).finally(() => (writesUnderWay -= Number(writes)));
   if (writes && !reply.header("Todod-Index")) wroteWithoutIndex();
   if (writes || outage() === "offline") outage.set(""); // a successful read does not prove a majority
   return reply;
 }
 
-interface AskOptions extends Pick<RequestOptions, "signal" | "timeout" | "download"> {
+interface AskOptions extends Pick<RequestOptions, "signal" | "timeout"> {
   hedge: boolean; // whether the next node may be asked while others have not replied
   minPause?(): number; // ms before the next round
 }
@@ -197,7 +194,7 @@ export async function askNodes<T>(attempt: (origin: string, stop: AbortSignal) =
     const from = currentNode();
     for (const origin of candidates()) {
       if (opt.signal?.aborted) throw new DOMException("", "AbortError");
-      if (!result && !running.has(origin)) await Promise.race([finished, start(origin, from), ...(opt.hedge ? [sleep(opt.download ? attemptTimeout + opt.download / 100 : hedgeDelay)] : [])]);
+      if (!result && !running.has(origin)) await Promise.race([finished, start(origin, from), ...(opt.hedge ? [sleep(hedgeDelay)] : [])]);
     }
     const wait = Math.max(pause, opt.minPause?.() ?? 0);
     const lastRound = opt.timeout && performance.now() - startedAt + wait > opt.timeout;
@@ -247,18 +244,15 @@ async function send(origin: string, method: string, path: string, opt: RequestOp
   if (opt.key) headers["Idempotency-Key"] = opt.key;
   if (opt.body !== undefined) headers["Content-Type"] = "application/json";
   if (method === "GET" && minIndex) headers["Todod-Min-Index"] = String(minIndex);
-  if (opt.upload) headers["Content-Type"] = "application/octet-stream";
-  const size = opt.upload?.size ?? opt.download;
-  const signals = [stop, AbortSignal.timeout(size ? Math.ceil(fileTimeout(size)) : attemptTimeout)];
-  const body = opt.body === undefined ? opt.upload : JSON.stringify(opt.body);
+  const signals = [stop, AbortSignal.timeout(attemptTimeout)];
+  const body = JSON.stringify(opt.body);
   const res = await fetch(origin + path, { method, headers, body, cache: "no-store", credentials: "omit", signal: anySignal(signals) });
-  const bytes = opt.download && res.ok ? await res.arrayBuffer() : undefined;
-  const text = bytes ? "" : await res.text();
+  const text = await res.text();
   if (res.status === 401 && !isRetry && (await renewToken())) return send(origin, method, path, opt, stop, true);
   const json = /json/.test(res.headers.get("Content-Type") ?? "");
   raiseMinIndex(Number(res.headers.get("Todod-Index")));
   if (res.headers.has("Todod-Consistency")) knownVersion = Math.max(knownVersion, Number(res.headers.get("Todod-Cluster-Version")), 1);
-  return { status: res.status, body: json && text ? JSON.parse(text) : bytes, header: (name) => res.headers.get(name) ?? "" };
+  return { status: res.status, body: json && text ? JSON.parse(text) : undefined, header: (name) => res.headers.get(name) ?? "" };
 }
 
 /**
