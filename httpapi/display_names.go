@@ -18,7 +18,7 @@ import (
 
 var displayNameRoutes = []route{
 	{http.MethodPut, "/v1/session/name", accept(putDisplayName), nil, about{
-		id: "setDisplayName", who: self, does: "Choose the name that others see", more: "You still sign in with your account name. It needs cluster version 3.",
+		id: "setDisplayName", who: self, does: "Choose the name that others see", more: "You can also sign in with it. It needs cluster version 3.",
 		how: forwarded, body: api.DisplayName{DisplayName: "Ann Miller"}, fails: []api.Code{api.CodeConflict, api.CodeVersion},
 	}},
 }
@@ -28,7 +28,7 @@ var displayNameWords = openapi.Words{
 		"It differs from everybody else's display name and account name, ignoring case and accents. `by`, `assignee` and `rotation` have the account name. " +
 		"Setting it needs cluster version 3."},
 	"invited":            {Description: "They were invited and have never signed in. Absent below cluster version 3."},
-	"newcomer":           {Description: "You have used your invitation, and your first push target will set `default_remind`. Only you get this field."},
+	"newcomer":           {Description: "You have used your invitation or have the first account, and your first push target will set `default_remind`. Only you get this field."},
 	"invitation":         {Description: "Who invites, and to which lists. Only the one-time link of a person who has never signed in has it."},
 	"Invitation.by":      {Description: "Who made the link. Absent if that was the administrator of a machine."},
 	"Invitation.lists":   {Description: "The lists that are shared with the invited person, by title.", MaxItems: previewLists},

@@ -50,7 +50,7 @@ var sessionRoutes = []route{
 var sessionWords = openapi.Words{
 	"Session.person":  {Description: "Who is signed in. Absent in a cluster without accounts."},
 	"password":        {Description: "8 to 256 characters."},
-	"SignIn.name":     {Description: "Your name. Case does not matter."},
+	"SignIn.name":     {Description: "Your account name or your display name. Case does not matter. An account name comes first."},
 	"NewPassword.old": {Description: "The password that you have."},
 	"NewPassword.new": {Description: "8 to 256 characters."},
 	"device":          {Description: "How the session is listed. Default: the browser."},
@@ -99,14 +99,14 @@ func (req *request) setCookie(suffix, value string, lasts time.Duration) {
 
 // postSession signs a person in with name and password.
 func postSession(req *request, in *api.SignIn) (out api.Session, err error) {
-	name, err := todo.PersonName(in.Name)
-	if err != nil {
-		name = "" // matches nobody, but takes the same time to check
-	}
-	who, err := req.personNamed(name)
+	d, err := req.directory()
 	if err != nil {
 		return out, err
 	}
+	if len(d.people) == 0 {
+		return out, errNoAccounts
+	}
+	who, name := d.signsIn(in.Name) // checking the password of nobody takes the same time
 	if err := req.checkPassword(name, &who, in.Password); err != nil {
 		return out, err
 	}
