@@ -5,6 +5,7 @@ import { type EntryEdit, editEntries, entries, findEntry, lastTick, positionOf, 
 import { type Shown, hold, holds, isTheirTick, withHold } from "../data/holds.ts";
 import { openIn, subtasksOf } from "../data/listed.ts";
 import { dayAt, dayText, due, onDay, today } from "../base/dates.ts";
+import { listTitle } from "./list_names.ts";
 import { toast } from "./toast.ts";
 import { keyOf, storedEntry } from "../data/store.ts";
 import { displayName } from "../data/names.ts";
@@ -117,7 +118,7 @@ export function setFields(rows: Entry[], fields: Fields): void {
 
 export function moveToList(todos: Entry[], to: string): void {
   const moving = outermost(todos).filter((e) => e.list !== to);
-  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: moving.length === 1 ? moving[0].title : t.toDo(moving.length), list: to }));
+  editEntries(moving.map((e) => [e, { op: "move", to }]), t.movedTo({ what: moving.length === 1 ? moving[0].title : t.toDo(moving.length), list: listTitle(to) }));
   endSelection();
 }
 

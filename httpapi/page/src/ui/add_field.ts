@@ -6,7 +6,6 @@ import { flush, h, icon, onCleanup, type Signal } from "../base/view.ts";
 import { quickAdd } from "../data/changes.ts";
 import { keepTyped } from "../data/drafts.ts";
 import { orderedLists } from "../data/preferences.ts";
-import { lists } from "../data/store.ts";
 import { listTitle } from "./row.ts";
 import { isShared } from "./sharing.ts";
 import { toast } from "./toast.ts";
@@ -35,10 +34,11 @@ export interface AddField extends Options {
   submit(): void;
 }
 
-/** defaultList returns the user's first private list, or a name for a new one. */
+/** defaultList returns the user's first private list, or a name for a new one that no visible list has. */
 export function defaultList(): string {
+  const taken = orderedLists().flatMap((l) => [l.name.replace(/.*\//, "").toLowerCase(), l.title?.toLowerCase()]);
   let unused = "home";
-  for (let n = 1; lists().has(unused); n++) unused = t.privateList + (n > 1 ? ` ${n}` : "");
+  for (let n = 1; taken.includes(unused.toLowerCase()); n++) unused = t.privateList + (n > 1 ? ` ${n}` : "");
   return orderedLists().find((l) => !l.archived && !isShared(l.name))?.name ?? unused;
 }
 
