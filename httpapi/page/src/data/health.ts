@@ -12,6 +12,7 @@ export interface NodeStatus extends Member {
   disk_free_bytes: number;
   backups_scheduled?: boolean;
   last_backup?: string;
+  last_backup_entries?: number;
   last_off_site?: string;
   backup_error?: string;
   certificate_error?: string;

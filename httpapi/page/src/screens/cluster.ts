@@ -1,7 +1,7 @@
 // The cluster screen for admins: the verdict, the nodes, backups, certificates and the join command.
 
 import { dayAt, fullDay } from "../base/dates.ts";
-import { language } from "../base/messages.ts";
+import { t as common, language } from "../base/messages.ts";
 import { computed, each, h } from "../base/view.ts";
 import { type ClusterStatus, healthOf, isAddressDown, type NodeStatus } from "../data/health.ts";
 import { isAdmin } from "../data/role.ts";
@@ -89,7 +89,8 @@ const factList = (facts: Fact[]): HTMLElement =>
 
 function backupFacts(c: ClusterStatus): Fact[] {
   const fact = (m: NodeStatus): Fact[] => {
-    const backup = m.last_backup ? dayAndTime(m.last_backup) : t.noGoodBackup;
+    const count = m.last_backup_entries ? ` (${common.toDo(m.last_backup_entries)})` : "";
+    const backup = m.last_backup ? dayAndTime(m.last_backup) + count : t.noGoodBackup;
     const text = m.last_off_site ? t.offSite({ backup, copy: dayAndTime(m.last_off_site) }) : backup;
     if (m.backups_scheduled) return [[m.id, text, m.backup_error]];
     return m.reads < 2 ? [[m.id, t.unknownBackup]] : []; // an older release, or a node that has never answered
