@@ -90,6 +90,9 @@ func (r *Replica) addPerson(to *Person, by *actor) Result {
 	}
 	if by.first == "" {
 		r.meta.First = p.ID
+		if r.rules() >= 4 && r.rows().preference(p.ID, p.ID, DefaultRemind) == "" {
+			r.storeProfile(p.ID, Profile{Stage: Newcomer})
+		}
 	} else if r.meta.Group >= 3 && p.Password == "" {
 		r.invite(p.ID, by.id)
 	}

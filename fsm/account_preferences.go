@@ -8,6 +8,7 @@ import (
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 )
 
 // Preference is a setting shared by all of a person's devices, such as the order of their lists. It is the payload of
@@ -24,7 +25,7 @@ const RemindAt = "remind_at"
 // TimeZone names the preference for the time zone, an IANA name, of a person's lists that have none. It needs cluster version 2.
 const TimeZone = "tz"
 
-// DefaultRemind names the preference for the reminder of typed to-dos with a time, as in -PT15M. It needs cluster version 2.
+// DefaultRemind names the preference for the reminder of to-dos that get a time, as in -PT15M. It needs cluster version 2.
 const DefaultRemind = "default_remind"
 
 // Language names the preference for the language of messages to a person's targets, as in "de". It needs cluster version 3.
@@ -116,6 +117,15 @@ func (r rows) preference(person, first, name string) string {
 		own = r.Get(preferenceKey("", name))
 	}
 	return string(own)
+}
+
+// DefaultReminder returns a person's DefaultRemind to a todo.Txn, or "" if it is no duration. An edited backup may hold anything.
+func (v *applyView) DefaultReminder(person string) string {
+	one, err := due.Reminds([]string{v.rows.preference(cmp.Or(person, v.sender), v.meta.First, DefaultRemind)})
+	if err != nil || !strings.Contains(one[0], "P") {
+		return ""
+	}
+	return one[0]
 }
 
 // RemindAt returns the preference RemindAt of the owner of a list, "" if it was never set.

@@ -25,7 +25,7 @@ type Stage uint8
 const (
 	Settled  Stage = 0
 	Invited  Stage = 1 // has never signed in
-	Newcomer Stage = 2 // has used the invitation, and has neither allowed Web Push nor chosen a DefaultRemind
+	Newcomer Stage = 2 // has used the invitation or is the first person, and has neither allowed Web Push nor chosen a DefaultRemind
 )
 
 // whenDue is the DefaultRemind that a Newcomer gets with their first push target.

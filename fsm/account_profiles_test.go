@@ -86,7 +86,7 @@ func TestRestoreKeepsTheProfilesOfTheCluster(t *testing.T) {
 	n.account(hashOf("ann"), named("ann", ""))
 	n.account("", SignIn{Credential: Credential{Hash: hashOf("eve")}, Link: hashOf("link of eve"), Password: "p"})
 	n.restoreFrom(backup)
-	if ann, eve := n.profileOf("ann"), n.profileOf("eve"); ann != (Profile{}) || eve.Stage != Newcomer {
+	if ann, eve := n.profileOf("ann"), n.profileOf("eve"); ann != (Profile{Stage: Newcomer}) || eve.Stage != Newcomer {
 		t.Errorf("the same cluster has %+v and %+v", ann, eve)
 	}
 	empty.restoreFrom(backup)

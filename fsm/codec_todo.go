@@ -279,6 +279,8 @@ const (
 
 	opComments = 23
 	opComment  = 24
+
+	opDefaultReminder = 18
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -302,6 +304,9 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 	}
 	b = appendNumber(b, opMade, uint64(op.Made))
 	b = appendNumber(b, opAction, uint64(op.Action))
+	if op.DefaultReminder {
+		b = appendNumber(b, opDefaultReminder, 1)
+	}
 	b = appendNumber(b, opSeen, op.Seen)
 	if f := op.ListFields; f != nil {
 		b = appendText(b, opList, string(appendListFields(nil, f)))
@@ -345,6 +350,9 @@ func (r *reader) operands(op *todo.Op) {
 			op.Seen = in.nonzero()
 		case opAction:
 			op.Action = todo.Action(in.small())
+		case opDefaultReminder:
+			op.DefaultReminder = true
+			in.bad = in.nonzero() != 1 || in.bad
 		case opWhere:
 			op.Where.Rel = todo.Rel(in.small())
 			op.Where.Neighbor = in.uvarint()

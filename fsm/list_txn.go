@@ -12,6 +12,8 @@ type applyView struct {
 	meta *meta
 	txn  *todo.Txn
 	read int // bytes, since the Txn was made
+
+	sender string // the ID of the person whose preferences apply to the command
 }
 
 // keepTxn is how many bytes a Txn may read before it is replaced. It keeps the entries and maps of its largest command.
@@ -23,7 +25,7 @@ func (v *applyView) decide(cmd *todo.Command, by *actor, m *meta, bounded bool) 
 		v.txn, v.read = todo.NewTxn(v), 0
 		v.txn.Owners = v
 	}
-	v.rows, v.meta = by.rows, m
+	v.rows, v.meta, v.sender = by.rows, m, by.self()
 	v.txn.Rules, v.txn.Bounded = by.rules, bounded
 	if v.txn.By = ""; by.namesPeople() {
 		v.txn.By = by.id

@@ -18,7 +18,7 @@ type opGenerator struct {
 // opGenerators has a row for each kind of operation. Take every text of a user from g.text.
 var opGenerators = map[todo.Kind]opGenerator{
 	todo.Add: {20, func(g *randomLog, op *todo.Op) {
-		op.Fields, op.ID = g.fields(op.ID), 0
+		op.Fields, op.ID, op.DefaultReminder = g.fields(op.ID), 0, g.asksDefaultReminder()
 		if g.oneIn(5) {
 			op.Comments = []todo.Comment{{Text: g.text(), Author: "x", Time: -5}}
 		}
@@ -104,16 +104,21 @@ func (g *randomLog) fields(id uint64) todo.Fields {
 	if f.Date != "" && on(todo.FieldRemind, 3) {
 		m.Remind = []string{"-PT15M"}
 	}
+	if f.Date != "" && on(todo.FieldTime, 3) {
+		m.Time = "17:00"
+	}
 	f.More = m.Normalized()
 	return f
 }
+
+func (g *randomLog) asksDefaultReminder() bool { return g.r.GroupVersion() >= 4 && g.oneIn(2) }
 
 func (g *randomLog) fillPatch(op *todo.Op) {
 	if g.oneIn(5) {
 		op.Fields, op.Seen = todo.Fields{Set: todo.FieldDone, Done: true}, pick(g, 1, g.recentRev())
 		return
 	}
-	if op.Fields = g.fields(op.ID); !g.oneIn(3) {
+	if op.Fields, op.DefaultReminder = g.fields(op.ID), g.asksDefaultReminder(); !g.oneIn(3) {
 		return
 	}
 	op.Action, op.Made = todo.Action(g.IntN(4)), g.Int64N(2)*(g.r.Time()-g.Int64N(dayMS))

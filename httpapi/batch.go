@@ -46,6 +46,7 @@ func postBatch(req *request) error {
 		return err
 	}
 	cmd := todo.Command{Batch: true, Ops: make([]todo.Op, len(in.Commands))}
+	asks := req.asksDefaultReminder()
 	for i := range in.Commands {
 		if err := batchOp(&cmd.Ops[i], &in.Commands[i]); err != nil {
 			if inv, ok := err.(*todo.Invalid); ok {
@@ -53,6 +54,8 @@ func postBatch(req *request) error {
 			}
 			return err
 		}
+		op := &cmd.Ops[i]
+		op.DefaultReminder = asks && (leavesReminders(op) || op.Kind == todo.Add && in.Commands[i].Remind == nil)
 	}
 	res, err := req.write(cmd)
 	if err != nil {

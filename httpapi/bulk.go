@@ -49,10 +49,11 @@ type bulk struct {
 	expr   *filter.Expr
 	zone   *time.Location // nil means the zone of the list
 	now    time.Time
+	remind bool // the request asks for default reminders
 }
 
 func postBulk(req *request) error {
-	b := &bulk{server: req.s, list: req.list, now: req.s.cfg.Now(), zone: req.query.zone()}
+	b := &bulk{server: req.s, list: req.list, now: req.s.cfg.Now(), zone: req.query.zone(), remind: req.asksDefaultReminder()}
 	if err := decode(req, &b.Bulk); err != nil {
 		return err
 	}
@@ -174,6 +175,7 @@ func (b *bulk) choose(ctx context.Context, r *server.Reading, cmd *todo.Command)
 			}
 			op.Fields = wire.ChangeOf(&p)
 			op.Fields.More = op.Fields.More.Normalized()
+			op.DefaultReminder = b.remind && leavesReminders(&op)
 		}
 		cmd.Ops = append(cmd.Ops, op)
 	}

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -36,4 +37,83 @@ func TestDefaultReminder(t *testing.T) {
 	}
 	p.as("ann", "PATCH", "/v1/preferences", `{"default_remind":""}`).want(200, `{"lists":[],"filters":[]}`)
 	check("ann", dentist, "")
+}
+
+func TestAssigneesDefaultReminder(t *testing.T) {
+	inHousehold(t, func(h *household) {
+		const asks, entries, timed = "Prefer: wait=4, default-reminder", "/v1/lists/l/entries", `"title":"x","date":"2086-03-04","time":"17:00"`
+		var id uint64
+		check := func(method, path, body, want string, header ...string) *answer {
+			t.Helper()
+			a := h.as("ann", method, path, body, header...)
+			if path == entries {
+				var e api.Entry
+				a.want(201, "").decode(&e)
+				id = e.ID
+			} else {
+				a.want(200, "")
+			}
+			var e api.Entry
+			h.must("ann", "GET", fmt.Sprint(entries, "/", id), "").decode(&e)
+			if got := strings.Join(e.Remind, " "); got != want {
+				t.Errorf("%s %s %s: reminders %q, want %q", method, path, body, got, want)
+			}
+			return a
+		}
+		add := func(fields, want string, header ...string) {
+			t.Helper()
+			check("POST", entries, "{"+fields+"}", want, header...)
+		}
+		patch := func(fields, want string, header ...string) {
+			t.Helper()
+			check("PATCH", fmt.Sprint(entries, "/", id), "{"+fields+"}", want, header...)
+		}
+		add(timed, "", asks) // an older cluster ignores the preference
+		h.upgrade()
+		h.must("ann", "PUT", "/v1/lists/l/shares/bob", `{"may":"write"}`)
+		h.must("ann", "PUT", "/v1/lists/l/shares/ada", `{"may":"write"}`)
+		h.must("bob", "PATCH", "/v1/preferences", `{"default_remind":"-PT5M"}`)
+
+		add(timed+`,"assignee":"bob"`, "")
+		add(timed+`,"assignee":"bob"`, "-PT5M", asks)
+		add(timed+`,"assignee":"bob","remind":[]`, "", asks)
+		add(timed+`,"assignee":"bob","remind":["-PT1H"]`, "-PT1H", asks)
+		add(timed+`,"assignee":"bob","done":true`, "", asks)
+
+		add(timed, "", asks)
+		patch(`"assignee":"bob"`, "-PT5M", asks)
+		patch(`"remind":[]`, "", asks)
+		patch(`"time":"18:00","title":"y","assignee":"bob"`, "", asks) // it was removed on purpose
+
+		add(`"title":"x","date":"2086-03-04","assignee":"bob"`, "", asks)
+		patch(`"time":"17:00","remind":[]`, "", asks)
+		patch(`"time":null`, "", asks)
+		patch(`"time":"17:00"`, "-PT5M", asks)
+
+		add(timed+`,"repeat":"FREQ=DAILY","assignee":"ann","rotation":["ann","bob"]`, "", asks)
+		patch(`"done":true`, "-PT5M", asks)
+		add(timed+`,"repeat":"FREQ=DAILY","assignee":"ann","rotation":["ann","bob"]`, "", asks)
+		check("POST", fmt.Sprint(entries, "/", id, "/hand-over"), `{"assignee":"bob"}`, "-PT5M", asks)
+
+		add(timed, "")
+		var batch api.BatchResult
+		check("POST", "/v1/batch", fmt.Sprintf(`{"commands":[{"op":"patch","list":"l","id":%d,"assignee":"bob"}]}`, id), "-PT5M", asks).decode(&batch)
+		check("POST", "/v1/undo", fmt.Sprintf(`{"rev":%d}`, batch.Rev), "", asks)
+		check("POST", "/v1/lists/l/bulk", fmt.Sprintf(`{"op":"patch","filter":"id=%d","assignee":"bob"}`, id), "-PT5M", asks)
+
+		// The assignee's default comes before the typist's, and a retry need not ask again.
+		h.must("ann", "PATCH", "/v1/preferences", `{"default_remind":"-PT2H"}`)
+		const line = `"quick":"Parcel 2086-03-04 5pm"`
+		add(line, "-PT2H", asks)
+		add(line+`,"assignee":"ada"`, "-PT2H", asks)
+		add(line+`,"assignee":"bob"`, "-PT2H")
+		add(line+`,"assignee":"bob"`, "-PT5M", asks)
+		add(timed, "")
+		patch(`"assignee":"ada"`, "", asks)
+		add(timed+`,"assignee":"bob"`, "-PT5M", asks, "Idempotency-Key: the-key-of-a-parcel")
+		first := id
+		if add(timed+`,"assignee":"bob"`, "-PT5M", "Idempotency-Key: the-key-of-a-parcel"); id != first {
+			t.Errorf("the retry added entry %d after %d", id, first)
+		}
+	})
 }

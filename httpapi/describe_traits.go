@@ -138,7 +138,7 @@ var requestHeaders = []openapi.Parameter{
 	{Name: "Todod-Min-Index", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"integer"}, Format: "uint64", Minimum: openapi.Int(0)},
 		Description: "Wait until the node has this revision, or fail with 503 and code `behind`. With `consistency=stale` this is a cheap way to read your own writes."},
 	{Name: "Prefer", In: "header", Schema: &openapi.Schema{Type: openapi.Types{"string"}, Examples: []any{"wait=2"}},
-		Description: "`wait=N`: answer within N seconds (RFC 7240). The limit of the node, 5 s by default, also applies. `list-ids`: give each list its `id`. `heartbeat=N`: a quiet stream of changes sends a comment every N seconds, from 1 to 10."},
+		Description: "`wait=N`: answer within N seconds (RFC 7240). The limit of the node, 5 s by default, also applies. `list-ids`: give each list its `id`. `default-reminder`: see the preference `default_remind`. `heartbeat=N`: a quiet stream of changes sends a comment every N seconds, from 1 to 10."},
 	{Name: "Todod-Person", In: "header", Schema: str(), Description: "The id of the person for whom the request is meant. If somebody else is signed in, the answer is 401."},
 	{Name: "Todod-Lists", In: "header", Schema: str(),
 		Description: "The ids of up to 100 lists, with commas between them. If the write names any other list, or one that does not exist, the answer is 404 and nothing changes. It needs cluster version 2."},

@@ -121,10 +121,14 @@ func addEntry(req *request) error {
 		return err
 	}
 	cmd, err := req.readQuick(&in)
+	asks := in.Remind == nil && req.asksDefaultReminder()
+	if err == nil && in.Quick != "" && !asks {
+		err = req.addDefaultReminder(&in.NewEntry)
+	}
 	if err != nil {
 		return err
 	}
-	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list}}
+	cmd.Ops = []todo.Op{{Kind: todo.Add, List: req.list, DefaultReminder: asks}}
 	op := &cmd.Ops[0] // filled in place, because an operation is large
 	op.Fields = wire.FieldsOf(&in.NewEntry)
 	if op.If, err = conditions(req.r.Header); err != nil {
@@ -196,6 +200,7 @@ func (req *request) drop(ops ...todo.Op) error {
 // writeHere applies an operation to the list or entry in the path, subject to the request's preconditions.
 func (req *request) writeHere(op todo.Op, more ...todo.Op) (res fsm.Result, err error) {
 	op.List, op.ID = req.list, req.id
+	op.DefaultReminder = leavesReminders(&op) && req.asksDefaultReminder()
 	if op.If, err = conditions(req.r.Header); err != nil {
 		return res, err
 	}

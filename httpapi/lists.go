@@ -178,12 +178,8 @@ func listWithID(v *fsm.View, l *todo.List) api.List {
 
 // wireList returns a list, with its id if the request has Prefer: list-ids. Older nodes ignore that preference.
 func (req *request) wireList(v *fsm.View, l *todo.List) api.List {
-	for _, value := range req.r.Header["Prefer"] {
-		for pref := range strings.SplitSeq(value, ",") {
-			if strings.EqualFold(trim(pref), "list-ids") {
-				return listWithID(v, l)
-			}
-		}
+	if req.prefers("list-ids") {
+		return listWithID(v, l)
 	}
 	return wireList(v, l)
 }

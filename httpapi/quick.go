@@ -118,7 +118,7 @@ func (req *request) readQuick(in *api.AddEntry) (cmd todo.Command, err error) {
 	in.Tags = append(in.Tags, said.Tags...)
 	slices.Sort(in.Tags)
 	in.Tags = slices.Compact(in.Tags)
-	return cmd, req.addDefaultReminder(&in.NewEntry)
+	return cmd, nil
 }
 
 // typedZone returns the zone to store with a time that was typed in a zone. It is "" if the list has that zone or will take it.

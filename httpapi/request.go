@@ -113,6 +113,18 @@ func (req *request) bounded() (context.Context, context.CancelFunc) {
 	return context.WithTimeout(req.r.Context(), req.timeLimit())
 }
 
+// prefers reports whether the header Prefer has a preference without a value.
+func (req *request) prefers(name string) bool {
+	for _, value := range req.r.Header["Prefer"] {
+		for pref := range strings.SplitSeq(value, ",") {
+			if strings.EqualFold(trim(pref), name) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // timeLimit returns the time that the request may take: the node's limit, or less if the client sent Prefer: wait=N (RFC 7240,
 // section 4.3).
 func (req *request) timeLimit() time.Duration {

@@ -118,7 +118,7 @@ func (a *app) readLine(ctx context.Context, c *api.Client, line, date string) ty
 
 // store adds a to-do. The node parses the line, so a retry with the same key is the same request even after midnight.
 func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string, said typedLine, p api.EntryPatch, opt api.WriteOptions) (api.Entry, api.Meta, error) {
-	opt.TZ = zone(a.now())
+	opt.TZ, opt.DefaultReminder = zone(a.now()), p.Remind == nil
 	// The API does not accept both a quick-add line and a title, and older nodes read no German.
 	if rest != "" || said.lang == "de" && !cli.AtVersion(ctx, c, 2) {
 		e := entryOf(said.Result)

@@ -53,6 +53,7 @@ func (a *app) readCommand(cmd *cobra.Command, opt *api.ReadOptions, do command) 
 func (a *app) writeCommand(cmd *cobra.Command, opt *api.WriteOptions, do command) *cobra.Command {
 	cmd.Flags().StringVar(&opt.Key, "key", "", "idempotency `KEY` of 16-128 visible characters: a command repeated with the same key is done once")
 	_ = cmd.RegisterFlagCompletionFunc("key", cobra.NoFileCompletions)
+	opt.DefaultReminder = true
 	cmd.RunE = a.withWriteClient(do)
 	return cmd
 }

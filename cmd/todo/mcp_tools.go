@@ -214,7 +214,7 @@ type changeInput struct {
 
 // options returns the options of a write that requires an etag, if one is given.
 func (t *mcpTools) options(etag string) api.WriteOptions {
-	opt := api.WriteOptions{TZ: zone(t.app.now())}
+	opt := api.WriteOptions{TZ: zone(t.app.now()), DefaultReminder: true}
 	if etag != "" {
 		opt.IfMatch = `"` + strings.Trim(etag, `"`) + `"`
 	}

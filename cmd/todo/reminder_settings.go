@@ -13,7 +13,7 @@ import (
 
 func (a *app) defaultReminderCommand() *cobra.Command {
 	cmd := &cobra.Command{Use: "default BEFORE|none", Short: "choose the reminder that typed to-dos with a time get",
-		Long:    "Sets the reminder of each to-do with a time that you type from now on, on any device. 0 rings when it is due.",
+		Long:    "Sets the reminder of each to-do with a time that you type from now on, or that is assigned to you. 0 rings when it is due.",
 		Example: "  todo reminders default 15m\n  todo reminders default none", Args: cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions}
 	cmd.RunE = a.withWriteClient(func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		remind, says := reminderOf(args[0]), "to-dos that you type with a time get this reminder"

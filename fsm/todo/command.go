@@ -135,6 +135,8 @@ type Op struct {
 	Made    int64          // when the user made a change that was sent later, Unix ms; 0: now. See MadeAt and sectionMeant
 	Seen    uint64         // of a Patch that only completes: the rev of the entry that the user saw; 0: none. See dropsTick
 
+	DefaultReminder bool // of an Add or a Patch: see withDefaultReminder
+
 	Comments []Comment // of an AddComment; of an Add: imported comments, oldest first
 	Comment  uint64    // of a DeleteComment; of an imported file: the comment that it replaces, or 0
 }
@@ -167,15 +169,15 @@ type Command struct {
 	Accounts bool // for Check: the cluster has accounts, so names of lists may be OWNER/NAME. Not stored
 }
 
-// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists, Made and
-// computed values. It reports whether it removed anything.
+// AsRequested returns the command without the parts that may differ on a retry: the time zone, Quiet, Lists, Made,
+// DefaultReminder and computed values. It reports whether it removed anything.
 func (c Command) AsRequested() (Command, bool) {
 	less := c.Choice != "" || c.Zone != "" || c.Quiet || c.Lists != nil
 	if c.Zone, c.Quiet, c.Lists = "", false, nil; c.Choice != "" {
 		c.Ops = nil
 	}
 	computed := func(op Op) bool {
-		return op.At != 0 || op.Next != nil || op.Derived != nil || op.Made != 0 || op.Kind == AddComment
+		return op.At != 0 || op.Next != nil || op.Derived != nil || op.Made != 0 || op.DefaultReminder || op.Kind == AddComment
 	}
 	if !slices.ContainsFunc(c.Ops, computed) {
 		return c, less
@@ -183,6 +185,7 @@ func (c Command) AsRequested() (Command, bool) {
 	c.Ops = slices.Clone(c.Ops)
 	for i := range c.Ops {
 		c.Ops[i].At, c.Ops[i].Next, c.Ops[i].Derived, c.Ops[i].Made = 0, nil, nil, 0
+		c.Ops[i].DefaultReminder = false
 		if op := &c.Ops[i]; op.Kind == AddComment && len(op.Comments) == 1 {
 			op.Comments = op.requestedComments()
 		}

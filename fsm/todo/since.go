@@ -31,6 +31,7 @@ var laterParts = []laterPart{
 	{"Op.Comments", 3, func(_ *Command, op *Op) bool { return len(op.Comments) > 0 }},
 	{"Op.Comment", 3, func(_ *Command, op *Op) bool { return op.Comment != 0 }},
 	{"Comment.Imported", 4, func(_ *Command, op *Op) bool { return op.importsFile() }},
+	{"Op.DefaultReminder", 4, func(_ *Command, op *Op) bool { return op.DefaultReminder }},
 	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
 }
 

@@ -263,6 +263,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	if code := tx.checkPeople(&list, &e, nil); code != OK {
 		return Item{}, code
 	}
+	e.More = tx.withDefaultReminder(op, &list, &e, nil)
 	if code := tx.importComments(list.Num, &e, op.Comments); code != OK {
 		return Item{}, code
 	}
@@ -315,6 +316,7 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 	if op.Derived != nil {
 		e = e.With(op.Derived)
 	}
+	e.More = tx.withDefaultReminder(op, &list, &e, &old)
 	above := tx.resolveParent(&list, &e)
 	if e.Same(&old) {
 		return is, OK

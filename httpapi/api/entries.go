@@ -23,6 +23,10 @@ type WriteOptions struct {
 	// At is when the user made a change that is sent later. A completion counts from then, and a renamed section is followed. It is for
 	// AddEntry, PutEntry, PatchEntry, SkipEntry, PlaceSection and Batch, and needs cluster version 3.
 	At time.Time
+
+	// DefaultReminder gives an entry without reminders its assignee's default when its time or its assignee is new. A new time falls
+	// back to the caller's default. It is for adds and patches that do not name Remind, and is ignored below cluster version 4.
+	DefaultReminder bool
 }
 
 // The values of WriteOptions.Scope. Without one, a new date moves the series, unless the current occurrence was moved before.
@@ -275,6 +279,9 @@ func write[T any](ctx context.Context, c *Client, method, path string, in any, o
 	h, q := http.Header{"Idempotency-Key": {cmp.Or(opt.Key, NewKey())}}, url.Values{}
 	set(h, "If-Match", opt.IfMatch)
 	set(h, "If-None-Match", opt.IfNoneMatch)
+	if opt.DefaultReminder {
+		h.Set("Prefer", "default-reminder")
+	}
 	set(q, "tz", opt.TZ)
 	set(q, "scope", opt.Scope)
 	if !opt.At.IsZero() {

@@ -56,7 +56,22 @@ func (m *model) target() string {
 	if len(m.lists) > 0 {
 		first = m.lists[0].Name
 	}
-	return cmp.Or(m.list, m.Default, first)
+	return cmp.Or(m.list, m.resolveShared(m.Default), first)
+}
+
+// resolveShared returns OWNER/NAME if the user has no list with the name, and exactly one is shared with them. Otherwise adding
+// would create a second, private list of that name.
+func (m *model) resolveShared(name string) string {
+	var found []string
+	for other := range m.byName {
+		if strings.HasSuffix(other, "/"+name) {
+			found = append(found, other)
+		}
+	}
+	if m.byName[name] != nil || len(found) != 1 {
+		return name
+	}
+	return found[0]
 }
 
 // add adds a to-do, or a subtask if parent is not 0.
@@ -72,7 +87,7 @@ func (m *model) add(text, list string, parent uint64) tea.Cmd {
 		}
 		typed.Lang = in.Lang
 		r := quick.Parse(text, typed) // for the remarks
-		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{})
+		e, meta, err := m.client.AddQuick(ctx, list, in, api.WriteOptions{DefaultReminder: true})
 		message := strings.Join(append([]string{"added to " + list + ": " + e.Title, when(&e), m.marks(&e)}, r.Remarks...), "  ")
 		return strings.TrimSpace(message), meta, err
 	})
@@ -81,7 +96,7 @@ func (m *model) add(text, list string, parent uint64) tea.Cmd {
 func (m *model) patch(e api.Entry, p api.EntryPatch) tea.Cmd {
 	p, when := zones.Typed(p, &e, m.listNamed(e.List), m.TZ), m.when(e.List)
 	return m.change(e.List, "edit "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
-		opt := api.WriteOptions{TZ: m.TZ}
+		opt := api.WriteOptions{TZ: m.TZ, DefaultReminder: true}
 		if e.Repeat != "" && p.Date != nil && *p.Date != e.Date && p.Repeat == nil { // another day postpones one occurrence
 			version, err := m.client.ClusterVersion(ctx)
 			if err != nil {
@@ -101,7 +116,7 @@ func (m *model) setDone(e api.Entry) tea.Cmd {
 	what := map[bool]string{true: "done", false: "not done"}[done]
 	when := m.when(e.List)
 	return m.change(e.List, what+" "+e.Title, func(ctx context.Context) (string, api.Meta, error) {
-		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, api.EntryPatch{Done: &done}, api.WriteOptions{TZ: m.TZ})
+		got, meta, err := m.client.PatchEntry(ctx, e.List, e.ID, api.EntryPatch{Done: &done}, api.WriteOptions{TZ: m.TZ, DefaultReminder: true})
 		message := what + ": " + e.Title + show.EndedSeries(&got)
 		if done && !got.Done && err == nil {
 			message += ". Next: " + when(&got)

@@ -22,7 +22,7 @@ async function ask(path, body, prefix = "") {
   let told = {};
   try { told = JSON.parse(text); } catch { /* a proxy answered */ }
   const minutes = Math.ceil(Number(answer.headers.get("Retry-After") || 60) / 60);
-  if (told.field === "display_name" && words[told.code]) {
+  if (told.field === "display_name" && invited && words[told.code]) {
     problem.textContent = words[told.code];
     at("display-name").select();
     return undefined;
@@ -44,19 +44,24 @@ function next() {
 // so that a refused password or a reload does not lock everybody out.
 async function createAccount() {
   if (location.pathname !== "/first-account") return true;
-  const made = await ask("/v1/people", { name: at("name").value }, "first:");
+  const typed = at("name").value.trim(), name = (typed.toLowerCase().match(/[^\s/:]+/g) ?? []).join("-"); // as in an invitation
+  const lists = await fetch("/v1/lists?limit=1&consistency=auto").catch(() => undefined);
+  const named = typed !== name && Number(lists?.headers.get("Todod-Cluster-Version")) >= 3;
+  const made = await ask("/v1/people", { name, ...(named && { display_name: typed }) }, "first:");
   if (!made) return false;
   code = new URL(made.link).hash.slice(1).split(".")[0];
   history.replaceState(null, "", "/welcome#" + code);
-  at("name").readOnly = true;
+  Object.assign(at("name"), { value: made.person, readOnly: true });
   return true;
 }
 
 // chosenName returns the display name that an invited person typed, or undefined.
 const chosenName = () => (invited && at("display-name").value !== at("display-name").defaultValue && at("display-name").value.trim()) || undefined;
 
-function planFirstSteps() {
-  if (invited) remember(`first-steps-${at("name").value}`, "install allow shared");
+// planFirstSteps leaves a note for the web page. With "ask", that shows the steps if the person is still a newcomer.
+function planFirstSteps(name) {
+  const key = `first-steps-${name}`;
+  try { localStorage.setItem(key, invited ? "install allow shared" : localStorage.getItem(key) || "ask"); } catch { /* the page skips the steps */ }
 }
 
 form.addEventListener("submit", async (event) => {
@@ -70,7 +75,7 @@ form.addEventListener("submit", async (event) => {
   }
   const done = welcome ? await ask("/v1/welcome", { code, password, display_name: chosenName() }) : await ask("/v1/session", { name: at("name").value, password });
   button.disabled = false;
-  if (done) planFirstSteps();
+  if (done) planFirstSteps(done.person.name);
   if (done) deleteCopies().then(() => location.replace(next()));
   else if (![words.invalid, words.conflict].includes(problem.textContent)) at("password").select();
 });
@@ -84,7 +89,7 @@ async function visitProvider() {
   const to = await ask("/v1/session/oidc", { next: path.length > 1000 || path.startsWith("//") ? "/" : path, ...(welcome && { code, display_name: chosenName() }) });
   at("provider").disabled = false;
   if (!to) return;
-  planFirstSteps();
+  if (welcome) planFirstSteps(at("name").value);
   await deleteCopies();
   location.assign(to.link);
 }
@@ -120,11 +125,6 @@ at("reveal")?.addEventListener("click", () => {
   at("password").type = show ? "text" : "password";
   at("reveal").setAttribute("aria-pressed", show);
 });
-
-// remember leaves a note for the web page, unless the browser blocks its storage.
-function remember(key, value) {
-  try { localStorage.setItem(key, value); } catch { /* the page skips these steps */ }
-}
 
 try { document.documentElement.dataset.theme = localStorage.getItem("theme") || ""; } catch { /* the system decides */ }
 

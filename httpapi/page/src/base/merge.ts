@@ -42,5 +42,6 @@ export function merge(current: Entry, set: Fields, old: Fields, occurrence?: str
     const into = conflicts(name) || inConflict.includes(name) ? out.conflict : out.set;
     Object.assign(into, { [name]: set[name] });
   }
+  if (out.set.time && set.remind && !current.remind) out.set.remind = set.remind; // an empty one declines the default reminder
   return out;
 }

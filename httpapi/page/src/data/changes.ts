@@ -10,7 +10,7 @@ import { type Toggle, afterToggle, droppedTicks, isTick, isToggle, toggleOf } fr
 import { type TurnEdit, isTurnEdit } from "./turns.ts";
 import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
 import { oldValues } from "../base/merge.ts";
-import { withDefaultReminder } from "./default_reminder.ts";
+import { adoptReminders, withDefaultReminder } from "./default_reminder.ts";
 import { preferences, renameInListOrder } from "./preferences.ts";
 import { connected } from "./stream.ts";
 import { applyEvent, epoch, holdTicked, keyOf, listChanges, mayWrite, putEntry, putList, readWholeList, readLists, setPosition, storedEntries, storedEntry, storedLists, storedPosition } from "./store.ts";
@@ -459,6 +459,7 @@ function handleSuccess(c: Change, reply: Reply): void {
     seeToggle(toggle, () => true);
     otherTabs.postMessage(toggle);
   }
+  for (const later of queue()) if (later !== c && adoptReminders(later, items)) update(later, {});
   const undoing = queue().find((other) => other.undo === c.key);
   const undoable = rev && !c.whole?.set?.name;
   if (undoing && undoable) update(undoing, { rev });

@@ -238,6 +238,7 @@ function anySignal(signals: AbortSignal[]): AbortSignal {
 
 async function send(origin: string, method: string, path: string, opt: RequestOptions, stop: AbortSignal, isRetry = false): Promise<Reply> {
   const headers = { ...authHeader(), ...personHeader(origin) };
+  if (opt.key) headers.Prefer = "default-reminder";
   if (/^\/v1\/lists(\/[^/?]*(\/restore)?)?(\?|$)/.test(path)) headers.Prefer = "list-ids";
   if (opt.lists) headers["Todod-Lists"] = opt.lists;
   if (opt.ifMatch) headers["If-Match"] = opt.ifMatch;

@@ -61,9 +61,10 @@ function whenChip(draft: Draft): HTMLElement {
     } else remove();
   };
   const choose = async (): Promise<void> => {
-    const { title, date: day = "", time = "", remind, repeat } = draft.fields();
+    const { title, date: day = "", time = "", repeat } = draft.fields();
+    const { remind, assignee } = draft.picks();
     const { askWhen } = await import("./when_picker.ts");
-    askWhen({ title, day, time, remind, repeats: Boolean(repeat) }, chosen);
+    askWhen({ title, day, time, remind, usual: !remind, assignee, repeats: Boolean(repeat) }, chosen);
   };
   return chip({
     name: t.when,
@@ -106,6 +107,7 @@ function sectionChip(draft: Draft): HTMLElement {
 function listChip(draft: Draft): HTMLElement {
   const onchange = (): void => draft.chooseList(select.value);
   const select = h("select", { "aria-label": t.list, onchange });
+  const isPrivate = (): boolean => !isShared(draft.list()) && orderedLists().some((l) => isShared(l.name));
   effect(() => {
     const names = new Set([...orderedLists().flatMap((l) => (mayWrite(l.name) ? l.name : [])), draft.list()]);
     const option = (name: string): HTMLElement =>
@@ -118,6 +120,7 @@ function listChip(draft: Draft): HTMLElement {
     { class: "chip to" },
     listDot(() => draft.list()),
     h("bdi", { "aria-hidden": "true" }, () => listTitle(draft.list())),
+    h("small", { hidden: () => !isPrivate() }, `· ${words.onlyYou}`),
     select,
   );
 }

@@ -1,4 +1,4 @@
-// Starts the parts with which the page speaks up: news, refused comments, the card of a reminder, and an invited person's first steps.
+// Starts the parts with which the page speaks up: news, refused comments, the card of a reminder, and a newcomer's first steps.
 
 import { setting } from "../base/storage.ts";
 import type { Item } from "../base/types.ts";
@@ -15,14 +15,15 @@ import { showFirstSteps } from "./first_steps.ts";
 import { showLostTargets } from "./lost_targets.ts";
 import { showReminderCards } from "./reminder_card.ts";
 
-/** greet shows the steps that are left on this phone. The page of the invitation has stored them. */
+/** greet shows the steps that are left on this phone. The sign-in page has stored them, or "ask" after a plain sign-in. */
 async function greet(): Promise<void> {
   const steps = setting(`first-steps-${signedInAs()}`);
-  if (!steps() && isInstalled) {
-    await until(() => Boolean(me()?.newcomer)); // an iPhone gives the installed page storage of its own
-    steps.set("allow shared");
-  }
+  if (!steps() && isInstalled) steps.set("ask"); // an iPhone gives the installed page storage of its own
   if (steps() && !isPhone()) steps.set("none");
+  if (steps() === "ask") {
+    await until(() => Boolean(me()?.newcomer));
+    steps.set(isInstalled ? "allow shared" : "install allow shared");
+  }
   if (steps() && steps() !== "none") showFirstSteps(steps);
 }
 

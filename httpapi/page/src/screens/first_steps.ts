@@ -1,4 +1,4 @@
-// An invited person's first minute on a phone: installing, allowing reminders, and finding the shared lists.
+// A newcomer's first minute on a phone: installing, allowing reminders, and finding the shared lists.
 
 import { t } from "../base/messages.ts";
 import type { List } from "../base/types.ts";

@@ -17,7 +17,9 @@ import type { Entry, Fields } from "../base/types.ts";
 import { h, icon, type Signal, scope, signal } from "../base/view.ts";
 import { editEntries, findEntry } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
+import { displayName } from "../data/names.ts";
 import { preferences } from "../data/preferences.ts";
+import { signedInAs } from "../data/session.ts";
 import { setFields, skip } from "../ui/actions.ts";
 import { offerNotifications } from "../ui/reminders.ts";
 import { at } from "../ui/schedule.ts";
@@ -31,12 +33,14 @@ const words = TEXTS("when");
 export interface When {
   day: string;
   time: string;
-  remind?: string[]; // all reminders; a result has them only with a time
+  remind?: string[]; // all reminders; a result has them only with a time, and unless a default applies
 }
 
 /** A Question is what the picker starts with. */
 export interface Question extends When {
   title?: string;
+  usual?: boolean; // the reminders are not chosen yet, so a time brings a default reminder
+  assignee?: string;
   repeats?: boolean; // removing the date ends a repeat
   turns?: boolean; // and its turns
   skip?: () => void; // offered instead of that
@@ -96,16 +100,22 @@ function timeRows(time: Signal<string>): HTMLElement[] {
   ];
 }
 
-/** reminderSwitch returns the switch for the reminders that count from the due time, and a function that returns all reminders. */
-function reminderSwitch({ time, remind = [] }: When, shown: () => boolean): [HTMLElement, () => string[]] {
+/** reminderSwitch returns the switch for the reminders that count from the due time, and a function that returns all reminders.
+ * That returns undefined if the user leaves it to the default, which depends on who is assigned in the end. */
+function reminderSwitch(q: Question, shown: () => boolean): [HTMLElement, () => string[] | undefined] {
+  const { remind = [], usual, assignee } = q;
   const preferred = preferences().default_remind;
+  const other = usual && assignee !== signedInAs() && !belowVersion(4) && assignee;
   const own = remind.filter(isRelative);
   const offered = own.length ? own : [preferred || "PT0S"];
-  const on = own.length > 0 || Boolean(preferred && !time && !remind.length);
+  const on = own.length > 0 || Boolean(other || (usual && preferred));
   const box = h("input", { type: "checkbox", role: "switch", checked: on });
-  const text = h("span", { class: "grow" }, words.remind(offered.map(reminderText).join(", ")));
-  const result = (): string[] =>
-    box.checked ? [...new Set([...remind, ...offered])] : remind.filter((one) => !isRelative(one));
+  const says = other ? words.defaultOf(displayName(other)) : words.remind(offered.map(reminderText).join(", "));
+  const text = h("span", { class: "grow" }, says);
+  const result = (): string[] | undefined => {
+    if (usual && box.checked === on) return undefined;
+    return box.checked ? [...new Set([...remind, ...offered])] : remind.filter((one) => !isRelative(one));
+  };
   return [h("label", { class: "item", hidden: () => !shown() }, icon("bell"), text, box), result];
 }
 
@@ -141,7 +151,8 @@ export function askWhen(q: Question, done: (when: When) => void): void {
     const save = (chosen: string): void => {
       const remind = time() ? reminders() : undefined;
       answer({ day: chosen, time: time(), remind });
-      if (remind && remind.length > (q.remind?.length ?? 0)) offerNotifications();
+      if (remind ? remind.length > (q.remind?.length ?? 0) : time() && preferences().default_remind)
+        offerNotifications();
     };
     const result = (): string => words.setTo([dayText(day()), timeText(time())].filter(Boolean).join(", "));
     const main = h("button", { class: "btn main grow", onclick: () => save(day()) }, result);
@@ -181,6 +192,8 @@ export function pickWhen(todos: Entry[]): void {
     day: shared((e) => due(e).day),
     time: shared((e) => due(e).time),
     remind: single ? first.remind : [],
+    usual: !shared((e) => due(e).time) && !(single && first.remind?.length),
+    assignee: shared((e) => e.assignee ?? ""),
     repeats: todos.some((e) => e.repeat),
     turns: todos.some((e) => e.rotation?.length),
     skip: single && !first.done && !belowVersion(3) ? () => skip(first) : undefined,

@@ -1,0 +1,32 @@
+package todo
+
+// reminderDefaults is implemented by a View that has preferences.
+type reminderDefaults interface {
+	// DefaultReminder returns the default reminder of the person with an ID, or "" for none. The person "" is the command's sender.
+	DefaultReminder(person string) string
+}
+
+// withDefaultReminder returns the fields of e, the result of an operation on old. old is nil for a new entry.
+// With Op.DefaultReminder, an open entry without reminders gets the assignee's default when its time or its assignee is new.
+// A new time falls back to the sender's default. Other changes add nothing, so a removed reminder stays removed.
+func (tx *Txn) withDefaultReminder(op *Op, list *List, e, old *Entry) *More {
+	if !op.DefaultReminder {
+		return e.More
+	}
+	now, was := e.More.Get(), old.more()
+	defaults, ok := tx.view.(reminderDefaults)
+	if !ok || e.Done || now.Time == "" || len(now.Remind) > 0 || was.Time != "" && now.Assignee == was.Assignee {
+		return e.More
+	}
+	remind := ""
+	if now.Assignee != "" && tx.mayBeAssigned(*list, now.Assignee) {
+		remind = defaults.DefaultReminder(now.Assignee)
+	}
+	if remind == "" && was.Time == "" {
+		remind = defaults.DefaultReminder("")
+	}
+	if remind == "" {
+		return e.More
+	}
+	return e.More.set(FieldRemind, &More{Remind: []string{remind}})
+}

@@ -1,0 +1,58 @@
+package httpapi
+
+import (
+	"strings"
+
+	"todod/fsm"
+	"todod/fsm/todo"
+	"todod/fsm/todo/due"
+	"todod/httpapi/api"
+	"todod/server"
+)
+
+// defaultReminder validates the preference DefaultRemind and returns it in its normal form. "" removes the preference.
+func defaultReminder(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	one, err := due.Reminds([]string{text})
+	if err != nil || !strings.Contains(one[0], "P") {
+		return "", &todo.Invalid{Field: fsm.DefaultRemind, Reason: "must be a duration like -PT15M, or empty"}
+	}
+	return one[0], nil
+}
+
+// addDefaultReminder gives a typed to-do with a time the caller's default reminder, unless it names its own.
+func (req *request) addDefaultReminder(e *api.NewEntry) error {
+	if e.Time == "" || e.Date == "" || e.Remind != nil {
+		return nil
+	}
+	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	if remind, _ := defaultReminder(r.Preference(fsm.DefaultRemind)); remind != "" { // an edited backup may hold anything
+		e.Remind = []string{remind}
+	}
+	return nil
+}
+
+// asksDefaultReminder reports whether the request has Prefer: default-reminder. It is ignored below cluster version 4, as older
+// nodes ignore it. So clients need not know the version.
+func (req *request) asksDefaultReminder() bool {
+	if !req.prefers("default-reminder") {
+		return false
+	}
+	r, err := req.view(server.ReadOptions{Level: server.Stale})
+	if err != nil {
+		return false // the write reports it
+	}
+	defer r.Close()
+	return r.Version() >= 4
+}
+
+// leavesReminders reports whether an operation is a patch that does not name the reminders.
+func leavesReminders(op *todo.Op) bool {
+	return op.Kind == todo.Patch && op.Fields.Set&todo.FieldRemind == 0
+}
