@@ -2,13 +2,13 @@ package fsm
 
 import (
 	"cmp"
+	"regexp"
 	"runtime/debug"
 	"strconv"
 	"strings"
 
 	"todod/fsm/boltstore"
 	"todod/fsm/todo"
-	"todod/fsm/todo/due"
 )
 
 // Preference is a setting shared by all of a person's devices, such as the order of their lists. It is the payload of
@@ -121,12 +121,11 @@ func (r rows) preference(person, first, name string) string {
 
 // DefaultReminder returns a person's DefaultRemind to a todo.Txn, or "" if it is no duration. An edited backup may hold anything.
 func (v *applyView) DefaultReminder(person string) string {
-	one, err := due.Reminds([]string{v.rows.preference(cmp.Or(person, v.sender), v.meta.First, DefaultRemind)})
-	if err != nil || !strings.Contains(one[0], "P") {
-		return ""
-	}
-	return one[0]
+	return durationForm.FindString(v.rows.preference(cmp.Or(person, v.sender), v.meta.First, DefaultRemind))
 }
+
+// durationForm matches a reminder that counts from the due time, such as -PT15M. Apply cannot use package due, which has time zone data.
+var durationForm = regexp.MustCompile(`^-?P(T?[0-9]{1,9}[WDHMS]){1,5}$`)
 
 // RemindAt returns the preference RemindAt of the owner of a list, "" if it was never set.
 func (v *View) RemindAt(list string) string {
