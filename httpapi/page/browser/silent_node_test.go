@@ -72,11 +72,13 @@ func TestMuteAtAFollower(t *testing.T) {
 	// The page reads the muted lists at the end of its start. That read would replace the one that follows the write.
 	b.wait(`performance.getEntriesByType("resource").some((r) => r.name.includes("/v1/reminders"))`)
 	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.wait(`document.querySelector("dialog input")`)
 	b.write("No reminders")
 	b.wait(`document.querySelector("dialog[open]")?.innerText.includes("No reminders for shop")`)
 	b.keys("\r")
 	b.wait(`document.querySelector(".toast.on")?.innerText.includes("shop")`)
 	b.keysWith(chromedp.ModifierCtrl, "k")
+	b.wait(`document.querySelector("dialog input")`)
 	b.write("remind")
 	b.wait(`document.querySelector("dialog[open]")?.innerText.includes("Reminders for shop")`)
 }

@@ -117,6 +117,7 @@ func TestTypedTextIsKept(t *testing.T) {
 	b.step(t, "a refused date stays in its dialog", func(t *testing.T) {
 		b.waitRows("Half a line")
 		b.keys("jt")
+		b.wait(`document.querySelector("dialog input")`)
 		b.write("some day")
 		b.keys(kb.Enter)
 		b.waitText("dialog[open] .late", "is not a date")
@@ -161,6 +162,7 @@ func TestBackAndShortcuts(t *testing.T) {
 	})
 	b.step(t, "a command of the palette leaves no entry behind", func(t *testing.T) {
 		b.keysWith(chromedp.ModifierCtrl, "k")
+		b.wait(`document.querySelector("dialog input")`)
 		b.write("home")
 		b.keys(kb.Enter)
 		at("/list/home", "00")

@@ -6,12 +6,12 @@ import { conflictPrompts } from "./ui/conflicts.ts";
 import { openDetails, preloadDetails } from "./screens/details_loader.ts";
 import { filterScreen, searchScreen } from "./screens/search.ts";
 import { keepDraft } from "./ui/add_field.ts";
-import { clusterPanel, initCluster, pollCluster } from "./ui/cluster.ts";
+import { initCluster, pollCluster } from "./ui/cluster.ts";
 import { followKeyboard } from "./ui/dock.ts";
 import { listenForInput } from "./screens/keys.ts";
 import { listScreen } from "./screens/list.ts";
 import { listsScreen } from "./screens/lists.ts";
-import { useTheme } from "./screens/palette.ts";
+import { useTheme } from "./ui/theme.ts";
 import { type Route, interceptLinks, renameListInRoute, route } from "./data/route.ts";
 import { followReminders, readReminders, remindsInBackground } from "./ui/reminders.ts";
 import { isSelecting } from "./ui/actions.ts";
@@ -21,7 +21,7 @@ import { deleteOldDrafts } from "./data/drafts.ts";
 import "./data/install.ts";
 import { toastBar } from "./ui/toast.ts";
 import { selectionBar } from "./screens/selection.ts";
-import { type ScreenSpec, renderKeyed, renderScreen, scroller } from "./ui/screen.ts";
+import { type ScreenSpec, renderKeyed, renderScreen } from "./ui/screen.ts";
 import { sidebar, tabBar } from "./screens/navigation.ts";
 import { lists, listHandlers } from "./data/store.ts";
 import { initData, synchronize } from "./data/sync.ts";
@@ -29,16 +29,8 @@ import { todayScreen } from "./screens/today.ts";
 import { upcomingScreen } from "./screens/upcoming.ts";
 import { policy } from "./ui/on_demand.ts";
 import { screenOnDemand } from "./screens/screen_loader.ts";
-import { trashScreen } from "./screens/trash.ts";
 import { mineScreen } from "./screens/mine.ts";
-import { t } from "./base/messages.ts";
 import type { InitialData } from "./base/types.ts";
-
-function clusterScreen(): ScreenSpec {
-  const rows = scroller();
-  rows.append(clusterPanel());
-  return { title: () => t.Nodes, back: "/settings", rows, order: () => [] };
-}
 
 function screenFor({ view, list, query }: Route): ScreenSpec {
   const by = query.get("by") ?? "";
@@ -49,8 +41,6 @@ function screenFor({ view, list, query }: Route): ScreenSpec {
     case "list": return listScreen(list, by);
     case "search": return searchScreen(query.get("q") ?? "");
     case "filter": return filterScreen();
-    case "trash": return trashScreen();
-    case "group": return clusterScreen();
     default: return todayScreen();
   }
 }

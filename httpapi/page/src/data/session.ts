@@ -1,11 +1,8 @@
 // The user's session, in a cluster with accounts.
 
-import { signal, until } from "../base/view.ts";
-import { pending } from "./changes.ts";
-import { dbGetAll, deleteDatabase, leave } from "../base/storage.ts";
-import { authHeader, currentNode, nodeName, outage, personHeader, renewToken, request, sleep, wroteWithoutIndex } from "./client.ts";
+import { signal } from "../base/view.ts";
+import { currentNode, nodeName, outage, personHeader, renewToken, wroteWithoutIndex } from "./client.ts";
 import { problemText } from "./problems.ts";
-import { unsubscribe } from "./push.ts";
 import { t } from "../base/messages.ts";
 
 const texts = TEXTS("queue");
@@ -23,25 +20,4 @@ export async function requestWithCookie<T>(method: string, path: string, body?: 
   if (reply?.status === 401) void renewToken(); // it leaves if the session has ended, or if somebody else has signed in
   if (json) throw problemText(json);
   throw outage() === "offline" || currentNode() === location.origin ? t.offline(0) : texts.needsNode(nodeName(location.origin));
-}
-
-/** endSession ends the session at the page's own node or, if that is down, at another. It returns that node's origin, or "". */
-async function endSession(): Promise<string> {
-  const own = await fetch("/v1/session", { method: "DELETE", headers: personHeader() }).catch(() => undefined); // authenticated by the cookie
-  if (own?.status === 204 || own?.status === 401) return location.origin;
-  const other = authHeader().Authorization ? await request("DELETE", "/v1/session", { timeout: 3000 }).catch(() => undefined) : undefined;
-  return other?.status === 204 ? currentNode() : "";
-}
-
-/** signOut ends the session and Web Push, and deletes the user's data from this browser and from all its tabs. */
-export async function signOut(): Promise<void> {
-  const allSaved = () => pending().length === 0;
-  if (!allSaved()) await Promise.race([until(allSaved), sleep(2000)]); // let requests in flight finish
-  const unsaved = Math.max(pending().length, (await dbGetAll("changes")).length) + (await dbGetAll("outbox")).length; // with those of other tabs
-  if (unsaved && !confirm(t.signOutLoses(unsaved))) return;
-  const origin = await endSession();
-  if (!origin) return alert(t.offline(0));
-  await Promise.race([unsubscribe(), sleep(2000)]);
-  deleteDatabase();
-  leave(origin + "/signin");
 }

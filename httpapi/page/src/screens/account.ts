@@ -6,7 +6,7 @@ import { effect, h } from "../base/view.ts";
 import { readPeople } from "../data/accounts.ts";
 import { displayName } from "../data/names.ts";
 import { preferences, useDeviceZone } from "../data/preferences.ts";
-import { requestWithCookie, signedInAs, signOut } from "../data/session.ts";
+import { requestWithCookie, signedInAs } from "../data/session.ts";
 import type { ScreenSpec } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
 import { addProvider } from "./account_provider.ts";
@@ -15,6 +15,7 @@ import { readCredentials } from "./credentials.ts";
 import { firstAccount } from "./first_account.ts";
 import { requestForm } from "./forms.ts";
 import { section, settingsScreen } from "./settings.ts";
+import { signOut } from "./sign_out.ts";
 
 const t = TEXTS("account");
 

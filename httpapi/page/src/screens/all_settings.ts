@@ -15,11 +15,11 @@ import { members } from "../ui/cluster.ts";
 import { isPhone } from "../ui/dock.ts";
 import { pushEnabled } from "../ui/reminders.ts";
 import { type ScreenSpec, scroller } from "../ui/screen.ts";
+import { theme } from "../ui/theme.ts";
 import { toast } from "../ui/toast.ts";
 import { allowHere, knownObstacle, stopHere } from "./allow_reminders.ts";
 import { fromVersion } from "./controls.ts";
 import { canInstall, installStep } from "./install_step.ts";
-import { theme } from "./palette.ts";
 import { usualOffsets } from "./reminders.ts";
 import "./all_settings.css";
 

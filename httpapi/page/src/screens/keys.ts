@@ -4,11 +4,10 @@ import { deferMenuChanges } from "../ui/menus_by_key.ts";
 import { flush } from "../base/view.ts";
 import { singleKeys } from "../data/single_keys.ts";
 import { actionTargets, deleteEntries, endSelection, focusedKey, indent, isSelecting, moveBy, outdent, screenEntries, selectedKeys, setFields, toggleDone } from "../ui/actions.ts";
-import { chooseAssignee, chooseList, help, palette, promptDate, promptTitle } from "./palette.ts";
 import { closeEntry, navigate, openEntry, route } from "../data/route.ts";
 import { focusRow, moveFocus } from "../ui/row.ts";
-import { undoLast } from "../ui/toast.ts";
-import { selectByClicks, toggleSelected } from "./selection.ts";
+import { toast, undoLast } from "../ui/toast.ts";
+import { ask, selectByClicks, toggleSelected } from "./selection.ts";
 import type { Entry } from "../base/types.ts";
 
 const focusField = (selector: string) => document.querySelector<HTMLElement>(selector)?.focus();
@@ -34,19 +33,19 @@ const shortcuts: Record<string, () => void> = {
   j: () => moveFocus(1),
   k: () => moveFocus(-1),
   a: () => focusField("main .add input"),
-  e: withSingleTarget((e) => (route().open ? focusField("aside .title") : promptTitle(e))),
+  e: withSingleTarget((e) => (route().open ? focusField("aside .title") : import("./palette.ts").then((m) => m.promptTitle(e), toast))),
   x: () => actAndFocusNext(deleteEntries),
   u: undoLast,
-  m: () => actionTargets().length && chooseList(actionTargets()),
-  "@": () => actionTargets().length && chooseAssignee(actionTargets()),
+  m: () => actionTargets().length && ask("chooseList")(actionTargets()),
+  "@": () => actionTargets().length && ask("chooseAssignee")(actionTargets()),
   J: withSingleTarget((e) => moveBy(e, 1)),
   K: withSingleTarget((e) => moveBy(e, -1)),
   "]": withSingleTarget(indent),
   "[": withSingleTarget(outdent),
   "/": () => navigate("/search"),
   f: () => navigate("/filter"),
-  "?": help,
-  t: () => actionTargets().length && promptDate(actionTargets()),
+  "?": () => import("./key_help.ts").then((m) => m.keyHelp(), toast),
+  t: () => actionTargets().length && ask("promptDate")(actionTargets()),
   v: () => toggleSelected(focusedKey()),
   n: () => focusField("aside .notes"),
   s: () => focusField("aside .small input"),
@@ -61,7 +60,7 @@ let previousKey = "";
 
 function onKeyDown(event: KeyboardEvent): void {
   const target = event.target as HTMLElement;
-  if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : palette();
+  if ((event.ctrlKey || event.metaKey) && event.key === "k") return event.preventDefault(), document.querySelector("dialog[open]") ? undefined : void import("./palette.ts").then((m) => m.palette(), toast);
   const isCheckbox = target.matches("input[type=checkbox]");
   const isCommand = (event.ctrlKey || event.metaKey || event.altKey) && event.key !== "@"; // many keyboards need AltGr or Option for @
   if (isCommand || document.querySelector("dialog[open]")) return;

@@ -1,8 +1,7 @@
 // The command palette, the prompts for a date, title or list, and the keyboard help.
 
-import { effect, h, setProp } from "../base/view.ts";
+import { h, setProp } from "../base/view.ts";
 import { addDays, fullDay, mondayOf, onDay, today } from "../base/dates.ts";
-import { setting } from "../base/storage.ts";
 import { findList, listDialog } from "../ui/list_dialog.ts";
 import { actionTargets, deleteEntries, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { editEntries } from "../data/changes.ts";
@@ -16,7 +15,9 @@ import { lists } from "../data/store.ts";
 import { dialog, promptText } from "../ui/dialog.ts";
 import { shareList } from "../ui/list_head.ts";
 import { offeredScreens } from "./screen_loader.ts";
-import { signOut, signedInAs } from "../data/session.ts";
+import { signedInAs } from "../data/session.ts";
+import { theme } from "../ui/theme.ts";
+import { signOut } from "./sign_out.ts";
 import { mineTitle } from "./mine.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
@@ -80,10 +81,6 @@ export function promptDate(todos: Entry[], refused = "", why = ""): void {
 export const promptTitle = (e: Entry) => promptText(t.title, e.title, (text) => text.trim() && editEntries([[e, { set: { title: text.trim() } }]], t.changed(text.trim())));
 
 const themes = ["", "light", "dark"];
-export const theme = setting("theme");
-
-/** useTheme applies the chosen theme: system, light or dark. */
-export const useTheme = () => effect(() => void (document.documentElement.dataset.theme = theme()));
 
 export function palette(): void {
   const todos = actionTargets();
@@ -111,9 +108,7 @@ export function palette(): void {
     ...listCommands((name) => navigate(listPath(name))),
     { text: t.Search, hint: "/", run: () => navigate("/search") },
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
-    { text: t.Trash, run: () => navigate("/trash") },
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
-    { text: t.Nodes, run: () => navigate("/group") },
     { text: t.Undo, hint: "u", run: undoLast },
     ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowReminders() }]),
     { text: t.print, run: () => print() },
@@ -123,4 +118,4 @@ export function palette(): void {
   ], (text) => (route().view === "search" ? undefined : { text: `${t.Search}: ${text}`, run: () => navigate("/search?q=" + encodeURIComponent(text)) }));
 }
 
-export const help = () => void import("./key_help.ts").then((m) => m.keyHelp(), toast);
+const help = () => void import("./key_help.ts").then((m) => m.keyHelp(), toast);

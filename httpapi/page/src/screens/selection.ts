@@ -18,7 +18,6 @@ import {
 } from "../ui/actions.ts";
 import { isShared } from "../ui/sharing.ts";
 import { toast } from "../ui/toast.ts";
-import { chooseAssignee, chooseList, chooseSection, promptDate } from "./palette.ts";
 import "./selection.css";
 
 const words = TEXTS("selectionBar");
@@ -54,6 +53,12 @@ export function selectByClicks(): void {
 
 type Action = (todos: Entry[]) => void;
 
+/** ask returns an action that opens a dialog of palette.ts. */
+export const ask =
+  (name: "promptDate" | "chooseList" | "chooseAssignee" | "chooseSection"): Action =>
+  (todos) =>
+    void import("./palette.ts").then((m) => m[name](todos), toast);
+
 export function selectionBar(): HTMLElement {
   const selected = computed(() =>
     selectedKeys().size ? screenEntries()().filter((e) => selectedKeys().has(rowKey(e))) : [],
@@ -80,10 +85,10 @@ export function selectionBar(): HTMLElement {
       "div",
       {},
       ending("tick", t.Done, toggleDone),
-      button("today", t.when, promptDate),
-      button("person", words.assignee, chooseAssignee, anyList(isShared)),
-      button("section", words.section, chooseSection, anyList(hasSections)),
-      button("lists", t.list, chooseList),
+      button("today", t.when, ask("promptDate")),
+      button("person", words.assignee, ask("chooseAssignee"), anyList(isShared)),
+      button("section", words.section, ask("chooseSection"), anyList(hasSections)),
+      button("lists", t.list, ask("chooseList")),
       button("down", t.moveUp, move(-1), isOrdered),
       button("down", t.moveDown, move(1), isOrdered),
       ending("trash", t.Delete, deleteEntries),

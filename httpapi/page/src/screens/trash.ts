@@ -23,7 +23,7 @@ interface Trashed extends Entry {
 
 const text = TEXTS("trash");
 
-export function trashScreen(): ScreenSpec {
+export function screen(): ScreenSpec {
   const rows = scroller();
   const trash = signal<Trashed[] | undefined>(undefined);
   const list = h("ul", { class: "list" });

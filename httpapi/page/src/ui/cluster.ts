@@ -1,14 +1,13 @@
 // Cluster status: which nodes are up, which one serves this page, and the last failover.
 
-import { computed, effect, h, signal } from "../base/view.ts";
+import { computed, effect, signal } from "../base/view.ts";
 import { currentNode, findMajority, lastFailover, nodeName, outage, request, setMembers } from "../data/client.ts";
 import { pending } from "../data/changes.ts";
-import { timeOf } from "../base/dates.ts";
-import { secondsText, t } from "../base/messages.ts";
+import { t } from "../base/messages.ts";
 import type { ClusterStatus } from "../data/health.ts";
 import type { Cluster, Member } from "../base/types.ts";
 
-const cluster = signal<Cluster | undefined>(undefined);
+export const cluster = signal<Cluster | undefined>(undefined);
 const clock = signal(Date.now());
 const initialMembers = signal<{ id: string; http: string }[]>([]);
 
@@ -60,30 +59,10 @@ export function pollCluster(): void {
   }, 500);
 }
 
-const isUp = (m: Pick<Member, "id" | "alive">) => m.alive !== false && !(lastFailover() && nodeName(lastFailover()!.from) === m.id && nodeName(currentNode()) !== m.id && m.alive !== true);
+export const isUp = (m: Pick<Member, "id" | "alive">) => m.alive !== false && !(lastFailover() && nodeName(lastFailover()!.from) === m.id && nodeName(currentNode()) !== m.id && m.alive !== true);
 
 /** nodesDown says which nodes are down, or is "". Without a connection the page does not know. */
 export function nodesDown(): string {
   const down = outage() === "offline" ? [] : members().filter((m) => !isUp(m));
   return down.length === 1 ? t.isDown(down[0].id) : down.length ? t.areDown(down.length) : "";
-}
-
-function memberStatus(m: Pick<Member, "id" | "alive" | "last_contact_ms">): string {
-  if (!isUp(m)) return m.last_contact_ms > 0 ? t.noContactFor(secondsText(Math.round(m.last_contact_ms / 1000))) : t.noContact;
-  const roles = [...(cluster()?.leader === m.id ? [t.leads] : []), ...(nodeName(currentNode()) === m.id ? [t.answers] : [])];
-  return roles.join(", ") || t.isUp;
-}
-
-/** clusterPanel shows the status of each node. */
-export function clusterPanel(): HTMLElement {
-  const box = h("div", { class: "cluster" });
-  effect(() => {
-    const down = members().filter((m) => !isUp(m));
-    const title = down.length === 1 ? t.isDown(down[0].id) : down.length ? t.areDown(down.length) : members().length === 1 ? t.singleNode : t.allUp;
-    const m = lastFailover();
-    const text = m ? t.failedOver({ to: nodeName(m.to), time: timeOf(m.at), took: (Math.ceil(m.took / 100) / 10).toFixed(1) }) : down.length || members().length === 1 ? "" : t.allUpMore;
-    const rows = members().map((one) => h("li", {}, h("u", { class: isUp(one) ? "" : "gone" }), h("span", {}, one.id), h("small", {}, memberStatus(one))));
-    box.replaceChildren(h("h2", {}, title), ...(text ? [h("p", {}, text)] : []), h("ul", {}, ...rows));
-  });
-  return box;
 }
