@@ -182,11 +182,17 @@ func (b *tab) violations(axe string) string {
 	return b.eval(violationsJS)
 }
 
-// setLanguage sets the language of the browser for the next visit. That does not reach the service worker, so the tab bypasses it.
-func (b *tab) setLanguage(language string) {
+// bypassWorker makes each later visit start from the node's document.
+func (b *tab) bypassWorker() {
 	b.t.Helper()
 	devTools(b, network.Enable, network.EnableParams{})
 	devTools(b, network.SetBypassServiceWorker, network.SetBypassServiceWorkerParams{Bypass: true})
+}
+
+// setLanguage sets the language of the browser for the next visit. That does not reach the service worker, so the tab bypasses it.
+func (b *tab) setLanguage(language string) {
+	b.t.Helper()
+	b.bypassWorker()
 	devTools(b, emulation.SetUserAgentOverride, emulation.SetUserAgentOverrideParams{UserAgent: b.eval("navigator.userAgent"), AcceptLanguage: language})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/cdp"
+	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/performance"
 	"github.com/chromedp/chromedp/kb"
 
@@ -36,6 +37,20 @@ func TestFirstRenderBudget(t *testing.T) {
 	addMany(t, node, "big", 10_000, nil)
 	addSampleData(t, node)
 	b := open(t, node, "/group")
+	waitFor(t, "true", func() string {
+		return b.eval(readStoreJS("picture") + `.then((all) => all.some((one) => one?.list === ""))`)
+	})
+	script := devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: rowsPaintedJS})
+	fromCopy := b.cpuUntilRows()
+	for try := 1; try < 5 && fromCopy > 150; try++ {
+		fromCopy = b.cpuUntilRows()
+	}
+	if fromCopy > 150 {
+		t.Errorf("the first list of the copy took %.0f ms of CPU, want at most 150", fromCopy)
+	}
+	devTools(b, page.RemoveScriptToEvaluateOnNewDocument, page.RemoveScriptToEvaluateOnNewDocumentParams{Identifier: script.Identifier})
+
+	b.bypassWorker() // as over plain HTTP
 	devTools(b, performance.Enable, performance.EnableParams{})
 	cpu := func() (seconds float64) {
 		for _, m := range devTools(b, performance.GetMetrics, cdp.Empty{}).Metrics {
@@ -54,7 +69,7 @@ func TestFirstRenderBudget(t *testing.T) {
 	if least > 0.15 {
 		t.Errorf("the first list took %.0f ms of CPU, want at most 150", least*1000)
 	}
-	t.Logf("%.0f ms of CPU", least*1000)
+	t.Logf("%.0f ms of CPU from the document, and %.0f from the copy", least*1000, fromCopy)
 }
 
 // A line is parsed while it is typed, and stored as previewed.
