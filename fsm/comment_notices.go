@@ -22,19 +22,43 @@ func (a *actor) followers(l *todo.List, e *todo.Entry) []string {
 	return people
 }
 
+// concerned returns the sorted IDs of the people whom a new comment concerns. They may include its sender, and people without rights.
+func (a *actor) concerned(l *todo.List, e *todo.Entry, added *todo.Comment) []string {
+	people := a.followers(l, e)
+	for _, c := range a.rows.thread(l.Num, e.ID) {
+		people = append(people, c.By)
+	}
+	for _, name := range added.Mentions {
+		people = append(people, a.rows.personNamed(name))
+	}
+	for _, m := range added.Meant {
+		people = append(people, m.Person)
+	}
+	slices.Sort(people)
+	return slices.Compact(people)
+}
+
+// setUntold marks the comment of an AddComment in a shared list, if it concerns no other reader. It is then news for the writers.
+func (r *Replica) setUntold(op *todo.Op, by *actor) {
+	if r.rules() < 4 || op.Kind != todo.AddComment || r.txn.Comments[0].Imported {
+		return
+	}
+	l := &r.txn.Lists[0]
+	others := slices.DeleteFunc(by.readers(l.Name, l.Num), func(p Person) bool { return p.ID == by.id })
+	if len(others) == 0 {
+		return
+	}
+	people := by.concerned(l, &r.txn.Entries[0].Entry, &op.Comments[0])
+	if !slices.ContainsFunc(others, func(p Person) bool { return slices.Contains(people, p.ID) }) {
+		r.txn.Comments[0].Untold = r.meta.Rev
+	}
+}
+
 // addComment adds the notices of an AddComment.
 func (q *noticeQueue) addComment(op *todo.Op) {
 	e := &q.r.txn.Entries[0]
-	l, in := q.audience(e.Num), q.r.rows()
-	people := q.r.by.followers(l.list, &e.Entry)
-	for _, c := range in.thread(e.Num, e.Entry.ID) {
-		people = append(people, c.By)
-	}
-	for _, name := range op.Comments[0].Mentions {
-		people = append(people, in.personNamed(name))
-	}
-	slices.Sort(people)
-	for _, person := range slices.Compact(people) {
+	l := q.audience(e.Num)
+	for _, person := range q.r.by.concerned(l.list, &e.Entry, &op.Comments[0]) {
 		if on, chosen := l.choice[person]; person != "" && person != Root && (!chosen || on&NoticeAssigned != 0) {
 			q.tell(person, l, &e.Entry, NoticeComment)
 		}
@@ -43,14 +67,16 @@ func (q *noticeQueue) addComment(op *todo.Op) {
 
 // addComments adds an item for each comment of somebody else that concerns the reader. The history finds their entries.
 func (n *newsRead) addComments() {
-	seen, myName := map[todo.ThreadKey]bool{}, n.as.personName(n.me)
+	seen := map[todo.ThreadKey]bool{}
+	me, _ := n.rows.person(n.me)
+	myMentions := n.rows.mentionsOf(me)
 	scanned, size := 0, 0
 	n.rows.ScanBack(after(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
 		if scanned++; scanned > maxNewsScan || len(seen) > maxNewsReads || size > maxNewsBytes {
 			n.cut = true
 			return false
 		}
-		if scanned%newsAgeEvery == 0 && n.rows.trace(traceKey(key, payload)).At < n.since {
+		if !n.spend(0) || scanned%newsAgeEvery == 0 && n.rows.trace(traceKey(key, payload)).At < n.since {
 			return false
 		}
 		at := todo.ThreadKey{Num: binary.BigEndian.Uint64([]byte(key[9:17])), ID: lastNum(key)}
@@ -66,11 +92,13 @@ func (n *newsRead) addComments() {
 		e, live := n.rows.entry(at.Num, at.ID)
 		follows := live && slices.Contains(n.as.followers(&l.List, &e), n.me)
 		for _, c := range thread {
-			size += rowCharge + c.Size()
+			if size += rowCharge + c.Size(); !n.spend(c.Size()) {
+				return false
+			}
 			if follows = follows || c.By == n.me; !live || c.By == n.me || c.Imported || c.Time < n.since {
 				continue
 			}
-			if follows || slices.Contains(todo.Mentions(c.Text), myName) {
+			if follows || l.assignments && c.Untold > l.sharedAt || len(myMentions(&c)) > 0 {
 				x := NewsItem{What: NewsComment, At: c.Time, By: n.as.personName(c.By), List: l.called, ID: e.ID, Title: e.Title, Date: e.Date, Comment: c.Number}
 				x.Text, x.FileType = c.Excerpt()
 				n.items = append(n.items, x)

@@ -19,6 +19,8 @@ const (
 	commentAuthor   = 6
 	commentMentions = 7
 	commentKeeper   = 8
+	commentMeant    = 9
+	commentUntold   = 10
 )
 
 func appendComment(b []byte, c *todo.Comment) []byte {
@@ -33,7 +35,11 @@ func appendComment(b []byte, c *todo.Comment) []byte {
 		b = appendNumber(b, commentImported, 1)
 	}
 	b = appendText(b, commentAuthor, c.Author)
-	return append(appendText(appendTexts(b, commentMentions, c.Mentions), commentKeeper, c.Keeper), 0)
+	b = appendText(appendTexts(b, commentMentions, c.Mentions), commentKeeper, c.Keeper)
+	if c.Resolved {
+		b = appendText(b, commentMeant, string(appendMeant(c)))
+	}
+	return append(appendNumber(b, commentUntold, c.Untold), 0)
 }
 
 func (r *reader) comment() (c todo.Comment) {
@@ -60,6 +66,10 @@ func (r *reader) comment() (c todo.Comment) {
 			c.Mentions = in.texts()
 		case commentKeeper:
 			c.Keeper = in.rest()
+		case commentMeant:
+			c.Meant, c.Resolved = in.meant(c.Text), true
+		case commentUntold:
+			c.Untold = in.nonzero()
 		default:
 			r.unknown = true
 			in.b = nil
@@ -136,11 +146,14 @@ func (v *applyView) Thread(num, id uint64) []todo.Comment {
 func (a *actor) mayDeleteComment(op *todo.Op) todo.Code {
 	c, ok := a.rows.comment(a.rows.list(op.List).Num, op.ID, op.Comment)
 	owner, _ := a.owner(op.List)
-	keeps := c.Keeper == "" || c.Keeper == a.id || a.inherits(c.Keeper)
-	if ok && c.By != a.id && (a.may(owner, op.List) != todo.Own || !keeps) {
+	if ok && c.By != a.id && (a.may(owner, op.List) != todo.Own || !a.keeps(&c)) {
 		return NotAuthor
 	}
 	return todo.OK
+}
+
+func (a *actor) keeps(c *todo.Comment) bool {
+	return c.Keeper == "" || c.Keeper == a.id || a.inherits(c.Keeper)
 }
 
 // setKeepers records the owner of a list in the comments of others that a guest moves out of it. Otherwise the guest could delete

@@ -206,7 +206,7 @@ func TestCommentsTellThoseConcerned(t *testing.T) {
 	say("ann", "to myself, eve@example.org and @dan", "")
 	say("bob", "hello", "ann: bob comment tap in l")
 	say("ann", "Look,\n@Eve.", "bob: ann comment tap in ann/l; eve: ann comment tap in ann/l")
-	for name, want := range map[string]string{"ann": "2 bob hello", "bob": "3 ann Look, @Eve.", "eve": "3 ann Look, @Eve.", "dan": ""} {
+	for name, want := range map[string]string{"ann": "2 bob hello", "bob": "3 ann Look, @Eve., 1 ann to myself, eve@example.org and @dan", "eve": "3 ann Look, @Eve.", "dan": ""} {
 		if got := n.newsOf(name); got != want {
 			t.Errorf("the news of %s: %q, want %q", name, got, want)
 		}

@@ -80,6 +80,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	if by.first != "" {
 		r.setAdders(changed, by)
 		r.setKeepers(cmd, by)
+		r.setUntold(&cmd.Ops[0], by)
 	}
 	to := r.audienceOf(changed)
 	r.storeTxn(by)

@@ -63,6 +63,16 @@ type newsRead struct {
 	lists map[uint64]*newsList
 	items []NewsItem
 	cut   bool
+	pace  func(bytes int) error // see PacedNews
+	err   error                 // of pace
+}
+
+// spend counts a row with some bytes of text, and reports whether the read goes on.
+func (n *newsRead) spend(bytes int) bool {
+	if n.err == nil {
+		n.err = n.pace(bytes)
+	}
+	return n.err == nil
 }
 
 // newsList is a list whose changes can be news.
@@ -71,20 +81,27 @@ type newsList struct {
 	called      string // the reader's name for it
 	assignments bool   // the reader may be assigned there, and has not turned these notices off
 	comments    bool   // the reader has not turned those notices off
+	sharedAt    uint64 // the rev at which the reader got the list; 0 for the owner
 }
 
 // News returns the news of the view's principal, newest first. more is true if a limit may have left some out. Call As first.
 func (v *View) News() (items []NewsItem, more bool) {
+	items, more, _ = v.PacedNews(func(int) error { return nil })
+	return items, more
+}
+
+// PacedNews is like News, and calls pace for each row with the bytes of its text. pace may wait. Its first error ends the read.
+func (v *View) PacedNews(pace func(bytes int) error) (items []NewsItem, more bool, err error) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	if v.as.first == "" {
-		return nil, false
+		return nil, false, nil
 	}
-	n := &newsRead{View: v, me: v.as.self(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}}
+	n := &newsRead{View: v, me: v.as.self(), since: v.meta.ageTime(v.now) - NewsDays*dayMS, lists: map[uint64]*newsList{}, pace: pace}
 	for _, add := range newsSources {
 		add(n)
 	}
 	slices.SortStableFunc(n.items, func(a, b NewsItem) int { return cmp.Compare(b.At, a.At) })
-	return n.items[:min(len(n.items), MaxNews)], n.cut || len(n.items) > MaxNews
+	return n.items[:min(len(n.items), MaxNews)], n.cut || len(n.items) > MaxNews, n.err
 }
 
 // newsList returns the list with a number. It returns nil if it is not among the reader's lists or is muted, if it is in the
@@ -97,7 +114,8 @@ func (n *newsRead) newsList(num uint64) *newsList {
 	if name := n.rows.names(num).now; name != "" {
 		if l := n.rows.list(name); l.Num == num && !l.InTrash() && n.as.isListed(name) && !n.rows.muted(num, n.as.settings()) {
 			wanted := decodeNotify(n.rows.Get(notifyKey(num, n.as.settings())))&NoticeAssigned != 0
-			found = &newsList{l, n.as.displayName(name), wanted && n.as.mayBeAssigned(&l, n.me), wanted}
+			found = &newsList{l, n.as.displayName(name), wanted && n.as.mayBeAssigned(&l, n.me), wanted, 0}
+			found.sharedAt, _ = binary.Uvarint(n.rows.Get(sharedAtKey(num, n.me)))
 		}
 	}
 	n.lists[num] = found
@@ -108,16 +126,17 @@ func (n *newsRead) newsList(num uint64) *newsList {
 func (n *newsRead) addAssignments() {
 	type place struct{ num, id uint64 }
 	pending := map[place]*todo.Entry{} // nil: the entry is not the reader's, or its change was found
-	scanned, reads, size, found := 0, 0, 0, 0
+	scanned, reads, size, spent, found := 0, 0, 0, 0, 0
 	n.rows.ScanBack(after(string(tabTraces)), string(tabTraces), func(key string, payload []byte) bool {
 		if scanned++; scanned > maxNewsScan || reads > maxNewsReads || size > maxNewsBytes || found > MaxNews {
 			n.cut = true
 			return false
 		}
 		history := traceKey(key, payload)
-		if scanned%newsAgeEvery == 0 && n.rows.trace(history).At < n.since {
+		if !n.spend(size-spent) || scanned%newsAgeEvery == 0 && n.rows.trace(history).At < n.since {
 			return false
 		}
+		spent = size
 		at := place{binary.BigEndian.Uint64([]byte(key[9:17])), lastNum(key)}
 		l := n.newsList(at.num)
 		if l == nil || !l.assignments {

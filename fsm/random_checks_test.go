@@ -110,7 +110,7 @@ func (v *View) seenOf(l todo.List) (lines []string) {
 		}
 		say(entryText(e), v.HasSubtasks(l.Name, e.ID), first(v.UID(l.Name, l.UID(&e))).ID)
 		for _, c := range first(v.Comments(l.Name, e.ID)) {
-			if say("comment", c.Number, c.By, c.Time, c.Text, c.Author); c.File != nil {
+			if say("comment", c.Number, c.By, c.Time, c.Text, c.Author, c.Meant, c.Resolved, c.Untold); c.File != nil {
 				say(*c.File, sha256.Sum256(v.AppendChunk(nil, c.File, 0)))
 			}
 		}

@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"net/http"
+	"strings"
+	"unicode/utf8"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -42,7 +44,13 @@ var commentWords = openapi.Words{
 	"Comment.author":   {Description: "Who wrote an imported comment, as its file says. It is plain text and names no account."},
 	"Comment.time":     {Description: "When it was written, in UTC."},
 	"Comment.text":     {Description: "Plain text."},
-	"NewComment.text":  {Description: "Plain text of at most 4,096 bytes. @name tells that person, if they may read the list.", MinLength: 1, MaxLength: todo.MaxComment},
+	"mentions":         {Description: "The names in the text that mean present readers of the list, in order. Exports omit it."},
+	"protected":        {Description: "A guest moved it out of another person's list, so owning this list gives you no right to delete it."},
+	"Mention":          {Description: "A name after an @."},
+	"Mention.person":   {Description: "The present account name of the person who was meant."},
+	"Mention.offset":   {Description: "How many Unicode code points of the text come before the @."},
+	"Mention.length":   {Description: "The code points of the @ and the name."},
+	"NewComment.text":  {Description: "Plain text of at most 4,096 bytes. @name tells a reader of the list. From cluster version 4 that may also be a display name, or a first name that only one reader has.", MinLength: 1, MaxLength: todo.MaxComment},
 }
 
 func getComments(req *request, r *server.Reading) (api.Comments, error) {
@@ -51,10 +59,24 @@ func getComments(req *request, r *server.Reading) (api.Comments, error) {
 		return api.Comments{}, problem.Missing(r.View, req.list, req.id)
 	}
 	out := api.Comments{Comments: make([]api.Comment, len(all))}
+	r.ShowComments(req.list, all)
 	for i := range all {
-		out.Comments[i] = wire.Comment(&all[i])
+		out.Comments[i] = shownComment(&all[i])
 	}
 	return out, nil
+}
+
+// shownComment converts a comment that View.ShowComments has prepared.
+func shownComment(c *todo.Comment) api.Comment {
+	out := wire.Comment(c)
+	var all []api.Mention
+	for _, m := range c.Meant {
+		all = append(all, api.Mention{Person: m.Person, Offset: utf8.RuneCountInString(c.Text[:m.From]), Length: utf8.RuneCountInString(c.Text[m.From:m.To])})
+	}
+	if out.Protected = c.Keeper != ""; all != nil {
+		out.Mentions = &all
+	}
+	return out
 }
 
 func addComment(req *request) error {
@@ -96,12 +118,25 @@ func (req *request) commenter() (name string, err error) {
 
 // sendNewComment adds a comment to the entry in the path, and answers with it. The result has only its number and its time.
 func (req *request) sendNewComment(c todo.Comment, by string) error {
+	shown := []todo.Comment{c}
+	if strings.Contains(c.Text, "@") {
+		r, err := req.view(server.ReadOptions{Level: server.Linearizable}) // a share or a name may be new
+		if err != nil {
+			return err
+		}
+		r.FindMentions(req.list, &c)
+		shown[0] = c
+		shown[0].Time = r.Now().UnixMilli()
+		r.ShowComments(req.list, shown)
+		r.Close()
+	}
 	res, err := req.writeHere(todo.Op{Kind: todo.AddComment, Comments: []todo.Comment{c}})
 	if err != nil {
 		return err
 	}
+	c = shown[0]
 	c.Number, c.By, c.Time = res.Items[0].Comment, by, res.Time
-	return req.sendJSON(http.StatusCreated, applicationJSON, wire.Comment(&c))
+	return req.sendJSON(http.StatusCreated, applicationJSON, shownComment(&c))
 }
 
 func deleteComment(req *request) error {

@@ -15,7 +15,8 @@ var newsRoutes = []route{
 	{http.MethodGet, "/v1/news", getNews, readParams, about{
 		id: "getNews", who: person, does: "Read what others did that concerns you, in all lists",
 		more: "It has the open entries that somebody else assigned to you in the last 30 days, or at which it became your turn. " +
-			"It also has comments on entries that are assigned to you, that you added or commented on before, or that name you. It needs no target. " +
+			"It also has comments on entries that are assigned to you, that you added or commented on before, or that name you. " +
+			"A comment that concerns nobody else is news for all who may write its list. It needs no target. " +
 			"Muted lists and lists without the notice `assigned` are left out. Set the preference `news_seen` to mark items as seen.",
 		how: reads, gives: api.News{News: []api.NewsItem{{What: "assigned", At: then, By: "eve", New: true, List: "bob", ID: 1, Title: "Dentist", Date: "2018-12-19"}}},
 	}},
@@ -36,8 +37,15 @@ var newsWords = openapi.Words{
 	"news_seen":     {Description: "The `at` of the newest item of news that you have seen, or empty. Setting it needs cluster version 3.", Examples: []any{"2018-12-18T09:30:00.25Z"}},
 }
 
-var getNews = view(func(_ *request, r *server.Reading) (api.News, error) {
-	items, more := r.News()
+var getNews = view(func(req *request, r *server.Reading) (api.News, error) {
+	ctx, cancel := req.bounded()
+	defer cancel()
+	slot := req.s.scanSlot(ctx, r.View)
+	defer slot.leave()
+	items, more, err := r.PacedNews(func(bytes int) error { return slot.spend(1 + bytes/rowBytes) })
+	if err != nil {
+		return api.News{}, err
+	}
 	seen, _ := time.Parse(time.RFC3339, r.Preference(fsm.NewsSeen))
 	if seen.After(r.Now()) { // a wrong clock must not hide what happens until then
 		seen = time.Time{}

@@ -60,7 +60,9 @@ func (op *Op) checkComments() error {
 		return invalid("text", "must not be empty")
 	case op.Kind == AddComment:
 		c := op.Comments[0]
-		c.Mentions = Mentions(c.Text)
+		if c.Mentions = nil; !c.Resolved {
+			c.Mentions = Mentions(c.Text)
+		}
 		op.Comments = []Comment{c}
 	case op.Kind != Add:
 		op.Comments = nil
@@ -79,6 +81,7 @@ func (op *Op) checkComments() error {
 // requestedComments returns the comments of an AddComment without what the proposer adds.
 func (op *Op) requestedComments() []Comment {
 	c := op.Comments[0]
+	c.Meant, c.Resolved = nil, false
 	if c.Mentions = nil; c.File != nil {
 		c.File = new(*c.File)
 		c.File.ID = ""
@@ -101,13 +104,21 @@ func Mentions(text string) (names []string) {
 }
 
 // Excerpt returns the beginning of a comment as one line. For an attachment it returns the name and the type of the file.
+// The name has _ for each character that sets the direction of text, so that its end cannot be disguised.
 func (c *Comment) Excerpt() (text, fileType string) {
 	if text = c.Text; c.File != nil {
-		text, fileType = c.File.Name, c.File.Type
+		text, fileType = strings.Map(undirected, c.File.Name), c.File.Type
 	}
 	line := []rune(strings.Join(strings.Fields(text), " "))
 	if len(line) > maxExcerpt {
 		line = append(line[:maxExcerpt-1], '…')
 	}
 	return string(line), fileType
+}
+
+func undirected(r rune) rune {
+	if unicode.Is(unicode.Bidi_Control, r) {
+		return '_'
+	}
+	return r
 }

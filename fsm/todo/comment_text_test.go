@@ -30,6 +30,13 @@ func TestExcerptIsOneShortLine(t *testing.T) {
 	}
 }
 
+func TestExcerptCannotDisguiseAFileName(t *testing.T) {
+	c := Comment{File: &Attachment{Name: "bill\u202efdp.exe"}}
+	if got, _ := c.Excerpt(); got != "bill_fdp.exe" {
+		t.Errorf("got %+q", got)
+	}
+}
+
 // An import turns an add into a patch if the to-do exists. That must neither add comments nor need version 3.
 func TestOnlyAnAddImportsComments(t *testing.T) {
 	for kind, since := range map[Kind]uint8{Add: 3, Patch: 1} {

@@ -27,7 +27,18 @@ type Comment struct {
 
 	Mentions []string // only in an operation: see Mentions. Check sets it
 
+	// These need version 4. An imported comment has none of them.
+	Meant    []Mention // the proposer sets it
+	Resolved bool      // Meant has all mentions. Otherwise the text names people by their account names
+	Untold   uint64    // its rev, if it concerned no other reader of a shared list; Apply sets it
+
 	Keeper string // the ID of the owner out of whose list a guest moved it, or ""; Apply sets it
+}
+
+// Mention is a name after an @ in the text of a comment.
+type Mention struct {
+	Person   string // the ID of the person who was meant
+	From, To int    // byte offsets; From is that of the @
 }
 
 // Attachment describes the file of a comment. Package fsm stores its bytes.
@@ -124,8 +135,9 @@ func (tx *Txn) comment(op *Op, list List, old Entry, now int64, rev uint64) (Ite
 	case thread.Len() >= MaxComments:
 		return is, CommentsFull
 	default:
-		c := Comment{Time: now, Text: op.Comments[0].Text, File: op.Comments[0].File}
-		if given := &op.Comments[0]; imported {
+		given := &op.Comments[0]
+		c := Comment{Time: now, Text: given.Text, File: given.File, Meant: given.Meant, Resolved: given.Resolved}
+		if imported {
 			c.Imported, c.Author, c.Time = true, given.Author, min(cmp.Or(max(0, given.Time), now), now)
 		}
 		tx.appendComment(at, &thread, c)

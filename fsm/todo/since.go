@@ -1,5 +1,7 @@
 package todo
 
+import "slices"
+
 // Every part of a command has the cluster version that introduced it. The fields of a to-do have theirs in FieldTable,
 // and those of a list in ListTable.
 
@@ -32,6 +34,9 @@ var laterParts = []laterPart{
 	{"Op.Comment", 3, func(_ *Command, op *Op) bool { return op.Comment != 0 }},
 	{"Comment.Imported", 4, func(_ *Command, op *Op) bool { return op.importsFile() }},
 	{"Op.DefaultReminder", 4, func(_ *Command, op *Op) bool { return op.DefaultReminder }},
+	{"Comment.Resolved", 4, func(_ *Command, op *Op) bool {
+		return slices.ContainsFunc(op.Comments, func(c Comment) bool { return c.Resolved || c.Untold != 0 })
+	}},
 	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
 }
 

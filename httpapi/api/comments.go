@@ -18,6 +18,17 @@ type Comment struct {
 	Time       time.Time   `json:"time"`
 	Text       string      `json:"text,omitempty"`
 	Attachment *Attachment `json:"attachment,omitempty"`
+
+	// Exports have neither of these.
+	Mentions  *[]Mention `json:"mentions,omitempty"`  // nil for none. It is a pointer so that comments can be compared
+	Protected bool       `json:"protected,omitempty"` // owning the list does not let the caller delete it
+}
+
+// Mention is a name in the text of a comment. The person may read the list.
+type Mention struct {
+	Person string `json:"person"` // the present account name
+	Offset int    `json:"offset"` // of the @, in Unicode code points
+	Length int    `json:"length"` // with the @, in Unicode code points
 }
 
 // Attachment describes the file of a comment.

@@ -46,6 +46,8 @@ export interface Comment {
   time: string;
   text?: string;
   attachment?: Attachment;
+  mentions?: { person: string; offset: number; length: number }[]; // in code points
+  protected?: boolean; // the owner of the list may not delete it
 }
 
 export interface Attachment {

@@ -1,0 +1,129 @@
+// Package mention finds the people whom a text names after an @. It uses Unicode tables, so Apply must not call it.
+package mention
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"todod/fsm/todo"
+	"todod/fsm/todo/fold"
+)
+
+// Max limits the mentions in one text.
+const Max = 32
+
+// kind says which of a person's names a name is. A lower kind wins over a higher one.
+type kind int
+
+const (
+	account kind = iota // as PersonName returns it
+	whole               // the account name or the display name, without case and accents
+	first               // the first word of the display name, likewise
+)
+
+type name struct {
+	key     string // folded
+	kind    kind
+	account string
+	person  string
+}
+
+// Names are the names of some people, sorted. The zero value has none.
+type Names []name
+
+// AddAccount lets only a person's exact account name match, in any case.
+func (n *Names) AddAccount(person, accountName string) {
+	n.add(name{accountName, account, accountName, person})
+}
+
+// Add lets a person's account name, display name and first name match. displayName may be "".
+func (n *Names) Add(person, accountName, displayName string) {
+	firstName, _, _ := strings.Cut(displayName, " ")
+	n.AddAccount(person, accountName)
+	n.add(name{key: accountName, kind: whole, person: person})
+	n.add(name{key: displayName, kind: whole, person: person})
+	n.add(name{key: strings.TrimSuffix(firstName, ","), kind: first, person: person})
+}
+
+func (n *Names) add(x name) {
+	if x.key = fold.String(x.key); x.key != "" {
+		*n = slices.Insert(*n, len(*n)-len(n.from(x.key)), x)
+	}
+}
+
+// from returns the names from the first that is not below a key.
+func (n Names) from(key string) Names {
+	at, _ := slices.BinarySearchFunc(n, key, func(x name, key string) int { return strings.Compare(x.key, key) })
+	return n[at:]
+}
+
+// Find returns the mentions of a text in their order. The longest name wins. Mail and web addresses have none.
+func (n Names) Find(text string) (found []todo.Mention) {
+	if !strings.Contains(text, "@") {
+		return nil
+	}
+	next, inWord, inAddress := 0, false, false
+	for at, r := range text {
+		if r == '@' && at >= next && !inWord && !inAddress && len(found) < Max {
+			if person, size := n.longest(text[at+1:]); person != "" {
+				next = at + 1 + size
+				found = append(found, todo.Mention{Person: person, From: at, To: next})
+			}
+		}
+		inWord = at >= next && (isSpaced(r) || inWord && unicode.IsMark(r))
+		inAddress = inAddress && !unicode.IsSpace(r) || r == ':' && strings.HasPrefix(text[at:], "://")
+	}
+	return found
+}
+
+// longest returns the person whose name begins a text, and its bytes there. The person is "" if that name is ambiguous.
+func (n Names) longest(text string) (person string, size int) {
+	var key []byte
+	for end := 0; end < len(text); {
+		_, width := utf8.DecodeRuneInString(text[end:])
+		key, end = fold.Append(key, text[end:end+width]), end+width
+		if n = n.from(string(key)); len(n) == 0 || !strings.HasPrefix(n[0].key, string(key)) {
+			break
+		}
+		if n[0].key == string(key) && endsName(text[end:]) {
+			person, size = n.only(text[:end]), end
+		}
+	}
+	return person, size
+}
+
+// only returns the one person who has the first key of n, or "". typed is that key as it was written.
+func (n Names) only(typed string) (person string) {
+	best := first + 1
+	exact, _ := todo.PersonName(typed)
+	for _, x := range n {
+		switch {
+		case x.key != n[0].key:
+			return person
+		case x.kind == account && x.account != exact:
+		case x.kind < best:
+			best, person = x.kind, x.person
+		case x.kind == best && x.person != person:
+			person = ""
+		}
+	}
+	return person
+}
+
+// endsName reports whether a name can end before a text. It goes on in ann-kathrin and in example.org.
+func endsName(rest string) bool {
+	r, width := utf8.DecodeRuneInString(rest)
+	if strings.ContainsRune(".-_", r) {
+		r, _ = utf8.DecodeRuneInString(rest[width:])
+	}
+	return !isSpaced(r) && !unicode.IsMark(r)
+}
+
+// isSpaced reports whether r is a digit, or a letter of a script that puts a space around a name.
+func isSpaced(r rune) bool {
+	return unicode.IsDigit(r) || unicode.IsLetter(r) && (r < utf8.RuneSelf || r != 'ー' && !unicode.In(r, unspaced...))
+}
+
+var unspaced = []*unicode.RangeTable{unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Thai, unicode.Lao, unicode.Khmer, unicode.Myanmar}
