@@ -34,12 +34,24 @@ export const news: Signal<NewsItem[] | undefined> = signal<NewsItem[] | undefine
 /** The time up to which the user has seen news here, until the cluster has stored that. Below version 3 it stays here. */
 const seenHere = signal(0);
 
-/** unseenNews returns the items that the user has not seen on any device. */
+/** The comments that the user has read in their threads on this device. Their keys outlast a move. */
+const readHere = signal<string[]>([]);
+const commentKey = (x: NewsItem): string => `${x.at} ${x.comment}`;
+
+const isNew = (x: NewsItem): unknown => x.new && Date.parse(x.at) > seenHere();
+
+/** unseenNews returns the items that the user has neither seen in News on any device, nor read here. */
 export const unseenNews: () => NewsItem[] = computed(() =>
-  (news() ?? []).filter((x) => x.new && Date.parse(x.at) > seenHere()),
+  (news() ?? []).filter((x) => isNew(x) && !readHere().includes(commentKey(x))),
 );
 
-const save = (): unknown => dbPut("picture", "news", { items: news(), seen: seenHere() });
+/** Whether the page is in view. A hidden page marks nothing as seen. */
+export const visible: Signal<boolean> = signal(!document.hidden);
+document.addEventListener("visibilitychange", () => visible.set(!document.hidden));
+
+const maxRead = 200; // twice the items of News
+
+const save = (): unknown => dbPut("picture", "news", { items: news(), seen: seenHere(), read: readHere() });
 
 let [reads, timer] = [0, 0];
 
@@ -67,11 +79,17 @@ function readSoon(): void {
 
 /** markSeen clears the count and the marks, on all of the user's devices. */
 export function markSeen(): void {
-  const [newest] = untrack(unseenNews);
+  const newest = untrack(() => news()?.find(isNew));
   if (!newest) return;
   seenHere.set(Date.parse(newest.at));
   save();
   readSoon();
+}
+
+/** markRead clears the count and the mark of one comment, on this device. */
+export function markRead(x: NewsItem): void {
+  readHere.set([...new Set([...untrack(readHere), commentKey(x)])].slice(-maxRead));
+  save();
 }
 
 /** followNews reads the news again if an event may have changed them. */
@@ -83,7 +101,8 @@ export function followNews({ op, list, id, entry, from }: Item): void {
 
 /** keepNews shows the saved news, and reads them whenever the page connects. */
 export async function keepNews(): Promise<void> {
-  const saved = await dbGet<{ items?: NewsItem[]; seen: number }>("picture", "news");
+  const saved = await dbGet<{ items?: NewsItem[]; seen: number; read?: string[] }>("picture", "news");
+  readHere.set([...(saved?.read ?? []), ...readHere()]);
   if (Array.isArray(saved?.items) && !news()) news.set(saved.items);
   seenHere.set(Math.max(seenHere(), saved?.seen ?? 0));
   effect(() => void (connected() && readSoon()));

@@ -12,6 +12,7 @@ import { ask } from "../ui/ask.ts";
 import { isPhone } from "../ui/dock.ts";
 import { leaveField } from "../ui/editor.ts";
 import { toast } from "../ui/toast.ts";
+import { offerPeople } from "./comment_people.ts";
 
 const words = TEXTS("comments");
 
@@ -86,6 +87,7 @@ export function commentForm(e: () => Entry): HTMLElement {
     field.focus();
   };
   const onkeydown = (event: KeyboardEvent): void => {
+    if (people.takesKey(event)) return;
     if (event.key === "Enter" && (event.ctrlKey || event.metaKey || !(event.shiftKey || isPhone()))) onsubmit(event);
     if (event.key !== "Escape") return;
     event.stopPropagation();
@@ -96,6 +98,7 @@ export function commentForm(e: () => Entry): HTMLElement {
   const field = h("textarea", { ...props, onkeydown, oninput });
   keepTyped(field, draftKey("comment", e()));
   oninput();
+  const people = offerPeople(field, () => e().list);
   const onchange = (): void => {
     void attachAll([...(chooser.files ?? [])]);
     chooser.value = "";
@@ -107,6 +110,7 @@ export function commentForm(e: () => Entry): HTMLElement {
     "form",
     { class: "say", hidden: () => !allowed(), onsubmit },
     h("p", { role: "alert" }, problem),
+    people.node,
     h("button", { ...choose, onclick: () => chooser.click() }, icon("camera")),
     chooser,
     field,

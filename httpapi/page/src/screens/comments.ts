@@ -34,19 +34,19 @@ import {
 } from "../data/threads.ts";
 import { ask } from "../ui/ask.ts";
 import { avatar } from "../ui/avatar.ts";
-import { withLinks } from "../ui/links.ts";
 import { commentCount } from "../ui/row_texts.ts";
 import { sheet } from "../ui/sheet.ts";
 import { toast } from "../ui/toast.ts";
 import { fileButton, fileOf, plainName, type ShownFile } from "./comment_files.ts";
+import { commentText, markIfNew } from "./comment_marks.ts";
 import "./comments.css";
 
 const words = TEXTS("comments");
 
 const joinsWithin = 300_000; // ms in which further comments of one person share a heading
 
-function content(text: string | undefined, file: ShownFile | undefined, by = ""): HTMLElement {
-  if (!file) return h("p", { dir: "auto" }, ...withLinks(text ?? ""));
+function content(c: Pick<Comment, "text" | "mentions">, file: ShownFile | undefined, by = ""): HTMLElement {
+  if (!file) return commentText(c);
   return fileButton(file, by ? words.photoFrom(displayName(by)) : words.photo);
 }
 
@@ -72,7 +72,7 @@ function storedRow(at: () => Address, c: Comment, isJoined: () => boolean): HTML
   const day = dayAt(c.time);
   const when = (): string => `${day === today() ? "" : `${shortDay(day)}, `}${timeOf(new Date(c.time))}`;
   const mayDelete = (): boolean =>
-    mayWrite(at().list) && ((c.by ?? "") === signedInAs() || !lists().get(at().list)?.owner);
+    mayWrite(at().list) && ((c.by ?? "") === signedInAs() || !(lists().get(at().list)?.owner || c.protected));
   const label = (): string => (connected() ? words.delete : words.deleteOffline);
   const onclick = (): unknown => askAndDelete(at(), c).catch((error) => toast(problemText(error)));
   const props = { class: "icon", "aria-label": label, title: label, disabled: () => !connected(), onclick };
@@ -81,7 +81,7 @@ function storedRow(at: () => Address, c: Comment, isJoined: () => boolean): HTML
     { class: () => isJoined() && "joined" },
     avatar(c.author ? "" : (c.by ?? "")),
     heading(() => writer(c), h("time", { datetime: c.time }, when)),
-    content(c.text, fileOf(at(), c), c.by),
+    content(c, fileOf(at(), c), c.by),
     h("button", { ...props, hidden: () => !mayDelete() }, icon("trash")),
   );
 }
@@ -101,7 +101,7 @@ function waitingRow(first: Waiting, name = displayName(signedInAs())): Row<Waiti
     { class: "waits" },
     avatar(signedInAs),
     heading(name, h("span", {}, state)),
-    content(first.text, shown, signedInAs()),
+    content(first, shown, signedInAs()),
     h("progress", { value: uploaded, hidden: () => !isUploaded(), "aria-label": words.sending }),
     h("p", { class: "late", role: "alert" }, () => w().stuck ?? ""),
     h("button", { class: "link", hidden: () => !w().stuck, onclick: () => retry(w()) }, t.retry),
@@ -168,7 +168,15 @@ export function commentList(e: () => Entry): HTMLElement[] {
   const list = h("ol", { class: "comments", "aria-label": words.all, hidden: () => all().length === 0 });
   const opened = Date.now();
   const make = (c: Comment | Waiting): Row<Comment | Waiting> => {
-    if (!("key" in c)) return { node: storedRow(at, c, () => joined().has(c.id)), update() {} };
+    if (!("key" in c))
+      return {
+        node: markIfNew(
+          storedRow(at, c, () => joined().has(c.id)),
+          at,
+          c.id,
+        ),
+        update() {},
+      };
     const row = waitingRow(c);
     if (Date.now() - opened > 100)
       requestAnimationFrame(() => list.lastElementChild?.scrollIntoView({ block: "nearest" }));

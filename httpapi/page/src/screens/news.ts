@@ -5,7 +5,7 @@ import { each, effect, h, icon, signal, untrack } from "../base/view.ts";
 import { findEntry } from "../data/changes.ts";
 import { belowVersion } from "../data/client.ts";
 import { displayName } from "../data/names.ts";
-import { markSeen, type NewsItem, news, unseenNews } from "../data/news.ts";
+import { markSeen, type NewsItem, news, unseenNews, visible } from "../data/news.ts";
 import { orderedLists } from "../data/preferences.ts";
 import { entryPath } from "../data/route.ts";
 import { isPicture } from "../data/threads.ts";
@@ -15,6 +15,7 @@ import { type ScreenSpec, scroller } from "../ui/screen.ts";
 import { isShared } from "../ui/sharing.ts";
 import { sheet } from "../ui/sheet.ts";
 import { plainName, thumbnail } from "./comment_files.ts";
+import { pointAt } from "./comment_marks.ts";
 import { notifyDialog } from "./notices.ts";
 import "./news.css";
 
@@ -22,9 +23,6 @@ const text = TEXTS("news");
 
 /** The sentence of each kind of item. A newer node may send other kinds, which are shown with their author alone. */
 const sentences: Record<string, ((name: string) => string) | undefined> = text.kinds;
-
-const visible = signal(!document.hidden);
-document.addEventListener("visibilitychange", () => visible.set(!document.hidden));
 
 const keyOf = (x: NewsItem): string => `${x.what} ${x.list} ${x.id} ${x.at} ${x.comment}`;
 
@@ -45,7 +43,7 @@ function excerpt({ list, id, comment = 0, text: words = "", file_type: type }: N
   );
 }
 
-function itemRow(x: NewsItem, isNew: boolean): HTMLElement {
+function itemRow(x: NewsItem, isNew: boolean, group: () => NewsItem[]): HTMLElement {
   const e = (): ReturnType<typeof findEntry> => findEntry(x.list, x.id);
   const dueOn = (): string => {
     const known = e();
@@ -54,7 +52,7 @@ function itemRow(x: NewsItem, isNew: boolean): HTMLElement {
   const isLate = (): boolean => (due(e() ?? x).day || today()) < today();
   const link = h(
     "a",
-    { href: entryPath(x.list, x.id), "data-entry": "true" },
+    { href: entryPath(x.list, x.id), "data-entry": "true", onclick: () => pointAt(x, isNew ? group() : []) },
     avatar(x.by),
     h(
       "small",
@@ -78,7 +76,7 @@ function itemRow(x: NewsItem, isNew: boolean): HTMLElement {
 
 function group(title: string, items: () => NewsItem[], isNew: boolean): HTMLElement {
   const rows = h("ul");
-  each(rows, items, keyOf, (x) => ({ node: itemRow(x, isNew), update() {} }));
+  each(rows, items, keyOf, (x) => ({ node: itemRow(x, isNew, items), update() {} }));
   const head = h("h2", {}, title, isNew && h("small", {}, () => items().length));
   return h("section", { class: isNew ? "fresh" : "earlier", hidden: () => items().length === 0 }, head, rows);
 }
@@ -103,7 +101,7 @@ function chooseNotices(): void {
 export function screen(): ScreenSpec {
   const fresh = signal(new Set<string>()); // these stay new until the user leaves
   effect(() => {
-    if (!visible() || unseenNews().length === 0) return;
+    if (!visible() || !news()) return;
     fresh.set(new Set([...untrack(fresh), ...unseenNews().map(keyOf)]));
     queueMicrotask(markSeen);
   });
