@@ -3,10 +3,8 @@ package fsm
 import (
 	"runtime/debug"
 	"slices"
-	"strings"
 	"sync"
 
-	"todod/fsm/internal/mention"
 	"todod/fsm/todo"
 )
 
@@ -24,39 +22,37 @@ func (a *actor) readers(stored string, num uint64) (all []Person) {
 	return all
 }
 
-// FindMentions sets Meant and Resolved in a new comment of a list. It does nothing below cluster version 4.
-func (v *View) FindMentions(list string, c *todo.Comment) {
+// Readers returns the people who can be mentioned in a list: its owner and its guests.
+func (v *View) Readers(list string) []Person {
 	defer v.guard(debug.SetPanicOnFault(true))
-	if v.meta.Group < 4 || len(c.Text) > todo.MaxComment {
-		return
+	if num := v.list(list).Num; num != 0 {
+		return v.as.readers(v.Stored(list), num)
 	}
-	var names mention.Names
-	for _, p := range v.as.readers(v.Stored(list), v.list(list).Num) {
-		names.Add(p.ID, p.Name, v.rows.profile(p.ID).DisplayName)
-	}
-	c.Meant, c.Resolved = names.Find(c.Text), true
+	return nil
 }
 
 // mentionsOf returns a function that gives the mentions of some people in a comment.
 func (r rows) mentionsOf(people ...Person) func(*todo.Comment) []todo.Mention {
 	renames := sync.OnceValue(r.renames)
-	return func(c *todo.Comment) []todo.Mention {
-		if c.Resolved || c.Imported || !strings.Contains(c.Text, "@") {
-			return slices.DeleteFunc(slices.Clone(c.Meant), func(m todo.Mention) bool {
-				return !slices.ContainsFunc(people, func(p Person) bool { return p.ID == m.Person })
-			})
+	nameAt := func(p Person, time int64) string {
+		all := renames()[p.ID]
+		if next := slices.IndexFunc(all, func(a AuditRecord) bool { return a.Time > time }); next >= 0 {
+			return all[next].Of
 		}
-		var names mention.Names
-		for _, p := range people {
-			all := renames()[p.ID]
-			if next := slices.IndexFunc(all, func(a AuditRecord) bool { return a.Time > c.Time }); next >= 0 {
-				p.Name = all[next].Of
-			}
-			if p.Since <= c.Time {
-				names.AddAccount(p.ID, p.Name)
+		return p.Name
+	}
+	return func(c *todo.Comment) (found []todo.Mention) {
+		all, is := c.Meant, func(p Person, id string) bool { return p.ID == id }
+		if !c.Resolved && !c.Imported {
+			all, is = todo.MentionedNames(c.Text), func(p Person, name string) bool { return p.Since <= c.Time && nameAt(p, c.Time) == name }
+		}
+		for _, m := range all {
+			if i := slices.IndexFunc(people, func(p Person) bool { return is(p, m.Person) }); i >= 0 {
+				m.Person = people[i].ID
+				found = append(found, m)
 			}
 		}
-		return names.Find(c.Text)
+		return found
 	}
 }
 
@@ -76,7 +72,7 @@ func (r rows) renames() map[string][]AuditRecord {
 // present readers. Keeper stays only if it is somebody else.
 func (v *View) ShowComments(list string, all []todo.Comment) {
 	defer v.guard(debug.SetPanicOnFault(true))
-	meant := v.rows.mentionsOf(v.as.readers(v.Stored(list), v.list(list).Num)...)
+	meant := v.rows.mentionsOf(v.Readers(list)...)
 	for i := range all {
 		c := &all[i]
 		c.Meant = meant(c)

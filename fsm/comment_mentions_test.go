@@ -6,10 +6,17 @@ import (
 	"todod/fsm/todo"
 )
 
-// mentionOp is commentOp with the mentions that a node finds.
+// resolve gives a new comment the mentions of account names, as a node of version 4 does.
+func resolve(v *View, op *todo.Op) {
+	c := &op.Comments[0]
+	c.Time = v.meta.Time
+	c.Meant = v.rows.mentionsOf(v.Readers(op.List)...)(c)
+	c.Time, c.Mentions, c.Resolved = 0, nil, true
+}
+
 func (n *node) mentionOp(name, list string, id uint64, text string) todo.Op {
 	op := todo.Op{Kind: todo.AddComment, List: list, ID: id, Comments: []todo.Comment{{Text: text}}}
-	n.viewAs(name, func(v *View) { v.FindMentions(list, &op.Comments[0]) })
+	n.viewAs(name, func(v *View) { resolve(v, &op) })
 	return op
 }
 
@@ -18,7 +25,7 @@ func goldenMentions(n *node) {
 	n.want(todo.OK, as("nan", addOp("named", "bulb")))
 	n.want(todo.OK, as("nan", shareOp("named", "ned", todo.Write)))
 	n.want(todo.OK, as("nan", n.mentionOp("nan", "named", 1, "@nobody")))
-	n.want(todo.OK, as("nan", n.mentionOp("nan", "named", 1, "«@Ned»")))
+	n.want(todo.OK, as("nan", n.mentionOp("nan", "named", 1, "for @Ned")))
 }
 
 // A retry may find other people, or come from a node that finds none.

@@ -48,8 +48,8 @@ var opGenerators = map[todo.Kind]opGenerator{
 		if *op = commentOp(op.List, op.ID, g.text()+" @bob"); g.oneIn(2) {
 			data := append(make([]byte, pick(g, 0, 0, 0, 0, 0, 0, 0, ChunkSize)), g.text()...)
 			*op = attachOp(op.List, op.ID, data, g.uploadFile(data))
-		} else if !g.oneIn(4) {
-			g.read(func(v *View) { v.FindMentions(op.List, &op.Comments[0]) })
+		} else if g.r.GroupVersion() >= 4 && !g.oneIn(4) {
+			g.read(func(v *View) { resolve(v, op) })
 		}
 	}},
 	todo.DeleteComment: {4, func(g *randomLog, op *todo.Op) { op.Comment = 1 + g.Uint64N(2) }},

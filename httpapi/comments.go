@@ -8,6 +8,7 @@ import (
 	"todod/fsm"
 	"todod/fsm/todo"
 	"todod/httpapi/api"
+	"todod/httpapi/internal/mention"
 	"todod/httpapi/internal/problem"
 	"todod/httpapi/internal/wire"
 	"todod/httpapi/openapi"
@@ -119,12 +120,12 @@ func (req *request) commenter() (name string, err error) {
 // sendNewComment adds a comment to the entry in the path, and answers with it. The result has only its number and its time.
 func (req *request) sendNewComment(c todo.Comment, by string) error {
 	shown := []todo.Comment{c}
-	if strings.Contains(c.Text, "@") {
+	if strings.Contains(c.Text, "@") && c.Check() == nil {
 		r, err := req.view(server.ReadOptions{Level: server.Linearizable}) // a share or a name may be new
 		if err != nil {
 			return err
 		}
-		r.FindMentions(req.list, &c)
+		findMentions(r.View, req.list, &c)
 		shown[0] = c
 		shown[0].Time = r.Now().UnixMilli()
 		r.ShowComments(req.list, shown)
@@ -137,6 +138,19 @@ func (req *request) sendNewComment(c todo.Comment, by string) error {
 	c = shown[0]
 	c.Number, c.By, c.Time = res.Items[0].Comment, by, res.Time
 	return req.sendJSON(http.StatusCreated, applicationJSON, shownComment(&c))
+}
+
+// findMentions records whom a new comment names. An older cluster cannot store that.
+func findMentions(v *fsm.View, list string, c *todo.Comment) {
+	if v.Version() < 4 {
+		return
+	}
+	var names mention.Names
+	profiles := v.Profiles()
+	for _, p := range v.Readers(list) {
+		names.Add(p.ID, p.Name, profiles[p.ID].DisplayName)
+	}
+	c.Meant, c.Resolved = names.Find(c.Text), true
 }
 
 func deleteComment(req *request) error {

@@ -2,7 +2,6 @@ package todo
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -89,18 +88,37 @@ func (op *Op) requestedComments() []Comment {
 	return []Comment{c}
 }
 
-var mention = regexp.MustCompile(`(?:^|[^\pL\pN])@([^\s,;:!?()"'’/]+)`)
-
 // Mentions returns the first different names that a text has after an @, in the form of PersonName. An e-mail address has none.
 // It needs Unicode tables, so Apply must not call it.
 func Mentions(text string) (names []string) {
-	for _, found := range mention.FindAllStringSubmatch(text, -1) {
-		name, err := PersonName(strings.TrimRight(found[1], "."))
-		if err == nil && len(names) < maxMentions && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+	for _, m := range MentionedNames(text) {
+		names = append(names, m.Person)
 	}
 	return names
+}
+
+// MentionedNames is like Mentions, and also says where each name is. Person is the name.
+func MentionedNames(text string) (all []Mention) {
+	for next := 0; len(all) < maxMentions; {
+		skip := strings.IndexByte(text[next:], '@')
+		if skip < 0 {
+			break
+		}
+		at := next + skip
+		next = at + 1
+		if before, _ := utf8.DecodeLastRuneInString(text[:at]); unicode.IsLetter(before) || unicode.IsNumber(before) {
+			continue
+		}
+		word := text[next:]
+		if end := strings.IndexAny(word, " \t\n\f\r,;:!?()\"'’/"); end >= 0 {
+			word = word[:end]
+		}
+		next, word = next+len(word), strings.TrimRight(word, ".")
+		if name, err := PersonName(word); err == nil && !slices.ContainsFunc(all, func(m Mention) bool { return m.Person == name }) {
+			all = append(all, Mention{name, at, at + 1 + len(word)})
+		}
+	}
+	return all
 }
 
 // Excerpt returns the beginning of a comment as one line. For an attachment it returns the name and the type of the file.

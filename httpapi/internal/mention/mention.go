@@ -1,4 +1,4 @@
-// Package mention finds the people whom a text names after an @. It uses Unicode tables, so Apply must not call it.
+// Package mention finds the people whom a text names after an @.
 package mention
 
 import (
@@ -33,15 +33,10 @@ type name struct {
 // Names are the names of some people, sorted. The zero value has none.
 type Names []name
 
-// AddAccount lets only a person's exact account name match, in any case.
-func (n *Names) AddAccount(person, accountName string) {
-	n.add(name{accountName, account, accountName, person})
-}
-
 // Add lets a person's account name, display name and first name match. displayName may be "".
 func (n *Names) Add(person, accountName, displayName string) {
 	firstName, _, _ := strings.Cut(displayName, " ")
-	n.AddAccount(person, accountName)
+	n.add(name{accountName, account, accountName, person})
 	n.add(name{key: accountName, kind: whole, person: person})
 	n.add(name{key: displayName, kind: whole, person: person})
 	n.add(name{key: strings.TrimSuffix(firstName, ","), kind: first, person: person})

@@ -51,11 +51,3 @@ func TestFind(t *testing.T) {
 		t.Errorf("found %d", got)
 	}
 }
-
-func TestAnAccountNameAloneIsExact(t *testing.T) {
-	var n Names
-	n.AddAccount("1", "josé")
-	if got := found(n, "@Jose @JOSÉ"); got != "@JOSÉ=1" {
-		t.Errorf("got %q", got)
-	}
-}
