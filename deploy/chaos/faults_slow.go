@@ -59,6 +59,15 @@ func (r *run) rateFor(file string) int {
 // which take longer than the faults allow.
 func (r *run) keepsLongLogs() bool { return r.opt.seed%3 == 0 }
 
+// endStorm restarts the members that a snapshot storm has left with a short log.
+func (r *run) endStorm() {
+	for _, n := range r.members() {
+		if n.stormy {
+			r.restart(n)
+		}
+	}
+}
+
 // hush pauses the clients that write more than a slow link carries, until resume is called.
 func (l *load) hush() (resume func()) {
 	l.hushed.Lock()
@@ -77,6 +86,7 @@ func (r *run) slowUpload(f fault) {
 	if r.skipped = f.With != "" || !r.keepsLongLogs(); r.skipped { // a background fault changes the same links
 		return
 	}
+	r.endStorm()
 	defer r.load.hush()()
 	entry, rev := r.add(photoList, "Holiday")
 	n, at := r.follower(f), r.leader()
@@ -135,6 +145,7 @@ func (r *run) slowJoin(f fault) {
 		r.leave(f)
 		return
 	}
+	r.endStorm()
 	defer r.load.hush()()
 	r.slowDown(r.nextID(), slowLink(f, r.rateFor(r.leader().file(replicaFile))), f.Pick/8%2 == 0)
 	r.join(f, nil)

@@ -26,6 +26,7 @@ type node struct {
 	clock  string // the file that holds its clock offset
 	small  bool   // its files are on a separate small disk
 	storm  bool   // after the next start, it truncates its log constantly
+	stormy bool   // the running process does so
 	scrubs bool   // after the next start, it scrubs its data every second
 
 	mu  sync.Mutex
@@ -108,7 +109,7 @@ func (n *node) start(join ...string) {
 		n.Args = append(n.Args, "--join", strings.Join(join, ","))
 	}
 	entries := [...]int{2048, 256, 64}[n.r.opt.seed%3]
-	if n.storm {
+	if n.stormy = n.storm; n.storm {
 		entries = 32
 	}
 	n.Env = []string{"CHAOS_CLOCK=" + n.clock, fmt.Sprintf("CHAOS_SNAPSHOT_ENTRIES=%d", entries), fmt.Sprintf("CHAOS_TRAILING_LOGS=%d", entries/4)}
