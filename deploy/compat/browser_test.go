@@ -75,3 +75,46 @@ func TestWaitingBrowserChanges(t *testing.T) {
 		t.Errorf("got %q, want %s", got, want)
 	}
 }
+
+// Changes wait in the page of one release, and the page of the other sends them: first after an upgrade, then after a rollback.
+// Two nodes stay at the old release, so the cluster keeps its version.
+func TestWaitingChangesAcrossARollback(t *testing.T) {
+	t.Parallel()
+	tab, wait := openTab(t)
+	p, n := newPerson(t), start(t, format3, 3)[0]
+	waiting := func(count int) {
+		t.Helper()
+		wait(fmt.Sprintf(`new Promise(done => indexedDB.open("todod", 1).onsuccess = ({target: {result: db}}) =>
+			db.transaction("changes").objectStore("changes").count().onsuccess = e => (db.close(), done(e.target.result === %d)))`, count))
+	}
+	for _, next := range []release{current, format3} {
+		path := "/v1/lists/" + string(next) + "/entries"
+		p.call(n, "POST", path, `{"title":"Milk"}`)
+		p.call(n, "POST", path, `{"title":"Bread","done":true}`)
+		page := chromedp.Navigate("http://" + n.HTTP + "/list/" + string(next))
+		check(t, chromedp.Do(tab, page))
+		wait(`document.querySelector(".row .tick")`)
+		wait(`window.fetch = (send => (url, init) => init?.headers?.["Idempotency-Key"] ? Promise.reject(new TypeError()) : send(url, init))(fetch)`)
+		wait(`document.querySelector('.row input[aria-label="Milk"]').click() ?? true`)
+		wait(`document.querySelector("form.add input").focus() ?? true`)
+		check(t, chromedp.Do(tab, chromedp.KeyEvent("Bread")))
+		wait(`document.querySelector('.add [role="option"]')?.textContent.includes("Bread")`)
+		check(t, chromedp.Do(tab, chromedp.KeyEvent("\rJam\r")))
+		waiting(3)
+		// Without its service worker, the browser gets the page of the node.
+		wait(`navigator.serviceWorker.ready.then(worker => worker.unregister())`)
+		check(t, chromedp.Do(tab, chromedp.Navigate("about:blank")))
+
+		restart(t, n, next)
+		check(t, chromedp.Do(tab, page))
+		waiting(0)
+		wait(`indexedDB.databases().then(all => all.every(db => db.version === 1))`)
+		var got []string
+		for _, e := range get[api.Entries](p, n, path).Entries {
+			got = append(got, fmt.Sprint(e.Title, " ", e.Done))
+		}
+		if want := "Milk true, Bread false, Jam false"; strings.Join(got, ", ") != want {
+			t.Errorf("the page of %s has left %q, want %s", next, got, want)
+		}
+	}
+}
