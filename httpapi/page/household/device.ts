@@ -36,10 +36,10 @@ const confirmed: Record<number, boolean> = {};
 outcomeHandlers.made = (c, stored) => (confirmed[c.n] = Boolean(stored));
 
 function question(c: Change) {
-  const { id = 0, set = {} } = c.edits?.[0] ?? {};
+  const { list = "", id = 0, set = {} } = c.edits?.[0] ?? {};
   const field = "time" in set ? "when" : Object.keys(set)[0];
   const by = c.kind === "clash" ? changedBy(c, field === "when" ? "time" : field) : "";
-  return { n: c.n, reason: c.stuck, todo: nameOf(findEntry(list, id)) ?? c.says, field, value: set[field] ?? set.time, by };
+  return { n: c.n, reason: c.stuck, todo: nameOf(findEntry(list, id)) ?? c.says, field, value: String(set[field] ?? set.time ?? ""), by };
 }
 
 function screen() {

@@ -52,6 +52,7 @@ func TestHousehold(t *testing.T) {
 			t.Parallel()
 			s := &story{t: t, programs: programs, dir: t.TempDir(), rand: rand.New(rand.NewPCG(first+i, 0))}
 			s.moveIn()
+			s.firstTrip()
 			for step := range steps {
 				if step == steps/5 { // the owner's journey matters most, so every story has one
 					s.people[0].zone = s.zone(zones[1])

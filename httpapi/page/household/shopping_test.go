@@ -57,9 +57,40 @@ func (s *story) item(p *person, id int64) *item {
 	return s.items[id-1]
 }
 
-// putOnList types an item that the screen lacks. The page reopens an earlier one, or adds a new one.
-func (s *story) putOnList(p *person, sees screen) {
-	name := pick(s, groceries)
+// firstTrip begins every story, because chance alone may miss it. Eve shops without a signal, while Ann buys the same at home.
+func (s *story) firstTrip() {
+	ann, eve := s.people[0], s.people[1]
+	put := func(p *person, name string) { s.putTitle(p, s.do(p, "look", nil), name); s.settle(p) }
+	buy := func(p *person, name string) {
+		rows := openItems(s.do(p, "look", nil).Items)
+		s.buyRow(p, rows[slices.IndexFunc(rows, func(r itemRow) bool { return r.Title == name })])
+		s.settle(p)
+	}
+	link := func(online bool) {
+		eve.online = online
+		s.note("eve: online %v", online)
+		s.wake()
+		s.settle(eve)
+	}
+	for _, name := range groceries {
+		put(ann, name)
+	}
+	buy(ann, "Bread")
+	link(false)
+	buy(eve, "Butter")
+	buy(eve, "Jam")
+	put(eve, "Bread")
+	buy(ann, "Butter")
+	put(ann, "Butter")
+	buy(ann, "Jam")
+	s.deleteDone(ann, screen{})
+	link(true)
+}
+
+func (s *story) putOnList(p *person, sees screen) { s.putTitle(p, sees, pick(s, groceries)) }
+
+// putTitle types an item that the screen lacks. The page reopens an earlier one, or adds a new one.
+func (s *story) putTitle(p *person, sees screen, name string) {
 	if slices.ContainsFunc(openItems(sees.Items), func(r itemRow) bool { return r.Title == name }) {
 		return
 	}
@@ -95,16 +126,18 @@ func (s *story) addItem(p *person, a *answer, name string, id int64) {
 	if a.told == "" {
 		s.fail("%s was on the list already, and %s was not told", name, p.name)
 	}
+	s.note("%s: %s is on the list already", p.name, name)
 	a.told = ""
 }
 
-// buy ticks an item. The tick does not count if somebody else has put the item on the list again since the screen showed it.
 func (s *story) buy(p *person, sees screen) {
-	rows := openItems(sees.Items)
-	if len(rows) == 0 {
-		return
+	if rows := openItems(sees.Items); len(rows) > 0 {
+		s.buyRow(p, pick(s, rows))
 	}
-	saw := pick(s, rows)
+}
+
+// buyRow ticks an item. The tick does not count if somebody else has put the item on the list again since the screen showed it.
+func (s *story) buyRow(p *person, saw itemRow) {
 	p.basket.errands = append(p.basket.errands, errand{id: saw.ID})
 	s.make(p, "buy", object{"id": saw.ID}, func(a *answer) {
 		p.basket.errands = p.basket.errands[1:]
@@ -115,6 +148,7 @@ func (s *story) buy(p *person, sees screen) {
 		case a.confirmed:
 			s.fail("%s was told that %s is done, but it was put on the list again", p.name, it.name)
 		default:
+			s.note("%s: the tick of %s is dropped", p.name, it.name)
 			a.told = "" // the page may say why
 		}
 	})
