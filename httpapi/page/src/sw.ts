@@ -176,7 +176,7 @@ addEventListener("notificationclick", (event) => {
   const open = async () => {
     const tabs = await clients.matchAll({ type: "window", includeUncontrolled: true });
     const tab = tabs.find((t) => !/^\/(docs|signin|welcome|shared)\b/.test(new URL(t.url).pathname)); // these are other pages
-    if (!tab) return clients.openWindow(notification.data);
+    if (!tab) return clients.openWindow(notification.data === "/" ? "/?today" : notification.data); // "/" opens the last screen
     tab.postMessage({ open: notification.data });
     return tab.focus();
   };

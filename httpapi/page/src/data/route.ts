@@ -1,6 +1,9 @@
 // Client-side routing. Every screen and every to-do has a URL.
 
+import { setting } from "../base/storage.ts";
 import { signal } from "../base/view.ts";
+import { isInstalled } from "./install.ts";
+import { signedInAs } from "./session.ts";
 
 type View = "today" | "upcoming" | "mine" | "lists" | "list" | "search" | "filter" | "trash" | "group" | "account";
 
@@ -24,40 +27,53 @@ interface Place {
 }
 
 /** An open to-do and a dialog are layers. Each has an entry in the history, so that Back closes the top one. */
-const historyState = () => (history.state ?? {}) as { under?: string; layers?: number };
+const historyState = () => (history.state ?? {}) as { under?: string; layers?: number; trail?: string[] };
 const browserPlace = (): Place => ({ path: location.pathname + location.search, under: historyState().under });
 const routeOf = ({ path, under }: Place): Route => (under ? { ...parseRoute(under), open: parseRoute(path).open } : parseRoute(path));
 
-let ownLayer: { close(): void }[] = []; // see setLayer
-const openDialogs = () => [...ownLayer, ...document.querySelectorAll<HTMLDialogElement>("dialog[open]")];
+const ownLayers = new Map<string, { close(): void }>(); // see setLayer
+const openDialogs = () => [...ownLayers.values(), ...document.querySelectorAll<HTMLDialogElement>("dialog[open]")];
+
+/** A phone or a tablet keeps a trail of screens, as an Android app does. A desktop has an entry for each screen that was visited. */
+const handheld = matchMedia("(max-width: 700px), (pointer: coarse)");
+const isTab = (path: string) => /^\/(upcoming|lists|news|search)\b/.test(path);
+const screenOf = (path: string) => path.split("?")[0];
 
 let place = browserPlace();
-let newScreen = false; // place needs an entry of its own
+let trail = historyState().trail ?? []; // the screens to which Back leads, from Today upwards
+let newScreen = false; // on a desktop: place needs an entry of its own
 let goingBack = 0; // a timer, while the browser removes layers; it does so asynchronously
 
 export const route = signal(routeOf(place));
 
-/** syncHistory makes the browser's history match the place and the layers. Call it when a dialog opens or closes. */
+/** syncHistory makes the browser's history match the trail, the place and the layers. Call it when a dialog opens or closes. */
 export function syncHistory(): void {
   if (goingBack) return;
   const { path, under } = place;
   const wanted = Number(Boolean(under)) + openDialogs().length;
-  let { layers = 0 } = historyState();
-  if (newScreen) history[layers ? "replaceState" : "pushState"](null, "", path);
-  if (newScreen) layers = 0;
+  if (newScreen) history[historyState().layers ? "replaceState" : "pushState"](null, "", path);
   newScreen = false;
-  if (layers > wanted) {
+  let { layers = 0, trail: had = [] } = historyState();
+  let kept = 0;
+  while (kept < had.length && had[kept] === trail[kept]) kept++;
+  const surplus = had.length - kept + layers - (kept < had.length || kept < trail.length ? 0 : wanted);
+  if (surplus > 0) {
     goingBack = window.setTimeout(() => (history.replaceState(null, "", place.path), wentBack()), 3000); // the history may have been cut
-    return history.go(wanted - layers);
+    return history.go(-surplus);
   }
-  if (layers === wanted) history.replaceState({ under, layers }, "", path);
-  while (layers < wanted) history.pushState({ under, layers: ++layers }, "", path);
+  while (kept < trail.length) {
+    history.replaceState({ trail: trail.slice(0, kept) }, "", trail[kept++]);
+    history.pushState({ trail }, "", under ?? path);
+  }
+  if (layers === wanted) history.replaceState({ trail, under, layers }, "", path);
+  while (layers < wanted) history.pushState({ trail, under, layers: ++layers }, "", path);
 }
 
 /** setLayer makes Back call close, for a part of the screen that is no dialog. Without close it removes that layer. */
-export function setLayer(close?: () => void): void {
-  if (Boolean(close) === ownLayer.length > 0) return;
-  ownLayer = close ? [{ close: () => ((ownLayer = []), close()) }] : [];
+export function setLayer(close?: () => void, name = ""): void {
+  if (Boolean(close) === ownLayers.has(name)) return;
+  if (close) ownLayers.set(name, { close: () => (ownLayers.delete(name), close()) });
+  else ownLayers.delete(name);
   syncHistory();
 }
 
@@ -70,6 +86,7 @@ function wentBack(): void {
 addEventListener("popstate", () => {
   if (goingBack) return wentBack();
   place = browserPlace();
+  trail = historyState().trail ?? [];
   for (const box of openDialogs().slice(Math.max(0, (historyState().layers ?? 0) - Number(Boolean(place.under))))) box.close();
   route.set(routeOf(place));
   if (historyState().layers) syncHistory(); // Forward may lead to a dialog that is gone
@@ -79,15 +96,28 @@ if (historyState().layers) syncHistory(); // so may a reload
 export const listPath = (list: string) => "/list/" + encodeURIComponent(list);
 export const entryPath = (list: string, id: number) => `${listPath(list)}/${id}`;
 
-export function navigate(path: string, opt: { under?: string; replace?: boolean } = {}): void {
-  newScreen ||= !opt.replace && path !== (place.under ?? place.path);
+/** trailTo returns the trail of the next screen. Today has none, and a tab has Today. No screen is in it twice. */
+function trailTo(path: string, up?: boolean): string[] {
+  if (screenOf(path) === "/") return [];
+  if (isTab(path)) return ["/"];
+  const all = [...trail, backgroundPath()];
+  const at = all.map(screenOf).indexOf(screenOf(path));
+  return at >= 0 ? all.slice(0, at) : up ? trail : all;
+}
+
+/** navigate shows a place. up is for the arrow in the head of a screen, which adds no entry. */
+export function navigate(path: string, opt: { under?: string; replace?: boolean; up?: boolean } = {}): void {
+  if (!opt.replace && path !== (place.under ?? place.path)) {
+    newScreen = !handheld.matches;
+    trail = newScreen ? [] : trailTo(path, opt.up);
+  }
   place = { path, under: opt.under };
   route.set(routeOf(place));
   syncHistory();
 }
 
 /** backgroundPath returns the path of the current view without the open to-do. */
-const backgroundPath = () => place.under ?? (route().open ? listPath(route().list) : place.path);
+export const backgroundPath = () => place.under ?? (route().open ? listPath(route().list) : place.path);
 
 /** renameListInRoute updates the URL after a list was renamed. */
 export function renameListInRoute(from: string, to: string): void {
@@ -98,8 +128,25 @@ export function renameListInRoute(from: string, to: string): void {
 export const openEntry = (list: string, id: number) => navigate(entryPath(list, id), { under: backgroundPath(), replace: true });
 export const closeEntry = () => navigate(backgroundPath(), { replace: true });
 
-/** interceptLinks handles internal links, and notification clicks from the service worker, without a page load. */
+/** lastScreen returns the path that screens/last_screen.ts keeps for the user. It is "" for Today. */
+export const lastScreen = () => setting(`screen ${signedInAs()}`);
+
+/** The last screen, if the app opened on it. */
+export let openedOn = "";
+
+/** launch opens the last screen in place of "/", and puts Today below the first screen. A link in a browser keeps its way back. */
+function launch(): void {
+  if (history.state || !handheld.matches) return;
+  if (place.path === "/" && (isInstalled || history.length === 1)) openedOn = lastScreen()();
+  const path = openedOn || place.path;
+  if (screenOf(path) === "/" || !(isInstalled || openedOn)) return;
+  trail = isTab(path) ? ["/"] : ["/", "/lists"];
+  navigate(path, { under: route().open && backgroundPath(), replace: true });
+}
+
+/** interceptLinks launches the app. It handles internal links, and notification clicks from the service worker, without a page load. */
 export function interceptLinks(): void {
+  launch();
   navigator.serviceWorker?.addEventListener("message", (event) => typeof event.data?.open === "string" && navigate(event.data.open));
   document.addEventListener("click", (event) => {
     const link = (event.target as Element).closest?.("a");
@@ -108,6 +155,6 @@ export function interceptLinks(): void {
     if (link.dataset.entry) {
       const { open } = parseRoute(link.pathname);
       if (open?.id) openEntry(open.list, open.id); // a to-do has no id until it is stored
-    } else navigate(link.pathname + link.search);
+    } else navigate(link.pathname + link.search, { up: link.matches(".back") });
   });
 }
