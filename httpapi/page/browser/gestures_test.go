@@ -99,6 +99,16 @@ func TestGestures(t *testing.T) {
 		b.wait(`document.activeElement.ariaLabel === "Cheese" && ` + resting)
 	})
 
+	b.step(t, "a to-do without a date has Delete in place of Tomorrow", func(t *testing.T) {
+		b.swipeFrom(cardOf("shop", 3), 300, -170)
+		b.wait(`document.querySelector(".tray")?.textContent === "WhenDelete"`)
+		b.saveScreenshot("delete")
+		b.touchMiddle(".tray button:last-child")
+		waitStored(t, node, "shop", "title", "Apples|Bread")
+		undo("Deleted: Cheese")
+		b.waitRows("Apples", "Bread", "Cheese")
+	})
+
 	b.step(t, "a pull down and Back close a sheet", func(t *testing.T) {
 		for _, closeIt := range []func(){
 			func() { b.pressAndDrag("dialog h2", "true", 160) },

@@ -4,10 +4,19 @@ import "./gestures.css";
 import { addDays, onDay, today } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
-import { flush, h, icon } from "../base/view.ts";
+import { effect, flush, h, icon } from "../base/view.ts";
 import { rowKey } from "../data/changes.ts";
+import { setLayer } from "../data/route.ts";
 import { mayWrite } from "../data/store.ts";
-import { focusedKey, isSelecting, selectedKeys, setFields, toggleDone } from "../ui/actions.ts";
+import {
+  deleteEntries,
+  endSelection,
+  focusedKey,
+  isSelecting,
+  selectedKeys,
+  setFields,
+  toggleDone,
+} from "../ui/actions.ts";
 import { rowEntries } from "../ui/row.ts";
 import { dragList } from "./list_drag.ts";
 import { pickWhen } from "./when_picker.ts";
@@ -18,7 +27,6 @@ const edge = 24; // px; a swipe from the edge of the screen is the system's
 const slop = 10; // px that a resting finger may move
 const longPress = 450; // ms
 const tickAt = 80; // px to the right
-const trayWidth = 168; // px to the left
 
 /** A Gesture follows a finger once it is known what the finger does. end gets false if the system took the touch. */
 interface Gesture {
@@ -44,7 +52,8 @@ function settle(row: HTMLElement): void {
   Promise.allSettled(row.getAnimations().map((glide) => glide.finished)).then(clear);
 }
 
-function laterTray(row: HTMLElement): HTMLElement {
+/** laterTray returns the buttons of a swipe to the left. A to-do without a date has Delete in place of Tomorrow. */
+function laterTray(row: HTMLElement, hasDate: boolean): HTMLElement {
   const button = (symbol: string, label: string, act: (e: Entry) => void): HTMLElement => {
     const onclick = (): void => {
       const e = rowEntries.get(row);
@@ -52,11 +61,12 @@ function laterTray(row: HTMLElement): HTMLElement {
       row.querySelector("input")?.focus({ preventScroll: true }); // a sheet gives the focus back to it
       if (e) act(e);
     };
-    return h("button", { onclick }, icon(symbol), label);
+    return h("button", { name: symbol, onclick }, icon(symbol), label);
   };
   const when = button("today", t.when, (e) => pickWhen([e]));
   const tomorrow = button("morrow", text.tomorrow, (e) => setFields([e], onDay(e, addDays(today(), 1))));
-  return h("div", { class: "tray later" }, when, tomorrow);
+  const remove = button("trash", t.Delete, (e) => deleteEntries([e]));
+  return h("div", { class: "tray later" }, when, hasDate ? tomorrow : remove);
 }
 
 /** swipe moves a row with the finger. To the right it ticks on release, and to the left it stays open with two buttons. */
@@ -64,7 +74,7 @@ function swipe(row: HTMLElement, e: Entry, from: number, toRight: boolean): Gest
   const tick = (): HTMLElement => h("div", { class: "tray finish" }, icon("tick"), e.done ? text.reopen : t.Done);
   let by = 0;
   row.querySelector(".tray")?.remove();
-  row.append(toRight ? tick() : laterTray(row));
+  const trayWidth = row.appendChild(toRight ? tick() : laterTray(row, Boolean(e.date))).offsetWidth;
   row.classList.add("swiped", "swiping");
   return {
     move(x) {
@@ -144,7 +154,7 @@ function follow(row: HTMLElement, target: EventTarget, start: PointerEvent): voi
   for (const type of ["contextmenu", "dragstart"]) target.addEventListener(type, (e) => e.preventDefault(), options);
 }
 
-/** listenForGestures follows fingers on the rows in an element. */
+/** listenForGestures follows fingers on the rows in an element, and lets Back end a selection. */
 export function listenForGestures(main: HTMLElement): void {
   let finger: PointerEvent | undefined;
   const note = (event: PointerEvent): void => {
@@ -164,4 +174,5 @@ export function listenForGestures(main: HTMLElement): void {
   };
   main.addEventListener("touchstart", begin, { passive: false });
   document.addEventListener("keydown", () => closeTray?.());
+  effect(() => setLayer(isSelecting() ? endSelection : undefined, "selection"));
 }
