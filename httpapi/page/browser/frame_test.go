@@ -74,6 +74,13 @@ func TestTodayIsMineFirst(t *testing.T) {
 
 	ann.step(t, "a list says who added what", func(t *testing.T) {
 		ann.visit("/list/eve%2Fhome")
+		const notes = `[...document.querySelectorAll("[data-note]")].map((e) => e.firstChild.textContent + ": " + e.dataset.note).join()`
+		ann.wait(rowJS("Ferns") + ` && ` + notes + ` === ""`) // Eve added them all
+		ann.send("POST", "/v1/lists/eve%2Fhome/entries", `{"title":"Soap"}`)
+		ann.send("POST", "/v1/lists/eve%2Fhome/entries", `{"title":"Sponges"}`)
+		ann.send("POST", "/v1/lists/eve%2Fhome/entries", `{"title":"Salt"}`)
+		ann.wait(rowJS("Salt") + ` && !` + notes + `.includes("elsewhere")`)
+		ann.visit("/list/eve%2Fhome")
 		ann.wait(rowJS("Ferns") + `?.querySelector(".content").dataset.note === "added by Eve"`)
 		ann.checkLook(axe, "list")
 	})

@@ -4,7 +4,7 @@ import { dateText, daysBetween, due, instantText, shortDay, timeText, today } fr
 import { t } from "../base/messages.ts";
 import type { Entry } from "../base/types.ts";
 import { signal, untrack } from "../base/view.ts";
-import { subtasksOf } from "../data/listed.ts";
+import { inList, subtasksOf } from "../data/listed.ts";
 import { displayName } from "../data/names.ts";
 import { assigneeOf } from "../data/people.ts";
 import { signedInAs } from "../data/session.ts";
@@ -45,10 +45,17 @@ const addedShows = 600_000; // ms
 const now = signal(Date.now());
 setInterval(() => now.set(Date.now()), 30_000);
 
-/** addedText says who else added a to-do: for ten minutes in its own list, and for one minute elsewhere. */
+/** addedNearlyAll reports whether the person who added a to-do also added four in five of a sample of its list. */
+function addedNearlyAll({ list, added_by: by }: Entry): boolean {
+  const sample = untrack(() => inList(list)).slice(-50);
+  return sample.filter((e) => e.added_by === by).length >= 0.8 * sample.length;
+}
+
+/** addedText says who else added a to-do, for one minute. In its own list it is ten, unless nearly all rows would say so. */
 export function addedText(e: Entry, inItsList: boolean): string {
   const isNew = addedRemotely().has(keyOf(e.list, e.id));
-  if (!e.added_by || e.added_by === signedInAs()) return isNew ? t.addedElsewhere : "";
-  const shows = isNew || (inItsList && now() - Date.parse(e.created ?? "") < addedShows);
+  if (!signedInAs()) return isNew ? t.addedElsewhere : ""; // it may have been anybody
+  if (!e.added_by || e.added_by === signedInAs()) return "";
+  const shows = isNew || (inItsList && now() - Date.parse(e.created ?? "") < addedShows && !addedNearlyAll(e));
   return shows ? t.addedBy(displayName(e.added_by)) : "";
 }
