@@ -3,6 +3,7 @@ package browser_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -14,7 +15,7 @@ func query(selector string) string { return fmt.Sprintf("document.querySelector(
 // centreJS scrolls to a visible element and gives its centre. It first ends the animations that move the element.
 const centreJS = `((e) => {
 	if (!e?.checkVisibility()) return "";
-	for (const a of document.getAnimations()) if (a.effect.target.contains(e)) a.finish();
+	for (const a of document.getAnimations()) if (a.id === "glide" || a.effect.target.contains(e)) a.finish();
 	e.scrollIntoView({block: %q});
 	const r = e.getBoundingClientRect();
 	return (r.x + r.width / 2) + " " + (r.y + r.height / 2);
@@ -34,6 +35,12 @@ func (b *tab) centreOf(find, block string) (x, y float64) {
 	}
 	return x, y
 }
+
+// movedRow is the miss of a tap that the page ignored. It ignores taps for reactionTime after a row has moved.
+const (
+	movedRow     = "a row that has just moved"
+	reactionTime = 500 * time.Millisecond
+)
 
 // guardClickJS keeps the next click or tap from the page unless both its press and its release hit the element, and records the miss.
 //
@@ -57,7 +64,10 @@ const guardClickJS = `(() => {
 		if (isTap && event.timeStamp - down.timeStamp > 400) return (guard.missed = "it as a long press");
 		guard.abort();
 		guard.awaitsClick = isTap;
-		addEventListener("click", () => (guard.awaitsClick = false), {once: true, capture: true});
+		addEventListener("click", (click) => {
+			guard.awaitsClick = false;
+			if (click.cancelBubble) guard.missed = "` + movedRow + `";
+		}, {once: true, capture: true});
 	});
 	on("pointercancel", () => (guard.missed = "it as a long press"));
 	for (const type of ["contextmenu", "dragstart"]) on(type, (event) => down?.pointerType === "touch" && event.preventDefault());
@@ -73,8 +83,11 @@ const guardClickJS = `(() => {
 func (b *tab) hit(find string, aim func(again bool) (x, y float64), press func(x, y float64)) {
 	b.t.Helper()
 	var missed string
-	for attempt := range 10 {
-		x, y := aim(attempt > 0)
+	for range 10 {
+		if missed == movedRow {
+			time.Sleep(reactionTime / 2)
+		}
+		x, y := aim(missed != "" && missed != movedRow)
 		b.eval(fmt.Sprintf(guardClickJS, find))
 		press(x, y)
 		var err error // if the click has left the document, and then it was a hit
@@ -136,8 +149,8 @@ func (b *tab) tap(find string, aim func(again bool) (x, y float64)) {
 	b.hit(find, aim, func(x, y float64) {
 		b.fingerDown(x, y)
 		b.fingerAt(input.DispatchTouchEventTypeTouchEnd)
+		b.wait(`!window.clickGuard?.awaitsClick`)
 	})
-	b.wait(`!window.clickGuard?.awaitsClick`)
 }
 
 // touchOn touches the middle of the element that an expression finds, once the sheets have risen.

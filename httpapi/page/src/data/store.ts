@@ -225,8 +225,8 @@ function rename(from: string, to: string): void {
   listHandlers.renamed(from, to);
 }
 
-/** Callbacks that report changes of lists. main.ts sets them. */
-export const listHandlers = { renamed(_from: string, _to: string): void {} };
+/** Callbacks that report changes of lists. changing is called before an item of an event is applied. */
+export const listHandlers = { renamed(_from: string, _to: string): void {}, changing(_item: Item, _by?: string): void {} };
 
 /** putList stores a list that a node has returned, or forgets a deleted one. */
 export function putList(name: string, list?: List): void {
@@ -283,6 +283,7 @@ export function applyEvent(change: ChangeEvent, isOwnUid: (uid?: string) => bool
   let listsChanged = false;
   holdTicked(change.items.map((item) => item.entry));
   for (const item of change.items) {
+    listHandlers.changing(item, change.by);
     if (mayReorder(item)) readOrderSoon(item.list);
     if (!item.id) {
       listsChanged = true;

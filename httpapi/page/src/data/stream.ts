@@ -11,6 +11,7 @@ const hiddenTimeout = 2000; // ms that a hidden page keeps its stream
 
 export interface ChangeEvent {
   rev: number;
+  by?: string;
   items: Item[];
 }
 

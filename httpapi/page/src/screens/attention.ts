@@ -10,9 +10,12 @@ import { preferences } from "../data/preferences.ts";
 import { loadRings, ringing } from "../data/ringing.ts";
 import { signedInAs } from "../data/session.ts";
 import { isPhone } from "../ui/dock.ts";
+import { announceArrivals } from "./arrivals.ts";
 import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
+import { keepLastScreen } from "./last_screen.ts";
 import { showLostTargets } from "./lost_targets.ts";
+import { watchRows } from "./moving_rows.ts";
 import { showReminderCards } from "./reminder_card.ts";
 
 /** greet shows the steps that are left on this phone. The sign-in page has stored them, or "ask" after a plain sign-in. */
@@ -29,6 +32,9 @@ async function greet(): Promise<void> {
 
 /** speakUp starts them. followers are called for each item of the stream. */
 export function speakUp(followers: ((item: Item) => void)[]): void {
+  watchRows(document.querySelector("main") as HTMLElement);
+  announceArrivals(document.querySelector(".toasts") as HTMLElement);
+  keepLastScreen();
   sendComments();
   void loadRings();
   void until(() => ringing().length > 0).then(showReminderCards);
