@@ -10,6 +10,10 @@ const minKeyboard = 120; // px; a browser's own bars are lower
 export const isPhone: Signal<boolean> = signal(narrow.matches);
 narrow.addEventListener("change", () => isPhone.set(narrow.matches));
 
+// Some parts need another layout for large text. A media query would not see the setting of an iPhone.
+const html = document.documentElement;
+html.classList.toggle("large", Number.parseFloat(getComputedStyle(html).fontSize) > 20);
+
 /** The cards above the rows of Today. */
 export const todayCards: HTMLElement = h("div", { class: "cards" });
 
