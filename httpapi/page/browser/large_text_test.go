@@ -2,6 +2,7 @@ package browser_test
 
 import (
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/chromedp/cdproto/page"
@@ -36,7 +37,7 @@ const largeTextJS = `(() => {
 		}
 	}
 	const overlap = (a, b, from, to) => Math.min(a[to], b[to]) - Math.max(a[from], b[from]) > 2;
-	for (const a of lines) if (lines.some((b) => a !== b && overlap(a, b, "left", "right") && overlap(a, b, "top", "bottom"))) report("overlaps", a.e);
+	for (const a of lines) if (lines.some((b) => a.e !== b.e && overlap(a, b, "left", "right") && overlap(a, b, "top", "bottom"))) report("overlaps", a.e);
 	for (const e of fields) if (e.clientHeight < 1.1 * size(e)) report("clipped", e);
 	const large = all.map(size);
 	document.documentElement.style.fontSize = "16px";
@@ -54,9 +55,14 @@ func TestLargeText(t *testing.T) {
 	if os.Getenv("PICTURES") != "" {
 		looks = append(looks, [2]string{"en-GB", "dark"})
 	}
-	for _, look := range looks {
-		b.size(390, 844, look[1])
-		for _, s := range phoneScreens {
+	all := slices.Clone(phoneScreens)
+	for _, more := range [][3]string{{"search", "/search?q=the", "li.row"}, {"week", "/upcoming?by=week", ".grid a"}, {"month", "/upcoming?by=month", ".grid li"},
+		{"account", "/account", ".settings input"}, {"reminders", "/settings/reminders", ".settings h2"}, {"import", "/settings/import", ".settings h2"}} {
+		all = append(all, phoneScreen{more[0], more[1], touching(more[2])})
+	}
+	for _, s := range all {
+		for _, look := range looks {
+			b.size(390, 844, look[1])
 			b.step(t, s.name+"-"+look[0], func(t *testing.T) {
 				b.show(s, look[0])
 				b.wait(`getComputedStyle(document.documentElement).fontSize === "28px"`)
