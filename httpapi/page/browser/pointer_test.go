@@ -3,7 +3,6 @@ package browser_test
 import (
 	"fmt"
 	"testing"
-	"time"
 
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
@@ -36,11 +35,8 @@ func (b *tab) centreOf(find, block string) (x, y float64) {
 	return x, y
 }
 
-// movedRow is the miss of a tap that the page ignored. It ignores taps for reactionTime after a row has moved.
-const (
-	movedRow     = "a row that has just moved"
-	reactionTime = 500 * time.Millisecond
-)
+// movedRow is the miss of a tap that the page ignored. It does so for 500 ms of its clock after a row has moved.
+const movedRow = "a row that has just moved"
 
 // guardClickJS keeps the next click or tap from the page unless both its press and its release hit the element, and records the miss.
 //
@@ -65,7 +61,7 @@ const guardClickJS = `(() => {
 		guard.abort();
 		guard.awaitsClick = isTap;
 		addEventListener("click", (click) => {
-			guard.awaitsClick = false;
+			[guard.awaitsClick, guard.clickedAt] = [false, performance.now()];
 			if (click.cancelBubble) guard.missed = "` + movedRow + `";
 		}, {once: true, capture: true});
 	});
@@ -85,7 +81,7 @@ func (b *tab) hit(find string, aim func(again bool) (x, y float64), press func(x
 	var missed string
 	for range 10 {
 		if missed == movedRow {
-			time.Sleep(reactionTime / 2)
+			b.wait(`performance.now() > (window.clickGuard?.clickedAt ?? 0) + 250`)
 		}
 		x, y := aim(missed != "" && missed != movedRow)
 		b.eval(fmt.Sprintf(guardClickJS, find))
