@@ -53,7 +53,7 @@ func TestTapMissesARowThatHasJustMoved(t *testing.T) {
 			b.waitRows("Milk", "Yoghurt", "Cheddar")
 		}},
 		{"a strip appears", "no-preference", "Milk,Butter,Yoghurt,Cheddar", func(b *tab, _ string) {
-			b.eval(`document.querySelector(".toast.off").style.height = "48px", document.querySelector(".toast.off").classList.add("on")`)
+			b.eval(`document.querySelector(".rows").before(Object.assign(document.createElement("div"), {className: "toast off on", style: "height: 48px"}))`)
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestTapMissesARowThatHasJustMoved(t *testing.T) {
 			if got := b.eval(tickedJS + `+ "/" + glided`); got != "/"+c.glides {
 				t.Fatalf("ticked/glided: got %q, want %q", got, "/"+c.glides)
 			}
-			b.eval(`later = 600`)
+			b.eval(`later = 600, new Promise((done) => setTimeout(done, 500))`) // or else the browser sees a double tap
 			b.tapAt(b.centre(boxOf("Yoghurt")))
 			b.wait(tickedJS + ` === "Yoghurt"`)
 			b.eval(`thaw()`)

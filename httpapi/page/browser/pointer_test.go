@@ -81,7 +81,7 @@ func (b *tab) hit(find string, aim func(again bool) (x, y float64), press func(x
 	var missed string
 	for range 10 {
 		if missed == movedRow {
-			b.wait(`performance.now() > (window.clickGuard?.clickedAt ?? 0) + 250`)
+			b.wait(`performance.now() > (window.clickGuard?.clickedAt ?? 0) + 500`) // sooner would be a double tap, which a box ignores
 		}
 		x, y := aim(missed != "" && missed != movedRow)
 		b.eval(fmt.Sprintf(guardClickJS, find))
