@@ -89,8 +89,8 @@ async function embedded(path: string): Promise<InitialData> {
   return JSON.parse(/id="start"[^>]*>(.*?)<\/script>/s.exec(html)[1]);
 }
 
-if (machine.online) stores.picture.shell = await embedded("/shell"); // the service worker keeps it for a start without a connection
-const start = machine.online ? await embedded("/") : (stores.picture.shell as InitialData);
+const start = (stores.picture.shell as InitialData) ?? (await embedded("/")); // the service worker starts each later visit from its copy
+stores.picture.shell ??= await embedded("/shell");
 initData(start);
 await new Promise<void>((subscribed) => void synchronize(start, { inBackground: () => false, onItem() {}, subscribed }));
 await startOutbox();
