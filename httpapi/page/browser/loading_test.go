@@ -212,6 +212,28 @@ func TestHalfARelease(t *testing.T) {
 	b.waitRows("Milk")
 }
 
+// The service worker starts although it has failed to get its copy. It gets that at the next visit.
+func TestWorkerStartsWithoutItsCopy(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk today")
+	m := newMeter(t, node)
+	m.answer(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.URL.Path == "/shell" {
+			w.WriteHeader(http.StatusGatewayTimeout)
+		}
+		return r.URL.Path == "/shell"
+	})
+	b := openIn(t, browser, m.URL, "/")
+	b.waitSaved(1)
+	m.intercept.Store(nil)
+	b.visit("/")
+	waitFor(t, "true", func() string { return b.eval(`caches.match("/shell?script=linked", {ignoreVary: true}).then(Boolean)`) })
+	node.Kill()
+	b.visit("/")
+	b.waitRows("Milk")
+}
+
 // During an upgrade, one address may lead to a node that lacks the script. The page then gets a document that contains it.
 func TestScriptOfAnotherRelease(t *testing.T) {
 	t.Parallel()

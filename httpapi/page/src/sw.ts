@@ -13,7 +13,8 @@ interface WorkerEvent extends Event {
 const appPath = /^\/(upcoming|mine|lists|list\/[^/]+(\/\d+)?|search|filter|trash|group|account|news|settings(\/[^/]+)?)?$/;
 const ask = (url: string, init?: RequestInit) => fetchWithin(limits.answer, url, init);
 
-addEventListener("install", (event) => (event as WorkerEvent).waitUntil(updateCopy().then(() => (globalThis as unknown as { skipWaiting(): Promise<void> }).skipWaiting())));
+// On a slow link the copy may run into its time limit. Reminders need the worker anyway, and the next start tries again.
+addEventListener("install", (event) => (event as WorkerEvent).waitUntil(updateCopy().catch(updateCopy).catch(() => {}).then(() => (globalThis as unknown as { skipWaiting(): Promise<void> }).skipWaiting())));
 addEventListener("activate", (event) => (event as WorkerEvent).waitUntil(dropCompleteCopy()));
 
 /** openPage answers a navigation with the copy, if there is one. It updates the copy for the next time. */
