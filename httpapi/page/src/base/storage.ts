@@ -13,6 +13,8 @@ type Suffix = keyof typeof databases;
 type Store = (typeof databases)[Suffix][number];
 
 const attempts = 3; // of one transaction, each on a new connection
+const openLimit = 8000; // ms; WebKit may never answer
+const noAnswer = new Error("no answer");
 const repeatAfter = 2000; // ms until a failed write of a queue is repeated
 
 /** A sentence that says why a queue is not saved, or "". */
@@ -85,6 +87,8 @@ function forget(suffix: Suffix, connection: Promise<IDBDatabase>): void {
 function database(suffix: Suffix): Promise<IDBDatabase> {
   const connection: Promise<IDBDatabase> = (opened[suffix] ??= new Promise((resolve, reject) => {
     const request = indexedDB.open(name + suffix, 1);
+    let isLate = false;
+    setTimeout(() => request.readyState !== "done" && ((isLate = true), reject(noAnswer)), openLimit);
     request.onupgradeneeded = () => { // the first visit, or the browser has lost the database
       for (const store of databases[suffix]) {
         const created = request.result.createObjectStore(store);
@@ -92,6 +96,7 @@ function database(suffix: Suffix): Promise<IDBDatabase> {
       }
     };
     request.onsuccess = () => {
+      if (isLate) return request.result.close(), forget(suffix, connection); // the next transaction opens it again
       request.result.onversionchange = (event) => { // the user has signed out in another tab
         closeForGood();
         if (!suffix && !event.newVersion) { // a tab of an older release does not know these
@@ -127,7 +132,7 @@ async function transact<T>(store: Store, mode: IDBTransactionMode, operation: (s
       });
       return request.result;
     } catch (error) {
-      if (isFull(error)) throw error;
+      if (isFull(error) || error === noAnswer) throw error;
       forget(suffix, connection);
       if (attempt === attempts) throw error;
       if (attempt > 1) await pause(200);
