@@ -4,7 +4,6 @@ package browser_test
 
 import (
 	"bytes"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -87,7 +86,6 @@ func startWebKit(t *testing.T) *webKit {
 	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("page text:\n%s", w.eval("document.body.innerText"))
-			w.saveScreenshot("failed")
 		}
 	})
 	return w
@@ -154,41 +152,25 @@ func (w *webKit) write(selector, keys string) {
 	w.post(w.find(selector)+"/value", object{"text": keys})
 }
 
-// saveScreenshot saves a screenshot in the folder that PICTURES names.
-func (w *webKit) saveScreenshot(name string) {
-	dir := os.Getenv("PICTURES")
-	if dir == "" {
-		return
-	}
-	text, err := w.try("GET", "/screenshot", nil)
-	if err == nil {
-		png, _ := base64.StdEncoding.DecodeString(fmt.Sprint(text))
-		err = os.WriteFile(filepath.Join(dir, w.t.Name()+"-"+name+".png"), png, 0o644)
-	}
-	if err != nil {
-		w.t.Error(err)
-	}
-}
-
 // The main paths of the page work in Safari's engine, in the layout of a phone.
 func TestWebKit(t *testing.T) {
 	t.Parallel()
+	node := start(t, 1)[0] // it must outlive the browser, whose text a failure shows
 	w := startWebKit(t)
-	node := start(t, 1)[0]
 	const (
 		enter = "\ue007"
 		photo = `((img) => img?.naturalWidth > 0 && img.naturalHeight / img.naturalWidth)(document.querySelector(".comments .photo img"))`
 		watch = `(window.thrown = [], ["error", "unhandledrejection"].map((type) => addEventListener(type, (e) => thrown.push(e.message ?? String(e.reason)))))`
 	)
-	visit := func(path string) { w.post("/url", object{"url": "http://" + node.HTTP + path}) }
 
-	visit(invite(t, node, "ann"))
+	w.post("/url", object{"url": "http://" + node.HTTP + invite(t, node, "ann")})
 	w.write("form:not([hidden]) #password", password+enter)
 	w.find(".bar")
 	if _, err := w.try("DELETE", "/cookie", nil); err != nil {
 		t.Fatal(err)
 	}
-	visit("/list/home")
+	// This keeps the first page out of the back/forward cache, where it could block a database that it is still creating.
+	w.eval(`location.replace("/list/home")`)
 	w.write("#name", "ann")
 	w.write("#password", password+enter)
 	w.waitFor(`document.querySelector("h1")?.textContent + " " + (innerWidth <= 700)`, "home true")
@@ -201,7 +183,6 @@ func TestWebKit(t *testing.T) {
 	w.find(`li.row a[href="/list/home/2"]`)
 	w.click(boxOf("Buttermilk"))
 	waitStored(t, node, "home", "done", "false|true")
-	w.saveScreenshot("list")
 
 	w.click(`li.row a[href="/list/home/1"]`)
 	w.write(".say textarea", "Warm white please")
@@ -209,8 +190,8 @@ func TestWebKit(t *testing.T) {
 	waitThread(t, node, "home/entries/1", "Warm white please")
 	w.write(".say [type=file]", tempFile(t, "bulb.jpg", cameraPhoto(t)))
 	waitThread(t, node, "home/entries/1", "Warm white please", "bulb.jpg")
+	w.waitFor(`document.querySelector("aside").innerText.includes("being sent")`, "false")
 	w.waitFor(photo, "2") // it is upright
-	w.saveScreenshot("photo")
 	w.waitFor("thrown.join()", "")
 
 	w.post("/refresh", object{})
@@ -222,6 +203,5 @@ func TestWebKit(t *testing.T) {
 	w.click(`.bar a[href="/search"]`)
 	w.write("input[type=search]", "warm")
 	w.waitFor(rowsJS+` + ": " + document.querySelector(".row .excerpt")?.textContent`, "Light bulb: Warm white please")
-	w.saveScreenshot("search")
 	w.waitFor("thrown.join()", "")
 }
