@@ -165,7 +165,7 @@ func TestWebKit(t *testing.T) {
 
 	w.post("/url", object{"url": "http://" + node.HTTP + invite(t, node, "ann")})
 	w.write("form:not([hidden]) #password", password+enter)
-	w.find(".bar")
+	w.click("dialog[open] .plain") // a newcomer is asked to install the page
 	if _, err := w.try("DELETE", "/cookie", nil); err != nil {
 		t.Fatal(err)
 	}
