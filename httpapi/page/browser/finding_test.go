@@ -72,6 +72,12 @@ func TestRecentItemsAndAmounts(t *testing.T) {
 	b.waitSections(":Hafermilch,Jam,Bread x3 Drinks:2 Coffee")
 	waitStored(t, node, "shop", "title", "Coffee|Œufs|Hafermilch|Butter|Semi-skimmed milk|Jam|Rice|Toilet paper|Tea|Bread x3|Dentist|2 Coffee")
 	waitStored(t, node, "shop", "done", "true|true|false|true|true|false|true|true|true|false|true|false")
+
+	b.visit("/list/shop")
+	b.touchText(addInput, "Add a to-do")
+	b.wait(chips + `.startsWith("Tea|")`)
+	call(t, node, "DELETE", "/v1/lists/shop/entries/9", nil)
+	b.wait(chips + `.startsWith("Toilet paper|")`) // a deleted item does not claim to be on the list
 }
 
 // On a phone without accounts: a common day takes one tap, Month has dots, and a list is edited in sheets.

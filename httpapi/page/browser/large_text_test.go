@@ -73,4 +73,14 @@ func TestLargeText(t *testing.T) {
 			})
 		}
 	}
+	b.show(all[len(phoneScreens)], "fr")
+	if got := b.eval(`(() => {
+		const title = document.querySelector(".row .content a"), range = new Range();
+		title.textContent = "Nappies";
+		title.parentElement.dataset.note = "added by Ann Miller";
+		range.selectNodeContents(title);
+		return range.getClientRects().length;
+	})()`); got != "1" {
+		t.Errorf("a note breaks the word beside it into %s lines", got)
+	}
 }

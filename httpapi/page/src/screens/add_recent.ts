@@ -22,7 +22,8 @@ export function recentChips(draft: Draft, isOpen: () => boolean): HTMLElement {
     if (!isOpen() || !draft.field.list) offered = [];
     else {
       const section = draft.section();
-      const fits = (e: Earlier): boolean => !section || e.section === section;
+      const fits = (e: Earlier): boolean =>
+        (!section || e.section === section) && draft.earlier().has(caseless(e.title));
       const done = [...draft.earlier().values()].map(({ e }) => e).filter(isItem);
       const byTitle = new Map([...offered, ...done].filter(fits).map((e) => [caseless(e.title), e]));
       offered = [...byTitle.values()].slice(0, maxChips);
