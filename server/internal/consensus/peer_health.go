@@ -35,7 +35,7 @@ type peerHealth struct {
 	lastElection time.Time // when this node last started an election because there was no leader
 }
 
-// progress is the highest index that a member reported as applied, with the boot ID of its last report.
+// progress is the highest index that a member reported as applied, with the boot ID of that report.
 type progress struct {
 	boot    string
 	applied uint64
@@ -276,7 +276,7 @@ func (h *peerHealth) onPong(p *peerState, got pong, boot string, took time.Durat
 	h.mu.Lock()
 	before := p.boot
 	restarted := before != "" && before != boot
-	h.progress[p.id] = progress{boot, max(h.progress[p.id].applied, got.Applied)}
+	h.recordProgress(p.id, boot, got.Applied)
 	if restarted {
 		p.exitedBoot = p.boot
 	}
@@ -381,6 +381,14 @@ func (h *peerHealth) countAnswering(ctx context.Context, nodes []raft.Server) in
 // A copied data folder duplicates a voter. A folder restored from a copy has lost votes and acknowledged entries. Only peers can
 // detect this. They see two processes of one node, or a log that ends below the node's earlier applied index. Applied entries are
 // committed, so an intact log never ends there.
+
+// recordProgress records what a process has applied, unless an earlier one got further. A process that is admitted before its log
+// is open is thus still checked at its next connection. The caller holds mu.
+func (h *peerHealth) recordProgress(node, boot string, applied uint64) {
+	if applied >= h.progress[node].applied {
+		h.progress[node] = progress{boot, applied}
+	}
+}
 
 // AdmitProcess compares a member's process with those seen before. An inbound process may not replace a process that still answers.
 func (g *Group) AdmitProcess(p peer.Identity, inbound bool) *peer.Refused {
