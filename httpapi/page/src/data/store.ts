@@ -352,6 +352,9 @@ let checked: Promise<unknown> | undefined;
 /** awaitCheck makes the reads of a list wait until the copy from which the page started is checked, or replaced. */
 export const awaitCheck = (checking: Promise<unknown>) => void (checked = checking);
 
+/** whenChecked resolves when that has happened. The lists are known then. */
+export const whenChecked = (): Promise<unknown> => Promise.resolve(checked);
+
 /** awaitSnapshot makes readList wait for the saved to-dos before it decides that some are missing. */
 export const awaitSnapshot = (loading: Promise<unknown>) => void (resumed = loading);
 

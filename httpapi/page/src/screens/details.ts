@@ -6,7 +6,7 @@ import { computed, effect, h, icon, onCleanup, setProp, signal } from "../base/v
 import { findEntry, rowKey } from "../data/changes.ts";
 import { get } from "../data/client.ts";
 import { closeEntry, route } from "../data/route.ts";
-import { lists, mayWrite, putEntry } from "../data/store.ts";
+import { lists, mayWrite, putEntry, whenChecked } from "../data/store.ts";
 import { focusedKey, moveToList, setFields, toggleDone } from "../ui/actions.ts";
 import { conflictPrompts } from "../ui/conflicts.ts";
 import { isPhone } from "../ui/dock.ts";
@@ -114,7 +114,9 @@ export function entryPanel(list: string, id: number): HTMLElement {
   const known = computed(() => findEntry(list, id));
   const missing = signal(false);
   if (!known())
-    get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`).then(putEntry, () => missing.set(true));
+    whenChecked() // drafts are kept by the id of the list
+      .then(() => get<Entry>(`/v1/lists/${encodeURIComponent(list)}/entries/${id}`))
+      .then(putEntry, () => missing.set(true));
   const aimKeys = (e = known()): void => focusedKey.set(e ? rowKey(e) : ""); // shortcuts act on the to-do that the panel shows
   aimKeys();
   const props = { class: "details", tabindex: -1, "aria-label": t.todo };
