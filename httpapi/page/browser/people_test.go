@@ -325,7 +325,7 @@ const workingPushJS = `{
 	};
 }`
 
-// The switch leads through installing, and subscribes with notices. Ann was not invited, so she gets no default reminder.
+// The switch leads through installing, and subscribes with notices. Ann has the first account, and gets the default reminder too.
 func TestSwitchForThisPhone(t *testing.T) {
 	t.Parallel()
 	ann := withAccounts(t, start(t, 1))["ann"].asPhone()
@@ -335,8 +335,8 @@ func TestSwitchForThisPhone(t *testing.T) {
 	ann.tapOn("[role=switch]")
 	ann.tapOn(".install .btn.plain")
 	chosen := func() string { return ann.eval(reminderChoicesJS) }
-	waitFor(t, ",push true", chosen)
-	waitFor(t, "", func() string { // the switch ignores taps until the first message was tried
+	waitFor(t, "PT0S,push true", chosen)
+	waitFor(t, "PT0S", func() string { // the switch ignores taps until the first message was tried
 		if ann.eval(`document.querySelector("[role=switch]").ariaChecked`) == "true" {
 			ann.tapOn("[role=switch]")
 		}

@@ -210,9 +210,9 @@ let sending = true; // until resumeQueue, so that no new change overtakes those 
 async function sendQueue(): Promise<void> {
   if (sending) return;
   sending = true;
-  for (let c; (c = pending()[0]); ) {
+  for (let c, wasHeld = false; (c = pending()[0]); wasHeld = true) {
     try {
-      await sendOne(c);
+      await sendOne(c, wasHeld);
     } catch (error) {
       if (error instanceof Unreachable) await until(connected); // connecting reveals whether a backup was restored meanwhile
       else update(c, { stuck: error instanceof Error ? String(error) : problemText(error) });
@@ -237,7 +237,8 @@ function write(c: Change, method: string, path: string | (() => string), body: u
 /** madeAt returns the query parameter that says when a change was made, or "". */
 const madeAt = (c: Change, separator: string) => (knownVersion >= 3 && isLate(c, Date.now()) ? `${separator}at=${c.at}` : "");
 
-async function sendOne(c: Change): Promise<void> {
+/** sendOne sends a change. wasHeld says that it stood behind another request. */
+async function sendOne(c: Change, wasHeld: boolean): Promise<void> {
   if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
   if (c.undo) {
     if (c.rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
@@ -245,7 +246,7 @@ async function sendOne(c: Change): Promise<void> {
     return handleReply(c, await write(c, "POST", "/v1/undo", c.body));
   }
   if (!knownVersion) await clusterVersion();
-  if (c.isFirst && (!connected() || hasWaited(c, Date.now()))) await import("../screens/twins.ts").then((m) => m.dropIfTwin(c), () => {});
+  if (c.isFirst && (wasHeld || !connected() || hasWaited(c, Date.now()))) await import("../screens/twins.ts").then((m) => m.dropIfTwin(c), () => {});
   if (!queue().includes(c)) return;
   if (!c.body) {
     if (isUndone(c)) return drop(c);
