@@ -11,7 +11,7 @@ export const machine = { now: Number(process.env.NOW), online: process.env.ONLIN
 setMaxListeners(0);
 const events = new EventTarget();
 const createElement = () => ({ getAttribute() {}, setAttribute() {}, append() {} }); // some modules make an element when they load
-const document = Object.assign(new EventTarget(), { hidden: false, documentElement: {}, querySelectorAll: () => [], createElement });
+const document = Object.assign(new EventTarget(), { hidden: false, documentElement: { classList: { toggle() {} } }, querySelectorAll: () => [], createElement });
 let connection = new AbortController();
 
 class StandingDate extends Date {
@@ -92,6 +92,7 @@ Object.assign(globalThis, {
   document,
   location: new URL(origin),
   history: {},
+  getComputedStyle: () => ({}),
   matchMedia: () => new EventTarget(),
   indexedDB: { open: openDatabase },
   addEventListener: events.addEventListener.bind(events),
