@@ -48,7 +48,7 @@ func TestFirstRenderBudget(t *testing.T) {
 	if fromCopy > 150 {
 		t.Errorf("the first list of the copy took %.0f ms of CPU, want at most 150", fromCopy)
 	}
-	devTools(b, page.RemoveScriptToEvaluateOnNewDocument, page.RemoveScriptToEvaluateOnNewDocumentParams{Identifier: script.Identifier})
+	devTools(b, page.RemoveScriptToEvaluateOnNewDocument, page.RemoveScriptToEvaluateOnNewDocumentParams(script))
 
 	b.bypassWorker() // as over plain HTTP
 	devTools(b, performance.Enable, performance.EnableParams{})
