@@ -23,6 +23,7 @@ func withSlowSnapshots(t *testing.T) (s *sim, away string, stop func()) {
 	}
 	s.startCluster(3)
 	away = s.followers()[0]
+	time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 	s.crash(away)
 	s.addAtLeader(500)
 	s.await("the log to be truncated", func() bool { return first(s.leader().group().logs().FirstIndex()) > 300 })

@@ -409,6 +409,7 @@ func TestDistantFollowerNeedsOneSnapshot(t *testing.T) {
 		s.startCluster(3)
 		s.lead, s.far = s.resolve("leader"), s.followers()[0]
 		s.mustAdd(s.lead, 1)
+		time.Sleep(time.Second) // the log is held for a minute for a node that dies before it has caught up
 		s.crash(s.far)
 		s.attach(s.lead, mib)
 		s.addAtLeader(200)
