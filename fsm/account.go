@@ -240,11 +240,8 @@ func (r rows) person(id string) (p Person, ok bool) {
 	return decodePerson(key, b), true
 }
 
-func (r rows) people() (all []Person) {
-	r.Scan(string(tabPerson), after(string(tabPerson)), func(key string, payload []byte) bool {
-		all = append(all, decodePerson(key, payload))
-		return true
-	})
+func (r rows) people() []Person {
+	all := decodeRows(r, string(tabPerson), decodePerson)
 	slices.SortFunc(all, func(a, b Person) int { return strings.Compare(a.Name, b.Name) })
 	return all
 }

@@ -24,13 +24,8 @@ func decodeRight(b []byte) todo.Right {
 }
 
 // sharedNums returns the numbers of the lists that others share with a person, including those in the trash.
-func (r rows) sharedNums(person string) (nums []uint64) {
-	prefix := textKey(tabShared, person)
-	r.Scan(prefix, after(prefix), func(key string, _ []byte) bool {
-		nums = append(nums, lastNum(key))
-		return true
-	})
-	return nums
+func (r rows) sharedNums(person string) []uint64 {
+	return decodeRows(r, textKey(tabShared, person), func(key string, _ []byte) uint64 { return lastNum(key) })
 }
 
 // sharedWith returns the lists that others share with a person, by their stored names.
@@ -44,13 +39,9 @@ func (r rows) sharedWith(person string) (lists []todo.List) {
 }
 
 // sharers returns the IDs of the people with whom a list is shared.
-func (r rows) sharers(num uint64) (ids []string) {
+func (r rows) sharers(num uint64) []string {
 	prefix := numKey(tabShare, num)
-	r.Scan(prefix, after(prefix), func(key string, _ []byte) bool {
-		ids = append(ids, key[len(prefix):])
-		return true
-	})
-	return ids
+	return decodeRows(r, prefix, func(key string, _ []byte) string { return key[len(prefix):] })
 }
 
 func sharedKey(person string, num uint64) string {

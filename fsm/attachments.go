@@ -65,10 +65,7 @@ func decodeLoose(b []byte) looseFile {
 }
 
 func (r rows) loose(file string) (f looseFile, ok bool) {
-	if b := r.Get(looseKey(file)); b != nil {
-		return decodeLoose(b), true
-	}
-	return f, false
+	return decodeRow(r.Get(looseKey(file)), decodeLoose)
 }
 
 // uploaded returns the bytes of a file that is being uploaded, or 0 if there is no such file.

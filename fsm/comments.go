@@ -115,13 +115,8 @@ func validComment(key string, payload []byte) bool {
 	return in.end() == nil && len(key) == 2*8 && lastNum(key) != 0 && c.Check() == nil && (c.File == nil || len(c.File.ID) == fileIDSize)
 }
 
-func (r rows) thread(num, id uint64) (all []todo.Comment) {
-	prefix := numKey(tabComment, num, id)
-	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
-		all = append(all, decodeComment(key, payload))
-		return true
-	})
-	return all
+func (r rows) thread(num, id uint64) []todo.Comment {
+	return decodeRows(r, numKey(tabComment, num, id), decodeComment)
 }
 
 func (r rows) comment(num, id, number uint64) (todo.Comment, bool) {

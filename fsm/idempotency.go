@@ -40,11 +40,7 @@ func fingerprint(payload []byte) string {
 }
 
 func (r *Replica) keyRow(key string) (row keyRow, ok bool) {
-	b := r.store.Rows().Get(key)
-	if b == nil {
-		return row, false
-	}
-	return decodeKeyRow(b), true
+	return decodeRow(r.store.Rows().Get(key), decodeKeyRow)
 }
 
 func decodeKeyRow(b []byte) keyRow {

@@ -78,19 +78,11 @@ func decodeToken(b []byte) JoinToken {
 }
 
 func (r rows) joinToken(id string) (t JoinToken, ok bool) {
-	b := r.Get(textKey(tabToken, id))
-	if b == nil {
-		return t, false
-	}
-	return decodeToken(b), true
+	return decodeRow(r.Get(textKey(tabToken, id)), decodeToken)
 }
 
-func (r rows) joinTokens() (tokens []JoinToken) {
-	r.Scan(string(tabToken), after(string(tabToken)), func(_ string, payload []byte) bool {
-		tokens = append(tokens, decodeToken(payload))
-		return true
-	})
-	return tokens
+func (r rows) joinTokens() []JoinToken {
+	return decodeRows(r, string(tabToken), func(_ string, payload []byte) JoinToken { return decodeToken(payload) })
 }
 
 // JoinToken returns the join token with the given ID, even if it has expired.

@@ -187,11 +187,7 @@ func decodeTrashed(b []byte) todo.Trashed {
 }
 
 func (r rows) trashed(num, id uint64) (t todo.Trashed, ok bool) {
-	b := r.Get(numKey(tabTrash, num, id))
-	if b == nil {
-		return t, false
-	}
-	return decodeTrashed(b), true
+	return decodeRow(r.Get(numKey(tabTrash, num, id)), decodeTrashed)
 }
 
 // Trash returns a page of the entries that were deleted from a list, and whether there are more. They are sorted by ID and come

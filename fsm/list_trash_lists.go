@@ -79,13 +79,9 @@ func (r rows) trashedList(name string) todo.List {
 }
 
 // trashedLists returns all lists in the trash that had a stored name, the most recently deleted first.
-func (r rows) trashedLists(name string) (lists []todo.List) {
+func (r rows) trashedLists(name string) []todo.List {
 	prefix := textKey(tabList, todo.TrashedNames(name))
-	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
-		lists = append(lists, decodeList(key[1:], payload))
-		return true
-	})
-	return lists
+	return decodeRows(r, prefix, func(key string, payload []byte) todo.List { return decodeList(key[1:], payload) })
 }
 
 // PurgeDeleted is the payload of TypePurgeDeleted. It deletes a list in the trash permanently, and never a live list of the same

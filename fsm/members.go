@@ -75,19 +75,11 @@ func decodeMember(b []byte) Member {
 }
 
 func (r rows) member(id string) (m Member, ok bool) {
-	b := r.Get(textKey(tabMember, id))
-	if b == nil {
-		return m, false
-	}
-	return decodeMember(b), true
+	return decodeRow(r.Get(textKey(tabMember, id)), decodeMember)
 }
 
-func (r rows) members() (members []Member) {
-	r.Scan(string(tabMember), after(string(tabMember)), func(_ string, payload []byte) bool {
-		members = append(members, decodeMember(payload))
-		return true
-	})
-	return members
+func (r rows) members() []Member {
+	return decodeRows(r, string(tabMember), func(_ string, payload []byte) Member { return decodeMember(payload) })
 }
 
 // Promote is the payload of TypePromote. It makes a NonVoter Known, so that the leader gives the member a vote once it has caught

@@ -327,11 +327,7 @@ func (r *Replica) applyDelivery(d Delivery, by *actor) Result {
 func messageKey(table byte, m *Message) string { return numKey(table, uint64(m.Next), m.Number) }
 
 func (r rows) message(table byte, next int64, number uint64) (m Message, ok bool) {
-	b := r.Get(numKey(table, uint64(next), number))
-	if b == nil {
-		return m, false
-	}
-	return decodeMessage(b), true
+	return decodeRow(r.Get(numKey(table, uint64(next), number)), decodeMessage)
 }
 
 // One of these numbers marks what follows in a row without reminders.

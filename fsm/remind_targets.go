@@ -93,11 +93,7 @@ func (t *Target) takeMessage(now int64) bool {
 func targetKey(owner, id string) string { return textKey(tabTarget, owner) + "/" + id }
 
 func (r rows) target(owner, id string) (t Target, ok bool) {
-	b := r.Get(targetKey(owner, id))
-	if b == nil {
-		return t, false
-	}
-	return decodeTarget(b), true
+	return decodeRow(r.Get(targetKey(owner, id)), decodeTarget)
 }
 
 func decodeTarget(b []byte) Target {
@@ -108,13 +104,8 @@ func decodeTarget(b []byte) Target {
 }
 
 // targets returns the targets of a person, in the order of their IDs.
-func (r rows) targets(owner string) (all []Target) {
-	prefix := targetKey(owner, "")
-	r.Scan(prefix, after(prefix), func(_ string, payload []byte) bool {
-		all = append(all, decodeTarget(payload))
-		return true
-	})
-	return all
+func (r rows) targets(owner string) []Target {
+	return decodeRows(r, targetKey(owner, ""), func(_ string, payload []byte) Target { return decodeTarget(payload) })
 }
 
 func (r *Replica) storeTarget(t *Target) {

@@ -178,6 +178,23 @@ func listKey(l *todo.List) string {
 	return textKey(tabList, l.Name)
 }
 
+// decodeRow decodes the result of Get. ok is false if there is no such row.
+func decodeRow[T any](payload []byte, decode func([]byte) T) (value T, ok bool) {
+	if payload == nil {
+		return value, false
+	}
+	return decode(payload), true
+}
+
+// decodeRows decodes all rows whose keys begin with a prefix, in the order of their keys.
+func decodeRows[T any](r rows, prefix string, decode func(key string, payload []byte) T) (all []T) {
+	r.Scan(prefix, after(prefix), func(key string, payload []byte) bool {
+		all = append(all, decode(key, payload))
+		return true
+	})
+	return all
+}
+
 func (r rows) entry(num, id uint64) (todo.Entry, bool) {
 	b := r.Get(numKey(tabEntry, num, id))
 	if b == nil {
