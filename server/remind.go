@@ -34,9 +34,7 @@ func (g *group) keepPushKey(l *consensus.Leadership) {
 		if key := courier.NewPushKey(); key != nil {
 			_, _ = l.Propose(l.Context(), fsm.Command{Type: fsm.TypeSecret, Version: 1, Payload: key.Command().Payload}) // the next round tries again
 		}
-		select {
-		case <-time.After(tick.Until(pushKeyCheck)):
-		case <-l.Context().Done():
+		if !tick.Wait(l.Context(), tick.Until(pushKeyCheck)) {
 			return
 		}
 	}

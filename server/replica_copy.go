@@ -101,12 +101,7 @@ func (l *replicaCopies) readPart(to string, body []byte) []byte {
 		return nil
 	}
 	l.idle[to].Reset(copyTimeout)
-	b := make([]byte, calls.PartBytes)
-	got, err := f.ReadAt(b, at)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil
-	}
-	return b[:got]
+	return calls.ReadPart(f, at)
 }
 
 func (l *replicaCopies) close() {

@@ -43,7 +43,7 @@ var layers = map[string][]string{
 	"todod/fsm":                        {"todod/fsm/todo", "todod/fsm/boltstore", "todod/fsm/internal/format0"},
 	"todod/fsm/internal/format0":       {"todod/fsm/todo", "todod/fsm/boltstore", "todod/fsm/boltfile"},
 	"todod/server/nodeerr":             {"todod/fsm"},
-	"todod/server/backups":             {"todod/server/datadir", "todod/server/nodeerr", "todod/fsm"},
+	"todod/server/backups":             {"todod/server/internal/tick", "todod/server/datadir", "todod/server/nodeerr", "todod/fsm"},
 	"todod/server/languages":           {},
 	"todod/server/clocks":              {},
 	"todod/server/dial":                {},

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -55,7 +56,7 @@ func (s *Schedule) OffSiteWarning() string {
 func (s *Schedule) runOffSite(ctx context.Context) {
 	for {
 		for s.paused() {
-			if !wait(ctx, checkEvery) {
+			if !tick.Wait(ctx, checkEvery) {
 				return
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"todod/fsm"
+	"todod/server/internal/tick"
 	"todod/server/nodeerr"
 )
 
@@ -148,7 +149,7 @@ func MakeDir(dir string) error {
 // Run makes backups until ctx ends. After a restart it resumes the schedule from the files.
 func (s *Schedule) Run(ctx context.Context) {
 	for began := time.Now(); !s.Ready() && !s.paused() && time.Since(began) < readyFor; {
-		if !wait(ctx, checkEvery) {
+		if !tick.Wait(ctx, checkEvery) {
 			return
 		}
 	}
@@ -162,7 +163,7 @@ func (s *Schedule) Run(ctx context.Context) {
 	}
 	var last failedAttempt
 	// Sleep in short steps, since the clock may jump and the machine may be suspended.
-	for ok := true; ok; ok = wait(ctx, min(s.Every, checkEvery)) {
+	for ok := true; ok; ok = tick.Wait(ctx, min(s.Every, checkEvery)) {
 		s.awake.Store(new(time.Now()))
 		s.watchFolder(ctx)
 		regular, extra := s.due()
@@ -220,15 +221,6 @@ func (f failedAttempt) next(s *Schedule, err error, epoch uint64) failedAttempt 
 }
 
 func (s *Schedule) paused() bool { return s.Paused != nil && s.Paused() }
-
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
 
 // report logs each failure. The first in a row is an event too.
 func (s *Schedule) report(err error) {

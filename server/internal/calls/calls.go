@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"time"
 
 	"todod/server/nodeerr"
@@ -91,6 +92,16 @@ func Outcome(err error) *nodeerr.Error {
 		return nodeerr.Refuse(nodeerr.NoLeader, "the leader cannot be reached: try again")
 	}
 	return nodeerr.New(nodeerr.Timeout, nodeerr.Unknown, "the connection to the leader broke before the outcome was known")
+}
+
+// ReadPart returns the part of a file that begins at an offset, or nil if the file cannot be read.
+func ReadPart(file io.ReaderAt, at int64) []byte {
+	b := make([]byte, PartBytes)
+	n, err := file.ReadAt(b, at)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return nil
+	}
+	return b[:n]
 }
 
 // JSON encodes a plain value. It panics if the value cannot be encoded.

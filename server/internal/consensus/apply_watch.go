@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/server/nodeerr"
 )
@@ -12,15 +13,18 @@ import (
 // applyStall is how long one call of Apply may take before the node is not ready. By then requests have timed out.
 const applyStall = 5 * time.Second
 
-// applyWatch wraps the state machine and notices when it makes no progress. Raft does not: the node still votes and appends.
+// applyWatch times the state machine and notices when it makes no progress. Raft does not: the node still votes and appends.
 type applyWatch struct {
 	raft.BatchingFSM
+	took  prometheus.Observer
 	began atomic.Pointer[time.Time] // of the running call, nil if there is none
 }
 
 func (w *applyWatch) ApplyBatch(logs []*raft.Log) []any {
-	w.began.Store(new(time.Now()))
+	began := time.Now()
+	w.began.Store(&began)
 	defer w.began.Store(nil)
+	defer func() { w.took.Observe(time.Since(began).Seconds()) }()
 	return w.BatchingFSM.ApplyBatch(logs)
 }
 

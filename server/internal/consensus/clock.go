@@ -128,9 +128,6 @@ func (g *Group) now() int64 {
 // agree, or else the time in the log, continued. It is never before the time in the log, but that can go back.
 func (g *Group) Now() time.Time { return time.UnixMilli(g.now()) }
 
-// clockOffset returns how far this node's clock is ahead of the median, 0 while that is unknown.
-func (g *Group) clockOffset() time.Duration { return g.clock().Offset }
-
 // ClockError returns how far a member's clock is ahead of the majority's, or of the cluster's time if no majority agrees. It is 0
 // if that is unknown or within ten seconds.
 func (g *Group) ClockError(id string) time.Duration {

@@ -234,11 +234,11 @@ func (g *Group) startRaft(found bool) (err error) {
 			}
 		}
 	}()
-	machine := raft.BatchingFSM(timedReplica{g.replica, g.metrics.applies})
+	machine := raft.BatchingFSM(g.replica)
 	if g.cfg.Simulation.Machine != nil {
 		machine = g.cfg.Simulation.Machine(machine)
 	}
-	g.applier.BatchingFSM = machine
+	g.applier.BatchingFSM, g.applier.took = machine, g.metrics.applies
 	if g.raft, err = raft.NewRaft(conf, &g.applier, g.cache, g.logs, snaps, g.trans); err != nil {
 		return nodeerr.StorageExit(err, "the log cannot be read")
 	}

@@ -152,17 +152,13 @@ func (l *Leadership) propose(ctx context.Context, typ fsm.Type, payload []byte) 
 
 // Propose proposes a command of the leader itself and waits for the result. It has no session, and passes no list process.
 func (l *Leadership) Propose(ctx context.Context, cmd fsm.Command) (fsm.Result, error) {
-	type outcome struct {
-		res fsm.Result
-		err error
-	}
 	if err := l.g.checkVersion(&cmd); err != nil {
 		return fsm.Result{}, err
 	}
-	ch := make(chan outcome, 1)
+	ch := make(chan answer, 1)
 	l.proposer.Submit(&pipeline.Request{
 		Cmd:  cmd,
-		Done: func(res fsm.Result, err error) { ch <- outcome{res, err} },
+		Done: func(res fsm.Result, err error) { ch <- answer{res, err} },
 	})
 	select {
 	case o := <-ch:

@@ -1,9 +1,6 @@
 package consensus
 
 import (
-	"time"
-
-	"github.com/hashicorp/raft"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"todod/server/pipeline"
@@ -20,18 +17,6 @@ type Metrics struct {
 	scrubs    prometheus.Counter
 	syncs     prometheus.Histogram
 	applies   prometheus.Histogram
-}
-
-// timedReplica measures how long the replica takes to apply log entries.
-type timedReplica struct {
-	raft.BatchingFSM
-	took prometheus.Observer
-}
-
-func (r timedReplica) ApplyBatch(logs []*raft.Log) []any {
-	began := time.Now()
-	defer func() { r.took.Observe(time.Since(began).Seconds()) }()
-	return r.BatchingFSM.ApplyBatch(logs)
 }
 
 // NewMetrics registers the metrics. current returns the running group, or nil.

@@ -283,26 +283,13 @@ func (r *readIndex) catchUpLoop() {
 		if at != last { // reset the backoff for each new target
 			last, pause = at, minCatchUpPause
 		}
-		if !r.awaitCatchUp(pause) {
+		if !tick.WaitOr(r.g.ctx, pause, r.catchUp.news) {
 			r.catchUp.Lock()
 			r.catchUp.running = false
 			r.catchUp.Unlock()
 			return
 		}
 	}
-}
-
-// awaitCatchUp waits until the next attempt is due. It returns false when the group stops.
-func (r *readIndex) awaitCatchUp(pause time.Duration) bool {
-	timer := time.NewTimer(pause)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-r.catchUp.news:
-	case <-r.g.ctx.Done():
-		return false
-	}
-	return true
 }
 
 // advanceCommit gives this follower the message that its leader would send: an empty AppendEntries after the committed

@@ -3,7 +3,6 @@ package restore
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"log/slog"
 	"slices"
@@ -299,12 +298,7 @@ func (s *Staging) chunk(body []byte) []byte {
 		return nil
 	}
 	defer f.Close()
-	b := make([]byte, calls.PartBytes)
-	n, err := f.ReadAt(b, req.At)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil
-	}
-	return b[:n]
+	return calls.ReadPart(f, req.At)
 }
 
 // handleQuery answers a leader that asks whether this node has a backup.
