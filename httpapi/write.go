@@ -42,7 +42,7 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	}
 	h := req.w.Header()
 	req.header("Todod-Index", strconv.FormatUint(res.Rev, 10))
-	if res.Code == todo.OK && changed(res.Items) {
+	if res.Code == todo.OK && (todo.Decision{Items: res.Items}).Changed() {
 		h["Todod-Rev"] = h["Todod-Index"]
 	}
 	if res.Replayed {
@@ -60,16 +60,6 @@ func (req *request) write(cmd todo.Command) (res fsm.Result, err error) {
 	}
 	req.applied = true
 	return res, nil
-}
-
-// changed reports whether a write changed something.
-func changed(items []todo.Item) bool {
-	for i := range items { // by index, because an item is large
-		if items[i].Changed {
-			return true
-		}
-	}
-	return false
 }
 
 // idempotencyKey returns the key of a request, "" if it has none.

@@ -51,8 +51,7 @@ func (c *Client) RemoveMember(ctx context.Context, id string, stolen bool) error
 	if stolen {
 		path += "?stolen=true"
 	}
-	_, err := c.do(ctx, call{method: http.MethodDelete, path: path}, nil)
-	return err
+	return c.delete(ctx, path)
 }
 
 // JoinGroup makes the only node of this client join another cluster. See RemoveMember for errors.

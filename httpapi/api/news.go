@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"net/http"
 	"net/url"
 	"time"
 )
@@ -37,6 +36,5 @@ func (c *Client) News(ctx context.Context, opt ReadOptions) (News, Meta, error) 
 // SetNewsSeen marks the news up to a time as seen, on all of the caller's devices. It needs cluster version 3.
 func (c *Client) SetNewsSeen(ctx context.Context, upTo time.Time) error {
 	seen := upTo.UTC().Format(time.RFC3339Nano)
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{NewsSeen: &seen}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{NewsSeen: &seen})
 }

@@ -38,18 +38,12 @@ func (c *Client) SetNotify(ctx context.Context, list string, on ...string) error
 
 // SetNotices turns notices and the daily summary on or off for a target. It needs cluster version 2.
 func (c *Client) SetNotices(ctx context.Context, id string, on bool) error {
-	method := http.MethodDelete
-	if on {
-		method = http.MethodPut
-	}
-	_, err := c.do(ctx, call{method: method, path: "/v1/reminders/targets/" + url.PathEscape(id) + "/notices", idempotent: true}, nil)
-	return err
+	return c.toggle(ctx, on, call{path: "/v1/reminders/targets/" + url.PathEscape(id) + "/notices", idempotent: true})
 }
 
 // SummaryAt sets the time of day, as 15:04, of the caller's daily summary. "" turns it off. It needs cluster version 2.
 func (c *Client) SummaryAt(ctx context.Context, at string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{SummaryAt: &at}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{SummaryAt: &at})
 }
 
 // Snooze reminds the caller of a to-do once, at most 30 days from now. It replaces an earlier snooze of that to-do, and needs

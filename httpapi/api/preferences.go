@@ -47,29 +47,30 @@ type PreferencesPatch struct {
 
 // SetDefaultReminder sets the preference DefaultRemind. It needs cluster version 2.
 func (c *Client) SetDefaultReminder(ctx context.Context, remind string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{DefaultRemind: &remind}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{DefaultRemind: &remind})
 }
 
 // AcknowledgeLostTargets ends the preference TargetsLost, until the next such restore.
 func (c *Client) AcknowledgeLostTargets(ctx context.Context) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{TargetsLost: new(false)}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{TargetsLost: new(false)})
 }
 
 // SetLanguage sets the preference Language. It needs cluster version 3.
 func (c *Client) SetLanguage(ctx context.Context, code string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{Language: &code}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{Language: &code})
 }
 
 // SetTimeZone sets the preference TZ. It needs cluster version 2.
 func (c *Client) SetTimeZone(ctx context.Context, tz string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{TZ: &tz}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{TZ: &tz})
 }
 
 // Preferences returns the caller's preferences.
 func (c *Client) Preferences(ctx context.Context) (Preferences, error) {
 	return get[Preferences](ctx, c, "/v1/preferences")
+}
+
+func (c *Client) patchPreferences(ctx context.Context, p PreferencesPatch) error {
+	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: p, idempotent: true}, nil)
+	return err
 }

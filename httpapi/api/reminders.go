@@ -112,12 +112,7 @@ func (c *Client) TestTarget(ctx context.Context, id string) error {
 
 // SetAlerts turns alerts about the cluster on or off for a target. Only admins get them. It needs cluster version 2.
 func (c *Client) SetAlerts(ctx context.Context, id string, on bool) error {
-	method := http.MethodDelete
-	if on {
-		method = http.MethodPut
-	}
-	_, err := c.do(ctx, call{method: method, path: "/v1/reminders/targets/" + url.PathEscape(id) + "/alerts"}, nil)
-	return err
+	return c.toggle(ctx, on, call{path: "/v1/reminders/targets/" + url.PathEscape(id) + "/alerts"})
 }
 
 // RetryReminders resends the failed messages.
@@ -128,16 +123,19 @@ func (c *Client) RetryReminders(ctx context.Context) (out Retried, err error) {
 
 // RemindAt sets the time of day, as 15:04, at which to-dos with only a date remind the caller. "" is 9:00.
 func (c *Client) RemindAt(ctx context.Context, at string) error {
-	_, err := c.do(ctx, call{method: http.MethodPatch, path: "/v1/preferences", in: PreferencesPatch{RemindAt: &at}, idempotent: true}, nil)
-	return err
+	return c.patchPreferences(ctx, PreferencesPatch{RemindAt: &at})
 }
 
 // Mute turns the reminders of a list off for the caller, or on again.
 func (c *Client) Mute(ctx context.Context, list string, off bool) error {
-	method := http.MethodDelete
-	if off {
-		method = http.MethodPut
+	return c.toggle(ctx, off, call{path: listPath(list) + "/mute"})
+}
+
+// toggle sends a call with PUT to turn something on, or with DELETE to turn it off.
+func (c *Client) toggle(ctx context.Context, on bool, r call) error {
+	if r.method = http.MethodDelete; on {
+		r.method = http.MethodPut
 	}
-	_, err := c.do(ctx, call{method: method, path: listPath(list) + "/mute"}, nil)
+	_, err := c.do(ctx, r, nil)
 	return err
 }
