@@ -124,9 +124,7 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 // checkLeader tells the user if the cluster has no majority while the command waits.
 func (t *tries) checkLeader(ctx context.Context, c *api.Client) {
 	for range leaderChecks {
-		select {
-		case <-time.After(leaderCheckEvery):
-		case <-ctx.Done():
+		if !cli.Sleep(ctx, leaderCheckEvery) {
 			return
 		}
 		if why := lostMajority(ctx, c); why != "" && ctx.Err() == nil {

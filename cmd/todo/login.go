@@ -99,7 +99,7 @@ func (a *app) saveSession(ctx context.Context, cmd *cobra.Command, c *api.Client
 		a.adoptZone(ctx, again)
 		tellOfLostTargets(ctx, again, cmd)
 		if cluster, err := again.Cluster(ctx); err == nil {
-			servers = withServers(servers, shareSession(secrets, secret, c, &cluster)...)
+			servers = appendMissing(servers, shareSession(secrets, secret, c, &cluster)...)
 		}
 	}
 	if err := cli.SaveCredentials(a.Credentials, secrets); err != nil {

@@ -112,9 +112,7 @@ func awaitFirstResult(ctx context.Context, c *api.Client, added api.Target) api.
 		if !all.Targets[i].LastTried.IsZero() {
 			return all.Targets[i]
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !cli.Sleep(ctx, pause) {
 			return added
 		}
 	}

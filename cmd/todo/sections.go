@@ -120,9 +120,9 @@ func orderSections(first bool) sectionEdit {
 		case cli.AtVersion(ctx, c, 3):
 			return editSections(ctx, c, list, names, first, opt)
 		}
-		order := appendNames(l.SectionNames(), names)
+		order := appendMissing(nil, slices.Concat(l.SectionNames(), names)...)
 		if first {
-			order = appendNames(names, order)
+			order = appendMissing(nil, slices.Concat(names, order)...)
 		}
 		_, meta, err = change(ctx, list, api.ListPatch{Sections: &order}, opt)
 		return []uint64{meta.Rev}, err
@@ -170,9 +170,9 @@ func distinctSections(names []string) (all []string) {
 	return all
 }
 
-// appendNames returns listed, followed by the names that it lacks.
-func appendNames(listed, names []string) (all []string) {
-	for _, name := range slices.Concat(listed, names) {
+// appendMissing appends the names that all lacks.
+func appendMissing(all []string, names ...string) []string {
+	for _, name := range names {
 		if !slices.Contains(all, name) {
 			all = append(all, name)
 		}

@@ -31,16 +31,7 @@ func shareSession(secrets map[string]string, secret string, c *api.Client, clust
 		if secrets[node] != secret && cluster.CA != "" { // the cluster's CA signs for nodes that have no other certificate
 			secrets[cli.AuthorityOf+node] = cluster.CA
 		}
-		secrets[node], servers = secret, withServers(servers, node)
-	}
-	return servers
-}
-
-func withServers(servers []string, more ...string) []string {
-	for _, node := range more {
-		if !slices.Contains(servers, node) {
-			servers = append(servers, node)
-		}
+		secrets[node], servers = secret, appendMissing(servers, node)
 	}
 	return servers
 }
@@ -77,7 +68,7 @@ func (a *app) refreshServers(ctx context.Context, c *api.Client, silent map[stri
 // address that the cluster no longer has. A name stays, because it may work from another network.
 func nextServers(saved, current []string, silent map[string]bool) []string {
 	var first, last []string
-	for _, node := range withServers(saved, current...) {
+	for _, node := range appendMissing(saved, current...) {
 		host := (&url.URL{Host: strings.TrimPrefix(node, "https://")}).Hostname()
 		if !silent[node] {
 			first = append(first, node)

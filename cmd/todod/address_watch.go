@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"todod/cmd/internal/cli"
 	"todod/server/datadir"
 )
 
@@ -54,9 +55,7 @@ func (c *addressChooser) watchAddress(ctx context.Context) {
 		if err := c.checkAddress(own, &last); err != nil {
 			c.log.Debug("could not check this node's address", "err", err)
 		}
-		select {
-		case <-time.After(addressCheckEvery):
-		case <-ctx.Done():
+		if !cli.Sleep(ctx, addressCheckEvery) {
 			return
 		}
 	}

@@ -24,8 +24,7 @@ func dismissCommand() *cobra.Command {
 		Example: "  todod dismiss backups_gone\n  todod dismiss off_site_overdue",
 		Args:    cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs), ValidArgs: []string{"backups_gone", "off_site_overdue"},
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if args[0] == "off_site_overdue" { // an older node would not know the route
 			if err := cli.NeedVersion(ctx, c, 4, cli.Feature{Name: "dismissing " + args[0]}); err != nil {
 				return err
@@ -36,5 +35,4 @@ func dismissCommand() *cobra.Command {
 		}
 		return printResult(cmd, &conn, map[string]string{"dismissed": args[0]}, "%s", done[args[0]])
 	})
-	return cmd
 }

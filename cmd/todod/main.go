@@ -60,6 +60,13 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 // operation is the body of a command that needs a client.
 type operation func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error
 
+// adminCommand gives cmd the flags of an admin's connection, and makes it run an operation at any node.
+func adminCommand(cmd *cobra.Command, conn *cli.Connection, do operation) *cobra.Command {
+	conn.AddAdminFlags(cmd)
+	cmd.RunE = withClient(conn, conn.Client, do)
+	return cmd
+}
+
 // withClient returns a RunE function that runs an operation with a client and a timeout.
 func withClient(conn *cli.Connection, client func() (*api.Client, error), do operation) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {

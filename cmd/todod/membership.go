@@ -277,8 +277,7 @@ func transferCommand(env func(string) string) *cobra.Command {
 		Example: "  todod transfer\n  todod transfer n2",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		before, err := c.Cluster(ctx)
 		if err != nil {
 			return err
@@ -303,7 +302,6 @@ func transferCommand(env func(string) string) *cobra.Command {
 		}
 		return printResult(cmd, &conn, map[string]any{"leader": now.Leader, "term": now.Term}, "%s leads now, in term %d", now.Leader, now.Term)
 	})
-	return cmd
 }
 
 // memberIDs completes the IDs of members, if a node answers within a second.

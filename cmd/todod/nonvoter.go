@@ -23,8 +23,7 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		Example: "  todod promote n2",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: memberIDs(&conn, env),
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		id := args[0]
 		if id == "" {
 			return cli.UsageError("the ID of the node must not be empty")
@@ -48,7 +47,6 @@ gets its vote when it has returned and caught up. Promotion needs a leader: afte
 		}
 		return printResult(cmd, &conn, map[string]string{"promoted": id}, "%s is a voter now", id)
 	})
-	return cmd
 }
 
 const (

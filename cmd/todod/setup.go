@@ -374,9 +374,7 @@ func awaitClock(ctx context.Context, now func() time.Time) error {
 	wait, cancel := context.WithTimeout(ctx, clockTimeout)
 	defer cancel()
 	for !now().After(built) {
-		select {
-		case <-time.After(time.Second):
-		case <-wait.Done():
+		if !cli.Sleep(wait, time.Second) {
 			return errors.New("the clock of this machine says " + now().Format(time.DateOnly) + ": set it, for example with 'timedatectl set-ntp true', then run setup again")
 		}
 	}

@@ -66,15 +66,13 @@ func userResetCommand() *cobra.Command {
 		Example: "  todod user reset ann",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		link, err := c.ResetPerson(ctx, args[0])
 		if err != nil {
 			return err
 		}
 		return printLink(cmd, &conn, link)
 	})
-	return cmd
 }
 
 func userRemoveCommand() *cobra.Command {
@@ -85,14 +83,12 @@ func userRemoveCommand() *cobra.Command {
 		Example: "  todod user remove eve",
 		Args:    cobra.ExactArgs(1), ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
 		if err := c.DismissPerson(ctx, args[0]); err != nil {
 			return err
 		}
 		return printResult(cmd, &conn, map[string]string{"removed": args[0]}, "%s can no longer sign in", args[0])
 	})
-	return cmd
 }
 
 func userListCommand() *cobra.Command {
@@ -102,8 +98,7 @@ func userListCommand() *cobra.Command {
 		Example: "  todod user list",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		all, err := c.People(ctx)
 		if err != nil {
 			return err
@@ -117,7 +112,6 @@ func userListCommand() *cobra.Command {
 		}
 		return cli.Table(cmd.OutOrStdout(), rows)
 	})
-	return cmd
 }
 
 func auditCommand() *cobra.Command {
@@ -128,8 +122,7 @@ func auditCommand() *cobra.Command {
 		Example: "  todod audit\n  todod audit --output json",
 		Args:    cobra.NoArgs, ValidArgsFunction: cobra.NoFileCompletions,
 	}
-	conn.AddAdminFlags(cmd)
-	cmd.RunE = withClient(&conn, conn.Client, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
+	return adminCommand(cmd, &conn, func(ctx context.Context, c *api.Client, cmd *cobra.Command, _ []string) error {
 		page, err := c.Audit(ctx, "")
 		for next := page.Next; conn.JSON() && err == nil && next != ""; {
 			var more api.Audit
@@ -149,5 +142,4 @@ func auditCommand() *cobra.Command {
 		}
 		return cli.Table(cmd.OutOrStdout(), rows)
 	})
-	return cmd
 }

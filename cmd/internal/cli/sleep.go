@@ -5,10 +5,12 @@ import (
 	"time"
 )
 
-// Sleep returns after d, or earlier if ctx ends.
-func Sleep(ctx context.Context, d time.Duration) {
+// Sleep pauses for d. It returns false if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
+		return false
 	case <-time.After(d):
+		return true
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"todod/cmd/internal/cli"
 	"todod/cmd/todo/show"
 	"todod/httpapi/api"
 )
@@ -144,10 +145,7 @@ func (m *model) follow(send func(tea.Msg)) {
 		}
 		if m.ctx.Err() == nil {
 			send(changedMsg{})
-			select {
-			case <-time.After(pause):
-			case <-m.ctx.Done():
-			}
+			cli.Sleep(m.ctx, pause)
 		}
 	}
 }
