@@ -27,7 +27,7 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	if err := errors.Join(err1, err2); err != nil {
 		return Remains{}, err
 	}
-	r := Remains{Open: true}
+	r, sum := Remains{Open: true}, uint32(0)
 	for i, n := range numbers {
 		b, err := os.ReadFile((&Log{dir: dir}).path(n))
 		if err != nil {
@@ -39,13 +39,13 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 			r.Open = true
 			continue
 		case !ok:
-			s = &segment{salt: saltOf(b[headerSize:])}
+			s = guessHeader(b, sum)
 		case s.first == 0: // the log was cleared
 			r = Remains{}
 		default:
 			r.Last = max(r.Last, s.first-1)
 		}
-		r.scan(s, b, after, opt.End == nil && i == len(numbers)-1)
+		sum = r.scan(s, b, after, opt.End == nil && i == len(numbers)-1)
 	}
 	if len(numbers) > 0 && numbers[len(numbers)-1] < m.newest && (m.stamp == opt.Stamp || opt.Stamp == 0) {
 		r.Open = true
@@ -56,8 +56,8 @@ func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	return r, nil
 }
 
-// scan adds the entries in the file b. It sets Open unless it sees where the records end.
-func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) {
+// scan adds the entries in the file b. It sets Open unless it sees where the records end. It returns the sum of the last one.
+func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint32 {
 	before, used := s.before, len(bytes.TrimRight(b, "\x00"))
 	at := headerSize // the end of the last record
 	for from := at; from < used && from+recordSize <= len(b); {
@@ -72,7 +72,7 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) {
 		}
 		if e == nil && from == at && mayBeTorn && torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
 			r.Open = len(b) < int(s.size) && (isNext || len(rest) < sector) || s.size == 0 && at == headerSize
-			return
+			return before
 		}
 		if !isNext {
 			from++
@@ -86,6 +86,7 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) {
 		from = at
 	}
 	r.Open = at+recordSize > len(b) && len(b) != int(s.size) || at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1
+	return before
 }
 
 // intactEntry returns the entry of the record at the beginning of b, or nil. The sum before it may be lost. A command has a
@@ -113,6 +114,26 @@ func mend(b []byte, salt uint32) {
 			b[bit/8] ^= 1 << (bit % 8)
 		}
 	}
+}
+
+// guessHeader stands in for the damaged header of the file b. before is the last sum of the file before it. Any 25 bytes are a record
+// for some salt. So the salt of the first record counts only if its sum or the second record confirms it.
+func guessHeader(b []byte, before uint32) *segment {
+	s := &segment{before: binary.BigEndian.Uint32(b[24:]), salt: binary.BigEndian.Uint32(b[28:])}
+	first := b[headerSize:]
+	salt, size := saltOf(first), recordSize+uint64(binary.BigEndian.Uint32(first[4:]))
+	if size > uint64(len(first)) {
+		return s
+	}
+	for _, before := range []uint32{s.before, before} {
+		if _, _, ok := parseRecord(first, salt, before, binary.BigEndian.Uint64(first[8:]), new(raft.Log)); ok {
+			return &segment{before: before, salt: salt}
+		}
+	}
+	if !zero(first[:recordSize]) && isRecord(first[size:], salt) {
+		s.salt = salt
+	}
+	return s
 }
 
 // saltOf returns the salt with which the record at the beginning of b was written. It runs the CRC of its check backwards.

@@ -1,0 +1,124 @@
+package segment
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"todod/fsm"
+)
+
+// smallLog is a log of three segments after a crash.
+type smallLog struct {
+	all   []*raft.Log
+	end   End
+	names []string // the manifest is the last
+	files [][]byte
+}
+
+func newSmallLog(f *testing.F) *smallLog {
+	s, dir := &smallLog{all: commands(1, 18, 0)}, f.TempDir()
+	l := open(f, dir, Options{Size: 3 * sector})
+	for some := range slices.Chunk(s.all, 2) {
+		store(f, l, some)
+	}
+	s.end = l.End()
+	paths, _ := filepath.Glob(filepath.Join(dir, "*"+suffix))
+	for _, path := range append(paths, filepath.Join(dir, manifestName)) {
+		s.names, s.files = append(s.names, filepath.Base(path)), append(s.files, read(f, path))
+	}
+	if err := l.Close(); err != nil || len(paths) < 3 {
+		f.Fatalf("%d segments, %v", len(paths), err)
+	}
+	return s
+}
+
+// copyWith returns a copy of the log in which one file has other content.
+func (s *smallLog) copyWith(t *testing.T, file int, content []byte) string {
+	dir := t.TempDir()
+	for i, b := range s.files {
+		if i == file {
+			b = content
+		}
+		write(t, filepath.Join(dir, s.names[i]), b)
+	}
+	return dir
+}
+
+// FuzzSalvage overwrites and cuts one file. Salvage returns only entries that were written, in order. It finds the files after the
+// damaged one, and hides no lost end that a crash cannot explain.
+func FuzzSalvage(f *testing.F) {
+	s := newSmallLog(f)
+	f.Add(uint8(0), uint16(0), []byte{}, uint16(0), false)
+	f.Add(uint8(0), uint16(20), []byte{0xff}, uint16(0), true)
+	f.Add(uint8(1), uint16(headerSize+4), []byte{0xff, 0xff}, uint16(0), false)
+	f.Add(uint8(1), uint16(headerSize+25), make([]byte, 40), uint16(0), true)
+	f.Add(uint8(0), uint16(headerSize-8), make([]byte, 16), uint16(0), true) // the header and the first record
+	f.Add(uint8(1), uint16(0), make([]byte, headerSize), uint16(0), true)
+	f.Add(uint8(2), uint16(0), []byte{}, uint16(900), false)
+	f.Fuzz(func(t *testing.T, file uint8, at uint16, with []byte, cut uint16, stopped bool) {
+		i := int(file) % len(s.files)
+		b := bytes.Clone(s.files[i])
+		copy(b[int(at)%len(b):], with)
+		b = b[:len(b)-int(cut)%(len(b)+1)]
+		opt := Options{Owner: "n1", Stamp: 1}
+		if stopped {
+			opt.End = &s.end
+		}
+		got, err := Salvage(s.copyWith(t, i, b), 0, opt)
+		if err != nil {
+			t.Fatal(err)
+		}
+		last := uint64(0)
+		for _, e := range got.Entries {
+			if e.Index <= last || e.Index > s.end.Index || !equal([]*raft.Log{e}, s.all[e.Index-1:e.Index]) {
+				t.Fatalf("entry %d after %d was never written: %+v", e.Index, last, e)
+			}
+			last = e.Index
+		}
+		newest := len(s.files) - 2
+		mayBeTorn := i == newest && !stopped && len(with) > 0
+		if !mayBeTorn && !got.Open && got.Last != s.end.Index || i < newest && last != s.end.Index || bytes.Equal(b, s.files[i]) && len(got.Entries) != len(s.all) {
+			t.Fatalf("%d entries up to %d, last %d, open %v", len(got.Entries), last, got.Last, got.Open)
+		}
+	})
+}
+
+// FuzzManifest gives an intact log any manifest. Open refuses the log or keeps every entry, and a manifest without its checksum has no
+// effect.
+func FuzzManifest(f *testing.F) {
+	s := newSmallLog(f)
+	file := len(s.files) - 1
+	f.Add(s.files[file], false, uint64(0), uint64(0), int64(0))
+	f.Add(s.files[file][:9], false, uint64(0), uint64(0), int64(0))
+	f.Add([]byte{}, true, uint64(1), uint64(file), int64(headerSize))
+	f.Add([]byte{}, true, uint64(1), uint64(file+1), int64(-1))
+	f.Fuzz(func(t *testing.T, raw []byte, valid bool, stamp, newest uint64, cut int64) {
+		dir, want := s.copyWith(t, file, raw), manifest{stamp, newest, cut}
+		if valid {
+			out, err := os.OpenFile(filepath.Join(dir, manifestName), os.O_WRONLY, 0)
+			if err = errors.Join(err, (&manifestFile{file: out, manifest: want}).write(), out.Close()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		m, err := readManifest(dir)
+		if err != nil || valid && m != want {
+			t.Fatalf("%+v became %+v, %v", want, m, err)
+		}
+		l, err := tryOpen(dir, Options{Stamp: 1})
+		if missing := m.stamp == 1 && m.newest > uint64(file); missing != errors.Is(err, fsm.ErrDamaged) || !missing && err != nil {
+			t.Fatalf("%+v: %v", m, err)
+		} else if missing {
+			return
+		}
+		defer l.Close()
+		if got := content(t, l); !equal(got, s.all) {
+			t.Fatalf("%+v left %d entries", m, len(got))
+		}
+	})
+}
