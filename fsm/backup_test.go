@@ -260,8 +260,9 @@ func TestGoldenBackups(t *testing.T) {
 }
 
 func FuzzBackup(f *testing.F) {
-	b := populatedNode(f).backup()
-	f.Add(b[:len(b)-sha256.Size])
+	for _, b := range [][]byte{populatedNode(f).backup(), version4Backup(f)} {
+		f.Add(b[:len(b)-sha256.Size])
+	}
 	f.Fuzz(func(t *testing.T, data []byte) {
 		sum := sha256.Sum256(data) // the fuzzer cannot guess the hash
 		for _, data := range [][]byte{data, append(bytes.Clone(data), sum[:]...)} {

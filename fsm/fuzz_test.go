@@ -67,6 +67,7 @@ func FuzzTodoPayload(f *testing.F) {
 	f.Add(todoCommand(todo.Op{Kind: todo.Patch, List: "bob", ID: 1, At: 2, Fields: todo.Fields{Set: todo.FieldNotes | todo.FieldX, More: &allFields}}).Payload)
 	f.Add(todoCommand(todo.Op{Kind: todo.Undo, Rev: 300}).Payload)
 	f.Add(todoCommand(deleteOp("bob", 1), restoreOp("bob", 1), deleteOp("bob", 1), purgeOp("bob", 1)).Payload)
+	f.Add(todoCommand(version4Ops()...).Payload)
 	for _, c := range seedCommands()[:2] {
 		f.Add(c.Payload)
 	}
@@ -119,6 +120,7 @@ func FuzzRow(f *testing.F) {
 	f.Add("PA", (&Person{Name: "ann", Role: Admin, Password: "p", Since: testTime, Link: "l", LinkEnd: testTime}).append(boltstore.NewRow(0)))
 	f.Add("C1", (&Credential{Person: "A", Token: true, Lists: []string{"a", "b"}, Name: "curl", Since: testTime, Idle: 1, End: testTime}).append(boltstore.NewRow(0)))
 	f.Add("A1", appendAudit(boltstore.NewRow(0), &AuditRecord{Time: testTime, Who: "A", Action: AuditAdd, Person: "B", Of: "x"}))
+	f.Add("f1", appendBytes(appendBytes(appendUvarints(boltstore.NewRow(0), 3, testTime, 9), "payer"), "request"))
 	f.Add("", []byte{2})
 	f.Fuzz(func(t *testing.T, key string, row []byte) {
 		key = "x" + key
@@ -142,7 +144,8 @@ func FuzzRow(f *testing.F) {
 		_ = new(meta).Decode(row[1:])
 		for _, decode := range []func(){func() { decodeEntry(row[1:]) }, func() { decodeList("bob", row[1:]) },
 			func() { decodeTrashed(row[1:]) }, func() { decodeTrace(row[1:]) }, func() { decodeNames(row[1:]) }, func() { decodeToken(row[1:]) }, func() { decodeRight(row[1:]) },
-			func() { decodePerson("P1", row[1:]) }, func() { decodeCredential("C1", row[1:]) }, func() { decodeAudit("A12345678", row[1:]) }} {
+			func() { decodePerson("P1", row[1:]) }, func() { decodeCredential("C1", row[1:]) }, func() { decodeAudit("A12345678", row[1:]) },
+			func() { decodeLoose(row[1:]) }, func() { decodeSubject(row[1:]) }} {
 			func() {
 				defer func() {
 					if p := recover(); p != nil {

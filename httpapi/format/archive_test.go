@@ -85,6 +85,8 @@ func TestArchivesBeyondTheLimitsYieldNothing(t *testing.T) {
 
 func FuzzArchive(f *testing.F) {
 	f.Add(zipOf("a [1].csv", "TYPE,CONTENT\ntask,a", "b.md", "- [ ] b"))
+	f.Add(zipOf("todod.json", exportWithFile("photo"), "attachments/1/tap.jpg", "photo", "Thumbs.db", ""))
+	f.Add(asZip64(zipOf("a.csv", "title\na")))
 	f.Fuzz(func(t *testing.T, file string) { checkStorable(t, importIn(file)) })
 }
 

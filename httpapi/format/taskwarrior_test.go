@@ -112,7 +112,8 @@ func schedules(entries []*Entry) string {
 
 func FuzzTaskwarrior(f *testing.F) {
 	fuzz(f, Find(Task), `[{"uuid":"a","description":"b","due":"20261218T230000Z","tags":["x"],"annotations":[{"entry":"","description":"n"}],"recur":"2w","wait":"x"}]`,
-		`[{"description":"a","todod":"{\"title\":\"a\",\"above\":\"b\",\"x\":{\"c\":1}}"}]`, `[{"status":"deleted"},{"status":"recurring"}]`)
+		`[{"description":"a","todod":"{\"title\":\"a\",\"above\":\"b\",\"x\":{\"c\":1}}"}]`, `[{"status":"deleted"},{"status":"recurring"}]`,
+		`[{"description":"a","status":"recurring","scheduled":"20261205T090000Z","due":"20261207T170000Z","recur":"weekly","until":"20270117T230000Z"}]`)
 }
 
 func TestRecurrences(t *testing.T) {

@@ -3,6 +3,9 @@ package mention
 import (
 	"strings"
 	"testing"
+	"unicode/utf8"
+
+	"todod/fsm/todo/fold"
 )
 
 func found(n Names, text string) string {
@@ -50,4 +53,38 @@ func TestFind(t *testing.T) {
 	if got := len(n.Find(strings.Repeat("@eve ", 800))); got != Max {
 		t.Errorf("found %d", got)
 	}
+}
+
+// FuzzFind checks that mentions are in order, which the codec needs, and that each spells a name of its person.
+func FuzzFind(f *testing.F) {
+	f.Add("Jörg Maß", "@jorg mass, @JÖRG and @eve.")
+	f.Add("Ann Berg", "@Ann@ann berg a@eve.org https://example.org/@eve")
+	f.Add("小明", "请@小明看 @Jose\u0301")
+	f.Fuzz(func(t *testing.T, display, text string) {
+		if !utf8.ValidString(display) || !utf8.ValidString(text) {
+			return
+		}
+		var n, reversed Names
+		people := [][2]string{{"p", display}, {"eve", ""}, {"ann", "Ann Lee"}, {"josé", "Ann"}}
+		spells := map[[2]string]bool{}
+		for i, p := range people {
+			other := people[len(people)-1-i]
+			n.Add(p[0], p[0], p[1])
+			reversed.Add(other[0], other[0], other[1])
+			firstName, _, _ := strings.Cut(p[1], " ")
+			for _, name := range []string{p[0], p[1], strings.TrimSuffix(firstName, ",")} {
+				spells[[2]string{p[0], fold.String(name)}] = true
+			}
+		}
+		all, end := n.Find(text), 0
+		for _, m := range all {
+			if m.From < end || text[m.From] != '@' || !utf8.ValidString(text[:m.To]) || !spells[[2]string{m.Person, fold.String(text[m.From+1 : m.To])}] {
+				t.Fatalf("%q has %+v", text, all)
+			}
+			end = m.To
+		}
+		if len(all) > Max || found(n, text) != found(reversed, text) {
+			t.Fatalf("%q has %q, and %q with the people in reverse", text, found(n, text), found(reversed, text))
+		}
+	})
 }

@@ -36,3 +36,16 @@ test("other files have no size", () => {
   ];
   for (const hex of others) assert.equal(pictureSize(bytes(hex)), undefined, hex);
 });
+
+test("a header with any byte changed has a size in whole pixels or none, and its beginning has no other", () => {
+  for (const hex of Object.values(headers)) {
+    for (let at = 0; at < bytes(hex).byteLength; at++) {
+      for (const value of [0x00, 0x01, 0x21, 0x2c, 0x80, 0xc0, 0xff]) {
+        const file = new Uint8Array(bytes(hex)).fill(value, at, at + 1);
+        const size = pictureSize(file.buffer);
+        assert.ok(size?.every((side) => Number.isInteger(side) && side > 0) ?? true, `${hex}: ${value} at ${at}`);
+        assert.deepEqual(pictureSize(file.buffer.slice(0, at + 1)) ?? size, size);
+      }
+    }
+  }
+});
