@@ -1,6 +1,7 @@
 package format
 
 import (
+	"cmp"
 	"encoding/json"
 	"regexp"
 	"strings"
@@ -186,6 +187,9 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 		return ok
 	}
 	for words, typed := range r.asTyped(text) {
+		if m := todoistMonthDays.FindStringSubmatch(words); m != nil {
+			words = m[1] + " month on the " + asOrdinals(m[2]) + m[3]
+		}
 		for _, phrase := range todoistPhrases {
 			words = phrase.form.ReplaceAllString(words, phrase.means)
 		}
@@ -216,6 +220,19 @@ func dependsOnToday(e *Entry, line string, typed quick.Options) bool {
 	return later != e.Date && next.advance() && later != next.Date && !strings.Contains(line, "starting")
 }
 
+// todoistMonthDays matches "every 15, 30". The days are read as ordinals, so that February gets its last day for the 30th.
+var todoistMonthDays = regexp.MustCompile(`^(every!?) ([0-9]{1,2}(?:, ?[0-9]{1,2})*)\.?( (?:at|starting|until) .*|)$`)
+
+// asOrdinals turns "1, 30" into "1st and 30th".
+func asOrdinals(numbers string) string {
+	days := strings.Split(numbers, ",")
+	for i, day := range days {
+		day = strings.TrimLeft(day, " 0")
+		days[i] = day + cmp.Or(map[string]string{"1": "st", "21": "st", "31": "st", "2": "nd", "22": "nd", "3": "rd", "23": "rd"}[day], "th")
+	}
+	return strings.Join(days, " and ")
+}
+
 // todoistPhrases rewrites the phrases that mean something else in Todoist than in a typed line.
 var todoistPhrases = []struct {
 	form  *regexp.Regexp
@@ -228,7 +245,6 @@ var todoistPhrases = []struct {
 	{regexp.MustCompile(` (?:in the )?afternoon( starting|$)`), " at 12:00$1"},
 	{regexp.MustCompile(` (?:in the )?evening( starting|$)`), " at 19:00$1"},
 	{regexp.MustCompile(` (?:at )?night( starting|$)`), " at 22:00$1"},
-	{regexp.MustCompile(`^(every!?) ([0-9]{1,2}(?:, ?[0-9]{1,2})*)\.?( at | starting | until |$)`), "$1 month on day $2$3"},
 	{regexp.MustCompile(`^(every!?) ((?:1st|2nd|3rd|[45]th|last) [a-z]*day)( at | starting | until |$)`), "$1 month on the $2$3"},
 }
 

@@ -68,6 +68,16 @@ func TestTodoistExportRows(t *testing.T) {
 	}
 }
 
+// A day that a short month lacks falls on its last day, as in a typed line.
+func TestTodoistEndOfMonth(t *testing.T) {
+	for days, want := range map[string]string{"30": "28,29,30;BYSETPOS=-1", "29": "28,29;BYSETPOS=-1", "31": "-1", "1, 30": "1,28,29,30;BYSETPOS=-1,1", "2,22": "2,22"} {
+		got, _ := decode(t, Find(Todoist), "TYPE,CONTENT,DATE\ntask,a,\"every "+days+" at 09:00 starting 2031-01-02\"\n")
+		if got[0].Repeat != "FREQ=MONTHLY;BYMONTHDAY="+want || got[0].Time != "09:00" {
+			t.Errorf("every %s: %s", days, describe(got[0]))
+		}
+	}
+}
+
 func FuzzTodoist(f *testing.F) {
 	fuzz(f, Find(Todoist), "TYPE,CONTENT,DESCRIPTION,PRIORITY,INDENT,DATE,TIMEZONE\ntask,a @b,n,1,1,2026-12-19 09:30,UTC\nnote,c\ntask,d,,,2,every 2 weeks starting 2026-12-19,\nsection,e\n")
 }
