@@ -2,6 +2,7 @@ package format
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -147,12 +148,33 @@ func (o *Object) Entry(old *Entry) *Entry {
 	}
 	sent.Clock, sent.Regular = o.Clock, o.Regular
 	seen := sent.read(old)
+	o.moveStart(sent.todos, old)
 	e, echo := o.merge(old, seen), sent.merge(old, seen)
 	e.Updated, e.Created = echo.Updated, echo.Created
 	if reflect.DeepEqual(e.Entry, echo.Entry) && e.Above == echo.Above && !o.Done {
 		*e = *old
 	}
 	return e
+}
+
+// moveStart moves a DTSTART that todod wrote along with DUE, if a client has changed only the latter, as Home Assistant does.
+// It does so if the start only repeated the due date, or is now after it. The rule would otherwise give the wrong days.
+func (o *Object) moveStart(sent *todoSet, old *Entry) {
+	_, was := sent.current()
+	is := o.todos.span(o.todos.master)
+	was.start = cmp.Or(was.start, was.due)
+	if old.Repeat == "" || icalXOf(old.X).As["CREATED"] != nil || len(o.todos.overrides) > 0 || len(sent.overrides) > 0 && !sent.postponed() ||
+		!is.start.set || !is.due.set || is.start.in(was.start.tz).date() != was.start.date() {
+		return
+	}
+	zone := was.due.tz
+	if zone == "" && o.Clock.Zone != nil {
+		zone = o.Clock.Zone.String()
+	}
+	if day := is.due.in(zone).date(); day != was.due.date() && (was.start == was.due || day < was.start.in(zone).date()) {
+		start := is.start.addDays(daysBetween(was.due.date(), day))
+		o.todos.master.set("DTSTART", o.todos.line("DTSTART", o.todos.master.get("DTSTART"), start))
+	}
 }
 
 // merge builds the to-do. seen is the meaning of the object that clients get for old.
