@@ -89,6 +89,39 @@ func TestStaleTickOfARepeat(t *testing.T) {
 	}
 }
 
+// Bins repeats, and has the subtask Paper with the subtask Boxes. A late tick must not reach the next occurrence of any of them.
+func TestStaleTickOfAPastOccurrence(t *testing.T) {
+	for name, c := range map[string]struct {
+		action  todo.Action // of the change to Bins
+		id      uint64      // that is ticked
+		made    int64       // ms after that change
+		changed bool
+	}{
+		"skipped":                        {todo.Skip, 1, -1, false},
+		"the parent was completed later": {0, 2, -1, false},
+		"so was the parent's parent":     {0, 3, -1, false},
+		"made after that completion":     {0, 2, 1, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newCurrentNode(t)
+			bins, paper, boxes := addOp("home", "Bins"), addOp("home", "Paper"), addOp("home", "Boxes")
+			bins.Fields.Date, bins.Fields.More = "2023-11-16", &todo.More{Repeat: "FREQ=DAILY"}
+			paper.ParentOf, boxes.ParentOf = 1, 2
+			seen := n.want(todo.OK, todoCommand(bins, paper, boxes)).Rev
+			first := patchDone("home", 1)
+			first.Action, first.At, first.Next = c.action, seen, &todo.Next{Date: "2023-11-17", Repeat: "FREQ=DAILY"}
+			res := n.want(todo.OK, todoCommand(first))
+			late := seenTick("home", c.id, seen)
+			if late.Made = res.Time + c.made; c.id == 1 {
+				late.At, late.Next = res.Rev, &todo.Next{Date: "2023-11-18", Repeat: "FREQ=DAILY"}
+			}
+			if got := n.want(todo.OK, todoCommand(late)).Items[0]; got.Changed != c.changed {
+				t.Errorf("the tick gave %+v, want changed to be %v", got, c.changed)
+			}
+		})
+	}
+}
+
 // A move starts a new history.
 func TestStaleTickAfterAMove(t *testing.T) {
 	n := newCurrentNode(t)

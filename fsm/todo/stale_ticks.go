@@ -27,13 +27,13 @@ func (c *Command) checkSeen(i int) error {
 	return nil
 }
 
-// dropsTick reports whether a tick of an open to-do has no effect, because the to-do was completed or reopened after Op.Seen.
+// dropsTick reports whether a tick of an open to-do has no effect, because the to-do was completed, reopened or skipped after Op.Seen.
 // The ticks of its subtasks that follow in the batch are dropped with it.
 func (tx *Txn) dropsTick(op *Op, num uint64, e *Entry) bool {
 	if op.Seen == 0 || e.Done {
 		return false
 	}
-	if !tx.ticks.dropped[entryKey{num, e.More.Get().Parent}] && !tx.toggledSince(num, e, op.Seen) {
+	if !tx.ticks.dropped[entryKey{num, e.More.Get().Parent}] && !tx.toggledSince(num, e, op.Seen) && !tx.parentRepeated(op, num, *e) {
 		return false
 	}
 	if tx.ticks.dropped == nil {
@@ -43,8 +43,23 @@ func (tx *Txn) dropsTick(op *Op, num uint64, e *Entry) bool {
 	return true
 }
 
-// toggledSince reports whether the history of a to-do shows a completion or a reopening after a rev. It reports false if that
-// part of the history is gone.
+// parentRepeated reports whether a repeating to-do above a subtask was completed after a late tick was made. The history of the
+// subtask does not show that, and its rev may be the same.
+func (tx *Txn) parentRepeated(op *Op, num uint64, e Entry) bool {
+	if op.Made == 0 || e.More.Get().Repeat != "" { // see reopen
+		return false
+	}
+	for depth := 1; e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
+		e, _ = tx.entry(num, e.More.Parent)
+		if m := e.More.Get(); !e.Done && e.Rev > op.Seen && m.Completed > op.Made {
+			return true
+		}
+	}
+	return false
+}
+
+// toggledSince reports whether the history of a to-do shows a completion, a reopening or a skip after a rev. It reports false if
+// that part of the history is gone.
 func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
 	rev := e.Rev
 	if i, ok := tx.entryAt[entryKey{num, e.ID}]; ok { // the history lacks the changes of this command
@@ -57,7 +72,7 @@ func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
 		}
 		from, to := t.From.More.Get(), t.To.More.Get()
 		// A repeating to-do stays open, and only its time of completion changes. Removing the repeat clears that time too.
-		if t.From.Done != t.To.Done || from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == "") {
+		if t.Action == Skip || t.From.Done != t.To.Done || from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == "") {
 			return true
 		}
 		tx.ticks.read += (&Entry{More: from}).Size() + (&Entry{More: to}).Size()

@@ -208,7 +208,7 @@ type Command struct {
 	Completed *time.Time `json:"completed,omitempty"` // for reopen: Entry.Completed
 
 	// SeenRev is the Entry.Rev that the user saw, for a patch that only sets Done. The patch changes nothing if the entry was
-	// completed or reopened after that rev. It needs cluster version 4.
+	// completed, reopened or skipped after that rev. It needs cluster version 4.
 	SeenRev uint64 `json:"seen_rev,omitempty"`
 }
 

@@ -75,8 +75,15 @@ func TestWaitingShoppingChanges(t *testing.T) {
 		b.others("PATCH", "/1", reopened)
 		b.others("PATCH", "/2", object{"title": "Oat milk"})
 		b.returns()
-		b.waitText(".toast.on", "Opened again meanwhile, so not ticked: Butter")
+		b.waitText(".toast.on", "Reopened or skipped meanwhile, so not ticked: Butter")
 		b.want("done", "false|true|false")
+	})
+	bins := []object{{"title": "Bins", "date": "2431-03-03", "repeat": "FREQ=DAILY"}}
+	run("an old tick leaves the occurrence after a skipped one", bins, func(b shopper) {
+		b.toggle("Bins", 1)
+		b.others("POST", "/1/skip", object{})
+		b.returns()
+		b.waitText(".toast.on", "not ticked: Bins")
 	})
 	run("the user's own changes drop no tick", []object{{"title": "Butter"}}, func(b shopper) {
 		for n := range 3 {

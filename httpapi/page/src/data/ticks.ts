@@ -1,10 +1,10 @@
 // The rules for ticks that have waited, as pure functions. A tick names the rev that the user saw. The node drops it if the to-do
-// was completed or reopened after that.
+// was completed, reopened or skipped after that.
 
 import type { Entry, Fields, Item } from "../base/types.ts";
 import { type Change, keyOf } from "./queue.ts";
 
-/** A Toggle is a stored change of this browser that completed or reopened to-dos. */
+/** A Toggle is a stored change of this browser that completed, reopened or skipped to-dos. */
 export interface Toggle {
   at: string; // when the user made it
   rev: number;
@@ -14,9 +14,9 @@ export interface Toggle {
 /** isTick reports whether a patch only completes a to-do. */
 export const isTick = (set: Fields = {}): boolean | undefined => set.done && Object.keys(set).length === 1;
 
-/** isToggle reports whether a change completes or reopens its to-dos. */
+/** isToggle reports whether a change completes, reopens or skips its to-dos. */
 export const isToggle = (c: Change): boolean | undefined =>
-  c.undoesToggle || c.edits?.some(({ op, set }) => op === "reopen" || set?.done !== undefined);
+  c.undoesToggle || c.edits?.some(({ op, set }) => op === "reopen" || op === "skip" || set?.done !== undefined);
 
 /** toggleOf describes a stored change by its results. */
 export const toggleOf = (c: Change, items: Item[], rev: number): Toggle => ({
