@@ -86,9 +86,14 @@ func (c *Client) AddEntry(ctx context.Context, list string, e NewEntry, opt Writ
 	return write[Entry](ctx, c, http.MethodPost, listPath(list)+"/entries", e, opt)
 }
 
-// AddQuick adds an entry from a line as a person types it. The node reads the line.
+// AddQuick adds an entry from a line as a person types it. The node reads the line. An empty Remind that is not nil declines the
+// default reminder.
 func (c *Client) AddQuick(ctx context.Context, list string, e AddEntry, opt WriteOptions) (Entry, Meta, error) {
-	return write[Entry](ctx, c, http.MethodPost, listPath(list)+"/entries", e, opt)
+	in := struct {
+		AddEntry
+		Remind []string `json:"remind,omitzero"` // sent even if it is empty
+	}{e, e.Remind}
+	return write[Entry](ctx, c, http.MethodPost, listPath(list)+"/entries", in, opt)
 }
 
 // Quick parses a typed line without adding a to-do.
