@@ -149,6 +149,17 @@ func TestSecondArchiveTakesNoEditBack(t *testing.T) {
 	to.importAll("overwrite=true", archive, "1 1 0 0 0", "1 attached file was added")
 }
 
+func TestSecondArchiveTellsEqualFilesApart(t *testing.T) {
+	p := newAlbum(t)
+	p.attach("ann", ownTap, "first.jpg", photo(1003))
+	p.attach("ann", ownTap, "copy.jpg", photo(1003))
+	archive := p.archive()
+	p.as("ann", "DELETE", ownTap+"/comments/5", "").want(http.StatusNoContent, "")
+	want := p.talk()
+	p.importAll("", archive, "0 0 2 0 0", "first.jpg", "stays deleted")
+	p.wantTalk(want)
+}
+
 func TestSecondArchiveAddsTheMissingFiles(t *testing.T) {
 	from, to := newAlbum(t), laterCluster(t)
 	archive := from.archive()

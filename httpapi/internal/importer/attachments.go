@@ -108,7 +108,8 @@ func (im *Importer) planFiles(r *server.Reading, it *item, old *todo.Entry, s *s
 }
 
 func isFileOf(stored *todo.Comment, c *api.Comment) bool {
-	return stored.File != nil && c.Attachment != nil && hex.EncodeToString(stored.File.SHA256[:]) == c.Attachment.SHA256
+	return stored.File != nil && c.Attachment != nil && stored.File.Name == c.Attachment.Name &&
+		hex.EncodeToString(stored.File.SHA256[:]) == c.Attachment.SHA256
 }
 
 // isTextOf reports whether a stored comment has the text of c, or stands for its file. Apply limits an imported time to created.
