@@ -200,6 +200,51 @@ func TestDamagedAndEmptyBackupsAreNotGood(t *testing.T) {
 	})
 }
 
+func TestLostNewestBackupIsReplacedOnceAnInterval(t *testing.T) {
+	overwrite := func(path string) error {
+		content, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		content[len(content)-1]++
+		return errors.Join(os.WriteFile(path, content, 0o600), os.Chtimes(path, time.Time{}, time.Now()))
+	}
+	for name, c := range map[string]struct {
+		lose func(path string) error
+		left int // files that stay of a lost backup
+	}{
+		"emptied":     {func(path string) error { return os.Truncate(path, 0) }, 1},
+		"cut off":     {func(path string) error { return os.Truncate(path, 400) }, 1},
+		"overwritten": {overwrite, 1},
+		"deleted":     {os.Remove, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withMachine(t, func(m *machine) {
+				loseNewest := func() {
+					m.add()
+					m.must(c.lose(slices.Max(m.files())))
+					m.pass(0)
+				}
+				m.add()
+				m.pass(0)
+				m.add()
+				m.pass(day)
+				m.must(os.Chtimes(m.files()[1], time.Time{}, time.Now().Add(-day)))
+				m.pass(0)
+				m.want("after a touch", 2, 2, false)
+				loseNewest()
+				m.want("after the loss", 2+c.left, 3, false)
+				loseNewest()
+				m.want("after the second loss", 1+2*c.left, 1, false)
+				m.pass(day)
+				if loseNewest(); m.LastEntries() != 5 {
+					t.Errorf("after a loss on the next day, the last good one has %d to-dos", m.LastEntries())
+				}
+			})
+		})
+	}
+}
+
 func TestPauseGrowsAfterFailures(t *testing.T) {
 	withMachine(t, func(m *machine) {
 		m.add()

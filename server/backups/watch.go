@@ -41,8 +41,12 @@ type notedFile struct {
 
 // memory holds the note.
 type memory struct {
-	cluster string // whose files were read last; belongs to the goroutine of Run
-	gone    atomic.Bool
+	// These three belong to the goroutine of Run.
+	cluster  string      // whose files were read last
+	verified os.FileInfo // of the good backup, when the folder was read
+	replaced *span       // the last interval in which a lost backup was replaced
+
+	gone atomic.Bool
 
 	mu     sync.Mutex // never held while the backup folder is used
 	note   note
@@ -73,8 +77,8 @@ func (s *Schedule) Dismiss() error {
 	return s.changeNote(func(n *note) { n.Gone = nil })
 }
 
-// watchFolder reads the folder again if the node is in another cluster, or if a backup has disappeared or returned. Otherwise it only
-// looks for files by name, which lets an idle disk sleep.
+// watchFolder reads the folder again if the node is in another cluster, or if a backup has changed, disappeared or returned.
+// Otherwise it only looks for files by name, which lets an idle disk sleep.
 func (s *Schedule) watchFolder(ctx context.Context) {
 	if s.memory.cluster != s.Cluster() {
 		s.resume(ctx)
@@ -87,20 +91,36 @@ func (s *Schedule) watchFolder(ctx context.Context) {
 		_, err := os.Stat(filepath.Join(s.Dir, f.Name))
 		return err == nil
 	}
-	if good := s.good.Load(); (good == nil || exists(notedFile{Name: filepath.Base(good.path)})) && !slices.ContainsFunc(gone, exists) {
+	good := s.good.Load()
+	changed := good != nil && !unchanged(good.path, s.memory.verified)
+	if changed {
+		s.good.Store(nil)
+	} else if !slices.ContainsFunc(gone, exists) {
 		return
 	}
 	// A loss that is known calls for no extra backup. A --backup-command that moves the files away would cause them without end.
 	if _, err := s.readFolder(ctx); err != nil || s.Gone() != (len(gone) > 0) {
 		s.covered.Store(0)
+	} else if changed && !s.Gone() && s.lastGood() != *good && s.memory.replaced != s.interval.Load() {
+		s.memory.replaced = s.interval.Load()
+		s.covered.Store(0)
 	}
+}
+
+// unchanged reports whether a file still has its earlier size and modification time.
+func unchanged(path string, was os.FileInfo) bool {
+	now, err := os.Stat(path)
+	return err == nil && was != nil && now.Size() == was.Size() && now.ModTime().Equal(was.ModTime())
 }
 
 // readFolder finds the newest good backup, and updates the note. It returns the backups that are not empty.
 func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own, _, err := s.ownBackups()
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
-	s.good.Store(s.newestGood(ctx, own))
+	good := s.newestGood(ctx, own)
+	if s.good.Store(good); good != nil {
+		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
+	}
 	if err == nil && s.Cluster() != "" {
 		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
