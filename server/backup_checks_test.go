@@ -79,6 +79,10 @@ func TestBackupNeedsRoomOnlyForTheData(t *testing.T) {
 			t.Errorf("a backup that would use the reserve: %v", err)
 		}
 		s.disks["n1"].free.Store(1<<20 + size + 8<<10)
-		s.backup("n1")
+		content := s.backup("n1")
+		s.disks["n1"].free.Store(1<<20 - 1)
+		if _, err := s.restore("n1", content, false); kindOf(err) != nodeerr.DiskFull || !strings.Contains(err.Error(), "4 times the size of the backup") {
+			t.Errorf("a restore without room: %v", err)
+		}
 	})
 }

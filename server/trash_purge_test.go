@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -61,7 +62,8 @@ func TestRestoreRefusesNewerVersion(t *testing.T) {
 	withVersions(t, func(v *versionSim) {
 		v.sim.addRoundRobin(1)
 		before := v.node("n1").group().replica.Hash().Set
-		if _, err := v.restore("n1", b, true); kindOf(err) != nodeerr.Version || nodeerr.As(err).Outcome != nodeerr.NotApplied {
+		if _, err := v.restore("n1", b, true); kindOf(err) != nodeerr.Version || nodeerr.As(err).Outcome != nodeerr.NotApplied ||
+			!strings.HasSuffix(err.Error(), "without --hold-version") {
 			t.Errorf("unexpected result: %v", err)
 		}
 		if v.node("n1").group().replica.Hash().Set != before {

@@ -56,8 +56,8 @@ func (s *Staging) Receive(from io.Reader, size int64) (fsm.BackupInfo, error) {
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: nothing was changed", err)
 	case errors.Is(err, fsm.ErrUnknown):
 		err = nodeerr.Refuse(nodeerr.Invalid, "%v: run a todod that reads it, nothing was changed", err)
-	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		err = consensus.ErrNoRoom
+	case errors.Is(err, consensus.ErrNoRoom), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+		err = nodeerr.Refuse(nodeerr.DiskFull, "the disk does not have enough free space: a restore needs %d times the size of the backup on each node", restoreRoom)
 	case errors.As(err, &errno) && errors.As(err, new(*os.PathError)):
 		err = nodeerr.Refuse(nodeerr.Internal, "the backup could not be written: %v", nodeerr.Cause(err))
 	case !errors.As(err, new(*nodeerr.Error)):
@@ -94,7 +94,7 @@ func (s *Staging) CheckVersion(ctx context.Context, about *fsm.BackupInfo) error
 	defer cancel()
 	for s.replica.GroupVersion() < about.Needs {
 		if !tick.Wait(ctx, 50*time.Millisecond) {
-			return nodeerr.Refuse(nodeerr.Version, "the backup needs cluster version %d, and the cluster is at %d: run a newer todod on every node first",
+			return nodeerr.Refuse(nodeerr.Version, "the backup needs cluster version %d, and the cluster is at %d: run a newer todod on every node first, without --hold-version",
 				about.Needs, s.replica.GroupVersion())
 		}
 	}
