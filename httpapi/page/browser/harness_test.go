@@ -307,19 +307,17 @@ func (b *tab) try(js string) (string, error) {
 	return chromedp.Run(ctx, chromedp.Evaluate[string]("(async () => String(await ("+js+")))()", chromedp.EvalAwaitPromise))
 }
 
-// wait waits until an expression is true in the page.
+// wait waits until an expression, or the promise that it returns, is true in the page.
 func (b *tab) wait(js string) {
 	b.t.Helper()
-	b.poll("Boolean(" + js + ")")
+	b.poll("Boolean(await (" + js + "))")
 }
 
 // poll waits until an expression is neither false nor empty, and returns it as text.
 func (b *tab) poll(js string) string {
 	b.t.Helper()
 	for end := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
-		ctx, cancel := context.WithTimeout(b.ctx, waitTimeout)
-		got, err := chromedp.Run(ctx, chromedp.Evaluate[string]("String(("+js+`) || "")`)) // fails while the page loads
-		cancel()
+		got, err := b.try("(await (" + js + `)) || ""`) // fails while the page loads
 		if got != "" {
 			return got
 		}

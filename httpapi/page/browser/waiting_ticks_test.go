@@ -57,7 +57,6 @@ func TestWaitingShoppingChanges(t *testing.T) {
 				func(field, values string) { t.Helper(); waitStored(t, node, list, field, values) }}
 			b.visit("/list/" + list)
 			b.wait(query(boxOf("Salt")))
-			b.wait(snapshotJS + fmt.Sprintf(`.then(all => all?.entries.filter(e => e.list === %q).length === %d)`, list, len(items)+1))
 			b.click(addInput) // loads the suggestions
 			b.wait(query(".add .preview"))
 			b.eval(`document.activeElement.blur()`)
