@@ -120,6 +120,19 @@ func FuzzParse(f *testing.F) {
 	f.Add("Sport @halle jeden 2. Mo/Mi um halb 9 bis Ende des Monats übermorgen", int64(1544605201))
 	f.Add("Sport tous les 1er jeu. du mois à 9 h 30 jusqu’au 5 mars", int64(1544605202))
 	f.Add("Yoga el mar 5 de julio a las 5 y media cada año", int64(1544605203))
+	for lang, lines := range [][]string{
+		{"Pills every day for 3 weeks", "Swim every mon until Sat 3 March", "Mow every 2 weeks after completion", "Pay $5 due:friday recur:weekly",
+			"Call tomorrow about the 5 May", "Trip (9-10am) next fri, 5/6", "Run every fri until tomorrow", "Run every day until 2018-01-01 starting 5 May"},
+		{"Kurs jeden Montag bis 30.6.", "Tabletten täglich 10 Mal"},
+		{"Cours tous les lundis jusqu'au 30 juin", "Sirop chaque jour pendant 3 semaines", "Loyer le 1er et le 15 de chaque mois",
+			"Dîner après-demain à sept heures et demie", "Stage du 3 mars au 5 avril", "Piscine un mardi sur deux de 9h à 10h30"},
+		{"Clase cada lunes hasta el lunes 30 de junio", "Jarabe todos los días durante 2 semanas", "Pagar cada mes el 2.º mar",
+			"Cena pasado mañana a las 9 menos cuarto de la noche", "Correr cada semana el lun, mié y vie 10 veces"},
+	} {
+		for _, line := range lines {
+			f.Add(line, int64(1544605200+lang))
+		}
+	}
 	f.Fuzz(func(t *testing.T, line string, at int64) {
 		// 1970 to 2100, the clocks of real machines.
 		e := Parse(line, Options{At: time.Unix(int64(uint64(at)%4102444800), 0).UTC(), Lang: []string{"", "de", "fr", "es"}[at&3]})
@@ -153,6 +166,17 @@ func FuzzParse(f *testing.F) {
 		// The title contains only typed words, in their original order. Punctuation may move from a phrase to its neighbour.
 		other := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 		rest, words := strings.FieldsFunc(line, other), strings.FieldsFunc(e.Title, other)
+		// No word is lost: what no phrase took is in the title or the notes.
+		for _, part := range e.Parts {
+			for _, w := range strings.FieldsFunc(part.Text, other) {
+				if part.As == Plain && !strings.Contains(e.Title+" "+e.Notes, w) {
+					t.Fatalf("%q lost %q: %+v", line, w, e)
+				}
+			}
+		}
+		if _, until, ok := strings.Cut(e.Repeat, "UNTIL="); ok && until[:8] < strings.ReplaceAll(e.Date, "-", "") {
+			t.Errorf("%q begins on %s, after the end of %s", line, e.Date, e.Repeat)
+		}
 		if utf8.RuneCountInString(e.Title) == todo.MaxTitle && len(words) > 0 {
 			words = words[:len(words)-1] // a long title is cut, perhaps within a word
 		}

@@ -165,6 +165,9 @@ func (r *reading) resolve() (Result, bool) {
 		if !ok || !fits {
 			return res, false
 		}
+		if end, ends := strings.CutPrefix(r.ends, ";UNTIL="); ends && end < first.Format("20060102") && !given && !r.in.Past {
+			return res, false // it would end before its first date
+		}
 		if res.Repeat = rule; !given {
 			day = first
 		}
