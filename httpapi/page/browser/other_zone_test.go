@@ -51,6 +51,10 @@ func TestDaysOfAnotherZone(t *testing.T) {
 		here := b.eval(`Intl.DateTimeFormat().resolvedOptions().timeZone`)
 		waitFor(t, " 2040-03-05 "+clock+" "+here+" FREQ=WEEKLY;BYDAY=MO", schedule)
 	})
+	b.step(t, "a weekday that is not the user's names its zone", func(t *testing.T) {
+		scheduled(b, node, object{"date": "2040-03-05", "time": "00:30", "tz": "Pacific/Kiritimati", "repeat": "FREQ=WEEKLY;BYDAY=MO"})
+		b.wait(`document.querySelector("[data-field=repeat] input").value === "every week on Mon (Pacific/Kiritimati)"`)
+	})
 	b.step(t, "the history has the user's clock", func(t *testing.T) {
 		b.setLanguage("en-US")
 		b.visit("/")

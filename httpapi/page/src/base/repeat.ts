@@ -1,6 +1,6 @@
 // Formats repeat rules (RRULE, RFC 5545) in words that the node can read back. Unusual rules are shown verbatim.
 
-import { dateText, weekdayName } from "./dates.ts";
+import { dateText, due, listZones, weekdayName } from "./dates.ts";
 import { t } from "./messages.ts";
 import type { Fields } from "./types.ts";
 
@@ -26,7 +26,9 @@ function daysText({ FREQ, BYDAY = "", BYMONTHDAY = "", BYMONTH, BYSETPOS }: Reco
   return w.onThe((days ? days.split(",").map((day) => (day === "-1" ? w.lastDay : w.dayOfMonth(Number(day)))) : places).join(w.and));
 }
 
-export function repeatText({ repeat: rule, repeat_from }: Fields): string {
+/** repeatText words a to-do's repeat. It names the to-do's zone if the rule's days are not the user's. */
+export function repeatText(e: Fields & { list?: string }): string {
+  let { repeat: rule, repeat_from } = e;
   if (!rule) return "";
   if (repeat_from === "done") rule = rule.replace(monthEnd, "$1$2"); // the node ignores it
   const parts: Record<string, string> = Object.fromEntries(rule.split(";").map((part) => part.split("=")));
@@ -35,7 +37,8 @@ export function repeatText({ repeat: rule, repeat_from }: Fields): string {
   if (days === undefined) return rule;
   const until = parts.UNTIL && dateText(parts.UNTIL.replace(/(....)(..)(..).*/, "$1-$2-$3"), { day: "numeric", month: "short", year: "numeric" });
   const end = until ? t.repeats.until(until) : parts.COUNT ? t.repeats.times(Number(parts.COUNT)) : "";
-  return t.repeats.every[unit](Number(parts.INTERVAL ?? 1)) + days + end + (repeat_from === "done" ? t.repeats.afterDone : "");
+  const where = days && e.time && e.date && due(e).day !== e.date ? ` (${e.tz || listZones().get(e.list ?? "")})` : "";
+  return t.repeats.every[unit](Number(parts.INTERVAL ?? 1)) + days + where + end + (repeat_from === "done" ? t.repeats.afterDone : "");
 }
 
 /** simpleRepeats returns the repeats of every n days, weeks, months and years. */
