@@ -79,3 +79,56 @@ func TestCommentOutlastsAFailedRead(t *testing.T) {
 	b.wait(`window.failed`)
 	waitThread(t, node, "home/entries/1", "Two litres")
 }
+
+// The answer to a comment is lost, and the page returns after the cluster has forgotten the key. The comment is stored once.
+// An equal one from before the first attempt does not count.
+func TestCommentOutlastsItsKey(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home/1")
+	b.eval(`(() => {
+		const plain = fetch;
+		window.fetch = async (url, init) => {
+			const answer = await plain(url, init);
+			return init?.method === "POST" && String(url).includes("/comments") ? new Promise(() => {}) : answer;
+		};
+	})()`)
+	b.comment("Two litres")
+	waitThread(t, node, "home/entries/1", "Two litres")
+	b.visit("/docs")
+	// A new key is as unknown to the cluster as a forgotten one.
+	b.changeOutbox(`outbox.getAll().onsuccess = ({target: {result: [w]}}) => {
+		outbox.clear();
+		outbox.put({...w, key: "forgotten-key-0001"}, "forgotten-key-0001");
+	}`)
+	devTools(b, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{Source: `{
+		const now = Date.now;
+		Date.now = () => now() + 2 * 86400e3;
+	}`})
+	b.visit("/")
+	b.waitCommentStore("outbox", 0)
+	waitThread(t, node, "home/entries/1", "Two litres")
+
+	b.visit("/docs")
+	b.changeOutbox(`outbox.put({key: "forgotten-key-0002", n: 1, epoch: "", to: {list: "home", id: 1, title: "Milk"}, text: "Two litres",
+		tried: Date.now() - 86400e3}, "forgotten-key-0002")`)
+	b.visit("/")
+	waitThread(t, node, "home/entries/1", "Two litres", "Two litres")
+}
+
+// A phone may reload the page while its camera is open. The to-do that is open then may wait to be added.
+func TestReloadOnAWaitingToDo(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	b := open(t, node, "/list/home")
+	b.waitSaved(1)
+	waitFor(t, "activated", func() string { return b.eval(`navigator.serviceWorker.ready.then((r) => r.active.state)`) })
+	node.Kill()
+	b.addLine("Tea")
+	b.waitRows("Milk", "Tea")
+	b.waitQueue(1)
+	b.visit(b.eval(`document.querySelector("li.row + li.row .content a").pathname`))
+	b.wait(`[...document.querySelectorAll(".panel textarea, .panel input")].some((field) => field.value === "Tea")`)
+}

@@ -10,7 +10,7 @@ interface WorkerEvent extends Event {
 }
 
 /** The addresses of the app. All others go to the node: signing in, invitations, public links and the API. */
-const appPath = /^\/(upcoming|mine|lists|list\/[^/]+(\/\d+)?|search|filter|trash|group|account|news|settings(\/[^/]+)?)?$/;
+const appPath = /^\/(upcoming|mine|lists|list\/[^/]+(\/-?\d+)?|search|filter|trash|group|account|news|settings(\/[^/]+)?)?$/;
 const ask = (url: string, init?: RequestInit) => fetchWithin(limits.answer, url, init);
 
 // On a slow link the copy may run into its time limit. Reminders need the worker anyway, and the next start tries again.

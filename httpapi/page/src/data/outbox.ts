@@ -5,7 +5,7 @@ import { dbCount, dbDelete, dbGetAll, dbPut, storageError } from "../base/storag
 import type { Comment, Entry, Problem } from "../base/types.ts";
 import { effect, type Signal, signal, until } from "../base/view.ts";
 import { blockedChanges, pending } from "./changes.ts";
-import { clusterVersion, get, knownVersion, newKey, request, sleep, Unreachable } from "./client.ts";
+import { clusterVersion, knownVersion, newKey, request, sleep, Unreachable } from "./client.ts";
 import { unsentComments } from "./comment_counts.ts";
 import { type FileReply, upload } from "./file_requests.ts";
 import { problemText } from "./problems.ts";
@@ -19,6 +19,7 @@ const words = TEXTS("comments");
 
 const maxWaitingBytes = 50e6; // they are in memory too
 const pauses = { first: 1000, last: 60_000 }; // ms after no node took a comment
+const keyLifetime = 3_600_000; // ms for which the cluster is trusted to know a key. It keeps one for a day, or less under load
 
 /** A Target is the to-do of a comment. While that waits to be added, its id is negative and its uid names it. */
 export interface Target extends Address {
@@ -35,6 +36,7 @@ export interface Waiting {
   to: Target;
   text?: string;
   file?: { name: string; type: string; bytes: ArrayBuffer };
+  tried?: number; // when it was first sent, in ms since 1970
   stuck?: string; // why it waits until the user retries or discards it
 }
 
@@ -149,14 +151,20 @@ async function stored(w: Waiting, comment: Comment): Promise<void> {
   discard(w);
 }
 
-/** afterEarlierAttempt handles a comment whose key went to another address before. That attempt may have stored it. */
-async function afterEarlierAttempt(w: Waiting): Promise<void> {
-  const { comments } = await get<{ comments: Comment[] }>(`${pathOf(w.to)}/comments`);
-  const same = comments.findLast(
-    ({ by = "", text, attachment }) =>
+/** storedCopy returns the user's last stored comment with the same content, from a time in ms on. It throws Unreachable. */
+async function storedCopy(w: Waiting, since = 0): Promise<Comment | undefined> {
+  const { body } = await request("GET", `${pathOf(w.to)}/comments`, { timeout: 10_000 });
+  return (body as { comments?: Comment[] } | undefined)?.comments?.findLast(
+    ({ by = "", time, text, attachment }) =>
       by === signedInAs() &&
+      Date.parse(time) >= since &&
       (w.file ? attachment?.name === w.file.name && attachment.size === w.file.bytes.byteLength : text === w.text),
   );
+}
+
+/** afterEarlierAttempt handles a comment whose key went to another address before. That attempt may have stored it. */
+async function afterEarlierAttempt(w: Waiting): Promise<void> {
+  const same = await storedCopy(w);
   return same ? stored(w, same) : retry(w);
 }
 
@@ -165,6 +173,9 @@ async function sendOne(w: Waiting): Promise<void> {
   if (await isGone(w)) return;
   if (w.epoch && epoch() && w.epoch !== epoch()) throw words.restored;
   if (knownVersion < 3 && (await clusterVersion()) < 3) throw { code: "version" };
+  const same = w.tried && Date.now() - w.tried > keyLifetime && (await storedCopy(w, w.tried));
+  if (same) return stored(w, same); // only the answer was lost
+  if (!w.tried) await amend(Object.assign(w, { tried: Date.now() }));
   if (!queue().some(({ key }) => key === w.key)) return; // discarded meanwhile
   const reply = await send(w);
   if (reply.status === 201) return stored(w, reply.body as Comment);
