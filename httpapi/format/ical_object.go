@@ -158,7 +158,7 @@ func (o *Object) Entry(old *Entry) *Entry {
 }
 
 // moveStart moves a DTSTART that todod wrote along with DUE, if a client has changed only the latter, as Home Assistant does.
-// It does so if the start only repeated the due date, or is now after it. The rule would otherwise give the wrong days.
+// It does so if the start only repeated the due date, or is now after it. The rule follows, so the whole series moves.
 func (o *Object) moveStart(sent *todoSet, old *Entry) {
 	_, was := sent.current()
 	is := o.todos.span(o.todos.master)
@@ -174,6 +174,13 @@ func (o *Object) moveStart(sent *todoSet, old *Entry) {
 	if day := is.due.in(zone).date(); day != was.due.date() && (was.start == was.due || day < was.start.in(zone).date()) {
 		start := is.start.addDays(daysBetween(was.due.date(), day))
 		o.todos.master.set("DTSTART", o.todos.line("DTSTART", o.todos.master.get("DTSTART"), start))
+		more := &todo.More{Repeat: o.todos.rule()}
+		if old.RepeatFrom == "done" {
+			more.RepeatFrom = todo.FromDone
+		}
+		if rule := recur.Fit(&todo.Entry{Date: is.start.date(), More: more}, &todo.Entry{Date: start.date(), More: more}); rule != more.Repeat && sameRule(sent, o.todos, false) {
+			o.todos.master.set("RRULE", "RRULE:"+rule)
+		}
 	}
 }
 
