@@ -43,7 +43,9 @@ func TestClosedDatabase(t *testing.T) {
 			b.eval(`window.closings = 0, connections.forEach((db) => db.addEventListener("close", () => closings++))`)
 			devTools(b, storage.ClearDataForOrigin, storage.ClearDataForOriginParams{Origin: b.url, StorageTypes: "indexeddb"})
 			b.wait(`closings > 0`)
-			waitFor(b.t, "todod,todod.comments", func() string { return b.eval(databasesJS) })
+			// Chromium may never answer a question that meets the clearing.
+			names := `Promise.race([` + databasesJS + `, new Promise((resolve) => setTimeout(resolve, 2000, "no answer"))])`
+			waitFor(b.t, "todod,todod.comments", func() string { return b.eval(names) })
 		}},
 	} {
 		t.Run(c.list, func(t *testing.T) {
