@@ -115,6 +115,28 @@ func TestReminderNamesAnotherAssignee(t *testing.T) {
 	n.wantSent(0, "")
 }
 
+func TestReminderOutlastsTheTrashOfItsOldList(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("ann", addReminderOp("l", "Pills")))
+	n.elapsed += 1000
+	n.fire(n.elapsed, "l", 1)
+	n.do(as("ann", movedOp("l", 1, "a")), as("ann", movedOp("a", 1, "b")), as("ann", titleOp("b", 1, "Private")))
+	n.do(as("ann", todo.Op{Kind: todo.PatchList, List: "b", To: "c"}), as("ann", shareOp("c", "eve", todo.Read)))
+	n.do(as("ann", shareOp("b", "bob", todo.Read))) // another list with the old name
+	n.account(hashOf("ann"), EraseMoved{"l", []uint64{1}})
+	for name, want := range map[string][]string{"ann": {"Private"}, "eve": {"Private"}, "bob": nil} {
+		var got []string
+		for _, m := range n.waiting(name) {
+			got = append(got, m.Reminders[0].Title)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s is reminded of %q, want %q", name, got, want)
+		}
+	}
+	n.do(as("ann", purgeOps("c", 1)...))
+	n.wantSent(0, "")
+}
+
 func (n *node) failAll() {
 	for _, m := range n.outbox() {
 		n.do(deliveryCommand(&m, GivenUp, 0))
