@@ -100,6 +100,8 @@ func TestStaleTickOfAPastOccurrence(t *testing.T) {
 		"skipped":                        {todo.Skip, 1, -1, false},
 		"the parent was completed later": {0, 2, -1, false},
 		"so was the parent's parent":     {0, 3, -1, false},
+		"the parent was skipped later":   {todo.Skip, 2, -1, false},
+		"made after that skip":           {todo.Skip, 2, 1, true},
 		"made after that completion":     {0, 2, 1, true},
 	} {
 		t.Run(name, func(t *testing.T) {

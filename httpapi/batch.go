@@ -22,7 +22,7 @@ var batchRoutes = []route{
 
 var batchWords = openapi.Words{
 	"if_match":       {Description: "Entity tags as in If-Match. If none matches, the whole batch is refused."},
-	"seen_rev":       {Type: number, Description: "For a patch that only sets done to true: the rev of the entry that the user saw. If the entry was completed, reopened or skipped after that, the patch changes nothing and the batch goes on. The same holds if its repeating parent was completed after the time in at. Needs cluster version 4."},
+	"seen_rev":       {Type: number, Description: "For a patch that only sets done to true: the rev of the entry that the user saw. If the entry was completed, reopened or skipped after that, the patch changes nothing and the batch goes on. The same holds if its repeating parent is at another occurrence than at the time in at. Needs cluster version 4."},
 	"commands":       {Description: "Applied in this order, all or none.", MaxItems: todo.MaxBatch},
 	"op":             {Description: "The operation.", Enum: []any{"add", "put", "patch", "delete", "delete_list", "move", "copy", "place", "restore", "purge", "reopen", "skip", "hand_over"}},
 	"Command.to":     {Description: "The list that the entry goes to. It is created if it does not exist.", MinLength: 1, MaxLength: todo.MaxListName},

@@ -1,5 +1,10 @@
 package todo
 
+import (
+	"cmp"
+	"iter"
+)
+
 // maxTickSearchBytes limits the history that the ticks of one command read. Beyond it they count, so the search refuses no batch.
 const maxTickSearchBytes = 8 << 20
 
@@ -43,40 +48,76 @@ func (tx *Txn) dropsTick(op *Op, num uint64, e *Entry) bool {
 	return true
 }
 
-// parentRepeated reports whether a repeating to-do above a subtask was completed after a late tick was made. The history of the
-// subtask does not show that, and its rev may be the same.
+// parentRepeated reports whether a repeating to-do above a subtask is at another occurrence than when a late tick was made. The
+// history of the subtask does not show that, and its rev may be the same.
 func (tx *Txn) parentRepeated(op *Op, num uint64, e Entry) bool {
 	if op.Made == 0 || e.More.Get().Repeat != "" { // see reopen
 		return false
 	}
-	for depth := 1; e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
+	steps := 0
+	for depth := 1; steps == 0 && e.More.Get().Parent != 0 && depth < MaxDepth; depth++ {
 		e, _ = tx.entry(num, e.More.Parent)
-		if m := e.More.Get(); !e.Done && e.Rev > op.Seen && m.Completed > op.Made {
+		for t := range tx.tracesSince(num, e.ID, op.Seen) {
+			if t.At <= op.Made {
+				break
+			}
+			steps += tx.occurrenceStep(num, e.ID, &t)
+		}
+	}
+	return steps != 0
+}
+
+// toggledSince reports whether the history of a to-do shows a completion, a reopening or a skip after a rev. It reports false if
+// that part of the history is gone.
+func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
+	for t := range tx.tracesSince(num, e.ID, seen) {
+		if t.From.Done != t.To.Done || tx.occurrenceStep(num, e.ID, &t) != 0 {
 			return true
 		}
 	}
 	return false
 }
 
-// toggledSince reports whether the history of a to-do shows a completion, a reopening or a skip after a rev. It reports false if
-// that part of the history is gone.
-func (tx *Txn) toggledSince(num uint64, e *Entry, seen uint64) bool {
-	rev := e.Rev
-	if i, ok := tx.entryAt[entryKey{num, e.ID}]; ok { // the history lacks the changes of this command
-		rev = tx.Entries[i].Old.Rev
+// occurrenceStep returns 1 if a change took a repeating to-do to its next occurrence, -1 if it took it back, and otherwise 0.
+func (tx *Txn) occurrenceStep(num, id uint64, t *Trace) int {
+	switch from, to := t.From.More.Get(), t.To.More.Get(); {
+	case t.Action == Skip:
+		return 1
+	case t.From.Done != t.To.Done:
+		return 0
+	case from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == ""): // removing the repeat clears that time too
+		return cmp.Compare(to.Completed, from.Completed)
+	case t.From.Date == t.To.Date:
+		return 0
 	}
-	for n := 0; n < maxReopenSearch && rev > seen && tx.ticks.read < maxTickSearchBytes; n++ {
-		t, ok := tx.view.Trace(num, e.ID, rev)
-		if !ok {
-			break
+	// Only its two dates tell the undo or redo of a skip from a postponement.
+	dates := [2]string{t.From.Date, t.To.Date}
+	for old := range tx.tracesSince(num, id, 0) {
+		if old.Action == Skip && (dates == [2]string{old.From.Date, old.To.Date} || dates == [2]string{old.To.Date, old.From.Date}) {
+			return cmp.Compare(t.To.Date, t.From.Date)
 		}
-		from, to := t.From.More.Get(), t.To.More.Get()
-		// A repeating to-do stays open, and only its time of completion changes. Removing the repeat clears that time too.
-		if t.Action == Skip || t.From.Done != t.To.Done || from.Completed != to.Completed && (from.Repeat == "") == (to.Repeat == "") {
-			return true
-		}
-		tx.ticks.read += (&Entry{More: from}).Size() + (&Entry{More: to}).Size()
-		rev = t.Was
 	}
-	return false
+	return 0
+}
+
+// tracesSince yields the stored changes of a to-do after a rev, newest first. It ends early at the limits of the search.
+func (tx *Txn) tracesSince(num, id, after uint64) iter.Seq[Trace] {
+	return func(yield func(Trace) bool) {
+		e, _ := tx.entry(num, id)
+		rev := e.Rev
+		if i, ok := tx.entryAt[entryKey{num, id}]; ok { // the history lacks the changes of this command
+			rev = tx.Entries[i].Old.Rev
+		}
+		for n := 0; n < maxReopenSearch && rev > after && tx.ticks.read < maxTickSearchBytes; n++ {
+			t, ok := tx.view.Trace(num, id, rev)
+			if !ok {
+				return
+			}
+			tx.ticks.read += (&Entry{More: t.From.More}).Size() + (&Entry{More: t.To.More}).Size()
+			if !yield(t) {
+				return
+			}
+			rev = t.Was
+		}
+	}
 }
