@@ -36,6 +36,7 @@ var (
 	household = checker{"./httpapi/page/household", "TestHousehold"}
 	marks     = checker{"./server/internal/consensus", "TestMissingHashIsNotAgreement"}
 	calendar  = checker{"./cmd/internal/calendartest", "TestSweep"}
+	ticks     = checker{"./fsm/todo", "TestLateTicksMatchModel"}
 	keys      = checker{"./server", "TestOnlyMemberKeysAreAdmitted"}
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
@@ -74,6 +75,7 @@ var bugs = []struct {
 	{"old_tick_counts", household},
 	{"tick_of_deleted_item_asks", household},
 	{"suggestion_of_deleted_item_asks", household},
+	{"late_tick_ignores_a_skip", ticks},
 	{"after_done_skips_a_month", calendar},
 	{"after_done_keeps_the_months_end", calendar},
 	{"moved_series_keeps_its_rule", calendar},

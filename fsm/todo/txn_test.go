@@ -18,6 +18,7 @@ type memory struct {
 	shared  map[Sharing]Right // by list and person
 	next    uint64
 	rev     uint64
+	rules   uint64
 }
 
 func newMemory() *memory {
@@ -128,9 +129,14 @@ func (m *memory) Change(rev uint64) ([]Item, bool) {
 	return slices.Clone(items), ok
 }
 
+// now returns the time of the last change. Each takes a millisecond.
+func (m *memory) now() int64 { return 999 + int64(m.rev) }
+
 func (m *memory) do(cmd Command) Decision {
 	s := NewTxn(m)
-	out := s.Do(cmd, 1000+int64(m.rev), m.rev+1)
+	s.Rules = m.rules
+	now := m.now() + 1
+	out := s.Do(cmd, now, m.rev+1)
 	if out.Code != OK || !out.Changed() {
 		return out
 	}
@@ -145,6 +151,7 @@ func (m *memory) do(cmd Command) Decision {
 			delete(m.entries, entryKey{e.Num, e.Entry.ID})
 		}
 		if t, ok := e.Trace(m.rev); ok {
+			t.At = now
 			m.traces[traceKey{e.Num, e.Entry.ID, m.rev}] = t
 		}
 	}
