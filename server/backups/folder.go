@@ -94,8 +94,8 @@ func regular(own []ownFile) (all []ownFile) {
 	return all
 }
 
-// rotate deletes the backups from before the newest Keep regular ones. It does nothing unless a regular one has been made since its
-// last success. The caller holds the folder.
+// rotate deletes the backups from before the newest Keep regular ones that are not known to be damaged. It does nothing unless a
+// regular one has been made since its last success. The caller holds the folder.
 func (s *Schedule) rotate() error {
 	if !s.rotationDue {
 		return nil
@@ -104,7 +104,11 @@ func (s *Schedule) rotate() error {
 	if err != nil {
 		return err
 	}
-	if counted := regular(own); len(counted) > s.Keep {
+	counted := slices.DeleteFunc(regular(own), func(f ownFile) bool {
+		_, damaged := s.memory.damaged.Load(f.path)
+		return damaged
+	})
+	if len(counted) > s.Keep {
 		kept := len(own)
 		if s.Keep > 0 {
 			kept = slices.Index(own, counted[len(counted)-s.Keep])

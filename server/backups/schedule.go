@@ -245,6 +245,7 @@ func (s *Schedule) makeBackup(ctx context.Context, intervalOver, extra bool) err
 	if err != nil {
 		return err
 	}
+	s.memory.damaged.Delete(path) // two of the same second may have one name
 	s.good.Store(&goodBackup{path, about.Group, about.Made, about.Epoch, about.Entries})
 	if s.Epoch != nil {
 		extra = extra || about.Epoch != s.covered.Load() // a restore may have come in between

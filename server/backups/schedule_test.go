@@ -245,6 +245,26 @@ func TestLostNewestBackupIsReplacedOnceAnInterval(t *testing.T) {
 	}
 }
 
+func TestDamagedBackupPushesOutNoGoodOne(t *testing.T) {
+	withMachine(t, func(m *machine) {
+		m.Keep = 3
+		for range 3 {
+			m.add()
+			m.pass(day)
+		}
+		before := m.files()
+		m.add()
+		m.must(os.Truncate(before[2], 400))
+		m.pass(0)
+		m.pass(day)
+		if m.want("a day after the damage", 4, 4, false); m.files()[0] != before[1] {
+			t.Errorf("%s is gone, the third newest good one", before[1])
+		}
+		m.pass(day)
+		m.want("when three good ones are newer", 3, 4, false)
+	})
+}
+
 func TestPauseGrowsAfterFailures(t *testing.T) {
 	withMachine(t, func(m *machine) {
 		m.add()

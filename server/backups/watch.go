@@ -46,7 +46,8 @@ type memory struct {
 	verified os.FileInfo // of the good backup, when the folder was read
 	replaced *span       // the last interval in which a lost backup was replaced
 
-	gone atomic.Bool
+	gone    atomic.Bool
+	damaged sync.Map // has the path of each backup that failed its last verification
 
 	mu     sync.Mutex // never held while the backup folder is used
 	note   note
@@ -137,11 +138,13 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 		}
 		about, err := verify(ctx, f.path)
 		if err == nil {
+			s.memory.damaged.Delete(f.path)
 			return &goodBackup{f.path, about.Group, about.Made, about.Epoch, about.Entries}
 		}
 		if ctx.Err() != nil {
 			break
 		}
+		s.memory.damaged.Store(f.path, true)
 		s.Log.Warn("a scheduled backup is damaged", "file", f.name(), "err", nodeerr.Cause(err))
 	}
 	return nil
