@@ -241,6 +241,7 @@ func TestE2EAYearOfBackups(t *testing.T) {
 	_, err := y.nodes[0].Client().PurgeList(t.Context(), "other", api.WriteOptions{})
 	must(t, err)
 	y.calmUntil(120)
+	y.outliveADamagedBackup()
 	y.outliveAFullDisk()
 	y.calmUntil(200)
 	y.outliveFailingCopies()
@@ -260,6 +261,21 @@ func TestE2EAYearOfBackups(t *testing.T) {
 	y.trial = newGroup(t, 1).nodes[0]
 	y.live()
 	y.pass(1)
+}
+
+// outliveADamagedBackup cuts off the newest backup of a running node. Status must name another one, which restores.
+func (y *year) outliveADamagedBackup() {
+	n, damaged := y.nodes[0], y.settle()[0].LastBackup
+	files, _ := filepath.Glob(n.Data + "/backups/*.backup")
+	must(y.t, os.Truncate(slices.Max(files), 400))
+	waitFor(y.t, "another last good backup", func() error {
+		m, err := n.member(n.ID)
+		if err == nil && m.LastBackup.Equal(damaged) {
+			err = errors.New("status names the damaged one")
+		}
+		return err
+	})
+	y.pass(0)
 }
 
 // outliveAFullDisk leaves a node less room than a backup needs beside the reserve. Its older backups stay.
