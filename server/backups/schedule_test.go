@@ -369,6 +369,22 @@ func TestGoneBackupsAreReportedUntilTheyReturnOrAreDismissed(t *testing.T) {
 	})
 }
 
+func TestBackupsThatAnOlderReleaseRotatedAreNotGone(t *testing.T) {
+	withMachine(t, func(m *machine) {
+		m.add()
+		m.pass(0)
+		path := filepath.Join(m.data, noteFile)
+		before, err := os.ReadFile(path)
+		for range 3 {
+			m.pass(day)
+		}
+		m.stop()
+		m.must(err, os.WriteFile(path, before, 0o600)) // an older release leaves the note as it is
+		m.restart()
+		m.want("after the second upgrade", 2, 1, false)
+	})
+}
+
 func TestWarningOfACopyIsNoFailure(t *testing.T) {
 	result := Command(script(t, "echo 'todod-warning: old snapshots stay'"), "", "n1")(t.Context(), "c1")
 	withMachine(t, func(m *machine) {

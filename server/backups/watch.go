@@ -118,12 +118,13 @@ func unchanged(path string, was os.FileInfo) bool {
 func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own, _, err := s.ownBackups()
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
+	unread := s.good.Load() == nil
 	good := s.newestGood(ctx, own)
 	if s.good.Store(good); good != nil {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
 	if err == nil && s.Cluster() != "" {
-		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own) }); err != nil {
+		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own, unread) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
 		}
 	}
@@ -150,17 +151,22 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 	return nil
 }
 
-// update records the backups that the folder has now. Another cluster or another --backup-dir begins anew.
-func (n *note) update(cluster, dir string, own []ownFile) {
+// update records the backups that the folder has now. Another cluster or another --backup-dir begins anew. unread says
+// that the schedule knew no good backup. One that is newer than all noted ones is then from an older release, which rotates them too.
+func (n *note) update(cluster, dir string, own []ownFile, unread bool) {
 	var files []notedFile
 	for _, f := range own {
 		files = append(files, notedFile{f.name(), f.made})
 	}
 	there := func(f notedFile) bool { return slices.Contains(files, f) }
+	newer := func(f notedFile) bool {
+		return !slices.ContainsFunc(n.Files, func(noted notedFile) bool { return noted.Made >= f.Made })
+	}
+	rotated := unread && slices.ContainsFunc(files, newer)
 	switch {
 	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, there):
 		n.Gone = nil
-	case len(n.Gone) == 0 && !slices.ContainsFunc(n.Files, there):
+	case len(n.Gone) == 0 && !rotated && !slices.ContainsFunc(n.Files, there):
 		n.Gone = n.Files
 	}
 	n.Cluster, n.Dir, n.Files = cluster, dir, files
