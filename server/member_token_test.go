@@ -90,7 +90,7 @@ func TestUnreachableNodeDoesNotJoin(t *testing.T) {
 	})
 }
 
-// A new machine replaces a dead node and takes its ID. The old node cannot return.
+// A new machine replaces a dead node and takes its ID. The old node exits when it returns.
 func TestReplaceByToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -112,8 +112,7 @@ func TestReplaceByToken(t *testing.T) {
 		s.mustAdd("n3", 3)
 		s.check()
 
-		s.startCopy("n3", old)
-		time.Sleep(10 * time.Second)
+		s.awaitRefusal(s.startCopy("n3", old), 10*time.Second)
 		s.mustAdd("n3", 3)
 		s.check()
 	})

@@ -27,11 +27,11 @@ func (n *Node) admit(ctx context.Context, p peer.Identity, inbound bool) *peer.R
 		return &peer.Refused{Reason: peer.Stopping, Detail: "node " + n.id + " is stopping"}
 	case !known && !n.confirmMember(ctx, p):
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("no member that answers knows node %s with this key", p.Node)}
+	case known && n.removed(p.Folder): // also if another node has taken its ID
+		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
 	case known && m.Folder != p.Folder:
 		return &peer.Refused{Reason: peer.Folder,
 			Detail: fmt.Sprintf("the cluster knows node %s with another data folder: run 'todod reset' on its machine and join again", p.Node)}
-	case known && n.removed(p.Folder):
-		return &peer.Refused{Reason: peer.Removed, Detail: fmt.Sprintf("node %s was removed from the cluster", p.Node)}
 	case reported: // not peer.Removed, which could stop the peer; see onRemovalReport
 		return &peer.Refused{Reason: peer.UnknownKey, Detail: fmt.Sprintf("another member says that node %s was removed", p.Node)}
 	}
@@ -48,9 +48,10 @@ func (n *Node) removed(folder string) bool {
 	if g == nil {
 		return false
 	}
-	id, removed := g.removals[folder]
+	id, removed := "", false
+	_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already stopped the node
 	if !removed {
-		_ = g.replica.Read(func(v *fsm.View) { id, removed = v.Removed(folder) }) // an error has already stopped the node
+		id, removed = g.removals[folder]
 	}
 	return removed && !slices.Contains(g.MemberIDs(), id)
 }
