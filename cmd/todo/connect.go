@@ -116,7 +116,7 @@ func (a *app) connect(cmd *cobra.Command, steady bool) (context.Context, *api.Cl
 		cancel()
 		return ctx, c, t, err
 	}
-	a.listZones = newListZones(ctx, c, cmd)
+	a.client, a.listZones = c, newListZones(ctx, c, cmd)
 	go t.checkLeader(ctx, c)
 	return ctx, c, t, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"todod/cmd/internal/cli"
+	"todod/httpapi/api"
 )
 
 func main() {
@@ -45,8 +46,9 @@ type app struct {
 	now     func() time.Time
 	at      time.Time // --now; zero means the real time
 
-	everywhere bool       // the output covers all lists, so each to-do shows its list
-	listZones  *listZones // nil until there is a client
+	everywhere bool        // the output covers all lists, so each to-do shows its list
+	client     *api.Client // nil until a command connects
+	listZones  *listZones  // nil until there is a client
 }
 
 func newRoot(env func(string) string, config config) *cobra.Command {

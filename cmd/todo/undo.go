@@ -31,7 +31,7 @@ func (a *app) recordRev(cmd *cobra.Command, list string, rev uint64, what string
 
 // record adds a step to the journal. It reports a failure only with --verbose, because the change itself succeeded.
 func (a *app) record(cmd *cobra.Command, step journal.Step) {
-	if err := a.journal().Add(step); err != nil && a.verbose {
+	if err := a.journal().Record(cmd.Context(), a.client, step); err != nil && a.verbose {
 		fmt.Fprintf(cmd.ErrOrStderr(), "todo: 'todo undo' will not be able to undo this change: %s\n", cli.Safe(err.Error()))
 	}
 }
@@ -82,7 +82,7 @@ func (a *app) undoOrRedo(cmd *cobra.Command, did string, turn func(context.Conte
 		step, res, err := turn(ctx, c, a.namedList(cmd, args...), opt)
 		switch {
 		case errors.Is(err, journal.ErrNothing):
-			return &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("nothing to %s: only changes made from this machine in the last 24 hours count", cmd.Name())}
+			return &cli.Error{Code: cli.NotFound, Err: fmt.Errorf("nothing to %s: only changes made from this machine in the last 24 hours count, and none from before a restore or a recovery", cmd.Name())}
 		case err != nil && step.What != "" && api.AsError(err) == nil:
 			return &cli.Error{Code: cli.Conflict, Err: fmt.Errorf("%w; the next 'todo undo' undoes the change before it", err)}
 		case (errors.Is(err, api.CodeConflict) || errors.Is(err, api.CodeGone)) && step.What != "":

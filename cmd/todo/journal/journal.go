@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"todod/httpapi/api"
@@ -20,6 +21,8 @@ const (
 	kept = 24 * time.Hour
 	// maxSteps limits the file to a few hundred kilobytes.
 	maxSteps = 1000
+	// epochTimeout limits how long a finished change waits for its epoch.
+	epochTimeout = 3 * time.Second
 )
 
 // Step is one change from the user's point of view. An import is one step, even if it made several revs.
@@ -32,6 +35,7 @@ type Step struct {
 	Made    []uint64  `json:"made,omitempty"`   // the revs of an interrupted undo or redo
 	Passed  bool      `json:"passed,omitempty"` // undoing it failed, so the next undo skips it
 	At      time.Time `json:"at"`
+	Epoch   string    `json:"epoch,omitempty"` // of the revs; "" if it is not known
 
 	Lists   []string `json:"lists,omitempty"`   // all lists of an import of several
 	Created []string `json:"created,omitempty"` // those that it created; undo deletes them if they are empty
@@ -68,10 +72,31 @@ func (j Journal) Add(s Step) error {
 	})
 }
 
+// Record is Add for a change that c has just made. It notes the epoch, because another epoch may use the same revs for other changes.
+func (j Journal) Record(ctx context.Context, c *api.Client, s Step) error {
+	if j.File != "" && len(s.Revs) > 0 {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), epochTimeout)
+		defer cancel()
+		s.Epoch, _ = epoch(ctx, c, api.ReadOptions{Consistency: "stale", MinIndex: slices.Max(s.Revs)}) // the step is useful without it
+	}
+	return j.Add(s)
+}
+
+// epoch returns the epoch of the cluster's data, which is the first part of an ETag.
+func epoch(ctx context.Context, c *api.Client, opt api.ReadOptions) (string, error) {
+	_, meta, err := c.Lists(ctx, "", 1, "", opt)
+	first, _, _ := strings.Cut(strings.TrimLeft(meta.ETag, `W/"`), ".")
+	return first, err
+}
+
 // Undo undoes the newest active step of list, or of any list if list is "". To-dos that others changed since are left alone and
 // reported with op keep. If nothing can be undone, Undo fails with CodeConflict or CodeGone and skips the step in future.
 func (j Journal) Undo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
-	for _, s := range j.steps(list) {
+	steps, err := j.steps(ctx, c, list)
+	if err != nil {
+		return Step{}, api.BatchResult{}, err
+	}
+	for _, s := range steps {
 		if len(s.Undone) > 0 || s.Passed {
 			continue
 		}
@@ -111,7 +136,11 @@ func deleteEmpty(ctx context.Context, c *api.Client, lists []string) (made []uin
 // Redo reapplies the most recently undone step.
 func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.WriteOptions) (Step, api.BatchResult, error) {
 	var last Step
-	for _, s := range j.steps(list) {
+	steps, err := j.steps(ctx, c, list)
+	if err != nil {
+		return last, api.BatchResult{}, err
+	}
+	for _, s := range steps {
 		if len(s.Undone) > 0 && (last.Undone == nil || s.Undone[0] > last.Undone[0]) {
 			last = s
 		}
@@ -130,11 +159,19 @@ func (j Journal) Redo(ctx context.Context, c *api.Client, list string, opt api.W
 	return last, res, cmp.Or(j.replace(last, func(s *Step) { s.Revs, s.Undone, s.Made, s.Passed = made, nil, nil, len(made) == 0 }), err)
 }
 
-// steps returns this cluster's steps for list, or for all lists if list is "".
-func (j Journal) steps(list string) []Step {
-	return slices.DeleteFunc(j.Steps(), func(s Step) bool {
-		return s.Cluster != j.Cluster || list != "" && s.List != list && !slices.Contains(s.Lists, list)
-	})
+// steps returns this cluster's steps for list, or for all lists if list is "". It leaves out those before a restore or a recovery.
+func (j Journal) steps(ctx context.Context, c *api.Client, list string) ([]Step, error) {
+	all := slices.DeleteFunc(j.Steps(), func(s Step) bool { return s.Cluster != j.Cluster })
+	if slices.ContainsFunc(all, func(s Step) bool { return s.Epoch != "" }) {
+		now, err := epoch(ctx, c, api.ReadOptions{})
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all, func(s Step) bool { return s.Epoch != "" && s.Epoch != now }); i >= 0 {
+			all = all[:i]
+		}
+	}
+	return slices.DeleteFunc(all, func(s Step) bool { return list != "" && s.List != list && !slices.Contains(s.Lists, list) }), nil
 }
 
 // undoRevs undoes revs in reverse order and returns the new revs in made. It skips a rev that conflicts or has expired, and

@@ -44,7 +44,7 @@ func (m *model) change(list, what string, do func(ctx context.Context) (message 
 	return m.send(func(ctx context.Context) (string, error) {
 		message, meta, err := do(ctx)
 		if err == nil && meta.Rev > 0 {
-			_ = m.Journal.Add(journal.Step{List: list, What: what, Revs: []uint64{meta.Rev}}) // the change itself succeeded
+			_ = m.Journal.Record(ctx, m.client, journal.Step{List: list, What: what, Revs: []uint64{meta.Rev}}) // the change itself succeeded
 		}
 		return message, err
 	})
