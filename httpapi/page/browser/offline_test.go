@@ -215,6 +215,24 @@ func TestRestoreBlocksQueuedChanges(t *testing.T) {
 	waitFor(t, "2030-03-15", func() string { return stored(t, node, "home", "date") })
 }
 
+// A change from another epoch cannot be undone. After a recovery, its rev may be that of somebody else's change.
+func TestUndoForgetsChangesBeforeRestore(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	add(t, node, "home", "Milk")
+	saved := backup(t, node, "")
+	add(t, node, "home", "Bread")
+	b := open(t, node, "/list/home")
+	b.waitRows("Milk", "Bread")
+	b.keys("j")
+	b.setDate("2030-03-15")
+	waitFor(t, "2030-03-15|<nil>", func() string { return stored(t, node, "home", "date") })
+	backup(t, node, saved)
+	b.waitRows("Milk")
+	b.keys("u")
+	b.waitText("body", "There is nothing to undo")
+}
+
 // Hidden tabs hold no stream, so even the twelfth tab loads. A tab catches up when it becomes visible.
 func TestHiddenTabsCloseTheirStreams(t *testing.T) {
 	t.Parallel()

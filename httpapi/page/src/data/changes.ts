@@ -141,7 +141,7 @@ export const waitingEdit = (e: Entry, op: TurnEdit["op"]) => inEffect(queue()).f
 /** rememberForUndo makes a change that did not wait in the queue undoable, by its rev or by a function. It returns the key for undo. */
 export function rememberForUndo(says: string, how: { rev?: number; revert?(): void }): string {
   const key = newKey();
-  undoStack.push({ key, n: counter++, at: "", says, ...how });
+  undoStack.push({ key, n: counter++, at: "", epoch: epoch(), says, ...how });
   return key;
 }
 
@@ -152,7 +152,7 @@ export function undo(key?: string): boolean {
     dequeue(waiting);
     return true;
   }
-  const sent: typeof undoStack = [...undoStack, ...pending().filter((c) => !c.undo)];
+  const sent: typeof undoStack = [...undoStack.filter((c) => !predatesRestore(c)), ...pending().filter((c) => !c.undo)];
   const target = sent.findLast((c) => (!key || c.key === key) && !queue().some((other) => other.undo === c.key));
   if (!target) return false;
   undoStack = undoStack.filter((d) => d !== target);

@@ -192,7 +192,7 @@ function previewStep(): HTMLElement[] {
 
 function reportStep(): HTMLElement[] {
   const { report, error } = job.result();
-  const canUndo = job.toUndo.revs.length + job.toUndo.lists.length > 0;
+  const canUndo = job.canUndo();
   const again = () => {
     job.step.set("preview");
     void job.preview();

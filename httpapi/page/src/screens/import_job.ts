@@ -1,8 +1,9 @@
 // The state of an import. It outlives the screen, so that one can look at the lists and come back to undo it.
 
 import { zone } from "../base/dates.ts";
+import { t } from "../base/messages.ts";
 import { signal } from "../base/view.ts";
-import { lists } from "../data/store.ts";
+import { epoch, lists } from "../data/store.ts";
 import {
   type ImportColumn,
   type ImportProgress,
@@ -40,7 +41,7 @@ export const columns = signal<ImportColumn[]>([]);
 export const previewing = signal(false);
 export const progress = signal<ImportProgress | undefined>(undefined);
 export const undoError = signal<unknown>(undefined);
-export let toUndo: ImportUndo = { revs: [], lists: [] };
+let toUndo: ImportUndo = { revs: [], lists: [] };
 
 /** listName turns text into a valid name for a new list, of at most 128 bytes. */
 export function listName(text: string): string {
@@ -111,6 +112,12 @@ export function begin(chosen?: File, list?: string): void {
 export const busy = (): boolean => step() === "importing" || step() === "undoing";
 addEventListener("beforeunload", (event) => busy() && event.preventDefault());
 
+let importedIn = ""; // the epoch of toUndo
+
+/** canUndo reports whether the import can be undone. After a restore or a recovery, its revs may be those of other changes. */
+export const canUndo = (): boolean =>
+  toUndo.revs.length + toUndo.lists.length > 0 && (!importedIn || importedIn === epoch());
+
 export async function runImport(): Promise<void> {
   const [chosen, { list }] = [file(), choices()];
   if (!chosen || step() !== "preview") return;
@@ -121,12 +128,14 @@ export async function runImport(): Promise<void> {
   const revs = [...(done.report?.revs ?? [])];
   const created = done.report?.lists?.filter((l) => l.created).map((l) => l.name) ?? [];
   toUndo = { revs, lists: isNew && revs.length ? [list] : created };
+  importedIn = epoch();
   result.set(done);
   step.set("done");
 }
 
 export async function runUndo(): Promise<void> {
   if (step() !== "done") return;
+  if (!canUndo()) return undoError.set(t.nothingToUndo);
   step.set("undoing");
   progress.set(undefined);
   undoError.set(await undoImport(toUndo).catch((error: unknown) => error ?? {}));
