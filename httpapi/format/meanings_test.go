@@ -137,3 +137,26 @@ func TestEveryCSVGuardsFormulas(t *testing.T) {
 		}
 	}
 }
+
+// TickTick counts reminders from the start of a task, and todod from its due time.
+func TestRemindersOfTickTickCountFromTheStart(t *testing.T) {
+	const head = "Title,Start Date,Due Date,Reminder,Timezone,Is All Day\nA,"
+	checkExamples(t, []example{
+		{head + "2031-03-04T08:00:00+0000,2031-03-04T10:00:00+0000,-PT30M,Europe/Berlin,false", "", "A 2031-03-04 11:00 Europe/Berlin !-PT2H30M", "start"},
+		{head + "2031-03-03T23:00:00+0000,2031-03-06T23:00:00+0000,P0DT9H0M0S,Europe/Berlin,true", "", "A 2031-03-07 start 2031-03-04 !-P2DT15H", ""},
+		{head + ",2031-03-04T10:00:00+0000,-PT30M,Europe/Berlin,false", "", "A 2031-03-04 11:00 Europe/Berlin !-PT30M", ""},
+	})
+}
+
+func TestReportOmitsValuesThatLoseNothing(t *testing.T) {
+	for file, key := range map[string]string{
+		`{"shortLink":"a","cards":[{"name":"A","due":null,"dueReminder":-1},{"name":"B","due":"2031-03-04T08:00:00Z","dueReminder":-1}]}`: "dueReminder",
+		`[{"title":"P","tasks":[{"title":"A","start_date":"2031-03-04T08:00:00Z","reminders":[` +
+			`{"reminder":"2031-03-04T07:00:00Z","relative_period":-3600,"relative_to":"start_date"}]}]}]`: "relative_",
+		`[{"title":"A","dueDateTime":{"dateTime":"2031-03-04T00:00:00"},"recurrence":{"pattern":{"type":"daily","firstDayOfWeek":"sunday"}}}]`: "firstDayOfWeek",
+	} {
+		if got := importIn(file); len(got.entries) == 0 || strings.Contains(got.report, key) {
+			t.Errorf("%s: %s | %s", key, got.todos, got.report)
+		}
+	}
+}

@@ -105,7 +105,8 @@ func microsoftRule(recurrence value) string {
 		return ""
 	}
 	p.get("type").use()
-	p.get("index").use() // it is "first" for the types that ignore it
+	p.get("index").use()          // it is "first" for the types that ignore it
+	p.get("firstDayOfWeek").use() // every type has it, but only weeks depend on it
 	interval := int(p.get("interval").number())
 	rule := everyN(freq, interval)
 	if month := p.get("month").number(); freq == "YEARLY" && month > 0 {

@@ -2,6 +2,7 @@ package format
 
 import (
 	"strings"
+	"time"
 
 	"todod/fsm/todo"
 	"todod/fsm/todo/fold"
@@ -22,6 +23,7 @@ var tickTick = reader{"TickTick", []string{"title ischecklist", "title listname 
 		if e == nil {
 			continue
 		}
+		e.remindFromStart()
 		if e.Start == e.Date { // TickTick's default
 			e.Start = ""
 		}
@@ -40,6 +42,21 @@ var tickTick = reader{"TickTick", []string{"title ischecklist", "title listname 
 	}
 	return t.err
 }}
+
+// remindFromStart converts reminders that count from the start to ones that count from the due time.
+func (e *Entry) remindFromStart() {
+	const day = 24 * time.Hour
+	if e.Start == "" || e.Date == "" {
+		return
+	}
+	lead := wallTime{date: e.Start, time: e.startRead.time}.instant(time.UTC).Sub(wallTime{date: e.Date, time: e.Time}.instant(time.UTC))
+	for i, text := range e.Remind {
+		if d, ok := parseDuration(text); ok && lead < 0 {
+			e.Remind[i] = length{int((d + lead) / day), (d + lead) % day}.String()
+			e.origin.Reread |= todo.FieldRemind
+		}
+	}
+}
 
 func tickTickPriority(r *record, e *Entry, cell string) (ok bool) {
 	n, isNumber := parseDecimal(fold.String(cell))

@@ -83,10 +83,10 @@ func (b *trelloBoard) card(card value) {
 	}
 	e.setDue(wallAt(card.get("due").time(), b.in.Zone))
 	e.setStart(wallAt(card.get("start").time(), b.in.Zone))
-	if before := card.get("dueReminder"); e.Date != "" && before.peek() != "-1" {
-		if _, ok := parseDecimal(before.peek()); ok {
-			e.remindAfter(-time.Duration(before.number()) * time.Minute)
-		}
+	if before := card.get("dueReminder"); before.peek() == "-1" { // no reminder
+		before.use()
+	} else if _, ok := parseDecimal(before.peek()); ok && e.Date != "" {
+		e.remindAfter(-time.Duration(before.number()) * time.Minute)
 	}
 	for label := range card.each("labels") {
 		e.addTag(cmp.Or(label.get("name").text(), label.get("color").text()))

@@ -90,8 +90,10 @@ func vikunjaTask(in *input, task value) *Entry {
 	for r := range task.each("reminders") {
 		if at := r.get("reminder").time(); oneOf(r.get("relative_to"), map[string]bool{"due_date": true}) {
 			e.remindAfter(time.Duration(r.get("relative_period").number()) * time.Second)
-		} else {
+		} else if !at.IsZero() {
 			e.remindAt(at)
+			r.get("relative_to").use() // Vikunja has computed the instant from these two
+			r.get("relative_period").use()
 		}
 	}
 	vikunjaRepeat(e, int(task.get("repeat_after").number()), task.get("repeat_mode").number())
