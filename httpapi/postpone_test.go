@@ -30,6 +30,7 @@ func TestPostponeKeepsTheRhythm(t *testing.T) {
 		"and back":          {weekly, []string{once + later, once + `{"date":"2430-12-20"}`, tick}, "2430-12-27 FREQ=WEEKLY []"},
 		"without a scope":   {monthly, []string{" " + later, tick}, "2431-01-22 FREQ=MONTHLY []"},
 		"then the series":   {monthly, []string{once + later, all + later, tick}, "2431-01-22 FREQ=MONTHLY []"},
+		"then another day":  {monthly, []string{once + later, all + `{"date":"2430-12-24"}`}, "2430-12-24 FREQ=MONTHLY []"},
 		"then a new rule":   {monthly, []string{once + later, ` {"repeat":"FREQ=WEEKLY"}`, tick}, "2430-12-29 FREQ=WEEKLY []"},
 		"then no rule":      {monthly, []string{once + later, ` {"repeat":null}`}, "2430-12-22 []"},
 		"then other fields": {monthly, []string{once + later, ` {"title":"Loan","notes":"n","remind":["-P1D"]}`, tick}, "2431-01-20 FREQ=MONTHLY [-P1D]"},
@@ -52,7 +53,7 @@ func TestPostponeKeepsTheRhythm(t *testing.T) {
 			if got := strings.Join(strings.Fields(fmt.Sprintln(e.Due, e.Start, e.Repeat, e.Remind)), " "); got != c.want {
 				t.Errorf("got %s, want %s; x is %s", got, c.want, e.X)
 			}
-			if c.patches[len(c.patches)-1] == tick && strings.Contains(string(e.X), "RECURRENCE-ID") {
+			if last := c.patches[len(c.patches)-1]; (last == tick || strings.HasPrefix(last, all)) && strings.Contains(string(e.X), "RECURRENCE-ID") {
 				t.Errorf("the postponed occurrence is still in x: %s", e.X)
 			}
 		})

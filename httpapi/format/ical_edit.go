@@ -166,6 +166,7 @@ func (ed *edit) dates() {
 		ed.setSpan(override, to)
 		return
 	}
+	postponed := override != nil && ed.onlyPostpones(override)
 	ends := b.Repeat == "" && (a.Repeat != "" || a.Date != "" && b.Date == "")
 	if ends || b.Repeat != "" && (a.Time != b.Time || a.Repeat == "") { // a rule may have the time of day
 		ed.master.set("RRULE")
@@ -182,6 +183,9 @@ func (ed *edit) dates() {
 		ed.master.set("RDATE")
 		ed.retarget(from, func(moment, bool) moment { return moment{} })
 	case b.Repeat != "":
+		if postponed { // the series now has these dates
+			ed.overrides = slices.DeleteFunc(ed.overrides, func(c *component) bool { return c == override })
+		}
 		ed.retarget(from, ed.byRule(from, to, followed))
 		if override, _ := ed.current(); override != nil {
 			ed.setSpan(override, to)
