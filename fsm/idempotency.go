@@ -102,7 +102,7 @@ func (r *Replica) shorten(cmd *todo.Command, res *Result, most int) *Result {
 
 // isSingleAdd reports whether a command added one to-do without comments. It is false with a Choice, because a retry may have other texts.
 func isSingleAdd(cmd *todo.Command, res *Result) bool {
-	return cmd.Choice == "" && len(res.Items) == 1 && res.Items[0].Kind == todo.Add && cmd.Ops[0].Comments == nil
+	return cmd.Choice == "" && len(res.Items) == 1 && res.Items[0].Kind == todo.Add && cmd.Ops[0].Comments == nil && cmd.Ops[0].Derived == nil
 }
 
 // replay returns the result for a request whose key was used before.

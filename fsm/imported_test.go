@@ -15,6 +15,8 @@ func importedOp(kind todo.Kind, id uint64, hashes string) todo.Op {
 func goldenImports(n *node) {
 	n.do(todoCommand(importedOp(todo.Add, 0, "first"), importedOp(todo.Add, 0, "other")), todoCommand(importedOp(todo.Patch, 1, "second")))
 	n.do(todoCommand(todo.Op{Kind: todo.Copy, List: "imported", ID: 1, To: "imported"}), todoCommand(deleteOp("imported", 2)))
+	n.do(todoCommand(todo.Op{Kind: todo.Add, List: "imported", Fields: todo.Fields{Title: "Bins", Date: "2431-03-04", More: &todo.More{Repeat: "FREQ=WEEKLY"}},
+		Derived: &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: 77}}}))
 }
 
 func TestImportedHashesStayWithTheirEntry(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -78,6 +79,35 @@ func TestSecondImportAddsAMonthsEndOnlyToAnUntouchedSeries(t *testing.T) {
 		for range 2 {
 			w.do("POST", list+"/import", fmt.Sprintf(file, c.read)).want(http.StatusOK, "")
 			w.do("GET", list+"/entries/1", "").contains(`"repeat":"` + c.want + `"`)
+		}
+	}
+}
+
+// The template of a recurring task stands for its series until Taskwarrior has made a task from it.
+func TestSecondImportFindsTheSeriesOfATemplate(t *testing.T) {
+	const id = "123e4567-e89b-12d3-a456-426614174000"
+	const template = `[{"uuid":"` + id + `","description":"Bins","status":"recurring","recur":"weekly","due":"24310304T000000Z"`
+	const task = `,{"uuid":"a","description":"Bins","status":"pending","recur":"weekly","due":"24310304T000000Z","parent":"` + id + `"}]`
+	w := newWorld(t)
+	for i, file := range []string{template + "}]", template + `,"mask":"-"}` + task, template + `,"mask":"-"}` + task} {
+		if r := w.do("POST", "/v1/lists/bob/import?tz=UTC", file).want(http.StatusOK, "").report(); (r.Added == 1) != (i == 0) {
+			t.Errorf("import %d: %+v", i+1, r.Lines)
+		}
+	}
+	if file := w.do("GET", "/v1/lists/bob/export?format=taskwarrior", "").body; strings.Contains(file, `"parent":"`) {
+		t.Errorf("the task is its own template: %s", file)
+	}
+}
+
+func TestImportKeepsTheLastTickOfASeries(t *testing.T) {
+	w := newWorld(t)
+	w.do("POST", "/v1/lists/bob/entries", `{"title":"Bins","date":"2431-03-04","repeat":"FREQ=WEEKLY"}`).want(http.StatusCreated, "")
+	w.patchBob(1, `{"done":true}`)
+	want := w.entry("/v1/lists/bob/entries/1").Completed
+	for _, name := range []string{"zip", "json", "csv"} {
+		w.do("POST", "/v1/lists/"+name+"/import", w.do("GET", "/v1/lists/bob/export?format="+name, "").body).want(http.StatusOK, "")
+		if e := w.entry("/v1/lists/" + name + "/entries/1"); e.Done || e.Date != "2431-03-11" || e.Completed == nil || e.Completed.Unix() != want.Unix() {
+			t.Errorf("%s: got %+v, want the completion %v", name, e, want)
 		}
 	}
 }

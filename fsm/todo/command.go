@@ -126,7 +126,7 @@ type Op struct {
 	IDOf, ParentOf uint64
 	At             uint64  // the rev of the entry that the operation was computed from; 0: none
 	Next           *Next   // of a Put or Patch that completes a repeating to-do
-	Derived        *Fields // of a Put or Patch: a patch that the proposer computed from its result, applied after Next
+	Derived        *Fields // of a Put or Patch: a patch that the proposer computed from its result, applied after Next; of an Add from version 4: only the last completion of a series
 	Rev            uint64  // of Undo: the rev to undo
 
 	Section *SectionChange // of PatchList

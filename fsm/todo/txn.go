@@ -259,6 +259,8 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	e.More = tx.followSection(&list, op, e.More, "")
 	if e.Done {
 		e.More = e.More.completedBy(tx.By)
+	} else if d := op.Derived; d != nil && tx.Rules >= 4 && e.More.Get().Repeat != "" && d.More.Get().Completed > 0 {
+		e.More = e.More.withCompleted(d.More.Completed).completedBy(tx.By)
 	}
 	if code := tx.checkPeople(&list, &e, nil); code != OK {
 		return Item{}, code

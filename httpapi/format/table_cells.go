@@ -237,6 +237,7 @@ func (r *record) completed(e *Entry, cell string) bool {
 		r.decided = true
 	}
 	if r.decided && !e.Done && e.Repeat != "" { // an earlier occurrence was completed
+		e.Completed = &at
 		return true
 	}
 	if now := r.t.in.Now; !r.decided && !now.IsZero() && at.After(now.AddDate(0, 0, 2)) {

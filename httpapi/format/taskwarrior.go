@@ -123,6 +123,10 @@ func (t *taskEncoder) Encode(e *Entry) error {
 	if as.Due == "" { // Taskwarrior refuses a recurring task without one
 		delete(fields, "recur")
 	}
+	if string(fields["parent"]) == strconv.Quote(as.UUID) { // the to-do was first imported as the template
+		delete(fields, "parent")
+		delete(fields, "imask")
+	}
 	if err := json.Unmarshal(raw, &fields); err != nil { // our attributes override those from x
 		return err
 	}

@@ -84,6 +84,7 @@ type Origin struct {
 	Timed      bool   // Due is an instant, so it includes the time
 	Start      string // its start as written
 	Parent     string // identifies its parent from file to file
+	Template   string // the UID under which an earlier file may have had its series
 	Tag        string // the tag that was made from its section
 	TagRepeats bool   // the tag says no more than the section
 	Note       string // the line that was added to its notes to name its people
@@ -99,6 +100,9 @@ func (e *Entry) Origin() Origin {
 	if o.Due, o.Parent = e.dueText, cmp.Or(e.Above, e.lineage, number(e.Parent)); o.Due == "" || isDay(o.Due[:min(len(o.Due), 10)]) {
 		o.Due = e.dueRead.written(e.Date)
 		o.Timed = o.Due != e.Date && !e.dueRead.at.IsZero() && e.dueRead.time == e.Time
+	}
+	if e.Repeat != "" {
+		o.Template = e.series
 	}
 	if o.Start = e.startRead.written(e.Start); e.clamps {
 		o.Reread |= todo.FieldRepeat

@@ -24,6 +24,11 @@ const maxNamesakes = 200
 // hashes of the later items of the part.
 func (im *Importer) match(r *server.Reading, it *item, parent uint64, pending map[uint64]bool) match {
 	m := im.lookUp(r, it, it.uid)
+	if uid := it.origin.Template; uid != "" && !m.found() && !im.taken(uid) {
+		if m = im.lookUp(r, it, uid); m.found() {
+			it.uid, it.fields.More.UID = uid, uid
+		}
+	}
 	if it.source.UID != "" {
 		return m
 	}

@@ -58,6 +58,9 @@ func (it *item) dropRepeated(r *server.Reading, f *todo.Fields, old *todo.Entry)
 	f.More = m.Normalized()
 }
 
+// lastTickSince is the cluster version from which an Add can have the last completion of an open series.
+const lastTickSince = 4
+
 // complete finishes the operation of an item, and reports whether it is needed. old is the zero value for an Add.
 func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo.Entry, s *step) (needed bool) {
 	it.dropRepeated(r, &op.Fields, old)
@@ -77,6 +80,10 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 		m := *f.More.Get()
 		m.Completed = completedAt(it.source, im.cfg.Options.Now).UnixMilli()
 		f.Set, f.More = f.Set|todo.FieldCompleted, &m
+	}
+	if at := it.source.Completed; op.Kind == todo.Add && !op.Fields.Done && it.source.Repeat != "" && at != nil && at.Unix() > 0 && !at.After(im.cfg.Options.Now) &&
+		r.Version() >= lastTickSince {
+		op.Derived = &todo.Fields{Set: todo.FieldCompleted, More: &todo.More{Completed: at.UnixMilli()}}
 	}
 	if op.Fields.Set&todo.FieldSection != 0 && needed {
 		s.section = op.Fields.More.Get().Section
