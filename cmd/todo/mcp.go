@@ -85,6 +85,9 @@ func addTool[In any](s *mcp.Server, t *mcpTools, hints mcp.ToolAnnotations, name
 		var in In
 		var out any
 		err := readArguments(req.Params.Arguments, schema, &in)
+		if named, ok := any(&in).(interface{ list() *string }); ok && err == nil {
+			*named.list() = t.app.resolveShared(ctx, t.client, *named.list())
+		}
 		if err == nil {
 			out, err = do(ctx, in)
 		}

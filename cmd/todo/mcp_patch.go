@@ -133,6 +133,9 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 		}
 	}
 	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, p, opt)
+	if in.Reopen && meta.Rev == 0 && e.Repeat != "" {
+		remarks = append(remarks, "an entry that repeats is open already; undo with the rev of complete_entry takes a completion back")
+	}
 	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta), Remarks: append(remarks, patchRemarks(&e, meta, opt.Scope)...)}, err
 }
 

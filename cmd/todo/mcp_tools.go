@@ -61,6 +61,11 @@ type entryInput struct {
 	ID   uint64 `json:"id" jsonschema:"the id of the entry in that list"`
 }
 
+// list returns the argument in which addTool resolves the short name of a shared list.
+func (in *entryInput) list() *string { return &in.List }
+func (in *findInput) list() *string  { return &in.List }
+func (in *addInput) list() *string   { return &in.List }
+
 // writeOutput is the result of a write.
 type writeOutput struct {
 	Rev     uint64     `json:"rev"` // for undo; 0 if nothing changed
@@ -202,8 +207,7 @@ type addInput struct {
 
 func (t *mcpTools) addEntry(ctx context.Context, in addInput) (any, error) {
 	said := t.app.readLine(ctx, t.client, in.Quick, "")
-	list := t.app.resolveShared(ctx, t.client, in.List) // else a second, private list of that name would be created
-	e, meta, err := t.app.store(ctx, t.client, list, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
+	e, meta, err := t.app.store(ctx, t.client, in.List, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
 	return writeOutput{meta.Rev, withETag(e, meta), said.Remarks}, err
 }
 

@@ -41,7 +41,12 @@ func TestE2EMCP(t *testing.T) {
 		t.Skip("npm does not fetch the MCP client here")
 	}
 	p, n := withTokens(t)
-	script := exec.Command("node", "client.mjs", program(t, "todo"), freeAddr(t)+","+n.HTTP, p.secrets["some"], p.secrets["read"])
+	code := p.code(p.as("ann", n, 200, "POST", "/v1/people", `{"name":"eve"}`))
+	p.secrets["eve"] = sessionCookie(p.as("", n, 200, "POST", "/v1/welcome", `{"code":"`+code+`","password":"`+testPassword+`"}`))
+	p.as("ann", n, 204, "PUT", "/v1/lists/home/shares/eve", `{"may":"write"}`)
+	var guest api.Token
+	must(t, json.Unmarshal([]byte(p.as("eve", n, 200, "POST", "/v1/tokens", `{"name":"guest"}`).body), &guest))
+	script := exec.Command("node", "client.mjs", program(t, "todo"), freeAddr(t)+","+n.HTTP, p.secrets["some"], p.secrets["read"], guest.Token)
 	script.Dir = dir
 	if out, errs, code := runCommand(t, script); code != 0 || errs != "" {
 		t.Fatalf("exit code %d\n%s%s", code, out, errs)

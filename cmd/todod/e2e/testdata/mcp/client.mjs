@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
 import { StdioClientTransport } from "@modelcontextprotocol/sdk/client/stdio.js";
 
-const [command, server, token, readToken] = process.argv.slice(2);
+const [command, server, token, readToken, guestToken] = process.argv.slice(2);
 
 async function connect(secret, ...flags) {
   const client = new Client({ name: "test", version: "1" });
@@ -57,6 +57,7 @@ await refused("complete_entry", { ...plants, etag: "*" }, /./);
 await refused("complete_entry", { ...plants, etag: "" }, /etag/);
 await refused("complete_entry", plants, /etag/);
 assert.equal((await call("get_entry", plants)).date, "2091-03-12");
+assert.match((await call("patch_entry", { ...plants, reopen: true })).remarks[0], /undo/);
 assert.ok((await call("undo", { rev: done.rev })).rev > done.rev);
 
 const patched = await call("patch_entry", { ...plants, title: "Water the ferns", priority: 0 });
@@ -152,4 +153,11 @@ await client.close();
 
 client = await connect(readToken);
 await refused("delete_entry", plants, /may not/);
+await client.close();
+
+// Every tool knows a shared list by its short name.
+client = await connect(guestToken);
+assert.deepEqual(await titles({ list: "home", words: "milk" }), ["Milk"]);
+assert.equal((await call("get_entry", { list: "home", id: 1 })).list, "ann/home");
+assert.equal((await call("add_entry", { list: "home", quick: "Tea" })).entry.list, "ann/home");
 await client.close();
