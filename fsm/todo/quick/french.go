@@ -18,6 +18,7 @@ var french = language{
 		un|une=a, deux=two, trois=three, quatre=four, cinq=five, huit=eight, neuf=nine, dix=ten, onze=eleven, douze=twelve
 		treize=13, quatorze=14, quinze=15, seize=16, dix-sept=17, dix-huit=18, dix-neuf=19, vingt=20, vingt-et-un=21, vingt-deux=22, vingt-trois=23
 		vingt-quatre=24, vingt-cinq=25, vingt-six=26, vingt-sept=27, vingt-huit=28, vingt-neuf=29, trente=30, trente-et-un=31
+		trente-cinq=35, quarante=40, quarante-cinq=45, cinquante=50, cinquante-cinq=55
 		1er|1ers|1ere|premier|premiers=1st, 2e|2eme|deuxieme|deuxiemes=2nd, 3e|3eme|troisieme|troisiemes=3rd, 4e|4eme|quatrieme|quatriemes=4th
 		dernier|derniers|derniere=last, avant-dernier|l'avant-dernier=2nd-last, prochain|prochaine=next, suivant|suivante=following, autre|l'autre=other
 		ce|cet|cette=this, debut=start, fin=end, mi|milieu=mid, veille=before, lendemain=after
@@ -32,6 +33,12 @@ var french = language{
 		NUMBER h|heure|heures et demie = $1h30
 		NUMBER h|heure|heures et quart = $1h15
 		NUMBER h|heure|heures MINUTES = $1h$3
+		NUMBER h|heure|heures vingt cinq = $1h25
+		NUMBER h|heure|heures trente cinq = $1h35
+		NUMBER h|heure|heures quarante cinq = $1h45
+		NUMBER h|heure|heures cinquante cinq = $1h55
+		NUMBER h|heure|heures cinq = $1h05
+		NUMBER h|heure|heures dix|quinze|vingt|vingt-cinq|trente|trente-cinq|quarante|quarante-cinq|cinquante|cinquante-cinq = $1h$3
 		NUMBER h|heure|heures = $1h
 		midi et demi|demie = 12h30
 		apres midi = apres-midi
@@ -56,7 +63,10 @@ var french = language{
 		cette nuit = tonight
 		le|du|au|en matin|apres-midi|soir = in the $2
 		de|dans l'apres-midi = in the afternoon
-		dans la matinee = in the morning
+		(CLOCK) du mat = in the morning
+		(CLOCK) de|dans la nuit = at night
+		(CLOCK) de|dans l'aprem = in the afternoon
+		de|dans la matinee = in the morning
 		en|dans soiree = in the evening
 		dans la soiree = in the evening
 		de|entre CLOCK a|et CLOCK = from #2 to #4

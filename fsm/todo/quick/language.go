@@ -54,6 +54,11 @@ var english = idioms(`
 	1er (MONTH|mars) = 1st
 	le NUMBER|1er mars = le #2 march`)
 
+// spacedHalves are the spellings of every language. Spanish puts a space into "p. m.".
+var spacedHalves = idioms(`
+	(DIGITS|NUMBER|media|cuarto) a m = am
+	(DIGITS|NUMBER|media|cuarto) p m = pm`)
+
 // idioms parses lines of the form "pattern = english". In a pattern, | separates alternatives, and a first or last word in
 // parentheses is a neighbour. The classes are those of language.matches. $2 is the translation of the pattern's second word,
 // and #2 its form in a date: see language.inDate.
@@ -224,7 +229,7 @@ func (l *line) translate() {
 			w.core, w.last = w.core+behind[:1], w.last+1
 		}
 	}
-	l.replace(func(word string) string { return word }, g.spellings)
+	l.replace(func(word string) string { return word }, g.spellings, spacedHalves)
 	l.replace(func(word string) string { return g.word(word, false) }, g.idioms, english)
 }
 

@@ -117,7 +117,11 @@ func (r *reading) readTime(w []string) int {
 	exact := strings.ContainsAny(w[said], ":.h") && digit(w[said]) && (said == 0 || r.alone || c.minutes >= 10*60) // as a 24-hour clock shows it
 	r.spoken = !c.half && !exact && w[said][0] != '0' && 6*60 <= c.minutes && c.minutes < 12*60
 	if r.early = c.early; c.early && !c.bare && r.part == "" {
-		r.unclear = fmt.Sprintf("%s can be in the night or in the afternoon: write 0%[1]s or %[1]spm", w[said])
+		digits := w[said]
+		if !digit(digits) || c.words > 1 { // five thirty
+			digits = fmt.Sprintf("%d:%02d", c.minutes/60, c.minutes%60)
+		}
+		r.unclear = fmt.Sprintf("%s can be in the night or in the afternoon: write 0%[1]s or %[1]spm", digits)
 	}
 	r.loose, r.wantsDay = r.loose || c.bare, c.dotted
 	return said + c.words
