@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { merge } from "../src/base/merge.ts";
 import type { Entry, List } from "../src/base/types.ts";
-import { type Change, type Edit, type ListEdit, isLate, listRequest, overlayLists, planBatch } from "../src/data/queue.ts";
+import { type Change, type Edit, type ListEdit, isLate, listRequest, overlayEntries, overlayLists, planBatch } from "../src/data/queue.ts";
 import { exchanged, turnOrder } from "../src/data/turn_order.ts";
 import { swapped } from "../src/data/turns.ts";
 
@@ -86,4 +86,12 @@ for (const [what, fields, gone, want] of orders)
 test("the current turn goes with its place in the rotation", () => {
   assert.deepEqual(exchanged(bins, "tom", "eve"), { assignee: "tom", rotation: ["ann", "tom", "eve"] });
   assert.deepEqual(exchanged(bins, "tom", "ann"), { rotation: ["tom", "eve", "ann"] });
+});
+
+test("waiting hand-overs and assignments show the turns that will follow", () => {
+  const shown = (...edits: Edit[]): string[] => turnOrder(overlayEntries([bins], edits.map((edit) => change({ edits: [edit] }))).entries[0], () => true);
+  assert.deepEqual(shown(handOver), ["tom", "tom", "ann", "eve"]);
+  assert.deepEqual(shown(handOver, { ...name, op: "patch", set: { notes: "x" } }), ["tom", "tom", "ann", "eve"]);
+  assert.deepEqual(shown(handOver, { ...handOver, set: { assignee: "eve" } }), ["eve", "tom", "ann"]);
+  assert.deepEqual(shown(handOver, { ...name, op: "patch", set: { assignee: "ann" } }), ["ann", "eve", "tom"]);
 });

@@ -3,7 +3,7 @@
 import { merge, same } from "../base/merge.ts";
 import type { Entry, Fields, List, ListFields, Place } from "../base/types.ts";
 import { placedSections, renamedSections, type SectionPlace, type SectionRename } from "./sections.ts";
-import { isTurnEdit, type TurnEdit, turnOutcome } from "./turns.ts";
+import { insteadOf, isTurnEdit, type TurnEdit, turnOutcome } from "./turns.ts";
 
 export const keyOf = (list: string, id: number | string): string => `${list}/${id}`;
 
@@ -196,7 +196,13 @@ function applyChanges(stored: Entry[], changes: Change[]): Overlay {
       if (op === "patch" || op === "hand_over") {
         const completed = set?.done && !e.done && { completed: c.at, completed_by: undefined };
         const due = set?.date && e.due && !set.time ? set.date + e.due.slice(10) : undefined; // keeps the zone's offset
-        all.set(key, { ...e, ...set, ...(set?.date && { due }), ...completed });
+        all.set(key, {
+          ...e,
+          ...set,
+          ...(set?.date && { due }),
+          ...(e.rotation && { instead_of: insteadOf(e, op, set) }),
+          ...completed,
+        });
       }
       if (op === "delete") deleted.set(key, { ...e, deleted: c.at });
       if (op === "restore") deleted.delete(key);

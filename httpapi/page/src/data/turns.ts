@@ -28,6 +28,15 @@ export function turnOutcome(
   return completed === seen && current.assignee === edit.old?.assignee ? "send" : "clash";
 }
 
+/** insteadOf returns whose turn the assignee has after an edit. A hand-over remembers that, and a plain change of the people forgets it. */
+export function insteadOf(e: Entry, op: string, set: Fields = {}): string | undefined {
+  const { assignee = e.assignee, rotation = e.rotation } = set;
+  if (op !== "hand_over")
+    return assignee === e.assignee && `${rotation}` === `${e.rotation}` ? e.instead_of : undefined;
+  const person = e.instead_of ?? e.assignee;
+  return rotation?.find((name) => name === person && name !== assignee);
+}
+
 /** swapped returns the fields that exchange the person whose turn it is with another of the rotation. */
 export function swapped(e: Entry, other: string): Fields {
   const person = e.instead_of ?? e.assignee ?? "";
