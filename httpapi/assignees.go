@@ -30,6 +30,8 @@ var assigneeWords = clearedByNull(openapi.Words{
 
 	"?at": {Description: "When the user made the change, if it is sent later. A completion counts from then, but from no earlier than the previous one and no later than now. " +
 		"A section that was renamed or deleted is followed. It needs cluster version 3.", Format: "date-time", Examples: []any{"2018-12-18T23:49:00-05:00"}},
+	"?here": {Description: "The sender's time zone now, if the change was made in another. Private lists take this zone, and tz only decides which day was meant. " +
+		"Older nodes refuse it, so send it from cluster version 4 on.", MaxLength: 64, Examples: []any{"Europe/Berlin"}},
 	"Reopen.completed":      {Description: "The field completed of the entry. It names the completion that is taken back."},
 	"Command.completed":     {Description: "For reopen: the field completed of the entry."},
 	"HandOver.assignee":     {Description: "The person who takes this turn, or me. They must have the right to write the list.", MinLength: 1, MaxLength: todo.MaxPersonName},

@@ -19,8 +19,8 @@ import (
 
 var (
 	entryParams = slices.Concat(plainParams, choiceParams)
-	doParams    = []string{"tz", "at"}
-	editParams  = []string{"tz", "scope", "at"}
+	doParams    = []string{"tz", "at", "here"}
+	editParams  = []string{"tz", "scope", "at", "here"}
 	dropParams  = []string{"purge"}
 )
 

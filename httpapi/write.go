@@ -9,6 +9,7 @@ import (
 
 	"todod/fsm"
 	"todod/fsm/todo"
+	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
 	"todod/httpapi/api"
 	"todod/httpapi/format"
@@ -82,6 +83,7 @@ func idempotencyKey(h http.Header) (string, error) {
 // tell that it was ignored because this node did not know of the repeat yet.
 func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.WriteOptions) (fsm.Result, error) {
 	reader, made := req.query.zone(), req.query.made()
+	here := param(&req.query, "here", reader, due.Zone) // a late change was made in one zone, and is sent from another
 	scope := format.Scope(req.query.oneOf("scope", "must be occurrence or series", api.ScopeOccurrence, api.ScopeSeries))
 	if err := req.query.err; err != nil {
 		return fsm.Result{}, err
@@ -89,8 +91,8 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	for i := range cmd.Ops {
 		cmd.Ops[i].Made = made
 	}
-	if reader != nil {
-		cmd.Zone = reader.String()
+	if here != nil {
+		cmd.Zone = here.String()
 	}
 	if !editsEntries(&cmd) && req.choose == nil {
 		return req.s.node.Write(ctx, cmd, opt)

@@ -48,6 +48,20 @@ func TestOwnersJourneyMovesNoSharedOrChosenReminder(t *testing.T) {
 	})
 }
 
+// The changes were made in New York on 31 December, and are sent from Berlin on 1 January.
+func TestLateChangeMovesAPrivateListToWhereItIsSentFrom(t *testing.T) {
+	inHousehold(t, func(h *household) {
+		h.upgrade()
+		h.addHook("ann")
+		const late = "?at=1999-12-31T20:00:00Z&here=Europe/Berlin"
+		h.must("ann", "POST", listsPrefix+"own/entries"+late, `{"quick":"Pill every day 8am","date":"1999-12-31","remind":["PT0S"],"tz":"America/New_York"}`)
+		h.must("ann", "PATCH", listsPrefix+"own/entries/1"+late+"&tz=America/New_York", `{"done":true}`)
+		h.as("ann", "PATCH", listsPrefix+"own/entries/1?here=Berlin", `{"notes":"x"}`).want(400, "")
+		h.wantSent(7*time.Hour - time.Minute)
+		h.wantSent(2*time.Minute, "ann Pill")
+	})
+}
+
 func TestTypedTimeIsThatOfTheTypist(t *testing.T) {
 	inHousehold(t, func(h *household) {
 		h.upgrade()

@@ -73,6 +73,8 @@ const commands = {
   addSection: ({ name }) => addSection(list, name),
   moveSection: ({ name, by }) => moveSection(list, name, by),
   renameSection: ({ name, value }) => renameSection(list, name, value),
+  addPrivate: ({ value }) => quickAdd({ list: "own", text: value, literal: [], shown: { title: value } }),
+  editPrivate: ({ value }) => setFields([entries().find((e) => e.list === "own")], { notes: value }),
   putOnList,
   buy: ({ id }) => complete([findEntry(shop, id)]),
   comment: ({ id, value }) => post(targetOf(findEntry(shop, id)), { text: value }),

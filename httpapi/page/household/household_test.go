@@ -68,6 +68,7 @@ func TestHousehold(t *testing.T) {
 				s.settle(p)
 			}
 			s.checkDone()
+			s.lastJourney()
 		})
 	}
 }
@@ -302,6 +303,33 @@ func (s *story) checkReminders() {
 	for name, t := range s.todos {
 		if !t.done && t.instant.After(s.now.Add(stepUnit)) && t.instant.Before(horizon) && !planned[name].Equal(t.instant) {
 			s.fail("%s is shown for %s, and rings at %s", name, t.instant.UTC(), planned[name])
+		}
+	}
+}
+
+// lastJourney lets Ann change a private list offline, and send each change from another zone. The list must follow her there,
+// while "tomorrow" keeps the meaning that it had when she typed it.
+func (s *story) lastJourney() {
+	ann := s.people[0]
+	tomorrow := s.now.In(s.zone("Pacific/Auckland")).AddDate(0, 0, 1).Format(time.DateOnly)
+	for _, leg := range []struct{ command, from, to string }{
+		{"addPrivate", "Pacific/Auckland", "America/Los_Angeles"},
+		{"editPrivate", "America/Los_Angeles", "Europe/Berlin"},
+	} {
+		ann.online, ann.zone = false, s.zone(leg.from)
+		s.wake()
+		s.make(ann, leg.command, object{"value": "Pill tomorrow 8am"}, func(*answer) {})
+		ann.online, ann.zone = true, s.zone(leg.to)
+		s.wake()
+		s.settle(ann)
+		var own struct {
+			Entries []struct{ Due string } // without an offset, so in the list's zone
+		}
+		s.call(ann, "GET", "/v1/lists/own/entries", nil, &own)
+		var list struct{ TZ string }
+		s.call(ann, "GET", "/v1/lists/own", nil, &list)
+		if len(own.Entries) != 1 || own.Entries[0].Due != tomorrow+"T08:00:00" || list.TZ != leg.to {
+			s.fail("the private list has %+v in %s, want %s 08:00 in %s", own.Entries, list.TZ, tomorrow, leg.to)
 		}
 	}
 }
