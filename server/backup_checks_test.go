@@ -86,3 +86,18 @@ func TestBackupNeedsRoomOnlyForTheData(t *testing.T) {
 		}
 	})
 }
+
+// Trying again does not help, so the refusal names the disk.
+func TestRestoreNamesTheVoterWithoutRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.set = func(c *Config) { c.DiskReserve = 1 << 20 }
+		s.startCluster(2)
+		s.mustAdd("n1", 20)
+		content := s.backup("n1")
+		s.disks["n2"].free.Store(1<<20 + int64(len(content)))
+		if _, err := s.restore("n1", content, false); err == nil || !strings.Contains(err.Error(), "n2 needs free disk space for 4 times the size of the backup") {
+			t.Errorf("a restore without room on n2: %v", err)
+		}
+	})
+}

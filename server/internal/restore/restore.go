@@ -202,6 +202,7 @@ func (s *Staging) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, l
 		}
 	}
 	need, led := len(voters)/2+1, false
+	advice := "try again"
 	var grace <-chan time.Time
 	for range members {
 		select {
@@ -209,6 +210,9 @@ func (s *Staging) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, l
 			switch {
 			case a.err != nil:
 				s.cfg.Log.Warn("could not send the backup to a node", "peer", a.id, "err", a.err)
+				if nodeerr.As(a.err).Kind == nodeerr.DiskFull && slices.Contains(voters, a.id) {
+					advice = fmt.Sprintf("and %s needs free disk space for %d times the size of the backup", a.id, restoreRoom)
+				}
 				continue
 			case slices.Contains(voters, a.id):
 				need--
@@ -224,7 +228,7 @@ func (s *Staging) stageEverywhere(ctx context.Context, what fsm.RestoreBackup, l
 		}
 	}
 	if need > 0 || !led {
-		return nodeerr.Refuse(nodeerr.NoLeader, "the backup could not be copied to a majority of the nodes: nothing was changed, try again")
+		return nodeerr.Refuse(nodeerr.NoLeader, "the backup could not be copied to a majority of the nodes: nothing was changed, %s", advice)
 	}
 	return nil
 }
