@@ -2,6 +2,7 @@ package format
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,6 +31,9 @@ var googleTasks = reader{"Google Tasks", []string{".kind=tasks#taskLists", ".kin
 
 func googleList(in *input, list value, first bool) {
 	name, schedules := list.get("title").text(), list.names("recurrences", "id", "schedule")
+	stopped := list.names("recurrences", "id", "stopped")
+	var ticked []googleSeries    // the series of the done tasks
+	settled := map[string]bool{} // the series that have an open task, have ended or were reported
 	list.get("kind").use()
 	in.declare(api.List{Name: name})
 	for task := range list.each("items") {
@@ -49,15 +53,78 @@ func googleList(in *input, list value, first bool) {
 			e.addNote(link.get("description").text() + link.get("desc").text() + " " + link.get("link").text())
 		}
 		series := task.get("task_recurrence_id").text()
-		googleWhen(e, task, schedules[series], in.Zone)
-		if rule := googleRule(schedules[series].get("interval")); rule != "" && !e.Done {
-			e.Repeat, e.series, e.clamps = rule, series, true
+		schedule, zone := schedules[series], in.Zone
+		if own, err := due.Zone(schedule.get("time_zone").text()); err == nil {
+			zone = own
+		}
+		googleWhen(e, task, in.Zone, zone)
+		if rule := googleRule(schedule.get("interval")); rule != "" {
+			first := googleDay(schedule.get("first_instance_date"), zone)
+			last := googleEnd(schedule, rule, first, zone)
+			if stopped[series].truth() || last != "" && last <= e.Date {
+				rule = ""
+			} else if last != "" {
+				rule += ";UNTIL=" + strings.ReplaceAll(last, "-", "")
+			}
+			settled[series] = settled[series] || !e.Done || rule == ""
+			if e.Done {
+				ticked = append(ticked, googleSeries{series, e.Title, e.Line})
+			} else {
+				e.Repeat, e.series, e.clamps, e.ownDate = rule, series, true, e.Date
+				e.keepOwnDay(first)
+			}
 		}
 		in.emit(e)
 	}
+	for _, s := range ticked {
+		if !settled[s.id] {
+			settled[s.id] = true
+			in.skip(s.line, "the repeat of %.100q was left out: the file has no open task of it; add it again if it still repeats", s.title)
+		}
+	}
 }
 
-func googleWhen(e *Entry, task, schedule value, zone *time.Location) {
+// googleSeries names a series in the report.
+type googleSeries struct {
+	id, title string
+	line      int
+}
+
+// googleDay reads a day of a schedule, "" if there is none.
+func googleDay(v value, zone *time.Location) string {
+	if at := v.time(); !at.IsZero() {
+		return wallTime{at: at}.local(zone).date
+	}
+	return ""
+}
+
+// googleEnd returns the day after which a series has no occurrence, "" if there is none. Google counts from the first occurrence.
+func googleEnd(schedule value, rule, first string, zone *time.Location) string {
+	at, err := time.Parse(time.DateOnly, first)
+	every := max(1, int(schedule.get("interval.interval_multiplier").number()))
+	count := parsed(schedule.get("end_condition.instance_number_limit"), func(s string) (int, bool) {
+		n, _ := strconv.Atoi(s)
+		return n, err == nil && n > 0 && n <= 1000 && every <= 1000
+	})
+	if count == 0 {
+		return googleDay(schedule.get("end_condition.date_boundary"), zone)
+	}
+	perPeriod := strings.Count(rule, ",") + 1 // a week may have several days
+	freq, _, _ := strings.Cut(strings.TrimPrefix(rule, "FREQ="), ";")
+	step, n := map[string][3]int{"YEARLY": {1, 0, 0}, "MONTHLY": {0, 1, 0}, "WEEKLY": {0, 0, 7}, "DAILY": {0, 0, 1}}[freq], (count-1)/perPeriod*every
+	if at = at.AddDate(n*step[0], n*step[1], n*step[2]); at.Year() > 9000 {
+		return ""
+	}
+	var last Entry
+	last.Date, last.Repeat = day(at), rule
+	for range (count - 1) % perPeriod {
+		last.advance()
+	}
+	return last.Date
+}
+
+// googleWhen sets the date. A scheduled time is in the zone of its series, own.
+func googleWhen(e *Entry, task value, zone, own *time.Location) {
 	if at := task.get("due").time(); !at.IsZero() { // only the day counts
 		if e.Date = day(at); isMidnight(at.In(zone)) {
 			e.Date = wallAt(at, zone).date
@@ -65,16 +132,13 @@ func googleWhen(e *Entry, task, schedule value, zone *time.Location) {
 			e.remark("the date %s was read as %s", at.Format(time.RFC3339), e.Date)
 		}
 	}
-	if own, err := due.Zone(schedule.get("time_zone").text()); err == nil {
-		zone = own
-	}
 	only := task.get("scheduled_time.1").raw == ""
 	for s := range task.each("scheduled_time") {
 		if !s.get("current").truth() && !only {
 			continue
 		}
 		if at := s.get("start").time(); !at.IsZero() {
-			e.setDue(wallTime{at: at.In(zone)}.local(zone))
+			e.setDue(wallTime{at: at.In(own)}.local(own))
 		}
 	}
 }
