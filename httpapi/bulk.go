@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 
@@ -40,6 +41,9 @@ var bulkWords = openapi.Words{
 // bulkParams are the query parameters of a bulk change.
 var bulkParams = []string{"tz", "scope"}
 
+// oneID matches the filter with which a client adds or removes tags of one entry.
+var oneID = regexp.MustCompile(`^id=[0-9]+$`)
+
 // bulk is one change to all entries of a list that a filter finds, applied as one command.
 type bulk struct {
 	api.Bulk
@@ -70,7 +74,7 @@ func postBulk(req *request) error {
 	if err != nil {
 		return err
 	}
-	req.choose = b.choose
+	req.choose, req.byID = b.choose, oneID.MatchString(b.Filter)
 	res, err := req.write(todo.Command{Batch: true, Choice: choice})
 	if err != nil {
 		return err

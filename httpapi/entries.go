@@ -105,7 +105,7 @@ var entryWords = openapi.Words{
 	"last":            {Description: "After all other entries."},
 	"before":          {Type: number, Description: "Directly before this entry of the list.", Format: "uint64"},
 	"after":           {Type: number, Description: "Directly after this entry of the list.", Format: "uint64"},
-	"?scope":          {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all, and a rule that names one day gets the new one, except in a bulk change. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
+	"?scope":          {Description: "What a new date of a repeating entry moves. occurrence: only the current one, so the rhythm stays. series: all, and a rule that names one day gets the new one, except in a bulk change whose filter is not id=N. Default: the series, unless its current occurrence was moved before. It needs cluster version 2.", Enum: []any{"occurrence", "series"}},
 	"Entry":           {Description: "One to-do. Fields without a value are absent."},
 	"AddEntry":        {Description: "A new to-do, by its fields or as a typed line in quick."},
 	"NewEntry":        {Description: "The fields of an entry that can be set."},

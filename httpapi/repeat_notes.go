@@ -40,7 +40,7 @@ func (req *request) noteRules(ops []todo.Op, items []todo.Item, scope format.Sco
 	}
 	if len(moved) > 0 {
 		text := goesOn(moved[0], req.s.cfg.Now().In(cmp.Or(reader, time.UTC)))
-		if bulk {
+		if bulk && !(req.byID && scope == format.Series) {
 			text = fmt.Sprintf("a bulk change keeps the repeat rules, here %d: %s", len(moved), text)
 		}
 		req.note(text)

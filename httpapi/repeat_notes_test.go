@@ -63,6 +63,8 @@ func TestBulkChangeKeepsRules(t *testing.T) {
 	w.do("POST", "/v1/lists/bob/bulk?scope=series", `{"filter":"open","op":"patch","date":"2430-12-31"}`).want(200, "").has("Todod-Note",
 		"a bulk change keeps the repeat rules, here 2: entry 2 repeats every Friday, so 2430-12-31 is followed by 2431-01-03; "+
 			"the rule of entry 3 skips months that lack its day: change that entry alone")
+	w.do("POST", "/v1/lists/bob/bulk?scope=series", `{"filter":"id=2","op":"patch","date":"2430-12-22","add_tags":["x"]}`).want(200, "").has("Todod-Note",
+		"entry 2 repeats every Sunday, so 2430-12-22 is followed by 2430-12-29")
 }
 
 // Home Assistant gives DUE its own zone and leaves DTSTART alone. RFC 5545 forbids that pair.

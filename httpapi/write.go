@@ -105,7 +105,7 @@ func (req *request) propose(ctx context.Context, cmd todo.Command, opt server.Wr
 	defer cancel()
 	var ops []todo.Op
 	plan := propose.Edits
-	if scope == format.Series && req.choose == nil { // a bulk change keeps the rules, because nobody has looked at them
+	if scope == format.Series && (req.choose == nil || req.byID) { // a bulk change keeps the rules, because nobody has looked at them
 		plan = propose.SeriesEdits
 	}
 	p := server.Proposal{Level: server.Stale, Principal: req.principal, Work: func(r *server.Reading) (todo.Command, server.WriteOptions, error) {

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -30,7 +29,7 @@ EDITOR) and stores what you changed there. If somebody else changed the to-do me
 
 --date moves the whole series of a to-do that repeats, and its rule follows the day; 'todo postpone' moves one occurrence.
 
---filter changes all to-dos that match, as one change, and keeps their rules. At a terminal it lists them and asks first.`,
+--filter changes all to-dos that match, as one change, and keeps their rules unless it is id=N. At a terminal it lists them and asks first.`,
 		Example: `  todo edit bob 1
   todo edit bob 1 --title 'Dentist, bring the x-rays'
   todo edit bob 1 --date "next friday" --time 9am
@@ -145,13 +144,8 @@ func (a *app) editOne(ctx context.Context, c *api.Client, cmd *cobra.Command, ar
 	case file != "":
 		return cli.UsageError("--file cannot be combined with flags that change fields")
 	}
-	return a.patchOne(ctx, c, cmd, list, id, do.EntryPatch, opt)
-}
-
-// patchOne patches a to-do and prints the outcome.
-func (a *app) patchOne(ctx context.Context, c *api.Client, cmd *cobra.Command, list string, id uint64, p api.EntryPatch, opt api.WriteOptions) error {
 	opt.TZ = zone(a.now())
-	e, meta, err := c.PatchEntry(ctx, list, id, p, opt)
+	e, meta, err := c.PatchEntry(ctx, list, id, do.EntryPatch, opt)
 	if err != nil {
 		return err
 	}
@@ -167,18 +161,13 @@ func (a *app) retag(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	if file != "" || opt.IfMatch != "" {
 		return cli.UsageError("--add-tag and --remove-tag cannot be combined with --file or --if-match")
 	}
-	if opt.Scope != "" && do.Tags == nil { // a bulk change would keep the rule
-		e, meta, err := c.Entry(ctx, list, id, api.ReadOptions{})
-		if err == nil && e.Repeat != "" {
-			do.Tags = new(slices.DeleteFunc(append(e.Tags, do.AddTags...), func(tag string) bool { return slices.Contains(do.RemoveTags, tag) }))
-			opt.IfMatch = meta.ETag
-			return a.patchOne(ctx, c, cmd, list, id, do.EntryPatch, opt)
-		}
-	}
 	do.Filter, opt.TZ = fmt.Sprint("id=", id), zone(a.now())
 	res, meta, err := c.Bulk(ctx, list, do, opt)
 	if err != nil {
 		return err
+	}
+	if opt.Scope != "" {
+		printNote(cmd, meta)
 	}
 	e, _, err := c.Entry(ctx, list, id, api.ReadOptions{})
 	switch {
