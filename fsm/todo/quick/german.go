@@ -66,6 +66,10 @@ var german = language{
 		(um|gegen) NUMBER nach NUMBER = $1 minutes past $3
 		(um|gegen) NUMBER vor NUMBER = $1 minutes to $3
 		ein uhr = 1 uhr
+		(uhr|DIGITS|NUMBER) spät abends = in the evening
+		(uhr|DIGITS|NUMBER) spätabends|abds = in the evening
+		(uhr|DIGITS|NUMBER) früh morgens = in the morning
+		(uhr|DIGITS|NUMBER) frühmorgens = in the morning
 		(DAY) woche = wk
 		immer (DAY) = every
 		an (werktagen|wochentagen|diesem) = on
@@ -103,12 +107,13 @@ func declined(words map[string]string) map[string]string {
 	return all
 }
 
-// withPartsOfDays adds compounds such as "Freitagabend".
+// withPartsOfDays adds compounds such as "Freitagabend", and "freitagabends", which repeats.
 func withPartsOfDays(words map[string]string) map[string]string {
-	parts := dictionary(`morgen|früh|vormittag=morning, mittag=noon, nachmittag=afternoon, abend=evening`)
-	for day := range set("montag dienstag mittwoch donnerstag freitag samstag sonntag") {
+	parts := dictionary(`morgen|früh|vormittag=morning, mittag=noon, nachmittag=afternoon, abend=evening, nacht=night`)
+	for day := range set("montag dienstag mittwoch donnerstag freitag samstag sonnabend sonntag") {
 		for part, english := range parts {
 			words[day+part] = words[day] + " " + english
+			words[day+part+"s"] = "every " + words[day+part]
 		}
 	}
 	return words
