@@ -24,12 +24,20 @@ func chosenOp(list string, chosen bool) todo.Op {
 	return todo.Op{Kind: todo.PatchList, List: list, ListFields: &todo.ListFields{Set2: todo.ListTZChosen, ListMore: todo.ListMore{TZChosen: chosen}}}
 }
 
+// timedOp adds a to-do at 21:00.
+func timedOp(list, zone string) todo.Op {
+	op := addOp(list, "call")
+	op.Fields.Set, op.Fields.More = todo.FieldTime|todo.FieldTZ, &todo.More{Time: "21:00", TZ: zone}
+	return op
+}
+
 func goldenZones(n *node) {
 	n.addPeople("zia", "zed")
 	n.account(hashOf("zia"), Preference{TimeZone, newYork})
 	n.do(as("zia", shareOp("shared", "zed", todo.Write)), as("zia", addOp("chosen", "a")), as("zia", zoneOp("chosen", tokyo)))
 	n.do(as("zia", addOp("private", "a")), as("zia", chosenOp("private", true)), as("zia", chosenOp("private", false)))
 	n.do(from(berlin, "zia", addOp("shared", "b"), addOp("chosen", "b"), addOp("private", "b")))
+	n.do(from(berlin, "zia", timedOp("private", "")), from(berlin, "zia", todo.Op{Kind: todo.Move, List: "private", ID: 3, To: "chosen"}))
 	n.do(as("zed", shareOp("none", "zia", todo.Read)))
 	n.account(hashOf("zed"), Preference{TimeZone, berlin})
 }
@@ -75,6 +83,46 @@ func TestOnlyPrivateListsFollowTheirOwner(t *testing.T) {
 	n.wantZone("when nobody shares it", "shared", berlin, false)
 	n.wantZone("when the choice is withdrawn", "chosen", berlin, false)
 	n.flushAndCheck()
+}
+
+// Eve is in New York, and Ann's shared lists keep Berlin's time. A to-do rings at the same instant in each list.
+func TestMovedTimeKeepsItsInstant(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		version            uint64
+		from, to, tz, want string
+	}{
+		{4, "mine", "ann/home", "", newYork},
+		{4, "ann/home", "mine", "", berlin},
+		{4, "ann/home", "new", "", berlin},
+		{4, "mine", "ann/home", tokyo, tokyo},
+		{4, "ann/home", "ann/work", "", ""},
+		{4, "mine", "old", "", ""}, // both follow her
+		{3, "mine", "ann/home", "", ""},
+	} {
+		for _, kind := range []todo.Kind{todo.Move, todo.Copy} {
+			n := newNode(t)
+			n.do(versionCommand(c.version))
+			n.addPeople("ann", "eve")
+			n.account(hashOf("ann"), Preference{TimeZone, berlin})
+			n.do(as("ann", shareOp("home", "eve", todo.Write)), as("ann", shareOp("work", "eve", todo.Write)), from(tokyo, "eve", addOp("old", "a")))
+			n.do(from(newYork, "eve", timedOp(c.from, c.tz)), from(newYork, "eve", addOp(c.from, "no time")))
+			res := n.do(from(newYork, "eve", todo.Op{Kind: kind, List: c.from, ID: 1, To: c.to}, todo.Op{Kind: kind, List: c.from, ID: 2, To: c.to}))[0]
+			if res.Code != todo.OK {
+				t.Fatalf("%+v: code %d", c, res.Code)
+			}
+			if timed, plain := res.Items[0].Entry.More.Get(), res.Items[1].Entry.More.Get(); timed.Time != "21:00" || timed.TZ != c.want || plain.TZ != "" {
+				t.Errorf("%+v, kind %d: got %s in %q, and %q without a time", c, kind, timed.Time, timed.TZ, plain.TZ)
+			}
+			if code := n.undoAs("eve", res.Rev); code != todo.OK {
+				t.Fatalf("%+v: the undo has code %d", c, code)
+			}
+			if e := n.entryFor("eve", c.from, 1); e.More.Get().TZ != c.tz {
+				t.Errorf("%+v: the zone %q after the undo", c, e.More.Get().TZ)
+			}
+			n.flushAndCheck()
+		}
+	}
 }
 
 func TestOnlyTheOwnerChoosesAZone(t *testing.T) {

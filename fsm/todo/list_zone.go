@@ -53,6 +53,28 @@ func (tx *Txn) setZone(zone string, rev uint64) (moved []Item) {
 	return moved
 }
 
+// zoneToKeep returns the zone that a time needs to keep its instant in another list, from version 4 on. It is "" if none is needed.
+func (tx *Txn) zoneToKeep(from, to *List) string {
+	if tx.Rules < 4 {
+		return ""
+	}
+	was, fromKeeps := tx.zoneAfter(from)
+	if is, toKeeps := tx.zoneAfter(to); is == was || !fromKeeps && !toKeeps {
+		return ""
+	}
+	return was
+}
+
+// zoneAfter returns the zone that a list has once the command has changed it, and whether the list keeps its zone.
+func (tx *Txn) zoneAfter(list *List) (zone string, keeps bool) {
+	shared, ownerTZ := tx.zoneFacts(list)
+	was := List{More: list.More, OwnerTZ: ownerTZ}
+	if was.KeepsZone(shared) {
+		return was.Zone(), true
+	}
+	return cmp.Or(tx.senderZone, was.Zone()), false
+}
+
 // setListFields returns m with the fields of an operation. From version 3 on, a zone that is set counts as chosen, unless the
 // operation says otherwise. A list that keeps its zone gets its owner's in place of none.
 func (tx *Txn) setListFields(list *List, f *ListFields, m ListMore) ListMore {

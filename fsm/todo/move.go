@@ -15,14 +15,15 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 		return is, ListFull
 	}
 	tx.createIfMissing(&to)
+	zone := tx.zoneToKeep(&from, &to)
 	ids := map[uint64]uint64{} // from old to new. The parent of the entry itself is not among them
 	for i, e := range append([]Entry{old}, found...) {
 		to.LastID++
 		ids[e.ID] = to.LastID
 		moved := e
-		moved.ID, moved.Rev, moved.Updated, moved.More = to.LastID, rev, now, e.More.moved(from.UID(&e), ids)
+		moved.ID, moved.Rev, moved.Updated, moved.More = to.LastID, rev, now, e.More.moved(from.UID(&e), ids, zone)
 		if op.Kind == Copy {
-			moved.Created, moved.More = now, e.More.moved("", ids)
+			moved.Created, moved.More = now, e.More.moved("", ids, zone)
 		} else {
 			tx.keepFile(&to, &moved, e.More.Get().File)
 			if code := tx.checkUnique(&to, &moved, nil); code != OK {
@@ -63,8 +64,12 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 }
 
 // moved returns an entry's fields for the destination list. It sets the UID, remaps the parent, and clears Place and File.
-func (m *More) moved(uid string, ids map[uint64]uint64) *More {
+// A time without a zone gets zone.
+func (m *More) moved(uid string, ids map[uint64]uint64, zone string) *More {
 	c := *m.Get()
+	if c.Time != "" && c.TZ == "" {
+		c.TZ = zone
+	}
 	c.Place, c.Parent, c.UID, c.File = Place{}, ids[c.Parent], uid, ""
 	if uid == "" { // a copy was never imported, and has no comments
 		c.Imported, c.Thread = "", Thread{}

@@ -61,6 +61,8 @@ type Txn struct {
 	Sharing     *Sharing     // nil unless the command shared a list
 	ZoneChanged bool         // the time zone of a list changed
 
+	senderZone string // Command.Zone
+
 	also     []Item // further changes of the current operation, for Decision.Changes
 	cost     cost
 	stored   map[entryKey]Entry    // entries that were read from the view
@@ -115,7 +117,7 @@ func (tx *Txn) NextNum() uint64 { return tx.nextNum }
 func (tx *Txn) Do(cmd Command, now int64, rev uint64) Decision {
 	tx.reset()
 	clear(tx.stored)
-	tx.cost = cost{batch: tx.Bounded && len(cmd.Ops) > 1}
+	tx.cost, tx.senderZone = cost{batch: tx.Bounded && len(cmd.Ops) > 1}, cmd.Zone
 	items, changes := make([]Item, 0, len(cmd.Ops)), []Item(nil)
 	for i := range cmd.Ops {
 		op := &cmd.Ops[i]
