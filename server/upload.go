@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 	"time"
 
 	"todod/fsm"
@@ -110,6 +111,11 @@ func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOption
 	if res, err := write(); err != nil || res.Code != fsm.NoBytes {
 		return res, err
 	}
+	if n, ok := u.node.(*Node); ok {
+		if err := checkVotersRoom(n.Cluster().Members, file.Size); err != nil {
+			return fsm.Result{}, err
+		}
+	}
 	file.ID = fsm.NewFileID()
 	res, err = u.change(ctx, fsm.Reservation{File: file.ID, Size: file.Size, List: op.List, Key: opt.Key}, opt.Principal, step)
 	if err != nil && nodeerr.As(err).Kind == nodeerr.Version {
@@ -135,6 +141,27 @@ func (u *Uploader) Attach(ctx context.Context, cmd todo.Command, opt WriteOption
 		return res, chunkError(err)
 	}
 	return write()
+}
+
+// uploadRoom is how many times its size a file needs on each disk: in the log, in the replica, and for the replica's growth.
+const uploadRoom = 3
+
+// checkVotersRoom refuses a file that would fill the disks of so many voters that the others are no majority. A small reserve
+// does not prevent that, because a file may be larger.
+func checkVotersRoom(members []Member, size int64) error {
+	voters, tight := 0, []string{}
+	for _, m := range members {
+		if m.Voter {
+			voters++
+		}
+		if m.Voter && m.Free > 0 && m.Free < uploadRoom*size {
+			tight = append(tight, m.ID)
+		}
+	}
+	if len(tight) == 0 || voters-len(tight) > voters/2 {
+		return nil
+	}
+	return nodeerr.Refuse(nodeerr.DiskFull, "the disk of %s needs room for %d times the size of this file: free some space", strings.Join(tight, " and "), uploadRoom)
 }
 
 func (u *Uploader) change(ctx context.Context, cmd fsm.AccountCommand, principal string, limit time.Duration) (fsm.Result, error) {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"io"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"todod/fsm"
@@ -108,4 +109,25 @@ func TestUploadsReserveTheirRoom(t *testing.T) {
 			t.Errorf("%d bytes are stored, want %d", used, len(data))
 		}
 	})
+}
+
+// A file that is larger than a small disk's reserve would stop that node. It is refused if the cluster needs the node.
+func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
+	for voters, refused := range map[int]bool{2: true, 3: false} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSim(t)
+			s.set = func(c *Config) { c.DiskReserve = 1 << 10 }
+			s.startCluster(voters)
+			s.mustAdd("n1", 1)
+			data := bytes.Repeat([]byte("photo"), 10_000)
+			s.disks["n2"].free.Store(int64(len(data)))
+			time.Sleep(5 * time.Second)
+			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
+			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
+			_, err := NewUploader(s.node("n1")).Attach(t.Context(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second)
+			if (err != nil) != refused || refused && (nodeerr.As(err).Kind != nodeerr.DiskFull || s.attachmentBytes("n1") != 0) {
+				t.Errorf("%d voters: got %v and %d stored bytes, want a refusal: %v", voters, err, s.attachmentBytes("n1"), refused)
+			}
+		})
+	}
 }
