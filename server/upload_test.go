@@ -121,7 +121,7 @@ func TestUploadSparesTheDisksOfAMajority(t *testing.T) {
 			s.mustAdd("n1", 1)
 			data := bytes.Repeat([]byte("photo"), 10_000)
 			s.disks["n2"].free.Store(int64(len(data)))
-			time.Sleep(5 * time.Second)
+			s.await("n1 to learn the free space of n2", func() bool { return s.node("n1").Cluster().Members[1].Free == int64(len(data)) })
 			file := &todo.Attachment{Name: "a", Type: "image/jpeg", Size: int64(len(data)), SHA256: sha256.Sum256(data)}
 			cmd := todo.Command{Ops: []todo.Op{{Kind: todo.AddComment, List: "bob", ID: 1, Comments: []todo.Comment{{File: file}}}}}
 			_, err := NewUploader(s.node("n1")).Attach(t.Context(), cmd, WriteOptions{}, bytes.NewReader(data), 5*time.Second)
