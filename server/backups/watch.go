@@ -118,13 +118,13 @@ func unchanged(path string, was os.FileInfo) bool {
 func (s *Schedule) readFolder(ctx context.Context) ([]ownFile, error) {
 	own, _, err := s.ownBackups()
 	own = slices.DeleteFunc(own, func(f ownFile) bool { return f.empty })
-	unread := s.good.Load() == nil
+	noneKnown := s.good.Load() == nil
 	good := s.newestGood(ctx, own)
 	if s.good.Store(good); good != nil {
 		s.memory.verified, _ = os.Stat(good.path) // without it, the next step verifies the file again
 	}
 	if err == nil && s.Cluster() != "" {
-		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own, unread) }); err != nil {
+		if err := s.changeNote(func(n *note) { n.update(s.Cluster(), s.Dir, own, noneKnown) }); err != nil {
 			s.Log.Warn("the backups were not noted", "err", err)
 		}
 	}
@@ -151,9 +151,10 @@ func (s *Schedule) newestGood(ctx context.Context, own []ownFile) *goodBackup {
 	return nil
 }
 
-// update records the backups that the folder has now. Another cluster or another --backup-dir begins anew. unread says
-// that the schedule knew no good backup. One that is newer than all noted ones is then from an older release, which rotates them too.
-func (n *note) update(cluster, dir string, own []ownFile, unread bool) {
+// update records the backups in the folder. It resets the note if the cluster or --backup-dir has changed. noneKnown is true if the
+// schedule had no good backup before this scan. A file that is newer than all recorded ones then shows that an older release ran
+// meanwhile. That release rotates backups too, so the missing files do not count as gone.
+func (n *note) update(cluster, dir string, own []ownFile, noneKnown bool) {
 	var files []notedFile
 	for _, f := range own {
 		files = append(files, notedFile{f.name(), f.made})
@@ -162,7 +163,7 @@ func (n *note) update(cluster, dir string, own []ownFile, unread bool) {
 	newer := func(f notedFile) bool {
 		return !slices.ContainsFunc(n.Files, func(noted notedFile) bool { return noted.Made >= f.Made })
 	}
-	rotated := unread && slices.ContainsFunc(files, newer)
+	rotated := noneKnown && slices.ContainsFunc(files, newer)
 	switch {
 	case n.Cluster != cluster || n.Dir != dir || slices.ContainsFunc(n.Gone, there):
 		n.Gone = nil

@@ -54,8 +54,8 @@ var english = idioms(`
 	1er (MONTH|mars) = 1st
 	le NUMBER|1er mars = le #2 march`)
 
-// spacedHalves are the spellings of every language. Spanish puts a space into "p. m.".
-var spacedHalves = idioms(`
+// spacedAMPM joins "a. m." and "p. m.", as Spanish writes them, in every language.
+var spacedAMPM = idioms(`
 	(DIGITS|NUMBER|media|cuarto) a m = am
 	(DIGITS|NUMBER|media|cuarto) p m = pm`)
 
@@ -229,7 +229,7 @@ func (l *line) translate() {
 			w.core, w.last = w.core+behind[:1], w.last+1
 		}
 	}
-	l.replace(func(word string) string { return word }, g.spellings, spacedHalves)
+	l.replace(func(word string) string { return word }, g.spellings, spacedAMPM)
 	l.replace(func(word string) string { return g.word(word, false) }, g.idioms, english)
 }
 
