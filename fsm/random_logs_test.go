@@ -167,6 +167,9 @@ func (g *randomLog) send(c Command) Result {
 		g.late, c.Version = true, max(c.Version, version-1)
 	}
 	res := g.do(&c)[0]
+	if !g.late {
+		g.r.Stamp(&c) // as do has stamped its copy
+	}
 	g.history = append(g.history, sent{len(g.log), c, res})
 	if g.late = false; res.Code == todo.OK {
 		g.succeeded[c.Type]++

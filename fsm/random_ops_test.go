@@ -223,8 +223,9 @@ func (g *randomLog) sendOps(c Command, ops []todo.Op) Result {
 	if g.movesAgain[ops[0].Rev] {
 		c.Version = 4 // an older undo leaves two copies that point at each other
 	}
+	checkMove := g.watchMove(ops)
 	res := g.send(c)
-	if res.Code != todo.OK {
+	if checkMove(res); res.Code != todo.OK {
 		return res
 	}
 	for i, op := range ops {
