@@ -88,6 +88,7 @@ func TestExportImportRoundTrip(t *testing.T) {
 		"notes":"bring\ncard","repeat":"FREQ=YEARLY;UNTIL=20301231","remind":["-PT15M"],"x":{"b":1,"a":{"ical":[]}}},
 		{"id":2,"title":"=1+1 @home due:2026-01-01","parent":3},{"id":3,"title":"x","done":true,"uid":"u 3"},{"id":4,"title":"over","parent":2}]`)
 	w.add("bob", "added by hand", "2018-12-19")
+	w.patchBob(1, `{"done":true}`) // the series stays open, and has a last tick
 	for _, f := range []string{"json", "csv", "todotxt", "ical", "taskwarrior"} {
 		file := w.do("GET", "/v1/lists/bob/export?format="+f, "").want(http.StatusOK, "").has("Content-Type", format.Find(f).Type).
 			has("Content-Disposition", `attachment; filename="list`+format.Find(f).Suffix+`"; filename*=UTF-8''bob`+format.Find(f).Suffix).body
@@ -102,7 +103,7 @@ func TestExportImportRoundTrip(t *testing.T) {
 			t.Errorf("%s again: %+v", f, r)
 		}
 		if f != "todotxt" {
-			w.sameEntries("bob", f)
+			w.sameEntries("bob", f, f == "json" || f == "csv")
 		}
 	}
 }
@@ -137,8 +138,9 @@ func TestTodoistHierarchyAndTaskwarriorZone(t *testing.T) {
 	w.do("POST", "/v1/lists/w/import?format=taskwarrior&tz=Mars", "[]").problem(api.CodeInvalid, "not_applied", "tz")
 }
 
-// sameEntries checks that two lists agree in all settable fields, ignoring ids.
-func (w *world) sameEntries(a, b string) {
+// sameEntries checks that two lists agree in all settable fields, ignoring ids. With whole, they agree in every field
+// that does not belong to the list, including those that todod gains later.
+func (w *world) sameEntries(a, b string, whole bool) {
 	w.t.Helper()
 	var lists [2]api.Entries
 	for i, list := range []string{a, b} {
@@ -151,6 +153,12 @@ func (w *world) sameEntries(a, b string) {
 		x, y := &lists[0].Entries[i], &lists[1].Entries[i]
 		same := x.Title == y.Title && x.Date == y.Date && x.Done == y.Done && x.Parent == y.Parent && x.Notes == y.Notes && x.Repeat == y.Repeat &&
 			x.Due == y.Due && fmt.Sprint(x.Tags, x.Remind, x.Priority) == fmt.Sprint(y.Tags, y.Remind, y.Priority) && wire.SameJSON(string(x.X), string(y.X)) && x.UID == y.UID
+		if whole {
+			y.List, y.Rev, y.ETag, y.Created, y.Updated = x.List, x.Rev, x.ETag, x.Created, x.Updated
+			want, _ := json.Marshal(x)
+			got, _ := json.Marshal(y)
+			same = same && wire.SameJSON(string(want), string(got))
+		}
 		if !same {
 			w.t.Errorf("%s has\n%+v, %s\n%+v", a, *x, b, *y)
 		}

@@ -65,7 +65,10 @@ func genEntry(id uint64) *rapid.Generator[*Entry] {
 		if id > 1 && rapid.Bool().Draw(t, "has parent") {
 			e.Parent = rapid.Uint64Range(1, id-1).Draw(t, "parent")
 		}
-		genWhen(t, e)
+		if genWhen(t, e); !e.Done && e.Repeat != "" && rapid.Bool().Draw(t, "was ticked") {
+			at := genTime().Draw(t, "last tick")
+			e.Completed = &at
+		}
 		e.X = json.RawMessage(rapid.SampledFrom([]string{"", "", `{"a":1,"b":[true,null,"=x"]}`, `{"é":{"n":"line\nend"}}`,
 			`{"ical":["LOCATION:Here, there","X-APPLE-SORT-ORDER;VALUE=INTEGER:5"]}`, `{"ical":["END:VTODO"]}`, `{"ical":["SUMMARY:no"],"b":2}`}).Draw(t, "x"))
 		if len(e.X) == 0 {

@@ -14,7 +14,9 @@ func TestICalRoundTrip(t *testing.T) {
 		e.List, e.ID, e.Rev, e.Parent = "", 0, 0, 0
 		e.Notes = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(e.Notes)
 		e.Created, e.Updated = e.Created.Truncate(time.Second), e.Updated.Truncate(time.Second)
-		if e.Completed != nil {
+		if !e.Done { // the format has no last tick of a series
+			e.Completed = nil
+		} else {
 			at := e.Completed.Truncate(time.Second)
 			e.Completed = &at
 		}

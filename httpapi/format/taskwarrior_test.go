@@ -15,7 +15,9 @@ func TestTaskwarriorRoundTrip(t *testing.T) {
 	roundTrip(t, Find(Task), func(e *Entry) {
 		e.List, e.ID, e.Rev, e.Parent = "", 0, 0, 0
 		e.Created, e.Updated = e.Created.Truncate(time.Second), e.Updated.Truncate(time.Second)
-		if e.Completed != nil {
+		if !e.Done { // the format has no last tick of a series
+			e.Completed = nil
+		} else {
 			at := e.Completed.Truncate(time.Second)
 			e.Completed = &at
 		}

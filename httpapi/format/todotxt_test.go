@@ -15,7 +15,9 @@ import (
 func TestTodoTxtRoundTrip(t *testing.T) {
 	roundTrip(t, Find(Todo), func(e *Entry) {
 		e.Created = e.Created.Truncate(24 * time.Hour)
-		if e.Completed != nil {
+		if !e.Done { // the format has no last tick of a series
+			e.Completed = nil
+		} else {
 			at := e.Completed.Truncate(24 * time.Hour)
 			e.Completed = &at
 		}
