@@ -13,6 +13,7 @@ func (r *Replica) applySweep(p Sweep) Result {
 	r.countStorage()
 	r.indexOldCopies()
 	r.sweepFiles()
+	r.storeMovedReminders()
 	left := int(min(p.Rows, maxSweep))
 	for left > 0 && r.meta.Garbage > 0 {
 		garbage := r.rows().first(string(tabGarbage))
@@ -62,8 +63,10 @@ func (r *Replica) sweep(key string) {
 		r.sweepMoved(key)
 	case key[0] == tabTrash:
 		num := binary.BigEndian.Uint64([]byte(key[1:]))
-		t, _ := r.rows().trashed(num, lastNum(key))
-		r.dropTrash(num, &t)
+		// sweepMoved has deleted a copy that points into its own list. Before version 4 that counted twice.
+		if t, ok := r.rows().trashed(num, lastNum(key)); ok || r.meta.Group < 4 {
+			r.dropTrash(num, &t)
+		}
 	default:
 		r.store.Delete(key)
 	}

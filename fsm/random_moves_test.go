@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 
@@ -42,28 +41,32 @@ func (g *randomLog) watchMove(ops []todo.Op) (check func(Result)) {
 
 // A reminder waits while its to-do moves, and other to-dos and lists are deleted.
 func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
-	for seed := range uint64(20) {
+	for seed := range uint64(100) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			n, r := newFamily(t), rand.New(rand.NewPCG(seed, 5))
 			n.do(as("ann", addReminderOp("l", "Pills")))
 			n.elapsed += 1000
 			n.fire(n.elapsed, "l", 1)
-			list, id, left, steps := "l", uint64(1), []string{}, []string{}
+			list, id, moved, steps := "l", uint64(1), uint64(0), []string{}
 			do := func(ops ...todo.Op) Result { return n.do(as("ann", ops...))[0] }
 			for range 25 {
-				other, step := string("labc"[r.IntN(4)]), []string{"move", "move", "erase", "purge", "delete list", "purge list", "sweep"}[r.IntN(7)]
+				other, step := string("labc"[r.IntN(4)]), []string{"move", "move", "undo", "erase", "purge", "delete list", "purge list", "sweep"}[r.IntN(8)]
 				switch {
-				case step == "move":
-					left = append(left, list)
-					list, id = other, do(movedOp(list, id, other)).Items[0].Entry.ID
+				case step == "move" && other != list:
+					res := do(movedOp(list, id, other))
+					list, id, moved = other, res.Items[0].Entry.ID, res.Rev
+				case step == "undo" && moved > 0:
+					if res := do(todo.Op{Kind: todo.Undo, Rev: moved}); res.Code == todo.OK { // it is refused if the old list is gone
+						moved = res.Rev // the next undo moves it again
+					}
+					list, id = n.find("Pills", "l", "a", "b", "c")
 				case step == "erase":
 					n.account(hashOf("ann"), EraseMoved{other, []uint64{1, 2, 3, 4}})
 				case step == "purge":
 					do(purgeOps(other, do(addOp(other, "x")).Items[0].Entry.ID)...)
 				case step == "delete list" && other != list:
 					do(deleteListOp(other))
-				// Known fault: a list that the to-do has left holds the only pointer to it, so purging that list drops the reminder.
-				case step == "purge list" && other != list && !slices.Contains(left, other):
+				case step == "purge list" && other != list:
 					do(todo.Op{Kind: todo.PurgeList, List: other})
 				case step == "sweep":
 					n.do(sweepCommand(100))
@@ -71,10 +74,81 @@ func TestWaitingReminderOutlastsRandomMoves(t *testing.T) {
 					continue
 				}
 				steps = append(steps, step+" "+other)
-				if all := n.waiting("ann"); len(all) != 1 || len(all[0].Reminders) != 1 || all[0].Reminders[0].Title != "Pills" {
-					t.Fatalf("after %s: %+v", strings.Join(steps, ", "), all)
+				if all := n.waiting("ann"); len(all) != 1 || len(all[0].Reminders) != 1 || placeOf(&all[0].Reminders[0]) != fmt.Sprint("Pills ", list, " ", id) {
+					t.Fatalf("after %s, it is %d in %s: %+v", strings.Join(steps, ", "), id, list, all)
 				}
 			}
 		})
+	}
+}
+
+// find returns the place of the first person's to-do with a title.
+func (n *node) find(title string, lists ...string) (string, uint64) {
+	v := n.view()
+	defer v.Close()
+	for _, list := range lists {
+		for id := range uint64(50) {
+			if e, ok := v.Entry(list, id); ok && e.Title == title {
+				return list, id
+			}
+		}
+	}
+	n.tb.Fatalf("%q is in no list", title)
+	return "", 0
+}
+
+func placeOf(x *Reminder) string { return fmt.Sprint(x.Title, " ", x.List, " ", x.ID) }
+
+func TestFailedReminderFollowsItsToDoOutOfADeletedList(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("ann", addReminderOp("l", "Pills")), as("ann", addOp("a", "x")), as("ann", shareOp("a", "eve", todo.Read)))
+	n.elapsed += 1000
+	n.fire(n.elapsed, "l", 1)
+	n.failAll()
+	n.do(as("ann", movedOp("l", 1, "a")), as("ann", todo.Op{Kind: todo.PurgeList, List: "l"}))
+	for _, when := range []string{"before the sweep", "after it"} {
+		for name, want := range map[string]string{"ann": "Pills a 2", "eve": "Pills ann/a 2", "bob": ""} {
+			got := ""
+			for _, m := range n.failedOf(name) {
+				got += placeOf(&m.Reminders[0])
+			}
+			if got != want {
+				t.Errorf("%s, %s has %q, want %q", when, name, got, want)
+			}
+		}
+		n.do(sweepCommand(100))
+		n.crash()
+	}
+}
+
+// Ann's lists are in Berlin and in Tokyo.
+func TestMovedReminderKeepsItsZone(t *testing.T) {
+	n := newFamily(t)
+	n.do(as("ann", zoneOp("l", berlin)), as("ann", addOp("a", "x")), as("ann", zoneOp("a", tokyo)), as("ann", timedReminderOp("l")))
+	n.elapsed += 1000
+	n.fire(n.elapsed, "l", 1)
+	n.do(as("ann", movedOp("l", 1, "a")))
+	if x := n.waiting("ann")[0].Reminders[0]; x.List != "a" || x.Time != "21:00" || cmp.Or(x.TZ, x.ListTZ) != berlin {
+		t.Errorf("21:00 in Berlin is sent as %+v", x)
+	}
+}
+
+func timedReminderOp(list string) todo.Op {
+	op := addReminderOp(list, "Call")
+	op.Fields.More.Time = "21:00"
+	return op
+}
+
+func goldenMovedReminders(n *node) {
+	n.addPeople("mo")
+	n.account(hashOf("mo"), Target{ID: "mo", Kind: "webhook"})
+	n.do(as("mo", timedReminderOp("old")))
+	n.elapsed += 1000
+	var stored string
+	n.viewAs("mo", func(v *View) { stored = v.Stored("old") })
+	n.fire(n.elapsed, stored, 1)
+	n.do(as("mo", movedOp("old", 1, "new")), as("mo", todo.Op{Kind: todo.PurgeList, List: "old"}), sweepCommand(maxSweep))
+	if all := n.waiting("mo"); len(all) != 2 || placeOf(&all[1].Reminders[0]) != "Call new 1" {
+		n.tb.Fatalf("the greeting and the reminder are %+v", all)
 	}
 }

@@ -41,7 +41,7 @@ func (v *View) readable(m *Message) (left Message, ok bool) {
 	left = *m
 	left.Reminders = m.Reminders[:0:0]
 	for _, x := range m.Reminders {
-		if to.readsReminder(&x) && to.updateReminder(&x) {
+		if to.followMove(&x); to.readsReminder(&x) && to.updateReminder(&x) {
 			left.Reminders = append(left.Reminders, x)
 		}
 	}
@@ -86,7 +86,7 @@ func (a *actor) updateReminder(x *Reminder) bool {
 	e, there := a.rows.entry(x.num, x.ID)
 	if !live || !there {
 		t, _ := a.rows.trashed(x.num, x.ID)
-		x.Title = cmp.Or(x.Title, truncateTitle(cmp.Or(e.Title, t.Entry.Title, a.movedTitle(x))))
+		x.Title = cmp.Or(x.Title, truncateTitle(cmp.Or(e.Title, t.Entry.Title)))
 		return x.Title != "" && !a.rows.purged(x.num, x.ID)
 	}
 	x.List, x.Title = a.displayName(l.Name), truncateTitle(e.Title)
@@ -94,18 +94,6 @@ func (a *actor) updateReminder(x *Reminder) bool {
 		x.Assignee = a.rows.nameOf(id)
 	}
 	return true
-}
-
-// movedTitle returns the title of a to-do in the list to which it was moved, or "" if the actor cannot read it there. Emptying the
-// trash of the old list erases the title in that list.
-func (a *actor) movedTitle(x *Reminder) string {
-	at := snooze{num: x.num, id: x.ID}
-	if _, moved := a.rows.movedTo(&at); moved {
-		if _, e, ok := a.snoozed(&at); ok {
-			return e.Title
-		}
-	}
-	return ""
 }
 
 // currentNotices returns up to MaxNotices notices of a message that are still true, each once, and the count of the others. Those

@@ -87,6 +87,9 @@ func (tx *Txn) undo(op *Op, now int64, rev uint64) (Item, Code) {
 	if code != OK {
 		return Item{}, code
 	}
+	if tx.Rules >= 4 {
+		tx.pairReturned(items, all, at)
+	}
 	for i := range all {
 		all[i].other, all[i].stays = tx.checkUndo(&all[i], op.Rev)
 	}
@@ -135,6 +138,45 @@ func (tx *Txn) undoOutcome(all []netChange, kept []Item) (Item, Code) {
 	first := tx.also[0]
 	tx.also = append(tx.also[1:], kept...)
 	return first, OK
+}
+
+// pairReturned finds the moves that a rev undid or made again, so that its undo is a move too. Its items name each as a restore
+// and a deletion. If the copy that links them is gone, the UID tells which restored entries must stay.
+func (tx *Txn) pairReturned(items []Item, all []netChange, at map[Ref]int) {
+	pair := func(to, from Ref) {
+		if i, ok := at[to]; ok && to.List != from.List && all[i].is && !all[i].was && all[i].origin == (Ref{}) {
+			all[i].origin, all[i].home = from, from
+		}
+	}
+	type identity struct {
+		created int64
+		uid     string // "" for an entry in its first list, which may be gone: only that knows the UID
+	}
+	gone := map[identity]Ref{}
+	for i := range items {
+		from := Ref{items[i].List, items[i].Entry.ID}
+		if items[i].Kind != Delete || !all[at[from]].was || all[at[from]].is {
+			continue
+		}
+		if t, ok := tx.trashed(tx.list(from.List).Num, from.ID); !ok {
+			gone[identity{items[i].Entry.Created, items[i].Entry.More.Get().UID}] = from
+		} else if t.Kind == MovedAway {
+			pair(Ref{cmp.Or(tx.nameOf(t.Num), t.List), t.ID}, from)
+		}
+	}
+	for i := range items {
+		if items[i].Kind != Untrash || len(gone) == 0 {
+			continue
+		}
+		e, list := &items[i].Entry, tx.list(items[i].List)
+		from, ok := gone[identity{e.Created, list.UID(e)}]
+		if !ok && e.More.Get().UID != "" {
+			from, ok = gone[identity{e.Created, ""}]
+		}
+		if ok {
+			pair(Ref{items[i].List, e.ID}, from)
+		}
+	}
 }
 
 // keepTogether skips a moved entry if its original cannot be restored, or if its moved parent is skipped.
