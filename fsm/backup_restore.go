@@ -140,7 +140,7 @@ func (s *backupRestore) complete(path string, m meta) (_ meta, err error) {
 // adopt copies the rows of the cluster that a restore preserves. first is the ID of the cluster's first person.
 func (b *builder) adopt(cluster rows, first string) (err error) {
 	for _, table := range tableSpecs {
-		if table.onRestore != merged {
+		if table.onRestore != merged || table.letter == tabToken && b.rules < 4 {
 			continue
 		}
 		if err := b.adoptTable(cluster, table.letter, first); err != nil {

@@ -63,12 +63,16 @@ func (r *Replica) forceNewCluster(c *NewCluster) (err error) {
 	return nil
 }
 
-// forgetMembers deletes all join tokens and the records of all nodes except one.
+// forgetMembers deletes the records of all nodes except one, and the join tokens that have uses left. The others stay, because a
+// secret without a row counts as new, also if it was revoked.
 func (r *Replica) forgetMembers(but string) {
 	s := r.store
 	own, known := r.rows().member(but)
 	for _, table := range []byte{tabMember, tabFolder, tabToken} {
 		for _, key := range s.Rows().Keys(string(table), after(string(table)), math.MaxInt) {
+			if table == tabToken && decodeToken(s.Rows().Get(key)).Nodes == 0 {
+				continue
+			}
 			if !known || key != textKey(tabMember, but) && key != textKey(tabFolder, own.Folder) {
 				s.Delete(key)
 			}

@@ -52,7 +52,7 @@ var tableSpecs = sortTables([]tableSpec{
 	{letter: tabSecret, since: 1, scope: scopeCluster, onRestore: merged},
 	{letter: tabTarget, since: 1, scope: scopePerson, onRestore: merged},
 	{letter: tabPreference, since: 1, scope: scopePerson, onRestore: merged, record: recPrefer},
-	{letter: tabToken, since: 1, scope: scopeCluster, onRestore: emptied},
+	{letter: tabToken, since: 1, scope: scopeCluster, onRestore: merged}, // or a revoked secret would work again
 	{letter: tabNode, since: 1, scope: scopeCluster, onRestore: emptied},
 	{letter: tabChange, since: 1, scope: scopeCluster, onRestore: emptied},
 	{letter: tabDate, since: 1, scope: scopeList, onRestore: replaced},
