@@ -95,7 +95,7 @@ func (a *app) batch(ctx context.Context, c *api.Client, cmd *cobra.Command, list
 	if err != nil {
 		return nameTodo(err, ids)
 	}
-	a.recordRev(cmd, list, meta.Rev, what+" "+formatRanges(ids))
+	a.recordRev(cmd, list, meta.Rev, strings.TrimSuffix(what, " to")+" "+formatRanges(ids))
 	return a.printBatch(cmd, what, res)
 }
 

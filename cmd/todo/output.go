@@ -236,6 +236,8 @@ func (a *app) printBatch(cmd *cobra.Command, what string, res api.BatchResult) e
 		case r.Op == "keep":
 			entries = append(entries, *r.Entry)
 			kept = append(kept, "kept, because it changed later: "+a.describe(*r.Entry))
+		case r.Op == "delete_list":
+			lines = append(lines, "removed the list "+cli.Safe(r.List))
 		case r.ID == 0:
 			lines = append(lines, what+" the list "+cli.Safe(r.List))
 		case r.Entry == nil:

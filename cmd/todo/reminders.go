@@ -152,7 +152,7 @@ func (a *app) failedCommand() *cobra.Command {
 		}
 		text := func(w io.Writer) error {
 			if len(all.Failed)+len(all.Waiting) == 0 {
-				_, err := fmt.Fprintln(w, "all reminders arrived")
+				_, err := fmt.Fprintln(w, "no reminder is waiting or was given up")
 				return err
 			}
 			rows := [][]string{{"GIVEN UP", "TARGET", "TO-DO", "BECAUSE"}}
