@@ -304,14 +304,15 @@ func FuzzPatch(f *testing.F) {
 
 // FuzzSince parses event ids and sync cursors. An accepted value is canonical, and our own values survive a round trip.
 func FuzzSince(f *testing.F) {
-	for _, text := range []string{"", "0", "7.42", "42", "07.1", "7.042", ".1", "1.", "7.18446744073709551616", "-1", "7.1.1", syncPoint{1, 2, 3}.cursor(testEpoch)} {
+	for _, text := range []string{"", "0", "7.42", "42", "07.1", "7.042", ".1", "1.", "7.18446744073709551616", "-1", "7.1.1", "0-0000000000000000", syncPoint{1, 2, 3}.cursor(testEpoch)} {
 		f.Add(text, uint64(7), uint64(42), uint64(1))
 	}
 	f.Fuzz(func(t *testing.T, text string, epoch, rev, id uint64) {
+		bare, _, _ := strings.Cut(text, "-") // the tag of a read also names its viewer
 		switch e, r, err := parseSince("since", text); {
 		case err != nil && (e != 0 || r != 0):
 			t.Fatalf("%q: got %d.%d with an error, want 0.0", text, e, r)
-		case err == nil && e == 0 && strconv.FormatUint(r, 10) != text, err == nil && e != 0 && fmt.Sprintf("%d.%d", e, r) != text:
+		case err == nil && e == 0 && strconv.FormatUint(r, 10) != bare, err == nil && e != 0 && fmt.Sprintf("%d.%d", e, r) != bare:
 			t.Fatalf("non-canonical %q was parsed as %d.%d", text, e, r)
 		}
 		if p, e, err := parseSync(text); err == nil && text != "" && p.cursor(e) != text {
