@@ -26,7 +26,7 @@ BENCH    ?= ^Benchmark(Write|Read|Apply|ApplyFullWindow|View|PostEntry|AddEntry|
 # Many tests run programs that they build, whose changes the test cache does not see. `make lint` runs vet.
 GOTEST   = $(foreach name,RAPID SIM HOUSEHOLD CHURN TODOD_POWER,$(name)_SEED=$(TESTSEED)) go test -timeout 20m -count=1 -vet=off
 # These take longest, so they start first. Many tests wait, so three packages run at a time.
-HEAVY    = todod/cmd/todod/e2e todod/server
+HEAVY    = todod/cmd/todod/e2e todod/server todod/httpapi todod/deploy todod/fsm
 BROWSER  = todod/httpapi/page/browser
 HOUSEHOLD = todod/httpapi/page/household
 # The end-to-end tests that call slow(t).
@@ -86,13 +86,14 @@ race: ## tests under the race detector, without the longest (SHORT= for all)
 
 # Each package is linked once, because that takes longer than a second of fuzzing. If the time ends in the middle of an input,
 # Go's fuzzer may report "context deadline exceeded" without a failing input: such a target runs again.
+# It shrinks each new input for up to a minute by default, which leaves no time to fuzz a backup or a workbook.
 fuzz: ## each fuzz target for FUZZTIME (1s)
 	@set -e; tmp=$$(mktemp -d); trap 'rm -rf "$$tmp"' EXIT; cache=$$(go env GOCACHE)/fuzz; \
 	for dir in $$(grep -rl --include='*_test.go' '^func Fuzz' . | xargs -n1 dirname | sort -u); do \
 		go test -c -fuzz . -o "$$tmp/fuzz" $$dir; \
 		for target in $$(grep -ho '^func Fuzz[A-Za-z0-9_]*' $$dir/*_test.go | cut -c6-); do \
 			echo "fuzz $$dir $$target"; \
-			fuzz() { ( cd $$dir && "$$tmp/fuzz" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $(FUZZTIME) -test.fuzzcachedir "$$cache/$$dir" ) >"$$tmp/out" 2>&1; }; \
+			fuzz() { ( cd $$dir && "$$tmp/fuzz" -test.run '^$$' -test.fuzz "^$$target\$$" -test.fuzztime $(FUZZTIME) -test.fuzzminimizetime 20x -test.fuzzcachedir "$$cache/$$dir" ) >"$$tmp/out" 2>&1; }; \
 			fuzz || { grep -q 'context deadline exceeded' "$$tmp/out" && ! grep -q 'Failing input' "$$tmp/out" && fuzz; } || { cat "$$tmp/out"; exit 1; }; \
 			tail -n 2 "$$tmp/out"; \
 		done; \
