@@ -30,6 +30,7 @@ func withTokens(t *testing.T) (*accounts, *node) {
 
 // The official client uses every tool of 'todo mcp'. The first address is dead.
 func TestE2EMCP(t *testing.T) {
+	slow(t)
 	if missingPrograms(t, "node", "npm") {
 		t.SkipNow()
 	}

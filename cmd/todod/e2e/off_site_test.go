@@ -77,6 +77,7 @@ func (o *offSite) restartAndCopy(n *node, code int, says string, env ...string) 
 // The shipped script copies a node's backups. A new, empty node with the same name and folder copies nothing. It gets
 // the lists back by the manual.
 func TestE2EOffSiteBackups(t *testing.T) {
+	slow(t)
 	if _, err := exec.LookPath("restic"); err != nil {
 		t.Skip("restic is not installed here")
 	}

@@ -46,6 +46,7 @@ func fakeZones(t *testing.T) string {
 // own tables, and all nodes store the same result. The replicas stay identical through a kill, a restore and leader changes,
 // including to the odd node.
 func TestE2EDifferentZoneAndUnicodeData(t *testing.T) {
+	slow(t)
 	skipInShortRace(t)
 	next := nextTodod(t)
 	g := startGroup(t, 3, func(n *node) {
