@@ -208,6 +208,7 @@ func TestCopyGoesWithTheSession(t *testing.T) {
 			b.click(addInput)
 			b.write("Half a li")
 			waitFor(t, "changes,picture,opened,outbox,uses", func() string { return b.eval(keptJS(database)) })
+			b.eval(`window.fetch = () => new Promise(() => {})`) // a page that is being left is online again for a moment
 			b.leavePage()
 			b.setOffline(false)
 			b.navigate("/livez")
