@@ -141,9 +141,10 @@ chaos: ## a minute of faults on real nodes under load, every answer checked
 	go run ./deploy/chaos -seed $(SEED) -for 60s -part 45
 
 # It needs root, keepalived, caddy, nginx, vdirsyncer, chromium and certutil. unshare keeps all its traffic on this machine.
+# Each test needs a namespace of its own, and so a process.
 PLUG_TESTS ?= TestPullThePlug|TestHouseLosesPower
 plug-test: build ## cut the power of each of three machines, then of all, which return with wrong clocks
-	PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run '^($(PLUG_TESTS))$$' ./cmd/todod/e2e
+	for name in $(subst |, ,$(PLUG_TESTS)); do PLUG=1 $(GOTEST) -v -exec 'unshare --net' -run "^$$name$$" ./cmd/todod/e2e || exit; done
 
 soak: ## the same for DURATION (2h), with a page of charts in SOAK (bin/soak.html)
 	@mkdir -p $(dir $(SOAK))

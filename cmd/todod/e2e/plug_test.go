@@ -76,10 +76,13 @@ func TestPullThePlug(t *testing.T) {
 	}
 }
 
-// enterPlugTest skips a test unless it runs in a network namespace of its own.
+// enterPlugTest skips a test outside `make plug-test`, and checks that it has a network namespace of its own.
 func enterPlugTest(t *testing.T) {
-	if all, _ := net.Interfaces(); os.Getenv("PLUG") == "" || slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
+	if os.Getenv("PLUG") == "" {
 		t.Skip("run 'make plug-test'")
+	}
+	if all, _ := net.Interfaces(); slices.ContainsFunc(all, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
+		t.Fatal("this test needs an empty network namespace: run 'make plug-test'")
 	}
 	needPrograms(t, "keepalived", "caddy", "nginx", "openssl", "curl", "vdirsyncer", "chromium", "certutil")
 	runIP(t, "link set lo up")
