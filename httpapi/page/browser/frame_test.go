@@ -50,6 +50,7 @@ func TestTodayIsMineFirst(t *testing.T) {
 	ann.click("main .more summary")
 	const all = mine + "|Kettle, Yesterday, home, Eve|Dishes, home, Eve's turn"
 	ann.waitLabels(all)
+	ann.wait(`Object.keys(localStorage).some(key => key.startsWith("others ") && localStorage[key])`) // the toggle event comes later
 	ann.visit("/")
 	ann.waitLabels(all)
 	ann.checkLook(axe, "today")

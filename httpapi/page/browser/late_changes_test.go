@@ -80,6 +80,8 @@ func TestLateChangesAndWrongTaps(t *testing.T) {
 		eve.click(boxOf("Dishes"))
 		want("assignee", "ann")
 		ann.visit("/list/eve%2Fdishes")
+		// Her page may start from before Eve's tick. A tap then counts as the same tick.
+		ann.wait(fmt.Sprintf(`document.querySelector("main .row").textContent.includes("your turn") && !document.querySelector(%q).checked && `, boxOf("Dishes")) + settledJS)
 		ann.answerQuestions(false)
 		ann.click(boxOf("Dishes"))
 		ann.wait(`asked === "Dishes was done today by Eve. Complete it for tomorrow too?"`)
