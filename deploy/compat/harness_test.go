@@ -30,11 +30,12 @@ const (
 	format1 release = "4997859"
 	format2 release = "0b256f2a"
 	format3 release = "c61a093d"
+	format4 release = "f42f5bcc"
 	current release = "current"
 )
 
 var (
-	releases = []release{format0, format1, format2, format3}
+	releases = []release{format0, format1, format2, format3, format4}
 	root, _  = filepath.Abs("../..")
 )
 
