@@ -108,24 +108,32 @@ func TestResticWithAnUnreadableFile(t *testing.T) {
 	s.wantDays("01")
 }
 
-func TestResticFindsDamageAndRepairsIt(t *testing.T) {
-	s := newStorage(t)
-	s.run(copyLine, 0, "^$")
+func (s *storage) largestPack() (pack string, content []byte) {
 	packs, _ := filepath.Glob(s.repository + "/data/*/*")
-	var content []byte
-	var pack string
 	for _, path := range packs {
 		if b, _ := os.ReadFile(path); len(b) > len(content) {
 			content, pack = b, path
 		}
 	}
-	content[100] ^= 1
-	s.must(os.Remove(pack), os.WriteFile(pack, content, 0o600))
-	// restic assigns a pack to a part by its first byte. The script last read the one two before it, two days ago.
+	return pack, content
+}
+
+// checkNext makes the next copy read a pack. restic assigns a pack to a part by its first byte. The script last read the one two
+// before it, two days ago.
+func (s *storage) checkNext(pack string) {
 	var first int
 	_, err := fmt.Sscanf(filepath.Base(pack), "%2x", &first)
 	s.must(err)
 	s.run(fmt.Sprintf(`echo %d $(($(date +%%s) - 2*86400)) >"$1/.restic-check-n1"`, (first+29)%30), 0, "")
+}
+
+func TestResticFindsDamageAndRepairsIt(t *testing.T) {
+	s := newStorage(t)
+	s.run(copyLine, 0, "^$")
+	pack, content := s.largestPack()
+	content[100] ^= 1
+	s.must(os.Remove(pack), os.WriteFile(pack, content, 0o600))
+	s.checkNext(pack)
 	for _, day := range []string{"02", "03"} {
 		s.run(copyLine, 1, `^the repository is damaged: run .*restic-backup --repair "`+s.folder, "DAY="+day, "RESTIC_KEEP_SNAPSHOTS=1")
 	}
@@ -137,7 +145,7 @@ func TestResticFindsDamageAndRepairsIt(t *testing.T) {
 	s.must(os.Remove(s.folder + "/todod-n1-1.backup"))
 	s.write("todod-n1-2.backup")
 	s.run(`find "$RESTIC_REPOSITORY/data" -type f -size +90k -delete`, 0, "")
-	s.run(`./restic-backup --repair "$1"`, 0, "is sound")
+	s.run(`./restic-backup --repair "$1"`, 0, "is sound", "BREAK=check", impatient)
 	s.run(copyLine, 0, "^$", "DAY=04")
 }
 
