@@ -88,6 +88,8 @@ func nextDNS(old server.DNS, a server.ClusterAddress, in api.Setup, version uint
 		return old, nodeerr.Refuse(nodeerr.Invalid, "each of --dns-wait and --dns-address needs a provider: add --dns duckdns, cloudflare or command")
 	case d.Name == "":
 		return d, nil
+	case a.Shared == "" && address == "" && len(a.Proxies) == 0:
+		return old, nodeerr.Refuse(nodeerr.Conflict, "%s points to the shared address: add --dns-address with the address of a single machine, or add --dns off to do without the provider", d.Name)
 	case a.Shared == "" && address == "":
 		return old, nodeerr.Refuse(nodeerr.Conflict, "%s points to %s: to do without that, add --dns off", d.Name, cmp.Or(old.Address, "the shared address"))
 	case in.DNSWait != 0:

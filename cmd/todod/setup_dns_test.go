@@ -34,6 +34,7 @@ func TestNextDNS(t *testing.T) {
 		{duck, api.Setup{DNS: "off", Forget: []string{ip}}, none, ""},
 		{duck, api.Setup{Forget: []string{name}}, none, ""},
 		{duck, api.Setup{Forget: []string{ip}}, duck, "add --dns off"},
+		{duck, api.Setup{Forget: []string{ip}}, duck, "add --dns-address"},
 		{duck, api.Setup{Host: name, Proxies: []string{"10.0.0.9"}}, duck, "add --dns off"},
 		{duck, api.Setup{DNS: "cloudflare"}, duck, "needs the provider's token"},
 		{none, api.Setup{DNS: token}, none, "--dns takes"},

@@ -71,6 +71,9 @@ func userResetCommand() *cobra.Command {
 		if err != nil {
 			return err
 		}
+		if !conn.JSON() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "All sessions and tokens of %s have ended. Each phone and program needs a new token.\n", cli.Safe(link.Person))
+		}
 		return printLink(cmd, &conn, link)
 	})
 }

@@ -191,11 +191,11 @@ func (c *Certificates) reload() {
 func (c *Certificates) load() error {
 	times, err := c.times()
 	if err != nil {
-		return fmt.Errorf("the certificate cannot be read: %w", cause(err))
+		return fmt.Errorf("the certificate cannot be read: %w", withUser(err))
 	}
 	pair, err := tls.LoadX509KeyPair(c.cfg.CertFile, c.cfg.KeyFile)
 	if err != nil {
-		return fmt.Errorf("the certificate cannot be used: %w", cause(err))
+		return fmt.Errorf("the certificate cannot be used: %w", withUser(err))
 	}
 	c.fromFile, c.changed = &pair, times
 	return nil
@@ -210,6 +210,14 @@ func (c *Certificates) times() (at [2]time.Time, err error) {
 		at[i] = info.ModTime()
 	}
 	return at, nil
+}
+
+// withUser adds the user of this process to an error about permissions.
+func withUser(err error) error {
+	if errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w: copy it to a place where user %d may read it", err, os.Geteuid())
+	}
+	return err
 }
 
 // cause returns the error without the path of a file.

@@ -54,7 +54,7 @@ func Open(data, id string) (*Folder, error) {
 	}
 	f := &Folder{Dir: filepath.Join(data, id)}
 	if err := makeDir(f.Dir); err != nil {
-		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be created: %v", nodeerr.Cause(err))
+		return nil, nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be created: %v", withUser(err))
 	}
 	if err := f.acquire(); err != nil {
 		return nil, err
@@ -113,12 +113,20 @@ func (f *Folder) orClose(err error) (*Folder, error) {
 	return f, nil
 }
 
+// withUser adds the user of this process to an error about permissions.
+func withUser(err error) error {
+	if errors.Is(err, os.ErrPermission) {
+		return fmt.Errorf("%w: give the folder to user %d, or run this as its owner", err, os.Geteuid())
+	}
+	return err
+}
+
 var errInUse = nodeerr.Exitf(nodeerr.ExitFailed, "another process uses this data folder: stop it, or give another --id or --data")
 
 func (f *Folder) acquire() error {
 	lock, err := os.OpenFile(filepath.Join(f.Dir, LockFile), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be written: %v", nodeerr.Cause(err))
+		return nodeerr.Exitf(nodeerr.ExitFailed, "the data folder cannot be written: %v", withUser(err))
 	}
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		lock.Close()

@@ -42,5 +42,7 @@ func TestFolderOfAnotherUser(t *testing.T) {
 	go open()
 	if err := <-opened; err == nil || !strings.Contains(err.Error(), "permission denied") { // lost+found is not a node folder
 		t.Errorf("without it: %v", err)
+	} else if text := err.Error(); !strings.Contains(text, data) || !strings.Contains(text, "give the folder to user") {
+		t.Errorf("the error does not name the folder and the user: %v", err)
 	}
 }
