@@ -1,4 +1,4 @@
-# Three nodes on Kubernetes. Push the image to a registry that your cluster can reach, and set its name below. Then:
+# Three nodes on Kubernetes. Push the image to a registry that your cluster can reach, and set its name and tag below. Then:
 #
 #   kubectl create secret generic todod --from-literal=secret="$(bin/todod secret)"
 #   kubectl apply -f deploy/kubernetes.yaml
@@ -6,6 +6,9 @@
 #   kubectl port-forward service/todod 8443:443    # open the link with localhost:8443 as its host
 #
 # For an ingress, set TODOD_PROXY to the network of its pods, such as 10.0.0.0/8. The ingress connects to the nodes over HTTPS.
+# Then give the cluster its name, or links lead to a pod:
+#
+#   kubectl exec todod-0 -- /todod setup --proxy 10.0.0.0/8 todo.example.org
 apiVersion: v1
 kind: Service
 metadata:
@@ -71,7 +74,7 @@ spec:
             matchLabels: {app: todod}
       containers:
         - name: todod
-          image: todod
+          image: todod:0.5.0 # without a tag, each start of a pod would pull the image
           env:
             - name: TODOD_ID
               valueFrom:
