@@ -38,8 +38,11 @@ func days(n int) func(time.Time) time.Time {
 }
 
 // inWeek returns a function that finds a weekday (0 is Monday) in the week that is the given number of weeks ahead.
+// It never goes back, so on a Sunday "this weekend" is today.
 func inWeek(weeks, day int) func(time.Time) time.Time {
-	return func(today time.Time) time.Time { return today.AddDate(0, 0, 7*weeks+day-sinceMonday(today.Weekday())) }
+	return func(today time.Time) time.Time {
+		return today.AddDate(0, 0, max(0, 7*weeks+day-sinceMonday(today.Weekday())))
+	}
 }
 
 func sinceMonday(d time.Weekday) int { return int(d+6) % 7 }
@@ -170,6 +173,9 @@ func (r *reading) readWeekday(w []string, said bool) int {
 	}
 	if weeks >= 0 {
 		ahead = 7*weeks + sinceMonday(wd) - sinceMonday(today.Weekday())
+	}
+	if ahead < 0 { // that day of this week has passed, or the writer's week begins on Sunday
+		ahead += 7
 	}
 	if r.hasDay && said || !r.setDay(today.AddDate(0, 0, ahead), weeks < 0) {
 		return 0

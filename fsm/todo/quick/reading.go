@@ -153,10 +153,13 @@ func (r *reading) resolve() (Result, bool) {
 	day, given := r.day, false
 	if at, err := time.Parse(time.DateOnly, r.in.Date); err == nil && !r.hasDay {
 		day, given = at, true
-	} else if !r.hasDay || r.weekend && !r.in.Past && day.Equal(r.today()) && day.Weekday() == time.Saturday {
+	} else if !r.hasDay || r.weekend && !r.in.Past && day.Equal(r.today()) {
 		day = r.today()
 		if r.hasClock && !r.midnight && r.clock <= r.in.At.Hour()*60+r.in.At.Minute() {
 			day = day.AddDate(0, 0, 1)
+			if r.weekend && day.Weekday() == time.Monday { // this weekend is over
+				day = day.AddDate(0, 0, 5)
+			}
 		}
 	}
 	if r.freq != "" {

@@ -1,0 +1,65 @@
+package quick
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// comingPhrases returns the fixed phrases and those with a weekday. For another language it adds every word and idiom of its table.
+func comingPhrases(lang string) (phrases []string) {
+	if lang == "" {
+		for _, name := range names {
+			phrases = append(phrases, name.texts...)
+		}
+		for day := range weekdays {
+			phrases = append(phrases, day, "this "+day, "next "+day, "coming "+day, day+" this week", "this week on "+day, day+" next week")
+		}
+		return phrases
+	}
+	var days []string
+	for word, means := range languages[lang].words {
+		if _, isWeekday := weekdays[means]; isWeekday {
+			days = append(days, word)
+		}
+		phrases = append(phrases, word)
+	}
+	for _, idiom := range languages[lang].idioms {
+		var words []string
+		for _, alternatives := range idiom.pattern {
+			words = append(words, alternatives[0])
+		}
+		phrases = append(phrases, strings.Join(words, " "))
+	}
+	thisWeek := map[string]string{"de": "diese Woche", "es": "esta semana", "fr": "cette semaine"}[lang]
+	for _, day := range days {
+		phrases = append(phrases, day+" "+thisWeek, thisWeek+" "+day)
+	}
+	return append(phrases, "am Wochenende", "ce week-end", "este fin de semana")
+}
+
+func TestNoPhraseForAComingDayGivesAPastOne(t *testing.T) {
+	for _, lang := range []string{"", "de", "es", "fr"} {
+		for _, phrase := range comingPhrases(lang) {
+			for i := range 14 {
+				at := time.Date(2026, 12, 21+i/2, 7+16*(i%2), 30, 0, 0, time.UTC)
+				got := Parse("Mow "+phrase, Options{At: at, Lang: lang})
+				if got.Date != "" && got.Date < at.Format(time.DateOnly) {
+					t.Errorf("%q in %q is %s on %s", phrase, lang, got.Date, at.Format(time.ANSIC))
+				}
+			}
+		}
+	}
+}
+
+func TestTheWeekendOnASunday(t *testing.T) {
+	noon := time.Date(2026, 12, 27, 12, 0, 0, 0, time.UTC)
+	for line, want := range map[string]string{
+		"Mow this weekend": "2026-12-27", "Mow this weekend at 8pm": "2026-12-27", "Mow this weekend at 9am": "2027-01-02",
+		"Mow next weekend": "2027-01-02", "Call tuesday this week": "2026-12-29",
+	} {
+		if got := Parse(line, Options{At: noon}); got.Date != want {
+			t.Errorf("%q is on %s, want %s", line, got.Date, want)
+		}
+	}
+}
