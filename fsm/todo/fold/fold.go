@@ -3,6 +3,7 @@
 package fold
 
 import (
+	"encoding/binary"
 	"unicode"
 	"unicode/utf8"
 
@@ -12,7 +13,7 @@ import (
 // String returns s folded. Folding is idempotent.
 func String(s string) string { return string(Append(nil, s)) }
 
-// Append appends s, folded. An ASCII character costs about 1 ns, other European characters about 15 ns.
+// Append appends s, folded. ASCII is folded eight bytes at a time. Other European characters cost about 15 ns each.
 //
 // Characters are first decomposed (NFKD). That unifies equivalent spellings, including full-width forms and ligatures,
 // and separates the accents, which are then dropped.
@@ -20,12 +21,10 @@ func Append(dst []byte, s string) []byte {
 	begin := len(dst)
 	s = known(s)
 	for i := 0; i < len(s); {
-		if c := s[i]; c < utf8.RuneSelf {
-			if 'A' <= c && c <= 'Z' {
-				c += 'a' - 'A'
-			}
-			dst = append(dst, c)
-			i++
+		if s[i] < utf8.RuneSelf {
+			before := len(dst)
+			dst = appendASCII(dst, s[i:])
+			i += len(dst) - before
 			continue
 		}
 		p := norm.NFKD.PropertiesString(s[i:])
@@ -47,6 +46,28 @@ func Append(dst []byte, s string) []byte {
 			apart = apart[n:]
 		}
 		i += size
+	}
+	return dst
+}
+
+// appendASCII appends the ASCII characters at the start of s, in lower case.
+func appendASCII(dst []byte, s string) []byte {
+	const each, high = 0x0101010101010101, 0x8080808080808080
+	for ; len(s) >= 8; s = s[8:] {
+		word := binary.LittleEndian.Uint64([]byte(s[:8]))
+		if word&high != 0 {
+			break
+		}
+		// The first sum sets the high bit of each byte from 'A' on, and the second that of each byte after 'Z'.
+		upper := (word + (0x80-'A')*each) &^ (word + (0x7f-'Z')*each) & high
+		dst = binary.LittleEndian.AppendUint64(dst, word|upper>>2)
+	}
+	for i := 0; i < len(s) && s[i] < utf8.RuneSelf; i++ {
+		c := s[i]
+		if 'A' <= c && c <= 'Z' {
+			c += 'a' - 'A'
+		}
+		dst = append(dst, c)
 	}
 	return dst
 }

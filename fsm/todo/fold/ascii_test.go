@@ -1,0 +1,25 @@
+package fold
+
+import (
+	"math/rand/v2"
+	"testing"
+)
+
+// Append agrees with its slow path, which has no case for ASCII, wherever a character stands among eight bytes.
+func TestAppendAgreesWithSlowPath(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	others := []rune("ÄéßŁ’ﬁ日\u0301")
+	for range 20_000 {
+		text := make([]rune, r.IntN(40))
+		for i := range text {
+			text[i] = r.Int32N(128)
+			if r.IntN(20) == 0 {
+				text[i] = others[r.IntN(len(others))]
+			}
+		}
+		got, want := Append([]byte("X"), string(text)), appendOrdered([]byte("X"), string(text))
+		if string(got) != string(want) {
+			t.Fatalf("%q is folded to %q, want %q", string(text), got, want)
+		}
+	}
+}
