@@ -129,7 +129,7 @@ func (p *planner) target(op *todo.Op) *state {
 func (p *planner) change(op *todo.Op, e *state) error {
 	before, asked := e.Entry, todo.Changed(op, &e.Entry, p.now.UnixMilli())
 	var derived bool
-	e.Entry, derived = p.derived(op.List, &before, p.fitted(op, &before, asked), false)
+	e.Entry, derived = p.derived(op.List, withoutClearedX(op, before), p.fitted(op, &before, asked), false)
 	set := differing(&asked, &e.Entry)
 	derived = derived || set != 0
 	pinned := derived
@@ -156,6 +156,14 @@ func (p *planner) change(op *todo.Op, e *state) error {
 		}
 	}
 	return nil
+}
+
+// withoutClearedX returns a to-do without x if a patch clears that, so that Derive keeps nothing of it.
+func withoutClearedX(op *todo.Op, e todo.Entry) *todo.Entry {
+	if op.Kind == todo.Patch && op.Fields.Set&todo.FieldX != 0 && op.Fields.More.Get().X == "" {
+		e = e.With(&todo.Fields{Set: todo.FieldX})
+	}
+	return &e
 }
 
 // fitted returns a patched to-do with the rule that follows from its date. A postponed date becomes that of the series, even if the

@@ -1,6 +1,8 @@
 package dav
 
 import (
+	"cmp"
+
 	"todod/fsm/todo"
 	"todod/fsm/todo/due"
 	"todod/fsm/todo/propose"
@@ -16,7 +18,7 @@ func Editor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive
 	if r.Version() < 2 {
 		return nil
 	}
-	return func(list string, before, after *todo.Entry, next bool) *todo.Entry {
+	edit := func(list string, before, after *todo.Entry, next bool) *todo.Entry {
 		m := *after.More.Get()
 		postpones := !next && scope == format.Occurrence && m.Repeat != ""
 		if !postpones && (!next && (onlyNext || m.X == "") || m.X+m.Start == "") {
@@ -33,6 +35,13 @@ func Editor(r *server.Reading, onlyNext bool, scope format.Scope) propose.Derive
 		e := *after
 		e.Date, e.Done, e.More = edited.Date, edited.Done, m.Normalized()
 		return &e
+	}
+	return func(list string, before, after *todo.Entry, next bool) *todo.Entry {
+		if next || onlyNext {
+			return edit(list, before, after, next)
+		}
+		kept := withPostponement(before, after)
+		return cmp.Or(edit(list, before, cmp.Or(kept, after), false), kept)
 	}
 }
 
