@@ -106,7 +106,7 @@ func getExport(req *request) error {
 	} else {
 		all := wire.ListOf(l.More.Get())
 		err = x.oneList(format.Head{List: list, Rev: l.Rev, Zone: cmp.Or(zone, due.ZoneOf(&l)),
-			Properties: api.List{Sections: all.Sections, View: all.View}})
+			Properties: api.List{TZ: all.TZ, TZChosen: all.TZChosen, Sections: all.Sections, View: all.View}})
 	}
 	if err == nil {
 		x.close() // everything is in the spool and the buffer

@@ -20,8 +20,13 @@ func (x *export) reportOmissions(list string) (err error) {
 		if x.f.Name != format.JSON && len(x.list.More.Get().SectionNames()) > 0 {
 			counts["sections"] = len(x.list.More.Get().SectionNames())
 		}
+		// The times of a list that follows its owner are meant to be local anywhere.
+		losesZone := x.f.Name != format.JSON && x.list.More.Get().TZ != "" && !x.r.FollowsCaller(x.list.Name)
 		return x.each(func(e *todo.Entry) error {
 			x.f.CountOmitted(e, counts)
+			if m := e.More.Get(); losesZone && m.Time != "" && m.TZ == "" {
+				counts["zone"]++
+			}
 			return nil
 		})
 	}

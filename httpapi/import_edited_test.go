@@ -71,3 +71,10 @@ func TestEditsOfAnExportApplyFromAWorkbook(t *testing.T) {
 	}
 	w.imports("", saved.String(), "0 1 0 0 0", "Oat milk")
 }
+
+func TestTickInAnExportSaysThatTheRepeatEnds(t *testing.T) {
+	w := newWorld(t)
+	w.post("bob", `{"title":"Plants","date":"2031-03-07","repeat":"FREQ=WEEKLY"}`)
+	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").body
+	w.do("POST", "/v1/lists/bob/import", strings.Replace(export, "Plants,false", "Plants,true", 1)).contains("has ended, because the file says done")
+}

@@ -18,6 +18,7 @@ var omittedWords = map[string]string{
 	"attachments": "attached files", "done": "done to-dos", "start": "start dates", "remind": "reminders", "priority": "priorities from 4",
 	"repeat": "repeats", "section": "sections of to-dos", "sections": "the order of sections", "assignee": "assignees", "rotation": "rotations",
 	"tags": "the + or @ before tags", "postponement": "postponements", "x": "data of other programs",
+	"zone": "the time zone of the list",
 }
 
 // maxSharedNames is how many lists of other people an export names.

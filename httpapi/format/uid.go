@@ -89,6 +89,7 @@ type Origin struct {
 	TagRepeats bool   // the tag says no more than the section
 	Note       string // the line that was added to its notes to name its people
 	Complete   bool   // the file is todod's own JSON, outside a ZIP export
+	Updated    string // the time of its last change, as todod's own table has it
 
 	Reread todo.FieldSet // the fields that release 0.3.0 may have read differently
 }
@@ -96,6 +97,7 @@ type Origin struct {
 // Origin returns the origin of a to-do that was read.
 func (e *Entry) Origin() Origin {
 	o := e.origin
+	o.Updated = e.updatedCell
 	o.Section = todo.NFC(strings.TrimSpace(clip(cmp.Or(e.section, e.heading))))
 	if o.Due, o.Parent = e.dueText, cmp.Or(e.Above, e.lineage, number(e.Parent)); o.Due == "" || isDay(o.Due[:min(len(o.Due), 10)]) {
 		o.Due = e.dueRead.written(e.Date)

@@ -25,6 +25,9 @@ const (
 	parentLetter  = 'u'
 	repeatLetter  = 'r'
 	readerLetter  = 'v' // no field: the hashes are from a release that knows Origin.Reread
+
+	exportLetter     = 'w' // no field: identifies the export of todod that the hashes are from
+	exportTimeLetter = 'y' // no field and no hash: see exportTime
 )
 
 // hashLength is the length of a hash. With 36 bits, one change in 70 billion goes unnoticed.

@@ -163,7 +163,7 @@ func (im *Importer) Run(ctx context.Context, from io.Reader) error {
 	if broken == nil {
 		broken = im.finishLists()
 	}
-	return cmp.Or(broken, im.listSections())
+	return cmp.Or(broken, im.adoptZone(), im.listSections())
 }
 
 // stopped returns an error once the context of Run has ended.

@@ -91,6 +91,13 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 	if late { // its hash is stored with the parent, so that an interrupted import can still set it
 		delete(read, parentLetter)
 	}
+	if im.isArchive() && op.Kind == todo.Patch && !im.cfg.Overwrite {
+		if needed && s.again { // a field that was filled is not filled again
+			storeHashes(&op.Fields, old, read.only(op.Fields.Set&laterFilled))
+		}
+		return needed
+	}
+	it.markExport(read, storedHashes(old))
 	// An unchanged to-do without a uid of its own is in the file only because the file is an export of its list.
 	if r.Version() >= hashesSince && !it.origin.Complete && (needed || s.kept || old.More.Get().UID != "") {
 		needed = storeHashes(&op.Fields, old, read) || needed
@@ -117,12 +124,14 @@ const schedule = todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldRepe
 // merge removes from a patch the fields that must stay, and reports whether it still changes anything. A field is replaced if the file
 // changed it since the last import. Without a hash it is only filled. An open to-do is not empty: somebody may have reopened it.
 // An exported row whose to-do has not changed since differs only by its edits, so it replaces every field.
+// A ZIP and an older export replace nothing, and fill only what an earlier import had to leave empty.
 func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s *step) (changes bool) {
 	if wire.Unchanged(op, old) && op.ParentOf == 0 && !s.late {
 		return false
 	}
 	f, stored := &op.Fields, storedHashes(old)
 	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
+	older := im.isArchive() || it.isOlderExport(old, stored)
 	var differ, keep todo.FieldSet
 	for i := range fields {
 		x := &fields[i]
@@ -130,7 +139,11 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 			differ |= x.set
 		}
 		hash, known := stored[x.letter]
-		fills := x.text(old) == "" && x.set != todo.FieldDone && (im.job.File == nil || len(stored) > 0) // else somebody has cleared it
+		fills := x.text(old) == "" && x.set != todo.FieldDone
+		if older {
+			fills = fills && !known && len(stored) > 0 && x.set&laterFilled != 0 // else somebody has cleared it
+			known = false
+		}
 		if x.set&todo.FieldRepeat != 0 && known && keepsRule(x, hash, old, &after, keep&todo.FieldDate != 0) {
 			hash = read[x.letter]
 		}
@@ -153,6 +166,9 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		withParent(f, 0)
 	}
 	s.describe(old, differ&^keep, differ&keep&^todo.FieldX)
+	if now := old.With(f); now.Done && !old.Done && now.More.Get().Repeat != "" {
+		s.remarks = append(s.remarks, fmt.Sprintf("the repeat of %.60q has ended, because the file says done: reopen it to resume it", old.Title))
+	}
 	if m := *f.More.Get(); differ&^keep&todo.FieldAssignee != 0 && it.origin.Note != "" && old.More.Get().Notes == it.fields.More.Get().Notes && it.assigned {
 		m.Notes = it.ownNotes() // the first import could only note the name
 		f.Set, f.More = f.Set|todo.FieldNotes, m.Normalized()
