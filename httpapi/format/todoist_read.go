@@ -3,6 +3,7 @@ package format
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -36,6 +37,7 @@ func readTodoist(in *input) error {
 		&column{name: "type", other: "type", in: accept},
 		&column{name: "indent", other: "indent", field: todo.FieldParent, in: accept},
 		&column{name: "language", other: "datelang deadlinelang", in: accept, many: true},
+		&column{name: "offset", other: "reminderoffset", in: func(*record, *Entry, string) bool { return false }},
 		&column{name: "title", other: "content", field: todoistFields, in: todoistContent},
 		&column{name: "priority", other: "priority", in: todoistPriority},
 		&column{name: "assignee", other: "responsible", in: todoistPerson},
@@ -57,6 +59,9 @@ func (t *todoistRows) row(r *record) {
 		t.startSection(r.get("title"))
 	case kind == "note" && t.held != nil:
 		t.note(r)
+		return
+	case kind == "reminder" && t.held != nil:
+		t.reminder(r)
 		return
 	case kind == "meta" && r.get("title") == "view_style=board":
 		t.board = true
@@ -88,6 +93,30 @@ func (t *todoistRows) note(r *record) {
 	})
 	r.leaveOutBut(used...)
 }
+
+// reminder reads a reminder of the last task: a date, or else the minutes before the due time. Any other goes into the notes.
+func (t *todoistRows) reminder(r *record) {
+	e := t.held
+	if date := r.get("remind"); date != "" {
+		r.slot = r.t.slot("remind")
+		var read Entry
+		if r.remind(&read, date) {
+			e.Remind = append(e.Remind, read.Remind...)
+			e.Remarks = append(e.Remarks, read.Remarks...)
+			e.Lacks &^= todo.FieldRemind
+			return
+		}
+	} else if minutes, ok := parseDecimal(r.get("offset")); ok && minutes >= 0 && minutes < maxOffset && e.Date != "" {
+		e.Remind = append(e.Remind, fmt.Sprintf("-PT%.0fM", minutes))
+		e.Lacks &^= todo.FieldRemind
+		return
+	}
+	e.addNote(r.text())
+	e.remark("the row %.100q was put into the notes: it is no reminder that todod can ring", r.text())
+}
+
+// maxOffset is a year in minutes.
+const maxOffset = 366 * 24 * 60
 
 func (t *todoistRows) startSection(name string) {
 	if t.in.emit(t.held); len(t.all) <= maxCells {

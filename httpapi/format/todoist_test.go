@@ -81,3 +81,20 @@ func TestTodoistEndOfMonth(t *testing.T) {
 func FuzzTodoist(f *testing.F) {
 	fuzz(f, Find(Todoist), "TYPE,CONTENT,DESCRIPTION,PRIORITY,INDENT,DATE,TIMEZONE\ntask,a @b,n,1,1,2026-12-19 09:30,UTC\nnote,c\ntask,d,,,2,every 2 weeks starting 2026-12-19,\nsection,e\n")
 }
+
+// A reminder is a row of its own, below its task.
+func TestTodoistReminders(t *testing.T) {
+	got, _ := decode(t, Find(Todoist), `TYPE,CONTENT,DATE,DATE_LANG,TIMEZONE,REMINDER_TYPE,REMINDER_OFFSET,REMINDER_DATE,REMINDER_DATE_LANG
+task,Dentist,2027-05-20 10:00,en,Europe/Berlin,,,,
+reminder,Dentist,,,,relative,30,,
+reminder,Dentist,,,,absolute,,2027-05-19T09:00:00Z,en
+task,Shop,,,,,,,
+reminder,Shop,,,,location,,,
+`)
+	if len(got) != 2 || strings.Join(got[0].Remind, " ") != "-PT30M 2027-05-19T09:00:00Z" || got[0].Lacks&todo.FieldRemind != 0 {
+		t.Fatalf("%+v", got[0])
+	}
+	if !strings.Contains(got[1].Notes, "location") || len(got[1].Remind) > 0 {
+		t.Errorf("%+v", got[1])
+	}
+}
