@@ -122,12 +122,17 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 	if err := checkVersion(ctx, t.client, &p); err != nil {
 		return nil, err
 	}
+	moves, err := t.dropSameTime(ctx, &in.entryInput, &p)
+	if err != nil {
+		return nil, err
+	}
 	p, err = t.app.typedFor(ctx, t.client, in.List, in.ID, p)
 	if err != nil {
 		return nil, err
 	}
 	opt := t.options(in.ETag)
-	if moves := p.Date != nil && *p.Date != "" || p.Time != nil && *p.Time != ""; moves && cli.AtVersion(ctx, t.client, 2) {
+	hasDate := p.Date != nil && *p.Date != ""
+	if (moves || (in.Series && hasDate)) && cli.AtVersion(ctx, t.client, 2) {
 		if opt.Scope = api.ScopeOccurrence; in.Series {
 			opt.Scope = api.ScopeSeries
 		}
@@ -136,7 +141,7 @@ func (t *mcpTools) patchEntry(ctx context.Context, in patchInput) (any, error) {
 	if in.Reopen && meta.Rev == 0 && e.Repeat != "" {
 		remarks = append(remarks, "an entry that repeats is open already; undo with the rev of complete_entry takes a completion back")
 	}
-	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta), Remarks: append(remarks, patchRemarks(&e, meta, opt.Scope)...)}, err
+	return t.written(ctx, &e, meta, append(remarks, patchRemarks(&e, meta, opt.Scope)...)), err
 }
 
 // patchRemarks returns what a model should tell the user about a patched entry.

@@ -29,10 +29,11 @@ func fitting[T any](items []T) (n int) {
 	return n
 }
 
-// mcpTools has the tools of 'todo mcp'. They keep no state, and may run concurrently.
+// mcpTools has the tools of 'todo mcp'. They may run concurrently.
 type mcpTools struct {
 	app    *app
 	client *api.Client
+	given  givenRevs
 }
 
 func (t *mcpTools) addReading(s *mcp.Server) {
@@ -119,9 +120,14 @@ func (t *mcpTools) findEntries(ctx context.Context, in findInput) (any, error) {
 			return nil, err
 		}
 		found = make([]foundEntry, len(entries))
+		shown := make([]*api.Entry, len(entries))
 		for i, e := range entries {
+			shown[i] = &found[i].Entry
 			found[i] = foundEntry{e, e.Notes != ""}
 			found[i].Notes, found[i].X = "", nil
+		}
+		if err := t.localize(ctx, shown...); err != nil {
+			return nil, err
 		}
 		if n := fitting(found); n < len(found) {
 			q.Limit = n // a shorter page needs its own cursor
@@ -156,6 +162,9 @@ type getInput struct {
 
 func (t *mcpTools) getEntry(ctx context.Context, in getInput) (any, error) {
 	e, meta, err := t.client.Entry(ctx, in.List, in.ID, api.ReadOptions{})
+	if err == nil {
+		err = t.localize(ctx, &e)
+	}
 	var all []api.Comment
 	if err == nil && e.CommentCount+e.AttachmentCount > 0 {
 		all, _, err = t.client.Comments(ctx, in.List, in.ID, api.ReadOptions{})
@@ -208,7 +217,7 @@ type addInput struct {
 func (t *mcpTools) addEntry(ctx context.Context, in addInput) (any, error) {
 	said := t.app.readLine(ctx, t.client, in.Quick, "")
 	e, meta, err := t.app.store(ctx, t.client, in.List, in.Quick, "", said, api.EntryPatch{Notes: in.Notes, Parent: in.Parent}, api.WriteOptions{})
-	return writeOutput{meta.Rev, withETag(e, meta), said.Remarks}, err
+	return t.written(ctx, &e, meta, said.Remarks), err
 }
 
 type changeInput struct {
@@ -235,12 +244,12 @@ func (t *mcpTools) completeEntry(ctx context.Context, in completeInput) (any, er
 		return nil, errors.New("etag must not be empty: get_entry returns it")
 	}
 	e, meta, err := t.client.PatchEntry(ctx, in.List, in.ID, api.EntryPatch{Done: new(true)}, t.options(in.ETag))
-	return writeOutput{Rev: meta.Rev, Entry: withETag(e, meta)}, err
+	return t.written(ctx, &e, meta, nil), err
 }
 
 func (t *mcpTools) deleteEntry(ctx context.Context, in changeInput) (any, error) {
 	meta, err := t.client.DeleteEntry(ctx, in.List, in.ID, api.WriteOptions{IfMatch: t.options(in.ETag).IfMatch})
-	return writeOutput{Rev: meta.Rev}, err
+	return t.written(ctx, nil, meta, nil), err
 }
 
 type undoInput struct {
@@ -248,7 +257,18 @@ type undoInput struct {
 }
 
 func (t *mcpTools) undo(ctx context.Context, in undoInput) (any, error) {
+	if err := t.checkEpoch(ctx, in.Rev); err != nil {
+		return nil, err
+	}
 	res, meta, err := t.client.Undo(ctx, in.Rev, api.WriteOptions{})
+	t.remember(ctx, meta.Rev)
+	var shown []*api.Entry
+	for _, result := range res.Results {
+		if result.Entry != nil {
+			shown = append(shown, result.Entry)
+		}
+	}
+	_ = t.localize(ctx, shown...) // the undo is stored even if a list cannot be read
 	res.Rev, res.Results = meta.Rev, res.Results[:fitting(res.Results)]
 	return res, err
 }
