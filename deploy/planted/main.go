@@ -41,6 +41,7 @@ var (
 	logModel  = checker{"./server/raftlog/segment", "TestLogMatchesModel"}
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
 	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
+	ways      = checker{"./cmd/todod/e2e", "TestE2EWays"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
@@ -80,6 +81,10 @@ var bugs = []struct {
 	{"after_done_keeps_the_months_end", calendar},
 	{"moved_series_keeps_its_rule", calendar},
 	{"import_skips_short_months", calendar},
+	{"older_export_reverts", ways},
+	{"assistant_reads_stored_times", ways},
+	{"export_without_zone", ways},
+	{"new_x_drops_postponement", ways},
 	{"message_of_any_size", slowChaos},
 	{"shortened_copy_sent", slowSim},
 	{"no_answer_passes_a_mark", marks},
