@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"todod/fsm/todo"
-	"todod/fsm/todo/recur"
+	"todod/httpapi/format"
 )
 
 // postponementKeys are the keys of x that hold the moved occurrences of a series.
@@ -19,7 +19,7 @@ func withPostponement(before, after *todo.Entry) *todo.Entry {
 	if was.X == m.X || was.Repeat != m.Repeat || before.Date != after.Date {
 		return nil
 	}
-	if series, _ := recur.SeriesOf(before); len(series.Moved) == 0 {
+	if was.Repeat == "" || !format.HasOverrides(was.X) {
 		return nil
 	}
 
