@@ -84,7 +84,7 @@ func (p patchedPackages) check(path string) (pkg *types.Package, err error) {
 
 // compiledPackages imports packages from the build cache, as they are without a patch.
 func compiledPackages(t *testing.T, set *token.FileSet) types.Importer {
-	out, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "todod/server", "todod/httpapi/format").Output()
+	out, err := exec.Command("go", "list", "-export", "-deps", "-f", "{{.ImportPath}}={{.Export}}", "todod/server", "todod/httpapi", "todod/cmd/todo").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
