@@ -21,8 +21,8 @@ type guard struct {
 	proxies  []netip.Prefix
 	shared   func(netip.Addr) bool // Config.IsProxy
 	insecure bool
-	accounts func() bool // reports whether the cluster has accounts
-	ignored  func()      // logs once that insecure has no effect any more
+	accounts func() (bool, error) // reports whether the cluster has accounts
+	ignored  func()               // logs once that insecure has no effect any more
 }
 
 // CheckHost refuses values that are neither a host name nor an IP address.
@@ -39,7 +39,7 @@ func CheckHost(name string) error {
 	return nil
 }
 
-func newGuard(cfg *Config, accounts func() bool) guard {
+func newGuard(cfg *Config, accounts func() (bool, error)) guard {
 	g := guard{origin: http.NewCrossOriginProtection(), hosts: map[string]bool{}, proxies: cfg.Proxies, shared: cfg.IsProxy, insecure: cfg.Insecure, accounts: accounts}
 	g.ignored = sync.OnceFunc(func() { cfg.Logger.Warn("ignoring --insecure: the cluster has accounts, so clients need HTTPS") })
 	for _, addr := range cfg.Advertised {
@@ -61,20 +61,36 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 		return nil // no web page and no proxy can open it
 	}
 	a := g.arrival(r)
-	accounts := (!a.loopback || a.forwarded) && g.accounts() // irrelevant for direct loopback requests
+	var accounts bool
+	var noData error
+	if !a.loopback || a.forwarded { // irrelevant for direct loopback requests
+		accounts, noData = g.accounts()
+	}
 	if g.insecure && accounts {
 		g.ignored()
 	}
+	if noData != nil && !isProbe(r) && r.URL.Path != statusPath {
+		return noData
+	}
+	if err := g.checkArrival(r, a, accounts); err != nil {
+		if noData != nil && !isProbe(r) { // with the data, the node might accept the request
+			return noData
+		}
+		return err
+	}
+	if g.origin.Check(r) != nil && !pages.allows(r.Header.Get("Origin")) {
+		return problem.New(api.CodeForbidden, "a web page of another site must not change anything here")
+	}
+	return nil
+}
+
+// checkArrival refuses a request that came by a way that is not allowed.
+func (g *guard) checkArrival(r *http.Request, a arrival, accounts bool) error {
 	if err := a.refuse(r, accounts, g.insecure); err != nil {
 		return err
 	}
 	if a.loopback && !(accounts && a.proxy) {
-		if err := g.checkHost(r); err != nil {
-			return err
-		}
-	}
-	if g.origin.Check(r) != nil && !pages.allows(r.Header.Get("Origin")) {
-		return problem.New(api.CodeForbidden, "a web page of another site must not change anything here")
+		return g.checkHost(r)
 	}
 	return nil
 }
@@ -87,7 +103,7 @@ func (g *guard) check(r *http.Request, pages *cors) error {
 func (g *guard) checkHost(r *http.Request) error {
 	host := hostOf(r.Host)
 	switch {
-	case g.hosts[host], r.URL.Path == "/livez", r.URL.Path == "/readyz": // probes send any Host
+	case g.hosts[host], isProbe(r): // probes send any Host
 		return nil
 	case isProxied(r.Header):
 		return problem.New(api.CodeMisdirected, "a proxy sent this request with the Host %q: let it pass on the Host of its client, and name that with 'todod serve --allow-host'", r.Host)

@@ -52,11 +52,10 @@ func (g *guard) arrival(r *http.Request) arrival {
 // client that guesses passwords would lock them all out.
 func (a arrival) refuse(r *http.Request, accounts, insecure bool) error {
 	insecure = insecure && !accounts
-	probe := r.URL.Path == "/livez" || r.URL.Path == "/readyz"
 	switch {
 	case !a.loopback && !a.secure && !a.proxy && !insecure:
 		return problem.New(api.CodeInvalid, "this address speaks HTTPS: use https://%s", r.Host)
-	case probe:
+	case isProbe(r):
 		return nil
 	case !a.loopback && !accounts && !insecure:
 		return problem.New(api.CodeForbidden, "this node has no accounts yet: run 'todod setup' or 'todod join' on its machine")
@@ -100,12 +99,12 @@ func (g *guard) clientIP(r *http.Request) netip.Addr {
 	return client
 }
 
-// hasAccounts reports whether this node's replica has accounts. A node without a replica has none.
-func (s *Server) hasAccounts() bool {
+// hasAccounts reports whether this node's replica has accounts. It fails at a node without the data.
+func (s *Server) hasAccounts() (bool, error) {
 	r, err := s.node.Read(context.Background(), server.ReadOptions{Level: server.Stale, Principal: fsm.Root})
 	if err != nil {
-		return false
+		return false, err
 	}
 	defer r.Close()
-	return r.HasAccounts()
+	return r.HasAccounts(), nil
 }

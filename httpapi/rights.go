@@ -114,20 +114,27 @@ func (req *request) authorize(needs right) error {
 	}
 	ctx, cancel := req.bounded()
 	defer cancel()
-	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale})
-	if err != nil {
-		// A node without a cluster has no data, and no accounts either.
-		state := req.s.node.Cluster().State
-		if req.admin = state == server.StateEmpty || state == server.StateJoining; req.admin {
-			return nil
-		}
-		return err
-	}
 	reads := req.r.Method == http.MethodGet || req.r.Method == http.MethodHead
-	// Setup must work without a leader. The right of the admin socket cannot be revoked.
-	local := req.route == "/v1/cluster/setup" && fromAdminSocket(req.r)
-	if r.HasAccounts() && !reads && needs > allLists && !local { // a partitioned node must not honour a revoked right
+	socket := fromAdminSocket(req.r)
+	// A stale replica may lack the first account, or the end of a right. So a request that acts on the cluster, or returns the
+	// leader's data, is checked linearizably. Setup must work without a leader.
+	confirm := needs > allLists && (!reads || req.route == "/v1/registry")
+	if socket && req.route == "/v1/cluster/setup" {
+		confirm = false
+	}
+
+	r, err := req.open(ctx, server.ReadOptions{Level: server.Stale})
+	switch {
+	case socket && awaitsData(err) && !confirm: // the right of the admin socket does not depend on the data
+		req.admin = true
+		return nil
+	case socket && awaitsData(err):
+	case err != nil:
+		return err
+	case confirm:
 		r.Close()
+	}
+	if confirm {
 		if r, err = req.open(ctx, server.ReadOptions{Level: server.Linearizable}); err != nil {
 			return err
 		}

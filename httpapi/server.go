@@ -221,6 +221,9 @@ func (s *Server) serve(req *request, res *resource, me *method) error {
 	if s.cors.handle(req, res) {
 		return nil
 	}
+	if err := s.checkData(); err != nil && !isProbe(req.r) && !fromAdminSocket(req.r) {
+		return req.serveWithoutData(me, err)
+	}
 	if isMistypedAddress(req.r, res) {
 		return req.sendNotFoundPage()
 	}

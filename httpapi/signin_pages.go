@@ -38,7 +38,11 @@ func getWelcome(req *request) error {
 
 // getFirstAccount sends a form that grants nothing by itself. It calls POST /v1/people, as 'todod user add' does.
 func getFirstAccount(req *request) error {
-	if req.s.hasAccounts() {
+	accounts, err := req.s.hasAccounts()
+	if err != nil {
+		return err
+	}
+	if accounts {
 		return getSignIn(req)
 	}
 	return req.sendSignIn(func(p *pages.Pages) *pages.Page { return &p.FirstAccount })

@@ -24,6 +24,7 @@ type group struct {
 	node    *Node
 	ctx     context.Context // ends when the group closes
 	replica *fsm.Replica
+	hasData atomic.Bool // see checkData
 
 	logged   map[string]fsm.Member // the members in entries that the replica lacked when it was opened
 	removals map[string]string     // the removed nodes in those entries: data folder -> node ID
@@ -49,6 +50,7 @@ type group struct {
 func openGroup(n *Node, found bool) (_ *group, err error) {
 	g := &group{node: n, logged: map[string]fsm.Member{}, removals: map[string]string{},
 		backups: make(chan struct{}, maxBackups), restoring: make(chan struct{}, 1)}
+	g.hasData.Store(found) // a new cluster has no data that its founder could lack
 	g.succession.asked = make(chan struct{})
 	g.copies = &replicaCopies{g: g, files: map[string]*os.File{}, idle: map[string]*time.Timer{}}
 	if g.Group, err = consensus.Open(g.engineConfig()); err != nil {

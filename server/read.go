@@ -28,6 +28,11 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 			return nil, &nodeerr.Error{Kind: nodeerr.NoLeader, Leader: g.LeaderID(), Detail: "no leader was confirmed in time: try again"}
 		}
 	}
+	if level != Linearizable {
+		if err := g.checkData(); err != nil {
+			return nil, err
+		}
+	}
 	if err := g.AwaitRev(ctx, opt.MinRev); err != nil {
 		return nil, err
 	}
@@ -46,7 +51,7 @@ func (n *Node) Read(ctx context.Context, opt ReadOptions) (*Reading, error) {
 // Window returns the window of changes that this node has applied. It blocks while the window equals from. The error is the
 // context's, or an *nodeerr.Error if the node stops or joins another cluster. It may be called concurrently.
 func (n *Node) Window(ctx context.Context, from fsm.Window) (fsm.Window, error) {
-	g, err := n.requireGroup()
+	g, err := n.requireData()
 	if err != nil {
 		return fsm.Window{}, err
 	}
@@ -69,7 +74,7 @@ func (n *Node) Window(ctx context.Context, from fsm.Window) (fsm.Window, error) 
 // are none if the window does not reach back that far. Any node may be asked, since applied entries are committed. The
 // error is an *nodeerr.Error. It may be called concurrently.
 func (n *Node) Changes(list string, since uint64, limit, size int) (changes []fsm.Change, upto uint64, w fsm.Window, err error) {
-	g, err := n.requireGroup()
+	g, err := n.requireData()
 	if err != nil {
 		return nil, since, w, err
 	}

@@ -129,5 +129,5 @@ func (n *Node) Ready() error {
 	if err != nil {
 		return err
 	}
-	return cmp.Or(g.checkSuccessor(), g.Ready())
+	return cmp.Or(g.checkSuccessor(), g.Ready(), g.checkData())
 }

@@ -1,0 +1,60 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"todod/httpapi/api"
+	"todod/server"
+	"todod/server/nodeerr"
+)
+
+// A node that joins or repairs its replica cannot know who may do what. It answers 503, except to probes, to a request for its
+// own state, and on the admin socket.
+
+// statusPath is the route of 'todod status'.
+const statusPath = "/v1/cluster"
+
+// dataNode is an optional part of Node, which cannot get more methods without breaking its implementations.
+type dataNode interface {
+	CheckData() error
+}
+
+var _ dataNode = (*server.Node)(nil)
+
+// checkData returns why the node does not have the cluster's data, or nil.
+func (s *Server) checkData() error {
+	if n, ok := s.node.(dataNode); ok {
+		return n.CheckData()
+	}
+	return nil
+}
+
+// isProbe reports whether a request is a health check.
+func isProbe(r *http.Request) bool { return r.URL.Path == "/livez" || r.URL.Path == "/readyz" }
+
+// awaitsData reports whether an error says that the node is joining or repairing.
+func awaitsData(err error) bool { return err != nil && nodeerr.As(err).Kind == nodeerr.Joining }
+
+// serveWithoutData answers a request at a node that lacks the data for the given reason.
+func (req *request) serveWithoutData(me *method, why error) error {
+	if me == nil || me.path != statusPath || !awaitsData(why) {
+		return why
+	}
+	return accept(getOwnState)(req)
+}
+
+// getOwnState returns the state and the progress of this node, and nothing about the other members.
+func getOwnState(req *request, _ *nothing) (api.Cluster, error) {
+	c := req.s.node.Cluster()
+	out := api.Cluster{ID: c.ID, State: string(c.State), Group: c.Group, Applied: c.Applied, Folder: c.Folder, Version: c.Version, Reads: c.Reads,
+		Expect: c.Expect, Sees: c.Sees, Members: []api.Member{}}
+
+	var all api.Cluster
+	addDiagnosis(&all, req.s.node)
+	for _, p := range all.Problems {
+		if p.Node == c.ID {
+			out.Problems = append(out.Problems, p)
+		}
+	}
+	return out, nil
+}
