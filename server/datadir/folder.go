@@ -113,12 +113,12 @@ func (f *Folder) orClose(err error) (*Folder, error) {
 	return f, nil
 }
 
-// withUser adds the user of this process to an error about permissions.
+// withUser keeps the path in an error about permissions, and adds the user of this process. Any other error gives only its cause.
 func withUser(err error) error {
 	if errors.Is(err, os.ErrPermission) {
 		return fmt.Errorf("%w: give the folder to user %d, or run this as its owner", err, os.Geteuid())
 	}
-	return err
+	return nodeerr.Cause(err)
 }
 
 var errInUse = nodeerr.Exitf(nodeerr.ExitFailed, "another process uses this data folder: stop it, or give another --id or --data")
