@@ -42,6 +42,7 @@ var (
 	logStop   = checker{"./server/raftlog", "TestEndOfLog"}
 	power     = checker{"./cmd/todod/e2e", "TestE2EPowerLoss"}
 	ways      = checker{"./cmd/todod/e2e", "TestE2EWays"}
+	states    = checker{"./httpapi", "TestEveryRouteInEveryState"}
 	slowChaos = checker{"./deploy/chaos", "TestSlowUpload"}
 	slowSim   = checker{"./server", "TestOnlyReceivedEntriesCommit"}
 )
@@ -85,6 +86,8 @@ var bugs = []struct {
 	{"assistant_reads_stored_times", ways},
 	{"export_without_zone", ways},
 	{"new_x_drops_postponement", ways},
+	{"joining_node_has_no_accounts", states},
+	{"failed_read_means_no_accounts", states},
 	{"message_of_any_size", slowChaos},
 	{"shortened_copy_sent", slowSim},
 	{"no_answer_passes_a_mark", marks},
