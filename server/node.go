@@ -209,6 +209,10 @@ func (n *Node) createCluster() error {
 	}
 	n.setClusterID(n.folder.State.Group)
 	n.log.Info("creating cluster", "cluster", n.clusterName())
+	if others := n.folder.Neighbours(); len(others) > 0 {
+		n.log.Warn("this is a new, empty cluster beside other nodes in the data folder: join them with 'todod join', or start one of them with --id",
+			"nodes", strings.Join(others, ","))
+	}
 	return n.startGroup(true)
 }
 

@@ -41,11 +41,11 @@ type Folder struct {
 }
 
 // Open locks the folder of node id in data, and creates it if need be. An empty id means the only node folder in data,
-// or the host name if there is none. The error is an *nodeerr.Exit if the folder must not be used.
+// else the one with the host's name. The error is an *nodeerr.Exit if the folder must not be used.
 func Open(data, id string) (*Folder, error) {
 	if id == "" {
 		var err error
-		if id, err = defaultID(data); err != nil {
+		if id, err = startID(data); err != nil {
 			return nil, err
 		}
 	}
@@ -145,8 +145,11 @@ func (f *Folder) Close() error {
 	return f.lock.Close()
 }
 
-// Find returns the folder of a node that has run before, "" if there is none.
+// Find returns the folder of a node that has run before, "" if there is none. An empty id means the same as for Open.
 func Find(data, id string) string {
+	if id == "" {
+		id, _ = startID(data) // findNode fails for the same reason
+	}
 	dir, _, _ := findNode(data, id)
 	return dir
 }
@@ -175,44 +178,6 @@ func holdsNode(dir string) error {
 		_, err = os.Stat(filepath.Join(dir, ReplicaFile))
 	}
 	return err
-}
-
-// defaultID returns the only node folder in data, or the host name if there is none. It fails if a possible node folder is
-// unreadable. Otherwise a node run by the wrong user would start without its data.
-func defaultID(data string) (string, error) {
-	dirs, err := os.ReadDir(data)
-	if errors.Is(err, os.ErrPermission) {
-		return "", fmt.Errorf("the data folder cannot be read: %w: run this as its owner, or with sudo", nodeerr.Cause(err))
-	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return "", fmt.Errorf("the data folder cannot be read: %w", nodeerr.Cause(err))
-	}
-	var found []string
-	for _, dir := range dirs {
-		if CheckID(dir.Name()) != nil { // lost+found belongs to root
-			continue
-		}
-		err := holdsNode(filepath.Join(data, dir.Name()))
-		switch {
-		case err == nil:
-			found = append(found, dir.Name())
-		case errors.Is(err, os.ErrPermission):
-			return "", fmt.Errorf("the folder %s in the data folder%s cannot be read: start the node as that user, or choose a node with --id", dir.Name(), ownedBy(dir))
-		case !errors.Is(err, os.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR):
-			return "", fmt.Errorf("the folder %s in the data folder cannot be read: %w", dir.Name(), nodeerr.Cause(err))
-		}
-	}
-	switch len(found) {
-	case 0:
-		host, err := os.Hostname()
-		if err != nil {
-			return "", fmt.Errorf("the host has no name: name the node with --id")
-		}
-		return strings.TrimLeft(strings.Map(idRune, host), "."), nil
-	case 1:
-		return found[0], nil
-	}
-	return "", fmt.Errorf("the data folder has %d nodes: choose one with --id", len(found))
 }
 
 // ownedBy names the owner of a folder, for an error.

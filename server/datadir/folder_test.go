@@ -109,8 +109,8 @@ func TestFolderName(t *testing.T) {
 	if _, err := open("other"); err != nil {
 		t.Error(err)
 	}
-	if _, err := open(""); err == nil || !strings.Contains(err.Error(), "--id") {
-		t.Errorf("two folders: %v", err)
+	if id, err := open(""); err != nil || id != host {
+		t.Errorf("two folders: %q, %v", id, err)
 	}
 	for _, id := range []string{".x", "a/b", "a b", strings.Repeat("a", 65), "ü"} {
 		if _, err := open(id); err == nil {
