@@ -212,12 +212,12 @@ func (c *Certificates) times() (at [2]time.Time, err error) {
 	return at, nil
 }
 
-// withUser adds the user of this process to an error about permissions.
+// withUser keeps the path in an error about permissions, and adds the user of this process. Any other error gives only its cause.
 func withUser(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w: copy it to a place where user %d may read it", err, os.Geteuid())
 	}
-	return err
+	return cause(err)
 }
 
 // cause returns the error without the path of a file.
