@@ -126,7 +126,7 @@ func TestE2EUnwritableDataFolder(t *testing.T) {
 	if code != 1 {
 		t.Errorf("exit code %d, want 1", code)
 	}
-	wantSentence(t, stderr, "permission denied", dir)
+	wantSentence(t, stderr, strings.ToLower(locked)+"/n1: permission denied: give the folder to user ")
 }
 
 func TestE2EFullDiskAtStart(t *testing.T) {
