@@ -32,7 +32,7 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 		}
 		r.dropKey(row.seq, key, &row)
 	}
-	if r.rules() < 2 && !r.makeRoom() || r.rules() >= 2 && !r.makeFairRoom(by.id) {
+	if !r.makeRoomForKey(by) {
 		return r.result(KeysFull), nil
 	}
 	res := r.applyTodo(&cmd, by)
@@ -42,6 +42,14 @@ func (r *Replica) applyKeyed(c *Command, by *actor) (Result, error) {
 		r.storeKey(key, print, &cmd, &res)
 	}
 	return res, nil
+}
+
+// makeRoomForKey reports whether there is room for another idempotency key of the actor, after dropping old ones.
+func (r *Replica) makeRoomForKey(by *actor) bool {
+	if r.follows(fairKeyPool) {
+		return r.makeFairRoom(by.id)
+	}
+	return r.makeRoom()
 }
 
 // applyTodo runs a command on lists and stores what it changes.
@@ -93,7 +101,7 @@ func (r *Replica) applyStored(cmd *todo.Command, by *actor) Result {
 	}
 	r.storeTraces(rev, by.id)
 	r.storeTrash() // after storeTraces: it deletes the histories of entries that are gone
-	if m.Group >= 2 {
+	if m.has(changeNotices) {
 		r.followSnoozes()
 		r.queueNotices(cmd, changed, to)
 	}
