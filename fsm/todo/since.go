@@ -25,6 +25,7 @@ var laterParts = []laterPart{
 	{"Command.Lists", 2, func(c *Command, _ *Op) bool { return c.Lists != nil }},
 	{"Command.Quiet", 2, func(c *Command, _ *Op) bool { return c.Quiet }},
 	{"Op.Derived", 2, func(_ *Command, op *Op) bool { return op.Derived != nil }},
+	{"Op.Derived", 4, func(_ *Command, op *Op) bool { return op.Derived != nil && op.Kind == Add }},
 	{"Op.Section", 2, func(_ *Command, op *Op) bool { return op.Section != nil }},
 	{"Op.Listing", 3, func(_ *Command, op *Op) bool { return op.Listing != nil }},
 	{"Op.Action", 3, func(_ *Command, op *Op) bool { return op.Action != 0 }},

@@ -66,6 +66,16 @@ func TestEveryPartHasAVersion(t *testing.T) {
 	}
 }
 
+// Version 3 decodes an Add with Derived but ignores that part, so its nodes would store other rows.
+func TestDerivedNeedsALaterVersionInAnAdd(t *testing.T) {
+	for kind, want := range map[Kind]uint8{Put: 2, Patch: 2, Add: 4} {
+		c := Command{Ops: []Op{{Kind: kind, Derived: &Fields{Set: FieldCompleted}}}}
+		if got := c.Since(); got != want {
+			t.Errorf("kind %d needs version %d, want %d", kind, got, want)
+		}
+	}
+}
+
 func TestEveryListFieldHasARow(t *testing.T) {
 	var m ListMore
 	for _, field := range reflect.VisibleFields(reflect.TypeOf(m)) {
