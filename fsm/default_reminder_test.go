@@ -40,6 +40,28 @@ func TestDefaultReminderIsADuration(t *testing.T) {
 	n.flushAndCheck()
 }
 
+// The preference may have changed by the time of the retry, so the key keeps the reminder.
+func TestReplayedAddHasItsDefaultReminder(t *testing.T) {
+	t.Parallel()
+	for version, want := range map[uint64]string{4: "", 5: "-PT5M"} {
+		n := newNode(t)
+		n.do(versionCommand(version))
+		n.account("", Preference{DefaultRemind, "-PT5M"})
+		first := n.do(keyed(todoCommand(parcelOp("parcels", "")), "key"))[0]
+		if got := strings.Join(first.Items[0].Entry.More.Remind, " "); got != "-PT5M" {
+			t.Fatalf("version %d: the first answer has the reminders %q", version, got)
+		}
+
+		n.account("", Preference{DefaultRemind, "-PT1H"})
+		again := n.do(keyed(todoCommand(parcelOp("parcels", "")), "key"))[0]
+		more := again.Items[0].Entry.More
+		if got := strings.Join(more.Remind, " "); got != want || !again.Replayed || more.Time != "17:00" {
+			t.Errorf("version %d: the second answer has %+v (replayed: %v), want the reminders %q", version, more, again.Replayed, want)
+		}
+		n.flushAndCheck()
+	}
+}
+
 func TestFirstPersonIsANewcomer(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {

@@ -84,6 +84,12 @@ func (r *Replica) shorten(cmd *todo.Command, res *Result, most int) *Result {
 			more.Section = section
 			item.Entry.More = &more
 		}
+		// The default reminder is not in the request, and the preference may change.
+		if remind := res.Items[0].Entry.More.Get().Remind; r.follows(replayedReminder) && len(remind) > len(cmd.Ops[0].Fields.More.Get().Remind) {
+			more := *item.Entry.More.Get()
+			more.Remind = remind
+			item.Entry.More = &more
+		}
 		short.Items = []todo.Item{item}
 		return &short
 	}
@@ -121,6 +127,9 @@ func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
 		e.More = withPeople(e.More, people)
 		if section := people.Get().Section; section != "" {
 			e.More.Section = section // withPeople has made a copy
+		}
+		if remind := people.Get().Remind; len(remind) > 0 {
+			e.More.Remind = remind
 		}
 	}
 	return res

@@ -20,6 +20,11 @@ const (
 	changeNotices clusterRule = 2 // a change queues notices for the others on a list, and snoozes follow their to-dos
 )
 
+// Version 5.
+const (
+	replayedReminder commandRule = 5 // the idempotency key of an add keeps the default reminder that the add got
+)
+
 // follows reports whether the command that is being applied follows the rule.
 func (r *Replica) follows(rule commandRule) bool { return r.by.follows(rule) }
 
