@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -68,6 +69,14 @@ func (a *app) query(cmd *cobra.Command, sel *selection) error {
 	}
 	sel.q.TZ = zone(a.now())
 	return nil
+}
+
+// narrows reports whether the user asked for certain to-dos instead of a whole list.
+func (sel *selection) narrows() bool {
+	conditions := sel.q
+	conditions.TZ = ""
+	conditions.Sort = nil
+	return sel.limit > 0 || !reflect.ValueOf(conditions).IsZero()
 }
 
 // next returns the size of the next page, or 0 if the limit is reached.

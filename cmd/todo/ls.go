@@ -31,8 +31,9 @@ func (a *app) lsCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls [LIST]", Short: "show the to-dos of a list",
 		Long: `Shows the to-dos of a list. At a terminal they are grouped by day: overdue, today, tomorrow, this week, later.
-A list with sections is grouped by those instead. Elsewhere they are a table in the order of the list; its
-columns stay the same in later versions.`,
+A list with sections is grouped by those instead. Done to-dos are only counted, unless a flag such as --done
+or --tag selects them. Elsewhere all are a table in the order of the list; its columns stay the same in later
+versions.`,
 		Example: `  todo ls bob
   todo ls                                # the default list
   todo ls --all --overdue                # all lists
@@ -125,7 +126,7 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 				return nil
 			}
 		}
-		return a.layOut(cmd, view, found, known.SectionNames())
+		return a.layOut(cmd, view, found, known.SectionNames(), sel.narrows())
 	})
 	if later > 0 && err == nil {
 		fmt.Fprintln(cmd.ErrOrStderr(), show.StartLater(later))
@@ -133,8 +134,8 @@ func (a *app) showList(ctx context.Context, c *api.Client, cmd *cobra.Command, l
 	return err
 }
 
-// layOut prints to-dos in one of the views.
-func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, sections []string) error {
+// layOut prints to-dos in one of the views. Without withDone, the views by day and by section only count the done ones.
+func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, sections []string, withDone bool) error {
 	if len(entries) == 0 {
 		fmt.Fprintln(cmd.ErrOrStderr(), noTodos)
 		return nil
@@ -148,7 +149,9 @@ func (a *app) layOut(cmd *cobra.Command, view string, entries []api.Entry, secti
 	if lay == nil {
 		lay = show.Table
 	}
-	return a.page(cmd, func(w io.Writer) error { return lay(w, entries, a.layout(cmd, entries)) })
+	opt := a.layout(cmd, entries)
+	opt.Done = withDone
+	return a.page(cmd, func(w io.Writer) error { return lay(w, entries, opt) })
 }
 
 // read fetches all pages of a list, or of all lists if list is "". whole is the value for --output json.

@@ -43,16 +43,29 @@ func Groups(entries []api.Entry, opt Options) (groups []Group, done int) {
 	return groups, done
 }
 
-// Days writes open to-dos grouped by due day, and how many are done.
+// Days writes open to-dos grouped by due day, and then the done ones or their number.
 func Days(w io.Writer, entries []api.Entry, opt Options) error {
 	groups, done := Groups(entries, opt)
 	p := printer{opt: opt}
 	for place, g := range groups {
 		p.group(g, place == today || place == tomorrow)
 	}
-	if done > 0 {
+	if opt.Done {
+		p.group(doneGroup(entries, opt), false)
+	} else if done > 0 {
 		p.gap()
 		p.lines = append(p.lines, opt.paint(faint, fmt.Sprintf("%d done", done)))
 	}
 	return p.flush(w)
+}
+
+// doneGroup returns the done to-dos in their order.
+func doneGroup(entries []api.Entry, opt Options) Group {
+	g := Group{Title: "Done"}
+	for i := range entries {
+		if entries[i].Done {
+			g.items = append(g.items, opt.item(&entries[i]))
+		}
+	}
+	return g
 }

@@ -36,11 +36,12 @@ func BySection(entries []api.Entry, listed []string) []Section {
 	return all
 }
 
-// Sections writes open to-dos in their order under the names of their sections, and how many are done. It leaves out empty sections.
+// Sections writes to-dos in their order under the names of their sections. It leaves out empty sections. Without Options.Done, it
+// only counts the done to-dos.
 func Sections(w io.Writer, entries []api.Entry, listed []string, opt Options) error {
 	p := printer{opt: opt}
-	open := slices.DeleteFunc(slices.Clone(entries), func(e api.Entry) bool { return e.Done })
-	for _, s := range BySection(open, listed) {
+	shown := slices.DeleteFunc(slices.Clone(entries), func(e api.Entry) bool { return e.Done && !opt.Done })
+	for _, s := range BySection(shown, listed) {
 		if len(s.Nodes) > 0 && s.Name != "" {
 			p.gap()
 			p.lines = append(p.lines, opt.paint(head, cli.Cut(cli.Safe(s.Name), opt.Width)))
@@ -49,7 +50,7 @@ func Sections(w io.Writer, entries []api.Entry, listed []string, opt Options) er
 			p.add(opt.item(n.Entry), n.Depth, false)
 		}
 	}
-	if done := len(entries) - len(open); done > 0 {
+	if done := len(entries) - len(shown); done > 0 {
 		p.gap()
 		p.lines = append(p.lines, opt.paint(faint, fmt.Sprintf("%d done", done)))
 	}

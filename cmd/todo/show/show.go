@@ -34,6 +34,7 @@ type Options struct {
 	Paint func(sgr, text string) string
 	Lists bool     // name the list of each to-do
 	Words []string // search words to highlight, from fold.Words
+	Done  bool     // Days and Sections list done to-dos instead of counting them
 
 	// ListZone returns the time zone of a list, in which its times without a zone are meant. nil stands for the reader's.
 	ListZone func(list string) *time.Location
