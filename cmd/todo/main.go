@@ -72,12 +72,21 @@ func newRoot(env func(string) string, config config) *cobra.Command {
 	_ = root.RegisterFlagCompletionFunc("list", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return a.completeLists(cmd, prefix), cobra.ShellCompDirectiveNoFileComp
 	})
-	root.AddCommand(a.addCommand(), a.lsCommand(), a.showCommand(), a.doneCommand(), a.undoneCommand(), a.editCommand(), a.postponeCommand(), a.rmCommand(),
-		a.mvCommand(), a.orderCommand(), a.listsCommand(), a.listCommand(), a.sectionsCommand(), a.filterCommand(), a.searchCommand(), a.statsCommand(),
-		a.watchCommand(), a.trashCommand(), a.restoreCommand(), a.historyCommand(), a.activityCommand(), a.mineCommand(), a.undoCommand(), a.redoCommand(), a.exportCommand(), a.importCommand(),
-		a.uiCommand(), a.configCommand(), a.loginCommand(), a.logoutCommand(), a.passwordCommand(), a.shareCommand(), a.tokenCommand(), a.linkCommand(), a.feedCommand(), a.snoozeCommand(), a.notifyCommand(), a.remindToCommand(), a.remindersCommand())
-	root.AddCommand(a.commentCommand(), a.attachCommand(), a.newsCommand(), a.displayNameCommand())
-	root.AddCommand(a.turnCommands()...)
-	root.AddCommand(a.mcpCommand())
+	a.addCommands(root)
 	return root
+}
+
+// addCommands adds the commands, in the groups of the help.
+func (a *app) addCommands(root *cobra.Command) {
+	cli.AddGroup(root, "Every day", a.addCommand(), a.lsCommand(), a.showCommand(), a.doneCommand(), a.editCommand(),
+		a.postponeCommand(), a.rmCommand(), a.undoCommand(), a.uiCommand())
+	cli.AddGroup(root, "Find", a.searchCommand(), a.filterCommand(), a.statsCommand())
+	cli.AddGroup(root, "Organise", a.listsCommand(), a.listCommand(), a.sectionsCommand(), a.mvCommand(), a.orderCommand(), a.attachCommand())
+	cli.AddGroup(root, "Repeats and turns", a.turnCommands()...)
+	cli.AddGroup(root, "Reminders", a.remindersCommand(), a.remindToCommand(), a.snoozeCommand(), a.notifyCommand())
+	cli.AddGroup(root, "With other people", a.shareCommand(), a.mineCommand(), a.commentCommand(), a.newsCommand(),
+		a.activityCommand(), a.watchCommand(), a.linkCommand())
+	cli.AddGroup(root, "Correct a mistake", a.undoneCommand(), a.redoCommand(), a.historyCommand(), a.trashCommand(), a.restoreCommand())
+	cli.AddGroup(root, "Other programs", a.importCommand(), a.exportCommand(), a.feedCommand(), a.tokenCommand(), a.mcpCommand())
+	cli.AddGroup(root, "Set up", a.configCommand(), a.loginCommand(), a.logoutCommand(), a.passwordCommand(), a.displayNameCommand())
 }

@@ -38,23 +38,14 @@ unreachable (try again later), 6 not allowed.`,
   todod status --server 127.0.0.1:5454,127.0.0.1:5455
   todod demo`,
 	}
-	addGroup(root, "Every day", statusCommand(env), userCommand(), settingsCommand())
-	addGroup(root, "Set up", serveCommand(), setupCommand(env), tokenCommand(env), joinCommand(), oidcCommand())
-	addGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
-	addGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
-	addGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), clockCommand(), recoverCommand(), resetCommand())
-	addGroup(root, "Try it out", bench.DemoCommand(env), bench.Command())
+	cli.AddGroup(root, "Every day", statusCommand(env), userCommand(), settingsCommand())
+	cli.AddGroup(root, "Set up", serveCommand(), setupCommand(env), tokenCommand(env), joinCommand(), oidcCommand())
+	cli.AddGroup(root, "Back up and restore", backupCommand(env), restoreCommand(), verifyCommand(), dismissCommand())
+	cli.AddGroup(root, "Change the members", membersCommand(env), removeCommand(env), leaveCommand(), promoteCommand(env), transferCommand(env), secretCommand())
+	cli.AddGroup(root, "Investigate and repair", auditCommand(), eventsCommand(), clockCommand(), recoverCommand(), resetCommand())
+	cli.AddGroup(root, "Try it out", bench.DemoCommand(env), bench.Command())
 	root.AddCommand(checkAddressCommand())
 	return root
-}
-
-// addGroup adds commands that the help lists under one title.
-func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	for _, cmd := range commands {
-		cmd.GroupID = title
-	}
-	root.AddCommand(commands...)
 }
 
 // operation is the body of a command that needs a client.

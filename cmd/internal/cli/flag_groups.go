@@ -16,6 +16,15 @@ const flagGroups = "flag groups"
 // addFlagsByGroup lets help templates call flagsByGroup. cobra has one table for the whole process.
 var addFlagsByGroup = sync.OnceFunc(func() { cobra.AddTemplateFunc("flagsByGroup", flagsByGroup) })
 
+// AddGroup adds commands that the help lists under one title. Groups appear in the order of the calls.
+func AddGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+	}
+	root.AddCommand(commands...)
+}
+
 // GroupFlags lists flags under a title in the command's help. Groups appear in the order of the calls.
 func GroupFlags(cmd *cobra.Command, title string, names ...string) {
 	if cmd.Annotations == nil {
