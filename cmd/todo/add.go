@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -26,7 +27,8 @@ func (a *app) addCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "add [LIST] TITLE...", Short: "add a to-do",
 		Long: `Adds a to-do. With a default list ('todo config list NAME') all words are the title, and -l names another
-list. Without one the first word is the list. A list is created with its first to-do.
+list. Without one the first word is the list. A list is created with its first to-do; at a terminal,
+todo asks before that.
 
 todo understands dates, times, repeats, tags and priorities in the title, and prints what it understood:
 
@@ -58,12 +60,11 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 	f.Bool("done", false, "add it as done")
 	yesFlag(cmd, &yes)
 	return a.writeCommand(cmd, &opt, func(ctx context.Context, c *api.Client, cmd *cobra.Command, args []string) error {
-		named := a.list == "" || cli.Given(cmd.Flag("list")) // the default list is created without confirmation
-		list, line, rest, err := a.splitAddArgs(cmd, args, literal)
+		to, err := a.splitAddArgs(cmd, args, literal)
 		if err != nil {
 			return err
 		}
-		list = a.resolveShared(ctx, c, list)
+		to.list = a.resolveShared(ctx, c, to.list)
 		p, err := a.patch(cmd)
 		if err == nil {
 			err = checkVersion(ctx, c, &p)
@@ -72,24 +73,26 @@ Put double quotes around words to keep them in the title, or use -- or --literal
 			return err
 		}
 		beginRotation(&p, "")
-		if named && !yes && interactive(cmd) {
-			if _, err := a.confirmCreate(ctx, c, cmd, list, yes); err != nil {
+		asks := !yes && interactive(cmd)
+		if asks {
+			if to, err = a.askWhereToAdd(ctx, c, cmd, to, addWords(cmd, args, 0, literal)); err != nil {
 				return err
 			}
 		}
-		said := a.readLine(ctx, c, line, apply(api.NewEntry{}, p).Date) // for the remarks
+		said := a.readLine(ctx, c, to.line, apply(api.NewEntry{}, p).Date) // for the remarks
 		if repeat := cmd.Flag("repeat"); repeat.Changed {
 			if err := a.setRepeatFor(&p, repeat.Value.String(), said.Date); err != nil {
 				return err
 			}
 		}
-		added, meta, err := a.store(ctx, c, list, line, rest, said, p, opt)
+		added, meta, err := a.store(ctx, c, to.list, to.line, to.rest, said, p, opt)
 		if err != nil {
 			return err
 		}
-		a.recordRev(cmd, list, meta.Rev, "add "+added.Title)
+		a.recordRev(cmd, to.list, meta.Rev, "add "+added.Title)
 		a.printCreated(cmd, added.ID == 1, added.List)
-		if added.ID == 1 && (len(args) > 2 || !strings.Contains(line+rest, " ")) && a.list == "" { // perhaps all words were meant as the title
+		mayBeTitle := len(args) > 2 || !strings.Contains(to.text(), " ") // the first word may have been meant as part of it
+		if added.ID == 1 && mayBeTitle && a.list == "" && !asks {
 			fmt.Fprintln(cmd.ErrOrStderr(), "the first word names the list; with a default list ('todo config list NAME') all words are the title")
 		}
 		for _, remark := range said.Remarks {
@@ -138,22 +141,70 @@ func (a *app) store(ctx context.Context, c *api.Client, list, line, rest string,
 	return c.AddQuick(ctx, list, in, opt)
 }
 
-// splitAddArgs splits args into the list, the quick-add line to parse, and the literal rest of the title.
-func (a *app) splitAddArgs(cmd *cobra.Command, args []string, literal bool) (list, line, rest string, err error) {
-	words := len(args)
-	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
-		words = dash
-	}
-	if list = a.list; list == "" {
-		if len(args) == 1 || words == 0 {
-			return "", "", "", cli.UsageError(noList)
+// addition is a to-do as the arguments give it.
+type addition struct {
+	list string
+	line string // the quick-add line to parse
+	rest string // the literal rest of the title
+}
+
+func (to addition) text() string { return strings.TrimSpace(to.line + " " + to.rest) }
+
+// splitAddArgs takes the first argument for the list, unless a flag or a setting names one.
+func (a *app) splitAddArgs(cmd *cobra.Command, args []string, literal bool) (addition, error) {
+	list, first := a.list, 0
+	if list == "" {
+		if len(args) == 1 || cmd.ArgsLenAtDash() == 0 {
+			return addition{}, cli.UsageError(noList)
 		}
-		list, args, words = args[0], args[1:], words-1
+		list, first = args[0], 1
 	}
+	to := addWords(cmd, args, first, literal)
+	to.list = list
+	return to, nil
+}
+
+// addWords returns an addition without a list, whose title begins at args[first].
+func addWords(cmd *cobra.Command, args []string, first int, literal bool) addition {
+	end := len(args)
 	if literal {
-		words = 0
+		end = first
+	} else if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+		end = dash
 	}
-	return list, strings.Join(args[:words], " "), strings.Join(args[words:], " "), nil
+	return addition{line: strings.Join(args[first:end], " "), rest: strings.Join(args[end:], " ")}
+}
+
+// homeList is the list that is offered to a user without a default list. The web page offers the same.
+const homeList = "home"
+
+// askWhereToAdd asks before a list is created, unless that is the default list. If the first word names the missing list, it also
+// offers to add whole, which has all words as its title.
+func (a *app) askWhereToAdd(ctx context.Context, c *api.Client, cmd *cobra.Command, to, whole addition) (addition, error) {
+	if a.list != "" && !cli.Given(cmd.Flag("list")) {
+		return to, nil
+	}
+	if a.list != "" || to.list == homeList || strings.Contains(to.list, "/") {
+		_, err := a.confirmCreate(ctx, c, cmd, to.list, false)
+		return to, err
+	}
+	if _, _, err := c.List(ctx, to.list, api.ReadOptions{}); !errors.Is(err, api.CodeNotFound) {
+		return to, err
+	}
+
+	whole.list = a.resolveShared(ctx, c, homeList)
+	w := cmd.ErrOrStderr()
+	fmt.Fprintf(w, "There is no list %s yet.\n", cli.Safe(to.list))
+	fmt.Fprintf(w, "  1  add \"%s\" to %s\n", cli.Safe(whole.text()), cli.Safe(whole.list))
+	fmt.Fprintf(w, "  2  create the list %s, with \"%s\"\n", cli.Safe(to.list), cli.Safe(to.text()))
+	fmt.Fprintln(w, "With a default list ('todo config list NAME') all words are the title.")
+	switch ask(cmd, "Which one? [1/2]") {
+	case "1":
+		return whole, nil
+	case "2":
+		return to, nil
+	}
+	return to, errDeclined
 }
 
 func entryOf(said quick.Result) api.NewEntry {

@@ -20,14 +20,19 @@ func interactive(cmd *cobra.Command) bool {
 	return cli.Terminal(cmd.InOrStdin()) && cli.Terminal(cmd.ErrOrStderr())
 }
 
+// ask prints a question, and returns the answer in lower case.
+func ask(cmd *cobra.Command, question string) string {
+	fmt.Fprint(cmd.ErrOrStderr(), question, " ")
+	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // accept a last line without a newline
+	return strings.ToLower(strings.TrimSpace(line))
+}
+
 // confirm asks the user for confirmation. In scripts and with --yes, it succeeds without asking.
 func confirm(cmd *cobra.Command, yes bool, question string) error {
 	if yes || !interactive(cmd) {
 		return nil
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s [y/N] ", question)
-	line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // accept a last line without a newline
-	switch strings.ToLower(strings.TrimSpace(line)) {
+	switch ask(cmd, question+" [y/N]") {
 	case "y", "yes":
 		return nil
 	}

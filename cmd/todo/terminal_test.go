@@ -96,7 +96,7 @@ func (n *fakeNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case strings.Contains(path, "/entries"):
 		w.Header().Set("ETag", `"1.1"`)
 		say(n.entries[0])
-	case path == "/v1/lists/new":
+	case path == "/v1/lists/new", path == "/v1/lists/home":
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusNotFound)
 		_ = json.NewEncoder(w).Encode(api.Problem{Status: 404, Code: "not_found", Detail: "there is no list new"})
@@ -237,9 +237,10 @@ func TestConfirmationPrompts(t *testing.T) {
 		code  int
 		sent  []string
 	}{
-		{"y\n", "add new Milk", "There is no list new yet. Create it? [y/N]", 0, []string{`POST /v1/lists/new/entries {"title":"","quick":"Milk"}`}},
-		{"\n", "add new Milk", "Create it?", 1, nil},
-		{"n\n", "add new Milk", "Create it?", 1, nil},
+		{"y\n", "add -l new Milk", "There is no list new yet. Create it? [y/N]", 0, []string{`POST /v1/lists/new/entries {"title":"","quick":"Milk"}`}},
+		{"\n", "add -l new Milk", "Create it?", 1, nil},
+		{"n\n", "add -l new Milk", "Create it?", 1, nil},
+		{"y\n", "add home Milk", "There is no list home yet. Create it? [y/N]", 0, []string{`POST /v1/lists/home/entries {"title":"","quick":"Milk"}`}},
 		{"", "add new Milk --yes", "", 0, []string{`POST /v1/lists/new/entries {"title":"","quick":"Milk"}`}},
 		{"", "add bob Milk", "", 0, []string{`POST /v1/lists/bob/entries {"title":"","quick":"Milk"}`}},
 		{"yes\n", "rm bob --all", "with its 3 to-dos, 2 of them open? [y/N]", 0, []string{"DELETE /v1/lists/bob "}},
