@@ -41,7 +41,7 @@ type Client struct {
 	// Address returns the URL of the cluster, without a trailing slash. If it is nil, messages have no links.
 	Address func() string
 
-	replica *fsm.Replica // has the key for Web Push
+	replica *fsm.Replica // has the key for Web Push, and the targets for changes
 	tokens  tokenCache
 	client  *http.Client
 	roots   *x509.CertPool // for tests; nil for those of the system
@@ -61,7 +61,7 @@ func New(private bool, now func() time.Time, r *fsm.Replica) *Client {
 func (c *Client) Send(ctx context.Context, t *fsm.Target, m *fsm.Message) error {
 	switch t.Kind {
 	case Webhook:
-		return goneIfRepeated(t, c.webhook(ctx, t, m))
+		return c.goneIfRepeated(t, c.webhook(ctx, t, m))
 	case Ntfy:
 		return c.ntfy(ctx, t, m)
 	case Mail:
@@ -73,11 +73,18 @@ func (c *Client) Send(ctx context.Context, t *fsm.Target, m *fsm.Message) error 
 }
 
 // goneIfRepeated turns a webhook off at its second 404 in a row. Discord restricts senders that keep using a deleted one.
-func goneIfRepeated(t *fsm.Target, err error) error {
+// A target for changes stays on, because two attempts may come within the seconds in which its receiver restarts.
+func (c *Client) goneIfRepeated(t *fsm.Target, err error) error {
 	if failed, ok := errors.AsType[*reminders.Failed](err); ok && failed.Status == http.StatusNotFound {
-		failed.Gone = strings.HasPrefix(t.Error, answered(http.StatusNotFound))
+		failed.Gone = strings.HasPrefix(t.Error, answered(http.StatusNotFound)) && !c.mayGetChanges(t)
 	}
 	return err
+}
+
+// mayGetChanges reports whether changes are on for a target. It is also true if the replica cannot be read.
+func (c *Client) mayGetChanges(t *fsm.Target) (on bool) {
+	err := c.replica.Read(func(v *fsm.View) { _, _, on = v.HookLists(t) })
+	return on || err != nil
 }
 
 func answered(status int) string { return fmt.Sprint("it answered ", status) }

@@ -142,12 +142,28 @@ func TestHTTPStatusErrors(t *testing.T) {
 func TestSecond404TurnsAWebhookOff(t *testing.T) {
 	s, _ := target(t, 404)
 	hook := fsm.Target{Kind: Webhook, Address: s.URL, Secret: NewSecret(), Error: "it answered 503"}
+	c := newPusher(t)
 	for _, gone := range []bool{false, true} {
-		failed, ok := courier(true).Send(t.Context(), &hook, message).(*reminders.Failed)
+		failed, ok := c.Send(t.Context(), &hook, message).(*reminders.Failed)
 		if !ok || failed.Gone != gone {
 			t.Fatalf("after %q: %+v", hook.Error, failed)
 		}
 		hook.Error = failed.Reason
+	}
+}
+
+// A change that was refused a moment ago must not make one reminder turn the target off.
+func Test404LeavesAWebhookForChangesOn(t *testing.T) {
+	s, _ := target(t, 404)
+	hook := fsm.Target{ID: "a", Kind: Webhook, Address: s.URL, Secret: NewSecret(), Error: "it answered 404"}
+	c := newPusher(t)
+	c.apply(fsm.Command{Type: fsm.TypeVersion, Version: 1, Payload: fsm.Version{Group: fsm.MaxVersion}.Encode()})
+	c.apply(hook.Command(fsm.Root))
+	for _, changes := range []bool{true, false} {
+		c.apply(fsm.ChooseChanges{Target: hook.ID, On: changes}.Command(fsm.Root))
+		if failed, ok := c.Send(t.Context(), &hook, message).(*reminders.Failed); !ok || failed.Gone == changes {
+			t.Errorf("changes on: %v, result: %+v", changes, failed)
+		}
 	}
 }
 
