@@ -13,8 +13,8 @@ import (
 
 func (f *fakeProvider) answer(path string, with http.HandlerFunc) { f.instead.Store(path, with) }
 
-// Somebody else may be signed in at a provider that ignores prompt=login.
-func TestLinkWithoutAFreshSignInAsks(t *testing.T) {
+// Somebody else may be signed in at a provider that ignores prompt=login, whatever it says about the time of the sign-in.
+func TestLinkAlwaysAsks(t *testing.T) {
 	t.Parallel()
 	f := newFakeProvider(t)
 	code, now := f.as("ann", "POST", "/v1/people", `{"name":"eve"}`).code(), f.srv.cfg.Now().Unix()
@@ -30,6 +30,7 @@ func TestLinkWithoutAFreshSignInAsks(t *testing.T) {
 	f.answer("/me", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"sub":"s1","name":"Bob Miller"}`) })
 	for name, claims := range map[string]map[string]any{
 		"bob":        {"auth_time": nil, "preferred_username": "b\u202eob\n"},
+		"fresh":      {"auth_time": now, "preferred_username": "fresh"},
 		"Bob Miller": {"auth_time": now - 30},
 		"s2":         {"auth_time": now + 570, "iat": now + 600, "sub": "s2"}, // a clock that is ahead
 	} {
@@ -72,7 +73,7 @@ func TestLinkGoesOnWithoutProfile(t *testing.T) {
 	}
 	v = visit{f, link.Query(), a.cookies()}
 	v.finish("&error=invalid_scope", "/welcome?oidc=failed#"+code)
-	v.finish(v.token(nil), "/")
+	v.link(v.token(nil), "/")
 }
 
 func TestDiscovery(t *testing.T) {

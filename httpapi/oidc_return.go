@@ -107,8 +107,8 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 		to, err := req.beginFlow(&s.Provider, f)
 		return f, cmp.Or[error](err, detour(to.Link))
 	}
-	account, fresh, err := req.verifyAnswer(&s, f, answer)
-	if err == nil && f.Links() && !fresh {
+	account, err := req.verifyAnswer(&s, f, answer)
+	if err == nil && f.Links() { // somebody else may be signed in, and some providers call any sign-in fresh
 		f.Pending = account
 		return f, cmp.Or[error](req.keepFlow(&s.Provider, f), detour(questionPage))
 	}
@@ -118,14 +118,14 @@ func (req *request) finishFlow() (f *provider.Flow, err error) {
 	return f, req.applyFlow(&s, f, account)
 }
 
-func (req *request) verifyAnswer(s *providerState, f *provider.Flow, answer url.Values) (a provider.Account, fresh bool, err error) {
+func (req *request) verifyAnswer(s *providerState, f *provider.Flow, answer url.Values) (a provider.Account, err error) {
 	switch {
 	case req.hasExpired(f, s):
-		return a, false, outcomeExpired
+		return a, outcomeExpired
 	case answer.Get("error") == "access_denied":
-		return a, false, outcomeDenied
+		return a, outcomeDenied
 	case answer.Get("code") == "":
-		return a, false, problem.New(api.CodeInvalid, "the provider sent no code, but the error %.40q", answer.Get("error"))
+		return a, problem.New(api.CodeInvalid, "the provider sent no code, but the error %.40q", answer.Get("error"))
 	}
 	ctx, cancel := req.providerContext()
 	defer cancel()

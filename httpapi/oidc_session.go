@@ -45,7 +45,7 @@ var oidcWords = openapi.Words{
 	"SignInWays.linked":       {Description: "You are signed in, and your account is linked to the provider."},
 	"SignInWays.no_password":  {Description: "You are signed in, and have no password."},
 	"SignInWays.account":      {Description: "The name that your account at the provider had when you linked it. Absent if that is unknown."},
-	"SignInWays.pending":      {Description: "The name of an account at the provider that this browser may link. The provider confirmed no new sign-in, so `confirm` decides."},
+	"SignInWays.pending":      {Description: "The name of an account at the provider that this browser may link. It is linked only after `confirm`."},
 	"ProviderSignIn.confirm":  {Description: "Your answer to `pending`: true links that account, and false ends the attempt. Other fields are then ignored."},
 	"ProviderSignIn.next":     {Description: "The local path to show afterwards. Default: /.", MaxLength: maxNext},
 	"ProviderSignIn.code":     {Description: "The code of a one-time link. The sign-in uses it up, and links that person's account."},

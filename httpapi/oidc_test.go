@@ -132,11 +132,18 @@ func (v visit) finish(code, want string, header ...string) *answer {
 	return v.do("GET", returnPath+"?session_state=x&state="+v.query.Get("state")+"&code="+code, "", append(header, v.cookie)...).want(303, "").has("Location", want)
 }
 
+// link returns with a code, confirms that the account is one's own, and checks where the browser is sent.
+func (v visit) link(code, want string, header ...string) *answer {
+	v.t.Helper()
+	asked := v.finish(code, questionPage, header...).cookies()
+	return v.do("POST", "/v1/session/oidc", `{"confirm":true}`, append(header, asked)...).want(200, `{"link":"`+want+`"}`)
+}
+
 // join lets Eve use an invitation with the subject s1, and returns her cookies.
 func (f *fakeProvider) join() string {
 	f.t.Helper()
 	v := f.begin(`{"code":"` + f.as("ann", "POST", "/v1/people", `{"name":"eve"}`).code() + `"}`)
-	return v.finish(v.token(nil), "/").cookies()
+	return v.link(v.token(nil), "/").cookies()
 }
 
 func TestWrongProviderChangesNothing(t *testing.T) {
@@ -229,7 +236,7 @@ func TestProviderSignInChecksItsInput(t *testing.T) {
 
 	v := f.begin(`{"code":"` + code + `"}`)
 	f.as("ann", "POST", "/v1/people/eve/reset", "").want(200, "")
-	v.finish(v.token(nil), "/welcome?oidc=gone#"+code)
+	v.link(v.token(nil), "/welcome?oidc=gone#"+code)
 	f.as("ann", "DELETE", "/v1/cluster/oidc", "").want(204, "")
 	v.finish(v.token(nil), "/signin?oidc=expired")
 	f.do("POST", "/v1/session/oidc", `{}`).want(409, "")
@@ -257,7 +264,7 @@ func TestFirstPasswordNeedsAFreshSignIn(t *testing.T) {
 	// A session that ends during the visit links nobody.
 	v = f.begin(`{"password":"four other words"}`, eve)
 	f.do("DELETE", "/v1/session", "", eve).want(204, "")
-	v.finish(v.token(nil), "/account?oidc=failed", eve)
+	v.link(v.token(nil), "/account?oidc=failed", eve)
 	again := f.do("POST", "/v1/session", `{"name":"eve","password":"four other words"}`).want(200, "").cookies()
 	f.do("GET", "/v1/session/oidc", "", again).want(200, `{"label":"127.0.0.1"}`)
 }

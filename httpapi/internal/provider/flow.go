@@ -28,7 +28,7 @@ type Flow struct {
 	Password    string `json:",omitempty"` // the hash of a first password for Session; without it the flow links
 
 	NoProfile bool    `json:",omitempty"` // the provider has refused that scope
-	Pending   Account `json:",omitzero"`  // waits for the person's yes, because its sign-in was not fresh
+	Pending   Account `json:",omitzero"`  // waits for the person's yes
 }
 
 // Links reports whether the flow links a person to an account at the provider.

@@ -192,21 +192,21 @@ type Account struct {
 	Name string // only in a flow that links. It is the ID if the provider gives no name
 }
 
-// Verify redeems the code of a flow and verifies the ID token at now. fresh reports whether the sign-in happened during the flow.
-func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time) (a Account, fresh bool, err error) {
+// Verify redeems the code of a flow and verifies the ID token at now.
+func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Time) (a Account, err error) {
 	ctx = withClient(ctx)
 	found, config, err := p.discover(ctx, f.Redirect)
 	if err != nil {
-		return a, false, err
+		return a, err
 	}
 	tokens, err := config.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	if err != nil {
-		return a, false, p.exchangeError(err)
+		return a, p.exchangeError(err)
 	}
 	raw, _ := tokens.Extra("id_token").(string)
 	token, err := found.VerifierContext(ctx, &oidc.Config{ClientID: p.ClientID, Now: func() time.Time { return now }}).Verify(ctx, raw)
 	if err != nil {
-		return a, false, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
+		return a, fmt.Errorf("verify the ID token: %.300s", strings.ReplaceAll(err.Error(), p.ClientSecret, "..."))
 	}
 	var claims struct {
 		AuthTime float64 `json:"auth_time"`
@@ -214,11 +214,11 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 	}
 	switch {
 	case token.Claims(&claims) != nil || token.Nonce != f.Nonce || claims.Party != "" && claims.Party != p.ClientID:
-		return a, false, errors.New("the ID token was made for another sign-in")
+		return a, errors.New("the ID token was made for another sign-in")
 	case f.Password != "" && claims.AuthTime == 0:
-		return a, false, ErrNoAuthTime
+		return a, ErrNoAuthTime
 	case f.Password != "" && int64(claims.AuthTime) < f.Began.Add(-freshFor).Unix():
-		return a, false, ErrNotFresh
+		return a, ErrNotFresh
 	}
 	if a.ID = token.Subject; f.Links() {
 		if a.Name = nameIn(token); a.Name == "" && f.AsksForProfile() && IsSafeURL(found.UserInfoEndpoint()) {
@@ -228,9 +228,7 @@ func (p *Provider) Verify(ctx context.Context, f *Flow, code string, now time.Ti
 		}
 		a.Name = cmp.Or(a.Name, visible(a.ID), "?")
 	}
-	// Each side measures with its own clock, so a wrong clock makes no old sign-in fresh. The provider rounds to seconds.
-	age := token.IssuedAt.Sub(time.Unix(int64(claims.AuthTime), 0))
-	return a, claims.AuthTime > 0 && age >= -time.Second && age <= now.Sub(f.Began)+time.Second, nil
+	return a, nil
 }
 
 // nameIn returns the name in an ID token or in user info, or "".

@@ -137,6 +137,14 @@ func (b *tab) atProvider(login string) {
 	b.wait(`location.hostname !== "localhost" || (window.sent ||= document.readyState === "complete" && !document.forms[0].submit(), false)`)
 }
 
+// linkAtProvider signs in at the provider, and confirms that the account is one's own.
+func (b *tab) linkAtProvider(login string) {
+	b.t.Helper()
+	b.atProvider(login)
+	b.waitText("h1", "Is "+login+" your account?")
+	b.click("#send")
+}
+
 func (b *tab) waitSignedInAs(name string) {
 	b.t.Helper()
 	b.wait(`document.querySelector(".side")`)
@@ -204,12 +212,12 @@ func (h *providerHome) joinThroughProvider(axe string) *tab {
 	tom.write("Tommy")
 	tom.checkPhone(axe, "invitation", "main")
 	tom.click("#provider")
-	tom.atProvider("t-1")
+	tom.linkAtProvider("t-1")
 	tom.waitText("dialog.install", "Step 2 of 3")
 	tom.tapOn(".install .btn.plain")
 	tom.waitText(".welcome", "Welcome, Tommy")
 
-	late.atProvider("t-2")
+	late.linkAtProvider("t-2")
 	late.waitText("#intro", "This link was used already")
 	late.visit("/list/home")
 	late.click("#provider") // the provider remembers t-2
@@ -247,7 +255,7 @@ func (h *providerHome) replayAnswer() {
 func (h *providerHome) linkAndUnlink(ann *tab, axe string) {
 	ann.asPhone().visit("/account")
 	ann.submitPassword(".provider [type=password]")
-	ann.atProvider("t-1")
+	ann.linkAtProvider("t-1")
 	ann.waitText(".provider", "Somebody else has linked")
 	ann.checkPhone(axe, "taken", ".provider")
 	ann.send("POST", "/v1/lists/home/entries", `{"title":"Milk"}`)
@@ -258,7 +266,7 @@ func (h *providerHome) linkAndUnlink(ann *tab, axe string) {
 	ann.url = h.address
 	ann.visit("/account")
 	ann.submitPassword(".provider [type=password]")
-	ann.atProvider("a-1")
+	ann.linkAtProvider("a-1")
 	ann.waitText(".provider form button", "Unlink")
 	file := filepath.Join(h.nodes[0].Data, "linked.backup")
 	h.admin(true, "", "backup", file)
