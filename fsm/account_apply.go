@@ -224,12 +224,12 @@ func (r *Replica) addCredential(c *Credential, by *actor) Result {
 	return r.result(todo.OK)
 }
 
-// makeRoomFor ends the expired credentials of c's person, and those that c replaces. It returns false if c is a token too many.
+// makeRoomFor ends the spent credentials of c's person, and those that c replaces. It returns false if c is a token too many.
 func (r *Replica) makeRoomFor(c *Credential) bool {
 	kept := 0                                            // of the same kind
 	for i, old := range r.rows().credentials(c.Person) { // most recently used first
 		switch {
-		case old.expired(r.meta.ageTime(r.meta.Time)), r.rules() < 2 && i >= maxCredentials-1:
+		case r.isSpent(&old), r.rules() < 2 && i >= maxCredentials-1:
 			r.endCredential(&old)
 		case old.Token != c.Token:
 		case kept < maxCredentials-1:

@@ -88,7 +88,7 @@ func applyChooseChanges(r *Replica, in *reader, by *actor) Result {
 	}
 	id := HookID{by.settings(), p.Target}
 	switch t, known := r.rows().target(id.Owner, id.Target); {
-	case !known || r.rows().makerEnded(&t, r.meta.ageTime(r.meta.Time)):
+	case !known || r.rows().makerEnded(&t, &r.meta, r.meta.Time):
 		return r.result(NoTarget)
 	case t.Kind != webhookKind:
 		return r.result(NotAWebhook)

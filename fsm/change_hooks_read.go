@@ -38,7 +38,7 @@ func (v *View) NextForHook(id HookID, epoch, since uint64, now int64) (m HookMes
 	t, known := v.rows.target(id.Owner, id.Target)
 	to, _ := v.rows.recipient(id.Owner, v.meta.First)
 	p, exists := v.rows.person(to.id) // a restore may have removed them
-	if !on || !known || t.Off != "" || to.id != "" && !exists || p.Role == Dismissed || v.rows.makerEnded(&t, v.meta.ageTime(now)) {
+	if !on || !known || t.Off != "" || to.id != "" && !exists || p.Role == Dismissed || v.rows.makerEnded(&t, v.meta, now) {
 		return m, false
 	}
 	if epoch != h.epoch || since < h.rev {

@@ -2,13 +2,14 @@ package fsm
 
 import (
 	"runtime/debug"
+	"slices"
 	"time"
 
 	"todod/fsm/boltstore"
 )
 
-// A target that a token made ends with that token. A browser's push subscription ends with its session. Other targets belong to
-// the person, and so do all targets from version 1.
+// A target that a token made ends with that token, unless the token only lay idle. A browser's push subscription ends with its
+// session. Other targets belong to the person, and so do all targets from version 1.
 
 func makerKey(owner, id string) string { return textKey(tabMaker, owner) + "/" + id }
 
@@ -23,22 +24,52 @@ func (r *Replica) storeMaker(t *Target, by *actor) {
 	}
 }
 
-// makerEnded reports whether the credential that made a target was revoked, or has expired at now (Unix ms). Pass
-// meta.ageTime, or a wrong clock would end targets.
-func (r rows) makerEnded(t *Target, now int64) bool {
+// makerEnded reports whether the credential that made a target was revoked, or has ended its targets at now (Unix ms).
+func (r rows) makerEnded(t *Target, m *meta, now int64) bool {
 	hash := r.Get(makerKey(t.Owner, t.ID))
 	if hash == nil {
 		return false
 	}
 	c, ok := r.credential(string(hash))
-	return !ok || c.expired(now)
+	return !ok || c.endsTargets(m, now)
+}
+
+// endsTargets reports whether the credential has expired in a way that ends its targets. A wrong clock ends none.
+func (c *Credential) endsTargets(m *meta, now int64) bool {
+	now = m.ageTime(now)
+	if c.Token && m.has(idleTokensKeepTargets) {
+		return c.End != 0 && now >= c.End
+	}
+	return c.expired(now)
+}
+
+// isSpent reports whether a credential has expired, and no target depends on it. Its row can then be deleted.
+func (r *Replica) isSpent(c *Credential) bool {
+	if !c.expired(r.meta.ageTime(r.meta.Time)) {
+		return false
+	}
+	if c.endsTargets(&r.meta, r.meta.Time) {
+		return true
+	}
+	owner := actor{first: r.meta.First, id: c.Person}
+	return !slices.ContainsFunc(r.rows().targets(owner.settings()), func(t Target) bool {
+		return string(r.rows().Get(makerKey(t.Owner, t.ID))) == c.Hash
+	})
+}
+
+// dropAllEndedTargets deletes the ended targets of all people, so that idleTokensKeepTargets brings none back.
+func (r *Replica) dropAllEndedTargets() {
+	for _, p := range r.rows().people() {
+		owner := actor{first: r.meta.First, id: p.ID}
+		r.dropEndedTargets(owner.settings())
+	}
 }
 
 // dropEndedTargets deletes the targets of an owner whose makers have ended. No command marks an expiry, so views hide such
 // targets until then.
 func (r *Replica) dropEndedTargets(owner string) {
 	for _, t := range r.rows().targets(owner) {
-		if r.rows().makerEnded(&t, r.meta.ageTime(r.meta.Time)) {
+		if r.rows().makerEnded(&t, &r.meta, r.meta.Time) {
 			r.dropTarget(&t)
 		}
 	}
@@ -56,7 +87,7 @@ func (v *View) Deliverable(m *Message, now time.Time) (Target, Message) {
 	defer v.guard(debug.SetPanicOnFault(true))
 	t, _ := v.rows.target(m.Owner, m.Target)
 	send, ok := v.readable(m)
-	if !ok || v.rows.makerEnded(&t, v.meta.ageTime(now.UnixMilli())) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
+	if !ok || v.rows.makerEnded(&t, v.meta, now.UnixMilli()) || v.withdrawn(m, &t) || m.Notices != nil && !t.Notices {
 		return Target{}, send
 	}
 	v.addZones(&send)

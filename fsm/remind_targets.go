@@ -212,7 +212,7 @@ func (v *View) Target(m *Message) (Target, bool) {
 func (v *View) Targets() []Target {
 	defer v.guard(debug.SetPanicOnFault(true))
 	return slices.DeleteFunc(v.rows.targets(v.as.settings()), func(t Target) bool {
-		return v.as.cred.Lists != nil || v.rows.makerEnded(&t, v.meta.ageTime(v.now))
+		return v.as.cred.Lists != nil || v.rows.makerEnded(&t, v.meta, v.now)
 	})
 }
 
@@ -238,7 +238,7 @@ func (r *Replica) applyProbeTarget(p ProbeTarget, by *actor) Result {
 	}
 	t, ok := r.rows().target(by.settings(), p.Target)
 	now := r.meta.Time
-	if !ok || r.rows().makerEnded(&t, r.meta.ageTime(now)) {
+	if !ok || r.rows().makerEnded(&t, &r.meta, now) {
 		return r.result(NoTarget)
 	}
 	if !t.takeMessage(now) {

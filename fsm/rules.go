@@ -23,6 +23,8 @@ const (
 // Version 5.
 const (
 	replayedReminder commandRule = 5 // the idempotency key of an add keeps the default reminder that the add got
+
+	idleTokensKeepTargets clusterRule = 5 // the targets of a token go on after its idle timeout, and the token stays listed
 )
 
 // follows reports whether the command that is being applied follows the rule.

@@ -95,6 +95,9 @@ func (r *Replica) applyVersion(v Version) (Result, error) {
 			r.dropStrayShares()
 			r.recountStorage()
 		}
+		if !m.has(idleTokensKeepTargets) && v.Group >= uint64(idleTokensKeepTargets) {
+			r.dropAllEndedTargets()
+		}
 		m.Group = v.Group
 		r.indexOldCopies()
 		r.store.FlushOnCommit() // an older program must find the new version if it is started on this folder

@@ -76,10 +76,10 @@ func TestTargetsEndWithTheirMaker(t *testing.T) {
 		h.pass(tokenIdle)
 		h.start()
 		h.must("ann", "POST", "/v1/lists/l/entries", remindIn("c", time.Minute))
-		h.wantSent(2*time.Minute, "laptop c", "old c")
+		h.wantSent(2*time.Minute, "idle c", "laptop c", "old c")
 		var left api.Reminders
-		if h.must("ann", "GET", "/v1/reminders", "").decode(&left); len(left.Targets) != 2 {
-			h.t.Errorf("the targets are %+v, want those of laptop and old", left.Targets)
+		if h.must("ann", "GET", "/v1/reminders", "").decode(&left); len(left.Targets) != 3 {
+			h.t.Errorf("the targets are %+v, want those of idle, laptop and old", left.Targets)
 		}
 	})
 }
