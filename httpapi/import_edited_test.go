@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/xuri/excelize/v2"
+
+	"todod/fsm/todo"
 )
 
 // exportedMilk returns a list with one to-do, its CSV export with another title and without the notes, and its time of change.
@@ -77,4 +79,33 @@ func TestTickInAnExportSaysThatTheRepeatEnds(t *testing.T) {
 	w.post("bob", `{"title":"Plants","date":"2031-03-07","repeat":"FREQ=WEEKLY"}`)
 	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").body
 	w.do("POST", "/v1/lists/bob/import", strings.Replace(export, "Plants,false", "Plants,true", 1)).contains("has ended, because the file says done")
+}
+
+// The to-do has changed since the export. An edit of its row still fills an empty field, but a field that was cleared stays empty.
+// If the history may have lost changes, the two look alike, and nothing is filled.
+func TestEditOfAnOlderRowFillsAField(t *testing.T) {
+	for _, c := range []struct {
+		days                 int
+		counts, entry, stays string
+	}{
+		{1, "0 1 0 0 0", "Oat milk 2431-03-04", "differs: title, notes"},
+		{todo.HistoryDays + 1, "0 0 1 0 0", "Oat milk", "differs: title, date, notes"},
+	} {
+		w := newWorld(t)
+		w.node.now = time.Now().AddDate(0, 0, -c.days).UnixMilli()
+		w.post("bob", `{"title":"Milk","notes":"two"}`)
+		export := w.do("GET", "/v1/lists/bob/export?format=csv", "").body
+		w.patchBob(1, `{"title":"Oat milk","notes":null}`)
+		w.imports("", strings.Replace(export, "Milk,false,", "Milk,false,2431-03-04", 1), c.counts, c.entry, c.stays)
+	}
+}
+
+// Edits of one export after another apply, also to a to-do that has changed since.
+func TestEditOfAnOlderRowReplacesAnImportedField(t *testing.T) {
+	w, file, _ := exportedMilk(t)
+	w.imports("", file, "0 1 0 0 0", "Oat milk")
+	w.patchBob(1, `{"notes":"three"}`)
+	export := w.do("GET", "/v1/lists/bob/export?format=csv", "").body
+	w.patchBob(1, `{"notes":"four"}`)
+	w.imports("", strings.Replace(export, "Oat", "Soy", 1), "0 1 0 0 0", "Soy milk (four)", "differs: notes")
 }

@@ -70,7 +70,7 @@ func (im *Importer) complete(r *server.Reading, it *item, op *todo.Op, old *todo
 	s.again = old.More.Get().Imported+old.More.Get().Section != ""
 	read, late := it.hashes(it.set|op.Fields.Set), s.late
 	if s.did, needed = api.DidAdd, true; op.Kind == todo.Patch {
-		if needed = im.merge(it, op, old, read, s); needed {
+		if needed = im.merge(r, it, op, old, read, s); needed {
 			s.did = api.DidChange
 		} else {
 			s.did = api.DidLeave
@@ -124,14 +124,15 @@ const schedule = todo.FieldDate | todo.FieldTime | todo.FieldTZ | todo.FieldRepe
 // merge removes from a patch the fields that must stay, and reports whether it still changes anything. A field is replaced if the file
 // changed it since the last import. Without a hash it is only filled. An open to-do is not empty: somebody may have reopened it.
 // An exported row whose to-do has not changed since differs only by its edits, so it replaces every field.
-// A ZIP and an older export replace nothing, and fill only what an earlier import had to leave empty.
-func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s *step) (changes bool) {
+// A ZIP and an older export replace nothing, and fill only what an earlier import had to leave empty. That does not hold
+// for the fields that somebody has edited in the older row.
+func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.Entry, read hashes, s *step) (changes bool) {
 	if wire.Unchanged(op, old) && op.ParentOf == 0 && !s.late {
 		return false
 	}
 	f, stored := &op.Fields, storedHashes(old)
 	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
-	older := im.isArchive() || it.isOlderExport(old, stored)
+	outdated := im.outdatedFields(r, it, old, &after)
 	var differ, keep todo.FieldSet
 	for i := range fields {
 		x := &fields[i]
@@ -140,7 +141,7 @@ func (im *Importer) merge(it *item, op *todo.Op, old *todo.Entry, read hashes, s
 		}
 		hash, known := stored[x.letter]
 		fills := x.text(old) == "" && x.set != todo.FieldDone
-		if older {
+		if outdated&x.set != 0 {
 			fills = fills && !known && len(stored) > 0 && x.set&laterFilled != 0 // else somebody has cleared it
 			known = false
 		}

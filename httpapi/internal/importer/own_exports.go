@@ -58,6 +58,47 @@ func (it *item) isOlderExport(old *todo.Entry, stored hashes) bool {
 	return at < stored[exportTimeLetter] // old is a copy, which follows newer exports of its original
 }
 
+// outdatedFields returns the fields in which a file of todod may only show an earlier state of the to-do old. row has the values of
+// the file. A field that differs from the exported state was edited in the file, and so is not outdated.
+func (im *Importer) outdatedFields(r *server.Reading, it *item, old, row *todo.Entry) todo.FieldSet {
+	const all = ^todo.FieldSet(0)
+	if im.isArchive() {
+		return all
+	}
+	if !it.isOlderExport(old, storedHashes(old)) {
+		return 0
+	}
+	exported, known := im.exportedState(r, it, old)
+	if !known {
+		return all
+	}
+	outdated := all
+	for i := range fields {
+		if x := &fields[i]; x.text(row) != x.text(&exported) {
+			outdated &^= x.set
+		}
+	}
+	return outdated
+}
+
+// exportedState returns a to-do as it was when its row was exported. It returns false if the history does not reach back to then.
+func (im *Importer) exportedState(r *server.Reading, it *item, old *todo.Entry) (todo.Entry, bool) {
+	state, at := *old, it.source.Updated.UnixMilli()
+	traces, _, _ := r.History(it.list, old.ID, 0, todo.MaxTraces)
+	for i, t := range traces {
+		if t.Kind == todo.Add { // the history always ends with it, even if changes have expired, or were made in another list
+			recent := it.source.Updated.After(im.cfg.Options.Now.AddDate(0, 0, -todo.HistoryDays))
+			return state, t.At == at && recent && i > 0 && traces[i-1].Count == 1
+		}
+		if t.At <= at {
+			return state, t.At == at
+		}
+		t.From.Set = t.Changed()
+		state = state.With(&t.From)
+	}
+	return state, false
+}
+
 // only returns the hashes of the fields in set.
 func (h hashes) only(set todo.FieldSet) hashes {
 	some := hashes{}
