@@ -17,6 +17,7 @@ type wallTime struct {
 	date, time, tz string
 	at             time.Time // the instant with its offset, if the text has one
 	words          string    // the text, if its meaning depends on the day of the import
+	newWords       bool      // release 0.4.0 could not read the text
 }
 
 // orders is the set of possible readings of a date such as 5/6/2026.

@@ -85,7 +85,7 @@ func TestValuesOfTables(t *testing.T) {
 		{"Summary,Status,Resolution,Status Category\nRoof,Shipped,Done,Done\nDoor,Closed for review,,In Progress", "", "x Roof / Door", `"Status"`},
 		{"Task Name,Priority,Checklist Items\nPack,Important,Socks;Hat", "", "Pack (2) / Socks ^Pack / Hat ^Pack", ""},
 		{"Name,Abschnitt/Spalte,Projekte\nDach,Außen,Haus", "all", "Haus: Dach #Außen", ""},
-		{todoist + "every 12 hours\ntask,B,cada lunes", "", `A "Date: every 12 hours" / B "Date: cada lunes"`, "notes have"},
+		{todoist + "every 12 hours\ntask,B,ogni lunedì", "", `A "Date: every 12 hours" / B "Date: ogni lunedì"`, "notes have"},
 		{"Title,Due Date,Repeat\nA,2031-03-04,FREQ=WEEKLY;INTERVAL=1;TT_SKIP=HOLIDAY", "", `A 2031-03-04 FREQ=WEEKLY "Repeat: TT_SKIP=HOLIDAY"`, "TT_SKIP"},
 		{"Task,Date,Start,End\nVet,2031-03-04,09:00,10:00", "", "Vet 2031-03-04 09:00", `"End"`},
 		{"Task,Date,Time,Repeat\nVet,2031-03-04,9.30,Bi-weekly", "", "Vet 2031-03-04 09:30 FREQ=WEEKLY;INTERVAL=2", ""},

@@ -329,8 +329,10 @@ func (r *record) repeat(e *Entry, cell string) bool {
 		return true
 	}
 	var got quick.Result
+	var read quick.Options
 	for text, typed := range r.asTyped(cell) {
 		typed.Date = e.Date
+		read = typed
 		got = quick.Parse("task "+text, typed)
 		if rule, from, ok := quick.ParseRepeat(text, typed); ok {
 			got.Title, got.Repeat, got.RepeatFrom = "task", rule, from
@@ -341,6 +343,9 @@ func (r *record) repeat(e *Entry, cell string) bool {
 	}
 	if got.Title != "task" || got.Repeat == "" {
 		return false
+	}
+	if e.noteLanguage(read) && e.dueText == "" {
+		e.dueText = e.Date + e.Time // the time of the repeat stays out of the derived UID
 	}
 	if e.Date == "" && got.Date != "" && r.get("date") == "" {
 		e.Date, e.dueText = got.Date, noDue

@@ -124,17 +124,32 @@ func (r *record) when(e *Entry, cell string) (wallTime, bool) {
 	return w.local(zone), true
 }
 
-// asTyped yields the ways to read a cell like a typed line: in English, translated word by word, and in German.
+// typedLanguages are the languages of typed lines beside English, in the order in which a cell is tried.
+var typedLanguages = []string{"de", "fr", "es"}
+
+// asTyped yields the ways to read a cell like a typed line: in English, translated word by word, and in each other language.
 func (r *record) asTyped(cell string) iter.Seq2[string, quick.Options] {
 	zone, _ := r.zone()
 	english := quick.Options{At: r.t.in.Now.In(zone), Past: true, Order: map[orders]string{dayFirst: DayFirst, monthFirst: MonthFirst}[r.t.order&eitherFirst]}
-	german := english
-	german.Lang = "de"
 	return func(yield func(string, quick.Options) bool) {
-		if len(cell) <= 256 && yield(strings.ToLower(cell), english) && yield(inEnglish(cell), english) {
-			yield(cell, german)
+		if len(cell) > 256 || !yield(strings.ToLower(cell), english) || !yield(inEnglish(cell), english) {
+			return
+		}
+		for _, lang := range typedLanguages {
+			other := english
+			other.Lang = lang
+			if !yield(cell, other) {
+				return
+			}
 		}
 	}
+}
+
+// noteLanguage records the language in which a cell was read, and reports whether imports of release 0.4.0 lacked it.
+func (e *Entry) noteLanguage(typed quick.Options) (isNew bool) {
+	isNew = typed.Lang != "" && typed.Lang != "de"
+	e.origin.NewWords = e.origin.NewWords || isNew
+	return isNew
 }
 
 // relativeDate reads a word such as tomorrow, or a date without a year such as Excel's 21-Dec.
@@ -143,17 +158,20 @@ func (r *record) relativeDate(e *Entry, cell string) (w wallTime, ok bool) {
 		return w, false
 	}
 	for text, typed := range r.asTyped(cell) {
-		switch w, yearless, ok := nearestDate(text, typed); {
-		case yearless:
+		w, yearless, ok := nearestDate(text, typed)
+		if !ok {
+			continue
+		}
+		w.newWords = e.noteLanguage(typed)
+		if yearless {
 			e.remark("the date %.40q has no year and was read as %s", cell, w.date)
 			return w, true
-		case ok:
-			e.remark("the date %.40q was read as %s", cell, w.date)
-			if !strings.Contains(cell, w.date[:4]) {
-				w.words = strings.ToLower(cell)
-			}
-			return w, true
 		}
+		e.remark("the date %.40q was read as %s", cell, w.date)
+		if !strings.Contains(cell, w.date[:4]) {
+			w.words = strings.ToLower(cell)
+		}
+		return w, true
 	}
 	return w, false
 }

@@ -223,6 +223,7 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 			words = phrase.form.ReplaceAllString(words, phrase.means)
 		}
 		if w, yearless, ok := nearestDate(words, typed); ok {
+			e.noteLanguage(typed)
 			if e.setDue(w); yearless {
 				e.remark("the date %.40q has no year and was read as %s", text, w.date)
 			}
@@ -230,6 +231,7 @@ func todoistWhen(r *record, e *Entry, cell string) bool {
 		}
 		for _, line := range []string{"task " + words, "task on " + words} {
 			if got := quick.Parse(line, typed); got.Title == "task" && got.Date != "" {
+				e.noteLanguage(typed)
 				e.Date, e.Time, e.Repeat, e.RepeatFrom = got.Date, got.Time, got.Repeat, got.RepeatFrom
 				if e.Repeat != "" && dependsOnToday(e, line, typed) {
 					e.remark("the repeat %.40q has no date and begins on %s: correct the date if it is due on another day", text, e.Date)
@@ -277,8 +279,8 @@ var todoistPhrases = []struct {
 	{regexp.MustCompile(`^(every!?) ((?:1st|2nd|3rd|[45]th|last) [a-z]*day)( at | starting | until |$)`), "$1 month on the $2$3"},
 }
 
-// foreignWords translates Todoist's abbreviations, French, and the German words that todoistPhrases needs. Package quick reads
-// all other German.
+// foreignWords translates Todoist's abbreviations, the German words that todoistPhrases needs, and French words that Todoist reads
+// literally: "tous les 15 jours" is not two weeks there. Package quick reads all other words.
 var foreignWords = strings.Fields(`ev=every everyday=every_day after=every! tod=today tom=tomorrow
 	jeden=every jede=every jedes=every wochenende=weekend nachmittag=afternoon abend=evening nacht=night gestern=yesterday heute=today morgen=tomorrow
 	tous=every toutes=every chaque=every les= le= jour=day jours=days semaine=week semaines=weeks mois=month an=year ans=years

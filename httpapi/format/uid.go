@@ -48,11 +48,14 @@ func (n *Namer) UID(e *Entry) string {
 }
 
 // FormerUID returns the UID that earlier releases derived for the nth to-do with this title and date, counted from 1. They
-// ignored the parent of a subtask, left Obsidian's signs in the title, and took the day that "tomorrow" meant. It returns "" if the
-// UID of e is derived as it always was.
+// ignored the parent of a subtask, left Obsidian's signs in the title, and took the day that "tomorrow" meant, or no day for
+// "mañana". It returns "" if the UID of e is derived as it always was.
 func (e *Entry) FormerUID(n int) string {
 	if e.former != "" {
 		return nthUID(n, e.former)
+	}
+	if e.UID == "" && e.dueRead.newWords {
+		return nthUID(n, digest(e.Title, "", cmp.Or(e.Above, e.lineage)))
 	}
 	if e.UID == "" && e.dueRead.words != "" {
 		return nthUID(n, digest(e.Title, e.Date+e.Time, cmp.Or(e.Above, e.lineage)))
@@ -91,7 +94,8 @@ type Origin struct {
 	Complete   bool   // the file is todod's own JSON, outside a ZIP export
 	Updated    string // the time of its last change, as todod's own table has it
 
-	Reread todo.FieldSet // the fields that release 0.3.0 may have read differently
+	Reread   todo.FieldSet // the fields that release 0.3.0 may have read differently
+	NewWords bool          // its schedule has words that release 0.4.0 left in the notes
 }
 
 // Origin returns the origin of a to-do that was read.

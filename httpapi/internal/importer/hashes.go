@@ -25,6 +25,7 @@ const (
 	parentLetter  = 'u'
 	repeatLetter  = 'r'
 	readerLetter  = 'v' // no field: the hashes are from a release that knows Origin.Reread
+	wordsLetter   = 'l' // no field: the hashes are from a release that knows Origin.NewWords. Only such rows have it
 
 	exportLetter     = 'w' // no field: identifies the export of todod that the hashes are from
 	exportTimeLetter = 'y' // no field and no hash: see exportTime
@@ -152,6 +153,9 @@ func (it *item) hashes(set todo.FieldSet) hashes {
 	if origin.Section != "" {
 		h[headingLetter] = hashOf(origin.Section)
 	}
+	if origin.NewWords {
+		h[wordsLetter] = ""
+	}
 	return h
 }
 
@@ -167,16 +171,43 @@ func storeHashes(f *todo.Fields, old *todo.Entry, h hashes) bool {
 	return m.Imported != old.More.Get().Imported
 }
 
-// misread returns the fields that release 0.3.0 has read differently, if somebody has edited one of them since. Their hashes
-// differ although the file may be the same. They stay together, because a value may have moved from one to another.
-func (it *item) misread(old *todo.Entry, stored, read hashes) (differ todo.FieldSet) {
-	reread, edited := it.origin.Reread, false
-	if _, current := stored[readerLetter]; current || len(stored) == 0 {
+// hasNewWords reports whether the hashes are from a release that could not read the schedule of the item.
+func (it *item) hasNewWords(stored hashes) bool {
+	_, current := stored[wordsLetter]
+	return it.origin.NewWords && !current
+}
+
+// lastImport returns the hashes of the last import of an item. A date that this import could not read counts as empty, although
+// it may have hashed the words.
+func (it *item) lastImport(old *todo.Entry, read hashes) hashes {
+	stored := storedHashes(old)
+	if hash, known := stored[dateLetter]; known && hash == read[dateLetter] && old.Date == "" && it.hasNewWords(stored) {
+		stored[dateLetter] = ""
+	}
+	return stored
+}
+
+// reread returns the fields that the release of the last import may have read differently.
+func (it *item) reread(stored hashes) (set todo.FieldSet) {
+	if len(stored) == 0 {
 		return 0
 	}
-	if reread&todo.FieldRepeat != 0 && stored[repeatLetter] == "" { // the notes may have its words
-		reread |= todo.FieldNotes
+	if _, current := stored[readerLetter]; !current {
+		set = it.origin.Reread
 	}
+	if set&todo.FieldRepeat != 0 && stored[repeatLetter] == "" { // the notes may have its words
+		set |= todo.FieldNotes
+	}
+	if it.hasNewWords(stored) {
+		set |= todo.FieldDate | todo.FieldTime | todo.FieldStart | todo.FieldRepeat | todo.FieldNotes
+	}
+	return set
+}
+
+// misread returns the fields that an earlier release has read differently, if somebody has edited one of them since. Their hashes
+// differ although the file may be the same. They stay together, because a value may have moved from one to another.
+func (it *item) misread(old *todo.Entry, stored, read hashes) (differ todo.FieldSet) {
+	reread, edited := it.reread(stored), false
 	for i := range fields {
 		x := &fields[i]
 		if hash, has := read[x.letter]; has && x.set&reread != 0 && hash != stored[x.letter] {

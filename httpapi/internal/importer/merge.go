@@ -130,7 +130,7 @@ func (im *Importer) merge(r *server.Reading, it *item, op *todo.Op, old *todo.En
 	if wire.Unchanged(op, old) && op.ParentOf == 0 && !s.late {
 		return false
 	}
-	f, stored := &op.Fields, storedHashes(old)
+	f, stored := &op.Fields, it.lastImport(old, read)
 	after, wins := old.With(f), im.overwrites(it) || it.source.Reflects(time.UnixMilli(old.Updated))
 	outdated := im.outdatedFields(r, it, old, &after)
 	var differ, keep todo.FieldSet
