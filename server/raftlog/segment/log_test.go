@@ -255,7 +255,6 @@ func TestOpenRefuses(t *testing.T) {
 			write(t, files[1], b)
 			write(t, files[2], a)
 		}, fsm.ErrDamaged},
-		{"another file among them", func(t *testing.T, dir string, _ []string) { write(t, filepath.Join(dir, "notes.log"), nil) }, fsm.ErrDamaged},
 		{"the log of another node", func(t *testing.T, dir string, files []string) {
 			other := t.TempDir()
 			l, err := Open(other, Options{Owner: "n2", Create: true, NoSync: true})

@@ -61,7 +61,7 @@ func (l *Log) open() error {
 		return l.addSegment(0, 0, 0)
 	}
 	if l.number = numbers[len(numbers)-1]; l.number < m.newest {
-		return fmt.Errorf("%s is missing: %w", filepath.Base(l.path(m.newest)), fsm.ErrDamaged)
+		return fmt.Errorf("%s is missing: %w", fileName(m.newest), fsm.ErrDamaged)
 	}
 	if l.number > m.newest {
 		m.cut = 0 // it had not begun
@@ -103,18 +103,15 @@ func (l *Log) openForWriting(m manifest) (err error) {
 	return l.saveManifest(m.newest, m.cut)
 }
 
-// list returns the numbers of the segments in order.
+// list returns the numbers of the segments in order. It ignores all other files.
 func list(dir string) (numbers []uint64, err error) {
 	files, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	for _, f := range files {
-		if name, ok := strings.CutSuffix(f.Name(), suffix); ok {
-			n, err := strconv.ParseUint(name, 10, 64)
-			if err != nil {
-				return nil, fmt.Errorf("%s is not a segment: %w", f.Name(), fsm.ErrDamaged)
-			}
+		n, err := strconv.ParseUint(strings.TrimSuffix(f.Name(), suffix), 10, 64)
+		if err == nil && f.Name() == fileName(n) {
 			numbers = append(numbers, n)
 		}
 	}
@@ -122,9 +119,9 @@ func list(dir string) (numbers []uint64, err error) {
 	return numbers, nil
 }
 
-func (l *Log) path(number uint64) string {
-	return filepath.Join(l.dir, fmt.Sprintf("%016d%s", number, suffix))
-}
+func fileName(number uint64) string { return fmt.Sprintf("%016d%s", number, suffix) }
+
+func (l *Log) path(number uint64) string { return filepath.Join(l.dir, fileName(number)) }
 
 // openSegments opens the files and reads their headers.
 func (l *Log) openSegments(numbers []uint64) error {
