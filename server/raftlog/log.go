@@ -156,11 +156,21 @@ func (l *Log) openEntries(readOnly bool) error {
 // openSegments opens or creates the segments.
 func (l *Log) openSegments(o owner, opt segment.Options) (err error) {
 	opt.Owner, opt.NoSync, opt.Stamp, opt.Steps = o.String(), l.opt.NoSync, l.txID, stepFunc(l.opt.Step)
+	opt.Applied = func() uint64 { return applied(l.dir, o.Group) }
 	if opt.NoSync {
 		opt.Size = 64 << 10
 	}
 	l.entries, err = segment.Open(l.folder(), opt)
 	return err
+}
+
+// applied returns the index of the last entry in the replica beside the log. It is 0 if that is unusable or of another cluster.
+func applied(dir, cluster string) uint64 {
+	replica, err := fsm.Inspect(dir)
+	if err != nil || replica.Cluster != cluster {
+		return 0
+	}
+	return replica.Index
 }
 
 // folder returns the path of the segments.

@@ -17,8 +17,8 @@ import (
 // Open opens the log in a folder and checks every entry. Unless Options.ReadOnly is set, all entries are durable afterwards, and
 // the caller must have made one transaction in raft.db since Options.Stamp.
 //
-// A power failure may tear the last write. Open drops a torn write if nothing follows it and Options.End is nil. It fails with
-// fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
+// A power failure may tear the last write. Open drops a torn write if nothing follows it, it was not applied and Options.End is nil.
+// It fails with fsm.ErrDamaged for any other corruption, and with ErrForeign for another owner's log.
 func Open(dir string, opt Options) (*Log, error) {
 	if opt.Size == 0 {
 		opt.Size = defaultSize
@@ -176,6 +176,9 @@ func (l *Log) load(i int, m manifest) (tail, error) {
 		return tail{last, short}, nil
 	case l.opt.End != nil || !torn(rest, end, s.salt) || writeFollows(rest, s.salt, s.next()):
 		return tail{}, fmt.Errorf("log entry %d: %w", s.next(), fsm.ErrDamaged)
+	}
+	if index := tornIndex(rest, s.salt, s.next()); index != 0 && l.opt.Applied != nil && index <= l.opt.Applied() {
+		return tail{}, fmt.Errorf("log entry %d was applied, but is incomplete: %w", index, fsm.ErrDamaged)
 	}
 	l.dropped = len(bytes.TrimRight(rest, "\x00"))
 	return tail{last, true}, nil

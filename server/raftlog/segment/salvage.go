@@ -19,8 +19,8 @@ type Remains struct {
 	Open    bool        // the log has lost its end, so it may have held more
 }
 
-// Salvage reads the entries after an index from a log that may be damaged, and changes nothing. It uses Owner, End and Stamp of
-// the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost.
+// Salvage reads the entries after the last applied one from a log that may be damaged, and changes nothing. It uses Owner, End and
+// Stamp of the options. Stamp is 0 if raft.db cannot be read. Another owner's segment counts as lost.
 func Salvage(dir string, after uint64, opt Options) (Remains, error) {
 	numbers, err1 := list(dir)
 	m, err2 := readManifest(dir)
@@ -72,6 +72,9 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 		}
 		if e == nil && from == at && mayBeTorn && torn(rest, int64(at), s.salt) && !writeFollows(rest, s.salt, r.Last+1) {
 			r.Open = len(b) < int(s.size) && (isNext || len(rest) < sector) || s.size == 0 && at == headerSize
+			if index := tornIndex(rest, s.salt, r.next()); index != 0 && index <= after {
+				r.Open = true // no crash tore an applied entry, so later ones may be lost too
+			}
 			return before
 		}
 		if !isNext {
@@ -87,6 +90,14 @@ func (r *Remains) scan(s *segment, b []byte, after uint64, mayBeTorn bool) uint3
 	}
 	r.Open = at+recordSize > len(b) && len(b) != int(s.size) || at < used && len(bytes.TrimLeft(b[at:used], "\x00")) > 1
 	return before
+}
+
+// next returns the index of the entry that comes next, 0 if it may be any.
+func (r *Remains) next() uint64 {
+	if r.Last == 0 {
+		return 0
+	}
+	return r.Last + 1
 }
 
 // intactEntry returns the entry of the record at the beginning of b, or nil. The sum before it may be lost. A command has a

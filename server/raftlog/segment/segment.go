@@ -234,6 +234,15 @@ func torn(b []byte, at int64, salt uint32) bool {
 	return false
 }
 
+// tornIndex returns the index of the torn record at the start of b, or 0 if it is unknown. next is the index that was expected,
+// or 0 for any.
+func tornIndex(b []byte, salt uint32, next uint64) uint64 {
+	if next == 0 && isRecord(b, salt) {
+		return binary.BigEndian.Uint64(b[8:])
+	}
+	return next
+}
+
 func zero(b []byte) bool { return !slices.ContainsFunc(b, func(c byte) bool { return c != 0 }) }
 
 // writeFollows reports whether rest contains the start of a write with an index above next. If so, more than the last write was
