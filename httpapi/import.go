@@ -105,6 +105,8 @@ var importWords = openapi.Words{
 	"ImportProgress.total":   {Description: "About how many there are. Absent if that is not known."},
 
 	"ImportReport.refused_files": {Description: "Attached files of a ZIP export that were left out. The remarks say why."},
+
+	"ImportReport.without_reminder": {Description: "In a dry run: the new open entries that have a coming time and no reminder."},
 }
 
 // postImport imports a file in parts of up to 1,000 entries. Each part is one atomic command. Entries are matched by uid, so a

@@ -172,6 +172,8 @@ type ImportReport struct {
 	Kept    int            `json:"kept,omitempty"`    // changed or left entries that still differ from the file
 	// RefusedFiles counts the attached files of a ZIP export that were left out. Remarks has the reasons.
 	RefusedFiles int `json:"refused_files,omitempty"`
+	// WithoutReminder counts, in a dry run, the new open entries that have a coming time and no reminder.
+	WithoutReminder int `json:"without_reminder,omitempty"`
 	// Needs names the parameter without which the file, or a table in it, was refused: format, date_order or map.
 	Needs string `json:"needs,omitempty"`
 }

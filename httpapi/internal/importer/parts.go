@@ -282,6 +282,9 @@ func (im *Importer) recordOutcome(p *plan, res *fsm.Result) {
 		if s.kept {
 			im.report.kept++
 		}
+		if im.cfg.DryRun && s.did == api.DidAdd && im.staysSilent(it) {
+			im.report.withoutReminder++
+		}
 		line := it.line
 		line.Did, line.ID, line.Remarks = s.did, s.id, append(line.Remarks, s.remarks...)
 		if e := it.source; line.Did == api.DidAdd && (!e.Created.IsZero() || !e.Updated.IsZero()) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"todod/fsm"
 	"todod/fsm/todo"
@@ -18,6 +19,7 @@ type report struct {
 	added, changed, left, refused, skipped, kept, n int
 	notable, plain                                  []api.ImportLine
 	withRemarks                                     int // lines, listed or not
+	withoutReminder                                 int // see staysSilent
 	remarks                                         []string
 }
 
@@ -89,7 +91,7 @@ func (r *report) remark(text string) {
 func (im *Importer) Report() api.ImportReport {
 	out := im.report.api()
 	out.Program, out.Columns, out.Remarks = im.job.Program, im.job.Columns, append(im.files.remarks(im.cfg.DryRun), im.report.remarks...)
-	out.Needs = im.report.needs
+	out.Needs, out.WithoutReminder = im.report.needs, im.report.withoutReminder
 	for _, l := range im.files.leftOut {
 		out.RefusedFiles += l.n
 	}
@@ -100,6 +102,19 @@ func (im *Importer) Report() api.ImportReport {
 		out.Lists = append(out.Lists, l.ImportList)
 	}
 	return out
+}
+
+// staysSilent reports whether an item is open, and has a coming time and no reminder. A time without a zone is the sender's.
+func (im *Importer) staysSilent(it *item) bool {
+	e := it.source
+	if e.Done || e.Date == "" || e.Time == "" || len(e.Remind) > 0 {
+		return false
+	}
+	zone := cmp.Or(im.cfg.Options.Zone, time.UTC)
+	if own, err := time.LoadLocation(e.TZ); e.TZ != "" && err == nil {
+		zone = own
+	}
+	return e.Repeat != "" || e.Date+" "+e.Time > im.cfg.Options.Now.In(zone).Format("2006-01-02 15:04")
 }
 
 func (im *Importer) refuse(line api.ImportLine, reason string) {

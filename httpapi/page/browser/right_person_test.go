@@ -11,6 +11,7 @@ import (
 func TestAssigneesDefaultReminder(t *testing.T) {
 	t.Parallel()
 	node, ann, eve := sharedHome(t)
+	ann.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
 	eve.send("PATCH", "/v1/preferences", `{"default_remind":"-PT5M"}`)
 	for _, e := range []object{{"title": "Parcel", "time": "17:00"}, {"title": "Cake", "assignee": "eve"}, {"title": "Quiet", "assignee": "eve"}, {"title": "Later", "time": "17:00"}} {
 		e["date"] = day(1)

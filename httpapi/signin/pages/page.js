@@ -58,10 +58,14 @@ async function createAccount() {
 // chosenName returns the display name that an invited person typed, or undefined.
 const chosenName = () => (invited && at("display-name").value !== at("display-name").defaultValue && at("display-name").value.trim()) || undefined;
 
-// planFirstSteps leaves a note for the web page. With "ask", that shows the steps if the person is still a newcomer.
+// planFirstSteps leaves notes for the web page. With "ask", that shows the steps if the person still needs them.
+// After a one-time link, it turns on the default reminder of a new account.
 function planFirstSteps(name) {
   const key = `first-steps-${name}`;
-  try { localStorage.setItem(key, invited ? "install allow shared" : localStorage.getItem(key) || "ask"); } catch { /* the page skips the steps */ }
+  try {
+    localStorage.setItem(key, invited ? "install allow shared" : localStorage.getItem(key) || "ask");
+    if (welcome) localStorage.setItem(`welcomed-${name}`, "yes");
+  } catch { /* the page skips the steps */ }
 }
 
 form.addEventListener("submit", async (event) => {

@@ -3,7 +3,10 @@
 import { computed, signal } from "../base/view.ts";
 import { clusterVersion, get, request } from "./client.ts";
 import { zone } from "../base/dates.ts";
-import { lists } from "./store.ts";
+import { setting } from "../base/storage.ts";
+import { me, readPeople } from "./accounts.ts";
+import { signedInAs } from "./session.ts";
+import { lastEventId, lists } from "./store.ts";
 import { problemText } from "./problems.ts";
 import { language, t } from "../base/messages.ts";
 import type { List, Preferences } from "../base/types.ts";
@@ -17,8 +20,31 @@ export async function readPreferences(): Promise<void> {
   const seen = localWrites;
   const latest = await get<Preferences>("/v1/preferences").catch(() => undefined);
   if (latest && seen === localWrites) preferences.set(latest);
-  // Browsers that hide their zone report UTC.
-  if (latest && !latest.tz && zone !== "UTC") await useDeviceZone();
+  if (!latest || latest.tz) return;
+  if (!latest.default_remind) await remindNewcomer().catch(() => {});
+  if (zone !== "UTC") await useDeviceZone(); // browsers that hide their zone report UTC
+}
+
+/** The reminder that rings when a to-do is due. */
+export const whenDue = "PT0S";
+
+/** isUnwritten reports whether the cluster never had a write. It asks the leader, because the page's node may be behind. */
+async function isUnwritten(): Promise<boolean> {
+  if (!lastEventId.endsWith(".0")) return false;
+  const reply = await request("GET", "/v1/entries?limit=1&consistency=linearizable", { timeout: 10_000 });
+  return /\d\.0\b/.test(reply.header("ETag"));
+}
+
+/**
+ * remindNewcomer turns the default reminder on for a new cluster, and for an account that was just made or accepted in this browser.
+ * Off is stored as nothing, so anybody else may have chosen that.
+ */
+async function remindNewcomer(): Promise<void> {
+  const welcomed = setting(`welcomed-${signedInAs()}`); // the sign-in page sets it
+  if (welcomed()) await readPeople();
+  const isNew = signedInAs() ? welcomed() && me()?.newcomer : await isUnwritten();
+  if (isNew && (await updatePreferences({ default_remind: whenDue }))) return;
+  if (welcomed()) welcomed.set("");
 }
 
 /** useDeviceZone makes this device's time zone that of the user. It returns an error message, or "". */

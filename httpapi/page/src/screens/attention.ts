@@ -9,7 +9,9 @@ import { followNews, keepNews } from "../data/news.ts";
 import { preferences } from "../data/preferences.ts";
 import { loadRings, ringing } from "../data/ringing.ts";
 import { signedInAs } from "../data/session.ts";
+import { connected } from "../data/stream.ts";
 import { isPhone } from "../ui/dock.ts";
+import { readReminders } from "../ui/reminders.ts";
 import { announceArrivals } from "./arrivals.ts";
 import { sendComments } from "./comments.ts";
 import { showFirstSteps } from "./first_steps.ts";
@@ -18,13 +20,21 @@ import { showLostTargets } from "./lost_targets.ts";
 import { watchRows } from "./moving_rows.ts";
 import { showReminderCards } from "./reminder_card.ts";
 
+/** needsSteps reports whether the user is a newcomer, or has a default reminder that no target gets. */
+async function needsSteps(): Promise<boolean> {
+  await until(() => connected() && Boolean(me()?.newcomer || preferences().default_remind));
+  if (me()?.newcomer) return true;
+  const settings = await readReminders().catch(() => undefined);
+  return settings?.targets.length === 0 && !preferences().targets_lost;
+}
+
 /** greet shows the steps that are left on this phone. The sign-in page has stored them, or "ask" after a plain sign-in. */
 async function greet(): Promise<void> {
   const steps = setting(`first-steps-${signedInAs()}`);
   if (!steps() && isInstalled) steps.set("ask"); // an iPhone gives the installed page storage of its own
   if (steps() && !isPhone()) steps.set("none");
   if (steps() === "ask") {
-    await until(() => Boolean(me()?.newcomer));
+    if (!(await needsSteps())) return;
     steps.set(isInstalled ? "allow shared" : "install allow shared");
   }
   if (steps() && steps() !== "none") showFirstSteps(steps);

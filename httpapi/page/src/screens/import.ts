@@ -159,6 +159,9 @@ function previewStep(): HTMLElement[] {
       ? [
           h("h3", {}, counts(report)),
           receivingLists(report, job.choices().list !== undefined, false),
+          ...(report.without_reminder
+            ? [h("p", { class: "note" }, text.withoutReminder(report.without_reminder))]
+            : []),
           ...remarks(report),
         ]
       : [];

@@ -9,7 +9,8 @@ import { orderedLists } from "../data/preferences.ts";
 import { setWhen } from "../ui/schedule.ts";
 import { listPath, navigate, route } from "../data/route.ts";
 import { listTitle } from "../ui/row.ts";
-import { allowReminders, mute, muted, pushEnabled } from "../ui/reminders.ts";
+import { allowAndTell } from "./allow_reminders.ts";
+import { mute, muted, pushEnabled } from "../ui/reminders.ts";
 import { toast, undoLast } from "../ui/toast.ts";
 import { lists } from "../data/store.ts";
 import { dialog, promptText } from "../ui/dialog.ts";
@@ -110,7 +111,7 @@ export function palette(): void {
     { text: t.filter, hint: "f", run: () => navigate("/filter") },
     ...offeredScreens().map(({ path, text }) => ({ text, run: () => navigate(path) })),
     { text: t.Undo, hint: "u", run: undoLast },
-    ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowReminders() }]),
+    ...(pushEnabled() || !globalThis.Notification ? [] : [{ text: t.remindHere, run: () => void allowAndTell() }]),
     { text: t.print, run: () => print() },
     { text: t.help, hint: "?", run: help },
     ...(signedInAs() ? [{ text: t.signOut(signedInAs()), run: signOut }] : []),

@@ -8,10 +8,11 @@ import { request } from "../data/client.ts";
 import { preferences, updatePreferences } from "../data/preferences.ts";
 import { problemText } from "../data/problems.ts";
 import { entryPath, route } from "../data/route.ts";
-import { allowReminders, mute, pushEnabled } from "../ui/reminders.ts";
+import { mute, pushEnabled } from "../ui/reminders.ts";
 import { listTitle } from "../ui/row.ts";
 import { renderKeyed, type ScreenSpec } from "../ui/screen.ts";
 import { toast } from "../ui/toast.ts";
+import { allowAndTell } from "./allow_reminders.ts";
 import { choice, hideWhen, labelled, send, type Task, task } from "./controls.ts";
 import { snoozeSection, summarySection, targetBox } from "./notices.ts";
 import { section, settingsScreen } from "./settings.ts";
@@ -227,7 +228,7 @@ function targets(model: Model): HTMLElement {
     {
       class: "button",
       hidden: () => pushEnabled() || !globalThis.Notification,
-      onclick: () => allowReminders().then(model.refresh),
+      onclick: () => allowAndTell().then(model.refresh),
     },
     t.remindHere,
   );

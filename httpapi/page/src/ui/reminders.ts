@@ -119,7 +119,7 @@ export async function enableReminders(): Promise<string> {
 }
 
 /** allowReminders is enableReminders with a toast. */
-export const allowReminders = async () => toast((await enableReminders()) || t.remindersHere);
+const allowReminders = async () => toast((await enableReminders()) || t.remindersHere);
 
 /** offerNotifications asks for notification permission, unless the user has already answered. */
 export const offerNotifications = () => globalThis.Notification?.permission === "default" && void allowReminders();

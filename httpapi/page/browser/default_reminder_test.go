@@ -1,0 +1,97 @@
+package browser_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp/kb"
+)
+
+func (b *tab) waitDefaultReminder(want string) {
+	b.t.Helper()
+	waitFor(b.t, want, func() string {
+		return b.eval(`fetch("/v1/preferences").then((r) => r.json()).then((p) => p.default_remind ?? "")`)
+	})
+}
+
+// The first to-do of a new cluster rings. Off stays off at the next visit, and for the first account.
+func TestFirstToDoRings(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	b := open(t, node, "/")
+	b.waitDefaultReminder("PT0S")
+	b.addLine("Dentist tomorrow 3pm")
+	waitStored(t, node, "home", "remind", "[PT0S]")
+
+	b.waitOwnZone()
+	b.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
+	b.visit("/")
+	b.addLine("Vet tomorrow 4pm")
+	waitStored(t, node, "home", "remind", "[PT0S]|<nil>")
+}
+
+// Both new accounts ring from the start. A reset link does not turn on what Eve has turned off.
+func TestNewAccountsRing(t *testing.T) {
+	t.Parallel()
+	people := withAccounts(t, start(t, 1))
+	ann, eve := people["ann"], people["eve"]
+	ann.waitDefaultReminder("PT0S")
+	eve.waitDefaultReminder("PT0S")
+
+	eve.send("PATCH", "/v1/preferences", `{"default_remind":"","tz":""}`)
+	eve.visit("/docs")
+	eve.visit(strings.TrimPrefix(ann.post("/v1/people/eve/reset", "", "link"), ann.url))
+	eve.waitFocusOn("#password")
+	eve.write(password)
+	eve.keys(kb.Enter)
+	eve.wait(query(".side"))
+	eve.waitOwnZone()
+	eve.waitDefaultReminder("")
+}
+
+// A cluster that a script has used stays silent until the user agrees. Past and untimed to-dos get no reminder then.
+func TestAllowingOffersTheDefaultReminder(t *testing.T) {
+	t.Parallel()
+	node := start(t, 1)[0]
+	addItems(t, node, "home", []object{{"title": "Dentist", "date": day(2), "time": "15:00"}, {"title": "Past", "date": day(-2), "time": "15:00"},
+		{"title": "Untimed", "date": day(2)}, {"title": "Early", "date": day(2), "time": "15:00", "remind": []string{"-PT1H"}}})
+	b := open(t, node, "/list/home")
+	b.waitOwnZone()
+	b.waitDefaultReminder("")
+	b.eval("(() => {" + pushManagerJS + "})()")
+	allowNotifications(t, b)
+	b.followLink("/settings/reminders")
+	b.press("Show reminders on this device")
+	b.waitText("dialog.ask", "so does 1 coming to-do of yours")
+	b.saveScreenshot("offer")
+	b.click("dialog.ask .main")
+	b.waitDefaultReminder("PT0S")
+	waitStored(t, node, "home", "remind", "[PT0S]|<nil>|<nil>|[-PT1H]")
+}
+
+// Eve's answer leaves alone what would also ring for Ann.
+func TestOfferLeavesOthersToDos(t *testing.T) {
+	t.Parallel()
+	node, _, eve := sharedHome(t)
+	eve.send("PATCH", "/v1/preferences", `{"default_remind":""}`)
+	for _, assignee := range []string{"eve", "ann", ""} {
+		call(t, node, "POST", "/v1/lists/home/entries", object{"title": "For " + assignee, "date": day(2), "time": "15:00", "assignee": assignee})
+	}
+	eve.visit("/list/home")
+	eve.eval("(() => {" + pushManagerJS + "})()")
+	allowNotifications(t, eve)
+	eve.followLink("/settings/reminders")
+	eve.press("Show reminders on this device")
+	eve.click("dialog.ask .main")
+	waitStored(t, node, "home", "remind", "[PT0S]|<nil>|<nil>")
+}
+
+func TestImportCountsSilentToDos(t *testing.T) {
+	t.Parallel()
+	b := open(t, start(t, 1)[0], "/settings/import")
+	b.waitText(".import", "Choose a file")
+	const file = "title,date,time,remind,done\nA,%[1]s,15:00,,\nB,%[1]s,16:00,,\nRings,%[1]s,15:00,PT0S,\nUntimed,%[1]s,,,\nDone,%[1]s,15:00,,true\nPast,%[2]s,15:00,,\n"
+	b.dropFile("Trip.csv", fmt.Sprintf(file, day(2), day(-2)))
+	b.waitText(".summary", "2 coming to-dos have a time but no reminder")
+}
