@@ -74,7 +74,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 		b.others("PATCH", "/1", reopened)
 		b.others("PATCH", "/2", object{"title": "Oat milk"})
 		b.returns()
-		b.waitText(".toast.on", "Reopened or skipped meanwhile, so not ticked: Butter")
+		b.waitText("main", "Reopened or skipped meanwhile, so not ticked: Butter")
 		b.want("done", "false|true|false")
 	})
 	bins := []object{{"title": "Bins", "date": "2431-03-03", "repeat": "FREQ=DAILY"}}
@@ -82,7 +82,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 		b.toggle("Bins", 1)
 		b.others("POST", "/1/skip", object{})
 		b.returns()
-		b.waitText(".toast.on", "not ticked: Bins")
+		b.waitText("main", "not ticked: Bins")
 	})
 	run("the user's own changes drop no tick", []object{{"title": "Butter"}}, func(b shopper) {
 		for n := range 3 {
@@ -149,7 +149,7 @@ func TestWaitingShoppingChanges(t *testing.T) {
 			b.others("POST", "", item)
 		}
 		b.returns()
-		b.waitText(".toast.on", `Already on the list: jam "x" & (y)`)
+		b.waitText("main", `Already on the list: jam "x" & (y)`)
 		b.keys("u")
 		b.addLine("Last")
 		b.want("title", `Salt|Tea|Rice|Soap|🥛|jam "x" & (y)|Salt|Tea|Rice|Soap|Last`)

@@ -69,7 +69,13 @@ func (s *story) tickTodo(p *person, sees screen) { s.tick(p, slices.DeleteFunc(s
 func (s *story) tick(p *person, rows []row) {
 	if len(rows) > 0 {
 		saw, at := pick(s, rows), s.now.In(p.zone)
-		s.make(p, "tick", object{"name": saw.Name}, func(*answer) { s.todos[saw.Name].tick(saw, at) })
+		s.make(p, "tick", object{"name": saw.Name}, func(a *answer) {
+			t := s.todos[saw.Name]
+			if isChore(saw) && !t.completed.Equal(saw.Completed.Truncate(stepUnit)) {
+				s.checkTold(p, a, false)
+			}
+			t.tick(saw, at)
+		})
 	}
 }
 
@@ -140,10 +146,10 @@ func (s *story) renameSection(p *person, sees screen) {
 	})
 }
 
-// checkTold checks that the author of an impossible change of sections hears of it.
+// checkTold checks that the author of an impossible change hears of it.
 func (s *story) checkTold(p *person, a *answer, possible bool) {
 	if !possible && a.told == "" {
-		s.fail("a change of sections by %s had no effect, and the page did not say so", p.name)
+		s.fail("a change by %s had no effect, and the page did not say so", p.name)
 	}
 	if !possible {
 		a.told = ""

@@ -30,7 +30,16 @@ const items = () => entries().filter((e) => e.list === shop);
 /** The messages about changes that had no effect, by the number of the change. */
 const told: Record<number, string> = {};
 let sending = 0;
-machine.onRequest = () => (sending = pending()[0]?.n);
+let requestsLeft = Number(process.env.REQUESTS || Infinity); // until the link is cut
+let isClosed = false; // the database has nothing of what happens afterwards
+machine.onRequest = () => {
+  sending = pending()[0]?.n;
+  if (requestsLeft-- !== 0) return;
+  machine.online = false;
+  isClosed = process.env.CLOSES === "true";
+  if (isClosed) saveDatabase();
+};
+outcomeHandlers.dropped = (c, text) => (told[c.n] = text);
 outcomeHandlers.failed = (text) => (told[sending] = text);
 const confirmed: Record<number, boolean> = {};
 outcomeHandlers.made = (c, stored) => (confirmed[c.n] = Boolean(stored));
@@ -50,7 +59,7 @@ function screen() {
   const waiting = pending().map((c) => c.n);
   const stuckComments = outbox().filter((w) => w.stuck).length;
   const shopping = { items: items().toSorted((a, b) => a.id - b.id), confirmed, comments: outbox().length - stuckComments, stuckComments };
-  return { ...shopping, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
+  return { ...shopping, cut: requestsLeft < 0, connected: connected(), loaded: fullyLoaded(), todos, sections: sectionNames(list), waiting, questions: blockedChanges().map(question), told };
 }
 
 const blocked = (n: number) => blockedChanges().find((c) => c.n === n);
@@ -103,5 +112,5 @@ for await (const line of createInterface({ input: process.stdin })) {
   console.log(JSON.stringify(screen()));
 }
 await sleep(50); // the page saves its copy a moment after a change
-saveDatabase();
+if (!isClosed) saveDatabase();
 process.exit(0);

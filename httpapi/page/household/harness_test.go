@@ -69,6 +69,7 @@ type person struct {
 // screen is what a person sees of the shared lists.
 type screen struct {
 	Loaded    bool
+	Cut       bool  // the page has used up its requests
 	Todos     []row // the open ones
 	Sections  []string
 	Waiting   []int64 // the numbers of the changes in the queue
@@ -164,12 +165,13 @@ func (s *story) call(p *person, method, path string, body, out any) {
 	}
 }
 
-// openPage starts a person's page, with the database that an earlier visit has left.
-func (s *story) openPage(p *person) {
+// openPage starts a person's page, with the database that an earlier visit has left. env has more variables for device.ts.
+func (s *story) openPage(p *person, env ...string) {
 	p.page = exec.CommandContext(s.t.Context(), "node", filepath.Join(s.programs, "device.mjs"))
 	p.page.Env = append(os.Environ(), "ORIGIN=http://"+s.node.HTTP, "COOKIE="+p.cookie, "LIST="+p.list, "TZ="+p.zone.String(),
 		"DATABASE="+filepath.Join(s.dir, p.name+".json"), fmt.Sprint("NOW=", s.now.UnixMilli()), fmt.Sprint("ONLINE=", p.online),
 		fmt.Sprint("HANGS=", p.hangs))
+	p.page.Env = append(p.page.Env, env...)
 	p.page.Stderr = &p.errors
 	in, err := p.page.StdinPipe()
 	s.must(err)

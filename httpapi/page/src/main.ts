@@ -2,7 +2,7 @@
 
 import { computed, effect, flush, h } from "./base/view.ts";
 import { renameListInQueue } from "./data/changes.ts";
-import { conflictPrompts } from "./ui/conflicts.ts";
+import { conflictPrompts, droppedNote } from "./ui/conflicts.ts";
 import { openDetails, preloadDetails } from "./screens/details_loader.ts";
 import { filterScreen, searchScreen } from "./screens/search.ts";
 import { keepDraft } from "./ui/add_field.ts";
@@ -53,7 +53,7 @@ function render(): void {
   const isOpen = (list: string, id: number) => route().open?.list === list && route().open?.id === id;
   renderKeyed(sheet, computed(() => screenKey(route())), () => screenOnDemand(route()) ?? renderScreen(screenFor(route())));
   effect(() => void document.body.classList.toggle("wide", route().open !== undefined));
-  main.append(sheet, conflictPrompts((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), toastBar(main), selectionBar());
+  main.append(sheet, conflictPrompts((c) => !c.edits?.some((e) => isOpen(e.list, e.id))), droppedNote(), toastBar(main), selectionBar());
   document.body.append(sidebar(), main, panel, tabBar());
   effect(() => void main.classList.toggle("selecting", isSelecting()));
   if (navigator.maxTouchPoints > 0) loadGestures(main);

@@ -177,16 +177,22 @@ export function dbDelete(store: Store, key: string): Promise<unknown> {
   return orUndefined(transact(store, "readwrite", (s) => s.delete(key)));
 }
 
+/** dbDeleteAfter deletes a value of a queue once a promise resolves. This tab no longer reads it. */
+export function dbDeleteAfter(store: Store, key: string, first: Promise<unknown>): void {
+  queues[store]!.set(key, undefined);
+  void first.then(() => saveQueued(store, key));
+}
+
 export const dbGet = <T>(store: Store, key: string) => orUndefined(transact<T>(store, "readonly", (s) => s.get(key)));
 /** dbCount returns 1 if a key has a value, 0 if it has none, and undefined if the read fails. */
 export const dbCount = (store: Store, key: string) => orUndefined(transact(store, "readonly", (s) => s.count(key)));
 
-/** dbGetAll returns the values of a store, or none if the read fails. A value of a queue has its key in the field key. */
+/** dbGetAll returns the values of a store, or none if the read fails. A value of a queue has its key in the field key, and is left out if this tab has deleted it. */
 export async function dbGetAll<T>(store: Store): Promise<T[]> {
   const all = (await orUndefined(transact<T[]>(store, "readonly", (s) => s.getAll()))) ?? [];
   const values = queues[store];
   for (const value of values ? (all as { key?: string }[]) : []) if (value?.key && !values!.has(value.key)) values!.set(value.key, value);
-  return all;
+  return values ? all.filter((value) => values.get((value as { key: string })?.key)) : all;
 }
 
 /** setting returns a signal backed by localStorage. If that is full or blocked, the value lasts until the page closes. */

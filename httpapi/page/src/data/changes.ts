@@ -1,14 +1,16 @@
 // The queue of the user's changes. Each is shown optimistically, persisted in IndexedDB, and sent in order until the cluster stores it.
 
-import { computed, signal, until } from "../base/view.ts";
-import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, person, request } from "./client.ts";
+import { computed, effect, signal, until } from "../base/view.ts";
+import { type Reply, Unreachable, clusterVersion, knownVersion, newKey, outage, person, request, sleep } from "./client.ts";
 import { ownUids, rowKey, waitingTicks } from "./holds.ts";
 import { lineOptions } from "./line_options.ts";
 import { problemText } from "./problems.ts";
-import { type Change, type Edit, type ListEdit, type QuickAdd, asSaved, followed, hasWaited, inEffect, isLate, isTwin, listRequest, listsOf, overlayEntries, planBatch, references, renamed, uidOf, withIds, withSection } from "./queue.ts";
+import { type Change, type Edit, type ListEdit, type QuickAdd, asSaved, followed, hasWaited, inEffect, isLate, isNeeded, isTwin, listRequest, listsOf, merged, overlayEntries, planBatch, references, renamed, uidOf, withIds, withSection } from "./queue.ts";
 import { type Toggle, afterToggle, droppedTicks, isTick, isToggle, toggleOf } from "./ticks.ts";
 import { type TurnEdit, isTurnEdit } from "./turns.ts";
-import { dbDelete, dbGetAll, dbPut } from "../base/storage.ts";
+import { type OwnTags, ownTags, withOwnTags } from "./deletes.ts";
+import { nextSave } from "./snapshots.ts";
+import { dbCount, dbDelete, dbDeleteAfter, dbGetAll, dbPut } from "../base/storage.ts";
 import { oldValues } from "../base/merge.ts";
 import { adoptReminders, withDefaultReminder } from "./default_reminder.ts";
 import { preferences, renameInListOrder } from "./preferences.ts";
@@ -36,6 +38,7 @@ export const conflicts = () => blockedChanges().filter((c) => c.kind === "clash"
 export const outcomeHandlers = {
   made(_change: Change, _entry?: Entry): void {},
   failed(_text: string): void {},
+  dropped(_change: Change, _text: string): void {}, // others were first, so a part of the change was left out
   numbered(_provisional: number, _entry: Entry): void {},
 };
 
@@ -68,7 +71,8 @@ export function findEntry(list: string, id: number): Entry | undefined {
 /** pendingKeys returns the keys of the to-dos with a pending change. */
 export const pendingKeys = computed(() => new Set(pending().flatMap((c) => [uidOf(c), ...(c.edits ?? []).map((e) => e.uid ?? keyOf(e.list, e.id))])));
 
-const save = (c: Change) => void dbPut("changes", c.key, asSaved(c));
+const savedKeys = new Set<string>(); // of the changes that IndexedDB has had
+const save = (c: Change) => void dbPut("changes", c.key, asSaved(c)).then((worked) => worked && savedKeys.add(c.key));
 
 function enqueue(change: Partial<Change> & { says: string }): void {
   const c: Change = { key: newKey(), n: counter++, at: new Date().toISOString(), zone, epoch: epoch(), person, lists: listsOf(change, storedLists()), ...change };
@@ -97,9 +101,9 @@ export function editEntries(all: EntryEdit[], says: string, scope?: Change["scop
     const { id } = (provisionalUids.has(e.id) && findEntry(e.list, e.id)) || e; // it may have been stored during the edit
     const name = { list: e.list, id, ...(isOwnUid(e.uid) && { uid: e.uid }) };
     const losesSection = "to" in action && knownVersion >= 3 && !storedLists().get(action.to)?.sections?.includes(e.section!);
-    if ("op" in action) return { ...name, ...action, ...(action.op === "move" && { as: -counter++ }), ...(losesSection && { set: { section: "" } }) };
+    if ("op" in action) return { ...name, ...action, ...(action.op === "delete" && { etag: (storedEntry(e.list, id) ?? e).etag ?? "" }), ...(action.op === "move" && { as: -counter++ }), ...(losesSection && { set: { section: "" } }) };
     const set = withDefaultReminder(e, action.set, preferences().default_remind);
-    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(isTick(set) && { seen: e.rev || 1 }), ...(set.done && e.repeat && { occurrence: e.completed ?? "" }) };
+    return { op: "patch", ...name, set, old: scope === "series" ? undefined : oldValues(e, set), etag: e.etag, ...(isTick(set) && { seen: e.rev || 1 }), ...((set.done || scope === "occurrence") && e.repeat && { occurrence: e.completed ?? "" }) };
   });
   if (edits.length < all.length) outcomeHandlers.failed(texts.readOnly);
   enqueueBatches(edits, says, { scope, ...more });
@@ -168,6 +172,12 @@ export function dequeue(c: Change): void {
   void dbDelete("changes", c.key);
 }
 
+/** settle removes a stored change from the queue. IndexedDB keeps it until the copy has its result, so an offline start shows one of both. */
+function settle(c: Change): void {
+  setQueue(queue().filter((other) => other.key !== c.key));
+  dbDeleteAfter("changes", c.key, nextSave());
+}
+
 /** drop removes a change that had no effect, and the undo that waits for it. */
 function drop(c: Change): void {
   for (const other of queue()) if (other.key === c.key || other.undo === c.key) dequeue(other);
@@ -195,13 +205,38 @@ export function retry(blocked: Change): void {
   dequeue(c); // last, so that closing the page in between loses nothing
 }
 
+/** forgetIfGone forgets a change that another tab has sent, undone or discarded, and reports whether it did. A failed read proves nothing. */
+async function forgetIfGone(c: Change): Promise<boolean> {
+  const count = savedKeys.has(c.key) && (await Promise.race([dbCount("changes", c.key), sleep(1000)]));
+  if (count !== 0 || isNeeded(c, queue())) return false;
+  dequeue(c);
+  return true;
+}
+
+/** takeUpSaved queues the saved changes that this tab lacks: those of earlier visits and of other tabs. */
+async function takeUpSaved(): Promise<void> {
+  const saved = (await dbGetAll<Change>("changes")).filter((c) => (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
+  for (const c of saved) {
+    savedKeys.add(c.key);
+    for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
+    if (c.isSpare) c.body = c.isSpare = undefined;
+  }
+  if (saved.length) setQueue(merged(queue(), saved));
+}
+
+/** followOtherTabs brings the queue in line with the saved one. The send loop checks its own change. */
+async function followOtherTabs(): Promise<void> {
+  await takeUpSaved();
+  for (const c of queue().toReversed()) if (c !== pending()[0]) await forgetIfGone(c);
+  void sendQueue();
+}
+
 /** resumeQueue loads the changes left by an earlier visit. It sends none before the page knows whether a backup was restored. */
 export async function resumeQueue(known?: Promise<unknown>): Promise<void> {
-  const saved = (await dbGetAll<Change>("changes")).filter((c) => c && c.key && (c.person ?? person) === person && !queue().some((o) => o.key === c.key)).sort((a, b) => a.n - b.n);
-  for (const c of saved) for (const uid of [c.typed && uidOf(c), ...(c.edits ?? []).map((edit) => edit.uid)]) if (uid) ownUids.add(uid);
-  for (const c of saved) if (c.isSpare) c.body = c.isSpare = undefined;
-  if (saved.length) setQueue([...saved, ...queue()]);
+  await takeUpSaved();
   void Promise.resolve(known).then(() => ((sending = false), sendQueue()));
+  document.addEventListener("visibilitychange", () => document.hidden || followOtherTabs());
+  effect(() => void (connected() && followOtherTabs()));
 }
 
 const timeout = 10_000; // ms for one request; after that the queue waits for the stream to connect
@@ -245,6 +280,8 @@ function lateQuery(c: Change, separator: string): string {
 
 /** sendOne sends a change. wasHeld says that it stood behind another request. */
 async function sendOne(c: Change, wasHeld: boolean): Promise<void> {
+  if ((wasHeld || hasWaited(c, Date.now())) && (await forgetIfGone(c))) return takeUpSaved(); // it may have a new key
+  if (!queue().includes(c)) return;
   if (predatesRestore(c)) return c.undo ? dequeue(c) : blockAfterRestore(c);
   if (c.undo) {
     if (c.rev === undefined) return dequeue(c), outcomeHandlers.failed(t.cannotUndo(c.says));
@@ -322,7 +359,8 @@ async function sendQuickAdd(c: Change, typed: QuickAdd): Promise<void> {
   }
   if (reply.status !== 409 || (reason ? reason !== "uid_taken" : !detail?.endsWith("that uid"))) return handleReply(c, reply); // older nodes give no reason
   number([[-c.n, current ?? storedEntries().find((e) => e.uid === uidOf(c))]]); // an earlier attempt succeeded
-  dequeue(c);
+  if (current) putEntry(current);
+  settle(c);
 }
 
 async function sendListEdit(c: Change, whole: ListEdit): Promise<void> {
@@ -350,8 +388,9 @@ async function sendListEdit(c: Change, whole: ListEdit): Promise<void> {
 /** prepareBatch merges the edits with the current to-dos and builds the request body. It returns false if nothing is left to send. */
 function prepareBatch(c: Change): boolean {
   const find = ({ uid, list, id }: Edit) => storedEntry(list, id) ?? (uid ? storedEntries().find((e) => e.uid === uid) : undefined);
-  const { commands, edits, clashes } = planBatch(c.edits!, find, knownVersion, Boolean(c.instead));
+  const { commands, edits, clashes, overtaken } = planBatch(c.edits!, find, knownVersion, Boolean(c.instead));
   for (const edit of clashes) enqueue({ says: c.says, scope: c.scope, stuck: "clash", kind: "clash", edits: [edit] });
+  for (const e of overtaken) outcomeHandlers.dropped(c, texts.overtaken(e.title));
   if (commands.length) update(c, { edits, body: { commands } });
   return commands.length > 0;
 }
@@ -368,7 +407,7 @@ async function handleReply(c: Change, reply: Reply): Promise<void> {
       if (predatesRestore(c, problem?.current?.etag?.split(".")[0])) return blockAfterRestore(c);
       holdTicked([problem?.current]);
       if (problem?.current) putEntry(problem.current);
-      return resend(c);
+      return c.edits?.[failedCommandIndex(problem)]?.op === "delete" ? handleOutdatedDelete(c, problem) : resend(c);
     case 410:
       if (problem?.code === "moved" && problem.current && c.edits) {
         const { current } = problem;
@@ -426,6 +465,15 @@ function resendWithout(c: Change, at: number): void {
   else drop(c);
 }
 
+/** handleOutdatedDelete drops the delete of a to-do that somebody else has changed. One that has not waited is sent again without its condition. */
+function handleOutdatedDelete(c: Change, problem?: Problem): void {
+  const at = failedCommandIndex(problem);
+  if (!hasWaited(c, Date.now())) return resend({ ...c, edits: c.edits!.with(at, { ...c.edits![at], etag: undefined }) });
+  if (!isUndone(c)) outcomeHandlers.dropped(c, texts.deleteDropped(problem?.current?.title ?? c.says));
+  if (c.edits!.length === 1) rememberForUndo(c.says, { revert() {} }); // otherwise Undo would take back the change before it
+  resendWithout(c, at);
+}
+
 /** resend queues a change under a new idempotency key, because its body will differ. */
 function resend(c: Change): void {
   const key = newKey();
@@ -449,6 +497,18 @@ function seeToggle(toggle: Toggle, isLater: (c: Change) => boolean): void {
 const otherTabs = new BroadcastChannel("toggles");
 otherTabs.onmessage = ({ data }: MessageEvent<Toggle>) => seeToggle(data, (c) => c.at > data.at);
 
+/** seeOwnTags keeps the user's own change from dropping the deletes that were made after it. */
+function seeOwnTags(tags: OwnTags): void {
+  for (const c of queue()) {
+    const named = followed(c, storedLists());
+    const now = withOwnTags(named, tags);
+    if (now !== named && !c.body) update(c, now);
+  }
+}
+
+const tagsOfOtherTabs = new BroadcastChannel("etags");
+tagsOfOtherTabs.onmessage = ({ data }: MessageEvent<OwnTags>) => seeOwnTags(data);
+
 function handleSuccess(c: Change, reply: Reply): void {
   const rev = Number(reply.header("Todod-Rev"));
   const result = reply.body as (Entry & { results?: Item[] }) | undefined;
@@ -466,18 +526,22 @@ function handleSuccess(c: Change, reply: Reply): void {
     seeToggle(toggle, () => true);
     otherTabs.postMessage(toggle);
   }
+  const results = c.whole?.section ? storedEntries() : items.flatMap((item) => item.entry ?? []);
+  const tags = ownTags(c, results.filter((e) => e.rev === rev));
+  seeOwnTags(tags);
+  tagsOfOtherTabs.postMessage(tags);
   for (const later of queue()) if (later !== c && adoptReminders(later, items)) update(later, {});
   const undoing = queue().find((other) => other.undo === c.key);
   const undoable = rev && !c.whole?.set?.name;
   if (undoing && undoable) update(undoing, { rev });
   else if (undoable && !c.undo) undoStack.push({ ...c, rev, body: undefined });
-  if (rev) dequeue(c);
+  if (rev) settle(c);
   else drop(c);
   if (undoing) return;
   const dropped = droppedTicks(c, items, rev);
   if (dropped.length === 0) return outcomeHandlers.made(c, items[0]?.entry);
   if (!rev) rememberForUndo(c.says, { revert() {} }); // otherwise Undo would take back the change before it
-  outcomeHandlers.failed(texts.tickDropped(dropped.length > 1 ? t.toDo(dropped.length) : dropped[0].title));
+  outcomeHandlers.dropped(c, texts.tickDropped(dropped.map((e) => e.title).join(", ")));
 }
 
 /** storePosition keeps a moved to-do in its new position until the list's order is read again. */

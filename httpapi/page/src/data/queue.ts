@@ -15,9 +15,9 @@ export interface Edit {
   uid?: string; // of a to-do that this page added
   set?: Fields & { uid?: string; parent_of?: number }; // only an add has these two
   old?: Fields;
-  etag?: string; // of the to-do that the user saw
+  etag?: string; // of the to-do that the user saw. A delete has "" until its to-do is stored. See deletes.ts
   seen?: number; // of a tick: the rev that the user saw. See ticks.ts
-  occurrence?: string; // of a tick or a TurnEdit: when the user saw the repeating to-do last completed, "" for never
+  occurrence?: string; // of a tick, a postponement or a TurnEdit: when the user saw the repeating to-do last completed, "" for never
   place?: Place;
   to?: string;
   as?: number; // of a move or an add: the provisional id
@@ -317,6 +317,25 @@ export function withIds(c: Change, ids: Map<number | undefined, number>): Change
   return { ...c, typed: replace(c.typed), edits };
 }
 
+/** merged adds the saved changes of other tabs and visits to a queue, by the time at which each was made. Both keep their order. */
+export function merged(queue: Change[], saved: Change[]): Change[] {
+  const all = [...queue];
+  let at = queue.findLastIndex((c) => c.body) + 1; // a request is under way
+  for (const c of saved) {
+    while (at < all.length && all[at].at < c.at) at++;
+    all.splice(at++, 0, c);
+  }
+  return all;
+}
+
+/** isNeeded reports whether another change of a queue undoes c, or names a to-do that c adds or moves. */
+export function isNeeded(c: Change, queue: Change[]): boolean {
+  const ids = new Set([-c.n, ...(c.edits ?? []).flatMap((edit) => edit.as ?? [])]);
+  return queue.some(
+    (other) => other.undo === c.key || (other !== c && references(other).some((id) => ids.has(id ?? 0))),
+  );
+}
+
 /** hasWaited reports whether a change was not sent at once. */
 export const hasWaited = (c: Change, now: number): boolean => now - Date.parse(c.at) > 1000;
 
@@ -351,6 +370,7 @@ export interface Plan {
   commands: object[];
   edits: Edit[];
   clashes: Edit[]; // fields that others changed too
+  overtaken: Entry[]; // repeating to-dos that have left the occurrence which an edit ticks, skips or postpones
 }
 
 /**
@@ -363,7 +383,7 @@ export function planBatch(
   version = 0,
   isSuggestion = false,
 ): Plan {
-  const plan: Plan = { commands: [], edits: [], clashes: [] };
+  const plan: Plan = { commands: [], edits: [], clashes: [], overtaken: [] };
   const patched = new Set<string>();
   for (const edit of edits) {
     const current = edit.op === "add" ? undefined : find(edit);
@@ -372,6 +392,7 @@ export function planBatch(
     if (isTurnEdit(edit)) {
       const outcome = current ? turnOutcome(edit, current) : "send";
       if (outcome === "clash") plan.clashes.push({ op: "patch", list, id, set: edit.set });
+      if (outcome === "needless" && op === "skip" && current) plan.overtaken.push(current);
       if (outcome !== "send") continue;
       const { etag } = current ?? edit;
       const named = op === "reopen" ? { completed: edit.occurrence } : { if_match: etag && `"${etag}"` };
@@ -381,12 +402,17 @@ export function planBatch(
     }
     if (op !== "patch") {
       plan.edits.push(edit);
-      plan.commands.push(op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to });
+      const guard = op === "delete" && edit.etag && { if_match: `"${edit.etag}"` };
+      plan.commands.push(op === "add" ? { op, list, ...edit.set } : { op, list, id, place, to, ...guard });
       continue;
     }
     const mine = edit.set ?? {};
     const { set, conflict } = current && old ? merge(current, mine, old, edit.occurrence) : { set: mine, conflict: {} };
-    if (Object.keys(conflict).length) plan.clashes.push({ op, list, id, set: conflict });
+    const hasPassed = current && old && edit.occurrence !== undefined && !same(current.completed, edit.occurrence);
+    const isOvertaken = hasPassed && (mine.done || "date" in conflict);
+    if (isOvertaken) plan.overtaken.push(current);
+    if (Object.keys(conflict).length && !(isOvertaken && !mine.done))
+      plan.clashes.push({ op, list, id, set: conflict });
     if (isSuggestion) set.done = false;
     if (Object.keys(set).length === 0) continue;
     const etag = old && !patched.has(keyOf(list, id)) && (current ?? edit).etag;

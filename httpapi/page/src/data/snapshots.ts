@@ -8,11 +8,12 @@ import { addDays, today } from "../base/dates.ts";
 import { difference } from "../base/groups.ts";
 import { dbDelete, dbGet, dbPut } from "../base/storage.ts";
 import type { Entry } from "../base/types.ts";
-import { effect } from "../base/view.ts";
+import { effect, signal } from "../base/view.ts";
 import { newKey } from "./client.ts";
 import { preferences } from "./preferences.ts";
 import { route } from "./route.ts";
 import {
+  fullyLoaded,
   isValidSnapshot,
   keyOf,
   lastEventId,
@@ -22,6 +23,7 @@ import {
   storedPosition,
   takeSnapshot,
 } from "./store.ts";
+import { connected, lastHeard } from "./stream.ts";
 
 const maxRecent = 1000; // to-dos; a smaller store, or one with more changes, is saved whole
 const firstRows = 100; // of each of the two screens
@@ -44,12 +46,24 @@ interface First extends Snapshot {
 let mayHaveFirst = true;
 let whole: Whole | undefined; // the last one that this tab read or wrote
 
+const savedAt = signal(0);
+
+/** currentAt returns when the store was last current, in ms since 1970. It is 0 if that is unknown. */
+export const currentAt = (): number => lastHeard || savedAt();
+
+const awaitingSave = signal<(() => void)[]>([]);
+
+/** nextSave resolves after the next attempt to save the store, whether or not that works. */
+export const nextSave = (): Promise<void> => new Promise((resolve) => awaitingSave.set([...awaitingSave(), resolve]));
+
 /** readSnapshot returns the saved store, or undefined if there is no valid one. */
 export async function readSnapshot(): Promise<Snapshot | undefined> {
   const [all, recent] = await Promise.all([dbGet<Whole>("picture", "all"), dbGet<Recent>("picture", "recent")]);
   if (!all || !isValidSnapshot(all)) return undefined;
   whole = all;
+  savedAt.set(all.at ?? 0);
   if (!recent || recent.id !== all.id || !isValidSnapshot(recent) || !Array.isArray(recent.gone)) return all;
+  savedAt.set(recent.at ?? 0);
   const gone = new Set(recent.gone);
   const entries = all.entries.filter((e) => !gone.has(keyOf(e.list, e.id))).concat(recent.entries);
   return { ...recent, entries, places: [...new Map([...all.places, ...recent.places])] };
@@ -93,7 +107,7 @@ function changesSince(saved: Whole, now: Snapshot): Recent | undefined {
 }
 
 async function write(): Promise<void> {
-  const now = { ...takeSnapshot(lastEventId), preferences: preferences() };
+  const now = { ...takeSnapshot(lastEventId), at: currentAt(), preferences: preferences() };
   const recent = whole && changesSince(whole, now);
   if (recent) {
     const [before] = await Promise.all([dbGet<Recent>("picture", "recent"), dbPut("picture", "recent", recent)]);
@@ -110,18 +124,24 @@ export function saveSnapshots(): void {
   const save = (): void => {
     clearTimeout(timer);
     timer = 0;
-    void write();
+    const covered = awaitingSave().splice(0);
     writeFirstRows();
+    void write().finally(() => {
+      for (const resolve of covered) resolve();
+    });
   };
   effect(() => {
     storedLists();
     preferences();
+    fullyLoaded();
+    awaitingSave();
     const wait = storedEntries().length / 5; // ms: 2 s for 10,000 to-dos
     timer ||= window.setTimeout(save, wait);
   });
   document.addEventListener("visibilitychange", async () => {
     if (!document.hidden) return;
-    if (timer) save();
+    if (timer || connected())
+      save(); // that records how current the copy is
     else writeFirstRows(); // another list may be open by now
     // A tab of release 0.2.0 replaces "all" and leaves "recent", so write does not notice it.
     if (storedEntries().length <= maxRecent || (await dbGet<Whole>("picture", "all"))?.id) return;

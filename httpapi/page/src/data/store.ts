@@ -191,6 +191,7 @@ export function dropEntries(test: (e: Entry) => boolean): void {
 /** reload reads everything again, after a restore or a long disconnection. The old rows stay until then, because the link may hang. */
 export async function reload(isOld = (_: Entry): boolean => true): Promise<void> {
   resetMinIndex();
+  resumedLists = undefined;
   const now = await readPosition();
   const [epochNow, rev] = now.split(".");
   if (epochNow !== epoch()) { // no revision compares with those of another epoch
@@ -317,6 +318,8 @@ function applyToEntry(item: Item, isOwnUid: (uid?: string) => boolean): void {
 /** A Snapshot is the store as saved in IndexedDB for the next visit. */
 export interface Snapshot {
   complete?: boolean; // it has all open to-dos
+  known?: string[]; // of one that was saved during a catch-up: the lists whose open to-dos it has
+  at?: number; // when it was last current, in ms since 1970
   preferences?: Preferences;
   last: string;
   lists: List[];
@@ -324,9 +327,14 @@ export interface Snapshot {
   places: [string, number][];
 }
 
+let resumedLists: string[] | undefined;
+
+/** setResumedLists names the lists that came with a snapshot. Until the others are read, the next snapshot has only these whole. */
+export const setResumedLists = (names: Set<string>) => void (resumedLists = [...names]);
+
 export function takeSnapshot(at: string): Snapshot {
   const since = new Date(Date.now() - 86_400_000).toISOString(); // for "done today"
-  return { complete: fullyLoaded(), last: at, lists: [...storedLists().values()], entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries), places: [...positions] };
+  return { complete: fullyLoaded(), known: fullyLoaded() ? undefined : resumedLists, last: at, lists: [...storedLists().values()], entries: [...entries.values()].filter((e) => !e.done || e.completed! > since).slice(0, maxEntries), places: [...positions] };
 }
 
 /** isValidSnapshot reports whether a saved snapshot has the expected shape. */
@@ -342,7 +350,7 @@ export function canResumeFrom(snap: Snapshot, position = lastEventId): boolean {
   const [[epochNow, now], [epochThen, then]] = [position.split("."), snap.last.split(".")];
   const names = new Map([...storedLists().values()].map((l) => [l.id, l.name]));
   const keptItsName = ({ id, name }: List) => (storedLists().has(name) ? storedLists().get(name)!.id === id : id && !names.has(id));
-  return Boolean(snap.complete) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.every(keptItsName);
+  return Boolean(snap.complete || snap.known) && epochNow === epochThen && Number(now) - Number(then) < maxMissed && snap.lists.every(keptItsName);
 }
 
 let resumed: Promise<unknown> | undefined;

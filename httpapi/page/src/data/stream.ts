@@ -18,6 +18,9 @@ export interface ChangeEvent {
 /** Whether the event stream is open. */
 export const connected = signal(false);
 
+/** When the stream last delivered anything, in ms since 1970; 0 before that. */
+export let lastHeard = 0;
+
 interface Subscriber {
   lastEventId(): string; // where to resume
   onEvent(change: ChangeEvent | undefined, id: string): void; // an id without a change only advances the position
@@ -86,6 +89,7 @@ export function subscribe(subscriber: Subscriber): void {
         clearTimeout(watchdog);
         if (batch.some((line) => line.startsWith("data:"))) await steady();
         batch.forEach(parseLine);
+        lastHeard = Date.now();
         resetWatchdog();
       }
       return true;

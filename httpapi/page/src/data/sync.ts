@@ -29,6 +29,7 @@ import {
   resumeFrom,
   type Snapshot,
   setLastEventId,
+  setResumedLists,
   storedLists,
 } from "./store.ts";
 import { connected, subscribe } from "./stream.ts";
@@ -72,7 +73,9 @@ async function insist<T>(read: () => Promise<T>): Promise<T> {
 
 /** newLists returns the Rest of a snapshot from which the stream resumes. Call it before the stream changes the lists. */
 function newLists(saved: Snapshot): Rest {
-  const known = new Set(saved.lists.map((l) => l.name).filter((name) => storedLists().has(name)));
+  const names = saved.known ?? saved.lists.map((l) => l.name);
+  const known = new Set(names.filter((name) => storedLists().has(name)));
+  setResumedLists(known);
   return () => readNewLists(saved, known);
 }
 
@@ -132,7 +135,10 @@ async function fromCopy(listener: Listener): Promise<Rest> {
   const saved = await shown;
   await token;
   listener.subscribed();
-  return insist(() => check(saved)).finally(release);
+  const rest = await insist(() => check(saved));
+  saveSnapshots();
+  release();
+  return rest;
 }
 
 /** synchronize sends the changes of an earlier visit and follows the cluster's. It resolves when all open to-dos are loaded. */
@@ -161,5 +167,5 @@ export async function synchronize(start: InitialData, listener: Listener): Promi
     await readDone(today(), zone);
   });
   isCatchingUp.set(false);
-  saveSnapshots();
+  if (start.last) saveSnapshots(); // before now, the document's few rows would have replaced a whole copy
 }

@@ -4,12 +4,13 @@ import { t } from "../base/messages.ts";
 import { dbGetAll, deleteDatabase, leave } from "../base/storage.ts";
 import { until } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
-import { authHeader, currentNode, personHeader, request, sleep } from "../data/client.ts";
+import { attemptTimeout, authHeader, currentNode, personHeader, request, sleep } from "../data/client.ts";
 import { unsubscribe } from "../data/push.ts";
 
 /** endSession ends the session at the page's own node or, if that is down, at another. It returns that node's origin, or "". */
 async function endSession(): Promise<string> {
-  const own = await fetch("/v1/session", { method: "DELETE", headers: personHeader() }).catch(() => undefined); // authenticated by the cookie
+  const init = { method: "DELETE", headers: personHeader(), signal: AbortSignal.timeout(attemptTimeout) };
+  const own = await fetch("/v1/session", init).catch(() => undefined); // authenticated by the cookie
   if (own?.status === 204 || own?.status === 401) return location.origin;
   const other = authHeader().Authorization
     ? await request("DELETE", "/v1/session", { timeout: 3000 }).catch(() => undefined)

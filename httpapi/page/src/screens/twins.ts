@@ -5,7 +5,7 @@ import type { Entry } from "../base/types.ts";
 import { blockedChanges, dequeue, outcomeHandlers, pending, rememberForUndo } from "../data/changes.ts";
 import { get, Unreachable } from "../data/client.ts";
 import type { Waiting } from "../data/outbox.ts";
-import { type Change, followed, isTwin, type QuickAdd, references, uidOf } from "../data/queue.ts";
+import { type Change, followed, isNeeded, isTwin, type QuickAdd, uidOf } from "../data/queue.ts";
 import { storedLists } from "../data/store.ts";
 import { hasDetails } from "../data/suggestions.ts";
 
@@ -37,10 +37,9 @@ export async function dropIfTwin(c: Change): Promise<void> {
   if (!twin || twins.some((e) => e.uid === uid)) return; // an earlier attempt may have stored it
   const comments = await dbGetAll<Waiting>("outbox");
   const queue = [...pending(), ...blockedChanges()];
-  const isNeeded = queue.some((other) => other.undo === c.key || references(other).includes(-c.n));
-  if (isNeeded || !queue.includes(c) || comments.some((w) => w?.to?.uid === uid)) return;
+  if (isNeeded(c, queue) || !queue.includes(c) || comments.some((w) => w?.to?.uid === uid)) return;
   outcomeHandlers.numbered(-c.n, twin);
   dequeue(c);
   rememberForUndo(c.says, { revert(): void {} }); // otherwise Undo would take back the change before it
-  outcomeHandlers.failed(words.twin(twin.title));
+  outcomeHandlers.dropped(c, words.twin(twin.title));
 }

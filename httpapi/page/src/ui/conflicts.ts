@@ -7,6 +7,7 @@ import type { Fields } from "../base/types.ts";
 import { type Child, effect, h } from "../base/view.ts";
 import { changedBy } from "../data/changed_by.ts";
 import { blockedChanges, type Change, dequeue, findEntry, retry } from "../data/changes.ts";
+import { dropped, loadDropped, setDropped } from "../data/dropped.ts";
 import { displayName } from "../data/names.ts";
 import type { Edit } from "../data/queue.ts";
 import { entryPath } from "../data/route.ts";
@@ -67,6 +68,19 @@ function conflictPrompt(c: Change): HTMLElement {
   if (c.kind === "lost") return prompt(c, t.deletedElsewhere, t.letGo, t.putBackChanged, line(c.says), typedText(c));
   if (c.kind === "backup") return prompt(c, t.restored, t.discard, t.retry, line(c.says), typedText(c));
   return prompt(c, t.failed, t.discard, t.retry, line(`${c.says}: ${c.stuck}`), typedText(c));
+}
+
+/** droppedNote names the waiting changes that were dropped, until the user closes it. */
+export function droppedNote(): HTMLElement {
+  const box = h("div", { class: "conflicts dropped", role: "status" });
+  const heading = h("h3", {}, TEXTS("queue").dropped);
+  const close = h("button", { onclick: () => setDropped([]) }, t.Close);
+  effect(() => {
+    const lines = dropped().map((text) => line(text));
+    box.replaceChildren(...(lines.length ? [h("section", { class: "conflict" }, heading, ...lines, close)] : []));
+  });
+  void loadDropped();
+  return box;
 }
 
 /** conflictPrompts shows a prompt for each blocked change that passes the filter. */

@@ -1,22 +1,30 @@
 // The strip above the rows that explains why changes wait, and the mark on rows that may be out of date.
 
+import { dayAt, dayText, timeOf } from "../base/dates.ts";
 import { t } from "../base/messages.ts";
 import { storageError } from "../base/storage.ts";
 import { h, icon } from "../base/view.ts";
 import { pending } from "../data/changes.ts";
 import { nodeName, outage, signInAt } from "../data/client.ts";
 import { unsentComments } from "../data/comment_counts.ts";
+import { currentAt } from "../data/snapshots.ts";
 import { connected } from "../data/stream.ts";
 import { isCatchingUp } from "../data/sync.ts";
 import { members, pendingLongerThan } from "./cluster.ts";
 import "./offline_strip.css";
+
+/** age says when the rows were last current. */
+function age(): string {
+  const at = new Date(currentAt());
+  return currentAt() ? ` ${t.asOf({ day: dayText(dayAt(at.toISOString())), time: timeOf(at) })}` : "";
+}
 
 function warning(): string {
   const waiting = pendingLongerThan(1000) ? pending().length : 0;
   if (storageError() && waiting + unsentComments()) return storageError();
   const all = members().length;
   if (outage() === "minority") return t.minority({ needed: Math.floor(all / 2) + 1, all });
-  return outage() === "offline" ? t.offline(waiting + unsentComments()) : "";
+  return outage() === "offline" ? t.offline(waiting + unsentComments()) + age() : "";
 }
 
 export function offlineStrip(): HTMLElement {

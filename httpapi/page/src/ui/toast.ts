@@ -2,7 +2,8 @@
 
 import { effect, h, signal } from "../base/view.ts";
 import { get, knownVersion } from "../data/client.ts";
-import type { Edit } from "../data/queue.ts";
+import { dropped, setDropped } from "../data/dropped.ts";
+import { type Edit, hasWaited } from "../data/queue.ts";
 import { openEntry, route } from "../data/route.ts";
 import { type Change, editEntries, findEntry, outcomeHandlers, undo } from "../data/changes.ts";
 import { due, dueText, fullDay, zone } from "../base/dates.ts";
@@ -31,6 +32,7 @@ export function toast(text: string, key?: string, offer?: Toast["offer"]): void 
 }
 
 outcomeHandlers.failed = (text) => toast(text);
+outcomeHandlers.dropped = (change, text) => (hasWaited(change, Date.now()) ? setDropped([...dropped(), text]) : toast(text));
 outcomeHandlers.numbered = (provisional, e) => {
   const typing = document.activeElement?.matches("aside textarea, aside input"); // another address renders the panel again
   if (route().open?.id === provisional && !typing) openEntry(e.list, e.id);
