@@ -64,7 +64,7 @@ func (s *sim) passHours(hours int, each func()) {
 }
 
 // A day after a photo was deleted permanently, no log has its bytes, and a node that joins does not get them through its log.
-// Restarts and a member that is down do not delay that.
+// Restarts do not delay that. A member that is down delays it until its return.
 func TestDeletedBytesLeaveTheLog(t *testing.T) {
 	for _, restarts := range []bool{false, true} {
 		t.Run(fmt.Sprint("restarts=", restarts), func(t *testing.T) {
@@ -92,6 +92,7 @@ func TestDeletedBytesLeaveTheLog(t *testing.T) {
 				})
 				if !restarts {
 					s.mustStart("n3", nil)
+					time.Sleep(10 * time.Second)
 				}
 				s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
 				s.awaitWrite("n4")
@@ -106,8 +107,38 @@ func TestDeletedBytesLeaveTheLog(t *testing.T) {
 	}
 }
 
+// A node that was off for days and missed a few to-dos needs no snapshot, whichever member leads at its return.
+func TestNodeThatWasOffCatchesUpByTheLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSim(t)
+		s.markEvery = time.Second
+		s.startCluster(3)
+		s.addRoundRobin(3)
+		s.settle()
+		away := s.followers()[0]
+		next := s.groupOf(away).raft().LastIndex() + 1
+		s.crash(away)
+		s.addAtLeader(12)
+		s.passHours(48, func() {})
+		for _, id := range s.running() {
+			if s.groupOf(id).Compacted(next) {
+				t.Errorf("%s no longer has log entry %d, which %s lacks", id, next, away)
+			}
+		}
+
+		s.mustStart(away, nil)
+		s.check()
+		if sent := s.leader().group().hooks().SnapshotsSent(away); len(sent) != 0 {
+			t.Errorf("got %d snapshots, want none", len(sent))
+		}
+		for _, id := range s.ids {
+			s.await("the old entries of "+id+" to expire", func() bool { return s.groupOf(id).Compacted(next) })
+		}
+	})
+}
+
 // A day after a restore, neither the log nor a staged backup has the bytes of a photo that the next restore dropped. That also
-// holds beside a member that is down, and at a follower that restarted and so has forgotten that the restore was applied.
+// holds at a follower that restarted and so has forgotten that the restore was applied. A member that is down delays it until its return.
 func TestRestoredBytesLeaveTheFolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSim(t)
@@ -132,9 +163,11 @@ func TestRestoredBytesLeaveTheFolder(t *testing.T) {
 			t.Fatalf("the photo is only in %q", found)
 		}
 		s.passHours(24, func() {})
-		s.wantStagedDeleted(true)
+		s.wantStagedDeleted(false)
 		s.mustStart(away, nil)
 		s.check()
+		s.passHours(24, func() {})
+		s.wantStagedDeleted(true)
 		for _, id := range s.ids {
 			if found := s.filesWithPrivateText(id); found != nil {
 				t.Errorf("%s has the photo in %q", id, found)

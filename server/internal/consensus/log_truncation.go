@@ -8,21 +8,17 @@ import (
 	"todod/server/internal/tick"
 )
 
-// returnGrace is how long after its start a node keeps old entries for members that lack them.
-const returnGrace = time.Minute
-
 // truncateLog makes Raft take a snapshot and truncate the log when the log gets long, or has old entries. A snapshot costs
 // a replica flush. Raft's own threshold is not used. It counts from zero after each restart, so a node that restarts often
 // would never reach it.
 func (g *Group) truncateLog() {
-	began := time.Now()
 	for tried := uint64(0); tick.Wait(g.ctx, tick.Until(compactEvery)); {
 		first, err1 := g.logs.FirstIndex()
 		last, err2 := g.logs.LastIndex()
 		if err1 != nil || err2 != nil {
 			continue // reported by the log itself
 		}
-		long, keep := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.expired(began)
+		long, keep := last-first >= g.cfg.TrailingLogs+g.cfg.SnapshotEntries || g.logs.Fresh() >= snapshotBytes, g.expired()
 		if !long && keep == 0 || last == tried || g.holdsLog() {
 			continue
 		}
@@ -47,13 +43,13 @@ func (g *Group) truncateLog() {
 }
 
 // expired returns the index before which the log is deleted for its age, or 0. So it does not keep what was deleted permanently.
-// After the whole cluster was off, members that return a little later still get the entries instead of a snapshot.
-func (g *Group) expired(began time.Time) uint64 {
+// Nothing expires while a member lacks some of it. That member would need a snapshot, for which its disk or its link may be too small.
+func (g *Group) expired() uint64 {
 	keep := g.logs.Expired()
 	if applied, _ := g.replica.Applied(); keep == 0 || applied < keep {
 		return 0
 	}
-	if some, _ := g.Lagging(keep); some && time.Since(began) < returnGrace {
+	if some, _ := g.Lagging(keep); some {
 		return 0
 	}
 	return keep
