@@ -2,8 +2,12 @@ package server
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
+
+	"todod/fsm"
+	"todod/server/joining"
 )
 
 // Members restart at new addresses. A member that reaches one peer finds the rest. They elect a leader within 10 seconds, and the
@@ -84,5 +88,63 @@ func TestMembersLearnAddressesFromPeers(t *testing.T) {
 		})
 		s.mustAdd("n5", 1)
 		s.check()
+	})
+}
+
+// moveUnannounced restarts a member at a new host and makes a node lead. It then puts the member's old addresses back into the log,
+// as they are until the member has announced the new ones.
+func (s *sim) moveUnannounced(id, host, leader string) {
+	s.t.Helper()
+	old := s.node(id).joinRequest()
+	s.crash(id)
+	s.move(map[string]string{id: host})
+	s.mustStart(id, nil)
+	s.await(leader+" to lead, and to reach "+id, func() bool {
+		_ = s.groupOf(leader).Transfer(s.t.Context(), leader) // the condition shows the result
+		m, _, _ := s.groupOf(leader).replica.Member(id)
+		return s.leader() == s.node(leader) && m.Raft == host+":70"
+	})
+	if err := s.groupOf(leader).AddMember(s.t.Context(), old); err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// A new node may take the addresses that a member has left, also before the log says so.
+func TestJoinAtTheFormerAddressOfAMember(t *testing.T) {
+	for name, leave := range map[string]func(*sim){
+		"the leader has moved": func(s *sim) { s.moveUnannounced("n2", "x2", "n2") },
+		"a follower has moved": func(s *sim) { s.moveUnannounced("n2", "x2", "n1") },
+		"a follower is still on its way": func(s *sim) {
+			s.isolate("n2") // no connection is closed, so it counts as alive for a while
+			s.move(map[string]string{"n2": "x2"})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withCluster(t, 3, func(t *testing.T, s *sim) {
+				leave(s)
+				s.host["n4"] = "n2"
+				s.net.reroute("n2:70", "n4:70")
+				s.mustStart("n4", func(c *Config) { c.Join = []string{"n1:80"} })
+				n4 := s.node("n4")
+				s.await("an answer to n4", func() bool { return n4.Err() != nil || n4.group() != nil })
+				if why := n4.Err(); why != nil {
+					t.Fatalf("n4 exited with %d: %s", why.Code, why.Reason)
+				}
+				s.net.heal()
+				s.awaitVoters(4)
+				s.mustAdd("n4", 1)
+				s.check()
+			})
+		})
+	}
+}
+
+func TestJoinAtTheNewAddressOfTheLeaderIsRefused(t *testing.T) {
+	withCluster(t, 3, func(t *testing.T, s *sim) {
+		s.moveUnannounced("n2", "x2", "n2")
+		req := joining.Request{ID: "n4", Folder: "folder", HTTP: "n4:80", Raft: "x2:70", Reads: fsm.MaxVersion}
+		if err := s.groupOf("n2").AddMember(t.Context(), req); err == nil || !strings.Contains(err.Error(), "node n2 already has") {
+			t.Errorf("got %v, want a refusal that names n2", err)
+		}
 	})
 }

@@ -112,7 +112,7 @@ func (l *Leadership) changeCluster(ctx context.Context, a clusterChange) error {
 // members table holds network addresses.
 func (l *Leadership) addMember(ctx context.Context, req joining.Request) error {
 	l.g.step("add: started")
-	if err := l.checkJoin(req); err != nil {
+	if err := l.checkJoin(ctx, req); err != nil {
 		return err
 	}
 	if err := l.checkMove(ctx, req); err != nil {
@@ -172,7 +172,7 @@ func (l *Leadership) isFounder(req joining.Request) bool {
 }
 
 // checkJoin checks a request against what this node knows. The state machine refuses the rest.
-func (l *Leadership) checkJoin(req joining.Request) error {
+func (l *Leadership) checkJoin(ctx context.Context, req joining.Request) error {
 	if err := datadir.CheckID(req.ID); err != nil {
 		return nodeerr.Refuse(nodeerr.Invalid, "%v", err)
 	}
@@ -193,27 +193,33 @@ func (l *Leadership) checkJoin(req joining.Request) error {
 	if _, member := find(l.g.configuration(), req.ID); member {
 		return nil
 	}
-	return cmp.Or(l.g.cfg.RefuseNewcomer(req), l.checkAddresses(req))
+	return cmp.Or(l.g.cfg.RefuseNewcomer(req), l.checkAddresses(ctx, req))
 }
 
 // checkAddresses refuses a new node whose address is in use by a member. An existing member may take any address, because the
 // previous owner may also have moved without announcing it yet.
-func (l *Leadership) checkAddresses(req joining.Request) error {
-	conf := l.g.configuration()
-	var members []fsm.Member
-	if err := l.g.replica.Read(func(v *fsm.View) { members = v.Members() }); err != nil {
-		return nodeerr.NodeStopping()
-	}
-	for _, m := range members {
-		_, in := find(conf, m.ID)
-		_, alive := l.g.peers.state(m.ID)
-		there := in && (alive || m.ID == l.g.id) && l.g.port.Address(m.ID) == m.Raft
-		host, _, _ := net.SplitHostPort(dial.HostPort(req.HTTP))
-		if there && (m.HTTP == req.HTTP && !dial.IsLoopback(host) || m.Raft == req.Raft) { // each machine has its own loopback
+func (l *Leadership) checkAddresses(ctx context.Context, req joining.Request) error {
+	host, _, _ := net.SplitHostPort(dial.HostPort(req.HTTP))
+	for _, m := range l.g.Members() {
+		same := m.Raft == req.Raft || m.HTTP == req.HTTP && !dial.IsLoopback(host) // each machine has its own loopback
+		if same && l.stillHasAddress(ctx, m) {
 			return nodeerr.Refuse(nodeerr.Conflict, "node %s already has one of the addresses %s and %s: give node %s other addresses", m.ID, req.HTTP, req.Raft, req.ID)
 		}
 	}
 	return nil
+}
+
+// stillHasAddress reports whether a member runs at the address that Group.Members gives. It pings the member again, because a
+// node that has just left its address counts as alive for two seconds, and a refusal stops the new node.
+func (l *Leadership) stillHasAddress(ctx context.Context, m Member) bool {
+	g := l.g
+	if m.ID == g.id { // Members takes this node's addresses from its configuration
+		return true
+	}
+	if !*m.Alive || g.peers.countAnswering(ctx, []raft.Server{{ID: raft.ServerID(m.ID)}}) == 0 {
+		return false
+	}
+	return g.port.Address(m.ID) == m.Raft
 }
 
 // checkMove refuses a member's new address while another process with its ID answers. One of them runs on a copied folder.
