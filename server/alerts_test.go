@@ -150,3 +150,25 @@ func TestAlertsForUpkeep(t *testing.T) {
 		s.within(8, "backups no longer fail on node n2")
 	})
 }
+
+// systemd starts a node again a few seconds after each crash.
+func TestAlertForANodeThatKeepsCrashing(t *testing.T) {
+	withAlerts(t, 3, func(*Config) {}, func(s *alertSim) {
+		id := s.followers()[0]
+		s.disks[id].free.Store(0)
+		for range 10 {
+			s.crash(id)
+			time.Sleep(2 * time.Second)
+			s.mustStart(id, nil)
+			time.Sleep(2 * time.Second)
+		}
+		s.disks[id].free.Store(plenty)
+		s.within(0, "node "+id+" is down")
+		s.within(11, "node "+id+" is back")
+
+		s.crash(id) // the old problem has ended, so this one begins at zero
+		s.within(4)
+		s.mustStart(id, nil)
+		s.within(12)
+	})
+}

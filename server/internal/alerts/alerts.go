@@ -73,7 +73,7 @@ var alertKinds = map[string]Wording{
 		"Free some space. Writes stop when a majority of the disks is full.", "the disk of node NODE has room again"},
 	alertCertificate: {0, time.Minute, "a certificate is not renewed",
 		"Browsers and phones refuse a node without a valid one.", "the certificates are in order again"},
-	fsm.AlertNoLeader: {time.Minute, 0, "the cluster has no leader",
+	fsm.AlertNoLeader: {time.Minute, alertTick, "the cluster has no leader",
 		"Writes need a majority of the voters. Check the machines and the network between them. Only if they are lost, see 'todod recover'.", "the cluster has a leader again"},
 }
 
@@ -85,6 +85,7 @@ type observation struct {
 	present bool
 	detail  string        // a sentence for the alert, or ""
 	lasted  time.Duration // how long present has had its value
+	age     time.Duration // how long ago the problem began, across short gaps; 0 after its end
 }
 
 // Config configures an Alerter. All functions are required.
@@ -178,12 +179,31 @@ func (a *Alerter) observe() {
 		a.observeCheck(now, c, members)
 	}
 	for p, o := range now {
-		if was, ok := a.seen[p]; ok && was.present == o.present {
-			o.lasted = was.lasted + alertTick
-			now[p] = o
+		if was, ok := a.seen[p]; ok {
+			now[p] = a.advance(p, was, o)
 		}
 	}
 	a.seen = now
+}
+
+// advance returns o with the times that follow from the observation of the last tick. A problem keeps its age across a gap that
+// is shorter than both of its delays. So a node that is alive for a moment after each crash still counts as down.
+func (a *Alerter) advance(p alertKey, was, o observation) observation {
+	if was.present == o.present {
+		o.lasted = was.lasted + alertTick
+	}
+	begin, end := a.delays(p)
+	begun := was.present || was.age > 0
+	if begun && (o.present || o.lasted < min(begin, end)) {
+		o.age = was.age + alertTick
+	}
+	return o
+}
+
+// delays returns how long a problem must be there, and how long it must be gone, before admins are told.
+func (a *Alerter) delays(p alertKey) (begin, end time.Duration) {
+	k := a.alertKindOf(p.kind)
+	return min(a.after, cmp.Or(k.Begin, a.after)), min(a.after, cmp.Or(k.End, a.after))
 }
 
 // observeCheck adds the result of a check to now. A member that is down is judged only if the check names it.
@@ -205,12 +225,15 @@ func (a *Alerter) observeCheck(now map[alertKey]observation, c Check, members []
 
 // settled reports whether a problem has been present, or gone, for long enough to tell.
 func (a *Alerter) settled(p alertKey, present bool) bool {
-	delay := a.alertKindOf(p.kind).End
-	if present {
-		delay = a.alertKindOf(p.kind).Begin
-	}
 	o, known := a.seen[p]
-	return known && o.present == present && o.lasted >= min(a.after, cmp.Or(delay, a.after))
+	if !known || o.present != present {
+		return false
+	}
+	begin, end := a.delays(p)
+	if present {
+		return o.age >= begin
+	}
+	return o.lasted >= end
 }
 
 // report proposes the alerts that begin or end now.
@@ -250,7 +273,7 @@ func (a *Alerter) report(l *consensus.Leadership, open []fsm.Alert) {
 // begun returns the alert for the beginning of a problem.
 func (a *Alerter) begun(p alertKey, o observation) fsm.Alert {
 	k := a.alertKindOf(p.kind)
-	return fsm.Alert{Kind: p.kind, Node: p.node, Since: a.g.Now().UnixMilli() - o.lasted.Milliseconds(), Title: "todod: " + p.fill(k.Title),
+	return fsm.Alert{Kind: p.kind, Node: p.node, Since: a.g.Now().UnixMilli() - o.age.Milliseconds(), Title: "todod: " + p.fill(k.Title),
 		Text: k.text(p.node, o.detail)}
 }
 
