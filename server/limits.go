@@ -21,6 +21,8 @@ const (
 	duplicateFor = 2 * downAfter
 	// joinEvery is how often a node repeats its request to join.
 	joinEvery = 500 * time.Millisecond
+	// maxRepairPause is the longest pause between two attempts to download a replica.
+	maxRepairPause = 30 * time.Second
 	// maxBackups is the number of backups that a node makes and keeps for their readers at a time. Each takes as much
 	// disk space as there is data, and a reader may be slow.
 	maxBackups = 2

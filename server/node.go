@@ -57,6 +57,7 @@ type Node struct {
 	machine       atomic.Pointer[MachineReport] // nil before the first look
 	refusal       atomic.Pointer[string]        // the reason for the last refused join
 	repairing     atomic.Pointer[string]        // the progress while a replica is downloaded
+	repairFailure atomic.Pointer[string]        // why the last download failed
 
 	ctx    context.Context
 	cancel context.CancelFunc
@@ -231,7 +232,7 @@ func (n *Node) requireGroup() (*group, error) {
 		return nil, nodeerr.Refuse(nodeerr.Joining, "this node replaces its damaged replica and %s; ask another node", *progress)
 	}
 	if n.folder.CurrentPhase() == datadir.Member {
-		return nil, nodeerr.Refuse(nodeerr.Joining, "this node is downloading a new replica because its own was damaged: try again, or ask another node")
+		return nil, n.repairRefusal()
 	}
 	return nil, nodeerr.Refuse(nodeerr.Joining, "this node belongs to no cluster yet: try again, or ask another node")
 }

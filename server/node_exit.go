@@ -5,10 +5,12 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"syscall"
 
 	"todod/fsm"
 	"todod/server/datadir"
 	"todod/server/internal/calls"
+	"todod/server/internal/report"
 	"todod/server/nodeerr"
 )
 
@@ -38,7 +40,7 @@ func (n *Node) storageFailed(err error) {
 		n.end(newer)
 		return
 	}
-	switch {
+	switch snapshot := n.snapshotSize(); {
 	case errors.Is(err, fsm.ErrUnknown):
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "the log has an entry of a newer todod: run that version (%v)", nodeerr.Cause(err)))
 	case errors.Is(err, fsm.ErrDamaged) && n.hasNoPeers():
@@ -50,9 +52,23 @@ func (n *Node) storageFailed(err error) {
 		n.end(nodeerr.Exitf(nodeerr.ExitUnknownEntry, "a log entry is damaged: remove this node, then run 'todod reset' here and join again (%v)", err))
 	case errors.Is(err, fsm.ErrCorrupt):
 		n.replicaDamaged(err)
+	case isDiskFull(err) && snapshot > 0:
+		n.end(nodeerr.Exitf(nodeerr.ExitStorage, "the disk is full: %s; free some, then start the node again (%v)", report.NeedsRoom(snapshot), nodeerr.Cause(err)))
 	default:
 		n.end(nodeerr.StorageExit(err, "the storage failed: free or replace the disk, then start the node again"))
 	}
+}
+
+func isDiskFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// snapshotSize returns the size in bytes of the snapshot that is arriving, or 0.
+func (n *Node) snapshotSize() int64 {
+	if g := n.group(); g != nil {
+		return g.SnapshotSize()
+	}
+	return 0
 }
 
 // neededForMajority reports whether this node is one of at most two voters. The others cannot remove it then, and may lack its

@@ -49,11 +49,16 @@ func (n *Node) orRepair(err error) error {
 	return nil
 }
 
-// repair downloads a replica and starts the group.
+// errNoSource is the failure of a repair that found no node to download from.
+var errNoSource = errors.New("no other node with a replica answers")
+
+// repair downloads a replica and starts the group. It pauses longer after each failure, because the other nodes copy their whole
+// replica for each attempt.
 func (n *Node) repair() {
-	for warned := false; ; {
+	for pause := joinEvery; ; pause = min(2*pause, maxRepairPause) {
 		err := n.fetchReplica()
 		if err == nil {
+			n.repairFailure.Store(nil)
 			if err := n.startGroup(false); err != nil {
 				n.end(nodeerr.AsExit(err))
 			}
@@ -63,14 +68,31 @@ func (n *Node) repair() {
 			n.end(why)
 			return
 		}
-		if !warned && n.ctx.Err() == nil {
-			n.log.Warn("could not download a replica yet, trying again", "err", err)
-			warned = true
+		n.noteRepairFailure(err)
+		if errors.Is(err, errNoSource) { // that cost only pings, and the cluster may wait for this node's vote
+			pause = min(pause, downAfter)
 		}
-		if !tick.Wait(n.ctx, joinEvery) {
+		if !tick.Wait(n.ctx, pause) {
 			return
 		}
 	}
+}
+
+// noteRepairFailure keeps an error for repairRefusal, and logs it unless it is the same as the last one.
+func (n *Node) noteRepairFailure(err error) {
+	why := report.Shorten(nodeerr.Cause(err).Error())
+	if last := n.repairFailure.Swap(&why); (last == nil || *last != why) && n.ctx.Err() == nil {
+		n.log.Warn("could not download a replica yet, trying again; if no node can send one, see 'todod recover --help'", "err", err)
+	}
+}
+
+// repairRefusal returns why a member without a group answers no requests.
+func (n *Node) repairRefusal() error {
+	if why := n.repairFailure.Load(); why != nil {
+		return nodeerr.Refuse(nodeerr.Joining, "this node has not been able to replace its damaged replica yet (%s): "+
+			"ask another node, or see 'todod recover --help' if none can send a replica", *why)
+	}
+	return nodeerr.Refuse(nodeerr.Joining, "this node is downloading a new replica because its own was damaged: try again, or ask another node")
 }
 
 const (
@@ -129,10 +151,10 @@ func (n *Node) receiveReplica(tmp string, first uint64) (meta *raft.SnapshotMeta
 		if meta, err = n.receiveFrom(id, tmp, first); err == nil {
 			return meta, nil
 		}
-		err = fmt.Errorf("of node %s: %w", id, err)
+		err = fmt.Errorf("from node %s: %w", id, err)
 	}
 	if err == nil {
-		err = errors.New("no other node answers")
+		err = errNoSource
 	}
 	return nil, err
 }
@@ -150,7 +172,7 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 		return nil, errors.New("it does not send its replica now")
 	}
 	if copied.Meta.Index+1 < first {
-		return nil, fmt.Errorf("it ends at log entry %d, before this node's log", copied.Meta.Index)
+		return nil, fmt.Errorf("its replica ends at log entry %d, before this node's log", copied.Meta.Index)
 	}
 	replica, err := fsm.Open(fsm.Config{Dir: tmp, Group: n.clusterName(), NoSync: n.cfg.NoSync, MaxVersion: n.cfg.reads})
 	if err != nil {
@@ -170,6 +192,9 @@ func (n *Node) receiveFrom(id, tmp string, first uint64) (_ *raft.SnapshotMeta, 
 		}
 		if err == nil {
 			_, err = sink.Write(part)
+		}
+		if isDiskFull(err) {
+			err = errors.New("the disk is full, and " + report.NeedsRoom(copied.Size))
 		}
 		if err != nil {
 			return nil, errors.Join(err, sink.Cancel())

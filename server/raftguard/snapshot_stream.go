@@ -45,15 +45,23 @@ func (t *Transport) Receiving() (read, size int64) {
 	return 0, 0
 }
 
+// FailedSnapshots returns how many snapshots this node has failed to receive or install since ForgetFailedSnapshots.
+func (t *Transport) FailedSnapshots() int64 { return t.failures.Load() }
+
+// ForgetFailedSnapshots sets FailedSnapshots to 0. A snapshot that is installed does that too.
+func (t *Transport) ForgetFailedSnapshots() { t.failures.Store(0) }
+
 // stoppingReader fails once a context has ended.
 type stoppingReader struct {
 	ctx context.Context
 	io.Reader
+	begun bool // some was read
 }
 
-func (r stoppingReader) Read(b []byte) (int, error) {
+func (r *stoppingReader) Read(b []byte) (int, error) {
 	if err := r.ctx.Err(); err != nil {
 		return 0, err
 	}
+	r.begun = true
 	return r.Reader.Read(b)
 }

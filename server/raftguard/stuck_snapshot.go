@@ -32,6 +32,11 @@ func (t *Transport) installSnapshot(rpc raft.RPC, req *raft.InstallSnapshotReque
 	case <-t.closed:
 		return false
 	}
+	if got.Error != nil {
+		t.failures.Add(1)
+	} else {
+		t.ForgetFailedSnapshots()
+	}
 	answer <- got // the channel is buffered
 	resp, ok := got.Response.(*raft.InstallSnapshotResponse)
 	if !stuck || !ok || got.Error != nil || !resp.Success || t.cfg.Unguarded {

@@ -27,6 +27,7 @@ type Transport struct {
 	heard           atomic.Int64                  // when the last message of a leader came, in ns since start; 0 for never
 	paces           sync.Map                      // raft.ServerID -> *pace
 	receiving       atomic.Pointer[boundedStream] // the snapshot that is arriving, or nil
+	failures        atomic.Int64                  // see FailedSnapshots
 	closed          chan struct{}
 	once            sync.Once
 	done            sync.WaitGroup
@@ -46,6 +47,7 @@ type Config struct {
 
 	HangUp       func(node string) // closes the streams that a node opened to this one
 	SnapshotSent func(to string)   // called after a node received a snapshot
+	SnapshotLost func(to string)   // called after a snapshot failed, unless the node could not be dialed; optional
 	Behind       func(node string) // called while a node receives entries and lacks more; optional
 	CaughtUp     func(node string) // called once a node has all entries that the log held
 	Restart      func()            // called when Raft must be started again on the same files; see stuck_snapshot.go
@@ -180,13 +182,17 @@ func (t *Transport) Deliver(command any) (any, error) {
 
 // InstallSnapshot implements raft.Transport.
 func (t *Transport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, req *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	err := t.NetworkTransport.InstallSnapshot(id, to, req, resp, stoppingReader{t.cfg.Context, data})
+	stream := &stoppingReader{ctx: t.cfg.Context, Reader: data}
+	err := t.NetworkTransport.InstallSnapshot(id, to, req, resp, stream)
 	if err == nil {
 		t.cfg.SnapshotSent(string(id))
 		return nil
 	}
 	if snapshot, ok := data.(io.Closer); ok {
 		_ = snapshot.Close() // it holds the log and the replica's pages; Raft closes it again
+	}
+	if stream.begun && t.cfg.SnapshotLost != nil {
+		t.cfg.SnapshotLost(string(id))
 	}
 	t.awaitFollower(id, req.Term)
 	return err

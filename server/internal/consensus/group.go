@@ -87,7 +87,7 @@ func Open(cfg Config) (*Group, error) {
 	g.trans = raftguard.NewTransport(raftguard.Config{
 		Context: g.ctx, Stream: g.port.RaftLayer(), Timeout: transportTimeout, ElectionTimeout: ElectionTimeout,
 		SnapshotSilence: snapshotSilence, MaxEntries: maxAppendEntries, Logger: g.log, Log: g.logs, Replica: g.replica, HangUp: g.port.HangUp,
-		SnapshotSent: g.onSnapshotSent, Behind: g.logHold.Installed, CaughtUp: g.logHold.CaughtUp,
+		SnapshotSent: g.onSnapshotSent, SnapshotLost: g.countSnapshot, Behind: g.logHold.Installed, CaughtUp: g.logHold.CaughtUp,
 		Restart: cfg.Restart, Unguarded: cfg.Simulation.Unguarded,
 	})
 	return g, nil

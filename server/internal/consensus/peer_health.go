@@ -111,6 +111,9 @@ func (g *Group) notes() report.Notes {
 	r := &notes.Report
 	if r.NotReady = g.readiness.lastingFailure(); r.NotReady == "" {
 		r.Progress = ""
+	} else if failed := g.trans.FailedSnapshots(); failed >= loopCount { // the progress of the next one would say to wait
+		r.Progress = "fails to receive the data"
+		r.NotReady = fmt.Sprintf("The leader's snapshot has failed %d times in a row, and begins at zero each time.", failed)
 	} else if r.Progress = g.readiness.progress(); r.Progress != "" {
 		r.NotReady = "It makes progress, and serves requests once it has caught up."
 	}

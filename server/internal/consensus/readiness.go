@@ -140,7 +140,11 @@ func (r *readiness) watch() {
 		default:
 			r.standstill.Store(&standstill{applied: applied})
 		}
-		if r.check() != nil && g.AnyKnowsLeader() {
+		err := r.check()
+		if err == nil { // another leader may have had the entries in its log
+			g.trans.ForgetFailedSnapshots()
+		}
+		if err != nil && g.AnyKnowsLeader() {
 			r.failing.Add(int64(PingEvery))
 		} else {
 			r.failing.Store(0)

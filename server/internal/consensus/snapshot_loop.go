@@ -8,7 +8,7 @@ import (
 	"todod/server/internal/tick"
 )
 
-// Sending loopCount snapshots to one node within loopWithin counts as a snapshot loop.
+// Sending loopCount snapshots to one node within loopWithin counts as a snapshot loop, whether or not they arrive.
 const (
 	loopCount  = 3
 	loopWithin = 5 * time.Minute
@@ -60,11 +60,16 @@ func (s *snapshotCounter) loops() (n int) {
 	return n
 }
 
-// onSnapshotSent counts a snapshot and reports a loop. In a loop it pauses after each snapshot. The pause is short: the
-// log is truncated meanwhile, and the next snapshot must not be too old again.
+// onSnapshotSent records that a node has received a snapshot.
 func (g *Group) onSnapshotSent(to string) {
 	g.metrics.snapshots.Inc()
 	g.logHold.Installed(to)
+	g.countSnapshot(to)
+}
+
+// countSnapshot counts a snapshot and reports a loop. In a loop it pauses after each snapshot. The pause is short: the
+// log is truncated meanwhile, and the next snapshot must not be too old again.
+func (g *Group) countSnapshot(to string) {
 	count, tell := g.snapshotsSent.add(to)
 	if tell {
 		g.cfg.Event(events.SnapshotLoop, to, g.raft.CurrentTerm())
@@ -74,4 +79,10 @@ func (g *Group) onSnapshotSent(to string) {
 	if count >= loopCount {
 		tick.Wait(g.ctx, loopPause)
 	}
+}
+
+// SnapshotSize returns the size in bytes of the snapshot that this node is receiving, or 0.
+func (g *Group) SnapshotSize() int64 {
+	_, size := g.trans.Receiving()
+	return size
 }

@@ -16,8 +16,8 @@ type Report struct {
 	// Bits is the word size of the member's program. Reclaimable is the room that its restart would free, in bytes, if that is much.
 	Bits        int   `json:"bits,omitempty"`
 	Reclaimable int64 `json:"reclaim,omitempty"`
-	// Progress says how far a member that is not ready has caught up, such as "receives the data: 180 of 266 MiB". It has a colon and
-	// no comma.
+	// Progress says how far a member that is not ready has caught up, such as "receives the data: 180 of 266 MiB". It has no comma,
+	// and a colon only while the member advances.
 	Progress string `json:"progress,omitempty"`
 	// Machine says whether the member's machine has the shared address.
 	Machine MachineReport `json:"machine,omitzero"`
@@ -73,8 +73,16 @@ type Notes struct {
 
 // Receiving returns the Progress of a transfer. done and size are bytes.
 func Receiving(what string, done, size int64) string {
-	return fmt.Sprintf("receives %s: %d of %d MiB", what, done>>20, (size+1<<20-1)>>20)
+	return fmt.Sprintf("receives %s: %d of %d MiB", what, done>>20, wholeMiB(size))
 }
+
+// NeedsRoom returns a clause for a node whose disk filled while it received a replica of size bytes.
+func NeedsRoom(size int64) string {
+	return fmt.Sprintf("this node needs at least %d MiB of free room to receive the data", wholeMiB(size))
+}
+
+// wholeMiB converts bytes to MiB, and rounds up.
+func wholeMiB(size int64) int64 { return (size + 1<<20 - 1) >> 20 }
 
 // maxDetail limits a quoted error, in bytes. Chat services accept about 2,000 in all.
 const maxDetail = 300
