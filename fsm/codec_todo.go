@@ -269,6 +269,8 @@ const (
 	opComment  = 24
 
 	opDefaultReminder = 18
+
+	opKey = 25
 )
 
 func appendOperands(b []byte, op *todo.Op) []byte {
@@ -306,7 +308,9 @@ func appendOperands(b []byte, op *todo.Op) []byte {
 		b = appendText(b, opListing, string(appendBytes(appendBytes(appendBytes(nil, p.Name), p.Before), p.After)))
 	}
 	b = appendText(b, opComments, string(appendComments(nil, op.Comments)))
-	return append(appendNumber(b, opComment, op.Comment), 0)
+	b = appendNumber(b, opComment, op.Comment)
+	b = appendText(b, opKey, op.Key)
+	return append(b, 0)
 }
 
 func (r *reader) operands(op *todo.Op) {
@@ -318,6 +322,8 @@ func (r *reader) operands(op *todo.Op) {
 			op.At = in.nonzero()
 		case opTo:
 			op.To = in.rest()
+		case opKey:
+			op.Key = in.rest()
 		case opIDOf:
 			op.IDOf = in.nonzero()
 		case opUnder:

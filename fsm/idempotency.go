@@ -108,7 +108,14 @@ func (r *Replica) shorten(cmd *todo.Command, res *Result, most int) *Result {
 
 // isSingleAdd reports whether a command added one to-do without comments. It is false with a Choice, because a retry may have other texts.
 func isSingleAdd(cmd *todo.Command, res *Result) bool {
-	return cmd.Choice == "" && len(res.Items) == 1 && res.Items[0].Kind == todo.Add && cmd.Ops[0].Comments == nil && cmd.Ops[0].Derived == nil
+	if cmd.Choice != "" || len(res.Items) != 1 || res.Items[0].Kind != todo.Add {
+		return false
+	}
+	op := &cmd.Ops[0]
+	if op.Key != "" {
+		return true // a Put that creates ignores Derived, and its retry may have one
+	}
+	return op.Comments == nil && op.Derived == nil
 }
 
 // replay returns the result for a request whose key was used before.
@@ -123,7 +130,8 @@ func (r *Replica) replay(row *keyRow, print string, cmd *todo.Command) Result {
 	if isSingleAdd(cmd, &res) {
 		e := &res.Items[0].Entry
 		people := e.More
-		*e = todo.Added(*e, &cmd.Ops[0].Fields)
+		fields := cmd.Ops[0].NewFields()
+		*e = todo.Added(*e, &fields)
 		e.More = withPeople(e.More, people)
 		if section := people.Get().Section; section != "" {
 			e.More.Section = section // withPeople has made a copy

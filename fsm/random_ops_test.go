@@ -64,7 +64,25 @@ func (g *randomLog) op(inBatch bool) todo.Op {
 		}
 		op.ID = g.id(op.List)
 		g.ops[op.Kind].fill(g, &op)
+		g.mayUseKey(&op)
 		return op
+	}
+}
+
+// mayUseKey lets some operations name their to-do by one of a few keys, and gives some of those a condition.
+func (g *randomLog) mayUseKey(op *todo.Op) {
+	takesKey := op.Kind == todo.Put || op.Kind == todo.Delete || op.Kind == todo.Patch && op.Action == 0 && op.Seen == 0
+	if g.r.GroupVersion() < 5 || !takesKey || op.Kind != todo.Put && !g.oneIn(3) || g.oneIn(4) {
+		return
+	}
+	op.ID, op.Key = 0, pick(g, "u1", "u2", "u3")
+	switch g.IntN(4) {
+	case 0:
+		op.If.NoneMatch = []todo.ETag{todo.AnyETag}
+	case 1:
+		g.read(func(v *View) {
+			op.If.Match = []todo.ETag{{Epoch: v.Epoch(), Rev: first(v.UID(op.List, op.Key)).Rev}}
+		})
 	}
 }
 
@@ -172,6 +190,8 @@ func (g *randomLog) batch() (ops []todo.Op) {
 		op := g.op(true)
 		if n > 0 && !g.oneIn(3) {
 			switch last := ops[n-1]; {
+			case last.Key != "" && last.Kind == todo.Delete && op.Kind == todo.Purge:
+				op.List, op.ID, op.IDOf = last.List, 0, uint64(n)
 			case last.Kind == todo.DeleteList, last.Kind == todo.PatchList && last.To != "":
 				op = addOp(last.List, g.text())
 			case op.ID == 0:
@@ -202,7 +222,7 @@ func (g *randomLog) write() {
 	}
 	for i := range cmd.Ops {
 		if op := &cmd.Ops[i]; op.MayComplete() && op.Kind == todo.Patch && op.IDOf == 0 {
-			g.read(func(v *View) { op.At = first(v.Entry(op.List, op.ID)).Rev })
+			g.read(func(v *View) { op.At = first(v.Entry(op.List, op.ID)).Rev + first(v.UID(op.List, op.Key)).Rev })
 			op.Next = &todo.Next{Date: "2024-01-01", Repeat: "FREQ=DAILY"}
 		}
 	}

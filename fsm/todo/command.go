@@ -115,6 +115,7 @@ type Op struct {
 	Kind       Kind
 	List       string
 	ID         uint64 // of the entry; operations on lists, Add and Undo do not use it
+	Key        string // of a Put, Patch or Delete, in place of ID: the UID of the entry. Such a Put creates a missing entry
 	Fields     Fields
 	If         Condition
 	To         string      // of Move and Copy: the other list; of PatchList: the new name; of Share: a person
@@ -145,7 +146,7 @@ type Op struct {
 func (op *Op) Known() bool {
 	return kindSince[op.Kind] != 0 && op.Fields.Set < fieldsEnd && op.Where.Rel <= After && op.May < Own && op.Action <= HandOver &&
 		(op.Derived == nil || op.Derived.Set < fieldsEnd) && (op.ListFields == nil || op.ListFields.Set2 < listSet2End) &&
-		(op.Kind != AddComment || len(op.Comments) == 1)
+		(op.Kind != AddComment || len(op.Comments) == 1) && (op.Key == "" || op.takesKey())
 }
 
 // MayComplete reports whether the operation may complete an entry.
@@ -261,7 +262,7 @@ func resolve(op Op, items []Item) Op {
 func (c *Command) checkRefs(i int) error {
 	op := &c.Ops[i]
 	switch {
-	case op.IDOf != 0 && !c.createsEntry(op.IDOf, i, op.List):
+	case op.IDOf != 0 && !c.createsEntry(op.IDOf, i, op.List) && !c.purgesDeletedKey(i):
 		return invalid("id_of", "must name a command before this one that makes an entry of the same list")
 	case op.ParentOf != 0 && !c.createsEntry(op.ParentOf, i, op.List):
 		return invalid("parent_of", "must name a command before this one that makes an entry of the same list")
@@ -279,5 +280,23 @@ func (c *Command) createsEntry(ref uint64, i int, list string) bool {
 		return false
 	}
 	op := &c.Ops[ref-1]
-	return op.Kind == Add && op.List == list || (op.Kind == Move || op.Kind == Copy) && op.To == list
+	switch op.Kind {
+	case Add:
+		return op.List == list
+	case Put:
+		return op.Key != "" && op.List == list
+	case Move, Copy:
+		return op.To == list
+	}
+	return false
+}
+
+// purgesDeletedKey reports whether operation i purges the entry that an earlier operation deletes by key.
+func (c *Command) purgesDeletedKey(i int) bool {
+	purge := &c.Ops[i]
+	if purge.Kind != Purge || purge.IDOf > uint64(i) {
+		return false
+	}
+	earlier := &c.Ops[purge.IDOf-1]
+	return earlier.Kind == Delete && earlier.Key != "" && earlier.List == purge.List
 }

@@ -27,7 +27,7 @@ func (tx *Txn) move(op *Op, from List, old Entry, now int64, rev uint64) (Item, 
 		} else {
 			tx.keepFile(&to, &moved, e.More.Get().File)
 			if code := tx.checkUnique(&to, &moved, nil); code != OK {
-				return is, code
+				return tx.conflict(code, is, &to, &moved), code
 			}
 			if code := tx.moveThread(&e, ThreadKey{from.Num, e.ID}, ThreadKey{to.Num, moved.ID}); code != OK {
 				return Item{}, code

@@ -54,6 +54,9 @@ func (c *Command) checkReopened(i int) error {
 	if op.Action != Reopen {
 		return nil
 	}
+	if c.hasKeyIn(op.List) {
+		return invalid("op", "reopen must not be in a batch that names a to-do of its list by key")
+	}
 	for j := range c.Ops {
 		if other := &c.Ops[j]; j != i && other.ID == op.ID && other.List == op.List || op.IDOf != 0 {
 			return invalid("op", "reopen must be the only command of a batch for its to-do")

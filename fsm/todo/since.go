@@ -38,6 +38,7 @@ var laterParts = []laterPart{
 	{"Comment.Resolved", 4, func(_ *Command, op *Op) bool {
 		return slices.ContainsFunc(op.Comments, func(c Comment) bool { return c.Resolved || c.Untold != 0 })
 	}},
+	{"Op.Key", 5, func(_ *Command, op *Op) bool { return op.Key != "" }},
 	{"ListMore.Former", 3, func(_ *Command, op *Op) bool { return op.ListFields != nil && op.ListFields.Former != "" }},
 }
 

@@ -21,8 +21,11 @@ func (c *Command) checkSeen(i int) error {
 	if op.Seen == 0 {
 		return nil
 	}
-	if op.Kind != Patch || op.Action != 0 || op.Fields.Set != FieldDone || !op.Fields.Done || op.IDOf|op.ParentOf != 0 {
+	if op.Kind != Patch || op.Action != 0 || op.Fields.Set != FieldDone || !op.Fields.Done || op.IDOf|op.ParentOf != 0 || op.Key != "" {
 		return invalid("seen_rev", "belongs to a patch that has an id and only sets done to true")
+	}
+	if c.hasKeyIn(op.List) {
+		return invalid("seen_rev", "must not be in a batch that names a to-do of its list by key")
 	}
 	for j := range c.Ops {
 		if other := &c.Ops[j]; j != i && other.ID == op.ID && other.List == op.List {

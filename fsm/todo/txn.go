@@ -202,6 +202,9 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	case Share:
 		return tx.share(op, rev)
 	}
+	if op.Key != "" {
+		return tx.byKey(op, now, rev)
+	}
 	list := tx.list(op.List)
 	if list.Num == 0 {
 		return Item{}, NoList
@@ -210,6 +213,11 @@ func (tx *Txn) op(op *Op, now int64, rev uint64) (Item, Code) {
 	if !ok {
 		return tx.missing(op, list.Num)
 	}
+	return tx.onEntry(op, list, old, now, rev)
+}
+
+// onEntry runs an operation on an entry of the list.
+func (tx *Txn) onEntry(op *Op, list List, old Entry, now int64, rev uint64) (Item, Code) {
 	is := Item{Kind: op.Kind, List: op.List, Entry: old}
 	if !tx.holds(op.If, true, old.Rev) {
 		return is, Precondition
@@ -273,7 +281,7 @@ func (tx *Txn) add(op *Op, now int64, rev uint64) (Item, Code) {
 	}
 	above := tx.resolveParent(&list, &e)
 	if code := tx.checkResolvedParent(&list, &e, nil, above); code != OK {
-		return Item{}, code
+		return tx.conflict(code, Item{}, &list, &e), code
 	}
 	tx.setList(list)
 	tx.setEntry(list.Num, e, Entry{}, false)
@@ -326,7 +334,7 @@ func (tx *Txn) change(op *Op, list List, old Entry, now int64, rev uint64) (Item
 		return is, OK
 	}
 	if code := tx.checkResolvedParent(&list, &e, &old, above); code != OK {
-		return is, code
+		return tx.conflict(code, is, &list, &e), code
 	}
 	if list.UID(&e) != list.UID(&old) {
 		if code := tx.renameUID(&list, &e, &old, now, rev); code != OK {

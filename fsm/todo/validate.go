@@ -128,7 +128,7 @@ func (c *Command) checkOp(op *Op) (err error) {
 	if len(op.If.NoneMatch) > MaxETags {
 		return invalid("if_none_match", "must name at most %d tags", MaxETags)
 	}
-	if err := op.checkComments(); err != nil {
+	if err := cmp.Or(op.checkKey(), op.checkComments()); err != nil {
 		return err
 	}
 	set := op.Fields.Set

@@ -1,6 +1,7 @@
 package propose
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -51,6 +52,7 @@ func SeriesEdits(c *todo.Command, view View, now time.Time, reader *time.Locatio
 
 func (p *planner) plan(c *todo.Command) error {
 	p.c, p.seen, p.made = c, map[todo.Ref]*state{}, make([]*state, len(c.Ops))
+	p.keys = newKeys(c)
 	for i := range c.Ops {
 		if err := p.op(i); err != nil {
 			if inv, ok := err.(*todo.Invalid); ok && c.Batch {
@@ -58,6 +60,7 @@ func (p *planner) plan(c *todo.Command) error {
 			}
 			return err
 		}
+		p.followKeys(i)
 	}
 	return nil
 }
@@ -75,6 +78,7 @@ type planner struct {
 
 	seen map[todo.Ref]*state // to-dos after the operations so far
 	made []*state            // the to-do that each operation creates, nil for none
+	keys *keys               // nil unless the command has keys
 }
 
 // state is a to-do in the middle of a command. One that the command created has no rev yet. If it is a copy, the
@@ -90,18 +94,27 @@ func (p *planner) op(i int) error {
 	op := &p.c.Ops[i]
 	switch op.Kind {
 	case todo.Add:
-		e := todo.Added(todo.Entry{Done: op.Fields.Done}, &op.Fields)
-		p.made[i] = &state{Entry: e}
+		p.made[i] = created(op)
 	case todo.Move, todo.Copy:
 		if e := p.target(op); e != nil {
 			p.made[i] = &state{Entry: e.Entry, from: op, of: e.before}
 		}
 	case todo.Put, todo.Patch:
-		if e := p.target(op); e != nil && op.Action != todo.Reopen && (op.At == 0 || op.At == e.before) {
+		e := p.target(op)
+		if op.Kind == todo.Put && op.Key != "" {
+			p.made[i] = cmp.Or(e, created(op))
+		}
+		if e != nil && op.Action != todo.Reopen && (op.At == 0 || op.At == e.before) {
 			return p.change(op, e)
 		}
 	}
 	return nil
+}
+
+// created returns the to-do that an operation creates.
+func created(op *todo.Op) *state {
+	fields := op.NewFields()
+	return &state{Entry: todo.Added(todo.Entry{Done: fields.Done}, &fields)}
 }
 
 // target returns the to-do that an operation names, nil if there is none.
@@ -109,19 +122,34 @@ func (p *planner) target(op *todo.Op) *state {
 	if i := op.IDOf; i > 0 && i <= uint64(len(p.made)) {
 		return p.made[i-1]
 	}
-	name := todo.Ref{List: op.List, ID: op.ID}
-	if e := p.seen[name]; e != nil {
+	if op.Key != "" {
+		return p.byKey(op.List, op.Key)
+	}
+	return p.byID(op.List, op.ID)
+}
+
+// byID returns a to-do that existed before the command, nil if there is none.
+func (p *planner) byID(list string, id uint64) *state {
+	if e := p.seen[todo.Ref{List: list, ID: id}]; e != nil {
 		return e
 	}
 	if p.read > todo.MaxBatchBytes {
 		return nil // Apply refuses the batch before this operation
 	}
-	e, ok := p.view.Entry(op.List, op.ID)
+	e, ok := p.view.Entry(list, id)
 	if !ok {
 		return nil
 	}
-	p.read += e.Size()
-	p.seen[name] = &state{Entry: e, before: e.Rev}
+	return p.remember(list, e)
+}
+
+// remember returns the state of a stored to-do, with the changes of the operations so far.
+func (p *planner) remember(list string, e todo.Entry) *state {
+	name := todo.Ref{List: list, ID: e.ID}
+	if p.seen[name] == nil {
+		p.read += e.Size()
+		p.seen[name] = &state{Entry: e, before: e.Rev}
+	}
 	return p.seen[name]
 }
 

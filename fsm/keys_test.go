@@ -1,0 +1,88 @@
+package fsm
+
+import (
+	"testing"
+
+	"todod/fsm/todo"
+)
+
+func putKeyOp(list, key, title string) todo.Op {
+	return todo.Op{Kind: todo.Put, List: list, Key: key, Fields: todo.Fields{Title: title}}
+}
+
+func deleteKeyOp(list, key string) todo.Op { return todo.Op{Kind: todo.Delete, List: list, Key: key} }
+
+func goldenKeys(n *node) {
+	n.addPeople("kay")
+	onlyNew := putKeyOp("keys", "a/b", "refused")
+	onlyNew.If.NoneMatch = []todo.ETag{todo.AnyETag}
+	taken := addOp("keys", "refused")
+	taken.Fields.More = &todo.More{UID: "a/b"}
+	n.do(keyed(as("kay", putKeyOp("keys", "a/b", "first")), "the key of a put"), as("kay", putKeyOp("keys", "a/b", "second")))
+	n.do(as("kay", onlyNew), as("kay", taken))
+	n.do(as("kay", deleteKeyOp("keys", "a/b"), todo.Op{Kind: todo.Purge, List: "keys", IDOf: 1}, putKeyOp("keys", "c", "third")))
+	n.do(keyed(as("kay", putKeyOp("keys", "a/b", "first")), "the key of a put"))
+}
+
+// A proposer pins the rev that it read by key. Whatever else the key names by then must not get its result.
+func TestPinnedKey(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		meanwhile []todo.Op
+		want      todo.Code
+	}{
+		"unchanged":  {nil, todo.OK},
+		"changed":    {[]todo.Op{putKeyOp("l", "k", "changed")}, todo.Outdated},
+		"deleted":    {[]todo.Op{deleteKeyOp("l", "k")}, todo.Outdated},
+		"made again": {[]todo.Op{deleteKeyOp("l", "k"), putKeyOp("l", "k", "x")}, todo.Outdated},
+		"moved":      {[]todo.Op{{Kind: todo.Move, List: "l", ID: 1, To: "m"}}, todo.Outdated},
+		"no list":    {[]todo.Op{deleteListOp("l")}, todo.Outdated},
+	} {
+		n := newCurrentNode(t)
+		pinned := putKeyOp("l", "k", "pinned")
+		pinned.At = n.do(todoCommand(putKeyOp("l", "k", "x")))[0].Rev
+		for _, op := range c.meanwhile {
+			n.do(todoCommand(op))
+		}
+		if got := n.do(todoCommand(pinned))[0].Code; got != c.want {
+			t.Errorf("%s: code %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+// The retry reads the to-do that the first try created, so its proposer may derive something.
+func TestReplayOfAPutThatCreated(t *testing.T) {
+	t.Parallel()
+	n := newCurrentNode(t)
+	put := putKeyOp("l", "k", "x")
+	made := n.do(keyed(todoCommand(put), "key"))[0]
+	put.At, put.Derived = made.Rev, &todo.Fields{Set: todo.FieldDate, Date: "2030-01-01"}
+	again := n.do(keyed(todoCommand(put), "key"))[0]
+	if it := again.Items[0]; !again.Replayed || it.Kind != todo.Add || it.Entry.Title != "x" || it.Entry.More.Get().UID != "k" {
+		t.Errorf("the replay is %+v with %+v", again, it.Entry.More)
+	}
+}
+
+func TestTakenUIDNamesTheOtherFromVersion5(t *testing.T) {
+	t.Parallel()
+	withUID := func(op todo.Op) todo.Op {
+		op.Fields.Set, op.Fields.More = todo.FieldUID, &todo.More{UID: "k"}
+		return op
+	}
+	for version, want := range map[uint64][3]string{4: {"", "plain", "elsewhere"}, 5: {"holder", "holder", "holder"}} {
+		n := newNode(t)
+		n.do(versionCommand(version))
+		n.do(todoCommand(withUID(addOp("l", "holder")), addOp("l", "plain"), withUID(addOp("m", "elsewhere"))))
+		for i, op := range []todo.Op{
+			withUID(addOp("l", "new")), withUID(todo.Op{Kind: todo.Patch, List: "l", ID: 2}), {Kind: todo.Move, List: "m", ID: 1, To: "l"},
+		} {
+			res, got := n.do(todoCommand(op))[0], ""
+			if len(res.Items) > 0 {
+				got = res.Items[0].Entry.Title
+			}
+			if res.Code != todo.UIDTaken || got != want[i] {
+				t.Errorf("version %d, kind %d: code %d with %q, want %q", version, op.Kind, res.Code, got, want[i])
+			}
+		}
+	}
+}

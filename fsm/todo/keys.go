@@ -1,0 +1,109 @@
+package todo
+
+// A to-do's key is its UID. An operation with Op.Key is resolved here, in Apply, so that racing requests agree on whether the
+// to-do exists.
+
+// Key checks the key of a to-do, which is any UID that is not empty.
+func Key(key string) error {
+	if key == "" {
+		return invalid("key", "must not be empty")
+	}
+	return renamed(UID(key), "key")
+}
+
+// checkKey validates an operation that names its to-do by key. It removes the key from the fields, so that naming a to-do by
+// its derived UID does not store that UID.
+func (op *Op) checkKey() error {
+	if op.Key == "" {
+		return nil
+	}
+	if err := Key(op.Key); err != nil {
+		return err
+	}
+	if op.ID != 0 || op.IDOf != 0 {
+		return invalid("key", "must not be given with id or id_of")
+	}
+	if !op.takesKey() {
+		return invalid("key", "belongs to put, patch and delete")
+	}
+
+	uid := op.Fields.More.Get().UID
+	if uid == "" && op.Fields.Set&FieldUID == 0 {
+		return nil
+	}
+	if uid != op.Key {
+		return invalid("uid", "must be the same as the key, or be left out")
+	}
+	op.Fields.Set &^= FieldUID
+	op.Fields.More = op.Fields.More.withUID("")
+	return nil
+}
+
+// takesKey reports whether the operation may name its to-do by key.
+func (op *Op) takesKey() bool {
+	return op.Kind == Put || op.Kind == Delete || op.Kind == Patch && op.Action == 0
+}
+
+// hasKeyIn reports whether the command names a to-do of a list by key.
+func (c *Command) hasKeyIn(list string) bool {
+	for i := range c.Ops {
+		if c.Ops[i].Key != "" && c.Ops[i].List == list {
+			return true
+		}
+	}
+	return false
+}
+
+// NewFields returns the fields of the to-do that an Add, or a Put with a key, creates.
+func (op *Op) NewFields() Fields {
+	f := op.Fields
+	if op.Key != "" {
+		f.More = f.More.withUID(op.Key)
+	}
+	return f
+}
+
+func (m *More) withUID(uid string) *More { return m.set(FieldUID, &More{UID: uid}) }
+
+// byKey runs an operation that names its to-do by key. Its conditions compare with that to-do, never with the list.
+func (tx *Txn) byKey(op *Op, now int64, rev uint64) (Item, Code) {
+	list := tx.list(op.List)
+	if e, ok := tx.withUID(&list, op.Key, 0); ok {
+		return tx.onEntry(op, list, e, now, rev)
+	}
+
+	switch {
+	case len(op.If.Match) > 0:
+		return Item{}, Precondition
+	case op.At != 0: // the to-do that the proposer read is gone
+		return Item{}, Outdated
+	case op.Kind == Put:
+		add := Op{Kind: Add, List: op.List, Fields: op.NewFields(), Made: op.Made}
+		return tx.add(&add, now, rev)
+	case list.Num == 0:
+		return Item{}, NoList
+	}
+	return Item{}, NoEntry
+}
+
+// withUID returns the entry of a list that has a UID. It ignores the entry with ID except.
+func (tx *Txn) withUID(list *List, uid string, except uint64) (Entry, bool) {
+	if list.Num == 0 {
+		return Entry{}, false
+	}
+	id := tx.uid(list, uid, except)
+	if id == 0 {
+		return Entry{}, false
+	}
+	return tx.entry(list.Num, id)
+}
+
+// conflict returns the item of an operation that was refused for its result e. After UIDTaken that is the other entry with the
+// UID. Otherwise it is is.
+func (tx *Txn) conflict(code Code, is Item, list *List, e *Entry) Item {
+	if code != UIDTaken || tx.Rules < 5 {
+		return is
+	}
+	other, _ := tx.withUID(list, list.UID(e), e.ID)
+	return Item{Kind: Put, List: list.Name, Entry: other}
+}
